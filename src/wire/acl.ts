@@ -87,7 +87,8 @@ export interface AuthorizationDenial {
 
 /** The name of an id, as Kafka spells it in messages. */
 export function findEnumName(idsByName: Readonly<Record<string, number>>, id: number): string {
-  return Object.entries(idsByName).find(([, candidateId]) => candidateId === id)?.[0] ?? 'UNKNOWN';
+  const entry = Object.entries(idsByName).find(([, candidateId]) => candidateId === id);
+  return entry?.[0] ?? 'UNKNOWN';
 }
 
 /** The order in which Apache Kafka checks ACLs: a longer name comes before its prefixes. */
@@ -103,7 +104,7 @@ export function compareAcls(a: Acl, b: Acl): number {
   );
 }
 
-/** Selects ACLs. Null matches any text, and ANY matches any number. */
+/** Selects ACLs. Null matches any text, and ACL_FILTER_ANY matches any number. */
 export interface AclFilter {
   readonly resourceTypeFilter: number;
   readonly resourceNameFilter: string | null;
@@ -137,8 +138,10 @@ function matchesPattern(
   { patternTypeFilter, resourceNameFilter: name }: AclFilter,
 ): boolean {
   if (patternTypeFilter !== PatternType.MATCH) {
-    return matchesCode(patternTypeFilter, patternType) && (name ?? resourceName) === resourceName;
+    const matchesName = (name ?? resourceName) === resourceName;
+    return matchesCode(patternTypeFilter, patternType) && matchesName;
   }
+
   if (name === null || name === resourceName) return true;
   return patternType === PatternType.PREFIXED
     ? name.startsWith(resourceName)

@@ -24,21 +24,26 @@ function parseIpv4Range(text: string): AddressRangeParseResult {
   const [, address = '', prefixLengthText = ''] = IPV4_CIDR_PATTERN.exec(text) ?? [];
   const bytes = parseIpv4Octets(address);
   if (bytes === undefined) return { problem: `Could not parse [${text}]` };
+
   const invalidOctet = bytes.find((byte) => byte > 255);
   if (invalidOctet !== undefined) {
     return { problem: `Value [${invalidOctet}] not in range [0,255]` };
   }
+
   const prefixBits = Number(prefixLengthText);
   if (prefixBits > IPV4_BITS) {
     return { problem: `Value [${prefixBits}] not in range [0,${IPV4_BITS}]` };
   }
+
   // Calculate with numbers, since JavaScript shifts by at most 31 bits.
   const addressCount = 2 ** (IPV4_BITS - prefixBits);
   const networkNumber = Math.floor(octetsToNumber(bytes) / addressCount);
+
   return {
     range: (host) => {
       const hostOctets = parseIpv4Octets(host);
       if (hostOctets === undefined) return false;
+
       const hostNumber = octetsToNumber(hostOctets);
       return hostNumber !== 0 && Math.floor(hostNumber / addressCount) === networkNumber;
     },
@@ -56,6 +61,7 @@ function parseIpv6Range(text: string): AddressRangeParseResult {
   const slashIndex = text.indexOf('/');
   const address = text.slice(0, slashIndex);
   const prefixLengthText = text.slice(slashIndex + 1);
+
   const prefixBits = Number(prefixLengthText);
   if (!/^[+-]?\d+$/.test(prefixLengthText) || Math.abs(prefixBits) > 2 ** 31 - 1) {
     return { problem: `Could not parse [${text}] - invalid prefix length` };
@@ -65,20 +71,22 @@ function parseIpv6Range(text: string): AddressRangeParseResult {
       problem: `Could not parse [${text}] - prefix length must be between 0 and ${IPV6_BITS}`,
     };
   }
+
   // Refuse named zones, since their meaning depends on the machine. Numbered zones are allowed.
   const groups = /%.*\D/.test(address) ? undefined : parseIpv6Groups(address);
   if (groups === undefined) {
     const isIpv4 = parseIpv4Octets(formatJavaAddress(address)) !== undefined;
-    return { problem: `Could not parse [${address}]${isIpv4 ? ' - not an IPv6 address' : ''}` };
+    const detail = isIpv4 ? ' - not an IPv6 address' : '';
+    return { problem: `Could not parse [${address}]${detail}` };
   }
+
   return {
     range: (host) => {
       const hostGroups = parseIpv6Groups(host);
-      return (
-        hostGroups !== undefined &&
-        groups.every((group, i) =>
-          hasSamePrefix(group, hostGroups[i] ?? 0, prefixBits - i * GROUP_BITS),
-        )
+      if (hostGroups === undefined) return false;
+
+      return groups.every((group, index) =>
+        hasSamePrefix(group, hostGroups[index] ?? 0, prefixBits - index * GROUP_BITS),
       );
     },
   };
@@ -86,7 +94,8 @@ function parseIpv6Range(text: string): AddressRangeParseResult {
 
 /** The eight groups of an IPv6 address; undefined for other text. */
 function parseIpv6Groups(address: string): number[] | undefined {
-  const groups = (formatJavaAddress(address).split('%', 1)[0] as string).split(':');
+  const addressWithoutZone = formatJavaAddress(address).split('%', 1)[0] as string;
+  const groups = addressWithoutZone.split(':');
   return groups.length === IPV6_BITS / GROUP_BITS
     ? groups.map((group) => Number.parseInt(group, 16))
     : undefined;

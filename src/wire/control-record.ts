@@ -82,11 +82,13 @@ export function readControlRecordKind(key: Buffer): ControlRecordKind | undefine
 export function readControlRecord(key: Buffer, value: Buffer): ControlRecord | undefined {
   const kind = readControlRecordKind(key);
   if (kind === undefined) return undefined;
+
   const reader = new Reader(value);
   if (DEFINITION_BY_KIND[kind].schema === 'EndTxnMarker') {
     const version = reader.int16();
     if (version < 0) throw new DecodeError(`transaction marker version ${version}`, 0);
   }
+
   return { kind, value: codecOf(kind).read(reader, VERSION) } as ControlRecord;
 }
 
@@ -94,6 +96,7 @@ export function writeControlRecord(record: ControlRecordDraft): { key: Buffer; v
   const { schema, type } = DEFINITION_BY_KIND[record.kind];
   const key = Buffer.alloc(4);
   key.writeInt16BE(type, 2);
+
   const writer = new Writer(128);
   if (schema === 'EndTxnMarker') writer.int16(VERSION);
   codecOf(record.kind).write(writer, record.value, VERSION);

@@ -1,4 +1,4 @@
-/** The words with which a broker tells its clients that it has no active controller. */
+/** The messages with which a broker tells its clients that it has no active controller. */
 
 /**
  * Begins the error message. The error code is Apache Kafka's REQUEST_TIMED_OUT, which has other

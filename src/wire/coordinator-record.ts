@@ -25,6 +25,7 @@ interface KeyValueTypes {
 }
 
 interface Codec {
+  /** The record type, with which the record's key begins. */
   readonly key: number;
   readonly minVersion: number;
   readonly maxVersion: number;
@@ -74,10 +75,12 @@ interface CodecRegistry {
 
 function createCodecRegistry(records: { readonly [kind: string]: unknown }): CodecRegistry {
   const codecs = records as CodecRegistry['codecs'];
-  return {
-    codecs,
-    entriesByRecordType: new Map(Object.entries(codecs).map((entry) => [entry[1].key, entry])),
-  };
+  const entriesByRecordType = new Map<number, readonly [string, Codec]>();
+  for (const [kind, codec] of Object.entries(codecs)) {
+    entriesByRecordType.set(codec.key, [kind, codec]);
+  }
+
+  return { codecs, entriesByRecordType };
 }
 
 const groupCodecs = createCodecRegistry(GROUP_RECORDS);
@@ -92,6 +95,7 @@ function readRecord(
   const keyReader = new Reader(key);
   const codecEntry = registry.entriesByRecordType.get(keyReader.int16());
   if (codecEntry === undefined) return undefined;
+
   const [kind, codec] = codecEntry;
   const keyBody = codec.readKey(keyReader, 0);
   if (keyReader.remaining > 0) {
@@ -101,11 +105,13 @@ function readRecord(
     );
   }
   if (value === null) return { kind, key: keyBody, value: null };
+
   const valueReader = new Reader(value);
   const version = valueReader.int16();
   if (version < codec.minVersion || version > codec.maxVersion) {
     throw new DecodeError(`${kind} version ${version} is unknown`, 0);
   }
+
   const body = codec.readValue(valueReader, version);
   if (valueReader.remaining > 0) {
     throw new DecodeError(
@@ -113,6 +119,7 @@ function readRecord(
       valueReader.position,
     );
   }
+
   return { kind, key: keyBody, value: body };
 }
 
@@ -131,9 +138,11 @@ function writeRecord(
   keyWriter.int16(codec.key);
   codec.writeKey(keyWriter, record.key, 0);
   if (record.value === null) return { key: keyWriter.concat(), value: null };
+
   if (version < codec.minVersion || version > codec.maxVersion) {
     throw new RangeError(`${record.kind} has no version ${version}`);
   }
+
   const valueWriter = new Writer(256);
   valueWriter.int16(version);
   codec.writeValue(valueWriter, record.value, version);

@@ -35,10 +35,12 @@ const loadNativeCrc = createNativeModuleLoader<{ crc32c(bytes: Buffer): number }
 export function crc32c(buffer: Buffer, start = 0, end = buffer.length): number {
   const bytes = start === 0 && end === buffer.length ? buffer : buffer.subarray(start, end);
   if (bytes.length < MIN_NATIVE_BYTES) return computeWithTables(bytes);
+
   if (bytes.length > bytesUntilNativeLoad) {
     bytesUntilNativeLoad = 0;
     return loadNativeCrc().crc32c(bytes);
   }
+
   bytesUntilNativeLoad -= bytes.length;
   return computeWithTables(bytes);
 }

@@ -26,6 +26,7 @@ function decodeByTopic(
   if (topic === CLUSTER_METADATA_TOPIC) {
     return value === null ? undefined : readMetadataRecord(value);
   }
+
   if (key === null) return undefined;
   if (topic === OFFSETS_TOPIC) return readGroupRecord(key, value);
   if (topic === TRANSACTION_TOPIC) return readTransactionRecord(key, value);

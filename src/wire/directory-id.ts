@@ -37,10 +37,8 @@ export function isDirectoryOnline(
   onlineDirectories: readonly string[],
 ): boolean {
   if (directory === DIRECTORY_MIGRATING || directory === DIRECTORY_UNASSIGNED) return true;
-  return (
-    directory !== DIRECTORY_LOST &&
-    (onlineDirectories.length === 0 || onlineDirectories.includes(directory))
-  );
+  if (directory === DIRECTORY_LOST) return false;
+  return onlineDirectories.length === 0 || onlineDirectories.includes(directory);
 }
 
 /** The directory of the broker's replica; DIRECTORY_UNASSIGNED when none is recorded. */

@@ -31,6 +31,7 @@ export function readExactTimestamps(
   if (batch.timestampType === 'LogAppendTime') {
     return positions.map(() => readExactMaxTimestamp(batch));
   }
+
   const baseTimestamp = readExactBaseTimestamp(batch);
   const cursor = new RecordCursor();
   return positions.map((position) => {

@@ -93,6 +93,7 @@ export class FrameReader {
    */
   takeBufferedBytes(): Buffer {
     const remainingData = Buffer.concat(this.#chunks).subarray(this.#position);
+
     this.#chunks.length = 0;
     this.#copiedChunkCount = 0;
     this.#position = 0;
@@ -107,21 +108,21 @@ export class FrameReader {
   peekBufferedApiKeys(): number[] {
     const remainingData = Buffer.concat(this.#chunks).subarray(this.#position);
     const apiKeys: number[] = [];
+
     let end = this.#frameBytes < 0 ? 0 : this.#frameBytes - this.#filledBytes;
     if (this.#frameBytes >= 0 && end <= remainingData.length) {
-      apiKeys.push(
-        Buffer.concat(
-          [this.#frame.subarray(0, this.#filledBytes), remainingData],
-          API_KEY_BYTES,
-        ).readInt16BE(),
-      );
+      const receivedPart = this.#frame.subarray(0, this.#filledBytes);
+      const apiKeyBytes = Buffer.concat([receivedPart, remainingData], API_KEY_BYTES);
+      apiKeys.push(apiKeyBytes.readInt16BE());
     }
+
     while (end + SIZE_FIELD_BYTES <= remainingData.length) {
       const start = end + SIZE_FIELD_BYTES;
       end = start + remainingData.readInt32BE(end);
       if (end < start + API_KEY_BYTES || end > remainingData.length) break;
       apiKeys.push(remainingData.readInt16BE(start));
     }
+
     return apiKeys;
   }
 
@@ -135,6 +136,7 @@ export class FrameReader {
       this.#filledBytes += chunk.length;
       return;
     }
+
     this.#chunks.push(chunk);
     this.#unconsumedBytes += chunk.length;
   }
@@ -155,12 +157,15 @@ export class FrameReader {
    */
   getReadBuffer(): Buffer | undefined {
     if (this.#unconsumedBytes > 0) return undefined;
+
     if (this.#frameBytes < 0 && this.#followsLargeFrame) {
-      return (sharedFrameStartBuffer ??= Buffer.allocUnsafeSlow(FRAME_START_BUFFER_BYTES));
+      sharedFrameStartBuffer ??= Buffer.allocUnsafeSlow(FRAME_START_BUFFER_BYTES);
+      return sharedFrameStartBuffer;
     }
-    if (this.#filledBytes === 0 || this.#frameBytes - this.#filledBytes < MIN_DIRECT_READ_BYTES) {
-      return undefined;
-    }
+
+    const missingBytes = this.#frameBytes - this.#filledBytes;
+    if (this.#filledBytes === 0 || missingBytes < MIN_DIRECT_READ_BYTES) return undefined;
+
     this.#ensureCapacity(MIN_DIRECT_READ_BYTES);
     return this.#frame.subarray(this.#filledBytes);
   }
@@ -168,6 +173,7 @@ export class FrameReader {
   /** Copies the remaining bytes, so that the caller can reuse the memory of its chunks. */
   copyBorrowedChunks(): void {
     if (this.#unconsumedBytes === 0) return;
+
     const chunks = this.#chunks;
     const position = this.#position;
     for (let i = this.#copiedChunkCount; i < chunks.length; i++) {
@@ -175,6 +181,7 @@ export class FrameReader {
       chunks[i] = Buffer.from(i === 0 ? chunk.subarray(position) : chunk);
       if (i === 0) this.#position = 0;
     }
+
     this.#copiedChunkCount = chunks.length;
   }
 
@@ -188,6 +195,7 @@ export class FrameReader {
       if (!this.#tryAdmitFrame(this.#frameBytes)) return undefined;
       this.#isAdmitted = true;
     }
+
     if (this.#frameBytes === 0) return this.#finish(EMPTY_BUFFER);
     this.#fill();
     return this.#filledBytes === this.#frameBytes ? this.#finish(this.#frame) : undefined;
@@ -204,6 +212,7 @@ export class FrameReader {
 
   #readSize(): boolean {
     if (this.#unconsumedBytes < SIZE_FIELD_BYTES) return false;
+
     let size = 0;
     for (let i = 0; i < SIZE_FIELD_BYTES; i++) {
       const position = this.#position;
@@ -211,6 +220,7 @@ export class FrameReader {
       this.#consume(1);
       size = (size << 8) | byte;
     }
+
     if (size < 0) throw new ImpossibleSize(size, ': a size is never negative');
     if (size > this.#maxFrameBytes) {
       throw new ImpossibleSize(
@@ -218,6 +228,7 @@ export class FrameReader {
         `, larger than socket.request.max.bytes = ${this.#maxFrameBytes}`,
       );
     }
+
     this.#frameBytes = size;
     return true;
   }
@@ -227,6 +238,7 @@ export class FrameReader {
     const end = this.#position + size;
     this.#unconsumedBytes -= size;
     this.#position = end;
+
     if (end === (this.#chunks[0] as Buffer).length) {
       this.#chunks.shift();
       this.#position = 0;
@@ -239,6 +251,7 @@ export class FrameReader {
     while (this.#filledBytes < this.#frameBytes) {
       const chunk = this.#chunks[0];
       if (chunk === undefined) return;
+
       const size = Math.min(chunk.length - this.#position, this.#frameBytes - this.#filledBytes);
       this.#ensureCapacity(size);
       chunk.copy(this.#frame, this.#filledBytes, this.#position, this.#position + size);
@@ -250,18 +263,19 @@ export class FrameReader {
   #ensureCapacity(size: number): void {
     const requiredBytes = this.#filledBytes + size;
     if (requiredBytes <= this.#frame.length) return;
+
+    const initialCapacity = this.#maxInitialAllocationBytes;
     const grownCapacity =
-      this.#filledBytes < this.#maxInitialAllocationBytes
-        ? this.#maxInitialAllocationBytes
-        : Math.max(
-            this.#maxInitialAllocationBytes * SECOND_ALLOCATION_FACTOR,
-            this.#frame.length * 2,
-          );
+      this.#filledBytes < initialCapacity
+        ? initialCapacity
+        : Math.max(initialCapacity * SECOND_ALLOCATION_FACTOR, this.#frame.length * 2);
     const capacity = Math.min(this.#frameBytes, Math.max(grownCapacity, requiredBytes));
+
     const frame =
       capacity < NODE_POOL_THRESHOLD_BYTES
         ? Buffer.allocUnsafe(capacity)
         : allocatePooledBuffer(capacity);
+
     if (this.#frame !== EMPTY_BUFFER) {
       this.#frame.copy(frame, 0, 0, this.#filledBytes);
       releaseBuffer(this.#frame);

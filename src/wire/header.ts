@@ -49,10 +49,12 @@ export function buildServedApis(
   const namesByKey = new Map(
     Object.entries(SERVER_APIS).map(([name, api]) => [api.key, name as ApiName]),
   );
+
   const servedApisByKey = new Map<number, ServedApi>();
   for (const advertisedRange of ranges) {
     const name = namesByKey.get(advertisedRange.key);
     if (name === undefined) continue;
+
     const api = apis[name] as unknown as ServerApi;
     const minVersion = Math.max(advertisedRange.minVersion, api.minVersion);
     const maxVersion = Math.min(advertisedRange.maxVersion, api.maxVersion);
@@ -64,6 +66,7 @@ export function buildServedApis(
       advertised: advertisedRange,
     });
   }
+
   return servedApisByKey;
 }
 
@@ -82,6 +85,7 @@ export function parseRequestHeader(
   if (frame.length < 4) {
     throw new ProtocolViolation(`a request of ${frame.length} bytes has no room for a header`);
   }
+
   const key = frame.readInt16BE(0);
   const apiVersion = frame.readInt16BE(2);
   const servedApi = apis.get(key);
@@ -90,7 +94,9 @@ export function parseRequestHeader(
     const { clientId } = readRequestHeader(body, 1);
     throw new ProtocolViolation(`unknown API key ${key}, version ${apiVersion}`, clientId ?? '');
   }
-  const header = readRequestHeader(body, apiVersion >= servedApi.api.flexibleFrom ? 2 : 1);
+
+  const headerVersion = apiVersion >= servedApi.api.flexibleFrom ? 2 : 1;
+  const header = readRequestHeader(body, headerVersion);
   return {
     servedApi,
     apiVersion,
@@ -110,10 +116,13 @@ export function encodeResponseFrame<N extends ApiName>(
   body: Parameters<ServerApi<N>['writeResponse']>[1],
 ): Chunk[] {
   const writer = new Writer();
+  // The size is filled in once it is known.
   writer.int32(0);
   writer.int32(correlationId);
-  if (apiVersion >= api.flexibleFrom && api.key !== API_VERSIONS_KEY) writer.uvarint(0);
+  const hasTaggedFields = apiVersion >= api.flexibleFrom && api.key !== API_VERSIONS_KEY;
+  if (hasTaggedFields) writer.uvarint(0);
   api.writeResponse(writer, body, apiVersion);
+
   const size = writer.size - 4;
   const chunks = writer.chunks();
   (chunks[0] as Buffer).writeInt32BE(size, 0);
@@ -123,10 +132,10 @@ export function encodeResponseFrame<N extends ApiName>(
 /**
  * A frame with errors carries its response, so that the broker need not examine other responses.
  */
-type Frame = readonly Chunk[] & { readonly failed?: object };
+type Frame = readonly Chunk[] & { readonly failedResponse?: object };
 
 export const attachFailedResponse = (chunks: Chunk[], response: object): Chunk[] =>
-  Object.assign(chunks, { failed: response });
+  Object.assign(chunks, { failedResponse: response });
 
 /** Returns the response in a frame, or undefined if it has no error. */
-export const failedResponseOf = (frame: Frame): object | undefined => frame.failed;
+export const failedResponseOf = (frame: Frame): object | undefined => frame.failedResponse;

@@ -25,6 +25,9 @@ const MAX_INT64 = 2n ** 63n - 1n;
  */
 export function toWritableInt64(value: number): number | bigint {
   if (Number.isSafeInteger(value)) return value;
+
   const nearestValue = BigInt(Math.trunc(value));
-  return nearestValue < MIN_INT64 ? MIN_INT64 : nearestValue > MAX_INT64 ? MAX_INT64 : nearestValue;
+  if (nearestValue < MIN_INT64) return MIN_INT64;
+  if (nearestValue > MAX_INT64) return MAX_INT64;
+  return nearestValue;
 }

@@ -14,7 +14,8 @@ export function javaStringHash(text: string): number {
 /** The partition that coordinates `id`. As in Kafka, the smallest int32 hash is replaced by 0. */
 export function computeCoordinatorPartition(id: string, partitionCount: number): number {
   const hash = javaStringHash(id);
-  return (hash === -0x8000_0000 ? 0 : Math.abs(hash)) % partitionCount;
+  const nonNegativeHash = hash === -0x8000_0000 ? 0 : Math.abs(hash);
+  return nonNegativeHash % partitionCount;
 }
 
 /** `TopicPartition.hashCode()`. */
@@ -48,11 +49,8 @@ export function sortLikeJavaComputeIfAbsent<T>(
   entries: readonly T[],
   getKey: KeySelector<T>,
 ): readonly T[] {
-  return sortByBucket(
-    [...entries].reverse(),
-    getKey,
-    computeTableSize(entries.length - 1, DEFAULT_INITIAL_CAPACITY),
-  );
+  const tableSize = computeTableSize(entries.length - 1, DEFAULT_INITIAL_CAPACITY);
+  return sortByBucket([...entries].reverse(), getKey, tableSize);
 }
 
 function computeTableSize(entryCount: number, initialCapacity: number): number {
@@ -67,6 +65,7 @@ function sortByBucket<T>(entries: T[], getKey: KeySelector<T>, size: number): re
     const hash = typeof key === 'number' ? key : javaStringHash(key);
     return (hash ^ (hash >>> 16)) & (size - 1);
   };
+
   return entries.sort((a, b) => computeBucket(a) - computeBucket(b));
 }
 
@@ -85,15 +84,13 @@ export function sortLikeTimelineHashMap<T>(
 ): readonly T[] {
   let bits = 1n;
   while (peakEntryCount * LOAD_FACTOR > 2 ** Number(bits)) bits++;
+
   const slots = entries.map((entry) => {
-    return {
-      entry,
-      slot: Number(
-        BigInt.asUintN(64, BigInt(javaStringHash(getKey(entry))) * FIBONACCI_HASH_MULTIPLIER) >>
-          (64n - bits),
-      ),
-    };
+    const hash = BigInt(javaStringHash(getKey(entry)));
+    const mixedHash = BigInt.asUintN(64, hash * FIBONACCI_HASH_MULTIPLIER);
+    return { entry, slot: Number(mixedHash >> (64n - bits)) };
   });
+
   return slots
     .reverse()
     .sort((a, b) => a.slot - b.slot)

@@ -30,12 +30,14 @@ function readBytesField(
   end: number,
 ): { value: Buffer | null; end: number } {
   if (end - position < 4) throw new DecodeError('message ends within a length', position);
+
   const length = batch.buffer.readInt32BE(position);
   const start = position + 4;
   if (length < 0) return { value: null, end: start };
   if (length > end - start) {
     throw new DecodeError(`field of ${length} bytes, ${end - start} left in the message`, position);
   }
+
   return { value: batch.buffer.subarray(start, start + length), end: start + length };
 }
 
@@ -44,11 +46,9 @@ export function readLegacyKeyAndValue(
   batch: RecordBatch,
 ): Pick<LegacyRecord, 'key' | 'value'> & { readonly end: number } {
   const end = batch.position + batch.sizeInBytes;
-  const key = readBytesField(
-    batch,
-    batch.position + KEY_POSITION + (batch.magic === 1 ? TIMESTAMP_BYTES : 0),
-    end,
-  );
+  const timestampBytes = batch.magic === 1 ? TIMESTAMP_BYTES : 0;
+
+  const key = readBytesField(batch, batch.position + KEY_POSITION + timestampBytes, end);
   const value = readBytesField(batch, key.end, end);
   return { key: key.value, value: value.value, end: value.end };
 }
@@ -73,6 +73,7 @@ function toLegacyRecord(batch: RecordBatch, offset: number, timestamp: number): 
  */
 export function decodeLegacyRecords(batch: RecordBatch, maxBytes: number): LegacyRecord[] {
   if (batch.codec === 0) return [toLegacyRecord(batch, batch.baseOffset, batch.maxTimestamp)];
+
   const { innerMessages, lastMessage } = decompressInnerMessages(batch, maxBytes);
   // Some versions of librdkafka leave the wrapper's offset at 0.
   const offsetShift =
@@ -83,6 +84,7 @@ export function decodeLegacyRecords(batch: RecordBatch, maxBytes: number): Legac
       batch.position,
     );
   }
+
   return innerMessages.map((message) => decodeInnerRecord(message, batch, offsetShift));
 }
 
@@ -94,10 +96,10 @@ export function readExactLegacyTimestamps(batch: RecordBatch, maxBytes: number):
   const readExactTimestamp = ({ buffer, position }: RecordBatch): bigint =>
     buffer.readBigInt64BE(position + LEGACY_TIMESTAMP_POSITION);
   if (batch.codec === 0) return [readExactTimestamp(batch)];
+
   const isAppendTime = batch.timestampType === 'LogAppendTime';
-  return decompressInnerMessages(batch, maxBytes).innerMessages.map((message) =>
-    readExactTimestamp(isAppendTime ? batch : message),
-  );
+  const { innerMessages } = decompressInnerMessages(batch, maxBytes);
+  return innerMessages.map((message) => readExactTimestamp(isAppendTime ? batch : message));
 }
 
 function decompressInnerMessages(
@@ -108,12 +110,13 @@ function decompressInnerMessages(
   if (compressedValue === null) {
     throw new DecodeError('compressed message without a value', batch.position);
   }
+
   const hasBrokenHeaderChecksum = batch.codec === LZ4 && batch.magic === 0;
-  const innerMessages = parseBatches(
-    decompress(batch.codec, compressedValue, maxBytes, {
-      ignoreHeaderChecksum: hasBrokenHeaderChecksum,
-    }),
-  );
+  const innerBytes = decompress(batch.codec, compressedValue, maxBytes, {
+    ignoreHeaderChecksum: hasBrokenHeaderChecksum,
+  });
+  const innerMessages = parseBatches(innerBytes);
+
   const lastMessage = innerMessages.at(-1);
   if (lastMessage === undefined) {
     throw new DecodeError('compressed message holds no messages', batch.position);
@@ -138,10 +141,8 @@ function decodeInnerRecord(
   if (!message.isValid) {
     throw new DecodeError(`message with checksum ${message.crc} is corrupt`, message.position);
   }
+
   const isLogAppendTime = wrapper.magic === 1 && wrapper.timestampType === 'LogAppendTime';
-  return toLegacyRecord(
-    message,
-    message.baseOffset + offsetShift,
-    isLogAppendTime ? wrapper.maxTimestamp : message.maxTimestamp,
-  );
+  const timestamp = isLogAppendTime ? wrapper.maxTimestamp : message.maxTimestamp;
+  return toLegacyRecord(message, message.baseOffset + offsetShift, timestamp);
 }

@@ -43,17 +43,21 @@ export function diagnoseLostReplicas(
     ({ leaderId, offlineReplicas }) => leaderId < 0 && offlineReplicas.some(isBrokerRunning),
   );
   const partitionIndexes = leaderlessPartitions.map(({ partitionIndex }) => partitionIndex);
+
   // The precaution may stop another broker.
   const broker = brokers.find(({ nodeId }) =>
     leaderlessPartitions[0]?.offlineReplicas.includes(nodeId),
   );
   if (leaderlessPartitions.length === 0 || broker === undefined) return undefined;
-  const offlineReplicaIds = [
-    ...new Set(leaderlessPartitions.flatMap(({ offlineReplicas }) => offlineReplicas)),
-  ].sort((a, b) => a - b);
+
+  const offlineReplicaIdSet = new Set(
+    leaderlessPartitions.flatMap(({ offlineReplicas }) => offlineReplicas),
+  );
+  const offlineReplicaIds = [...offlineReplicaIdSet].sort((a, b) => a - b);
   const brokerIdsWithLostDirectory = offlineReplicaIds.filter(isBrokerRunning);
   const stoppedBrokerIds = offlineReplicaIds.filter((id) => !isBrokerRunning(id));
   const partitionNames = partitionIndexes.map((index) => formatPartitionName(topic, index));
+
   const command =
     `blumfeld kafka-leader-election --bootstrap-server ${formatHostAndPort(broker)} --election-type unclean ` +
     `--topic ${topic} --partition ${partitionIndexes[0]}`;
@@ -61,24 +65,35 @@ export function diagnoseLostReplicas(
     stoppedBrokerIds.length > 0
       ? `Start ${formatBrokerList('broker', stoppedBrokerIds)}. If there is still no leader, bring`
       : 'Bring';
+
   const steps = [
     `${firstStepPrefix} the directory back, or elect an intact replica, which may lack the newest records`,
-    ...(precaution === '' ? [] : [precaution]),
-    `To elect it, run \`${command}\``,
-    ...(leaderlessPartitions.length > 1
-      ? ['Repeat this for each partition, or use --all-topic-partitions for all without a leader']
-      : []),
   ];
-  return {
-    partitionIndexes,
-    reason:
-      `${formatBrokerList('Broker', brokerIdsWithLostDirectory)} ${pluralize(brokerIdsWithLostDirectory.length, 'has', 'have')} lost the log directory of ` +
-      (brokerIdsWithLostDirectory.length > 1 && partitionNames.length > 1
-        ? 'one or more of '
-        : '') +
-      `${formatTruncatedList(partitionNames, MAX_LISTED_PARTITIONS)}, and no running replica is known to have all records`,
-    remedy: steps.join('. '),
-  };
+  if (precaution !== '') steps.push(precaution);
+  steps.push(`To elect it, run \`${command}\``);
+  if (leaderlessPartitions.length > 1) {
+    steps.push(
+      'Repeat this for each partition, or use --all-topic-partitions for all without a leader',
+    );
+  }
+
+  const reason = describeLostDirectories(brokerIdsWithLostDirectory, partitionNames);
+  return { partitionIndexes, reason, remedy: steps.join('. ') };
+}
+
+function describeLostDirectories(
+  brokerIds: readonly number[],
+  partitionNames: readonly string[],
+): string {
+  const brokerList = formatBrokerList('Broker', brokerIds);
+  const verb = pluralize(brokerIds.length, 'has', 'have');
+  const quantifier = brokerIds.length > 1 && partitionNames.length > 1 ? 'one or more of ' : '';
+  const partitionList = formatTruncatedList(partitionNames, MAX_LISTED_PARTITIONS);
+
+  return (
+    `${brokerList} ${verb} lost the log directory of ${quantifier}${partitionList}, ` +
+    'and no running replica is known to have all records'
+  );
 }
 
 export const formatBrokerList = (label: string, ids: readonly number[]): string =>

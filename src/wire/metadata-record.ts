@@ -47,16 +47,19 @@ export function readMetadataRecord(value: Buffer): MetadataRecord {
   if (frameVersion !== FRAME_VERSION) {
     throw new DecodeError(`metadata record frame version ${frameVersion} is unknown`, 0);
   }
+
   const recordType = reader.uvarint();
   const codecEntry = codecsByRecordType.get(recordType);
   if (codecEntry === undefined) {
     throw new DecodeError(`metadata record type ${recordType} is unknown`, reader.position);
   }
+
   const version = reader.uvarint();
   const { kind, codec } = codecEntry;
   if (version < codec.minVersion || version > codec.maxVersion) {
     throw new DecodeError(`${kind} version ${version} is unknown`, reader.position);
   }
+
   const body = codec.read(reader, version);
   if (reader.remaining > 0) {
     throw new DecodeError(`${reader.remaining} bytes left after ${kind}`, reader.position);
@@ -71,6 +74,7 @@ export function writeMetadataRecord(record: MetadataRecordDraft, version: number
   if (effectiveVersion < codec.minVersion || effectiveVersion > codec.maxVersion) {
     throw new RangeError(`${record.kind} has no version ${effectiveVersion}`);
   }
+
   const writer = new Writer();
   writer.uvarint(FRAME_VERSION);
   writer.uvarint(codec.key);

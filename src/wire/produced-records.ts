@@ -46,6 +46,7 @@ export function checkProducedRecords(
         'must have at least one record batch per partition',
       );
     }
+
     const batch = new RecordBatch(records);
     if (batch.magic !== 2) {
       return buildRejection(
@@ -61,6 +62,7 @@ export function checkProducedRecords(
         `hold a batch of ${size} bytes, less than its header`,
       );
     }
+
     if (apiVersion < 7 && batch.codec > ZSTD) {
       const reason = `compression type ${batch.codec} does not exist`;
       return {
@@ -77,6 +79,7 @@ export function checkProducedRecords(
         'are not allowed to use ZStandard compression',
       );
     }
+
     isFirstBatch = false;
     if (readCompleteBatchSize(records, size) === undefined) return undefined;
     return buildRejection(
@@ -86,6 +89,7 @@ export function checkProducedRecords(
     );
   } catch (error) {
     if (!(error instanceof DecodeError)) throw error;
+
     const message = error.reason;
     return {
       error: ErrorCode.CORRUPT_MESSAGE,

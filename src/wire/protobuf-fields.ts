@@ -60,12 +60,15 @@ export class ProtobufField<Bytes extends Uint8Array = Buffer> {
     if (this.#end - this.#start <= MAX_SAFE_VARINT_BYTES) {
       return decodeVarintAsNumber(this.#message, this.#start, this.#end);
     }
-    return Number(BigInt.asIntN(64, decodeVarintAsBigInt(this.#message, this.#start, this.#end)));
+
+    const unsignedValue = decodeVarintAsBigInt(this.#message, this.#start, this.#end);
+    return Number(BigInt.asIntN(64, unsignedValue));
   }
 
   /** The numbers of a field that contains several, or the only number. */
   get varints(): readonly bigint[] {
     if (this.type !== LENGTH_DELIMITED) this.#assertWireType(VARINT);
+
     const numbers: bigint[] = [];
     const { content } = this;
     for (let start = 0; start < content.length; ) {
@@ -73,6 +76,7 @@ export class ProtobufField<Bytes extends Uint8Array = Buffer> {
       numbers.push(decodeVarintAsBigInt(content, start, end));
       start = end;
     }
+
     return numbers;
   }
 
@@ -95,16 +99,11 @@ export function* readProtobufFields<Bytes extends Uint8Array>(
 ): Generator<ProtobufField<Bytes>> {
   let position = 0;
   while (position < message.length) {
-    const {
-      number: fieldNumber,
-      type: wireType,
-      start,
-      end,
-      next: nextFieldPosition,
-    } = locateField(message, position);
+    const { fieldNumber, wireType, start, end, nextFieldPosition } = locateField(message, position);
     if (wireType === GROUP_END) {
       throw new DecodeError(`field ${fieldNumber} ends a group that has not started`, position);
     }
+
     yield new ProtobufField(fieldNumber, wireType, message, start, end);
     position = nextFieldPosition;
   }
@@ -115,22 +114,21 @@ function locateField(message: Uint8Array, position: number) {
   const tag = decodeVarintAsNumber(message, position, tagEnd);
   const fieldNumber = Math.trunc(tag / 8);
   const wireType = tag % 8;
+
   if (fieldNumber === 0) throw new DecodeError('a field has the number 0', position);
   if (tag > MAX_TAG) {
     throw new DecodeError(`a field has the number ${fieldNumber}, which is too large`, position);
   }
+
   if (wireType === GROUP_START) {
-    return {
-      number: fieldNumber,
-      type: wireType,
-      start: tagEnd,
-      ...findGroupEnd(message, tagEnd, fieldNumber),
-    };
+    const { end, nextFieldPosition } = findGroupEnd(message, tagEnd, fieldNumber);
+    return { fieldNumber, wireType, start: tagEnd, end, nextFieldPosition };
   }
+
   const start = wireType === LENGTH_DELIMITED ? findVarintEnd(message, tagEnd) : tagEnd;
   const end = findFieldEnd(wireType, message, tagEnd, start);
   if (end > message.length) throw new DecodeError(`field ${fieldNumber} is truncated`, position);
-  return { number: fieldNumber, type: wireType, start, end, next: end };
+  return { fieldNumber, wireType, start, end, nextFieldPosition: end };
 }
 
 /**
@@ -152,27 +150,34 @@ function findFieldEnd(
 }
 
 /**
- * Groups can contain groups. `end` is the position of the tag that ends the group, and `next`
- * follows that tag.
+ * Groups can contain groups. `end` is the position of the tag that ends the group, and
+ * `nextFieldPosition` follows that tag.
  */
 function findGroupEnd(
   message: Uint8Array,
   start: number,
   fieldNumber: number,
-): { readonly end: number; readonly next: number } {
+): { readonly end: number; readonly nextFieldPosition: number } {
   const openGroupNumbers = [fieldNumber];
+
   for (let position = start; ; ) {
     const tagEnd = findVarintEnd(message, position);
     const tag = decodeVarintAsNumber(message, position, tagEnd);
     const wireType = tag % 8;
-    if (wireType === GROUP_START) openGroupNumbers.push(Math.trunc(tag / 8));
-    if (wireType === GROUP_END && openGroupNumbers.pop() !== Math.trunc(tag / 8)) {
-      throw new DecodeError(
-        `field ${Math.trunc(tag / 8)} ends a group that has not started`,
-        position,
-      );
+    const innerFieldNumber = Math.trunc(tag / 8);
+
+    if (wireType === GROUP_START) openGroupNumbers.push(innerFieldNumber);
+    if (wireType === GROUP_END) {
+      const innermostGroupNumber = openGroupNumbers.pop();
+      if (innermostGroupNumber !== innerFieldNumber) {
+        throw new DecodeError(
+          `field ${innerFieldNumber} ends a group that has not started`,
+          position,
+        );
+      }
     }
-    if (openGroupNumbers.length === 0) return { end: position, next: tagEnd };
+    if (openGroupNumbers.length === 0) return { end: position, nextFieldPosition: tagEnd };
+
     const contentStart = wireType === LENGTH_DELIMITED ? findVarintEnd(message, tagEnd) : tagEnd;
     position =
       wireType === GROUP_START ? tagEnd : findFieldEnd(wireType, message, tagEnd, contentStart);

@@ -1,5 +1,5 @@
 /**
- * Thrown when a client violates the protocol. Only broker/connection catches this error, and closes
+ * Thrown when a client violates the protocol. Only server/connection catches this error, and closes
  * the connection.
  */
 export class ProtocolViolation extends Error {

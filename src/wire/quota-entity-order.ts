@@ -13,10 +13,9 @@ interface EntityPart {
 export function hashQuotaEntity(entity: readonly EntityPart[]): number {
   let hash = 31;
   for (const { entityType, entityName } of entity) {
-    hash =
-      (hash +
-        (javaStringHash(entityType) ^ (entityName === null ? 0 : javaStringHash(entityName)))) |
-      0;
+    const nameHash = entityName === null ? 0 : javaStringHash(entityName);
+    const partHash = javaStringHash(entityType) ^ nameHash;
+    hash = (hash + partHash) | 0;
   }
   return hash;
 }

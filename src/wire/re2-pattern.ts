@@ -30,10 +30,13 @@ const LARGE_PATTERN_THRESHOLD = 500;
  */
 export function isLargePattern(pattern: string): boolean {
   if (pattern.length > LARGE_PATTERN_THRESHOLD) return true;
-  let size = pattern.length + UNICODE_CLASS_COST * (pattern.split(/\\p/i).length - 1);
+
+  const unicodeClassCount = pattern.split(/\\p/i).length - 1;
+  let size = pattern.length + UNICODE_CLASS_COST * unicodeClassCount;
   for (const [repeatCount] of pattern.matchAll(/\d+(?=\})/g)) {
     size *= Math.max(1, Number(repeatCount));
   }
+
   return size > LARGE_PATTERN_THRESHOLD;
 }
 
@@ -60,6 +63,7 @@ const REPETITION_OPERATORS = new Set(['*', '+', '?']);
  */
 function unescapeNonAscii(pattern: string): string {
   if (!/\\[^\0-\x7F]/u.test(pattern)) return pattern;
+
   const tokens = pattern.match(TOKEN_PATTERN) ?? [];
   return tokens
     .map((token) => (token.startsWith('\\Q') ? token : token.replaceAll(/\\([^\0-\x7F])/gu, '$1')))
@@ -69,6 +73,7 @@ function unescapeNonAscii(pattern: string): string {
 /** Whether the pattern repeats a literal brace, as in `{*`. Apache Kafka's engine refuses this. */
 function hasRepeatedBrace(pattern: string): boolean {
   if (!pattern.includes('{')) return false;
+
   const tokens = pattern.match(TOKEN_PATTERN) ?? [];
   return tokens.some(
     (token, index) => token === '{' && REPETITION_OPERATORS.has(tokens[index + 1] ?? ''),
@@ -77,12 +82,14 @@ function hasRepeatedBrace(pattern: string): boolean {
 
 function compile(pattern: string): Re2Pattern | string {
   re2Module ??= createRequire(import.meta.url)('re2js') as Re2Module;
+
   try {
     const compileResult = re2Module.RE2JS.compile(unescapeNonAscii(pattern));
     return hasRepeatedBrace(pattern) ? 'invalid nested repetition operator' : compileResult;
   } catch (error) {
     // Any other error is not caused by the pattern.
     if (!isError(error) || !error.constructor.name.includes('Syntax')) throw error;
+
     const description = (error as Error & { getDescription(): string }).getDescription();
     return description === 'unexpected )' ? 'regexp/syntax: internal error' : description;
   }

@@ -44,6 +44,7 @@ export class Reader {
     if (size > this.end - start) {
       throw new DecodeError(`${size} bytes wanted, ${this.end - start} left`, start);
     }
+
     this.position = start + size;
     return start;
   }
@@ -93,6 +94,7 @@ export class Reader {
       value |= (byte & 0x7f) << shift;
       if (byte < 0x80) return value >>> 0;
     }
+
     throw new DecodeError('varint longer than 5 bytes', this.position);
   }
 
@@ -113,6 +115,7 @@ export class Reader {
         return BigInt.asIntN(64, (unsignedValue >> 1n) ^ -(unsignedValue & 1n));
       }
     }
+
     throw new DecodeError('varlong longer than 10 bytes', this.position);
   }
 
@@ -140,6 +143,7 @@ export class Reader {
         this.position,
       );
     }
+
     const start = this.#advance(length);
     return this.buffer.toString('utf8', start, start + length);
   }
@@ -207,6 +211,7 @@ export class Reader {
     const start = this.#advance(size);
     const taggedField = { tag, data: this.buffer.subarray(start, start + size) };
     if (collectedTags === undefined) return [taggedField];
+
     collectedTags.push(taggedField);
     return collectedTags;
   }

@@ -67,16 +67,21 @@ export function buildBatch(draft: BatchDraft): Buffer {
   if (firstRecord === undefined) {
     throw new Error(`a batch at offset ${draft.baseOffset} needs at least one record`);
   }
+
   let maxTimestamp = firstRecord.timestamp;
   for (const record of records) {
     if (record.timestamp > maxTimestamp) maxTimestamp = record.timestamp;
   }
+
   const writer = new Writer();
-  let index = 0;
+  let offsetDelta = 0;
   for (const record of records) {
-    encodeRecord(writer, record, index++, record.timestamp - firstRecord.timestamp);
+    encodeRecord(writer, record, offsetDelta, record.timestamp - firstRecord.timestamp);
+    offsetDelta++;
   }
-  return prependHeader(compress(draft.codec ?? 0, writer.concat(), draft.level), draft, {
+
+  const recordSection = compress(draft.codec ?? 0, writer.concat(), draft.level);
+  return prependHeader(recordSection, draft, {
     lastOffsetDelta: records.length - 1,
     count: records.length,
     baseTimestamp: firstRecord.timestamp,
@@ -101,15 +106,18 @@ function prependHeader(
   batch.writeInt32BE(header.partitionLeaderEpoch, layout.PARTITION_LEADER_EPOCH_POSITION);
   batch.writeInt8(2, layout.MAGIC_POSITION);
   batch.writeUInt16BE(encodeAttributes(header, derivedFields), layout.ATTRIBUTES_POSITION);
+
   batch.writeInt32BE(derivedFields.lastOffsetDelta, layout.LAST_OFFSET_DELTA_POSITION);
   writeTimestamp(batch, derivedFields.baseTimestamp, layout.BASE_TIMESTAMP_POSITION);
   writeTimestamp(batch, derivedFields.maxTimestamp, layout.MAX_TIMESTAMP_POSITION);
+
   writeInt64(batch, header.producerId ?? layout.NO_PRODUCER_ID, layout.PRODUCER_ID_POSITION);
   batch.writeInt16BE(
     header.producerEpoch ?? layout.NO_PRODUCER_EPOCH,
     layout.PRODUCER_EPOCH_POSITION,
   );
   batch.writeInt32BE(header.baseSequence ?? layout.NO_SEQUENCE, layout.BASE_SEQUENCE_POSITION);
+
   batch.writeInt32BE(derivedFields.count, layout.RECORD_COUNT_POSITION);
   records.copy(batch, layout.RECORDS_POSITION);
   batch.writeUInt32BE(crc32c(batch, layout.ATTRIBUTES_POSITION), layout.CRC_POSITION);
@@ -133,29 +141,21 @@ function encodeAttributes(header: CallerHeaderFields, derivedFields: DerivedHead
 
 function sizeOfVarint(value: number): number {
   const zigzag = ((value << 1) ^ (value >> 31)) >>> 0;
-  return zigzag < 0x80
-    ? 1
-    : zigzag < 0x4000
-      ? 2
-      : zigzag < 0x20_0000
-        ? 3
-        : zigzag < 0x1000_0000
-          ? 4
-          : 5;
+  if (zigzag < 0x80) return 1;
+  if (zigzag < 0x4000) return 2;
+  if (zigzag < 0x20_0000) return 3;
+  if (zigzag < 0x1000_0000) return 4;
+  return 5;
 }
 
 function sizeOfVarlong(value: number | bigint): number {
   if (typeof value === 'bigint') {
+    const zigzag = BigInt.asUintN(64, (value << 1n) ^ (value >> 63n));
     let bytes = 1;
-    for (
-      let remainingValue = BigInt.asUintN(64, (value << 1n) ^ (value >> 63n)) >> 7n;
-      remainingValue > 0n;
-      remainingValue >>= 7n
-    ) {
-      bytes++;
-    }
+    for (let remainingValue = zigzag >> 7n; remainingValue > 0n; remainingValue >>= 7n) bytes++;
     return bytes;
   }
+
   let remainingValue = value < 0 ? -value - 1 : value;
   let bytes = 1;
   while (remainingValue >= 64) {
@@ -181,11 +181,13 @@ function sizeOfRecordBody(
     sizeOfVarint(offsetDelta) +
     sizeOfBytesField(record.key) +
     sizeOfBytesField(record.value);
+
   size += sizeOfVarint(headers.length);
   for (const { key, value } of headers) {
     const keyBytes = Buffer.byteLength(key);
     size += sizeOfVarint(keyBytes) + keyBytes + sizeOfBytesField(value);
   }
+
   return size;
 }
 
@@ -204,16 +206,17 @@ function writeField(writer: Writer, value: Buffer | null): void {
     writer.varint(-1);
     return;
   }
+
   writer.varint(value.length);
   writer.raw(value);
 }
 
 function writeTimestampDelta(writer: Writer, timestampDelta: number | bigint): void {
-  if (
+  const fitsVarint =
     typeof timestampDelta === 'number' &&
     timestampDelta >= -0x4000_0000 &&
-    timestampDelta < 0x4000_0000
-  ) {
+    timestampDelta < 0x4000_0000;
+  if (fitsVarint) {
     writer.varint(timestampDelta);
   } else {
     writer.varlong(BigInt(timestampDelta));
@@ -233,6 +236,7 @@ export function copyRecordWithTimestampDelta(
   const attributesPosition = findVarintEnd(recordSection, position);
   const offsetDeltaPosition = findVarintEnd(recordSection, attributesPosition + 1);
   const end = attributesPosition + readRecordSize(recordSection, position);
+
   writer.varint(1 + sizeOfVarlong(timestampDelta) + end - offsetDeltaPosition);
   writer.int8(0);
   writeTimestampDelta(writer, timestampDelta);
@@ -264,8 +268,10 @@ export function encodeRecord(
   writer.int8(0);
   writeTimestampDelta(writer, timestampDelta);
   writer.varint(offsetDelta);
+
   writeField(writer, record.key);
   writeField(writer, record.value);
+
   const headers = record.headers ?? [];
   writer.varint(headers.length);
   for (const { key, value } of headers) {

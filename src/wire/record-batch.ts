@@ -111,9 +111,8 @@ export class RecordBatch {
 
   /** The stored checksum. */
   get crc(): number {
-    return this.buffer.readUInt32BE(
-      this.position + (this.magic < 2 ? LEGACY_CRC_POSITION : CRC_POSITION),
-    );
+    const fieldPosition = this.magic < 2 ? LEGACY_CRC_POSITION : CRC_POSITION;
+    return this.buffer.readUInt32BE(this.position + fieldPosition);
   }
 
   get attributes(): number {
@@ -163,10 +162,8 @@ export class RecordBatch {
 
   get maxTimestamp(): number {
     if (this.magic === 0) return NO_TIMESTAMP;
-    return readInt64(
-      this.buffer,
-      this.position + (this.magic === 1 ? LEGACY_TIMESTAMP_POSITION : MAX_TIMESTAMP_POSITION),
-    );
+    const fieldPosition = this.magic === 1 ? LEGACY_TIMESTAMP_POSITION : MAX_TIMESTAMP_POSITION;
+    return readInt64(this.buffer, this.position + fieldPosition);
   }
 
   get producerId(): number {
@@ -207,9 +204,8 @@ export class RecordBatch {
 
   /** Whether the size covers the header and the checksum is right. */
   get isValid(): boolean {
-    return (
-      (this.magic < 2 || this.sizeInBytes >= RECORDS_POSITION) && this.crc === this.computeCrc()
-    );
+    const hasCompleteHeader = this.magic < 2 || this.sizeInBytes >= RECORDS_POSITION;
+    return hasCompleteHeader && this.crc === this.computeCrc();
   }
 
   setBaseOffset(offset: number): void {
@@ -224,10 +220,12 @@ export class RecordBatch {
   /** Recomputes the checksum, unless neither field changes. Only for magic 2. */
   setMaxTimestamp(type: TimestampType, timestamp: number): void {
     if (this.timestampType === type && this.maxTimestamp === timestamp) return;
+
     const attributes =
       type === 'LogAppendTime'
         ? this.attributes | TIMESTAMP_TYPE_BIT
         : this.attributes & ~TIMESTAMP_TYPE_BIT;
+
     this.buffer.writeUInt16BE(attributes & 0x7f, this.position + ATTRIBUTES_POSITION);
     writeInt64(this.buffer, timestamp, this.position + MAX_TIMESTAMP_POSITION);
     this.buffer.writeUInt32BE(this.computeCrc(), this.position + CRC_POSITION);
@@ -251,36 +249,49 @@ export function readCompleteBatchSize(
       position,
     );
   }
+
   if (end - position < HEADER_SIZE_UP_TO_MAGIC) return undefined;
   const magic = bytes.readInt8(position + MAGIC_POSITION);
   if (magic < 0 || magic > 2) {
     throw new DecodeError(`Invalid magic found in record: ${magic}`, position);
   }
+
   const size = LOG_OVERHEAD + length;
   return size <= end - position ? size : undefined;
+}
+
+/** For magic 0 and 1, the header includes the lengths of the key and the value. */
+function getHeaderBytes(magic: number): number {
+  if (magic === 2) return RECORDS_POSITION;
+  return magic === 1 ? 34 : 26;
 }
 
 /** Throws DecodeError if a batch is truncated, invalid or smaller than its header. */
 export function parseBatches(bytes: Buffer): RecordBatch[] {
   const batches: RecordBatch[] = [];
   let position = 0;
+
   while (position < bytes.length) {
     const size = readCompleteBatchSize(bytes, position);
     if (size === undefined) {
       throw new DecodeError(`torn record batch, ${bytes.length - position} bytes left`, position);
     }
+
     const batch = new RecordBatch(bytes, position);
-    const headerBytes = batch.magic === 2 ? RECORDS_POSITION : batch.magic === 1 ? 34 : 26;
+    const headerBytes = getHeaderBytes(batch.magic);
     if (size < headerBytes) {
       throw new DecodeError(
         `record batch of ${size} bytes, less than its header of ${headerBytes}`,
         position,
       );
     }
+
+    // Usually there is one batch, and a literal takes less memory than an array that `push` grows.
     if (size === bytes.length) return [batch];
     batches.push(batch);
     position += size;
   }
+
   return batches;
 }
 
@@ -290,12 +301,11 @@ export function parseBatches(bytes: Buffer): RecordBatch[] {
  */
 export function trimIncompleteBatch(bytes: Buffer): Buffer {
   let end = 0;
-  for (
-    let size = readCompleteBatchSize(bytes, 0);
-    size !== undefined;
-    size = readCompleteBatchSize(bytes, end)
-  ) {
+  let size = readCompleteBatchSize(bytes, end);
+  while (size !== undefined) {
     end += size;
+    size = readCompleteBatchSize(bytes, end);
   }
+
   return bytes.subarray(0, end);
 }

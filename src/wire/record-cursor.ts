@@ -83,6 +83,7 @@ export class RecordCursor {
   next(): void {
     this.#readLimit = this.#end;
     this.position = this.#readPosition;
+
     const size = this.#readVarint();
     const start = this.#readPosition;
     if (size < 0 || size > this.#maxBodyBytes) {
@@ -91,21 +92,27 @@ export class RecordCursor {
         start,
       );
     }
+
     if (this.#readMode === 'whole') {
       if (size > this.#end - start) {
         throw new DecodeError(`record of ${size} bytes, ${this.#end - start} left`, start);
       }
       this.#readLimit = start + size;
     }
+
+    // The attributes of a record are unused.
     this.#skip(1);
     this.timestampDelta = this.#readVarlong();
     this.offsetDelta = this.#readVarint();
+
     this.keyLength = this.#readVarint();
     this.keyPosition = this.#readPosition;
     this.#skip(this.keyLength);
+
     this.valueLength = this.#readVarint();
     this.valuePosition = this.#readPosition;
     this.#skip(this.valueLength);
+
     this.#skipHeaders();
     if (this.#readMode === 'whole' && this.#readPosition !== this.#readLimit) {
       throw new DecodeError(
@@ -124,6 +131,7 @@ export class RecordCursor {
         this.#readPosition,
       );
     }
+
     this.headerCount = count;
     this.headersPosition = this.#readPosition;
     for (let i = 0; i < count; i++) {
@@ -141,20 +149,17 @@ export class RecordCursor {
     const headers: { key: string; value: Buffer | null }[] = [];
     const savedPosition = this.#readPosition;
     this.#readPosition = this.headersPosition;
+
     for (let i = 0; i < this.headerCount; i++) {
       const keyLength = this.#readVarint();
       const key = this.#bytes.toString('utf8', this.#readPosition, this.#readPosition + keyLength);
       this.#readPosition += keyLength;
+
       const valueLength = this.#readVarint();
-      headers.push({
-        key,
-        value:
-          valueLength < 0
-            ? null
-            : this.#bytes.subarray(this.#readPosition, this.#readPosition + valueLength),
-      });
+      headers.push({ key, value: this.#peekNullableBytes(valueLength) });
       if (valueLength > 0) this.#readPosition += valueLength;
     }
+
     this.#readPosition = savedPosition;
     return headers;
   }
@@ -164,21 +169,19 @@ export class RecordCursor {
     let headerValue: Buffer | null | undefined;
     const savedPosition = this.#readPosition;
     this.#readPosition = this.headersPosition;
+
     for (let i = 0; i < this.headerCount; i++) {
       const keyLength = this.#readVarint();
       const isMatch =
         keyLength === key.length &&
         key.compare(this.#bytes, this.#readPosition, this.#readPosition + keyLength) === 0;
       this.#readPosition += keyLength;
+
       const valueLength = this.#readVarint();
-      if (isMatch) {
-        headerValue =
-          valueLength < 0
-            ? null
-            : this.#bytes.subarray(this.#readPosition, this.#readPosition + valueLength);
-      }
+      if (isMatch) headerValue = this.#peekNullableBytes(valueLength);
       if (valueLength > 0) this.#readPosition += valueLength;
     }
+
     this.#readPosition = savedPosition;
     return headerValue;
   }
@@ -186,9 +189,15 @@ export class RecordCursor {
   /** Exact timestamp delta of the current record. Needed only if `timestampDelta` is rounded. */
   readExactTimestampDelta(): bigint {
     const reader = new Reader(this.#bytes, this.position, this.#end);
+    // Skip the size and the attributes.
     reader.varint();
     reader.int8();
     return reader.varlong();
+  }
+
+  #peekNullableBytes(length: number): Buffer | null {
+    if (length < 0) return null;
+    return this.#bytes.subarray(this.#readPosition, this.#readPosition + length);
   }
 
   #skip(length: number): void {
@@ -199,6 +208,7 @@ export class RecordCursor {
         this.#readPosition,
       );
     }
+
     this.#readPosition += length;
   }
 
@@ -214,26 +224,31 @@ export class RecordCursor {
     const readPosition = this.#readPosition;
     const bytes = this.#bytes;
     if (this.#readLimit - readPosition < 2) return this.#readVarintSlow();
+
     const firstByte = bytes[readPosition] as number;
     if (firstByte < 0x80) {
       this.#readPosition = readPosition + 1;
       return (firstByte >>> 1) ^ -(firstByte & 1);
     }
+
     const secondByte = bytes[readPosition + 1] as number;
     if (secondByte >= 0x80) return this.#readVarintSlow();
     this.#readPosition = readPosition + 2;
-    return (((firstByte & 0x7f) | (secondByte << 7)) >>> 1) ^ -(firstByte & 1);
+    const zigzag = (firstByte & 0x7f) | (secondByte << 7);
+    return (zigzag >>> 1) ^ -(firstByte & 1);
   }
 
   #readVarintSlow(): number {
     let byte = this.#readByte();
     if (byte < 0x80) return (byte >>> 1) ^ -(byte & 1);
+
     let value = byte & 0x7f;
     for (let shift = 7; shift < 35; shift += 7) {
       byte = this.#readByte();
       value |= (byte & 0x7f) << shift;
       if (byte < 0x80) return (value >>> 1) ^ -(value & 1);
     }
+
     throw new DecodeError('varint longer than 5 bytes', this.#readPosition);
   }
 
@@ -246,12 +261,15 @@ export class RecordCursor {
       lowBits |= (byte & 0x7f) << shift;
       if (byte < 0x80) return (lowBits >>> 1) ^ -(lowBits & 1);
     }
+
+    // Bitwise operators have only 32 bits, so the higher bits are added up separately.
     let highBits = 0;
     for (; shift < 63; shift += 7) {
       byte = this.#readByte();
       highBits += (byte & 0x7f) * 2 ** (shift - 28);
       if (byte < 0x80) return decodeZigzag(lowBits, highBits);
     }
+
     byte = this.#readByte();
     if (byte >= 0x80) throw new DecodeError('varlong longer than 10 bytes', this.#readPosition);
     return decodeZigzag(lowBits, highBits + (byte & 1) * 2 ** 35);
@@ -259,7 +277,8 @@ export class RecordCursor {
 }
 
 /**
- * Decodes the zigzag value `low + rest * 2^28`. The result is a number, so only 53 bits are exact.
+ * Decodes the zigzag value `lowBits + highBits * 2^28`. The result is a number, so only 53 bits are
+ * exact.
  */
 function decodeZigzag(lowBits: number, highBits: number): number {
   const magnitude = highBits * 2 ** 27 + (lowBits >>> 1);

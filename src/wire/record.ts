@@ -47,9 +47,8 @@ export function decodeBatchRecords(
   maxBytes = DEFAULT_MAX_DECOMPRESSED_BYTES,
 ): KafkaRecord[] {
   if (batch.magic < 2) return decodeLegacyRecords(batch, maxBytes);
-  return batch.count === 0
-    ? []
-    : decodeRecordSection(batch, decompressRecordSection(batch, maxBytes));
+  if (batch.count === 0) return [];
+  return decodeRecordSection(batch, decompressRecordSection(batch, maxBytes));
 }
 
 /**
@@ -62,10 +61,10 @@ export function* iterateBatchRecords(
   recordSection?: Buffer,
 ): Generator<KafkaRecord> {
   if (batch.magic < 2 || batch.count === 0) return yield* decodeBatchRecords(batch);
-  const readNextRecord = createRecordReader(
-    batch,
-    recordSection ?? decompressRecordSection(batch, DEFAULT_MAX_DECOMPRESSED_BYTES),
-  );
+
+  const recordBytes =
+    recordSection ?? decompressRecordSection(batch, DEFAULT_MAX_DECOMPRESSED_BYTES);
+  const readNextRecord = createRecordReader(batch, recordBytes);
   for (let record = readNextRecord(); record !== undefined; record = readNextRecord()) yield record;
 }
 
@@ -86,10 +85,12 @@ function createRecordReader(
 ): () => KafkaRecord | undefined {
   const { count, baseOffset, baseTimestamp } = batch;
   if (count < 0) throw new DecodeError(`record count ${count}`, batch.position);
+
   const cursor = new RecordCursor();
   cursor.open(recordSection);
   const appendTime = batch.timestampType === 'LogAppendTime' ? batch.maxTimestamp : undefined;
   let remainingCount = count;
+
   return () => {
     if (remainingCount === 0) {
       if (cursor.isAtEnd) return undefined;
@@ -98,6 +99,7 @@ function createRecordReader(
         batch.position,
       );
     }
+
     remainingCount--;
     cursor.next();
     return {

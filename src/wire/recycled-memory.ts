@@ -15,7 +15,7 @@
 const MIN_SIZE_LOG2 = 13;
 const MAX_SIZE_LOG2 = 24;
 /**
- * Limit for released memory. Above it, the garbage collector gets pieces of the least recently
+ * Limit for released memory. Above it, the garbage collector gets blocks of the least recently
  * requested size.
  */
 const MAX_FREE_BYTES = 64 * 1024 * 1024;
@@ -23,9 +23,9 @@ const MAX_FREE_BYTES = 64 * 1024 * 1024;
 export const MIN_SHARED_VIEW_BYTES = 2048;
 
 /**
- * A request for at least this size may reuse a piece of up to eight times the size. Smaller pieces
+ * A request for at least this size may reuse a block of up to eight times the size. Smaller blocks
  * must fit exactly, since they may be in use for a long time (cached log ends). V8 also allocates
- * larger pieces as separate memory mappings.
+ * larger blocks as separate memory mappings.
  */
 const LARGE_SIZE_LOG2 = 18;
 const MAX_OVERSIZE_CLASSES = 3;
@@ -67,30 +67,36 @@ let shouldPoisonReleased = false;
 
 /** Returns uninitialized memory of `size` bytes. The caller is its only user. */
 export function allocatePooledBuffer(size: number): Buffer {
-  const sizeClass = size <= 1 << MIN_SIZE_LOG2 ? 0 : 32 - Math.clz32(size - 1) - MIN_SIZE_LOG2;
+  const sizeLog2 = size <= 1 << MIN_SIZE_LOG2 ? MIN_SIZE_LOG2 : 32 - Math.clz32(size - 1);
+  const sizeClass = sizeLog2 - MIN_SIZE_LOG2;
   const requestedClass = sizeClasses[sizeClass];
   if (requestedClass === undefined) return Buffer.allocUnsafeSlow(size);
-  requestedClass.lastRequestNumber = ++requestCount;
+
+  requestCount++;
+  requestedClass.lastRequestNumber = requestCount;
+
   let block = takeFreeBlock(sizeClass);
   if (block === undefined) {
-    block = { bytes: allocateBlockMemory(sizeClass + MIN_SIZE_LOG2), sizeClass, referenceCount: 1 };
+    block = { bytes: allocateBlockMemory(sizeLog2), sizeClass, referenceCount: 1 };
     blockByArrayBuffer.set(block.bytes.buffer, block);
   } else {
     block.referenceCount = 1;
     freeBytes -= block.bytes.length;
   }
+
   return size === block.bytes.length ? block.bytes : block.bytes.subarray(0, size);
 }
 
 /**
- * Allocates large pieces as WebAssembly memory, which goes back to the operating system once it is
+ * Allocates large blocks as WebAssembly memory, which goes back to the operating system once it is
  * collected. Memory from malloc does not always go back: glibc keeps freed memory for itself, and
- * the larger the freed pieces, the more it keeps. In the end that can be more than the memory in
+ * the larger the freed blocks, the more it keeps. In the end that can be more than the memory in
  * use.
  */
 function allocateBlockMemory(sizeLog2: number): Buffer {
   const size = 1 << sizeLog2;
   if (sizeLog2 < LARGE_SIZE_LOG2 || !canUseWasmMemory) return Buffer.allocUnsafeSlow(size);
+
   const pages = size / PAGE_BYTES;
   try {
     return Buffer.from(new WebAssembly.Memory({ initial: pages, maximum: pages }).buffer);
@@ -102,14 +108,16 @@ function allocateBlockMemory(sizeLog2: number): Buffer {
   }
 }
 
-/** Prefers larger pieces over new memory, which has to be paged in and garbage-collected. */
+/** Prefers larger blocks over new memory, which has to be paged in and garbage-collected. */
 function takeFreeBlock(sizeClass: number): PooledBlock | undefined {
-  const maxSizeClass =
-    sizeClass + (sizeClass + MIN_SIZE_LOG2 < LARGE_SIZE_LOG2 ? 0 : MAX_OVERSIZE_CLASSES);
+  const mustFitExactly = sizeClass + MIN_SIZE_LOG2 < LARGE_SIZE_LOG2;
+  const maxSizeClass = mustFitExactly ? sizeClass : sizeClass + MAX_OVERSIZE_CLASSES;
+
   for (let i = sizeClass; i <= maxSizeClass; i++) {
     const block = sizeClasses[i]?.freeBlocks.pop();
     if (block !== undefined) return block;
   }
+
   return undefined;
 }
 
@@ -123,6 +131,7 @@ export function retainBuffer(view: Buffer): void {
   if (block.referenceCount === 0) {
     throw new Error(`memory of ${block.bytes.length} bytes is to be used after it was released`);
   }
+
   block.referenceCount++;
 }
 
@@ -134,8 +143,10 @@ export function releaseBuffer(view: Buffer): void {
       `memory of ${block.bytes.length} bytes was released more often than it was used`,
     );
   }
+
   block.referenceCount--;
   if (block.referenceCount > 0) return;
+
   if (shouldPoisonReleased) block.bytes.fill(POISON_BYTE);
   freeBytes += block.bytes.length;
   sizeClasses[block.sizeClass]?.freeBlocks.push(block);
@@ -147,18 +158,18 @@ export function setPoisonReleasedBuffers(isEnabled: boolean): void {
   shouldPoisonReleased = isEnabled;
 }
 
-/** Drops a piece of the least recently requested size. */
+/** Drops a block of the least recently requested size. */
 function evictFreeBlock(): void {
   let leastRecentClass: SizeClass | undefined;
   for (const sizeClass of sizeClasses) {
-    if (
-      sizeClass.freeBlocks.length > 0 &&
-      (leastRecentClass === undefined ||
-        sizeClass.lastRequestNumber < leastRecentClass.lastRequestNumber)
-    ) {
-      leastRecentClass = sizeClass;
-    }
+    if (sizeClass.freeBlocks.length === 0) continue;
+
+    const isLessRecent =
+      leastRecentClass === undefined ||
+      sizeClass.lastRequestNumber < leastRecentClass.lastRequestNumber;
+    if (isLessRecent) leastRecentClass = sizeClass;
   }
+
   const evictedBlock = leastRecentClass?.freeBlocks.pop();
   if (evictedBlock === undefined) {
     throw new Error(`${freeBytes} bytes are kept, and no piece has them`);

@@ -59,23 +59,25 @@ export function extractErrorReason(errorMessage: string | null | undefined): str
   const trimmedMessage = errorMessage?.replace(/\.\s*$/, '') ?? '';
   const [dump, permission] = REQUEST_DUMP_PATTERN.exec(trimmedMessage) ?? [];
   if (dump === undefined) return trimmedMessage;
+
   return permission === undefined
     ? 'ACLs do not allow it'
     : `it needs the permission ${permission} on the cluster`;
 }
 
 /** Returns NONE for everything but a Refusal with a protocol error. */
-export const errorCodeOf = (error: unknown): number =>
-  (error instanceof Refusal ? error.error?.errorCode : undefined) ?? ErrorCode.NONE;
+export function errorCodeOf(error: unknown): number {
+  if (!(error instanceof Refusal)) return ErrorCode.NONE;
+  return error.error?.errorCode ?? ErrorCode.NONE;
+}
 
 /**
  * The error that a broker has answered with. A broker that is unavailable or unknown has not
  * answered: the error code only tells whether to retry, and the message of the Refusal names the
  * cause.
  */
-export const getBrokerResponseError = (error: unknown): ProtocolError | undefined =>
-  error instanceof Refusal &&
-  error.kind !== 'unavailable' &&
-  error.error?.errorCode !== ErrorCode.NETWORK_EXCEPTION
-    ? error.error
-    : undefined;
+export function getBrokerResponseError(error: unknown): ProtocolError | undefined {
+  if (!(error instanceof Refusal) || error.kind === 'unavailable') return undefined;
+  if (error.error?.errorCode === ErrorCode.NETWORK_EXCEPTION) return undefined;
+  return error.error;
+}

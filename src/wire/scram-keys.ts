@@ -18,6 +18,7 @@ export function deriveScramKeys(hashAlgorithm: string, saltedPassword: Buffer): 
   const { createHash, createHmac } = createRequire(import.meta.url)('node:crypto') as typeof Crypto;
   const computeHmac = (text: string): Buffer =>
     createHmac(hashAlgorithm, saltedPassword).update(text).digest();
+
   return {
     storedKey: createHash(hashAlgorithm).update(computeHmac('Client Key')).digest(),
     serverKey: computeHmac('Server Key'),

@@ -27,6 +27,7 @@ const loadCrypto = (): typeof Crypto =>
 export function computeTokenHmac(token: Token, secretKey: string): Buffer {
   const cachedEntry = cachedHmacByToken.get(token);
   if (cachedEntry?.secretKey === secretKey) return cachedEntry.hmac;
+
   const hmac = loadCrypto().createHmac('sha512', secretKey).update(token.tokenId).digest();
   cachedHmacByToken.set(token, { secretKey, hmac });
   return hmac;

@@ -22,10 +22,12 @@ export function decodeUuid(buffer: Buffer, position = 0): string {
   const word1 = buffer.readInt32LE(position + 4);
   const word2 = buffer.readInt32LE(position + 8);
   const word3 = buffer.readInt32LE(position + 12);
+
   const { words, text } = lastDecodedUuid;
   if (word0 === words[0] && word1 === words[1] && word2 === words[2] && word3 === words[3]) {
     return text;
   }
+
   lastDecodedUuid = {
     words: [word0, word1, word2, word3],
     text: buffer.toString('base64url', position, position + 16),
@@ -62,6 +64,7 @@ interface RandomByteSource {
 
 function generateVersion4Bytes(random: RandomByteSource): Buffer {
   const bytes = random.bytes(16);
+  // Byte 6 holds the version, and byte 8 the variant (RFC 4122).
   bytes.writeUInt8((bytes.readUInt8(6) & 0x0f) | 0x40, 6);
   bytes.writeUInt8((bytes.readUInt8(8) & 0x3f) | 0x80, 8);
   return bytes;

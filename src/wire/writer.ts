@@ -52,6 +52,7 @@ export class Writer {
     if (this.#finishedChunks.length === 0 && this.#writePosition > 0) {
       return [this.#block.subarray(0, this.#writePosition)];
     }
+
     this.#finishPendingChunk();
     return this.#finishedChunks;
   }
@@ -84,6 +85,7 @@ export class Writer {
     const pendingBytes = this.#writePosition - this.#pendingStart;
     const block = Buffer.allocUnsafe(Math.max(this.#block.length * 2, pendingBytes + size));
     this.#block.copy(block, 0, this.#pendingStart, this.#writePosition);
+
     this.#block = block;
     this.#pendingStart = 0;
     this.#writePosition = pendingBytes + size;
@@ -132,6 +134,7 @@ export class Writer {
       this.#block.writeBigInt64BE(value, position);
       return;
     }
+
     if (!Number.isSafeInteger(value)) throw new RangeError(`${value} is not a safe integer`);
     this.#block.writeInt32BE(Math.floor(value / 0x1_0000_0000), position);
     this.#block.writeUInt32BE(value >>> 0, position + 4);
@@ -154,6 +157,7 @@ export class Writer {
       this.#block[position] = (remainingBits & 0x7f) | 0x80;
       remainingBits >>>= 7;
     }
+
     const position = this.#reserve(1);
     this.#block[position] = remainingBits;
   }
@@ -165,10 +169,11 @@ export class Writer {
   varlong(value: bigint): void {
     let remainingBits = BigInt.asUintN(64, (value << 1n) ^ (value >> 63n));
     while (remainingBits > 0x7fn) {
-      this.bool(false);
-      this.#block[this.#writePosition - 1] = Number(remainingBits & 0x7fn) | 0x80;
+      const position = this.#reserve(1);
+      this.#block[position] = Number(remainingBits & 0x7fn) | 0x80;
       remainingBits >>= 7n;
     }
+
     const position = this.#reserve(1);
     this.#block[position] = Number(remainingBits);
   }
@@ -186,6 +191,7 @@ export class Writer {
 
   compactString(value: string): void {
     if (value.length <= MAX_SHORT_STRING_LENGTH && this.#tryWriteShortAsciiString(value)) return;
+
     const size = measureStringBytes(value);
     this.uvarint(size + 1);
     this.#writeUtf8(value, size);
@@ -196,6 +202,7 @@ export class Writer {
     const { length } = value;
     const position = this.#reserve(1 + length);
     this.#block[position] = length + 1;
+
     for (let index = 0; index < length; index++) {
       const code = value.charCodeAt(index);
       if (code > 0x7f) {
@@ -204,6 +211,7 @@ export class Writer {
       }
       this.#block[position + 1 + index] = code;
     }
+
     return true;
   }
 
@@ -240,12 +248,16 @@ export class Writer {
   /** Bytes without a length. */
   raw(value: Bytes): void {
     if (!Buffer.isBuffer(value)) {
-      if ('hold' in value) {
+      const isFileRange = 'hold' in value;
+      if (isFileRange) {
         this.#appendWithoutCopy(value);
       } else {
         for (const part of value) this.raw(part);
       }
-    } else if (value.length >= MIN_ZERO_COPY_BYTES) {
+      return;
+    }
+
+    if (value.length >= MIN_ZERO_COPY_BYTES) {
       this.#appendWithoutCopy(value);
     } else {
       const position = this.#reserve(value.length);
@@ -294,11 +306,12 @@ export class Writer {
     if (this.#writePosition - this.#pendingStart < size) {
       throw new Error(`a tagged field of ${size} bytes holds a passed-on view`);
     }
-    const sizePrefixBytes =
-      size < 0x80 ? 1 : size < 0x4000 ? 2 : size < 0x20_0000 ? 3 : size < 0x1000_0000 ? 4 : 5;
+
+    const sizePrefixBytes = sizeOfUnsignedVarint(size);
     this.#reserve(sizePrefixBytes);
     const dataStart = this.#writePosition - sizePrefixBytes - size;
     this.#block.copyWithin(dataStart + sizePrefixBytes, dataStart, dataStart + size);
+
     const end = this.#writePosition;
     this.#writePosition = dataStart;
     this.uvarint(size);
@@ -311,6 +324,7 @@ export class Writer {
    */
   unknownTags(tags: readonly UnknownTag[] | undefined, previousTag: number, nextTag: number): void {
     if (tags === undefined) return;
+
     for (const { tag, data } of tags) {
       if (tag <= previousTag || tag >= nextTag) continue;
       this.uvarint(tag);
@@ -318,6 +332,14 @@ export class Writer {
       this.raw(data);
     }
   }
+}
+
+function sizeOfUnsignedVarint(value: number): number {
+  if (value < 0x80) return 1;
+  if (value < 0x4000) return 2;
+  if (value < 0x20_0000) return 3;
+  if (value < 0x1000_0000) return 4;
+  return 5;
 }
 
 function byteLength(value: Bytes): number {

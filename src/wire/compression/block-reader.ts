@@ -27,23 +27,25 @@ const MAX_GROWTH_BYTES = 256 * 1024 * 1024;
 export const SLACK_BYTES = 16;
 
 /**
- * `code`: a WebAssembly module. The result is a view into its memory, and is copied unless it is
- * transient.
+ * `wasmBytes`: a WebAssembly module. The result is a view into its memory, and is copied unless it
+ * is transient.
  */
 export function createWasmDecoderRunner<T extends WasmDecoder>(
   wasmBytes: Buffer,
 ): (decompress: (decoder: T) => Buffer, isTransient: boolean) => Buffer {
   let wasmModule: object | undefined;
   let cachedDecoder: T | undefined;
+
   return (decompress, isTransient) => {
     wasmModule ??= new WebAssembly.Module(wasmBytes);
     const decoder = cachedDecoder ?? (instantiateDecoder(wasmModule) as T);
+
     try {
       const decompressed = decompress(decoder);
       return isTransient ? decompressed : Buffer.from(decompressed);
     } finally {
-      cachedDecoder =
-        decoder.memory.buffer.byteLength > MAX_CACHED_MEMORY_BYTES ? undefined : decoder;
+      const hasGrownLarge = decoder.memory.buffer.byteLength > MAX_CACHED_MEMORY_BYTES;
+      cachedDecoder = hasGrownLarge ? undefined : decoder;
     }
   };
 }
@@ -55,15 +57,13 @@ function instantiateDecoder(wasmModule: object): WasmDecoder {
     const hint = 'raise the limit of ulimit -v, or start Node.js with --disable-wasm-trap-handler';
     throw new Error(
       `lz4 and zstd batches cannot be decompressed, because WebAssembly needs 10 GB of address space: ${hint}`,
-      {
-        cause,
-      },
+      { cause },
     );
   }
 }
 
 /**
- * The instance's memory, grown to at least `bytes` plus slack. Growing it invalidates earlier
+ * The instance's memory, grown to at least `minBytes` plus slack. Growing it invalidates earlier
  * views.
  */
 export function ensureDecoderMemory({ memory }: WasmDecoder, minBytes: number): Buffer {
@@ -73,6 +73,7 @@ export function ensureDecoderMemory({ memory }: WasmDecoder, minBytes: number): 
     byteLength < MAX_CACHED_MEMORY_BYTES
       ? missingBytes
       : Math.max(missingBytes, Math.min(byteLength, MAX_GROWTH_BYTES));
+
   if (missingBytes > 0) memory.grow(Math.ceil(growthBytes / PAGE_BYTES));
   return Buffer.from(memory.buffer);
 }

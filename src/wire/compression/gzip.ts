@@ -20,6 +20,7 @@ const createTooLargeError = (maxBytes: number): Error =>
 
 export function gunzip(data: Buffer, maxBytes: number): Buffer {
   const chunkSize = Math.min(MAX_CHUNK_BYTES, Math.max(MIN_CHUNK_BYTES, data.length * 4));
+
   let decompressed: Buffer;
   try {
     // Node does not accept a limit of 0.
@@ -33,6 +34,7 @@ export function gunzip(data: Buffer, maxBytes: number): Buffer {
     }
     throw new DecodeError(`gzip: ${getErrorMessage(cause)}`, 0);
   }
+
   if (decompressed.length > maxBytes) throw createTooLargeError(maxBytes);
   return decompressed;
 }

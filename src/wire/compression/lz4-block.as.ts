@@ -49,9 +49,13 @@ export function unpackBlock(
 ): usize {
   let inputPosition = start;
   let outputPosition = outputStart;
+
   while (true) {
     if (inputPosition >= end) return failAt(inputPosition);
+    // The high half of the token is the length of the literals, the low half that of the match. A
+    // half of 15 continues in further bytes.
     const token: usize = load<u8>(inputPosition++);
+
     let literalLength = token >> 4;
     if (
       literalLength < 15 &&
@@ -71,6 +75,7 @@ export function unpackBlock(
           literalLength += byte;
         } while (byte == 255);
       }
+
       if (literalLength > end - inputPosition || literalLength > outputLimit - outputPosition) {
         return failAt(inputPosition);
       }
@@ -78,14 +83,17 @@ export function unpackBlock(
         inputPosition + literalLength + MIN_INPUT_AFTER_LITERALS > end ||
         outputPosition + literalLength + MIN_OUTPUT_AFTER_LITERALS > outputLimit;
       if (isLast && inputPosition + literalLength != end) return failAt(inputPosition);
+
       memory.copy(outputPosition, inputPosition, literalLength);
       inputPosition += literalLength;
       outputPosition += literalLength;
       if (isLast) return outputPosition;
     }
+
     const offset: usize = load<u16>(inputPosition);
     inputPosition += 2;
     if (offset > outputPosition - outputStart) return failAt(inputPosition);
+
     let matchLength = (token & 15) + 4;
     if (matchLength == 19) {
       let byte: usize;
@@ -95,9 +103,11 @@ export function unpackBlock(
         matchLength += byte;
       } while (byte == 255);
     }
+
     if (matchLength + MIN_OUTPUT_AFTER_MATCH > outputLimit - outputPosition) {
       return failAt(inputPosition);
     }
+
     if (offset == 0) memory.fill(outputPosition, 0, matchLength);
     else copyMatch(outputPosition, offset, matchLength);
     outputPosition += matchLength;

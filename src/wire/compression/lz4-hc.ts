@@ -63,7 +63,7 @@ const createWorkspace = () => ({
   costs: new Int32Array(HC_BLOCK_BYTES + 1),
   /** Large enough for a block that does not compress. */
   compressed: Buffer.alloc(HC_BLOCK_BYTES + Math.ceil(HC_BLOCK_BYTES / 255) + 16),
-  /** Remaining budget, see WORK_PER_POSITION. */
+  /** Remaining budget, see WORK_BUDGET_PER_POSITION. */
   workLeft: 0,
 });
 
@@ -76,11 +76,14 @@ export function compressBlockHc(data: Buffer, level: number): Buffer {
   if (data.length > HC_BLOCK_BYTES) {
     throw new Error(`lz4: a block of ${data.length} bytes, more than ${HC_BLOCK_BYTES}`);
   }
+
   sharedWorkspace ??= createWorkspace();
   buildHashChains(data, sharedWorkspace);
   findMatches(data, sharedWorkspace, Math.min(MAX_CANDIDATES, 2 ** (level - 1)));
   chooseCheapestMatches(data.length, sharedWorkspace);
-  return Buffer.from(sharedWorkspace.compressed.subarray(0, writeBlock(data, sharedWorkspace)));
+
+  const compressedSize = writeBlock(data, sharedWorkspace);
+  return Buffer.from(sharedWorkspace.compressed.subarray(0, compressedSize));
 }
 
 function buildHashChains(
@@ -102,10 +105,13 @@ function findMatches(data: Buffer, workspace: Workspace, maxCandidates: number):
   const lastStart = data.length - NO_MATCH_TAIL_BYTES;
   let length = 0;
   let distance = 0;
+
   lengths.fill(0, 0, data.length);
   workspace.workLeft = 0;
+
   for (let position = 0; position <= lastStart; position++) {
     workspace.workLeft += WORK_BUDGET_PER_POSITION;
+
     // The match of the previous position continues here.
     if (length > 0) length--;
     if (length < SUFFICIENT_MATCH_LENGTH) {
@@ -123,6 +129,7 @@ function findMatches(data: Buffer, workspace: Workspace, maxCandidates: number):
         length = measureMatchLength(data, matchPosition, position, end);
       }
     }
+
     if (length < MIN_MATCH) length = 0;
     lengths[position] = length;
     distances[position] = distance;
@@ -143,9 +150,9 @@ function measureMatchLength(
 }
 
 /**
- * The earlier position with the longest match for the bytes at `at`; -1 when no match is longer
- * than `lengthToBeat`. A match that is longer than `bestLength` contains every group of four bytes
- * within that length. So the search follows the chain of the rarest group, which begins
+ * The earlier position with the longest match for the bytes at `position`; -1 when no match is
+ * longer than `lengthToBeat`. A match that is longer than `bestLength` contains every group of four
+ * bytes within that length. So the search follows the chain of the rarest group, which begins
  * `chainOffset` bytes after the start of the match.
  */
 function findLongestMatch(
@@ -163,30 +170,32 @@ function findLongestMatch(
   let candidate = position;
   let chainOffset = findRarestSequenceOffset(chainDistances, position, bestLength + 1 - MIN_MATCH);
   let remainingBudget = maxCandidates;
+
   for (; remainingBudget > 0 && bestLength < sufficientLength; remainingBudget--) {
     const step = chainDistances[candidate + chainOffset] as number;
     candidate -= step;
     if (step === 0 || candidate < 0) break;
-    if (
-      data[candidate + bestLength] !== data[position + bestLength] ||
-      data[candidate] !== data[position]
-    ) {
-      continue;
-    }
+
+    // Two bytes rule out most candidates: a longer match has to agree in both.
+    if (data[candidate + bestLength] !== data[position + bestLength]) continue;
+    if (data[candidate] !== data[position]) continue;
+
     const length = measureMatchLength(data, candidate, position, position + sufficientLength);
     remainingBudget -= Math.floor(length / COMPARED_BYTES_PER_WORK_UNIT);
     if (length <= bestLength) continue;
+
     bestLength = length;
     bestPosition = candidate;
     chainOffset = findRarestSequenceOffset(chainDistances, candidate, length - MIN_MATCH);
   }
+
   workspace.workLeft -= maxCandidates - remainingBudget;
   return bestPosition;
 }
 
 /**
  * Finds the four bytes whose previous occurrence is farthest back. Returns their distance from
- * `from`, which is at most `maxOffset`.
+ * `start`, which is at most `maxOffset`.
  */
 function findRarestSequenceOffset(
   chainDistances: Uint16Array,
@@ -196,6 +205,7 @@ function findRarestSequenceOffset(
   const searchLimit = Math.min(maxOffset, RAREST_SEQUENCE_SEARCH_BYTES);
   let maxDistance = chainDistances[start] as number;
   let chainOffset = 0;
+
   for (let i = 1; i <= searchLimit && maxDistance > 0; i++) {
     const distance = chainDistances[start + i] as number;
     if (distance > maxDistance || distance === 0) {
@@ -203,6 +213,7 @@ function findRarestSequenceOffset(
       chainOffset = i;
     }
   }
+
   return chainOffset;
 }
 
@@ -220,14 +231,14 @@ const computeMatchCost = (length: number): number => 3 + countExtraLengthBytes(l
 function chooseCheapestMatches(size: number, { lengths, costs }: Workspace): void {
   let literalCount = 0;
   costs[size] = 0;
+
   for (let position = size - 1; position >= 0; position--) {
     const longestLength = lengths[position] as number;
-    let cost =
-      (costs[position + 1] as number) +
-      1 +
-      countExtraLengthBytes(literalCount + 1) -
-      countExtraLengthBytes(literalCount);
+    const literalCost =
+      1 + countExtraLengthBytes(literalCount + 1) - countExtraLengthBytes(literalCount);
+    let cost = (costs[position + 1] as number) + literalCost;
     let chosenLength = 0;
+
     if (longestLength > 0) {
       const fullMatchCost =
         (costs[position + longestLength] as number) + computeMatchCost(longestLength);
@@ -235,6 +246,7 @@ function chooseCheapestMatches(size: number, { lengths, costs }: Workspace): voi
         cost = fullMatchCost;
         chosenLength = longestLength;
       }
+
       const shortenedLength = Math.min(longestLength, MAX_MATCH_LENGTH_IN_TOKEN);
       const shortenedCost =
         (costs[position + shortenedLength] as number) + computeMatchCost(shortenedLength);
@@ -243,6 +255,7 @@ function chooseCheapestMatches(size: number, { lengths, costs }: Workspace): voi
         chosenLength = shortenedLength;
       }
     }
+
     costs[position] = cost;
     lengths[position] = chosenLength;
     literalCount = chosenLength === 0 ? literalCount + 1 : 0;
@@ -252,25 +265,23 @@ function chooseCheapestMatches(size: number, { lengths, costs }: Workspace): voi
 function writeBlock(data: Buffer, { lengths, distances, compressed }: Workspace): number {
   let size = 0;
   let literalsStart = 0;
+
   for (let position = 0; position < data.length; ) {
     const length = lengths[position] as number;
     if (length === 0) {
       position++;
       continue;
     }
-    size = writeLiterals(
-      compressed,
-      size,
-      data,
-      literalsStart,
-      position,
-      Math.min(length - MIN_MATCH, 15),
-    );
+
+    const matchLengthNibble = Math.min(length - MIN_MATCH, 15);
+    size = writeLiterals(compressed, size, data, literalsStart, position, matchLengthNibble);
     size = compressed.writeUInt16LE(distances[position] as number, size);
     size = writeExtraLengthBytes(compressed, size, length - MIN_MATCH);
+
     position += length;
     literalsStart = position;
   }
+
   return writeLiterals(compressed, size, data, literalsStart, data.length, 0);
 }
 
@@ -284,6 +295,7 @@ function writeLiterals(
 ): number {
   const count = end - start;
   compressed[position] = (Math.min(count, 15) << 4) | matchLengthNibble;
+
   const size = writeExtraLengthBytes(compressed, position + 1, count);
   data.copy(compressed, size, start, end);
   return size + count;
@@ -291,6 +303,7 @@ function writeLiterals(
 
 function writeExtraLengthBytes(compressed: Buffer, position: number, length: number): number {
   if (length < 15) return position;
+
   let remainingLength = length - 15;
   let writePosition = position;
   for (; remainingLength >= 255; remainingLength -= 255) compressed[writePosition++] = 255;

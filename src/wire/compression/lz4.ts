@@ -32,6 +32,13 @@ const MAGIC = 0x184d2204;
 const UNCOMPRESSED_BLOCK_FLAG = 0x8000_0000;
 const SIZE_PREFIX_BYTES = 4;
 
+// Bits of a frame's flags.
+const INDEPENDENT_BLOCKS_FLAG = 0x20;
+const BLOCK_CHECKSUMS_FLAG = 0x10;
+const CONTENT_SIZE_FLAG = 0x08;
+const CONTENT_CHECKSUM_FLAG = 0x04;
+const RESERVED_FLAGS = 0x03;
+
 /**
  * Magic, flags (version 1, independent blocks), block size (64 KiB), and the checksum of flags and
  * block size.
@@ -58,6 +65,7 @@ export function compressLz4(data: Buffer, level = DEFAULT_LEVEL): Buffer {
     const block = data.subarray(position, position + BLOCK_BYTES);
     const compressed =
       level === DEFAULT_LEVEL ? compressBlockFast(block) : compressBlockHc(block, level);
+
     const sizeField = Buffer.allocUnsafe(4);
     const isUncompressed = compressed.length >= block.length;
     sizeField.writeUInt32LE(
@@ -65,7 +73,9 @@ export function compressLz4(data: Buffer, level = DEFAULT_LEVEL): Buffer {
     );
     chunks.push(sizeField, isUncompressed ? block : compressed);
   }
-  chunks.push(Buffer.alloc(4));
+
+  const endMark = Buffer.alloc(4);
+  chunks.push(endMark);
   return Buffer.concat(chunks);
 }
 
@@ -73,30 +83,46 @@ function throwDecodeError(message: string, position: number): never {
   throw new DecodeError(`lz4: ${message}`, position);
 }
 
-function readFrameHeader(data: Buffer, ignoreChecksum: boolean) {
+interface FrameHeader {
+  readonly maxBlockBytes: number;
+  readonly hasBlockChecksums: boolean;
+  readonly hasContentChecksum: boolean;
+  readonly firstBlockPosition: number;
+}
+
+function readFrameHeader(data: Buffer, ignoreChecksum: boolean): FrameHeader {
   if (data.length < 7) throwDecodeError('ends within the frame header', 0);
   if (data.readUInt32LE(0) !== MAGIC) throwDecodeError('not a frame of lz4', 0);
+
   const flags = data.readUInt8(4);
   const descriptor = data.readUInt8(5);
-  if (flags >>> 6 !== 1) throwDecodeError(`frame version ${flags >>> 6} is unknown`, 4);
-  if ((flags & 0x20) === 0) {
+  const version = flags >>> 6;
+  if (version !== 1) throwDecodeError(`frame version ${version} is unknown`, 4);
+  if ((flags & INDEPENDENT_BLOCKS_FLAG) === 0) {
     throwDecodeError('blocks depend on each other, which Kafka does not allow', 4);
   }
-  if ((flags & 0x03) !== 0) throwDecodeError(`reserved bits of the flags ${flags} are set`, 4);
+  if ((flags & RESERVED_FLAGS) !== 0) {
+    throwDecodeError(`reserved bits of the flags ${flags} are set`, 4);
+  }
+
   const blockSizeCode = (descriptor >>> 4) & 7;
   if (blockSizeCode < 4 || (descriptor & 0x8f) !== 0) {
     throwDecodeError(`block descriptor ${descriptor} is invalid`, 5);
   }
-  const end = 6 + ((flags & 0x08) === 0 ? 0 : 8);
+
+  const contentSizeBytes = (flags & CONTENT_SIZE_FLAG) === 0 ? 0 : 8;
+  const end = 6 + contentSizeBytes;
   if (data.length <= end) throwDecodeError('ends within the frame header', end);
-  if (!ignoreChecksum && data[end] !== ((xxhash32(data, 4, end) >>> 8) & 0xff)) {
-    throwDecodeError('header checksum is wrong', end);
+  if (!ignoreChecksum) {
+    const checksum = (xxhash32(data, 4, end) >>> 8) & 0xff;
+    if (data[end] !== checksum) throwDecodeError('header checksum is wrong', end);
   }
+
   return {
     maxBlockBytes: 1 << (2 * blockSizeCode + 8),
-    blockChecksums: (flags & 0x10) !== 0,
-    contentChecksum: (flags & 0x04) !== 0,
-    position: end + 1,
+    hasBlockChecksums: (flags & BLOCK_CHECKSUMS_FLAG) !== 0,
+    hasContentChecksum: (flags & CONTENT_CHECKSUM_FLAG) !== 0,
+    firstBlockPosition: end + 1,
   };
 }
 
@@ -123,31 +149,30 @@ export function decompressLz4(
 /** The memory of the instance contains the current block, then the output of all blocks. */
 function decompressBlocks(
   decoder: Lz4Decoder,
-  frame: ReturnType<typeof readFrameHeader>,
+  frame: FrameHeader,
   data: Buffer,
   maxBytes: number,
 ): Buffer {
-  const {
-    maxBlockBytes,
-    blockChecksums: hasBlockChecksums,
-    contentChecksum: hasContentChecksum,
-  } = frame;
+  const { maxBlockBytes, hasBlockChecksums, hasContentChecksum } = frame;
   const outputStart = Math.min(maxBlockBytes, data.length) + SLACK_BYTES;
   let memory = ensureDecoderMemory(decoder, outputStart);
   let outputPosition = outputStart;
-  let position = frame.position;
+  let position = frame.firstBlockPosition;
+
   for (;;) {
     if (data.length - position < 4) throwDecodeError('ends without an end mark', position);
     const blockHeader = data.readUInt32LE(position);
     const length = blockHeader & ~UNCOMPRESSED_BLOCK_FLAG;
     position += 4;
     if (length === 0) break;
+
     if (length > maxBlockBytes) {
       throwDecodeError(`block of ${length} bytes, more than ${maxBlockBytes}`, position);
     }
     if (length > data.length - position) {
       throwDecodeError(`block of ${length} bytes, ${data.length - position} left`, position);
     }
+
     const end = position + length;
     const outputLimit = outputPosition + maxBlockBytes;
     memory = ensureDecoderMemory(decoder, outputLimit);
@@ -160,12 +185,14 @@ function decompressBlocks(
         throwDecodeError('block is damaged', position + decoder.position.value);
       }
     }
+
     if (outputPosition - outputStart > maxBytes) {
       throw new ExpansionError(`lz4: unpacks to more than ${maxBytes} bytes`, position);
     }
     if (hasBlockChecksums) verifyBlockChecksum(data, position, end);
     position = end + (hasBlockChecksums ? 4 : 0);
   }
+
   if (hasContentChecksum && data.length - position < 4) {
     throwDecodeError('ends within the content checksum', position);
   }

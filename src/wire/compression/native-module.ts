@@ -13,8 +13,10 @@ export function createNativeModuleLoader<T>(
   createFallback: (require: NodeJS.Require) => T,
 ): () => T {
   let cachedModule: T | undefined;
+
   return () => {
     if (cachedModule !== undefined) return cachedModule;
+
     const require = createRequire(import.meta.url);
     try {
       cachedModule = require(name) as T;

@@ -38,6 +38,7 @@ export function compressSnappy(data: Buffer): Buffer {
     length.writeInt32BE(block.length);
     chunks.push(length, block);
   }
+
   return Buffer.concat(chunks);
 }
 
@@ -45,6 +46,7 @@ export function decompressSnappy(data: Buffer, maxBytes: number): Buffer {
   const isFramed =
     data.length >= FRAME_HEADER.length && data.subarray(0, MAGIC.length).equals(MAGIC);
   if (!isFramed) return decompressBlock(data, maxBytes);
+
   const blocks: Buffer[] = [];
   let remainingBytes = maxBytes;
   let position = FRAME_HEADER.length;
@@ -52,6 +54,7 @@ export function decompressSnappy(data: Buffer, maxBytes: number): Buffer {
     if (data.length - position < 4) {
       throw new DecodeError('snappy: ends within a block length', position);
     }
+
     const length = data.readInt32BE(position);
     position += 4;
     if (length < 0 || length > data.length - position) {
@@ -60,11 +63,13 @@ export function decompressSnappy(data: Buffer, maxBytes: number): Buffer {
         position,
       );
     }
+
     const block = decompressBlock(data.subarray(position, position + length), remainingBytes);
     blocks.push(block);
     remainingBytes -= block.length;
     position += length;
   }
+
   return blocks.length === 1 ? (blocks[0] as Buffer) : Buffer.concat(blocks);
 }
 
@@ -76,6 +81,7 @@ function decompressBlock(block: Buffer, maxBytes: number): Buffer {
   if (size > maxBytes) {
     throw new ExpansionError(`snappy: unpacks to ${size} bytes, more than ${maxBytes}`, 0);
   }
+
   try {
     return loadNativeSnappy().uncompressSync(block, { asBuffer: true });
   } catch (cause) {
@@ -92,5 +98,6 @@ function readDeclaredSize(block: Buffer): number {
     size += (byte & 0x7f) * 2 ** (7 * i);
     if (byte < 0x80) return size;
   }
+
   throw new DecodeError('snappy: no size at the beginning', 0);
 }

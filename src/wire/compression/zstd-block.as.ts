@@ -94,6 +94,7 @@ function failAt(cursor: usize): usize {
 
 export function beginFrame(): void {
   if (!isInitialized) initializeTables();
+
   huffmanLog = 0;
   hasPreviousTables = false;
   repeatOffset1 = 1;
@@ -122,10 +123,14 @@ export function unpackBlock(
 
 function readLiterals(start: usize, end: usize, maxBytes: usize): usize {
   if (end - start < 2) return failAt(start);
+
+  // Kinds: 0 is raw, 1 a run of one byte, 2 has a new Huffman code, 3 reuses the previous code.
   const header: usize = load<u32>(start);
   const kind = header & 3;
   const format = (header >> 2) & 3;
   if (kind >= 2) return readCompressedLiterals(start, end, maxBytes, format, kind == 3);
+
+  // The size has 12 bits in format 1, 20 bits in format 3, and 5 bits in the other formats.
   const headerBytes: usize = format == 1 ? 2 : format == 3 ? 3 : 1;
   const size =
     format == 1
@@ -135,12 +140,14 @@ function readLiterals(start: usize, end: usize, maxBytes: usize): usize {
         : (header >> 3) & 0x1f;
   const cursor = start + headerBytes;
   if (size > maxBytes || size > MAX_BLOCK_BYTES) return failAt(start);
+
   if (kind == 0) {
     if (cursor > end || size > end - cursor) return failAt(cursor);
     literalsPosition = cursor;
     literalsEnd = cursor + size;
     return literalsEnd;
   }
+
   if (cursor >= end) return failAt(cursor);
   memory.fill(literalsBuffer, load<u8>(cursor), size);
   literalsPosition = literalsBuffer;
@@ -156,12 +163,14 @@ function readCompressedLiterals(
   isTreeless: bool,
 ): usize {
   if (end - start < 5) return failAt(start);
+
   const header = load<u64>(start);
   const sizeBits: u64 = format < 2 ? 10 : format == 2 ? 14 : 18;
   const mask: u64 = (1 << sizeBits) - 1;
   const size = <usize>((header >> 4) & mask);
   const compressedSize = <usize>((header >> (4 + sizeBits)) & mask);
   let cursor = start + (format < 2 ? 3 : format == 2 ? 4 : 5);
+
   const hasFourStreams = format != 0;
   const minBytes: usize = hasFourStreams ? 6 : 1;
   if (
@@ -172,10 +181,12 @@ function readCompressedLiterals(
   ) {
     return failAt(start);
   }
+
   const compressedEnd = cursor + compressedSize;
   if (!isTreeless) cursor = readHuffman(cursor, compressedEnd);
   else if (huffmanLog == 0) return failAt(start);
   if (cursor == 0) return 0;
+
   literalsPosition = literalsBuffer;
   literalsEnd = literalsBuffer + size;
   const isValid = hasFourStreams
@@ -189,6 +200,7 @@ function decodeFourStreams(start: usize, end: usize, size: usize): bool {
   if (end - start < 10) return false;
   const quarterSize: usize = (size + 3) / 4;
   if (quarterSize * 3 > size) return false;
+
   let cursor = start + 6;
   let output = literalsPosition;
   for (let i: usize = 0; i < 3; i++) {
@@ -202,6 +214,7 @@ function decodeFourStreams(start: usize, end: usize, size: usize): bool {
     cursor += length;
     output += quarterSize;
   }
+
   return decodeStream(cursor, end, output, literalsEnd);
 }
 
@@ -229,6 +242,8 @@ function readBits(stream: usize, bitPosition: isize, bits: u32): u32 {
 function decodeStream(start: usize, end: usize, output: usize, outEnd: usize): bool {
   let bitsLeft = countStreamBits(start, end);
   if (bitsLeft < 0) return false;
+
+  // Four codes take at most 48 bits, so one load is enough for four literals.
   const indexShift: u64 = 64 - huffmanLog;
   while (bitsLeft >= 56 && output + 4 <= outEnd) {
     let bits = peekBits(start, bitsLeft - 56) << 8;
@@ -239,6 +254,7 @@ function decodeStream(start: usize, end: usize, output: usize, outEnd: usize): b
     const entry3: u32 = load<u16>(huffmanTable + ((<usize>(bits >> indexShift)) << 1));
     bits <<= entry3 >> 8;
     const entry4: u32 = load<u16>(huffmanTable + ((<usize>(bits >> indexShift)) << 1));
+
     store<u32>(
       output,
       (entry1 & 0xff) | ((entry2 & 0xff) << 8) | ((entry3 & 0xff) << 16) | ((entry4 & 0xff) << 24),
@@ -246,6 +262,7 @@ function decodeStream(start: usize, end: usize, output: usize, outEnd: usize): b
     bitsLeft -= (entry1 >> 8) + (entry2 >> 8) + (entry3 >> 8) + (entry4 >> 8);
     output += 4;
   }
+
   for (; output < outEnd; output++) {
     const state: u32 = load<u16>(
       huffmanTable + (readBits(start, bitsLeft - huffmanLog, huffmanLog) << 1),
@@ -254,6 +271,7 @@ function decodeStream(start: usize, end: usize, output: usize, outEnd: usize): b
     bitsLeft -= state >> 8;
     if (bitsLeft < 0) return false;
   }
+
   return bitsLeft == 0;
 }
 
@@ -262,11 +280,13 @@ function decodeStream(start: usize, end: usize, output: usize, outEnd: usize): b
 function readHuffman(start: usize, end: usize): usize {
   huffmanLog = 0;
   if (start >= end) return failAt(start);
+
   const header: usize = load<u8>(start);
   const isCompressed = header < 128;
   const size = isCompressed ? header : (header - 126) / 2;
   const cursor = start + 1;
   if (size > end - cursor) return failAt(cursor);
+
   let count: usize;
   if (isCompressed) {
     count = decodeWeights(cursor, cursor + size);
@@ -278,6 +298,7 @@ function readHuffman(start: usize, end: usize): usize {
       store<u8>(weightBySymbol + i, i & 1 ? weightPair & 15 : weightPair >> 4);
     }
   }
+
   return buildHuffman(count) ? cursor + size : failAt(cursor);
 }
 
@@ -289,10 +310,15 @@ function decodeWeights(start: usize, end: usize): usize {
   const cursor = readCounts(start, end, weightTable);
   if (cursor == 0) return 0;
   buildStates(weightTable, weightTable.states, weightTable.accuracyLog);
+
   let bitsLeft = countStreamBits(cursor, end) - 2 * weightTable.accuracyLog;
   if (bitsLeft < 0) return 0;
-  let state = getState(weightTable, readBits(cursor, bitsLeft + weightTable.accuracyLog, weightTable.accuracyLog));
+  let state = getState(
+    weightTable,
+    readBits(cursor, bitsLeft + weightTable.accuracyLog, weightTable.accuracyLog),
+  );
   let otherState = getState(weightTable, readBits(cursor, bitsLeft, weightTable.accuracyLog));
+
   let count: usize = 0;
   while (count < MAX_SYMBOLS - 2) {
     store<u8>(weightBySymbol + count++, load<u8>(state));
@@ -302,6 +328,7 @@ function decodeWeights(start: usize, end: usize): usize {
       store<u8>(weightBySymbol + count++, load<u8>(otherState));
       return count;
     }
+
     const nextState = getState(
       weightTable,
       load<u16>(state, NEXT_STATE_FIELD) + readBits(cursor, bitsLeft, bits),
@@ -321,10 +348,12 @@ function buildHuffman(count: usize): bool {
     total += (1 << weight) >> 1;
   }
   if (total == 0) return false;
+
   const tableLog: u32 = 32 - clz(total);
   const missingTotal: u32 = (1 << tableLog) - total;
   if (tableLog > MAX_HUFFMAN_LOG || (missingTotal & (missingTotal - 1)) != 0) return false;
   store<u8>(weightBySymbol + count++, 32 - clz(missingTotal));
+
   let cursor = huffmanTable;
   for (let weight: u32 = 1; weight <= tableLog; weight++) {
     const bits = tableLog + 1 - weight;
@@ -334,10 +363,12 @@ function buildHuffman(count: usize): bool {
         store<u16>(cursor, i | (bits << 8));
       }
     }
+
     // There is an even number of symbols with the longest code.
     const longestCodeCount = (cursor - huffmanTable) >> 1;
     if (weight == 1 && (longestCodeCount < 2 || (longestCodeCount & 1) != 0)) return false;
   }
+
   huffmanLog = tableLog;
   return true;
 }
@@ -356,13 +387,15 @@ function readCounts(start: usize, end: usize, table: FseTable): usize {
   if (start >= end) return failAt(start);
   const tableLog: u32 = (load<u8>(start) & 15) + 5;
   if (tableLog > table.maxAccuracyLog) return failAt(start);
+
   memory.fill(stateCountBySymbol, 0, MAX_SYMBOLS * 2);
   const totalBits = <isize>((end - start) << 3);
   let bitPosition: isize = 4;
   let symbol: u32 = 0;
   for (let statesLeft: u32 = 1 << tableLog; statesLeft > 0; symbol++) {
     if (symbol >= table.symbolCount || bitPosition > totalBits) return failAt(start);
-    // Values are at most left + 1, and lower values take one bit less.
+
+    // Values are at most statesLeft + 1, and lower values take one bit less.
     const bits = 32 - clz(statesLeft + 1);
     const shortValueLimit: u32 = (1 << bits) - 2 - statesLeft;
     const halfRange: u32 = 1 << (bits - 1);
@@ -374,8 +407,10 @@ function readCounts(start: usize, end: usize, table: FseTable): usize {
     } else if (value >= halfRange) {
       value -= shortValueLimit;
     }
+
     store<i16>(stateCountBySymbol + 2 * symbol, value - 1);
     statesLeft -= value == 0 ? 1 : value - 1;
+
     // After a symbol that does not occur, two bits tell how many of the next symbols do not occur
     // either.
     for (
@@ -387,6 +422,7 @@ function readCounts(start: usize, end: usize, table: FseTable): usize {
       symbol += zeroRunLength;
     }
   }
+
   table.accuracyLog = tableLog;
   return bitPosition > totalBits ? failAt(start) : start + ((bitPosition + 7) >> 3);
 }
@@ -403,6 +439,7 @@ function buildStates(table: FseTable, states: usize, tableLog: u32): void {
     store<u32>(baseValueBySymbol + 4 * symbol, value);
     value += 1 << load<u8>(table.valueBits + symbol);
   }
+
   const step = (size >> 1) + (size >> 3) + 3;
   let stateIndex: usize = 0;
   for (let symbol: usize = 0; symbol < table.symbolCount; symbol++) {
@@ -412,11 +449,13 @@ function buildStates(table: FseTable, states: usize, tableLog: u32): void {
       while (stateIndex > lastFreeState);
     }
   }
+
   for (let state = states; state < states + (size << 3); state += 8) {
     const symbol = load<u32>(state);
     const nextState: u32 = load<u16>(nextStateBySymbol + 2 * symbol);
     store<u16>(nextStateBySymbol + 2 * symbol, nextState + 1);
     const bits = tableLog - (31 - clz(nextState));
+
     store<u32>(state, load<u32>(baseValueBySymbol + 4 * symbol));
     store<u16>(state, (nextState << bits) - size, NEXT_STATE_FIELD);
     store<u8>(state, bits, NEXT_STATE_BITS_FIELD);
@@ -425,19 +464,22 @@ function buildStates(table: FseTable, states: usize, tableLog: u32): void {
 }
 
 /**
- * Selects the predefined code, a single symbol, a code that is described at `at`, or the previous
- * code. Returns the end of the description.
+ * Selects the predefined code (mode 0), a single symbol (1), a code that is described at `cursor`
+ * (2), or the previous code (3). Returns the end of the description.
  */
 function selectTable(table: FseTable, mode: u32, cursor: usize, end: usize): usize {
   if (mode == 3) return hasPreviousTables ? cursor : failAt(cursor);
+
   table.states = mode == 0 ? table.predefinedStates : table.customStates;
   table.accuracyLog = mode == 0 ? table.predefinedAccuracyLog : 0;
   if (mode == 0) return cursor;
+
   if (mode == 2) {
     const descriptionEnd = readCounts(cursor, end, table);
     if (descriptionEnd != 0) buildStates(table, table.states, table.accuracyLog);
     return descriptionEnd;
   }
+
   if (cursor >= end || load<u8>(cursor) >= table.symbolCount) return failAt(cursor);
   memory.fill(stateCountBySymbol, 0, MAX_SYMBOLS * 2);
   store<i16>(stateCountBySymbol + 2 * load<u8>(cursor), 1);
@@ -463,13 +505,16 @@ function readSequences(
   } else if (count > 127) {
     count = ((count - 128) << 8) + load<u8>(cursor++);
   }
+
   if (cursor >= end) return failAt(cursor);
   const modes = load<u8>(cursor++);
   if ((modes & 3) != 0) return failAt(cursor);
+
   cursor = selectTable(literalLengthTable, modes >> 6, cursor, end);
   if (cursor != 0) cursor = selectTable(offsetTable, (modes >> 4) & 3, cursor, end);
   if (cursor != 0) cursor = selectTable(matchLengthTable, (modes >> 2) & 3, cursor, end);
   if (cursor == 0) return 0;
+
   hasPreviousTables = true;
   output = decodeSequences(cursor, end, count, windowStart, output, limit);
   return output == 0 ? failAt(cursor) : copyLastLiterals(output, limit);
@@ -496,6 +541,7 @@ function decodeSequences(
 ): usize {
   let bitsLeft = countStreamBits(start, end);
   if (bitsLeft < 0) return 0;
+
   bitsLeft -= literalLengthTable.accuracyLog;
   let literalState = getState(
     literalLengthTable,
@@ -504,17 +550,24 @@ function decodeSequences(
   bitsLeft -= offsetTable.accuracyLog;
   let offsetState = getState(offsetTable, readBits(start, bitsLeft, offsetTable.accuracyLog));
   bitsLeft -= matchLengthTable.accuracyLog;
-  let matchState = getState(matchLengthTable, readBits(start, bitsLeft, matchLengthTable.accuracyLog));
+  let matchState = getState(
+    matchLengthTable,
+    readBits(start, bitsLeft, matchLengthTable.accuracyLog),
+  );
+
   while (true) {
     let bits: u32 = load<u8>(offsetState, VALUE_BITS_FIELD);
     bitsLeft -= bits;
     const offsetValue = load<u32>(offsetState) + readBits(start, bitsLeft, bits);
+
     bits = load<u8>(matchState, VALUE_BITS_FIELD);
     bitsLeft -= bits;
     const length = load<u32>(matchState) + readBits(start, bitsLeft, bits);
+
     bits = load<u8>(literalState, VALUE_BITS_FIELD);
     bitsLeft -= bits;
     const literalLength = load<u32>(literalState) + readBits(start, bitsLeft, bits);
+
     if (
       bitsLeft < 0 ||
       literalLength > literalsEnd - literalsPosition ||
@@ -523,8 +576,10 @@ function decodeSequences(
     ) {
       return 0;
     }
+
     copyLiterals(output, literalLength);
     output += literalLength;
+
     const offset = resolveOffset(offsetValue, literalLength == 0);
     if (offset == 0 || offset > output - windowStart) return 0;
     copyMatch(output, offset, length);
@@ -537,12 +592,14 @@ function decodeSequences(
       literalLengthTable,
       load<u16>(literalState, NEXT_STATE_FIELD) + readBits(start, bitsLeft, bits),
     );
+
     bits = load<u8>(matchState, NEXT_STATE_BITS_FIELD);
     bitsLeft -= bits;
     matchState = getState(
       matchLengthTable,
       load<u16>(matchState, NEXT_STATE_FIELD) + readBits(start, bitsLeft, bits),
     );
+
     bits = load<u8>(offsetState, NEXT_STATE_BITS_FIELD);
     bitsLeft -= bits;
     offsetState = getState(
@@ -572,10 +629,12 @@ function resolveOffset(offsetValue: usize, hasNoLiterals: bool): usize {
     repeatOffset1 = offsetValue - 3;
     return repeatOffset1;
   }
+
   const repeatIndex = offsetValue + (hasNoLiterals ? 1 : 0);
   if (repeatIndex == 1) return repeatOffset1;
   const offset =
     repeatIndex == 2 ? repeatOffset2 : repeatIndex == 3 ? repeatOffset3 : repeatOffset1 - 1;
+
   if (repeatIndex > 2) repeatOffset3 = repeatOffset2;
   repeatOffset2 = repeatOffset1;
   repeatOffset1 = offset;
@@ -598,6 +657,7 @@ function initializeTable(
   table.maxAccuracyLog = maxAccuracyLog;
   table.firstValue = firstValue;
   table.valueBits = valueBits;
+
   memory.fill(stateCountBySymbol, 0, MAX_SYMBOLS * 2);
   for (let i: usize = 0; i < symbolCount; i++) {
     store<i16>(stateCountBySymbol + 2 * i, load<i8>(predefinedCounts + i));
@@ -612,6 +672,7 @@ function initializeTables(): void {
   matchLengthTable.predefinedStates = memory.data(8 << 6);
   offsetTable.customStates = memory.data(8 << MAX_ACCURACY_LOG);
   offsetTable.predefinedStates = memory.data(8 << 5);
+
   initializeTable(
     literalLengthTable,
     memory.data<i8>([
@@ -627,6 +688,7 @@ function initializeTables(): void {
       12, 13, 14, 15, 16,
     ]),
   );
+
   initializeTable(
     matchLengthTable,
     memory.data<i8>([
@@ -642,6 +704,7 @@ function initializeTables(): void {
       0, 1, 1, 1, 1, 2, 2, 3, 3, 4, 4, 5, 7, 8, 9, 10, 11, 12, 13, 14, 15, 16,
     ]),
   );
+
   const offsetBits = memory.data(32);
   for (let i: usize = 0; i < 32; i++) store<u8>(offsetBits + i, i);
   initializeTable(
@@ -656,6 +719,7 @@ function initializeTables(): void {
     1,
     offsetBits,
   );
+
   weightTable.states = memory.data(8 << 6);
   weightTable.maxAccuracyLog = 6;
   weightTable.symbolCount = MAX_SYMBOLS;
@@ -682,6 +746,7 @@ function mergeLane(hash: u64, lane: u64): u64 {
 export function checksum(start: usize, end: usize): u32 {
   let cursor = start;
   let hash = PRIME_5;
+
   if (end - start >= 32) {
     let lane1 = PRIME_1 + PRIME_2;
     let lane2 = PRIME_2;
@@ -693,9 +758,11 @@ export function checksum(start: usize, end: usize): u32 {
       lane3 = mixLane(lane3, load<u64>(cursor, 16));
       lane4 = mixLane(lane4, load<u64>(cursor, 24));
     }
+
     hash = rotl(lane1, 1) + rotl(lane2, 7) + rotl(lane3, 12) + rotl(lane4, 18);
     hash = mergeLane(mergeLane(mergeLane(mergeLane(hash, lane1), lane2), lane3), lane4);
   }
+
   hash += end - start;
   for (; cursor + 8 <= end; cursor += 8) {
     hash = rotl(hash ^ mixLane(0, load<u64>(cursor)), 27) * PRIME_1 + PRIME_4;
@@ -707,6 +774,7 @@ export function checksum(start: usize, end: usize): u32 {
   for (; cursor < end; cursor++) {
     hash = rotl(hash ^ (<u64>load<u8>(cursor) * PRIME_5), 11) * PRIME_1;
   }
+
   hash = (hash ^ (hash >> 33)) * PRIME_2;
   hash = (hash ^ (hash >> 29)) * PRIME_3;
   return <u32>(hash ^ (hash >> 32));

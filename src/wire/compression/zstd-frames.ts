@@ -61,53 +61,57 @@ function decompressFrames(decoder: ZstdDecoder, data: Buffer, maxBytes: number):
   const inputStart = decoder.input.value;
   const outputStart = inputStart + data.length + SLACK_BYTES;
   data.copy(ensureDecoderMemory(decoder, outputStart), inputStart);
+
   let outputPosition = outputStart;
   let inputPosition = 0;
   while (inputPosition < data.length) {
     if (data.length - inputPosition < 8) {
       throwDecodeError('ends within a frame header', inputPosition);
     }
+
     const magic = data.readUInt32LE(inputPosition);
-    if ((magic & 0xffff_fff0) >>> 0 === SKIPPABLE_MAGIC) {
+    const isSkippable = (magic & 0xffff_fff0) >>> 0 === SKIPPABLE_MAGIC;
+    if (isSkippable) {
       inputPosition += 8 + data.readUInt32LE(inputPosition + 4);
-    } else {
-      if (magic !== FRAME_MAGIC) throwDecodeError('not a frame of zstd', inputPosition);
-      const header = readHeader(data, inputPosition);
-      const remainingBytes = maxBytes - (outputPosition - outputStart);
-      // The smallest block that has contents takes four bytes.
-      if (
-        (header.contentBytes ?? 0) > Math.max(remainingBytes, (data.length / 4) * MAX_BLOCK_BYTES)
-      ) {
-        throwDecodeError(
-          `${data.length} bytes cannot unpack to ${header.contentBytes}`,
-          inputPosition,
-        );
-      }
-      if ((header.contentBytes ?? 0) > remainingBytes) {
-        throw new ExpansionError(`zstd: unpacks to more than ${maxBytes} bytes`, inputPosition);
-      }
-      const frameEnd = decompressBlocks(decoder, header, data, outputPosition, remainingBytes);
-      if (
-        header.contentBytes !== undefined &&
-        frameEnd.outputPosition - outputPosition !== header.contentBytes
-      ) {
-        throwDecodeError(
-          `declares ${header.contentBytes} bytes, unpacks to ${frameEnd.outputPosition - outputPosition}`,
-          inputPosition,
-        );
-      }
-      inputPosition = header.hasChecksum
-        ? verifyContentChecksum(
-            decoder,
-            data,
-            frameEnd.inputPosition,
-            outputPosition,
-            frameEnd.outputPosition,
-          )
-        : frameEnd.inputPosition;
-      outputPosition = frameEnd.outputPosition;
+      continue;
     }
+    if (magic !== FRAME_MAGIC) throwDecodeError('not a frame of zstd', inputPosition);
+
+    const header = readHeader(data, inputPosition);
+    const declaredBytes = header.contentBytes ?? 0;
+    const remainingBytes = maxBytes - (outputPosition - outputStart);
+
+    // The smallest block that has contents takes four bytes.
+    const maxPossibleBytes = (data.length / 4) * MAX_BLOCK_BYTES;
+    if (declaredBytes > Math.max(remainingBytes, maxPossibleBytes)) {
+      throwDecodeError(
+        `${data.length} bytes cannot unpack to ${header.contentBytes}`,
+        inputPosition,
+      );
+    }
+    if (declaredBytes > remainingBytes) {
+      throw new ExpansionError(`zstd: unpacks to more than ${maxBytes} bytes`, inputPosition);
+    }
+
+    const frameEnd = decompressBlocks(decoder, header, data, outputPosition, remainingBytes);
+    const actualBytes = frameEnd.outputPosition - outputPosition;
+    if (header.contentBytes !== undefined && actualBytes !== declaredBytes) {
+      throwDecodeError(`declares ${declaredBytes} bytes, unpacks to ${actualBytes}`, inputPosition);
+    }
+
+    inputPosition = frameEnd.inputPosition;
+    if (header.hasChecksum) {
+      inputPosition = verifyContentChecksum(
+        decoder,
+        data,
+        inputPosition,
+        outputPosition,
+        frameEnd.outputPosition,
+      );
+    }
+    outputPosition = frameEnd.outputPosition;
   }
+
   if (inputPosition > data.length) throwDecodeError('ends within a frame', data.length);
   return ensureDecoderMemory(decoder, outputPosition).subarray(outputStart, outputPosition);
 }
@@ -119,16 +123,22 @@ function readHeader(data: Buffer, start: number) {
   if ((flags & 0x08) !== 0) {
     throwDecodeError(`reserved bit of the flags ${flags} is set`, start + 4);
   }
+
   const isSingleSegment = (flags & 0x20) !== 0;
   const dictionaryBytes = [0, 1, 2, 4][flags & 3] as number;
-  const sizeBytes = flags >>> 6 === 0 ? (isSingleSegment ? 1 : 0) : 1 << (flags >>> 6);
+  const contentSizeFlag = flags >>> 6;
+  const hasContentSize = contentSizeFlag !== 0 || isSingleSegment;
+  const sizeBytes = hasContentSize ? 1 << contentSizeFlag : 0;
+
   const dictionaryIdPosition = start + (isSingleSegment ? 5 : 6);
   const contentSizePosition = dictionaryIdPosition + dictionaryBytes;
   const position = contentSizePosition + sizeBytes;
   if (position > data.length) throwDecodeError('ends within a frame header', start);
+
   if (dictionaryBytes > 0 && data.readUIntLE(dictionaryIdPosition, dictionaryBytes) !== 0) {
     throwDecodeError('needs a dictionary', start);
   }
+
   const contentBytes = readDeclaredSize(data, contentSizePosition, sizeBytes);
   const windowDescriptor = data.readUInt8(start + 5);
   /** How far back matches may reach. */
@@ -136,7 +146,13 @@ function readHeader(data: Buffer, start: number) {
     ? (contentBytes as number)
     : 2 ** (7 + (windowDescriptor >>> 3)) * (8 + (windowDescriptor & 7));
   if (windowBytes > MAX_WINDOW_BYTES) throwDecodeError(`window of ${windowBytes} bytes`, start);
-  return { contentBytes, windowBytes, hasChecksum: (flags & 4) !== 0, position };
+
+  return {
+    contentBytes,
+    windowBytes,
+    hasChecksum: (flags & 4) !== 0,
+    firstBlockPosition: position,
+  };
 }
 
 function readDeclaredSize(
@@ -162,29 +178,34 @@ function decompressBlocks(
 ): { inputPosition: number; outputPosition: number } {
   const inputStart = decoder.input.value;
   const maxBlockBytes = Math.min(MAX_BLOCK_BYTES, header.windowBytes);
-  let inputPosition = header.position;
+  let inputPosition = header.firstBlockPosition;
   let outputPosition = frameOutputStart;
   decoder.beginFrame();
+
   for (;;) {
     if (data.length - inputPosition < 3) {
       throwDecodeError('ends within a block header', inputPosition);
     }
+
     const blockHeader = data.readUIntLE(inputPosition, 3);
     const blockType = (blockHeader >>> 1) & 3;
     const size = blockHeader >>> 3;
     inputPosition += 3;
+
     const end = inputPosition + (blockType === RLE_BLOCK ? 1 : size);
     if (blockType > COMPRESSED_BLOCK || size > maxBlockBytes) {
       throwDecodeError(`block of type ${blockType} and ${size} bytes`, inputPosition);
     }
     if (end > data.length) throwDecodeError('ends within a block', inputPosition);
+
     const outputLimit = outputPosition + maxBlockBytes;
     const memory = ensureDecoderMemory(decoder, outputLimit);
     if (blockType === COMPRESSED_BLOCK) {
+      const windowStart = Math.max(frameOutputStart, outputPosition - header.windowBytes);
       outputPosition = decoder.unpackBlock(
         inputStart + inputPosition,
         inputStart + end,
-        Math.max(frameOutputStart, outputPosition - header.windowBytes),
+        windowStart,
         outputPosition,
         outputLimit,
       );
@@ -199,11 +220,14 @@ function decompressBlocks(
       }
       outputPosition += size;
     }
+
     if (outputPosition - frameOutputStart > maxBytes) {
       throw new ExpansionError('zstd: unpacks to more bytes than it may', inputPosition);
     }
+
     inputPosition = end;
-    if ((blockHeader & 1) === 1) return { inputPosition, outputPosition };
+    const isLastBlock = (blockHeader & 1) === 1;
+    if (isLastBlock) return { inputPosition, outputPosition };
   }
 }
 

@@ -34,6 +34,7 @@ let compressor: Compressor | undefined;
  */
 export async function loadZstd(): Promise<void> {
   if (getNodeZstd().zstdCompressSync !== undefined || compressor !== undefined) return;
+
   const { Zstd } = tryRequireCompressorPackage() ?? {};
   compressor = await Zstd?.load();
 }
@@ -47,25 +48,27 @@ function tryRequireCompressorPackage(): CompressorPackage | undefined {
     // Do not use `import()`: it is not available when the command runs from its compile cache.
     return createRequire(import.meta.url)('@hpcc-js/wasm-zstd') as CompressorPackage;
   } catch (error) {
-    if (
-      isError(error) &&
-      (error.name === 'SyntaxError' || ('code' in error && error.code === 'ERR_REQUIRE_ESM'))
-    ) {
-      return undefined;
-    }
+    if (isEsModuleLoadError(error)) return undefined;
     throw error;
   }
+}
+
+function isEsModuleLoadError(error: unknown): boolean {
+  if (!isError(error)) return false;
+  return error.name === 'SyntaxError' || ('code' in error && error.code === 'ERR_REQUIRE_ESM');
 }
 
 export function compressZstd(data: Buffer, level = DEFAULT_LEVEL): Buffer {
   const { zstdCompressSync } = getNodeZstd();
   if (zstdCompressSync) return zstdCompressSync(data, { params: buildNodeZstdParameters(level) });
+
   if (compressor === undefined) {
     // `loadZstd` was not called before. Load the compressor now, so that later batches are
     // compressed.
     loadZstd().catch(() => undefined);
     return encodeUncompressedFrame(data);
   }
+
   const compressed = compressor.compress(data, level);
   return Buffer.from(compressed.buffer, compressed.byteOffset, compressed.length);
 }
@@ -86,16 +89,20 @@ function encodeUncompressedFrame(data: Buffer): Buffer {
   const header = Buffer.alloc(6);
   header.writeUInt32LE(FRAME_MAGIC);
   header.writeUInt8(WINDOW_128_KIB, 5);
+
   const chunks: Buffer[] = [header];
   let position = 0;
   do {
     const block = data.subarray(position, position + MAX_BLOCK_BYTES);
     position += block.length;
+
     const lastBlockFlag = position >= data.length ? 1 : 0;
     const isSingleByteRun = block.length > 1 && block.every((byte) => byte === block[0]);
+    const blockTypeBits = isSingleByteRun ? 2 : 0;
     const blockHeader = Buffer.alloc(3);
-    blockHeader.writeUIntLE((block.length << 3) | (isSingleByteRun ? 2 : 0) | lastBlockFlag, 0, 3);
+    blockHeader.writeUIntLE((block.length << 3) | blockTypeBits | lastBlockFlag, 0, 3);
     chunks.push(blockHeader, isSingleByteRun ? block.subarray(0, 1) : block);
   } while (position < data.length);
+
   return Buffer.concat(chunks);
 }

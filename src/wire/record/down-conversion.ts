@@ -53,18 +53,22 @@ export function downConvertRecords(
     decodeOrRefuse(ErrorCode.CORRUPT_MESSAGE, () =>
       Buffer.concat(batches.map((batch) => downConvertBatch(batch, magic, fetchOffset))),
     );
+
   return runConversion(() => {
     const batches = decodeOrRefuse(ErrorCode.CORRUPT_MESSAGE, () =>
       parseBatches(trimIncompleteBatch(records)),
     );
     if (batches.length === 0) return NO_RECORDS;
     if (!rules.keepsSize) return convert(batches);
+
     let batchIndex = 0;
     let firstConvertedBatch = NO_RECORDS;
     while (batchIndex < batches.length && firstConvertedBatch.length === 0) {
-      firstConvertedBatch = convert(batches.slice(batchIndex, ++batchIndex));
+      firstConvertedBatch = convert(batches.slice(batchIndex, batchIndex + 1));
+      batchIndex++;
     }
     if (firstConvertedBatch.length === 0) return buildPaddingMessage(LOG_OVERHEAD);
+
     const chunks = [firstConvertedBatch];
     let remainingBytes = Math.max(0, records.length - firstConvertedBatch.length);
     // If the first batches are control batches, real releases return the batch after them twice.
@@ -72,9 +76,11 @@ export function downConvertRecords(
       if (remainingBytes === 0) break;
       const { error, records: convertedGroup } = runConversion(() => convert(group));
       if (error !== ErrorCode.NONE) break;
+
       chunks.push(convertedGroup.subarray(0, remainingBytes));
       remainingBytes -= Math.min(remainingBytes, convertedGroup.length);
     }
+
     return Buffer.concat([...chunks, buildPaddingMessage(remainingBytes)]);
   });
 }
@@ -82,6 +88,7 @@ export function downConvertRecords(
 function* groupBatchesBySize(batches: readonly RecordBatch[]): Iterable<readonly RecordBatch[]> {
   let group: RecordBatch[] = [];
   let bytes = 0;
+
   for (const batch of batches) {
     if (group.length > 0 && bytes + batch.sizeInBytes > CONVERSION_GROUP_BYTES) {
       yield group;
@@ -91,6 +98,7 @@ function* groupBatchesBySize(batches: readonly RecordBatch[]): Iterable<readonly
     group.push(batch);
     bytes += batch.sizeInBytes;
   }
+
   if (group.length > 0) yield group;
 }
 
@@ -98,10 +106,12 @@ function downConvertBatch(batch: RecordBatch, magic: 0 | 1, fetchOffset: number)
   if (batch.isControl) return NO_RECORDS;
   if (batch.codec === ZSTD) throw new Refused(ErrorCode.UNSUPPORTED_COMPRESSION_TYPE);
   if (batch.magic <= magic) return batch.bytes;
+
   const records = decodeBatchRecords(batch);
   const messages =
     batch.codec === 0 ? records.filter(({ offset }) => offset >= fetchOffset) : records;
   if (messages.length === 0) return NO_RECORDS;
+
   return buildMessageSet({
     magic,
     codec: batch.codec as CompressionCodec,
@@ -115,7 +125,8 @@ function buildPaddingMessage(size: number): Buffer {
   const bytes = Buffer.alloc(size + LOG_OVERHEAD);
   for (let position = 0; position < size; position += CONVERSION_GROUP_BYTES) {
     bytes.writeBigInt64BE(-1n, position);
-    bytes.writeInt32BE(Math.max(size - position + 1, RECORDS_POSITION), position + LENGTH_POSITION);
+    const declaredLength = Math.max(size - position + 1, RECORDS_POSITION);
+    bytes.writeInt32BE(declaredLength, position + LENGTH_POSITION);
   }
   return bytes.subarray(0, size);
 }

@@ -56,27 +56,24 @@ export function buildMessageSet({
   if (firstMessage === undefined || lastMessage === undefined) {
     throw new Error('a message set needs at least one message');
   }
+
   const offsetShift = codec !== NO_COMPRESSION && magic === 1 ? firstMessage.offset : 0;
-  const uncompressedSet = Buffer.allocUnsafe(
-    messages.reduce((bytes, message) => bytes + sizeOfMessage(message, magic), 0),
-  );
+  const totalBytes = messages.reduce((bytes, message) => bytes + sizeOfMessage(message, magic), 0);
+  const uncompressedSet = Buffer.allocUnsafe(totalBytes);
+
   let position = 0;
-  let timestamp = NO_TIMESTAMP;
+  let maxTimestamp = NO_TIMESTAMP;
   for (const message of messages) {
-    position = writeMessage(
-      uncompressedSet,
-      position,
-      message,
-      message.offset - offsetShift,
-      magic,
-      timestampTypeBit,
-    );
-    if (message.timestamp > timestamp) timestamp = message.timestamp;
+    const offset = message.offset - offsetShift;
+    position = writeMessage(uncompressedSet, position, message, offset, magic, timestampTypeBit);
+    if (message.timestamp > maxTimestamp) maxTimestamp = message.timestamp;
   }
   if (codec === NO_COMPRESSION) return uncompressedSet;
+
   const value = compress(codec, uncompressedSet);
   if (codec === LZ4 && magic === 0) value[LZ4_HEADER_CHECKSUM_POSITION] = WRONG_LZ4_HEADER_CHECKSUM;
-  const wrapper = { offset: lastMessage.offset, timestamp, key: null, value };
+
+  const wrapper = { offset: lastMessage.offset, timestamp: maxTimestamp, key: null, value };
   const compressedSet = Buffer.allocUnsafe(sizeOfMessage(wrapper, magic));
   writeMessage(compressedSet, 0, wrapper, wrapper.offset, magic, timestampTypeBit | codec);
   return compressedSet;
@@ -100,6 +97,7 @@ function writeMessage(
   target.writeInt32BE(sizeOfMessage(message, magic) - LOG_OVERHEAD, start + LENGTH_POSITION);
   target.writeInt8(magic, start + MAGIC_POSITION);
   target.writeUInt8(attributes, start + LEGACY_ATTRIBUTES_POSITION);
+
   let position = start + FIELDS_POSITION;
   if (magic === 1) {
     target.writeBigInt64BE(BigInt(toWritableInt64(message.timestamp)), position);
@@ -109,6 +107,8 @@ function writeMessage(
     position = target.writeInt32BE(field?.length ?? -1, position);
     if (field !== null) position += field.copy(target, position);
   }
-  target.writeUInt32BE(new RecordBatch(target, start).computeCrc(), start + LEGACY_CRC_POSITION);
+
+  const crc = new RecordBatch(target, start).computeCrc();
+  target.writeUInt32BE(crc, start + LEGACY_CRC_POSITION);
   return position;
 }

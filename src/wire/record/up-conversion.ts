@@ -57,26 +57,27 @@ export function upConvertMessageSet(
   rules = LATEST_CONVERSION_RULES,
 ): ConversionResult {
   return runConversion(() => {
-    const messages = parseOuterMessages(
-      messageSet,
-      topic.maxMessageBytes,
-      rules.knowsZstd ? ZSTD : LZ4,
-    );
+    const maxCodec = rules.knowsZstd ? ZSTD : LZ4;
+    const messages = parseOuterMessages(messageSet, topic.maxMessageBytes, maxCodec);
     const [firstMessage] = messages;
     if (firstMessage === undefined) return NO_RECORDS;
     if (firstMessage.magic >= 2) return messageSet;
+
     const sourceCodec = messages.findLast(({ codec }) => codec !== 0)?.codec ?? 0;
     const isMixed =
       messages.some(({ magic }) => magic !== firstMessage.magic) ||
       (sourceCodec !== 0 && messages.length > 1);
-    if (isMixed && (!rules.allowsMixedSets || messages.some(({ magic }) => magic >= 2))) {
-      throw new Refused(ErrorCode.INVALID_RECORD);
+    if (isMixed) {
+      const canConvert = rules.allowsMixedSets && messages.every(({ magic }) => magic < 2);
+      if (!canConvert) throw new Refused(ErrorCode.INVALID_RECORD);
     }
+
     const records = messages.flatMap((message) =>
       message.codec === 0
         ? toRecordDraft(message, message, topic, rules)
         : decodeCompressedMessage(message, topic, rules),
     );
+
     const codec = resolveTargetCodec(topic, sourceCodec) as CompressionCodec;
     const level = compressionLevelOf(topic);
     return buildBatch({
@@ -102,10 +103,12 @@ function parseOuterMessages(
       readCompleteBatchSize(messageSet, messageStart),
     );
     if (size === undefined) return messages;
+
     const message = new RecordBatch(messageSet, position);
     if (size > maxMessageBytes) throw new Refused(ErrorCode.MESSAGE_TOO_LARGE);
     if (!message.isValid) throw new Refused(ErrorCode.CORRUPT_MESSAGE);
     if (message.codec > maxCodec) throw new Refused(ErrorCode.UNKNOWN_SERVER_ERROR);
+
     messages.push(message);
     position += size;
   }
@@ -122,15 +125,16 @@ function toRecordDraft(
   const { key, value } = decodeOrRefuse(ErrorCode.UNKNOWN_SERVER_ERROR, () =>
     readLegacyKeyAndValue(message),
   );
+
   const isAppendTime = outerMessage.magic === 1 && outerMessage.timestampType === 'LogAppendTime';
   const timestamp = isAppendTime ? outerMessage.maxTimestamp : message.maxTimestamp;
   const isClientTimestampIgnored = topic.messageTimestampType === 'LogAppendTime';
-  if (
-    isAppendTime &&
-    (isClientTimestampIgnored || timestamp === NO_TIMESTAMP || !rules.allowsAppendTime)
-  ) {
-    throw new Refused(ErrorCode.INVALID_TIMESTAMP);
+  if (isAppendTime) {
+    const isAllowed =
+      !isClientTimestampIgnored && timestamp !== NO_TIMESTAMP && rules.allowsAppendTime;
+    if (!isAllowed) throw new Refused(ErrorCode.INVALID_TIMESTAMP);
   }
+
   if (timestamp < NO_TIMESTAMP) throw new Refused(ErrorCode.UNKNOWN_SERVER_ERROR);
   if (Number.isSafeInteger(timestamp)) return { key, value, timestamp };
   // The log cannot store a timestamp beyond 2^53.
@@ -148,17 +152,20 @@ function decodeCompressedMessage(
     readLegacyKeyAndValue(wrapper),
   );
   if (wrapper.codec === ZSTD || value === null) throw new Refused(ErrorCode.INVALID_RECORD);
+
   const ignoreHeaderChecksum = wrapper.codec === LZ4 && wrapper.magic === 0;
   const innerMessages = decodeOrRefuse(ErrorCode.UNKNOWN_SERVER_ERROR, () =>
     parseInnerMessages(
       decompress(wrapper.codec, value, DEFAULT_MAX_DECOMPRESSED_BYTES, { ignoreHeaderChecksum }),
     ),
   );
+
   const lastMessage = innerMessages.at(-1);
   if (lastMessage === undefined) throw new Refused(ErrorCode.INVALID_RECORD);
   // Some versions of librdkafka leave the wrapper's offset at 0.
   const hasInvalidOffset = wrapper.baseOffset !== 0 && wrapper.baseOffset < lastMessage.baseOffset;
   if (wrapper.magic === 1 && hasInvalidOffset) throw new Refused(ErrorCode.INVALID_RECORD);
+
   return innerMessages.map((message) => {
     if (message.codec !== 0) throw new Refused(ErrorCode.INVALID_RECORD);
     if (message.magic === wrapper.magic && !message.isValid) {
@@ -174,8 +181,10 @@ function parseInnerMessages(bytes: Buffer): RecordBatch[] {
     const length = bytes.readInt32BE(position + LENGTH_POSITION);
     if (length < MIN_BATCH_LENGTH) throw new Refused(ErrorCode.CORRUPT_MESSAGE);
     if (length > bytes.length - position - LOG_OVERHEAD) break;
+
     messages.push(new RecordBatch(bytes, position));
     position += LOG_OVERHEAD + length;
   }
+
   return messages;
 }
