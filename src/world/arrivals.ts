@@ -13,7 +13,7 @@ const OS_READ_AHEAD_GRACE_MS = 2000;
 export class DiskReadTracker {
   #activeReadCount = 0;
   #lastReadMs = 0;
-  /** The bytes in [from, to) have arrived, and no read of them has begun since. */
+  /** The bytes in [loadedStart, loadedEnd) have arrived, and no read of them has begun since. */
   #loadedStart = 0;
   #loadedEnd = 0;
 
