@@ -39,9 +39,11 @@ export function checkArguments(
   ...args: readonly unknown[]
 ): void {
   const [example, ...requiredArguments] = SIGNATURES_BY_FUNCTION[functionName];
+
   for (const [index, [description, expectedType]] of requiredArguments.entries()) {
     const value = args[index];
     if (typeof value === expectedType && value !== null) continue;
+
     const actualValueSuffix = value === undefined ? '' : `, not ${formatArgument(value)}`;
     throw new Refusal(
       'invalid',

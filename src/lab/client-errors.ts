@@ -162,8 +162,10 @@ export class ClientErrors {
     const { name: api } = head.servedApi;
     if (api === 'apiVersions' || ROUTINE_ERROR_CODES.has(response['errorCode'])) return;
     if (api === 'heartbeat' && response['errorCode'] === ErrorCode.REBALANCE_IN_PROGRESS) return;
+
     const request = head.servedApi.api.readRequest(head.body, head.apiVersion) as unknown as Struct;
     if (isInterBrokerRequest(head, request)) return;
+
     const errorsByKey = new Map<string, ErrorDetails>();
     visitErrors(response, resolveErrorLocation(request, {}, request), request, (details) => {
       if (!ROUTINE_ERROR_CODES.has(details.errorCode)) {
@@ -171,6 +173,7 @@ export class ClientErrors {
       }
       return errorsByKey.size < MAX_ERRORS_PER_RESPONSE;
     });
+
     const client = describeClient(peer, head.clientId);
     for (const details of errorsByKey.values()) {
       if (getResourceKind(details) === 'other' && !APIS_TRACKED_WITHOUT_RESOURCE.has(api)) continue;
@@ -197,6 +200,7 @@ export class ClientErrors {
       name,
       denial.apiName,
     ]);
+
     setAndEvictOldest(this.#denials, key, { ...denial, name, timeMs: this.#clock.now() });
   }
 
@@ -215,13 +219,16 @@ export class ClientErrors {
     if (!hasUsedAdvertisedAddress && (lastRequestedTopic ?? lastRequestedGroup) === undefined) {
       return;
     }
+
     const key = `${peer.listenerName} ${peer.remoteHost}`;
     if (this.#closedConnections.get(key)?.hasUsedAdvertisedAddress === true) return;
+
     const { localHost, localPort, remoteHost, listenerName } = peer;
-    // The visit of a host that has arrived stays for ever, so it keeps no names.
+    // This entry outlasts `clear`, so it keeps no client id, group or topic.
     const client = hasUsedAdvertisedAddress
       ? describeClient({ remoteHost, listenerName }, '')
       : describeClient(peer, clientId);
+
     const closedConnection = {
       ...client,
       localHost,
@@ -236,6 +243,7 @@ export class ClientErrors {
     const resourceKind = getResourceKind(details);
     const entries = this.#errorsByResourceKind.get(resourceKind) ?? new Map<string, ClientError>();
     this.#errorsByResourceKind.set(resourceKind, entries);
+
     const { clientId, host, listenerName, requester, lastRequestedGroup } = client;
     const clientKeyParts = [
       clientId,
@@ -250,12 +258,13 @@ export class ClientErrors {
       details.closeReason,
       ...clientKeyParts,
     ]);
+
     const nowMs = this.#clock.monotonic();
     const previousEntry = entries.get(key);
-    const { count, firstMs } =
-      previousEntry !== undefined && nowMs - previousEntry.lastSeenMs < COUNT_RESET_AFTER_MS
-        ? previousEntry
-        : { count: 0, firstMs: nowMs };
+    const isRepeated =
+      previousEntry !== undefined && nowMs - previousEntry.lastSeenMs < COUNT_RESET_AFTER_MS;
+    const { count, firstMs } = isRepeated ? previousEntry : { count: 0, firstMs: nowMs };
+
     setAndEvictOldest(entries, key, {
       ...details,
       ...client,
@@ -267,8 +276,10 @@ export class ClientErrors {
 }
 
 export function setAndEvictOldest<T>(entries: Map<string, T>, key: string, entry: T): void {
+  // A map keeps the order of insertion, so this makes an existing key the newest.
   entries.delete(key);
   entries.set(key, entry);
+
   const [oldestKey = key] = entries.keys();
   if (entries.size > MAX_ENTRIES) entries.delete(oldestKey);
 }
@@ -281,6 +292,7 @@ export function describeClient(peer: Peer, clientId: string): ClientDescription 
     lastRequestedTopic: toOptionalText(lastRequestedTopic),
   };
   const software = toOptionalText(peer.clientSoftwareName);
+
   return {
     clientId: truncateForStorage(clientId),
     software,
@@ -309,12 +321,10 @@ const buildErrorKey = ({
 /** The first errors in a response, each with its partition, topic, group or transactional id. */
 export function extractResponseErrors(response: Struct, request: Struct): readonly ErrorDetails[] {
   const errors: ErrorDetails[] = [];
-  visitErrors(
-    response,
-    resolveErrorLocation(request, {}, request),
-    request,
-    (details) => errors.push(details) < MAX_ENTRIES,
-  );
+  visitErrors(response, resolveErrorLocation(request, {}, request), request, (details) => {
+    errors.push(details);
+    return errors.length < MAX_ENTRIES;
+  });
   return errors;
 }
 
@@ -332,18 +342,14 @@ function visitErrors(
   const errorCode = Number(
     struct['errorCode'] || struct['partitionErrorCode'] || struct['acknowledgeErrorCode'] || 0,
   );
+
   if (errorCode !== ErrorCode.NONE) {
     const recordErrorMessage = toStructArray(struct['recordErrors'])[0]?.['batchIndexErrorMessage'];
-    if (
-      !onError({
-        ...location,
-        errorCode,
-        reason: toOptionalText(recordErrorMessage ?? struct['reason'] ?? struct['errorMessage']),
-      })
-    ) {
-      return false;
-    }
+    const reason = toOptionalText(recordErrorMessage ?? struct['reason'] ?? struct['errorMessage']);
+    const shouldContinue = onError({ ...location, errorCode, reason });
+    if (!shouldContinue) return false;
   }
+
   return Object.values(struct).every((value) =>
     toStructArray(value).every((child) => visitErrors(child, location, request, onError)),
   );
@@ -356,21 +362,18 @@ function resolveErrorLocation(
 ): ErrorLocation {
   const resource =
     struct['resourceType'] === ConfigResourceType.TOPIC ? struct['resourceName'] : undefined;
+  const groupId = keyType === GROUP_KEY_TYPE ? struct['key'] : struct['groupId'];
+  const transactionalId =
+    keyType === TRANSACTION_KEY_TYPE ? struct['key'] : struct['transactionalId'];
+  const topic = struct['topic'] ?? struct['topicName'] ?? struct['name'] ?? resource;
+  const partition = struct['partitionIndex'] ?? struct['partition'] ?? struct['index'];
+
   return {
-    groupId:
-      toOptionalText(keyType === GROUP_KEY_TYPE ? struct['key'] : struct['groupId']) ??
-      parentLocation.groupId,
-    transactionalId:
-      toOptionalText(
-        keyType === TRANSACTION_KEY_TYPE ? struct['key'] : struct['transactionalId'],
-      ) ?? parentLocation.transactionalId,
-    topic:
-      toOptionalText(struct['topic'] ?? struct['topicName'] ?? struct['name'] ?? resource) ??
-      parentLocation.topic,
+    groupId: toOptionalText(groupId) ?? parentLocation.groupId,
+    transactionalId: toOptionalText(transactionalId) ?? parentLocation.transactionalId,
+    topic: toOptionalText(topic) ?? parentLocation.topic,
     topicId: toOptionalText(struct['topicId']) ?? parentLocation.topicId,
-    partition:
-      toOptionalNumber(struct['partitionIndex'] ?? struct['partition'] ?? struct['index']) ??
-      parentLocation.partition,
+    partition: toOptionalNumber(partition) ?? parentLocation.partition,
   };
 }
 
@@ -378,17 +381,17 @@ function extractRequestValues(request: Struct, { topic, topicId, partition }: Er
   const fetchTopic = toStructArray(request['topics']).find((requestTopic) =>
     topic === undefined ? requestTopic['topicId'] === topicId : requestTopic['topic'] === topic,
   );
+  const fetchPartition = toStructArray(fetchTopic?.['partitions']).find(
+    (requestPartition) => requestPartition['partition'] === partition,
+  );
   const assignors = toStructArray(request['protocols']).map(({ name }) => name);
+
   return {
     generation: toOptionalNumber(request['generationIdOrMemberEpoch'] ?? request['generationId']),
     timeoutMs: toOptionalNumber(request['sessionTimeoutMs'] ?? request['transactionTimeoutMs']),
     instanceId: toOptionalText(request['groupInstanceId'] ?? request['instanceId']),
     protocolType: toOptionalText(request['protocolType']),
     assignors: toOptionalText(request['serverAssignor'] ?? assignors.join(', ')),
-    offset: toOptionalNumber(
-      toStructArray(fetchTopic?.['partitions']).find(
-        (requestPartition) => requestPartition['partition'] === partition,
-      )?.['fetchOffset'],
-    ),
+    offset: toOptionalNumber(fetchPartition?.['fetchOffset']),
   };
 }

@@ -88,12 +88,14 @@ export function withActivityTracking(handlers: HandlerTable): HandlerTable {
     listOffsets: withRequestTracking<'listOffsets'>(listOffsets, (activity, { topics }) => {
       const lastPartition = topics.at(-1)?.partitions.at(-1);
       if (lastPartition === undefined) return;
+
       const timestamp = Number(lastPartition.timestamp);
-      activity.listOffsetsTimestamp =
-        (activity.listOffsetsTimestamp ?? timestamp) === timestamp ? timestamp : NaN;
+      const previousTimestamp = activity.listOffsetsTimestamp ?? timestamp;
+      activity.listOffsetsTimestamp = previousTimestamp === timestamp ? timestamp : NaN;
     }),
     metadata: withRequestTracking<'metadata'>(metadata, (activity, { topics }, { image }) => {
       if (topics === null || topics.some(({ topicId }) => topicId !== ZERO_UUID)) return;
+
       activity.lastRequestedTopic = topics[0]?.name ?? activity.lastRequestedTopic;
       activity.missingTopic =
         topics.find(({ name }) => !image.topicsByName.has(name ?? ''))?.name ??
@@ -120,6 +122,7 @@ function withRequestTracking<N extends ApiName>(
   ) => void,
 ): Handler<N> | null {
   if (handler === null) return null;
+
   return (request, context) => {
     trackRequest(getConnectionActivity(context.connection), request, context);
     return handler(request, context);
@@ -128,20 +131,22 @@ function withRequestTracking<N extends ApiName>(
 
 function withMemberTracking<N extends MemberApi>(handler: Handler<N> | null): Handler<N> | null {
   if (handler === null) return null;
+
   return (request, context) => {
     const reply = handler(request, context);
-    if (
+    const hasReachedCoordinator =
       reply instanceof Promise ||
-      !INVALID_REQUEST_ERROR_CODES.has((reply as Response<MemberApi>).errorCode)
-    ) {
-      trackMemberId(context.connection, request.memberId);
-    }
+      !INVALID_REQUEST_ERROR_CODES.has((reply as Response<MemberApi>).errorCode);
+    if (hasReachedCoordinator) trackMemberId(context.connection, request.memberId);
     return reply;
   };
 }
 
 export function trackMemberId(connection: object, memberId: string): void {
-  const memberIds = (getConnectionActivity(connection).memberIds ??= new Set());
+  const activity = getConnectionActivity(connection);
+  activity.memberIds ??= new Set();
+
+  const { memberIds } = activity;
   if (memberIds.size < MAX_MEMBERS && memberId.length <= MAX_MEMBER_ID_LENGTH) {
     memberIds.add(memberId);
   }

@@ -52,6 +52,7 @@ export async function waitForActiveController(
     const controllers = await fetchStates();
     const activeController = controllers.find(({ isActive }) => isActive);
     if (activeController !== undefined) return activeController;
+
     if (!isMajorityRunning(controllers)) {
       throw new Refusal('conflict', explainMissingMajority(controllers));
     }
@@ -61,16 +62,19 @@ export async function waitForActiveController(
         `the controllers have elected no leader within ${ELECTION_TIMEOUT_MS} ms; their logs say why`,
       );
     }
+
     await sleep(clock, POLL_INTERVAL_MS);
   }
 }
 
 function explainMissingMajority(controllers: readonly ControllerState[]): string {
   if (controllers.length === 1) return 'the controller is not running; restart it first';
+
   const stoppedNodeIds = controllers.flatMap(({ nodeId, isRunning }) =>
     isRunning ? [] : [nodeId],
   );
-  const requiredRestartCount =
-    Math.floor(controllers.length / 2) + 1 - (controllers.length - stoppedNodeIds.length);
+  const majority = Math.floor(controllers.length / 2) + 1;
+  const runningCount = controllers.length - stoppedNodeIds.length;
+  const requiredRestartCount = majority - runningCount;
   return `no majority of the ${controllers.length} controllers runs, so none is active; restart ${requiredRestartCount} of the controllers ${stoppedNodeIds.join(', ')} first`;
 }

@@ -32,6 +32,7 @@ export function withRequest(head: ParsedRequestHeader, request: Struct): ParsedR
   const { buffer, position } = head.body;
   const writer = new Writer();
   getApiCodec(head).writeRequest(writer, request, head.apiVersion);
+
   return {
     ...head,
     body: new Reader(Buffer.concat([buffer.subarray(0, position), writer.concat()]), position),
@@ -42,7 +43,8 @@ export async function decodeResponseBody(
   head: ParsedRequestHeader,
   responseChunks: readonly Chunk[],
 ): Promise<Struct> {
-  const reader = new Reader(Buffer.concat(await Promise.all(responseChunks.map(readChunkBytes))));
+  const buffers = await Promise.all(responseChunks.map(readChunkBytes));
+  const reader = new Reader(Buffer.concat(buffers));
   reader.position = getResponseBodyPosition(head.servedApi.api, head.apiVersion);
   return getApiCodec(head).readResponse(reader, head.apiVersion) as unknown as Struct;
 }

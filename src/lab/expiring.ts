@@ -21,6 +21,7 @@ export function countExpiringRecords(expiry: ExpiryScenario, services: BrokerSer
   const topics = [...image.topicsByName.keys()].map((topic): LocallyLedTopic => {
     const resolveTopicConfig = (configs: ConfigsByResource): LogConfig =>
       resolveTopicLogConfig(configs, nodeId, settings, topic);
+
     return {
       topic,
       resolveRetentionRules: resolveTopicConfig,
@@ -42,6 +43,7 @@ export function countExpiringRecords(expiry: ExpiryScenario, services: BrokerSer
       },
     };
   });
+
   return countExpiringRecordsByTopic(topics, image, expiry);
 }
 
@@ -57,6 +59,7 @@ async function computeStartOffsetAfterRetention(
   const { logStartOffset, logEndOffset, highWatermark } = log;
   const { cleanupPolicy, retentionMs } = config;
   if (!cleanupPolicy.includes('delete') || logStartOffset === logEndOffset) return logStartOffset;
+
   const segments = log.segmentList();
   const excessSegmentCount = findSegmentsOverRetentionSize({
     segments,
@@ -71,6 +74,7 @@ async function computeStartOffsetAfterRetention(
       ? logStartOffset
       : (segments[excessSegmentCount]?.baseOffset ?? logEndOffset);
   if (!(retentionMs >= 0)) return startOffsetAfterSizeRetention;
+
   const firstRetainedRecord = await log.offsetForTimestamp(Math.max(0, atMs - retentionMs));
   return Math.max(startOffsetAfterSizeRetention, firstRetainedRecord?.offset ?? logEndOffset);
 }

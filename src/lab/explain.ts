@@ -48,6 +48,7 @@ export async function explain(
   requests: readonly RecordedRequest[],
 ): Promise<Explanation> {
   validateExplainQuestion(question);
+
   const { services } = runningBroker;
   const coordinatorId = findCoordinatorId(question, services);
   if (coordinatorId !== services.nodeId && coordinatorId !== NO_LEADER) {
@@ -56,6 +57,7 @@ export async function explain(
       `broker ${coordinatorId} coordinates ${question.group ?? question.transactionalId}; send the request to it`,
     );
   }
+
   const kafka = createInProcessClient(runningBroker);
   const explanation = await runDiagnosis(
     question,
@@ -76,9 +78,9 @@ export async function explainErrors(
   question: Question,
   runningBroker: RunningBroker,
 ): Promise<Explanation> {
-  const errorCauses = (
-    await findClientErrorCauses(question, runningBroker, createInProcessClient(runningBroker))
-  ).filter(({ basis }) => basis === 'told');
+  const kafka = createInProcessClient(runningBroker);
+  const causes = await findClientErrorCauses(question, runningBroker, kafka);
+  const errorCauses = causes.filter(({ basis }) => basis === 'told');
   return withRaceCauses(buildExplanation(errorCauses), question, runningBroker);
 }
 
@@ -90,6 +92,7 @@ function createBrokerInsight(
 ): BrokerDiagnostics {
   const { clock, groups } = runningBroker.services;
   const reset = getLastReset(runningBroker);
+
   return {
     async observeMembers(group, minDurationMs) {
       const throttleCausesBefore = findThrottlingCauses(group, runningBroker);
@@ -100,6 +103,7 @@ function createBrokerInsight(
           unfetchedPartitions: new Set(),
         };
       }
+
       const observation = await watchMembers(group, runningBroker, kafka, sleep, minDurationMs);
       const throttleCausesAfter = findThrottlingCauses(group, runningBroker);
       // A throttled member sends nothing, like a dead one.
@@ -140,10 +144,9 @@ function findCoordinatorId(
     return image.partition(OFFSETS_TOPIC, groups.topic.partitionOf(group))?.leader ?? nodeId;
   }
   if (transactionalId === undefined) return nodeId;
-  return (
-    image.partition(TRANSACTION_TOPIC, transactions.topic.partitionOf(transactionalId))?.leader ??
-    nodeId
-  );
+
+  const partition = transactions.topic.partitionOf(transactionalId);
+  return image.partition(TRANSACTION_TOPIC, partition)?.leader ?? nodeId;
 }
 
 export const isCoordinatedByOtherBroker = (question: Question, services: BrokerServices): boolean =>
@@ -159,13 +162,14 @@ export function mergeExplanations(explanations: readonly Explanation[]): Explana
       completedChecks === undefined && causes.some(({ basis }) => basis !== 'guess'),
   );
   const openingText = explanations.map(extractSummary).find((text) => text !== '');
-  const causes = (certainExplanations.length > 0 ? certainExplanations : explanations).flatMap(
-    (explanation) => explanation.causes,
-  );
+
+  const bestExplanations = certainExplanations.length > 0 ? certainExplanations : explanations;
+  const causes = bestExplanations.flatMap((explanation) => explanation.causes);
   const confirmedCauses = causes
     .filter(({ basis }) => basis !== 'guess')
     .toSorted((a, b) => EVIDENCE_LEVELS.indexOf(a.basis) - EVIDENCE_LEVELS.indexOf(b.basis));
   if (certainExplanations.length > 0) return buildExplanation(confirmedCauses, {}, openingText);
+
   const {
     doubt: uncertaintyNote,
     checked: completedChecks,

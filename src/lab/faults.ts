@@ -58,9 +58,11 @@ export class Faults {
   ): FaultPoint {
     const name = parseApiName(api);
     validateFaultScope(name, scope);
+
     const createFaultPoint = (isAfter: boolean): FaultPoint => {
       const createFrequencySelector = (effect: FaultEffect): FaultFrequency => {
         if (effect.kind === 'pretend') validatePretendEffect(name, isAfter);
+
         const addFault = (firstCall: number, lastCall: number, probability = 1, seed = 1): Fault =>
           this.#add(
             {
@@ -73,6 +75,7 @@ export class Faults {
             },
             sharedCounter,
           );
+
         return {
           once: () => addFault(1, 1),
           onCall: (callNumber) => addFault(validateCallCount(callNumber), callNumber),
@@ -82,6 +85,7 @@ export class Faults {
             addFault(1, Number.POSITIVE_INFINITY, validateProbability(probability), seed),
         };
       };
+
       const argumentlessEffectMethods = ARGUMENTLESS_EFFECTS.map((kind) => [
         kind,
         () => createFrequencySelector({ kind }),
@@ -97,6 +101,7 @@ export class Faults {
         >),
       };
     };
+
     return createFaultPoint(false);
   }
 
@@ -123,6 +128,7 @@ export class Faults {
   holdIn(broker: FaultyBroker): () => void {
     this.#layerStateByBroker.set(broker, {});
     this.#reconcileLayers();
+
     return () => {
       this.#layerStateByBroker.get(broker)?.remove?.();
       this.#layerStateByBroker.delete(broker);
@@ -135,6 +141,7 @@ export class Faults {
     const sharedCounter = Number.isFinite(lastCall) ? clusterCounter : undefined;
     const heldRequests: ActiveFault['heldRequests'] = new Set();
     const listeners: ActiveFault['listeners'] = new Set();
+
     const fault: ActiveFault = {
       ...plan,
       id: this.#nextId++,
@@ -165,6 +172,7 @@ export class Faults {
         this.#reconcileLayers();
       },
     };
+
     faults.add(fault);
     this.#reconcileLayers();
     return fault;
@@ -173,15 +181,16 @@ export class Faults {
   /** Installs the layers while a fault can still hit a request, and removes them afterwards. */
   #reconcileLayers(): void {
     const isNeeded = [...this.#faults].some(({ isOver }) => !isOver);
+
     for (const [broker, layerState] of this.#layerStateByBroker) {
       if (isNeeded && layerState.remove === undefined) {
         layerState.remove = broker.intercept((next) =>
           this.#createFaultDispatch(broker, layerState, next),
         );
+      } else if (!isNeeded && layerState.remove !== undefined) {
+        layerState.remove();
+        delete layerState.remove;
       }
-      if (isNeeded || layerState.remove === undefined) continue;
-      layerState.remove();
-      delete layerState.remove;
     }
   }
 
@@ -198,9 +207,13 @@ export class Faults {
         });
       },
     );
+
     const { dispatcherPromise } = layerState;
     // Registered first, so that `dispatcher` is set before the requests that wait for it continue.
-    void dispatcherPromise.then((dispatcher) => void (layerState.dispatcher = dispatcher));
+    void dispatcherPromise.then((dispatcher) => {
+      layerState.dispatcher = dispatcher;
+    });
+
     return (head, connection, isLate) => {
       if (layerState.dispatcher !== undefined) {
         return layerState.dispatcher.dispatch(next, head, connection, isLate);

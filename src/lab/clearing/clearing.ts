@@ -41,7 +41,8 @@ export async function collectEndOffsets(
   const { clock, image, partitions } = broker.getRunningBroker().services;
   for (const { name, partitions: topicPartitions } of image.topicsById.values()) {
     for (const { index, leader } of topicPartitions.values()) {
-      if (!brokerIds.includes(leader) && (name === OFFSETS_TOPIC || !name.startsWith('__'))) {
+      const needsLeader = name === OFFSETS_TOPIC || !name.startsWith('__');
+      if (needsLeader && !brokerIds.includes(leader)) {
         throw new Refusal(
           'conflict',
           `${formatPartitionName(name, index)} has no running leader, and cannot be cleared; restart its broker first`,
@@ -49,6 +50,7 @@ export async function collectEndOffsets(
       }
     }
   }
+
   // Requests that a fault has held append their records in this turn.
   await waitForEndOfTurn(clock);
   const leaderPartitions = Array.from(partitions.listAll()).filter(
@@ -57,8 +59,10 @@ export async function collectEndOffsets(
   for (const { name, failure } of leaderPartitions) {
     throwOnErrorCode(`partition ${name}`, 'cannot be cleared', failure);
   }
+
   const endOffsetPromises = leaderPartitions.map(async (partition) => {
     if (isExemptFromClearing(partition)) return [];
+
     const { topic, topicId, index, log } = partition;
     const offset = log.logEndOffset;
     const topicExists = await waitForReplication(broker, partition, (done) =>
@@ -69,7 +73,7 @@ export async function collectEndOffsets(
   return (await Promise.all(endOffsetPromises)).flat();
 }
 
-/** `ends`: those of all brokers. */
+/** `endOffsets`: those of all brokers. */
 export async function clearUpToOffsets(
   broker: BrokerAccess,
   endOffsets: readonly PartitionEnd[],
@@ -78,12 +82,15 @@ export async function clearUpToOffsets(
   const endsByPartition = new Map(
     endOffsets.map((partitionEnd) => [toPartitionKey(partitionEnd), partitionEnd]),
   );
+
   redirectLaggingConsumers(runningBroker, endsByPartition);
   runningBroker.clientErrors.clear();
   runningBroker.worstCase?.races.clear();
   await Promise.all(endOffsets.map((partitionEnd) => deleteRecords(broker, partitionEnd)));
+
   await waitForCoordinatorsToLoad(runningBroker);
   if (!runningBroker.services.groups.topic.exists) return;
+
   const kafka = createInProcessClient(runningBroker);
   const groups = await describeGroups(await listGroups(kafka), kafka, kafka.sendToAnyBroker);
   await Promise.all(
@@ -107,12 +114,15 @@ async function deleteRecords(
   ) {
     return;
   }
+
   // A leader that was elected after `collectEndOffsets` may have a lower high watermark.
-  if (
-    !(await waitForReplication(broker, partition, (done) => partition.onCommitted(offset, done)))
-  ) {
-    return;
-  }
+  const topicExists = await waitForReplication(broker, partition, (done) =>
+    partition.onCommitted(offset, done),
+  );
+  if (!topicExists) return;
+
+  // Followers learn the new start offset from their fetches. Without the wait for them, one could
+  // become the leader and serve the deleted records again.
   partition.log.advanceLogStartOffset(offset);
   if (partition.followers !== undefined) partition.wakeWaitingFetches();
   await waitForReplication(broker, partition, (done) =>
@@ -147,15 +157,15 @@ async function advanceGroupOffsets(
   endsByPartition: ReadonlyMap<string, PartitionEnd>,
 ): Promise<void> {
   const { groupId, type } = group;
-  const laggingPartitions = (
-    await fetchGroupProgress(group, createInProcessClient(runningBroker))
-  ).flatMap((progress) => {
+  const groupProgress = await fetchGroupProgress(group, createInProcessClient(runningBroker));
+  const laggingPartitions = groupProgress.flatMap((progress) => {
     const partitionEnd = endsByPartition.get(toPartitionKey(progress));
     return partitionEnd !== undefined && progress.committedOffset < partitionEnd.offset
       ? [partitionEnd]
       : [];
   });
   if (laggingPartitions.length === 0) return;
+
   const offsetUpdates =
     type === 'share'
       ? laggingPartitions.map((partitionEnd) =>
@@ -182,10 +192,12 @@ async function advanceStartOffset(
     groupId,
     topics: [{ topicId, partitions: [{ partition, leaderEpoch: 0 }] }],
   });
+
   const state = results[0]?.partitions[0];
   if (state?.errorCode !== ErrorCode.NONE) {
     return state?.errorCode ?? ErrorCode.UNKNOWN_SERVER_ERROR;
   }
+
   const epochs = { stateEpoch: state.stateEpoch, leaderEpoch: Math.max(0, state.leaderEpoch) };
   const partitions = [
     { partition, ...epochs, startOffset, deliveryCompleteCount: 0, stateBatches: [] },

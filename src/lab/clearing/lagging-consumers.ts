@@ -58,9 +58,11 @@ export function redirectLaggingConsumers(
 /** The sum of the offsets at which the partitions of a topic were last cleared. */
 export function sumClearedOffsets({ services }: RunningBroker, topic: string): number {
   const partitions = Array.from(services.image.topicsByName.get(topic)?.partitions.keys() ?? []);
+  const consumers = laggingConsumersByBroker.get(services);
+  if (consumers === undefined) return 0;
+
   return partitions.reduce(
-    (sum, partition) =>
-      sum + (laggingConsumersByBroker.get(services)?.getClearedOffset(topic, partition) ?? 0),
+    (sum, partition) => sum + consumers.getClearedOffset(topic, partition),
     0,
   );
 }
@@ -100,12 +102,14 @@ class LaggingConsumers {
   #rewriteRequest(head: ParsedRequestHeader, connection: MutableConnection): ParsedRequestHeader {
     const client = { clientId: head.clientId ?? '', connection };
     if (!this.#clientIds.has(client.clientId)) return head;
+
     const { name } = head.servedApi;
     if (name === 'fetch') this.#trackFetch(head, client);
     if (name === 'listOffsets') return this.#rewriteListOffsets(head, client);
-    return name === 'offsetCommit' || name === 'txnOffsetCommit'
-      ? this.#raiseCommittedOffsets(head)
-      : head;
+    if (name === 'offsetCommit' || name === 'txnOffsetCommit') {
+      return this.#raiseCommittedOffsets(head);
+    }
+    return head;
   }
 
   /**
@@ -114,10 +118,10 @@ class LaggingConsumers {
    */
   getClearedOffset(topic: string, partition: number): number {
     const end = this.#endOffsets.get(toPartitionKey({ topic, partition }));
-    return end !== undefined &&
-      end.topicId === this.#runningBroker.services.image.topicsByName.get(topic)?.id
-      ? end.offset
-      : 0;
+    if (end === undefined) return 0;
+
+    const currentTopicId = this.#runningBroker.services.image.topicsByName.get(topic)?.id;
+    return end.topicId === currentTopicId ? end.offset : 0;
   }
 
   #resolveTopicName(name: string, topicId: string): string {
@@ -128,6 +132,7 @@ class LaggingConsumers {
     const fields = decodeRequestBody(head);
     if (isInterBrokerRequest(head, fields)) return;
     const { sessionId, topics } = fields as unknown as Request<'fetch'>;
+
     const trackPartition = (topic: string, partition: number, fetchOffset: number): void => {
       const key = toPartitionKey({ topic, partition });
       const outOfRangeFetches = (this.#outOfRangeFetchesByPartition.get(key) ?? []).filter(
@@ -136,34 +141,30 @@ class LaggingConsumers {
       if (fetchOffset < this.getClearedOffset(topic, partition)) {
         outOfRangeFetches.push({ ...client });
       }
+
       if (outOfRangeFetches.length > 0) {
         this.#outOfRangeFetchesByPartition.set(key, outOfRangeFetches);
       } else {
         this.#outOfRangeFetchesByPartition.delete(key);
       }
     };
+
     // A request in a fetch session names only the partitions whose offsets have changed.
-    for (const sessionPartition of this.#runningBroker.services.fetchSessions.partitionsOf(
-      sessionId,
-    )) {
-      trackPartition(
-        sessionPartition.topic ?? '',
-        sessionPartition.index,
-        sessionPartition.fetchOffset,
-      );
+    const { fetchSessions } = this.#runningBroker.services;
+    for (const { topic, index, fetchOffset } of fetchSessions.partitionsOf(sessionId)) {
+      trackPartition(topic ?? '', index, fetchOffset);
     }
     for (const { topic, topicId, partitions } of topics) {
       for (const { partition, fetchOffset } of partitions) {
         trackPartition(this.#resolveTopicName(topic, topicId), partition, Number(fetchOffset));
       }
     }
-    if (
-      Array.from(this.#outOfRangeFetchesByPartition.values()).some((outOfRangeFetches) =>
+
+    const isOutOfRange = Array.from(this.#outOfRangeFetchesByPartition.values()).some(
+      (outOfRangeFetches) =>
         outOfRangeFetches.some(({ connection }) => connection === client.connection),
-      )
-    ) {
-      annotateErrorSource(client.connection, head, 'clear');
-    }
+    );
+    if (isOutOfRange) annotateErrorSource(client.connection, head, 'clear');
   }
 
   /**
@@ -178,6 +179,7 @@ class LaggingConsumers {
         !outOfRangeFetch.connection.closed &&
         nowMs - (outOfRangeFetch.firstListOffsetsAtMs ?? nowMs) < OFFSET_RESET_WINDOW_MS,
     );
+
     const clientFetch =
       outOfRangeFetches.find((outOfRangeFetch) => outOfRangeFetch.connection === connection) ??
       outOfRangeFetches.find((outOfRangeFetch) => outOfRangeFetch.clientId === clientId);
@@ -187,6 +189,7 @@ class LaggingConsumers {
 
   #rewriteListOffsets(head: ParsedRequestHeader, client: OutOfRangeFetch): ParsedRequestHeader {
     if (this.#outOfRangeFetchesByPartition.size === 0) return head;
+
     const request = decodeRequestBody(head) as unknown as Request<'listOffsets'>;
     const topics = request.topics.map(({ name, partitions }) => ({
       name,
@@ -195,16 +198,19 @@ class LaggingConsumers {
           toPartitionKey({ topic: name, partition: requestedPartition.partitionIndex }),
           client,
         );
+        // The log now starts where it ended when it was cleared.
         return wasOutOfRange && Number(requestedPartition.timestamp) === LATEST_TIMESTAMP
           ? { ...requestedPartition, timestamp: EARLIEST_TIMESTAMP }
           : requestedPartition;
       }),
     }));
+
     return withRequest(head, { ...request, topics });
   }
 
   #raiseCommittedOffsets(head: ParsedRequestHeader): ParsedRequestHeader {
     const request = decodeRequestBody(head) as unknown as Request<'offsetCommit'>;
+
     let isRaised = false;
     const topics = request.topics.map((topic) => ({
       ...topic,
@@ -214,6 +220,7 @@ class LaggingConsumers {
           commit.partitionIndex,
         );
         if (commit.committedOffset < 0 || commit.committedOffset >= clearedOffset) return commit;
+
         isRaised = true;
         return {
           ...commit,
@@ -222,6 +229,7 @@ class LaggingConsumers {
         };
       }),
     }));
+
     return isRaised ? withRequest(head, { ...request, topics }) : head;
   }
 }

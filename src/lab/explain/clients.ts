@@ -163,6 +163,7 @@ export async function findClientErrorCauses(
   const subject = await resolveSubject(question, runningBroker, kafka);
   const { image, clock } = runningBroker.services;
   const nowMs = clock.monotonic();
+
   const errors = runningBroker.clientErrors.recentErrors
     .filter(({ lastSeenMs }) => nowMs - lastSeenMs < MAX_ERROR_AGE_MS)
     .map((error) => ({
@@ -171,22 +172,21 @@ export async function findClientErrorCauses(
     }))
     .filter((error) => !isBlumfeldLookup(error))
     .sort((a, b) => getSeverityRank(a) - getSeverityRank(b));
+
   const rateClientRelevance = createClientRelevanceRater(subject, errors, runningBroker);
   const relevantErrors = errors.flatMap((error) => {
-    const relevance = rateErrorRelevance(
-      error,
-      subject,
-      rateClientRelevance(error, wasMember(error, subject, runningBroker)),
-      runningBroker,
-    );
+    const clientRelevance = rateClientRelevance(error, wasMember(error, subject, runningBroker));
+    const relevance = rateErrorRelevance(error, subject, clientRelevance, runningBroker);
     const cause = relevance && buildErrorCause(error, relevance, subject, runningBroker);
-    return cause === undefined ? [] : { tie: relevance, cause, error };
+    return cause === undefined ? [] : { relevance, cause, error };
   });
+
   const selectCauses = (requiredRelevance: Relevance): readonly Cause[] =>
     relevantErrors
-      .filter(({ tie: relevance }) => relevance === requiredRelevance)
+      .filter(({ relevance }) => relevance === requiredRelevance)
       .map(({ cause }) => cause);
   const currentCauses = selectCauses('known').filter(({ basis }) => basis === 'told');
+
   const isRelevantClient = (client: ClientDescription): boolean =>
     !isBlumfeldClient(client) && rateClientRelevance(client) !== undefined;
   // A client that got an error has a better reason to request only metadata.
@@ -198,7 +198,8 @@ export async function findClientErrorCauses(
           nowMs - FATAL_ERROR_WINDOW_MS,
           isRelevantClient,
         );
-  const fatalCauses = relevantErrors.flatMap(({ tie: relevance, cause, error }) =>
+
+  const fatalCauses = relevantErrors.flatMap(({ relevance, cause, error }) =>
     relevance === 'known' && getSeverityRank(error) === 0 ? cause : [],
   );
   const orderedCauses = [
@@ -228,16 +229,18 @@ async function resolveSubject(
     group === undefined
       ? -1
       : (image.partition(OFFSETS_TOPIC, groups.topic.partitionOf(group))?.leader ?? -1);
+
   // Members also get errors from brokers that do not coordinate their group.
   const coordinatorClient: Kafka = {
     ...kafka,
     sendToCoordinator: (_groupId, name, request) => kafka.sendToBroker(coordinator, name, request),
   };
-  const describedGroup =
-    group === undefined || coordinator < 0
-      ? undefined
-      : await findGroup(group, coordinatorClient).catch(ignoreRefusal);
+  const hasCoordinator = group !== undefined && coordinator >= 0;
+  const describedGroup = hasCoordinator
+    ? await findGroup(group, coordinatorClient).catch(ignoreRefusal)
+    : undefined;
   const members = describedGroup?.members ?? [];
+
   const committedOffsets =
     describedGroup === undefined
       ? []
@@ -246,14 +249,16 @@ async function resolveSubject(
     ...committedOffsets,
     ...members.flatMap(({ assignment }) => assignment),
   ].map((partition) => partition.topic);
+
   const formerMembers =
-    group === undefined || coordinator < 0 || members.length > 0
-      ? []
-      : await findDepartedMembers(group, runningBroker, kafka);
+    hasCoordinator && members.length === 0
+      ? await findDepartedMembers(group, runningBroker, kafka)
+      : [];
   const subscribedTopics =
     (await findSubscribedTopics(describedGroup, formerMembers, coordinatorClient).catch(
       ignoreRefusal,
     )) ?? [];
+
   return {
     subscribedTopics,
     formerMembers,
@@ -276,6 +281,7 @@ async function findDepartedMembers(
     groups.topic.partitionOf(groupId),
     new DiagnosisContext(kafka),
   );
+
   const fromMs = Math.max(
     clock.now() - MAX_ERROR_AGE_MS,
     getLastReset(runningBroker)?.timeMs ?? 0,
@@ -299,6 +305,7 @@ function wasMember(
   const isDuringMembership = ({ startMs, endMs = Infinity }: MembershipPeriod): boolean =>
     monotonicOriginMs + error.firstMs <= endMs &&
     monotonicOriginMs + error.lastSeenMs >= startMs - RECOVERABLE_ERROR_WINDOW_MS;
+
   return (
     topics.includes(error.topic ?? '') &&
     formerMembers.some(
@@ -328,28 +335,32 @@ function createClientRelevanceRater(
     })),
   ];
   const { group, topic, transactionalId, clientIds } = subject;
+
   return (client: ClientDescription, isFormerMember = false): Relevance => {
     const isSameClient = (otherClient: ClientDescription): boolean =>
       otherClient.clientId === client.clientId &&
       otherClient.host === client.host &&
       otherClient.requester?.principal.name === client.requester?.principal.name;
+
     if (topic !== undefined) {
       if (client.lastRequestedTopic === undefined) return 'possible';
       return client.lastRequestedTopic === topic ? 'known' : undefined;
     }
+
     const requestedGroup =
       client.lastRequestedGroup ??
       connectedClients.find(({ connectionId }) => connectionId === client.connectionId)
         ?.lastRequestedGroup;
+
     if (group === undefined) {
       const transactionalIds = new Set(
         errors.filter(isSameClient).flatMap((error) => error.transactionalId ?? []),
       );
-      return requestedGroup === undefined &&
-        (transactionalIds.size === 0 || transactionalIds.has(transactionalId ?? ''))
-        ? 'possible'
-        : undefined;
+      const mayUseTransactionalId =
+        transactionalIds.size === 0 || transactionalIds.has(transactionalId ?? '');
+      return requestedGroup === undefined && mayUseTransactionalId ? 'possible' : undefined;
     }
+
     if (requestedGroup !== undefined) return requestedGroup === group ? 'known' : undefined;
     const groups = new Set(
       knownClients
@@ -372,18 +383,19 @@ function rateErrorRelevance(
 ): Relevance {
   // A client id does not identify a client that has named nothing yet.
   if (error.closeReason !== undefined || error.api === 'saslHandshake') {
-    return (error.lastRequestedGroup ?? error.lastRequestedTopic) === undefined
-      ? downgradeToPossible(clientRelevance)
-      : clientRelevance;
+    const hasNamedResource = (error.lastRequestedGroup ?? error.lastRequestedTopic) !== undefined;
+    return hasNamedResource ? clientRelevance : downgradeToPossible(clientRelevance);
   }
+
   if (subject.topic !== undefined) {
     return rateRelevanceToTopic(error, subject.topic, clientRelevance, runningBroker);
   }
-  const effectiveRelevance =
-    clientRelevance === 'possible' && !mayBeClientInQuestion(error, subject, runningBroker)
-      ? undefined
-      : clientRelevance;
+
+  const isRuledOut =
+    clientRelevance === 'possible' && !mayBeClientInQuestion(error, subject, runningBroker);
+  const effectiveRelevance = isRuledOut ? undefined : clientRelevance;
   if (subject.group !== undefined) return rateRelevanceToGroup(error, subject, effectiveRelevance);
+
   if (error.transactionalId === undefined) {
     return error.api === 'metadata' ? effectiveRelevance : undefined;
   }
@@ -411,8 +423,10 @@ function mayBeClientInQuestion(
   const { topic = '', connectionId } = error;
   const isMisspelt = (names: Iterable<string>): boolean =>
     isTopicMissing(error) && findClosestName(topic, names) !== undefined;
+
   if (topics.length > 0) return topics.includes(topic) || isMisspelt(topics);
   if (!isTopicMissing(error)) return getSeverityRank(error) === 0;
+
   const openConnection = [...connections()].find(({ id }) => id === connectionId);
   return openConnection === undefined
     ? isMisspelt(image.topicsByName.keys())
@@ -426,6 +440,7 @@ function rateRelevanceToGroup(
 ): Relevance {
   const { api, groupId, topic = '', lastRequestedGroup } = error;
   if (isTopicMissing(error) && isStreamsInternalTopic(group, topic)) return undefined;
+
   if (groupId !== undefined) {
     const isConsumerRequest =
       GROUP_MEMBER_APIS.has(api) ||
@@ -434,11 +449,11 @@ function rateRelevanceToGroup(
       api === 'addOffsetsToTxn';
     return isConsumerRequest && groupId === group ? 'known' : undefined;
   }
+
   if (api !== 'metadata' && !READ_APIS.has(api)) return undefined;
   const areTopicsKnown = clientIds.length > 0 && topics.length > 0;
-  return !areTopicsKnown || topics.includes(topic) || lastRequestedGroup === group
-    ? clientRelevance
-    : undefined;
+  const mayConcernGroup = !areTopicsKnown || topics.includes(topic) || lastRequestedGroup === group;
+  return mayConcernGroup ? clientRelevance : undefined;
 }
 
 function rateRelevanceToTopic(
@@ -448,6 +463,7 @@ function rateRelevanceToTopic(
   { services: { image } }: RunningBroker,
 ): Relevance {
   const { api, topic, groupId, errorCode } = error;
+
   if (topic === name) {
     const isAboutTopic =
       groupId === undefined || errorCode === ErrorCode.TOPIC_AUTHORIZATION_FAILED;
@@ -456,11 +472,12 @@ function rateRelevanceToTopic(
       [READ_APIS, GROUP_MEMBER_APIS, WRITE_APIS, TOPIC_ADMIN_APIS].some((apis) => apis.has(api));
     return isAboutTopic && isApplicationRequest ? 'known' : undefined;
   }
+
   if (topic !== undefined) {
-    return !image.topicsByName.has(topic) && findClosestName(topic, [name]) === name
-      ? 'possible'
-      : undefined;
+    const isMisspelt = !image.topicsByName.has(topic) && findClosestName(topic, [name]) === name;
+    return isMisspelt ? 'possible' : undefined;
   }
+
   // A client that cannot start never gets to write or to read.
   const isStarting = api === 'initProducerId' || api === 'findCoordinator' || WRITE_APIS.has(api);
   if (!isStarting) return undefined;
@@ -494,21 +511,24 @@ function classifyErrorRecency(
   const { errorCode = ErrorCode.NONE, count, firstMs, lastSeenMs, connectionId = -1 } = error;
   const ageMs = runningBroker.services.clock.monotonic() - lastSeenMs;
   const classifyByAge = (maxAgeMs: number) => (ageMs <= maxAgeMs ? 'present' : 'past');
+
   if (wouldFailAgain !== undefined) {
     return wouldFailAgain ? classifyByAge(FATAL_ERROR_WINDOW_MS) : undefined;
   }
+
   if (isTransientError(error)) {
-    return count >= MIN_PERSISTENT_ERROR_COUNT &&
-      lastSeenMs - firstMs >= MIN_PERSISTENT_ERROR_DURATION_MS
-      ? classifyByAge(ONGOING_ERROR_WINDOW_MS)
-      : undefined;
+    const isPersistent =
+      count >= MIN_PERSISTENT_ERROR_COUNT &&
+      lastSeenMs - firstMs >= MIN_PERSISTENT_ERROR_DURATION_MS;
+    return isPersistent ? classifyByAge(ONGOING_ERROR_WINDOW_MS) : undefined;
   }
+
   // `reset.ts` explains what a reset does to the clients that stay connected.
   if (RECOVERABLE_ERRORS.has(errorCode)) {
-    return getLastReset(runningBroker)?.connectionIds.has(connectionId) === true
-      ? undefined
-      : classifyByAge(RECOVERABLE_ERROR_WINDOW_MS);
+    const hasOutlivedReset = getLastReset(runningBroker)?.connectionIds.has(connectionId) === true;
+    return hasOutlivedReset ? undefined : classifyByAge(RECOVERABLE_ERROR_WINDOW_MS);
   }
+
   // Another application may have the same client id, so a client that seems to have returned makes
   // the error only less likely.
   const mayHaveReconnected =
@@ -550,19 +570,16 @@ function buildErrorCause(
       ? getErrorAdvice(errorName)
       : getRefusedConnectionAdvice(error.closeReason, error);
   const finding = diagnoseClientError(error, inferClientRole(error, subject), runningBroker);
+
   // A member that has given up gets no more errors, although their reason remains.
   const isLasting =
     finding.wouldFailAgain === true &&
     relevance === 'known' &&
     subject.subscribedTopics.includes(error.topic ?? '');
   const recency = isLasting ? 'present' : classifyErrorRecency(error, finding, runningBroker);
-  if (
-    advice === undefined ||
-    recency === undefined ||
-    (recency === 'past' && relevance !== 'known')
-  ) {
-    return undefined;
-  }
+  if (advice === undefined || recency === undefined) return undefined;
+  if (recency === 'past' && relevance !== 'known') return undefined;
+
   const { cause, remedy, action } = { ...advice, ...finding };
   const evidence = [
     describeErrorOccurrence(error, errorName, runningBroker.services.clock.monotonic()),
@@ -570,6 +587,7 @@ function buildErrorCause(
     recency === 'past' ? 'The error has not come again, so it may be overcome' : undefined,
     relevance === 'known' ? undefined : UNCERTAIN_CLIENT_MESSAGE,
   ];
+
   return {
     basis: relevance === 'known' && recency === 'present' ? 'told' : 'guess',
     cause,
@@ -586,16 +604,17 @@ const formatDuration = (ms: number): string =>
 
 function describeErrorOccurrence(error: ClientError, errorName: string, nowMs: number): string {
   const { api, clientId, host, requester, count, firstMs, lastSeenMs, topic, partition } = error;
-  const user =
-    requester === undefined || requester.principal.name === 'ANONYMOUS'
-      ? ''
-      : ` (${formatPrincipal(requester.principal)})`;
-  const client = `${clientId === '' ? 'a client' : `client ${clientId}`}${user} at ${host}`;
+  const isAnonymous = requester === undefined || requester.principal.name === 'ANONYMOUS';
+  const user = isAnonymous ? '' : ` (${formatPrincipal(requester.principal)})`;
+  const clientName = clientId === '' ? 'a client' : `client ${clientId}`;
+  const client = `${clientName}${user} at ${host}`;
+
   const ageText = `${formatDuration(nowMs - lastSeenMs)} ago`;
   const frequencyText =
     count === 1
       ? `once, ${ageText}`
       : `${count} times in the last ${formatDuration(nowMs - firstMs)}, most recently ${ageText}`;
+
   const isGenericReason =
     error.reason === undefined ||
     error.reason === ERROR_TEXTS.get(error.errorCode ?? ErrorCode.NONE);
@@ -603,13 +622,17 @@ function describeErrorOccurrence(error: ClientError, errorName: string, nowMs: n
   if (api === undefined) {
     return `The listener ${error.listenerName} closed the connection of ${client} ${frequencyText}${reason}`;
   }
-  const locationText =
-    topic === undefined
-      ? ''
-      : ` for ${partition === undefined ? topic : formatPartitionName(topic, partition)}`;
+
+  const locationText = formatErrorLocation(topic, partition);
   const noResponseNote =
     error.isResponseSuppressed === true ? '. With acks=0, the producer gets no error' : '';
   return `${SERVER_APIS[api].name}${locationText} of ${client} failed with ${errorName} ${frequencyText}${reason}${noResponseNote}`;
+}
+
+function formatErrorLocation(topic: string | undefined, partition: number | undefined): string {
+  if (topic === undefined) return '';
+  if (partition === undefined) return ` for ${topic}`;
+  return ` for ${formatPartitionName(topic, partition)}`;
 }
 
 export function findThrottlingCauses(
@@ -617,6 +640,7 @@ export function findThrottlingCauses(
   { services: { quotas }, connections }: RunningBroker,
 ): readonly Cause[] {
   if (!quotas.hasAnyQuota) return [];
+
   const isMember = (clientId: string, host: string): boolean =>
     members.some((member) => member.clientId === clientId && getMemberHost(member) === host);
   const throttledConnection = [...connections()].find(
@@ -624,6 +648,7 @@ export function findThrottlingCauses(
       connection.throttledMs > 0 && isMember(connection.clientId, connection.remoteHost),
   );
   if (throttledConnection === undefined) return [];
+
   const { clientId, requester, throttledMs } = throttledConnection;
   const client = { user: requester.principal.name, clientId };
   const limits = Object.entries({
@@ -633,11 +658,13 @@ export function findThrottlingCauses(
     const quota = quotaLimits.findClientQuota(client);
     return quota === undefined ? [] : [{ name, ...quota }];
   });
+
+  const limitsText = formatNameList(limits.map(({ name, limit }) => `${name}=${limit}`));
   return [
     {
       basis: 'seen',
       cause: `A quota slows ${clientId || client.user} down`,
-      evidence: `Its connection is throttled for another ${Math.ceil(throttledMs)} ms because of ${formatNameList(limits.map(({ name, limit }) => `${name}=${limit}`))}`,
+      evidence: `Its connection is throttled for another ${Math.ceil(throttledMs)} ms because of ${limitsText}`,
       remedy: 'Raise the quota with kafka-configs --alter --add-config, for its user or client id',
       ...(limits[0] && { action: buildRemoveQuotaAction(limits[0]) }),
     },
@@ -656,6 +683,7 @@ function buildRemoveQuotaAction({
   const entityText = entityComponents
     .map(([type, value]) => (value === null ? `the default ${type}` : `${type} ${value}`))
     .join(', ');
+
   return {
     label: `Remove ${name}`,
     effect: `Removes the quota ${name}=${limit} of ${entityText}.`,

@@ -93,30 +93,27 @@ export function findUnreachableAddressCauses(
         hasUsedAdvertisedAddress || lastSeenMs >= sinceMs,
     ),
   ];
+
   return clients.flatMap((client) => {
     const { host, listenerName, clientId, localHost, localPort } = client;
     if (!isRelevantClient(client)) return [];
-    if (
-      clients.some(
-        (otherClient) =>
-          otherClient.hasUsedAdvertisedAddress &&
-          otherClient.host === host &&
-          otherClient.listenerName === listenerName,
-      )
-    ) {
-      return [];
-    }
+
+    const hasHostUsedAdvertisedAddress = clients.some(
+      (otherClient) =>
+        otherClient.hasUsedAdvertisedAddress &&
+        otherClient.host === host &&
+        otherClient.listenerName === listenerName,
+    );
+    if (hasHostUsedAdvertisedAddress) return [];
+
     const endpoint = services.endpointOf(services.nodeId, {
       listenerName,
       localHost,
       localPort,
     } as ConnectionInfo);
-    if (
-      endpoint === undefined ||
-      clients.some((otherClient) => matchesLocalAddress(endpoint, otherClient))
-    ) {
-      return [];
-    }
+    if (endpoint === undefined) return [];
+    if (clients.some((otherClient) => matchesLocalAddress(endpoint, otherClient))) return [];
+
     const address = formatHostAndPort({ host: unmapIpv4Address(localHost), port: localPort });
     return {
       basis: 'guess',
@@ -141,8 +138,6 @@ function matchesLocalAddress(
   { localHost, localPort }: LocalAddress,
 ): boolean {
   const address = unmapIpv4Address(localHost);
-  return (
-    port === localPort &&
-    (host === address || (host === 'localhost' && /^(?:127\.|::1$)/.test(address)))
-  );
+  if (port !== localPort) return false;
+  return host === address || (host === 'localhost' && /^(?:127\.|::1$)/.test(address));
 }

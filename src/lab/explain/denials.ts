@@ -46,6 +46,7 @@ export function formatDenial(
   const { apiName, operation, resourceType } = denial;
   // The registry also asks this for subjects that it only leaves out of a list.
   if (apiName === 'SchemaRegistry' && operation === DESCRIBE) return undefined;
+
   const coordinatorOperation = resourceType === ResourceType.GROUP ? READ : WRITE;
   const { cause, evidence, remedy } = explainDenial(
     denial,
@@ -64,14 +65,18 @@ export function explainDenial(
   nextOperation?: AclOperation,
 ): DenialExplanation {
   const { requester, operation, resourceType, name, matchedDenyAcl: denyingAcl } = denial;
+  const lacksDescribe = operation === DESCRIBE && denyingAcl === undefined;
   const requiredOperation = findEnumName(
     AclOperation,
-    operation === DESCRIBE && denyingAcl === undefined ? (nextOperation ?? operation) : operation,
+    lacksDescribe ? (nextOperation ?? operation) : operation,
   );
+
   const principal = formatPrincipal(requester.principal);
   const resourceTypeName = findEnumName(ResourceType, resourceType).toLowerCase().replace('_', ' ');
   const resource = name === undefined ? `any ${resourceTypeName}` : `the ${resourceTypeName}`;
-  const cause = `${principal} may not ${formatOperationVerb(requiredOperation)} ${resource}${name === undefined || resourceTypeName === 'cluster' ? '' : ` ${name}`}`;
+  const nameSuffix = name === undefined || resourceTypeName === 'cluster' ? '' : ` ${name}`;
+  const cause = `${principal} may not ${formatOperationVerb(requiredOperation)} ${resource}${nameSuffix}`;
+
   if (denyingAcl !== undefined) {
     return {
       cause,
@@ -79,6 +84,7 @@ export function explainDenial(
       remedy: 'Remove that ACL, since a DENY overrides every ALLOW',
     };
   }
+
   const evidence = [
     `The ACLs do not allow it ${requiredOperation} on ${resource}`,
     ...generateDenialHints(denial, services),
@@ -86,6 +92,7 @@ export function explainDenial(
   if (!isKnownResourceType(resourceTypeName)) {
     return { cause, evidence, remedy: 'Add that ACL with kafka-acls' };
   }
+
   const command = buildAllowAclCommand(
     principal,
     resourceTypeName,
@@ -99,6 +106,7 @@ export function explainDenial(
       remedy: `A producer needs Write, and a consumer Read. For other clients: ${command}`,
     };
   }
+
   return {
     cause,
     evidence,
@@ -124,7 +132,9 @@ function formatDenyAcl(
     patternType === PatternType.PREFIXED
       ? `every ${resourceTypeName} with the prefix`
       : `the ${resourceTypeName}`;
-  return `An ACL denies ${principal} ${deniedOperation} on ${pattern} ${resourceName}${host === WILDCARD ? '' : ` from ${host}`}`;
+
+  const hostSuffix = host === WILDCARD ? '' : ` from ${host}`;
+  return `An ACL denies ${principal} ${deniedOperation} on ${pattern} ${resourceName}${hostSuffix}`;
 }
 
 /** The reasons why a client that works with another cluster is refused here. */
@@ -143,6 +153,7 @@ function* generateDenialHints(
     permissionType: ACL_FILTER_ANY,
   };
   const acls = [...image.acls.values()].filter((acl) => matchesFilter(acl, filter));
+
   const sufficientOperations: readonly number[] = [
     operation,
     ALL_OPERATIONS,
@@ -157,6 +168,7 @@ function* generateDenialHints(
     .flatMap(({ host, permissionType }) =>
       permissionType === PermissionType.ALLOW && host !== WILDCARD ? host : [],
     );
+
   if (hosts.length > 0) {
     yield `They allow it only from ${formatNameList([...new Set(hosts)])}, and the client is at ${requester.host}`;
   }

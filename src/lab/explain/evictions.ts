@@ -36,13 +36,16 @@ export function explainEvictions(
     );
     const lastEviction = recentEvictions.at(-1);
     if (lastEviction === undefined) return [];
+
     const summary =
       deadline === 'poll'
         ? `${formatClientIds(recentEvictions)} left with this reason`
         : `The broker removed ${formatClientIds(recentEvictions)}`;
     const timeoutText =
       lastEviction.timeoutMs === undefined ? '' : ` after ${setting}=${lastEviction.timeoutMs}`;
-    const lastTimeText = `${recentEvictions.length > 1 ? 'last ' : ''}at ${new Date(lastEviction.timeMs).toISOString()}`;
+    const lastTime = new Date(lastEviction.timeMs).toISOString();
+    const lastTimeText = recentEvictions.length > 1 ? `last at ${lastTime}` : `at ${lastTime}`;
+
     return [
       {
         basis: 'seen',

@@ -94,6 +94,7 @@ function diagnoseUnknownTopic(
   runningBroker: RunningBroker,
 ): ErrorDiagnosis {
   if (name === undefined) return {};
+
   const { image, configs } = runningBroker.services;
   const topic = image.topicsByName.get(name);
   if (topic !== undefined) {
@@ -105,10 +106,12 @@ function diagnoseUnknownTopic(
       remedy: 'Correct the partition in the client, or add partitions to the topic',
     };
   }
+
   const isAutoCreateEnabled = configs.boolean('auto.create.topics.enable');
   const replicationDiagnosis = isAutoCreateEnabled
     ? diagnoseReplicationFactor(name, 'default.replication.factor', runningBroker)
     : undefined;
+
   const topics = Array.from(image.topicsByName.keys(), (topicName) => ({
     name: topicName,
     isInternal: INTERNAL_TOPICS.has(topicName),
@@ -125,9 +128,9 @@ function diagnoseUnknownTopic(
 function diagnoseMissingLeader(error: ClientError, runningBroker: RunningBroker): ErrorDiagnosis {
   const { topic = '', partition } = error;
   if (partition === undefined) return diagnoseUnknownTopic(error, runningBroker);
-  return (runningBroker.services.image.partition(topic, partition)?.leader ?? -1) >= 0
-    ? RESOLVED_DIAGNOSIS
-    : {};
+
+  const leaderId = runningBroker.services.image.partition(topic, partition)?.leader ?? -1;
+  return leaderId >= 0 ? RESOLVED_DIAGNOSIS : {};
 }
 
 function diagnoseMissingCoordinator(
@@ -141,6 +144,7 @@ function diagnoseMissingCoordinator(
       ? 'transaction.state.log.replication.factor'
       : 'offsets.topic.replication.factor';
   if (topic.exists) return {};
+
   const diagnosis = diagnoseReplicationFactor(
     topic.definition.name,
     setting,
@@ -148,6 +152,7 @@ function diagnoseMissingCoordinator(
     topic.definition.replicationFactor,
   );
   if (diagnosis === undefined) return {};
+
   const effect =
     groupId === undefined ? 'No transaction can begin' : 'No consumer can join a group or commit';
   const minIsrNote =
@@ -169,6 +174,7 @@ function diagnoseReplicationFactor(
   if (replicationFactor <= Math.max(brokerCount, settings.imitatedBrokers?.count ?? 0)) {
     return undefined;
   }
+
   return {
     wouldFailAgain: true,
     cause: `${topic} cannot be created, because ${setting} is ${replicationFactor} and the cluster has ${formatCountWithNoun(brokerCount, 'running broker')}`,
@@ -184,14 +190,9 @@ function diagnoseAuthorizationFailure(
   runningBroker: RunningBroker,
 ): ErrorDiagnosis {
   const { authorizer } = runningBroker.services;
-  if (
-    authorizer === undefined ||
-    requester === undefined ||
-    name === undefined ||
-    api === undefined
-  ) {
-    return {};
-  }
+  if (authorizer === undefined) return {};
+  if (requester === undefined || name === undefined || api === undefined) return {};
+
   const denial = runningBroker.clientErrors.denials.find(
     ({ apiName = SERVER_APIS[api].name, ...candidate }) =>
       candidate.resourceType === type &&
@@ -201,17 +202,15 @@ function diagnoseAuthorizationFailure(
       candidate.requester.principal.name === requester.principal.name,
   );
   if (denial === undefined) return {};
-  const isAllowed =
-    authorizer.filterAllowed(requester, denial.operation, type, [name], {
-      apiName: 'explain',
-      kind: 'question',
-    }).size > 0;
-  return isAllowed
-    ? RESOLVED_DIAGNOSIS
-    : {
-        wouldFailAgain: true,
-        ...explainDenial(denial, runningBroker.services, role && REQUIRED_OPERATION_BY_ROLE[role]),
-      };
+
+  const allowedNames = authorizer.filterAllowed(requester, denial.operation, type, [name], {
+    apiName: 'explain',
+    kind: 'question',
+  });
+  if (allowedNames.size > 0) return RESOLVED_DIAGNOSIS;
+
+  const nextOperation = role && REQUIRED_OPERATION_BY_ROLE[role];
+  return { wouldFailAgain: true, ...explainDenial(denial, runningBroker.services, nextOperation) };
 }
 
 const REQUIRED_OPERATION_BY_ROLE = {
@@ -229,6 +228,7 @@ function diagnoseMessageTooLarge(error: ClientError, runningBroker: RunningBroke
   const limit = findErrorPartition(error, runningBroker)?.log.config.maxMessageBytes;
   if (limit === undefined || Number.isNaN(bytes)) return {};
   if (bytes <= limit) return RESOLVED_DIAGNOSIS;
+
   return {
     cause: `${error.topic} refuses a batch of ${bytes} bytes, because its max.message.bytes is ${limit}`,
   };
@@ -236,11 +236,10 @@ function diagnoseMessageTooLarge(error: ClientError, runningBroker: RunningBroke
 
 function diagnoseMissingKey(error: ClientError, runningBroker: RunningBroker): ErrorDiagnosis {
   if (error.reason?.includes('without key') !== true) return {};
-  if (
-    findErrorPartition(error, runningBroker)?.log.config.cleanupPolicy.includes('compact') === false
-  ) {
-    return RESOLVED_DIAGNOSIS;
-  }
+
+  const cleanupPolicy = findErrorPartition(error, runningBroker)?.log.config.cleanupPolicy;
+  if (cleanupPolicy?.includes('compact') === false) return RESOLVED_DIAGNOSIS;
+
   return {
     cause: `${error.topic} is compacted, and refuses records without a key`,
     remedy: 'Give each record a key, or set cleanup.policy=delete for the topic',
@@ -253,6 +252,7 @@ function diagnoseNotEnoughReplicas(
 ): ErrorDiagnosis {
   const partition = findErrorPartition(error, runningBroker);
   if (partition === undefined || partition.isr.length >= partition.effectiveMinIsr) return {};
+
   const isrSizeText = formatCountWithNoun(partition.isr.length, 'replica');
   return {
     wouldFailAgain: true,
@@ -267,8 +267,10 @@ function diagnoseOffsetOutOfRange(
   const { topic = '', requestValues } = error;
   // Consumers recover from `clear` without losing a record.
   if (sumClearedOffsets(runningBroker, topic) > 0) return RESOLVED_DIAGNOSIS;
+
   const partition = findErrorPartition(error, runningBroker);
   if (partition === undefined || requestValues?.offset === undefined) return {};
+
   const { logStartOffset, logEndOffset } = partition.log;
   const reason =
     requestValues.offset < logStartOffset
@@ -301,6 +303,7 @@ function diagnoseSettingMismatch(
   { services: { configs } }: RunningBroker,
 ): ErrorDiagnosis {
   const formatSetting = (name: IntSetting): string => `${name} is ${configs.int(name)}`;
+
   switch (errorCode) {
     case ErrorCode.INVALID_SESSION_TIMEOUT: {
       const range = `${formatSetting('group.min.session.timeout.ms')}, and ${formatSetting('group.max.session.timeout.ms')}`;

@@ -46,32 +46,10 @@ export async function explainConsumersStartedAtEnd(
   kafka: Kafka,
 ): Promise<readonly Cause[]> {
   const topicId = (await fetchTopics(kafka)).find(({ name }) => name === topic)?.topicId;
-  const earliestFetchByPartition = new Map<number, ConsumerPosition>();
-  const latestOffsetLookups = new Set<string>();
-  for (const { api, topics, request, clientId } of requests) {
-    if (!topics.includes(topic)) continue;
-    if (api === 'ListOffsets') {
-      for (const { name, partitions } of (request as ListOffsetsRequest | undefined)?.topics ??
-        []) {
-        for (const { partitionIndex, timestamp } of name === topic ? partitions : []) {
-          if (Number(timestamp) === LATEST_TIMESTAMP) {
-            latestOffsetLookups.add(`${partitionIndex} ${clientId}`);
-          }
-        }
-      }
-    }
-    if (api !== 'Fetch') continue;
-    for (const fetchTopic of (request as FetchRequest | undefined)?.topics ?? []) {
-      for (const { partition, fetchOffset } of fetchTopic.topic === topic ||
-      fetchTopic.topicId === topicId
-        ? fetchTopic.partitions
-        : []) {
-        if (fetchOffset < (earliestFetchByPartition.get(partition)?.fetchOffset ?? Infinity)) {
-          earliestFetchByPartition.set(partition, { partition, fetchOffset, clientId });
-        }
-      }
-    }
-  }
+  const topicRequests = requests.filter(({ topics }) => topics.includes(topic));
+  const latestOffsetLookups = collectLatestOffsetLookups(topicRequests, topic);
+  const earliestFetchByPartition = findEarliestFetches(topicRequests, topic, topicId);
+
   const partitions = [...earliestFetchByPartition.keys()].map((partition) => ({
     topic,
     partition,
@@ -80,6 +58,7 @@ export async function explainConsumersStartedAtEnd(
     listOffsetsAtTimestamp(kafka, partitions, EARLIEST_TIMESTAMP),
     listOffsetsAtTimestamp(kafka, partitions, LATEST_TIMESTAMP),
   ]);
+
   const getLogStartOffset = ({ partition }: ConsumerPosition): number =>
     startOffsets.get(toPartitionKey({ topic, partition })) ?? Infinity;
   const positionsAtEnd = [...earliestFetchByPartition.values()].filter(
@@ -91,14 +70,62 @@ export async function explainConsumersStartedAtEnd(
   );
   const [firstPosition] = positionsAtEnd;
   if (firstPosition === undefined) return [];
+
+  const partitionNames = positionsAtEnd.map(({ partition }) =>
+    toPartitionKey({ topic, partition }),
+  );
+  const skippedCount = firstPosition.fetchOffset - getLogStartOffset(firstPosition);
   return [
     {
       basis: 'seen',
-      cause: STARTED_AT_END_ADVICE.cause(
-        formatNameList(positionsAtEnd.map(({ partition }) => toPartitionKey({ topic, partition }))),
-      ),
-      evidence: `${firstPosition.clientId} read from offset ${firstPosition.fetchOffset} on; the partition already had ${formatCountWithNoun(firstPosition.fetchOffset - getLogStartOffset(firstPosition), 'record')}`,
+      cause: STARTED_AT_END_ADVICE.cause(formatNameList(partitionNames)),
+      evidence: `${firstPosition.clientId} read from offset ${firstPosition.fetchOffset} on; the partition already had ${formatCountWithNoun(skippedCount, 'record')}`,
       remedy: STARTED_AT_END_ADVICE.remedy,
     },
   ];
+}
+
+/** Each entry is a partition's index and the id of a client that asked for its latest offset. */
+function collectLatestOffsetLookups(
+  requests: readonly RecordedRequest[],
+  topic: string,
+): ReadonlySet<string> {
+  const lookups = new Set<string>();
+  for (const { api, request, clientId } of requests) {
+    if (api !== 'ListOffsets') continue;
+
+    const requestedTopics = (request as ListOffsetsRequest | undefined)?.topics ?? [];
+    const requestedPartitions = requestedTopics
+      .filter(({ name }) => name === topic)
+      .flatMap(({ partitions }) => partitions);
+    for (const { partitionIndex, timestamp } of requestedPartitions) {
+      if (Number(timestamp) === LATEST_TIMESTAMP) lookups.add(`${partitionIndex} ${clientId}`);
+    }
+  }
+
+  return lookups;
+}
+
+function findEarliestFetches(
+  requests: readonly RecordedRequest[],
+  topic: string,
+  topicId: string | undefined,
+): ReadonlyMap<number, ConsumerPosition> {
+  const earliestFetchByPartition = new Map<number, ConsumerPosition>();
+  for (const { api, request, clientId } of requests) {
+    if (api !== 'Fetch') continue;
+
+    const requestedTopics = (request as FetchRequest | undefined)?.topics ?? [];
+    const fetchedPartitions = requestedTopics
+      .filter((fetchTopic) => fetchTopic.topic === topic || fetchTopic.topicId === topicId)
+      .flatMap(({ partitions }) => partitions);
+    for (const { partition, fetchOffset } of fetchedPartitions) {
+      const earliestOffset = earliestFetchByPartition.get(partition)?.fetchOffset ?? Infinity;
+      if (fetchOffset < earliestOffset) {
+        earliestFetchByPartition.set(partition, { partition, fetchOffset, clientId });
+      }
+    }
+  }
+
+  return earliestFetchByPartition;
 }

@@ -55,12 +55,14 @@ export async function watchMembers(
   const fetchingConnectionIds = new Set<number>();
   const isMember = (clientId: string, host: string): boolean =>
     members.some((member) => member.clientId === clientId && getMemberHost(member) === host);
+
   // Members of share groups do not send Fetch requests.
   const assignedPartitions = type === 'share' ? [] : members.flatMap(listAssignedPartitions);
   const [topics, stableOffsets] = await Promise.all([
     fetchTopics(kafka),
     listOffsetsAtTimestamp(kafka, assignedPartitions, LATEST_TIMESTAMP, 'read_committed'),
   ]);
+
   const topicNamesById = new Map(topics.map(({ topicId, name }) => [topicId, name]));
   const leaderByPartition = new Map(
     topics.flatMap(({ name, partitions }) =>
@@ -73,12 +75,13 @@ export async function watchMembers(
   const leaderPartitionKeys = assignedPartitions
     .map(toPartitionKey)
     .filter((key) => leaderByPartition.get(key) === services.nodeId);
+
   const removeInterceptor = intercept((next) => (head, connection, isLate) => {
     if (/heartbeat$/i.test(head.servedApi.name)) {
-      heartbeatingMemberIds.add(
-        String((decodeRequestBody(head) as { readonly memberId?: string }).memberId),
-      );
+      const { memberId } = decodeRequestBody(head) as { readonly memberId?: string };
+      heartbeatingMemberIds.add(String(memberId));
     }
+
     if (head.servedApi.name === 'fetch' && isMember(head.clientId, connection.remoteHost)) {
       const request = decodeRequestBody(head);
       fetchingConnectionIds.add(connection.id);
@@ -86,6 +89,7 @@ export async function watchMembers(
     }
     return next(head, connection, isLate);
   });
+
   const listUnfetchedPartitions = (): readonly string[] =>
     leaderPartitionKeys.filter((key) => !positionsByPartition.has(key));
   const isOpen = (connectionId: number): boolean =>
@@ -95,18 +99,17 @@ export async function watchMembers(
       ({ clientId, remoteHost }) =>
         clientId === member.clientId && remoteHost === getMemberHost(member),
     );
+
   try {
     await sleep(Math.max(POLL_INTERVAL_MS, minDurationMs));
-    for (
-      let pollCount = 1;
-      pollCount < MAX_POLLS && listUnfetchedPartitions().length > 0 && members.every(isConnected);
-      pollCount++
-    ) {
+    for (let pollCount = 1; pollCount < MAX_POLLS; pollCount++) {
+      if (listUnfetchedPartitions().length === 0 || !members.every(isConnected)) break;
       await sleep(POLL_INTERVAL_MS);
     }
   } finally {
     removeInterceptor();
   }
+
   const unfetchedPartitions = new Set(listUnfetchedPartitions());
   const connectedMemberIds = new Set([
     ...heartbeatingMemberIds,
@@ -114,6 +117,7 @@ export async function watchMembers(
       ...(getConnectionActivity(connection).memberIds ?? []),
     ]),
   ]);
+
   const hasDisconnected = (member: GroupMemberDescription): boolean =>
     !isConnected(member) ||
     (!connectedMemberIds.has(member.memberId) &&
@@ -122,12 +126,12 @@ export async function watchMembers(
   const disconnectedMembers = members.filter(
     (member) => listAssignedPartitionKeys(member).length > 0 && hasDisconnected(member),
   );
-  for (const key of [
-    ...ambiguousPartitions,
-    ...disconnectedMembers.flatMap(listAssignedPartitionKeys),
-  ]) {
+
+  const abandonedPartitions = disconnectedMembers.flatMap(listAssignedPartitionKeys);
+  for (const key of [...ambiguousPartitions, ...abandonedPartitions]) {
     positionsByPartition.delete(key);
   }
+
   const listOffsetsConnections = [...connections()].filter(
     (connection) =>
       getConnectionActivity(connection).listOffsetsTimestamp !== undefined &&
@@ -137,23 +141,25 @@ export async function watchMembers(
     [...positionsByPartition.values()].some(({ connectionId }) => connectionId === id),
   );
   // Some clients fetch on one connection, and ask for offsets on another.
+  const lookupConnections =
+    fetchingConnections.length > 0 ? fetchingConnections : listOffsetsConnections;
   const offsetResetStrategy = inferOffsetResetStrategy(
-    (fetchingConnections.length > 0 ? fetchingConnections : listOffsetsConnections).map(
-      (connection) => getConnectionActivity(connection).listOffsetsTimestamp,
-    ),
+    lookupConnections.map((connection) => getConnectionActivity(connection).listOffsetsTimestamp),
   );
-  const isWaiting = [...connections()].some(
+
+  const isFetchWaiting = [...connections()].some(
     (connection) =>
       connection.isFetching &&
       !fetchingConnectionIds.has(connection.id) &&
       isMember(connection.clientId, connection.remoteHost),
   );
+
   return {
     positions: positionsByPartition,
     unfetchedPartitions,
     lastOffsetLookup: offsetResetStrategy,
     connectedMemberIds,
-    isFetchWaiting: isWaiting,
+    isFetchWaiting,
     causes: explainDisconnectedMembers(disconnectedMembers),
   };
 
@@ -161,26 +167,27 @@ export async function watchMembers(
     const { sessionId, topics } = request as unknown as FetchRequest;
     const resolveTopicName = (topic: string, topicId: string): string =>
       topic || (topicNamesById.get(topicId) ?? '');
-    for (const { topic = '', topicId, index, fetchOffset } of services.fetchSessions.partitionsOf(
-      sessionId,
-    )) {
+
+    const sessionPartitions = services.fetchSessions.partitionsOf(sessionId);
+    for (const { topic = '', topicId, index, fetchOffset } of sessionPartitions) {
       const key = toPartitionKey({ topic: resolveTopicName(topic, topicId), partition: index });
       if (!positionsByPartition.has(key)) {
         positionsByPartition.set(key, { clientId, fetchOffset, isRepeated: false, connectionId });
       }
     }
+
     for (const { topic, topicId, partitions } of topics) {
       for (const { partition, fetchOffset } of partitions) {
         const key = toPartitionKey({ topic: resolveTopicName(topic, topicId), partition });
         const previousPosition = positionsByPartition.get(key);
+
         // Some consumers close their connection to cancel a fetch, and continue with another one.
-        if (
+        const hasOtherReader =
           previousPosition !== undefined &&
           previousPosition.connectionId !== connectionId &&
-          isOpen(previousPosition.connectionId)
-        ) {
-          ambiguousPartitions.add(key);
-        }
+          isOpen(previousPosition.connectionId);
+        if (hasOtherReader) ambiguousPartitions.add(key);
+
         const offset = Number(fetchOffset);
         // At the end of a partition, consumers repeat the same fetch offset until a record arrives.
         const hasRecords = offset < (stableOffsets.get(key) ?? 0);
@@ -215,10 +222,13 @@ function explainDisconnectedMembers(
   disconnectedMembers: readonly GroupMemberDescription[],
 ): readonly Cause[] {
   if (disconnectedMembers.length === 0) return [];
+
+  const clientNames = formatNameList(disconnectedMembers.map(({ clientId }) => clientId));
+  const partitionNames = formatNameList(disconnectedMembers.flatMap(listAssignedPartitionKeys));
   return [
     {
       basis: 'seen',
-      cause: `${formatNameList(disconnectedMembers.map(({ clientId }) => clientId))} disappeared without leaving the group, and no member reads ${formatNameList(disconnectedMembers.flatMap(listAssignedPartitionKeys))}`,
+      cause: `${clientNames} disappeared without leaving the group, and no member reads ${partitionNames}`,
       evidence: 'Its connection has ended, and it keeps its partitions until its session expires',
       remedy:
         'Wait for session.timeout.ms, or lower it. A consumer that calls close() leaves the group at once',

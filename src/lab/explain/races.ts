@@ -22,6 +22,7 @@ export function withRaceCauses(
   const races = (worstCase?.races.list() ?? []).filter(
     (race) => race.timeMs >= sinceMs && matchesQuestion(race, question),
   );
+
   const {
     causes,
     doubt: uncertaintyNote,
@@ -29,6 +30,7 @@ export function withRaceCauses(
     unseen: skippedChecks,
   } = explanation;
   const certainCauses = causes.filter(({ basis }) => basis !== 'guess');
+
   const likelyRace = races.find(({ outcome }) => outcome.suspicion === 'likely');
   if (likelyRace !== undefined) {
     const basis = likelyRace.error === undefined || likelyRace.isUnanswered ? 'seen' : 'told';
@@ -38,8 +40,10 @@ export function withRaceCauses(
       extractSummary(explanation),
     );
   }
+
   const possibleRace = races.find(({ outcome }) => outcome.suspicion === 'possible');
   if (possibleRace === undefined || uncertaintyNote === undefined) return explanation;
+
   // The other guesses about a topic fit many topics that work.
   const otherCauses = question.topic === undefined ? causes : certainCauses;
   return buildExplanation(

@@ -101,7 +101,8 @@ function formatClient({ clientId, software, groupId }: Client): string {
   const details = [software, groupId === undefined ? '' : `group ${groupId}`]
     .filter((detail) => detail !== '')
     .join(', ');
-  return `${clientId || 'a client without client.id'}${details === '' ? '' : ` (${details})`}`;
+  const name = clientId || 'a client without client.id';
+  return details === '' ? name : `${name} (${details})`;
 }
 
 const toClient = (connection: ClientConnection): Client => ({
@@ -117,22 +118,26 @@ function formatConnectedBeforeReset(clients: readonly Client[]): string {
 async function assessResetImpact(runningBroker: RunningBroker): Promise<ResetImpact | undefined> {
   const reset = getLastReset(runningBroker);
   if (reset === undefined) return undefined;
+
   const kafka = createInProcessClient(runningBroker);
   const connections = [...runningBroker.connections()].filter(({ id }) =>
     reset.connectionIds.has(id),
   );
+
   const members: Member[] = [];
   for (const member of reset.members) {
     const group = await findGroup(member.groupId, kafka);
     const isConnected = connections.some(({ id }) => member.connectionIds.includes(id));
     const hasRejoined =
       group?.members.some(({ clientId }) => clientId === member.clientId) === true;
+
     // A client that has ended may have failed because of the reset, unless the test has replaced
     // it.
     if (isConnected || (group?.members.length ?? 0) === 0) {
       members.push({ ...member, isConnected, hasRejoined, group });
     }
   }
+
   // A client may open further connections after the reset.
   const survivingClientConnections = [...runningBroker.connections()].filter(({ clientId }) =>
     connections.some((connection) => connection.clientId === clientId),
@@ -142,15 +147,13 @@ async function assessResetImpact(runningBroker: RunningBroker): Promise<ResetImp
     ...members.flatMap((member) =>
       findLostTopics(member, member.subscribedTopics, reset, runningBroker),
     ),
-    ...survivingClientConnections.flatMap((connection) =>
-      findLostTopics(
-        toClient(connection),
-        [getConnectionActivity(connection).missingTopic ?? []].flat(),
-        reset,
-        runningBroker,
-      ),
-    ),
+    ...survivingClientConnections.flatMap((connection) => {
+      const { missingTopic } = getConnectionActivity(connection);
+      const usedTopics = missingTopic === undefined ? [] : [missingTopic];
+      return findLostTopics(toClient(connection), usedTopics, reset, runningBroker);
+    }),
   ];
+
   const isFirstLossOfTopic = (loss: UnrecoverableLoss): boolean =>
     losses.find(({ topics }) => loss.topics.some((topic) => topics.includes(topic))) === loss;
   return {
@@ -163,6 +166,7 @@ async function assessResetImpact(runningBroker: RunningBroker): Promise<ResetImp
 function findLostStateStores(client: Member): readonly UnrecoverableLoss[] {
   const { changelogs: topics, groupId } = client;
   if (topics.length === 0) return [];
+
   const cause: Cause = {
     basis: 'seen',
     cause: `The reset deleted the records of ${formatNameList(topics)}, and the state stores of ${groupId} still contain those of earlier tests`,
@@ -184,6 +188,7 @@ function findLostTopics(
     const partitionCount = services.image.topicsByName.get(topic)?.partitions.size ?? 0;
     const previousPartitionCount = deletedTopics.get(topic) ?? 0;
     if (partitionCount >= previousPartitionCount) return [];
+
     const recreationNote =
       partitionCount === 0
         ? ''
@@ -207,6 +212,7 @@ export function explainTopicDeletedByReset(
   runningBroker: RunningBroker,
 ): Cause | undefined {
   if (getLastReset(runningBroker)?.deletedTopics.has(topic) !== true) return undefined;
+
   return {
     basis: 'seen',
     cause: SYMPTOMS.missingTopic(topic),
@@ -226,6 +232,7 @@ export async function withEffectsOfReset(
 ): Promise<readonly Cause[]> {
   const impact = await assessResetImpact(runningBroker);
   if (impact === undefined) return causes;
+
   const { losses } = impact;
   if (topic !== undefined) {
     const isAboutTopic = ({ cause }: Cause): boolean =>
@@ -235,26 +242,26 @@ export async function withEffectsOfReset(
     const relevantLosses = losses.filter(
       ({ topics, client }) => topics.includes(topic) || (isEmpty && client.groupId !== undefined),
     );
-    return relevantLosses.length === 0
-      ? causes
-      : [
-          ...relevantLosses.map(({ cause }) => cause),
-          ...causes.filter((originalCause) => !isAboutTopic(originalCause)),
-        ];
+    if (relevantLosses.length === 0) return causes;
+
+    const otherCauses = causes.filter((originalCause) => !isAboutTopic(originalCause));
+    return [...relevantLosses.map(({ cause }) => cause), ...otherCauses];
   }
+
   if (groupId === undefined) return causes;
   const groupLosses = losses.filter(({ client }) => client.groupId === groupId);
   // The other causes of such a group, such as a lack of progress, follow from the loss.
   if (groupLosses.length > 0) return groupLosses.map(({ cause }) => cause);
+
   const members = impact.members.filter((member) => member.groupId === groupId);
-  const revisedCauses = causes.map(
-    (originalCause) =>
-      losses.find(({ topics }) =>
-        topics.some((name) => originalCause.cause === SYMPTOMS.missingTopic(name)),
-      )?.cause ??
-      attributeCauseToReset(groupId, members, originalCause) ??
-      originalCause,
-  );
+  const revisedCauses = causes.map((originalCause) => {
+    const topicLoss = losses.find(({ topics }) =>
+      topics.some((name) => originalCause.cause === SYMPTOMS.missingTopic(name)),
+    );
+    return (
+      topicLoss?.cause ?? attributeCauseToReset(groupId, members, originalCause) ?? originalCause
+    );
+  });
   return [...new Set(revisedCauses)];
 }
 
@@ -264,10 +271,8 @@ function attributeCauseToReset(
   { cause, evidence }: Cause,
 ): Cause | undefined {
   const absentMembers = members.filter(({ hasRejoined }) => !hasRejoined);
-  if (
-    absentMembers.length > 0 &&
-    [SYMPTOMS.noMembers(groupId), SYMPTOMS.rebalancing(groupId)].includes(cause)
-  ) {
+  const membershipSymptoms = [SYMPTOMS.noMembers(groupId), SYMPTOMS.rebalancing(groupId)];
+  if (absentMembers.length > 0 && membershipSymptoms.includes(cause)) {
     return {
       basis: 'seen',
       cause: `The reset removed the members of ${groupId}, and not all of them have joined again`,
@@ -275,10 +280,12 @@ function attributeCauseToReset(
       remedy: `Wait for the group before the test writes records. Or use ${RESET_ALTERNATIVES_TEXT}`,
     };
   }
+
   const isAboutPosition = [SYMPTOMS.atEnd, SYMPTOMS.lostOffset].some((prefix) =>
     cause.startsWith(prefix),
   );
   if (members.length === 0 || !isAboutPosition) return undefined;
+
   return {
     basis: 'seen',
     cause: `The reset replaced the offsets of ${groupId}, and a consumer has lost its position`,
@@ -299,9 +306,10 @@ export function findPreResetMemberClientIds(
   const members = (getLastReset(runningBroker)?.members ?? []).filter(({ connectionIds }) =>
     connectionIds.some((id) => openConnectionIds.has(id)),
   );
+
   return new Set(
     members
-      .filter((member) => member.groupId === (groupId ?? member.groupId))
+      .filter((member) => groupId === undefined || member.groupId === groupId)
       .map(({ clientId }) => clientId),
   );
 }
@@ -323,12 +331,12 @@ export async function explainReset(
       !['fault', 'race'].includes(request.annotations.errorSource ?? '') &&
       !outOfRangeRequests.includes(request),
   );
-  const {
-    causes,
-    opening: openingText,
-    sentences,
-    recoveries: recoveryRequests,
-  } = await describeResetEffects(runningBroker, otherRequests);
+
+  const { causes, openingText, sentences, recoveryRequests } = await describeResetEffects(
+    runningBroker,
+    otherRequests,
+  );
+
   const explanation = buildExplanation(causes);
   const text = [
     openingText,
@@ -338,6 +346,7 @@ export async function explainReset(
   ]
     .filter((sentence) => sentence !== '')
     .join(' ');
+
   return {
     ...explanation,
     text,
@@ -350,6 +359,7 @@ export async function explainReset(
 
 function describeClearEffect(outOfRangeRequests: readonly RecordedRequest[]): string {
   if (outOfRangeRequests.length === 0) return '';
+
   const names = outOfRangeRequests.map(({ clientId, clientSoftware }) =>
     formatClient({ clientId, software: clientSoftware === 'unknown' ? '' : clientSoftware }),
   );
@@ -361,12 +371,16 @@ async function describeResetEffects(
   requests: readonly RecordedRequest[],
 ) {
   const impact = await assessResetImpact(runningBroker);
-  if (impact === undefined) return { causes: [], opening: '', sentences: [], recoveries: [] };
+  if (impact === undefined) {
+    return { causes: [], openingText: '', sentences: [], recoveryRequests: [] };
+  }
+
   const { reset, members, losses } = impact;
   const clients = reset.clients.flatMap((client): readonly Client[] => {
     const memberships = reset.members.filter(({ clientId }) => clientId === client.clientId);
     return memberships.length > 0 ? memberships : [client];
   });
+
   const absentClientIds = members
     .filter(({ hasRejoined }) => !hasRejoined)
     .map(({ clientId }) => clientId);
@@ -376,9 +390,11 @@ async function describeResetEffects(
     new Set(clients.map(({ clientId }) => clientId)),
   );
   const errors = deduplicate(recoveryRequests.map(({ error = '' }) => error));
+
+  const clientNames = deduplicate(clients.map(formatClient));
   const openingText =
     clients.length > 0
-      ? `Clients that outlived the reset: ${formatNameList(deduplicate(clients.map(formatClient)))}. ${RESET_ADVICE}`
+      ? `Clients that outlived the reset: ${formatNameList(clientNames)}. ${RESET_ADVICE}`
       : '';
   const sentences = [
     errors.length > 0
@@ -388,12 +404,8 @@ async function describeResetEffects(
       ? `Not yet in their groups again: ${formatNameList(deduplicate(absentClientIds))}.`
       : '',
   ];
-  return {
-    causes: losses.map(({ cause }) => cause),
-    opening: openingText,
-    sentences,
-    recoveries: recoveryRequests,
-  };
+
+  return { causes: losses.map(({ cause }) => cause), openingText, sentences, recoveryRequests };
 }
 
 /**
@@ -403,9 +415,9 @@ async function describeResetEffects(
 export function mergeResetExplanations(
   explanations: readonly ResetExplanation[],
 ): ResetExplanation {
-  const [{ text, causes } = buildExplanation([])] = explanations.toSorted(
-    (a, b) => b.text.length - a.text.length,
-  );
+  const [longestExplanation] = explanations.toSorted((a, b) => b.text.length - a.text.length);
+  const { text, causes } = longestExplanation ?? buildExplanation([]);
+
   return {
     text,
     causes,
@@ -424,9 +436,11 @@ function findRecoveryRequests(
     const { clientId, connectionId, api, topics, timeMs, durationMs = 0 } = request;
     const hasOutlivedReset = connectionIds.has(connectionId) || clientIds.has(clientId);
     if (!hasOutlivedReset || Math.ceil(timeMs + durationMs) < resetMs) return false;
+
     const { error = '' } = request;
     const key = [clientId, api, ...topics].join(' ');
     if (error === 'NONE' && timeMs > resetMs) recoveredKeys.add(key);
+
     if (recoveredKeys.has(key) || !RECOVERY_ERRORS.has(error)) return false;
     if (STARTUP_ERRORS.has(error) && !connectionIds.has(connectionId)) return false;
     // Metadata requests fail only for topics that do not exist, which may never have existed.

@@ -23,23 +23,26 @@ const FILTER_NAMES = [
 
 const createInvalidArgumentError = (message: string): Refusal => new Refusal('invalid', message);
 
+const formatSuggestion = (suggestion: string | undefined): string =>
+  suggestion === undefined ? '' : `; did you mean ${suggestion}?`;
+
 /** Accepts any letter case. */
 export function parseApiName(api: string): ApiName {
   if (typeof api !== 'string') {
     throw createInvalidArgumentError(`name an API, such as 'Produce', not ${String(api)}`);
   }
+
   const apiEntry = Object.entries(SERVER_APIS).find(
     ([, { name, listeners }]) =>
       name.toLowerCase() === api.toLowerCase() && listeners.includes('broker'),
   );
   if (apiEntry !== undefined) return apiEntry[0] as ApiName;
+
   const names = Object.values(SERVER_APIS).flatMap(({ name, listeners }) =>
     listeners.includes('broker') ? [name] : [],
   );
   const suggestion = findClosestName(api, names);
-  throw createInvalidArgumentError(
-    `brokers serve no API ${api}${suggestion === undefined ? '' : `; did you mean ${suggestion}?`}`,
-  );
+  throw createInvalidArgumentError(`brokers serve no API ${api}${formatSuggestion(suggestion)}`);
 }
 
 /** Returns the name as Kafka spells it. */
@@ -54,18 +57,20 @@ export function validateFaultScope(name: ApiName, scope: FaultScope): void {
         `unknown filter ${key}; requests can be filtered by ${FILTER_NAMES.join(', ')}`,
       );
     }
-    const isNumber = key === 'partition' || key === 'apiVersion';
-    if (typeof value !== (isNumber ? 'number' : 'string')) {
-      throw createInvalidArgumentError(
-        `${key} takes a ${isNumber ? 'number' : 'string'}, not ${String(value)}`,
-      );
+
+    const expectedType = key === 'partition' || key === 'apiVersion' ? 'number' : 'string';
+    if (typeof value !== expectedType) {
+      throw createInvalidArgumentError(`${key} takes a ${expectedType}, not ${String(value)}`);
     }
-    if (PLURAL_NOUN_BY_FILTER[key] !== undefined && !SCOPES[name][0].split(' ').includes(key)) {
+
+    const [supportedFilters] = SCOPES[name];
+    if (PLURAL_NOUN_BY_FILTER[key] !== undefined && !supportedFilters.split(' ').includes(key)) {
       throw createInvalidArgumentError(
         `${api} requests name no ${PLURAL_NOUN_BY_FILTER[key]}; leave ${key} out`,
       );
     }
   }
+
   const { apiVersion: version = maxVersion } = scope;
   if (version < minVersion || version > maxVersion) {
     throw createInvalidArgumentError(
@@ -88,13 +93,12 @@ export function parseFaultError(
     const suggestion =
       findClosestName(String(error), names) ??
       names.find((candidate) => candidate.startsWith(`${error}_`));
-    throw createInvalidArgumentError(
-      `Kafka has no error ${error}${suggestion === undefined ? '' : `; did you mean ${suggestion}?`}`,
-    );
+    throw createInvalidArgumentError(`Kafka has no error ${error}${formatSuggestion(suggestion)}`);
   }
   if (code === ErrorCode.NONE) {
     throw createInvalidArgumentError('NONE means success; name an error');
   }
+
   const { name: api } = SERVER_APIS[name];
   const { since: minVersionByApi = {}, isElsewhere: isReturnedByOtherApis = true } =
     LATER_ERRORS.get(code) ?? {};
@@ -106,12 +110,15 @@ export function parseFaultError(
       `${api} never returns ${errorName}; only ${supportingApis.join(' and ')} can`,
     );
   }
-  const fromVersion = Math.max(SCOPES[name][1], minVersionByApi[name] ?? 0);
+
+  const [, minVersionWithErrorCode] = SCOPES[name];
+  const fromVersion = Math.max(minVersionWithErrorCode, minVersionByApi[name] ?? 0);
   if (apiVersion !== undefined && apiVersion < fromVersion) {
     throw createInvalidArgumentError(
       `${api} returns ${errorName} from version ${fromVersion} on; clients that use version ${apiVersion} do not know it`,
     );
   }
+
   return { kind: 'error', code, fromVersion };
 }
 

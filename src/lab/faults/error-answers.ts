@@ -62,12 +62,14 @@ export function respondWithError(
   const { head, request } = call;
   const messageContext = { version: head.apiVersion, topicLookup: services.image };
   const resources = selectResourcesToFail(call, fault, errorCode, messageContext);
+
   if (resources === undefined) {
     if (!fault.isAfter) return encodeErrorResponse(head, request, errorCode);
     return Promise.resolve(call.forward(head)).then(() =>
       encodeErrorResponse(head, request, errorCode),
     );
   }
+
   return respondWithPartialError(call, fault, { errorCode, resources, messageContext }, services);
 }
 
@@ -78,10 +80,12 @@ export async function respondWithFakeSuccess(
 ): Promise<ResponseChunks> {
   const { name, api } = head.servedApi;
   const messageContext = { version: head.apiVersion, topicLookup: services.image };
+
   const remainingRequest = removeResources(matchedResources, request, name, messageContext);
   const encodedResponse =
     remainingRequest === undefined ? undefined : await forward(withRequest(head, remainingRequest));
   if (request['acks'] === 0) return undefined;
+
   const baseResponse =
     encodedResponse === undefined
       ? buildErrorResponseBody(head, request, ErrorCode.NONE)
@@ -97,6 +101,7 @@ export async function respondWithFakeSuccess(
       ) ?? updatedResponse;
     return name === 'produce' ? withOffsets(successResponse, resource, services) : successResponse;
   }, baseResponse);
+
   return encodeResponseFrame(api, messageContext.version, head.correlationId, response as never);
 }
 
@@ -108,10 +113,12 @@ function withOffsets(
 ): Struct {
   const log = partitions.find(topic ?? '', partition ?? -1)?.log;
   const offsets = log && { baseOffset: log.logEndOffset, logStartOffset: log.logStartOffset };
+
   const responses = (response['responses'] as readonly Struct[]).map((topicResponse) => {
     if (topicResponse['name'] !== topic && topicResponse['topicId'] !== topicId) {
       return topicResponse;
     }
+
     const partitionResponses = topicResponse['partitionResponses'] as readonly Struct[];
     return {
       ...topicResponse,
@@ -122,6 +129,7 @@ function withOffsets(
       ),
     };
   });
+
   return { ...response, responses };
 }
 
@@ -142,27 +150,28 @@ function selectResourcesToFail(
   const isTopicScoped = scope.topic !== undefined || scope.partition !== undefined;
   const isPerResourceError =
     APIS_WITH_PER_RESOURCE_ERRORS.has(name) && !TOP_LEVEL_ERROR_CODES.has(errorCode);
-  if (
+
+  const failsWholeRequest =
     !isTopicScoped &&
     !isPerResourceError &&
-    removeResources(matchedResources, request, name, messageContext) === undefined
-  ) {
-    return undefined;
-  }
+    removeResources(matchedResources, request, name, messageContext) === undefined;
+  if (failsWholeRequest) return undefined;
+
   const resources =
     isTopicScoped || isPerResourceError ? matchedResources : matchedResources.map(withoutTopic);
   const [firstResource = {}] = resources;
   const isForAllTopics = firstResource.topic === undefined && isAllTopicsRequest(request);
-  return isForAllTopics ||
-    withResourceError(
-      {},
-      PLACES[name].response,
-      messageContext.version,
-      firstResource,
-      errorCode,
-    ) !== undefined
-    ? resources
-    : undefined;
+  if (isForAllTopics) return resources;
+
+  // A trial with an empty response shows whether this version has an error code for the resource.
+  const trialResponse = withResourceError(
+    {},
+    PLACES[name].response,
+    messageContext.version,
+    firstResource,
+    errorCode,
+  );
+  return trialResponse === undefined ? undefined : resources;
 }
 
 async function respondWithPartialError(
@@ -173,15 +182,18 @@ async function respondWithPartialError(
 ): Promise<ResponseChunks> {
   const { name, api } = head.servedApi;
   const isForAllTopics = isAllTopicsRequest(request);
+
   const remainingRequest = isAfter
     ? request
     : (toSideEffectFreeRequest(name, request, messageContext.version) ??
       removeResources(matchedResources, request, name, messageContext));
-  const encodedResponse =
-    remainingRequest === undefined
-      ? undefined
-      : await forward(remainingRequest === request ? head : withRequest(head, remainingRequest));
+  let encodedResponse: ResponseChunks;
+  if (remainingRequest !== undefined) {
+    const remainingHead = remainingRequest === request ? head : withRequest(head, remainingRequest);
+    encodedResponse = await forward(remainingHead);
+  }
   if (request['acks'] === 0) return encodeErrorResponse(head, request, errorCode);
+
   const baseResponse =
     encodedResponse === undefined
       ? buildErrorResponseBody(head, request, ErrorCode.NONE)
@@ -202,19 +214,19 @@ async function respondWithPartialError(
         ) ?? updatedResponse,
       baseResponse,
     );
+
   if (name === 'fetch') {
     const matchedKeys = new Set(failedResources.map(buildResourceKey));
     // Makes the next response of the fetch session include the partition again.
     for (const sessionPartition of fetchSessions.partitionsOf(Number(baseResponse['sessionId']))) {
-      if (
-        matchedKeys.has(
-          buildResourceKey({ topic: sessionPartition.topic, partition: sessionPartition.index }),
-        )
-      ) {
-        sessionPartition.returnedHighWatermark = -1;
-      }
+      const key = buildResourceKey({
+        topic: sessionPartition.topic,
+        partition: sessionPartition.index,
+      });
+      if (matchedKeys.has(key)) sessionPartition.returnedHighWatermark = -1;
     }
   }
+
   return encodeResponseFrame(api, messageContext.version, head.correlationId, response as never);
 }
 
