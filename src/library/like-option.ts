@@ -23,14 +23,12 @@ export async function withProfile<
   >,
 >(options: Options, registry?: OwnRegistryConfig): Promise<Options> {
   if (!isProfilePath(options.like)) return options;
+
   // With a virtual clock, a new group would wait forever. The worst case has its own delay.
   const keepsInitialRebalanceDelay = !isVirtualClockOption(options.clock) && !options.worstCase;
-  const loadedProfile = await (await import('../broker/like/imitation.ts')).loadProfile(
-    options.like,
-    {
-      keepsInitialRebalanceDelay,
-    },
-  );
+  const { loadProfile } = await import('../broker/like/imitation.ts');
+  const loadedProfile = await loadProfile(options.like, { keepsInitialRebalanceDelay });
+
   const { release, profile } = loadedProfile;
   return {
     ...(profile.schemas && registry && { schemaRegistry: registry }),

@@ -379,6 +379,7 @@ export function parseBrokerOptions(
       `Broker.start takes an object such as { port: 0 }, not ${describeOptionValue(rawOptions)}`,
     );
   }
+
   const {
     port,
     topics,
@@ -394,6 +395,7 @@ export function parseBrokerOptions(
     BROKER_OPTION_VALIDATORS,
     warnings,
   ) as BrokerOptions;
+
   if (schemas !== undefined && schemaRegistry === false) {
     throw new SettingsError(
       'schemas of Broker.start need the broker’s schema registry; leave out schemaRegistry: false',
@@ -402,10 +404,12 @@ export function parseBrokerOptions(
   if (otherOptions.world !== undefined) {
     validateOptions('world', otherOptions.world, WORLD_OPTION_VALIDATORS, warnings);
   }
+
   const values = new Map(Object.entries(stringifyValues('settings', settings)));
   const defaults = values.has('listeners')
     ? []
     : [['listeners', 'PLAINTEXT://127.0.0.1:9092'] as const];
+
   return {
     ...otherOptions,
     ...resolveWorstCaseOption(worstCase, process.env),
@@ -413,12 +417,7 @@ export function parseBrokerOptions(
     ...(control === false ? {} : { control: parseControlOption(control, warnings) }),
     ...(schemaRegistry === false
       ? {}
-      : {
-          schemaRegistry: {
-            port: schemaRegistry === true ? 0 : Number(schemaRegistry),
-            schemas: schemas && stringifyValues('schemas', schemas),
-          },
-        }),
+      : { schemaRegistry: parseRegistryOption(schemaRegistry, schemas) }),
     sources: [
       { origin: 'default', values: new Map(defaults) },
       { origin: 'settings', values, warnings },
@@ -443,6 +442,7 @@ export function validateOptions(
   for (const [name, value] of Object.entries(rawOptions)) {
     const validator = Object.hasOwn(validators, name) ? validators[name] : undefined;
     if (value === undefined || (value === null && validator?.isOptional === true)) continue;
+
     if (validator === undefined) {
       const suggestion = findClosestName(name, Object.keys(validators));
       const hint =
@@ -453,11 +453,13 @@ export function validateOptions(
     } else if (validator.isValid(value)) {
       validOptions[name] = value;
     } else {
+      const actualValueSuffix = validator.isSecret ? '' : `, not ${describeOptionValue(value)}`;
       throw new SettingsError(
-        `${name} of ${ownerName} takes ${validator.description}${validator.isSecret ? '' : `, not ${describeOptionValue(value)}`}`,
+        `${name} of ${ownerName} takes ${validator.description}${actualValueSuffix}`,
       );
     }
   }
+
   return validOptions;
 }
 
@@ -470,7 +472,18 @@ function stringifyValues(ownerName: string, rawValues: object = {}): Record<stri
       );
     }
   }
+
   return Object.fromEntries(definedEntries.map(([name, value]) => [name, String(value)]));
+}
+
+function parseRegistryOption(
+  port: true | number | string,
+  schemas: BrokerOptions['schemas'],
+): OwnRegistryConfig {
+  return {
+    port: port === true ? 0 : Number(port),
+    schemas: schemas && stringifyValues('schemas', schemas),
+  };
 }
 
 function parseControlOption(
@@ -478,6 +491,7 @@ function parseControlOption(
   warnings: string[],
 ): ControlConfig {
   if (typeof rawOptions !== 'object') return { port: rawOptions === true ? 0 : Number(rawOptions) };
+
   const { port = 0, ...registry } = validateOptions(
     'control',
     { ...rawOptions },
@@ -498,12 +512,14 @@ function parseTopicOption(
       `${ownerName} takes a number of partitions or an object such as { partitions: 3 }, not ${describeOptionValue(rawOptions)}`,
     );
   }
+
   const options = validateOptions(
     ownerName,
     typeof rawOptions === 'number' ? { partitions: rawOptions } : rawOptions,
     TOPIC_OPTION_VALIDATORS,
     warnings,
   ) as Exclude<TopicOptions, number>;
+
   const { partitions = -1, replicas = -1, replicationFactor = replicas, configs } = options;
   return { name, partitions, replicationFactor, configs: stringifyValues(ownerName, configs) };
 }

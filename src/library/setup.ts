@@ -58,6 +58,7 @@ export function createNetwork(
   { world, published: publishedAddress }: BrokerSources,
 ): Network {
   if (world?.network) return adaptCustomNetwork(world.network);
+
   const backlogSetting = 'socket.listen.backlog.size';
   return new NodeNetwork({
     publishedAddress,
@@ -71,6 +72,7 @@ export function createWorld(options: BrokerSources): Omit<World, 'network'> {
     ? resolveClockOption(clockOption)
     : adaptCustomClock(world.clock ?? new NodeClock());
   const random = world.random ?? new NodeRandom();
+
   // Nodes of a cluster in this process use the machine's files directly.
   const files =
     world.files && time === undefined
@@ -82,6 +84,7 @@ export function createWorld(options: BrokerSources): Omit<World, 'network'> {
       ? workerThreads()
       : createInlineThreads(clock, (parent) => serveThread(parent, files));
   const disk = files ?? (isEphemeral(options) ? new NodeUnsyncedFiles() : new NodeFiles());
+
   return { clock, files: disk, random, threads: world.threads ?? threads };
 }
 
@@ -107,16 +110,19 @@ export function buildOptionOverrides(
   const directorySource =
     directory === undefined ? undefined : createDataDirSource(directory, 'options', files);
   const values = new Map(directorySource?.values);
+
   if (port !== undefined) {
     if (!Number.isInteger(port) || port < 0 || port > 65535) {
       throw new SettingsError(`Port ${port} is not valid; use 0 to 65535`);
     }
+
     const listeners = sources.reduce(
       (previousValue, source) => source.values.get('listeners') ?? previousValue,
       'PLAINTEXT://:9092',
     );
     values.set('listeners', listeners.replace(/:-?\d+\s*(?=,|$)/, `:${port}`));
   }
+
   return { origin: 'options', values, isOnePath: directorySource?.isOnePath === true };
 }
 

@@ -36,17 +36,22 @@ export interface InProcessTarget extends Pick<TestKafka, 'requests'> {
   getSnapshotStore(): Promise<SnapshotStore>;
 }
 
-const validateArguments = async (...args: Parameters<typeof checkArguments>) =>
-  (await import('../lab/arguments.ts')).checkArguments(...args);
+async function validateArguments(...args: Parameters<typeof checkArguments>): Promise<void> {
+  const argumentChecks = await import('../lab/arguments.ts');
+  argumentChecks.checkArguments(...args);
+}
 
 export function emitBlumfeldWarning(warning: string | undefined): void {
   if (warning !== undefined) process.emitWarning(warning, 'BlumfeldWarning');
 }
 
-const warnOfUnknownOptions = async (methodName: 'messages' | 'tail', options: unknown) =>
-  (await import('../lab/waiting/unknown-properties.ts'))
-    .findOptionWarnings(methodName, options)
-    .forEach(emitBlumfeldWarning);
+async function warnOfUnknownOptions(
+  methodName: 'messages' | 'tail',
+  options: unknown,
+): Promise<void> {
+  const { findOptionWarnings } = await import('../lab/waiting/unknown-properties.ts');
+  findOptionWarnings(methodName, options).forEach(emitBlumfeldWarning);
+}
 
 /** The functions that `Broker` and `Cluster` share. */
 export abstract class TestKafka {
@@ -99,12 +104,10 @@ export abstract class TestKafka {
   async messages(topic: string, options?: MessagesOptions): Promise<readonly Message[]> {
     await validateArguments('messages', topic);
     await warnOfUnknownOptions('messages', options);
+
     await this.#target.settle(topic);
-    return (await import('../lab/messages.ts')).readTopicMessages(
-      await this.#target.getDataSource(),
-      topic,
-      options,
-    );
+    const { readTopicMessages } = await import('../lab/messages.ts');
+    return readTopicMessages(await this.#target.getDataSource(), topic, options);
   }
 
   /**
@@ -113,13 +116,10 @@ export abstract class TestKafka {
    */
   async *tail(topic: string, options?: TailOptions): AsyncGenerator<Message> {
     await Promise.all([validateArguments('tail', topic), warnOfUnknownOptions('tail', options)]);
+
     const { tailTopic } = await import('../lab/messages.ts');
-    yield* tailTopic(
-      await this.#target.getDataSource(),
-      topic,
-      () => this.#target.settle(topic),
-      options,
-    );
+    const source = await this.#target.getDataSource();
+    yield* tailTopic(source, topic, () => this.#target.settle(topic), options);
   }
 
   /**
@@ -137,6 +137,7 @@ export abstract class TestKafka {
         );
         findUnknownPropertyWarnings(condition).forEach(emitBlumfeldWarning);
         findOptionWarnings('waitFor', options).forEach(emitBlumfeldWarning);
+
         if (isStateCondition(condition)) await this.#target.settle();
         const { waitFor } = await import('../lab/waiting.ts');
         return waitFor(await this.#target.getDataSource(), condition, {
@@ -150,9 +151,10 @@ export abstract class TestKafka {
   /** Saves all data under a name, next to the data directory. */
   async snapshot(name: string): Promise<void> {
     await validateArguments('snapshot', name);
-    await (
-      await (await this.#getSettledTarget('snapshot()', 'snapshots')).getSnapshotStore()
-    ).snapshot(name);
+
+    const target = await this.#getSettledTarget('snapshot()', 'snapshots');
+    const store = await target.getSnapshotStore();
+    await store.snapshot(name);
   }
 
   /**
@@ -161,16 +163,17 @@ export abstract class TestKafka {
    */
   async restore(name: string): Promise<void> {
     await validateArguments('restore', name);
-    await (
-      await this.#target.requireInProcess('restore()', 'snapshots').getSnapshotStore()
-    ).restore(name);
+
+    const store = await this.#target.requireInProcess('restore()', 'snapshots').getSnapshotStore();
+    await store.restore(name);
   }
 
   /** Snapshots that `restore` accepts, the oldest first. */
   async snapshots(): Promise<readonly SnapshotInfo[]> {
-    return (
-      await this.#target.requireInProcess('snapshots()', 'snapshots').getSnapshotStore()
-    ).snapshots();
+    const store = await this.#target
+      .requireInProcess('snapshots()', 'snapshots')
+      .getSnapshotStore();
+    return store.snapshots();
   }
 
   /**
@@ -198,18 +201,19 @@ export abstract class TestKafka {
    */
   async expel(groupId: string, member?: string): Promise<readonly string[]> {
     await validateArguments('expel', groupId);
-    return (await (await this.#getSettledTarget('expel()')).findCoordinator(groupId)).expel(
-      groupId,
-      member,
-    );
+
+    const target = await this.#getSettledTarget('expel()');
+    const coordinator = await target.findCoordinator(groupId);
+    return coordinator.expel(groupId, member);
   }
 
   /** Starts a rebalance of the group. Its members stay. Returns their number. */
   async rebalance(groupId: string): Promise<number> {
     await validateArguments('rebalance', groupId);
-    return (await (await this.#getSettledTarget('rebalance()')).findCoordinator(groupId)).rebalance(
-      groupId,
-    );
+
+    const target = await this.#getSettledTarget('rebalance()');
+    const coordinator = await target.findCoordinator(groupId);
+    return coordinator.rebalance(groupId);
   }
 
   /**
@@ -218,13 +222,10 @@ export abstract class TestKafka {
    */
   async truncate(topic: string, partition: number, offset: number): Promise<number> {
     await validateArguments('truncate', topic, partition, offset);
-    return (
-      await (await this.#getSettledTarget('truncate()', undefined, topic)).getSnapshotStore()
-    ).truncate({
-      topic,
-      partition,
-      offset,
-    });
+
+    const target = await this.#getSettledTarget('truncate()', undefined, topic);
+    const store = await target.getSnapshotStore();
+    return store.truncate({ topic, partition, offset });
   }
 
   /**

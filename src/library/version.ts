@@ -5,19 +5,19 @@ import { NodeFiles } from '../world/node-files.ts';
 
 export function readPackageVersion(): string {
   const files = new NodeFiles();
-  for (
-    let folder = dirname(fileURLToPath(import.meta.url));
-    folder !== dirname(folder);
-    folder = dirname(folder)
-  ) {
+  const moduleFolder = dirname(fileURLToPath(import.meta.url));
+
+  for (let folder = moduleFolder; folder !== dirname(folder); folder = dirname(folder)) {
     const path = join(folder, 'package.json');
     if (files.stat(path) === undefined) continue;
+
     const manifest = JSON.parse(files.readFile(path).toString()) as {
       name?: string;
       version?: string;
     };
     if (manifest.name === 'blumfeld' && manifest.version !== undefined) return manifest.version;
   }
+
   return 'unknown';
 }
 

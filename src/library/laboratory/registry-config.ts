@@ -9,16 +9,15 @@ import type { RegistryConfig } from './control-config.ts';
 export const REGISTRY_ADDRESS_DESCRIPTION =
   'an address such as http://localhost:8081, or https://USER:PASSWORD@localhost:8081';
 
+const REGISTRY_URL_PATTERN = /^https?:\/\/[^/?#]+(?:\/[^?#]*)?$/i;
+
 export function isRegistryAddress(value: unknown): boolean {
-  if (
-    typeof value !== 'string' ||
-    !/^https?:\/\/[^/?#]+(?:\/[^?#]*)?$/i.test(value) ||
-    !URL.canParse(value)
-  ) {
-    return false;
-  }
+  if (typeof value !== 'string') return false;
+  if (!REGISTRY_URL_PATTERN.test(value) || !URL.canParse(value)) return false;
+
   const { username, password } = new URL(value);
   try {
+    // Throws if a percent sign begins no valid escape.
     return decodeURIComponent(username + password) !== undefined;
   } catch {
     return false;
@@ -31,18 +30,22 @@ export function readRegistryCa({
   schemaRegistryCa,
 }: RegistryConfig): string | undefined {
   if (schemaRegistryCa === undefined) return undefined;
+
   const throwCaFileError = (reason: string): never => {
     throw new SettingsError(`The file ${schemaRegistryCa} (CA of the schema registry) ${reason}`);
   };
+
   if (!/^https:/i.test(schemaRegistry)) {
     throwCaFileError('has no effect, since the URL of the registry does not begin with https://');
   }
+
   let text = '';
   try {
     text = decodeTextFile(new NodeFiles().readFile(schemaRegistryCa));
   } catch (error) {
     throwCaFileError(`cannot be read: ${getErrorMessage(error)}`);
   }
+
   if (!text.includes('-----BEGIN CERTIFICATE-----')) {
     throwCaFileError(
       'contains no certificate in PEM, which begins with -----BEGIN CERTIFICATE-----',

@@ -13,11 +13,9 @@ export function pinListenerPorts(
     .split(',')
     .map((listener) => {
       const [, name = ''] = /^\s*([^:]+):/.exec(listener) ?? [];
-      return listener.replace(/:\d+\s*$/, (port) =>
-        portByListener.has(name.toUpperCase())
-          ? `:${portByListener.get(name.toUpperCase())}`
-          : port,
-      );
+      const boundPort = portByListener.get(name.toUpperCase());
+      return boundPort === undefined ? listener : listener.replace(/:\d+\s*$/, `:${boundPort}`);
     });
+
   return { origin: 'restart', values: new Map([['listeners', listeners.join(',')]]) };
 }

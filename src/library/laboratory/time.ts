@@ -50,6 +50,7 @@ function toAdvanceableClock(
   if (!(clock instanceof NodeClock)) {
     throw new Error('this broker was started with a custom clock; move that clock directly');
   }
+
   return new MachineTime(clock, {
     isBusy: () => getBrokers().some(({ services }) => isDiskBusy(services.partitions)),
     pauseRequests: () => {
@@ -71,6 +72,7 @@ export const createClusterTestClock = (
 function isDiskBusy(partitions: Partitions): boolean {
   for (const partition of partitions.listAll()) {
     if (partition.failure !== ErrorCode.NONE) continue;
+
     const { log } = partition;
     if (log.writtenOffset < log.logEndOffset || log.compactionGate.isCompacting) return true;
   }

@@ -15,6 +15,7 @@ export function parseWorstCaseScale(text: string, origin: string): number {
   const normalizedText = text.replaceAll(/^[\s'"]+|[\s'"]+$/g, '').toLowerCase();
   if (['true', 'yes', 'on'].includes(normalizedText)) return 1;
   if (['false', 'no', 'off', ''].includes(normalizedText)) return 0;
+
   const scale = Number(/^(\d*\.?\d+(?:e-\d+)?)x?$/.exec(normalizedText)?.[1]);
   if (scale <= MAX_WORST_CASE_SCALE) return scale;
   throw new SettingsError(

@@ -28,6 +28,7 @@ export function createWorstCaseSetup(
     options.clock instanceof VirtualClock ||
     options.time instanceof SharedVirtualClock;
   const hasZooKeeper = olderRelease?.hasZooKeeper === true;
+
   return {
     defaults: {
       origin: '--worst-case',

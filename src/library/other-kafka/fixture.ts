@@ -72,6 +72,7 @@ export async function openFixture(
 ): Promise<ExternalKafkaFixture> {
   const addresses = parseKafkaAddresses(envValue);
   checkOptions(options, addresses);
+
   const log = createLoggers(options, new NodeClock()).getLogger('kafka.server.BrokerServer');
   const settings = collectExplicitSettings(options, log);
   const { schemas } = options.schemaRegistry ?? {};
@@ -81,9 +82,10 @@ export async function openFixture(
 
   const acceptedCluster = await verifyThrowawayCluster(addresses, connect);
   const { clusterId, bootstrapServers } = acceptedCluster;
-  if ((options.clusterId ?? clusterId) !== clusterId) {
+  if (options.clusterId !== undefined && options.clusterId !== clusterId) {
     throw new NeedsBlumfeld('the option clusterId');
   }
+
   const kafka = connect(acceptedCluster.brokers);
   const closers: (() => Promise<void> | void)[] = [() => kafka.close()];
   const stop = async (): Promise<void> => {
@@ -95,18 +97,22 @@ export async function openFixture(
   };
 
   let registryPromise: Promise<OpenRegistry> | undefined;
-  const loadRegistry = (): Promise<OpenRegistry> =>
-    (registryPromise ??= import('../../registry/open-registry.ts').then(({ openRegistry }) =>
+  const loadRegistry = (): Promise<OpenRegistry> => {
+    registryPromise ??= import('../../registry/open-registry.ts').then(({ openRegistry }) =>
       openRegistry({
         kafka,
         threads: workerThreads(),
         log: (message, fields) => log.error(message, fields),
       }),
-    ));
+    );
+    return registryPromise;
+  };
+
   const registryClient = new SchemaRegistry(
     'http://localhost',
     createInProcessHttpCaller(async (request) => (await loadRegistry()).handleInternal(request)),
   );
+
   try {
     const topics = options.topics.map(({ replicationFactor, mayHaveFewerReplicas, ...topic }) => ({
       ...topic,
@@ -125,6 +131,7 @@ export async function openFixture(
       async () => (await registryPromise)?.close(),
     );
     await cluster.reset();
+
     const server =
       options.schemaRegistry &&
       (await openRegistryServer(
@@ -138,6 +145,7 @@ export async function openFixture(
         },
       ));
     closers.push(() => server?.close());
+
     const control =
       options.control &&
       (await openControlServer(options.control, {
@@ -156,6 +164,7 @@ export async function openFixture(
         },
       }));
     closers.push(() => control?.close());
+
     const announcement =
       `tests use the Kafka at ${bootstrapServers} (BLUMFELD_KAFKA) in place of Blumfeld, ` +
       'and delete everything that is written to it while they run';
@@ -181,15 +190,14 @@ function checkOptions(options: BrokerSources, addresses: readonly Address[]): vo
     ...options,
     users: Object.keys(options.users ?? {}).length > 0,
   };
-  const [name] =
-    Object.entries(BROKER_OPTION_VALIDATORS).find(
-      ([optionName, validator]) =>
-        validator.needsBlumfeld === true && Boolean(optionValues[optionName]),
-    ) ?? [];
-  if (name !== undefined) throw new NeedsBlumfeld(`the option ${name}`);
+  for (const [name, { needsBlumfeld }] of Object.entries(BROKER_OPTION_VALIDATORS)) {
+    if (needsBlumfeld === true && optionValues[name]) throw new NeedsBlumfeld(`the option ${name}`);
+  }
+
   if (options.control?.schemaRegistry !== undefined) {
     throw new NeedsBlumfeld('the option control.schemaRegistry');
   }
+
   const { port = 0 } = options;
   if (port !== 0 && !addresses.some((address) => address.port === port)) {
     throw new NeedsBlumfeld(
@@ -212,6 +220,7 @@ function collectExplicitSettings(
   const settings = new Settings(
     explicitSources.map((source) => ({ ...source, isForOtherKafka: true })),
   );
+
   for (const warning of settings.warnings) log.warn(warning);
   return new Map([...settings.explicit()].filter(([name]) => names.has(name)));
 }

@@ -44,10 +44,12 @@ export async function createExternalKafkaTarget(
     label: formatProcessName(process.pid),
     log: printNotice,
   });
+
   if (Reflect.get(process.stderr, LAST_ANNOUNCEMENT_KEY) !== fixture.announcement) {
     printNotice(fixture.announcement);
   }
   Reflect.set(process.stderr, LAST_ANNOUNCEMENT_KEY, fixture.announcement);
+
   const { bootstrapServers, control, schemaRegistryUrl } = fixture;
   const stopController = new AbortController();
   let stopPromise: Promise<void> | undefined;
@@ -55,6 +57,7 @@ export async function createExternalKafkaTarget(
     if (stopPromise === undefined) return fixture.cluster;
     throw new Refusal('conflict', 'the broker has been stopped; start another one');
   };
+
   const urls = { controlUrl: control?.url, controlToken: control?.token, schemaRegistryUrl };
   return {
     addresses: { bootstrapServers, ca: undefined, caFile: undefined, ...urls },
@@ -80,7 +83,8 @@ export async function createExternalKafkaTarget(
         : buildBrokersReport([]),
     stop: () => {
       stopController.abort();
-      return (stopPromise ??= fixture.stop());
+      stopPromise ??= fixture.stop();
+      return stopPromise;
     },
   };
 }

@@ -13,6 +13,7 @@ export function createInProcessHttpCaller(handle: HttpHandler): HttpClient {
       signal,
       body: (maxBytes) => Promise.resolve(bytes.length > maxBytes ? undefined : bytes),
     });
+
     const text = response.body;
     return {
       status: response.status,

@@ -54,8 +54,10 @@ export async function openEmbeddedRegistry(
   context: EmbeddedRegistryContext,
 ): Promise<EmbeddedRegistry | undefined> {
   context.hostReady.catch(() => undefined);
+
   const [listener] = parseListenerConfigs(context.settings).client;
   if (!isBroker(context.settings) || listener === undefined) return undefined;
+
   const address = host ?? (isLoopback(listener.host) ? 'localhost' : listener.host);
   const createTlsListener = async (): Promise<TlsListener> => {
     const getHost = await context.hostReady;
@@ -66,11 +68,16 @@ export async function openEmbeddedRegistry(
       failed: createHandshakeFailureLogger(context.log, 'schema-registry'),
     };
   };
+
   const register =
     schemas && (await import('./start-schemas.ts')).createSchemaRegistrar(schemas, new NodeFiles());
+
   let registryPromise: Promise<OpenRegistry> | undefined;
-  const load = (): Promise<OpenRegistry> =>
-    (registryPromise ??= loadRegistry(listener, context, token));
+  const load = (): Promise<OpenRegistry> => {
+    registryPromise ??= loadRegistry(listener, context, token);
+    return registryPromise;
+  };
+
   try {
     const listenOptions = {
       port,
@@ -78,10 +85,12 @@ export async function openEmbeddedRegistry(
       tls: usesTls(listener.securityProtocol) ? createTlsListener : undefined,
     };
     const server = await openRegistryServer(listenOptions, async () => (await load()).handle);
+
     const close = async (): Promise<void> => {
       await server.close();
       void registryPromise?.then((registry) => registry.close()).catch(() => undefined);
     };
+
     const { url } = server;
     const createClient = async (): Promise<SchemaRegistry> => {
       const [{ SchemaRegistry: SchemaRegistryClass }, { createInProcessHttpCaller }] =
@@ -94,14 +103,18 @@ export async function openEmbeddedRegistry(
         createInProcessHttpCaller(async (request) => (await load()).handleInternal(request)),
       );
     };
+
     const registerSchemas = async (): Promise<void> => {
       if (register === undefined) return;
+
       // This is the last step of a reset, so the registry must not wait for its end.
-      (await import('../../lab/snapshots/replacing.ts')).endTopicReplacement(
-        (await context.hostReady)(),
-      );
+      const { endTopicReplacement } = await import('../../lab/snapshots/replacing.ts');
+      const getHost = await context.hostReady;
+      endTopicReplacement(getHost());
+
       await register(await createClient());
     };
+
     return { url, close, createClient, registerSchemas };
   } catch (error) {
     if (!isOptional || register !== undefined) throw error;
@@ -130,6 +143,7 @@ async function loadRegistry(
     import('../../world/with-real-time.ts'),
     hostReady,
   ]);
+
   const baseClock = clock ?? getHost().services.clock;
   return openRegistry({
     kafka: {

@@ -42,6 +42,7 @@ export class PasswordLogin {
     const now = this.#services.clock.monotonic();
     const cachedLogin = this.#cachedLoginByHeader.get(header);
     if (cachedLogin !== undefined && now < cachedLogin.expiresAtMs) return cachedLogin.principal;
+
     this.#cachedLoginByHeader.delete(header);
     const identity = await this.#login(header);
     if (identity === undefined) {
@@ -49,6 +50,7 @@ export class PasswordLogin {
       if (header !== '') await sleep(this.#services.clock.steady, this.#sasl.failureDelayMs);
       return undefined;
     }
+
     if (this.#cachedLoginByHeader.size >= MAX_CACHED_LOGINS) this.#cachedLoginByHeader.clear();
     const { principal, endsAtMs = Infinity } = identity;
     this.#cachedLoginByHeader.set(header, {
@@ -65,10 +67,12 @@ export class PasswordLogin {
       return this.#tryMechanism('OAUTHBEARER', () => tokens.shift());
     }
     if (scheme.toLowerCase() !== 'basic') return undefined;
-    const [, username = '', password = ''] =
-      /^([^:]*):([\s\S]*)$/.exec(Buffer.from(value, 'base64').toString()) ?? [];
+
+    const decodedValue = Buffer.from(value, 'base64').toString();
+    const [, username = '', password = ''] = /^([^:]*):([\s\S]*)$/.exec(decodedValue) ?? [];
     const nonce = this.#services.random.bytes(18).toString('base64url');
     const credentials = { username, password };
+
     return (
       (await this.#tryMechanism('PLAIN', createPlainResponder(credentials))) ??
       (await this.#tryMechanism(
@@ -95,14 +99,17 @@ export class PasswordLogin {
     if (authentication.handshake({ mechanism }, context).errorCode !== ErrorCode.NONE) {
       return undefined;
     }
+
     let challenge = Buffer.alloc(0);
     while (authentication.identity === undefined) {
       const authBytes = respondToChallenge(challenge);
       if (authBytes === undefined) return undefined;
+
       const response = await authentication.authenticate({ authBytes }, context);
       if (response.errorCode !== ErrorCode.NONE) return undefined;
       challenge = Buffer.from(response.authBytes as Buffer);
     }
+
     return authentication.identity;
   }
 }

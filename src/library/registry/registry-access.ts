@@ -40,6 +40,7 @@ export function createRegistryAccess(
   token?: string,
 ): RegistryAuthenticator | undefined {
   if (!usesSasl(securityProtocol) && getHost().services.authorizer === undefined) return undefined;
+
   const loginByHost = new WeakMap<RegistryHost, PasswordLogin>();
   const authenticateRequest = async (request: HttpRequest): Promise<Principal> => {
     const broker = getHost();
@@ -47,24 +48,26 @@ export function createRegistryAccess(
     if (sasl === undefined) {
       return tls?.resolvePrincipal(request.tlsPeer?.()) ?? ANONYMOUS_PRINCIPAL;
     }
+
     const login = getOrAdd(loginByHost, broker, () => new PasswordLogin(sasl, broker.services));
     const principal = await login.authenticate(request.headers['authorization'] ?? '');
     if (principal === undefined) throw unauthorizedError();
     return principal;
   };
+
   const adminAuthorizationHeader = token && `Basic ${Buffer.from(`${token}:`).toString('base64')}`;
   return {
     async authenticate(request) {
-      if (
+      const isAdmin =
         adminAuthorizationHeader &&
-        isSameSecret(request.headers['authorization'] ?? '', adminAuthorizationHeader)
-      ) {
-        return () => true;
-      }
+        isSameSecret(request.headers['authorization'] ?? '', adminAuthorizationHeader);
+      if (isAdmin) return () => true;
+
       // Once a client has disconnected, its address is unknown, and an ACL that denies this address
       // would not apply.
       const { remoteHost = '' } = request;
       if (remoteHost === '') throw unauthorizedError();
+
       const requester = {
         principal: await authenticateRequest(request),
         host: remoteHost,
@@ -86,13 +89,13 @@ function isAllowed(
   permission: Permission,
 ): boolean {
   if (authorizer.allowsAll) return true;
-  const [type, name] =
-    topic === undefined
-      ? [ResourceType.CLUSTER, CLUSTER_RESOURCE_NAME]
-      : [ResourceType.TOPIC, topic];
-  return authorizer
-    .filterAllowed(requester, ACL_OPERATION_BY_PERMISSION[permission], type, [name], {
-      apiName: 'SchemaRegistry',
-    })
-    .has(name);
+
+  const resourceType = topic === undefined ? ResourceType.CLUSTER : ResourceType.TOPIC;
+  const name = topic ?? CLUSTER_RESOURCE_NAME;
+  const operation = ACL_OPERATION_BY_PERMISSION[permission];
+
+  const allowedNames = authorizer.filterAllowed(requester, operation, resourceType, [name], {
+    apiName: 'SchemaRegistry',
+  });
+  return allowedNames.has(name);
 }

@@ -28,9 +28,10 @@ export async function openRegistryServer(
 ): Promise<RegistryServer> {
   try {
     const socket = await listenHttp(host, port, loadHandler, { tls });
+    const scheme = tls === undefined ? 'http' : 'https';
     const urlHost = isWildcardHost(host) ? 'localhost' : bracketIpv6Host(host);
     return {
-      url: `${tls === undefined ? 'http' : 'https'}://${urlHost}:${socket.port}`,
+      url: `${scheme}://${urlHost}:${socket.port}`,
       close: () => socket.close(),
     };
   } catch (error) {

@@ -32,19 +32,20 @@ export function createSchemaRegistrar(
       const throwSchemaFileError = (reason: string): never => {
         throw new SettingsError(`The file ${file} (schema of ${subject}) ${reason}`);
       };
+
       if (schemaType === undefined) {
         return throwSchemaFileError('does not end with .avsc, .proto or .json');
       }
+
       try {
-        return [
-          subject,
-          { file, schemaType, schema: decodeTextFileStrictly(files.readFile(file)) },
-        ];
+        const schema = decodeTextFileStrictly(files.readFile(file));
+        return [subject, { file, schemaType, schema }];
       } catch (error) {
         return throwSchemaFileError(`cannot be read: ${getErrorMessage(error)}`);
       }
     }),
   );
+
   return (registry) => registerAll(schemas, registry);
 }
 
@@ -54,29 +55,33 @@ async function registerAll(
   registry: SchemaRegistry,
 ): Promise<void> {
   const referenceBySubject = new Map<string, SchemaReference>();
+
   const register = async (
     subject: string,
     referrerChain: readonly string[],
   ): Promise<SchemaReference> => {
     const existingReference = referenceBySubject.get(subject);
     if (existingReference !== undefined) return existingReference;
+
     const { file, schemaType, schema } = schemas.get(subject) as FileSchema;
     const throwSchemaFileError = (reason: string): never => {
       throw new SettingsError(
         `The file ${file} (schema of ${subject}) cannot be registered: ${reason}`,
       );
     };
+
     if (referrerChain.includes(subject)) {
-      return throwSchemaFileError(
-        `it refers to itself through ${referrerChain.slice(referrerChain.indexOf(subject) + 1).join(' and ')}`,
-      );
+      const cycle = referrerChain.slice(referrerChain.indexOf(subject) + 1);
+      return throwSchemaFileError(`it refers to itself through ${cycle.join(' and ')}`);
     }
+
     const references: SchemaReference[] = [];
     for (const otherSubject of schemas.keys()) {
       if (otherSubject !== subject && refersTo(otherSubject, schemaType, schema)) {
         references.push(await register(otherSubject, [...referrerChain, subject]));
       }
     }
+
     try {
       const { version } = await registry.register(
         subject,
@@ -90,6 +95,7 @@ async function registerAll(
       return throwSchemaFileError(getErrorMessage(error));
     }
   };
+
   for (const subject of schemas.keys()) await register(subject, []);
 }
 
@@ -100,12 +106,13 @@ async function registerAll(
 function refersTo(name: string, schemaType: SchemaType, schema: string): boolean {
   const findMatches = (pattern: RegExp): readonly string[] =>
     Array.from(schema.matchAll(pattern), ([, text = '']) => text);
+
   if (schemaType === 'PROTOBUF') {
     return findMatches(/\bimport\s+(?:public\s+)?["']([^"']+)/g).includes(name);
   }
   if (schemaType === 'JSON') return findMatches(/"\$ref"\s*:\s*"([^"#]+)/g).includes(name);
+
   // Within its namespace, a type needs only its short name.
-  return findUndefinedNames(schema).some(
-    (text) => text === name || text === name.slice(name.lastIndexOf('.') + 1),
-  );
+  const shortName = name.slice(name.lastIndexOf('.') + 1);
+  return findUndefinedNames(schema).some((typeName) => typeName === name || typeName === shortName);
 }

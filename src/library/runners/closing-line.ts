@@ -13,6 +13,7 @@ export function formatTestSummary(
 ): string {
   const line = `${formatCountWithNoun(executedCount, 'test')} ran on Apache Kafka at ${address}`;
   if (requiredCapabilities.length === 0) return line;
+
   const reasons = [...groupBy(requiredCapabilities.toSorted(), (capability) => capability)]
     .sort(([, a], [, b]) => b.length - a.length)
     .map(

@@ -38,6 +38,7 @@ export function fixturesOf(jest: Jest) {
   const fixtures = createFixtures((fixture) => {
     latestFixture = fixture;
     const { timeoutMs } = fixture;
+
     const endTest = async (): Promise<void> => {
       const { errors = [] } = getJestState().currentlyRunningTest ?? {};
       const requiresBlumfeld = findNeedsBlumfeldError(errors.flat()[0]) !== undefined;
@@ -45,6 +46,7 @@ export function fixturesOf(jest: Jest) {
       const text = requiresBlumfeld ? CANNOT_SKIP_MESSAGE : report;
       if (text !== '') errors.push(Object.assign(new Error(text), { stack: text }));
     };
+
     const stop = () => fixture.stop();
     jest.beforeAll(() => fixture.start(), timeoutMs);
     jest.beforeEach(async () => {
@@ -53,6 +55,7 @@ export function fixturesOf(jest: Jest) {
     }, timeoutMs);
     jest.afterEach(endTest, timeoutMs);
     jest.afterAll(stop, timeoutMs);
+
     // The file has declared its hooks by then. They close the clients, which need the broker for
     // that.
     const hooks = getJestState().currentDescribeBlock?.hooks;
@@ -60,10 +63,12 @@ export function fixturesOf(jest: Jest) {
       hooks?.sort((a, b) => Number(a.fn === stop) - Number(b.fn === stop)),
     );
   });
+
   const testOnBlumfeld: Test = (...declaration) => {
     if (getExternalKafkaAddress() === '') return jest.test(...declaration);
     latestFixture?.countSkipped('Blumfeld');
     jest.test.skip(...declaration);
   };
+
   return { ...fixtures, testOnBlumfeld };
 }

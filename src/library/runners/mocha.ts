@@ -40,6 +40,7 @@ const usedRoots = new WeakSet<Suite>();
 function skipIfBlumfeldRequired(test: Test, fixture: SuiteFixture): void {
   const { fn } = test;
   if (fn.length > 0) return;
+
   test.fn = async function () {
     try {
       await fn.call(this);
@@ -60,8 +61,10 @@ async function startFixture(context: Context, fixture: SuiteFixture): Promise<vo
     );
   }
   if (suite.root && getExternalKafkaAddress() !== '') usedRoots.add(suite);
+
   await fixture.start();
   if (fixture.skipError === undefined) return;
+
   fixture.countSkipped(fixture.skipError.need, suite.total());
   context.skip();
 }
@@ -74,6 +77,7 @@ export const fixturesOf = (mocha: Mocha): Fixtures =>
         this.timeout(fixture.timeoutMs);
         return run(this);
       };
+
     const afterAllHook = createHook(() => fixture.stop());
     const beforeAllHook = createHook((context) => {
       // The suite has declared its hooks by now. They close the clients, which need the broker for
@@ -81,18 +85,19 @@ export const fixturesOf = (mocha: Mocha): Fixtures =>
       context.test.parent.afterAll(HOOK_TITLE, afterAllHook);
       return startFixture(context, fixture);
     });
+
     const beforeEachHook = createHook(({ currentTest }) => {
       if (getExternalKafkaAddress() !== '') skipIfBlumfeldRequired(currentTest, fixture);
       return fixture.beginTest(currentTest);
     });
+
     const afterEachHook = createHook(async ({ currentTest }) => {
       const { state, err } = currentTest;
-      const report = await fixture.endTest(
-        currentTest,
-        state === 'passed' || state === 'failed' ? state : 'skipped',
-      );
+      const outcome = state === 'passed' || state === 'failed' ? state : 'skipped';
+      const report = await fixture.endTest(currentTest, outcome);
       if (err !== undefined && report !== '') err.stack = `${err.stack ?? ''}\n\n${report}`;
     });
+
     mocha.before(HOOK_TITLE, beforeAllHook);
     mocha.beforeEach(HOOK_TITLE, beforeEachHook);
     mocha.afterEach(HOOK_TITLE, afterEachHook);

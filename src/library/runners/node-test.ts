@@ -26,6 +26,7 @@ const hasCallback = (run: TestFunction): boolean => run.length > 1;
 /** `node:test` can skip a test only from within. */
 function withSkipIfBlumfeldRequired(run: TestFunction): TestFunction {
   if (hasCallback(run)) return run;
+
   const wrappedTest: TestFunction = async function (context) {
     try {
       const needsBlumfeldError = findSkipError();
@@ -34,12 +35,14 @@ function withSkipIfBlumfeldRequired(run: TestFunction): TestFunction {
     } catch (error) {
       const needsBlumfeldError = findNeedsBlumfeldError(error);
       if (needsBlumfeldError === undefined) throw error;
+
       for (const fixture of activeFixtures) {
         await fixture.endTest(context as Context, needsBlumfeldError);
       }
       (context as Context).skip(needsBlumfeldError.message);
     }
   };
+
   // A test without a title has the name of its function.
   return Object.defineProperty(wrappedTest, 'name', { value: run.name });
 }
@@ -52,7 +55,9 @@ function withFixturesStarted(run: TestFunction): TestFunction {
   return async function (context) {
     await Promise.all(Array.from(activeFixtures, (fixture) => fixture.start()));
     if (findSkipError() !== undefined) return;
-    await (hasCallback(run) ? promisify(run) : run).call(this, context);
+
+    const runHook = hasCallback(run) ? promisify(run) : run;
+    await runHook.call(this, context);
   };
 }
 
@@ -79,12 +84,15 @@ function registerHooks(runner: typeof NodeTest, fixture: SuiteFixture): void {
     activeFixtures.delete(fixture);
     return fixture.stop();
   };
+
   const endTest = async (context: Context): Promise<void> => {
     const report = await fixture.endTest(context, context.passed === false ? 'failed' : 'passed');
     if (report !== '') context.diagnostic(report);
   };
+
   let hasFinalStopHook = false;
   const registerFinalStopHook = AsyncResource.bind(() => runner.after(stop, options));
+
   runner.before(() => {
     activeFixtures.add(fixture);
     return fixture.start();
@@ -95,6 +103,7 @@ function registerHooks(runner: typeof NodeTest, fixture: SuiteFixture): void {
     // that.
     if (!hasFinalStopHook) registerFinalStopHook();
     hasFinalStopHook = true;
+
     // `afterEach` does not run for a test that skips itself, or if another hook has failed.
     context.after(() => fixture.endTest(context, 'skipped'));
     await fixture.beginTest(context);
@@ -111,6 +120,7 @@ export function fixturesOf(runner: typeof NodeTest) {
       ? runner.test
       : wrapCallbackArguments(runner.test, withSkipIfBlumfeldRequired);
   const before = wrapCallbackArguments(runner.before, withFixturesStarted);
+
   return {
     ...createFixtures((fixture) => registerHooks(runner, fixture)),
     test,

@@ -79,6 +79,7 @@ export class SuiteFixture {
         `the option beforeEach is ${JSON.stringify(beforeEach)}; set it to one of ${CLEANUP_MODES.join(', ')}`,
       );
     }
+
     this.#open = open;
     this.#beforeEach = beforeEach;
   }
@@ -112,8 +113,10 @@ export class SuiteFixture {
   async endTest(test: object, outcome: TestOutcome): Promise<string> {
     const sinceMs = this.#startMsByRunningTest.get(test);
     if (sinceMs === undefined) return '';
+
     if (typeof outcome === 'object') this.countSkipped(outcome.need);
     else if (outcome !== 'skipped' && this.skipError === undefined) this.#executedCount++;
+
     const report = outcome === 'failed' ? await this.#report(sinceMs) : '';
     this.#startMsByRunningTest.delete(test);
     return report;
@@ -126,10 +129,12 @@ export class SuiteFixture {
   async stop(): Promise<void> {
     await this.#startPromise?.catch(() => undefined);
     await this.#kafka?.stop();
-    if (getExternalKafkaAddress() === '' || (this.#kafka ?? this.skipError) === undefined) return;
-    process.stderr.write(
-      `Blumfeld: ${formatTestSummary(getExternalKafkaAddress(), this.#executedCount, this.#skipReasons)}\n`,
-    );
+
+    const address = getExternalKafkaAddress();
+    if (address === '' || (this.#kafka ?? this.skipError) === undefined) return;
+
+    const summary = formatTestSummary(address, this.#executedCount, this.#skipReasons);
+    process.stderr.write(`Blumfeld: ${summary}\n`);
   }
 
   async #start(): Promise<void> {
@@ -139,11 +144,11 @@ export class SuiteFixture {
       const needsBlumfeldError: NeedsBlumfeld | NeedsSettings | undefined =
         findNeedsBlumfeldError(error);
       if (needsBlumfeldError === undefined) throw error;
+
       // With the error as its cause, this one would skip the tests.
       if ('settings' in needsBlumfeldError) {
-        return Promise.reject(
-          new Error(Object.values((needsBlumfeldError as NeedsSettings).settings).join('\n')),
-        );
+        const { settings } = needsBlumfeldError as NeedsSettings;
+        return Promise.reject(new Error(Object.values(settings).join('\n')));
       }
       this.skipError = needsBlumfeldError;
     }
@@ -152,17 +157,20 @@ export class SuiteFixture {
   async #clean(): Promise<void> {
     const kafka = this.#kafka;
     if (kafka === undefined || this.#beforeEach === 'keep') return;
+
     // A broker cannot start without an active controller.
     if (kafka instanceof Cluster) {
       for (const node of [...kafka.controllers, ...kafka.brokers]) {
         if (!node.isRunning) await node.restart();
       }
     }
+
     await (this.#beforeEach === 'clear' ? kafka.clear() : kafka.reset());
   }
 
   async #report(sinceMs: number): Promise<string> {
-    const limit = ++this.#failureCount > MAX_EXPLAINED_FAILURES ? { explainMs: 0 } : {};
+    this.#failureCount++;
+    const limit = this.#failureCount > MAX_EXPLAINED_FAILURES ? { explainMs: 0 } : {};
     const report = (await this.#kafka?.report({ sinceMs, ...limit })) ?? '';
     return report === '' ? '' : `Blumfeld's report:\n${report}`;
   }
@@ -177,6 +185,7 @@ export function createFixtures(register: (fixture: SuiteFixture) => void): Fixtu
   ): K {
     const fixture = new SuiteFixture(open, beforeEach);
     register(fixture);
+
     // CommonJS and `describe` cannot wait for the start, so tests get an object that leads to the
     // later broker.
     return new Proxy(Object.create(prototype) as K, {
@@ -187,6 +196,7 @@ export function createFixtures(register: (fixture: SuiteFixture) => void): Fixtu
       },
     });
   }
+
   // The report contains the errors of recorded requests.
   const defaults = { requests: true };
   return {

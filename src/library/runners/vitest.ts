@@ -27,6 +27,7 @@ export const fixturesOf = (vitest: Vitest): Fixtures =>
         "require('blumfeld/vitest') needs Vitest's option globals; set it, or use import",
       );
     }
+
     const { timeoutMs } = fixture;
     vitest.beforeAll(() => fixture.start(), timeoutMs);
     vitest.beforeEach(async ({ task, onTestFinished }) => {
@@ -35,13 +36,13 @@ export const fixturesOf = (vitest: Vitest): Fixtures =>
         const { state, errors = [] } = task.result ?? {};
         const [error] = errors;
         const needsBlumfeldError = findNeedsBlumfeldError(error);
-        const report = await fixture.endTest(
-          task,
-          needsBlumfeldError ?? OUTCOME_BY_STATE[state ?? ''] ?? 'skipped',
-        );
+
+        const outcome = needsBlumfeldError ?? OUTCOME_BY_STATE[state ?? ''] ?? 'skipped';
+        const report = await fixture.endTest(task, outcome);
         if (needsBlumfeldError !== undefined) skip(needsBlumfeldError.message);
         if (error !== undefined && report !== '') error.message += `\n\n${report}\n`;
       }, timeoutMs);
+
       await fixture.beginTest(task);
       if (fixture.skipError !== undefined) throw fixture.skipError;
     }, timeoutMs);
