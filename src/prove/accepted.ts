@@ -1,31 +1,31 @@
-/** Recognizes faults that are known from an earlier `blumfeld prove --json`. */
+/** Recognizes failures that are known from an earlier `blumfeld prove --json`. */
 import { tryParseJsonObjectOrArray } from '../basics/json.ts';
 import type { EventOutcome } from './proof.ts';
 
 const FAILURE_KINDS = ['lost', 'wrong', 'order', 'doubled'] as const;
 
-/** The kinds of faults that are known, by event. */
+/** The kinds of failures that are known, by event. */
 export type AcceptedFailures = ReadonlyMap<string, ReadonlySet<string>>;
 
 /** Throws an Error whose message completes a sentence that begins with the name of the file. */
 export function parseAcceptedFailures(text: string): AcceptedFailures {
   const acceptedFailures = new Map<string, Set<string>>();
-  for (const [index, line] of text
-    .replace(/^\uFEFF/, '')
-    .split(/\r?\n/)
-    .entries()) {
+  const lines = text.replace(/^\uFEFF/, '').split(/\r?\n/);
+
+  for (const [index, line] of lines.entries()) {
     if (line.trim() === '') continue;
+
     const outcome = parseOutcomeLine(line);
     if (outcome === undefined) {
       throw new Error(`line ${index + 1} is not a line of blumfeld prove --json`);
     }
+
     if (outcome.verdict === 'failed') {
-      acceptedFailures.set(
-        outcome.event,
-        new Set([...(acceptedFailures.get(outcome.event) ?? []), ...listFailureKinds(outcome)]),
-      );
+      const earlierKinds = acceptedFailures.get(outcome.event) ?? [];
+      acceptedFailures.set(outcome.event, new Set([...earlierKinds, ...listFailureKinds(outcome)]));
     }
   }
+
   return acceptedFailures;
 }
 
@@ -49,7 +49,7 @@ function listFailureKinds(outcome: SerializedOutcome): string[] {
   return kinds.length === 0 ? ['ended'] : kinds;
 }
 
-/** Whether a failed outcome has only known kinds of faults. */
+/** Whether a failed outcome has only known kinds of failures. */
 export const isAcceptedFailure = (
   outcome: EventOutcome,
   acceptedFailures: AcceptedFailures,

@@ -2,13 +2,13 @@
  * What the broker sees of the work that a service has left, also in topics that the service writes
  * and reads itself.
  */
-import { describeGroups } from '../admin/group-kinds.ts';
+import { describeGroups, type GroupDescription } from '../admin/group-kinds.ts';
 import { listGroups } from '../admin/groups.ts';
 import { findBlockedPartitions } from '../admin/transactions.ts';
 import type { Broker } from '../library/broker.ts';
 import type { Kafka } from '../client/kafka.ts';
 import { fetchTopics } from '../client/metadata.ts';
-import { toPartitionKey } from '../client/partition-offsets.ts';
+import { toPartitionKey, type TopicPartition } from '../client/partition-offsets.ts';
 import { fetchEndOffsets, type ConsumerLag, measureLag, type GroupSubscription } from './lag.ts';
 
 export interface Backlog extends ConsumerLag {
@@ -30,58 +30,60 @@ export async function measureBacklog(
   kafka: Kafka,
 ): Promise<Backlog> {
   const topics = (await fetchTopics(kafka)).filter(({ isInternal }) => !isInternal);
-  const names = topics.map(({ name }) => name);
-  const lag = await measureLag(names, kafka);
+  const topicNames = topics.map(({ name }) => name);
+  const lag = await measureLag(topicNames, kafka);
   const { partitions, ends: endOffsets } = await fetchEndOffsets(topics, kafka);
-  const getEndOffset = (partition: (typeof partitions)[number]): number =>
-    endOffsets.get(toPartitionKey(partition)) ?? 0;
+
   const lagByPartition = new Map(lag.lagByPartition);
+  const getLag = (partition: TopicPartition): number =>
+    lagByPartition.get(toPartitionKey(partition)) ?? 0;
+  const getEndOffset = (partition: TopicPartition): number =>
+    endOffsets.get(toPartitionKey(partition)) ?? 0;
+  const isInput = ({ topic }: TopicPartition): boolean => inputTopics.includes(topic);
+
+  // The markers of transactions have offsets, too, but many clients never commit past them. A lag
+  // in offsets would never reach 0, so the records are counted instead.
   const laggingOtherPartitions = partitions.filter(
-    (partition) =>
-      !inputTopics.includes(partition.topic) &&
-      (lagByPartition.get(toPartitionKey(partition)) ?? 0) > 0,
+    (partition) => !isInput(partition) && getLag(partition) > 0,
   );
-  for (const partition of laggingOtherPartitions) {
-    // The markers of transactions have offsets, too, but many clients never commit past them.
-    const startOffset = Math.max(
-      0,
-      getEndOffset(partition) - (lagByPartition.get(toPartitionKey(partition)) ?? 0),
-    );
-    lagByPartition.set(
-      toPartitionKey(partition),
-      (
-        await broker.messages(partition.topic, {
-          partition: partition.partition,
-          from: startOffset,
-        })
-      ).length,
-    );
+  for (const topicPartition of laggingOtherPartitions) {
+    const { topic, partition } = topicPartition;
+    const startOffset = Math.max(0, getEndOffset(topicPartition) - getLag(topicPartition));
+    const remainingRecords = await broker.messages(topic, { partition, from: startOffset });
+    lagByPartition.set(toPartitionKey(topicPartition), remainingRecords.length);
   }
+
   const groups = await describeGroups(await listGroups(kafka), kafka, kafka.sendToAnyBroker);
-  const assignedSubscriptions = groups
+  const hasRecords = ({ topic }: GroupSubscription): boolean =>
+    partitions.some((partition) => partition.topic === topic && getEndOffset(partition) > 0);
+  const uncommittedSubscriptions = listAssignedSubscriptions(groups).filter(
+    (subscription) =>
+      hasRecords(subscription) && !includesSubscription(lag.subscriptions, subscription),
+  );
+
+  const hasCommittedInput = partitions.some(
+    (partition) => isInput(partition) && lagByPartition.has(toPartitionKey(partition)),
+  );
+  const blockedPartitions = await findBlockedPartitions(partitions, kafka);
+
+  return {
+    ...lag,
+    lagByPartition,
+    hasCommittedInput,
+    hasRecordsInOtherTopics: laggingOtherPartitions.some((partition) => getLag(partition) > 0),
+    uncommittedSubscriptions,
+    memberCount: groups.reduce((sum, { members }) => sum + members.length, 0),
+    hasOpenTransaction: blockedPartitions.length > 0,
+  };
+}
+
+/** Leaves out share groups, which commit no offsets. */
+function listAssignedSubscriptions(groups: readonly GroupDescription[]): GroupSubscription[] {
+  return groups
     .filter(({ type }) => type !== 'share')
     .flatMap(({ groupId, members }) =>
       members.flatMap(({ assignment }) => assignment.map(({ topic }) => ({ groupId, topic }))),
     );
-  const hasRecords = ({ topic }: GroupSubscription): boolean =>
-    partitions.some((partition) => partition.topic === topic && getEndOffset(partition) > 0);
-  return {
-    ...lag,
-    lagByPartition,
-    hasCommittedInput: partitions.some(
-      (partition) =>
-        inputTopics.includes(partition.topic) && lagByPartition.has(toPartitionKey(partition)),
-    ),
-    hasRecordsInOtherTopics: laggingOtherPartitions.some(
-      (partition) => lagByPartition.get(toPartitionKey(partition)) !== 0,
-    ),
-    uncommittedSubscriptions: assignedSubscriptions.filter(
-      (subscription) =>
-        hasRecords(subscription) && !includesSubscription(lag.subscriptions, subscription),
-    ),
-    memberCount: groups.reduce((sum, { members }) => sum + members.length, 0),
-    hasOpenTransaction: (await findBlockedPartitions(partitions, kafka)).length > 0,
-  };
 }
 
 export const includesSubscription = (

@@ -45,12 +45,9 @@ export function runApplicationOnce(
   plan?: StrikePlan,
 ): Promise<RunResult> {
   const setup = { ...baseSetup, startBroker: () => baseSetup.startBroker(plan?.event.isWorstCase) };
-  return (setup.input.length > 0 ? runService : runTests)(
-    setup,
-    name,
-    baselineStats,
-    plan?.strikes.length === 0 ? undefined : plan,
-  );
+  const runApplication = setup.input.length > 0 ? runService : runTests;
+  const planWithStrikes = plan?.strikes.length === 0 ? undefined : plan;
+  return runApplication(setup, name, baselineStats, planWithStrikes);
 }
 
 /** Throws an Error if the application fails without an event. */
@@ -60,36 +57,30 @@ export async function recordBaseline(
 ): Promise<Baseline> {
   const firstRun = await runApplicationOnce(setup, 'quiet-1');
   assertBaselineRunSucceeded(firstRun, setup);
+
   const firstRunRecords = collectOutputRecords(firstRun);
   const matchesFirstRun: BaselineStats['isComplete'] = (outputs, rows) => {
-    const {
-      lost: lostRecords,
-      wrong: wrongRecords,
-      added: addedRecords,
-    } = detectVaryingFields(
+    const records = collectOutputRecords({ outputs, rows });
+    const { remainingDifference: difference } = detectVaryingFields(
       firstRunRecords,
-      collectOutputRecords({ outputs, rows }),
+      records,
       setup.ignoredFields,
-    ).remainingDifference;
-    return (
-      firstRunRecords.length > 0 &&
-      lostRecords.length + wrongRecords.length + addedRecords.length === 0
     );
+    const differenceCount =
+      difference.lost.length + difference.wrong.length + difference.added.length;
+    return firstRunRecords.length > 0 && differenceCount === 0;
   };
-  const secondRun = await runApplicationOnce(
-    setup,
-    'quiet-2',
-    computeBaselineStats([firstRun], matchesFirstRun),
-  );
+
+  const firstRunStats = computeBaselineStats([firstRun], matchesFirstRun);
+  const secondRun = await runApplicationOnce(setup, 'quiet-2', firstRunStats);
   assertBaselineRunSucceeded(secondRun, setup);
+
   const expected = deriveExpectedResults(firstRun, secondRun, setup, isExactlyOnce);
   const baselineStats = computeBaselineStats([firstRun, secondRun], (outputs, rows) => {
-    const { lost: lostRecords, wrong: wrongRecords } = compareWithExpected(expected, {
-      outputs,
-      rows,
-    }).difference;
-    return expected.outputs.length > 0 && lostRecords.length + wrongRecords.length === 0;
+    const { difference } = compareWithExpected(expected, { outputs, rows });
+    return expected.outputs.length > 0 && difference.lost.length + difference.wrong.length === 0;
   });
+
   const notes = [
     ...(setup.schemas?.notes ?? []),
     ...buildComparisonNotes(expected, firstRun, setup),
@@ -106,6 +97,7 @@ export async function recordBaseline(
 function assertBaselineRunSucceeded(run: RunResult, setup: ProofSetup): void {
   const reason = run.isTest ? findTestRunProblem(run) : findServiceRunProblem(run);
   if (reason === undefined) return;
+
   throw new Error(
     [
       `without any event, ${reason}`,
@@ -127,6 +119,7 @@ export function findTestRunProblem({
   if (status === undefined) {
     return 'the command does not end. Is it a service? Then pass records for it with --input TOPIC=FILE';
   }
+
   if (status !== 0) {
     const reason = `${describeCommandFailure(printed)} with exit code ${status}`;
     return isConnected ? reason : `${reason}. ${NOT_CONNECTED_MESSAGE}`;
@@ -134,25 +127,26 @@ export function findTestRunProblem({
   if (!isConnected) {
     return `the command succeeds, but no event can strike it. ${NOT_CONNECTED_MESSAGE}`;
   }
+
   const counts = countRequestsByApi(requests);
-  return ['Produce', ...COMMIT_APIS].some((api) => counts.has(api))
-    ? undefined
-    : 'the command neither writes records nor commits offsets, so that no event can strike it';
+  const canBeStruck = ['Produce', ...COMMIT_APIS].some((api) => counts.has(api));
+  if (canBeStruck) return undefined;
+  return 'the command neither writes records nor commits offsets, so that no event can strike it';
 }
 
 export function findServiceRunProblem(run: RunResult): string | undefined {
   const { stuckAt, hasGivenUp, exits } = run;
   if (stuckAt === undefined) return undefined;
+
   const problem = hasGivenUp
     ? `ends with exit code ${exits.at(-1)} each time it is started`
     : 'has not committed all records';
   const remainingLagText = formatLaggingPartitions(stuckAt);
+  const lagSuffix = remainingLagText === '' ? '' : `: ${remainingLagText} are left`;
   const advice = [
     ...describePersistentErrors(run),
     ...(hasGivenUp ? [] : adviseOnOffByOneCommit(run)),
   ];
-  return [
-    `the application ${problem}${remainingLagText === '' ? '' : `: ${remainingLagText} are left`}`,
-    ...advice,
-  ].join('\n');
+
+  return [`the application ${problem}${lagSuffix}`, ...advice].join('\n');
 }

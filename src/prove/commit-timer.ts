@@ -29,7 +29,7 @@ const LONGER_LEAD_TIMES_MS = [200, 400, 800, 1600];
 const SUSPENSION_MS = 1000;
 const POLL_INTERVAL_MS = 50;
 /**
- * The leads of one strike that are tried again, because a busy machine has delayed their records.
+ * How often one strike repeats a lead time, because a busy machine has delayed its records.
  */
 const MAX_REPEATS = 3;
 /** A kill that comes this long after its commit says nothing about the work at that commit. */
@@ -41,7 +41,7 @@ export class CommitTimer {
   readonly #trial: Trial;
   readonly #clock: Clock;
   readonly #intervalMs: number;
-  /** The index of the first lead of the next strike: the last one that was too short. */
+  /** The index of the first lead time of the next strike: the last one that was too short. */
   #firstLeadTimeIndex = 0;
   /**
    * How late the last two ticks were. After a stall, a tick ends before the broker reads the commit
@@ -61,7 +61,7 @@ export class CommitTimer {
   }
 
   /**
-   * Feeds the portion shortly before a commit. If this commit covers none of it, the fault spares
+   * Produces the chunk shortly before a commit. If this commit covers none of it, the fault spares
    * the commit, and the records of `takeNextChunk` arrive earlier before the next one. Returns why
    * the strike is misplaced, if it is.
    */
@@ -72,11 +72,9 @@ export class CommitTimer {
     randomFraction: number,
   ): Promise<string | undefined> {
     const trial = this.#trial;
-    const longerLeadTimesMs = LONGER_LEAD_TIMES_MS.map(
-      (leadTimeMs) => leadTimeMs * (1 + randomFraction / 4),
-    ).filter((leadTimeMs) => leadTimeMs < this.#intervalMs);
-    const leadTimesMs = [MIN_LEAD_TIME_MS * (1 + randomFraction), ...longerLeadTimesMs];
+    const leadTimesMs = this.#listLeadTimesMs(randomFraction);
     const firstIndex = Math.min(this.#firstLeadTimeIndex, leadTimesMs.length - 1);
+
     let chunkStartOffsets: ReadonlyMap<string, number> = new Map();
     trial.broker.faults.setRequestFilter(fault, (request) => {
       const commit = trial.traffic.findAdvancingCommit(request);
@@ -85,14 +83,15 @@ export class CommitTimer {
         ([partitionName, offset]) => offset > (chunkStartOffsets.get(partitionName) ?? Infinity),
       );
     });
+
     const hasNoCommitYet = trial.traffic.lastCommitMs === 0;
     let repeatCount = 0;
-    for (let index = firstIndex; index < leadTimesMs.length; ) {
+    let index = firstIndex;
+    while (index < leadTimesMs.length) {
       const leadTimeMs = leadTimesMs[index] ?? 0;
-      const { ends: endOffsets } = await fetchEndOffsets(
-        await fetchTopics(trial.kafka),
-        trial.kafka,
-      );
+      const topics = await fetchTopics(trial.kafka);
+      const { ends: endOffsets } = await fetchEndOffsets(topics, trial.kafka);
+
       // A batch then begins halfway between the records and the commit.
       const suspensionLeadMs = 2 * SUSPENSION_MS + leadTimeMs / 2;
       const shouldSuspend = index > 0 && suspensionLeadMs < this.#intervalMs;
@@ -100,51 +99,64 @@ export class CommitTimer {
       const dueMs = this.#predictCommitTimeMs(neededMs);
       await this.#waitUntil(dueMs - neededMs, fault);
       if (fault.hits.length > 0) break;
+
       const records = chunkStartOffsets.size === 0 ? inputChunk : takeNextChunk();
       if (records.length === 0) return INPUT_TOO_SHORT_REASON;
+
       const resumeMs = dueMs - suspensionLeadMs + SUSPENSION_MS;
       if (shouldSuspend) await trial.suspendWhile(() => this.#waitUntil(resumeMs, fault));
       const resumedLateMs = shouldSuspend ? this.#clock.now() - resumeMs : 0;
-      await this.#waitUntil(dueMs - leadTimeMs, fault);
+
+      const produceAtMs = dueMs - leadTimeMs;
+      await this.#waitUntil(produceAtMs, fault);
       chunkStartOffsets = endOffsets;
       this.#firstLeadTimeIndex = Math.max(0, index - 1);
       await trial.produceInput(records);
-      const isLate =
-        Math.max(resumedLateMs, this.#clock.now() - (dueMs - leadTimeMs)) >
-        Math.max(leadTimeMs / 2, POLL_INTERVAL_MS);
-      if (!isLate) index++;
-      else if (++repeatCount > MAX_REPEATS) return MACHINE_BUSY_REASON;
+
+      // Records that came late have not tested this lead time, so it is tried again.
+      const latenessMs = Math.max(resumedLateMs, this.#clock.now() - produceAtMs);
+      const toleranceMs = Math.max(leadTimeMs / 2, POLL_INTERVAL_MS);
+      if (latenessMs > toleranceMs) repeatCount++;
+      else index++;
+      if (repeatCount > MAX_REPEATS) return MACHINE_BUSY_REASON;
     }
+
     if (hasNoCommitYet) return INPUT_TOO_SHORT_REASON;
+
     await this.#waitUntil(this.#clock.now() + this.#intervalMs, fault);
-    return this.#recentTimerDelaysMs.some((delayMs) => delayMs > MAX_KILL_DELAY_MS)
-      ? MACHINE_BUSY_REASON
-      : undefined;
+    const hasStalled = this.#recentTimerDelaysMs.some((delayMs) => delayMs > MAX_KILL_DELAY_MS);
+    return hasStalled ? MACHINE_BUSY_REASON : undefined;
+  }
+
+  /** How long before a commit the records arrive in each attempt, the shortest time first. */
+  #listLeadTimesMs(randomFraction: number): readonly number[] {
+    const longerLeadTimesMs = LONGER_LEAD_TIMES_MS.map(
+      (leadTimeMs) => leadTimeMs * (1 + randomFraction / 4),
+    );
+    return [
+      MIN_LEAD_TIME_MS * (1 + randomFraction),
+      ...longerLeadTimesMs.filter((leadTimeMs) => leadTimeMs < this.#intervalMs),
+    ];
   }
 
   /** The time of the first commit that is more than `minDelayMs` away. */
   #predictCommitTimeMs(minDelayMs: number): number {
     const earliestMs = this.#clock.now() + minDelayMs;
-    return (
-      earliestMs +
-      this.#intervalMs -
-      ((earliestMs - this.#trial.traffic.lastCommitMs) % this.#intervalMs)
-    );
+    const sincePreviousCommitMs =
+      (earliestMs - this.#trial.traffic.lastCommitMs) % this.#intervalMs;
+    return earliestMs + this.#intervalMs - sincePreviousCommitMs;
   }
 
   /** Ends early if the fault has hit. */
   async #waitUntil(timeMs: number, fault: Fault): Promise<void> {
-    for (
-      let nowMs = this.#clock.now();
-      fault.hits.length === 0 && nowMs < timeMs;
-      nowMs = this.#clock.now()
-    ) {
+    let nowMs = this.#clock.now();
+    while (fault.hits.length === 0 && nowMs < timeMs) {
       const tickMs = Math.min(POLL_INTERVAL_MS, timeMs - nowMs);
       await this.#trial.pause(tickMs);
-      this.#recentTimerDelaysMs = [
-        ...this.#recentTimerDelaysMs.slice(-1),
-        this.#clock.now() - nowMs - tickMs,
-      ];
+
+      const timerDelayMs = this.#clock.now() - nowMs - tickMs;
+      this.#recentTimerDelaysMs = [...this.#recentTimerDelaysMs.slice(-1), timerDelayMs];
+      nowMs = this.#clock.now();
     }
   }
 }

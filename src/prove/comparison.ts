@@ -15,6 +15,7 @@ export interface OutputRecord {
 export interface ChangedRecord {
   /** The record that the run without an event wrote. */
   readonly expected: OutputRecord;
+  /** The record that this run wrote in its place. */
   readonly found: OutputRecord;
 }
 
@@ -41,6 +42,7 @@ export function compareRecords(
     misplaced: [] as OutputRecord[],
     added: [] as OutputRecord[],
   };
+
   const expectedByKey = groupBy(expected, toGroupKey);
   const actualByKey = groupBy(actual, toGroupKey);
   for (const groupKey of new Set([...expectedByKey.keys(), ...actualByKey.keys()])) {
@@ -48,6 +50,7 @@ export function compareRecords(
     const actualRecords = actualByKey.get(groupKey) ?? [];
     const lostRecords = subtractRecords(expectedRecords, actualRecords);
     const surplusRecords = subtractRecords(actualRecords, expectedRecords);
+
     const knownValues = new Set(expectedRecords.map(({ value }) => value));
     const newRecords: OutputRecord[] = [];
     for (const record of surplusRecords) {
@@ -55,21 +58,24 @@ export function compareRecords(
       else newRecords.push(record);
       knownValues.add(record.value);
     }
+
     // Records without a key have nothing in common, so that none of them replaces another.
-    const pairCount =
-      expectedRecords[0]?.key === null ? 0 : Math.min(lostRecords.length, newRecords.length);
+    const hasKey = expectedRecords[0]?.key !== null;
+    const pairCount = hasKey ? Math.min(lostRecords.length, newRecords.length) : 0;
     for (let index = 0; index < pairCount; index++) {
       difference.wrong.push({
         expected: lostRecords[index] as OutputRecord,
         found: newRecords[index] as OutputRecord,
       });
     }
+
     difference.lost.push(...lostRecords.slice(pairCount));
     difference.added.push(...newRecords.slice(pairCount));
-    if (expectedRecords[0]?.key !== null) {
+    if (hasKey) {
       difference.misplaced.push(...findOutOfOrderRecords(expectedRecords, actualRecords));
     }
   }
+
   return difference;
 }
 
@@ -85,6 +91,7 @@ export function subtractRecords(
 ): OutputRecord[] {
   const counts = new Map<string | null, number>();
   for (const { value } of recordsToRemove) counts.set(value, (counts.get(value) ?? 0) + 1);
+
   return records.filter(({ value }) => {
     const count = counts.get(value) ?? 0;
     counts.set(value, count - 1);
@@ -97,26 +104,28 @@ function findOutOfOrderRecords(
   expected: readonly OutputRecord[],
   actual: readonly OutputRecord[],
 ): OutputRecord[] {
-  const rankByValue = new Map(
-    [...new Set(expected.map(({ value }) => value))].map((value, rank) => [value, rank]),
-  );
+  const expectedValues = [...new Set(expected.map(({ value }) => value))];
+  const rankByValue = new Map(expectedValues.map((value, rank) => [value, rank]));
+
   const seenValues = new Set<string | null>();
   const rankedRecords: { readonly rank: number; readonly record: OutputRecord }[] = [];
   for (const record of actual) {
     const rank = rankByValue.get(record.value);
     if (rank === undefined || seenValues.has(record.value)) continue;
+
     seenValues.add(record.value);
     rankedRecords.push({ rank, record });
   }
+
   const inOrderIndexes = findLongestIncreasingSubsequence(rankedRecords.map(({ rank }) => rank));
   return rankedRecords
     .filter((_entry, index) => !inOrderIndexes.has(index))
     .map(({ record }) => record);
 }
 
-/** Returns the indexes of a longest ascending subsequence. All places differ. */
+/** Returns the indexes of a longest ascending subsequence. All ranks differ. */
 function findLongestIncreasingSubsequence(ranks: readonly number[]): ReadonlySet<number> {
-  /** For each length, the index of the lowest place that ends a subsequence of this length. */
+  /** For each length, the index of the lowest rank that ends a subsequence of this length. */
   const tailIndexes: number[] = [];
   const predecessorIndexes: (number | undefined)[] = [];
   for (const [index, rank] of ranks.entries()) {
@@ -128,6 +137,7 @@ function findLongestIncreasingSubsequence(ranks: readonly number[]): ReadonlySet
     predecessorIndexes.push(tailIndexes[tailPosition]);
     tailIndexes[tailPosition + 1] = index;
   }
+
   const inOrderIndexes = new Set<number>();
   for (let index = tailIndexes.at(-1); index !== undefined; index = predecessorIndexes[index]) {
     inOrderIndexes.add(index);

@@ -1,5 +1,6 @@
 /**
- * The control of a failed run: the same portions of input at the same moments, without the strikes.
+ * The control run of a failed run: the same chunks of input at the same moments, without the
+ * strikes. If it fails, too, the event was not the cause.
  */
 import type { StrikePlan } from './plan.ts';
 import type { RunResult } from './run.ts';
@@ -11,13 +12,9 @@ const withHarmlessFault = (strikePoint: StrikePoint): StrikePoint => ({
   configureFault: (point) => point.delay(1),
 });
 
-export function buildControlPlan(
-  {
-    event: { name, description, defaultStrikeCount, strikePoints, forbidsExit },
-    strikes,
-  }: StrikePlan,
-  { tried }: RunResult,
-): StrikePlan {
+export function buildControlPlan({ event, strikes }: StrikePlan, { tried }: RunResult): StrikePlan {
+  const { name, description, defaultStrikeCount, strikePoints, forbidsExit } = event;
+
   return {
     event: {
       name,

@@ -12,16 +12,15 @@ export function isIncreasedCount(
 ): boolean {
   const expectedTokens = splitAtNumbers(expected.value ?? '');
   const actualTokens = splitAtNumbers(actual.value ?? '');
-  const [growth = 0, ...otherDifferences] = actualTokens.flatMap((token, index) =>
+  if (expectedTokens.length !== actualTokens.length) return false;
+
+  const differences = actualTokens.flatMap((token, index) =>
     token === expectedTokens[index] ? [] : [Number(token) - Number(expectedTokens[index])],
   );
-  return (
-    expectedTokens.length === actualTokens.length &&
-    otherDifferences.length === 0 &&
-    Number.isInteger(growth) &&
-    growth > 0 &&
-    growth <= maxIncrease
-  );
+  if (differences.length !== 1) return false;
+
+  const [increase = 0] = differences;
+  return Number.isInteger(increase) && increase > 0 && increase <= maxIncrease;
 }
 
 /**
@@ -30,9 +29,7 @@ export function isIncreasedCount(
  */
 function splitAtNumbers(value: string): readonly string[] {
   if (!value.startsWith(BASE64_PREFIX)) return value.split(/(\d+(?:\.\d+)?)/);
-  return [
-    String(
-      BigInt(`0x0${Buffer.from(value.slice(BASE64_PREFIX.length), 'base64').toString('hex')}`),
-    ),
-  ];
+
+  const hexDigits = Buffer.from(value.slice(BASE64_PREFIX.length), 'base64').toString('hex');
+  return [String(BigInt(`0x0${hexDigits}`))];
 }

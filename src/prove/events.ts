@@ -102,11 +102,10 @@ function verifySignalReceived(
   { observed: { signals } }: RunResult,
 ): true | string {
   if (signals.length === 0) return `the process had ended before it could get ${signal}`;
+
   const otherSignal = signals.find((receivedSignal) => receivedSignal !== signal);
-  return (
-    otherSignal === undefined ||
-    `this system has sent ${otherSignal} in place of ${signal}. Leave the event out with --without`
-  );
+  if (otherSignal === undefined) return true;
+  return `this system has sent ${otherSignal} in place of ${signal}. Leave the event out with --without`;
 }
 
 const holdRequest: StrikePoint['configureFault'] = (point) => point.hold();
@@ -295,6 +294,8 @@ export const PROOF_EVENTS: readonly ProofEvent[] = [
     description: 'the leader died after a write, before its followers had the records',
     verifyOccurred: verifyRequestHit,
     defaultStrikeCount: 4,
+    // With acks=all, the producer gets no acknowledgement and can retry. Otherwise, the leader
+    // acknowledges records that die with it.
     strikePoints: createWriteStrikePoints((point, isAckedByAll) =>
       isAckedByAll ? point.disconnect() : point.pretend(),
     ),
@@ -404,6 +405,7 @@ async function forceMetadataRefresh(
     // Otherwise, an application that does not look for partitions could not read any more.
     fault.remove();
   }
+
   for (const group of groups) await broker.rebalance(group);
 }
 
@@ -414,31 +416,37 @@ async function addInputPartitions(
 ): Promise<readonly InputRecord[]> {
   const partitionCountByTopic = new Map<string, number>();
   const { groups } = await trial.measureLag();
-  for (const { name, partitions } of await fetchTopics(trial.kafka, [
-    ...new Set(recordsAfter.map(({ topic }) => topic)),
-  ])) {
+  const topicNames = [...new Set(recordsAfter.map(({ topic }) => topic))];
+
+  for (const { name, partitions } of await fetchTopics(trial.kafka, topicNames)) {
     partitionCountByTopic.set(name, partitions.length);
     await addPartitions(name, partitions.length + 1, trial.kafka);
     // Clients that wait for records get the error after the next ones. The run may end before.
     void forceMetadataRefresh(trial, name, groups).catch(() => undefined);
   }
+
   const lastRecordByTopic = new Map(recordsAfter.map((record) => [record.topic, record]));
   return recordsAfter.map((record) => {
     const { topic, key, partition } = record;
-    const count = partitionCountByTopic.get(topic) ?? 1;
+    const oldPartitionCount = partitionCountByTopic.get(topic) ?? 1;
+    const newPartition = oldPartitionCount;
     const lastRecord = lastRecordByTopic.get(topic);
-    // All records of a key move, as in clients that know the new partition.
+
+    // All records of a key move, as in clients that know the new partition. The last record always
+    // moves, so that the new partition is never empty.
     const shouldMove =
       key === null
         ? record === lastRecord
-        : hashKeyToPartition(key, count + 1) === count || lastRecord?.key?.equals(key) === true;
-    if (shouldMove) trial.observations.recordsInNewPartitions++;
-    return {
-      ...record,
-      partition: shouldMove
-        ? count
-        : (partition ?? (key === null ? 0 : hashKeyToPartition(key, count))) % count,
-    };
+        : hashKeyToPartition(key, oldPartitionCount + 1) === newPartition ||
+          lastRecord?.key?.equals(key) === true;
+    if (shouldMove) {
+      trial.observations.recordsInNewPartitions++;
+      return { ...record, partition: newPartition };
+    }
+
+    const oldPartition =
+      partition ?? (key === null ? 0 : hashKeyToPartition(key, oldPartitionCount));
+    return { ...record, partition: oldPartition % oldPartitionCount };
   });
 }
 
@@ -460,6 +468,7 @@ export function listReachableStrikePoints(
     strikePoint.apis.length === 0
       ? kind === 'service'
       : selectStrikeApi(strikePoint, requestCountByApi) !== undefined;
+
   return strikePoints
     .map((strikePoint) =>
       isReached(strikePoint) ? strikePoint : (strikePoint.fallback ?? strikePoint),
@@ -474,17 +483,19 @@ async function restartProcess(
 ): Promise<void> {
   // An early commit on a timer may take a whole interval.
   if (signal === 'SIGKILL' && strikePoint === HELD_WRITE_POINT) {
-    await trial.pause(
-      EARLY_COMMIT_WAIT_MS + Math.min(baselineStats.commitIntervalMs, AUTO_COMMIT_MS),
-    );
+    const commitIntervalMs = Math.min(baselineStats.commitIntervalMs, AUTO_COMMIT_MS);
+    await trial.pause(EARLY_COMMIT_WAIT_MS + commitIntervalMs);
   }
+
   const exitPromise = trial.kill(signal);
-  const heldMs = strikePoint === HELD_WRITE_POINT ? SIGTERM_WRITE_HOLD_MS : EARLY_COMMIT_WAIT_MS;
-  const hasEnded =
-    signal === 'SIGKILL' ||
-    (await Promise.race([exitPromise.then(() => true), trial.pause(heldMs)])) === true;
-  if (!hasEnded) release();
+  if (signal !== 'SIGKILL') {
+    // A process that shuts down cleanly waits for the held request, and could not end without it.
+    const holdMs = strikePoint === HELD_WRITE_POINT ? SIGTERM_WRITE_HOLD_MS : EARLY_COMMIT_WAIT_MS;
+    const hasEnded = await Promise.race([exitPromise.then(() => true), trial.pause(holdMs)]);
+    if (hasEnded !== true) release();
+  }
   await exitPromise;
+
   // The broker may not have noticed yet that the connection is closed.
   for (const fault of trial.broker.faults.list()) fault.drop();
   await trial.startAgain();

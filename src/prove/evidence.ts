@@ -22,6 +22,7 @@ const REQUESTS_AFTER_STRIKE = 6;
 const isCommit = ({ api }: RecordedRequest): boolean => COMMIT_APIS.includes(api);
 
 const MAX_REPORTED_RACES = 3;
+const SCORE_BY_SUSPICION = { likely: 4, possible: 1, unlikely: 0 };
 
 /**
  * The latest race of each delay, the likeliest cause first. A retried error may still have reached
@@ -29,7 +30,8 @@ const MAX_REPORTED_RACES = 3;
  */
 export function findSuspectRaces({ observed: { races = [] } }: RunResult): Race[] {
   const scoreRace = ({ outcome: { suspicion }, error }: Race): number =>
-    ({ likely: 4, possible: 1, unlikely: 0 })[suspicion] + Number(error !== undefined);
+    SCORE_BY_SUSPICION[suspicion] + (error === undefined ? 0 : 1);
+
   return races
     .toSorted((a, b) => scoreRace(b) - scoreRace(a))
     .filter(
@@ -47,6 +49,7 @@ export function formatEvidence(run: RunResult): string[] {
       ({ timeMs, delay, cause }) => `${formatTimeOfDay(timeMs)}  race "${delay}": ${cause}`,
     );
   }
+
   const { hit, timeMs = 0, strike } = struck.at(-1) ?? {};
   const reportedRequests = requests.filter(({ api }) => REPORTED_APIS.has(api));
   const hitRequest = findHitRequest(reportedRequests, hit);
@@ -54,19 +57,29 @@ export function formatEvidence(run: RunResult): string[] {
     hitRequest === undefined
       ? reportedRequests.filter((request) => request.timeMs <= timeMs).length
       : reportedRequests.indexOf(hitRequest);
+
   const startIndex = Math.max(0, strikeIndex - REQUESTS_BEFORE_STRIKE);
+  const requestsBefore = reportedRequests.slice(startIndex, strikeIndex);
+  const requestsAfter = reportedRequests.slice(strikeIndex, strikeIndex + REQUESTS_AFTER_STRIKE);
   // An offset that was committed long before its write explains a lost record.
-  const lastCommit = reportedRequests.slice(startIndex, strikeIndex).some(isCommit)
+  const lastCommit = requestsBefore.some(isCommit)
     ? []
     : reportedRequests.slice(0, startIndex).filter(isCommit).slice(-1);
-  const formatLine = (request: RecordedRequest): string =>
-    `${formatTimeOfDay(request.timeMs)}  ${describeRequest(request, request === hitRequest && strike?.place.isAfterProcessing === true)}${request === hitRequest ? '   <- here' : ''}`;
+
+  const formatLine = (request: RecordedRequest): string => {
+    const isHit = request === hitRequest;
+    const isStored = isHit && strike?.place.isAfterProcessing === true;
+    const line = `${formatTimeOfDay(request.timeMs)}  ${describeRequest(request, isStored)}`;
+    return isHit ? `${line}   <- here` : line;
+  };
+
   const strikeMarkerLines =
     hitRequest === undefined ? [`${formatTimeOfDay(timeMs)}  the strike   <- here`] : [];
   return [
-    ...[...lastCommit, ...reportedRequests.slice(startIndex, strikeIndex)].map(formatLine),
+    ...lastCommit.map(formatLine),
+    ...requestsBefore.map(formatLine),
     ...strikeMarkerLines,
-    ...reportedRequests.slice(strikeIndex, strikeIndex + REQUESTS_AFTER_STRIKE).map(formatLine),
+    ...requestsAfter.map(formatLine),
   ];
 }
 
@@ -76,21 +89,14 @@ export function findHitRequest(
   hit: FaultHit | undefined,
 ): RecordedRequest | undefined {
   if (hit === undefined) return undefined;
+
   const getDistanceMs = ({ timeMs }: RecordedRequest): number => Math.abs(timeMs - hit.timeMs);
-  return requests
-    .filter(
-      (request) =>
-        request.api === hit.api &&
-        request.correlationId === hit.correlationId &&
-        request.clientId === hit.clientId,
-    )
-    .reduce<RecordedRequest | undefined>(
-      (closestRequest, request) =>
-        closestRequest === undefined || getDistanceMs(request) < getDistanceMs(closestRequest)
-          ? request
-          : closestRequest,
-      undefined,
-    );
+  const candidates = requests.filter(
+    ({ api, correlationId, clientId }) =>
+      api === hit.api && correlationId === hit.correlationId && clientId === hit.clientId,
+  );
+  const [closestRequest] = candidates.sort((a, b) => getDistanceMs(a) - getDistanceMs(b));
+  return closestRequest;
 }
 
 const formatTimeOfDay = (timeMs: number): string => new Date(timeMs).toISOString().slice(11, 23);
@@ -103,13 +109,12 @@ function describeResponse({ durationMs, error }: RecordedRequest, isStored: bool
 function describeRequest(request: RecordedRequest, isStored: boolean): string {
   const responseText = describeResponse(request, isStored);
   const details = isCommit(request) ? describeCommit(request) : request.topics.join(', ');
-  return [
-    `${request.api} ${details}`.trimEnd(),
-    ...(responseText === '' ? [] : [responseText]),
-  ].join(': ');
+  const requestText = `${request.api} ${details}`.trimEnd();
+  return responseText === '' ? requestText : `${requestText}: ${responseText}`;
 }
 
 function describeCommit(request: RecordedRequest): string {
   const { groupId, offsets } = parseCommitRequest(request);
-  return `${groupId} ${[...offsets].map(([partitionName, offset]) => `${partitionName} ${offset}`).join(', ')}`;
+  const offsetTexts = [...offsets].map(([partitionName, offset]) => `${partitionName} ${offset}`);
+  return `${groupId} ${offsetTexts.join(', ')}`;
 }

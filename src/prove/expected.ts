@@ -86,69 +86,64 @@ export function deriveExpectedResults(
     { ...firstRun, outputs: [...firstRun.outputs, ...secondRun.outputs] },
     inputCountByTopic,
   );
+
   const normalizeNames = (topics: Iterable<string>): Set<string> =>
     new Set([...topics].map(normalizeTopicName));
-  const comparisons = chooseTopicComparisons(
-    collectNormalizedResults(firstRun, normalizeTopicName),
-    collectNormalizedResults(secondRun, normalizeTopicName),
-    {
-      compactedTopics: normalizeNames(firstRun.compacted),
-      readBackTopics: normalizeNames(findReadBackTopics(firstRun)),
-      retryTopics: intermediateTopics.retryTopics,
-      inputCount: options.input.length,
-      comparisonModeByTopic: options.comparisonModeByTopic,
-    },
-  );
-  const firstRecords = selectComparedRecords(
-    comparisons,
-    collectNormalizedResults(firstRun, normalizeTopicName),
-  );
-  const secondRecords = selectComparedRecords(
-    comparisons,
-    collectNormalizedResults(secondRun, normalizeTopicName),
-  );
-  const detectedFields = detectVaryingFields(
-    firstRecords,
-    secondRecords,
-    mergeFieldPaths(
-      options.ignoredFields,
-      resolveIgnoredColumns(options.ignoredFields, firstRecords),
-    ),
-  ).varyingFields;
-  const varyingFields = mergeFieldPaths(
-    detectedFields,
-    findIncidentalFields(
-      maskRecords(firstRecords, detectedFields),
-      maskRecords(secondRecords, detectedFields),
-    ),
-  );
+  const firstResults = collectNormalizedResults(firstRun, normalizeTopicName);
+  const secondResults = collectNormalizedResults(secondRun, normalizeTopicName);
+  const comparisons = chooseTopicComparisons(firstResults, secondResults, {
+    compactedTopics: normalizeNames(firstRun.compacted),
+    readBackTopics: normalizeNames(findReadBackTopics(firstRun)),
+    retryTopics: intermediateTopics.retryTopics,
+    inputCount: options.input.length,
+    comparisonModeByTopic: options.comparisonModeByTopic,
+  });
+
+  const firstRecords = selectComparedRecords(comparisons, firstResults);
+  const secondRecords = selectComparedRecords(comparisons, secondResults);
+  const varyingFields = findFieldsToMask(firstRecords, secondRecords, options.ignoredFields);
   const outputs = maskRecords(firstRecords, varyingFields);
+  const remainingDifference = compareRecords(outputs, maskRecords(secondRecords, varyingFields));
+
+  // The alias of the rows names no topic, unless the application writes to one with that name.
+  const isTopicName = (name: string): boolean =>
+    name !== CHECK_ROWS_ALIAS || outputs.some(({ topic }) => topic === name);
+  const initialCounts = firstRun.rows === undefined ? [] : [[CHECK_ROWS_TOPIC, 0] as const];
+  const usesShareGroup = listShareGroupIds(firstRun.requests).length > 0;
+
   return {
     outputs,
     inputCountByTopic,
-    outputCountByTopic: new Map([
-      ...(firstRun.rows === undefined ? [] : [[CHECK_ROWS_TOPIC, 0] as const]),
-      ...countByTopic(collectNormalizedResults(firstRun, normalizeTopicName)),
-    ]),
-    varyingFields: new Map(
-      [...varyingFields].filter(
-        ([topic]) => outputs.some((record) => record.topic === topic) || topic !== CHECK_ROWS_ALIAS,
-      ),
-    ),
+    outputCountByTopic: new Map([...initialCounts, ...countByTopic(firstResults)]),
+    varyingFields: new Map([...varyingFields].filter(([name]) => isTopicName(name))),
     normalizeTopicName,
-    uncheckedKindsByTopic: collectUncheckedKinds(
-      compareRecords(outputs, maskRecords(secondRecords, varyingFields)),
-    ),
+    uncheckedKindsByTopic: collectUncheckedKinds(remainingDifference),
     countOnlyTopics: findCountOnlyTopics(outputs, varyingFields),
-    unorderedTopics:
-      listShareGroupIds(firstRun.requests).length > 0
-        ? new Set(comparisons.keys())
-        : options.unorderedTopics,
+    unorderedTopics: usesShareGroup ? new Set(comparisons.keys()) : options.unorderedTopics,
     intermediateTopics,
     comparisons,
     hasTests: firstRun.isTest && hasTestResults(firstRun.printed),
     isExactlyOnce: isExactlyOnce ?? firstRun.requests.some(({ api }) => api === 'EndTxn'),
   };
+}
+
+/**
+ * Returns the fields of `--ignore`, and those that differ between the two runs without an event.
+ */
+function findFieldsToMask(
+  firstRecords: readonly OutputRecord[],
+  secondRecords: readonly OutputRecord[],
+  ignoredFields: FieldPathsByTopic,
+): FieldPathsByTopic {
+  const ignoredColumns = resolveIgnoredColumns(ignoredFields, firstRecords);
+  const ignoredPaths = mergeFieldPaths(ignoredFields, ignoredColumns);
+  const { varyingFields } = detectVaryingFields(firstRecords, secondRecords, ignoredPaths);
+
+  const incidentalFields = findIncidentalFields(
+    maskRecords(firstRecords, varyingFields),
+    maskRecords(secondRecords, varyingFields),
+  );
+  return mergeFieldPaths(varyingFields, incidentalFields);
 }
 
 export interface ComparisonResult {
@@ -167,17 +162,10 @@ export function compareWithExpected(
   retryTopics: readonly string[] = [],
 ): ComparisonResult {
   const { outputs, varyingFields, normalizeTopicName, comparisons } = expected;
-  const actualRecords = maskRecords(
-    selectComparedRecords(
-      comparisons,
-      collectNormalizedResults(
-        run,
-        normalizeTopicName,
-        retryTopics.filter((topic) => !comparisons.has(topic)),
-      ),
-    ),
-    varyingFields,
-  );
+  const skippedTopics = retryTopics.filter((topic) => !comparisons.has(topic));
+  const results = collectNormalizedResults(run, normalizeTopicName, skippedTopics);
+  const actualRecords = maskRecords(selectComparedRecords(comparisons, results), varyingFields);
+
   const incidentalFields = findIncidentalFields(outputs, actualRecords);
   return {
     difference: compareRecords(
@@ -214,9 +202,9 @@ function resolveIgnoredColumns(
 ): FieldPathsByTopic {
   const ignoredColumns = ignoredFields.get(CHECK_ROWS_ALIAS);
   if (ignoredColumns === undefined) return new Map();
-  const paths = [
-    ...collectValuesByPath(records.filter(({ topic }) => topic === CHECK_ROWS_TOPIC)).keys(),
-  ];
+
+  const rows = records.filter(({ topic }) => topic === CHECK_ROWS_TOPIC);
+  const paths = [...collectValuesByPath(rows).keys()];
   const isIgnored = (path: string): boolean =>
     [...ignoredColumns].some((column) => isPathWithinField(stripColumnCount(path), column));
   return new Map([[CHECK_ROWS_TOPIC, new Set(paths.filter(isIgnored))]]);
@@ -225,27 +213,26 @@ function resolveIgnoredColumns(
 export const isPathWithinField = (path: string, field: string): boolean =>
   path === field || path.startsWith(`${field}.`);
 
-function collectUncheckedKinds({
-  lost: lostRecords,
-  doubled: duplicates,
-  wrong: wrongRecords,
-  misplaced: outOfOrderRecords,
-  added: addedRecords,
-}: RecordDifference): ExpectedResults['uncheckedKindsByTopic'] {
+function collectUncheckedKinds(
+  difference: RecordDifference,
+): ExpectedResults['uncheckedKindsByTopic'] {
   const uncheckedKindsByTopic = new Map<string, Set<DifferenceKind>>();
-  const add = (kinds: readonly DifferenceKind[], records: readonly OutputRecord[]): void => {
+  const markUnchecked = (
+    kinds: readonly DifferenceKind[],
+    records: readonly OutputRecord[],
+  ): void => {
     for (const { topic } of records) {
       for (const kind of kinds) getOrAdd(uncheckedKindsByTopic, topic, () => new Set()).add(kind);
     }
   };
+
   // What one run lacks, another one may have too often.
-  add(['lost', 'added'], [...lostRecords, ...addedRecords]);
-  add(
-    ['lost', 'added', 'wrong'],
-    wrongRecords.map(({ found: actualRecord }) => actualRecord),
-  );
-  add(['doubled'], duplicates);
-  add(['misplaced'], outOfOrderRecords);
+  const wrongRecords = difference.wrong.map((change) => change.found);
+  markUnchecked(['lost', 'added'], [...difference.lost, ...difference.added]);
+  markUnchecked(['lost', 'added', 'wrong'], wrongRecords);
+  markUnchecked(['doubled'], difference.doubled);
+  markUnchecked(['misplaced'], difference.misplaced);
+
   return uncheckedKindsByTopic;
 }
 
@@ -256,6 +243,7 @@ function findCountOnlyTopics(
   const topics = new Set<string>();
   for (const [topic, records] of groupBy(outputs, (record) => record.topic)) {
     if ((varyingFields.get(topic)?.size ?? 0) === 0) continue;
+
     const values = records
       .filter(({ value }) => value !== null)
       .flatMap(listRecordLeaves)
@@ -263,6 +251,7 @@ function findCountOnlyTopics(
     const isMasked = values.length > 0 && values.every(([, leaf]) => leaf === MASK);
     if (isMasked || (records.length > 1 && countDistinctRecords(records) === 1)) topics.add(topic);
   }
+
   return topics;
 }
 
@@ -280,25 +269,25 @@ export const listCheckedTopics = ({
 
 /** Names all that a verdict rests on. */
 export function describeComparedData(expected: ExpectedResults): string {
-  const parts = listCheckedTopics(expected).map(([topic, count]) => {
-    const unit = expected.comparisons.get(topic)?.mode === 'last' ? 'last value' : 'record';
-    const description = `${formatCountWithNoun(count, topic === CHECK_ROWS_TOPIC ? 'row' : unit)} of ${toTopicLabel(topic)}`;
+  const descriptions = listCheckedTopics(expected).map(([topic, count]) => {
+    const recordNoun = expected.comparisons.get(topic)?.mode === 'last' ? 'last value' : 'record';
+    const noun = topic === CHECK_ROWS_TOPIC ? 'row' : recordNoun;
+    const description = `${formatCountWithNoun(count, noun)} of ${toTopicLabel(topic)}`;
     return expected.countOnlyTopics.has(topic) ? `${description} (without values)` : description;
   });
-  return [...(expected.hasTests ? ['the result of the tests'] : []), ...parts].join(', ');
+
+  if (expected.hasTests) descriptions.unshift('the result of the tests');
+  return descriptions.join(', ');
 }
 
 /** Names fields as `--ignore` takes them. */
-export const listFieldNames = (varyingFields: FieldPathsByTopic): string[] => [
-  ...new Set(
-    [...varyingFields].flatMap(([topic, paths]) =>
-      [...paths].map(
-        (path) =>
-          `${topic === CHECK_ROWS_TOPIC ? CHECK_ROWS_ALIAS : topic}.${stripColumnCount(path)}`,
-      ),
-    ),
-  ),
-];
+export function listFieldNames(varyingFields: FieldPathsByTopic): string[] {
+  const fieldNames = [...varyingFields].flatMap(([topic, paths]) => {
+    const prefix = topic === CHECK_ROWS_TOPIC ? CHECK_ROWS_ALIAS : topic;
+    return [...paths].map((path) => `${prefix}.${stripColumnCount(path)}`);
+  });
+  return [...new Set(fieldNames)];
+}
 
 export const formatIgnoredFields = (varyingFields: FieldPathsByTopic): string =>
   listFieldNames(varyingFields).join(', ');

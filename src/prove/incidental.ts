@@ -41,34 +41,34 @@ function findPathsExplainingDifference(
   const maskPaths = (records: readonly OutputRecord[], paths: readonly string[]): OutputRecord[] =>
     maskRecords(records, new Map([[topic, new Set(paths)]]));
   const scoreDifference = (paths: readonly string[]): number => {
-    const {
-      lost: lostRecords,
-      wrong: wrongRecords,
-      added: addedRecords,
-    } = compareRecords(maskPaths(expected, paths), maskPaths(actual, paths));
-    return lostRecords.length + 2 * wrongRecords.length + addedRecords.length;
+    const difference = compareRecords(maskPaths(expected, paths), maskPaths(actual, paths));
+    // A wrong record stands for a lost one and an added one.
+    return difference.lost.length + 2 * difference.wrong.length + difference.added.length;
   };
+
   if (scoreDifference([]) === 0) return [];
+
   const deliveryPaths = [...collectValuesByPath(expected).keys()].filter((path) =>
     DELIVERY_FIELD_PATTERN.test(path),
   );
-  let paths = [
-    ...new Set([
-      ...deliveryPaths,
-      ...(topic === CHECK_ROWS_TOPIC
-        ? [...findSerialIdColumns(expected, actual), ...findDateColumns(expected)]
-        : []),
-    ]),
-  ];
-  const cost = scoreDifference(paths);
+  const generatedColumns =
+    topic === CHECK_ROWS_TOPIC
+      ? [...findSerialIdColumns(expected, actual), ...findDateColumns(expected)]
+      : [];
+
+  // All candidates are ignored at first. Each one that explains no difference is then compared
+  // again.
+  let paths = [...new Set([...deliveryPaths, ...generatedColumns])];
+  const bestScore = scoreDifference(paths);
   for (const path of paths.toReversed()) {
     const remainingPaths = paths.filter((otherPath) => otherPath !== path);
-    if (scoreDifference(remainingPaths) <= cost) paths = remainingPaths;
+    if (scoreDifference(remainingPaths) <= bestScore) paths = remainingPaths;
   }
+
   // Records that look alike without these fields would hide a loss.
-  return 2 * countDistinctRecords(maskPaths(expected, paths)) >= countDistinctRecords(expected)
-    ? paths
-    : [];
+  const maskedDistinctCount = countDistinctRecords(maskPaths(expected, paths));
+  const keepsRecordsDistinct = 2 * maskedDistinctCount >= countDistinctRecords(expected);
+  return keepsRecordsDistinct ? paths : [];
 }
 
 export const countDistinctRecords = (records: readonly OutputRecord[]): number =>
@@ -92,6 +92,7 @@ function findSerialIdColumns(
   const toTableKey = (row: OutputRecord): string =>
     [...new Set(listRecordLeaves(row).map(([path]) => path))].join();
   const actualByTable = groupBy(actual, toTableKey);
+
   const serialColumns = [...groupBy(expected, toTableKey)].flatMap(([table, rows]) => {
     const actualRows = actualByTable.get(table) ?? [];
     const values = collectValuesByPath(actualRows);
@@ -104,6 +105,7 @@ function findSerialIdColumns(
       )
       .map(([path]) => path);
   });
+
   return [
     ...serialColumns.filter((path) => ID_FIELD_PATTERN.test(path)),
     ...serialColumns.filter((path) => !ID_FIELD_PATTERN.test(path)),
@@ -112,11 +114,11 @@ function findSerialIdColumns(
 
 function isSerial(path: string, values: readonly unknown[]): boolean {
   if (!values.every((value) => /^\d+$/.test(String(value)))) return false;
+
   const numbers = values.map(Number).sort((a, b) => a - b);
   const minValue = numbers[0] ?? 0;
-  const isDense = (numbers.at(-1) ?? 0) - minValue < 2 * numbers.length;
-  return (
-    isDense &&
-    (ID_FIELD_PATTERN.test(path) || (minValue <= 1 && numbers.length >= MIN_SERIAL_ID_COUNT))
-  );
+  const maxValue = numbers.at(-1) ?? 0;
+  const isDense = maxValue - minValue < 2 * numbers.length;
+  const looksLikeSequence = minValue <= 1 && numbers.length >= MIN_SERIAL_ID_COUNT;
+  return isDense && (ID_FIELD_PATTERN.test(path) || looksLikeSequence);
 }

@@ -31,24 +31,29 @@ export async function buildInputBatches(
 ): Promise<InputBatch[]> {
   const batches: InputBatch[] = [];
   for (const [topic, topicRecords] of groupBy(records, (record) => record.topic)) {
-    const partitions = (await fetchTopics(kafka, [topic])).flatMap(
-      (topicMetadata) => topicMetadata.partitions,
-    );
+    const topicMetadata = await fetchTopics(kafka, [topic]);
+    const partitions = topicMetadata.flatMap((metadata) => metadata.partitions);
     const partitionCount = partitions.length || 1;
-    const recordsByPartition = groupBy(topicRecords, ({ partition = partitionCount, key }) =>
-      key === null || partition < partitionCount
-        ? partition % partitionCount
-        : hashKeyToPartition(key, partitionCount),
+    const recordsByPartition = groupBy(topicRecords, (record) =>
+      choosePartition(record, partitionCount),
     );
-    for (const [partition, batch] of [...recordsByPartition].sort(
-      ([, a], [, b]) => b.length - a.length,
-    )) {
+
+    const largestBatchesFirst = [...recordsByPartition].sort(([, a], [, b]) => b.length - a.length);
+    for (const [partition, batch] of largestBatchesFirst) {
       const leader =
         partitions.find(({ partitionIndex }) => partitionIndex === partition)?.leaderId ?? -1;
       batches.push({ topic, partition, leader, records: batch });
     }
   }
+
   return batches;
+}
+
+/** A record keeps its partition if the topic has it. */
+function choosePartition({ partition, key }: InputRecord, partitionCount: number): number {
+  if (key === null) return (partition ?? 0) % partitionCount;
+  if (partition !== undefined && partition < partitionCount) return partition % partitionCount;
+  return hashKeyToPartition(key, partitionCount);
 }
 
 /**
@@ -62,6 +67,7 @@ export async function setShareGroupToEarliest(groupId: string, kafka: Kafka): Pr
     { added: configsToSet },
     kafka,
   );
+
   throwOnErrorCode(
     `group ${groupId}`,
     'does not start at the first record',
@@ -82,6 +88,7 @@ export async function produceAbortedTransaction(
       key: transactionalId,
       keyType: TRANSACTION_KEY_TYPE,
     });
+
     const { errorCode, producerId, producerEpoch } = await kafka.sendToAnyBroker('initProducerId', {
       transactionalId,
       transactionTimeoutMs: TRANSACTION_TIMEOUT_MS,
@@ -89,14 +96,17 @@ export async function produceAbortedTransaction(
     throwOnErrorCode('the transaction for the input', 'has not begun', errorCode);
     return { transactionalId, producerId: Number(producerId), producerEpoch, baseSequence: 0 };
   });
+
   for (const batch of batches) {
     await withRetries(() => produceBatch(batch, batch.records, kafka, producerState));
   }
   await abortTransaction(transactionalId, kafka);
+
   // Many clients never commit past a marker at the end of a partition, so the next records have to
   // follow the markers.
   await withRetries(async () => {
-    if ((await findBlockedPartitions(batches, kafka)).length > 0) {
+    const blockedPartitions = await findBlockedPartitions(batches, kafka);
+    if (blockedPartitions.length > 0) {
       throw new Refusal('unavailable', 'the transaction for the input is still open');
     }
   });

@@ -17,13 +17,18 @@ export function formatJunitReport(
   const isSkipped = (outcome: EventOutcome): boolean =>
     outcome.verdict === 'missed' || (outcome.verdict === 'failed' && isKnownFailure(outcome));
   const totalDurationMs = outcomes.reduce((sum, { durationMs }) => sum + durationMs, 0);
+
   const cases = outcomes.map((outcome) => {
     const openingTag = `  <testcase classname="${escapeXml(name)}" name="${outcome.event}" time="${formatSeconds(outcome.durationMs)}"`;
     const result = formatResultElement(outcome, isKnownFailure(outcome));
     return result === '' ? `${openingTag}/>` : `${openingTag}>${result}</testcase>`;
   });
-  const counts = `tests="${outcomes.length}" failures="${outcomes.filter(isFailure).length}" skipped="${outcomes.filter(isSkipped).length}"`;
+
+  const failureCount = outcomes.filter(isFailure).length;
+  const skippedCount = outcomes.filter(isSkipped).length;
+  const counts = `tests="${outcomes.length}" failures="${failureCount}" skipped="${skippedCount}"`;
   const errors = outcomes.filter(({ verdict }) => verdict === 'not-judged').length;
+
   return [
     '<?xml version="1.0" encoding="UTF-8"?>',
     `<testsuite name="blumfeld prove" ${counts} time="${formatSeconds(totalDurationMs)}" errors="${errors}">`,
@@ -45,8 +50,12 @@ function formatResultElement(outcome: EventOutcome, isKnownFailure: boolean): st
       ...(note === undefined ? [] : [note]),
     ]);
   }
+
   if (isKnownFailure) return '<skipped message="known"/>';
-  return `<failure message="${escapeXml(describeOutcomeImpact(outcome))}">${escapeXml(formatOutcomeDetails(outcome).join('\n'))}</failure>`;
+
+  const message = escapeXml(describeOutcomeImpact(outcome));
+  const details = escapeXml(formatOutcomeDetails(outcome).join('\n'));
+  return `<failure message="${message}">${details}</failure>`;
 }
 
 const formatSystemOut = (notes: readonly string[]): string =>

@@ -41,28 +41,29 @@ export async function measureLag(topics: readonly string[], kafka: Kafka): Promi
   const groups = await listGroups(kafka);
   const topicMetadata = topics.length === 0 ? [] : await fetchTopics(kafka, topics);
   const { partitions, ends: endOffsets } = await fetchEndOffsets(topicMetadata, kafka);
+
   const lagByPartition = new Map<string, number>();
   const subscriptions: GroupSubscription[] = [];
   for (const group of groups) {
     const commits = await fetchGroupOffsets(group, kafka);
     const consumedTopics = new Set(commits.map(({ topic }) => topic));
     if (group.type !== 'share') {
-      subscriptions.push(
-        ...topics
-          .filter((topic) => consumedTopics.has(topic))
-          .map((topic) => ({ groupId: group.groupId, topic })),
-      );
+      const committedTopics = topics.filter((topic) => consumedTopics.has(topic));
+      subscriptions.push(...committedTopics.map((topic) => ({ groupId: group.groupId, topic })));
     }
+
     const commitByPartition = new Map(commits.map((commit) => [toPartitionKey(commit), commit]));
     for (const partition of partitions.filter(({ topic }) => consumedTopics.has(topic))) {
       const partitionName = toPartitionKey(partition);
       const { committedOffset = 0, lag: reportedLag } = commitByPartition.get(partitionName) ?? {};
+      const endOffset = endOffsets.get(partitionName) ?? 0;
+
       // Share groups report their lag, because they also process records after their start offset.
-      const lag =
-        reportedLag ?? Math.max(0, (endOffsets.get(partitionName) ?? 0) - committedOffset);
+      const lag = reportedLag ?? Math.max(0, endOffset - committedOffset);
       lagByPartition.set(partitionName, Math.max(lag, lagByPartition.get(partitionName) ?? 0));
     }
   }
+
   const isRebalancing = groups.some(({ state }) => /rebalanc|assigning|reconciling/i.test(state));
   return {
     lagByPartition,

@@ -34,23 +34,57 @@ export function buildComparisonNotes(
   run: RunResult,
   options: ComparisonOptions,
 ): string[] {
-  const { uncheckedKindsByTopic, inputCountByTopic, intermediateTopics } = expected;
-  const { unorderedTopics } = options;
-  const shareGroups = listShareGroupIds(run.requests);
+  const singlePartitionTopics = [...run.partitions]
+    .filter(([, count]) => count === 1)
+    .map(([topic]) => topic);
+
   return [
-    ...[...uncheckedKindsByTopic].map(([topic, kinds]) => {
-      const names = [...kinds].map((kind) => LABEL_BY_DIFFERENCE_KIND[kind]);
-      return `${toTopicLabel(topic)} differs between two runs without an event. Not checked there: ${names.join(', ')}`;
-    }),
+    ...explainUncheckedKinds(expected),
     ...explainFullyIgnoredParts(expected, run, options),
-    ...[...expected.comparisons].flatMap(([topic, { mode, reason }]) => {
-      if (!expected.outputCountByTopic.has(topic) && options.comparisonModeByTopic.has(topic)) {
-        return formatNote([topic], '--compare names it, but the application does not write to it');
-      }
-      return reason === undefined
-        ? []
-        : formatNote([topic], `${DESCRIPTION_BY_COMPARISON_MODE[mode]}, because ${reason}`);
-    }),
+    ...explainComparisonModes(expected, options),
+    ...explainUncheckedOrder(expected, run, options),
+    ...formatNote(
+      findUnknownIgnoredFields(expected, run, options),
+      '--ignore names it, but no record has this field',
+    ),
+    ...formatNote(
+      singlePartitionTopics,
+      'all input is in one partition. This weakens second-instance, because only one process gets records, and killed, deployed ' +
+        'and session-ends, because no commit can cover the unfinished records of another partition',
+    ),
+  ];
+}
+
+function explainUncheckedKinds({ uncheckedKindsByTopic }: ExpectedResults): string[] {
+  return [...uncheckedKindsByTopic].map(([topic, kinds]) => {
+    const labels = [...kinds].map((kind) => LABEL_BY_DIFFERENCE_KIND[kind]);
+    return `${toTopicLabel(topic)} differs between two runs without an event. Not checked there: ${labels.join(', ')}`;
+  });
+}
+
+function explainComparisonModes(
+  { comparisons, outputCountByTopic }: ExpectedResults,
+  { comparisonModeByTopic }: ComparisonOptions,
+): string[] {
+  return [...comparisons].flatMap(([topic, { mode, reason }]) => {
+    if (!outputCountByTopic.has(topic) && comparisonModeByTopic.has(topic)) {
+      return formatNote([topic], '--compare names it, but the application does not write to it');
+    }
+
+    if (reason === undefined) return [];
+    return formatNote([topic], `${DESCRIPTION_BY_COMPARISON_MODE[mode]}, because ${reason}`);
+  });
+}
+
+function explainUncheckedOrder(
+  expected: ExpectedResults,
+  run: RunResult,
+  { unorderedTopics }: ComparisonOptions,
+): string[] {
+  const { inputCountByTopic, intermediateTopics } = expected;
+  const shareGroups = listShareGroupIds(run.requests);
+
+  return [
     ...formatNote(
       intermediateTopics.reorderingTopics,
       'other records overtake those that pass through here, so that order is not checked in any topic',
@@ -72,15 +106,6 @@ export function buildComparisonNotes(
       [...unorderedTopics].filter((topic) => !expected.outputCountByTopic.has(topic)),
       '--ignore-order names it, but the application does not write to it',
     ),
-    ...formatNote(
-      findUnknownIgnoredFields(expected, run, options),
-      '--ignore names it, but no record has this field',
-    ),
-    ...formatNote(
-      [...run.partitions].filter(([, count]) => count === 1).map(([topic]) => topic),
-      'all input is in one partition. This weakens second-instance, because only one process gets records, and killed, deployed ' +
-        'and session-ends, because no commit can cover the unfinished records of another partition',
-    ),
   ];
 }
 
@@ -96,10 +121,12 @@ function explainFullyIgnoredParts(
   return [...varyingFields].flatMap(([topic, paths]) =>
     (['key', 'value'] as const).flatMap((part) => {
       if (!paths.has(part) || ignoredFields.get(topic)?.has(part) === true) return [];
+
       const texts = outputs
         .filter((record) => normalizeTopicName(record.topic) === topic)
         .flatMap((record) => record[part] ?? []);
       if (texts.every((text) => tryParseJsonObjectOrArray(text) !== undefined)) return [];
+
       const formatDescription = texts.some((text) => text.startsWith(BASE64_PREFIX))
         ? 'binary data that no schema in the registry of the run decodes'
         : 'text without fields';
@@ -122,6 +149,7 @@ function findUnknownIgnoredFields(
         normalizeTopicName(topic) === name ||
         (topic === CHECK_ROWS_TOPIC && name === CHECK_ROWS_ALIAS),
     );
+
     const paths = [...collectValuesByPath(topicRecords).keys()].map(stripColumnCount);
     return [...fields]
       .filter((field) => !paths.some((path) => isPathWithinField(path, field)))

@@ -22,6 +22,7 @@ export function explainNothingToCompare(
     return '--check prints other rows after each run without an event. Leave out the columns that vary, or empty the state with --between';
   }
   if (firstRun.rows !== undefined || expected.hasTests) return undefined;
+
   const inputCount = [...expected.inputCountByTopic.values()].reduce(
     (sum, count) => sum + count,
     0,
@@ -33,6 +34,7 @@ export function explainNothingToCompare(
   if (firstRun.outputs.length <= firstRun.outputsBefore) {
     return `the application wrote no record${inputCountText}, so that nothing can be compared. ${CHECK_FLAG_ADVICE}${skippedInputHint}`;
   }
+
   const topics = [...expected.outputCountByTopic.keys()];
   const results = firstRun.outputs.filter(
     ({ topic }) => !isDeadLetterOrRetryTopic(topic, expected),
@@ -46,10 +48,12 @@ export function explainNothingToCompare(
       `If it cannot read them, its output may say why: pass --keep DIR. ${CHECK_FLAG_ADVICE}`
     );
   }
+
   if (listResultTopics(expected).length > 0) return undefined;
   if (expected.outputs.length === 0) {
     return 'no topic is left to compare. Choose one with --compare TOPIC=all';
   }
+
   const differingTopicsText = topics
     .filter((topic) => !isDeadLetterOrRetryTopic(topic, expected))
     .join(', ');
@@ -64,6 +68,7 @@ function findRowsProblem({ rows }: RunResult, index: number): string | undefined
   if (parseRows(rows.after).length === 0) {
     return '--check printed no row after a run without an event. It has to print what the application has stored or sent';
   }
+
   const advice =
     index === 0
       ? 'Either the application skips its input, or rows of an earlier run are left'
@@ -78,10 +83,10 @@ function isDeadLetterOrRetryTopic(
 ): boolean {
   if (inputCountByTopic.size === 0) return false;
   if (isDeadLetterTopic(topic) || intermediateTopics.retryTopics.includes(topic)) return true;
-  return (
-    mayBeDeadLetterTopic(topic) &&
-    (outputCountByTopic.get(topic) ?? 0) >= Math.min(...inputCountByTopic.values())
-  );
+  if (!mayBeDeadLetterTopic(topic)) return false;
+
+  const outputCount = outputCountByTopic.get(topic) ?? 0;
+  return outputCount >= Math.min(...inputCountByTopic.values());
 }
 
 const listResultTopics = (expected: ExpectedResults): string[] =>
@@ -95,15 +100,11 @@ const listResultTopics = (expected: ExpectedResults): string[] =>
  */
 export function explainUncomparedValues(expected: ExpectedResults): string | undefined {
   const { countOnlyTopics, hasTests } = expected;
-  const topics = countOnlyTopics.has(CHECK_ROWS_TOPIC)
-    ? [CHECK_ROWS_TOPIC]
-    : listResultTopics(expected);
-  if (
-    (hasTests && !countOnlyTopics.has(CHECK_ROWS_TOPIC)) ||
-    !topics.every((topic) => countOnlyTopics.has(topic))
-  ) {
-    return undefined;
-  }
+  const areRowsOnlyCounted = countOnlyTopics.has(CHECK_ROWS_TOPIC);
+  const topics = areRowsOnlyCounted ? [CHECK_ROWS_TOPIC] : listResultTopics(expected);
+  if (hasTests && !areRowsOnlyCounted) return undefined;
+  if (!topics.every((topic) => countOnlyTopics.has(topic))) return undefined;
+
   const comparedPartsText = topics.includes(CHECK_ROWS_TOPIC)
     ? 'the number of rows'
     : 'keys and the number of records';

@@ -36,7 +36,6 @@ function formatKeyOrValue(bytes: Buffer | null, decoded: unknown): string | null
  */
 function toTextOrBase64(bytes: Buffer): string {
   const text = bytes.toString();
-  return Buffer.from(text).equals(bytes) && !text.includes('\0')
-    ? text
-    : `${BASE64_PREFIX}${bytes.toString('base64')}`;
+  const isText = Buffer.from(text).equals(bytes) && !text.includes('\0');
+  return isText ? text : `${BASE64_PREFIX}${bytes.toString('base64')}`;
 }

@@ -14,8 +14,13 @@ import type { Trial } from './trial.ts';
  */
 const MAX_START_FRACTION = 0.7;
 const STRIKE_WINDOW_FRACTION = 0.2;
-/** A portion needs several records, so that a strike can hit the middle of a batch. */
+/** A chunk needs several records, so that a strike can hit the middle of a batch. */
 const MIN_RECORDS_PER_STRIKE = 4;
+/** The first and the last chunk of a run. */
+const CHUNKS_WITHOUT_STRIKE = 2;
+
+/** Returns a number from 0 to below 1, which is the same for the same arguments. */
+type SeededRandom = (...seedParts: readonly unknown[]) => number;
 
 /** What happens in one run. */
 export interface StrikePlan {
@@ -33,50 +38,74 @@ export function buildStrikePlans(
   { seed, strikeAtFraction, strikeCount, input }: ProofSetup,
 ): StrikePlan[] {
   const strikePoints = listReachableStrikePoints(event, baselineStats);
-  const getRandomFraction = (...seedParts: readonly unknown[]): number =>
-    Number(xxh3(Buffer.from([seed, event.name, ...seedParts].join())) % 1000n) / 1000;
-  if (
+  const hasFixedPosition =
     strikeAtFraction !== undefined ||
     baselineStats.kind === 'tests' ||
-    event.defaultStrikeCount === 1
-  ) {
-    const startFraction = MAX_START_FRACTION * (strikeAtFraction ?? 0.5);
-    const pointsPerRun =
-      event.stopSignal === undefined
-        ? [strikePoints]
-        : [...new Set(strikePoints)].map((strikePoint) => [strikePoint]);
-    return pointsPerRun.map((runPoints) =>
-      buildPlan(event, runPoints, startFraction, startFraction + STRIKE_WINDOW_FRACTION, () => 0),
-    );
-  }
+    event.defaultStrikeCount === 1;
+  if (hasFixedPosition) return buildFixedPlans(event, strikePoints, strikeAtFraction ?? 0.5);
+
+  const getRandomFraction: SeededRandom = (...seedParts) => {
+    const hash = xxh3(Buffer.from([seed, event.name, ...seedParts].join()));
+    return Number(hash % 1000n) / 1000;
+  };
+
+  const plannedCount = strikeCount ?? event.defaultStrikeCount;
+  const plannedPoints = drawStrikePoints(strikePoints, plannedCount, getRandomFraction);
+
+  // Strikes for which the input is too short get further runs.
+  const chunkCount = Math.floor(input.length / MIN_RECORDS_PER_STRIKE);
   const maxStrikesPerRun =
     baselineStats.kind === 'service'
-      ? Math.max(1, Math.floor(input.length / MIN_RECORDS_PER_STRIKE) - 2)
+      ? Math.max(1, chunkCount - CHUNKS_WITHOUT_STRIKE)
       : Number.POSITIVE_INFINITY;
-  const count = strikeCount ?? event.defaultStrikeCount;
-  const shuffledRounds = Array.from(
-    { length: Math.ceil(count / strikePoints.length) },
-    (_unused, round) =>
-      strikePoints.toSorted(
-        (a, b) =>
-          getRandomFraction(round, strikePoints.indexOf(a)) -
-          getRandomFraction(round, strikePoints.indexOf(b)),
-      ),
-  );
-  const plannedPoints = shuffledRounds.flat().slice(0, count);
-  // Strikes for which the input is too short get further runs. The first and the last portion of a
-  // run have no strike.
-  const runCount = Math.max(1, Math.ceil(count / maxStrikesPerRun));
-  return Array.from({ length: runCount }, (_unused, run) => {
-    const runPoints = plannedPoints.slice(
-      Math.floor((run * count) / runCount),
-      Math.floor(((run + 1) * count) / runCount),
-    );
-    const fractionPerStrike = 1 / (runPoints.length + 2);
+  const runCount = Math.max(1, Math.ceil(plannedCount / maxStrikesPerRun));
+
+  return Array.from({ length: runCount }, (_unused, runIndex) => {
+    const startIndex = Math.floor((runIndex * plannedCount) / runCount);
+    const endIndex = Math.floor(((runIndex + 1) * plannedCount) / runCount);
+    const runPoints = plannedPoints.slice(startIndex, endIndex);
+
+    const fractionPerStrike = 1 / (runPoints.length + CHUNKS_WITHOUT_STRIKE);
     return buildPlan(event, runPoints, fractionPerStrike, 1 - fractionPerStrike, (index) =>
-      getRandomFraction('portion', run, index),
+      getRandomFraction('portion', runIndex, index),
     );
   });
+}
+
+function buildFixedPlans(
+  event: ProofEvent,
+  strikePoints: readonly StrikePoint[],
+  strikeAtFraction: number,
+): StrikePlan[] {
+  const startFraction = MAX_START_FRACTION * strikeAtFraction;
+  const endFraction = startFraction + STRIKE_WINDOW_FRACTION;
+
+  const pointsPerRun =
+    event.stopSignal === undefined
+      ? [strikePoints]
+      : [...new Set(strikePoints)].map((strikePoint) => [strikePoint]);
+  return pointsPerRun.map((runPoints) =>
+    buildPlan(event, runPoints, startFraction, endFraction, () => 0),
+  );
+}
+
+/**
+ * Draws in shuffled rounds, so that each entry of `strikePoints` has its turn before any has a
+ * second one.
+ */
+function drawStrikePoints(
+  strikePoints: readonly StrikePoint[],
+  count: number,
+  getRandomFraction: SeededRandom,
+): StrikePoint[] {
+  const roundCount = Math.ceil(count / strikePoints.length);
+  const shuffledRounds = Array.from({ length: roundCount }, (_unused, round) => {
+    const getSortKey = (strikePoint: StrikePoint): number =>
+      getRandomFraction(round, strikePoints.indexOf(strikePoint));
+    return strikePoints.toSorted((a, b) => getSortKey(a) - getSortKey(b));
+  });
+
+  return shuffledRounds.flat().slice(0, count);
 }
 
 function buildPlan(
@@ -88,6 +117,7 @@ function buildPlan(
 ): StrikePlan {
   const getBoundaryFraction = (index: number): number =>
     startFraction + ((endFraction - startFraction) * index) / strikePoints.length;
+
   const strikes = strikePoints.map((strikePoint, index) => ({
     place: strikePoint,
     from: getBoundaryFraction(index),
@@ -124,30 +154,30 @@ export function installStrikeFault(
   const { broker, traffic } = trial;
   const api = selectStrikeApi(strikePoint, baselineStats.requestCountByApi);
   if (api === undefined) return undefined;
+
   // Clients batch differently in each run, so only the first half of the usual requests is likely
   // to come.
-  const callNumber =
-    1 +
-    Math.floor(
-      (baselineStats.requestCountByApi.get(api) ?? 0) *
-        (skippedFraction + (chance * (endFraction - startFraction)) / 2),
-    );
-  const point = broker.faults.on(api, topic === undefined ? {} : { topic });
+  const usualRequestCount = baselineStats.requestCountByApi.get(api) ?? 0;
+  const fractionBeforeStrike = skippedFraction + (chance * (endFraction - startFraction)) / 2;
+  const callNumber = 1 + Math.floor(usualRequestCount * fractionBeforeStrike);
+
+  const requestPoint = broker.faults.on(api, topic === undefined ? {} : { topic });
+  const faultPoint = strikePoint.isAfterProcessing === true ? requestPoint.after() : requestPoint;
   const fault = strikePoint
-    .configureFault(
-      strikePoint.isAfterProcessing === true ? point.after() : point,
-      baselineStats.usesAcksAll,
-    )
+    .configureFault(faultPoint, baselineStats.usesAcksAll)
     .onCall(callNumber);
+
   if (COMMIT_APIS.includes(api)) {
     broker.faults.setRequestFilter(
       fault,
       (request) => traffic.findAdvancingCommit(request) !== undefined,
     );
   }
+
   // Work that a commit has overtaken may be done a few milliseconds later.
   if (stopSignal !== undefined && strikePoint.isAfterProcessing === true) {
     fault.onHit(() => void trial.kill(stopSignal));
   }
+
   return fault;
 }

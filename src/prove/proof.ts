@@ -21,7 +21,7 @@ import type { RunResult } from './run.ts';
 import { extractFailureLines } from './test-output.ts';
 import type { ProofSetup } from './setup.ts';
 import { matchesNormalizedName } from './topic-names.ts';
-import { explainMistimedStrikes, type StrikeHit } from './strike.ts';
+import { explainMistimedStrikes, type Strike, type StrikeHit } from './strike.ts';
 import {
   formatDefectCounts,
   judgeRun,
@@ -30,14 +30,22 @@ import {
   type Verdict,
 } from './verdict.ts';
 
+/** `--json` prints these fields under the same names, except `writesHit` and `outputLines`. */
 export interface EventOutcome extends Judgement {
   readonly event: string;
+  /** The description of the event. */
   readonly about: string;
+  /** The request that the last strike has hit. */
   readonly struck: FaultHit | undefined;
   /** The number of strikes that hit a write. A broker sees no other work. */
   readonly writesHit?: number;
   readonly strikes: { readonly tried: number; readonly hit: number };
+  /**
+   * The input records that were never committed, by partition. Undefined if the application has
+   * finished.
+   */
   readonly stuck: RunResult['stuckAt'];
+  /** The exit codes with which the application has ended by itself. */
   readonly exits: readonly number[];
   /** The requests around the event, one on a line. */
   readonly evidence: readonly string[];
@@ -71,7 +79,16 @@ const NO_RUN_OUTCOME_DEFAULTS = {
   durationMs: 0,
 };
 
-type Attempt = readonly [RunResult, Judgement, StrikePlan];
+interface Attempt {
+  readonly plan: StrikePlan;
+  readonly run: RunResult;
+  readonly judgement: Judgement;
+}
+
+const hasFailed = ({ judgement }: Attempt): boolean => judgement.verdict === 'failed';
+
+const sumOverRuns = (attempts: readonly Attempt[], getCount: (run: RunResult) => number): number =>
+  attempts.reduce((sum, { run }) => sum + getCount(run), 0);
 
 /** An interruption or a failure of the proof itself leaves the event not judged. */
 export async function proveEvent(
@@ -85,16 +102,18 @@ export async function proveEvent(
     about: event.description,
     ...NO_RUN_OUTCOME_DEFAULTS,
   };
+
   if (inconclusiveReason !== undefined) {
     return { ...defaultOutcome, verdict: 'not-judged', note: inconclusiveReason };
   }
+
   const skipReason = event.findSkipReason?.(stats);
-  if (
-    skipReason !== undefined ||
-    (event.strikePoints.length > 0 && listReachableStrikePoints(event, stats).length === 0)
-  ) {
-    return { ...defaultOutcome, note: skipReason };
-  }
+  if (skipReason !== undefined) return { ...defaultOutcome, note: skipReason };
+
+  const isUnreachable =
+    event.strikePoints.length > 0 && listReachableStrikePoints(event, stats).length === 0;
+  if (isUnreachable) return { ...defaultOutcome, note: undefined };
+
   const startedMs = setup.clock.monotonic();
   const outcome = await runStrikePlans(setup, event, baseline).catch(
     (error: unknown) =>
@@ -109,76 +128,94 @@ async function runStrikePlans(
   baseline: Baseline,
 ): Promise<Partial<EventOutcome>> {
   setup.signal.throwIfAborted();
+
   const { stats, expected } = baseline;
   const attempts: Attempt[] = [];
   const runAttempt = async (plan: StrikePlan): Promise<void> => {
-    if (attempts.every(([, { verdict }]) => verdict !== 'failed')) {
-      attempts.push(await runAndJudge(setup, plan, baseline));
-    }
+    // One failure decides the verdict.
+    if (attempts.some(hasFailed)) return;
+    attempts.push(await runAndJudge(setup, plan, baseline));
   };
+
   for (const plan of buildStrikePlans(event, stats, setup)) await runAttempt(plan);
-  const sumOverRuns = (getCount: (run: RunResult) => number): number =>
-    attempts.reduce((sum, [run]) => sum + getCount(run), 0);
-  const plannedStrikeCount = sumOverRuns(({ tried }) => tried);
-  const wasTopicHit = (name: string): boolean =>
-    attempts.some(([run]) => run.struck.some((strikeHit) => isWriteTo(name, strikeHit)));
-  const topics =
-    event.strikesEachTopic === true || (stats.kind === 'tests' && plannedStrikeCount > 0)
-      ? listTopicsToStrike(expected)
-      : [];
+  const plannedStrikeCount = sumOverRuns(attempts, (run) => run.tried);
+
+  const strikesEachTopic =
+    event.strikesEachTopic === true || (stats.kind === 'tests' && plannedStrikeCount > 0);
+  const topics = strikesEachTopic ? listTopicsToStrike(expected) : [];
   for (const topic of topics) {
-    if (!wasTopicHit(topic)) await runAttempt(buildTopicStrikePlan(topic, event));
+    if (!wasTopicHit(topic, attempts)) await runAttempt(buildTopicStrikePlan(topic, event));
   }
-  const strikes = {
-    tried: sumOverRuns(({ tried }) => tried),
-    hit: sumOverRuns(({ struck }) => struck.length),
-  };
-  const worstAttempt = attempts.reduce((a, b) =>
-    VERDICTS_BY_SEVERITY.indexOf(b[1].verdict) < VERDICTS_BY_SEVERITY.indexOf(a[1].verdict) ? b : a,
+
+  const worstAttempt = findWorstAttempt(attempts);
+  const reportedAttempt = hasFailed(worstAttempt)
+    ? await confirmFailure(setup, worstAttempt, baseline)
+    : worstAttempt;
+  const outcome = buildOutcome(event, reportedAttempt, attempts);
+  if (outcome.verdict === 'failed' || outcome.verdict === 'not-judged') return outcome;
+
+  // Clean runs prove little if most strikes have missed. But a command without input may do all its
+  // work in one request.
+  const { strikes } = outcome;
+  const minHitCount =
+    stats.kind === 'service' ? plannedStrikeCount / 2 : Math.min(plannedStrikeCount, 1);
+  if (strikes.hit < minHitCount) {
+    const note = `only ${strikes.hit} of ${formatCountWithNoun(strikes.tried, 'strike')} hit. Give it more work, or pass --without`;
+    return { ...outcome, verdict: 'not-judged', note };
+  }
+
+  const mistimingReason = explainMistimedStrikes(attempts.flatMap(({ run }) => run.struck));
+  if (mistimingReason !== undefined) {
+    return { ...outcome, verdict: 'not-judged', note: mistimingReason };
+  }
+
+  // A topic may be written only at the start.
+  const missedTopics = topics.filter((topic) => !wasTopicHit(topic, attempts));
+  if (missedTopics.length === 0) return outcome;
+
+  const missedTopicsNote = `it never struck a write to ${missedTopics.join(', ')}`;
+  return { ...outcome, note: appendNote(outcome.note, missedTopicsNote) };
+}
+
+const appendNote = (existingNote: string | undefined, note: string): string =>
+  existingNote === undefined ? note : `${existingNote}; ${note}`;
+
+const wasTopicHit = (topic: string, attempts: readonly Attempt[]): boolean =>
+  attempts.some(({ run }) => run.struck.some((strikeHit) => isWriteTo(topic, strikeHit)));
+
+function findWorstAttempt(attempts: readonly Attempt[]): Attempt {
+  const getRank = ({ judgement }: Attempt): number =>
+    VERDICTS_BY_SEVERITY.indexOf(judgement.verdict);
+  return attempts.reduce((worstAttempt, attempt) =>
+    getRank(attempt) < getRank(worstAttempt) ? attempt : worstAttempt,
   );
-  const [run, judgement] =
-    worstAttempt[1].verdict === 'failed'
-      ? await confirmFailure(setup, worstAttempt, baseline)
-      : worstAttempt;
+}
+
+/** Takes the details from one attempt, and counts the strikes of all of them. */
+function buildOutcome(
+  event: ProofEvent,
+  { run, judgement }: Attempt,
+  attempts: readonly Attempt[],
+): Omit<EventOutcome, 'event' | 'durationMs'> {
   const lastHit = run.struck.at(-1);
   const hasDamage = judgement.verdict === 'failed' || judgement.verdict === 'twice';
   const strikePointText = run.struck.length === 1 ? lastHit?.strike.place.description : undefined;
-  const outcome = {
+  const strikeSuffix = strikePointText === undefined ? '' : `; this strike hit ${strikePointText}`;
+
+  return {
     ...judgement,
-    about:
-      strikePointText === undefined
-        ? event.description
-        : `${event.description}; this strike hit ${strikePointText}`,
-    strikes,
-    writesHit: sumOverRuns(({ struck }) => countWritesHit(event, struck)),
+    about: `${event.description}${strikeSuffix}`,
+    strikes: {
+      tried: sumOverRuns(attempts, ({ tried }) => tried),
+      hit: sumOverRuns(attempts, ({ struck }) => struck.length),
+    },
+    writesHit: sumOverRuns(attempts, ({ struck }) => countWritesHit(event, struck)),
     struck: lastHit?.hit,
     stuck: run.stuckAt,
     exits: run.exits,
     evidence: hasDamage ? formatEvidence(run) : [],
     remedy: hasDamage ? suggestRemedy(event, judgement, run) : undefined,
     outputLines: selectOutputLines(run, event, judgement),
-  };
-  if (judgement.verdict === 'failed' || judgement.verdict === 'not-judged') return outcome;
-  // A command without input may do all its work in one request.
-  if (
-    strikes.hit <
-    (stats.kind === 'service' ? plannedStrikeCount / 2 : Math.min(plannedStrikeCount, 1))
-  ) {
-    const note = `only ${strikes.hit} of ${formatCountWithNoun(strikes.tried, 'strike')} hit. Give it more work, or pass --without`;
-    return { ...outcome, verdict: 'not-judged', note };
-  }
-  const mistimingReason = explainMistimedStrikes(attempts.flatMap(([{ struck }]) => struck));
-  if (mistimingReason !== undefined) {
-    return { ...outcome, verdict: 'not-judged', note: mistimingReason };
-  }
-  // A topic may be written only at the start.
-  const missedTopics = topics.filter((topic) => !wasTopicHit(topic));
-  if (missedTopics.length === 0) return outcome;
-  return {
-    ...outcome,
-    note: [judgement.note ?? [], `it never struck a write to ${missedTopics.join(', ')}`]
-      .flat()
-      .join('; '),
   };
 }
 
@@ -188,9 +225,11 @@ export function selectOutputLines(
   { halt: haltReason }: Judgement,
 ): string[] {
   if (haltReason === 'stuck') return extractFailureLines(printed);
-  return exits.length === 0
-    ? []
-    : extractFailureLines(endings.at(forbidsExit === true ? 0 : -1)?.printed ?? printed);
+  if (exits.length === 0) return [];
+
+  // If the event allows no exit, the first one is already the failure.
+  const decisiveExit = forbidsExit === true ? endings[0] : endings.at(-1);
+  return extractFailureLines(decisiveExit?.printed ?? printed);
 }
 
 const isWriteTo = (name: string, { hit, strike: { place: strikePoint } }: StrikeHit): boolean =>
@@ -199,12 +238,12 @@ const isWriteTo = (name: string, { hit, strike: { place: strikePoint } }: Strike
   hit.partitions.some(({ topic }) => matchesNormalizedName(topic, name));
 
 const listTopicsToStrike = ({ comparisons, intermediateTopics }: ExpectedResults): string[] =>
-  [...comparisons].flatMap(([topic, { mode }]) =>
-    topic !== CHECK_ROWS_TOPIC &&
-    (mode !== 'none' || intermediateTopics.retryTopics.includes(topic))
-      ? [topic]
-      : [],
-  );
+  [...comparisons].flatMap(([topic, { mode }]) => {
+    if (topic === CHECK_ROWS_TOPIC) return [];
+
+    const affectsResults = mode !== 'none' || intermediateTopics.retryTopics.includes(topic);
+    return affectsResults ? [topic] : [];
+  });
 
 /** Keeps a failure only if the event has caused it. */
 async function confirmFailure(
@@ -212,55 +251,65 @@ async function confirmFailure(
   failure: Attempt,
   baseline: Baseline,
 ): Promise<Attempt> {
-  const [run, judgement, plan] = failure;
-  const { name } = plan.event;
-  const markInconclusive = (reason: string): Attempt => [
-    run,
-    withoutVerdict(judgement, `${summarizeDamage(judgement)}, but ${reason}`),
-    plan,
-  ];
+  const { run, judgement, plan } = failure;
+  const markInconclusive = (reason: string): Attempt => ({
+    ...failure,
+    judgement: withoutVerdict(judgement, `${summarizeDamage(judgement)}, but ${reason}`),
+  });
+
   const controlProblem = await findControlRunProblem(setup, failure, baseline);
   if (controlProblem !== undefined) return markInconclusive(controlProblem);
-  const singleStrikeAttempt =
-    run.struck.length > 1 ? await isolateFailingStrike(setup, failure, baseline) : undefined;
-  if (singleStrikeAttempt !== undefined) return singleStrikeAttempt;
-  // A loss or a copy may need a rare moment. Other faults may come from a time limit, or from what
-  // only the run before has left.
-  let isCertain =
-    baseline.stats.kind !== 'tests' && judgement.lost.length + judgement.doubled.length > 0;
-  for (let repeat = 0; repeat < CONFIRMATION_RUNS && !isCertain; repeat++) {
-    isCertain = (await runAndJudge(setup, plan, baseline, `${name}-again`))[1].verdict === 'failed';
+
+  if (run.struck.length > 1) {
+    const singleStrikeAttempt = await isolateFailingStrike(setup, failure, baseline);
+    if (singleStrikeAttempt !== undefined) return singleStrikeAttempt;
   }
-  if (!isCertain) {
+
+  // A lost or duplicated record may need a rare moment, so it counts at once. Other failures have
+  // to repeat: they may come from a time limit, or from state that the previous run has left.
+  const hasLossOrDuplicate = judgement.lost.length + judgement.doubled.length > 0;
+  let isConfirmed = baseline.stats.kind !== 'tests' && hasLossOrDuplicate;
+  for (let i = 0; i < CONFIRMATION_RUNS && !isConfirmed; i++) {
+    const repeatedAttempt = await runAndJudge(setup, plan, baseline, `${plan.event.name}-again`);
+    isConfirmed = hasFailed(repeatedAttempt);
+  }
+
+  if (!isConfirmed) {
     return markInconclusive(
       `not in ${CONFIRMATION_RUNS} more runs with the event at the same request`,
     );
   }
   if (run.struck.length <= 1) return failure;
+
   const note = `none of the ${run.struck.length} strikes had this effect when it was repeated alone; the last one is shown`;
-  return [run, { ...judgement, note: [judgement.note ?? [], note].flat().join('; ') }, plan];
+  return { ...failure, judgement: { ...judgement, note: appendNote(judgement.note, note) } };
 }
 
 /** Returns undefined if the control is clean. */
 async function findControlRunProblem(
   setup: ProofSetup,
-  [run, judgement, plan]: Attempt,
+  { run, judgement, plan }: Attempt,
   { stats, expected }: Baseline,
 ): Promise<string | undefined> {
   const controlPlan = buildControlPlan(plan, run);
-  // An order that varies by itself explains no other fault.
+
+  // An order that varies by itself does not explain lost or wrong records.
   const hasOtherDefects = judgement.lost.length + judgement.wrong.length > 0;
   const unorderedTopics = hasOtherDefects
     ? new Set(expected.outputCountByTopic.keys())
     : expected.unorderedTopics;
-  const controlJudgement = judgeRun(
-    await runApplicationOnce(setup, `${plan.event.name}-without`, stats, controlPlan),
-    controlPlan.event,
-    {
-      ...expected,
-      unorderedTopics,
-    },
+
+  const controlRun = await runApplicationOnce(
+    setup,
+    `${plan.event.name}-without`,
+    stats,
+    controlPlan,
   );
+  const controlJudgement = judgeRun(controlRun, controlPlan.event, {
+    ...expected,
+    unorderedTopics,
+  });
+
   if (controlJudgement.verdict !== 'failed') return undefined;
   if (stats.kind === 'tests') return 'the tests now also fail without any event';
   return (
@@ -273,22 +322,21 @@ async function findControlRunProblem(
 /** Repeats the strikes of a failed run one at a time, until one of them fails alone. */
 async function isolateFailingStrike(
   setup: ProofSetup,
-  [run, judgement, { event }]: Attempt,
+  { run, judgement, plan: { event } }: Attempt,
   baseline: Baseline,
 ): Promise<Attempt | undefined> {
   // No further strike hits a service that has stopped, so the last one is the likeliest cause.
-  for (const { strike: plannedStrike } of judgement.halt === undefined
-    ? run.struck
-    : run.struck.toReversed()) {
+  const strikeHits = judgement.halt === undefined ? run.struck : run.struck.toReversed();
+  const runName = `${event.name}-alone`;
+
+  for (const { strike } of strikeHits) {
     if (setup.signal.aborted) break;
-    const singleStrikeAttempt = await runAndJudge(
-      setup,
-      { event, strikes: [plannedStrike] },
-      baseline,
-      `${event.name}-alone`,
-    ).catch(() => undefined);
-    if (singleStrikeAttempt?.[1].verdict === 'failed') return singleStrikeAttempt;
+
+    const plan = { event, strikes: [strike] };
+    const attempt = await runAndJudge(setup, plan, baseline, runName).catch(() => undefined);
+    if (attempt !== undefined && hasFailed(attempt)) return attempt;
   }
+
   return undefined;
 }
 
@@ -302,27 +350,25 @@ async function runAndJudge(
   const { expected, stats } = baseline;
   const run = await runApplicationOnce(setup, name, stats, plan);
   const judgement = judgeRun(run, event, expected);
+
   if (run.struck.length > 0 || strikes.length === 0) {
-    const evidence = event.verifyOccurred(run);
-    return [run, evidence === true ? judgement : withoutVerdict(judgement, evidence), plan];
+    const verification = event.verifyOccurred(run);
+    if (verification === true) return { plan, run, judgement };
+    return { plan, run, judgement: withoutVerdict(judgement, verification) };
   }
+
   if (judgement.verdict === 'failed') {
-    return [
-      run,
-      withoutVerdict(judgement, `${summarizeDamage(judgement)}, although no strike has hit`),
-      plan,
-    ];
+    const note = `${summarizeDamage(judgement)}, although no strike has hit`;
+    return { plan, run, judgement: withoutVerdict(judgement, note) };
   }
-  if (stats.kind === 'service' || strikes.every(({ from }) => from === 0)) {
-    return [run, MISSED_JUDGEMENT, plan];
+
+  if (stats.kind === 'service' || strikes.every((strike) => strike.from === 0)) {
+    return { plan, run, judgement: MISSED_JUDGEMENT };
   }
+
   // The command sent fewer, larger requests than before. Its first one is certain to come.
-  return runAndJudge(
-    setup,
-    { event, strikes: strikes.map((plannedStrike) => ({ ...plannedStrike, from: 0, chance: 0 })) },
-    baseline,
-    name,
-  );
+  const earliestStrikes = strikes.map((strike): Strike => ({ ...strike, from: 0, chance: 0 }));
+  return runAndJudge(setup, { event, strikes: earliestStrikes }, baseline, name);
 }
 
 const withoutVerdict = (judgement: Judgement, note: string): Judgement => ({
@@ -331,6 +377,9 @@ const withoutVerdict = (judgement: Judgement, note: string): Judgement => ({
   note,
 });
 
-const summarizeDamage = (judgement: Judgement): string =>
-  [judgement.halt ?? [], formatDefectCounts(judgement)].flat().join(', ') ||
-  (judgement.note ?? 'it failed');
+function summarizeDamage(judgement: Judgement): string {
+  const haltTexts = judgement.halt === undefined ? [] : [judgement.halt];
+  const damageTexts = [...haltTexts, ...formatDefectCounts(judgement)];
+  if (damageTexts.length > 0) return damageTexts.join(', ');
+  return judgement.note ?? 'it failed';
+}

@@ -27,8 +27,10 @@ export function suggestRemedy(event: ProofEvent, judgement: Judgement, run: RunR
     doubled: duplicates,
     wrong: wrongRecords,
   } = judgement;
+
   const [race] = event.isWorstCase === true ? findSuspectRaces(run) : [];
   if (race !== undefined) return `${race.remedy}.`;
+
   const hitTopics = run.struck.flatMap(
     ({ hit }) => findHitRequest(run.requests, hit)?.topics ?? [],
   );
@@ -37,33 +39,36 @@ export function suggestRemedy(event: ProofEvent, judgement: Judgement, run: RunR
     duplicates.some(({ topic }) =>
       hitTopics.some((hitTopic) => matchesNormalizedName(hitTopic, topic)),
     );
+
   // Tests that end early write fewer records, which proves nothing about them.
   if (run.isTest && run.exits.at(-1) !== 0) {
     return isResent
       ? adviseOnResentWrite(run)
       : 'Probably a client gives up after one error: let it try again.';
   }
+
   // This event itself refuses fetches until the client looks for new partitions.
   if (haltReason !== undefined) {
-    return [
-      ...(event.name === 'more-partitions' ? [] : describePersistentErrors(run)),
-      adviseOnHalt(event, run),
-    ].join(' ');
+    const errorTexts = event.name === 'more-partitions' ? [] : describePersistentErrors(run);
+    return [...errorTexts, adviseOnHalt(event, run)].join(' ');
   }
+
   if (event.name === 'aborted-input') return adviseOnAbortedInput(judgement, run);
-  if (
-    wrongRecords.length > 0 ||
-    (lostRecords.length > 1 && lostRecords.length === duplicates.length)
-  ) {
+
+  // A wrong value that equals another expected one shows as a loss and a duplicate.
+  const hasReplacedValues = lostRecords.length > 1 && lostRecords.length === duplicates.length;
+  if (wrongRecords.length > 0 || hasReplacedValues) {
     return adviseOnWrongRecords(event, judgement, run);
   }
   if (lostRecords.length > 0) return adviseOnLostRecords(event, run);
+
   if (duplicates.length === 0 || judgement.order.length > 0) {
     return (
       'Write the records of a key one after the other, and let only one request be in flight unless the producer is idempotent. ' +
       `If their order does not matter, pass --ignore-order ${judgement.order[0]?.topic}.`
     );
   }
+
   if (duplicates.some(isRow)) {
     return 'Give each row or request the id of its record, and let the receiver skip ids that it knows.';
   }
@@ -85,9 +90,11 @@ function adviseOnAbortedInput({ wrong: wrongRecords }: Judgement, run: RunResult
       'If aborted records do no harm, it is enough to skip markers: their key is the bytes 0 0 0 0 or 0 0 0 1, and their value has 6 bytes.'
     );
   }
+
   if (hasSent(run, 'ShareFetch')) {
     return 'The share group needs the config share.isolation.level=read_committed.';
   }
+
   const fetches = run.requests.filter(
     ({ api, topics }) => api === 'Fetch' && topics.some((topic) => run.partitions.has(topic)),
   );
@@ -101,21 +108,22 @@ export function describePersistentErrors({ requests }: RunResult): string[] {
   const failedRequests = findPersistentlyFailingRequests(requests);
   const [firstFailure] = failedRequests;
   if (firstFailure?.error === undefined) return [];
+
   const { api, topics, error } = firstFailure;
-  return [
-    `The last ${failedRequests.length} ${api} requests${topics.length === 0 ? '' : ` for ${topics.join(', ')}`} got ${error}.`,
-  ];
+  const topicsText = topics.length === 0 ? '' : ` for ${topics.join(', ')}`;
+  return [`The last ${failedRequests.length} ${api} requests${topicsText} got ${error}.`];
 }
 
 /** A partition without input cannot be behind. */
 export function adviseOnOffByOneCommit({ stuckAt, partitions }: RunResult): string[] {
   const lags = [...(stuckAt?.values() ?? [])].filter((lag) => lag > 0);
   const inputPartitionCount = [...partitions.values()].reduce((sum, count) => sum + count, 0);
-  return lags.length >= Math.max(1, inputPartitionCount) && lags.every((lag) => lag === 1)
-    ? [
-        'Each partition stays exactly one record behind. Probably the offset of the processed record is committed: commit offset + 1.',
-      ]
-    : [];
+  const isEachPartitionBehind = lags.length >= Math.max(1, inputPartitionCount);
+  if (!isEachPartitionBehind || lags.some((lag) => lag !== 1)) return [];
+
+  return [
+    'Each partition stays exactly one record behind. Probably the offset of the processed record is committed: commit offset + 1.',
+  ];
 }
 
 const SWITCH_CLIENT_ADVICE =
@@ -141,12 +149,14 @@ function adviseOnHalt(
     return 'Each new process ends, too. What it printed probably names the cause.';
   }
   if (name === 'more-partitions') return adviseOnNewPartition(run);
+
   const hits = run.struck.flatMap(({ hit }) => findHitRequest(run.requests, hit) ?? []);
   const isDisconnected =
     stopSignal === undefined && hits.some(({ durationMs }) => durationMs === undefined);
   if (!isDisconnected || findPersistentlyFailingRequests(run.requests).length > 0) {
     return STALLED_PROCESS_ADVICE;
   }
+
   return (
     `${STALLED_PROCESS_ADVICE} If a call hangs without an error, the client has not recovered from losing its only broker: ` +
     'try metadata.recovery.strategy=none if it has this setting, or end the process when it makes no progress.'
@@ -161,23 +171,19 @@ const adviseOnNewPartition = (run: RunResult): string =>
 function adviseOnLostRecords({ name, hasUnreadableRecord }: ProofEvent, run: RunResult): string {
   const hasProcessEnded = name === 'killed' || name === 'deployed' || run.exits.length > 0;
   const hasCommits = run.requests.some(({ api }) => COMMIT_APIS.includes(api));
-  const isProducer =
-    !run.requests.some(({ api }) => api === 'Fetch' || api === 'ShareFetch') &&
-    !hasCommits &&
-    !hasMembers(run);
-  if (
-    name === 'leader-dies' &&
-    run.requests.some((request) => (getProduceFields(request).acks ?? ACKS_ALL) !== ACKS_ALL)
-  ) {
-    return 'Produce with acks=all.';
-  }
+  const hasFetches = hasSent(run, 'Fetch') || hasSent(run, 'ShareFetch');
+  const isProducer = !hasFetches && !hasCommits && !hasMembers(run);
+
+  if (name === 'leader-dies' && hasWriteWithoutAcksAll(run)) return 'Produce with acks=all.';
   if (isProducer && hasProcessEnded) {
     return 'Mark a record as sent only after the broker has acknowledged it.';
   }
+
   if (name === 'more-partitions' && !hasProcessEnded) return adviseOnNewPartition(run);
   if (hasUnreadableRecord === true && !hasProcessEnded) {
     return 'Good records are missing: probably the error ended their whole batch. Catch it for each record.';
   }
+
   if (hasProcessEnded && !hasCommits) {
     return 'Commit offsets in a group (group.id), so that a new process continues where the last one ended.';
   }
@@ -187,6 +193,7 @@ function adviseOnLostRecords({ name, hasUnreadableRecord }: ProofEvent, run: Run
       'Wait for the write or the row first.'
     );
   }
+
   if (name === 'second-instance' || name === 'session-ends') {
     return 'Probably records in memory were dropped when their partition was revoked. Write them before the commit.';
   }
@@ -204,25 +211,28 @@ function adviseOnWrongRecords(
   const addedRecords = wrongRecords.flatMap(({ expected, found: actual }) =>
     expected === undefined ? [actual] : [],
   );
-  if (
-    countTopicRecords(addedRecords) > 0 &&
-    countTopicRecords(addedRecords) + countTopicRecords(duplicates) ===
-      countTopicRecords(run.outputs)
-  ) {
+
+  const addedCount = countTopicRecords(addedRecords);
+  const hasOnlyUnexpectedRecords =
+    addedCount > 0 && addedCount + countTopicRecords(duplicates) === countTopicRecords(run.outputs);
+  if (hasOnlyUnexpectedRecords) {
     return (
       `Good input has led to records in ${topic}. Probably a record that came again was taken for an error: treat it as done. ` +
       `If these records do no harm, pass --compare ${topic}=none.`
     );
   }
+
   if (name === 'record-twice') {
     return 'Remember the ids of processed records, and skip those that come again. If producers never repeat a record, pass --without record-twice.';
   }
-  if (
-    [...findReadBackTopics(run)].some((readBackTopic) => run.compacted.has(readBackTopic)) &&
-    !hasSent(run, 'EndTxn')
-  ) {
+
+  const keepsStateInTopic = [...findReadBackTopics(run)].some((readBackTopic) =>
+    run.compacted.has(readBackTopic),
+  );
+  if (keepsStateInTopic && !hasSent(run, 'EndTxn')) {
     return 'Probably a record was counted twice. Write state, results and offsets in one transaction (processing.guarantee=exactly_once_v2 in Kafka Streams).';
   }
+
   return (
     'Probably a record was counted twice or not at all, or a result in memory was lost. ' +
     'Store results and offsets together, or skip records that were processed before.'
@@ -231,6 +241,9 @@ function adviseOnWrongRecords(
 
 const hasSent = ({ requests }: RunResult, name: string): boolean =>
   requests.some(({ api }) => api === name);
+
+const hasWriteWithoutAcksAll = ({ requests }: RunResult): boolean =>
+  requests.some((request) => (getProduceFields(request).acks ?? ACKS_ALL) !== ACKS_ALL);
 
 const hasMembers = ({ requests }: RunResult): boolean =>
   requests.some(({ api }) => GROUP_MEMBERSHIP_APIS.includes(api));

@@ -13,6 +13,7 @@ import { formatDefectCounts } from './verdict.ts';
 
 const MAX_LISTED_TOPICS = 5;
 const NAME_WIDTH = 17;
+const ROW_LABEL_WIDTH = 11;
 const MS_PER_SECOND = 1000;
 
 export interface ProofResult {
@@ -20,7 +21,7 @@ export interface ProofResult {
   readonly outcomes: readonly EventOutcome[];
   readonly totalMs: number;
   readonly seed: number;
-  /** Whether the user has accepted this fault. */
+  /** Whether the user has accepted this failure. */
   isKnownFailure(outcome: EventOutcome): boolean;
   /** The command that repeats only this event. */
   formatRerunCommand(event: string): string;
@@ -35,6 +36,7 @@ export function getProofExitCode({
   if (outcomes.some((outcome) => outcome.verdict === 'failed' && !isKnownFailure(outcome))) {
     return PROVE_EXIT_CODES.failed;
   }
+
   const isInconclusive =
     outcomes.some(({ verdict }) => verdict === 'not-judged') ||
     outcomes.every(({ verdict }) => verdict === 'missed');
@@ -50,62 +52,93 @@ export function formatProofReport({
   formatRerunCommand,
 }: ProofResult): string {
   const { expected, notes, inconclusiveReason } = baseline;
-  const filterByVerdict = (verdict: EventOutcome['verdict']): readonly EventOutcome[] =>
-    outcomes.filter((outcome) => outcome.verdict === verdict);
-  const formatEventNames = (selectedOutcomes: readonly EventOutcome[]): string =>
-    selectedOutcomes.map(({ event }) => event).join('  ');
-  const newFailures = filterByVerdict('failed').filter((outcome) => !isKnownFailure(outcome));
-  const events =
+  const eventCountText =
     inconclusiveReason === undefined ? `, ${formatCountWithNoun(outcomes.length, 'event')}` : '';
-  const lines = [
-    '',
-    `${summarizeRecordCounts(expected)}${events}, ${Math.round(totalMs / MS_PER_SECOND)} s`,
-    '',
-    ...(inconclusiveReason === undefined
-      ? [
-          ...formatRow('compared', describeComparedData(expected)),
-          ...formatRow('ignored', formatIgnoredFields(expected.varyingFields) || 'no field'),
-        ]
-      : []),
+  const totalSeconds = Math.round(totalMs / MS_PER_SECOND);
+  const heading = `${summarizeRecordCounts(expected)}${eventCountText}, ${totalSeconds} s`;
+
+  const lines = ['', heading, ''];
+  if (inconclusiveReason === undefined) {
+    lines.push(
+      ...formatRow('compared', describeComparedData(expected)),
+      ...formatRow('ignored', formatIgnoredFields(expected.varyingFields) || 'no field'),
+    );
+  }
+
+  lines.push(
     ...formatRow('strikes', summarizeStrikes(outcomes, seed)),
-    ...formatRow('survived', formatEventNames(filterByVerdict('survived'))),
-    ...filterByVerdict('twice').flatMap((outcome) =>
-      formatRow('twice', `${summarizeOutcome(outcome)}   fine for at-least-once`),
-    ),
-    ...formatRow(
-      'no effect',
-      formatEventNames(filterByVerdict('missed')),
-      'they cannot happen to this application',
-    ),
-    ...[...groupBy(filterByVerdict('not-judged'), ({ note }) => note)].flatMap(
-      ([note, selectedOutcomes]) =>
-        formatRow(
-          'not judged',
-          `${selectedOutcomes.length === outcomes.length ? 'all events' : formatEventNames(selectedOutcomes)}: ${note}`,
-        ),
-    ),
-    ...filterByVerdict('failed').flatMap((outcome) =>
-      formatRow(isKnownFailure(outcome) ? 'known' : 'FAILED', summarizeOutcome(outcome)),
-    ),
+    ...formatVerdictRows(outcomes, isKnownFailure),
     ...notes.flatMap((note) => formatRow('note', note)),
-    ...[
-      ...filterByVerdict('survived'),
-      ...filterByVerdict('twice'),
-      ...filterByVerdict('missed'),
-    ].flatMap(({ event, note }) =>
-      note === undefined ? [] : formatRow('note', `${event}: ${note}`),
-    ),
-    ...newFailures.flatMap((outcome) => [
+    ...formatEventNoteRows(outcomes),
+  );
+
+  for (const outcome of filterByVerdict(outcomes, 'failed')) {
+    if (isKnownFailure(outcome)) continue;
+    lines.push(
       '',
       ...formatOutcomeDetails(outcome),
       `  Again: ${formatRerunCommand(outcome.event)}`,
-    ]),
-  ];
+    );
+  }
+
   return `${lines.join('\n')}\n`;
 }
 
-const formatRow = (name: string, text: string, remark?: string): string[] =>
-  text === '' ? [] : [`  ${name.padEnd(11)}${text}${remark === undefined ? '' : `   ${remark}`}`];
+const filterByVerdict = (
+  outcomes: readonly EventOutcome[],
+  verdict: EventOutcome['verdict'],
+): readonly EventOutcome[] => outcomes.filter((outcome) => outcome.verdict === verdict);
+
+const formatEventNames = (outcomes: readonly EventOutcome[]): string =>
+  outcomes.map(({ event }) => event).join('  ');
+
+function formatVerdictRows(
+  outcomes: readonly EventOutcome[],
+  isKnownFailure: ProofResult['isKnownFailure'],
+): string[] {
+  const survivedNames = formatEventNames(filterByVerdict(outcomes, 'survived'));
+  const missedNames = formatEventNames(filterByVerdict(outcomes, 'missed'));
+  const duplicateRows = filterByVerdict(outcomes, 'twice').flatMap((outcome) =>
+    formatRow('twice', `${summarizeOutcome(outcome)}   fine for at-least-once`),
+  );
+  const failureRows = filterByVerdict(outcomes, 'failed').flatMap((outcome) =>
+    formatRow(isKnownFailure(outcome) ? 'known' : 'FAILED', summarizeOutcome(outcome)),
+  );
+
+  return [
+    ...formatRow('survived', survivedNames),
+    ...duplicateRows,
+    ...formatRow('no effect', missedNames, 'they cannot happen to this application'),
+    ...formatNotJudgedRows(outcomes),
+    ...failureRows,
+  ];
+}
+
+/** Events that are not judged for the same reason share a row. */
+function formatNotJudgedRows(outcomes: readonly EventOutcome[]): string[] {
+  const outcomesByNote = groupBy(filterByVerdict(outcomes, 'not-judged'), ({ note }) => note);
+  return [...outcomesByNote].flatMap(([note, outcomesWithNote]) => {
+    const coversAllEvents = outcomesWithNote.length === outcomes.length;
+    const eventNames = coversAllEvents ? 'all events' : formatEventNames(outcomesWithNote);
+    return formatRow('not judged', `${eventNames}: ${note}`);
+  });
+}
+
+function formatEventNoteRows(outcomes: readonly EventOutcome[]): string[] {
+  const harmlessVerdicts = ['survived', 'twice', 'missed'] as const;
+  return harmlessVerdicts
+    .flatMap((verdict) => filterByVerdict(outcomes, verdict))
+    .flatMap(({ event, note }) =>
+      note === undefined ? [] : formatRow('note', `${event}: ${note}`),
+    );
+}
+
+function formatRow(label: string, text: string, remark?: string): string[] {
+  if (text === '') return [];
+
+  const remarkSuffix = remark === undefined ? '' : `   ${remark}`;
+  return [`  ${label.padEnd(ROW_LABEL_WIDTH)}${text}${remarkSuffix}`];
+}
 
 /** Only the strikes of events with a verdict count. */
 function summarizeStrikes(outcomes: readonly EventOutcome[], seed: number): string {
@@ -113,6 +146,7 @@ function summarizeStrikes(outcomes: readonly EventOutcome[], seed: number): stri
   const hitCount = judgedOutcomes.reduce((sum, { strikes }) => sum + strikes.hit, 0);
   const writeHitCount = judgedOutcomes.reduce((sum, { writesHit = 0 }) => sum + writesHit, 0);
   if (hitCount === 0) return '';
+
   const findingsText = judgedOutcomes.some(({ verdict }) => verdict === 'failed')
     ? 'faults'
     : 'no fault';
@@ -127,6 +161,7 @@ function summarizeRecordCounts({ inputCountByTopic, outputCountByTopic }: Expect
   const topics = [...outputCountByTopic].filter(([topic]) => topic !== CHECK_ROWS_TOPIC);
   const records = topics.reduce((sum, [, count]) => sum + count, 0);
   const names = topics.map(([topic]) => topic);
+
   const inputTexts = [...inputCountByTopic].map(
     ([topic, count]) => `${formatCountWithNoun(count, 'record')} from ${topic}`,
   );
@@ -141,8 +176,11 @@ function summarizeRecordCounts({ inputCountByTopic, outputCountByTopic }: Expect
 }
 
 /** One line while the proof runs. */
-export const formatProgressLine = (outcome: EventOutcome): string =>
-  `${(outcome.durationMs / MS_PER_SECOND).toFixed(1).padStart(5)} s  ${`${outcome.strikes.hit}/${outcome.strikes.tried}`.padStart(5)} strikes  ${summarizeOutcome(outcome)}`;
+export function formatProgressLine(outcome: EventOutcome): string {
+  const seconds = (outcome.durationMs / MS_PER_SECOND).toFixed(1);
+  const hitRatio = `${outcome.strikes.hit}/${outcome.strikes.tried}`;
+  return `${seconds.padStart(5)} s  ${hitRatio.padStart(5)} strikes  ${summarizeOutcome(outcome)}`;
+}
 
 /** The event and what it has cost. */
 const summarizeOutcome = (outcome: EventOutcome): string =>
@@ -161,11 +199,13 @@ export function describeOutcomeImpact({
   }
   if (verdict === 'missed') return 'no effect';
   if (verdict === 'not-judged') return 'not judged';
+
   const uncommittedCount = sumLag({ lagByPartition: remainingLag ?? new Map() });
   const uncommittedText =
     uncommittedCount > 0
       ? `, ${formatCountWithNoun(uncommittedCount, 'input record')} not committed`
       : '';
+
   const impacts = [
     ...(haltReason === undefined ? [] : [`${haltReason}${uncommittedText}`]),
     ...formatDefectCounts(defects),
@@ -186,9 +226,11 @@ export function formatOutcomeDetails(outcome: EventOutcome): string[] {
     stuck: remainingLag,
     remedy,
   } = outcome;
+
   const remainingLagText = formatLaggingPartitions(remainingLag);
   const expectedRecord = wrongRecords[0]?.expected;
   const actualRecords = wrongRecords.map((mismatch) => mismatch.found);
+
   return [
     `${event}: ${description}.`,
     ...evidence.map((text) => `  ${text}`),
@@ -205,22 +247,24 @@ export function formatOutcomeDetails(outcome: EventOutcome): string[] {
 }
 
 function formatExitDetails({ exits, outputLines, halt: haltReason }: EventOutcome): string[] {
-  const heading =
-    haltReason === 'stuck' ? 'The last lines of the stuck application:' : 'It printed:';
-  const sentences = [
-    ...(exits.length === 0
-      ? []
-      : [`The application ended with exit code ${exits.join(', then ')}.`]),
-    ...(outputLines.length === 0 ? [] : [heading]),
-  ];
-  return sentences.length === 0
-    ? []
-    : [`  ${sentences.join(' ')}`, ...outputLines.map((text) => `    ${truncateLine(text)}`)];
+  const sentences: string[] = [];
+  if (exits.length > 0) {
+    sentences.push(`The application ended with exit code ${exits.join(', then ')}.`);
+  }
+  if (outputLines.length > 0) {
+    sentences.push(
+      haltReason === 'stuck' ? 'The last lines of the stuck application:' : 'It printed:',
+    );
+  }
+  if (sentences.length === 0) return [];
+
+  return [`  ${sentences.join(' ')}`, ...outputLines.map((text) => `    ${truncateLine(text)}`)];
 }
 
 function formatSampleRecord(name: string, records: readonly OutputRecord[]): string[] {
   const [firstRecord] = records;
   if (firstRecord === undefined) return [];
+
   const moreSuffix = records.length > 1 ? ` and ${records.length - 1} more` : '';
   const location =
     firstRecord.topic === CHECK_ROWS_TOPIC
@@ -229,9 +273,9 @@ function formatSampleRecord(name: string, records: readonly OutputRecord[]): str
   const markerNote = isAbortMarker(firstRecord)
     ? ' (the bytes of a marker that aborts a transaction)'
     : '';
-  return [
-    `  ${name}: ${truncateLine(`${location} ${firstRecord.value ?? 'null'}`)}${markerNote}${moreSuffix}`,
-  ];
+
+  const recordText = truncateLine(`${location} ${firstRecord.value ?? 'null'}`);
+  return [`  ${name}: ${recordText}${markerNote}${moreSuffix}`];
 }
 
 const MAX_LINE_LENGTH = 200;

@@ -68,12 +68,12 @@ export function parseCommitRequest({
   const offsets = topics.flatMap(({ name, partitions = [] }, index) =>
     partitions.map(({ partitionIndex: partition, committedOffset, acknowledgementBatches }) => {
       const topic = name || (names[index] ?? '');
-      return [
-        toPartitionKey({ topic, partition }),
-        committedOffset ?? (acknowledgementBatches?.at(-1)?.lastOffset ?? -1) + 1,
-      ] as const;
+      const lastAcknowledgedOffset = acknowledgementBatches?.at(-1)?.lastOffset ?? -1;
+      const offset = committedOffset ?? lastAcknowledgedOffset + 1;
+      return [toPartitionKey({ topic, partition }), offset] as const;
     }),
   );
+
   return { groupId, memberId, offsets: new Map(offsets) };
 }
 
@@ -93,6 +93,7 @@ export function createAdvancingCommitFilter(): (request: ObservedRequest) => boo
   const highestOffsetByKey = new Map<string, number>();
   return (request) => {
     if (!COMMIT_APIS.includes(request.api)) return false;
+
     const { groupId, offsets } = parseCommitRequest(request);
     let isHigher = false;
     for (const [partitionName, offset] of offsets) {
@@ -101,6 +102,7 @@ export function createAdvancingCommitFilter(): (request: ObservedRequest) => boo
       highestOffsetByKey.set(key, offset);
       isHigher = true;
     }
+
     return isHigher;
   };
 }
@@ -114,19 +116,25 @@ const MIN_REPEATED_ERRORS = 3;
 export function findPersistentlyFailingRequests(
   requests: readonly ObservedRequest[],
 ): readonly ObservedRequest[] {
+  const lastCommitIndex = requests.map(createAdvancingCommitFilter()).lastIndexOf(true);
   const completedRequests = requests
-    .slice(requests.map(createAdvancingCommitFilter()).lastIndexOf(true) + 1)
+    .slice(lastCommitIndex + 1)
     .filter(({ error }) => error !== undefined);
-  const [longestSeries = []] = [
-    ...groupBy(completedRequests, ({ api, topics }) => `${api} ${topics.join()}`).values(),
-  ]
-    .map((similarRequests) =>
-      similarRequests.slice(
-        similarRequests.findLastIndex(
-          ({ error }) => error === 'NONE' || error !== similarRequests.at(-1)?.error,
-        ) + 1,
-      ),
-    )
-    .sort((a, b) => b.length - a.length);
+
+  const requestsByApiAndTopics = groupBy(
+    completedRequests,
+    ({ api, topics }) => `${api} ${topics.join()}`,
+  );
+  const failureSeries = [...requestsByApiAndTopics.values()].map(takeTrailingFailures);
+  const [longestSeries = []] = failureSeries.sort((a, b) => b.length - a.length);
   return longestSeries.length < MIN_REPEATED_ERRORS ? [] : longestSeries;
+}
+
+/** Returns the requests at the end that have all failed with the same error. */
+function takeTrailingFailures(requests: readonly ObservedRequest[]): readonly ObservedRequest[] {
+  const lastError = requests.at(-1)?.error;
+  const lastOtherIndex = requests.findLastIndex(
+    ({ error }) => error === 'NONE' || error !== lastError,
+  );
+  return requests.slice(lastOtherIndex + 1);
 }

@@ -42,12 +42,15 @@ export class Results {
   async poll(): Promise<boolean> {
     const { clock, settleTimeMs } = this.#setup;
     if (clock.monotonic() - this.#lastPollMs < settleTimeMs) return false;
+
     const outputs = await this.#trial.readOutputs();
     const rows = await this.#trial.tryReadRows();
     this.#lastPollMs = clock.monotonic();
+
     const fingerprint = JSON.stringify([outputs.length, rows?.after.toSorted()]);
     if (fingerprint !== this.#lastFingerprint) this.#lastChangeMs = this.#lastPollMs;
     this.#lastFingerprint = fingerprint;
+
     this.isComplete = this.#baselineStats?.isComplete(outputs, rows) === true;
     const count = outputs.length + (rows?.after.length ?? 0);
     this.isExcessive =

@@ -1,6 +1,6 @@
 /**
- * Finds risks in the requests of a run without an event. They are no faults, because an application
- * may allow for them.
+ * Finds risks in the requests of a run without an event. They are no failures, because an
+ * application may allow for them.
  */
 import { parseCommitRequest, type ObservedRequest, getProduceFields } from './requests.ts';
 import type { TopicNameNormalizer } from './topic-names.ts';
@@ -12,6 +12,7 @@ export function findRisks(
 ): string[] {
   const listTopics = (selectedRequests: readonly ObservedRequest[]): string[] =>
     [...new Set(selectedRequests.flatMap(({ topics }) => topics.map(normalizeTopicName)))].sort();
+
   const writes = requests.filter(({ api }) => api === 'Produce');
   const idempotentClientIds = new Set(
     requests.filter(({ api }) => api === 'InitProducerId').map(({ clientId }) => clientId),
@@ -23,6 +24,7 @@ export function findRisks(
     (request) =>
       getProduceFields(request).acks === ACKS_ALL && !idempotentClientIds.has(request.clientId),
   );
+
   const risks = [
     ...formatRisk(
       listTopics(writesWithoutAcksAll),
@@ -33,6 +35,7 @@ export function findRisks(
       'written without enable.idempotence. If an answer is lost, records may be there twice',
     ),
   ];
+
   // Tests write their own input, often after the application has committed, and may read partitions
   // by hand.
   if (isTest) return risks;
@@ -61,11 +64,13 @@ function findWritesAfterLastCommit(
 ): readonly ObservedRequest[] {
   const committedOffsetByKey = new Map<string, number>();
   let writesSinceCommit: ObservedRequest[] = [];
+
   for (const request of requests) {
     if (request.api === 'Produce' && (getProduceFields(request).transactionalId ?? null) === null) {
       writesSinceCommit.push(request);
     }
     if (request.api !== 'OffsetCommit' || request.error !== 'NONE') continue;
+
     const { groupId, offsets } = parseCommitRequest(request);
     for (const [partitionName, offset] of offsets) {
       const key = JSON.stringify([groupId, partitionName]);
@@ -74,12 +79,12 @@ function findWritesAfterLastCommit(
       writesSinceCommit = [];
     }
   }
+
   return committedOffsetByKey.size === 0 ? [] : writesSinceCommit;
 }
 
 function findGroupsWithoutMembers(requests: readonly ObservedRequest[]): string[] {
   const commits = requests.filter(({ api }) => api === 'OffsetCommit').map(parseCommitRequest);
-  return [
-    ...new Set(commits.filter(({ memberId }) => memberId === '').map(({ groupId }) => groupId)),
-  ].sort();
+  const groupIds = commits.filter(({ memberId }) => memberId === '').map(({ groupId }) => groupId);
+  return [...new Set(groupIds)].sort();
 }

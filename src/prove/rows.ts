@@ -16,6 +16,8 @@ const TABLE_BORDER_PATTERN = /^(?:[-+=|\s]*|\(\d+ rows?\))$/;
  * both numbers.
  */
 const COLUMN_NAME_PATTERN = /^(value\.)?(\d+)\/(\d+)/;
+/** A cell of CSV, in which a comma between quotes does not count. */
+const CSV_CELL_PATTERN = /(?:^|,)((?:"[^"]*"|[^,])*)/g;
 
 /** Returns the rows that are new or have changed during the run. */
 export const findChangedRows = (checkOutput: CheckRows | undefined): OutputRecord[] =>
@@ -33,6 +35,7 @@ export function parseRows(lines: readonly string[]): OutputRecord[] {
   } else {
     rows = Array.isArray(jsonDocument) ? jsonDocument : [jsonDocument];
   }
+
   return rows.map((row) => ({
     topic: CHECK_ROWS_TOPIC,
     key: null,
@@ -47,16 +50,14 @@ const parseRow = (line: string): unknown =>
 function splitColumns(line: string): string[] {
   const jsonStartIndex = line.indexOf('{');
   if (jsonStartIndex > 0 && tryParseJsonObjectOrArray(line.slice(jsonStartIndex)) !== undefined) {
-    return [
-      ...splitColumns(line.slice(0, jsonStartIndex).replace(/[\s|,]+$/, '')),
-      line.slice(jsonStartIndex),
-    ];
+    const leadingText = line.slice(0, jsonStartIndex).replace(/[\s|,]+$/, '');
+    return [...splitColumns(leadingText), line.slice(jsonStartIndex)];
   }
+
   const separator = ['\t', '|'].find((candidate) => line.includes(candidate));
   if (separator !== undefined) return line.split(separator).map((cell) => cell.trim());
-  const cells = [...line.matchAll(/(?:^|,)((?:"[^"]*"|[^,])*)/g)].map(([, cell = '']) =>
-    cell.trim(),
-  );
+
+  const cells = [...line.matchAll(CSV_CELL_PATTERN)].map(([, cell = '']) => cell.trim());
   // A single comma is more likely part of a line of a log than of CSV.
   return cells.length > 2 ? cells : line.split(/[\s,]+/);
 }
@@ -69,21 +70,17 @@ function withColumnNames(row: unknown): unknown {
 
 /** Writes the columns of a row as people know them. Other records stay as they are. */
 export function toReadableRecord(record: OutputRecord): OutputRecord {
-  const fields = Object.entries(
-    record.topic === CHECK_ROWS_TOPIC ? (tryParseJsonObjectOrArray(record.value ?? '') ?? {}) : {},
-  );
-  if (fields.length === 0 || !fields.every(([name]) => COLUMN_NAME_PATTERN.test(name))) {
-    return record;
-  }
+  if (record.topic !== CHECK_ROWS_TOPIC) return record;
+
+  const fields = Object.entries(tryParseJsonObjectOrArray(record.value ?? '') ?? {});
+  const hasColumns = fields.length > 0 && fields.every(([name]) => COLUMN_NAME_PATTERN.test(name));
+  if (!hasColumns) return record;
+
   const cells = fields
     .sort(([a], [b]) => Number.parseInt(a, 10) - Number.parseInt(b, 10))
     .map(([, cell]): unknown => cell);
-  return {
-    ...record,
-    value: cells
-      .map((cell) => (typeof cell === 'string' ? cell : JSON.stringify(cell)))
-      .join(' | '),
-  };
+  const cellTexts = cells.map((cell) => (typeof cell === 'string' ? cell : JSON.stringify(cell)));
+  return { ...record, value: cellTexts.join(' | ') };
 }
 
 /** The path as `--ignore` takes it: `value.2` for the second column of any table. */

@@ -99,6 +99,7 @@ export async function collectRunResult(
   trial.captureRaces();
   const outputs = await trial.readOutputs();
   const requests = traffic.requests;
+
   return {
     outputs,
     outputsBefore: trial.initialOutputCount,
@@ -140,21 +141,14 @@ export function computeBaselineStats(
   const maxOverRuns = (getValue: (run: RunResult) => number): number =>
     Math.max(...runs.map(getValue));
   const allRequests = runs.flatMap(({ requests }) => requests);
+
   return {
     kind: classifyApplication(runs),
     requestCountByApi: mergeMinCounts(runs.map(({ requests }) => countRequestsByApi(requests))),
     usesAcksAll: allRequests.some(isAcksAllProduce),
     hasMembers: allRequests.some(({ api }) => GROUP_MEMBERSHIP_APIS.includes(api)),
-    hasState: runs.some((run) =>
-      [...findReadBackTopics(run)].some(
-        (topic) => run.compacted.has(topic) || topic.endsWith('-repartition'),
-      ),
-    ),
-    compactedInputs: runs
-      .slice(0, 1)
-      .flatMap(({ compacted, partitions }) =>
-        [...partitions.keys()].filter((topic) => compacted.has(topic)),
-      ),
+    hasState: runs.some(keepsStateInTopics),
+    compactedInputs: runs[0] === undefined ? [] : listCompactedInputs(runs[0]),
     subscriptions: runs[0]?.readers ?? [],
     hasInitialRows: runs.some(({ rows }) => (rows?.before.length ?? 0) > 0),
     resultCount: maxOverRuns(({ outputs, rows }) => outputs.length + (rows?.after.length ?? 0)),
@@ -164,6 +158,14 @@ export function computeBaselineStats(
     isComplete,
   };
 }
+
+const keepsStateInTopics = (run: RunResult): boolean =>
+  [...findReadBackTopics(run)].some(
+    (topic) => run.compacted.has(topic) || topic.endsWith('-repartition'),
+  );
+
+const listCompactedInputs = (run: RunResult): string[] =>
+  [...run.partitions.keys()].filter((topic) => run.compacted.has(topic));
 
 function classifyApplication(runs: readonly RunResult[]): ApplicationKind {
   const isTest = runs.some((run) => run.isTest);
@@ -191,36 +193,37 @@ function mergeMinCounts(
 }
 
 /**
- * The first run gets its second portion right after a commit, when the application is warm. Timers
+ * The first run gets its second chunk right after a commit, when the application is warm. Timers
  * take whole seconds.
  */
 function measureCommitTiming(
   run: RunResult | undefined,
 ): Pick<BaselineStats, 'commitIntervalMs' | 'timePerRecordMs'> {
-  const [firstChunk, chunk = firstChunk, nextChunk] = run?.portions ?? [];
+  const [firstChunk, secondChunk, thirdChunk] = run?.portions ?? [];
+  const chunk = secondChunk ?? firstChunk;
   if (run === undefined || chunk === undefined) return { commitIntervalMs: 0, timePerRecordMs: 0 };
+
+  const chunkEndMs = thirdChunk?.timeMs ?? Infinity;
   const measureDelays = (requests: RunResult['requests']): number[] =>
-    requests.flatMap(({ timeMs }) =>
-      timeMs >= chunk.timeMs && timeMs < (nextChunk?.timeMs ?? Infinity)
-        ? [timeMs - chunk.timeMs]
-        : [],
-    );
-  const commitDelaysMs = measureDelays(run.requests.filter(createAdvancingCommitFilter()));
-  const [delayMs = 0] = commitDelaysMs;
-  const previousMs =
-    run.requests
-      .filter(createAdvancingCommitFilter())
-      .findLast(({ timeMs }) => timeMs < chunk.timeMs)?.timeMs ?? chunk.timeMs;
-  const intervalMs = chunk.timeMs + delayMs - previousMs;
+    requests
+      .filter(({ timeMs }) => timeMs >= chunk.timeMs && timeMs < chunkEndMs)
+      .map(({ timeMs }) => timeMs - chunk.timeMs);
+
+  const commits = run.requests.filter(createAdvancingCommitFilter());
+  const commitDelaysMs = measureDelays(commits);
+  const [firstDelayMs = 0] = commitDelaysMs;
+  const previousCommit = commits.findLast(({ timeMs }) => timeMs < chunk.timeMs);
+  const intervalMs = chunk.timeMs + firstDelayMs - (previousCommit?.timeMs ?? chunk.timeMs);
+  const commitsOnTimer = firstDelayMs > 0 && intervalMs > TIMED_COMMIT_THRESHOLD_MS;
+
+  // Without a commit, the last write shows when the work was done.
   const workMs =
     commitDelaysMs.at(-1) ??
     measureDelays(run.requests.filter(({ api }) => api === 'Produce')).at(-1) ??
     0;
+
   return {
-    commitIntervalMs:
-      delayMs > 0 && intervalMs > TIMED_COMMIT_THRESHOLD_MS
-        ? Math.round(intervalMs / MS_PER_SECOND) * MS_PER_SECOND
-        : 0,
+    commitIntervalMs: commitsOnTimer ? Math.round(intervalMs / MS_PER_SECOND) * MS_PER_SECOND : 0,
     timePerRecordMs: workMs / chunk.count,
   };
 }

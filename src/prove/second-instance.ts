@@ -15,7 +15,7 @@ const MAX_WRITE_HOLD_MS = 15_000;
 const LIVENESS_WAIT_MS = 1500;
 /** In multiples of `stuckTimeoutMs`. */
 const JOIN_TIMEOUT_FACTOR = 2;
-/** A right process may exit because of the rebalance. */
+/** Even a correct process may exit because of the rebalance. */
 const MAX_STARTS = 2;
 
 export async function startSecondInstance(trial: Trial, release: () => void): Promise<void> {
@@ -25,11 +25,12 @@ export async function startSecondInstance(trial: Trial, release: () => void): Pr
     await waitForSecondInstance(trial, secondInstance, initialMembers, release);
     release();
     if (secondInstance.status === undefined) break;
+
     // The group would wait for the session of a member that has gone.
-    if ((await trial.listGroupMembers()).length > initialMembers.length) {
-      await trial.expelAllMembers();
-    }
+    const members = await trial.listGroupMembers();
+    if (members.length > initialMembers.length) await trial.expelAllMembers();
   }
+
   trial.traffic.markActivity();
 }
 
@@ -43,21 +44,23 @@ async function waitForSecondInstance(
   const fetchersBefore = countFetchingConnections(trial);
   const startedMs = clock.monotonic();
   reportProgress('waiting until the second process gets partitions');
-  while (
-    secondInstance.status === undefined &&
-    clock.monotonic() - startedMs < JOIN_TIMEOUT_FACTOR * stuckTimeoutMs
-  ) {
+
+  const joinTimeoutMs = JOIN_TIMEOUT_FACTOR * stuckTimeoutMs;
+  while (secondInstance.status === undefined && clock.monotonic() - startedMs < joinTimeoutMs) {
     await trial.pause(POLL_INTERVAL_MS);
     const members = await trial.listGroupMembers();
     const hasJoined =
       initialMembers.length === 0
         ? countFetchingConnections(trial) > fetchersBefore
         : members.length > initialMembers.length;
+
     if (hasJoined || clock.monotonic() - startedMs > MAX_WRITE_HOLD_MS) release();
     if (!hasJoined) continue;
+
     secondInstance.step = isWorkShared(initialMembers, members) ? 'sharing' : 'joined';
     if (secondInstance.step === 'sharing') return trial.pause(LIVENESS_WAIT_MS);
   }
+
   secondInstance.printed = trial.secondInstanceOutput;
 }
 
@@ -80,6 +83,7 @@ function isWorkShared(
     ).length;
   const canSparePartition = ({ assignment }: GroupMemberDescription): boolean =>
     assignment.some(({ partitions }) => partitions.length > 1);
+
   return (
     countAssignedMembers(members) > countAssignedMembers(initialMembers) ||
     !initialMembers.some(canSparePartition)
@@ -90,16 +94,17 @@ export function verifySecondInstanceSharedWork({
   observed: { second: secondInstance },
 }: RunResult): true | string {
   if (secondInstance === undefined) return 'no second process was started';
+
   const { step, status, printed: outputTail = '' } = secondInstance;
   if (step === 'sharing' && status === undefined) return true;
+
   const missingStepText = step === 'joined' ? 'has got no partition' : 'has not joined the group';
   const problem = status === undefined ? missingStepText : `ended with exit code ${status}`;
   const lines = extractFailureLines(outputTail);
   const advice =
     'If each process needs its own port or directory, take them from BLUMFELD_INSTANCE_PORT and BLUMFELD_INSTANCE_DIR, ' +
     "as in sh -c 'PORT=$BLUMFELD_INSTANCE_PORT exec COMMAND'";
-  return [
-    `the second process ${problem}. ${advice}${lines.length === 0 ? '' : '. It printed:'}`,
-    ...lines,
-  ].join('\n    ');
+
+  const outputHeading = lines.length === 0 ? '' : '. It printed:';
+  return [`the second process ${problem}. ${advice}${outputHeading}`, ...lines].join('\n    ');
 }

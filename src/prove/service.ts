@@ -1,5 +1,5 @@
 /**
- * Runs a service once. It gets its input in portions, and each strike of the plan belongs to one of
+ * Runs a service once. It gets its input in chunks, and each strike of the plan belongs to one of
  * them.
  */
 import type { Fault } from '../lab/faults.ts';
@@ -43,8 +43,8 @@ const PARTIAL_READ_IDLE_TIMEOUT_MS = 30_000;
  */
 const STRIKE_TIME_BUDGET_FACTOR = 1 / 4;
 /**
- * The share of the input in the first portion. It is odd, so that the portion ends within a window
- * of regular input.
+ * The share of the input in the first chunk. It is not round, so that the chunk ends within a
+ * window of regular input.
  */
 const FIRST_CHUNK_FRACTION = 0.53;
 
@@ -59,6 +59,7 @@ export async function runService(
   const input = setup.input.map((record, index) =>
     record.key === null ? { ...record, partition: record.partition ?? index } : record,
   );
+
   const trial = await Trial.open(setup, name);
   try {
     await allowAnyTimestamps((topic) => trial.isInput(topic), trial.kafka);
@@ -67,18 +68,21 @@ export async function runService(
         baselineStats.subscriptions.filter(({ topic }) => trial.isInput(topic)),
       );
     }
+
     trial.start();
     await waitUntilReadingInput(trial, setup);
     for (const groupId of listShareGroupIds(trial.traffic.requests)) {
       await setShareGroupToEarliest(groupId, trial.kafka);
     }
     await trial.captureInitialState(baselineStats?.hasInitialRows);
+
     const startedMs = clock.monotonic();
     if (plan === undefined || baselineStats === undefined) {
       await produceBaselineInput(trial, setup, baselineStats, input);
     } else {
       await produceInputWithStrikes(trial, setup, baselineStats, plan, input);
     }
+
     const remainingLag = await waitUntilFinished(trial, setup, baselineStats);
     return await collectRunResult(trial, clock.monotonic() - startedMs, remainingLag);
   } finally {
@@ -87,7 +91,7 @@ export async function runService(
 }
 
 /**
- * The two runs differ in their portions, and in the partitions that come last. So results vary that
+ * The two runs differ in their chunks, and in the partitions that come last. So results vary that
  * depend on batches or on the order among partitions. Only the last topic is divided by partition,
  * because it may refer to the others.
  */
@@ -98,27 +102,29 @@ async function produceBaselineInput(
   input: readonly InputRecord[],
 ): Promise<void> {
   const isFirstRun = baselineStats === undefined;
+  const firstChunkSize = isFirstRun ? Math.floor(input.length * FIRST_CHUNK_FRACTION) : 0;
+  const remainingInput = input.slice(firstChunkSize);
+
+  const deferredParity = isFirstRun ? 1 : 0;
   const isDeferredBatch = ({ topic, partition }: InputBatch): boolean =>
-    topic === input.at(-1)?.topic && partition % 2 === Number(isFirstRun);
-  const remainingInput = input.slice(
-    isFirstRun ? Math.floor(input.length * FIRST_CHUNK_FRACTION) : 0,
-  );
+    topic === input.at(-1)?.topic && partition % 2 === deferredParity;
+
   const steps = [
-    () => trial.produceInput(input.slice(0, input.length - remainingInput.length)),
+    () => trial.produceInput(input.slice(0, firstChunkSize)),
     () => trial.produceInput(remainingInput, (batch) => !isDeferredBatch(batch)),
     () => trial.produceInput(remainingInput, isDeferredBatch),
   ];
+
   for (const [index, produceChunk] of steps.entries()) {
     const previousChunkCount = trial.inputChunks.length;
     await produceChunk();
+
     // The first run waits for two commits, to learn their interval.
-    if (trial.inputChunks.length > previousChunkCount && index < 2) {
-      await waitUntilCaughtUp(
-        trial,
-        setup,
-        baselineStats,
-        isFirstRun ? UNTIL_COMMITTED : undefined,
-      );
+    const waitCondition = isFirstRun ? UNTIL_COMMITTED : undefined;
+    const hasProduced = trial.inputChunks.length > previousChunkCount;
+    const isLastStep = index === steps.length - 1;
+    if (hasProduced && !isLastStep) {
+      await waitUntilCaughtUp(trial, setup, baselineStats, waitCondition);
     }
   }
 }
@@ -132,14 +138,18 @@ async function produceInputWithStrikes(
 ): Promise<void> {
   const { clock, stuckTimeoutMs } = setup;
   let remainingInput = input;
-  const takeUpTo = (fraction: number, minCount = 0): readonly InputRecord[] => {
-    const chunk = remainingInput.slice(
-      0,
-      Math.max(minCount, remainingInput.length - Math.floor(input.length * (1 - fraction))),
-    );
+  const takeRecords = (count: number): readonly InputRecord[] => {
+    const chunk = remainingInput.slice(0, count);
     remainingInput = remainingInput.slice(chunk.length);
     return chunk;
   };
+
+  /** Takes the records up to this fraction of the whole input. */
+  const takeUpTo = (fraction: number, minCount = 0): readonly InputRecord[] => {
+    const reservedCount = Math.floor(input.length * (1 - fraction));
+    return takeRecords(Math.max(minCount, remainingInput.length - reservedCount));
+  };
+
   const timer = new CommitTimer(trial, clock, baselineStats.commitIntervalMs);
   const startedMs = clock.monotonic();
   for (const [index, strike] of strikes.entries()) {
@@ -147,42 +157,35 @@ async function produceInputWithStrikes(
       setup.strikeCount === undefined &&
       clock.monotonic() - startedMs > STRIKE_TIME_BUDGET_FACTOR * stuckTimeoutMs;
     if (isOverTimeBudget && index >= listReachableStrikePoints(event, baselineStats).length) break;
+
     if (event.onBeforeInput === undefined) await trial.produceInput(takeUpTo(strike.from));
-    // Without a commit before its end, a process is followed by one that starts from the beginning,
-    // and misses nothing in memory.
-    const needsCommit =
-      index === 0 && event.stopSignal !== undefined && baselineStats.subscriptions.length > 0;
-    if (
-      trial.inputChunks.length > 0 &&
-      !(await waitUntilCaughtUp(
-        trial,
-        setup,
-        baselineStats,
-        needsCommit ? UNTIL_COMMITTED : undefined,
-      ))
-    ) {
-      break;
+    if (trial.inputChunks.length > 0) {
+      // If the first process ended before any commit, the next one would read all input again. That
+      // would hide the loss of state that was only in memory.
+      const needsCommit =
+        index === 0 && event.stopSignal !== undefined && baselineStats.subscriptions.length > 0;
+      const waitCondition = needsCommit ? UNTIL_COMMITTED : undefined;
+      const hasCaughtUp = await waitUntilCaughtUp(trial, setup, baselineStats, waitCondition);
+      if (!hasCaughtUp) break;
     }
-    // A short input, or a strike that took several portions, may leave too few records for the
-    // share of this one.
-    const computeChunkSize = (): number =>
-      Math.floor(
-        Math.min(
-          input.length * (strike.to - strike.from),
-          remainingInput.length / (strikes.length - index + 1),
-        ),
-      );
-    const recordsBefore = takeUpTo(strike.to, Math.max(1, computeChunkSize()));
-    // Each further portion takes a commit interval, and only a kill is sure to end the work at
-    // once.
+
+    // A short input, or a strike that took several chunks, may leave too few records for the share
+    // of this one.
+    const remainingStrikeCount = strikes.length - index;
+    const computeChunkSize = (): number => {
+      const plannedSize = input.length * (strike.to - strike.from);
+      const availableSize = remainingInput.length / (remainingStrikeCount + 1);
+      return Math.max(1, Math.floor(Math.min(plannedSize, availableSize)));
+    };
+    const recordsBefore = takeUpTo(strike.to, computeChunkSize());
+
+    // Each further chunk takes a commit interval, and only a kill is sure to end the work at once.
     const isKill = event.stopSignal === 'SIGKILL';
-    const takeNextChunk = (): readonly InputRecord[] =>
-      takeUpTo(
-        0,
-        isKill && remainingInput.length > strikes.length - index
-          ? Math.max(1, computeChunkSize())
-          : 0,
-      );
+    const takeNextChunk = (): readonly InputRecord[] => {
+      const canTakeMore = isKill && remainingInput.length > remainingStrikeCount;
+      return takeUpTo(0, canTakeMore ? computeChunkSize() : 0);
+    };
+
     trial.attemptedStrikeCount++;
     await event.onBeforeInput?.(trial, baselineStats, input);
     const strikeInput = { chunk: recordsBefore, takeNextChunk, timer };
@@ -194,6 +197,7 @@ async function produceInputWithStrikes(
       strikeInput,
       () => installStrikeFault(trial, event, strike, baselineStats),
     );
+
     const release = (): void => fault?.release();
     const strikeContext = {
       trial,
@@ -203,6 +207,7 @@ async function produceInputWithStrikes(
       recordsAfter: remainingInput,
       release,
     };
+
     // A record that stops a service before its first request has struck, too.
     if (isHit || event.onBeforeInput !== undefined) {
       trial.strikeHits.push({
@@ -212,31 +217,30 @@ async function produceInputWithStrikes(
         misplaced: isKill ? mistimingReason : undefined,
       });
     }
+
     if (isHit) await event.onStrike?.(strikeContext);
     fault?.remove();
     if (!isHit || event.onCaughtUp === undefined) continue;
+
     // Records that move to a new partition would overtake those that a slow service has not
     // processed yet.
-    await waitUntilCaughtUp(
-      trial,
-      setup,
-      baselineStats,
-      event.defaultStrikeCount === 1 ? UNTIL_COMMITTED : undefined,
-    );
+    const waitCondition = event.defaultStrikeCount === 1 ? UNTIL_COMMITTED : undefined;
+    await waitUntilCaughtUp(trial, setup, baselineStats, waitCondition);
     remainingInput = await event.onCaughtUp(strikeContext);
   }
+
   if (event.onCaughtUp === undefined) await waitUntilCaughtUp(trial, setup, baselineStats);
   await trial.produceInput(remainingInput);
 }
 
 interface StrikeInput {
   readonly chunk: readonly InputRecord[];
-  /** Takes another portion, which is empty if the later strikes need the rest. */
+  /** Takes another chunk, which is empty if the later strikes need the rest. */
   readonly takeNextChunk: () => readonly InputRecord[];
   readonly timer: CommitTimer;
 }
 
-/** Feeds the portion of a strike, and waits for its moment. */
+/** Produces the chunk of a strike, and waits for its moment. */
 async function produceUntilHit(
   trial: Trial,
   setup: ProofSetup,
@@ -255,26 +259,32 @@ async function produceUntilHit(
       isHit: await produceAndAwaitProcessing(trial, setup, baselineStats, chunk, randomFraction),
     };
   }
+
   if (strikePoint.apis.length === 0) {
     await trial.produceInput(chunk);
     // Nothing shows when a service that commits rarely has finished its work, so early moments are
     // more likely.
-    await trial.pause(timePerRecordMs * chunk.length * (0.05 + randomFraction ** 2 / 2));
-    return {
-      isHit: baselineStats.subscriptions.length === 0 || sumLag(await trial.measureLag()) > 0,
-    };
+    const workFraction = 0.05 + randomFraction ** 2 / 2;
+    await trial.pause(timePerRecordMs * chunk.length * workFraction);
+
+    if (baselineStats.subscriptions.length === 0) return { isHit: true };
+    const lag = await trial.measureLag();
+    return { isHit: sumLag(lag) > 0 };
   }
+
   const remainingRecords = [...chunk];
-  // Rows cannot be held like writes.
+  // The broker cannot hold a write to a database, so the input has to arrive just before a commit.
   const isTimed =
     strikePoint.apis === COMMIT_APIS &&
     strikePoint.isAfterProcessing === true &&
     setup.check !== undefined &&
     commitIntervalMs > 0;
   if (isTimed && !timer.canPredictNextCommit && remainingRecords.length > 1) {
+    // One record causes a commit, which shows when the next one is due.
     await trial.produceInput(remainingRecords.splice(0, 1));
     await waitUntilCaughtUp(trial, setup, baselineStats, UNTIL_COMMITTED);
   }
+
   const fault = installFault();
   const isHit = (): boolean => fault?.hits[0] !== undefined;
   let mistimingReason: string | undefined;
@@ -288,6 +298,7 @@ async function produceUntilHit(
   } else {
     await trial.produceInput(remainingRecords);
   }
+
   await waitUntilCaughtUp(trial, setup, baselineStats, isHit);
   return { isHit: isHit(), fault, mistimingReason };
 }
@@ -306,18 +317,22 @@ async function produceAndAwaitProcessing(
   const getDeliveryTimeMs = trial.traffic.watchNextDelivery();
   const [batch] = await trial.produceInput(chunk);
   if (batch === undefined) return false;
+
   const deadlineMs = clock.monotonic() + STRIKE_TIME_BUDGET_FACTOR * stuckTimeoutMs;
   let deliveredMs = getDeliveryTimeMs();
-  for (; deliveredMs === undefined; deliveredMs = getDeliveryTimeMs()) {
+  while (deliveredMs === undefined) {
     if (trial.hasExhaustedRestarts || clock.monotonic() > deadlineMs) return false;
     await trial.pause(DELIVERY_POLL_INTERVAL_MS);
+    deliveredMs = getDeliveryTimeMs();
   }
+
   const maxDelayMs = Math.min(
     MAX_DELAY_AFTER_FETCH_MS,
     (timePerRecordMs * Math.max(1, batch.records.length - 1)) / 2,
   );
   const delayMs = (maxDelayMs * (1 + randomFraction)) / 2;
-  await trial.pause(Math.max(0, delayMs - Math.max(0, clock.now() - deliveredMs)));
+  const elapsedMs = Math.max(0, clock.now() - deliveredMs);
+  await trial.pause(Math.max(0, delayMs - elapsedMs));
   return true;
 }
 
@@ -327,25 +342,24 @@ async function waitUntilReadingInput(
   { clock, input, reportProgress }: ProofSetup,
 ): Promise<void> {
   const deadlineMs = clock.monotonic() + MAX_STARTUP_MS;
+  const inputTopics = [...new Set(input.map(({ topic }) => topic))];
+
   for (;;) {
     const idleMs = trial.traffic.getIdleMs();
-    const unreadPartitions = await trial.listUnreadPartitions([
-      ...new Set(input.map(({ topic }) => topic)),
-    ]);
+    const unreadPartitions = await trial.listUnreadPartitions(inputTopics);
     if (unreadPartitions.length === 0) return;
-    reportProgress(
-      `waiting until the application ${trial.traffic.isConnected ? `reads ${unreadPartitions[0]}` : 'connects'}`,
-    );
+
+    const awaitedStep = trial.traffic.isConnected ? `reads ${unreadPartitions[0]}` : 'connects';
+    reportProgress(`waiting until the application ${awaitedStep}`);
+
     const hasTimedOut =
       clock.monotonic() > deadlineMs ||
       idleMs > (trial.isReadingInput ? PARTIAL_READ_IDLE_TIMEOUT_MS : STARTUP_IDLE_TIMEOUT_MS);
     if (hasTimedOut || trial.hasExhaustedRestarts) {
-      throw new Error(
-        [explainUnreadInput(trial, unreadPartitions[0]), ...extractFailureLines(trial.output)].join(
-          '\n',
-        ),
-      );
+      const problem = explainUnreadInput(trial, unreadPartitions[0]);
+      throw new Error([problem, ...extractFailureLines(trial.output)].join('\n'));
     }
+
     await trial.pause(POLL_INTERVAL_MS);
   }
 }
@@ -361,5 +375,7 @@ function explainUnreadInput(
     fetchedPartitions.size === 0
       ? 'It has read no topic'
       : `It reads only ${[...fetchedPartitions].join(', ')}`;
-  return `the application ${problem} ${partitionName} of --input. ${requests.length === 0 ? NOT_CONNECTED_MESSAGE : readPartitionsText}`;
+
+  const detail = requests.length === 0 ? NOT_CONNECTED_MESSAGE : readPartitionsText;
+  return `the application ${problem} ${partitionName} of --input. ${detail}`;
 }

@@ -62,15 +62,14 @@ export function findReadBackTopics(
       .filter(({ api }) => !run.isTest && apis.includes(api))
       .flatMap(({ topics }) => topics),
   );
+
   // An application may delete the records that it has read back.
   const writtenTopics = run.requests
     .filter(({ api }) => api === 'Produce')
     .flatMap(({ topics }) => topics);
-  return new Set(
-    [...run.outputs.map(({ topic }) => topic), ...writtenTopics].filter((topic) =>
-      readTopics.has(topic),
-    ),
-  );
+
+  const outputTopics = run.outputs.map(({ topic }) => topic);
+  return new Set([...outputTopics, ...writtenTopics].filter((topic) => readTopics.has(topic)));
 }
 
 export function findIntermediateTopics(
@@ -83,6 +82,7 @@ export function findIntermediateTopics(
   const retryTopics = readBackTopics.filter(
     (topic) => RETRY_TOPIC_PATTERN.test(toKebabCase(topic)) || inputCountByTopic.has(topic),
   );
+
   const isPartial = (name: string): boolean =>
     run.outputs.filter(({ topic }) => topic === name).length <
     Math.min(...inputCountByTopic.values());

@@ -50,8 +50,8 @@ export function explainMistimedStrikes(strikeHits: readonly StrikeHit[]): string
     strikeHits.filter(({ misplaced }) => misplaced === undefined).map(({ strike }) => strike.place),
   );
   const mistimedHit = strikeHits.find(({ strike }) => !coveredPoints.has(strike.place));
-  return (
-    mistimedHit &&
-    `no strike came as planned ${mistimedHit.strike.place.description ?? 'at its place'}, because ${mistimedHit.misplaced}`
-  );
+  if (mistimedHit === undefined) return undefined;
+
+  const strikePointText = mistimedHit.strike.place.description ?? 'at its place';
+  return `no strike came as planned ${strikePointText}, because ${mistimedHit.misplaced}`;
 }

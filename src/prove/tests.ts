@@ -39,6 +39,7 @@ export async function runTests(
 ): Promise<RunResult> {
   const { clock } = setup;
   const trial = await Trial.open(setup, name);
+
   try {
     trial.isExpectedToExit = baselineStats?.kind !== 'relay';
     await trial.captureInitialState(baselineStats?.hasInitialRows);
@@ -46,8 +47,10 @@ export async function runTests(
       plan === undefined || baselineStats === undefined
         ? undefined
         : installStrikes(trial, setup, baselineStats, plan);
+
     const results = new Results(trial, setup, baselineStats);
     let startedMs = clock.monotonic();
+
     const detectEnd = async (): Promise<EndReason | undefined> => {
       const elapsedMs = clock.monotonic() - startedMs;
       if (baselineStats?.kind === 'relay') {
@@ -58,6 +61,7 @@ export async function runTests(
         ? detectFirstRunEnd(trial, setup, elapsedMs)
         : detectTestRunEnd(trial, setup, baselineStats, elapsedMs);
     };
+
     trial.start();
     let endReason: EndReason | undefined;
     while (endReason === undefined) {
@@ -67,30 +71,30 @@ export async function runTests(
           ? 'waiting until the command ends'
           : 'waiting until the application stops writing',
       );
-      if ((await strikeIfHit?.()) === true) startedMs = clock.monotonic();
+
+      const hasStruck = await strikeIfHit?.();
+      if (hasStruck === true) startedMs = clock.monotonic();
+
       // Whatever runs a job starts it again after an error. Only then does it show whether records
       // are lost.
-      if (
-        baselineStats?.kind === 'job' &&
-        !trial.isRunning &&
-        trial.exits.at(-1)?.status !== 0 &&
-        !trial.hasExhaustedRestarts
-      ) {
+      const hasJobFailed =
+        baselineStats?.kind === 'job' && !trial.isRunning && trial.exits.at(-1)?.status !== 0;
+      if (hasJobFailed && !trial.hasExhaustedRestarts) {
         await trial.startAgain();
         startedMs = clock.monotonic();
       }
+
       endReason = await detectEnd();
     }
+
     if (endReason === 'done') trial.isExpectedToExit = false;
-    const isProducer =
-      baselineStats?.kind === 'relay' ||
-      endReason === 'done' ||
-      ((endReason === 'exited' || baselineStats?.kind === 'job') && isJob(trial, setup));
-    const run = await collectRunResult(
-      trial,
-      clock.monotonic() - startedMs,
-      endReason === 'stuck' ? new Map() : undefined,
-    );
+    const isRelay = baselineStats?.kind === 'relay' || endReason === 'done';
+    const mayBeJob = endReason === 'exited' || baselineStats?.kind === 'job';
+    const isProducer = isRelay || (mayBeJob && isJob(trial, setup));
+
+    // A command without input has no lag, so an empty map marks it as stuck.
+    const remainingLag = endReason === 'stuck' ? new Map<string, number>() : undefined;
+    const run = await collectRunResult(trial, clock.monotonic() - startedMs, remainingLag);
     return { ...run, isProducer };
   } finally {
     await trial.close();
@@ -114,11 +118,13 @@ function installStrikes(
     ]),
   );
   trial.attemptedStrikeCount = strikes.length;
+
   return async () => {
     const count = pendingFaultByStrike.size;
     for (const [strike, fault] of pendingFaultByStrike) {
       const hit = fault?.hits[0];
       if (fault === undefined || hit === undefined) continue;
+
       pendingFaultByStrike.delete(strike);
       trial.strikeHits.push({ strike, timeMs: clock.now(), hit });
       await event.onStrike?.({
@@ -131,6 +137,7 @@ function installStrikes(
       });
       fault.remove();
     }
+
     return pendingFaultByStrike.size < count;
   };
 }
@@ -138,10 +145,9 @@ function installStrikes(
 /** Whether the command writes records, and nothing shows that it is a test or a consumer. */
 function mayBeProducer({ traffic, output }: Trial, { isTestCommand }: ProofSetup): boolean {
   if (isTestCommand || traffic.writeCount === 0) return false;
-  return (
-    !traffic.requests.some(({ api }) => GROUP_MEMBERSHIP_APIS.includes(api)) &&
-    !hasTestResults(output)
-  );
+
+  const isGroupMember = traffic.requests.some(({ api }) => GROUP_MEMBERSHIP_APIS.includes(api));
+  return !isGroupMember && !hasTestResults(output);
 }
 
 /** A command that reads what it wrote, and then ends, checks something. */
@@ -162,17 +168,17 @@ function detectFirstRunEnd(
   const { stuckTimeoutMs } = setup;
   const { traffic } = trial;
   const idleMs = traffic.getIdleMs();
+
   if (idleMs > PRODUCER_IDLE_FACTOR * stuckTimeoutMs && mayBeProducer(trial, setup)) return 'done';
   if (traffic.writeSpanMs > RUN_TIMEOUT_FACTOR * stuckTimeoutMs && mayBeProducer(trial, setup)) {
     throw createStillWritingError(elapsedMs);
   }
-  if (
-    trial.getSilentMs() >
-    (traffic.fetchedPartitions.size > 0 ? RUN_TIMEOUT_FACTOR : SILENT_STARTUP_TIMEOUT_FACTOR) *
-      stuckTimeoutMs
-  ) {
-    return 'stuck';
-  }
+
+  const silentMs = trial.getSilentMs();
+  const hasFetched = traffic.fetchedPartitions.size > 0;
+  const timeoutFactor = hasFetched ? RUN_TIMEOUT_FACTOR : SILENT_STARTUP_TIMEOUT_FACTOR;
+  if (silentMs > timeoutFactor * stuckTimeoutMs) return 'stuck';
+
   return idleMs > stuckTimeoutMs && hasTestResults(trial.output) ? 'stuck' : undefined;
 }
 
@@ -185,16 +191,15 @@ function detectTestRunEnd(
   const idleMs = trial.traffic.getIdleMs();
   if (elapsedMs < OVERDUE_DURATION_FACTOR * baselineStats.durationMs) return undefined;
   if (idleMs > setup.stuckTimeoutMs) return 'stuck';
-  if (
+
+  const hangsAfterFailure =
     idleMs > IDLE_TIMEOUT_AFTER_FAILURE_MS &&
     hasTestResults(trial.output) &&
-    !haveTestsPassed(trial.output)
-  ) {
-    return 'stuck';
-  }
-  if (elapsedMs < (RUN_TIMEOUT_FACTOR + 1) * computeStuckTimeoutMs(setup, baselineStats)) {
-    return undefined;
-  }
+    !haveTestsPassed(trial.output);
+  if (hangsAfterFailure) return 'stuck';
+
+  const runTimeoutMs = (RUN_TIMEOUT_FACTOR + 1) * computeStuckTimeoutMs(setup, baselineStats);
+  if (elapsedMs < runTimeoutMs) return undefined;
   throw new Error(
     `the command still works after ${formatWholeSeconds(elapsedMs)}; without an event it takes ${formatWholeSeconds(baselineStats.durationMs)}`,
   );
@@ -208,9 +213,11 @@ async function detectRelayEnd(
   elapsedMs: number,
 ): Promise<EndReason | undefined> {
   if (trial.hasExhaustedRestarts) return 'stuck';
+
   const { traffic } = trial;
   const idleMs = traffic.getIdleMs();
   const stuckTimeoutMs = computeStuckTimeoutMs(setup, baselineStats);
+
   // Missing records may still come: a relay may wait until the locks of the process before it have
   // expired.
   if (idleMs > stuckTimeoutMs) {
@@ -219,16 +226,16 @@ async function detectRelayEnd(
     }
     return 'done';
   }
+
   if (elapsedMs > (RUN_TIMEOUT_FACTOR + 1) * stuckTimeoutMs) {
     throw createStillWritingError(elapsedMs);
   }
-  if (
-    !traffic.isConnected ||
-    idleMs < Math.max(setup.settleTimeMs, 2 * baselineStats.longestPauseMs)
-  ) {
-    return undefined;
-  }
-  return (await results.poll()) && results.isComplete ? 'done' : undefined;
+
+  const minIdleMs = Math.max(setup.settleTimeMs, 2 * baselineStats.longestPauseMs);
+  if (!traffic.isConnected || idleMs < minIdleMs) return undefined;
+
+  const hasPolled = await results.poll();
+  return hasPolled && results.isComplete ? 'done' : undefined;
 }
 
 const createStillWritingError = (elapsedMs: number): Error =>

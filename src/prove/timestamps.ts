@@ -30,6 +30,7 @@ export function withTimestamps(input: readonly InputRecord[], nowMs: number): In
   const explicitTimestamps = input.map(getExplicitTimestamp);
   const index = explicitTimestamps.findIndex((timestamp) => timestamp !== undefined);
   const firstMs = explicitTimestamps[index];
+
   let nextMs =
     firstMs === undefined ? nowMs - (nowMs % MS_PER_MINUTE) : Math.max(0, firstMs - index);
   return input.map((record) => {
@@ -64,12 +65,14 @@ export async function allowAnyTimestamps(
       errorMessage,
     );
   };
+
   const buildUnlimitedConfigs = (prefix: string) =>
     TIMESTAMP_LIMIT_CONFIGS.map((limit) => [`${prefix}${limit}`, UNLIMITED] as const);
   const inputTopicConfigs = [
     ...buildUnlimitedConfigs(''),
     ['message.timestamp.type', 'CreateTime'] as const,
   ];
+
   const topics = (await fetchTopics(kafka)).filter(({ isInternal }) => !isInternal);
   await Promise.all([
     setConfigs(ConfigResourceType.BROKER, '', buildUnlimitedConfigs('log.')),

@@ -20,23 +20,28 @@ export function createTopicNameNormalizer(
     .flatMap((name) =>
       secondRunOnlyTopics.map((otherName) => ({
         name,
-        other: otherName,
-        length: getCommonPrefixLength(name, otherName),
+        otherName,
+        prefixLength: getCommonPrefixLength(name, otherName),
       })),
     )
-    .sort((a, b) => b.length - a.length);
+    .sort((a, b) => b.prefixLength - a.prefixLength);
+
   const pairedNames = new Set<string>();
   const prefixes: string[] = [];
-  for (const { name, other: otherName, length } of pairs) {
+  for (const { name, otherName, prefixLength } of pairs) {
     if (pairedNames.has(name) || pairedNames.has(otherName)) continue;
-    const prefix = trimToLastSeparator(name.slice(0, length));
+
+    const prefix = trimToLastSeparator(name.slice(0, prefixLength));
     if (prefix.length < MIN_PREFIX_LENGTH) break;
+
     pairedNames.add(name).add(otherName);
     prefixes.push(prefix);
   }
+
   prefixes.sort((a, b) => b.length - a.length);
   return (topic) => {
     if (firstRunTopics.has(topic) && secondRunTopics.has(topic)) return topic;
+
     const prefix = prefixes.find((candidate) => topic.startsWith(candidate));
     return prefix === undefined ? topic : `${prefix}*`;
   };

@@ -32,27 +32,25 @@ export function chooseTopicComparisons(
     (topic) => !context.readBackTopics.has(topic) && !mayBeDeadLetterTopic(topic),
   );
   const hasState = [...context.readBackTopics].some((topic) => context.compactedTopics.has(topic));
+
   const chooseComparison = (topic: string): TopicComparison => {
     const mode = context.comparisonModeByTopic.get(topic);
     if (mode !== undefined) return { mode, reason: 'of --compare' };
-    if (
-      context.retryTopics.includes(topic) ||
-      (context.readBackTopics.has(topic) && hasOtherResults)
-    ) {
+
+    const isIntermediate =
+      context.retryTopics.includes(topic) || (context.readBackTopics.has(topic) && hasOtherResults);
+    if (isIntermediate) {
       return {
         mode: 'none',
         reason: 'the application reads it back. Only what it makes of these records counts',
       };
     }
+
     if (context.compactedTopics.has(topic)) return { mode: 'last', reason: 'it is compacted' };
-    if (
-      hasUpdates(
-        firstByTopic.get(topic) ?? [],
-        secondByTopic.get(topic) ?? [],
-        context.inputCount,
-        hasState,
-      )
-    ) {
+
+    const firstTopicRecords = firstByTopic.get(topic) ?? [];
+    const secondTopicRecords = secondByTopic.get(topic) ?? [];
+    if (hasUpdates(firstTopicRecords, secondTopicRecords, context.inputCount, hasState)) {
       return {
         mode: 'last',
         reason: 'the earlier values differ between two runs without an event',
@@ -60,16 +58,14 @@ export function chooseTopicComparisons(
     }
     return { mode: 'all' };
   };
-  return new Map(
-    [
-      ...new Set([
-        ...firstByTopic.keys(),
-        ...secondByTopic.keys(),
-        ...context.readBackTopics,
-        ...context.comparisonModeByTopic.keys(),
-      ]),
-    ].map((topic) => [topic, chooseComparison(topic)]),
-  );
+
+  const topics = new Set([
+    ...firstByTopic.keys(),
+    ...secondByTopic.keys(),
+    ...context.readBackTopics,
+    ...context.comparisonModeByTopic.keys(),
+  ]);
+  return new Map([...topics].map((topic) => [topic, chooseComparison(topic)]));
 }
 
 /**
@@ -84,20 +80,22 @@ function hasUpdates(
 ): boolean {
   const firstLatestByKey = new Map(firstRecords.map((record) => [record.key, record]));
   const secondLatestByKey = new Map(secondRecords.map((record) => [record.key, record]));
-  if (
-    firstLatestByKey.has(null) ||
-    firstLatestByKey.size !== secondLatestByKey.size ||
-    [...firstLatestByKey.keys()].some((key) => !secondLatestByKey.has(key))
-  ) {
-    return false;
-  }
+  if (firstLatestByKey.has(null)) return false;
+
+  const hasSameKeys =
+    firstLatestByKey.size === secondLatestByKey.size &&
+    [...firstLatestByKey.keys()].every((key) => secondLatestByKey.has(key));
+  if (!hasSameKeys) return false;
+
   // A state store combines the updates between two commits, however many an input record causes.
   if (hasState && hasDifferentKeyCounts(firstRecords, secondRecords)) return true;
+
   // Another application that combines updates writes far fewer records than it reads. Otherwise, it
   // has lost some.
   if (firstRecords.length !== secondRecords.length) {
     return 2 * Math.min(firstRecords.length, secondRecords.length) <= inputCount;
   }
+
   const listVaryingPaths = (...runs: Parameters<typeof detectVaryingFields>): string[] =>
     [...detectVaryingFields(...runs).varyingFields.values()].flatMap((paths) => [...paths]);
   const latestVaryingPaths = listVaryingPaths(
@@ -127,6 +125,7 @@ export function selectComparedRecords(
 ): OutputRecord[] {
   const toGroupKey = ({ topic, key }: OutputRecord): string => JSON.stringify([topic, key]);
   const lastIndexByKey = new Map(records.map((record, index) => [toGroupKey(record), index]));
+
   return records.filter((record, index) => {
     const mode = comparisons.get(record.topic)?.mode ?? 'all';
     return mode === 'all' || (mode === 'last' && lastIndexByKey.get(toGroupKey(record)) === index);

@@ -45,6 +45,7 @@ const isFetch = ({ api }: RecordedRequest): boolean => api === 'Fetch' || api ==
 function hasDeliveredRecords({ response, responseBytes }: RecordedRequest): boolean {
   // A large response is not kept.
   if (response === undefined) return responseBytes > 0;
+
   const { responses = [] } = response as FetchResponse;
   return responses.some(({ partitions }) =>
     partitions.some(({ records }) => (records?.sizeInBytes ?? 0) > 0),
@@ -122,6 +123,7 @@ export class TrafficMonitor {
     this.processNewRequests();
     const isSame = (request: RecordedRequest): boolean =>
       request.clientId === clientId && request.correlationId === correlationId;
+
     // A new process repeats the correlation ids of a killed one, whose last commit may never be
     // answered.
     return this.commits
@@ -137,6 +139,7 @@ export class TrafficMonitor {
     const completedRequests = new Set(
       this.requests.filter(({ durationMs }) => durationMs !== undefined),
     );
+
     return () => {
       const fetch = this.requests.find(
         (request) =>
@@ -150,10 +153,12 @@ export class TrafficMonitor {
   processNewRequests(): void {
     const now = this.#clock.monotonic();
     const requests = this.#recorder.list();
+
     let firstNewIndex = requests.length;
     while (firstNewIndex > 0 && (requests[firstNewIndex - 1]?.id ?? 0) > this.#lastId) {
       firstNewIndex--;
     }
+
     for (const request of requests.slice(firstNewIndex)) this.#trackRequest(request, now);
     this.#lastId = requests.at(-1)?.id ?? this.#lastId;
   }
@@ -161,6 +166,7 @@ export class TrafficMonitor {
   #trackRequest(request: RecordedRequest, now: number): void {
     if (!this.isConnected) this.#lastActivityMs = now;
     this.isConnected = true;
+
     if (isFetch(request)) this.#trackFetch(request, now);
     if (request.api === 'Produce') {
       this.writeCount++;
@@ -168,11 +174,13 @@ export class TrafficMonitor {
       this.writeSpanMs = now - this.#firstWriteMs;
       this.longestPauseMs = Math.max(this.longestPauseMs, now - this.#lastActivityMs);
     }
+
     const isAdvancing = this.#isAdvancing(request);
     if (isAdvancing) {
       this.commits.push(request);
       this.lastCommitMs = request.timeMs;
     }
+
     if (isAdvancing || ACTIVITY_APIS.has(request.api)) this.#lastActivityMs = now;
   }
 
@@ -185,12 +193,12 @@ export class TrafficMonitor {
           String(partitionIndex),
         );
         const key = `${connectionId} ${partitionLabel}`;
-        if (
-          !this.fetchedPartitions.has(partitionLabel) ||
-          (this.#fetchOffsets.get(key) ?? fetchOffset) !== fetchOffset
-        ) {
-          this.#lastActivityMs = now;
-        }
+
+        const isNewPartition = !this.fetchedPartitions.has(partitionLabel);
+        const previousOffset = this.#fetchOffsets.get(key);
+        const hasOffsetMoved = previousOffset !== undefined && previousOffset !== fetchOffset;
+        if (isNewPartition || hasOffsetMoved) this.#lastActivityMs = now;
+
         this.fetchedPartitions.add(partitionLabel);
         this.#fetchOffsets.set(key, fetchOffset);
       }

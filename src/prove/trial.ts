@@ -56,6 +56,12 @@ export interface ProcessExit {
   readonly printed: string;
 }
 
+const toRecordId = (partitionLabel: string, offset: number): string =>
+  `${partitionLabel}@${offset}`;
+
+/** Returns `orders` for `orders-3`. */
+const stripPartitionIndex = (partitionLabel: string): string => partitionLabel.replace(/-\d+$/, '');
+
 export class Trial {
   readonly setup: ProofSetup;
   readonly #folder: string;
@@ -106,12 +112,14 @@ export class Trial {
     setup.reportProgress('preparing the run');
     const folder = await setup.prepare(name);
     const broker = await setup.startBroker();
+
     const laboratory = await broker.laboratory;
     const traffic = new TrafficMonitor(
       await laboratory.requests(),
       setup.clock,
       (id) => laboratory.services.image.topicsById.get(id)?.name,
     );
+
     // A cluster creates the topics of its coordinators only once in its life, so these races are no
     // ordinary timing.
     if (broker.timed.worstCase !== undefined) {
@@ -119,6 +127,7 @@ export class Trial {
         await laboratory.kafka.sendToAnyBroker('findCoordinator', { key: name, keyType });
       }
     }
+
     return new Trial(setup, folder, broker, laboratory, traffic);
   }
 
@@ -143,12 +152,10 @@ export class Trial {
    * other topics.
    */
   get isReadingInput(): boolean {
-    return (
-      this.isRunning &&
-      [...this.traffic.fetchedPartitions].some((partitionLabel) =>
-        this.isInput(partitionLabel.replace(/-\d+$/, '')),
-      )
-    );
+    if (!this.isRunning) return false;
+
+    const { fetchedPartitions } = this.traffic;
+    return [...fetchedPartitions].some((label) => this.isInput(stripPartitionIndex(label)));
   }
 
   get hasWrittenSinceInput(): boolean {
@@ -156,8 +163,8 @@ export class Trial {
   }
 
   /**
-   * Whether the application has ended so often that it is not started again. A right one may end at
-   * each strike.
+   * Whether the application has ended so often that it is not started again. A correct one may end
+   * at each strike.
    */
   get hasExhaustedRestarts(): boolean {
     return this.exits.length >= MAX_RESTARTS + Math.max(1, this.strikeHits.length);
@@ -165,12 +172,13 @@ export class Trial {
 
   /** Returns the partitions of these topics that the application has not read since it started. */
   async listUnreadPartitions(topics: readonly string[]): Promise<readonly string[]> {
-    const partitionLabels = (await fetchTopics(this.kafka, topics)).flatMap(
-      ({ name, partitions }) =>
-        partitions.map(({ partitionIndex }) =>
-          toPartitionKey({ topic: name, partition: partitionIndex }),
-        ),
+    const topicMetadata = await fetchTopics(this.kafka, topics);
+    const partitionLabels = topicMetadata.flatMap(({ name, partitions }) =>
+      partitions.map(({ partitionIndex }) =>
+        toPartitionKey({ topic: name, partition: partitionIndex }),
+      ),
     );
+
     return partitionLabels.filter(
       (partitionLabel) => !this.traffic.fetchedPartitions.has(partitionLabel),
     );
@@ -183,9 +191,9 @@ export class Trial {
   async commitInitialOffsets(subscriptions: readonly GroupSubscription[]): Promise<void> {
     for (const { groupId, topic } of subscriptions) {
       await this.#findCoordinator(groupId);
-      const partitions = (await fetchTopics(this.kafka, [topic])).flatMap(
-        (topicMetadata) => topicMetadata.partitions,
-      );
+
+      const topicMetadata = await fetchTopics(this.kafka, [topic]);
+      const partitions = topicMetadata.flatMap((metadata) => metadata.partitions);
       const offsets = partitions.map(({ partitionIndex: partition }) => ({
         topic,
         partition,
@@ -209,6 +217,7 @@ export class Trial {
           errorCode === ErrorCode.NONE || errorCode === ErrorCode.GROUP_ID_NOT_FOUND,
       );
     };
+
     while (!(await isReady())) await this.pause(POLL_INTERVAL_MS);
   }
 
@@ -216,16 +225,22 @@ export class Trial {
     const program = this.setup.launch(this.broker, this.#folder);
     this.#program = program;
     this.traffic.onRestart();
+
     this.#exitPromise = program.status
       .then((status) => this.#onExit(program, status))
-      .catch((cause: unknown) => void (this.#failure = { cause }));
+      .catch((cause: unknown) => {
+        this.#failure = { cause };
+      });
   }
 
   async #onExit(program: LaunchedProcess, status: number): Promise<void> {
+    // A process that `kill` has ended did not exit by itself, and must not be restarted from here.
     if (this.#program !== program) return;
+
     this.#program = undefined;
     this.captureRaces();
     this.exits.push({ status, printed: this.output });
+
     if (this.isExpectedToExit || this.hasExhaustedRestarts) return;
     await sleep(this.setup.clock, RESTART_DELAY_MS);
     await this.startAgain();
@@ -273,6 +288,7 @@ export class Trial {
   async #stop(program: LaunchedProcess, signal: NodeJS.Signals, graceMs: number): Promise<void> {
     const sentSignal = program.signal(signal);
     if (sentSignal !== undefined && !this.#isClosed) this.observations.signals.push(sentSignal);
+
     const timer = this.setup.clock.after(graceMs, () => void program.signal('SIGKILL'));
     await program.status;
     timer.cancel();
@@ -289,10 +305,11 @@ export class Trial {
     const secondInstance: SecondInstanceState = { step: 'started' };
     this.observations.second = secondInstance;
     this.#secondProgram = this.setup.launch(this.broker, this.#folder, 2);
+
     void this.#secondProgram.status.then((status) => {
-      if (!this.#isClosed) {
-        Object.assign(secondInstance, { status, printed: this.secondInstanceOutput });
-      }
+      if (this.#isClosed) return;
+      secondInstance.status = status;
+      secondInstance.printed = this.secondInstanceOutput;
     });
     return secondInstance;
   }
@@ -325,7 +342,9 @@ export class Trial {
   /** The group removes all its members. */
   async expelAllMembers(): Promise<void> {
     this.observations.expelledMembers += (await this.listGroupMembers()).length;
-    for (const group of (await this.measureLag()).groups) await this.broker.expel(group);
+
+    const lag = await this.measureLag();
+    for (const groupId of lag.groups) await this.broker.expel(groupId);
   }
 
   /**
@@ -338,17 +357,20 @@ export class Trial {
   ): Promise<readonly InputBatch[]> {
     const batches = (await this.#buildBatches(records)).filter(shouldProduce);
     if (batches.length === 0) return batches;
+
     this.#writesBeforeInput = this.traffic.writeCount;
     this.inputChunks.push({
       timeMs: this.setup.clock.now(),
       count: batches.reduce((sum, batch) => sum + batch.records.length, 0),
     });
+
     for (const batch of batches) {
       const baseOffset = await produceBatch(batch, batch.records, this.kafka);
       for (const index of batch.records.keys()) {
-        this.#inputRecordIds.add(`${toPartitionKey(batch)}@${baseOffset + index}`);
+        this.#inputRecordIds.add(toRecordId(toPartitionKey(batch), baseOffset + index));
       }
     }
+
     this.observations.extraRecords = Math.max(
       0,
       this.#inputRecordIds.size - this.setup.input.length,
@@ -365,10 +387,8 @@ export class Trial {
   }
 
   async #buildBatches(records: readonly InputRecord[]): Promise<InputBatch[]> {
-    return buildInputBatches(
-      (await this.setup.schemas?.remapSchemaIds(records, this.broker)) ?? records,
-      this.kafka,
-    );
+    const remappedRecords = await this.setup.schemas?.remapSchemaIds(records, this.broker);
+    return buildInputBatches(remappedRecords ?? records, this.kafka);
   }
 
   measureLag(): Promise<ConsumerLag> {
@@ -381,6 +401,7 @@ export class Trial {
       if (backlog.uncommittedSubscriptions.every(({ topic }) => this.isInput(topic))) {
         return backlog;
       }
+
       // A group that keeps its state in a compacted topic never commits offsets for it.
       const compactedTopics = await this.listCompactedTopics();
       return {
@@ -409,22 +430,20 @@ export class Trial {
     const records: OutputRecord[] = [];
     for (const topic of await this.#listUserTopics()) {
       for (const message of await this.broker.messages(topic, { decoded: true })) {
-        if (
-          !this.#inputRecordIds.has(
-            `${formatPartitionName(topic, message.partition)}@${message.offset}`,
-          )
-        ) {
-          records.push(toOutputRecord(topic, message));
-        }
+        // The application may write to its input topics, too, so input is recognized by its offset.
+        const recordId = toRecordId(formatPartitionName(topic, message.partition), message.offset);
+        if (!this.#inputRecordIds.has(recordId)) records.push(toOutputRecord(topic, message));
       }
     }
+
     return records;
   }
 
   async #listUserTopics(): Promise<string[]> {
-    return (await fetchTopics(this.kafka)).flatMap(({ name, isInternal }) =>
-      isInternal || name === SCHEMAS_TOPIC ? [] : [name],
-    );
+    const topics = await fetchTopics(this.kafka);
+    return topics
+      .filter(({ name, isInternal }) => !isInternal && name !== SCHEMAS_TOPIC)
+      .map(({ name }) => name);
   }
 
   async listCompactedTopics(): Promise<ReadonlySet<string>> {
@@ -437,17 +456,16 @@ export class Trial {
       );
       if (configs.some(({ value }) => value?.includes('compact'))) compactedTopics.add(name);
     }
+
     return compactedTopics;
   }
 
   /** For each input topic, the number of partitions that got records. */
   get inputPartitionCountByTopic(): ReadonlyMap<string, number> {
     const partitionLabels = new Set(
-      [...this.#inputRecordIds].map((record) => record.replace(/@\d+$/, '')),
+      [...this.#inputRecordIds].map((recordId) => recordId.replace(/@\d+$/, '')),
     );
-    const partitionsByTopic = groupBy([...partitionLabels], (partitionLabel) =>
-      partitionLabel.replace(/-\d+$/, ''),
-    );
+    const partitionsByTopic = groupBy([...partitionLabels], stripPartitionIndex);
     return new Map(
       [...partitionsByTopic].map(([topic, topicPartitions]) => [topic, topicPartitions.length]),
     );
@@ -460,6 +478,7 @@ export class Trial {
   async captureInitialState(hasRows = false): Promise<void> {
     this.initialOutputCount = (await this.readOutputs()).length;
     let rows = await this.tryReadRows();
+
     // The application may create its table only with the first row. But rows that a lock hides
     // would later count as new ones.
     for (let tries = 1; rows === undefined && hasRows; tries++) {
@@ -469,15 +488,15 @@ export class Trial {
       await this.pause(tries * POLL_INTERVAL_MS);
       rows = await this.tryReadRows();
     }
+
     this.#initialRows = rows?.after ?? [];
   }
 
   /** Runs the command of `--check`. Returns undefined if there is none, or if it fails. */
   async tryReadRows(): Promise<CheckRows | undefined> {
     const currentRows = await this.setup.check?.(this.broker, this.#folder);
-    return currentRows === undefined || currentRows instanceof Error
-      ? undefined
-      : { before: this.#initialRows, after: currentRows };
+    if (currentRows === undefined || currentRows instanceof Error) return undefined;
+    return { before: this.#initialRows, after: currentRows };
   }
 
   /** The same at the end of the run. Throws an Error if the command fails. */
@@ -485,6 +504,7 @@ export class Trial {
     const { check } = this.setup;
     const rows = await this.tryReadRows();
     if (check === undefined || rows !== undefined) return rows;
+
     // The application may hold a lock on its database.
     await this.#stopAll();
     const currentRows = await check(this.broker, this.#folder);
@@ -502,6 +522,7 @@ export class Trial {
     const now = this.setup.clock.monotonic();
     const bytes = this.setup.getOutputSizeBytes(this.#folder);
     if (bytes !== this.#lastOutputChange.bytes) this.#lastOutputChange = { bytes, atMs: now };
+
     return Math.min(this.traffic.getIdleMs(), now - this.#lastOutputChange.atMs);
   }
 

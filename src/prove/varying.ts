@@ -31,48 +31,48 @@ export function detectVaryingFields(
 ): VaryingFieldsResult {
   const firstByTopic = groupBy(firstRecords, ({ topic }) => topic);
   const secondByTopic = groupBy(secondRecords, ({ topic }) => topic);
+
   const varyingFields = new Map<string, Set<string>>(
     [...ignoredFields].map(([topic, paths]) => [topic, new Set(paths)]),
   );
   const add = (topic: string, path: string): void => {
     getOrAdd(varyingFields, topic, () => new Set()).add(path);
   };
+
   for (const [topic, records] of firstByTopic) {
     for (const path of findVaryingPaths(records, secondByTopic.get(topic) ?? [])) add(topic, path);
   }
-  let remainingDifference = compareRecords(
-    maskRecords(firstRecords, varyingFields),
-    maskRecords(secondRecords, varyingFields),
-  );
-  for (
-    let round = 0;
-    round < MAX_DETECTION_ROUNDS && remainingDifference.wrong.length > 0;
-    round++
-  ) {
+
+  const compareRuns = (): RecordDifference =>
+    compareRecords(
+      maskRecords(firstRecords, varyingFields),
+      maskRecords(secondRecords, varyingFields),
+    );
+
+  // A field may have the same values in both runs, but under other keys. Only pairs of records show
+  // this.
+  let remainingDifference = compareRuns();
+  for (let round = 0; round < MAX_DETECTION_ROUNDS; round++) {
+    if (remainingDifference.wrong.length === 0) break;
+
     for (const { expected, found: actual } of remainingDifference.wrong) {
       for (const path of findDifferingPaths(expected.value, actual.value)) {
         add(expected.topic, path);
       }
     }
-    remainingDifference = compareRecords(
-      maskRecords(firstRecords, varyingFields),
-      maskRecords(secondRecords, varyingFields),
-    );
+    remainingDifference = compareRuns();
   }
-  for (const topic of new Set(remainingDifference.lost.map((record) => record.topic))) {
+
+  const differingTopics = new Set(remainingDifference.lost.map(({ topic }) => topic));
+  for (const topic of differingTopics) {
     const path = findShuffledField(
       maskRecords(firstByTopic.get(topic) ?? [], varyingFields),
       maskRecords(secondByTopic.get(topic) ?? [], varyingFields),
     );
     if (path !== undefined) add(topic, path);
   }
-  return {
-    varyingFields,
-    remainingDifference: compareRecords(
-      maskRecords(firstRecords, varyingFields),
-      maskRecords(secondRecords, varyingFields),
-    ),
-  };
+
+  return { varyingFields, remainingDifference: compareRuns() };
 }
 
 /**
@@ -84,9 +84,11 @@ function findShuffledField(
   secondRecords: readonly OutputRecord[],
 ): string | undefined {
   if (firstRecords.length !== secondRecords.length) return undefined;
+
   const pathsByCardinality = [...collectValuesByPath(firstRecords)]
     .sort(([, a], [, b]) => a.size - b.size)
     .map(([path]) => path);
+
   return pathsByCardinality.find((path) => {
     const varyingFields = new Map([[firstRecords[0]?.topic ?? '', new Set([path])]]);
     const { lost: lostRecords, wrong: wrongRecords } = compareRecords(
@@ -116,9 +118,11 @@ function findVaryingPaths(
 ): string[] {
   const firstValuesByPath = collectValuesByPath(firstRecords);
   const secondValuesByPath = collectValuesByPath(secondRecords);
+
   return [...firstValuesByPath].flatMap(([path, values]) => {
     const secondValues = secondValuesByPath.get(path);
     if (secondValues === undefined) return [];
+
     const commonCount = [...values].filter((value) => secondValues.has(value)).length;
     const isSame = commonCount === values.size && commonCount === secondValues.size;
     const isMostlySame =
@@ -135,6 +139,7 @@ export function collectValuesByPath(
   const add = (path: string, value: unknown): void => {
     getOrAdd(values, path, () => new Set()).add(value);
   };
+
   for (const record of records) {
     for (const [path, leaf] of listRecordLeaves(record)) add(path, leaf);
   }
@@ -144,9 +149,8 @@ export function collectValuesByPath(
 function findDifferingPaths(expected: string | null, actual: string | null): string[] {
   const expectedLeaves = new Map(listTextLeaves(expected, 'value'));
   const actualLeaves = new Map(listTextLeaves(actual, 'value'));
-  return [...new Set([...expectedLeaves.keys(), ...actualLeaves.keys()])].filter(
-    (path) => expectedLeaves.get(path) !== actualLeaves.get(path),
-  );
+  const paths = new Set([...expectedLeaves.keys(), ...actualLeaves.keys()]);
+  return [...paths].filter((path) => expectedLeaves.get(path) !== actualLeaves.get(path));
 }
 
 /**
@@ -166,6 +170,7 @@ export function maskRecords(
 function maskText(text: string | null, name: string, paths: ReadonlySet<string>): string | null {
   if (text === null) return null;
   if (paths.has(name)) return MASK;
+
   const content = tryParseJsonObjectOrArray(text);
   return content === undefined ? text : JSON.stringify(maskJson(content, name, paths));
 }
@@ -176,6 +181,7 @@ function maskJson(content: unknown, path: string, paths: ReadonlySet<string>): u
     return (content as unknown[]).map((child) => maskJson(child, `${path}.*`, paths));
   }
   if (typeof content !== 'object' || content === null) return content;
+
   // Protobuf leaves out a field that has its default value, so that a varying field is missing at
   // times.
   const ignoredFields = [...paths]
@@ -184,6 +190,7 @@ function maskJson(content: unknown, path: string, paths: ReadonlySet<string>): u
   const placeholderFields = Object.fromEntries(
     ignoredFields.filter((field) => !/[.*/]/.test(field)).map((field) => [field, MASK]),
   );
+
   const fields = Object.entries({ ...placeholderFields, ...content }).sort(([a], [b]) =>
     a < b ? -1 : 1,
   );
@@ -200,7 +207,8 @@ export const listRecordLeaves = ({ key, value }: OutputRecord): Leaf[] => [
 ];
 
 function listTextLeaves(text: string | null, name: string): Leaf[] {
-  return listJsonLeaves(text === null ? null : (tryParseJsonObjectOrArray(text) ?? text), name);
+  if (text === null) return listJsonLeaves(null, name);
+  return listJsonLeaves(tryParseJsonObjectOrArray(text) ?? text, name);
 }
 
 function listJsonLeaves(content: unknown, path: string): Leaf[] {

@@ -33,13 +33,16 @@ export type Verdict = 'survived' | 'twice' | 'failed' | 'missed' | 'not-judged';
 export interface WrongRecord {
   /** Undefined if the record replaces none, such as one more sum. */
   readonly expected: OutputRecord | undefined;
+  /** The record that the application has written. */
   readonly found: OutputRecord;
 }
 
 interface Defects {
   readonly lost: readonly OutputRecord[];
+  /** One entry for each copy too many. */
   readonly doubled: readonly OutputRecord[];
   readonly wrong: readonly WrongRecord[];
+  /** The records that are out of order within their key. */
   readonly order: readonly OutputRecord[];
 }
 
@@ -76,70 +79,62 @@ export function judgeRun(run: RunResult, event: ProofEvent, expected: ExpectedRe
     event.isWorstCase === true ||
     expected.intermediateTopics.reorderingTopics.length > 0 ||
     reorderingTopics.some((topic) => retryTopics.includes(topic));
+
   const { difference, incidentalFields } = compareWithExpected(expected, run, retryTopics);
-  const notes =
-    incidentalFields.size === 0
-      ? []
-      : [
-          `also ignored, because an event may change them: ${formatIgnoredFields(incidentalFields)}`,
-        ];
-  const haltReason = getHaltReason(run, event);
-  let defects = findDefects(
-    filterCheckedDifferences(difference, expected, mayBeReordered),
-    event,
-    expected,
-    run.struck.length,
-    notes,
-  );
-  if (event.hasUnreadableRecord === true) {
-    defects = withoutIncreasedCounts(defects, expected, run.struck.length, notes);
+  const checkedDifference = filterCheckedDifferences(difference, expected, mayBeReordered);
+  const notes: string[] = [];
+  if (incidentalFields.size > 0) {
+    const fieldNames = formatIgnoredFields(incidentalFields);
+    notes.push(`also ignored, because an event may change them: ${fieldNames}`);
   }
+
+  const strikeCount = run.struck.length;
+  let defects = findDefects(checkedDifference, event, expected, strikeCount, notes);
+  if (event.hasUnreadableRecord === true) {
+    defects = withoutIncreasedCounts(defects, expected, strikeCount, notes);
+  }
+
+  const haltReason = getHaltReason(run, event);
   if (haltReason !== undefined) defects = withoutUnprocessed(defects, run, expected, notes);
   else if (listRestartExitCodes(run).length > 0) notes.push(describeExits(run, event));
+
   if (isHangingAfterTestsPassed(run)) {
     notes.push('the tests passed, but the process stayed: a client is probably still open');
   }
+
   const commonFields = {
     compared: describeComparedData(expected),
     ignored: listFieldNames(mergeFieldPaths(expected.varyingFields, incidentalFields)),
     halt: haltReason,
     ...toReadableDefects(defects),
   };
+
   const exitJudgement =
     run.isTest && !isHangingAfterTestsPassed(run) ? judgeTestExit(run, event) : undefined;
   if (exitJudgement !== undefined) return { ...commonFields, ...exitJudgement };
+
   const hasCrashed =
     event.forbidsExit === true && listRestartExitCodes(run).some((status) => status !== 0);
   const verdict =
     haltReason === undefined && !hasCrashed ? decideVerdict(defects, expected) : 'failed';
+
   const reason = verdict === 'failed' ? undefined : explainUncomparedValues(expected);
   if (reason !== undefined) return { ...commonFields, verdict: 'not-judged', note: reason };
   return { ...commonFields, verdict, note: notes.length === 0 ? undefined : notes.join('; ') };
 }
 
-export const formatDefectCounts = ({
-  lost: lostRecords,
-  wrong: wrongRecords,
-  order: outOfOrderRecords,
-  doubled: duplicates,
-}: Defects): string[] => [
-  ...(lostRecords.length > 0 ? [`${lostRecords.length} lost`] : []),
-  ...(wrongRecords.length > 0 ? [`${wrongRecords.length} wrong`] : []),
-  ...(outOfOrderRecords.length > 0 ? [`${outOfOrderRecords.length} out of order`] : []),
-  ...(duplicates.length > 0 ? [`${duplicates.length} twice`] : []),
-];
+export function formatDefectCounts(defects: Defects): string[] {
+  const countTexts: string[] = [];
+  if (defects.lost.length > 0) countTexts.push(`${defects.lost.length} lost`);
+  if (defects.wrong.length > 0) countTexts.push(`${defects.wrong.length} wrong`);
+  if (defects.order.length > 0) countTexts.push(`${defects.order.length} out of order`);
+  if (defects.doubled.length > 0) countTexts.push(`${defects.doubled.length} twice`);
+  return countTexts;
+}
 
-function decideVerdict(
-  {
-    lost: lostRecords,
-    doubled: duplicates,
-    wrong: wrongRecords,
-    order: outOfOrderRecords,
-  }: Defects,
-  { isExactlyOnce }: ExpectedResults,
-): Verdict {
-  if (lostRecords.length + outOfOrderRecords.length + wrongRecords.length > 0) return 'failed';
-  if (duplicates.length === 0) return 'survived';
+function decideVerdict(defects: Defects, { isExactlyOnce }: ExpectedResults): Verdict {
+  if (defects.lost.length + defects.order.length + defects.wrong.length > 0) return 'failed';
+  if (defects.doubled.length === 0) return 'survived';
   return isExactlyOnce ? 'failed' : 'twice';
 }
 
@@ -160,6 +155,7 @@ function filterCheckedDifferences(
     uncheckedKindsByTopic.get(topic)?.has(kind) !== true;
   const isOrdered = ({ topic }: OutputRecord): boolean =>
     !mayBeReordered && !unorderedTopics.has(topic) && inputCountByTopic.size <= 1;
+
   return {
     lost: lostRecords.filter((record) => isChecked('lost', record)),
     doubled: duplicates.filter((record) => isChecked('doubled', record)),
@@ -171,7 +167,7 @@ function filterCheckedDifferences(
   };
 }
 
-/** Leaves out what follows from the event in a right application, and adds a note for it. */
+/** Leaves out what follows from the event in a correct application, and adds a note for it. */
 function findDefects(
   difference: RecordDifference,
   event: ProofEvent,
@@ -187,17 +183,22 @@ function findDefects(
   if (duplicates.length < difference.doubled.length && event.hasUnreadableRecord !== true) {
     notes.push('the record that arrived twice has its result twice');
   }
+
   const unexplainedRecords = findUnexplainedRecords(addedRecords, event, expected, strikeCount);
-  for (const [topic, count] of countByTopic(
-    addedRecords.filter((record) => !isRow(record) && !unexplainedRecords.includes(record)),
-  )) {
+  const explainedRecords = addedRecords.filter(
+    (record) => !isRow(record) && !unexplainedRecords.includes(record),
+  );
+  for (const [topic, count] of countByTopic(explainedRecords)) {
     notes.push(`${formatCountWithNoun(count, 'more record')} in ${topic} than without the event`);
   }
-  const newRows = unexplainedRecords.filter(isRow);
-  const deadLetters = addedRecords.filter(({ topic }) => mayBeDeadLetterTopic(topic));
+
   // Rows have no key, so that any new row may replace a missing one.
+  const newRows = unexplainedRecords.filter(isRow);
   const replacedRows = difference.lost.filter(isRow).slice(0, newRows.length);
   let lostRecords = difference.lost.filter((record) => !replacedRows.includes(record));
+
+  // An application that writes a dead letter for a refused write has reported it, and lost nothing.
+  const deadLetters = addedRecords.filter(({ topic }) => mayBeDeadLetterTopic(topic));
   const isCoveredByDeadLetters = [...countByTopic(lostRecords).values()].every(
     (count) => count <= deadLetters.length,
   );
@@ -207,6 +208,7 @@ function findDefects(
     );
     lostRecords = [];
   }
+
   const surplusRecords = [...newRows, ...unexplainedRecords.filter((record) => !isRow(record))];
   const wrongRecords = [
     ...difference.wrong,
@@ -228,18 +230,15 @@ function findUnexplainedRecords(
   if (event.hasUnreadableRecord === true) {
     return dropResultsOfInputs(addedRecords, expected, strikeCount);
   }
+
   const regularRecords = addedRecords.filter(({ topic }) => !mayBeDeadLetterTopic(topic));
   // One refusal fails a whole batch, and some clients then refuse further records by themselves.
   if (event.mustBeReported === true) return regularRecords;
+
   const deadLetters = addedRecords.filter(({ topic }) => mayBeDeadLetterTopic(topic));
-  return [
-    ...regularRecords,
-    ...dropResultsOfInputs(
-      deadLetters,
-      expected,
-      event.addsInputRecord === true || event.hidesSuccess === true ? strikeCount : 0,
-    ),
-  ];
+  const mayCauseDeadLetters = event.addsInputRecord === true || event.hidesSuccess === true;
+  const affectedInputCount = mayCauseDeadLetters ? strikeCount : 0;
+  return [...regularRecords, ...dropResultsOfInputs(deadLetters, expected, affectedInputCount)];
 }
 
 const isRow = ({ topic }: OutputRecord): boolean => topic === CHECK_ROWS_TOPIC;
@@ -280,6 +279,7 @@ function withoutUnprocessed(
 ): Defects {
   const uncommittedCount = stuckAt.size === 0 ? Infinity : sumLag({ lagByPartition: stuckAt });
   if (uncommittedCount === 0) return defects;
+
   const wrongRecords = defects.wrong.filter(
     ({ found: actual }) =>
       !isRow(actual) && expected.comparisons.get(actual.topic)?.mode !== 'last',
@@ -289,6 +289,7 @@ function withoutUnprocessed(
     expected,
     uncommittedCount,
   ).reverse();
+
   const pendingResultCount =
     defects.lost.length - lostRecords.length + defects.wrong.length - wrongRecords.length;
   if (pendingResultCount > 0) {
@@ -296,6 +297,7 @@ function withoutUnprocessed(
       `${formatCountWithNoun(pendingResultCount, 'result is', 'results are')} missing, but not known to be lost: input is left`,
     );
   }
+
   return { ...defects, lost: lostRecords, wrong: wrongRecords };
 }
 
@@ -307,19 +309,19 @@ function withoutIncreasedCounts(
   notes: string[],
 ): Defects {
   const increasedCounts = defects.wrong.flatMap(({ expected: expectedRecord, found: actual }) => {
-    const isLastValueMode =
-      expectedRecord !== undefined && expected.comparisons.get(actual.topic)?.mode === 'last';
-    return isLastValueMode &&
-      isIncreasedCount({ expected: expectedRecord, found: actual }, strikeCount)
-      ? [actual]
-      : [];
+    if (expectedRecord === undefined) return [];
+    if (expected.comparisons.get(actual.topic)?.mode !== 'last') return [];
+
+    const change = { expected: expectedRecord, found: actual };
+    return isIncreasedCount(change, strikeCount) ? [actual] : [];
   });
-  if (
-    increasedCounts.length === 0 ||
-    dropResultsOfInputs(increasedCounts, expected, strikeCount).length > 0
-  ) {
-    return defects;
-  }
+
+  if (increasedCounts.length === 0) return defects;
+
+  // If more counts have grown than the strikes can explain, none of them is excused.
+  const unexplainedCounts = dropResultsOfInputs(increasedCounts, expected, strikeCount);
+  if (unexplainedCounts.length > 0) return defects;
+
   notes.push(
     `${formatCountWithNoun(increasedCounts.length, 'count includes', 'counts include')} the records of the strikes`,
   );
@@ -338,7 +340,8 @@ const isHangingAfterTestsPassed = ({ isTest, exits, printed }: RunResult): boole
 
 function describeExits(run: RunResult, { hasUnreadableRecord }: ProofEvent): string {
   const locationText = hasUnreadableRecord === true ? ' at the bad record' : '';
-  return `the application exited${locationText} with exit code ${listRestartExitCodes(run).join(', then ')}, and was started again`;
+  const exitCodesText = listRestartExitCodes(run).join(', then ');
+  return `the application exited${locationText} with exit code ${exitCodesText}, and was started again`;
 }
 
 /** Judges tests that do not pass or do not end. If they pass, only the records count. */
@@ -349,18 +352,21 @@ function judgeTestExit(
   const { exits, printed, stuckAt, isProducer } = run;
   const status = stuckAt === undefined ? exits.at(-1) : undefined;
   if (status === 0) return undefined;
+
   const isHanging = status === undefined && !hasTestResults(printed);
   const problem = isHanging ? 'the command did not end' : describeCommandFailure(printed);
   // A producer has been started again, and should have finished its work then.
   if (event.mustBeReported !== true || isProducer === true) {
     return { verdict: 'failed', note: problem };
   }
+
   if (isHanging) {
     return {
       verdict: 'not-judged',
       note: `${problem}, so that nothing shows whether it noticed the error`,
     };
   }
+
   return {
     verdict: 'survived',
     note: `${problem}, so the error was noticed`,
@@ -369,17 +375,20 @@ function judgeTestExit(
 }
 
 /**
- * Leaves out the results of `count` input records: as many in each topic as the other records have
- * on average.
+ * Leaves out the results of `inputCount` input records: as many in each topic as the other records
+ * have on average.
  */
 function dropResultsOfInputs(
   records: readonly OutputRecord[],
   { inputCountByTopic, outputCountByTopic }: ExpectedResults,
   inputCount: number,
 ): OutputRecord[] {
-  const getResultsPerInput = (topic: string): number =>
-    Math.ceil((outputCountByTopic.get(topic) ?? 1) / Math.min(...inputCountByTopic.values()));
-  return [...groupBy(records, ({ topic }) => topic)].flatMap(([topic, topicRecords]) =>
-    topicRecords.slice(inputCount * Math.max(1, getResultsPerInput(topic))),
-  );
+  const minInputCount = Math.min(...inputCountByTopic.values());
+  const recordsByTopic = groupBy(records, ({ topic }) => topic);
+
+  return [...recordsByTopic].flatMap(([topic, topicRecords]) => {
+    const outputCount = outputCountByTopic.get(topic) ?? 1;
+    const resultsPerInput = Math.max(1, Math.ceil(outputCount / minInputCount));
+    return topicRecords.slice(inputCount * resultsPerInput);
+  });
 }

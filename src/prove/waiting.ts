@@ -60,15 +60,18 @@ async function* pollServiceStatus(
 ): AsyncGenerator<ServiceStatus> {
   const { clock } = setup;
   const { traffic } = trial;
+
   let commitCount = traffic.commits.length;
   let stalledMs = 0;
   let blockedMs = 0;
   let lastPollMs = clock.monotonic();
   let backlogMeasuredAtMs = 0;
   let backlog: Backlog | undefined;
+
   for (;;) {
     await trial.pause(POLL_INTERVAL_MS);
     if (shouldStop() || trial.hasExhaustedRestarts) return;
+
     // The backlog takes many requests, and seldom changes while the service does nothing.
     const ageMs = clock.monotonic() - backlogMeasuredAtMs;
     if (
@@ -79,11 +82,13 @@ async function* pollServiceStatus(
       backlogMeasuredAtMs = clock.monotonic();
       backlog = await trial.measureBacklog();
     }
+
     const elapsedMs = clock.monotonic() - lastPollMs;
     lastPollMs += elapsedMs;
     const idleMs = traffic.getIdleMs();
     if (traffic.commits.length > commitCount) stalledMs = 0;
     commitCount = traffic.commits.length;
+
     const blockedReason = findBlockedReason(trial, backlog);
     if (blockedReason !== undefined) {
       setup.reportProgress(blockedReason);
@@ -94,26 +99,40 @@ async function* pollServiceStatus(
       }
       continue;
     }
+
     stalledMs += Math.min(elapsedMs, MAX_COUNTED_POLL_MS);
     const totalLag = sumLag(backlog);
     setup.reportProgress(
       totalLag > 0 ? `records that are not committed: ${totalLag}` : 'waiting for the last results',
     );
-    const pendingSubscriptions = backlog.uncommittedSubscriptions.filter(
-      (subscription) =>
-        baselineStats === undefined ||
-        includesSubscription(baselineStats.subscriptions, subscription),
-    );
-    const isBusy =
-      backlog.hasRecordsInOtherTopics ||
-      backlog.hasOpenTransaction ||
-      pendingSubscriptions.some(({ topic }) => !trial.isInput(topic));
-    const isDrained =
-      backlog.hasCommittedInput && totalLag === 0 && pendingSubscriptions.length === 0 && !isBusy;
-    const isOnlyCommitPending =
-      !isBusy && (backlog.memberCount > 0 || baselineStats?.hasMembers !== true);
-    yield { backlog, idleMs, stalledMs, isDrained, isOnlyCommitPending };
+
+    yield { backlog, idleMs, stalledMs, ...assessBacklog(backlog, trial, baselineStats) };
   }
+}
+
+function assessBacklog(
+  backlog: Backlog,
+  trial: Trial,
+  baselineStats: BaselineStats | undefined,
+): Pick<ServiceStatus, 'isDrained' | 'isOnlyCommitPending'> {
+  // A commit that never came without an event is not waited for.
+  const pendingSubscriptions = backlog.uncommittedSubscriptions.filter(
+    (subscription) =>
+      baselineStats === undefined ||
+      includesSubscription(baselineStats.subscriptions, subscription),
+  );
+
+  const isBusy =
+    backlog.hasRecordsInOtherTopics ||
+    backlog.hasOpenTransaction ||
+    pendingSubscriptions.some(({ topic }) => !trial.isInput(topic));
+  if (isBusy) return { isDrained: false, isOnlyCommitPending: false };
+
+  return {
+    isDrained:
+      backlog.hasCommittedInput && sumLag(backlog) === 0 && pendingSubscriptions.length === 0,
+    isOnlyCommitPending: backlog.memberCount > 0 || baselineStats?.hasMembers !== true,
+  };
 }
 
 function findBlockedReason(trial: Trial, { isRebalancing }: Backlog): string | undefined {
@@ -121,6 +140,10 @@ function findBlockedReason(trial: Trial, { isRebalancing }: Backlog): string | u
   return isRebalancing ? 'the group is still rebalancing' : undefined;
 }
 
+/**
+ * A `shouldStop` for `waitUntilCaughtUp` that never stops. With any `shouldStop`, writes alone do
+ * not end the wait.
+ */
 export const UNTIL_COMMITTED = (): boolean => false;
 
 /**
@@ -138,30 +161,25 @@ export async function waitUntilCaughtUp(
     baselineStats === undefined
       ? stuckTimeoutMs
       : Math.max(IDLE_TIMEOUT_FACTOR * stuckTimeoutMs, baselineStats.durationMs);
+
+  const minIdleMs = Math.max(settleTimeMs, 2 * (baselineStats?.longestPauseMs ?? 0));
   // Rows do not show at the broker, a state store may keep results until a commit, and a fault may
   // wait for a commit.
   const needsCommit =
     setup.check !== undefined || shouldStop !== undefined || baselineStats?.hasState === true;
-  for await (const {
-    backlog,
-    idleMs,
-    stalledMs,
-    isDrained,
-    isOnlyCommitPending,
-  } of pollServiceStatus(trial, setup, baselineStats, shouldStop)) {
+
+  for await (const status of pollServiceStatus(trial, setup, baselineStats, shouldStop)) {
+    const { backlog, idleMs, stalledMs, isDrained, isOnlyCommitPending } = status;
     if (isDrained && idleMs > CAUGHT_UP_IDLE_MS) return true;
     if (stalledMs > maxStallMs) return !backlog.hasCommittedInput;
-    if (
-      idleMs < Math.max(settleTimeMs, 2 * (baselineStats?.longestPauseMs ?? 0)) ||
-      !isOnlyCommitPending
-    ) {
-      continue;
-    }
+    if (idleMs < minIdleMs || !isOnlyCommitPending) continue;
+
     if (trial.hasWrittenSinceInput && !needsCommit) return true;
     if (!mayCommit(backlog, baselineStats) && idleMs > IDLE_TIMEOUT_FACTOR * stuckTimeoutMs) {
       return true;
     }
   }
+
   return !trial.hasExhaustedRestarts;
 }
 
@@ -182,39 +200,35 @@ export async function waitUntilFinished(
 ): Promise<RunResult['stuckAt']> {
   const { settleTimeMs } = setup;
   const stuckTimeoutMs = computeStuckTimeoutMs(setup, baselineStats);
-  const pauseMs = 2 * (baselineStats?.longestPauseMs ?? 0);
+  const minIdleMs = 2 * (baselineStats?.longestPauseMs ?? 0);
+  const idleTimeoutMs = IDLE_TIMEOUT_FACTOR * setup.stuckTimeoutMs;
+  const lateResultsWaitMs = Math.max(LATE_RESULTS_WAIT_FACTOR * settleTimeMs, minIdleMs);
+  const waitWithoutCommitsMs = Math.max(idleTimeoutMs, minIdleMs);
   const results = new Results(trial, setup, baselineStats);
-  for await (const {
-    backlog,
-    idleMs,
-    stalledMs,
-    isDrained,
-    isOnlyCommitPending,
-  } of pollServiceStatus(trial, setup, baselineStats)) {
+
+  for await (const status of pollServiceStatus(trial, setup, baselineStats)) {
+    const { backlog, idleMs, stalledMs, isDrained, isOnlyCommitPending } = status;
     const isStalled = stalledMs > stuckTimeoutMs;
-    if ((idleMs < settleTimeMs && !isStalled) || !(await results.poll())) continue;
+    if (idleMs < settleTimeMs && !isStalled) continue;
+
+    const hasPolled = await results.poll();
+    if (!hasPolled) continue;
     const { isComplete, isExcessive, unchangedForMs } = results;
+
     // A service that commits rarely need not be waited for. But its rows may still double, which
     // the broker does not see.
-    const isInactive =
-      isOnlyCommitPending && idleMs >= pauseMs && (setup.check === undefined || unchangedForMs > 0);
+    const areRowsStable = setup.check === undefined || unchangedForMs > 0;
+    const isInactive = isOnlyCommitPending && idleMs >= minIdleMs && areRowsStable;
     if (isComplete && (isDrained || isInactive || isStalled)) return undefined;
+
+    // Results may still be missing. Without this wait, those that are only late would count as
+    // lost.
     const inactiveMs = Math.min(idleMs, unchangedForMs + settleTimeMs);
-    if (
-      isDrained &&
-      unchangedForMs > 0 &&
-      inactiveMs >= Math.max(LATE_RESULTS_WAIT_FACTOR * settleTimeMs, pauseMs)
-    ) {
-      return undefined;
-    }
-    if (
-      !mayCommit(backlog, baselineStats) &&
-      inactiveMs >= Math.max(IDLE_TIMEOUT_FACTOR * setup.stuckTimeoutMs, pauseMs)
-    ) {
-      return undefined;
-    }
+    if (isDrained && unchangedForMs > 0 && inactiveMs >= lateResultsWaitMs) return undefined;
+    if (!mayCommit(backlog, baselineStats) && inactiveMs >= waitWithoutCommitsMs) return undefined;
+
     if (!isStalled) continue;
-    if (unchangedForMs >= IDLE_TIMEOUT_FACTOR * setup.stuckTimeoutMs || isExcessive || isDrained) {
+    if (unchangedForMs >= idleTimeoutMs || isExcessive || isDrained) {
       return sumLag(backlog) > 0 ? backlog.lagByPartition : undefined;
     }
     if (stalledMs > RUN_TIMEOUT_FACTOR * stuckTimeoutMs) {
@@ -223,6 +237,7 @@ export async function waitUntilFinished(
       );
     }
   }
+
   const backlog = await trial.measureBacklog();
   // A service may end by itself whenever it has nothing to do.
   const isDone =
