@@ -111,8 +111,8 @@ const USED_FROM_OUTSIDE = new Set([
   'compat/package/main.ts',
 ]);
 
-/** Functions of src that only tests use. `spoilReleased` reveals code that uses memory after its release. */
-const FOR_TESTS = new Set(['spoilReleased']);
+/** Functions of src that only tests use. `setPoisonReleasedBuffers` reveals code that uses memory after its release. */
+const FOR_TESTS = new Set(['setPoisonReleasedBuffers']);
 
 /** Returns exports that no file imports, and exports of src that only tests import. */
 function unusedExports(): string[] {

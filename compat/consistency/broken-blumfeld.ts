@@ -49,7 +49,11 @@ const FAULTS: Readonly<Record<string, () => void>> = {
   /** The broker does not recognize duplicate batches, and appends them again. */
   'forgets-sequences'() {
     ProducerEntry.prototype.findDuplicateBatch = () => undefined;
-    Object.defineProperty(ProducerAppendInfo.prototype, 'checkSequence', { value: () => undefined });
+    const { add } = ProducerAppendInfo.prototype;
+    // A batch after a known gap skips the check of its sequence number.
+    ProducerAppendInfo.prototype.add = function (batch, transactionVersion) {
+      return add.call(this, batch, transactionVersion, true);
+    };
   },
 };
 

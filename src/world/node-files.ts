@@ -72,6 +72,9 @@ function findOpenFiles(path: string): NodeFile[] {
 /**
  * An open file. It gives up its descriptor if descriptors are short, and opens the same file again
  * when it is used.
+ *
+ * The members of this class and of `NodeFiles` are `private`, because a killable world calls their
+ * methods with a proxy as `this`, which cannot reach `#` members.
  */
 export class NodeFile implements OpenFile, SuspendableFile {
   readonly path: string;

@@ -88,7 +88,7 @@ describe('Fetch', () => {
 
     beforeEach(async () => {
       await broker.createTopic('wide', 9);
-      Object.assign(broker.clock, { sliceItems: 3 });
+      Object.assign(broker.clock, { maxItemsPerSlice: 3 });
     });
 
     it('gives way between slices, which share the limit, and a reset waits for each pause', async () => {
@@ -106,7 +106,7 @@ describe('Fetch', () => {
       await step();
       await step();
       const paused = broker.turns.splice(0);
-      Object.assign(broker.clock, { sliceItems: undefined });
+      Object.assign(broker.clock, { maxItemsPerSlice: undefined });
       await broker.applyRecords([{ kind: 'RemoveTopicRecord', value: { topicId: idOf('wide') } }]);
       await broker.createTopic('wide', 9);
       await fill('new');

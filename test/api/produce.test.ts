@@ -415,7 +415,7 @@ describe('Produce', () => {
       ['no leader', NOT_ENOUGH_REPLICAS],
     ] as const) {
       it(`returns error ${error} if the schemas ${failure ? 'cannot' : 'can'} be read`, async () => {
-        const validation = { readSchemas: async () => failure, checkOf: () => undefined };
+        const validation = { readSchemas: async () => failure, getRecordCheck: () => undefined };
         expect(await send([plain(), plain()], { services: { schemas: { validation } } })).to.deep.equal([error, error]);
       });
     }
@@ -441,7 +441,7 @@ describe('Produce', () => {
       it(`as an older release with min.insync.replicas=2 returns ${error} for ${JSON.stringify({ factor, acks, leader })}`, async () => {
         await broker.createTopic('strict', 0, { minInsyncReplicas: 2 });
         await broker.applyRecords([partitionRecord('strict', 0, [1], leader)]);
-        const services = { olderRelease: {}, settings: { imitatedBrokers: { factorOf: () => factor } } };
+        const services = { olderRelease: {}, settings: { imitatedBrokers: { getReplicationFactor: () => factor } } };
         expect(await send([plain()], { topic: 'strict', acks, services })).to.deep.equal([error]);
       });
     }

@@ -218,10 +218,10 @@ describe('a cluster', () => {
       created = new Promise<void>((resolve) => (proceed = resolve)).then(() => original.apply(this, given));
       return created;
     });
-    Object.defineProperty(controller, 'outage', { value: 'the controller does not answer', configurable: true });
+    Object.defineProperty(controller, 'outageReason', { value: 'the controller does not answer', configurable: true });
     await impatient.call('createTopics', creation('late', 1), 7, 'test').catch(() => undefined);
     await Promise.allSettled(partitions.pendingWork);
-    Reflect.deleteProperty(controller, 'outage');
+    Reflect.deleteProperty(controller, 'outageReason');
     await Promise.all([cluster.reset(), patiently().then(proceed), created]);
     expect([...cluster.controller.services.image.topicsByName.keys()]).to.deep.equal([]);
   });

@@ -250,7 +250,7 @@ describe('waitFor', () => {
       this.timeout(60_000);
       // Only a new process has not loaded this code yet.
       const program = `
-        const { ${name} } = await import(${urlOf(`../../src/broker/${file}.js`)});
+        const { ${name} } = await import(${urlOf(`../../src/library/${file}.js`)});
         const { address, PlainClient } = await import(${urlOf('../support/plain-client.js')});
         const started = await ${name}.start({ port: 0, topics: { orders: 1 } });
         const plain = new PlainClient(address(started.bootstrapServers.split(',')[0]));

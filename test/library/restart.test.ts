@@ -97,7 +97,7 @@ describe('a restart', function () {
       const broker = await Broker.start({ port: 0 });
       broker.restart({ pauseMs: 300_000 });
       const cluster = await Cluster.start({ brokers: 1, control: true });
-      const [{ controlUrl, controlToken }, { brokers }] = [cluster, cluster];
+      const { controlUrl, controlToken, brokers } = cluster;
       const headers = { authorization: 'Bearer ' + controlToken };
       const request = { method: 'POST', headers, body: '{"pauseMs":300000}' };
       fetch(controlUrl + '/api/brokers/1/restart', request).catch(() => undefined);

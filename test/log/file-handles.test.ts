@@ -49,7 +49,7 @@ describe('FileHandleCache', () => {
   });
 });
 
-describe('FileHandles above their capacity', () => {
+describe('FileHandleCache above their capacity', () => {
   function crowded() {
     const files = new FakeFiles();
     for (const path of ['/a', '/b', '/c']) files.writeFile(path, '');

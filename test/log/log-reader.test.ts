@@ -60,7 +60,7 @@ describe('Every way to read a log', () => {
     ],
   );
 
-  for (const [source, budgetBytes, unreadFromBytes] of [
+  for (const [source, budgetBytes, minFileRangeBytes] of [
     ['the cache', 10_000, 1],
     ['recent or older files', 500, 10_001],
     ['file ranges', 0, 1],
@@ -80,7 +80,7 @@ describe('Every way to read a log', () => {
       ] as const) {
         log.setHighWatermark(highWatermark);
         for (const limits of LIMITS) {
-          const o = { ...limits, minFileRangeBytes: unreadFromBytes, readBound: 'highWatermark' } as const;
+          const o = { ...limits, minFileRangeBytes: minFileRangeBytes, readBound: 'highWatermark' } as const;
           const { records, fileRange, ...rest } = await log.read(offset, o);
           const sizeInBytes = expectedBytes(offset, highWatermark, o);
           const bytes = fileRange === undefined ? bytesOf(records) : contentOf(fileRange);
@@ -102,7 +102,7 @@ describe('Every way to read a log', () => {
       const { log } = await openLog({ segmentBytes: BATCH_BYTES }, { tailMemory: new TailCacheMemory(budgetBytes) });
       for (const offset of [0, 5]) log.append(storedAt(offset), { leaderEpoch: 0, origin: 'replication' });
       await log.flush();
-      expect(await log.read(2, { ...ALL, minFileRangeBytes: unreadFromBytes })).to.include({
+      expect(await log.read(2, { ...ALL, minFileRangeBytes: minFileRangeBytes })).to.include({
         nextOffset: 6,
         sizeInBytes: BATCH_BYTES,
       });
@@ -120,7 +120,7 @@ describe('Every way to read a log', () => {
           maxBytes: 1,
           minOneBatch: true,
           readBound: 'lastStable',
-          minFileRangeBytes: unreadFromBytes,
+          minFileRangeBytes: minFileRangeBytes,
         });
         return read.abortedTransactions?.map(({ producerId }) => producerId);
       };
@@ -128,7 +128,7 @@ describe('Every way to read a log', () => {
     });
   }
 
-  it('returns a file range from exactly `unreadFromBytes` on, also for a first batch above the limit', async () => {
+  it('returns a file range from exactly `minFileRangeBytes` on, also for a first batch above the limit', async () => {
     const { log } = await logWith([stamped(1, 2)], { tailMemory: new TailCacheMemory(0) });
     for (const maxBytes of [1, BATCH_BYTES]) {
       expect(await log.read(0, { ...ALL, maxBytes, minFileRangeBytes: BATCH_BYTES })).to.have.property('fileRange');

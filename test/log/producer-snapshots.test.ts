@@ -48,7 +48,7 @@ describe('Producer snapshots', () => {
     expect(snapshots.latestOffset).to.equal(3);
   });
 
-  it('are written again after `doubtBehind` only if their content has changed', () => {
+  it('are written again after `invalidateAfter` only if their content has changed', () => {
     const { files, snapshots } = written(1, 2, 3, 4);
     snapshots.invalidateAfter(1);
     expect(snapshots.latestOffset).to.equal(1);

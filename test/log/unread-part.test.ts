@@ -21,12 +21,12 @@ async function filledLog(sizes: readonly number[], config = {}): Promise<Fixture
   return fixture;
 }
 
-const read = async (log: Log, offset: number, maxBytes = MIB, unreadFromBytes = 1, cutsLast = false): Promise<LogReadResult> =>
+const read = async (log: Log, offset: number, maxBytes = MIB, minFileRangeBytes = 1, cutsLast = false): Promise<LogReadResult> =>
   log.read(offset, {
     maxBytes,
     minOneBatch: true,
     readBound: 'highWatermark',
-    minFileRangeBytes: unreadFromBytes,
+    minFileRangeBytes: minFileRangeBytes,
     allowsPartialLastBatch: cutsLast,
   });
 
@@ -53,7 +53,7 @@ describe('Log: reading file ranges', () => {
     expect(unread).to.be.greaterThan(SEEDS.length * 10);
   });
 
-  it('reads the bytes into memory if there are fewer than `unreadFromBytes`', async () => {
+  it('reads the bytes into memory if there are fewer than `minFileRangeBytes`', async () => {
     const { log } = await filledLog([100, 100, 100]);
     expect((await read(log, 0)).fileRange?.length).to.equal(log.sizeInBytes);
     expect(await read(log, 0, MIB, log.sizeInBytes + 1)).not.to.have.property('fileRange');

@@ -217,7 +217,7 @@ describe('A fetch of partitions', () => {
 
   it('reads and checks many empty partitions in slices', async () => {
     const replicas = await Promise.all([0, 1, 2].map((index) => fixture.createReplica({ index })));
-    Object.assign(fixture.broker.clock, { sliceItems: 2 });
+    Object.assign(fixture.broker.clock, { maxItemsPerSlice: 2 });
     void fetch(
       {},
       {
@@ -287,7 +287,7 @@ describe('A fetch of partitions', () => {
 
     it('not for a record that was committed during a pause of its first read', async () => {
       const other = await fixture.createReplica();
-      Object.assign(fixture.broker.clock, { sliceItems: 2 });
+      Object.assign(fixture.broker.clock, { maxItemsPerSlice: 2 });
       const partitions = [fetchedPartition({ fetchOffset: 3 }), fetchedPartition({ index: 1 }), fetchedPartition({ index: 2 })];
       const waiting = observe(fetch({}, { partitions, findPartition: ({ index }) => (index === 0 ? partition : other) }));
       noteFetch(partition, 0, 4);

@@ -169,14 +169,14 @@ describe('A metadata change', () => {
     });
   }
 
-  for (const [sliceItems, pauseCounts] of [
+  for (const [maxItemsPerSlice, pauseCounts] of [
     [100, [0, 0]],
     [2, [3, 4]],
   ] as const) {
-    it(`for four partitions gives way ${pauseCounts.join(' and ')} times with slices of ${sliceItems}`, async () => {
+    it(`for four partitions gives way ${pauseCounts.join(' and ')} times with slices of ${maxItemsPerSlice}`, async () => {
       // Without a directory, only the slices need turns.
       await open({ directories: [] });
-      Object.assign(fixture.broker.clock, { sliceItems });
+      Object.assign(fixture.broker.clock, { maxItemsPerSlice });
       const countPauses = async (records: readonly MetadataRecordDraft[]): Promise<number> => {
         const applying = observe(fixture.partitions.apply(fixture.record(records)));
         for (let count = 0; ; count++) {

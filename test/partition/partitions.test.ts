@@ -179,7 +179,7 @@ describe('Hundreds of partitions', () => {
 
   async function started(files = new FakeFiles(() => 1_700_000_000_000)): Promise<SmallWorld> {
     const world = new SmallWorld(files, 1);
-    Object.assign(world.clock, { sliceItems: SLICE_ITEMS });
+    Object.assign(world.clock, { maxItemsPerSlice: SLICE_ITEMS });
     await world.start({});
     return world;
   }

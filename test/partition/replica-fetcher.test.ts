@@ -7,6 +7,7 @@ import type { FetchResponse } from '../../src/wire/generated/fetch.ts';
 import { buildBatch } from '../../src/wire/record-batch-builder.ts';
 import { NodeClock } from '../../src/world/node-clock.ts';
 import { idOf, partitionRecord, SmallBroker } from '../support/small-broker.ts';
+import { reportGap } from './gap.ts';
 
 const SELF = 1;
 const LEADER = 2;
@@ -125,7 +126,7 @@ describe('ReplicaFetcher', () => {
 
   const withGap = (): void => {
     has(batch(0, 1), batch(3, 2));
-    Object.assign(Reflect.get(partition.log, 'parts') as object, { gapOffset: 1 });
+    reportGap(partition.log, 1);
   };
 
   it('fetches from a gap, and keeps the later records until the leader responds', async () => {

@@ -14,6 +14,7 @@ import {
   observe,
   ReplicaFixture,
 } from './replica-fixture.ts';
+import { reportGap } from './gap.ts';
 
 const { NONE, OFFSET_OUT_OF_RANGE, UNKNOWN_SERVER_ERROR, NOT_LEADER_OR_FOLLOWER, KAFKA_STORAGE_ERROR } = ErrorCode;
 const FOUR_RECORDS = [0, 0, 2, 2];
@@ -262,7 +263,7 @@ describe('Replication', () => {
     ] as const) {
       it(`with a gap at 2 ends at ${logEndOffset} after error ${errorCode}`, async () => {
         const partition = await fixture.replicate({ epochs: FOUR_RECORDS });
-        Object.assign(Reflect.get(partition.log, 'parts') as object, { gapOffset: 2 });
+        reportGap(partition.log, 2);
         await fixture.respond([]);
         await fixture.respond([{ errorCode }]);
         assert.equal(partition.log.logEndOffset, logEndOffset);

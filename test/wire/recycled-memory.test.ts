@@ -40,7 +40,7 @@ describe('Recycled memory', () => {
 
   it('is also available in large pieces with little address space', function () {
     needsLinux(this, 'other systems refuse ulimit -v');
-    const program = `import('${room}').then(({ takeMemory }) => console.log(takeMemory(1_000_000).fill(7).length))`;
+    const program = `import('${room}').then(({ allocatePooledBuffer }) => console.log(allocatePooledBuffer(1_000_000).fill(7).length))`;
     const { stdout, stderr } = spawnSync('bash', ['-c', 'ulimit -v 8000000; exec "$0" -e "$1"', process.execPath, program], {
       encoding: 'utf8',
     });
@@ -69,7 +69,7 @@ describe('Recycled memory', () => {
     releaseBuffer(other);
   });
 
-  it('is overwritten on release if `spoilReleased` is set', () => {
+  it('is overwritten on release if `setPoisonReleasedBuffers` is set', () => {
     const bytes = allocatePooledBuffer(10_000).fill(1);
     setPoisonReleasedBuffers(true);
     retainBuffer(bytes);

@@ -65,7 +65,8 @@ describe('a file that has given up its descriptor', function () {
     const program = `
       import { openSync } from 'node:fs';
       import { NodeFiles } from '${new URL('../../src/world/node-files.js', import.meta.url).href}';
-      const [files, path] = [new NodeFiles(), process.argv[1]];
+      const files = new NodeFiles();
+      const path = process.argv[1];
       const open = () => Array.from({ length: 100 }, () => files.open(path, 'read'));
       const first = open();
       try { for (;;) openSync(path); } catch {}

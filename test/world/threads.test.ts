@@ -7,7 +7,7 @@ import { VirtualClock } from '../../src/world/virtual-clock.ts';
 const messageFrom = (thread: Thread): Promise<unknown> => new Promise((resolve) => thread.onMessage(resolve));
 
 describe('Threads', () => {
-  it('of nodeThreads run a file, and report if they end by themselves', async () => {
+  it('of createNodeThreads run a file, and report if they end by themselves', async () => {
     const echo = `data:text/javascript,${encodeURIComponent(
       "import { parentPort } from 'node:worker_threads'; parentPort.on('message', (m) => { if (m.end) process.exit(3); parentPort.postMessage({ echo: m }); });",
     )}`;
@@ -20,7 +20,7 @@ describe('Threads', () => {
     expect((await reason).message).to.equal('a thread ended with code 3');
   });
 
-  it('of nodeThreads can be ended at any time', async () => {
+  it('of createNodeThreads can be ended at any time', async () => {
     const busy = createNodeThreads(() => new URL(`data:text/javascript,${encodeURIComponent('for (;;);')}`)).start();
     let ended = false;
     busy.onEnd(() => (ended = true));
@@ -28,11 +28,11 @@ describe('Threads', () => {
     expect(ended).to.equal(false);
   });
 
-  it('of nodeThreads have a parent only inside a thread', () => {
+  it('of createNodeThreads have a parent only inside a thread', () => {
     expect(() => getParentPort()).to.throw('this is not a worker thread');
   });
 
-  it('of inlineThreads deliver messages in order at the end of a turn, and deliver none once they have ended', async () => {
+  it('of createInlineThreads deliver messages in order at the end of a turn, and deliver none once they have ended', async () => {
     const turns: (() => void)[] = [];
     const clock = new VirtualClock(0, (run) => void turns.push(run));
     const heard: unknown[] = [];

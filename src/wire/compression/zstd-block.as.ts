@@ -131,13 +131,16 @@ function readLiterals(start: usize, end: usize, maxBytes: usize): usize {
   if (kind >= 2) return readCompressedLiterals(start, end, maxBytes, format, kind == 3);
 
   // The size has 12 bits in format 1, 20 bits in format 3, and 5 bits in the other formats.
-  const headerBytes: usize = format == 1 ? 2 : format == 3 ? 3 : 1;
-  const size =
-    format == 1
-      ? (header >> 4) & 0xfff
-      : format == 3
-        ? (header >> 4) & 0xfffff
-        : (header >> 3) & 0x1f;
+  let headerBytes: usize = 1;
+  let size = (header >> 3) & 0x1f;
+  if (format == 1) {
+    headerBytes = 2;
+    size = (header >> 4) & 0xfff;
+  } else if (format == 3) {
+    headerBytes = 3;
+    size = (header >> 4) & 0xfffff;
+  }
+
   const cursor = start + headerBytes;
   if (size > maxBytes || size > MAX_BLOCK_BYTES) return failAt(start);
 
@@ -165,11 +168,17 @@ function readCompressedLiterals(
   if (end - start < 5) return failAt(start);
 
   const header = load<u64>(start);
-  const sizeBits: u64 = format < 2 ? 10 : format == 2 ? 14 : 18;
+  let sizeBits: u64 = 10;
+  let headerBytes: usize = 3;
+  if (format >= 2) {
+    sizeBits = format == 2 ? 14 : 18;
+    headerBytes = format == 2 ? 4 : 5;
+  }
+
   const mask: u64 = (1 << sizeBits) - 1;
   const size = <usize>((header >> 4) & mask);
   const compressedSize = <usize>((header >> (4 + sizeBits)) & mask);
-  let cursor = start + (format < 2 ? 3 : format == 2 ? 4 : 5);
+  let cursor = start + headerBytes;
 
   const hasFourStreams = format != 0;
   const minBytes: usize = hasFourStreams ? 6 : 1;
@@ -632,8 +641,10 @@ function resolveOffset(offsetValue: usize, hasNoLiterals: bool): usize {
 
   const repeatIndex = offsetValue + (hasNoLiterals ? 1 : 0);
   if (repeatIndex == 1) return repeatOffset1;
-  const offset =
-    repeatIndex == 2 ? repeatOffset2 : repeatIndex == 3 ? repeatOffset3 : repeatOffset1 - 1;
+
+  let offset = repeatOffset1 - 1;
+  if (repeatIndex == 2) offset = repeatOffset2;
+  else if (repeatIndex == 3) offset = repeatOffset3;
 
   if (repeatIndex > 2) repeatOffset3 = repeatOffset2;
   repeatOffset2 = repeatOffset1;

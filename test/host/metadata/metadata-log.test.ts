@@ -159,7 +159,7 @@ describe('the metadata log', () => {
     const large = (partitions: number) => ({ ...creation(), topics: [topic('large', partitions)] });
     const sizeIn = (log: MetadataLog): number | undefined => log.image.topicsByName.get('large')?.partitions.size;
     const turn = (): Promise<void> => new Promise((resolve) => setImmediate(resolve));
-    beforeEach(() => Object.assign(clock, { sliceItems: 10 }));
+    beforeEach(() => Object.assign(clock, { maxItemsPerSlice: 10 }));
 
     it('decides, encodes and applies it in slices, and shows all of it at once', async () => {
       const { log, stop } = await open();

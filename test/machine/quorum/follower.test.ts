@@ -118,7 +118,7 @@ describe('a follower', () => {
   });
 
   it('gives up only uncommitted records for a truncation or a snapshot', () => {
-    for (const field of ['diverging', 'snapshot']) {
+    for (const field of ['divergingEpoch', 'snapshot']) {
       const failures = [1, 2, 3].map(
         (endOffset) => followerAfter({ highWatermark: 2 }, { [field]: { epoch: 3, endOffset } }).all('fail').length,
       );

@@ -2,6 +2,7 @@
  * A streams group (KIP-1071). In addition to the fields of all groups with epochs, it has a
  * topology.
  */
+import { NO_EPOCH } from '../../../wire/special-values.ts';
 import { type EpochGroup, computeEpochGroupState, newEpochGroup } from '../epoch-group.ts';
 import type { GroupRecord } from '../record.ts';
 import type { StreamsMember } from './member.ts';
@@ -27,8 +28,6 @@ interface DescriptionEpochs {
   readonly stored: number;
   readonly failed: number;
 }
-
-const NO_EPOCH = -1;
 
 export function newStreamsGroup(groupId: string): StreamsGroup {
   return {
