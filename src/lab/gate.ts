@@ -13,10 +13,14 @@ export function createRequestGate(
   shouldBypass: (head: ParsedRequestHeader) => boolean,
 ): RequestGate {
   let open = (): void => undefined;
-  const openPromise = new Promise<void>((resolve) => (open = resolve));
+  const openPromise = new Promise<void>((resolve) => {
+    open = resolve;
+  });
+
   const layer: DispatchMiddleware = (next) => async (head, connection, isLate) => {
     if (!shouldBypass(head)) await openPromise;
     return next(head, connection, isLate);
   };
+
   return { layer, open };
 }

@@ -39,6 +39,7 @@ export class Interception implements Interceptor {
     const entry = { layer, isOutermost };
     this.#layers.add(entry);
     this.#rebuildDispatchChain();
+
     return () => {
       this.#layers.delete(entry);
       this.#rebuildDispatchChain();
@@ -52,6 +53,7 @@ export class Interception implements Interceptor {
         .sort((a, b) => Number(a.isOutermost) - Number(b.isOutermost))
         .reduce((next, { layer }) => layer(next), dispatch);
     };
+
     return (head, connection, isLate) => {
       trackAdvertisedAddressUse(connection, head.servedApi.name);
       return outermostDispatch(head, connection, isLate);
@@ -87,9 +89,12 @@ export class Interception implements Interceptor {
   ): void {
     this.clientErrors.recordClosedConnection(connection, clientId);
     if (!isClosedByClient) return;
+
     for (const memberId of getConnectionActivity(connection).memberIds ?? []) {
+      // Deleting first moves the id to the end of the set, so that it is evicted last.
       this.#disconnectedMemberIds.delete(memberId);
       this.#disconnectedMemberIds.add(memberId);
+
       const [oldestMemberId = ''] = this.#disconnectedMemberIds;
       if (this.#disconnectedMemberIds.size > MAX_DISCONNECTED_MEMBERS) {
         this.#disconnectedMemberIds.delete(oldestMemberId);

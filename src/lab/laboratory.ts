@@ -67,15 +67,18 @@ export class Laboratory {
       broker.machineClock,
       () => this.running.worstCase,
     );
+
     const kafka = createDelegatingClient(() => this.running);
     this.inspectionSource = {
       ...createLocalBrokersSource(() => [this.running], kafka, broker.machineClock),
       faults: this.faults,
       shutdownSignal: this.shutdownSignal,
     };
+
     this.onReset(() => this.faults.clear());
   }
 
+  /** The broker as it runs now. A restart replaces it. */
   get running(): RunningBroker {
     return this.#broker.getRunningBroker();
   }
@@ -101,10 +104,9 @@ export class Laboratory {
     if (otherLaboratories === undefined) {
       return formatPendingWorkWarning(await this.pendingWorkWaiter.settle({ topic }));
     }
-    return settleAllNodes(
-      [this, ...otherLaboratories].map(({ pendingWorkWaiter }) => pendingWorkWaiter),
-      topic,
-    );
+
+    const waiters = [this, ...otherLaboratories].map(({ pendingWorkWaiter }) => pendingWorkWaiter);
+    return settleAllNodes(waiters, topic);
   }
 
   async identity(): Promise<BrokerIdentity> {
@@ -132,11 +134,13 @@ export class Laboratory {
 
   health(): BrokerHealth {
     const { controller, image, nodeId, settings, logDirectories } = this.services;
+
     const reasons = logDirectories.flatMap(({ path, failure }) =>
       failure === undefined ? [] : [`the log directory ${path} is offline: ${failure.message}`],
     );
     if (controller.isClosed) reasons.push('the broker is stopping, or its metadata log has failed');
     if (controller.outageReason !== undefined) reasons.push(controller.outageReason);
+
     if (settings.list('process.roles').includes('broker')) {
       const registration = image.brokers.get(nodeId);
       if (registration === undefined) {
@@ -149,20 +153,21 @@ export class Laboratory {
         );
       }
     }
+
     return { isReady: reasons.length === 0, reasons };
   }
 
   /**
-   * `undo` runs on each reset, after the broker has been emptied and before clients are served
-   * again.
+   * `resetHook` runs on each reset, after the broker has been emptied and before clients are
+   * served again.
    */
   onReset(resetHook: () => Promise<void> | void): void {
     this.#resetHooks.add(resetHook);
   }
 
   /**
-   * For a fault that all brokers of the cluster have. Brokers with the same name of the count have
-   * the same one.
+   * Counts the requests of a fault that all brokers of the cluster have. Brokers that pass the same
+   * name share one counter.
    */
   async sharedCount(name: string): Promise<SharedCallCounter> {
     const { createSharedCallCounter } = await import('./faults/shared-count.ts');
@@ -186,12 +191,14 @@ export class Laboratory {
    * records.
    */
   async reset(): Promise<void> {
-    await (await this.snapshotStore).reset();
+    const snapshotStore = await this.snapshotStore;
+    await snapshotStore.reset();
   }
 
   /** Deletes the records, and moves the groups to the end. */
   async clear(): Promise<void> {
-    await (await this.snapshotStore).clear();
+    const snapshotStore = await this.snapshotStore;
+    await snapshotStore.clear();
   }
 
   stopNode(): Promise<never> {
@@ -223,12 +230,14 @@ export class Laboratory {
         'this broker can only stop cleanly; to kill it, kill its process',
       );
     }
+
     await this.#broker.restart({ pauseMs });
   }
 
   /** Call this function after a restart of the broker. */
   async restarted(): Promise<void> {
-    (await this.#requestRecorder)?.record(this.running);
+    const recorder = await this.#requestRecorder;
+    recorder?.record(this.running);
   }
 
   get snapshotStore(): Promise<Snapshots> {
@@ -272,10 +281,15 @@ export class Laboratory {
   /** Call this function before the broker stops. */
   async close(): Promise<void> {
     this.#shutdownController.abort();
-    await (await this.#nodeSnapshots)?.release();
-    await (await this.#forks)?.close();
+
+    const nodeSnapshots = await this.#nodeSnapshots;
+    await nodeSnapshots?.release();
+
+    const forks = await this.#forks;
+    await forks?.close();
   }
 
+  /** The broker's clock, which a test can move. */
   get time(): VirtualClock {
     return this.#broker.getVirtualClock();
   }
@@ -294,20 +308,18 @@ export class Laboratory {
   }
 
   async messages(topic: string, options?: MessagesOptions): Promise<readonly Message[]> {
-    return (await import('./messages.ts')).readTopicMessages(this.inspectionSource, topic, options);
+    const { readTopicMessages } = await import('./messages.ts');
+    return readTopicMessages(this.inspectionSource, topic, options);
   }
 
   async *tail(topic: string, options?: TailOptions): AsyncGenerator<Message> {
-    yield* (await import('./messages.ts')).tailTopic(
-      this.inspectionSource,
-      topic,
-      () => this.settle(topic),
-      options,
-    );
+    const { tailTopic } = await import('./messages.ts');
+    yield* tailTopic(this.inspectionSource, topic, () => this.settle(topic), options);
   }
 
   async waitFor<C extends Condition>(condition: C, options?: WaitOptions): Promise<Met<C>> {
-    return (await import('./waiting.ts')).waitFor(this.inspectionSource, condition, options);
+    const { waitFor } = await import('./waiting.ts');
+    return waitFor(this.inspectionSource, condition, options);
   }
 
   /**
@@ -315,11 +327,13 @@ export class Laboratory {
    * or client id; default: all.
    */
   async expel(groupId: string, member?: string): Promise<readonly string[]> {
-    return (await import('./members.ts')).expelMembers(this.running, groupId, member);
+    const { expelMembers } = await import('./members.ts');
+    return expelMembers(this.running, groupId, member);
   }
 
   async rebalance(groupId: string): Promise<number> {
-    return (await import('./members.ts')).triggerRebalance(this.running, groupId);
+    const { triggerRebalance } = await import('./members.ts');
+    return triggerRebalance(this.running, groupId);
   }
 
   async explain(question: Question): Promise<Explanation> {

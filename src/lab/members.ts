@@ -29,6 +29,7 @@ export async function expelMembers(
       memberSelector ?? member.memberId,
     );
   const members = group.members.filter(matchesSelector);
+
   if (members.length === 0 && memberSelector !== undefined) {
     const memberListText = group.members
       .map(({ clientId, memberId }) => `${clientId} (${memberId})`)
@@ -38,6 +39,7 @@ export async function expelMembers(
       `group ${groupId} has no member ${memberSelector}; it has ${memberListText || 'no members'}`,
     );
   }
+
   await sendLeaveRequests(group, members, createInProcessClient(runningBroker).sendToAnyBroker);
   return members.map(({ memberId }) => memberId);
 }
@@ -48,11 +50,8 @@ export async function triggerRebalance(
   groupId: string,
 ): Promise<number> {
   const { members } = await getGroupOrThrow(runningBroker, groupId);
-  throwOnErrorCode(
-    `group ${groupId}`,
-    'cannot rebalance',
-    await runningBroker.services.groups.rebalance(groupId),
-  );
+  const result = await runningBroker.services.groups.rebalance(groupId);
+  throwOnErrorCode(`group ${groupId}`, 'cannot rebalance', result);
   return members.length;
 }
 
@@ -72,8 +71,11 @@ async function getGroupOrThrow(
 export async function removeAllGroupMembers(runningBroker: RunningBroker): Promise<void> {
   await waitForCoordinatorsToLoad(runningBroker);
   if (!runningBroker.services.groups.topic.exists) return;
+
   const kafka = createInProcessClient(runningBroker);
-  for (const group of await describeGroups(await listGroups(kafka), kafka, kafka.sendToAnyBroker)) {
+  const listedGroups = await listGroups(kafka);
+  const groups = await describeGroups(listedGroups, kafka, kafka.sendToAnyBroker);
+  for (const group of groups) {
     await sendLeaveRequests(group, group.members, kafka.sendToAnyBroker);
   }
 }
@@ -97,9 +99,12 @@ async function sendLeaveRequests(
   if (classicMembers.length > 0) {
     await sendRequest('leaveGroup', { groupId, members: classicMembers });
   }
+
+  // The newer protocols have no LeaveGroup: a member leaves by a heartbeat with a special epoch.
   for (const { memberId, groupInstanceId: instanceId, isClassic = type === 'classic' } of members) {
-    const leaveRequest = { groupId, memberId, memberEpoch: LEAVE_GROUP_MEMBER_EPOCH };
     if (isClassic) continue;
+
+    const leaveRequest = { groupId, memberId, memberEpoch: LEAVE_GROUP_MEMBER_EPOCH };
     if (type === 'share') {
       await sendRequest('shareGroupHeartbeat', leaveRequest);
     } else if (type === 'streams') {

@@ -81,13 +81,16 @@ export function validateMessagesOptions({
   if (!(limit >= 0)) {
     throw new Refusal('invalid', `limit takes a number of messages, not ${String(limit)}`);
   }
+
   if (isolation !== 'read_committed' && isolation !== 'read_uncommitted') {
     throw new Refusal(
       'invalid',
       `isolation is read_committed or read_uncommitted, not ${String(isolation)}`,
     );
   }
-  if (from instanceof Date ? Number.isNaN(from.getTime()) : !((from ?? 0) >= 0)) {
+
+  const isFromValid = from instanceof Date ? !Number.isNaN(from.getTime()) : (from ?? 0) >= 0;
+  if (!isFromValid) {
     throw new Refusal('invalid', `from is an offset or a Date, not ${String(from)}`);
   }
 }
@@ -106,6 +109,7 @@ export async function readPartitionMessages(
   } = options;
   const timeSlicer = new ClockTimeSlicer(source.clock, { areItemsLarge: true });
   const memory = new MessageListMemoryTracker(topic);
+
   const toEntry = (locatedRecord: RecordEntry): MessageEntry => {
     const bytes = estimateMessageMemory(locatedRecord.record, options.decoded);
     memory.add(bytes);
@@ -115,18 +119,22 @@ export async function readPartitionMessages(
       timeMs: locatedRecord.record.timestamp,
     };
   };
+
   const readEntries = async (partition: ReadablePartition): Promise<readonly MessageEntry[]> => {
     if (limit === 0) return [];
     if (from === undefined && limit !== Number.POSITIVE_INFINITY) {
       return readNewestRecords(partition, { to: endOffset, limit }, isolation, timeSlicer, toEntry);
     }
+
     const partitionEntries: MessageEntry[] = [];
     const range = { from: await resolveStartOffset(partition, from), to: endOffset };
     for await (const locatedRecord of readRecords(partition, range, isolation, timeSlicer)) {
-      if (partitionEntries.push(toEntry(locatedRecord)) >= limit) break;
+      partitionEntries.push(toEntry(locatedRecord));
+      if (partitionEntries.length >= limit) break;
     }
     return partitionEntries;
   };
+
   let entries: MessageEntry[] = [];
   const sortAndLimit = (): void => {
     entries.sort((a, b) => a.timeMs - b.timeMs);
@@ -136,6 +144,7 @@ export async function readPartitionMessages(
         : entries.slice(0, limit);
     memory.shrinkTo(entries.reduce((sum, { memoryBytes }) => sum + memoryBytes, 0));
   };
+
   try {
     // Reads one partition at a time, so that the memory depends on `limit` and not on the number of
     // partitions.
@@ -145,6 +154,7 @@ export async function readPartitionMessages(
       for (const entry of partitionEntries) entries.push(entry);
       if (entries.length > limit) sortAndLimit();
     }
+
     sortAndLimit();
     const messages = entries.map(({ message }) => message);
     if (options.decoded === true) await decodeMessages(messages, topic, source);
@@ -159,7 +169,9 @@ async function resolveStartOffset(
   from: number | Date | undefined,
 ): Promise<number> {
   if (!(from instanceof Date)) return from ?? 0;
-  return (await log.offsetForTimestamp(from.getTime()))?.offset ?? Number.POSITIVE_INFINITY;
+
+  const firstMatch = await log.offsetForTimestamp(from.getTime());
+  return firstMatch?.offset ?? Number.POSITIVE_INFINITY;
 }
 
 async function decodeMessages(
@@ -172,9 +184,10 @@ async function decodeMessages(
     value,
     headers,
   }));
-  for (const [index, decodedRecord] of (
-    await (await getRecordDecoder(source)).decodeRecords(records, topic)
-  ).entries()) {
+  const decoder = await getRecordDecoder(source);
+  const decodedRecords = await decoder.decodeRecords(records, topic);
+
+  for (const [index, decodedRecord] of decodedRecords.entries()) {
     if (decodedRecord !== undefined) {
       Object.assign(messages[index] ?? {}, { decoded: decodedRecord });
     }
@@ -191,25 +204,22 @@ export async function* tailTopic(
   waitForPendingWrites: () => Promise<unknown>,
   options: TailOptions = {},
 ) {
-  const { partitions = [], partitionCount = 0 } =
-    (await source.getTopic(topic, toPartitionIndexList(options.partition))) ?? {};
+  const readableTopic = await source.getTopic(topic, toPartitionIndexList(options.partition));
+  const { partitions = [], partitionCount = 0 } = readableTopic ?? {};
   const endOffsetByPartition = new Map(
     partitions.map(({ index, log }) => [index, log.logEndOffset]),
   );
+  // All records of a partition that is added later are new.
   const getMaxStartOffset = (index: number): number =>
     endOffsetByPartition.get(index) ?? (index < partitionCount ? Number.POSITIVE_INFINITY : 0);
-  const signal = AbortSignal.any(
-    [options.signal, source.shutdownSignal].filter(
-      (optionalSignal) => optionalSignal !== undefined,
-    ),
-  );
+
+  const signals = [options.signal, source.shutdownSignal];
+  const signal = AbortSignal.any(signals.filter((optionalSignal) => optionalSignal !== undefined));
   if (!signal.aborted) await waitForPendingWrites();
   if (signal.aborted) return;
-  for await (const { records } of tailRecords(source, topic, {
-    ...options,
-    getMaxStartOffset,
-    signal,
-  })) {
+
+  const batches = tailRecords(source, topic, { ...options, getMaxStartOffset, signal });
+  for await (const { records } of batches) {
     const messages = records.map(toMessage);
     if (options.decoded === true) await decodeMessages(messages, topic, source);
     yield* messages;

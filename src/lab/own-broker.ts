@@ -46,6 +46,7 @@ export function createInProcessClient(localBroker: LocalBroker): Kafka {
   const { services, remoteBrokers } = localBroker;
   const { clock, random, nodeId, image } = services;
   const sendRequest = createInProcessSender(localBroker, capApiVersion);
+
   return {
     clock,
     random,
@@ -54,8 +55,10 @@ export function createInProcessClient(localBroker: LocalBroker): Kafka {
     async sendToBroker<N extends ApiName>(id: number, name: N, request: ApiRequest<N>) {
       // For an unknown broker id, this broker returns the protocol error.
       if (id === nodeId || !image.brokers.has(id)) return sendRequest(name, request);
+
       const response = await sendToRemoteBroker(remoteBrokers, id, name, request);
       if (response !== undefined) return response;
+
       const error = { what: `broker ${id}`, errorCode: ErrorCode.NETWORK_EXCEPTION };
       throw createRedirectError(id, `only broker ${id} can answer this`, error);
     },
@@ -84,6 +87,7 @@ export function assertIsGroupCoordinator(
   if (!topic.exists) {
     throw createNotFoundError(`group ${groupId}`, 'groups', ErrorCode.GROUP_ID_NOT_FOUND);
   }
+
   const id = image.partition(OFFSETS_TOPIC, topic.partitionOf(groupId))?.leader ?? -1;
   if (id !== nodeId && id >= 0) {
     throw createRedirectError(id, `broker ${id} coordinates group ${groupId}`);
@@ -103,6 +107,7 @@ export function createDelegatingClient(
     const broker = findBroker();
     return getOrAdd(clientsByBroker, broker, () => createInProcessClient(wrapBroker(broker)));
   };
+
   const { clock, random } = getCurrentClient();
   return {
     clock,
@@ -147,6 +152,7 @@ function sendToRemoteBroker<N extends ApiName>(
     return remoteBrokers?.listOffsets(id, request as ApiRequest<'listOffsets'>);
   }
   if (!isForwardableApi(name)) return undefined;
+
   return remoteBrokers?.request(
     id,
     name,
@@ -155,7 +161,7 @@ function sendToRemoteBroker<N extends ApiName>(
   );
 }
 
-/** Sends requests in the latest version, unless `version` selects another one. */
+/** Sends requests in the latest version, unless `selectVersion` selects another one. */
 export const createInProcessSender = (
   localBroker: LocalBroker,
   selectVersion: typeof capApiVersion = (_name, maxVersion) => maxVersion,
@@ -167,15 +173,14 @@ type SendFrame = (request: Buffer) => Promise<Buffer>;
 export function createFrameSender({ services, getInternalDispatch }: LocalBroker): SendFrame {
   const dispatch = getInternalDispatch();
   const connection = createInternalConnection(services);
+
   return async (request) => {
     const head = parseRequestHeader(request);
     const chunks = await dispatch(head, connection);
     if (chunks === undefined) throw new Error(`${head.servedApi.name} has no answer`);
-    return Buffer.concat(
-      chunks.every((chunk) => Buffer.isBuffer(chunk))
-        ? chunks
-        : await Promise.all(chunks.map(readChunkBytes)),
-    );
+
+    if (chunks.every((chunk) => Buffer.isBuffer(chunk))) return Buffer.concat(chunks);
+    return Buffer.concat(await Promise.all(chunks.map(readChunkBytes)));
   };
 }
 
@@ -189,6 +194,7 @@ export function createRequestSender(
     if (apiEntry === undefined) throw new Error(`${name} is not served`);
     const apiVersion = selectVersion(name, apiEntry.maxVersion);
     const isFlexible = apiVersion >= api.flexibleFrom;
+
     const writer = new Writer();
     const header = {
       requestApiKey: api.key,
@@ -198,7 +204,10 @@ export function createRequestSender(
     };
     writeRequestHeader(writer, header, isFlexible ? 2 : 1);
     api.writeRequest(writer, request, apiVersion);
-    const reader = new Reader((await sendFrame(writer.concat())).subarray(HEADER_BYTES));
+
+    const responseFrame = await sendFrame(writer.concat());
+    const reader = new Reader(responseFrame.subarray(HEADER_BYTES));
+    // Skip the number of tagged fields in the response header.
     if (isFlexible) reader.uvarint();
     return api.readResponse(reader, apiVersion);
   };
@@ -228,6 +237,7 @@ function createInternalConnection({ image, nodeId }: BrokerServices): MutableCon
     host: localHost,
     port: localPort,
   } = endpoint ?? { name: 'PLAINTEXT', host: HOST, port: 0 };
+
   const securityProtocol = SecurityProtocol.PLAINTEXT;
   const requester = {
     principal: ANONYMOUS_PRINCIPAL,
@@ -236,6 +246,7 @@ function createInternalConnection({ image, nodeId }: BrokerServices): MutableCon
     securityProtocol,
     isInternalRequest: true,
   };
+
   return {
     id: 0,
     listenerName,

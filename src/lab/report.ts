@@ -39,19 +39,21 @@ const ROUTINE_ERROR_NAMES: ReadonlySet<string | undefined> = new Set([
   'MEMBER_ID_REQUIRED',
 ]);
 
-/** `running`: the brokers that run. `clusterFaults`: the faults of their cluster. */
+/** `laboratories`: those of the running brokers. `clusterFaults`: the faults of their cluster. */
 export async function buildBrokersReport(
   laboratories: readonly (Laboratory | Promise<Laboratory>)[],
   options: ReportOptions = {},
   clusterFaults: readonly Fault[] = [],
 ): Promise<TestFailureReport> {
   if (laboratories.length === 0) return mergeReportParts([toReportGap('no broker is running')]);
+
   const settleWarningPromise =
     options.explainMs === 0 ? undefined : settleLaboratories(laboratories).catch(String);
   const partsPromises = laboratories.map((laboratory) =>
     collectReportParts(laboratory, options, clusterFaults, settleWarningPromise).catch(toReportGap),
   );
-  return mergeReportParts((await Promise.all(partsPromises)).flat());
+  const partsOfBrokers = await Promise.all(partsPromises);
+  return mergeReportParts(partsOfBrokers.flat());
 }
 
 /**
@@ -74,6 +76,7 @@ export async function buildExternalClusterReport(
     isReported: (cause) => recordedParts.reset.includes(cause),
     isTopicUsed: () => true,
   };
+
   return mergeReportParts([recordedParts, await findLikelyCause(explainer, explainMs)]);
 }
 
@@ -104,23 +107,31 @@ async function collectReportParts(
   const { sinceMs: startMs = 0, explainMs } = options;
   // A virtual clock may be behind the clock of the test.
   const sinceMs = startMs > services.clock.now() ? 0 : startMs;
+
   const listRaces = createRaceLister(runningBroker.worstCase?.races, sinceMs);
-  const recordedRequests = (await laboratory.requests()).list();
-  const recordedParts = {
-    ...(await summarizeRecordedRequests(laboratory, recordedRequests, sinceMs, clusterFaults)),
-    denials: formatDenialsSince(sinceMs, runningBroker),
-  };
+  const recorder = await laboratory.requests();
+  const recordedRequests = recorder.list();
+  const requestSummary = await summarizeRecordedRequests(
+    laboratory,
+    recordedRequests,
+    sinceMs,
+    clusterFaults,
+  );
+  const recordedParts = { ...requestSummary, denials: formatDenialsSince(sinceMs, runningBroker) };
+
   const aclWarningParts = {
     gaps: runningBroker.profile
       ? getUncheckedAclWarnings(runningBroker.profile, services.authorizer !== undefined)
       : [],
   };
   if (explainMs === 0) return [recordedParts, aclWarningParts, { races: listRaces() }];
+
   const warning = await settleWarningPromise;
   const clientRequests = recordedRequests.filter(
     ({ timeMs, clientId }) => timeMs >= sinceMs && !isOtherBroker(clientId, services),
   );
   const usedTopics = new Set(clientRequests.flatMap(({ topics }) => topics));
+
   const explainer: Explainer = {
     kafka: laboratory.kafka,
     clock: laboratory.machineClock,
@@ -131,6 +142,7 @@ async function collectReportParts(
       listRaces().some((race) => race.cause === cause),
     isTopicUsed: (topic) => usedTopics.has(topic),
   };
+
   const causeParts = await findLikelyCause(explainer, explainMs);
   return [
     recordedParts,
@@ -150,6 +162,7 @@ async function summarizeRecordedRequests(
   const { running: runningBroker, nodeId } = laboratory;
   const isDuringTest = ({ timeMs }: { readonly timeMs: number }): boolean => timeMs >= sinceMs;
   const requests = recordedRequests.filter(isDuringTest);
+
   // The requests also know the faults that the test has removed.
   const injectedFaults = new Set([
     ...clusterFaults,
@@ -160,6 +173,7 @@ async function summarizeRecordedRequests(
     const hits = fault.hits.filter((hit) => hit.nodeId === nodeId && isDuringTest(hit)).length;
     return fault.isOver && hits === 0 ? [] : { text: formatFault(fault), hits };
   });
+
   const failedRequests = requests.filter(
     ({ error, annotations }) =>
       !ROUTINE_ERROR_NAMES.has(error) && annotations.errorSource !== 'race',
@@ -188,13 +202,16 @@ function formatFault({ api, scope, isAfter, effect, frequency }: Fault): string 
   const scopeFilters = Object.entries(scope).flatMap(([name, value]) =>
     value === undefined ? [] : `${name} ${value}`,
   );
+
   const effectTexts: string[] = [effect.kind];
   if (effect.kind === 'error') {
     effectTexts.push(ERROR_NAMES.get(effect.code) ?? String(effect.code));
   }
   if (effect.kind === 'delay') effectTexts.push(`${effect.ms} ms`);
   if (isAfter) effectTexts.push('after processing');
-  return `${api}${scopeFilters.length === 0 ? '' : ` (${scopeFilters.join(', ')})`}: ${effectTexts.join(' ')}, ${formatFrequency(frequency)}`;
+
+  const scopeText = scopeFilters.length === 0 ? '' : ` (${scopeFilters.join(', ')})`;
+  return `${api}${scopeText}: ${effectTexts.join(' ')}, ${formatFrequency(frequency)}`;
 }
 
 function formatFrequency({ first: firstCall, last: lastCall, probability }: Frequency): string {

@@ -63,19 +63,19 @@ export async function settleAllNodes(
   topic?: string,
 ): Promise<string | undefined> {
   // Brokers learn that a change is committed when its client does, so the controller need not run.
-  const metadataOffset = Math.max(
-    0,
-    ...(await Promise.all(nodes.map(async (node) => node.metadataOffset()))),
-  );
+  const metadataOffsets = await Promise.all(nodes.map(async (node) => node.metadataOffset()));
+  const metadataOffset = Math.max(0, ...metadataOffsets);
+
   const scope = { metadataOffset, brokerIds: nodes.map(({ id }) => id), topic };
-  return formatPendingWorkWarning(
-    (await Promise.all(nodes.map((node) => node.settle(scope)))).flat(),
-  );
+  const unfinishedWork = await Promise.all(nodes.map((node) => node.settle(scope)));
+  return formatPendingWorkWarning(unfinishedWork.flat());
 }
 
 export function formatPendingWorkWarning(unfinishedWork: readonly string[]): string | undefined {
   if (unfinishedWork.length === 0) return undefined;
-  return `the result may lack changes that clients have completed: ${formatTruncatedList([...new Set(unfinishedWork)], MAX_LISTED_WORK_ITEMS)}`;
+
+  const workText = formatTruncatedList([...new Set(unfinishedWork)], MAX_LISTED_WORK_ITEMS);
+  return `the result may lack changes that clients have completed: ${workText}`;
 }
 
 /** Returns the unfinished work. */
@@ -112,10 +112,9 @@ export class PendingWorkWaiter implements SettlingNode {
    */
   async catchUp(): Promise<boolean> {
     const waitForMetadata = () => waitForMetadataCatchUp(this.#getServices());
-    return (
-      (await (this.#getWorstCase()?.withoutMetadataDelays(waitForMetadata) ??
-        waitForMetadata())) !== false
-    );
+    const undelayedWait = this.#getWorstCase()?.withoutMetadataDelays(waitForMetadata);
+    const hasCaughtUp = await (undelayedWait ?? waitForMetadata());
+    return hasCaughtUp !== false;
   }
 
   async settle(scope: SettlingScope): Promise<readonly string[]> {
@@ -123,19 +122,22 @@ export class PendingWorkWaiter implements SettlingNode {
     const startMs = this.#clock.monotonic();
     const unfinishedWork: string[] = [];
     const stuckWork = new Set<string>();
+
     // Each step may reveal work of the next one.
-    for (const createCheck of [
+    const checkFactories = [
       createMetadataCheck,
       createLeaderCheck,
       createCoordinatorCheck,
       createTransactionCheck,
       createDeadLetterCheck,
       createReplicationCheck,
-    ]) {
-      unfinishedWork.push(
-        ...(await this.#pollUntilDone(createCheck(services, scope, stuckWork), startMs)),
-      );
+    ];
+    for (const createCheck of checkFactories) {
+      const check = createCheck(services, scope, stuckWork);
+      const remainingWork = await this.#pollUntilDone(check, startMs);
+      unfinishedWork.push(...remainingWork);
     }
+
     this.#overdueWork = new Set(unfinishedWork);
     return [...unfinishedWork, ...stuckWork];
   }
@@ -143,14 +145,15 @@ export class PendingWorkWaiter implements SettlingNode {
   async #pollUntilDone(check: PendingWorkCheck, startMs: number): Promise<readonly string[]> {
     // A coordinator responds only when its log is replicated.
     const timeoutResult = [`a coordinator on broker ${this.id} does not respond`];
-    const getRemainingMs = (pendingWork: readonly string[]): number =>
-      startMs +
-      (pendingWork.every((workItem) => this.#overdueWork.has(workItem))
-        ? OVERDUE_WORK_TIMEOUT_MS
-        : SETTLE_TIMEOUT_MS) -
-      this.#clock.monotonic();
+
+    const getRemainingMs = (pendingWork: readonly string[]): number => {
+      const isAllOverdue = pendingWork.every((workItem) => this.#overdueWork.has(workItem));
+      const timeoutMs = isAllOverdue ? OVERDUE_WORK_TIMEOUT_MS : SETTLE_TIMEOUT_MS;
+      return startMs + timeoutMs - this.#clock.monotonic();
+    };
     const getCheckTimeoutMs = (): number =>
       Math.max(getRemainingMs(timeoutResult), OVERDUE_WORK_TIMEOUT_MS);
+
     for (;;) {
       const checkResult = check();
       const pendingWork =
@@ -158,6 +161,7 @@ export class PendingWorkWaiter implements SettlingNode {
           ? await withTimeoutFallback(this.#clock, getCheckTimeoutMs(), checkResult, timeoutResult)
           : checkResult;
       if (pendingWork.length === 0 || getRemainingMs(pendingWork) <= 0) return pendingWork;
+
       this.#getWorstCase()?.startAwaitedCountdowns();
       await sleep(this.#clock, POLL_INTERVAL_MS);
     }
@@ -191,15 +195,20 @@ const createLeaderCheck: CheckFactory =
   () => {
     const isRunning = (id: number): boolean => scope.brokerIds?.includes(id) ?? id >= 0;
     const pendingElections: string[] = [];
+
     for (const { name, partitions } of image.topicsById.values()) {
       if (!isTopicInScope(name, scope)) continue;
       for (const { index, leader, isr } of partitions.values()) {
         if (isRunning(leader)) continue;
+
         const message = `${formatPartitionName(name, index)} has no running leader`;
+        // Waiting helps only if the stopped leader is still to be replaced, and an in-sync replica
+        // runs.
         if (leader >= 0 && isr.some(isRunning)) pendingElections.push(message);
         else stuckWork.add(message);
       }
     }
+
     return pendingElections;
   };
 
@@ -211,8 +220,10 @@ const createCoordinatorCheck: CheckFactory = (services) => () => {
 };
 
 const createTransactionCheck: CheckFactory = (services) => {
+  // The set only shrinks after the first check, or a busy producer would keep the wait from ending.
   let completingIds: ReadonlySet<string> | undefined;
   const matches = (id: string): boolean => completingIds?.has(id) ?? true;
+
   return async () => {
     const listing = await services.transactions.list({
       ...COMPLETING_TRANSACTIONS_FILTER,
@@ -221,6 +232,7 @@ const createTransactionCheck: CheckFactory = (services) => {
     if (listing.error === ErrorCode.COORDINATOR_LOAD_IN_PROGRESS) {
       return [`a coordinator on broker ${services.nodeId} is loading`];
     }
+
     completingIds = new Set(listing.transactions.map(({ transactionalId }) => transactionalId));
     return Array.from(
       completingIds,
@@ -233,13 +245,13 @@ const createDeadLetterCheck: CheckFactory = (services) => {
   let pendingWrites: readonly Promise<unknown>[] | undefined;
   return async () => {
     if (!services.image.topicsByName.has(SHARE_STATE_TOPIC)) return [];
+
     const { pendingDeadLetterWrites: activeWrites } = await services.loadSharePartitions();
     pendingWrites = (pendingWrites ?? [...activeWrites]).filter((write) => activeWrites.has(write));
-    return pendingWrites.length === 0
-      ? []
-      : [
-          `broker ${services.nodeId} still has ${formatCountWithNoun(pendingWrites.length, 'write')} to dead-letter queues`,
-        ];
+    if (pendingWrites.length === 0) return [];
+
+    const writesText = formatCountWithNoun(pendingWrites.length, 'write');
+    return [`broker ${services.nodeId} still has ${writesText} to dead-letter queues`];
   };
 };
 
@@ -248,13 +260,17 @@ const createReplicationCheck: CheckFactory = ({ partitions }, scope, stuckWork) 
     partition.isLeader && partition.highWatermark < Math.min(endOffset, partition.log.logEndOffset);
   const formatReplicationMessage = ({ name }: Partition): string =>
     `the newest records of ${name} are not on enough replicas`;
+
   let targetOffsets = Array.from(partitions.listAll())
     .filter(({ isLeader, topic }) => isLeader && isTopicInScope(topic, scope))
     .map((partition) => [partition, partition.log.logEndOffset] as const);
+
   return () => {
     targetOffsets = targetOffsets.filter(isBehind);
+    // The high watermark stands still while the ISR is below its minimum.
     const canAdvance = ({ isr, effectiveMinIsr }: Partition): boolean =>
       isr.length >= effectiveMinIsr;
+
     for (const [partition] of targetOffsets) {
       if (!canAdvance(partition)) stuckWork.add(formatReplicationMessage(partition));
     }

@@ -34,6 +34,7 @@ export async function waitFor<C extends Condition>(
 ): Promise<Met<C>> {
   const watcher = createConditionWatcher(source, condition, takeEarlyRequests);
   const changeSignal = new ChangeSignal();
+
   let hasTimedOut = false;
   const endWait = (): void => {
     hasTimedOut = true;
@@ -42,41 +43,36 @@ export async function waitFor<C extends Condition>(
   const timer = source.clock.after(timeoutMs, endWait);
   if (signal?.aborted === true) hasTimedOut = true;
   signal?.addEventListener('abort', endWait);
+
   const check = async (isLastCheck: boolean): Promise<CheckResult> => {
     // A function of the test may stop a broker, and must not run twice at the same time.
     if (typeof condition === 'function') return watcher.check(isLastCheck);
     const result = await tryReadSource(source, async () => watcher.check(isLastCheck));
     return result instanceof Refusal ? { actualState: result.message } : result;
   };
+
   let unwatch: (() => void) | undefined;
   try {
     for (;;) {
+      // Watch before checking, so that a change during the check is not missed.
       changeSignal.reset();
       unwatch?.();
       unwatch = watcher.watch?.(changeSignal);
+
       const isLastCheck = hasTimedOut;
       const result = await check(isLastCheck);
       if ('value' in result) return result.value as Met<C>;
+
       if (isLastCheck) {
         const openTransactionsText = await explainBlockingTransactions(source, watcher).catch(
           () => '',
         );
         const timeoutMessage = `waited ${timeoutMs} ms for ${watcher.description}; ${result.actualState}`;
-        const lines = [
-          await describeResetEffects(source.getBrokers()),
-          openTransactionsText === ''
-            ? timeoutMessage
-            : `${timeoutMessage}. ${openTransactionsText}`,
-        ];
-        throw new Refusal(
-          'timeout',
-          escapeMultilineText(lines.filter((line) => line !== '').join('\n')),
-          undefined,
-          {
-            sawNothing: result.sawNothing,
-          },
-        );
+        const resetText = await describeResetEffects(source.getBrokers());
+        const message = formatTimeoutError(resetText, timeoutMessage, openTransactionsText);
+        throw new Refusal('timeout', message, undefined, { sawNothing: result.sawNothing });
       }
+
       await withTimeoutFallback(
         source.clock,
         watcher.pollIntervalMs ?? source.pollIntervalMs,
@@ -92,6 +88,17 @@ export async function waitFor<C extends Condition>(
   }
 }
 
+function formatTimeoutError(
+  resetText: string,
+  timeoutMessage: string,
+  openTransactionsText: string,
+): string {
+  const timeoutLine =
+    openTransactionsText === '' ? timeoutMessage : `${timeoutMessage}. ${openTransactionsText}`;
+  const lines = [resetText, timeoutLine].filter((line) => line !== '');
+  return escapeMultilineText(lines.join('\n'));
+}
+
 /** Names the open transactions in the topics on which the condition depends. */
 async function explainBlockingTransactions(
   source: InspectionSource,
@@ -100,6 +107,7 @@ async function explainBlockingTransactions(
   const names = (await source.listTopicNames()).filter(
     (name) => !INTERNAL_TOPICS.has(name) && watcher.dependsOn?.(name) === true,
   );
+
   const findBlockedPartitions = async (topic: string) =>
     ((await source.getTopic(topic))?.partitions ?? [])
       .map(({ index, log }) => ({
@@ -109,19 +117,18 @@ async function explainBlockingTransactions(
         endOffset: log.highWatermark,
       }))
       .filter(({ stableOffset, endOffset }) => stableOffset < endOffset);
-  return buildExplanation(
-    await explainOpenTransactions(
-      (await Promise.all(names.map(findBlockedPartitions))).flat(),
-      source.kafka,
-    ),
-  ).text;
+
+  const blockedPartitions = await Promise.all(names.map(findBlockedPartitions));
+  const causes = await explainOpenTransactions(blockedPartitions.flat(), source.kafka);
+  return buildExplanation(causes).text;
 }
 
 async function describeResetEffects(brokers: readonly RunningBroker[]): Promise<string> {
   const results = await Promise.allSettled(brokers.map((broker) => explainReset(broker)));
-  return mergeResetExplanations(
-    results.flatMap((result) => (result.status === 'fulfilled' ? [result.value] : [])),
-  ).text;
+  const explanations = results.flatMap((result) =>
+    result.status === 'fulfilled' ? [result.value] : [],
+  );
+  return mergeResetExplanations(explanations).text;
 }
 
 function createConditionWatcher(
@@ -131,12 +138,14 @@ function createConditionWatcher(
 ): ConditionWatcher {
   if (typeof condition === 'function') return createFunctionWatcher(condition);
   if (typeof condition !== 'object' || condition === null) throw createUnknownConditionError();
+
   if ('messages' in condition && typeof condition.topic === 'string') {
     return createMessagesWatcher(source, condition);
   }
   if ('group' in condition && typeof condition.group === 'string') {
     return createGroupWatcher(source, condition);
   }
+
   if (!('request' in condition) && !('fault' in condition)) throw createUnknownConditionError();
   source.assertEventSupported?.('request' in condition ? 'request' : 'fault');
   return 'request' in condition
@@ -157,9 +166,10 @@ function createFunctionWatcher(condition: () => unknown): ConditionWatcher {
     check: async () => {
       try {
         const result = await condition();
-        return result
-          ? { value: result }
-          : { actualState: `it returned ${result === '' ? '""' : String(result)}` };
+        if (result) return { value: result };
+
+        const resultText = result === '' ? '""' : String(result);
+        return { actualState: `it returned ${resultText}` };
       } catch (error) {
         if (isError(error) && error.name === 'NeedsBlumfeld') throw error;
         return { actualState: `it threw: ${getErrorMessage(error)}` };

@@ -57,6 +57,7 @@ export class FaultyDispatch {
     if (apiVersion < servedApi.minVersion || apiVersion > servedApi.maxVersion) {
       return forward(head);
     }
+
     const faults = [...this.#source.faults].filter(({ name }) => name === servedApi.name);
     return this.#applyFaults(faults, head, connection, forward);
   }
@@ -68,31 +69,32 @@ export class FaultyDispatch {
     next: ForwardRequest,
   ): ResponseChunks | Promise<ResponseChunks> {
     if (fault === undefined) return next(head);
+
     const forward: ForwardRequest = (forwardedHead) =>
       this.#applyFaults(remainingFaults, forwardedHead, connection, next);
     if (fault.isOver || !matchesClientAndVersion(fault, head)) return forward(head);
+
     const request = decodeRequestBody(head);
+    // A fault is meant for clients. It breaks replication only if its scope asks for a client id.
     if (fault.scope.clientId === undefined && isInterBrokerRequest(head, request)) {
       return forward(head);
     }
-    if (
-      fault.effect.kind === 'error' &&
-      !canRequestFailWith(fault.effect.code, request, head.servedApi.name)
-    ) {
-      return forward(head);
-    }
+
+    const { effect } = fault;
+    const isImpossibleError =
+      effect.kind === 'error' && !canRequestFailWith(effect.code, request, head.servedApi.name);
+    if (isImpossibleError) return forward(head);
+
     const matchedResources = this.#findMatchingResources(request, head, fault.scope);
-    if (
-      matchedResources.length === 0 ||
-      fault.matches?.(head) === false ||
-      !countCallAndCheckHit(fault)
-    ) {
-      return forward(head);
-    }
+    if (matchedResources.length === 0 || fault.matches?.(head) === false) return forward(head);
+    // Counting comes last, or requests that do not match would use up `once()` and `times()`.
+    if (!countCallAndCheckHit(fault)) return forward(head);
+
     const annotations = getRequestAnnotations(connection, head);
     annotations.faults = [...(annotations.faults ?? []), fault];
     this.#recordHit(fault, head, matchedResources);
     this.#source.onHit();
+
     return this.#applyEffect(fault, { head, request, matchedResources, forward }, connection);
   }
 
@@ -106,17 +108,17 @@ export class FaultyDispatch {
       name === 'fetch' ? expandIncrementalFetch(request, this.#services) : request;
     const isForAllTopics = isAllTopicsRequest(fullRequest);
     const scopeWithoutTopic = { ...scope, topic: undefined, partition: undefined };
+
     const resources: MessageResource[] = [];
     const messageContext = { version: head.apiVersion, topicLookup: this.#services.image };
     filterMessageResources(fullRequest, PLACES[name].request, messageContext, (resource) => {
-      if (
+      const isMatch =
         isWithinScope(scope, resource) ||
-        (isForAllTopics && isWithinScope(scopeWithoutTopic, resource))
-      ) {
-        resources.push(resource);
-      }
+        (isForAllTopics && isWithinScope(scopeWithoutTopic, resource));
+      if (isMatch) resources.push(resource);
       return true;
     });
+
     return resources;
   }
 
@@ -131,6 +133,7 @@ export class FaultyDispatch {
     );
     const [firstPartition] = partitions;
     const { topic, partition } = firstPartition ?? {};
+
     const faultHit = {
       timeMs: clock.now(),
       nodeId,
@@ -142,6 +145,7 @@ export class FaultyDispatch {
       partition,
       partitions,
     };
+
     hits.push(faultHit);
     if (hits.length > MAX_HITS) hits.shift();
     for (const listener of listeners) listener(faultHit);
@@ -155,11 +159,13 @@ export class FaultyDispatch {
     const { isAfter, effect } = fault;
     const { head } = call;
     const forward = (): ResponseChunks | Promise<ResponseChunks> => call.forward(head);
+
     if (effect.kind === 'error') {
       annotateErrorSource(connection, head, 'fault');
       return respondWithError(call, fault, effect.code, this.#services);
     }
     if (effect.kind === 'pretend') return respondWithFakeSuccess(call, this.#services);
+
     if (effect.kind === 'delay' || effect.kind === 'hold') {
       if (!isAfter) return this.#holdRequest(fault, head, connection, forward);
       connection.withholdResponse?.(head.correlationId);
@@ -170,11 +176,13 @@ export class FaultyDispatch {
           ),
       );
     }
+
     const drop = (): Promise<ResponseChunks> => {
       if ((effect.kind satisfies 'disconnect' | 'silence') === 'disconnect') connection.destroy();
       else connection.closeWhenClientLeaves?.();
       return neverRespond();
     };
+
     connection.withholdResponse?.(head.correlationId);
     if (isAfter) return Promise.resolve(forward()).then(drop);
     // Only this request is lost.
@@ -189,6 +197,7 @@ export class FaultyDispatch {
     forward: () => ResponseChunks | Promise<ResponseChunks>,
   ): Promise<ResponseChunks> {
     const keepOpen = connection.closeWhenClientLeaves?.();
+
     const start = async (): Promise<ResponseChunks> => {
       keepOpen?.();
       // The request arrived before a reset or restore could hold it. Followers have to go on
@@ -198,14 +207,15 @@ export class FaultyDispatch {
         ? forward()
         : pendingReset.then(forward);
     };
+
     return new Promise((resolve) =>
       this.#waitForRelease(fault, connection, () => resolve(start())),
     );
   }
 
   /**
-   * Calls `run` after the delay, or when the fault releases the request, unless the connection
-   * closes first.
+   * Calls `onRelease` after the delay, or when the fault releases the request, unless the
+   * connection closes first.
    */
   #waitForRelease(
     { effect, heldRequests }: ActiveFault,
@@ -216,11 +226,13 @@ export class FaultyDispatch {
       heldRequests.delete(request);
       timer?.cancel();
     };
+
     const release = (): void => {
       removeCloseListener();
       onRelease();
       cleanUp();
     };
+
     const request = { release, drop: () => connection.destroy() };
     heldRequests.add(request);
     const timer =
@@ -234,23 +246,25 @@ function matchesClientAndVersion(
   head: ParsedRequestHeader,
 ): boolean {
   if (effect.kind === 'error' && head.apiVersion < effect.fromVersion) return false;
-  return (
-    matchesClientScope(scope, head.clientId) &&
-    (scope.apiVersion ?? head.apiVersion) === head.apiVersion
-  );
+
+  const matchesVersion = (scope.apiVersion ?? head.apiVersion) === head.apiVersion;
+  return matchesClientScope(scope, head.clientId) && matchesVersion;
 }
 
 /** Counts the request, and returns whether the fault hits it. */
 function countCallAndCheckHit(fault: ActiveFault): boolean {
   const { first: firstCall, last: lastCall, probability, seed } = fault.frequency;
-  do fault.callCount++;
-  while (fault.callCount <= lastCall && fault.sharedCounter?.tryClaim(fault.callCount) === false);
-  const { callCount: callNumber } = fault;
-  return (
-    callNumber >= firstCall &&
-    callNumber <= lastCall &&
-    (probability === 1 || computeSeededRandom(seed, callNumber) < probability)
-  );
+
+  // Skip the numbers that other brokers have taken, so that `once()` hits once in the whole
+  // cluster.
+  fault.callCount++;
+  while (fault.callCount <= lastCall && fault.sharedCounter?.tryClaim(fault.callCount) === false) {
+    fault.callCount++;
+  }
+
+  const callNumber = fault.callCount;
+  const isInRange = callNumber >= firstCall && callNumber <= lastCall;
+  return isInRange && (probability === 1 || computeSeededRandom(seed, callNumber) < probability);
 }
 
 /** The nth random number of a seed, uniform between 0 and 1 (the mixing function of SplitMix32). */

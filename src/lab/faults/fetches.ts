@@ -15,8 +15,10 @@ export function isInterBrokerRequest(
   if (servedApi.name === 'addPartitionsToTxn') {
     return apiVersion >= MIN_INTER_BROKER_ADD_PARTITIONS_VERSION;
   }
-  const id = Number((replicaState as Struct | undefined)?.['replicaId'] ?? -1);
-  return id >= 0 || (typeof replicaId === 'number' && replicaId >= 0);
+
+  // Since version 15, a Fetch request has the follower's id in `replicaState`.
+  const nestedReplicaId = Number((replicaState as Struct | undefined)?.['replicaId'] ?? -1);
+  return nestedReplicaId >= 0 || (typeof replicaId === 'number' && replicaId >= 0);
 }
 
 /**
@@ -47,8 +49,12 @@ export function expandIncrementalFetch(
     }[];
   };
   if (sessionEpoch <= 0) return request;
-  const buildPartitionKey = (topic: string, topicId: string, index: number): string =>
-    `${topic === '' ? (image.topicsById.get(topicId)?.name ?? '') : topic}/${index}`;
+
+  const buildPartitionKey = (topic: string, topicId: string, index: number): string => {
+    const topicName = topic === '' ? (image.topicsById.get(topicId)?.name ?? '') : topic;
+    return `${topicName}/${index}`;
+  };
+
   const forgottenKeys = new Set(
     forgottenTopicsData.flatMap((forgottenTopic) =>
       forgottenTopic.partitions.map((index) =>
@@ -63,14 +69,15 @@ export function expandIncrementalFetch(
       ),
     ),
   );
+
   const sessionTopics = fetchSessions
     .partitionsOf(sessionId)
     .flatMap(({ topic = '', topicId, index }) => {
       const key = buildPartitionKey(topic, topicId, index);
-      return forgottenKeys.has(key) || listedKeys.has(key)
-        ? []
-        : [{ topic, topicId, partitions: [{ partition: index }] }];
+      if (forgottenKeys.has(key) || listedKeys.has(key)) return [];
+      return [{ topic, topicId, partitions: [{ partition: index }] }];
     });
+
   return { ...request, topics: [...topics, ...sessionTopics] };
 }
 

@@ -60,41 +60,42 @@ export function filterMessageResources(
     parentResource,
   );
   const resolvedResource = resolveTopicNameAndId(resource, messageContext.topicLookup);
+
   const filteredLists: Record<string, unknown> = {};
   let entryCount = 0;
   let keptCount = 0;
   for (const { name, role, fields } of fieldsInVersion) {
     const list = message[name];
     if (!Array.isArray(list)) continue;
+
     const keptEntries: unknown[] = [];
     for (const entry of list as unknown[]) {
       entryCount++;
-      const filteredEntry =
-        fields === undefined
-          ? undefined
-          : filterMessageResources(
-              entry as Struct,
-              fields,
-              messageContext,
-              shouldKeep,
-              resolvedResource,
-            );
-      if (
-        fields === undefined
-          ? shouldKeep(
-              resolveTopicNameAndId(
-                withFieldValue(resolvedResource, role, entry, message),
-                messageContext.topicLookup,
-              ),
-            )
-          : filteredEntry !== undefined
-      ) {
-        keptEntries.push(filteredEntry ?? entry);
+      if (fields === undefined) {
+        // The entry is a plain value, such as the index of a partition.
+        const entryResource = withFieldValue(resolvedResource, role, entry, message);
+        const resolvedEntryResource = resolveTopicNameAndId(
+          entryResource,
+          messageContext.topicLookup,
+        );
+        if (shouldKeep(resolvedEntryResource)) keptEntries.push(entry);
+        continue;
       }
+
+      const filteredEntry = filterMessageResources(
+        entry as Struct,
+        fields,
+        messageContext,
+        shouldKeep,
+        resolvedResource,
+      );
+      if (filteredEntry !== undefined) keptEntries.push(filteredEntry);
     }
+
     keptCount += keptEntries.length;
     filteredLists[name] = keptEntries;
   }
+
   if (entryCount === 0) return shouldKeep(resolvedResource) ? message : undefined;
   return keptCount === 0 ? undefined : { ...message, ...filteredLists };
 }
@@ -105,21 +106,14 @@ function withFieldValue(
   value: unknown,
   { keyType }: Struct,
 ): MessageResource {
-  if (
-    role === undefined ||
-    role === 'error' ||
-    value === null ||
-    value === '' ||
-    value === ZERO_UUID
-  ) {
-    return resource;
-  }
-  if (Array.isArray(value)) return resource;
-  return {
-    ...resource,
-    [role === 'coordinator' ? (keyType === GROUP_KEY_TYPE ? 'groupId' : 'transactionalId') : role]:
-      value,
-  };
+  if (role === undefined || role === 'error') return resource;
+  const isUnset = value === null || value === '' || value === ZERO_UUID;
+  if (isUnset || Array.isArray(value)) return resource;
+
+  if (role !== 'coordinator') return { ...resource, [role]: value };
+
+  const idField = keyType === GROUP_KEY_TYPE ? 'groupId' : 'transactionalId';
+  return { ...resource, [idField]: value };
 }
 
 function resolveTopicNameAndId(
@@ -150,12 +144,14 @@ export function withResourceError(
     const fieldsInVersion = fields.filter((field) => version >= field.from && version <= field.to);
     const identity = buildIdentityFields(fieldsInVersion, resource);
     if (identity === undefined) continue;
+
     const entries = (response[name] ?? []) as readonly Struct[];
     const index = entries.findIndex((entry) => isEntryOfResource(entry, fieldsInVersion, resource));
     const defaultFields: Struct = Object.fromEntries(
       fieldsInVersion.flatMap((field) => ('blank' in field ? [[field.name, field.blank]] : [])),
     );
     const newEntry: Struct = { ...defaultFields, ...identity };
+
     const entryWithNestedError = withResourceError(
       entries[index] ?? { ...newEntry, ...createEmptyLists(fieldsInVersion) },
       fieldsInVersion,
@@ -165,20 +161,16 @@ export function withResourceError(
     );
     const errorField = fieldsInVersion.find(({ role }) => role === 'error');
     if (entryWithNestedError === undefined && errorField === undefined) continue;
+
     const entry = entryWithNestedError ?? {
       ...newEntry,
       ...createEmptyLists(fieldsInVersion),
       [errorField?.name ?? '']: errorCode,
     };
-    return {
-      ...response,
-      [name]:
-        index < 0
-          ? [...entries, entry]
-          : entries.map((existingEntry, entryIndex) =>
-              entryIndex === index ? entry : existingEntry,
-            ),
-    };
+    const updatedEntries = [...entries];
+    if (index < 0) updatedEntries.push(entry);
+    else updatedEntries[index] = entry;
+    return { ...response, [name]: updatedEntries };
   }
   return undefined;
 }
@@ -201,6 +193,7 @@ function buildIdentityFields(
     const value = getValueByRole(resource, role);
     return value === undefined ? [] : [[name, value] as const];
   });
+
   // A topic is identified by its name or its id.
   const isIdentified =
     identityEntries.length > 0 &&
@@ -220,11 +213,12 @@ function isEntryOfResource(
   const identityFields = descriptors.filter(({ role }) => role !== undefined && role !== 'error');
   const hasSameValue = ({ name, role }: Place): boolean =>
     entry[name] !== undefined && entry[name] === getValueByRole(resource, role);
+
   const topicFields = identityFields.filter(({ role }) => isTopicRole(role));
-  return (
-    (topicFields.length === 0 || topicFields.some(hasSameValue)) &&
-    identityFields.filter((descriptor) => !topicFields.includes(descriptor)).every(hasSameValue)
-  );
+  if (topicFields.length > 0 && !topicFields.some(hasSameValue)) return false;
+
+  const otherFields = identityFields.filter((descriptor) => !topicFields.includes(descriptor));
+  return otherFields.every(hasSameValue);
 }
 
 function getValueByRole(

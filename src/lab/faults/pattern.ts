@@ -4,15 +4,19 @@
 export function matchesWildcard(pattern: string | undefined, value: string | undefined): boolean {
   if (pattern === undefined || pattern === value) return true;
   if (value === undefined || !pattern.includes('*')) return false;
+
   const [prefix = '', ...middleParts] = pattern.split('*');
   const suffix = middleParts.pop() ?? '';
   if (!value.startsWith(prefix) || !value.endsWith(suffix)) return false;
+
   let position = prefix.length;
   for (const part of middleParts) {
     const matchIndex = value.indexOf(part, position);
     if (matchIndex < 0) return false;
     position = matchIndex + part.length;
   }
+
+  // The suffix must not overlap with what has matched already: `ab*ba` does not match `aba`.
   return position + suffix.length <= value.length;
 }
 

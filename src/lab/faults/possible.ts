@@ -36,19 +36,22 @@ const isAcksAll = createFieldPredicate('acks', (acks: number) => acks === ACKS_A
 const hasLeaderEpoch = createFieldPredicate('currentLeaderEpoch', (epoch: number) => epoch >= 0);
 const hasFetchSession = createFieldPredicate('sessionId', (id: number) => id !== 0);
 const hasShareSession = createFieldPredicate('shareSessionEpoch', (epoch: number) => epoch > 0);
+const hasGroupInstanceId = createFieldPredicate('groupInstanceId', isNonEmpty);
+const hasInstanceId = createFieldPredicate('instanceId', isNonEmpty);
 
 /** Producers without idempotence have no producer id. */
 const hasProducerId: RequestPredicate = (request, apiName) => {
   if (apiName === 'initProducerId') return isTransactional(request, apiName);
-  return createFieldPredicate('records', (records: Buffer | null) => {
+
+  const hasBatchWithProducerId = createFieldPredicate('records', (records: Buffer | null) => {
     const [firstBatch] = records === null ? [] : parseBatches(records);
     return firstBatch !== undefined && firstBatch.producerId >= 0;
-  })(request, apiName);
+  });
+  return hasBatchWithProducerId(request, apiName);
 };
 
 const isStaticMember: RequestPredicate = (request, apiName) =>
-  createFieldPredicate('groupInstanceId', isNonEmpty)(request, apiName) &&
-  createFieldPredicate('instanceId', isNonEmpty)(request, apiName);
+  hasGroupInstanceId(request, apiName) && hasInstanceId(request, apiName);
 
 const PRECONDITION_BY_ERROR_CODE: ReadonlyMap<number, RequestPredicate> = new Map<
   number,

@@ -31,6 +31,7 @@ export async function runAtLowPriority<T>(
       return next(head, connection, isLate);
     }),
   );
+
   const timeSlicer = new ClockTimeSlicer(source.clock, {
     sliceMs: BUSY_SLICE_MS,
     areItemsLarge: true,
@@ -38,12 +39,14 @@ export async function runAtLowPriority<T>(
   const yieldToClients = async (): Promise<void> => {
     await timeSlicer.yieldToEventLoop();
     if (requestCount === lastSeenRequestCount && !isBusy) return;
+
     const requestCountBeforePause = requestCount;
     await sleep(source.clock, PAUSE_MS);
     isBusy = requestCount - requestCountBeforePause >= BUSY_REQUEST_THRESHOLD;
     lastSeenRequestCount = requestCount;
     await timeSlicer.yieldToEventLoop();
   };
+
   try {
     return await work({
       shouldYield: (itemCount) => timeSlicer.shouldYield(itemCount),

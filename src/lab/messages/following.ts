@@ -31,10 +31,14 @@ export function allocateFairShares(
   const shares = requestedAmounts.map(() => 0);
   let remainingAmount = maxTotal;
   let remainingRequesters = requestedAmounts.length;
-  for (const [index, amount] of [...requestedAmounts.entries()].sort(([, a], [, b]) => a - b)) {
-    const share = Math.min(amount, Math.floor(remainingAmount / remainingRequesters--));
+
+  const smallestFirst = [...requestedAmounts.entries()].sort(([, a], [, b]) => a - b);
+  for (const [index, amount] of smallestFirst) {
+    const equalShare = Math.floor(remainingAmount / remainingRequesters);
+    const share = Math.min(amount, equalShare);
     shares[index] = share;
     remainingAmount -= share;
+    remainingRequesters--;
   }
   return shares;
 }
@@ -101,17 +105,18 @@ export async function* tailRecords(
   } = options;
   const resetAwareSource = { ...source, getTopic: source.getTopicWithResetInfo ?? source.getTopic };
   const initialTopic = await getReadableTopicOrThrow(resetAwareSource, topic, partition);
+
   const startPositions = initialTopic.partitions.map((topicPartition) => {
+    const { index } = topicPartition;
     const offset =
       fromOffset ??
-      Math.min(
-        getReadableEndOffset(topicPartition, isolation),
-        getMaxStartOffset(topicPartition.index),
-      );
-    return [
-      topicPartition.index,
-      { offset, leaderEpoch: topicPartition.leaderEpoch, leastOffset: fromOffset ?? 0 },
-    ] as const;
+      Math.min(getReadableEndOffset(topicPartition, isolation), getMaxStartOffset(index));
+    const position: ReadPosition = {
+      offset,
+      leaderEpoch: topicPartition.leaderEpoch,
+      leastOffset: fromOffset ?? 0,
+    };
+    return [index, position] as const;
   });
   let cursor: Cursor = {
     topic: initialTopic,
@@ -119,12 +124,16 @@ export async function* tailRecords(
     resetNumber: initialTopic.resetNumber ?? 0,
     positionsByPartition: new Map(startPositions),
   };
+
   const changes = new ChangeSignal(signal);
   yield EMPTY_BATCH;
+
   while (signal?.aborted !== true) {
+    // Watch before reading, so that a record that arrives during the read ends the wait.
     changes.reset();
     const unwatch = source.watch?.({ topic }, changes);
     let batch = EMPTY_BATCH;
+
     try {
       const readResult = await tryReadSource(source, async () => {
         const currentTopic = await resetAwareSource.getTopic(
@@ -134,13 +143,18 @@ export async function* tailRecords(
         if (currentTopic === undefined || currentTopic.isBeingReplaced === true) {
           return { cursor, batch };
         }
+
         const updatedCursor = await refreshCursor(currentTopic, cursor, options);
         return {
           cursor: updatedCursor,
           batch: await readNextBatch(updatedCursor, source, options),
         };
       });
-      if (!(readResult instanceof Refusal)) ({ cursor, batch } = readResult);
+      if (!(readResult instanceof Refusal)) {
+        cursor = readResult.cursor;
+        batch = readResult.batch;
+      }
+
       if (batch === EMPTY_BATCH) {
         await withTimeoutFallback(
           source.clock,
@@ -154,6 +168,7 @@ export async function* tailRecords(
     } finally {
       unwatch?.();
     }
+
     if (batch !== EMPTY_BATCH) yield batch;
   }
 }
@@ -162,6 +177,7 @@ interface ReadPosition {
   readonly offset: number;
   /** The latest epoch whose log is known to have the records that were read. */
   readonly leaderEpoch: number;
+  /** The caller's `from`. A truncation does not move the position below it. */
   readonly leastOffset: number;
 }
 
@@ -193,11 +209,15 @@ async function refreshCursor(
     initialTopic: isReplaced ? undefined : previousCursor.initialTopic,
     positionsByPartition: new Map(isReplaced ? [] : previousCursor.positionsByPartition),
   };
+
   for (const partition of topic.partitions) {
     const previousPosition = cursor.positionsByPartition.get(partition.index);
     const position = await (previousPosition === undefined
       ? resolveInitialPosition(partition, cursor, options)
       : validatePosition(previousPosition, partition, partition.leaderEpoch));
+
+    // The records of another leader's epochs come from the tail of that broker. Reading them here
+    // would yield them twice.
     const mayFollowOtherLeader =
       previousPosition === undefined || partition.leaderEpoch > previousPosition.leaderEpoch + 1;
     const leadershipStartOffset =
@@ -209,6 +229,7 @@ async function refreshCursor(
       offset: Math.max(position.offset, leadershipStartOffset),
     });
   }
+
   return cursor;
 }
 
@@ -223,8 +244,9 @@ async function resolveInitialPosition(
   if (initialTopic === undefined || index >= initialTopic.partitionCount) {
     return { offset: topic.getEndOffsetAtReset?.(index) ?? 0, leaderEpoch, leastOffset: 0 };
   }
+
   const offset = fromOffset ?? epochStartOffset ?? getReadableEndOffset(partition, isolation);
-  const position = {
+  const position: ReadPosition = {
     offset,
     leaderEpoch: initialTopic.leaderEpochs?.[index] ?? leaderEpoch,
     leastOffset: fromOffset ?? 0,
@@ -242,15 +264,12 @@ async function validatePosition(
   leaderEpoch: number,
 ): Promise<ReadPosition> {
   if (!isFromEarlierEpoch(position, leaderEpoch)) return position;
+
   const epochEndOffset = await partition.fetchEpochEndOffset(position.leaderEpoch);
-  return {
-    ...position,
-    leaderEpoch,
-    offset:
-      epochEndOffset < 0
-        ? position.offset
-        : Math.min(position.offset, Math.max(epochEndOffset, position.leastOffset)),
-  };
+  if (epochEndOffset < 0) return { ...position, leaderEpoch };
+
+  const truncationOffset = Math.max(epochEndOffset, position.leastOffset);
+  return { ...position, leaderEpoch, offset: Math.min(position.offset, truncationOffset) };
 }
 
 const isFromEarlierEpoch = (position: ReadPosition, leaderEpoch: number): boolean =>
@@ -269,13 +288,13 @@ function findUnreadRanges(
   const partitionsByIndex = new Map(
     topic.partitions.map((partition) => [partition.index, partition]),
   );
+
   return [...positionsByPartition].flatMap(([index, position]) => {
     const partition = partitionsByIndex.get(index);
-    const endOffset =
-      partition?.isLeader === true ? getReadableEndOffset(partition, isolation) : position.offset;
-    return partition !== undefined && endOffset > position.offset
-      ? [{ partition, position, endOffset }]
-      : [];
+    if (partition?.isLeader !== true) return [];
+
+    const endOffset = getReadableEndOffset(partition, isolation);
+    return endOffset > position.offset ? [{ partition, position, endOffset }] : [];
   });
 }
 
@@ -292,6 +311,7 @@ async function readNextBatch(
   const timeSlicer = new ClockTimeSlicer(clock, { areItemsLarge: true });
   const startedMs = clock.monotonic();
   let bytes = 0;
+
   const readRange = async (
     { partition, position, endOffset }: UnreadRange,
     share: number,
@@ -299,22 +319,25 @@ async function readNextBatch(
   ): Promise<ReadPosition> => {
     let offset = endOffset - share;
     part.skippedCount += offset - position.offset;
-    for await (const locatedRecord of readWhileLeader(
-      partition,
-      readRecords(partition, { from: offset, to: endOffset }, isolation, timeSlicer),
-    )) {
+
+    const records = readRecords(partition, { from: offset, to: endOffset }, isolation, timeSlicer);
+    for await (const locatedRecord of readWhileLeader(partition, records)) {
       // The log may be ahead of the metadata.
       const { partitionLeaderEpoch } = locatedRecord.batch;
       if (isFromEarlierEpoch(position, partitionLeaderEpoch)) {
         return validatePosition({ ...position, offset }, partition, partitionLeaderEpoch);
       }
+
       part.records.push(locatedRecord);
       offset = locatedRecord.record.offset + 1;
       bytes += estimateMessageMemory(locatedRecord.record);
       if (bytes >= MAX_BATCH_BYTES) return { ...position, offset };
     }
+
+    // After a loss of leadership the read may have ended early, so the rest is still unread.
     return { ...position, offset: partition.isLeader ? endOffset : offset };
   };
+
   const parts: TailBatchPart[] = [];
   const rangesByLeader = groupBy(findUnreadRanges(cursor, isolation), ({ partition }) =>
     shouldGroupByLeader ? partition.leaderId : undefined,
@@ -325,6 +348,7 @@ async function readNextBatch(
       unreadRanges.map(({ position, endOffset }) => endOffset - position.offset),
       maxRecordsPerPart,
     );
+
     for (const [index, range] of unreadRanges.entries()) {
       if (bytes >= MAX_BATCH_BYTES) break;
       const position = await readRange(range, shares[index] ?? 0, part);
@@ -334,6 +358,7 @@ async function readNextBatch(
     }
     if (part.records.length > 0 || part.skippedCount > 0) parts.push(part);
   }
+
   if (parts.length === 0) return EMPTY_BATCH;
   return {
     records: parts.flatMap(({ records }) => records),

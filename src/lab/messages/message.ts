@@ -41,6 +41,7 @@ export function toMessage({ partition, record }: RecordEntry): Message {
     value: toNullableString(record.value),
     headers: decodeHeaders(record.headers),
   };
+
   return Object.defineProperties(enumerableFields, {
     keyBytes: { value: copyBytes(record.key) },
     valueBytes: { value: copyBytes(record.value) },
@@ -53,6 +54,7 @@ export function toMessage({ partition, record }: RecordEntry): Message {
 function decodeHeaders(headers: readonly RecordHeader[]): Message['headers'] {
   const valuesByKey = new Map<string, (string | null)[]>();
   for (const { key, value } of headers) appendToMultiMap(valuesByKey, key, toNullableString(value));
+
   return Object.fromEntries(
     [...valuesByKey].map(([key, values]) => [
       key,

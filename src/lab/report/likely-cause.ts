@@ -34,6 +34,7 @@ export function findLikelyCause(
   explainMs = DEFAULT_EXPLAIN_MS,
 ): Promise<Partial<ReportParts>> {
   if (explainMs <= 0) return Promise.resolve({});
+
   const search = searchBestCause(explainer, explainMs).then((causes) => ({ causes }), toReportGap);
   return withTimeoutFallback(
     explainer.clock,
@@ -54,10 +55,12 @@ async function searchBestCause(
   const { clock } = explainer;
   const rounds = await buildQuestionRounds(explainer);
   const deadlineMs = clock.monotonic() + explainMs;
+
   let bestCauses: ReportParts['causes'] = [];
   for (const [round, questions] of rounds.entries()) {
     for (const question of questions) {
       if (clock.monotonic() > deadlineMs) return bestCauses;
+
       const { group, topic } = question;
       const explanation = await explainer.explain(question);
       const [firstCause] = explanation.causes;
@@ -66,16 +69,18 @@ async function searchBestCause(
         continue;
       }
       if (explainer.isReported(firstCause.cause)) return [];
-      const rank =
-        rankCause(firstCause, explanation, topic === undefined || explainer.isTopicUsed(topic)) +
-        round;
+
+      const isSubjectUsed = topic === undefined || explainer.isTopicUsed(topic);
+      const rank = rankCause(firstCause, explanation, isSubjectUsed) + round;
       const subject = topic === undefined ? `Group ${group}` : `Topic ${topic}`;
       if (bestCauses.every((rankedCause) => rank < rankedCause.rank)) {
         bestCauses = [{ rank, text: `${subject}: ${formatCause(firstCause)}` }];
       }
+
       // A further group would take seconds.
       if (rank < CAUSE_RANKS.symptom || topic === undefined) return bestCauses;
     }
+
     if (bestCauses.some(({ rank }) => rank < CAUSE_RANKS.unused)) break;
   }
   return bestCauses;
@@ -102,16 +107,19 @@ async function buildQuestionRounds(
   const topics = (await fetchTopics(kafka))
     .filter(({ isInternal }) => !isInternal)
     .sort((a, b) => Number(explainer.isTopicUsed(b.name)) - Number(explainer.isTopicUsed(a.name)));
+
+  const activeGroups = groups.filter(({ members }) => members > 0);
+  const emptyGroupsWithLag = groups.filter(({ members, lag }) => members === 0 && (lag ?? 0) > 0);
   return [
-    groups.filter(({ members }) => members > 0).map(({ groupId }) => ({ group: groupId })),
+    activeGroups.map(({ groupId }) => ({ group: groupId })),
     topics.slice(0, MAX_TOPICS).map(({ name }) => ({ topic: name })),
-    groups
-      .filter(({ members, lag }) => members === 0 && (lag ?? 0) > 0)
-      .map(({ groupId }) => ({ group: groupId })),
+    emptyGroupsWithLag.map(({ groupId }) => ({ group: groupId })),
   ];
 }
 
 function formatCause({ basis, cause, evidence, possibilities = [], remedy }: Cause): string {
   const headline = basis === 'guess' ? `A guess: ${cause}` : cause;
-  return `${[headline, evidence, ...possibilities.map((possibility) => `Possibly: ${possibility}`), remedy].join('. ')}.`;
+  const possibilityTexts = possibilities.map((possibility) => `Possibly: ${possibility}`);
+  const sentences = [headline, evidence, ...possibilityTexts, remedy];
+  return `${sentences.join('. ')}.`;
 }

@@ -16,10 +16,12 @@ export function createRaceLister(
   sinceMs: number,
 ): () => ReportParts['races'] {
   if (races === undefined) return () => [];
+
   const listRaces = (): readonly Race[] => races.list().filter(({ timeMs }) => timeMs >= sinceMs);
   const outcomesAtFailure = new Map(
     listRaces().map((race) => [races.buildKey(race), race.outcome]),
   );
+
   return () =>
     listRaces().map((race) => {
       const { timeMs, delay, clientId, cause, remedy, outcome } = race;
@@ -27,6 +29,7 @@ export function createRaceLister(
       const isSuspicionLowered =
         SUSPICION_LEVELS.indexOf(outcome.suspicion) >
         SUSPICION_LEVELS.indexOf(outcomeAtFailure.suspicion);
+
       const retainedOutcome =
         outcomeAtFailure.getNextOutcome === undefined
           ? outcomeAtFailure

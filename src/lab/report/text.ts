@@ -10,6 +10,7 @@ import type { RaceOutcome } from '../worst-case/races.ts';
 
 interface ReportedRace extends Pick<RaceOutcome, 'suspicion' | 'evidence'> {
   readonly timeMs: number;
+  /** The name of the delay, such as `leader`. */
   readonly delay: string;
   readonly clientId: string;
   readonly cause: string;
@@ -41,8 +42,8 @@ export const SUSPICION_LEVELS: readonly RaceOutcome['suspicion'][] = [
 ];
 
 /**
- * The lowest rank of each kind of cause. A `symptom` has no certain reason. `unused`: no request
- * has named its topic.
+ * The lowest rank of each kind of cause. `told`, `seen` and `guess` are the values of a cause's
+ * `basis`. A `symptom` has no certain reason. `unused`: no request has named its topic.
  */
 export const CAUSE_RANKS = { told: 0, seen: 10, symptom: 20, guess: 30, unused: 40 } as const;
 
@@ -58,10 +59,12 @@ export function mergeReportParts(
     partialReports.flatMap((partialReport) => partialReport.faults ?? []),
     ({ text }) => text,
   );
+  // The coordinator of a group knows the most.
+  const resetTexts = partialReports.map(({ reset = '' }) => reset);
+  const [longestResetText = ''] = resetTexts.sort((a, b) => b.length - a.length);
+
   const parts: ReportParts = {
-    // The coordinator of a group knows the most.
-    reset:
-      partialReports.map(({ reset = '' }) => reset).sort((a, b) => b.length - a.length)[0] ?? '',
+    reset: longestResetText,
     faults: Array.from(faultsByText, ([text, equalFaults]) => ({
       text,
       hits: equalFaults.reduce((sum, { hits }) => sum + hits, 0),
@@ -75,6 +78,7 @@ export function mergeReportParts(
     causes: partialReports.flatMap(({ causes = [] }) => causes).sort((a, b) => a.rank - b.rank),
     gaps: [...new Set(partialReports.flatMap(({ gaps = [] }) => gaps))],
   };
+
   const visibleParts = {
     ...parts,
     causes: parts.causes.filter(({ rank }) => rank < computeRankLimit(parts)),
@@ -87,12 +91,13 @@ function computeRankLimit({ reset, faults, races, errors, denials }: ReportParts
   const hasRace = (level: RaceOutcome['suspicion']): boolean =>
     races.some(({ suspicion }) => suspicion === level);
   if (hasRace('likely')) return CAUSE_RANKS.symptom;
-  return hasRace('possible') ||
+
+  const hasOtherFinding =
+    hasRace('possible') ||
     reset !== '' ||
     errors.length + denials.length > 0 ||
-    faults.some(({ hits }) => hits > 0)
-    ? CAUSE_RANKS.unused
-    : Infinity;
+    faults.some(({ hits }) => hits > 0);
+  return hasOtherFinding ? CAUSE_RANKS.unused : Infinity;
 }
 
 function formatReport({
@@ -104,10 +109,11 @@ function formatReport({
   causes,
   gaps,
 }: ReportParts): string {
-  const faultLines = faults.map(
-    ({ text, hits }) =>
-      `${text}; it hit ${hits === 0 ? 'no request' : formatCountWithNoun(hits, 'request')}`,
-  );
+  const faultLines = faults.map(({ text, hits }) => {
+    const hitsText = hits === 0 ? 'no request' : formatCountWithNoun(hits, 'request');
+    return `${text}; it hit ${hitsText}`;
+  });
+
   const paragraphs = [
     reset,
     formatList('The faults that were injected:', truncateLines(MAX_FAULTS, faultLines)),
@@ -123,6 +129,7 @@ function formatReport({
     causes[0]?.text ?? '',
     formatList('This report may be incomplete:', gaps),
   ];
+
   return escapeMultilineText(paragraphs.filter((paragraph) => paragraph !== '').join('\n\n'));
 }
 
@@ -142,22 +149,27 @@ function formatRaceLines(races: readonly ReportedRace[]): readonly string[] {
   const sortedRaces = SUSPICION_LEVELS.flatMap((level) =>
     races.filter(({ suspicion }) => suspicion === level),
   );
-  const distinctRaces = [
-    ...groupBy(sortedRaces, ({ delay, clientId }) => `${delay} ${clientId}`).values(),
-  ].flatMap(([firstRace]) => firstRace ?? []);
+  const racesByDelayAndClient = groupBy(
+    sortedRaces,
+    ({ delay, clientId }) => `${delay} ${clientId}`,
+  );
+  const distinctRaces = [...racesByDelayAndClient.values()].flatMap(
+    ([firstRace]) => firstRace ?? [],
+  );
+
   const suspiciousRaces = distinctRaces.filter(({ suspicion }) => suspicion !== 'unlikely');
+  const harmlessRaces = distinctRaces.slice(suspiciousRaces.length);
+  const detailLines = suspiciousRaces
+    .slice(0, MAX_RACES)
+    .flatMap(({ delay, cause, evidence, remedy }) => [
+      `${delay}: ${cause}. ${evidence}.`,
+      `  ${remedy}.`,
+    ]);
+
   return [
-    ...suspiciousRaces
-      .slice(0, MAX_RACES)
-      .flatMap(({ delay, cause, evidence, remedy }) => [
-        `${delay}: ${cause}. ${evidence}.`,
-        `  ${remedy}.`,
-      ]),
+    ...detailLines,
     ...summarizeRaces('Further delays', suspiciousRaces.slice(MAX_RACES)),
-    ...summarizeRaces(
-      'Clients went on after these delays',
-      distinctRaces.slice(suspiciousRaces.length),
-    ),
+    ...summarizeRaces('Clients went on after these delays', harmlessRaces),
   ];
 }
 
@@ -166,10 +178,10 @@ function summarizeRaces(title: string, races: readonly ReportedRace[]): readonly
     races.toReversed(),
     ({ clientId }) => clientId || 'a client without client.id',
   );
-  const names = Array.from(
-    racesByClient,
-    ([clientId, clientRaces]) =>
-      `${clientId} (${clientRaces.map(({ delay }) => delay).join(', ')})`,
-  );
+  const names = Array.from(racesByClient, ([clientId, clientRaces]) => {
+    const delayNames = clientRaces.map(({ delay }) => delay);
+    return `${clientId} (${delayNames.join(', ')})`;
+  });
+
   return names.length === 0 ? [] : [`${title}: ${formatNameList(names)}.`];
 }

@@ -13,7 +13,7 @@ export function getUncheckedAclWarnings(
       'rights are NOT checked, because the ACLs of the cluster are unknown; write "acls" into the profile',
     ];
   }
-  return acls === undefined || hasAuthorizer
-    ? []
-    : ['rights are NOT checked, because authorizer.class.name is empty'];
+
+  if (acls === undefined || hasAuthorizer) return [];
+  return ['rights are NOT checked, because authorizer.class.name is empty'];
 }

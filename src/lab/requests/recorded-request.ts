@@ -79,15 +79,14 @@ export class RecordedRequest {
     this.id = identity.id;
     this.timeMs = identity.timeMs;
     this.nodeId = identity.nodeId;
+
     this.connectionId = connection.id;
     this.clientId = head.clientId;
     this.clientAddress = `${connection.remoteHost}:${connection.remotePort}`;
-    this.clientSoftware =
-      `${connection.clientSoftwareName} ${connection.clientSoftwareVersion}`.replace(
-        /^unknown unknown$/,
-        'unknown',
-      );
+    const software = `${connection.clientSoftwareName} ${connection.clientSoftwareVersion}`;
+    this.clientSoftware = software === 'unknown unknown' ? 'unknown' : software;
     this.listener = connection.listenerName;
+
     this.api = servedApi.api.name;
     this.apiVersion = head.apiVersion;
     this.correlationId = head.correlationId;
@@ -95,6 +94,7 @@ export class RecordedRequest {
     this.requestBytes = SIZE_PREFIX_BYTES + body.end;
     this.#apiName = servedApi.name;
     this.#annotations = createRequestAnnotations(connection, head.correlationId);
+
     // The frames of requests with records are too large to keep.
     if (servedApi.name === 'produce' || hasSecrets(servedApi.name)) {
       this.#request = { message: toRedactedJson(servedApi.name, request) };
@@ -151,13 +151,17 @@ export class RecordedRequest {
     this.durationMs = durationMs;
     this.responseBytes = response?.reduce((sum, { length }) => sum + length, 0) ?? 0;
     this.#response = response?.map(toStoredChunk);
+
     if (hasSecrets(this.#apiName)) {
+      // Keep only the redacted message, because the bytes contain the secret.
       const message = this.response;
       this.#response = message === undefined ? undefined : { message };
     } else if (measureStoredBytes(this.#response) > MAX_STORED_MESSAGE_BYTES) {
+      // The error cannot be decoded any more once the response is dropped.
       this.#error = this.error;
       this.#response = undefined;
     }
+
     this.keptBytes += measureStoredBytes(this.#response);
   }
 
@@ -167,6 +171,7 @@ export class RecordedRequest {
     read: (reader: Reader) => object,
   ): Shown | undefined {
     if (storedMessage === undefined || 'message' in storedMessage) return storedMessage?.message;
+
     const messageBytes = Buffer.concat(
       storedMessage.map((part) => (typeof part === 'number' ? Buffer.alloc(part) : part)),
     );

@@ -16,15 +16,13 @@ export function createRecordedRequest(
   allocateId: () => number,
 ): RecordedRequest | undefined {
   const { servedApi, apiVersion } = head;
-  if (
-    apiVersion < servedApi.minVersion ||
-    apiVersion > servedApi.maxVersion ||
-    servedApi.name === 'writeTxnMarkers'
-  ) {
-    return undefined;
-  }
+  const isVersionSupported =
+    apiVersion >= servedApi.minVersion && apiVersion <= servedApi.maxVersion;
+  if (!isVersionSupported || servedApi.name === 'writeTxnMarkers') return undefined;
+
   const request = decodeRequestBody(head);
   if (isInterBrokerRequest(head, request)) return undefined;
+
   const { clock, nodeId } = services;
   const topics = extractTopics(request, head, services);
   return new RecordedRequest(
@@ -55,6 +53,7 @@ function extractTopics(
   const topics = new Set<string>();
   const fullRequest =
     servedApi.name === 'fetch' ? expandIncrementalFetch(request, services) : request;
+
   filterMessageResources(
     fullRequest,
     PLACES[servedApi.name].request,
@@ -92,12 +91,16 @@ export class RecentRequestBuffer {
   /** Call this function when a kept request takes more memory, because its response was added. */
   addBytesAndEvict(bytes: number): void {
     this.#totalBytes += bytes;
-    while (
-      this.#requests.length > this.#maxCount ||
-      (this.#totalBytes > this.#maxBytes && this.#requests.length > 1)
-    ) {
-      this.#totalBytes -= this.#requests.shift()?.keptBytes ?? 0;
+    while (this.#isOverLimit()) {
+      const evictedRequest = this.#requests.shift();
+      this.#totalBytes -= evictedRequest?.keptBytes ?? 0;
     }
+  }
+
+  /** The newest request stays even if it exceeds the limit of the memory by itself. */
+  #isOverLimit(): boolean {
+    const count = this.#requests.length;
+    return count > this.#maxCount || (this.#totalBytes > this.#maxBytes && count > 1);
   }
 
   clear(): void {

@@ -15,8 +15,8 @@ export interface RequestAnnotations {
 }
 
 /**
- * Those of the unanswered requests. By correlation id, because layers replace the head of a
- * request.
+ * The annotations of the unanswered requests. By correlation id, because layers replace the header
+ * of a request.
  */
 const annotationsByConnection = new WeakMap<MutableConnection, Map<number, RequestAnnotations>>();
 
@@ -36,7 +36,7 @@ export function deleteRequestAnnotations(
   annotationsByConnection.get(connection)?.delete(correlationId);
 }
 
-/** The notes on a request that is not recorded are dropped. */
+/** The annotations of a request that is not recorded are dropped. */
 export const getRequestAnnotations = (
   connection: MutableConnection,
   { correlationId }: ParsedRequestHeader,

@@ -78,15 +78,20 @@ export class RequestRecorder {
       skipped: 0,
       wake: () => undefined,
     };
+
     const onAbort = (): void => subscriber.wake();
     this.#subscribers.add(subscriber);
     signal?.addEventListener('abort', onAbort);
+
     try {
       while (signal?.aborted !== true) {
         if (subscriber.queuedRequests.length === 0) {
-          await new Promise<void>((resolve) => (subscriber.wake = resolve));
+          await new Promise<void>((resolve) => {
+            subscriber.wake = resolve;
+          });
         }
         if (subscriber.queuedRequests.length === 0) continue;
+
         const { queuedRequests: requests, skipped: skippedCount } = subscriber;
         subscriber.queuedRequests = [];
         subscriber.skipped = 0;
@@ -106,6 +111,7 @@ export class RequestRecorder {
   ): ReturnType<Dispatch> {
     const request = createRecordedRequest(head, connection, services, () => this.#nextId++);
     if (request === undefined) return forward();
+
     this.#recentRequests.add(request);
     const startedMs = services.clock.monotonic();
     return tapResponse(forward(), (response) => {
@@ -113,6 +119,7 @@ export class RequestRecorder {
       request.answered(response, services.clock.monotonic() - startedMs);
       deleteRequestAnnotations(connection, request.correlationId);
       this.#recentRequests.addBytesAndEvict(request.keptBytes - previousSizeBytes);
+
       for (const subscriber of this.#subscribers) deliver(subscriber, request);
     });
   }
@@ -130,6 +137,7 @@ function normalizeFilter(filter: RequestFilter): RequestFilter {
 
 function deliver(subscriber: Subscriber, request: RecordedRequest): void {
   if (!matchesFilter(request, subscriber.filter)) return;
+
   if (subscriber.queuedRequests.length < MAX_QUEUED_REQUESTS) {
     subscriber.queuedRequests.push(request);
   } else {

@@ -68,16 +68,19 @@ export class RequestSampler {
     };
     if (this.#watchers.size === 0) this.#startSampling();
     this.#watchers.add(watcher);
+
     try {
       while (!signal.aborted) {
         watcher.changes.reset();
         this.#sampleCountByKey.clear();
         this.#totalSampleCount = 0;
+
         const { requests, unsampledCounts } = watcher;
         if (requests.length === 0 && unsampledCounts.size === 0) {
           await watcher.changes.waitForChange();
           continue;
         }
+
         watcher.requests = [];
         watcher.unsampledCounts = new Map();
         yield { requests, unsampledCounts: [...unsampledCounts.values()] };
@@ -108,19 +111,23 @@ export class RequestSampler {
       this.#countUnsampledRequest(key, head, connection);
       return next(head, connection, isLate);
     }
+
     const { services } = this.#getBroker();
     const request = createRecordedRequest(head, connection, services, () => this.#nextId++);
     if (request === undefined) return next(head, connection, isLate);
     this.#sampleCountByKey.set(key, sampleCount + 1);
     this.#totalSampleCount++;
+
     const startedMs = services.clock.monotonic();
     return tapResponse(next(head, connection, isLate), (response) => {
       request.answered(response, services.clock.monotonic() - startedMs);
       deleteRequestAnnotations(connection, request.correlationId);
       this.#recentRequests.add(request);
+
       for (const { requests, changes } of this.#watchers) {
+        requests.push(request);
         // Other watchers go on while one of them does not read its stream.
-        if (requests.push(request) > MAX_STORED_REQUESTS) requests.shift();
+        if (requests.length > MAX_STORED_REQUESTS) requests.shift();
         changes.wake();
       }
     });

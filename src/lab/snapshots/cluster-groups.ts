@@ -30,23 +30,21 @@ export async function describeGroupOnCoordinator(
   groupId: string,
 ): Promise<GroupDescription | undefined> {
   const sendRequest = createCoordinatorSender(runningBroker, groupId);
-  return (
-    sendRequest &&
-    (
-      await fallBackToEmptyOnRefusal(() =>
-        describeGroups([{ groupId }], createInProcessClient(runningBroker), sendRequest),
-      )
-    )[0]
+  if (sendRequest === undefined) return undefined;
+
+  const [group] = await fallBackToEmptyOnRefusal(() =>
+    describeGroups([{ groupId }], createInProcessClient(runningBroker), sendRequest),
   );
+  return group;
 }
 
 export async function fetchOffsetsFromCoordinator(runningBroker: RunningBroker, groupId: string) {
   const sendRequest = createCoordinatorSender(runningBroker, groupId);
-  return sendRequest
-    ? fallBackToEmptyOnRefusal(() =>
-        fetchCommittedOffsets(groupId, 'classic', sendRequest, () => undefined),
-      )
-    : [];
+  if (sendRequest === undefined) return [];
+
+  return fallBackToEmptyOnRefusal(() =>
+    fetchCommittedOffsets(groupId, 'classic', sendRequest, () => undefined),
+  );
 }
 
 function createCoordinatorSender(
@@ -55,6 +53,7 @@ function createCoordinatorSender(
 ): SendRequest | undefined {
   const { image, groups } = runningBroker.services;
   if (!groups.topic.exists) return undefined;
+
   const nodeId = image.partition(OFFSETS_TOPIC, groups.topic.partitionOf(groupId))?.leader ?? -1;
   const kafka = createInProcessClient(runningBroker);
   return (name, request) => kafka.sendToBroker(nodeId, name, request);

@@ -29,6 +29,7 @@ export class Forks {
       this.#runningForksById.set(id, fork);
       return fork;
     });
+
     this.#pendingStarts.add(startPromise);
     try {
       const { bootstrapServers, controlUrl, schemaRegistryUrl, caFile } = await startPromise;

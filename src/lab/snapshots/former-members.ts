@@ -60,8 +60,10 @@ export function createFormerMembersLayer(survivors: SurvivingClients): DispatchM
       );
       return encodeResponseToRequest(head, { ...errorResponse, memberId });
     }
+
     const encodedResponse = await forward();
     if (encodedResponse === undefined) return encodedResponse;
+
     const response = (await decodeResponseBody(
       head,
       encodedResponse,
@@ -82,13 +84,13 @@ export function createFormerMembersLayer(survivors: SurvivingClients): DispatchM
     membership: Membership,
     forward: () => ReturnType<Dispatch>,
   ) {
-    if (
-      request.memberEpoch === JOIN_GROUP_MEMBER_EPOCH &&
-      formerMemberIds.delete(request.memberId)
-    ) {
+    const isJoining = request.memberEpoch === JOIN_GROUP_MEMBER_EPOCH;
+    if (isJoining && formerMemberIds.has(request.memberId)) {
+      formerMemberIds.delete(request.memberId);
       membership.hasRejoined ||=
         membership.type === 'share' && !membership.memberIds.some((id) => formerMemberIds.has(id));
     }
+
     if (formerMemberIds.has(request.memberId)) {
       // A missing group is a fatal error for the Java client.
       const errorCode =
@@ -102,8 +104,10 @@ export function createFormerMembersLayer(survivors: SurvivingClients): DispatchM
         memberEpoch,
       });
     }
+
     const encodedResponse = await forward();
     if (encodedResponse === undefined) return encodedResponse;
+
     const response = await decodeResponseBody(head, encodedResponse);
     return encodeResponseToRequest(head, {
       ...response,
@@ -114,19 +118,22 @@ export function createFormerMembersLayer(survivors: SurvivingClients): DispatchM
   return (next) => (head, connection, isLate) => {
     const forward = (): ReturnType<Dispatch> => next(head, connection, isLate);
     if (!GROUP_MEMBER_APIS.has(head.servedApi.name)) return forward();
+
     const request = decodeRequestBody(head) as unknown as GroupMemberRequest;
-    const membership = findSurvivingClient(survivors, head.clientId, connection)?.memberships.find(
-      (candidate) => candidate.groupId === request.groupId,
-    );
+    const survivor = findSurvivingClient(survivors, head.clientId, connection);
+    const membership = survivor?.memberships.find(({ groupId }) => groupId === request.groupId);
     if (membership === undefined) return forward();
+
     const connectionGroupKey = `${connection.id} ${request.groupId}`;
     const isFormerMember = formerMemberIds.has(request.memberId);
     if (isFormerMember && membership.type === 'classic') unassignedKeys.add(connectionGroupKey);
+
     const leavingMemberIds = getLeavingMemberIds(head, request);
     membership.memberIds = membership.memberIds.filter((id) => !leavingMemberIds.includes(id));
     if (leavingMemberIds.some((id) => id === assignedIds.get(connectionGroupKey))) {
       assignedIds.delete(connectionGroupKey);
     }
+
     switch (head.servedApi.name) {
       case 'heartbeat':
       case 'leaveGroup':
@@ -137,11 +144,8 @@ export function createFormerMembersLayer(survivors: SurvivingClients): DispatchM
       case 'joinGroup':
         // kafka-go would wait five seconds after an error.
         if (isFormerMember && head.apiVersion < COOPERATIVE_FROM_VERSION) {
-          return next(
-            withRequest(head, { ...(request as unknown as JoinGroupRequest), memberId: '' }),
-            connection,
-            isLate,
-          );
+          const newMemberRequest = { ...(request as unknown as JoinGroupRequest), memberId: '' };
+          return next(withRequest(head, newMemberRequest), connection, isLate);
         }
         return isFormerMember
           ? forward()
@@ -150,19 +154,20 @@ export function createFormerMembersLayer(survivors: SurvivingClients): DispatchM
         // aiokafka forgets its member id, and then commits its positions as a consumer without a
         // group does.
         if (!isFormerMember && !unassignedKeys.has(connectionGroupKey)) return forward();
-        return encodeResponseToRequest(
-          head,
-          buildErrorResponse(
-            'offsetCommit',
-            request as unknown as OffsetCommitRequest,
-            ErrorCode.NONE,
-            head.apiVersion,
-          ),
-        );
+        return acknowledgeWithoutStoring(head, request as unknown as OffsetCommitRequest);
       default:
         return handleHeartbeat(head, request, membership, forward);
     }
   };
+}
+
+/** The offsets belong to the former topics. Stored, they would make the group skip new records. */
+function acknowledgeWithoutStoring(
+  header: ParsedRequestHeader,
+  request: OffsetCommitRequest,
+): ResponseChunks {
+  const response = buildErrorResponse('offsetCommit', request, ErrorCode.NONE, header.apiVersion);
+  return encodeResponseToRequest(header, response);
 }
 
 function getLeavingMemberIds(

@@ -114,12 +114,9 @@ class FormerPositions {
 
   constructor(survivors: SurvivingClients) {
     this.#survivors = survivors;
-    for (const {
-      topic,
-      index,
-      failure,
-      log,
-    } of survivors.runningBroker.services.partitions.listAll()) {
+
+    const { partitions } = survivors.runningBroker.services;
+    for (const { topic, index, failure, log } of partitions.listAll()) {
       if (failure === ErrorCode.NONE && log.logEndOffset > 0) {
         this.#endOffsetsAtReset.set(toPartitionName({ topic, partition: index }), log.logEndOffset);
       }
@@ -133,25 +130,25 @@ class FormerPositions {
   ): ReturnType<Dispatch> {
     const { name } = head.servedApi;
     const survivor = findSurvivingClient(this.#survivors, head.clientId, connection);
-    if (survivor !== undefined && name === 'offsetFetch') {
-      return this.#countOffsetFetch(
-        survivor,
-        decodeRequestBody(head) as unknown as OffsetFetchRequest,
-      ).then(forward);
+    if (survivor === undefined) return forward();
+
+    if (name === 'offsetFetch') {
+      const offsetFetchRequest = decodeRequestBody(head) as unknown as OffsetFetchRequest;
+      return this.#countOffsetFetch(survivor, offsetFetchRequest).then(forward);
     }
+
     const isValidation =
       name === 'offsetForLeaderEpoch' && connection.clientSoftwareName === FRANZ_GO_SOFTWARE_NAME;
-    if (survivor === undefined || (name !== 'fetch' && name !== 'listOffsets' && !isValidation)) {
-      return forward();
-    }
-    if (
-      survivor.memberships.length === 0 &&
-      survivor.connections.get(connection.id)?.wasFetching !== true
-    ) {
-      return forward();
-    }
+    if (name !== 'fetch' && name !== 'listOffsets' && !isValidation) return forward();
+
+    const wasConsumer =
+      survivor.memberships.length > 0 ||
+      survivor.connections.get(connection.id)?.wasFetching === true;
+    if (!wasConsumer) return forward();
+
     const request = decodeRequestBody(head);
     if (isInterBrokerRequest(head, request)) return forward();
+
     const call = {
       head,
       connection,
@@ -188,12 +185,12 @@ class FormerPositions {
     const groupIds = [request, ...request.groups].map(({ groupId }) => groupId);
     for (const membership of survivor.memberships) {
       if (!groupIds.includes(membership.groupId) || this.#hasReadOffsets(membership)) continue;
-      if (
-        findClientMembers(
-          survivor,
-          await describeGroupOnCoordinator(this.#survivors.runningBroker, membership.groupId),
-        ).length > 0
-      ) {
+
+      const group = await describeGroupOnCoordinator(
+        this.#survivors.runningBroker,
+        membership.groupId,
+      );
+      if (findClientMembers(survivor, group).length > 0) {
         this.#offsetFetchCounts.set(membership, (this.#offsetFetchCounts.get(membership) ?? 0) + 1);
       }
     }
@@ -205,10 +202,8 @@ class FormerPositions {
 
   #countReader(survivor: SurvivingClient, name: string): void {
     const readerCounts = this.#readerCountsByClient.get(survivor) ?? new Map<string, number>();
-    this.#readerCountsByClient.set(
-      survivor,
-      readerCounts.set(name, (readerCounts.get(name) ?? 0) + 1),
-    );
+    readerCounts.set(name, (readerCounts.get(name) ?? 0) + 1);
+    this.#readerCountsByClient.set(survivor, readerCounts);
   }
 
   #getEndOffsetAtReset(topicPartition: TopicPartition): number {
@@ -221,25 +216,23 @@ class FormerPositions {
     { topic, topicId }: FetchRequest['topics'][number],
   ): string | undefined {
     const { topicsById, topicsByName } = this.#survivors.runningBroker.services.image;
-    return (
-      apiVersion >= TOPIC_IDS_FROM_VERSION ? topicsById.get(topicId) : topicsByName.get(topic)
-    )?.name;
+    if (apiVersion >= TOPIC_IDS_FROM_VERSION) return topicsById.get(topicId)?.name;
+    return topicsByName.get(topic)?.name;
   }
 
   #handleFetch(call: InterceptedCall, request: FetchRequest): ReturnType<Dispatch> {
     const { head, survivor, connection, progress } = call;
+    const isIncremental = request.sessionEpoch > 0;
+
     // A request in a session does not show all positions.
-    if (
-      request.sessionEpoch > 0 &&
-      !progress.hasSession &&
-      survivor.connections.has(connection.id)
-    ) {
+    if (isIncremental && !progress.hasSession && survivor.connections.has(connection.id)) {
       return encodeResponseToRequest(head, {
         errorCode: ErrorCode.FETCH_SESSION_ID_NOT_FOUND,
         sessionId: 0,
         responses: [],
       });
     }
+
     const positions = request.topics.flatMap((fetchTopic) => {
       const topic = this.#resolveTopicName(head, fetchTopic);
       if (topic === undefined) return [];
@@ -249,11 +242,16 @@ class FormerPositions {
         offset: Number(fetchOffset),
       }));
     });
-    for (const name of request.sessionEpoch > 0
+
+    // A second fetch confirms a position. A request in a session fetches partitions without listing
+    // them.
+    const confirmedPartitions = isIncremental
       ? progress.unconfirmedPartitions
-      : positions.map(toPartitionName)) {
+      : positions.map(toPartitionName);
+    for (const name of confirmedPartitions) {
       if (progress.unconfirmedPartitions.delete(name)) this.#countReader(survivor, name);
     }
+
     const uncheckedPositions = positions.filter(
       (position) => !progress.fetchedPartitions.has(toPartitionName(position)),
     );
@@ -274,16 +272,21 @@ class FormerPositions {
     );
     const isAfterJoin = memberships.every((membership) => this.#hasReadOffsets(membership));
     const hasRejoined = await this.#haveAllRejoined(survivor, memberships);
+
     const formerConnection = survivor.connections.get(connection.id);
     if (!hasRejoined && formerConnection !== undefined) formerConnection.wasFetching = true;
     if (!hasRejoined && (formerConnection !== undefined || isReconnected(call))) {
       return this.#respondWhileAwaitingRejoin(call, request, memberships);
     }
+
     const stalePartitions = await this.#findStalePartitions(call, memberships, positions);
     // The request may have waited for a coordinator until the next reset.
     if (this.#survivors.isSuperseded) {
       return this.#buildEmptyFetchResponse(call, request, () => ErrorCode.NONE);
     }
+
+    // The error makes the consumer look up a new position. From its former one, it would skip
+    // records of the new log.
     if (stalePartitions.size > 0) {
       for (const name of stalePartitions) progress.outOfRangePartitions.add(name);
       return this.#buildEmptyFetchResponse(call, request, (topicPartition) =>
@@ -292,12 +295,14 @@ class FormerPositions {
           : ErrorCode.NONE,
       );
     }
+
     for (const name of positions.map(toPartitionName)) {
       progress.fetchedPartitions.add(name);
       if (!hasRejoined) continue;
       if (isAfterJoin) this.#countReader(survivor, name);
       else progress.unconfirmedPartitions.add(name);
     }
+
     progress.hasSession = true;
     if (formerConnection !== undefined) formerConnection.hasFetched = true;
     return call.forward();
@@ -311,37 +316,40 @@ class FormerPositions {
       request.topics.some(({ topic }) => isConsumingTopic(membership, topic)),
     );
     if (await this.#haveAllRejoined(survivor, memberships)) return forward();
-    return encodeResponseToRequest(
-      head,
-      buildErrorResponse(
-        'offsetForLeaderEpoch',
-        request,
-        ErrorCode.NOT_LEADER_OR_FOLLOWER,
-        head.apiVersion,
-      ),
+
+    // The error is retriable, so franz-go does not conclude that the log was truncated.
+    const response = buildErrorResponse(
+      'offsetForLeaderEpoch',
+      request,
+      ErrorCode.NOT_LEADER_OR_FOLLOWER,
+      head.apiVersion,
     );
+    return encodeResponseToRequest(head, response);
   }
 
   async #haveAllRejoined(
     survivor: SurvivingClient,
     memberships: readonly Membership[],
   ): Promise<boolean> {
-    return (
-      await Promise.all(memberships.map((membership) => this.#hasRejoined(survivor, membership)))
-    ).every(Boolean);
+    const results = await Promise.all(
+      memberships.map((membership) => this.#hasRejoined(survivor, membership)),
+    );
+    return results.every(Boolean);
   }
 
   async #hasRejoined(survivor: SurvivingClient, membership: Membership): Promise<boolean> {
     if (membership.hasRejoined) return true;
+
     const { runningBroker, clock } = this.#survivors;
     const group = await describeGroupOnCoordinator(runningBroker, membership.groupId);
     const { length: memberCount } = findClientMembers(survivor, group);
     // aiokafka fetches from its former positions until it has its new assignment.
     if (memberCount > 0 && isRebalancing(group)) return false;
+
     membership.waitingSinceMs ??= clock.monotonic();
-    const isOverdue =
-      clock.monotonic() - membership.waitingSinceMs >
-      (memberCount === 0 ? FIRST_MEMBER_REJOIN_TIMEOUT_MS : OTHER_MEMBERS_REJOIN_TIMEOUT_MS);
+    const timeoutMs =
+      memberCount === 0 ? FIRST_MEMBER_REJOIN_TIMEOUT_MS : OTHER_MEMBERS_REJOIN_TIMEOUT_MS;
+    const isOverdue = clock.monotonic() - membership.waitingSinceMs > timeoutMs;
     membership.hasRejoined = memberCount >= membership.memberIds.length || isOverdue;
     return membership.hasRejoined;
   }
@@ -364,16 +372,18 @@ class FormerPositions {
         () => ErrorCode.UNKNOWN_TOPIC_OR_PARTITION,
       );
     }
+
     const { clock } = this.#survivors;
     // The Java consumer can throw if it handles a response while its other thread gives up the
     // partitions.
-    const deadlineMs =
-      clock.monotonic() +
-      (connection.clientSoftwareName === JAVA_CLIENT_SOFTWARE_NAME ? request.maxWaitMs : 0);
+    const isJavaClient = connection.clientSoftwareName === JAVA_CLIENT_SOFTWARE_NAME;
+    const deadlineMs = clock.monotonic() + (isJavaClient ? request.maxWaitMs : 0);
     const isPending = (): boolean =>
       clock.monotonic() < deadlineMs && !this.#survivors.isSuperseded && !connection.closed;
-    do await sleep(clock, Math.min(EMPTY_RESPONSE_DELAY_MS, request.maxWaitMs));
-    while (isPending() && !(await this.#haveAllRejoined(survivor, memberships)));
+    do {
+      await sleep(clock, Math.min(EMPTY_RESPONSE_DELAY_MS, request.maxWaitMs));
+    } while (isPending() && !(await this.#haveAllRejoined(survivor, memberships)));
+
     return this.#buildEmptyFetchResponse(call, request, () => ErrorCode.NONE);
   }
 
@@ -390,6 +400,7 @@ class FormerPositions {
         responses: [],
       });
     }
+
     const unknownTopicError =
       head.apiVersion >= TOPIC_IDS_FROM_VERSION
         ? ErrorCode.UNKNOWN_TOPIC_ID
@@ -410,6 +421,7 @@ class FormerPositions {
       });
       return { topic: fetchTopic.topic, topicId: fetchTopic.topicId, partitions };
     });
+
     return encodeResponseToRequest(head, { errorCode: ErrorCode.NONE, sessionId: 0, responses });
   }
 
@@ -422,15 +434,13 @@ class FormerPositions {
     const { head, survivor, connection, progress } = call;
     const { runningBroker } = this.#survivors;
     const formerConnection = survivor.connections.get(connection.id);
-    if (
-      formerConnection === undefined ||
-      (!formerConnection.wasFetching && memberships.length === 0)
-    ) {
-      return new Set();
-    }
-    const isBeyondLogEnd = ({ topic, partition, offset }: FetchPosition): boolean =>
-      offset >
-      (runningBroker.services.partitions.find(topic, partition)?.log.logEndOffset ?? offset);
+    if (formerConnection === undefined) return new Set();
+    if (!formerConnection.wasFetching && memberships.length === 0) return new Set();
+
+    const isBeyondLogEnd = ({ topic, partition, offset }: FetchPosition): boolean => {
+      const replica = runningBroker.services.partitions.find(topic, partition);
+      return replica !== undefined && offset > replica.log.logEndOffset;
+    };
     const positionsBeyondResetEnd = positions.filter(
       (position) =>
         position.offset > this.#getEndOffsetAtReset(position) &&
@@ -438,11 +448,13 @@ class FormerPositions {
         (head.apiVersion < TOPIC_IDS_FROM_VERSION || isBeyondLogEnd(position)),
     );
     if (positionsBeyondResetEnd.length === 0) return new Set();
-    const committedOffsets = (
-      await Promise.all(
-        memberships.map(({ groupId }) => fetchOffsetsFromCoordinator(runningBroker, groupId)),
-      )
-    ).flat();
+
+    // A position that matches a committed offset belongs to the new log, because former commits are
+    // gone.
+    const offsetsOfGroups = await Promise.all(
+      memberships.map(({ groupId }) => fetchOffsetsFromCoordinator(runningBroker, groupId)),
+    );
+    const committedOffsets = offsetsOfGroups.flat();
     const isCommitted = (position: FetchPosition): boolean =>
       committedOffsets.some(
         (commit) =>
@@ -464,18 +476,18 @@ class FormerPositions {
       for (const { partitionIndex: partition, timestamp } of partitions) {
         const topicPartition = { topic, partition };
         progress.listOffsetsPartitions.add(toPartitionName(topicPartition));
-        if (
-          Number(timestamp) === LATEST_TIMESTAMP &&
-          (await this.#needsPosition(call, topicPartition))
-        ) {
+        const isEndLookup = Number(timestamp) === LATEST_TIMESTAMP;
+        if (isEndLookup && (await this.#needsPosition(call, topicPartition))) {
           partitionsNeedingResetEnd.add(toPartitionName(topicPartition));
         }
       }
     }
+
     const encodedResponse = await call.forward();
     if (encodedResponse === undefined || partitionsNeedingResetEnd.size === 0) {
       return encodedResponse;
     }
+
     const response = (await decodeResponseBody(
       head,
       encodedResponse,
@@ -491,18 +503,19 @@ class FormerPositions {
           progress.memberStateAtEndLookup.delete(toPartitionName(topicPartition));
           return partitionResponse;
         }
-        const logStartOffset =
-          this.#survivors.runningBroker.services.partitions.find(topic, topicPartition.partition)
-            ?.log.logStartOffset ?? 0;
+
+        // With the current end, the consumer would miss the records written since the reset.
+        const { services } = this.#survivors.runningBroker;
+        const replica = services.partitions.find(topic, topicPartition.partition);
+        const logStartOffset = replica?.log.logStartOffset ?? 0;
+        const resumeOffset = Math.max(logStartOffset, this.#getEndOffsetAtReset(topicPartition));
         return {
           ...partitionResponse,
-          offset: Math.min(
-            Number(partitionResponse.offset),
-            Math.max(logStartOffset, this.#getEndOffsetAtReset(topicPartition)),
-          ),
+          offset: Math.min(Number(partitionResponse.offset), resumeOffset),
         };
       }),
     }));
+
     return encodeResponseToRequest(head, { ...response, topics });
   }
 
@@ -518,11 +531,13 @@ class FormerPositions {
     if (progress.fetchedPartitions.has(name) && !progress.unconfirmedPartitions.has(name)) {
       return false;
     }
+
     const memberships = survivor.memberships.filter((membership) =>
       isConsumingTopic(membership, topicPartition.topic),
     );
     const readerCount = this.#readerCountsByClient.get(survivor)?.get(name) ?? 0;
     const offsetFetches = memberships.map((membership) => this.#offsetFetchCounts.get(membership));
+
     const pendingMemberships = readerCount < memberships.length ? memberships : [];
     const groups = await Promise.all(
       pendingMemberships.map(({ groupId }) =>
@@ -535,6 +550,7 @@ class FormerPositions {
     if (owningGroups.length <= readerCount && !progress.outOfRangePartitions.has(name)) {
       return false;
     }
+
     // After another rebalance, the consumer needs a position again.
     const members = owningGroups.flatMap((group) =>
       group?.members.map(({ memberId, memberEpoch }) => [memberId, memberEpoch]),
@@ -577,16 +593,9 @@ const isPartitionOwner = (
  */
 function isReconnected({ survivor, connection: { clientSoftwareName } }: InterceptedCall): boolean {
   const formerConnections = [...survivor.connections.values()];
-  if (
-    clientSoftwareName === FRANZ_GO_SOFTWARE_NAME &&
-    formerConnections.some(({ connection }) => !connection.closed)
-  ) {
-    return true;
-  }
-  return (
-    ['unknown', FRANZ_GO_SOFTWARE_NAME].includes(clientSoftwareName) &&
-    formerConnections.some(
-      (formerConnection) => formerConnection.wasFetching && formerConnection.connection.closed,
-    )
-  );
+  const isFranzGo = clientSoftwareName === FRANZ_GO_SOFTWARE_NAME;
+  if (isFranzGo && formerConnections.some(({ connection }) => !connection.closed)) return true;
+  if (!isFranzGo && clientSoftwareName !== 'unknown') return false;
+
+  return formerConnections.some(({ wasFetching, connection }) => wasFetching && connection.closed);
 }

@@ -21,7 +21,7 @@ export interface FormerProducer extends Omit<Transaction, 'partitions'> {
 /** The latest write of an open transaction to a partition. */
 export interface OpenWrite {
   readonly producerId: number;
-  /** Tells this write from all others. */
+  /** A fingerprint that distinguishes this write from all others. */
   readonly mark: string;
 }
 
@@ -54,11 +54,14 @@ export async function captureTransactionalProducers(
     transactionalIds = listing.transactions.map(({ transactionalId }) => transactionalId);
     return listing.error !== ErrorCode.COORDINATOR_LOAD_IN_PROGRESS;
   });
+
   const producerPromises = transactionalIds.map(async (transactionalId) => {
     const { description } = await transactions.describe(transactionalId);
     if (description === undefined) return [];
+
     const { partitions: _partitions, ...storedState } = description.transaction;
     const isInterrupted = transactions.isInterrupted(transactionalId);
+    // An earlier reset has aborted the transaction, but its producer still takes it for open.
     const isStillOpen = storedState.state === 'CompleteAbort' && isInterrupted;
     return [
       {
@@ -69,6 +72,7 @@ export async function captureTransactionalProducers(
       },
     ];
   });
+
   return (await Promise.all(producerPromises)).flat();
 }
 
@@ -76,6 +80,7 @@ export async function captureTransactionalProducers(
 export function listOpenTransactionWrites({ partitions }: BrokerServices): readonly OpenWrite[] {
   return Array.from(partitions.listAll()).flatMap((partition) => {
     if (!partition.isLeader) return [];
+
     const openProducers = Array.from(partition.log.producerState.entries()).filter(
       (producerEntry) => producerEntry.currentTxnFirstOffset >= 0,
     );
@@ -103,13 +108,15 @@ export function markInterruptedTransactions(
       .flatMap((write) => (write.producerId === producerId ? [write.mark] : []))
       .sort()
       .join();
+
   return producers.map((producer) => {
     if (producer.state !== 'Ongoing') return producer;
+
     const fingerprint = computeWritesFingerprint(writesBefore, producer.producerId);
-    return fingerprint !== '' &&
-      fingerprint === computeWritesFingerprint(writesAfter, producer.producerId)
-      ? producer
-      : { ...producer, isInterrupted: true };
+    const isIntact =
+      fingerprint !== '' &&
+      fingerprint === computeWritesFingerprint(writesAfter, producer.producerId);
+    return isIntact ? producer : { ...producer, isInterrupted: true };
   });
 }
 
@@ -123,6 +130,7 @@ export async function resumeProducers(
   waitUntil: WaitUntil,
 ): Promise<void> {
   const { transactions, partitions, nodeId } = services;
+
   // With transaction version 2, sequence numbers start at 0 in each transaction.
   const continuingProducers = formerProducers.filter(
     ({ state, clientVersion }) => state === 'Ongoing' || clientVersion < EPOCH_BUMP_VERSION,
@@ -135,15 +143,16 @@ export async function resumeProducers(
       partition.log.producerState.allowSequenceGap(epochByProducerId);
     }
   }
+
   await Promise.all(
     formerProducers.map(({ transactionalId, isInterrupted, ...state }) =>
       waitUntil(`loaded transactional id ${transactionalId}`, async () => {
         const coordinator = await transactions.topic.coordinatorOf(transactionalId);
         if (coordinator.nodeId !== nodeId) return true;
+
         const transaction = { ...state, partitions: NO_PARTITIONS };
-        return !COORDINATOR_NOT_READY_ERRORS.includes(
-          await transactions.resume(transactionalId, transaction, isInterrupted),
-        );
+        const errorCode = await transactions.resume(transactionalId, transaction, isInterrupted);
+        return !COORDINATOR_NOT_READY_ERRORS.includes(errorCode);
       }),
     ),
   );

@@ -36,17 +36,18 @@ export async function restoreSchemaRecords(
   if (getLeaderId() === undefined) {
     await createSchemasTopic(createInProcessClient(broker), SCHEMAS_TOPIC);
   }
+
   await waitUntil(`created topic ${SCHEMAS_TOPIC}`, () =>
     getLeaderId() === services.nodeId
       ? services.partitions.find(SCHEMAS_TOPIC, 0)?.isLeader === true
       : getLeaderId() !== undefined,
   );
   if (getLeaderId() !== services.nodeId) return;
+
   await writeInitialSchemas();
   const registry = createRegistry(broker);
-  for (const records of splitIntoSchemaBatches(
-    filterMissingRecords(await registry.readState(), capturedRecords),
-  )) {
+  const missingRecords = filterMissingRecords(await registry.readState(), capturedRecords);
+  for (const records of splitIntoSchemaBatches(missingRecords)) {
     await registry.applyChange(() => ({ records, result: undefined }));
   }
 }

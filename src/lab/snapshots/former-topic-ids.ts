@@ -48,9 +48,10 @@ export function captureTopicIds({ services }: RunningBroker): () => void {
   const currentIdPairs = Array.from(image.topicsById.keys(), (id): [string, string] => [id, id]);
   const formerTopics = [...(idMappingsByBroker.get(services) ?? []), ...currentIdPairs]
     .slice(-MAX_FORMER_TOPIC_IDS)
-    .map(([formerId, id]) => ({ former: formerId, name: image.topicsById.get(id)?.name }));
+    .map(([formerId, id]) => ({ formerId, name: image.topicsById.get(id)?.name }));
+
   return () => {
-    const pairs = formerTopics.flatMap(({ former: formerId, name }) => {
+    const pairs = formerTopics.flatMap(({ formerId, name }) => {
       const id = services.image.topicsByName.get(name ?? '')?.id;
       return id === undefined ? [] : [[formerId, id] as const];
     });
@@ -95,29 +96,28 @@ export const createTopicIdTranslationLayer =
         if (newId !== undefined) formerIds.set(newId, topicId);
         return newId ?? topicId;
       });
+
       const isFetch = name === 'fetch';
       if (formerIds.size === 0 || (isFetch && Number(request['sessionEpoch']) > 0)) {
         return next(head, connection, isLate);
       }
+
       // Responses in a session contain topics that the request does not name.
-      const pendingResponse = next(
-        withRequest(head, isFetch ? { ...request, ...NO_SESSION } : request),
-        connection,
-        isLate,
-      );
+      const translatedRequest = isFetch ? { ...request, ...NO_SESSION } : request;
+      const pendingResponse = next(withRequest(head, translatedRequest), connection, isLate);
+
       return Promise.resolve(pendingResponse).then(async (encodedResponse) => {
         if (encodedResponse === undefined) return encodedResponse;
         const response = await decodeResponseBody(head, encodedResponse);
-        return encodeResponseToRequest(
-          head,
-          mapTopicIds(
-            response,
-            PLACES[name].response,
-            (topicId) => formerIds.get(topicId) ?? topicId,
-          ),
+        const translatedResponse = mapTopicIds(
+          response,
+          PLACES[name].response,
+          (topicId) => formerIds.get(topicId) ?? topicId,
         );
+        return encodeResponseToRequest(head, translatedResponse);
       });
     };
+
     return (head, connection, isLate) => {
       const { name } = head.servedApi;
       // franz-go never changes the id that it knows for a topic name.
@@ -127,6 +127,8 @@ export const createTopicIdTranslationLayer =
       if (!shouldTranslate || !hasTopicIdFields(PLACES[name].request, head.apiVersion)) {
         return next(head, connection, isLate);
       }
+
+      // The new ids are known only when the replacement has ended.
       const pendingReplacement = getPendingTopicReplacement(services);
       if (pendingReplacement === undefined) return dispatchTranslated(head, connection, isLate);
       return pendingReplacement.then(() => dispatchTranslated(head, connection, isLate));

@@ -38,6 +38,7 @@ export function holdRequests(
   const removeLayer = runningBroker.intercept(layer);
   const cleanups = [open, removeLayer];
   if (runningBroker.worstCase !== undefined) cleanups.push(runningBroker.worstCase.suspend());
+
   const existingConnections = [...runningBroker.connections()];
   const ready = waitForPendingWrites(runningBroker).then(() => {
     if (!willReplaceTopics) return;
@@ -47,6 +48,7 @@ export function holdRequests(
       if (connection.isClosedByClient) connection.destroy();
     }
   });
+
   return {
     ready,
     release: () => {
@@ -82,12 +84,14 @@ async function waitForPendingWrites({
     // The work may have started further work.
     await yieldFairly(clock);
   }
+
   // The reply to a decision waits for all earlier ones.
   if (controller instanceof MetadataLog) {
     await controller.decide(() => ({ records: [], reply: null }));
   } else {
     await controller.waitForAbandonedRequests?.().catch(rethrowAsConflict);
   }
+
   await Promise.all(Array.from(partitions.listAll(), waitForPartitionWrites));
 }
 

@@ -83,6 +83,7 @@ export function beginRecordingReset(
   const startMs = clock.now();
   const connections = [...runningBroker.connections()];
   const connectionIds = new Set(connections.map(({ id }) => id));
+
   const previousReset = getLastReset(runningBroker);
   const topics = Array.from(
     services.image.topicsByName.values(),
@@ -91,41 +92,46 @@ export function beginRecordingReset(
   const topicsBeforeReset = [...(previousReset?.deletedTopics ?? []), ...topics].slice(
     -MAX_DELETED_TOPICS,
   );
+
   // Brokers use their node id as client id.
   const isBroker = (clientId: string): boolean =>
     runningBroker.remoteBrokers !== undefined &&
     /^\d+$/.test(clientId) &&
     services.image.brokers.has(Number(clientId));
+
   const earlierMembers = (previousReset?.members ?? []).filter((member) =>
     member.connectionIds.some((id) => connectionIds.has(id)),
   );
   const currentMembers = groups.flatMap((group) =>
     toFormerMembers(group, findChangelogTopics(group, runningBroker), connections, earlierMembers),
   );
+
   return () => {
     for (const connection of connections) {
       getConnectionActivity(connection).missingTopic = undefined;
     }
     runningBroker.clientErrors.clear();
     runningBroker.worstCase?.races.clear();
+
+    const clients = connections
+      .filter(({ closed, api, clientId }) => !closed && api !== undefined && !isBroker(clientId))
+      .map((connection) => ({
+        clientId: connection.clientId,
+        software: formatClientSoftware(connection),
+      }));
+    const membersByGroupAndClient = new Map(
+      [...earlierMembers, ...currentMembers].map((member) => [
+        `${member.groupId} ${member.clientId}`,
+        member,
+      ]),
+    );
+
     lastResets.set(services, {
       // A reset may set the clock back.
       timeMs: Math.min(startMs, clock.now()),
       connectionIds,
-      clients: connections
-        .filter(({ closed, api, clientId }) => !closed && api !== undefined && !isBroker(clientId))
-        .map((connection) => ({
-          clientId: connection.clientId,
-          software: formatClientSoftware(connection),
-        })),
-      members: [
-        ...new Map(
-          [...earlierMembers, ...currentMembers].map((member) => [
-            `${member.groupId} ${member.clientId}`,
-            member,
-          ]),
-        ).values(),
-      ],
+      clients,
+      members: [...membersByGroupAndClient.values()],
       deletedTopics: new Map(
         topicsBeforeReset.filter(([name]) => !services.image.topicsByName.has(name)),
       ),
@@ -167,6 +173,7 @@ function toFormerMembers(
       heartbeatConnections.length > 0 ? heartbeatConnections : clientConnections;
     const [firstConnection] = memberConnections;
     if (firstConnection === undefined) return [];
+
     const earlierMember = earlierMembers.find(
       (member) => member.groupId === groupId && member.clientId === clientId,
     );
@@ -175,6 +182,7 @@ function toFormerMembers(
       software: formatClientSoftware(firstConnection),
       connectionIds: memberConnections.map(({ id }) => id),
     };
+
     // A group that is rebalancing does not show the topics of its members.
     const topics = subscribed.length > 0 ? subscribed : (earlierMember?.subscribedTopics ?? []);
     return [

@@ -141,7 +141,7 @@ export interface SnapshotNode {
   /**
    * Replaces all topics with those that the node was started with, and returns to `startState`, by
    * default the node's own start state. An unchanged topic stays if all its partitions are in
-   * `unused`. Only the controller can do this.
+   * `unusedPartitionNames`. Only the controller can do this.
    */
   empty(startState?: StartState, unusedPartitionNames?: readonly string[]): Promise<void>;
   /**
@@ -220,6 +220,7 @@ export class NodeSnapshots implements SnapshotNode {
   async hold(willReplaceTopics: boolean): Promise<void> {
     this.#releaseHold();
     this.#willReplaceTopics = willReplaceTopics;
+
     // Most records are then on disk before clients have to wait.
     if (!willReplaceTopics) {
       await forEachConcurrently(
@@ -228,6 +229,7 @@ export class NodeSnapshots implements SnapshotNode {
         flushPartition,
       );
     }
+
     const recover = willReplaceTopics
       ? prepareRecovery(this.#broker.getRunningBroker(), this.#broker.machineClock)
       : undefined;
@@ -235,6 +237,7 @@ export class NodeSnapshots implements SnapshotNode {
     const endReplacing = willReplaceTopics
       ? beginTopicReplacement(this.#broker.getRunningBroker())
       : undefined;
+
     const timer = this.#broker.machineClock.after(MAX_HOLD_MS, () => this.#releaseHold());
     this.#releaseHold = () => {
       this.#releaseHold = () => undefined;
@@ -244,21 +247,25 @@ export class NodeSnapshots implements SnapshotNode {
       endReplacing?.();
       release();
     };
+
     await ready;
   }
 
   async former(): Promise<PreResetClientState> {
     await waitForSocketCloseEvents(this.#broker.getRunningBroker());
+
     const { partitions, image } = this.#services;
     const groups = await describeLocalGroups(this.#broker.getRunningBroker());
     this.#finishRecordingReset = beginRecordingReset(this.#broker.getRunningBroker(), groups);
     const producers = await captureTransactionalProducers(this.#services, this.#waitUntil);
+
     const isSchemasLeader =
       partitions.find(SCHEMAS_TOPIC, 0)?.isLeader === true &&
       image.topicsByName.get(SCHEMAS_TOPIC)?.partitions.size === 1;
     const unusedPartitionNames =
       this.#broker.listUnchangedTopics === undefined ? [] : findUnusedPartitions(this.#services);
     if (!isSchemasLeader) return { groups, producers, unused: unusedPartitionNames, schemas: [] };
+
     const { captureSchemaRecords } = await import('./former-schemas.ts');
     return {
       groups,
@@ -275,8 +282,10 @@ export class NodeSnapshots implements SnapshotNode {
   async resume({ groups, producers, schemas, isReset }: PreResetClientState): Promise<void> {
     this.#formerGroups = groups;
     await resumeProducers(this.#services, producers, this.#waitUntil);
+
     const writeSchemas = isReset === true ? this.#broker.writeSchemas : undefined;
     if (schemas.length === 0 && writeSchemas === undefined) return;
+
     const { restoreSchemaRecords } = await import('./former-schemas.ts');
     await restoreSchemaRecords(this.#broker.getRunningBroker(), schemas, this.#waitUntil, () =>
       writeSchemas?.(this.#broker.getRunningBroker()),
@@ -289,6 +298,7 @@ export class NodeSnapshots implements SnapshotNode {
     this.#earlyCopies = new Map();
     this.#willReplaceTopics = false;
     this.#releaseHold();
+
     const { restoredLogsByTopicId: receivedLogs } = this.#services.partitions;
     const unusedLogs = [...receivedLogs.values()].flatMap((logs) => [...logs.values()]);
     receivedLogs.clear();
@@ -305,6 +315,7 @@ export class NodeSnapshots implements SnapshotNode {
       copyContext,
       part === 'others' ? this.#earlyCopies : new Map(),
     );
+
     // The file need not be synced: `finish` reads and removes it.
     copyContext.files.writeFile(
       `${copyContext.folders[0]}/${this.id}-${part}.json`,
@@ -315,24 +326,23 @@ export class NodeSnapshots implements SnapshotNode {
   #createCopyContext(folders: readonly string[], part: SnapshotPart): LogCopyContext {
     const { partitions, clock, transactions, logDirectories } = this.#services;
     const transactionTopicName = transactions.topic.definition.name;
+
     const listLogs = (): readonly LogToCopy[] =>
       logDirectories.flatMap((directory, index) =>
         Array.from(partitions.listInDirectory(directory)).flatMap((partition) => {
           const { topic, isLeader } = partition;
-          if ((topic === transactionTopicName) !== (part === 'transactions')) return [];
+          const partOfTopic: SnapshotPart =
+            topic === transactionTopicName ? 'transactions' : 'others';
+          if (partOfTopic !== part) return [];
+
           assertPartitionOnline(partition);
-          return isLeader
-            ? [
-                {
-                  topic,
-                  index: partition.index,
-                  log: partition.log,
-                  folderIndex: folders.length > 1 ? index : 0,
-                },
-              ]
-            : [];
+          if (!isLeader) return [];
+
+          const folderIndex = folders.length > 1 ? index : 0;
+          return [{ topic, index: partition.index, log: partition.log, folderIndex }];
         }),
       );
+
     for (const partition of partitions.listAll()) assertPartitionOnline(partition);
     return { listLogs, files: this.#broker.files, clock, folders: folders.map(toUnfinishedFolder) };
   }
@@ -344,6 +354,9 @@ export class NodeSnapshots implements SnapshotNode {
     const partFiles = files
       .list(folder)
       .flatMap((file) => (PART_FILE_PATTERN.test(file.name) ? [file.name] : []));
+
+    // Only leaders copy, so the snapshot would silently lack the records of a partition without
+    // one.
     const copiedBrokerIds = new Set(partFiles.map((file) => Number.parseInt(file, 10)));
     for (const { name: topic, partitions } of image.topicsById.values()) {
       for (const { index, leader } of partitions.values()) {
@@ -355,20 +368,19 @@ export class NodeSnapshots implements SnapshotNode {
         }
       }
     }
+
     const partitions = partFiles.flatMap(
       (file) => JSON.parse(files.readFile(`${folder}/${file}`).toString()) as CopiedPartition[],
     );
     for (const file of partFiles) removeFileUnlessInUse(files, `${folder}/${file}`);
+
     const contents = {
       createdMs: clock.now(),
       records: collectClusterMetadataRecords(image),
       partitions,
     };
-    await writeSnapshotContents(
-      files,
-      folder,
-      await this.#runTimeSliced(serializeSnapshotContents(contents)),
-    );
+    const serializedContents = await this.#runTimeSliced(serializeSnapshotContents(contents));
+    await writeSnapshotContents(files, folder, serializedContents);
     await commitSnapshotFolders(files, folders);
   }
 
@@ -382,6 +394,7 @@ export class NodeSnapshots implements SnapshotNode {
         `the snapshot needs ${requiredDirectoryCount} data directories, and this broker has ${folders.length}; start it with ${requiredDirectoryCount} directories`,
       );
     }
+
     const snapshotImage = await this.#runTimeSliced(buildSnapshotImage(contents));
     const directoryIds: DirectoryIdsByReplica = {};
     await forEachConcurrently(
@@ -390,16 +403,11 @@ export class NodeSnapshots implements SnapshotNode {
       async (copiedPartition) => {
         const topic = snapshotImage.topicsByName.get(copiedPartition.topic);
         const partition = topic?.partitions.get(copiedPartition.index);
-        if (
-          topic === undefined ||
-          partition === undefined ||
-          !this.#selectReplicas(partition).includes(this.id)
-        ) {
-          return;
-        }
-        directoryIds[
-          `${this.id}/${formatDirectoryName(copiedPartition.topic, copiedPartition.index)}`
-        ] = await copyLogFromSnapshot(
+        if (topic === undefined || partition === undefined) return;
+        if (!this.#selectReplicas(partition).includes(this.id)) return;
+
+        const directoryName = formatDirectoryName(copiedPartition.topic, copiedPartition.index);
+        directoryIds[`${this.id}/${directoryName}`] = await copyLogFromSnapshot(
           this.#broker.files,
           this.#services,
           folders,
@@ -408,6 +416,7 @@ export class NodeSnapshots implements SnapshotNode {
         );
       },
     );
+
     return directoryIds;
   }
 
@@ -464,6 +473,7 @@ export class NodeSnapshots implements SnapshotNode {
     const adminRecords =
       startState?.records.map((record) => readMetadataRecord(Buffer.from(record, 'base64'))) ??
       this.#broker.startupAdminRecords;
+
     const { groups, transactions, image, nodeId } = this.#services;
     const coordinators = [transactions, groups].filter(({ topic }) => topic.exists);
     const hasOnlyLocalReplicas = (name: string): boolean =>
@@ -473,17 +483,17 @@ export class NodeSnapshots implements SnapshotNode {
     const coordinatorsToClear = coordinators.filter(({ topic }) =>
       hasOnlyLocalReplicas(topic.definition.name),
     );
+
     const keptTopics = new Set(coordinatorsToClear.map(({ topic }) => topic.definition.name));
     const topicsToRecreate = coordinators.flatMap(({ topic }) =>
       keptTopics.has(topic.definition.name) ? [] : [topic.definition],
     );
-    for (const name of findUnusedTopics(
-      this.#broker.listUnchangedTopics?.() ?? [],
-      unusedPartitionNames,
-      this.#services,
-    )) {
-      keptTopics.add(name);
-    }
+    const unchangedTopics = this.#broker.listUnchangedTopics?.() ?? [];
+    const unusedTopics = findUnusedTopics(unchangedTopics, unusedPartitionNames, this.#services);
+    for (const name of unusedTopics) keptTopics.add(name);
+
+    // Clients that stay connected may ignore metadata with a lower leader epoch than they have
+    // seen.
     startLeaderEpochsAbove(controller, controller.image);
     // Submits all changes at once, so that no other change comes between them.
     const removal = controller.decide((context) => ({
@@ -493,6 +503,7 @@ export class NodeSnapshots implements SnapshotNode {
     await this.#awaitMetadataChange(
       Promise.all([removal, this.#broker.createTopics(topicsToRecreate)]),
     );
+
     for (const coordinator of coordinatorsToClear) await coordinator.clear();
   }
 
@@ -503,6 +514,7 @@ export class NodeSnapshots implements SnapshotNode {
     const partition = this.#services.partitions.find(topic, index);
     if (partition === undefined) return -1;
     assertPartitionOnline(partition);
+
     const { logStartOffset, logEndOffset } = partition.log;
     const isOutOfRange = offset < logStartOffset || offset > logEndOffset;
     if (!Number.isSafeInteger(offset) || (partition.isLeader && isOutOfRange)) {
@@ -511,7 +523,9 @@ export class NodeSnapshots implements SnapshotNode {
         `${partition.name} has offsets ${logStartOffset} to ${logEndOffset}, and not ${offset}`,
       );
     }
+
     if (validateOnly || offset >= logEndOffset) return logEndOffset;
+    // A batch cannot be split, so its records before the offset are lost, too.
     await partition.truncate(await findBatchBaseOffset(partition, offset));
     return partition.log.logEndOffset;
   }
@@ -523,6 +537,8 @@ export class NodeSnapshots implements SnapshotNode {
       if (topicImage === undefined || partition === undefined) {
         throw new Refusal('missing', `there is no partition ${formatPartitionName(topic, index)}`);
       }
+
+      // A change that names a leader bumps the leader epoch, even if the leader stays the same.
       const value = { topicId: topicImage.id, partitionId: index, leader: partition.leader };
       const version = getRecordVersions(image).partitionChangeRecord;
       return { records: [{ kind: 'PartitionChangeRecord', value, version }], reply: null };
@@ -543,11 +559,13 @@ export class NodeSnapshots implements SnapshotNode {
   }
 
   async ends(brokerIds: readonly number[]): Promise<readonly PartitionEnd[]> {
-    return (await import('../clearing/clearing.ts')).collectEndOffsets(this.#broker, brokerIds);
+    const { collectEndOffsets } = await import('../clearing/clearing.ts');
+    return collectEndOffsets(this.#broker, brokerIds);
   }
 
   async clear(endOffsets: readonly PartitionEnd[]): Promise<void> {
-    await (await import('../clearing/clearing.ts')).clearUpToOffsets(this.#broker, endOffsets);
+    const { clearUpToOffsets } = await import('../clearing/clearing.ts');
+    await clearUpToOffsets(this.#broker, endOffsets);
   }
 
   activeEpoch(): Promise<number> {
@@ -573,6 +591,7 @@ export class NodeSnapshots implements SnapshotNode {
   readonly #waitUntil: WaitUntil = async (description, isDone) => {
     const { machineClock } = this.#broker;
     const deadline = machineClock.monotonic() + TIMEOUT_MS;
+
     while (!(await isDone())) {
       if (machineClock.monotonic() > deadline) {
         throw new Refusal(
@@ -590,6 +609,7 @@ export class NodeSnapshots implements SnapshotNode {
     const isDedicated = !settings.list('process.roles').includes('broker');
     const log = isDedicated && 'metadata' in controller ? controller.metadata : controller;
     if (log instanceof MetadataLog) return log;
+
     throw new Refusal(
       'conflict',
       `node ${controller.nodeId} is the controller of this broker; reset or restore the whole cluster instead`,

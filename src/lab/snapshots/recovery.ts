@@ -44,11 +44,13 @@ export function prepareRecovery(
   recovery.survivors.isSuperseded = true;
   // The deletion of the topics completes these requests.
   const fetchingConnections = new Set(Array.from(runningBroker.connections()).filter(isFetching));
+
   return (groups) => {
     const clientsByKey = new Map<string, SurvivingClient>();
     for (const connection of runningBroker.connections()) {
       const { clientId, id, requester } = connection;
       if (connection.api === undefined) continue;
+
       const previousSurvivor = findSurvivingClient(recovery.survivors, clientId, connection);
       const client = { clientId, host: requester.host };
       const key = buildClientKey(clientId, client.host);
@@ -58,6 +60,7 @@ export function prepareRecovery(
         connections: new Map(),
       };
       clientsByKey.set(key, survivor);
+
       const formerConnection = previousSurvivor?.connections.get(id);
       const wasFetching =
         fetchingConnections.has(connection) ||
@@ -65,13 +68,11 @@ export function prepareRecovery(
         (formerConnection?.wasFetching === true && !formerConnection.hasFetched);
       survivor.connections.set(id, { connection, wasFetching, hasFetched: false });
     }
+
     // kafka-go closes a connection after an error, and may not have opened the next one yet.
-    for (const connection of [
-      ...fetchingConnections,
-      ...Array.from(recovery.survivors.clientsByKey.values()).flatMap(
-        findConnectionsAwaitingRecords,
-      ),
-    ]) {
+    const previousSurvivors = Array.from(recovery.survivors.clientsByKey.values());
+    const waitingConnections = previousSurvivors.flatMap(findConnectionsAwaitingRecords);
+    for (const connection of [...fetchingConnections, ...waitingConnections]) {
       if (!connection.closed) continue;
       const survivor = clientsByKey.get(
         buildClientKey(connection.clientId, connection.requester.host),
@@ -82,6 +83,7 @@ export function prepareRecovery(
         hasFetched: false,
       });
     }
+
     recovery.survivors = { runningBroker, clock, clientsByKey, isSuperseded: false };
     recovery.layers = [
       createFormerMembersLayer(recovery.survivors),
@@ -106,10 +108,13 @@ function startShareGroupsAtReset(
   const groupIds = new Set(
     survivingGroups.filter(({ type }) => type === 'share').map(({ groupId }) => groupId),
   );
-  services.partitions.getEndOffsetAtReset = (groupId, partition) =>
-    groupIds.has(groupId)
-      ? Math.max(partition.log.logStartOffset, getEndOffsetsAtReset(services)?.get(partition) ?? 0)
-      : undefined;
+
+  services.partitions.getEndOffsetAtReset = (groupId, partition) => {
+    if (!groupIds.has(groupId)) return undefined;
+
+    const endOffset = getEndOffsetsAtReset(services)?.get(partition) ?? 0;
+    return Math.max(partition.log.logStartOffset, endOffset);
+  };
 }
 
 const isFetching = (connection: ClientConnection): boolean =>
@@ -122,16 +127,16 @@ function startRecovery(runningBroker: RunningBroker, clock: Clock): Recovery {
     layers: [],
   };
   recoveryByBroker.set(runningBroker.services, recovery);
+
   runningBroker.intercept((next) => (head, connection, isLate) => {
     if (findSurvivingClient(recovery.survivors, head.clientId, connection) === undefined) {
       return next(head, connection, isLate);
     }
-    return recovery.layers.reduce((innerDispatch, layer) => layer(innerDispatch), next)(
-      head,
-      connection,
-      isLate,
-    );
+
+    const dispatch = recovery.layers.reduce((innerDispatch, layer) => layer(innerDispatch), next);
+    return dispatch(head, connection, isLate);
   });
+
   runningBroker.intercept(createTopicIdTranslationLayer(runningBroker), true);
   return recovery;
 }

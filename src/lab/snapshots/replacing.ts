@@ -20,18 +20,24 @@ let resetCount = 0;
 /** Returns a function that ends the wait. Call it before clients write again. */
 export function beginTopicReplacement({ services }: LocalBroker): () => void {
   let complete = (): void => undefined;
-  const completion = new Promise<void>((resolve) => (complete = resolve));
+  const completion = new Promise<void>((resolve) => {
+    complete = resolve;
+  });
   replacementByBroker.set(services, { completion, complete });
+
   return () => {
     const endOffsets = new WeakMap<Partition, number>();
     resetEndOffsetsByBroker.set(services, endOffsets);
-    resetNumbers.set(services, ++resetCount);
+    resetCount++;
+    resetNumbers.set(services, resetCount);
+
     for (const partition of services.partitions.listAll()) {
       if (partition.failure === ErrorCode.NONE) {
         endOffsets.set(partition, partition.log.logEndOffset);
       }
       resetEpochByPartition.set(partition, partition.leaderEpoch);
     }
+
     replacementByBroker.delete(services);
     complete();
   };
@@ -55,6 +61,7 @@ export function getReplicaStateAtReset(
 ) {
   const partition = services.partitions.find(topic, index);
   if (partition === undefined) return undefined;
+
   const endOffset = getEndOffsetsAtReset(services)?.get(partition);
   return endOffset === undefined
     ? undefined
@@ -78,5 +85,6 @@ export function withRequestsHeldDuringReset(broker: LocalBroker): LocalBroker {
       return dispatch(...request);
     };
   };
+
   return { services, remoteBrokers, getInternalDispatch };
 }

@@ -52,16 +52,15 @@ export async function copyLogFromSnapshot(
       `${source} belongs to topic id ${storedId}, not ${topicId}; take the snapshot again`,
     );
   }
-  const logDirectory = logDirectories[
-    Math.min(folderIndex, logDirectories.length - 1)
-  ] as BrokerServices['logDirectories'][number];
+
+  const directoryIndex = Math.min(folderIndex, logDirectories.length - 1);
+  const logDirectory = logDirectories[directoryIndex] as BrokerServices['logDirectories'][number];
   // After a crash, the next startup removes a folder with this name.
-  const folder = `${logDirectory.path}/${generateDeletedOrStrayName(topic, index, 'delete', random)}`;
-  getOrAdd(partitions.restoredLogsByTopicId, topicId, () => new Map()).set(index, {
-    ...offsets,
-    folder,
-    logDirectory,
-  });
+  const folderName = generateDeletedOrStrayName(topic, index, 'delete', random);
+  const folder = `${logDirectory.path}/${folderName}`;
+  const restoredLogs = getOrAdd(partitions.restoredLogsByTopicId, topicId, () => new Map());
+  restoredLogs.set(index, { ...offsets, folder, logDirectory });
+
   await cloneLogCopy(files, source, folder);
   return logDirectory.directoryId;
 }
@@ -81,6 +80,7 @@ export async function replaceTopics(
 ): Promise<void> {
   // Logs of the snapshot may have higher leader epochs than the current metadata.
   for (const image of [controller.image, snapshotImage]) startLeaderEpochsAbove(controller, image);
+
   await Promise.all([
     controller.decide(({ image }) => ({
       records: buildResetRecords(image, new Set(), collectConfigAndAccessRecords(snapshotImage)),
@@ -111,6 +111,7 @@ function* generateTopicRecords(
         value: { resourceType: ConfigResourceType.TOPIC, resourceName: name, name: config, value },
       };
     }
+
     for (const image of partitions.values()) {
       const { index, partitionEpoch } = image;
       const replicas = selectReplicas(image);
@@ -120,6 +121,7 @@ function* generateTopicRecords(
           `all replicas of ${formatPartitionName(name, index)} are fenced: ${replicas.join(', ')}`,
         );
       }
+
       const directories = replicas.map(
         (broker) =>
           directoryIds[`${broker}/${formatDirectoryName(name, index)}`] ??
@@ -176,6 +178,7 @@ export function buildResetRecords(
   const removals = deletedTopics.map(
     ({ id }): MetadataRecordDraft => ({ kind: 'RemoveTopicRecord', value: { topicId: id } }),
   );
+
   return [
     ...removals,
     ...diffMetadataRecords(collectConfigAndAccessRecords(image), targetAdminRecords),

@@ -37,6 +37,7 @@ export interface SnapshotInfo {
 }
 
 const CONTENTS_FILE = 'snapshot.json';
+const SNAPSHOT_NAME_PATTERN = /^[\w][\w.-]{0,99}$/;
 const FORMAT_VERSION = 1;
 
 const getSnapshotsRoot = (dataDir: string): string => `${dataDir}.snapshots`;
@@ -49,7 +50,7 @@ export function resolveSnapshotFolders(
   dataDirs: readonly string[],
   name: string,
 ): readonly string[] {
-  if (!/^[\w][\w.-]{0,99}$/.test(name) || name.endsWith('.')) {
+  if (!SNAPSHOT_NAME_PATTERN.test(name) || name.endsWith('.')) {
     throw new Refusal(
       'invalid',
       `${JSON.stringify(name)} is not a valid snapshot name; use up to 100 letters, digits, _, - and .`,
@@ -88,10 +89,10 @@ export async function removeAllUnfinishedSnapshots(
     .map(getSnapshotsRoot)
     .flatMap((folder) => (files.stat(folder) === undefined ? [] : files.list(folder)));
   const names = new Set(entries.flatMap(({ name }) => /^(.+)~(?:new|old)$/.exec(name)?.[1] ?? []));
+
   for (const name of names) {
-    await removeUnfinishedSnapshot(files, resolveSnapshotFolders(dataDirs, name)).catch(
-      () => undefined,
-    );
+    const folders = resolveSnapshotFolders(dataDirs, name);
+    await removeUnfinishedSnapshot(files, folders).catch(() => undefined);
   }
 }
 
@@ -109,6 +110,7 @@ export async function commitSnapshotFolders(
     rollBackCommit(files, folders);
     throw error;
   }
+
   // If the old snapshot cannot be removed, the next snapshot of this name removes it.
   for (const folder of folders) {
     await files.removeLater(toOutdatedFolder(folder)).catch(() => undefined);
@@ -121,7 +123,10 @@ function rollBackCommit(files: Files, folders: readonly string[]): void {
   const [firstFolder = ''] = folders;
   const hasBegun =
     !pathExists(toUnfinishedFolder(firstFolder)) || pathExists(toOutdatedFolder(firstFolder));
-  if (!hasBegun || !folders.map(toUnfinishedFolder).some(pathExists)) return;
+  const isInterrupted = hasBegun && folders.map(toUnfinishedFolder).some(pathExists);
+  if (!isInterrupted) return;
+
+  // Some folders may hold the new snapshot and others the old one, which a restore would mix.
   for (const folder of folders.toReversed()) {
     if (!pathExists(toUnfinishedFolder(folder))) files.rename(folder, toUnfinishedFolder(folder));
     if (pathExists(toOutdatedFolder(folder))) files.rename(toOutdatedFolder(folder), folder);
@@ -158,17 +163,17 @@ export function* readSnapshotContents(
   rollBackCommit(files, folders);
   const storedContents = readContentsFile(files, folders[0] as string);
   if (storedContents === undefined) return undefined;
-  return {
-    ...storedContents,
-    records: yield* mapStepwise(storedContents.records, (record) =>
-      readMetadataRecord(Buffer.from(record, 'base64')),
-    ),
-  };
+
+  const records = yield* mapStepwise(storedContents.records, (record) =>
+    readMetadataRecord(Buffer.from(record, 'base64')),
+  );
+  return { ...storedContents, records };
 }
 
 function readContentsFile(files: Files, folder: string) {
   const path = `${folder}/${CONTENTS_FILE}`;
   if (files.stat(path) === undefined) return undefined;
+
   const storedContents = JSON.parse(files.readFile(path).toString('utf8')) as {
     readonly format: number;
     readonly createdMs: number;
@@ -190,18 +195,21 @@ export function* listSnapshots(
 ): StepwiseTask<readonly SnapshotInfo[]> {
   const [firstDataDir = ''] = dataDirs;
   if (files.stat(getSnapshotsRoot(firstDataDir)) === undefined) return [];
+
   const snapshots: SnapshotInfo[] = [];
   for (const { name } of files.list(getSnapshotsRoot(firstDataDir))) {
-    const storedContents = name.includes('~')
-      ? undefined
-      : readContentsFile(files, `${getSnapshotsRoot(firstDataDir)}/${name}`);
+    const isUnfinishedOrOutdated = name.includes('~');
+    if (isUnfinishedOrOutdated) continue;
+    const storedContents = readContentsFile(files, `${getSnapshotsRoot(firstDataDir)}/${name}`);
     if (storedContents === undefined) continue;
+
     let sizeBytes = 0;
     for (const dataDir of dataDirs) {
       sizeBytes += yield* measureLogBytes(files, `${getSnapshotsRoot(dataDir)}/${name}`);
     }
     snapshots.push({ name, createdMs: storedContents.createdMs, sizeBytes });
   }
+
   return snapshots.sort((a, b) => a.createdMs - b.createdMs);
 }
 
@@ -209,10 +217,8 @@ export function createMissingSnapshotError(
   name: string,
   snapshots: readonly SnapshotInfo[],
 ): Refusal {
-  const hint =
-    snapshots.length === 0
-      ? 'none exists yet'
-      : `existing snapshots: ${snapshots.map((snapshot) => snapshot.name).join(', ')}`;
+  const names = snapshots.map((snapshot) => snapshot.name);
+  const hint = names.length === 0 ? 'none exists yet' : `existing snapshots: ${names.join(', ')}`;
   return new Refusal('missing', `there is no snapshot ${JSON.stringify(name)}; ${hint}`);
 }
 

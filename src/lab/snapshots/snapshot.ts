@@ -63,7 +63,7 @@ const getTargetFolder = (
   { folders }: LogCopyContext,
 ): string => `${folders[folderIndex]}/${formatDirectoryName(topic, index)}`;
 
-/** A truncation raises the leader epoch, so equal states mean equal records. */
+/** A truncation raises the leader epoch, so equal fingerprints mean equal records. */
 const computeLogFingerprint = (log: Log): string =>
   `${log.logStartOffset} ${log.logEndOffset} ${log.leaderEpochs.latestEpoch}`;
 
@@ -96,22 +96,26 @@ export async function copyLogs(
   for (const logToCopy of context.listLogs()) {
     const folder = getTargetFolder(logToCopy, context);
     const copy = earlyCopies.get(folder);
-    if (copy?.log !== logToCopy.log || copy.fingerprint !== computeLogFingerprint(logToCopy.log)) {
-      continue;
-    }
+    const isUnchanged =
+      copy?.log === logToCopy.log && copy.fingerprint === computeLogFingerprint(logToCopy.log);
+    if (!isUnchanged) continue;
+
     copiedPartitions.push(copy.copiedPartition);
     unchangedLogs.add(logToCopy.log);
     outdatedFolders.delete(folder);
   }
+
+  // These copies have failed, or their logs have changed or gone. Their files must not stay in the
+  // snapshot.
   await forEachConcurrently([...outdatedFolders], context.clock, (folder) =>
     context.files.removeLater(folder),
   );
+
   const listLogs = (): readonly LogToCopy[] =>
     context.listLogs().filter(({ log }) => !unchangedLogs.has(log));
   await forEachFlushedLog({ ...context, listLogs }, async (logToCopy) => {
-    copiedPartitions.push(
-      (await copyLog(logToCopy, getTargetFolder(logToCopy, context))).copiedPartition,
-    );
+    const { copiedPartition } = await copyLog(logToCopy, getTargetFolder(logToCopy, context));
+    copiedPartitions.push(copiedPartition);
   });
   return copiedPartitions;
 }
@@ -128,11 +132,15 @@ function forEachFlushedLog(
   return withCompactionPaused(logs, async () => {
     await forEachConcurrently(logs, clock, async (log) => {
       if (log.isClosed) return;
-      if ((log.segmentList().at(-1)?.size ?? 0) > MAX_COPIED_SEGMENT_BYTES) log.roll();
+      const activeSegmentBytes = log.segmentList().at(-1)?.size ?? 0;
+      if (activeSegmentBytes > MAX_COPIED_SEGMENT_BYTES) log.roll();
       await log.flush();
     });
+
     for (const folder of folders) files.makeDirectory(folder);
     await forEachConcurrently(listLogs(), clock, async (logToCopy) => {
+      // A closed log is passed on so that its copy fails. It would otherwise be missing without
+      // notice.
       if (logToCopy.log.isClosed || logToCopy.log.logEndOffset > 0) await run(logToCopy);
     });
   });
@@ -148,6 +156,7 @@ async function copyLog(
       `${formatPartitionName(topic, index)} was deleted or moved during the snapshot; try again`,
     );
   }
+
   const { completion: segmentSharingPromise, ...offsets } = log.copyTo(folder);
   const fingerprint = computeLogFingerprint(log);
   await segmentSharingPromise;

@@ -84,6 +84,7 @@ export class Snapshots implements SnapshotStore {
     return this.#runExclusively(async () => {
       const nodes = await this.#getNodes();
       const startState = await this.#findEarliestStartState(nodes);
+
       await runAndReleaseBrokers(nodes, async () => {
         await replaceClusterState(
           nodes,
@@ -102,6 +103,7 @@ export class Snapshots implements SnapshotStore {
     brokers,
   }: SnapshotClusterNodes): Promise<StartState | undefined> {
     if (standbys === undefined) return undefined;
+
     if (this.#startState === undefined) {
       const startStates = await Promise.all(
         [controller, ...standbys, ...brokers].map((node) => node.startState()),
@@ -117,6 +119,7 @@ export class Snapshots implements SnapshotStore {
       const { brokers } = await this.#getNodes();
       const brokerIds = brokers.map(({ id }) => id);
       await runOnAllNodes(brokers, (broker) => broker.undo());
+
       const endOffsets = await Promise.all(brokers.map((broker) => broker.ends(brokerIds)));
       await runOnAllNodes(brokers, (broker) => broker.clear(endOffsets.flat()));
     });
@@ -134,6 +137,7 @@ export class Snapshots implements SnapshotStore {
     return this.#runExclusively(async () => {
       const nodes = await this.#getNodes();
       await removeUnfinishedSnapshot(this.#files, folders);
+
       try {
         await runAndReleaseBrokers(nodes, async () => {
           // In a cluster, a partition could get another leader after its early copy.
@@ -142,9 +146,11 @@ export class Snapshots implements SnapshotStore {
               ? nodes.brokers.find((broker) => broker === nodes.controller)
               : undefined;
           await singleBroker?.copyEarly?.(folders);
+
           await runOnAllNodes(nodes.brokers, (broker) => broker.hold(false));
           // A broker that lags may still have the logs of an earlier topic with the same name.
           await waitForMetadataSync(nodes);
+
           for (const part of COPY_ORDER) {
             await runOnAllNodes(nodes.brokers, (broker) => broker.copy(folders, part));
           }
@@ -172,17 +178,20 @@ export class Snapshots implements SnapshotStore {
     return this.#runExclusively(async () => {
       const contents = await this.#runTimeSliced(readSnapshotContents(this.#files, folders));
       if (contents === undefined) throw await createMissingError();
+
       const nodes = await this.#getNodes();
       await this.#runTimeSliced(checkReplicas(contents, nodes));
+
       await runAndReleaseBrokers(nodes, async () => {
         // A broker that has yet to create the same topics for a failed restore would give the logs
         // to those.
         await waitForMetadataSync(nodes);
+
         const directoryIds: DirectoryIdsByReplica = {};
-        await runOnAllNodes(
-          nodes.brokers,
-          async (broker) => void Object.assign(directoryIds, await broker.receive(folders)),
-        );
+        await runOnAllNodes(nodes.brokers, async (broker) => {
+          Object.assign(directoryIds, await broker.receive(folders));
+        });
+
         await replaceClusterState(nodes, () =>
           nodes.controller.replaceTopics(folders, directoryIds),
         );
@@ -214,12 +223,15 @@ export class Snapshots implements SnapshotStore {
       const nodes = await this.#getNodes();
       return runAndReleaseBrokers(nodes, async () => {
         await runOnAllNodes(nodes.brokers, (broker) => broker.hold(false));
-        const endOffsets: number[] = [];
+        // Validate first, or followers would lose records at an offset that the leader refuses.
         await runOnAllNodes(nodes.brokers, (broker) => broker.truncate(truncation, true));
-        await runOnAllNodes(
-          nodes.brokers,
-          async (broker) => void endOffsets.push(await broker.truncate(truncation, false)),
-        );
+
+        const endOffsets: number[] = [];
+        await runOnAllNodes(nodes.brokers, async (broker) => {
+          endOffsets.push(await broker.truncate(truncation, false));
+        });
+
+        // Consumers check their positions for a truncation only in a new leader epoch (KIP-320).
         await nodes.controller.raiseLeaderEpoch(truncation);
         await waitForMetadataSync(nodes);
         return Math.max(...endOffsets);
@@ -233,6 +245,7 @@ export class Snapshots implements SnapshotStore {
       (_dataDir, index) =>
         resolveSnapshotFolders(target.#dataDirs, `fork-origin-${index}`)[0] as string,
     );
+
     try {
       await this.snapshotTo(folders);
       await target.restoreFrom(folders);
@@ -254,21 +267,22 @@ async function replaceClusterState(
     producers: clientStates.flatMap(({ producers }) => producers),
     schemas: clientStates.flatMap(({ schemas }) => schemas),
   };
+
   const hasOpenTransactions = clientState.producers.some(({ state }) => state === 'Ongoing');
-  const collectOpenWrites = async () =>
-    hasOpenTransactions
-      ? (await Promise.all(nodes.brokers.map((broker) => broker.openWrites()))).flat()
-      : [];
+  const collectOpenWrites = async () => {
+    if (!hasOpenTransactions) return [];
+    const writesOfBrokers = await Promise.all(nodes.brokers.map((broker) => broker.openWrites()));
+    return writesOfBrokers.flat();
+  };
   const writesBefore = await collectOpenWrites();
+
   await shareFirstLeaderEpoch(nodes);
   await applyChange(clientStates.flatMap(({ unused: unusedPartitions = [] }) => unusedPartitions));
   await shareFirstLeaderEpoch(nodes);
   await waitForMetadataSync(nodes);
-  const producers = markInterruptedTransactions(
-    clientState.producers,
-    writesBefore,
-    await collectOpenWrites(),
-  );
+
+  const writesAfter = await collectOpenWrites();
+  const producers = markInterruptedTransactions(clientState.producers, writesBefore, writesAfter);
   await runOnAllNodes(nodes.brokers, (broker) =>
     broker.resume({ ...clientState, producers, isReset }),
   );
@@ -283,10 +297,11 @@ async function shareFirstLeaderEpoch({
   standbys = [],
 }: SnapshotClusterNodes): Promise<void> {
   if (standbys.length === 0) return;
+
   const controllers = [controller, ...standbys];
-  const epoch = Math.max(
-    ...(await Promise.all(controllers.map((node) => node.raiseFirstLeaderEpoch(0)))),
-  );
+  // Raising to 0 changes nothing, and only reads the epoch.
+  const epochs = await Promise.all(controllers.map((node) => node.raiseFirstLeaderEpoch(0)));
+  const epoch = Math.max(...epochs);
   await runOnAllNodes(controllers, (node) => node.raiseFirstLeaderEpoch(epoch));
 }
 
@@ -296,9 +311,8 @@ async function shareFirstLeaderEpoch({
  */
 async function waitForMetadataSync({ controller, brokers }: SnapshotClusterNodes): Promise<void> {
   const nodes = [...new Set([controller, ...brokers])];
-  const metadataOffset = Math.max(
-    ...(await Promise.all(nodes.map((node) => node.metadataOffset()))),
-  );
+  const metadataOffsets = await Promise.all(nodes.map((node) => node.metadataOffset()));
+  const metadataOffset = Math.max(...metadataOffsets);
   await runOnAllNodes(nodes, (node) => node.settle(metadataOffset));
 }
 
@@ -314,14 +328,13 @@ async function runAndReleaseBrokers<T>(
   }
 }
 
-/** Waits for all brokers, even after a failure. */
+/** Waits for all nodes, even after a failure. */
 async function runOnAllNodes(
-  brokers: readonly SnapshotNode[],
-  step: (broker: SnapshotNode) => Promise<unknown>,
+  nodes: readonly SnapshotNode[],
+  step: (node: SnapshotNode) => Promise<unknown>,
 ): Promise<void> {
-  const rejection = (await Promise.allSettled(brokers.map(step))).find(
-    (result) => result.status === 'rejected',
-  );
+  const results = await Promise.allSettled(nodes.map(step));
+  const rejection = results.find((result) => result.status === 'rejected');
   if (rejection !== undefined) throw rejection.reason;
 }
 
@@ -331,6 +344,7 @@ function* checkReplicas(
   { controller, brokers }: SnapshotClusterNodes,
 ): StepwiseTask {
   if (brokers.includes(controller)) return;
+
   const { topicsByName } = yield* buildSnapshotImage(contents);
   const runningBrokerIds = new Set(brokers.map(({ id }) => id));
   for (const { topic, index } of contents.partitions) {

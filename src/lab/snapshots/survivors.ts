@@ -72,12 +72,9 @@ export function findConnectionsAwaitingRecords({
   memberships,
 }: SurvivingClient): readonly ClientConnection[] {
   const formerConnections = [...connections.values()];
-  if (
-    memberships.every(({ hasRejoined }) => hasRejoined) ||
-    formerConnections.every(({ connection }) => connection.closed)
-  ) {
-    return [];
-  }
+  if (memberships.every(({ hasRejoined }) => hasRejoined)) return [];
+  if (formerConnections.every(({ connection }) => connection.closed)) return [];
+
   return formerConnections
     .filter(({ wasFetching, hasFetched }) => wasFetching && !hasFetched)
     .map(({ connection }) => connection);
@@ -92,21 +89,25 @@ export function collectMemberships(
   const membershipsByGroup = new Map<string, Membership>();
   const isWaiting =
     previousState !== undefined && findConnectionsAwaitingRecords(previousState).length > 0;
-  for (const { groupId, type, memberIds, topics, hasRejoined } of previousState?.memberships ??
-    []) {
-    if (!hasRejoined && (isWaiting || (type === 'share' && memberIds.length > 0))) {
+  const previousMemberships = previousState?.memberships ?? [];
+  for (const { groupId, type, memberIds, topics, hasRejoined } of previousMemberships) {
+    const hasShareMembers = type === 'share' && memberIds.length > 0;
+    if (!hasRejoined && (isWaiting || hasShareMembers)) {
       membershipsByGroup.set(groupId, { groupId, type, memberIds, topics, hasRejoined });
     }
   }
+
   for (const { groupId, type, protocolType, members } of groups) {
     const clientMembers = members.filter((member) => isMemberOfClient(client, member));
     if (clientMembers.length === 0 || (type === 'classic' && protocolType !== 'consumer')) continue;
+
     const topics = new Set(
       clientMembers.flatMap(({ subscribed: subscribedTopics, assignment }) => [
         ...subscribedTopics,
         ...assignment.map(({ topic }) => topic),
       ]),
     );
+
     const pendingMemberIds = membershipsByGroup.get(groupId)?.memberIds ?? [];
     const memberIds =
       pendingMemberIds.length > clientMembers.length
@@ -114,5 +115,6 @@ export function collectMemberships(
         : clientMembers.map(({ memberId }) => memberId);
     membershipsByGroup.set(groupId, { groupId, type, memberIds, topics, hasRejoined: false });
   }
+
   return [...membershipsByGroup.values()];
 }

@@ -34,6 +34,7 @@ export function findUnusedTopics(
   const { topicsByName } = services.image;
   // Only the deletion of a topic removes its share partitions.
   if (topicsByName.has(services.shareStateTopic().name)) return [];
+
   const unusedPartitionSet = new Set(unusedPartitionNames);
   return topicNames.filter((name) =>
     Array.from(topicsByName.get(name)?.partitions.values() ?? []).every(

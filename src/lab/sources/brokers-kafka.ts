@@ -33,15 +33,19 @@ export function createMultiBrokerClient(
     }
     throw createUnavailableError(target);
   };
+
   const sendToAnyBroker: SendRequest = (name, request) =>
     sendToFirstAvailable('the cluster', (broker) => broker.sendToAnyBroker(name, request));
+
   return {
     ...world,
     sendToAnyBroker,
     sendToController: sendToAnyBroker,
-    sendToBroker: (id, name, request) =>
-      getBrokersById().get(id)?.sendToAnyBroker(name, request) ??
-      Promise.reject(createUnavailableError(`broker ${id}`)),
+    sendToBroker: (brokerId, name, request) => {
+      const broker = getBrokersById().get(brokerId);
+      if (broker === undefined) return Promise.reject(createUnavailableError(`broker ${brokerId}`));
+      return broker.sendToAnyBroker(name, request);
+    },
     sendToCoordinator: (groupId, name, request) =>
       sendToFirstAvailable('its coordinator', (broker) =>
         broker.sendToCoordinator(groupId, name, request),

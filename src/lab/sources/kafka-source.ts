@@ -24,6 +24,7 @@ export function createRemoteClusterSource(
   options: KafkaSourceOptions,
 ): InspectionSource {
   const { signal = new AbortController().signal, leaderTimeoutMs, ...sourceOptions } = options;
+
   return {
     ...sourceOptions,
     kafka,
@@ -32,23 +33,19 @@ export function createRemoteClusterSource(
     getBrokers: () => [],
     listTopicNames: async () => (await fetchTopics(kafka)).map(({ name }) => name),
     getTopic: async (name, indexes) => {
-      for (
-        const retries = new RetryBackoff(kafka, leaderTimeoutMs ?? 0, sourceOptions.pollIntervalMs);
-        ;
-        await retries.pause()
-      ) {
+      const backoff = new RetryBackoff(kafka, leaderTimeoutMs ?? 0, sourceOptions.pollIntervalMs);
+      for (;;) {
         const topic = await fetchTopic(kafka, name).catch((error: unknown) => {
           if (!MISSING_TOPIC_ERRORS.includes(errorCodeOf(error))) throw error;
         });
         if (topic === undefined) return undefined;
+
+        const readOptions = { signal, rate: kafka.readRate };
         const { isComplete, ...leaderPartitions } = await openRemotePartitionsOfTopic(
           kafka,
           topic,
           indexes,
-          {
-            signal,
-            rate: kafka.readRate,
-          },
+          readOptions,
         );
         if (isComplete || leaderTimeoutMs === undefined) {
           return {
@@ -57,12 +54,14 @@ export function createRemoteClusterSource(
             ...leaderPartitions,
           };
         }
-        if (retries.isExpired) {
+
+        if (backoff.isExpired) {
           throw new Refusal(
             'unavailable',
             `a partition of ${name} has no leader; check that all brokers run`,
           );
         }
+        await backoff.pause();
       }
     },
   };

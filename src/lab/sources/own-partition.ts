@@ -34,11 +34,13 @@ function createTransactionStateLookup(
       }
     }
   }
+
   return ({ isTransactional, producerId, baseOffset }) => {
     if (!isTransactional) return undefined;
-    if (baseOffset >= (openTxnOffsetByProducer.get(producerId) ?? Number.POSITIVE_INFINITY)) {
-      return 'open';
-    }
+
+    const openTxnOffset = openTxnOffsetByProducer.get(producerId);
+    if (openTxnOffset !== undefined && baseOffset >= openTxnOffset) return 'open';
+
     const containsBatch = (transaction: (typeof abortedTransactions)[number]): boolean =>
       transaction.producerId === producerId &&
       transaction.firstOffset <= baseOffset &&

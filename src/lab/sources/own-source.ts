@@ -24,7 +24,7 @@ import type { ReadableTopic, InspectionSource } from './source.ts';
 /** No event reports that a broker has started again. */
 const POLL_INTERVAL_MS = 250;
 
-/** The first of `brokers` provides the metadata. */
+/** The first broker that `getBrokers` returns provides the metadata. */
 export const createLocalBrokersSource = (
   getBrokers: InspectionSource['getBrokers'],
   kafka: Kafka,
@@ -41,13 +41,16 @@ export const createLocalBrokersSource = (
     const signalSets = getBrokers().map(({ services }) =>
       getMetadataSignals(services).add(changeSignal),
     );
+
     const partitions = getBrokers().flatMap(({ services }) => {
       if ('topic' in subject) return listLeaderPartitions(services, subject.topic);
       // Each change of a group or its offsets appends a record to __consumer_offsets.
       const { topic } = services.groups;
-      return topic.exists ? (topic.partition(topic.partitionOf(subject.group)) ?? []) : [];
+      if (!topic.exists) return [];
+      return topic.partition(topic.partitionOf(subject.group)) ?? [];
     });
     for (const partition of partitions) partition.addWaitingFetch(changeSignal);
+
     return () => {
       for (const signalSet of signalSets) signalSet.delete(changeSignal);
       for (const partition of partitions) partition.removeWaitingFetch(changeSignal);
@@ -66,6 +69,7 @@ export function createLocalClusterSource(
     getRunningBrokers().toSorted(
       (a, b) => b.services.controller.appliedOffset - a.services.controller.appliedOffset,
     );
+
   const clientsByBroker = new WeakMap<RunningBroker, Kafka>();
   const getClientsByNodeId = () =>
     new Map(
@@ -74,14 +78,9 @@ export function createLocalClusterSource(
         getOrAdd(clientsByBroker, broker, () => createInProcessClient(broker)),
       ]),
     );
-  return {
-    ...createLocalBrokersSource(
-      getBrokers,
-      createMultiBrokerClient(getClientsByNodeId, world),
-      clock,
-    ),
-    shouldRetryDuringOutage: true,
-  };
+
+  const kafka = createMultiBrokerClient(getClientsByNodeId, world);
+  return { ...createLocalBrokersSource(getBrokers, kafka, clock), shouldRetryDuringOutage: true };
 }
 
 export const listLeaderPartitions = (
@@ -101,9 +100,11 @@ function findReadableTopic(
   if (brokerServices[0] === undefined) {
     throw new Refusal('unavailable', 'no broker of the cluster runs');
   }
+
   const { image, nodeId } = brokerServices[0];
   const topic = image.topicsByName.get(name);
   if (topic === undefined) return undefined;
+
   const requestedIndexes = [...new Set(indexes ?? topic.partitions.keys())].sort((a, b) => a - b);
   const partitions = requestedIndexes.flatMap((index) => {
     for (const services of brokerServices) {
@@ -112,25 +113,31 @@ function findReadableTopic(
     }
     return [];
   });
+
   const partitionWithoutLocalLeader =
     indexes?.length === 1 && partitions.length === 0
       ? topic.partitions.get(indexes[0] ?? 0)
       : undefined;
+  const refusal =
+    partitionWithoutLocalLeader &&
+    createNotLeaderError(
+      formatPartitionName(name, partitionWithoutLocalLeader.index),
+      partitionWithoutLocalLeader.leader,
+      nodeId,
+    );
+
   return {
     id: topic.id,
     partitionCount: topic.partitions.size,
     partitions,
-    refusal:
-      partitionWithoutLocalLeader &&
-      createNotLeaderError(
-        formatPartitionName(name, partitionWithoutLocalLeader.index),
-        partitionWithoutLocalLeader.leader,
-        nodeId,
-      ),
+    refusal,
     resetNumber: Math.max(...brokerServices.map(getResetNumber)),
-    getEndOffsetAtReset: (index) =>
-      brokerServices.map((services) => getReplicaStateAtReset(services, name, index)).find(Boolean)
-        ?.endOffset,
+    getEndOffsetAtReset: (index) => {
+      const replicaStates = brokerServices.map((services) =>
+        getReplicaStateAtReset(services, name, index),
+      );
+      return replicaStates.find(Boolean)?.endOffset;
+    },
     isBeingReplaced: brokerServices.some(
       (services) => getPendingTopicReplacement(services) !== undefined,
     ),
@@ -141,6 +148,7 @@ function createNotLeaderError(name: string, brokerId: number, nodeId: number): R
   if (brokerId < 0 || brokerId === nodeId) {
     return new Refusal('conflict', `${name} has no leader; check that all brokers run`);
   }
+
   const reason = `broker ${nodeId} does not lead ${name}`;
   return new Refusal('conflict', `${reason}; send the request to broker ${brokerId}`, undefined, {
     referral: { brokerId, reason },

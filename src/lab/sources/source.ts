@@ -37,7 +37,7 @@ export interface InspectionSource {
     name: string,
     indexes?: readonly number[],
   ) => Promise<ReadableTopic | undefined>;
-  /** Like `topic`, in a source that needs more requests to learn of resets. */
+  /** Like `getTopic`, in a source that needs more requests to learn of resets. */
   readonly getTopicWithResetInfo?: InspectionSource['getTopic'];
   /**
    * Reports the changes of the metadata and of the subject's current partitions, until the returned
@@ -85,10 +85,12 @@ export async function findTopic(
 ): Promise<ReadableTopic | undefined> {
   const topic = await source.getTopic(name, toPartitionIndexList(indexes));
   if (topic === undefined) return undefined;
+
   const invalidIndex = toPartitionIndexList(indexes)?.find(
     (index) => !Number.isInteger(index) || index < 0 || index >= topic.partitionCount,
   );
   if (invalidIndex === undefined) return topic;
+
   if (typeof invalidIndex !== 'number') {
     throw new Refusal('invalid', `partition takes a number, not ${formatArgument(invalidIndex)}`);
   }
@@ -105,6 +107,7 @@ export async function getReadableTopicOrThrow(
 ): Promise<ReadableTopic> {
   const topic = await findTopic(source, name, indexes);
   if (topic !== undefined) return topic;
+
   const names = (await source.listTopicNames())
     .filter((topicName) => !topicName.startsWith('__'))
     .sort();
@@ -125,26 +128,29 @@ export async function tryReadSource<T extends object>(
     const stoppedBroker = initialBrokers.find(
       (broker) => broker.services.controller.isClosed || !source.getBrokers().includes(broker),
     );
-    return (
-      stoppedBroker &&
-      new Refusal('unavailable', `broker ${stoppedBroker.services.nodeId} has stopped`)
-    );
+    if (stoppedBroker === undefined) return undefined;
+    return new Refusal('unavailable', `broker ${stoppedBroker.services.nodeId} has stopped`);
   };
+
   try {
     // The reads of a killed broker never end.
-    for (const pendingRead = read(); ; ) {
-      const result =
-        (await withTimeoutFallback<T | undefined>(
-          source.clock,
-          source.pollIntervalMs,
-          pendingRead,
-          undefined,
-        )) ?? findStoppedBrokerError();
+    const pendingRead = read();
+    for (;;) {
+      const result = await withTimeoutFallback<T | undefined>(
+        source.clock,
+        source.pollIntervalMs,
+        pendingRead,
+        undefined,
+      );
       if (result !== undefined) return result;
+
+      const refusal = findStoppedBrokerError();
+      if (refusal !== undefined) return refusal;
     }
   } catch (error) {
-    const refusal =
-      error instanceof Refusal && isRetriable(error, source) ? error : findStoppedBrokerError();
+    if (error instanceof Refusal && isRetriable(error, source)) return error;
+
+    const refusal = findStoppedBrokerError();
     if (refusal === undefined) throw error;
     return refusal;
   }

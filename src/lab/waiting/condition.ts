@@ -87,6 +87,7 @@ export type Condition =
   | FaultCondition
   | (() => unknown);
 
+/** What `waitFor` resolves with when a condition of this kind is met. */
 export type Met<C> = C extends MessagesCondition
   ? readonly Message[]
   : C extends GroupCondition

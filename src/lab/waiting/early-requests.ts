@@ -13,7 +13,7 @@ export interface EarlyRequest {
   readonly response: ReturnType<Dispatch>;
 }
 
-/** Ends the keeping in one broker, and returns its requests. */
+/** Stops buffering the requests of one broker, and returns them. */
 export type TakeEarlyRequests = (services: BrokerServices) => readonly EarlyRequest[];
 
 export async function withEarlyRequests<T>(
@@ -23,12 +23,11 @@ export async function withEarlyRequests<T>(
 ): Promise<T> {
   const isRequestCondition =
     typeof condition === 'object' && condition !== null && 'request' in condition;
+  const bufferedBrokers = isRequestCondition ? brokers : [];
   const takeRequestsByBroker = new Map(
-    (isRequestCondition ? brokers : []).map((broker) => [
-      broker.services,
-      startBufferingRequests(broker),
-    ]),
+    bufferedBrokers.map((broker) => [broker.services, startBufferingRequests(broker)]),
   );
+
   try {
     return await wait((services) => takeRequestsByBroker.get(services)?.() ?? []);
   } finally {
@@ -42,10 +41,12 @@ function startBufferingRequests(broker: FaultyBroker): () => readonly EarlyReque
     // The handler moves the reader, and the memory of a request is reused.
     const { buffer, position, end } = head.body;
     const body = new Reader(Buffer.from(buffer.subarray(position, end)));
+
     const response = next(head, connection, isLate);
     requests.push({ head: { ...head, body }, response });
     return response;
   });
+
   return () => {
     removeInterceptor();
     return requests.splice(0);

@@ -10,6 +10,7 @@ export function createFaultWatcher({ fault, hits = 1 }: FaultCondition): Conditi
       'waitFor takes the fault that once() and similar functions return, as in { fault: held }',
     );
   }
+
   return {
     description: `the fault in ${fault.api} to hit ${formatCountWithNoun(hits, 'request')}`,
     check: () => {

@@ -20,9 +20,11 @@ export function createGroupWatcher(
     ...(members === undefined ? [] : [`to have ${members} members`]),
     ...(lag === undefined ? [] : [`to have a lag of at most ${lag}`]),
   ];
+
   const check = async (): Promise<CheckResult> => {
     const group = await findGroup(groupId, kafka);
     if (group === undefined) return { actualState: 'there is no such group' };
+
     const progress = await fetchGroupProgress(group, kafka, 'read_committed');
     topics = progress.map(({ topic }) => topic);
     const offsets = progress.filter(hasOffset);
@@ -32,6 +34,7 @@ export function createGroupWatcher(
         ? relevantProgress
         : await correctLagExcludingDeleted(group, relevantProgress, kafka);
     const totalLag = sumLag(adjustedProgress);
+
     const isMet =
       (state === undefined || group.state.toLowerCase() === state.toLowerCase()) &&
       (members === undefined || group.members.length === members) &&
@@ -41,6 +44,7 @@ export function createGroupWatcher(
       ? { value: toGroupView(group, offsets) }
       : { actualState: `it is ${formatGroupState(group, adjustedProgress)}` };
   };
+
   return {
     description: `group ${groupId} ${expectations.join(' and ')}`,
     check,
@@ -71,6 +75,7 @@ function formatGroupState(
   if (!progress.some(hasOffset)) {
     return `${state} with ${memberCountText}, and has committed nothing`;
   }
+
   const lag = sumLag(progress);
   if (lag === null) {
     const unknownLagPartitions = progress
@@ -78,6 +83,7 @@ function formatGroupState(
       .map(toPartitionKey);
     return `${state} with ${memberCountText}, and its lag is unknown, because the leader of ${unknownLagPartitions.join(', ')} does not respond`;
   }
+
   const summary = `${state} with ${memberCountText}, and its lag is ${lag}`;
   const uncommittedLag = sumLag(progress.filter((partition) => !hasOffset(partition))) ?? 0;
   if (uncommittedLag === 0) return summary;

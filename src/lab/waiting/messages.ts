@@ -20,14 +20,18 @@ export function createMessagesWatcher(
 ): ConditionWatcher {
   const { topic, messages: count, partition, isolation = 'read_committed', decoded } = condition;
   validateMessagesOptions({ isolation });
+
+  const partitionSuffix = partition === undefined ? '' : `-${partition}`;
   return {
-    description: `${formatCountWithNoun(count, 'message')} in ${topic}${partition === undefined ? '' : `-${partition}`}`,
+    description: `${formatCountWithNoun(count, 'message')} in ${topic}${partitionSuffix}`,
     check: async (isLastCheck) => {
       const { partitions, refusal } = (await findTopic(source, topic, partition)) ?? {};
       if (partitions === undefined) return { actualState: 'there is no such topic' };
       if (refusal?.fields?.referral !== undefined && !source.shouldRetryDuringOutage) throw refusal;
+
       const read = (options: MessagesOptions) =>
         readPartitionMessages(partitions, source, topic, { isolation, ...options });
+
       // The offsets show whether there can be enough messages. If not, the messages are counted
       // only for the last check's error message.
       const maxMessageCount = partitions.reduce(
@@ -44,21 +48,17 @@ export function createMessagesWatcher(
           : { actualState: `there ${formatMessageCount(messages.length, messages)}` };
       }
       if (!isLastCheck) return { actualState: '' };
+
       let total = 0;
       const timeSlicer = new ClockTimeSlicer(source.clock, { areItemsLarge: true });
+      const wholeLog = { from: 0, to: Number.POSITIVE_INFINITY };
       for (const readablePartition of partitions) {
-        for await (const _record of readRecords(
-          readablePartition,
-          { from: 0, to: Number.POSITIVE_INFINITY },
-          isolation,
-          timeSlicer,
-        )) {
-          total++;
-        }
+        const records = readRecords(readablePartition, wholeLog, isolation, timeSlicer);
+        for await (const _record of records) total++;
       }
-      return {
-        actualState: `there ${formatMessageCount(total, await read({ limit: MAX_PREVIEW_MESSAGES }))}`,
-      };
+
+      const newestMessages = await read({ limit: MAX_PREVIEW_MESSAGES });
+      return { actualState: `there ${formatMessageCount(total, newestMessages)}` };
     },
     dependsOn: (name) => name === topic && isolation === 'read_committed',
     watch: (changeSignal) => source.watch?.({ topic }, changeSignal),
@@ -67,8 +67,10 @@ export function createMessagesWatcher(
 
 function formatMessageCount(total: number, newestMessages: readonly Message[]): string {
   if (total === 0) return 'is none';
+
   const values = newestMessages
     .slice(-MAX_PREVIEW_MESSAGES)
     .map(({ value }) => JSON.stringify(value?.slice(0, MAX_PREVIEW_LENGTH) ?? null));
-  return `${total === 1 ? 'is 1' : `are ${total}`}, the newest: ${values.join(', ')}`;
+  const countText = total === 1 ? 'is 1' : `are ${total}`;
+  return `${countText}, the newest: ${values.join(', ')}`;
 }

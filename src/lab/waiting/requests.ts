@@ -19,9 +19,11 @@ export function createRequestWatcher(
   const api = getCanonicalApiName(request);
   const name = parseApiName(api);
   validateFaultScope(name, scope);
+
   const matchesCondition = (head: ParsedRequestHeader, { services }: RunningBroker): boolean => {
     if (head.servedApi.name !== name || !matchesClientScope(scope, head.clientId)) return false;
     if ((scope.apiVersion ?? head.apiVersion) !== head.apiVersion) return false;
+
     let isFound = false;
     filterMessageResources(
       decodeRequestBody(head),
@@ -34,9 +36,11 @@ export function createRequestWatcher(
     );
     return isFound;
   };
+
   let matchedRequest: SeenRequest | undefined;
   let activeSignal: ChangeSignal | undefined;
   let apiRequestCount = 0;
+
   const observeRequest = (
     head: ParsedRequestHeader,
     broker: RunningBroker,
@@ -44,6 +48,7 @@ export function createRequestWatcher(
   ): EarlyRequest['response'] => {
     if (head.servedApi.name === name) apiRequestCount++;
     if (matchedRequest !== undefined || !matchesCondition(head, broker)) return forward();
+
     const { apiVersion, clientId } = head;
     const response = forward();
     void Promise.resolve(response).then(
@@ -55,6 +60,7 @@ export function createRequestWatcher(
     );
     return response;
   };
+
   const interceptorRemovers = brokers.map((broker) => {
     for (const { head, response } of takeEarlyRequests?.(broker.services) ?? []) {
       void observeRequest(head, broker, () => response);
@@ -64,18 +70,24 @@ export function createRequestWatcher(
         observeRequest(head, broker, () => next(head, connection, isLate)),
     );
   });
+
   const filterTexts = Object.entries(scope).flatMap(([key, value]) =>
     value === undefined ? [] : [`${key} ${value}`],
   );
+  const filterSuffix = filterTexts.length === 0 ? '' : ` with ${filterTexts.join(', ')}`;
+
   return {
-    description: `a request of ${api}${filterTexts.length === 0 ? '' : ` with ${filterTexts.join(', ')}`}`,
+    description: `a request of ${api}${filterSuffix}`,
     check: () => {
       if (matchedRequest !== undefined) return { value: matchedRequest };
       return apiRequestCount === 0
         ? { actualState: 'none came', sawNothing: true }
         : { actualState: `${apiRequestCount} other ${api} requests arrived` };
     },
-    watch: (changeSignal) => void (activeSignal = changeSignal),
+    watch: (changeSignal) => {
+      activeSignal = changeSignal;
+      return undefined;
+    },
     dispose: () => interceptorRemovers.forEach((remove) => remove()),
   };
 }

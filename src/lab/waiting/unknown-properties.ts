@@ -44,7 +44,7 @@ const PROPERTIES_BY_CONDITION_KIND = {
 };
 
 /** The values that an option takes, if its function would misread others without an error. */
-type ValueRule = readonly [inWords: string, includes: (value: unknown) => boolean];
+type ValueRule = readonly [description: string, isValid: (value: unknown) => boolean];
 type OptionRules<T> = Readonly<Record<keyof T, true | ValueRule>>;
 
 const OFFSET_RULE: ValueRule = ['an offset', (value) => typeof value === 'number' && value >= 0];
@@ -87,6 +87,7 @@ export function findOptionWarnings(
   options: unknown,
 ): readonly string[] {
   if (options === undefined || options === null) return [];
+
   const knownProperties = OPTION_RULES_BY_FUNCTION[functionName];
   const names = Object.keys(knownProperties).join(', ');
   if (typeof options !== 'object') {
@@ -94,33 +95,36 @@ export function findOptionWarnings(
       `${functionName} ignores ${formatArgument(options)}. Its second argument is an object with the options ${names}`,
     ];
   }
+
   const invalidValueWarnings = Object.entries<true | ValueRule>(knownProperties).flatMap(
     ([name, rule]) => {
       const value: unknown = Reflect.get(options, name);
       if (rule === true || value === undefined) return [];
+
       const [description, isValid] = rule;
-      return isValid(value)
-        ? []
-        : [
-            `The option ${name} of ${functionName} takes ${description}, not ${formatArgument(value)}`,
-          ];
+      if (isValid(value)) return [];
+      return [
+        `The option ${name} of ${functionName} takes ${description}, not ${formatArgument(value)}`,
+      ];
     },
   );
-  return [
-    ...findUnknownKeys(options, knownProperties).map(
-      (name) => `${functionName} ignores ${name}. Its options are ${names}`,
-    ),
-    ...invalidValueWarnings,
-  ];
+
+  const unknownOptionWarnings = findUnknownKeys(options, knownProperties).map(
+    (name) => `${functionName} ignores ${name}. Its options are ${names}`,
+  );
+  return [...unknownOptionWarnings, ...invalidValueWarnings];
 }
 
 /** Returns one sentence for each ignored property. */
 export function findUnknownPropertyWarnings(condition: Condition): readonly string[] {
   if (typeof condition !== 'object' || condition === null) return [];
-  const knownProperties = Object.entries(PROPERTIES_BY_CONDITION_KIND).find(
+
+  const kindEntry = Object.entries(PROPERTIES_BY_CONDITION_KIND).find(
     ([kind]) => kind in condition,
-  )?.[1];
+  );
+  const knownProperties = kindEntry?.[1];
   if (knownProperties === undefined) return [];
+
   return findUnknownKeys(condition, knownProperties).map((name) =>
     name === 'timeoutMs' || name === 'signal'
       ? `waitFor ignores ${name} in a condition. Write waitFor(condition, { ${name} })`

@@ -52,16 +52,19 @@ export class ClientRequests {
     const delayedDispatch = buildDispatch({
       ...services,
       partitions: this.#createDelayedPartitions(services.partitions),
-      nextProducerId: () =>
-        this.#pendingSteps.find('producer-ids', WILDCARD_SUBJECT) === undefined
-          ? services.nextProducerId()
-          : Promise.reject(
-              new ControllerUnavailable(
-                'no producer ids have arrived',
-                ErrorCode.COORDINATOR_LOAD_IN_PROGRESS,
-              ),
-            ),
+      nextProducerId: () => {
+        const pendingStep = this.#pendingSteps.find('producer-ids', WILDCARD_SUBJECT);
+        if (pendingStep === undefined) return services.nextProducerId();
+
+        return Promise.reject(
+          new ControllerUnavailable(
+            'no producer ids have arrived',
+            ErrorCode.COORDINATOR_LOAD_IN_PROGRESS,
+          ),
+        );
+      },
     });
+
     const raceDetector = new RaceDetector(services, this.#clock, this.#pendingSteps, this.#races);
     return (head, connection, isLate) => {
       const resources = extractRequestedResources(head, services);
@@ -69,6 +72,7 @@ export class ClientRequests {
       if (firstResource === undefined || isInterBrokerRequest(head, firstResource.request)) {
         return plainDispatch(head, connection, isLate);
       }
+
       const request = { head, connection, resources };
       this.#beginRequestDelays(firstResource, services);
       if (firstResource.api === 'fetch') {
@@ -79,17 +83,18 @@ export class ClientRequests {
           request,
         });
       }
+
       let holdPromise: Promise<void> | undefined;
       for (const step of this.#pendingSteps.findAffectingSteps(resources).keys()) {
         step.startCountdown(connection);
         if (step.delay === 'offsets') {
           holdPromise = step.whenElapsed;
-        }
-        // A process that has waited for a CPU reads its sockets before it runs its timers.
-        else if (firstResource.api === 'metadata' && step.isOverdue()) {
+        } else if (firstResource.api === 'metadata' && step.isOverdue()) {
+          // A process that has waited for a CPU reads its sockets before it runs its timers.
           holdPromise = this.#endStepNow(step);
         }
       }
+
       const forward = (): ResponseChunks | Promise<ResponseChunks> =>
         delayedDispatch(head, connection, isLate);
       return raceDetector.observeRequest(request, () => holdPromise?.then(forward) ?? forward());
@@ -104,16 +109,17 @@ export class ClientRequests {
   /** Some delays begin with a request. */
   #beginRequestDelays(resource: RequestedResource, { olderRelease }: BrokerServices): void {
     const { api, request, groupId = '' } = resource;
-    if (
+    const needsFirstProducerIds =
       !this.#hasProducerIds &&
       !olderRelease?.behaviour.waitsForProducerIds &&
-      DELAYS['producer-ids'].getSubject(resource) === WILDCARD_SUBJECT
-    ) {
+      DELAYS['producer-ids'].getSubject(resource) === WILDCARD_SUBJECT;
+    if (needsFirstProducerIds) {
       this.#hasProducerIds = true;
       this.#pendingSteps.begin('producer-ids', 'the broker asked for its first producer ids', [
         WILDCARD_SUBJECT,
       ]);
     }
+
     if (api === 'syncGroup' || (api === 'consumerGroupHeartbeat' && request['memberEpoch'] === 0)) {
       this.#pendingSteps.begin('offsets', `it joined ${groupId}`, [toMemberSubject(resource)]);
     }
@@ -129,12 +135,11 @@ export class ClientRequests {
       findById: (topicId, index) => hideIfLeaderDelayed(partitions.findById(topicId, index)),
       fetch: (options) => partitions.fetch(options, (read) => this.#fetchSeparately(options, read)),
     };
+
     return new Proxy(partitions, {
       get: (_target, name) => {
-        const member: unknown = Reflect.get(
-          Object.hasOwn(overrides, name) ? overrides : partitions,
-          name,
-        );
+        const owner = Object.hasOwn(overrides, name) ? overrides : partitions;
+        const member: unknown = Reflect.get(owner, name);
         return typeof member === 'function' ? (member.bind(partitions) as unknown) : member;
       },
     });
@@ -149,6 +154,7 @@ export class ClientRequests {
     if (fetcher === undefined || options.partitions.length < 2 || options.minBytes > 1) {
       return read(options);
     }
+
     const immediateOptions = { ...options, maxWaitMs: 0 };
     const event = 'several partitions had records';
     let results = await read(immediateOptions);
@@ -159,6 +165,7 @@ export class ClientRequests {
       await this.#pendingSteps.begin('partitions', event, [])?.whenElapsed;
       results = await read(immediateOptions);
     }
+
     const split = splitFetchResults(results, fetcher.postponedPartitions, ({ partition }) => {
       const partitionOrError = options.findPartition(partition);
       return typeof partitionOrError === 'number'
@@ -166,6 +173,7 @@ export class ClientRequests {
         : this.#delayedSteps.getLatestWriteSequence(partitionOrError);
     });
     fetcher.postponedPartitions = split.postponedPartitions;
+
     const postponedResult = results.find((result, index) => result !== split.results[index]);
     const sentResult = split.results.find(hasRecords);
     if (postponedResult !== undefined && sentResult !== undefined) {
@@ -175,6 +183,7 @@ export class ClientRequests {
         toResource(postponedResult),
       );
     }
+
     return split.results;
   }
 }
@@ -193,11 +202,13 @@ export function extractRequestedResources(
 ): readonly RequestedResource[] {
   const { servedApi, apiVersion: version, clientId } = head;
   if (version < servedApi.minVersion || version > servedApi.maxVersion) return [];
+
   const api = servedApi.name;
   const request =
     api === 'fetch'
       ? expandIncrementalFetch(decodeRequestBody(head), services)
       : decodeRequestBody(head);
+
   const resources: RequestedResource[] = [];
   filterMessageResources(
     request,

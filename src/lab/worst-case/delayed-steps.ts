@@ -44,26 +44,26 @@ export class DelayedSteps implements WorstCaseDelays {
   }
 
   delayMetadataPublication(changes: readonly MetadataChange[]): StepDelay | undefined {
-    if (
-      changes.length === 0 ||
-      changes.some(({ kind }) => !CLIENT_REQUESTED_CHANGE_KINDS.has(kind))
-    ) {
-      return undefined;
-    }
+    const isRequestedByClients = changes.every(({ kind }) =>
+      CLIENT_REQUESTED_CHANGE_KINDS.has(kind),
+    );
+    if (changes.length === 0 || !isRequestedByClients) return undefined;
+
     const topics = changes.flatMap((change) => ('topic' in change ? [change.topic.name] : []));
     if (topics.length > 0) {
       return this.#pendingSteps.begin('topics', changes, [WILDCARD_SUBJECT, ...topics], () =>
         this.#delayLeaders(changes),
       );
     }
-    return this.#hasZooKeeper
-      ? undefined
-      : this.#pendingSteps.begin('configs', changes, changes.flatMap(getDelaySubjects));
+
+    if (this.#hasZooKeeper) return undefined;
+    return this.#pendingSteps.begin('configs', changes, changes.flatMap(getDelaySubjects));
   }
 
   #delayLeaders(changes: readonly MetadataChange[]): void {
     for (const change of changes) {
       if (change.kind !== 'topicCreated' && change.kind !== 'partitionsAdded') continue;
+
       const { name } = change.topic;
       if (name === OFFSETS_TOPIC || name === TRANSACTION_TOPIC) {
         const beginLoadingDelay = (): void =>
@@ -95,6 +95,7 @@ export class DelayedSteps implements WorstCaseDelays {
         ? [topic]
         : Array.from(indexes, (index) => formatPartitionName(topic, index)),
     );
+
     const event = `the transaction of ${transactionalId} ended`;
     return this.#pendingSteps.begin('markers', event, [
       toTransactionSubject(transactionalId),
@@ -105,8 +106,10 @@ export class DelayedSteps implements WorstCaseDelays {
   highWatermark(partition: DelayablePartition, offset: number, isAwaited: boolean): number {
     const replicatedOffset = this.#replicatedOffsetByPartition.get(partition);
     if (replicatedOffset === undefined) {
-      this.#writeSequenceByPartition.set(partition, ++this.#writeCount);
+      this.#writeCount++;
+      this.#writeSequenceByPartition.set(partition, this.#writeCount);
     }
+
     // An earlier leader may have acknowledged its records with acks=all.
     const allowedOffset = Math.max(
       replicatedOffset ?? partition.highWatermark,
@@ -118,6 +121,7 @@ export class DelayedSteps implements WorstCaseDelays {
       obsoleteStep?.end();
       return offset;
     }
+
     // Records that are written during a delay get the next one, so the latest record is always
     // late.
     const step =
@@ -139,6 +143,7 @@ export class DelayedSteps implements WorstCaseDelays {
         this.#replicatedOffsetByPartition.delete(partition);
       },
     );
+
     if (step !== undefined) this.#replicationStepByPartition.set(partition, step);
     return step;
   }

@@ -92,12 +92,10 @@ const DELAY_DEFINITIONS = {
     maxWaitMs: 50,
     getSubject: (resource) => {
       if (resource.api === 'findCoordinator') return getCoordinatorTopic(resource);
-      return (
-        resource.topic ??
-        (resource.api === 'metadata' && resource.request['topics'] === null
-          ? WILDCARD_SUBJECT
-          : undefined)
-      );
+      if (resource.topic !== undefined) return resource.topic;
+
+      const listsAllTopics = resource.api === 'metadata' && resource.request['topics'] === null;
+      return listsAllTopics ? WILDCARD_SUBJECT : undefined;
     },
     advice:
       "Kafka's brokers learn of a change to topics after the controller has confirmed it: retry until they show it",
@@ -144,9 +142,10 @@ const DELAY_DEFINITIONS = {
         return api === 'findCoordinator' ? undefined : toTransactionSubject(transactionalId);
       }
       if (api === 'offsetFetch') return OFFSETS_TOPIC;
-      return isReadRequest(resource) && request['isolationLevel'] === READ_COMMITTED
-        ? toPartitionSubject(resource)
-        : undefined;
+
+      const isCommittedRead =
+        isReadRequest(resource) && request['isolationLevel'] === READ_COMMITTED;
+      return isCommittedRead ? toPartitionSubject(resource) : undefined;
     },
     advice:
       'Kafka writes the markers of a transaction after EndTxn has returned: retry on CONCURRENT_TRANSACTIONS, and wait for the records and offsets',

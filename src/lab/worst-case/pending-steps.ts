@@ -44,7 +44,9 @@ export class PendingSteps {
   /** No delay begins until the returned function is called, once. */
   suspend(): () => void {
     this.#suspensionCount++;
-    return () => void this.#suspensionCount--;
+    return () => {
+      this.#suspensionCount--;
+    };
   }
 
   /**
@@ -57,6 +59,7 @@ export class PendingSteps {
     onEnd?: () => void,
   ): PendingStep | undefined {
     if (this.#suspensionCount > 0) return undefined;
+
     const clock = this.#clock;
     const timing = getDelayTiming(delay, event);
     const { durationMs } = timing;
@@ -66,22 +69,22 @@ export class PendingSteps {
       delay,
       () => new Map<string, PendingStep>(),
     );
+
     const connections = new WeakSet<object>();
     let resolveCompletion = (): void => undefined;
     const step: PendingStep = {
       delay,
       event,
       beganAtMs: clock.monotonic(),
-      whenElapsed: new Promise((resolve) => (resolveCompletion = resolve)),
+      whenElapsed: new Promise((resolve) => {
+        resolveCompletion = resolve;
+      }),
       hasElapsed: () => !this.#activeSteps.has(step),
       startCountdown: (connection) => {
-        if (
-          durationMs === undefined ||
-          connections.has(connection) ||
-          clock.monotonic() - step.beganAtMs >= maxWaitMs
-        ) {
-          return;
-        }
+        if (durationMs === undefined || connections.has(connection)) return;
+        // New connections could otherwise prolong the delay for ever.
+        if (clock.monotonic() - step.beganAtMs >= maxWaitMs) return;
+
         connections.add(connection);
         timer.cancel();
         timer = clock.after(durationMs * this.#timeScale, step.end);
@@ -89,6 +92,7 @@ export class PendingSteps {
       isOverdue: () => durationMs === undefined && clock.monotonic() - step.beganAtMs >= maxWaitMs,
       end: () => {
         if (!this.#activeSteps.delete(step)) return;
+
         timer.cancel();
         for (const subject of subjects) {
           if (steps.get(subject) === step) steps.delete(subject);
@@ -97,6 +101,7 @@ export class PendingSteps {
         resolveCompletion();
       },
     };
+
     let timer = clock.after(maxWaitMs, step.end);
     this.#activeSteps.add(step);
     for (const subject of subjects) steps.set(subject, step);
@@ -114,12 +119,14 @@ export class PendingSteps {
     const resourceByStep = new Map<PendingStep, RequestedResource>();
     for (const [delay, steps] of this.#stepsByDelayAndSubject) {
       if (steps.size === 0) continue;
+
       for (const resource of resources) {
         const subject = DELAYS[delay].getSubject(resource);
         const step = subject === undefined ? undefined : steps.get(subject);
         if (step !== undefined && !resourceByStep.has(step)) resourceByStep.set(step, resource);
       }
     }
+
     return resourceByStep;
   }
 }

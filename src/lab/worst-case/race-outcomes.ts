@@ -53,17 +53,17 @@ export function createAwaitingRetryOutcome(
       evidence: 'The broker handled the records as before the change',
     };
   }
+
   const isRetry = (laterRequest: RequestedResource): boolean => {
     if (laterRequest.groupId !== groupId || laterRequest.transactionalId !== transactionalId) {
       return false;
     }
     if (attempt.isCoordinatorRequest) return laterRequest.api !== 'findCoordinator';
-    return (
-      laterRequest.api === api &&
-      (laterRequest.topic === undefined ||
-        (laterRequest.topic === topic && laterRequest.partition === partition))
-    );
+
+    const isSamePartition = laterRequest.topic === topic && laterRequest.partition === partition;
+    return laterRequest.api === api && (laterRequest.topic === undefined || isSamePartition);
   };
+
   /** Whether a request shows that another broker has answered the retry. */
   const provesRetrySucceeded = (laterRequest: RequestedResource): boolean => {
     if (api === 'initProducerId') return laterRequest.api === 'produce';
@@ -72,6 +72,7 @@ export function createAwaitingRetryOutcome(
     }
     return laterRequest.topic === topic && laterRequest.partition !== undefined;
   };
+
   // An application may have used the former state before it asked again.
   const retriedOutcome: RaceOutcome = {
     suspicion: hasFailed || api === 'fetch' ? 'unlikely' : 'possible',
@@ -79,21 +80,25 @@ export function createAwaitingRetryOutcome(
   };
   const getNextOutcome = (resources: readonly RequestedResource[]) =>
     !pendingSteps.has(step) && resources.some(isRetry) ? retriedOutcome : undefined;
-  if (
-    attempt.isInCluster &&
-    (ANY_BROKER_API_PATTERN.test(api) ||
-      (api === 'initProducerId' && transactionalId === undefined))
-  ) {
+
+  const isIdempotentInit = api === 'initProducerId' && transactionalId === undefined;
+  const mayRetryElsewhere =
+    attempt.isInCluster && (ANY_BROKER_API_PATTERN.test(api) || isIdempotentInit);
+  if (mayRetryElsewhere) {
     return {
       suspicion: 'possible',
       evidence: 'It may have asked another broker since',
-      getNextOutcome: (resources) =>
-        getNextOutcome(resources) ??
-        (hasFailed && !pendingSteps.has(step) && resources.some(provesRetrySucceeded)
-          ? retriedOutcome
-          : undefined),
+      getNextOutcome: (resources) => {
+        const nextOutcome = getNextOutcome(resources);
+        if (nextOutcome !== undefined) return nextOutcome;
+
+        const hasRetriedElsewhere =
+          hasFailed && !pendingSteps.has(step) && resources.some(provesRetrySucceeded);
+        return hasRetriedElsewhere ? retriedOutcome : undefined;
+      },
     };
   }
+
   // Clients also send these requests when their application has not asked for anything.
   const isRoutine = !hasFailed && (api === 'metadata' || api === 'apiVersions' || api === 'fetch');
   return {
@@ -110,6 +115,7 @@ export function createAwaitingAssignmentOutcome(groupId: string | undefined): Ra
     getNextOutcome: ([laterRequest]) =>
       laterRequest?.api === 'fetch' ? FETCH_STARTED_OUTCOME : undefined,
   };
+
   return {
     suspicion: 'likely',
     evidence: 'It has not got its partitions',
@@ -129,15 +135,16 @@ export function createAwaitingFetchOutcome(
 ): RaceOutcome {
   const getNextOutcome = (resources: readonly RequestedResource[]): RaceOutcome | undefined => {
     if (pendingSteps.has(step)) return undefined;
+
     for (const laterRequest of resources) {
       const { api, topic = '', partition = 0 } = laterRequest;
       if (!member.topics.has(topic)) continue;
       if (api === 'fetch') return FETCH_STARTED_OUTCOME;
+
       const name = formatPartitionName(topic, partition);
-      if (
-        (lastWriteMsByPartition.get(name) ?? -Infinity) >= member.startedAtMs &&
-        getListOffsetsTimestamp(laterRequest) === LATEST_TIMESTAMP
-      ) {
+      const lastWriteMs = lastWriteMsByPartition.get(name) ?? -Infinity;
+      const wasWrittenDuringStart = lastWriteMs >= member.startedAtMs;
+      if (wasWrittenDuringStart && getListOffsetsTimestamp(laterRequest) === LATEST_TIMESTAMP) {
         return {
           suspicion: 'likely',
           evidence: `Records were written to ${name} during its start, and it then asked for the end of this partition`,
@@ -146,6 +153,7 @@ export function createAwaitingFetchOutcome(
     }
     return undefined;
   };
+
   return {
     suspicion: 'possible',
     evidence: 'It has not fetched from this broker since',

@@ -76,13 +76,12 @@ const narrowRequest = <N extends ApiName>(
 
 /** NaN unless the request is a ListOffsets request. */
 export function getListOffsetsTimestamp(requestedResource: RequestedResource): number {
-  const topic = narrowRequest('listOffsets', requestedResource)?.topics.find(
-    ({ name }) => name === requestedResource.topic,
+  const request = narrowRequest('listOffsets', requestedResource);
+  const topic = request?.topics.find(({ name }) => name === requestedResource.topic);
+  const partition = topic?.partitions.find(
+    ({ partitionIndex }) => partitionIndex === requestedResource.partition,
   );
-  return Number(
-    topic?.partitions.find(({ partitionIndex }) => partitionIndex === requestedResource.partition)
-      ?.timestamp,
-  );
+  return Number(partition?.timestamp);
 }
 
 export const isStaleRead = (delay: DelayName, requestedResource: RequestedResource): boolean =>
@@ -100,6 +99,7 @@ export function describeRacedEvent(
   if (typeof event === 'string') return event;
   // This delay begins when that of the change has ended.
   if (delay === 'leader') return 'the partition appeared in the metadata';
+
   const subject = DELAYS[delay].getSubject(requestedResource);
   const change = event.find((candidate) => isChangeRelevant(candidate, subject, requestedResource));
   return change && describeChange(change, requestedResource);
@@ -116,16 +116,20 @@ function isChangeRelevant(
       : subject === change.topic.name;
   }
   if (change.kind !== 'configsChanged') return change.kind === subject;
+
   const { type, name } = change.resource;
   if (requestedResource.api === 'produce') {
     return type === ConfigResourceType.TOPIC && name === requestedResource.topic;
   }
-  return (narrowRequest('describeConfigs', requestedResource)?.resources ?? []).some(
-    ({ resourceType, resourceName, configurationKeys: keys }) =>
-      resourceType === type &&
-      (name === '' || name === resourceName) &&
-      (!keys?.length || keys.some((key) => change.names.includes(key))),
-  );
+
+  const describedResources = narrowRequest('describeConfigs', requestedResource)?.resources ?? [];
+  return describedResources.some(({ resourceType, resourceName, configurationKeys: keys }) => {
+    const isSameResource = resourceType === type && (name === '' || name === resourceName);
+    if (!isSameResource) return false;
+
+    // A request without keys describes all configs.
+    return !keys?.length || keys.some((key) => change.names.includes(key));
+  });
 }
 
 const NOUN_BY_CHANGE_KIND: Partial<Record<MetadataChange['kind'], string>> = {
@@ -143,6 +147,7 @@ function describeChange(change: MetadataChange, requestedResource: RequestedReso
   if (!('topic' in change)) {
     return `${NOUN_BY_CHANGE_KIND[change.kind] ?? 'the metadata'} was changed`;
   }
+
   const topic = change.topic.name === requestedResource.topic ? 'the topic' : change.topic.name;
   if (change.kind === 'partitionsAdded') return `partitions were added to ${topic}`;
   return `${topic} was ${change.kind === 'topicDeleted' ? 'deleted' : 'created'}`;

@@ -94,24 +94,29 @@ export class RaceDetector {
     const { head, resources } = request;
     // The controller has all changes.
     if (FORWARDABLE.has(head.servedApi.api.key)) return forward();
+
     this.#races.updateOutcomes(truncateForStorage(head.clientId), resources);
     const arrivedAtMs = this.#clock.monotonic();
     this.#recordMemberStart(resources, arrivedAtMs);
+
     const hitsOnArrival = this.#findDelayHits(resources);
     const offsetsHit = hitsOnArrival.find(({ step }) => step.delay === 'offsets');
     if (offsetsHit !== undefined) this.#recordOffsetsRace(request, offsetsHit);
+
     const onResponse = (response: ResponseChunks): ResponseChunks => {
       const errorResponse = response && failedResponseOf(response);
       if (errorResponse === undefined) this.#recordWrites(resources, arrivedAtMs);
       this.#detectRaces(request, hitsOnArrival, errorResponse, arrivedAtMs);
       return response;
     };
+
     const onError = (error: unknown): never => {
       if (error instanceof UnreportedError) {
         this.#detectRaces(request, hitsOnArrival, error.response, arrivedAtMs);
       }
       throw error;
     };
+
     try {
       const response =
         head.servedApi.name === 'joinGroup' ? this.#observeJoinGroup(request, forward) : forward();
@@ -145,12 +150,9 @@ export class RaceDetector {
    * A consumer may wait for its coordinator and for other members before it waits for its offsets.
    */
   #recordMemberStart([resource]: readonly RequestedResource[], arrivedAtMs: number): void {
-    if (
-      resource?.groupId === undefined ||
-      (resource.api !== 'findCoordinator' && resource.api !== 'joinGroup')
-    ) {
-      return;
-    }
+    if (resource?.groupId === undefined) return;
+    if (resource.api !== 'findCoordinator' && resource.api !== 'joinGroup') return;
+
     const memberKey = truncateForStorage(toMemberSubject(resource));
     if (!this.#races.startMsByMember.has(memberKey)) {
       setAndEvictOldest(this.#races.startMsByMember, memberKey, arrivedAtMs);
@@ -158,13 +160,8 @@ export class RaceDetector {
   }
 
   #recordWrites(resources: readonly RequestedResource[], arrivedAtMs: number): void {
-    for (const {
-      api,
-      topic = '',
-      partition = 0,
-      groupId = '',
-      transactionalId = '',
-    } of resources) {
+    for (const resource of resources) {
+      const { api, topic = '', partition = 0, groupId = '', transactionalId = '' } = resource;
       if (api === 'produce') {
         setAndEvictOldest(
           this.#races.lastWriteMsByPartition,
@@ -184,14 +181,14 @@ export class RaceDetector {
 
   #findDelayHits(resources: readonly RequestedResource[]): readonly DelayHit[] {
     if (this.#pendingSteps.activeSteps.size === 0) return [];
+
     return resources.flatMap((resource) =>
       [...this.#pendingSteps.findAffectingSteps([resource]).keys()]
         .flatMap((matchedStep) => this.#resolveRelevantStep(matchedStep, resource) ?? [])
         .flatMap((step) => {
           const event = describeRacedEvent(step, resource);
-          return event === undefined
-            ? []
-            : { step, resource, event, errors: SYMPTOMS_BY_DELAY[step.delay].errors };
+          if (event === undefined) return [];
+          return { step, resource, event, errors: SYMPTOMS_BY_DELAY[step.delay].errors };
         }),
     );
   }
@@ -205,10 +202,9 @@ export class RaceDetector {
     { api, groupId = '' }: RequestedResource,
   ): PendingStep | undefined {
     if (matchedStep.delay !== 'markers' || api !== 'offsetFetch') return matchedStep;
-    return this.#pendingSteps.find(
-      'markers',
-      toTransactionSubject(this.#races.transactionalIdByGroup.get(groupId) ?? ''),
-    );
+
+    const transactionalId = this.#races.transactionalIdByGroup.get(groupId) ?? '';
+    return this.#pendingSteps.find('markers', toTransactionSubject(transactionalId));
   }
 
   /** The request may itself have created its topic. A late ACL affects all APIs. */
@@ -226,6 +222,7 @@ export class RaceDetector {
             event: 'an ACL was changed',
             errors: AUTHORIZATION_ERRORS,
           }));
+
     return [
       ...this.#findDelayHits(resources),
       ...resources.flatMap((resource) => this.#findTopicCreationHit(resource, arrivedAtMs) ?? []),
@@ -241,6 +238,7 @@ export class RaceDetector {
     const topic = DELAYS.topics.getSubject(resource) ?? '';
     const beganAtMs = this.#races.creationMsByTopic.get(truncateForStorage(topic)) ?? -Infinity;
     if (beganAtMs < arrivedAtMs) return undefined;
+
     return {
       step: { delay: 'topics', beganAtMs },
       resource,
@@ -265,15 +263,18 @@ export class RaceDetector {
         ? hitsOnArrival
         : [...hitsOnArrival, ...this.#findDelayHitsAfterError(resources, arrivedAtMs)];
     if (hits.length === 0) return;
+
     const errors =
       errorResponse === undefined
         ? []
         : extractResponseErrors(errorResponse as Struct, resources[0]?.request ?? {});
     const pendingSteps: ReadonlySet<object> = this.#pendingSteps.activeSteps;
     const recordedDelays = new Set<DelayName>();
+
     for (const hit of hits) {
       const { step, resource } = hit;
       if (recordedDelays.has(step.delay)) continue;
+
       const codes = errors.flatMap((error) =>
         isErrorOfResource(error, resource) ? (error.errorCode ?? []) : [],
       );
@@ -285,13 +286,10 @@ export class RaceDetector {
         pendingSteps.has(step) &&
         isStaleRead(step.delay, resource);
       if (code === undefined && !isStale) continue;
+
       recordedDelays.add(step.delay);
-      this.#recordResponseRace(
-        request,
-        hit,
-        code === undefined ? undefined : ERROR_NAMES.get(code),
-        arrivedAtMs,
-      );
+      const errorName = code === undefined ? undefined : ERROR_NAMES.get(code);
+      this.#recordResponseRace(request, hit, errorName, arrivedAtMs);
     }
   }
 
@@ -312,27 +310,32 @@ export class RaceDetector {
       isCoordinatorRequest,
       isInCluster: this.#services.image.brokers.size > 1,
     };
+
     const outcome =
       hasFailed && resource.request['acks'] === 0
         ? RECORDS_LOST_OUTCOME
         : createAwaitingRetryOutcome(attempt, step, this.#pendingSteps.activeSteps);
+
     const timingText =
       arrivedAtMs < beganAtMs ? 'while' : `${Math.round(arrivedAtMs - beganAtMs)} ms after`;
     const result = hasFailed ? `which failed with ${error}` : 'and met the former state';
-    const actionText = `${describeAction(request.head, resource)} ${timingText} ${truncateForStorage(event)}, ${result}`;
+    const action = describeAction(request.head, resource);
+    const actionText = `${action} ${timingText} ${truncateForStorage(event)}, ${result}`;
+
     if (hasFailed) annotateErrorSource(request.connection, request.head, 'race');
     this.#recordRace(request, { delay, resource, actionText, outcome, error });
   }
 
   #recordOffsetsRace(request: ClientRequest, { step, resource }: DelayHit): void {
-    const topics = new Set(
-      [
-        ...new Set(request.resources.map((resource) => truncateResourceNames(resource).topic)),
-      ].slice(0, MAX_TOPICS),
+    const requestedTopics = new Set(
+      request.resources.map((requestedResource) => truncateResourceNames(requestedResource).topic),
     );
+    const topics = new Set([...requestedTopics].slice(0, MAX_TOPICS));
+
     const memberKey = truncateForStorage(toMemberSubject(resource));
     const startedAtMs = this.#races.startMsByMember.get(memberKey) ?? step.beganAtMs;
     this.#races.startMsByMember.delete(memberKey);
+
     const outcome = createAwaitingFetchOutcome(
       { topics, startedAtMs },
       this.#races.lastWriteMsByPartition,
@@ -360,15 +363,18 @@ export class RaceDetector {
     const delayMs = settings.int('group.initial.rebalance.delay.ms');
     const groupId = resources[0]?.groupId;
     if (delayMs === 0 || groupId === undefined) return forward();
+
     const client = { clientId: head.clientId, apiVersion: 0, host: connection.remoteHost };
     const describeGroup = () => groups.describeGroups([groupId], client);
     const descriptionBeforeJoin = describeGroup();
     const response = forward();
+
     const raceCheck = Promise.all([descriptionBeforeJoin, describeGroup()]).then(
       ([[groupBeforeJoin], [group]]) => {
         if (groupBeforeJoin?.members.length !== 0 || group?.groupState !== 'PreparingRebalance') {
           return;
         }
+
         const actionText = `joined the empty group ${truncateForStorage(groupId)}, which waits ${delayMs} ms for more members`;
         this.#recordRace(request, {
           delay: 'rebalance',
@@ -390,6 +396,7 @@ export class RaceDetector {
     const remedy = outcome === RECORDS_LOST_OUTCOME ? RECORDS_LOST_REMEDY : DELAYS[delay].advice;
     const timeMs = this.#services.clock.now();
     const api = head.servedApi.api.name;
+
     this.#races.add({
       ...truncateResourceNames(resource),
       timeMs,
@@ -402,6 +409,7 @@ export class RaceDetector {
       remedy,
       outcome,
     });
+
     getRequestAnnotations(connection, head).race ??= { delay, text: `${cause}. ${remedy}.` };
   }
 }
@@ -449,5 +457,7 @@ function describeAction({ servedApi }: ParsedRequestHeader, resource: MessageRes
   if (subject === undefined) {
     return servedApi.name === 'metadata' ? 'listed the topics' : `sent ${servedApi.api.name}`;
   }
-  return `${VERB_BY_API[servedApi.name] ?? `sent ${servedApi.api.name} for`} ${subject}`;
+
+  const verb = VERB_BY_API[servedApi.name] ?? `sent ${servedApi.api.name} for`;
+  return `${verb} ${subject}`;
 }

@@ -59,10 +59,11 @@ export class Races {
     races.delete(key);
     races.set(key, race);
     if (races.size <= MAX_RACES) return;
+
+    // A race that the client has got past is the least useful for a report, so it goes first.
     const [oldestKey = key] = races.keys();
-    races.delete(
-      [...races].find(([, { outcome }]) => outcome.suspicion === 'unlikely')?.[0] ?? oldestKey,
-    );
+    const harmlessEntry = [...races].find(([, { outcome }]) => outcome.suspicion === 'unlikely');
+    races.delete(harmlessEntry?.[0] ?? oldestKey);
   }
 
   /** Call this function for each request, before the broker processes it. */
@@ -77,15 +78,11 @@ export class Races {
   }
 
   clear(): void {
-    for (const map of [
-      this.#racesByDelay,
-      this.lastWriteMsByPartition,
-      this.startMsByMember,
-      this.transactionalIdByGroup,
-      this.creationMsByTopic,
-    ]) {
-      map.clear();
-    }
+    this.#racesByDelay.clear();
+    this.lastWriteMsByPartition.clear();
+    this.startMsByMember.clear();
+    this.transactionalIdByGroup.clear();
+    this.creationMsByTopic.clear();
   }
 
   /** The latest first. */

@@ -31,9 +31,9 @@ export function splitFetchResults(
     .sort(
       (a, b) => getRank(a) - getRank(b) || getLatestWriteSequence(b) - getLatestWriteSequence(a),
     );
-  const postponedResults = new Set(
-    orderedResults.slice(Math.ceil(orderedResults.length / SIMULATED_LEADER_COUNT)),
-  );
+
+  const sentCount = Math.ceil(orderedResults.length / SIMULATED_LEADER_COUNT);
+  const postponedResults = new Set(orderedResults.slice(sentCount));
   return {
     results: results.map((result) =>
       postponedResults.has(result) ? withoutRecords(result) : result,

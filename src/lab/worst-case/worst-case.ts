@@ -51,9 +51,8 @@ const METADATA_DELAYS: ReadonlySet<DelayName> = new Set(['topics', 'configs', 'l
 /** The settings that the mode changes, unless the user has set them. */
 export function buildWorstCaseSettings(scale: number): ReadonlyMap<string, string> {
   const names = ['group.initial.rebalance.delay.ms', 'group.streams.initial.rebalance.delay.ms'];
-  return new Map(
-    names.map((name) => [name, String(Math.round(DELAYS.rebalance.maxWaitMs * scale))]),
-  );
+  const delayMs = Math.round(DELAYS.rebalance.maxWaitMs * scale);
+  return new Map(names.map((name) => [name, String(delayMs)]));
 }
 
 export class WorstCase {
@@ -92,6 +91,7 @@ export class WorstCase {
    */
   shouldAwaitTopics(createdTopics: readonly string[]): boolean {
     if (this.#suspensionCount > 0) return true;
+
     for (const topic of createdTopics) {
       setAndEvictOldest(
         this.races.creationMsByTopic,
@@ -120,6 +120,7 @@ export class WorstCase {
     for (const step of this.#pendingSteps.activeSteps) {
       if (METADATA_DELAYS.has(step.delay)) step.end();
     }
+
     try {
       return await work();
     } finally {
@@ -139,8 +140,9 @@ export class WorstCase {
 
   async #waitForSteps(steps: readonly PendingStep[]): Promise<void> {
     if (steps.length === 0) return;
+
     for (const step of steps) step.startCountdown(this);
-    await Promise.all(steps.map(({ whenElapsed: completion }) => completion));
+    await Promise.all(steps.map(({ whenElapsed }) => whenElapsed));
     // The broker takes the steps in this turn.
     await new Promise<void>((resolve) => this.#clock.endOfTurn(resolve));
   }
@@ -153,20 +155,22 @@ export class WorstCase {
     const delayedDispatch = this.#clientRequestDelayer.createDispatch(services, buildDispatch);
     const plainDispatch = buildDispatch(services);
     const internalDispatch = this.createInternalDispatch(services, plainDispatch);
+
     return (head, connection, isLate) => {
       if (!isOtherBroker(head.clientId, services)) return delayedDispatch(head, connection, isLate);
       if (head.servedApi.name !== 'fetch' || !isInterBrokerRequest(head, decodeRequestBody(head))) {
         return internalDispatch(head, connection, isLate);
       }
+
       // A follower that knows a partition before its leader would back off, which never ends on a
       // virtual clock.
       const steps = [...this.#pendingSteps.activeSteps].filter(({ delay }) => delay === 'topics');
       const isUnknown = ({ topic = '', partition }: MessageResource): boolean =>
         partition !== undefined && services.image.partition(topic, partition) === undefined;
       const forward = () => plainDispatch(head, connection, isLate);
-      return steps.length > 0 && extractRequestedResources(head, services).some(isUnknown)
-        ? this.#waitForSteps(steps).then(forward)
-        : forward();
+      const mustWait =
+        steps.length > 0 && extractRequestedResources(head, services).some(isUnknown);
+      return mustWait ? this.#waitForSteps(steps).then(forward) : forward();
     };
   }
 
@@ -179,6 +183,7 @@ export class WorstCase {
       const { api, name } = head.servedApi;
       const resources =
         this.#pendingSteps.activeSteps.size === 0 ? [] : extractRequestedResources(head, services);
+
       // The end of one delay may begin the next one.
       for (const delay of BROKER_WIDE_DELAYS) {
         const affectingSteps =
@@ -187,6 +192,7 @@ export class WorstCase {
             : this.#pendingSteps.findAffectingSteps(resources).keys();
         await this.#waitForSteps([...affectingSteps].filter((step) => step.delay === delay));
       }
+
       const isChange =
         (FORWARDABLE.has(api.key) && !/^(?:describe|list)/.test(name)) ||
         name === 'findCoordinator';
