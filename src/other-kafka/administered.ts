@@ -43,6 +43,7 @@ export async function restoreAdminResources(
   for (const [key, item] of currentResources) {
     if (!snapshot.has(key)) await item.remove();
   }
+
   for (const [key, item] of snapshot) {
     if (!currentResources.has(key) || currentResources.get(key)?.value !== item.value) {
       await item.restore?.();
@@ -51,9 +52,11 @@ export async function restoreAdminResources(
 }
 
 async function listQuotaResources(kafka: Kafka): Promise<readonly AdminResource[]> {
+  // The notes of fixtures are quotas, too. Restoring them would break the lock.
   const quotas = (await listQuotas(kafka)).filter(
     ({ entity }) => entity.clientId?.startsWith(NOTE_CLIENT_ID_PREFIX) !== true,
   );
+
   return quotas.flatMap(({ entity, values }) =>
     Object.entries(values).map(([name, value]) => ({
       key: JSON.stringify(['quota', entity, name]),
@@ -66,16 +69,22 @@ async function listQuotaResources(kafka: Kafka): Promise<readonly AdminResource[
 
 async function listAclResources(kafka: Kafka): Promise<readonly AdminResource[]> {
   if ((await listAcls(kafka)) === undefined) return [];
-  return (await listMatchingAcls({}, kafka)).map((acl) => ({
+
+  const acls = await listMatchingAcls({}, kafka);
+  return acls.map((acl) => ({
     key: JSON.stringify(['acl', acl]),
-    remove: async () => void (await deleteMatchingAcls([acl], kafka)),
+    remove: async () => {
+      await deleteMatchingAcls([acl], kafka);
+    },
     restore: () => createAcls([acl], kafka),
   }));
 }
 
 async function listUserResources(kafka: Kafka): Promise<readonly AdminResource[]> {
   if (!(await kafka.supportsApi('describeUserScramCredentials'))) return [];
-  return (await listScramUsers(kafka)).flatMap(({ name, mechanisms }) =>
+
+  const users = await listScramUsers(kafka);
+  return users.flatMap(({ name, mechanisms }) =>
     mechanisms.map(({ mechanism }) => ({
       key: JSON.stringify(['user', name, mechanism]),
       remove: () => deletePassword(name, mechanism, kafka),
@@ -89,10 +98,11 @@ async function listConfigResources(kafka: Kafka): Promise<readonly AdminResource
     'listConfigResources',
     MIN_VERSION_LISTING_GROUP_CONFIGS,
   );
-  const groups = canListGroupConfigs
-    ? (await kafka.sendToAnyBroker('listConfigResources', { resourceTypes: [GROUP] }))
-        .configResources
-    : [];
+  const groupListing = canListGroupConfigs
+    ? await kafka.sendToAnyBroker('listConfigResources', { resourceTypes: [GROUP] })
+    : undefined;
+  const groups = groupListing?.configResources ?? [];
+
   const lists = await Promise.all([
     listDynamicConfigs(
       { type: BROKER, name: '' },
@@ -119,12 +129,15 @@ async function listDynamicConfigs(
   kafka: Kafka,
 ): Promise<readonly AdminResource[]> {
   const subject = `configs of ${owner.name === '' ? 'the brokers' : owner.name}`;
+
   const applyConfigChanges = async (changes: ConfigChanges): Promise<void> => {
     const { errorCode, errorMessage } = await alterConfigs(owner, changes, kafka);
     throwOnErrorCode(subject, 'were not reset', errorCode, errorMessage);
   };
+
   const { errorCode, errorMessage, configs } = await describeConfigs(owner, kafka);
   throwOnErrorCode(subject, 'cannot be read', errorCode, errorMessage);
+
   return configs
     .filter(({ configSource }) => configSource === source)
     .map(({ name, value }) => ({

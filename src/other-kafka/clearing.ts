@@ -25,22 +25,24 @@ const COMMIT_WAIT_TIMEOUT_MS = 7000;
 /** Returns the sum of the new start offsets of each topic. */
 export async function clearExternalKafka(kafka: Kafka): Promise<ReadonlyMap<string, number>> {
   const groupIds = (await listGroups(kafka)).map(({ groupId }) => groupId);
-  const clearedPartitionKeys = new Set(
-    (await fetchClearablePartitionEnds(kafka)).map(toPartitionKey),
-  );
+  const initialEnds = await fetchClearablePartitionEnds(kafka);
+  const clearedPartitionKeys = new Set(initialEnds.map(toPartitionKey));
   await Promise.all(
     groupIds.map((groupId) => waitForGroupToCatchUp(groupId, clearedPartitionKeys, kafka)),
   );
+
   // The consumers may have written records meanwhile.
   const partitionEnds = await fetchClearablePartitionEnds(kafka);
   const nonEmptyTopics = groupByTopic(partitionEnds.filter(({ hasRecords }) => hasRecords));
   await Promise.all(
     nonEmptyTopics.map(([topic, partitions]) => deleteRecords(topic, partitions, kafka)),
   );
+
   const offsets = new Map(
     partitionEnds.map((partitionEnd) => [toPartitionKey(partitionEnd), partitionEnd.offset]),
   );
   await Promise.all(groupIds.map((groupId) => advanceEmptyGroupOffsets(groupId, offsets, kafka)));
+
   return new Map(
     groupByTopic(partitionEnds).map(([topic, partitions]) => [
       topic,
@@ -50,41 +52,47 @@ export async function clearExternalKafka(kafka: Kafka): Promise<ReadonlyMap<stri
 }
 
 async function fetchClearablePartitionEnds(kafka: Kafka): Promise<readonly PartitionEnd[]> {
-  const endsPerTopic = (await listNonInternalTopics(kafka)).map(
-    async ({ name: topic }): Promise<readonly PartitionEnd[]> => {
-      const { errorCode, configs } = await describeConfigs(
-        { type: ConfigResourceType.TOPIC, name: topic },
-        kafka,
-        ['cleanup.policy'],
-      );
-      throwOnErrorCode(`configs of topic ${topic}`, 'cannot be read', errorCode);
-      const policy = configs[0]?.value ?? '';
-      if (topic === SCHEMAS_TOPIC || (topic.endsWith('-changelog') && policy.includes('compact'))) {
-        return [];
-      }
-      const partitionEnds = (await fetchReadablePartitions(kafka, topic)).map(({ index, log }) => {
-        return {
-          topic,
-          partition: index,
-          offset: log.highWatermark,
-          hasRecords: log.highWatermark > log.logStartOffset,
-        };
-      });
-      if (
-        policy.includes('compact') &&
-        !policy.includes('delete') &&
-        partitionEnds.some(({ hasRecords }) => hasRecords)
-      ) {
-        throw new NeedsBlumfeld(
-          `clearing the compacted topic ${topic}`,
-          'Kafka does that only with cleanup.policy=compact,delete',
-          'clear()',
-        );
-      }
-      return partitionEnds;
-    },
+  const topics = await listNonInternalTopics(kafka);
+  const endsPerTopic = await Promise.all(
+    topics.map(({ name }) => fetchClearableEndsOfTopic(name, kafka)),
   );
-  return (await Promise.all(endsPerTopic)).flat();
+  return endsPerTopic.flat();
+}
+
+async function fetchClearableEndsOfTopic(
+  topic: string,
+  kafka: Kafka,
+): Promise<readonly PartitionEnd[]> {
+  const { errorCode, configs } = await describeConfigs(
+    { type: ConfigResourceType.TOPIC, name: topic },
+    kafka,
+    ['cleanup.policy'],
+  );
+  throwOnErrorCode(`configs of topic ${topic}`, 'cannot be read', errorCode);
+
+  const policy = configs[0]?.value ?? '';
+  const isChangelog = topic.endsWith('-changelog') && policy.includes('compact');
+  // Running clients keep their schema ids and state stores, which would no longer match these
+  // topics.
+  if (topic === SCHEMAS_TOPIC || isChangelog) return [];
+
+  const partitions = await fetchReadablePartitions(kafka, topic);
+  const partitionEnds = partitions.map(({ index, log }) => ({
+    topic,
+    partition: index,
+    offset: log.highWatermark,
+    hasRecords: log.highWatermark > log.logStartOffset,
+  }));
+
+  const isCompactOnly = policy.includes('compact') && !policy.includes('delete');
+  if (isCompactOnly && partitionEnds.some(({ hasRecords }) => hasRecords)) {
+    throw new NeedsBlumfeld(
+      `clearing the compacted topic ${topic}`,
+      'Kafka does that only with cleanup.policy=compact,delete',
+      'clear()',
+    );
+  }
+  return partitionEnds;
 }
 
 /** Kafka does not move a group with members, so they have to reach the end themselves. */
@@ -93,31 +101,30 @@ async function waitForGroupToCatchUp(
   clearedPartitionKeys: ReadonlySet<string>,
   kafka: Kafka,
 ): Promise<void> {
-  for (
-    const retries = new RetryBackoff(
-      kafka,
-      COMMIT_WAIT_TIMEOUT_MS,
-      EXTERNAL_KAFKA_POLL_INTERVAL_MS,
-    );
-    ;
-    await retries.pause()
-  ) {
+  const backoff = new RetryBackoff(kafka, COMMIT_WAIT_TIMEOUT_MS, EXTERNAL_KAFKA_POLL_INTERVAL_MS);
+  for (;;) {
     const group = await findGroup(groupId, kafka);
     if (group === undefined || group.members.length === 0) return;
-    const progress = (await fetchGroupProgress(group, kafka, 'read_committed')).filter(
-      (partitionProgress) => clearedPartitionKeys.has(toPartitionKey(partitionProgress)),
+
+    const groupProgress = await fetchGroupProgress(group, kafka, 'read_committed');
+    const progress = groupProgress.filter((partitionProgress) =>
+      clearedPartitionKeys.has(toPartitionKey(partitionProgress)),
     );
-    if (sumLag(await correctLagExcludingDeleted(group, progress, kafka)) === 0) return;
-    if (retries.isExpired) {
+    const lag = sumLag(await correctLagExcludingDeleted(group, progress, kafka));
+    if (lag === 0) return;
+
+    if (backoff.isExpired) {
       throw new NeedsBlumfeld(
         `clearing records that the group ${groupId} has not committed`,
         'Kafka does not move a group with members',
         'clear()',
       );
     }
+    await backoff.pause();
   }
 }
 
+/** An offset among the deleted records would be out of range for the group's next consumer. */
 async function advanceEmptyGroupOffsets(
   groupId: string,
   endOffsetByPartition: ReadonlyMap<string, number>,
@@ -125,13 +132,12 @@ async function advanceEmptyGroupOffsets(
 ): Promise<void> {
   const group = await findGroup(groupId, kafka);
   if (group === undefined || group.members.length > 0) return;
-  const laggingPartitions = (await fetchGroupProgress(group, kafka)).flatMap(
-    (partitionProgress) => {
-      const newOffset = endOffsetByPartition.get(toPartitionKey(partitionProgress));
-      return newOffset !== undefined && partitionProgress.committedOffset < newOffset
-        ? [{ ...partitionProgress, newOffset }]
-        : [];
-    },
-  );
+
+  const progress = await fetchGroupProgress(group, kafka);
+  const laggingPartitions = progress.flatMap((partitionProgress) => {
+    const newOffset = endOffsetByPartition.get(toPartitionKey(partitionProgress));
+    const isBehind = newOffset !== undefined && partitionProgress.committedOffset < newOffset;
+    return isBehind ? [{ ...partitionProgress, newOffset }] : [];
+  });
   await alterGroupOffsets(group, laggingPartitions, kafka);
 }

@@ -30,7 +30,9 @@ export interface ClusterResource {
 
 /** Throws a transient Refusal while a partition has no leader. */
 export async function listClusterResources(kafka: Kafka): Promise<readonly ClusterResource[]> {
-  return [...(await listTopicResources(kafka)), ...(await listGroupResources(kafka))];
+  const topics = await listTopicResources(kafka);
+  const groups = await listGroupResources(kafka);
+  return [...topics, ...groups];
 }
 
 async function listTopicResources(kafka: Kafka): Promise<readonly ClusterResource[]> {
@@ -41,6 +43,7 @@ async function listTopicResources(kafka: Kafka): Promise<readonly ClusterResourc
       partition: partitionIndex,
       leaderId,
     }));
+
   const endOffsetByPartition = await listOffsetsFromLeaders(
     kafka,
     topics.flatMap(listPartitionLeaders),
@@ -52,10 +55,12 @@ async function listTopicResources(kafka: Kafka): Promise<readonly ClusterResourc
     topics.map(({ name }) => name),
     kafka,
   );
+
   return topics.map((topic) => {
     const configs = Object.entries(getTopicConfigs(topic.name))
       .map((entry) => entry.join('='))
       .sort();
+
     const name = `topic ${topic.name}`;
     const endOffsets = listPartitionLeaders(topic).map(
       (partition) => endOffsetByPartition.get(toPartitionKey(partition)) ?? -1,
@@ -63,10 +68,12 @@ async function listTopicResources(kafka: Kafka): Promise<readonly ClusterResourc
     if (endOffsets.length === 0 || endOffsets.includes(-1)) {
       throwOnErrorCode(name, 'cannot be examined', ErrorCode.LEADER_NOT_AVAILABLE);
     }
+
     const recordCount = endOffsets.reduce((sum, endOffset) => sum + endOffset, 0);
+    const sizeText = recordCount === 0 ? 'empty' : formatCountWithNoun(recordCount, 'record');
     return {
       name,
-      description: `the ${name} (${recordCount === 0 ? 'empty' : formatCountWithNoun(recordCount, 'record')})`,
+      description: `the ${name} (${sizeText})`,
       stateFingerprints:
         topic.topicId === ZERO_UUID
           ? undefined
@@ -88,7 +95,8 @@ export async function fetchTopicConfigOverrides(
   name: string,
   kafka: Kafka,
 ): Promise<Readonly<Record<string, string>>> {
-  return (await fetchConfigOverrideLookup([name], kafka))(name);
+  const getTopicConfigs = await fetchConfigOverrideLookup([name], kafka);
+  return getTopicConfigs(name);
 }
 
 async function fetchConfigOverrideLookup(names: readonly string[], kafka: Kafka) {
@@ -97,16 +105,18 @@ async function fetchConfigOverrideLookup(names: readonly string[], kafka: Kafka)
     resourceName,
     configurationKeys: null,
   }));
-  const results =
+  const response =
     names.length === 0
-      ? []
-      : (await kafka.sendToAnyBroker('describeConfigs', { resources, includeSynonyms: false }))
-          .results;
+      ? undefined
+      : await kafka.sendToAnyBroker('describeConfigs', { resources, includeSynonyms: false });
+  const results = response?.results ?? [];
   const resultsByTopic = new Map(results.map((result) => [result.resourceName, result]));
+
   return (name: string): Readonly<Record<string, string>> => {
     const { errorCode = ErrorCode.UNKNOWN_TOPIC_OR_PARTITION, configs = [] } =
       resultsByTopic.get(name) ?? {};
     throwOnErrorCode(`configs of topic ${name}`, 'cannot be read', errorCode);
+
     const overrides = configs.filter(
       ({ configSource }) => configSource === ConfigSource.DYNAMIC_TOPIC_CONFIG,
     );
@@ -115,11 +125,13 @@ async function fetchConfigOverrideLookup(names: readonly string[], kafka: Kafka)
 }
 
 async function listGroupResources(kafka: Kafka): Promise<readonly ClusterResource[]> {
-  const groups = (await listGroups(kafka)).map(async (group): Promise<ClusterResource> => {
+  const groups = await listGroups(kafka);
+  const resourcePromises = groups.map(async (group): Promise<ClusterResource> => {
     const name = `group ${group.groupId}`;
     const offsets = (await fetchGroupOffsets(group, kafka)).filter(
       ({ committedOffset }) => committedOffset >= 0,
     );
+
     return {
       name,
       description: offsets.length === 0 ? `the ${name} (no offsets)` : `the offsets of the ${name}`,
@@ -130,5 +142,5 @@ async function listGroupResources(kafka: Kafka): Promise<readonly ClusterResourc
         Promise.resolve(offsets.every(({ committedOffset }) => committedOffset === 0)),
     };
   });
-  return Promise.all(groups);
+  return Promise.all(resourcePromises);
 }

@@ -36,7 +36,9 @@ async function listTransactionalIds(
   kafka: Kafka,
 ): Promise<readonly string[]> {
   if (!(await kafka.supportsApi('listTransactions'))) return [];
-  const idsPerBroker = (await kafka.listBrokerIds()).map((nodeId) =>
+
+  const brokerIds = await kafka.listBrokerIds();
+  const idsPerBroker = brokerIds.map((nodeId) =>
     new RetryBackoff(kafka, TIMEOUT_MS).run(async () => {
       const response = await kafka.sendToBroker(nodeId, 'listTransactions', {
         stateFilters,
@@ -52,16 +54,16 @@ async function listTransactionalIds(
 /** Waits for the markers of the transactions that clients have ended by now. */
 export async function waitForTransactionMarkers(kafka: Kafka): Promise<void> {
   const retries = new RetryBackoff(kafka, TIMEOUT_MS);
-  for (
-    let pendingIds = await listTransactionalIds(PREPARED_TRANSACTION_STATES, kafka);
-    pendingIds.length > 0;
-  ) {
+  let pendingIds = await listTransactionalIds(PREPARED_TRANSACTION_STATES, kafka);
+
+  while (pendingIds.length > 0) {
     if (retries.isExpired) {
       throw new Refusal(
         'timeout',
         `Kafka has not completed the transactions of ${pendingIds.join(', ')}`,
       );
     }
+
     await sleep(kafka.clock, POLL_INTERVAL_MS);
     const stillPendingIds = await listTransactionalIds(PREPARED_TRANSACTION_STATES, kafka);
     pendingIds = pendingIds.filter((id) => stillPendingIds.includes(id));
@@ -83,12 +85,16 @@ export async function wipeCluster(
     await abortTransaction(transactionalId, kafka);
   }
   await waitForTransactionMarkers(kafka);
+
   // Kafka deletes the state of a share group only while its topics exist.
   const activeShareGroupIds = await removeGroups(kafka, 'share');
   await replaceTopics(topicsToCreate, kafka);
   // The other groups come last, so that no member commits its position in a deleted topic
   // afterwards.
-  const activeGroupIds = new Set([...activeShareGroupIds, ...(await removeGroups(kafka))]);
+  const otherActiveGroupIds = await removeGroups(kafka);
+
+  const activeGroupIds = new Set([...activeShareGroupIds, ...otherActiveGroupIds]);
+
   return [
     ...openTransactionalIds.map((id) => `the producer ${id}`),
     ...Array.from(activeGroupIds, (id) => `the members of the group ${id}`),
@@ -96,12 +102,15 @@ export async function wipeCluster(
 }
 
 async function replaceTopics(topicsToCreate: readonly NewTopic[], kafka: Kafka): Promise<void> {
+  const existingTopics = await listNonInternalTopics(kafka);
   await removeTopics(
-    (await listNonInternalTopics(kafka)).map(({ name }) => name),
+    existingTopics.map(({ name }) => name),
     kafka,
   );
+
   const retries = new RetryBackoff(kafka, TIMEOUT_MS, POLL_INTERVAL_MS);
-  for (let missingTopics = topicsToCreate; missingTopics.length > 0; ) {
+  let missingTopics = topicsToCreate;
+  while (missingTopics.length > 0) {
     // The Metadata request of a connected client may have created the topic in between, with the
     // default options.
     const alreadyExistingTopics: string[] = [];
@@ -112,6 +121,7 @@ async function replaceTopics(topicsToCreate: readonly NewTopic[], kafka: Kafka):
         throwOnErrorCode(`topic ${name}`, 'was not created', errorCode, errorMessage);
       }
     }
+
     await removeTopics(alreadyExistingTopics, kafka);
     missingTopics = missingTopics.filter(({ name }) => alreadyExistingTopics.includes(name));
   }
@@ -119,6 +129,7 @@ async function replaceTopics(topicsToCreate: readonly NewTopic[], kafka: Kafka):
 
 async function removeTopics(names: readonly string[], kafka: Kafka): Promise<void> {
   if (names.length === 0) return;
+
   for (const { name, errorCode, errorMessage } of await deleteTopics(names, kafka)) {
     if (errorCode !== ErrorCode.UNKNOWN_TOPIC_OR_PARTITION) {
       throwOnErrorCode(`topic ${name}`, 'was not deleted', errorCode, errorMessage);
@@ -135,6 +146,7 @@ async function removeGroups(kafka: Kafka, type?: GroupType): Promise<readonly st
   const groupIds = groups
     .filter((group) => type === undefined || group.type === type)
     .map(({ groupId }) => groupId);
+
   const hadMembers = await Promise.all(groupIds.map((groupId) => removeGroup(groupId, kafka)));
   return groupIds.filter((_, index) => hadMembers[index]);
 }
@@ -142,23 +154,24 @@ async function removeGroups(kafka: Kafka, type?: GroupType): Promise<readonly st
 /** Returns whether the group had members. */
 async function removeGroup(groupId: string, kafka: Kafka): Promise<boolean> {
   let hadMembers = false;
-  for (
-    const retries = new RetryBackoff(kafka, TIMEOUT_MS, POLL_INTERVAL_MS);
-    ;
-    await retries.pause()
-  ) {
+  const backoff = new RetryBackoff(kafka, TIMEOUT_MS, POLL_INTERVAL_MS);
+
+  for (;;) {
     const group = await findGroup(groupId, kafka);
     if (group === undefined) return hadMembers;
+
     hadMembers ||= group.members.length > 0;
     await Promise.all(group.members.map((member) => removeMember(group, member, kafka)));
+
     try {
       await deleteGroup(groupId, kafka);
       return hadMembers;
     } catch (error) {
       const isRetriable =
         isTransient(error) || RETRIABLE_DELETE_GROUP_ERRORS.includes(errorCodeOf(error));
-      if (!isRetriable || retries.isExpired) throw error;
+      if (!isRetriable || backoff.isExpired) throw error;
     }
+    await backoff.pause();
   }
 }
 
@@ -175,9 +188,11 @@ function removeMember(
       members: [{ memberId, groupInstanceId }],
     });
   }
+
   if (type === 'share') {
     return kafka.sendToCoordinator(groupId, 'shareGroupHeartbeat', leaveRequest);
   }
+
   const staticLeaveRequest = { ...leaveRequest, instanceId: groupInstanceId };
   if (type === 'consumer') {
     return kafka.sendToCoordinator(groupId, 'consumerGroupHeartbeat', staticLeaveRequest);

@@ -66,6 +66,7 @@ export async function verifyThrowawayCluster(
   const failures = results.flatMap((result): unknown[] =>
     result.status === 'rejected' ? [result.reason] : [],
   );
+
   // Clients also leave out a bootstrap server that does not run.
   const isDown = (error: unknown): boolean =>
     error instanceof Refusal && error.kind === 'unavailable';
@@ -75,6 +76,7 @@ export async function verifyThrowawayCluster(
       `BLUMFELD_KAFKA names no usable Kafka: ${failures.map(getErrorMessage).join('. ')}`,
     );
   }
+
   for (const inspection of bootstrapInspections) {
     assertSameThrowawayCluster(inspection, primaryInspection);
   }
@@ -83,6 +85,7 @@ export async function verifyThrowawayCluster(
       `BLUMFELD_KAFKA names ${primaryInspection.address}, which lists no broker yet; wait until Kafka has started`,
     );
   }
+
   const uninspectedBrokers = primaryInspection.brokers.filter(
     (broker) => !bootstrapInspections.some(({ address }) => address === formatHostAndPort(broker)),
   );
@@ -95,6 +98,7 @@ export async function verifyThrowawayCluster(
     });
     assertSameThrowawayCluster(inspection, primaryInspection);
   }
+
   return {
     ...primaryInspection,
     bootstrapServers: bootstrapInspections.map(({ address }) => address).join(','),
@@ -111,8 +115,10 @@ function assertSameThrowawayCluster(
     );
   }
   if (hasFixtureMarker || contents.length === 0) return;
+
+  const contentsText = escapeControlCharacters(contents.join(' and '));
   throw new SettingsError(
-    `BLUMFELD_KAFKA leads to ${address}, which is not a throwaway cluster: it has ${escapeControlCharacters(contents.join(' and '))}. ` +
+    `BLUMFELD_KAFKA leads to ${address}, which is not a throwaway cluster: it has ${contentsText}. ` +
       'Fixtures delete all data, so they have not touched it; start a new, empty Kafka for the tests',
   );
 }
@@ -129,11 +135,13 @@ async function inspectCluster(
         `${formatHostAndPort(address)} is older than Apache Kafka 2.6, or has no client quotas`,
       );
     }
+
     const { topics, brokers, clusterId } = await kafka.sendToAnyBroker('metadata', {
       topics: null,
       allowAutoTopicCreation: false,
     });
     const names = topics.filter(({ isInternal }) => !isInternal).map(({ name }) => name ?? '');
+
     const groups = await new RetryBackoff(kafka, GROUP_LOADING_TIMEOUT_MS).run(async () => {
       const response = await kafka.sendToAnyBroker('listGroups', {});
       throwOnErrorCode(
@@ -144,11 +152,13 @@ async function inspectCluster(
       return response.groups.map(({ groupId }) => groupId);
     });
     const acls = (await listAcls(kafka)) ?? [];
+
     // Read last, because another fixture may mark the cluster and then create topics.
     const notes = await fetchFixtureNotes(kafka);
     const hasFixtureMarker =
       notes.has(buildClusterMarkerName(clusterId ?? '')) ||
       notes.has(buildLegacyClusterMarkerName(clusterId ?? ''));
+
     const contents = [...summarizeNames(names, 'topic'), ...summarizeNames(groups, 'group')];
     if (acls.length > 0) contents.push(ACLS_PRESENT_REASON);
     return {
@@ -165,8 +175,8 @@ async function inspectCluster(
 
 function summarizeNames(names: readonly string[], kind: string): readonly string[] {
   if (names.length === 0) return [];
+
+  const listedNames = names.toSorted().slice(0, MAX_LISTED_NAMES).join(', ');
   const ellipsis = names.length > MAX_LISTED_NAMES ? ', ...' : '';
-  return [
-    `${formatCountWithNoun(names.length, kind)} (${names.toSorted().slice(0, MAX_LISTED_NAMES).join(', ')}${ellipsis})`,
-  ];
+  return [`${formatCountWithNoun(names.length, kind)} (${listedNames}${ellipsis})`];
 }

@@ -45,16 +45,12 @@ const parseDigests = (notes: Iterable<string>) =>
   new Set([...notes].flatMap((name) => name.split(' ').slice(1)));
 
 function formatList(descriptions: readonly string[]): string {
-  const shownDescriptions =
-    descriptions.length > MAX_LISTED_RESOURCES
-      ? [
-          ...descriptions.slice(0, MAX_LISTED_RESOURCES),
-          `${descriptions.length - MAX_LISTED_RESOURCES} more`,
-        ]
-      : descriptions;
-  return [shownDescriptions.slice(0, -1).join(', '), shownDescriptions.at(-1)]
-    .filter(Boolean)
-    .join(' and ');
+  const items = descriptions.slice(0, MAX_LISTED_RESOURCES);
+  const omittedCount = descriptions.length - items.length;
+  if (omittedCount > 0) items.push(`${omittedCount} more`);
+
+  const lastItem = items.pop();
+  return [items.join(', '), lastItem].filter(Boolean).join(' and ');
 }
 
 export class TestDataInventory {
@@ -89,22 +85,25 @@ export class TestDataInventory {
     const contents = await new RetryBackoff(kafka, TIMEOUT_MS).run(() =>
       listClusterResources(kafka),
     );
+
     const nonTestResources = await inventory.#findNonTestResources(contents);
     const reasons =
       nonTestResources.length === 0
         ? []
         : [`${formatList(nonTestResources)}, which the fixtures cannot attribute to a test`];
-    if (((await listAcls(kafka)) ?? []).length > 0) reasons.push(ACLS_PRESENT_REASON);
+    const acls = (await listAcls(kafka)) ?? [];
+    if (acls.length > 0) reasons.push(ACLS_PRESENT_REASON);
+
     if (reasons.length > 0) {
       throw new SettingsError(
         `BLUMFELD_KAFKA leads to ${address}, which is not a throwaway cluster: it has ${reasons.join(', and ')}. ` +
           'Nothing was deleted. If a killed run or an unclosed client has left this, delete it; otherwise start a new, empty Kafka',
       );
     }
+
     if (contents.length > 0) {
-      log(
-        `deleting what earlier tests have left: ${formatList(contents.map(({ description }) => description))}`,
-      );
+      const contentsText = formatList(contents.map(({ description }) => description));
+      log(`deleting what earlier tests have left: ${contentsText}`);
     }
     return inventory;
   }
@@ -141,15 +140,18 @@ export class TestDataInventory {
   async #findNonTestResources(contents: readonly ClusterResource[]): Promise<readonly string[]> {
     const names = parseDigests(this.#notes.names);
     const states = parseDigests(this.#notes.states);
+
     const nonTestResources: string[] = [];
     for (const resource of contents) {
       // A group without offsets has no states, and no data to lose.
-      if (resource.stateFingerprints?.every((state) => states.has(computeDigest(state))) === true) {
-        continue;
-      }
-      if (!names.has(computeDigest(resource.name)) || !(await resource.mayBeAutoCreated())) {
-        nonTestResources.push(resource.description);
-      }
+      const isInNotedState =
+        resource.stateFingerprints?.every((state) => states.has(computeDigest(state))) === true;
+      if (isInNotedState) continue;
+
+      // A noted name alone permits no deletion: a person may since have stored data under it.
+      const isRecreatedByClient =
+        names.has(computeDigest(resource.name)) && (await resource.mayBeAutoCreated());
+      if (!isRecreatedByClient) nonTestResources.push(resource.description);
     }
     return nonTestResources;
   }
@@ -159,18 +161,18 @@ export class TestDataInventory {
     const contents = await listClusterResources(this.#kafka);
     // A lost lock never comes back, so this fixture had it while it read.
     await this.#lock.assertHeld();
+
     const names = new Set([
       ...parseDigests(this.#notes.names),
       ...contents.map(({ name }) => computeDigest(name)),
     ]);
-    await this.#replaceNotes(
-      'names',
-      [...names].slice(-Math.max(MAX_RETAINED_NAMES, contents.length)),
+    const retainedCount = Math.max(MAX_RETAINED_NAMES, contents.length);
+    await this.#replaceNotes('names', [...names].slice(-retainedCount));
+
+    const stateDigests = contents.flatMap(({ stateFingerprints = [] }) =>
+      stateFingerprints.map(computeDigest),
     );
-    await this.#replaceNotes(
-      'states',
-      contents.flatMap(({ stateFingerprints = [] }) => stateFingerprints.map(computeDigest)).sort(),
-    );
+    await this.#replaceNotes('states', stateDigests.sort());
   }
 
   async #replaceNotes(kind: DigestKind, digests: readonly string[]): Promise<void> {
@@ -179,13 +181,17 @@ export class TestDataInventory {
     for (let index = 0; index < digests.length; index += DIGESTS_PER_NOTE) {
       desiredNoteNames.push([kind, ...digests.slice(index, index + DIGESTS_PER_NOTE)].join(' '));
     }
+
     for (const name of desiredNoteNames.filter((noteName) => !existingNoteNames.has(noteName))) {
       await writeFixtureNote(name, { value: 1 }, this.#kafka);
       existingNoteNames.add(name);
     }
-    for (const name of [...existingNoteNames].filter(
-      (noteName) => !desiredNoteNames.includes(noteName),
-    )) {
+
+    // Remove last, so that a run that is killed in between leaves its data noted.
+    const obsoleteNoteNames = [...existingNoteNames].filter(
+      (name) => !desiredNoteNames.includes(name),
+    );
+    for (const name of obsoleteNoteNames) {
       await removeFixtureNote(name, this.#kafka);
       existingNoteNames.delete(name);
     }

@@ -10,6 +10,7 @@ import { Refusal } from '../wire/refusal.ts';
 import type { Timer } from '../world/clock.ts';
 import { NeedsBlumfeld } from './needs-blumfeld.ts';
 import {
+  type FixtureNote,
   type FixtureNotesByName,
   fetchFixtureNotes,
   removeFixtureNote,
@@ -56,7 +57,9 @@ export class ClusterLock {
     this.#kafka = kafka;
     this.#clusterMarkerName = clusterMarkerName;
     this.#requester = requester;
-    this.#ticketNoteName = `${TICKET_PREFIX}${kafka.random.bytes(8).toString('hex')} ${requester.threadId} ${requester.label}`;
+
+    const uniqueId = kafka.random.bytes(8).toString('hex');
+    this.#ticketNoteName = `${TICKET_PREFIX}${uniqueId} ${requester.threadId} ${requester.label}`;
   }
 
   /**
@@ -64,13 +67,19 @@ export class ClusterLock {
    */
   async acquire(): Promise<void> {
     this.#keepAlive();
-    for (let isFirst = false; !isFirst; ) {
-      const tickets = (await this.#publish()).flatMap((notes) =>
+
+    let hasLock = false;
+    while (!hasLock) {
+      // A note without a ticket makes the others wait. One of them could otherwise take the lock
+      // before this fixture has published a lower ticket.
+      const notesOfBrokers = await this.#publish();
+      const tickets = notesOfBrokers.flatMap((notes) =>
         filterLockTickets(notes).map(([, { value = 0 }]) => value),
       );
+
       const ticket = Math.max(0, ...tickets) + 1;
       await this.#publish(ticket);
-      isFirst = await this.#waitForEarlierTickets(ticket);
+      hasLock = await this.#waitForEarlierTickets(ticket);
     }
   }
 
@@ -93,6 +102,7 @@ export class ClusterLock {
     this.#isReleased = true;
     this.#timer?.cancel();
     await this.#pendingWrite;
+
     const notes = await fetchFixtureNotes(this.#kafka);
     if (notes.has(this.#clusterMarkerName) || notes.has(this.#ticketNoteName)) {
       await removeFixtureNote(this.#ticketNoteName, this.#kafka);
@@ -107,6 +117,7 @@ export class ClusterLock {
       );
     }
     if (notes.get(this.#ticketNoteName)?.value !== undefined) return;
+
     const reason = `this process has stood still for ${pollsToSeconds(POLL_COUNT_LIMITS.untilDead)} s, for example in a debugger`;
     throw new Refusal(
       'conflict',
@@ -118,36 +129,51 @@ export class ClusterLock {
   async #waitForEarlierTickets(ticket: number): Promise<boolean> {
     const lastHeartbeatByName = new Map<
       string,
-      { readonly heartbeat: number | undefined; readonly since: number }
+      { readonly heartbeat: number | undefined; readonly sincePoll: number }
     >();
-    let holder = { name: '', since: 0 };
+    let holder = { name: '', sincePoll: 0 };
+
     for (let poll = 0; ; poll++) {
       this.#requester.signal?.throwIfAborted();
       const notes = await fetchFixtureNotes(this.#kafka);
       if (notes.get(this.#ticketNoteName)?.value !== ticket) return false;
-      const earlierTickets = filterLockTickets(notes)
-        .filter(
-          ([name, { value = 0 }]) =>
-            value < ticket || (value === ticket && name < this.#ticketNoteName),
-        )
-        .toSorted(
-          ([a, noteA], [b, noteB]) =>
-            (noteA.value ?? ticket) - (noteB.value ?? ticket) || (a < b ? -1 : 1),
-        );
+
+      const earlierTickets = this.#findEarlierTickets(notes, ticket);
       const [firstTicket] = earlierTickets;
       if (firstTicket === undefined) return true;
+
       for (const [name, { heartbeat }] of earlierTickets) {
         const lastHeartbeat = lastHeartbeatByName.get(name);
         if (lastHeartbeat === undefined || lastHeartbeat.heartbeat !== heartbeat) {
-          lastHeartbeatByName.set(name, { heartbeat, since: poll });
-        } else if (poll - lastHeartbeat.since >= POLL_COUNT_LIMITS.untilDead) {
+          lastHeartbeatByName.set(name, { heartbeat, sincePoll: poll });
+        } else if (poll - lastHeartbeat.sincePoll >= POLL_COUNT_LIMITS.untilDead) {
+          // A killed process never removes its ticket, and would block all later fixtures.
           await removeFixtureNote(name, this.#kafka);
         }
       }
-      if (holder.name !== firstTicket[0]) holder = { name: firstTicket[0], since: poll };
-      this.#checkWaitLimits(holder.name, poll - holder.since);
+
+      const [holderName] = firstTicket;
+      if (holder.name !== holderName) holder = { name: holderName, sincePoll: poll };
+      this.#checkWaitLimits(holder.name, poll - holder.sincePoll);
       await sleep(this.#kafka.clock, POLL_INTERVAL_MS);
     }
+  }
+
+  /**
+   * In the order of their turns. Names break ties, and a fixture that is still choosing counts as
+   * earlier.
+   */
+  #findEarlierTickets(notes: FixtureNotesByName, ticket: number): [string, FixtureNote][] {
+    const earlierTickets = filterLockTickets(notes).filter(
+      ([name, { value = 0 }]) =>
+        value < ticket || (value === ticket && name < this.#ticketNoteName),
+    );
+
+    return earlierTickets.toSorted(([nameA, noteA], [nameB, noteB]) => {
+      const ticketDifference = (noteA.value ?? ticket) - (noteB.value ?? ticket);
+      if (ticketDifference !== 0) return ticketDifference;
+      return nameA < nameB ? -1 : 1;
+    });
   }
 
   #checkWaitLimits(name: string, pollCount: number): void {
@@ -156,11 +182,13 @@ export class ClusterLock {
     const holder = isSameThread
       ? 'an earlier fixture of the same thread'
       : `a fixture of ${label.join(' ')}`;
+
     if (pollCount === POLL_COUNT_LIMITS.untilNotice) {
       this.#requester.log(
         `a fixture waits for its turn, because ${holder} uses the Kafka of BLUMFELD_KAFKA`,
       );
     }
+
     if (isSameThread && pollCount >= POLL_COUNT_LIMITS.forOwnThread) {
       throw new NeedsBlumfeld(
         'a second broker at the same time',
@@ -177,9 +205,12 @@ export class ClusterLock {
 
   #keepAlive(): void {
     if (this.#isReleased) return;
+
     const sendHeartbeat = async (): Promise<void> => {
-      if ((await fetchFixtureNotes(this.#kafka)).has(this.#clusterMarkerName)) await this.#write();
+      const notes = await fetchFixtureNotes(this.#kafka);
+      if (notes.has(this.#clusterMarkerName)) await this.#write();
     };
+
     this.#timer = this.#kafka.clock.after(HEARTBEAT_INTERVAL_MS, () => {
       // The next call of a test reports a cluster that does not respond.
       void sendHeartbeat()
@@ -201,6 +232,7 @@ export class ClusterLock {
       await writeFixtureNote(this.#ticketNoteName, { value: ticket, heartbeat }, this.#kafka);
       return heartbeat;
     });
+
     this.#pendingWrite = writePromise.catch(() => undefined);
     return writePromise;
   }
@@ -209,22 +241,27 @@ export class ClusterLock {
   async #publish(ticket?: number): Promise<readonly FixtureNotesByName[]> {
     const kafka = this.#kafka;
     const heartbeat = await this.#write(ticket);
+
     const waitForPropagation = async (nodeId: number): Promise<FixtureNotesByName> => {
-      for (
-        let waitedMs = 0, pauseMs = PROPAGATION_POLL_INTERVAL_MS;
-        waitedMs < PROPAGATION_TIMEOUT_MS && !this.#isReleased;
-        waitedMs += pauseMs++
-      ) {
+      let waitedMs = 0;
+      let pauseMs = PROPAGATION_POLL_INTERVAL_MS;
+      while (waitedMs < PROPAGATION_TIMEOUT_MS && !this.#isReleased) {
         const notes = await fetchFixtureNotes(kafka, nodeId);
         if ((notes.get(this.#ticketNoteName)?.heartbeat ?? 0) >= heartbeat) return notes;
+
         await sleep(kafka.clock, pauseMs);
+        waitedMs += pauseMs;
+        pauseMs++;
       }
+
       throw new Refusal(
         'unavailable',
         `broker ${nodeId} of BLUMFELD_KAFKA does not receive the changes of its controller`,
       );
     };
-    return Promise.all((await kafka.listBrokerIds()).map(waitForPropagation));
+
+    const brokerIds = await kafka.listBrokerIds();
+    return Promise.all(brokerIds.map(waitForPropagation));
   }
 }
 

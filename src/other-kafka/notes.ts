@@ -25,18 +25,15 @@ export async function fetchFixtureNotes(
 ): Promise<FixtureNotesByName> {
   const targetKafka: Kafka = nodeId === undefined ? kafka : pinToBroker(kafka, nodeId);
   const quotas = await listMatchingQuotas({ clientId: undefined }, targetKafka);
-  return new Map(
-    quotas.flatMap(({ entity: { clientId }, values }) =>
-      clientId?.startsWith(NOTE_CLIENT_ID_PREFIX) === true
-        ? [
-            [
-              clientId.slice(NOTE_CLIENT_ID_PREFIX.length),
-              { value: values[VALUE_QUOTA], heartbeat: values[HEARTBEAT_QUOTA] },
-            ],
-          ]
-        : [],
-    ),
-  );
+
+  const notes = new Map<string, FixtureNote>();
+  for (const { entity, values } of quotas) {
+    if (entity.clientId?.startsWith(NOTE_CLIENT_ID_PREFIX) !== true) continue;
+
+    const name = entity.clientId.slice(NOTE_CLIENT_ID_PREFIX.length);
+    notes.set(name, { value: values[VALUE_QUOTA], heartbeat: values[HEARTBEAT_QUOTA] });
+  }
+  return notes;
 }
 
 const pinToBroker = (kafka: Kafka, nodeId: number): Kafka => ({
@@ -56,6 +53,7 @@ export const withoutFixtureNotes =
   async (name, request) => {
     const response = await sendRequest(name, request);
     if (name !== 'describeClientQuotas') return response;
+
     const { entries } = response as ApiResponse<'describeClientQuotas'>;
     const nonNoteEntries = entries?.filter(
       ({ entity }) =>

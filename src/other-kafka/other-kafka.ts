@@ -100,32 +100,36 @@ export class OtherKafka {
     requirements: FixtureRequirements,
     requester: LockRequester,
   ): Promise<OtherKafka> {
-    if (!(await fetchFixtureNotes(kafka)).has(buildClusterMarkerName(clusterId))) {
-      await writeFixtureNote(buildClusterMarkerName(clusterId), { value: 1 }, kafka);
-    }
-    const lock = new ClusterLock(kafka, buildClusterMarkerName(clusterId), requester);
+    const markerName = buildClusterMarkerName(clusterId);
+    const initialNotes = await fetchFixtureNotes(kafka);
+    if (!initialNotes.has(markerName)) await writeFixtureNote(markerName, { value: 1 }, kafka);
+
+    const lock = new ClusterLock(kafka, markerName, requester);
     try {
       await lock.acquire();
       await lock.assertHeldOnAllBrokers();
+
       const notes = await fetchFixtureNotes(kafka);
+      const legacyMarkerName = buildLegacyClusterMarkerName(clusterId);
       // A waiting fixture of 1.0.0 would fail without its mark.
-      if (
-        notes.has(buildLegacyClusterMarkerName(clusterId)) &&
-        filterLockTickets(notes).length === 1
-      ) {
-        await removeFixtureNote(buildLegacyClusterMarkerName(clusterId), kafka);
+      if (notes.has(legacyMarkerName) && filterLockTickets(notes).length === 1) {
+        await removeFixtureNote(legacyMarkerName, kafka);
       }
+
       // Also before a refusal, because the short retention of a test would delete other data.
       const removedSettings = await removeLeftoverSettings(kafka);
       if (removedSettings.length > 0) {
         requester.log(`removing what earlier tests have set: ${removedSettings.join(', ')}`);
       }
+
       const inventory = await TestDataInventory.examine(
         kafka,
         lock,
         bootstrapServers,
         requester.log,
       );
+      // If the lock was lost during the examination, the wipe would delete the data of another
+      // fixture's test.
       await lock.assertHeldOnAllBrokers();
       const unclosedClients = await wipeCluster([], kafka);
       if (unclosedClients.length > 0) {
@@ -133,16 +137,11 @@ export class OtherKafka {
           `an earlier test has not closed ${unclosedClients.join(' and ')}, which may disturb this one`,
         );
       }
+
       await applySettings(requirements.settings, kafka);
       await lock.assertHeldOnAllBrokers();
-      return new OtherKafka(
-        kafka,
-        lock,
-        inventory,
-        requirements,
-        requester,
-        await snapshotAdminResources(kafka),
-      );
+      const adminResources = await snapshotAdminResources(kafka);
+      return new OtherKafka(kafka, lock, inventory, requirements, requester, adminResources);
     } catch (error) {
       await lock.release().catch(() => undefined);
       throw error;
@@ -202,10 +201,9 @@ export class OtherKafka {
 
   save(name: string): Promise<void> {
     return this.#enqueueChange(async () => {
-      const state = {
-        ...(await captureSeedData(this.kafka)),
-        administered: await snapshotAdminResources(this.kafka),
-      };
+      const seedData = await captureSeedData(this.kafka);
+      const adminResources = await snapshotAdminResources(this.kafka);
+      const state: ClusterSnapshot = { ...seedData, administered: adminResources };
       this.#snapshotsByName.set(name, { state, createdMs: this.kafka.clock.now() });
     });
   }
@@ -231,6 +229,7 @@ export class OtherKafka {
             `the test has not closed ${unclosedClients.join(' and ')}, which may create topics and groups again`,
           );
         }
+
         await this.#inventory.close();
         await removeSettings(this.kafka);
         await this.#lock.assertHeldOnAllBrokers();
@@ -240,6 +239,7 @@ export class OtherKafka {
       await this.#lock.release().catch(() => undefined);
       throw error;
     }
+
     await this.#lock.release();
   }
 
@@ -248,26 +248,23 @@ export class OtherKafka {
     const createRegistry = () => new Registry({ kafka, formats: [], topic: SCHEMAS_TOPIC });
     // Serializers cache the ids of schemas.
     const previousSchemaRecords = buildPreResetRecords(await createRegistry().readState());
+
     await restoreAdminResources(state.administered, kafka);
     const interruptedClients = await wipeCluster(state.topics, kafka);
     this.#lastResetAtMs = kafka.clock.now();
     this.#clearedRecordCountByTopic = new Map();
+
     const previousWarning = this.interruptedClientsWarning;
-    this.interruptedClientsWarning =
-      interruptedClients.length === 0
-        ? ''
-        : `The reset has interrupted ${interruptedClients.join(' and ')}. On the Kafka of BLUMFELD_KAFKA, such clients may miss records, ` +
-          'repeat them or fail. Close them at the end of each test, or use clear().';
-    if (
-      this.interruptedClientsWarning !== '' &&
-      this.interruptedClientsWarning !== previousWarning
-    ) {
-      this.#log(this.interruptedClientsWarning);
-    }
+    const warning = formatInterruptedClientsWarning(interruptedClients);
+    this.interruptedClientsWarning = warning;
+    if (warning !== '' && warning !== previousWarning) this.#log(warning);
+
     await this.waitForPropagation();
     await writeSeedData(state, kafka);
+
     const registry = createRegistry();
-    for (const record of filterMissingRecords(await registry.readState(), previousSchemaRecords)) {
+    const missingRecords = filterMissingRecords(await registry.readState(), previousSchemaRecords);
+    for (const record of missingRecords) {
       await registry.applyChange(() => ({ records: [record], result: undefined }));
     }
   }
@@ -280,4 +277,13 @@ export class OtherKafka {
     this.#pendingChange = changePromise.catch(() => undefined);
     return changePromise;
   }
+}
+
+function formatInterruptedClientsWarning(interruptedClients: readonly string[]): string {
+  if (interruptedClients.length === 0) return '';
+
+  return (
+    `The reset has interrupted ${interruptedClients.join(' and ')}. On the Kafka of BLUMFELD_KAFKA, such clients may miss records, ` +
+    'repeat them or fail. Close them at the end of each test, or use clear().'
+  );
 }

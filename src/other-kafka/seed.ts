@@ -44,6 +44,7 @@ export async function captureSeedData(kafka: Kafka): Promise<SeedData> {
   const batches: Batch[] = [];
   let unrestorableReason: string | undefined;
   const timeSlicer = new ClockTimeSlicer(kafka.clock, { areItemsLarge: true });
+
   for (const { name, partitions } of await listNonInternalTopics(kafka)) {
     const replicationFactor = partitions[0]?.replicaNodes.length;
     topics.push({
@@ -52,15 +53,17 @@ export async function captureSeedData(kafka: Kafka): Promise<SeedData> {
       replicationFactor,
       configs: await fetchTopicConfigOverrides(name, kafka),
     });
+
     for (const partition of await fetchReadablePartitions(kafka, name)) {
       const endOffset = partition.log.highWatermark;
       let recordCount = 0;
-      for await (const storedRecord of readRecords(
+      const records = readRecords(
         partition,
         { from: 0, to: endOffset },
         'read_committed',
         timeSlicer,
-      )) {
+      );
+      for await (const storedRecord of records) {
         const {
           keyBytes: key,
           valueBytes: value,
@@ -74,11 +77,14 @@ export async function captureSeedData(kafka: Kafka): Promise<SeedData> {
         batches.at(-1)?.records.push({ key, value, headers, timestamp });
         recordCount++;
       }
+
+      // A producer cannot write gaps, so these records would get other offsets.
       if (recordCount < endOffset && name !== SCHEMAS_TOPIC) {
         unrestorableReason = `${name} had transactions or deleted records before the first test`;
       }
     }
   }
+
   const groups = (await listGroups(kafka)).map(async (group) => {
     const committedOffsets = (await fetchGroupOffsets(group, kafka)).filter(
       ({ committedOffset }) => committedOffset >= 0,
@@ -91,6 +97,7 @@ export async function captureSeedData(kafka: Kafka): Promise<SeedData> {
       })),
     };
   });
+
   return { topics, batches, groups: await Promise.all(groups), obstacle: unrestorableReason };
 }
 
@@ -100,19 +107,20 @@ export const createSeedRestoreError = (reason: string): NeedsBlumfeld =>
 /** The topics of the seed have to be new. */
 export async function writeSeedData({ batches, groups }: SeedData, kafka: Kafka): Promise<void> {
   for (const { topic, partition, records } of batches) {
-    const leader = (await fetchTopic(kafka, topic)).partitions[partition]?.leaderId ?? -1;
+    const { partitions } = await fetchTopic(kafka, topic);
+    const leader = partitions[partition]?.leaderId ?? -1;
     await produceBatch({ topic, partition, leader }, records, kafka);
   }
+
   for (const group of groups) {
     await alterGroupOffsets(group, group.offsets, kafka).catch((error: unknown) => {
       const hasMembers = [ErrorCode.UNKNOWN_MEMBER_ID, ErrorCode.NON_EMPTY_GROUP].some(
         (code) => code === errorCodeOf(error),
       );
-      throw hasMembers
-        ? createSeedRestoreError(
-            `Kafka does not move the group ${group.groupId}, which has members`,
-          )
-        : error;
+      if (!hasMembers) throw error;
+      throw createSeedRestoreError(
+        `Kafka does not move the group ${group.groupId}, which has members`,
+      );
     });
   }
 }

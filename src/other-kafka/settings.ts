@@ -42,23 +42,17 @@ const MILLISECOND_CONVERSIONS = [
 function convertToMillisecondSettings(
   settings: ReadonlyMap<string, string>,
 ): ReadonlyMap<string, string> {
-  const convertedSettings = MILLISECOND_CONVERSIONS.flatMap(
-    ([name, millisecondSettingName, factor]) =>
-      settings.has(name)
-        ? [
-            [
-              millisecondSettingName,
-              String(Math.max(-1, Number(settings.get(name)) * factor)),
-            ] as const,
-          ]
-        : [],
+  const convertedSettings = new Map<string, string>();
+  for (const [name, millisecondSettingName, factor] of MILLISECOND_CONVERSIONS) {
+    if (!settings.has(name)) continue;
+    const valueMs = Math.max(-1, Number(settings.get(name)) * factor);
+    convertedSettings.set(millisecondSettingName, String(valueMs));
+  }
+
+  const otherSettings = [...settings].filter(
+    ([name]) => !MILLISECOND_CONVERSIONS.some(([convertibleName]) => convertibleName === name),
   );
-  return new Map([
-    ...convertedSettings,
-    ...[...settings].filter(
-      ([name]) => !MILLISECOND_CONVERSIONS.some(([convertibleName]) => convertibleName === name),
-    ),
-  ]);
+  return new Map([...convertedSettings, ...otherSettings]);
 }
 
 const normalizeValue = (value: string | null | undefined): string | undefined =>
@@ -84,8 +78,12 @@ function createNeedsSettingsError(
   const formatFailure = (difference: SettingMismatch): string =>
     `all tests of the fixture need ${formatRequiredSetting(difference)}, but the Kafka of BLUMFELD_KAFKA has ${difference.actualValue}; ` +
     `${brokerReason}start that Kafka with this setting`;
+
+  const actualValues = differences.map(
+    ({ name, actualValue }) => `${name} (there: ${actualValue})`,
+  );
   return new NeedsSettings(
-    `another value of ${differences.map(({ name, actualValue }) => `${name} (there: ${actualValue})`).join(', ')}`,
+    `another value of ${actualValues.join(', ')}`,
     `${brokerReason}start that Kafka with ${differences.map(formatRequiredSetting).join(', ')}`,
     Object.fromEntries(
       differences.map((difference) => [difference.name, formatFailure(difference)]),
@@ -103,6 +101,7 @@ export async function applySettings(
 ): Promise<void> {
   const requiredSettings = convertToMillisecondSettings(settings);
   if (requiredSettings.size === 0) return;
+
   const changeableSettings = new Map<string, SettingMismatch>();
   const unchangeableSettings = new Map<string, SettingMismatch>();
   for (const nodeId of await kafka.listBrokerIds()) {
@@ -111,35 +110,37 @@ export async function applySettings(
       ...requiredSettings.keys(),
     ]);
     throwOnErrorCode(`settings of broker ${nodeId}`, 'cannot be read', errorCode, errorMessage);
+
     for (const [name, value] of requiredSettings) {
       const currentConfig = configs.find((config) => config.name === name);
       if (normalizeValue(currentConfig?.value) === normalizeValue(value)) continue;
+
       const isChangeable =
         currentConfig?.readOnly === false &&
         !DYNAMIC_CONFIG_SOURCES.includes(currentConfig.configSource) &&
         !CONNECTION_SETTING_PATTERN.test(name);
       const isSecret = currentConfig?.isSensitive ?? CONNECTION_SETTING_PATTERN.test(name);
-      (isChangeable ? changeableSettings : unchangeableSettings).set(name, {
-        name,
-        value,
-        actualValue: currentConfig?.value ?? 'no visible value',
-        isSecret,
-      });
+      const actualValue = currentConfig?.value ?? 'no visible value';
+      const mismatches = isChangeable ? changeableSettings : unchangeableSettings;
+      mismatches.set(name, { name, value, actualValue, isSecret });
     }
   }
+
   if (unchangeableSettings.size > 0) {
     throw createNeedsSettingsError([...unchangeableSettings.values()]);
   }
   if (changeableSettings.size === 0) return;
+
   const addedSettings = Array.from(
     changeableSettings.values(),
     ({ name, value }) => [name, value] as const,
   );
+  const validateOnly = true;
   const { errorCode, errorMessage } = await alterConfigs(
     ALL_BROKERS,
     { added: addedSettings },
     kafka,
-    true,
+    validateOnly,
   );
   if (errorCode !== ErrorCode.NONE) {
     throw createNeedsSettingsError(
@@ -147,18 +148,21 @@ export async function applySettings(
       `it answers: ${extractErrorReason(errorMessage)}; `,
     );
   }
+
+  // The notes come first. If the process is killed, nobody would remove a setting without a note.
   for (const [name, value] of addedSettings) {
     await writeFixtureNote(SETTING_NOTE_PREFIX + name, { value: computeChecksum(value) }, kafka);
   }
   await alterBrokerDefaults({ added: addedSettings }, kafka);
 }
 
-const fetchSettingNotes = async (kafka: Kafka): Promise<FixtureNotesByName> =>
-  new Map(
-    [...(await fetchFixtureNotes(kafka))].flatMap(([name, note]) =>
-      name.startsWith(SETTING_NOTE_PREFIX) ? [[name.slice(SETTING_NOTE_PREFIX.length), note]] : [],
-    ),
+async function fetchSettingNotes(kafka: Kafka): Promise<FixtureNotesByName> {
+  const notes = await fetchFixtureNotes(kafka);
+  const settingNotes = [...notes].filter(([name]) => name.startsWith(SETTING_NOTE_PREFIX));
+  return new Map(
+    settingNotes.map(([name, note]) => [name.slice(SETTING_NOTE_PREFIX.length), note]),
   );
+}
 
 /** Undoes `applySettings`. */
 export async function removeSettings(kafka: Kafka): Promise<void> {
@@ -173,10 +177,12 @@ export async function removeSettings(kafka: Kafka): Promise<void> {
 export async function removeLeftoverSettings(kafka: Kafka): Promise<readonly string[]> {
   const settingNotes = await fetchSettingNotes(kafka);
   if (settingNotes.size === 0) return [];
+
   const { errorCode, errorMessage, configs } = await describeConfigs(ALL_BROKERS, kafka, [
     ...settingNotes.keys(),
   ]);
   throwOnErrorCode('settings of the brokers', 'cannot be read', errorCode, errorMessage);
+
   const unchangedConfigs = configs.filter(({ name, value }) =>
     [NO_CHECKSUM, computeChecksum(value)].includes(settingNotes.get(name)?.value ?? 0),
   );

@@ -13,21 +13,25 @@ export function parseKafkaAddresses(variableValue: string): readonly Address[] {
       `BLUMFELD_KAFKA contains a login, but fixtures use none; ${ADDRESS_FORMAT_HINT}`,
     );
   }
+
   const addressTexts = variableValue.match(/[^\s,;'"]+/g);
   if (addressTexts === null) {
     throw new SettingsError(
       `BLUMFELD_KAFKA is ${variableValue}, which has no address; ${ADDRESS_FORMAT_HINT}`,
     );
   }
+
   return addressTexts.map((addressText) => {
     const [, listener = '', ipv6Host, host = ipv6Host, port] =
       ADDRESS_PATTERN.exec(addressText) ?? [];
+    const isPortValid = Number(port) >= 1 && Number(port) <= 65535;
     // A default port would lead to a broker that nobody has named.
-    if (host === undefined || !(Number(port) >= 1 && Number(port) <= 65535)) {
+    if (host === undefined || !isPortValid) {
       throw new SettingsError(
         `BLUMFELD_KAFKA contains ${addressText}, which is not the address of a broker; ${ADDRESS_FORMAT_HINT}`,
       );
     }
+
     if (SECURE_LISTENER_PATTERN.test(listener)) {
       throw new SettingsError(
         `BLUMFELD_KAFKA contains ${addressText}, but fixtures use neither TLS nor SASL; name a PLAINTEXT listener`,
