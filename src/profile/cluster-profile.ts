@@ -16,7 +16,7 @@ import { readSchemas, parseSubjectTopic } from './reading/schemas.ts';
 import { readTopics } from './reading/topics.ts';
 
 export interface ProfileSelection {
-  /** Without a pattern, only the topics and subjects of `expected` are read. */
+  /** Without a pattern, only the topics and subjects of `expectedProfile` are read. */
   readonly topicPattern: string | undefined;
   readonly expectedProfile?: Profile;
   readonly registry?: SchemaRegistry | undefined;
@@ -24,6 +24,7 @@ export interface ProfileSelection {
 
 export interface ProfileSource {
   readonly kafka: Kafka;
+  /** Whether the client logs in with AWS IAM. */
   readonly isIam: boolean;
   readonly getReleaseCapabilities: (release: string) => ReleaseCapabilities;
 }
@@ -42,8 +43,10 @@ export async function readClusterProfile(
   if (!(await kafka.supportsApi('metadata', MIN_METADATA_VERSION))) {
     throw new Refusal('conflict', 'A profile needs Apache Kafka 0.11 or later');
   }
+
   const pattern = topicPattern === undefined ? undefined : compileRe2Pattern(topicPattern);
   const matchesTopicPattern = (topic: string): boolean => pattern?.matches(topic) ?? false;
+
   const gaps: ProfileGaps = new Map();
   const { release, features } = await readRelease(kafka, getReleaseCapabilities, gaps);
   const {
@@ -56,18 +59,22 @@ export async function readClusterProfile(
     release,
     gaps,
   );
+
   const configs = await readAllBrokerConfigs(kafka, gaps);
   const settings = deriveProfileSettings(configs, inheritedSettings, release, gaps);
   const acls = await readAcls(kafka, configs, isIam, gaps);
   const quotas = await readQuotas(kafka, gaps);
+
   // A cluster that has gone away meanwhile must not look like one that refuses requests.
   await kafka.sendToAnyBroker('metadata', { topics: [], allowAutoTopicCreation: false });
+
   const isSelected = (subject: string): boolean => {
     if (expectedProfile?.schemas?.subjects.has(subject)) return true;
     const topic = parseSubjectTopic(subject);
     return topic === undefined ? pattern !== undefined : matchesTopicPattern(topic);
   };
   const schemas = registry && (await readSchemas(registry, isSelected, gaps));
+
   return {
     release: release.name,
     features,

@@ -22,6 +22,7 @@ type ComparedValue = string | number;
 
 /** Null: this side does not have it. */
 export interface ProfileChange {
+  /** The path of the value in the profile, such as `topics.orders.partitions`. */
   readonly what: string;
   readonly file: ComparedValue | null;
   readonly cluster: ComparedValue | null;
@@ -52,34 +53,37 @@ export function diffProfiles(file: Profile, cluster: Profile): ProfileDifference
     notCompared: new Map(cluster.unknown),
     isInterrupted: false,
   };
+
   // If the release is as doubtful as before, somebody who knows better may have corrected it.
   const releaseGapReason = cluster.unknown.get('release');
-  if (
+  const shouldCompareRelease =
     releaseGapReason === undefined ||
-    (comparison.coversWholeCluster && releaseGapReason !== file.unknown.get('release'))
-  ) {
+    (comparison.coversWholeCluster && releaseGapReason !== file.unknown.get('release'));
+  if (shouldCompareRelease) {
     compareIfSetInFile(comparison, 'release', file.release, cluster.release);
   }
+
   for (const [name, level] of file.features) {
     compareIfSetInFile(comparison, `features.${name}`, level, cluster.features.get(name));
   }
   compareIfSetInFile(comparison, 'brokers', file.brokers, cluster.brokers);
+
   if (file.unknown.has('settings') && !cluster.unknown.has('settings')) {
     comparison.notCompared.set('settings', NOW_READABLE_REASON);
   }
   for (const [name, value] of normalizeToMilliseconds(file.settings)) {
     compareIfSetInFile(comparison, `settings.${name}`, value, cluster.settings.get(name));
   }
-  for (const [name, fileValue, clusterValue] of pairByName(
-    file.topics,
-    cluster.topics,
-    comparison.coversWholeCluster,
-  )) {
+
+  const topicPairs = pairByName(file.topics, cluster.topics, comparison.coversWholeCluster);
+  for (const [name, fileValue, clusterValue] of topicPairs) {
     compareTopic(comparison, `topics.${name}`, fileValue, clusterValue);
   }
+
   compareAcls(comparison);
   compareQuotas(comparison);
   compareSchemas(comparison);
+
   return {
     changes: comparison.changes,
     notCompared: comparison.notCompared,
@@ -92,18 +96,19 @@ function pairByName<T>(
   cluster: ReadonlyMap<string, T> | undefined,
   shouldIncludeClusterOnly = true,
 ) {
-  const names = new Set([
-    ...(file?.keys() ?? []),
-    ...((shouldIncludeClusterOnly && cluster?.keys()) || []),
-  ]);
+  const names = new Set(file?.keys());
+  if (shouldIncludeClusterOnly) {
+    for (const name of cluster?.keys() ?? []) names.add(name);
+  }
+
   return [...names]
     .sort(compareStrings)
     .map((name) => [name, file?.get(name), cluster?.get(name)] as const);
 }
 
 /**
- * Whether a gap on either side prevents the comparison. `isSetInFile`: the file has a value,
- * perhaps one written by hand.
+ * Returns whether a gap on either side prevents the comparison, and notes that in `comparison`.
+ * `isSetInFile`: the file has a value, perhaps one written by hand.
  */
 function isSkipped(comparison: Comparison, path: string, isSetInFile: boolean): boolean {
   const reason = comparison.cluster.unknown.get(path);
@@ -111,6 +116,7 @@ function isSkipped(comparison: Comparison, path: string, isSetInFile: boolean): 
     comparison.isInterrupted = true;
   }
   if (reason !== undefined) return true;
+
   if (isSetInFile || !comparison.file.unknown.has(path)) return false;
   comparison.notCompared.set(path, NOW_READABLE_REASON);
   return true;
@@ -122,13 +128,10 @@ function compare(
   file: ComparedValue | undefined,
   cluster: ComparedValue | undefined,
 ): void {
-  if (
-    file === cluster ||
-    ((file === undefined || cluster === undefined) &&
-      isSkipped(comparison, path, file !== undefined))
-  ) {
-    return;
-  }
+  if (file === cluster) return;
+  const isMissingOnOneSide = file === undefined || cluster === undefined;
+  if (isMissingOnOneSide && isSkipped(comparison, path, file !== undefined)) return;
+
   comparison.changes.push({ what: path, file: file ?? null, cluster: cluster ?? null });
 }
 
@@ -144,6 +147,7 @@ function compareIfSetInFile(
 ): void {
   if (file === undefined) return;
   if (cluster !== undefined) return compare(comparison, path, file, cluster);
+
   const [section = ''] = path.split('.');
   if (!isSkipped(comparison, path, true) && !isSkipped(comparison, section, true)) {
     comparison.notCompared.set(path, 'the cluster does not show the value');
@@ -161,6 +165,7 @@ function compareTopic(
   if (file === undefined || cluster === undefined) {
     return compare(comparison, path, toPresenceMarker(file), toPresenceMarker(cluster));
   }
+
   compareIfSetInFile(comparison, `${path}.partitions`, file.partitions, cluster.partitions);
   compareIfSetInFile(
     comparison,
@@ -168,6 +173,7 @@ function compareTopic(
     file.replicationFactor,
     cluster.replicationFactor,
   );
+
   if (isSkipped(comparison, `${path}.configs`, file.configs.size > 0)) return;
   for (const [name, fileValue, clusterValue] of pairByName(file.configs, cluster.configs)) {
     const configPath = `${path}.configs.${name}`;
@@ -193,25 +199,21 @@ const formatAcl = ({
 function compareAcls(comparison: Comparison): void {
   const file = comparison.file.acls;
   const cluster = comparison.cluster.acls;
-  if (
-    (file === undefined && !comparison.coversWholeCluster) ||
-    isSkipped(comparison, 'acls', file !== undefined)
-  ) {
-    return;
-  }
+  if (file === undefined && !comparison.coversWholeCluster) return;
+  if (isSkipped(comparison, 'acls', file !== undefined)) return;
   if (file === undefined || cluster === undefined) {
     return compare(comparison, 'acls', toPresenceMarker(file), toPresenceMarker(cluster));
   }
+
   const principals = new Set(file.map(({ principal }) => principal));
   const indexByText = (acls: readonly NamedAcl[]) =>
     new Map(acls.map((acl) => [formatAcl(acl), acl]));
   const relevantAcls = cluster.filter(
     ({ principal }) => comparison.coversWholeCluster || principals.has(principal),
   );
-  for (const [text, fileValue, clusterValue] of pairByName(
-    indexByText(file),
-    indexByText(relevantAcls),
-  )) {
+
+  const aclPairs = pairByName(indexByText(file), indexByText(relevantAcls));
+  for (const [text, fileValue, clusterValue] of aclPairs) {
     compare(
       comparison,
       `acls[${text}]`,
@@ -223,19 +225,18 @@ function compareAcls(comparison: Comparison): void {
 
 function compareQuotas(comparison: Comparison): void {
   const isSetInFile = comparison.file.quotas.length > 0;
-  if (
-    !(isSetInFile || comparison.coversWholeCluster) ||
-    isSkipped(comparison, 'quotas', isSetInFile)
-  ) {
-    return;
-  }
+  if (!isSetInFile && !comparison.coversWholeCluster) return;
+  if (isSkipped(comparison, 'quotas', isSetInFile)) return;
+
   const indexByEntity = (quotas: readonly ProfileQuota[]) =>
     new Map(quotas.map(({ values, ...entity }) => [formatInlineJson(entity), values]));
-  for (const [entity, file, cluster] of pairByName(
+  const quotaPairs = pairByName(
     indexByEntity(comparison.file.quotas),
     indexByEntity(comparison.cluster.quotas),
     comparison.coversWholeCluster,
-  )) {
+  );
+
+  for (const [entity, file, cluster] of quotaPairs) {
     for (const [name, fileValue, clusterValue] of pairByName(file, cluster)) {
       compare(comparison, `quotas[${entity}].${name}`, fileValue, clusterValue);
     }
@@ -250,19 +251,19 @@ function compareSchemas(comparison: Comparison): void {
   }
   if (file === undefined || isSkipped(comparison, 'schemas', true)) return;
   if (cluster === undefined) {
-    return void comparison.notCompared.set('schemas', 'name the registry with --schema-registry');
+    comparison.notCompared.set('schemas', 'name the registry with --schema-registry');
+    return;
   }
+
   compareIfSetInFile(
     comparison,
     'schemas.compatibility',
     file.compatibility,
     cluster.compatibility,
   );
-  for (const [name, fileValue, clusterValue] of pairByName(
-    file.subjects,
-    cluster.subjects,
-    comparison.coversWholeCluster,
-  )) {
+
+  const subjectPairs = pairByName(file.subjects, cluster.subjects, comparison.coversWholeCluster);
+  for (const [name, fileValue, clusterValue] of subjectPairs) {
     compareSubject(comparison, `schemas.subjects.${name}`, fileValue, clusterValue);
   }
 }
@@ -276,13 +277,13 @@ function compareSubject(
   if (file === undefined || cluster === undefined) {
     return compare(comparison, path, toPresenceMarker(file), toPresenceMarker(cluster));
   }
+
   compare(comparison, `${path}.compatibility`, file.compatibility, cluster.compatibility);
   const indexByVersion = ({ versions }: ProfileSubject) =>
     new Map(versions.map((schemaVersion) => [String(schemaVersion.version), schemaVersion]));
-  for (const [version, fileValue, clusterValue] of pairByName(
-    indexByVersion(file),
-    indexByVersion(cluster),
-  )) {
+  const versionPairs = pairByName(indexByVersion(file), indexByVersion(cluster));
+
+  for (const [version, fileValue, clusterValue] of versionPairs) {
     compare(
       comparison,
       `${path}.versions.${version}`,

@@ -86,6 +86,7 @@ function createConfigsShape(
     );
     return withDescription(`${definition.type} ${definition.valid ?? ''}`.trim(), normalizedShape);
   };
+
   return createKnownKeysShape(
     new Map([...definitions].map(([name, definition]) => [name, createValueShape(definition)])),
     explainUnknownName,
@@ -201,14 +202,15 @@ function createQuotaValueShape({ type }: ConfigFact): Shape<number> {
 
 function findQuotaProblem({ user, clientId, ip, values }: ProfileQuota): string | undefined {
   const isClientQuota = user !== undefined || clientId !== undefined;
-  if (isClientQuota === (ip !== undefined)) return 'name a user, a clientId or both, or else an ip';
-  const misplacedQuota = (isClientQuota ? IP_QUOTA_CONFIGS : USER_QUOTA_CONFIGS).find(({ name }) =>
-    values.has(name),
-  );
-  return (
-    misplacedQuota &&
-    `${misplacedQuota.name} is a quota of ${isClientQuota ? 'an ip' : 'a user or a clientId'}`
-  );
+  const isIpQuota = ip !== undefined;
+  if (isClientQuota === isIpQuota) return 'name a user, a clientId or both, or else an ip';
+
+  const otherKindDefinitions = isClientQuota ? IP_QUOTA_CONFIGS : USER_QUOTA_CONFIGS;
+  const misplacedQuota = otherKindDefinitions.find(({ name }) => values.has(name));
+  if (misplacedQuota === undefined) return undefined;
+
+  const entityText = isClientQuota ? 'an ip' : 'a user or a clientId';
+  return `${misplacedQuota.name} is a quota of ${entityText}`;
 }
 
 export const QUOTA_SHAPE = withValidation(
@@ -243,11 +245,8 @@ export const QUOTA_SHAPE = withValidation(
 const QUOTAS_SHAPE = withConversion(createListShape(QUOTA_SHAPE), (quotas, path) => {
   const firstIndexByEntity = new Map<string, number>();
   for (const [index, { user, clientId, ip }] of quotas.entries()) {
-    const firstIndex = getOrAdd(
-      firstIndexByEntity,
-      JSON.stringify({ user, clientId, ip }),
-      () => index,
-    );
+    const entityKey = JSON.stringify({ user, clientId, ip });
+    const firstIndex = getOrAdd(firstIndexByEntity, entityKey, () => index);
     if (firstIndex !== index) {
       throw new WrongValue(
         [...path, index],
@@ -383,6 +382,7 @@ export const PROFILE_SHAPE: Shape<Profile> = {
         `this Blumfeld reads format ${FORMAT_VERSION}, not ${version.text}; update Blumfeld`,
       );
     }
+
     const { $schema: _schema, version: _version, ...profile } = ROOT_OBJECT_SHAPE.read(json, path);
     const { brokers = Number.POSITIVE_INFINITY, topics } = profile;
     for (const [name, { replicationFactor = 1 }] of topics) {
@@ -393,6 +393,7 @@ export const PROFILE_SHAPE: Shape<Profile> = {
         );
       }
     }
+
     return profile;
   },
 };

@@ -32,6 +32,7 @@ export function readProfile(file: string, files: Files): ProfileFile {
   } catch (error) {
     throw new SettingsError(`the profile ${file} cannot be read: ${getErrorMessage(error)}`);
   }
+
   if (bytes !== undefined && bytes.length <= MAX_PROFILE_BYTES) return parseProfile(bytes, file);
   throw new SettingsError(
     `${file}: a profile may have ${MAX_PROFILE_MIB} MiB; select fewer topics with blumfeld profile --topics`,
@@ -43,13 +44,17 @@ export function parseProfile(bytes: Buffer, file: string): ProfileFile {
   let text = '';
   const createErrorAtPath = (path: JsonPath, problem: string): SettingsError =>
     createProfileError(`${file}:${findLineAndColumn(path, text)}`, path, problem);
+
   try {
     text = decodeTextFileStrictly(bytes).replaceAll(/\r\n?/g, '\n');
     if (text.trim() === '') throw new Error('the file is empty; write it with blumfeld profile');
+
     let duplicatePath: JsonPath | undefined;
     const json = parseJson(text, {
       ...JSON_SYNTAX_OPTIONS,
-      onDuplicate: (path) => void (duplicatePath ??= path),
+      onDuplicate: (path) => {
+        duplicatePath ??= path;
+      },
     });
     if (duplicatePath !== undefined) {
       throw new WrongValue(duplicatePath, 'this name appears twice; remove one');
@@ -70,6 +75,7 @@ function createProfileError(location: string, path: JsonPath, problem: string): 
     .map((segment) => (typeof segment === 'number' ? `[${segment}]` : `.${segment}`))
     .join('')
     .slice(1);
+
   const parts = [member, problem]
     .filter((part) => part !== '')
     .map((part) => truncateText(part, MAX_MESSAGE_PART_LENGTH).replaceAll(/\p{Cc}/gu, '?'));
@@ -86,6 +92,8 @@ function findLineAndColumn(targetPath: JsonPath, text: string): string {
     if (path.every((segment, depth) => segment === targetPath[depth])) memberPosition = position;
   };
   parseJson(text, { ...JSON_SYNTAX_OPTIONS, onMember });
+
   const lines = text.slice(0, memberPosition).split('\n');
-  return `${lines.length}:${(lines.at(-1) ?? '').length + 1}`;
+  const column = (lines.at(-1) ?? '').length + 1;
+  return `${lines.length}:${column}`;
 }

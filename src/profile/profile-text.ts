@@ -33,6 +33,7 @@ export function formatProfile({
     quotas: quotas.length === 0 ? undefined : toSortedLines(quotas),
     schemas,
   };
+
   // PowerShell's `>` decodes the output of a program with the console's code page, which would
   // damage other characters.
   return `${formatMultilineJson(members, '')}\n`.replaceAll(
@@ -51,6 +52,7 @@ function formatMembers(value: object, print: (member: unknown) => string): strin
     value instanceof Map
       ? [...(value as Map<string, unknown>)].sort(([a], [b]) => compareStrings(a, b))
       : Object.entries(value);
+
   return entries
     .filter(([, member]) => !isEmpty(member))
     .map(([name, member]) => `${JSON.stringify(name)}: ${print(member)}`);
@@ -63,9 +65,15 @@ export const formatInlineJson = (value: unknown): string =>
 
 function formatMultilineJson(value: unknown, indent: string): string {
   if (typeof value !== 'object' || value === null) return JSON.stringify(value);
+
   const formatNested = (member: unknown): string => formatMultilineJson(member, `${indent}  `);
-  const formatBlock = (lines: readonly string[]): string =>
-    lines.length === 0 ? '' : `\n${indent}  ${lines.join(`,\n${indent}  `)}\n${indent}`;
+  const formatBlock = (lines: readonly string[]): string => {
+    if (lines.length === 0) return '';
+    const lineStart = `\n${indent}  `;
+    const body = lines.join(`,${lineStart}`);
+    return `${lineStart}${body}\n${indent}`;
+  };
+
   if (value instanceof FormattedLines) return `[${formatBlock([...value])}]`;
   return Array.isArray(value)
     ? `[${formatBlock(value.map(formatNested))}]`

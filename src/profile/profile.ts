@@ -75,7 +75,8 @@ const MAX_LISTED_NAMES = 5;
 
 /** One line for each reason, because thousands of topics may have the same gap. */
 export function formatGapLines(gaps: ReadonlyMap<string, string>): string[] {
-  return [...groupBy(gaps.keys(), (path) => gaps.get(path))].map(([reason, names]) =>
+  const pathsByReason = groupBy(gaps.keys(), (path) => gaps.get(path));
+  return [...pathsByReason].map(([reason, names]) =>
     `${formatTruncatedList(names, MAX_LISTED_NAMES)}: ${reason}`.replaceAll(/\p{Cc}/gu, '?'),
   );
 }

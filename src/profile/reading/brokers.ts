@@ -39,6 +39,7 @@ export async function readAllBrokerConfigs(
       result?.configs.map(({ name, value, isSensitive }) => [name, isSensitive ? null : value]),
     );
   };
+
   const ids = (await kafka.listBrokerIds()).toSorted((a, b) => a - b);
   const results = await Promise.all(
     ids.map((id) =>
@@ -47,12 +48,14 @@ export async function readAllBrokerConfigs(
       ),
     ),
   );
+
   const brokers = results.filter((result) => typeof result !== 'string');
   for (const [index, result] of results.entries()) {
     if (typeof result === 'string') {
       gaps.set(brokers.length === 0 ? 'settings' : `brokers.${ids[index]}`, result);
     }
   }
+
   recordPluginGaps(brokers, gaps);
   return brokers;
 }
@@ -76,6 +79,7 @@ function recordPluginGaps(brokers: readonly BrokerConfigs[], gaps: ProfileGaps):
       gaps.set(`settings.${name}`, 'the cluster has a plug-in, which Blumfeld cannot imitate');
     }
   }
+
   if (!brokers.some((configs) => configs.has('create.topic.policy.class.name'))) {
     gaps.set(
       'policies',
@@ -103,10 +107,13 @@ export function deriveProfileSettings(
     selectClientVisibleSettings(configs, release, gaps),
   );
   const settings = selectClientVisibleSettings(inheritedSettings, release, gaps);
-  for (const [name, entries] of groupBy(
+
+  const entriesByName = groupBy(
     settingsPerBroker.flatMap((brokerSettings) => [...brokerSettings]),
-    ([setting]) => setting,
-  )) {
+    ([name]) => name,
+  );
+  for (const [name, entries] of entriesByName) {
+    // The value that most brokers have comes first.
     const values = [...groupBy(entries, ([, value]) => value)]
       .sort(([, a], [, b]) => b.length - a.length)
       .map(([value]) => value);
@@ -118,19 +125,17 @@ export function deriveProfileSettings(
       );
     }
   }
+
   const expectedSettings = normalizeToMilliseconds(
     new Map([...PROFILE_SETTINGS.keys()].map((name) => [name, ''])),
   );
   for (const name of expectedSettings.keys()) {
-    if (
-      brokers.length > 0 &&
-      release.brokerConfigs.has(name) &&
-      !settings.has(name) &&
-      !gaps.has(`settings.${name}`)
-    ) {
+    const isHidden = brokers.length > 0 && release.brokerConfigs.has(name) && !settings.has(name);
+    if (isHidden && !gaps.has(`settings.${name}`)) {
       gaps.set(`settings.${name}`, 'the cluster does not show the value');
     }
   }
+
   removeContradictions(settings, gaps);
   return withTimestampLimits(settings);
 }
@@ -142,15 +147,13 @@ export function deriveProfileSettings(
 function removeContradictions(settings: Map<string, string>, gaps: ProfileGaps): void {
   for (const prefix of ['group.consumer.', 'group.share.', 'group.streams.']) {
     const properties = new Map([...settings].filter(([name]) => name.startsWith(prefix)));
-    if (
-      findGroupRequirementProblem({
-        properties,
-        perBroker: new Map(),
-        clusterDefault: new Map(),
-      }) === null
-    ) {
-      continue;
-    }
+    const problem = findGroupRequirementProblem({
+      properties,
+      perBroker: new Map(),
+      clusterDefault: new Map(),
+    });
+    if (problem === null) continue;
+
     for (const name of properties.keys()) {
       settings.delete(name);
       gaps.set(`settings.${name}`, UNSUPPORTED_REASON);
@@ -167,6 +170,7 @@ function selectClientVisibleSettings(
   for (const [name, value] of configs) {
     const definition = PROFILE_SETTINGS.get(name);
     if (definition === undefined || value === null) continue;
+
     const exists = release.brokerConfigs.has(name) || AUTHORIZER_SETTINGS.includes(definition);
     if (exists && findProfileValueProblem(definition, value) === undefined) {
       settings.set(name, toConfigDisplayValue(definition, value) ?? value);
@@ -174,6 +178,7 @@ function selectClientVisibleSettings(
       gaps.set(`settings.${name}`, UNSUPPORTED_REASON);
     }
   }
+
   return normalizeToMilliseconds(settings);
 }
 
@@ -186,10 +191,12 @@ const UNLIMITED = String(2n ** 63n - 1n);
 function withTimestampLimits(settings: Map<string, string>): Map<string, string> {
   const legacyName = 'log.message.timestamp.difference.max.ms';
   const legacyLimit = settings.get(legacyName) ?? UNLIMITED;
-  for (const name of [
+  const successorNames = [
     'log.message.timestamp.before.max.ms',
     'log.message.timestamp.after.max.ms',
-  ]) {
+  ];
+
+  for (const name of successorNames) {
     if (settings.get(name) === UNLIMITED) settings.set(name, legacyLimit);
     if (settings.has(name)) settings.delete(legacyName);
   }

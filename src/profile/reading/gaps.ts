@@ -19,15 +19,18 @@ const AUTHORIZATION_ERRORS: readonly number[] = [
 ];
 
 /** `requiredPermission`: what the request needs, such as `DESCRIBE on the cluster`. */
-export const explainGapFromErrorCode = (errorCode: number, requiredPermission: string): string =>
-  AUTHORIZATION_ERRORS.includes(errorCode)
-    ? `the login lacks ${requiredPermission}`
-    : `the cluster answers with ${ERROR_NAMES.get(errorCode) ?? `error ${errorCode}`}`;
+export const explainGapFromErrorCode = (errorCode: number, requiredPermission: string): string => {
+  if (AUTHORIZATION_ERRORS.includes(errorCode)) return `the login lacks ${requiredPermission}`;
+
+  const errorName = ERROR_NAMES.get(errorCode) ?? `error ${errorCode}`;
+  return `the cluster answers with ${errorName}`;
+};
 
 /** Throws an error again if the cluster has not caused it. */
 export function explainGapFromError(error: unknown, requiredPermission: string): string {
   if (error instanceof DecodeError) return "the cluster's response is invalid";
   if (!(error instanceof Refusal)) throw error;
+
   const responseError = getBrokerResponseError(error);
   if (responseError !== undefined) {
     return explainGapFromErrorCode(responseError.errorCode, requiredPermission);
