@@ -6,7 +6,6 @@
  */
 export function tryDecodeBase64(text: string): Buffer | undefined {
   const digits = text.replaceAll(/\s+/g, '').replace(/={1,2}$/, '');
-  return /^[\w+/-]*$/.test(digits) && digits.length % 4 !== 1
-    ? Buffer.from(digits, 'base64')
-    : undefined;
+  const isValid = /^[\w+/-]*$/.test(digits) && digits.length % 4 !== 1;
+  return isValid ? Buffer.from(digits, 'base64') : undefined;
 }

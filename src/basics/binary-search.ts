@@ -6,10 +6,12 @@ export function findFloorIndex(
 ): number {
   let low = 0;
   let high = count;
+
   while (low < high) {
     const middle = (low + high) >>> 1;
     if (getKey(middle) <= target) low = middle + 1;
     else high = middle;
   }
+
   return low - 1;
 }

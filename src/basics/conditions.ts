@@ -19,12 +19,14 @@ export class ConditionWaiters {
   /** Resolves with true once the condition is met, or with false after `timeoutMs`. */
   waitUntil(isMet: () => boolean, timeoutMs?: number): Promise<boolean> {
     if (isMet()) return Promise.resolve(true);
+
     return new Promise((resolve) => {
       const settle = (result: boolean): void => {
         timer?.cancel();
         this.#waiters.delete(waiter);
         resolve(result);
       };
+
       const waiter = { isMet, settle };
       const timer =
         timeoutMs === undefined ? undefined : this.#timers.after(timeoutMs, () => settle(false));

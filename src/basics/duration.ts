@@ -21,6 +21,7 @@ const ISO_DURATION_PATTERN =
 export function parseDurationMs(input: number | string): number {
   const ms = typeof input === 'string' ? sumDurationParts(input.replaceAll(/\s/g, '')) : input;
   if (Number.isFinite(ms) && ms >= 0) return ms;
+
   throw new RangeError(
     `a duration is a number of milliseconds, or a text such as '7d', '90s' or '1h30m', not ${formatInput(input)}`,
   );
@@ -29,10 +30,12 @@ export function parseDurationMs(input: number | string): number {
 function sumDurationParts(text: string): number {
   if (/^\d+$/.test(text)) return Number(text);
   if (!DURATION_PATTERN.test(text)) return Number.NaN;
-  return [...text.matchAll(DURATION_PART_PATTERN)].reduce(
-    (sum, [, count, unit]) => sum + Number(count) * (MS_BY_UNIT[unit as string] as number),
-    0,
-  );
+
+  let totalMs = 0;
+  for (const [, count, unit] of text.matchAll(DURATION_PART_PATTERN)) {
+    totalMs += Number(count) * (MS_BY_UNIT[unit as string] as number);
+  }
+  return totalMs;
 }
 
 const formatInput = (input: unknown): string =>
@@ -45,20 +48,25 @@ export function parseIsoDurationMs(text: string): number {
   if (fullMatch === undefined || !/\d/.test(fullMatch)) {
     throw new Error('Text cannot be parsed to a Duration');
   }
+
   const secondsPart = Number(`${secondsSign}${seconds}.${fraction || 0}`);
-  const totalSeconds =
-    ((Number(days ?? 0) * 24 + Number(hours ?? 0)) * 60 + Number(minutes ?? 0)) * 60 + secondsPart;
+  const totalHours = Number(days ?? 0) * 24 + Number(hours ?? 0);
+  const totalMinutes = totalHours * 60 + Number(minutes ?? 0);
+  const totalSeconds = totalMinutes * 60 + secondsPart;
   return (sign === '-' ? -1 : 1) * totalSeconds * 1000;
 }
 
 /** Formats a duration in its two largest units: 93_600_000 becomes '1d 2h'. */
 export function formatDuration(ms: number): string {
   const parts: string[] = [];
+
   let remainingMs = Math.round(ms);
   for (const unit of ['d', 'h', 'm', 's', 'ms']) {
-    const count = Math.floor(remainingMs / (MS_BY_UNIT[unit] as number));
-    remainingMs -= count * (MS_BY_UNIT[unit] as number);
+    const unitMs = MS_BY_UNIT[unit] as number;
+    const count = Math.floor(remainingMs / unitMs);
+    remainingMs -= count * unitMs;
     if (count > 0) parts.push(`${count}${unit}`);
   }
+
   return parts.slice(0, 2).join(' ') || '0ms';
 }

@@ -1,7 +1,7 @@
 /** Decodes files that people write. Some editors add a byte-order mark or save UTF-16. */
 import { isUtf8 } from 'node:buffer';
 
-/** A surrogate in the manner of UTF-8, which does not allow it. */
+/** The surrogate U+D800, encoded like any other character. Valid UTF-8 never has these bytes. */
 const LONE_SURROGATE_BYTES = Buffer.from([0xed, 0xa0, 0x80]);
 
 /** Completes a sentence that begins with `Line 7`. */
@@ -11,22 +11,16 @@ export const describeEncodingProblem = (line: Buffer): string =>
     : 'is not UTF-8; save the file as UTF-8';
 
 /**
- * Tells UTF-16 by its mark, or by the zero byte of its first character. Returns undefined for other
- * encodings.
+ * Detects UTF-16 by its byte-order mark, or by the zero byte of its first character. Returns
+ * undefined for other encodings.
  */
-export function detectUtf16Encoding([firstByte, secondByte]: Buffer):
-  | 'utf-16le'
-  | 'utf-16be'
-  | undefined {
-  if ((firstByte === 0xff && secondByte === 0xfe) || (secondByte === 0 && firstByte !== 0)) {
-    return 'utf-16le';
-  }
-  if (
-    (firstByte === 0xfe && secondByte === 0xff) ||
-    (firstByte === 0 && secondByte !== 0 && secondByte !== undefined)
-  ) {
-    return 'utf-16be';
-  }
+export function detectUtf16Encoding(bytes: Buffer): 'utf-16le' | 'utf-16be' | undefined {
+  const [firstByte, secondByte] = bytes;
+  if (firstByte === 0xff && secondByte === 0xfe) return 'utf-16le';
+  if (firstByte === 0xfe && secondByte === 0xff) return 'utf-16be';
+
+  if (firstByte !== 0 && secondByte === 0) return 'utf-16le';
+  if (firstByte === 0 && secondByte !== 0 && secondByte !== undefined) return 'utf-16be';
   return undefined;
 }
 
@@ -34,15 +28,13 @@ export function detectUtf16Encoding([firstByte, secondByte]: Buffer):
 export function decodeTextFile(bytes: Buffer, encoding: 'utf8' | 'latin1' = 'utf8'): string {
   const utf16Encoding = detectUtf16Encoding(bytes);
   if (utf16Encoding !== undefined) {
-    return (utf16Encoding === 'utf-16le' ? bytes : swapByteOrder(bytes))
-      .toString('utf16le')
-      .replace(/^\ufeff/, '');
+    const littleEndianBytes = utf16Encoding === 'utf-16le' ? bytes : swapByteOrder(bytes);
+    return littleEndianBytes.toString('utf16le').replace(/^\ufeff/, '');
   }
+
   const [firstByte, secondByte, thirdByte] = bytes;
-  return bytes.toString(
-    encoding,
-    firstByte === 0xef && secondByte === 0xbb && thirdByte === 0xbf ? 3 : 0,
-  );
+  const hasUtf8Mark = firstByte === 0xef && secondByte === 0xbb && thirdByte === 0xbf;
+  return bytes.toString(encoding, hasUtf8Mark ? 3 : 0);
 }
 
 /**
@@ -54,6 +46,8 @@ export function decodeTextFileStrictly(bytes: Buffer): string {
   const utf8Bytes =
     encoding === undefined ? bytes : new Utf16Converter(encoding).convert(bytes, true);
   if (isUtf8(utf8Bytes)) return decodeTextFile(bytes);
+
+  // Latin-1 maps each byte to one character, so the invalid bytes survive the split.
   const lines = utf8Bytes
     .toString('latin1')
     .split('\n')
@@ -76,14 +70,16 @@ export class Utf16Converter {
 
   convert(chunk: Buffer, isLast = false): Buffer {
     const bytes = Buffer.concat([this.#pendingBytes, chunk]);
-    const decodedText = (this.#encoding === 'utf-16le' ? bytes : swapByteOrder(bytes)).toString(
-      'utf16le',
-    );
-    const text =
-      !isLast && /[\ud800-\udbff]/.test(decodedText.slice(-1))
-        ? decodedText.slice(0, -1)
-        : decodedText;
+    const littleEndianBytes = this.#encoding === 'utf-16le' ? bytes : swapByteOrder(bytes);
+    const decodedText = littleEndianBytes.toString('utf16le');
+
+    // The next chunk may begin with the second half of a surrogate pair.
+    const endsInsidePair = !isLast && /[\ud800-\udbff]/.test(decodedText.slice(-1));
+    const text = endsInsidePair ? decodedText.slice(0, -1) : decodedText;
     this.#pendingBytes = bytes.subarray(2 * text.length);
+
+    // Buffer.from would hide a lone surrogate behind U+FFFD, so invalid bytes take its place. An
+    // odd byte at the end of the file is marked in the same way.
     const wellFormedParts = text.split(/\p{Surrogate}/u);
     if (isLast && this.#pendingBytes.length > 0) wellFormedParts.push('');
     return Buffer.concat(

@@ -28,7 +28,8 @@ export function toAddressKey(text: string): string {
  */
 export function unmapIpv4Address(text: string): string {
   const { groups } = parseIpv6(text);
-  return (groups === undefined ? undefined : extractMappedIpv4(groups)) ?? text;
+  if (groups === undefined) return text;
+  return extractMappedIpv4(groups) ?? text;
 }
 
 const NO_ADDRESS = { groups: undefined, zone: '' };
@@ -38,6 +39,7 @@ function parseIpv6(text: string): {
   readonly zone: string;
 } {
   if (!text.includes(':')) return NO_ADDRESS;
+
   const [, address = '', zone = ''] = /^\[?([\da-f:.]+)(%[^\]]+)?\]?$/i.exec(text) ?? [];
   const [head = '', tail, ...extraParts] = address.split('::');
   const headGroups = parseIpv6Groups(head);
@@ -45,8 +47,11 @@ function parseIpv6(text: string): {
   if (headGroups === undefined || tailGroups === undefined || extraParts.length > 0) {
     return NO_ADDRESS;
   }
+
   const omittedGroupCount = IPV6_GROUP_COUNT - headGroups.length - tailGroups.length;
-  if (tail === undefined ? omittedGroupCount !== 0 : omittedGroupCount < 1) return NO_ADDRESS;
+  const hasValidLength = tail === undefined ? omittedGroupCount === 0 : omittedGroupCount >= 1;
+  if (!hasValidLength) return NO_ADDRESS;
+
   return {
     groups: [...headGroups, ...Array<number>(omittedGroupCount).fill(0), ...tailGroups],
     zone,
@@ -56,22 +61,21 @@ function parseIpv6(text: string): {
 /** The groups on one side of `::`. The last two may be written as an IPv4 address. */
 function parseIpv6Groups(text: string): number[] | undefined {
   if (text === '') return [];
+
   const groups: number[] = [];
   const parts = text.split(':');
   for (const [index, part] of parts.entries()) {
     const bytes = part.split('.').map(Number);
     if (/^[\da-f]{1,4}$/i.test(part)) {
       groups.push(Number.parseInt(part, 16));
-    } else if (
-      index < parts.length - 1 ||
-      !/^(?:\d{1,3}\.){3}\d{1,3}$/.test(part) ||
-      bytes.some((byte) => byte > 255)
-    ) {
-      return undefined;
-    } else {
-      groups.push(toUint16(bytes[0], bytes[1]), toUint16(bytes[2], bytes[3]));
+      continue;
     }
+
+    const isTrailingIpv4 = index === parts.length - 1 && /^(?:\d{1,3}\.){3}\d{1,3}$/.test(part);
+    if (!isTrailingIpv4 || bytes.some((byte) => byte > 255)) return undefined;
+    groups.push(toUint16(bytes[0], bytes[1]), toUint16(bytes[2], bytes[3]));
   }
+
   return groups;
 }
 
@@ -81,6 +85,7 @@ function extractMappedIpv4(groups: readonly number[]): string | undefined {
   if (groups[5] !== IPV4_MAPPED_MARKER || groups.slice(0, 5).some((group) => group !== 0)) {
     return undefined;
   }
+
   return groups
     .slice(6)
     .flatMap((group) => [group >> 8, group & 0xff])

@@ -4,10 +4,13 @@
  */
 export function formatJavaDouble(value: number): string {
   if (!Number.isFinite(value)) return String(value);
+
   const magnitude = Math.abs(value);
   if (magnitude === 0 || (magnitude >= 1e-3 && magnitude < 1e7)) {
     return Number.isInteger(value) ? `${value}.0` : String(value);
   }
+
   const [digits = '', exponent = ''] = value.toExponential().split('e');
-  return `${digits.includes('.') ? digits : `${digits}.0`}E${exponent.replace('+', '')}`;
+  const mantissa = digits.includes('.') ? digits : `${digits}.0`;
+  return `${mantissa}E${exponent.replace('+', '')}`;
 }

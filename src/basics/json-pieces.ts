@@ -14,6 +14,7 @@ const isPlainObjectOrArray = (value: unknown): value is object =>
 function sumStringLengths(value: unknown, maxLength: number): number {
   if (typeof value === 'string') return value.length;
   if (!isPlainObjectOrArray(value)) return 0;
+
   let length = 0;
   for (const child of Object.values(value)) {
     length += sumStringLengths(child, maxLength - length);
@@ -32,15 +33,24 @@ export function* stringifyInChunks(value: unknown): Generator<string, void, unde
   for (const fragment of generateJsonFragments(value)) {
     chunk += fragment;
     if (chunk.length < CHUNK_LENGTH) continue;
+
     yield chunk;
     chunk = '';
   }
+
   if (chunk !== '') yield chunk;
 }
 
 function* generateJsonFragments(value: unknown): Generator<string, void, undefined> {
-  if (!hasLongStrings(value)) return yield JSON.stringify(value) ?? 'null';
-  if (typeof value === 'string') return yield* generateStringFragments(value);
+  if (!hasLongStrings(value)) {
+    yield JSON.stringify(value) ?? 'null';
+    return;
+  }
+  if (typeof value === 'string') {
+    yield* generateStringFragments(value);
+    return;
+  }
+
   const isArray = Array.isArray(value);
   let separator = isArray ? '[' : '{';
   for (const [name, child] of Object.entries(value as object)) {
@@ -49,6 +59,7 @@ function* generateJsonFragments(value: unknown): Generator<string, void, undefin
     yield* generateJsonFragments(child);
     separator = ',';
   }
+
   yield isArray ? ']' : '}';
 }
 

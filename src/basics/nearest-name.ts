@@ -9,13 +9,14 @@ export function findClosestName(name: string, knownNames: Iterable<string>): str
   let prefixMatch: string | undefined;
   let bestMatch: string | undefined;
   let bestDistance = Math.max(2, Math.floor(name.length / 5)) + 1;
+
   for (const candidate of knownNames) {
-    if (
+    const isPrefixMatch =
       candidate.startsWith(`${lowerCaseName}-`) ||
-      (lowerCaseName.includes('.') && candidate.startsWith(`${lowerCaseName}.`))
-    ) {
-      prefixMatch ??= candidate;
-    }
+      (lowerCaseName.includes('.') && candidate.startsWith(`${lowerCaseName}.`));
+    if (isPrefixMatch) prefixMatch ??= candidate;
+
+    // The edit distance is at least the difference of the lengths.
     if (Math.abs(candidate.length - name.length) >= bestDistance) continue;
     const distance = computeEditDistance(lowerCaseName, candidate.toLowerCase());
     if (distance < bestDistance && distance < candidate.length) {
@@ -23,20 +24,23 @@ export function findClosestName(name: string, knownNames: Iterable<string>): str
       bestDistance = distance;
     }
   }
+
   return bestMatch ?? prefixMatch;
 }
 
 function computeEditDistance(source: string, target: string): number {
   let row = Array.from({ length: target.length + 1 }, (_unused, i) => i);
+
   for (let i = 1; i <= source.length; i++) {
     const nextRow = [i];
     for (let j = 1; j <= target.length; j++) {
       const substitutionCost = (row[j - 1] as number) + (source[i - 1] === target[j - 1] ? 0 : 1);
-      nextRow.push(
-        Math.min(substitutionCost, (row[j] as number) + 1, (nextRow[j - 1] as number) + 1),
-      );
+      const deletionCost = (row[j] as number) + 1;
+      const insertionCost = (nextRow[j - 1] as number) + 1;
+      nextRow.push(Math.min(substitutionCost, deletionCost, insertionCost));
     }
     row = nextRow;
   }
+
   return row[target.length] as number;
 }

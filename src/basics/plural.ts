@@ -1,6 +1,6 @@
 /** Puts English words into the number that a count requires. */
 
-/** Only the word: `plural(2, 'broker')` is `brokers`, and `plural(1, 'is', 'are')` is `is`. */
+/** Only the word: `pluralize(2, 'broker')` is `brokers`; `pluralize(1, 'is', 'are')` is `is`. */
 export const pluralize = (
   count: number,
   singularForm: string,

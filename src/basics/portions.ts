@@ -1,6 +1,6 @@
 /**
- * Splits items into portions whose sizes add up to at most `maxChunkSize`. A larger item is a
- * portion by itself.
+ * Splits items into chunks whose sizes add up to at most `maxChunkSize`. A larger item is a chunk
+ * by itself.
  */
 export function* chunkBySize<T>(
   items: Iterable<T>,
@@ -9,6 +9,7 @@ export function* chunkBySize<T>(
 ): Generator<readonly T[]> {
   let chunk: T[] = [];
   let chunkSize = 0;
+
   for (const item of items) {
     const itemSize = getSize(item);
     if (chunk.length > 0 && chunkSize + itemSize > maxChunkSize) {
@@ -16,8 +17,10 @@ export function* chunkBySize<T>(
       chunk = [];
       chunkSize = 0;
     }
+
     chunk.push(item);
     chunkSize += itemSize;
   }
+
   if (chunk.length > 0) yield chunk;
 }

@@ -29,18 +29,20 @@ export function createRouter<R extends { readonly method: string }>(
   options: RouterOptions<R>,
 ): Router<R> {
   const templates = routes.map((route) => ({ route, template: options.getPathTemplate(route) }));
+
   return (method, segments) => {
     const routedMethod = method === 'HEAD' ? 'GET' : method;
     const allowedMethods: string[] = [];
+
     for (const { route, template } of templates) {
-      const parameters =
-        template.length === segments.length
-          ? matchTemplate(template, segments, options)
-          : undefined;
+      if (template.length !== segments.length) continue;
+      const parameters = matchTemplate(template, segments, options);
       if (parameters === undefined) continue;
+
       if (route.method === routedMethod) return { route, parameters };
       allowedMethods.push(route.method);
     }
+
     throw options.createError(allowedMethods, method, segments);
   };
 }
@@ -51,6 +53,7 @@ function matchTemplate<R>(
   { parseParameter }: RouterOptions<R>,
 ) {
   const parameters: Record<string, string> = {};
+
   for (const [index, templateSegment] of template.entries()) {
     const segment = segments[index] ?? '';
     if (templateSegment.startsWith('{')) {
@@ -61,6 +64,7 @@ function matchTemplate<R>(
       return undefined;
     }
   }
+
   return parameters;
 }
 
@@ -70,6 +74,7 @@ export function decodePathSegment(
   createError: (message: string) => Error,
 ): string {
   if (!segment.includes('%')) return segment;
+
   try {
     return decodeURIComponent(segment);
   } catch {

@@ -2,8 +2,9 @@
 import { createHash, timingSafeEqual } from 'node:crypto';
 
 export function isSameSecret(providedSecret: string, expectedSecret: string): boolean {
-  const [providedDigest, expectedDigest] = [providedSecret, expectedSecret].map((text) =>
-    createHash('sha256').update(text).digest(),
-  ) as [Buffer, Buffer];
+  // timingSafeEqual needs equal lengths, and a check of the lengths would reveal that of the
+  // secret.
+  const providedDigest = createHash('sha256').update(providedSecret).digest();
+  const expectedDigest = createHash('sha256').update(expectedSecret).digest();
   return timingSafeEqual(providedDigest, expectedDigest);
 }

@@ -6,5 +6,10 @@
 export const formatShellCommand = (...args: readonly string[]): string =>
   args.map(quoteShellArgument).join(' ');
 
-const quoteShellArgument = (text: string): string =>
-  /^[\w./:=@%+,-]+$/.test(text) ? text : `'${text.replaceAll("'", `'\\''`)}'`;
+function quoteShellArgument(text: string): string {
+  if (/^[\w./:=@%+,-]+$/.test(text)) return text;
+
+  // Nothing can be escaped inside single quotes, so they are closed around each apostrophe.
+  const escapedText = text.replaceAll("'", `'\\''`);
+  return `'${escapedText}'`;
+}

@@ -25,7 +25,7 @@ export function formatListWithConjunction(
     names.length > maxNames
       ? [...names.slice(0, maxNames), `${names.length - maxNames} others`]
       : names;
-  return [listedNames.slice(0, -1).join(', '), ...listedNames.slice(-1)]
-    .filter((part) => part !== '')
-    .join(conjunction);
+
+  const leadingNames = listedNames.slice(0, -1).join(', ');
+  return [leadingNames, ...listedNames.slice(-1)].filter((part) => part !== '').join(conjunction);
 }

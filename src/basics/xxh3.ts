@@ -45,13 +45,10 @@ const toUint64 = (value: bigint): bigint => BigInt.asUintN(64, value);
 export function xxh3(bytes: Uint8Array): bigint {
   const input = toDataView(bytes);
   const length = bytes.length;
-  if (length <= 16) {
-    return length > 8
-      ? hashUpTo16Bytes(input)
-      : length > 3
-        ? hashUpTo8Bytes(input)
-        : hashUpTo3Bytes(bytes);
-  }
+  if (length <= 3) return hashUpTo3Bytes(bytes);
+  if (length <= 8) return hashUpTo8Bytes(input);
+  if (length <= 16) return hashUpTo16Bytes(input);
+
   const sum = new Accumulator64(BigInt(length) * PRIME64[0]);
   if (length > 240) {
     const lanes = accumulateLanes(input);
@@ -67,6 +64,7 @@ export function xxh3(bytes: Uint8Array): bigint {
       sum.mix16Bytes(input, length - 16 * (i + 1), 32 * i + 16);
     }
   }
+
   return avalanche(sum.value);
 }
 
@@ -75,11 +73,11 @@ function hashUpTo3Bytes(bytes: Uint8Array): bigint {
   if (length === 0) {
     return avalanche64(SECRET.getBigUint64(56, true) ^ SECRET.getBigUint64(64, true));
   }
-  const [firstByte = 0, middleByte = 0, lastByte = 0] = [
-    bytes[0],
-    bytes[length >> 1],
-    bytes[length - 1],
-  ];
+
+  const firstByte = bytes[0] ?? 0;
+  const middleByte = bytes[length >> 1] ?? 0;
+  const lastByte = bytes[length - 1] ?? 0;
+
   const combinedWord =
     ((firstByte << 16) | (middleByte << 24) | (length << 8) | lastByte) ^
     SECRET.getInt32(0, true) ^
@@ -92,10 +90,9 @@ function hashUpTo8Bytes(input: DataView): bigint {
   const value =
     (BigInt(input.getUint32(0, true)) << 32n) | BigInt(input.getUint32(length - 4, true));
   const keyedValue = value ^ SECRET.getBigUint64(8, true) ^ SECRET.getBigUint64(16, true);
-  const mixedValue = toUint64(
-    (keyedValue ^ rotateLeft64(keyedValue, 49n) ^ rotateLeft64(keyedValue, 24n)) *
-      0x9fb21c651e98df25n,
-  );
+
+  const rotatedValue = keyedValue ^ rotateLeft64(keyedValue, 49n) ^ rotateLeft64(keyedValue, 24n);
+  const mixedValue = toUint64(rotatedValue * 0x9fb21c651e98df25n);
   const product = toUint64(
     (mixedValue ^ ((mixedValue >> 35n) + BigInt(length))) * 0x9fb21c651e98df25n,
   );
@@ -113,17 +110,14 @@ function hashUpTo16Bytes(input: DataView): bigint {
     input.getBigUint64(length - 8, true) ^
     SECRET.getBigUint64(40, true) ^
     SECRET.getBigUint64(48, true);
+
   const byteSwapBuffer = Buffer.alloc(8);
   byteSwapBuffer.writeBigUInt64LE(low);
+  const byteSwappedLow = byteSwapBuffer.readBigUInt64BE();
+
   const product = low * high;
-  return avalanche(
-    toUint64(
-      BigInt(length) +
-        byteSwapBuffer.readBigUInt64BE() +
-        high +
-        (toUint64(product) ^ (product >> 64n)),
-    ),
-  );
+  const foldedProduct = toUint64(product) ^ (product >> 64n);
+  return avalanche(toUint64(BigInt(length) + byteSwappedLow + high + foldedProduct));
 }
 
 function avalanche(value: bigint): bigint {
@@ -140,11 +134,11 @@ function avalanche64(value: bigint): bigint {
 
 /** Upper word of the product of two unsigned words. */
 function multiplyHigh32(multiplicand: number, multiplier: number): number {
+  // In two halves of 16 bits, because the whole product is too large for an exact double.
   const factor = multiplicand >>> 0;
-  return Math.floor(
-    (factor * (multiplier >>> 16) + Math.floor((factor * (multiplier & 0xffff)) / 0x1_0000)) /
-      0x1_0000,
-  );
+  const upperProduct = factor * (multiplier >>> 16);
+  const lowerProduct = factor * (multiplier & 0xffff);
+  return Math.floor((upperProduct + Math.floor(lowerProduct / 0x1_0000)) / 0x1_0000);
 }
 
 const multiplyLow32 = (multiplicand: number, multiplier: number): number =>
@@ -177,6 +171,7 @@ class Accumulator64 {
     const rightLow = input.getInt32(position + 8, true) ^ SECRET.getInt32(secretPosition + 8, true);
     const rightHigh =
       input.getInt32(position + 12, true) ^ SECRET.getInt32(secretPosition + 12, true);
+
     const productWord1 =
       multiplyHigh32(leftLow, rightLow) +
       multiplyLow32(leftLow, rightHigh) +
@@ -188,9 +183,11 @@ class Accumulator64 {
       Math.floor(productWord1 / 0x1_0000_0000);
     const productWord3 =
       multiplyHigh32(leftHigh, rightHigh) + Math.floor(productWord2 / 0x1_0000_0000);
+
     const low = this.#low + ((Math.imul(leftLow, rightLow) ^ productWord2) >>> 0);
+    const carry = low > 0xffff_ffff ? 1 : 0;
     this.#low = low >>> 0;
-    this.#high = (this.#high + (productWord1 ^ productWord3) + (low > 0xffff_ffff ? 1 : 0)) >>> 0;
+    this.#high = (this.#high + (productWord1 ^ productWord3) + carry) >>> 0;
   }
 }
 
@@ -198,12 +195,14 @@ class Accumulator64 {
 function accumulateLanes(input: DataView): DataView {
   const lanes = new DataView(new ArrayBuffer(STRIPE_BYTES));
   for (const [i, value] of INITIAL_ACCUMULATORS.entries()) lanes.setBigUint64(8 * i, value, true);
+
   const stripeCount = Math.floor((input.byteLength - 1) / STRIPE_BYTES);
   for (let i = 0; i < stripeCount; i++) {
     const indexInBlock = i % STRIPES_IN_BLOCK;
     addStripe(lanes, input, i * STRIPE_BYTES, 8 * indexInBlock);
     if (indexInBlock === STRIPES_IN_BLOCK - 1) scramble(lanes);
   }
+
   addStripe(lanes, input, input.byteLength - STRIPE_BYTES, 121);
   return lanes;
 }
@@ -219,6 +218,7 @@ function addStripe(
     const high = input.getInt32(position + i + 4, true);
     const keyedLow = low ^ SECRET.getInt32(secretPosition + i, true);
     const keyedHigh = high ^ SECRET.getInt32(secretPosition + i + 4, true);
+
     addToLane(lanes, i ^ 8, low >>> 0, high);
     addToLane(lanes, i, multiplyLow32(keyedLow, keyedHigh), multiplyHigh32(keyedLow, keyedHigh));
   }
@@ -227,11 +227,10 @@ function addStripe(
 function addToLane(lanes: DataView, lanePosition: number, low: number, high: number): void {
   const sum = lanes.getUint32(lanePosition, true) + low;
   lanes.setInt32(lanePosition, sum, true);
-  lanes.setInt32(
-    lanePosition + 4,
-    lanes.getInt32(lanePosition + 4, true) + high + (sum > 0xffff_ffff ? 1 : 0),
-    true,
-  );
+
+  const carry = sum > 0xffff_ffff ? 1 : 0;
+  const highSum = lanes.getInt32(lanePosition + 4, true) + high + carry;
+  lanes.setInt32(lanePosition + 4, highSum, true);
 }
 
 function scramble(lanes: DataView): void {
@@ -239,11 +238,9 @@ function scramble(lanes: DataView): void {
   for (let i = 0; i < STRIPE_BYTES; i += 8) {
     const high = lanes.getInt32(i + 4, true);
     const low = lanes.getInt32(i, true) ^ (high >>> 15) ^ SECRET.getInt32(128 + i, true);
+    const keyedHigh = high ^ SECRET.getInt32(132 + i, true);
+
     lanes.setInt32(i, Math.imul(low, prime), true);
-    lanes.setInt32(
-      i + 4,
-      Math.imul(high ^ SECRET.getInt32(132 + i, true), prime) + multiplyHigh32(low, prime),
-      true,
-    );
+    lanes.setInt32(i + 4, Math.imul(keyedHigh, prime) + multiplyHigh32(low, prime), true);
   }
 }
