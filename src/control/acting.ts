@@ -28,12 +28,14 @@ export interface ControlledBroker {
 }
 
 export interface BrokerResult {
+  /** The id of the broker. */
   readonly broker: number;
+  /** The broker's response, if the operation succeeded. The HTTP API publishes this name. */
   readonly answer?: unknown;
   readonly error?: ErrorFields & { readonly code: FailureCode; readonly message: string };
 }
 
-/** A broker in this process. `laboratory` returns undefined while the broker is not running. */
+/** A broker in this process. `getLaboratory` returns undefined while the broker is not running. */
 export function createLocalControlledBroker(
   id: number,
   getLaboratory: () => Promise<Laboratory> | undefined,
@@ -45,6 +47,7 @@ export function createLocalControlledBroker(
     runOperation: async (operation, input) => {
       const runningLaboratory = await getLaboratory();
       if (runningLaboratory !== undefined) return runOnBroker(operation, runningLaboratory, input);
+
       if (operation.respondWhileDown !== undefined) {
         return operation.respondWhileDown(getStartupBlocker?.());
       }
@@ -57,14 +60,15 @@ function runOnBroker(operation: Operation, laboratory: Laboratory, input: Valida
   if (operation.runsOn === 'registry') {
     throw new Error(`${operation.path} needs the schema registry, not a broker`);
   }
+
   if (operation.runsOn === 'source') return operation.run(laboratory.inspectionSource, input);
   if (operation.runsOn !== 'kafka') return operation.run(laboratory, input);
   return operation.run(withSilenceTimeout(laboratory.kafka, laboratory, input.timeout), input);
 }
 
 /**
- * A process that has been resumed answers the old question. After this time, the question is asked
- * again.
+ * A process that has been resumed responds to the pending probe. After this time, a new probe is
+ * sent.
  */
 const LIVENESS_PROBE_TIMEOUT_MS = 60_000;
 
@@ -79,27 +83,28 @@ export function withSuspensionCheck(controlledBroker: ControlledBroker): Control
       signal: AbortSignal.timeout(LIVENESS_PROBE_TIMEOUT_MS),
       accept: undefined,
     });
+
   const runOperation: ControlledBroker['runOperation'] = async (operation, input) => {
     const { timeout } = input;
     if (timeout === undefined) return controlledBroker.runOperation(operation, input);
+
     if (!livenessProbes.isOverdue(id, timeout)) {
       const pendingResponse = controlledBroker.runOperation(operation, input);
-      if (
-        !(await detectUnresponsiveNode(
-          pendingResponse,
-          timeout,
-          async () => (await livenessProbes.probe(id, timeout, probeLiveness)) === undefined,
-        ))
-      ) {
-        return pendingResponse;
-      }
+      const isUnresponsive = await detectUnresponsiveNode(
+        pendingResponse,
+        timeout,
+        async () => (await livenessProbes.probe(id, timeout, probeLiveness)) === undefined,
+      );
+      if (!isUnresponsive) return pendingResponse;
     }
+
     timeout.unresponsiveBrokerIds.add(id);
     if (operation.respondWhileDown !== undefined) {
       return operation.respondWhileDown('the broker does not respond');
     }
     throw new Failure('unavailable', `broker ${id} does not respond`);
   };
+
   return { ...controlledBroker, runOperation };
 }
 
@@ -109,12 +114,12 @@ export function selectBrokers(
   requestedBrokerId: string | undefined,
 ): readonly ControlledBroker[] {
   if (requestedBrokerId === undefined) return brokers;
+
   const matchingBrokers = brokers.filter(({ id }) => String(id) === requestedBrokerId);
   if (matchingBrokers.length > 0) return matchingBrokers;
-  throw new Failure(
-    'missing',
-    `there is no broker ${requestedBrokerId}; there are ${brokers.map(({ id }) => id).join(', ')}`,
-  );
+
+  const knownIds = brokers.map(({ id }) => id).join(', ');
+  throw new Failure('missing', `there is no broker ${requestedBrokerId}; there are ${knownIds}`);
 }
 
 /**
@@ -131,10 +136,12 @@ export async function runOnAllBrokers(
   if (runsOnce !== false && !runsPerProcess) {
     return runOnFirstAvailableBroker(brokers, operation, input);
   }
+
   const results = await Promise.all(
     brokers.map((controlledBroker) => runAndCaptureResult(controlledBroker, operation, input)),
   );
   const successes = results.filter(({ error }) => error === undefined);
+
   const firstFailure = results.find(
     ({ error }) => error !== undefined && (error.code !== 'unavailable' || successes.length === 0),
   );
@@ -144,15 +151,15 @@ export async function runOnAllBrokers(
     if (results.every(({ error }) => error?.code === 'unavailable')) {
       throw new Failure(code, explainUnavailability(results), {}, results);
     }
-    throw new Failure(
-      code,
-      `broker ${firstFailure.broker}: ${message}`,
-      {},
-      successes.length === 0 ? undefined : results,
-    );
+
+    // The brokers that succeeded are not rolled back, so the caller must learn which they are.
+    const partialResults = successes.length === 0 ? undefined : results;
+    throw new Failure(code, `broker ${firstFailure.broker}: ${message}`, {}, partialResults);
   }
+
   if (runsPerProcess) return successes[0]?.answer;
   if (operation.merge === undefined) return { brokers: results };
+
   const responses = successes.map(({ answer: response }) => response);
   const brokerIds = successes.map(({ broker }) => broker);
   return operation.merge(responses, brokerIds);
@@ -176,14 +183,15 @@ export async function waitForMetadataCatchUp(
       runAndCaptureResult(controlledBroker, CATCH_UP_OPERATION, input),
     ),
   );
+
   return results
     .filter(({ error }) => error !== undefined && error.code !== 'unavailable')
     .map(({ broker }) => broker);
 }
 
 /**
- * Resolves with a warning if work is unfinished. `isWholeCluster`: the actors are all brokers of a
- * cluster.
+ * Waits for the brokers' pending work, and resolves with a warning if some is unfinished.
+ * `isWholeCluster`: `brokers` are all brokers of a cluster.
  */
 export async function settleBrokers(
   brokers: readonly ControlledBroker[],
@@ -204,8 +212,10 @@ export async function settleBrokers(
       accept: undefined,
       timeout,
     });
+
   const describeMissingResponse = ({ broker, error }: BrokerResult): readonly string[] =>
     error?.code === 'unavailable' ? [] : [`broker ${broker} does not respond`];
+
   const finishPendingWork = async (
     controlledBroker: ControlledBroker,
     scope: SettlingScope,
@@ -216,21 +226,18 @@ export async function settleBrokers(
       scope,
       SETTLE_TIMEOUT_MS + CATCH_UP_TIMEOUT_MS,
     );
-    return (
-      (result.answer as { readonly unfinished?: readonly string[] } | undefined)?.unfinished ??
-      describeMissingResponse(result)
-    );
+    const response = result.answer as { readonly unfinished?: readonly string[] } | undefined;
+    return response?.unfinished ?? describeMissingResponse(result);
   };
+
   if (!isWholeCluster) {
-    return formatPendingWorkWarning(
-      (
-        await Promise.all(
-          brokers.map((controlledBroker) => finishPendingWork(controlledBroker, { topic })),
-        )
-      ).flat(),
+    const unfinishedWork = await Promise.all(
+      brokers.map((controlledBroker) => finishPendingWork(controlledBroker, { topic })),
     );
+    return formatPendingWorkWarning(unfinishedWork.flat());
   }
-  const nodes = brokers.map(async (controlledBroker) => {
+
+  const pendingNodes = brokers.map(async (controlledBroker) => {
     const result = await runWithTimeout(
       controlledBroker,
       METADATA_OFFSET_OPERATION,
@@ -238,6 +245,7 @@ export async function settleBrokers(
       CATCH_UP_TIMEOUT_MS,
     );
     if (result.error?.code === 'unavailable') return [];
+
     const { metadataOffset = 0 } = (result.answer ?? {}) as { readonly metadataOffset?: number };
     const settleBroker = async (scope: SettlingScope) =>
       result.error === undefined
@@ -247,7 +255,9 @@ export async function settleBrokers(
       { id: controlledBroker.id, metadataOffset: () => metadataOffset, settle: settleBroker },
     ];
   });
-  return settleAllNodes((await Promise.all(nodes)).flat(), topic);
+
+  const runningNodes = (await Promise.all(pendingNodes)).flat();
+  return settleAllNodes(runningNodes, topic);
 }
 
 /** Runs the operation on the first available broker. */
@@ -265,6 +275,7 @@ async function runOnFirstAvailableBroker(
     }
     unavailableResults.push(result);
   }
+
   throw new Failure('unavailable', explainUnavailability(unavailableResults));
 }
 
@@ -274,13 +285,13 @@ async function runOnFirstAvailableBroker(
  */
 function explainUnavailability(results: readonly BrokerResult[]): string {
   for (const { error } of results) {
-    const referredBrokerError = results.find(
-      ({ broker }) => broker === error?.referral?.brokerId,
-    )?.error;
-    if (referredBrokerError !== undefined) {
-      return `${referredBrokerError.message}; ${error?.referral?.reason}`;
+    const referral = error?.referral;
+    const referredResult = results.find(({ broker }) => broker === referral?.brokerId);
+    if (referredResult?.error !== undefined) {
+      return `${referredResult.error.message}; ${referral?.reason}`;
     }
   }
+
   return results.at(-1)?.error?.message ?? 'no broker is running yet';
 }
 

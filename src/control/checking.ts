@@ -18,6 +18,7 @@ const MAX_DISPLAYED_VALUE_LENGTH = 60;
 export function toStrictSchema<T>(schema: T): T {
   if (Array.isArray(schema)) return schema.map(toStrictSchema) as T;
   if (typeof schema !== 'object' || schema === null) return schema;
+
   const strictCopy = Object.fromEntries(
     Object.entries(schema).map(([name, value]) => [name, toStrictSchema(value)]),
   );
@@ -26,7 +27,7 @@ export function toStrictSchema<T>(schema: T): T {
   return (shouldRejectUnknown ? { ...strictCopy, additionalProperties: false } : strictCopy) as T;
 }
 
-/** Converts the strings in `given` to the types of the schemas. */
+/** Converts the strings in `rawParameters` to the types of the schemas. */
 export function parseParameters(
   schemas: TProperties,
   rawParameters: Readonly<Record<string, string>>,
@@ -48,12 +49,10 @@ function validateAgainstSchema(
   memberLabel: string,
 ): void {
   const errors = Errors(toStrictSchema(schema), value);
-  if (errors.length > 0) {
-    throw new Failure(
-      'invalid',
-      formatSchemaError(errors, schema, value, { rootLabel, memberLabel }),
-    );
-  }
+  if (errors.length === 0) return;
+
+  const message = formatSchemaError(errors, schema, value, { rootLabel, memberLabel });
+  throw new Failure('invalid', message);
 }
 
 interface ErrorLabels {
@@ -76,20 +75,27 @@ function formatSchemaError(
     errors.find(createOutermostErrorFilter(errors)) ??
     errors[0];
   if (mainError === undefined) return `${rootLabel} is invalid`;
+
   const path = mainError.instancePath.split('/').slice(1);
   const location = path.length === 0 ? rootLabel : path.join('.');
   if (mainError.keyword === 'additionalProperties') {
     const advice = describeValidProperties(path.reduce(getChildSchema, schema as SchemaNode));
-    return `${location} has no ${memberLabel} ${JSON.stringify(mainError.params.additionalProperties[0])}; ${advice}`;
+    const unknownName = JSON.stringify(mainError.params.additionalProperties[0]);
+    return `${location} has no ${memberLabel} ${unknownName}; ${advice}`;
   }
   if (mainError.keyword === 'required') {
-    return `${location} needs the ${memberLabel} ${mainError.params.requiredProperties.join(', ')}`;
+    const missingNames = mainError.params.requiredProperties.join(', ');
+    return `${location} needs the ${memberLabel} ${missingNames}`;
   }
+
   const allowedValues = listAllowedValues(errors, mainError);
   const rule =
     allowedValues.length > 0 ? `must be one of ${allowedValues.join(', ')}` : mainError.message;
+
   const invalidValue = getValueAtPath(value, path);
-  return `${location} ${rule}, not ${path.length === 0 || isSecret(schema, path) ? describeType(invalidValue) : formatValue(invalidValue)}`;
+  const mayContainSecret = path.length === 0 || isSecret(schema, path);
+  const displayedValue = mayContainSecret ? describeType(invalidValue) : formatValue(invalidValue);
+  return `${location} ${rule}, not ${displayedValue}`;
 }
 
 const createOutermostErrorFilter =
@@ -103,6 +109,7 @@ const createOutermostErrorFilter =
 
 function listAllowedValues(errors: readonly SchemaError[], mainError: SchemaError): string[] {
   if (mainError.keyword === 'enum') return mainError.params.allowedValues.map(String);
+
   const alternatives = errors.filter(
     ({ instancePath, keyword }) => instancePath === mainError.instancePath && keyword !== 'anyOf',
   );
@@ -136,15 +143,19 @@ function describeValidProperties({ properties, anyOf = [] }: SchemaNode): string
   if (objectSchema !== undefined && anyOf.some(({ type }) => type === 'string')) {
     return `write it as a string, or as an object with ${joinKeys(objectSchema.properties)}`;
   }
-  return joinKeys(properties) === '' ? 'it takes none' : `valid ones: ${joinKeys(properties)}`;
+
+  const validNames = joinKeys(properties);
+  return validNames === '' ? 'it takes none' : `valid ones: ${validNames}`;
 }
 
 /** Schemas mark secrets as `writeOnly`. Error messages never repeat them. */
 function isSecret(schema: TSchema, path: readonly string[]): boolean {
   let currentSchema: SchemaNode = schema;
-  return path.some(
-    (name) => (currentSchema = getChildSchema(currentSchema, name)).writeOnly === true,
-  );
+  for (const name of path) {
+    currentSchema = getChildSchema(currentSchema, name);
+    if (currentSchema.writeOnly === true) return true;
+  }
+  return false;
 }
 
 function formatValue(value: unknown): string {
@@ -157,5 +168,7 @@ function describeType(value: unknown): string {
   if (value === undefined) return 'nothing';
   if (value === null) return 'null';
   if (typeof value === 'object') return Array.isArray(value) ? 'a list' : 'an object';
-  return { string: 'a string', number: 'a number' }[typeof value as string] ?? 'true or false';
+  if (typeof value === 'string') return 'a string';
+  if (typeof value === 'number') return 'a number';
+  return 'true or false';
 }

@@ -30,24 +30,25 @@ export function createConsoleHandler(
 ): HttpHandler {
   const clusterLabels =
     clusters.length === 1 ? undefined : clusters.map(({ name, colour }) => ({ name, colour }));
+
   const handlers = clusters.map(({ name, kafka, registry }) => {
     const externalKafka = { allowsChanges, clusters: clusterLabels };
-    return [
-      name,
-      createControlHandler({
-        ...commonOptions,
-        brokers: [createExternalControlledBroker(kafka, byteRate)],
-        isCluster: false,
-        externalKafka,
-        registry,
-      }),
-    ] as const;
+    const handler = createControlHandler({
+      ...commonOptions,
+      brokers: [createExternalControlledBroker(kafka, byteRate)],
+      isCluster: false,
+      externalKafka,
+      registry,
+    });
+    return [name, handler] as const;
   });
+
   const [firstEntry] = handlers;
   if (firstEntry === undefined) throw new Error('there is no cluster');
-  return clusterLabels === undefined
-    ? firstEntry[1]
-    : createMultiClusterHandler(...firstEntry, new Map(handlers));
+
+  const [defaultClusterName, defaultHandler] = firstEntry;
+  if (clusterLabels === undefined) return defaultHandler;
+  return createMultiClusterHandler(defaultClusterName, defaultHandler, new Map(handlers));
 }
 
 /**
@@ -64,6 +65,7 @@ function createMultiClusterHandler(
     const [, encodedName, path = '/', search = ''] = CLUSTER_PATH_PATTERN.exec(target) ?? [];
     const name = encodedName === undefined ? undefined : safeDecodeUriComponent(encodedName);
     const handler = name === undefined ? undefined : handlersByCluster.get(name);
+
     if (name !== undefined && handler !== undefined) {
       const response = await handler(withTarget(request, path + search));
       const { location } = response.headers;
@@ -71,22 +73,22 @@ function createMultiClusterHandler(
         ? response
         : toRedirect(response, toClusterBasePath(name) + location);
     }
+
     if (SHARED_PATH_PATTERN.test(target)) return defaultHandler(request);
-    if (!isPage(encodedName === undefined ? target.replace(/\?.*/s, '') : path)) {
-      return buildMissingClusterResponse();
-    }
+    const pagePath = encodedName === undefined ? target.replace(/\?.*/s, '') : path;
+    if (!isPage(pagePath)) return buildMissingClusterResponse();
+
     const response = await defaultHandler(request);
     // The other responses are errors, and the redirection that follows a sign-in.
-    return response.status === 200
-      ? toRedirect(
-          { ...response, status: 303 },
-          toClusterBasePath(defaultClusterName) + (encodedName === undefined ? target : '/'),
-        )
-      : response;
+    if (response.status !== 200) return response;
+
+    const pageTarget = encodedName === undefined ? target : '/';
+    const location = toClusterBasePath(defaultClusterName) + pageTarget;
+    return toRedirect({ ...response, status: 303 }, location);
   };
 }
 
-/** The server computes the properties of a request when they are read. */
+/** A spread would not do: the server computes the properties of a request when they are read. */
 const withTarget = (request: HttpRequest, target: string): HttpRequest => ({
   method: request.method,
   target,

@@ -134,6 +134,7 @@ function toLoggedFailure(
     isError(error) &&
     (error.name === 'AbortError' || ('code' in error && error.code === 'ECONNRESET'));
   const isAborted = signal.aborted && (isDisconnect || error === signal.reason);
+
   if (failure.code === 'failed' && failure !== error && !isAborted) {
     log.error('a request to the control interface failed', { error });
   }
@@ -171,6 +172,7 @@ function withErrorLogging(
       throw toLoggedFailure(error, input.signal, options);
     }
   };
+
   return { ...broker, runOperation };
 }
 
@@ -182,24 +184,26 @@ async function routeRequest(
   const { access, version, isCluster, externalKafka } = options;
   const { method, target } = request;
   rejectUnknownHost(request, access);
+
   const [path = '', search = ''] = target.split(/\?(.*)/s);
   const query = new URLSearchParams(search);
   const isRead = method === 'GET' || method === 'HEAD';
   if (isRead && query.has('token')) return handleTokenSignIn(request, path, query, access);
   // Pages contain no data, so links from other sites may open them.
   if (isRead && isPage(path)) return servePage(path, options.readPageFile, externalKafka);
+
   rejectCrossSiteRequest(request);
   if (access.isSecured) requireToken(request, access);
+
   if (isRead && path === '/openapi.json') {
-    return buildJsonResponse(
-      200,
-      buildOpenApiDocument(routes.documentedOperations, {
-        version,
-        isCluster,
-        isSecured: access.isSecured,
-      }),
-    );
+    const document = buildOpenApiDocument(routes.documentedOperations, {
+      version,
+      isCluster,
+      isSecured: access.isSecured,
+    });
+    return buildJsonResponse(200, document);
   }
+
   const { route: operation, parameters } = routes.router(method, path.split('/'));
   if (operation.isMutating && externalKafka?.allowsChanges === false) {
     throw new Failure(
@@ -208,6 +212,7 @@ async function routeRequest(
     );
   }
   if (operation.isMutating) requireToken(request, access);
+
   return handleOperationRequest(operation, { request, parameters, query }, options);
 }
 
@@ -223,6 +228,7 @@ function buildRouteTable(anyKafka: ExternalKafkaConsoleOptions | undefined): Rou
       documentedOperations: CONTROL_OPERATIONS,
     };
   }
+
   const routedOperations = listExternalKafkaOperations(anyKafka);
   return {
     router: createOperationRouter(routedOperations),
@@ -246,11 +252,13 @@ async function handleOperationRequest(
 ): Promise<HttpResponse> {
   const requestedBrokerId = options.isCluster ? (query.get('broker') ?? undefined) : undefined;
   if (options.isCluster) query.delete('broker');
+
   const validatedParameters = parseParameters(operation.parameters ?? {}, {
     ...Object.fromEntries(query),
     ...parameters,
   });
   const { body, bodyWarning } = await readJsonBody(operation, request);
+
   const timeout =
     operation.method === 'GET'
       ? parseSilenceTimeout(request.headers['prefer'], operation.waitSeconds)
@@ -262,6 +270,7 @@ async function handleOperationRequest(
     accept: request.headers['accept'],
     timeout,
   };
+
   const warning =
     (await settleBeforeOperation(operation, input, requestedBrokerId, options)) ?? bodyWarning;
   const response = await dispatchOperation(
@@ -270,12 +279,12 @@ async function handleOperationRequest(
     { request, requestedBrokerId },
     options,
   );
+
   const headers = { ...response.headers };
   if (warning !== undefined) headers['blumfeld-warning'] = warning.replaceAll(/[^ -~]/g, '?');
   if (timeout?.unresponsiveBrokerIds.size) {
-    headers['blumfeld-silent'] = [...timeout.unresponsiveBrokerIds]
-      .sort((a, b) => a - b)
-      .join(', ');
+    const brokerIds = [...timeout.unresponsiveBrokerIds].sort((a, b) => a - b);
+    headers['blumfeld-silent'] = brokerIds.join(', ');
   }
   return { ...response, headers };
 }
@@ -287,25 +296,22 @@ function settleBeforeOperation(
   options: ControlOptions,
 ) {
   const { waitsForPendingWork = worksWithAnyKafka(operation) } = operation;
-  if (
-    options.externalKafka !== undefined ||
-    !(typeof waitsForPendingWork === 'boolean'
+  if (options.externalKafka !== undefined) return undefined;
+
+  const shouldWait =
+    typeof waitsForPendingWork === 'boolean'
       ? waitsForPendingWork
-      : waitsForPendingWork(parameters))
-  ) {
-    return undefined;
-  }
+      : waitsForPendingWork(parameters);
+  if (!shouldWait) return undefined;
+
   const brokers = selectBrokers(options.brokers, requestedBrokerId).map((broker) =>
     withErrorLogging(broker, options),
   );
   const { topic } = parameters as { readonly topic?: string };
-  const pendingWarning = settleBrokers(
-    brokers,
-    options.isCluster && requestedBrokerId === undefined,
-    topic,
-    timeout,
-  );
+  const isWholeCluster = options.isCluster && requestedBrokerId === undefined;
+  const pendingWarning = settleBrokers(brokers, isWholeCluster, topic, timeout);
   if (timeout === undefined) return pendingWarning;
+
   return withPartialTimeout(
     'settling',
     timeout,
@@ -325,15 +331,15 @@ async function dispatchOperation(
   options: ControlOptions,
 ): Promise<HttpResponse> {
   if (operation.runsOn === 'registry') {
-    return buildJsonResponse(
-      200,
-      await withRegistrySilenceTimeout(
-        operation.run(options.registry, input),
-        options.registry,
-        input.timeout,
-      ),
+    const pendingResponse = operation.run(options.registry, input);
+    const response = await withRegistrySilenceTimeout(
+      pendingResponse,
+      options.registry,
+      input.timeout,
     );
+    return buildJsonResponse(200, response);
   }
+
   if (options.cluster !== undefined && operation.runsOn === 'restorable') {
     if (requestedBrokerId !== undefined) {
       throw new Failure(
@@ -343,10 +349,12 @@ async function dispatchOperation(
     }
     return buildJsonResponse(200, await operation.run(options.cluster, input));
   }
+
   const allBrokers = options.brokers.map((broker) => withErrorLogging(broker, options));
   const brokers = selectBrokers(allBrokers, requestedBrokerId);
   const [firstBroker] = brokers;
   const isSingleBroker = !options.isCluster || requestedBrokerId !== undefined;
+
   if (operation.format === 'lines') {
     const items =
       isSingleBroker && firstBroker !== undefined
@@ -358,22 +366,26 @@ async function dispatchOperation(
       body: toJsonLines(items as AsyncIterable<unknown>),
     };
   }
+
   const response =
     isSingleBroker && firstBroker !== undefined
       ? await firstBroker.runOperation(operation, input)
       : await runOnCluster(brokers, operation, input, options);
-  const laggingBrokerIds =
-    operation.changesMetadata === true && options.externalKafka === undefined
-      ? await waitForMetadataCatchUp(allBrokers)
-      : [];
+
+  // Without this wait, a client that acts on the response could reach a broker that does not know
+  // of the change yet.
+  const needsCatchUp = operation.changesMetadata === true && options.externalKafka === undefined;
+  const laggingBrokerIds = needsCatchUp ? await waitForMetadataCatchUp(allBrokers) : [];
   for (const id of laggingBrokerIds) {
     const requestLine = `${request.method} ${request.target.split('?')[0]}`;
     options.log.warn(
       `broker ${id} has not caught up with ${requestLine}; the change is stored, but its clients may not see it yet`,
     );
   }
+
   if (operation.format === 'text') return buildTextResponse(response as TextResponse);
-  return buildJsonResponse(operation.isUnavailable?.(response) === true ? 503 : 200, response);
+  const status = operation.isUnavailable?.(response) === true ? 503 : 200;
+  return buildJsonResponse(status, response);
 }
 
 async function streamFromCluster(
@@ -385,11 +397,9 @@ async function streamFromCluster(
   if (operation.runAcrossBrokers === undefined) {
     return streamFromAllBrokers(brokers, operation, input);
   }
-  return withStreamErrorLogging(
-    (await runOnCluster(brokers, operation, input, options)) as AsyncIterable<unknown>,
-    input.signal,
-    options,
-  );
+
+  const items = await runOnCluster(brokers, operation, input, options);
+  return withStreamErrorLogging(items as AsyncIterable<unknown>, input.signal, options);
 }
 
 async function runOnCluster(
@@ -401,13 +411,16 @@ async function runOnCluster(
   const createSource: ClusterSourceFactory = (sourceInput) =>
     cluster?.getDataSource(sourceInput, brokers) ??
     Promise.reject(new Error('there is no cluster'));
+
   if (operation.runsOn === 'source' && operation.runAcrossBrokers === undefined) {
     return operation.run(await createSource(input), input);
   }
+
   const parameters = { ...input.parameters, ...operation.createSharedParameters?.() };
   if (operation.runAcrossBrokers === undefined) {
     return runOnAllBrokers(brokers, operation, { ...input, parameters });
   }
+
   const brokerRunners = brokers.map(
     (broker): BrokerRunner =>
       (parameters, signal) =>
@@ -438,15 +451,18 @@ async function readJsonBody(
   if (bytes === undefined) {
     throw new Failure('too-large', `the body is longer than ${maxBodyBytes} bytes`);
   }
+
   const body = bytes.length === 0 ? undefined : tryParseJson(decodeTextFile(bytes));
   if (bytes.length > 0 && body === undefined) {
     throw new Failure('invalid', 'the body is not valid JSON');
   }
+
   if (operation.body !== undefined) {
     checkBody(operation.body, body);
   } else if (body !== undefined) {
     throw new Failure('invalid', 'this operation takes no body; put its parameters into the URL');
   }
+
   if (isUtf8(bytes) || detectUtf16Encoding(bytes) !== undefined) return { body };
   return {
     body,

@@ -47,11 +47,12 @@ const BROKER_PARAMETER = {
   schema: { type: 'integer' },
 };
 
-const buildApiDescription = ({
-  isSecured,
-}: OpenApiOptions): string => `Controls and inspects this broker. ${isSecured ? 'All requests' : 'Requests that change something'} need the token of the ready line, as a bearer token.
+function buildApiDescription({ isSecured }: OpenApiOptions): string {
+  const protectedRequests = isSecured ? 'All requests' : 'Requests that change something';
+  return `Controls and inspects this broker. ${protectedRequests} need the token of the ready line, as a bearer token.
 Responses are JSON. Streams are NDJSON: one JSON value per line. All errors have the same schema.
 With the header \`Prefer: wait=2\`, a GET request waits at most 2 seconds for a node that does not respond. The header \`Blumfeld-Silent\` of the response then names the brokers that it has left out.`;
+}
 
 export function buildOpenApiDocument(
   operations: readonly Operation[],
@@ -65,6 +66,11 @@ export function buildOpenApiDocument(
       [operation.method.toLowerCase()]: describeOperation(operation, options),
     };
   }
+
+  const failureResponses = Object.entries(FAILURES_BY_CODE).map(
+    ([code, failure]) => [code, { description: failure.when, content: PROBLEM_CONTENT }] as const,
+  );
+
   return {
     openapi: '3.1.0',
     info: {
@@ -76,12 +82,7 @@ export function buildOpenApiDocument(
     paths,
     components: {
       schemas: { Problem: PROBLEM_SCHEMA },
-      responses: Object.fromEntries(
-        Object.entries(FAILURES_BY_CODE).map(([code, { when: description }]) => [
-          code,
-          { description, content: PROBLEM_CONTENT },
-        ]),
-      ),
+      responses: Object.fromEntries(failureResponses),
       securitySchemes: { token: { type: 'http', scheme: 'bearer' } },
     },
   };
@@ -101,6 +102,7 @@ function describeOperation(operation: Operation, { isCluster, isSecured }: OpenA
     description: 'Done',
     content: { [contentType]: { schema: buildResponseSchema(operation, isCluster) } },
   };
+
   return {
     operationId: toOperationId(operation),
     summary,
@@ -132,17 +134,17 @@ function buildResponseSchema(
   if (isCluster && format === 'lines') {
     return Type.Intersect([responseSchema, Type.Object({ broker: Type.Optional(Type.Integer()) })]);
   }
-  if (
+
+  const hasSingleResponse =
     !isCluster ||
     runsOn === 'restorable' ||
     runsOn === 'source' ||
     runAcrossBrokers !== undefined ||
     merge !== undefined ||
     (runsOnce ?? false) !== false ||
-    format === 'text'
-  ) {
-    return responseSchema;
-  }
+    format === 'text';
+  if (hasSingleResponse) return responseSchema;
+
   const error = Type.Optional(PROBLEM_SCHEMA.properties.error);
   const brokerResultSchema = Type.Object({
     broker: Type.Integer(),
@@ -155,6 +157,7 @@ function buildResponseSchema(
 function describeParameters({ path, parameters = {}, example }: Operation): object[] {
   const examples: Readonly<Record<string, unknown>> = example?.parameters ?? {};
   const requiredNames = new Set(Type.Object(parameters).required);
+
   return Object.entries(parameters).map(([name, schema]) => {
     const { description, ...valueSchema } = schema as TSchema & { readonly description?: string };
     return {
@@ -174,14 +177,10 @@ function describeParameters({ path, parameters = {}, example }: Operation): obje
  */
 function toOperationId({ method, path }: Operation): string {
   const words = path.split(/[/-]/).filter((word) => word !== '');
-  return (
-    method.toLowerCase() +
-    words
-      .map((word) =>
-        capitalize(word.replace(/^\{(.*)\}$/, (_, name: string) => `By${capitalize(name)}`)),
-      )
-      .join('')
-  );
+  const nameParts = words
+    .map((word) => word.replace(/^\{(.*)\}$/, (_, name: string) => `By${capitalize(name)}`))
+    .map(capitalize);
+  return method.toLowerCase() + nameParts.join('');
 }
 
 const capitalize = (word: string): string => word.charAt(0).toUpperCase() + word.slice(1);

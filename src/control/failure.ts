@@ -3,7 +3,7 @@ import { SettingsError } from '../config/settings-error.ts';
 import { type ErrorFields, Refusal } from '../wire/refusal.ts';
 import { isError } from '../basics/thrown.ts';
 
-/** Error codes for programs. `when` is the description in the OpenAPI document. */
+/** Error codes for programs, each with its HTTP status and its text in the OpenAPI document. */
 export const FAILURES_BY_CODE = {
   invalid: { status: 400, when: 'The request is invalid; the message says what to change' },
   unauthorized: { status: 401, when: 'The token is missing or wrong' },
@@ -50,9 +50,11 @@ export function toFailure(error: unknown): Failure {
   if (error instanceof Failure) return error;
   if (error instanceof Refusal) return new Failure(error.kind, error.message, error.fields);
   if (error instanceof SettingsError) return new Failure('invalid', error.message);
+
   // For example, a full disk.
   if (isError(error) && error.name === 'StorageFailure') {
     return new Failure('failed', error.message);
   }
+
   return new Failure('failed', 'the broker failed to do this; its log has details');
 }

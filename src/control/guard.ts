@@ -20,6 +20,8 @@ export interface AccessPolicy {
 }
 
 const LOOPBACK_HOSTS = ['localhost', '127.0.0.1', '::1'];
+/** A Host header: an IPv6 address in brackets or another name, with an optional port. */
+const HOST_HEADER_PATTERN = /^(?:\[([\da-f:.]+)\]|([^:]+))(?::\d+)?$/i;
 
 /** Prevents DNS rebinding. */
 export function rejectUnknownHost(
@@ -27,10 +29,11 @@ export function rejectUnknownHost(
   { allowedHostNames }: AccessPolicy,
 ): void {
   const host = headers['host'] ?? '';
-  const hostName =
-    /^(?:\[([\da-f:.]+)\]|([^:]+))(?::\d+)?$/i.exec(host)?.slice(1).find(Boolean)?.toLowerCase() ??
-    '';
-  if (hostName === '' || ![...LOOPBACK_HOSTS, localHost, ...allowedHostNames].includes(hostName)) {
+  const [, ipv6Address, otherName] = HOST_HEADER_PATTERN.exec(host) ?? [];
+  const hostName = (ipv6Address ?? otherName ?? '').toLowerCase();
+
+  const acceptedNames = [...LOOPBACK_HOSTS, localHost, ...allowedHostNames];
+  if (hostName === '' || !acceptedNames.includes(hostName)) {
     throw new Failure(
       'forbidden',
       `${JSON.stringify(host)} is not a host name of this broker; use localhost, or set the name with --control-host, in a container with BLUMFELD_CONTROL_HOST`,
@@ -43,9 +46,12 @@ export function rejectCrossSiteRequest({ headers }: HttpRequest): void {
   const host = headers['host'] ?? '';
   const { origin } = headers;
   const site = headers['sec-fetch-site'] ?? 'none';
+
+  // Programs other than browsers send neither header, so a missing header is accepted.
   const isSameOrigin =
     origin === undefined || origin.toLowerCase() === `http://${host.toLowerCase()}`;
   if (isSameOrigin && (site === 'none' || site === 'same-origin')) return;
+
   throw new Failure(
     'forbidden',
     'a page of another site sent this request; type the address into the browser, or use another program',
@@ -53,8 +59,8 @@ export function rejectCrossSiteRequest({ headers }: HttpRequest): void {
 }
 
 function hasValidToken({ headers }: HttpRequest, { token }: AccessPolicy): boolean {
-  const presentedToken =
-    /^Bearer +(\S+)$/i.exec(headers['authorization'] ?? '')?.[1] ?? readTokenCookie(headers);
+  const bearerToken = /^Bearer +(\S+)$/i.exec(headers['authorization'] ?? '')?.[1];
+  const presentedToken = bearerToken ?? readTokenCookie(headers);
   return presentedToken !== undefined && isSameSecret(presentedToken, token);
 }
 
@@ -82,14 +88,17 @@ export function handleTokenSignIn(
       'the token in this address is wrong or from an earlier startup; the ready line of the broker contains the current one',
     );
   }
+
   query.delete('token');
   const remainingQuery = query.size > 0 ? `?${query.toString()}` : '';
+  // Browsers would treat a location with two leading slashes as another host, and a backslash
+  // as a slash.
+  const localPath = path.replace(/^[\\/]+/, '/');
+
   return {
     status: 303,
     headers: {
-      // Browsers would treat a location with two leading slashes as another host, and a backslash
-      // as a slash.
-      location: `${path.replace(/^[\\/]+/, '/')}${remainingQuery}`,
+      location: `${localPath}${remainingQuery}`,
       'set-cookie': `${getCookieName(headers)}=${token}; Path=/; HttpOnly; SameSite=Strict`,
     },
     body: '',
@@ -102,8 +111,10 @@ type Headers = HttpRequest['headers'];
  * Browsers send cookies to all ports of a host, so each broker uses the port in the name of its
  * cookie.
  */
-const getCookieName = (headers: Headers): string =>
-  `blumfeld-${/:(\d+)$/.exec(headers['host'] ?? '')?.[1] ?? 80}`;
+function getCookieName(headers: Headers): string {
+  const port = /:(\d+)$/.exec(headers['host'] ?? '')?.[1] ?? 80;
+  return `blumfeld-${port}`;
+}
 
 function readTokenCookie(headers: Headers): string | undefined {
   const cookiePrefix = `${getCookieName(headers)}=`;

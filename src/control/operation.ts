@@ -2,15 +2,15 @@
  * Defines an operation of the control interface: the schemas of its request and response, and the
  * function that runs it. Validation and the OpenAPI document use the same schemas.
  *
- *     export const topics = [
- *       operationOfSource({
+ *     export const TOPIC_OPERATIONS = [
+ *       defineSourceOperation({
  *         method: 'GET',
  *         path: 'topics/{topic}/messages',
  *         summary: 'The messages of a topic',
- *         changes: false,
+ *         isMutating: false,
  *         parameters: { topic: Type.String(), limit: Type.Optional(Type.Integer({ minimum: 1 })) },
- *         answer: Type.Object({ messages: Type.Array(Message) }),
- *         run: (source, { parameters: { topic, limit } }) => messagesOf(source, topic, { limit }),
+ *         responseSchema: Type.Object({ messages: Type.Array(Message) }),
+ *         run: (source, { parameters: { topic, limit } }) => listMessages(source, topic, { limit }),
  *       }),
  *     ];
  *
@@ -46,9 +46,9 @@ interface BaseOperationDefinition<P extends TProperties, B extends TSchema> {
    */
   readonly changesMetadata?: boolean;
   /**
-   * Whether the operation first waits until the brokers show all that clients have been told is
-   * done (`lab/settling.ts`). Default: true for the operations that work with any Kafka cluster,
-   * since they read its state.
+   * Whether the operation first waits until every change that was acknowledged to a client is
+   * visible on the brokers (`lab/settling.ts`). Default: true for the operations that work with any
+   * Kafka cluster, since they read its state.
    */
   readonly waitsForPendingWork?: boolean | ((parameters: object) => boolean);
   /**
@@ -229,7 +229,7 @@ interface UntypedOperationDefinition extends BaseOperationDefinition<TProperties
   readonly responseSchema: TSchema;
   /**
    * `json`: one value. `lines`: a stream with one JSON value per line (NDJSON), until either side
-   * ends it. `defineTextOperation`: any other format.
+   * ends it. `text`: any other format.
    */
   readonly format: 'json' | 'lines' | 'text';
   readonly contentType: string;
@@ -309,6 +309,7 @@ export function defineRegistryOperation<
       'there is no schema registry; start the broker with --schema-registry 8081',
     );
   };
+
   return { ...definition, ...JSON_FORMAT, runsOn: 'registry', run };
 }
 

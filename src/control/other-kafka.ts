@@ -59,30 +59,34 @@ export function createExternalKafkaControlHandler(
   commonOptions: SharedControlOptions,
 ): HttpHandler {
   const overridesByRoute = createOverrides(cluster);
+
   const runOperation = async (operation: Operation, input: ValidatedInput): Promise<unknown> => {
     const run = overridesByRoute[toRouteKey(operation)];
     if (run !== undefined) return (await run(input)) ?? {};
     if (!worksWithAnyKafka(operation)) throw createUnsupportedError(operation);
+
     await cluster.waitForPropagation();
     const kafka = operation.isMutating ? cluster.kafka : cluster.reader;
     if (operation.runsOn === 'source') {
       return operation.run(createExternalKafkaSource(kafka), input);
     }
     if (operation.runsOn === 'broker or kafka') return operation.runOnKafka(kafka, input);
+
     const response = operation.runsOn === 'kafka' ? await operation.run(kafka, input) : undefined;
     if (operation.changesMetadata === true) await cluster.waitForPropagation();
     return response;
   };
+
   const broker: ControlledBroker = {
     id: -1,
     isRemote: true,
     runOperation: (operation, input) =>
       runOperation(operation, input).catch((error: unknown) => {
-        throw error instanceof NeedsBlumfeld
-          ? new Failure(error.code, error.message, { need: error.need })
-          : error;
+        if (!(error instanceof NeedsBlumfeld)) throw error;
+        throw new Failure(error.code, error.message, { need: error.need });
       }),
   };
+
   const externalKafka = { allowsChanges: true, isFixture: true };
   return createControlHandler({
     ...commonOptions,
@@ -101,9 +105,8 @@ const FEATURE_BY_PATH_SEGMENT: Readonly<Record<string, string>> = {
   requests: 'recorded requests',
 };
 
-const createUnsupportedError = ({ summary, path }: Operation): NeedsBlumfeld =>
-  new NeedsBlumfeld(
-    `the function "${summary}"`,
-    undefined,
-    FEATURE_BY_PATH_SEGMENT[path.split('/')[0] ?? ''],
-  );
+function createUnsupportedError({ summary, path }: Operation): NeedsBlumfeld {
+  const [firstSegment = ''] = path.split('/');
+  const feature = FEATURE_BY_PATH_SEGMENT[firstSegment];
+  return new NeedsBlumfeld(`the function "${summary}"`, undefined, feature);
+}

@@ -36,7 +36,7 @@ export interface ExternalKafkaConsoleOptions {
   readonly allowsChanges: boolean;
   /** All clusters of the console, if it shows several. */
   readonly clusters?: readonly ClusterLabel[] | undefined;
-  /** Whether the actor also answers the operations for brokers of Blumfeld. */
+  /** A test fixture also routes the operations that are meant for brokers of Blumfeld. */
   readonly isFixture?: boolean;
 }
 
@@ -46,12 +46,12 @@ export interface ClusterLabel {
   readonly colour?: string | undefined;
 }
 
-const buildHtmlAttributes = ({ allowsChanges, clusters }: ExternalKafkaConsoleOptions): string =>
-  [
-    'data-any-kafka',
-    ...(allowsChanges ? [] : ['data-read-only']),
-    ...(clusters === undefined ? [] : ['data-clusters']),
-  ].join(' ');
+function buildHtmlAttributes({ allowsChanges, clusters }: ExternalKafkaConsoleOptions): string {
+  const attributes = ['data-any-kafka'];
+  if (!allowsChanges) attributes.push('data-read-only');
+  if (clusters !== undefined) attributes.push('data-clusters');
+  return attributes.join(' ');
+}
 
 const API_PATH_PATTERN = /^\/(?:api|health|metrics|openapi\.json)(?:\/|$)/;
 
@@ -76,22 +76,24 @@ export function servePage(
       `there is no ${path}; the console is at /, and /openapi.json lists all other paths`,
     );
   }
+
+  const isIndexPage = name === undefined;
+  const contentType = isIndexPage
+    ? 'text/html; charset=utf-8'
+    : (CONTENT_TYPE_BY_EXTENSION[extension] ?? '');
+  const securityPolicy = DECODER_PATH_PATTERN.test(path) ? DECODER_POLICY : CONTENT_SECURITY_POLICY;
   // The names of scripts and styles contain a hash of their contents.
   const isImmutable = /-\w{8}\.(?:css|js)$/.test(path);
+
   return {
     status: 200,
     headers: {
-      'content-type':
-        name === undefined
-          ? 'text/html; charset=utf-8'
-          : (CONTENT_TYPE_BY_EXTENSION[extension] ?? ''),
-      'content-security-policy': DECODER_PATH_PATTERN.test(path)
-        ? DECODER_POLICY
-        : CONTENT_SECURITY_POLICY,
+      'content-type': contentType,
+      'content-security-policy': securityPolicy,
       'cache-control': isImmutable ? 'max-age=31536000, immutable' : 'no-cache',
     },
     body:
-      name === undefined && externalKafka !== undefined
+      isIndexPage && externalKafka !== undefined
         ? body.replace('<html ', `<html ${buildHtmlAttributes(externalKafka)} `)
         : body,
   };

@@ -73,6 +73,7 @@ const EXTERNAL_CLUSTER_OPERATIONS = [
       const supportFlags = await Promise.all(
         OPTIONAL_FEATURES.map((name) => kafka.supportsApi(API_BY_OPTIONAL_FEATURE[name])),
       );
+
       return {
         clusterId: clusterId ?? '',
         bootstrapServers: brokers.map(formatHostAndPort).join(','),
@@ -110,6 +111,14 @@ const ClusterNames = Type.Object({
   ),
 });
 
+const isAvailableInConsole = ({ runsOn, isForTests }: Operation): boolean =>
+  runsOn !== 'broker' && runsOn !== 'restorable' && isForTests !== true;
+
+const isOverridden = ({ method, path }: Operation): boolean =>
+  EXTERNAL_CLUSTER_OPERATIONS.some(
+    (override) => override.method === method && override.path === path,
+  );
+
 /** The operations that need no broker of Blumfeld, and for a fixture the others, too. */
 export const listExternalKafkaOperations = ({
   clusters = [],
@@ -117,11 +126,7 @@ export const listExternalKafkaOperations = ({
 }: ExternalKafkaConsoleOptions): readonly Operation[] => [
   ...EXTERNAL_CLUSTER_OPERATIONS,
   ...CONTROL_OPERATIONS.filter(
-    ({ method, path, runsOn, isForTests }) =>
-      (isFixture || (runsOn !== 'broker' && runsOn !== 'restorable' && isForTests !== true)) &&
-      !EXTERNAL_CLUSTER_OPERATIONS.some(
-        (override) => override.method === method && override.path === path,
-      ),
+    (operation) => (isFixture || isAvailableInConsole(operation)) && !isOverridden(operation),
   ),
   defineKafkaOperation({
     method: 'GET',
@@ -140,10 +145,9 @@ const POLL_INTERVAL_MS = 1000;
 
 /** `byteRate`: the maximum number of bytes that messages are read with in a second. */
 export function createExternalControlledBroker(kafka: Kafka, byteRate: number): ControlledBroker {
-  const { client: throttledKafka, clearCache } = createLowImpactClient(
-    kafka,
-    new ByteRateLimiter(byteRate, kafka.clock),
-  );
+  const rateLimiter = new ByteRateLimiter(byteRate, kafka.clock);
+  const { client: throttledKafka, clearCache } = createLowImpactClient(kafka, rateLimiter);
+
   return {
     id: -1,
     isRemote: true,
@@ -152,17 +156,17 @@ export function createExternalControlledBroker(kafka: Kafka, byteRate: number): 
       const cluster = operation.isMutating
         ? kafka
         : withSilenceTimeout(throttledKafka, kafka, input.timeout);
+
       if (operation.runsOn === 'source') {
-        return operation.run(
-          createRemoteClusterSource(cluster, {
-            pollIntervalMs: POLL_INTERVAL_MS,
-            signal: input.signal,
-          }),
-          input,
-        );
+        const source = createRemoteClusterSource(cluster, {
+          pollIntervalMs: POLL_INTERVAL_MS,
+          signal: input.signal,
+        });
+        return operation.run(source, input);
       }
       if (operation.runsOn === 'kafka') return operation.run(cluster, input);
       if (operation.runsOn === 'broker or kafka') return operation.runOnKafka(cluster, input);
+
       throw new Failure('missing', `only brokers of Blumfeld have ${operation.path}`);
     },
   };

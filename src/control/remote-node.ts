@@ -29,8 +29,10 @@ export function createRemoteSnapshotNode(
     };
     return (await broker.runOperation(operation, input)) as T;
   };
+
   /** The node finds the folder by the name of the snapshot. */
   const toSnapshotRequest = ([folder = '']: readonly string[]) => ({ snapshot: basename(folder) });
+
   return {
     id: broker.id,
     hold: (isReplaced) => runStep('hold', { isReplaced }),
@@ -49,9 +51,11 @@ export function createRemoteSnapshotNode(
     startState: () => runStep<StartState>('start-state'),
     empty: (startState, unusedNames) =>
       runStep('empty', { start: startState, unused: unusedNames }),
-    truncate: async (target, validateOnly) =>
-      (await runStep<{ readonly endOffset: number }>('truncate', { ...target, validateOnly }))
-        .endOffset,
+    truncate: async (target, validateOnly) => {
+      const request = { ...target, validateOnly };
+      const { endOffset } = await runStep<{ readonly endOffset: number }>('truncate', request);
+      return endOffset;
+    },
     raiseLeaderEpoch: ({ topic, partition }) => runStep('raise-leader-epoch', { topic, partition }),
     ends: async (brokerIds) =>
       (await runStep<{ readonly ends: readonly PartitionEnd[] }>('ends', { brokerIds })).ends,

@@ -24,12 +24,20 @@ import {
 
 const POLL_INTERVAL_MS = 50;
 
+interface KafkaResponseBody {
+  /** In base64. */
+  readonly response: string;
+  /** The time of the broker's clock. */
+  readonly nowMs: number;
+}
+
 export function createRemoteSource(
   controlledBrokers: readonly ControlledBroker[],
   input: ValidatedInput,
   world: Pick<Kafka, 'clock' | 'random'>,
 ): InspectionSource {
   const { clock: machineClock, random } = world;
+
   // Tests move the clocks of the brokers, which determine the age of a transaction.
   let clockOffsetMs = 0;
   const clock: Clock = {
@@ -39,21 +47,24 @@ export function createRemoteSource(
     endOfTurn: (run) => machineClock.endOfTurn(run),
     steady: machineClock.steady,
   };
+
   const createSender = (broker: ControlledBroker, groupId?: string): SendRequest =>
     createRequestSender(capApiVersion, async (request) => {
       const body = { request: request.toString('base64'), groupId };
-      const { response, nowMs } = (await broker
+      const pendingBody = broker
         .runOperation(KAFKA_REQUEST_OPERATION, { ...input, parameters: {}, body })
         .catch((error: unknown) => {
           const { code, message } = toFailure(error);
           if (code === 'missing') throw new Refusal(code, message);
-          throw code === 'unavailable'
-            ? createUnavailableError(`broker ${broker.id}`, message)
-            : error;
-        })) as { readonly response: string; readonly nowMs: number };
+          if (code === 'unavailable') throw createUnavailableError(`broker ${broker.id}`, message);
+          throw error;
+        });
+      const { response, nowMs } = (await pendingBody) as KafkaResponseBody;
+
       clockOffsetMs = nowMs - machineClock.now();
       return Buffer.from(response, 'base64');
     });
+
   const brokersById = new Map<number, SingleBrokerClient>();
   for (const broker of controlledBrokers) {
     brokersById.set(broker.id, {
@@ -61,21 +72,26 @@ export function createRemoteSource(
       sendToCoordinator: (groupId, name, request) => createSender(broker, groupId)(name, request),
     });
   }
+
   const kafka = createMultiBrokerClient(() => brokersById, { clock, random });
   const source = createRemoteClusterSource(kafka, {
     pollIntervalMs: POLL_INTERVAL_MS,
     signal: input.signal,
   });
+
   const readTopicWithResets: InspectionSource['getTopic'] = async (name, indexes) => {
     const resetBefore = await fetchResetState(name, controlledBrokers, input);
     const topic = await source.getTopic(name, indexes);
     const resetAfter = await fetchResetState(name, controlledBrokers, input);
+
+    // If a reset overlapped the read, the topic may mix the states before and after it.
     const isBeingReplaced =
       resetBefore.isBeingReplaced ||
       resetAfter.isBeingReplaced ||
       resetBefore.resetNumber !== resetAfter.resetNumber;
     return topic && { ...topic, ...resetAfter, isBeingReplaced };
   };
+
   return { ...source, getTopicWithResetInfo: readTopicWithResets };
 }
 
@@ -94,10 +110,12 @@ async function fetchResetState(
       runAndCaptureResult(broker, LATEST_RESET_OPERATION, resetInput),
     ),
   );
+
   const resets = results.flatMap(
     ({ answer: response }) => (response as LatestReset | undefined) ?? [],
   );
   const replicas = resets.flatMap((reset) => reset.replicas);
+
   return {
     isBeingReplaced: resets.some(({ isUnderWay }) => isUnderWay),
     resetNumber: replicas.reduce(

@@ -28,6 +28,7 @@ export function createRemoteControlledBroker(
           ? undefined
           : await sendOperation(endpoint, operation, input, callHttp);
       if (response !== undefined) return readResponse(response, operation);
+
       if (operation.respondWhileDown !== undefined) return operation.respondWhileDown();
       throw new Failure('unavailable', `broker ${id} is not running, or still starting`);
     },
@@ -48,6 +49,7 @@ async function sendOperation(
     ...(timeout === undefined ? {} : { prefer: `wait=${timeout.waitMs / 1000}` }),
   };
   const target = buildRequestTarget(operation, input.parameters);
+
   try {
     return await callHttp({
       method: operation.method,
@@ -65,6 +67,7 @@ async function sendOperation(
 function buildRequestTarget(operation: Operation, parameters: object): string {
   const query = new URLSearchParams();
   let path = getOperationPath(operation);
+
   for (const [name, value] of Object.entries(parameters)) {
     const text = String(value);
     if (path.includes(`{${name}}`)) {
@@ -73,6 +76,7 @@ function buildRequestTarget(operation: Operation, parameters: object): string {
       query.set(name, text);
     }
   }
+
   return `${path}?${query.toString()}`;
 }
 
@@ -82,21 +86,25 @@ async function readResponse(
 ): Promise<unknown> {
   const isSuccess = status === 200 || (status === 503 && operation.isUnavailable !== undefined);
   if (isSuccess && operation.format === 'lines') return parseJsonLines(body);
+
   const chunks: string[] = [];
   for await (const chunk of body) chunks.push(chunk);
   if (isSuccess && operation.format === 'text') {
     return { contentType, pieces: chunks } satisfies TextResponse;
   }
+
   const value = JSON.parse(chunks.join('')) as {
     readonly error?: { readonly code: string; readonly message: string };
   };
   if (isSuccess) return value;
+
   const {
     code = 'failed',
     message = `the broker responded with status ${status}`,
     ...fields
   } = value.error ?? {};
-  throw new Failure(code in FAILURES_BY_CODE ? (code as FailureCode) : 'failed', message, fields);
+  const knownCode = code in FAILURES_BY_CODE ? (code as FailureCode) : 'failed';
+  throw new Failure(knownCode, message, fields);
 }
 
 async function* parseJsonLines(chunks: AsyncIterable<string>): AsyncGenerator {

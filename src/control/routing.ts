@@ -20,6 +20,7 @@ export const createOperationRouter = (operations: readonly Operation[]): Router<
       if (allowedMethods.length === 0) {
         return new Failure('missing', `there is no ${path}; /openapi.json lists all paths`);
       }
+
       return new Failure(
         'wrong-method',
         `${path} supports ${allowedMethods.join(', ')}, not ${method}`,

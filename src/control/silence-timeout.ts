@@ -1,7 +1,7 @@
 /**
  * Limits how long a request with the header `Prefer: wait=SECONDS` waits for a node that is
  * suspended or cut off. Slow work is not limited: a request that takes long gives up only if its
- * node does not answer a trivial question either.
+ * node does not respond to a trivial probe either.
  */
 import { getOrAdd } from '../basics/map-entries.ts';
 import type { Clock } from '../world/clock.ts';
@@ -31,7 +31,18 @@ export function parseSilenceTimeout(
  * Shares of the wait. One request may go through `settling`, `slow` and `answer`, so their sum is
  * below 1.
  */
-const TIMEOUT_FRACTIONS = { settling: 0.2, slow: 0.1, answer: 0.6, again: 0.25, coordinator: 0.7 };
+const TIMEOUT_FRACTIONS = {
+  /** For the brokers' pending work, before the operation begins. */
+  settling: 0.2,
+  /** Until a request counts as slow, and its node is probed. */
+  slow: 0.1,
+  /** For the response to a probe. */
+  answer: 0.6,
+  /** Between two probes. */
+  again: 0.25,
+  /** For the response of a group coordinator. */
+  coordinator: 0.7,
+};
 
 /** Tests move the clock of a broker, but not this one. */
 const REAL_CLOCK: Pick<Clock, 'after'> = {
@@ -52,14 +63,14 @@ export const withPartialTimeout = <T>(
 ): Promise<T> => withTimeoutFallback(REAL_CLOCK, TIMEOUT_FRACTIONS[phase] * waitMs, work, fallback);
 
 /**
- * The unanswered questions to nodes. Requests share them, so that only the first one waits for a
+ * The pending probes of nodes. Requests share them, so that only the first one waits for a
  * silent node.
  */
 export class SharedProbes<T> {
   readonly #pendingByKey = new Map<string, Promise<T | undefined>>();
   readonly #overdueKeys = new Set<string>();
 
-  /** Resolves with undefined if the answer is overdue. */
+  /** Resolves with undefined if the response is overdue. */
   probe(nodeId: number, timeout: SilenceTimeout, send: () => Promise<T>): Promise<T | undefined> {
     const key = toProbeKey(nodeId, timeout);
     return getOrAdd(this.#pendingByKey, key, async () => {
@@ -67,12 +78,15 @@ export class SharedProbes<T> {
         this.#pendingByKey.delete(key);
         this.#overdueKeys.delete(key);
       });
+
       const response = await withPartialTimeout<T | undefined>(
         'answer',
         timeout,
         pendingResponse,
         undefined,
       );
+
+      // Only a pending probe may be marked: nothing would remove the mark of one that has ended.
       if (response === undefined && this.#pendingByKey.has(key)) this.#overdueKeys.add(key);
       return response;
     });
@@ -95,9 +109,13 @@ export async function detectUnresponsiveNode(
   isSilent: () => Promise<boolean>,
 ): Promise<boolean> {
   const completion = Promise.allSettled([work]).then(() => true);
-  if (await withPartialTimeout('slow', timeout, completion, false)) return false;
-  do {
-    if (await Promise.race([completion.then(() => false), isSilent()])) return true;
-  } while (!(await withPartialTimeout('again', timeout, completion, false)));
+  let isComplete = await withPartialTimeout('slow', timeout, completion, false);
+
+  while (!isComplete) {
+    const isUnresponsive = await Promise.race([completion.then(() => false), isSilent()]);
+    if (isUnresponsive) return true;
+    isComplete = await withPartialTimeout('again', timeout, completion, false);
+  }
+
   return false;
 }

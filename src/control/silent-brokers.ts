@@ -14,12 +14,12 @@ import {
 
 /** What the requests to one cluster share. */
 interface ClusterProbeState {
-  /** The answer is false if the connection has failed. */
+  /** A probe resolves with false if the connection has failed. */
   readonly livenessProbes: SharedProbes<boolean>;
   readonly quorumProbes: SharedProbes<ApiResponse<'describeQuorum'>>;
-  /** The broker that has got the last question about the quorum. */
+  /** The broker that received the last DescribeQuorum request. */
   quorumBrokerId?: number;
-  /** The last answer about the quorum, if it was an error. Such answers take a while. */
+  /** The last DescribeQuorum response, if it was an error. Such responses take a while. */
   outage?:
     | { readonly response: ApiResponse<'describeQuorum'>; readonly untilMs: number }
     | undefined;
@@ -42,6 +42,7 @@ export function withSilenceTimeout(
   timeout: SilenceTimeout | undefined,
 ): Kafka {
   if (timeout === undefined) return kafka;
+
   const probeState = getOrAdd(
     probeStateByOwner,
     owner,
@@ -50,17 +51,18 @@ export function withSilenceTimeout(
       quorumProbes: new SharedProbes(),
     }),
   );
+
   const probeBroker = (nodeId: number) =>
     probeState.livenessProbes.probe(nodeId, timeout, () => pingBroker(nodeId, kafka));
   const isSilent = async (nodeId: number): Promise<boolean> =>
     (await probeBroker(nodeId)) === undefined;
 
   const findResponsiveBrokerId = async (): Promise<number> => {
-    const probes = (await kafka.listBrokerIds()).map(async (nodeId) =>
-      (await probeBroker(nodeId))
-        ? nodeId
-        : Promise.reject(createNoResponseError(`Broker ${nodeId}`)),
-    );
+    const brokerIds = await kafka.listBrokerIds();
+    const probes = brokerIds.map(async (nodeId) => {
+      const isResponsive = await probeBroker(nodeId);
+      return isResponsive ? nodeId : Promise.reject(createNoResponseError(`Broker ${nodeId}`));
+    });
     return Promise.any(probes).catch(() => Promise.reject(createNoResponseError('The cluster')));
   };
 
@@ -72,11 +74,19 @@ export function withSilenceTimeout(
     pendingResponse: Promise<T>,
     retryOnBroker: (nodeId: number) => Promise<T>,
   ): Promise<T> => {
-    const isAnyBrokerSilent = async () =>
-      (await Promise.all((await kafka.listBrokerIds()).map(isSilent))).includes(true);
-    if (!(await detectUnresponsiveNode(pendingResponse, timeout, isAnyBrokerSilent))) {
-      return pendingResponse;
-    }
+    const isAnyBrokerSilent = async () => {
+      const brokerIds = await kafka.listBrokerIds();
+      const silenceFlags = await Promise.all(brokerIds.map(isSilent));
+      return silenceFlags.includes(true);
+    };
+
+    const isUnresponsive = await detectUnresponsiveNode(
+      pendingResponse,
+      timeout,
+      isAnyBrokerSilent,
+    );
+    if (!isUnresponsive) return pendingResponse;
+
     kafka.markMetadataSuspect?.();
     return Promise.race([pendingResponse, findResponsiveBrokerId().then(retryOnBroker)]);
   };
@@ -89,10 +99,12 @@ export function withSilenceTimeout(
   ) => {
     if (!probeState.livenessProbes.isOverdue(nodeId, timeout)) {
       const pendingResponse = kafka.sendToBroker(nodeId, name, request, options);
-      if (!(await detectUnresponsiveNode(pendingResponse, timeout, () => isSilent(nodeId)))) {
-        return pendingResponse;
-      }
+      const isUnresponsive = await detectUnresponsiveNode(pendingResponse, timeout, () =>
+        isSilent(nodeId),
+      );
+      if (!isUnresponsive) return pendingResponse;
     }
+
     timeout.unresponsiveBrokerIds.add(nodeId);
     throw createNoResponseError(`Broker ${nodeId}`);
   };
@@ -110,6 +122,7 @@ export function withSilenceTimeout(
       (await withPartialTimeout('slow', timeout, probeBroker(quorumBrokerId), false)) === true;
     const nodeId = isStillResponsive ? quorumBrokerId : await findResponsiveBrokerId();
     probeState.quorumBrokerId = nodeId;
+
     const clock = kafka.clock.steady;
     const pendingResponse = probeState.quorumProbes.probe(nodeId, timeout, async () => {
       const response = await kafka.sendToBroker(nodeId, 'describeQuorum', request, {
@@ -121,18 +134,17 @@ export function withSilenceTimeout(
           : { response, untilMs: clock.monotonic() + OUTAGE_MAX_AGE_MS };
       return response;
     });
-    const cachedOutageResponse =
-      probeState.outage !== undefined && probeState.outage.untilMs > clock.monotonic()
-        ? probeState.outage.response
-        : undefined;
-    const response = await (cachedOutageResponse === undefined
-      ? pendingResponse
-      : withPartialTimeout('slow', timeout, pendingResponse, undefined));
-    return (
-      response ??
-      cachedOutageResponse ??
-      Promise.reject(createNoResponseError('The controllers', 'do'))
-    );
+
+    // During an outage, every request would wait long for the same error. So it waits only briefly
+    // for a recovery.
+    const { outage } = probeState;
+    if (outage !== undefined && outage.untilMs > clock.monotonic()) {
+      const freshResponse = await withPartialTimeout('slow', timeout, pendingResponse, undefined);
+      return freshResponse ?? outage.response;
+    }
+
+    const response = await pendingResponse;
+    return response ?? Promise.reject(createNoResponseError('The controllers', 'do'));
   };
 
   return {
@@ -159,6 +171,7 @@ export function withSilenceTimeout(
       });
       const response = await withPartialTimeout('coordinator', timeout, pendingResponse, undefined);
       if (response !== undefined) return response;
+
       abortController.abort();
       throw createNoResponseError(`The coordinator of group ${groupId}`);
     },

@@ -12,14 +12,16 @@ export async function withRegistrySilenceTimeout(
   timeout: SilenceTimeout | undefined,
 ) {
   if (registry === undefined || timeout === undefined) return pendingResponse;
+
   const livenessProbes = getOrAdd(probesByRegistry, registry, () => new SharedProbes());
-  // An error is a sign of life, too. The question outlives this request, because others share it.
+  // An error is a sign of life, too. The probe outlives this request, because others share it.
   const probeLiveness = () =>
     Promise.allSettled([registry.getLevel(undefined, new AbortController().signal)]);
   const isSilent = async (): Promise<boolean> =>
     (await livenessProbes.probe(0, timeout, probeLiveness)) === undefined;
-  if (!(await detectUnresponsiveNode(Promise.resolve(pendingResponse), timeout, isSilent))) {
-    return pendingResponse;
-  }
+
+  const work = Promise.resolve(pendingResponse);
+  const isUnresponsive = await detectUnresponsiveNode(work, timeout, isSilent);
+  if (!isUnresponsive) return pendingResponse;
   throw new Failure('unavailable', `the schema registry at ${registry.address} does not respond`);
 }

@@ -18,13 +18,14 @@ export async function streamFromAllBrokers(
   const openResults = await Promise.all(
     brokers.map((controlledBroker) => openStream(controlledBroker, operation, input)),
   );
+
   const streams = openResults.flatMap((result) => (result instanceof Failure ? [] : [result]));
   const failure = openResults.find((result) => result instanceof Failure);
   if (streams.length === 0 && failure !== undefined) throw failure;
   return mergeStreams(streams);
 }
 
-type BrokerStream = readonly [broker: number, things: AsyncIterable<object>];
+type BrokerStream = readonly [brokerId: number, items: AsyncIterable<object>];
 
 async function openStream(
   controlledBroker: ControlledBroker,
@@ -32,10 +33,8 @@ async function openStream(
   input: ValidatedInput,
 ): Promise<BrokerStream | Failure> {
   try {
-    return [
-      controlledBroker.id,
-      (await controlledBroker.runOperation(operation, input)) as AsyncIterable<object>,
-    ];
+    const items = await controlledBroker.runOperation(operation, input);
+    return [controlledBroker.id, items as AsyncIterable<object>];
   } catch (error) {
     const failure = toFailure(error);
     if (failure.code !== 'unavailable') throw failure;
@@ -46,21 +45,23 @@ async function openStream(
 /** Yields values as they arrive. If one stream ends or fails, the others continue. */
 async function* mergeStreams(streams: readonly BrokerStream[]): AsyncGenerator<object> {
   const pendingByIterator = new Map<AsyncIterator<object>, Promise<BrokerStreamItem>>();
+
   const requestNext = (broker: number, iterator: AsyncIterator<object>): void => {
     const pendingResult = iterator
       .next()
       .catch((): IteratorResult<object> => ({ done: true, value: undefined }));
-    pendingByIterator.set(
-      iterator,
-      pendingResult.then((result) => ({ broker, iterator, result })),
-    );
+    const pendingItem = pendingResult.then((result) => ({ broker, iterator, result }));
+    pendingByIterator.set(iterator, pendingItem);
   };
+
   for (const [broker, stream] of streams) requestNext(broker, stream[Symbol.asyncIterator]());
+
   try {
     while (pendingByIterator.size > 0) {
       const { broker, iterator, result } = await Promise.race(pendingByIterator.values());
       pendingByIterator.delete(iterator);
       if (result.done === true) continue;
+
       requestNext(broker, iterator);
       yield { ...result.value, broker };
     }

@@ -38,9 +38,14 @@ const ACL_PROPERTIES = {
 const EmptyResponse = Type.Object({});
 
 const EXAMPLE_ACL = {
-  ...({ resourceType: 'TOPIC', resourceName: 'orders', patternType: 'LITERAL' } as const),
-  ...({ principal: 'User:alice', host: '*', operation: 'READ', permissionType: 'ALLOW' } as const),
-};
+  resourceType: 'TOPIC',
+  resourceName: 'orders',
+  patternType: 'LITERAL',
+  principal: 'User:alice',
+  host: '*',
+  operation: 'READ',
+  permissionType: 'ALLOW',
+} as const;
 
 export const ACL_OPERATIONS = [
   defineKafkaOperation({

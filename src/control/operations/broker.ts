@@ -30,6 +30,7 @@ export const BROKER_OPERATIONS = [
     run: async (laboratory) => ({
       ...(await laboratory.identity()),
       like: laboratory.services.olderRelease?.name,
+      // True or undefined, so that the JSON leaves out a flag that is not set.
       hasProfile: laboratory.running.profile && true,
       worstCase: laboratory.running.worstCase && true,
     }),

@@ -146,13 +146,14 @@ export const BROKERS_OPERATIONS = [
     responseSchema: BrokerList,
     run: (kafka) => summarizeCluster(kafka),
     merge: (responses) => {
-      const [firstResponse, ...otherResponses] = responses;
+      const [firstResponse] = responses;
       if (firstResponse === undefined) throw new Error('no broker has answered');
-      const bytesByNodeId = new Map(
-        [firstResponse, ...otherResponses].flatMap(({ brokers }) =>
-          brokers.flatMap(({ nodeId, bytes }) => (bytes === null ? [] : [[nodeId, bytes]])),
-        ),
-      );
+
+      const bytesByNodeId = new Map<number, number>();
+      for (const { nodeId, bytes } of responses.flatMap(({ brokers }) => brokers)) {
+        if (bytes !== null) bytesByNodeId.set(nodeId, bytes);
+      }
+
       return {
         ...firstResponse,
         brokers: firstResponse.brokers.map((broker) => ({

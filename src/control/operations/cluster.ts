@@ -143,13 +143,15 @@ function mergeClusterViews(
   views: readonly ClusterState[],
   brokerIds: readonly number[],
 ): ResponseValue<ClusterState> {
-  const hasController = ({ controllerId }: ClusterState): number =>
-    Number((controllerId ?? -1) >= 0);
+  const hasController = ({ controllerId }: ClusterState): boolean => (controllerId ?? -1) >= 0;
   const countRunningNodes = ({ nodes }: ClusterState): number =>
     nodes.filter(({ state }) => state === 'running').length;
   const [bestView = EMPTY_CLUSTER_STATE] = views.toSorted(
-    (a, b) => hasController(b) - hasController(a) || countRunningNodes(b) - countRunningNodes(a),
+    (a, b) =>
+      Number(hasController(b)) - Number(hasController(a)) ||
+      countRunningNodes(b) - countRunningNodes(a),
   );
+
   const downIds = brokerIds.filter((_, index) => views[index]?.nodes.length === 0);
   const unlistedNodes = brokerIds
     .filter((id) => !bestView.nodes.some(({ nodeId }) => nodeId === id))
@@ -157,5 +159,6 @@ function mergeClusterViews(
   const nodes = [...bestView.nodes, ...unlistedNodes].map((node) =>
     downIds.includes(node.nodeId) ? { ...node, state: 'down' as const } : node,
   );
+
   return { ...bestView, nodes: nodes.sort((a, b) => a.nodeId - b.nodeId) };
 }

@@ -73,20 +73,17 @@ export const EXPIRING_OPERATIONS = [
         parameters.after === undefined
           ? services.clock.now()
           : await computeTimeAfter(time, parameters.after);
-      return {
-        topics: await countExpiringRecords({ atMs, change: toConfigChange(parameters) }, services),
-      };
+      const change = toConfigChange(parameters);
+      return { topics: await countExpiringRecords({ atMs, change }, services) };
     },
     runOnKafka: async (kafka, { parameters }) => {
       if (parameters.after !== undefined) {
         throw new Failure('invalid', 'only brokers of Blumfeld have a clock for after');
       }
-      return {
-        topics: await countExpiringRecordsInCluster(
-          { atMs: kafka.clock.now(), change: toConfigChange(parameters) },
-          kafka,
-        ),
-      };
+
+      const atMs = kafka.clock.now();
+      const change = toConfigChange(parameters);
+      return { topics: await countExpiringRecordsInCluster({ atMs, change }, kafka) };
     },
     // Each broker has counted the partitions that it leads.
     merge: (responses) => {

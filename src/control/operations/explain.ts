@@ -49,6 +49,7 @@ const Cause = Type.Object({
 const Report = Type.Object({
   text: Type.String({ description: 'The whole report. Empty if there is nothing to report' }),
   reset: Type.String({ description: 'The text of `explain/reset`' }),
+  /** The injected faults, each with the number of requests that it has hit. */
   faults: Type.Array(Type.Object({ text: Type.String(), hits: Type.Integer() })),
   races: Type.Array(
     Type.Object({

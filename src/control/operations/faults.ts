@@ -120,7 +120,9 @@ const mergeRemovedCounts = (responses: readonly Static<typeof RemoveFaultsRespon
   removed: responses.reduce((sum, { removed: removedCount }) => sum + removedCount, 0),
 });
 
-/** The name of the count of the latest fault that all brokers of a cluster have. */
+/**
+ * In a cluster, the parts of a fault count their requests in one counter. This is the latest id.
+ */
 let lastSharedCounterId = 0;
 
 export const FAULT_OPERATIONS = [
@@ -140,7 +142,10 @@ export const FAULT_OPERATIONS = [
     description:
       'The fault applies from the next request on. In a cluster, each broker has a part of the fault, and all parts count their requests together: `times: 1` hits one request to any broker. With `probability`, each part selects requests on its own.',
     isMutating: true,
-    createSharedParameters: () => ({ count: String(++lastSharedCounterId) }),
+    createSharedParameters: () => {
+      lastSharedCounterId += 1;
+      return { count: String(lastSharedCounterId) };
+    },
     parameters: {
       count: Type.Optional(
         Type.String({
@@ -162,21 +167,14 @@ export const FAULT_OPERATIONS = [
     responseSchema: FaultList,
     run: async (laboratory, { parameters: { count: sharedCounterId }, body }) => {
       const { faults, nodeId } = laboratory;
-      const { api, scope = {}, when = 'before' } = body;
-      const faultPoint = faults.onEach(
-        sharedCounterId === undefined ? undefined : await laboratory.sharedCount(sharedCounterId),
-        api,
-        scope,
-      );
-      return toFaultList(
-        [
-          applyFrequency(
-            applyEffect(when === 'after' ? faultPoint.after() : faultPoint, body),
-            body,
-          ),
-        ],
-        nodeId,
-      );
+      const { api, scope = {}, when: timing = 'before' } = body;
+      const sharedCounter =
+        sharedCounterId === undefined ? undefined : await laboratory.sharedCount(sharedCounterId);
+
+      const faultPoint = faults.onEach(sharedCounter, api, scope);
+      const timedFaultPoint = timing === 'after' ? faultPoint.after() : faultPoint;
+      const fault = applyFrequency(applyEffect(timedFaultPoint, body), body);
+      return toFaultList([fault], nodeId);
     },
     merge: mergeFaultLists,
   }),
@@ -228,6 +226,7 @@ function defineHeldRequestsOperation(
   const HeldRequestsResponse = Type.Object({
     requests: Type.Integer({ description: 'Number of these requests' }),
   });
+
   return defineOperation({
     method: 'POST',
     path: `faults/{id}/${name}`,
@@ -249,14 +248,21 @@ function defineHeldRequestsOperation(
 }
 
 function applyEffect(faultPoint: FaultPoint, { effect, error, delayMs }: NewFault): FaultFrequency {
-  if ((error !== undefined) !== (effect === 'error')) {
+  const hasError = error !== undefined;
+  const needsError = effect === 'error';
+  if (hasError !== needsError) {
     throw new Refusal('invalid', 'give "error" if the effect is "error", and only then');
   }
-  if ((delayMs !== undefined) !== (effect === 'delay')) {
+
+  const hasDelay = delayMs !== undefined;
+  const needsDelay = effect === 'delay';
+  if (hasDelay !== needsDelay) {
     throw new Refusal('invalid', 'give "delayMs" if the effect is "delay", and only then');
   }
+
   if (effect === 'error') return faultPoint.error(error ?? '');
-  return effect === 'delay' ? faultPoint.delay(delayMs ?? 0) : faultPoint[effect]();
+  if (effect === 'delay') return faultPoint.delay(delayMs ?? 0);
+  return faultPoint[effect]();
 }
 
 function applyFrequency(
@@ -269,6 +275,7 @@ function applyFrequency(
   if (frequencyOptions.length > 1) {
     throw new Refusal('invalid', 'give one of "onCall", "times", "everyTime" and "probability"');
   }
+
   if (onCall !== undefined) return frequency.onCall(onCall);
   if (probability !== undefined) return frequency.withProbability(probability, seed);
   return everyTime === true ? frequency.everyTime() : frequency.times(times ?? 1);

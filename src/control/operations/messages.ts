@@ -244,19 +244,15 @@ export const MESSAGE_OPERATIONS = [
         timeout = parseSilenceTimeout(undefined, SILENCE_TIMEOUT_SECONDS),
       } = input;
       const source = await createSource({ ...input, timeout });
+
       // A stream that has begun cannot report a wrong filter or topic.
       createFilterForSource(source, parameters);
-      await getReadableTopicOrThrow(
-        source,
-        parameters.topic,
-        parsePartitions(parameters.partition),
-      );
-      return streamLiveMessages(
-        { ...source, pollIntervalMs: 1000 / LINES_PER_SECOND },
-        parameters,
-        signal,
-        await source.kafka.listBrokerIds(),
-      );
+      const partitions = parsePartitions(parameters.partition);
+      await getReadableTopicOrThrow(source, parameters.topic, partitions);
+
+      const pollingSource = { ...source, pollIntervalMs: 1000 / LINES_PER_SECOND };
+      const brokerIds = await source.kafka.listBrokerIds();
+      return streamLiveMessages(pollingSource, parameters, signal, brokerIds);
     },
   }),
 ];
@@ -275,18 +271,21 @@ async function listMessages(
 ) {
   const { from, fromTimeMs } = parameters;
   const isForward = fromTimeMs !== undefined || (from !== undefined && from !== 'newest');
+
   const {
     records,
     next: nextCursor,
     searched: searchedCount,
     missingFields,
   } = await readRequestedPage(source, parameters, isForward, pacer);
+
   const messages: Message[] = [];
   const decodedRecords = await decodeIfRequested(records, parameters, source);
   for (const [index, locatedRecord] of records.entries()) {
     messages.push(toMessageJson(locatedRecord, parameters, decodedRecords[index]));
     if (pacer.shouldYield()) await pacer.yieldToEventLoop();
   }
+
   const isNewestLast = from === undefined && !isForward;
   return {
     messages: isNewestLast ? messages.toReversed() : messages,
@@ -311,31 +310,36 @@ async function* streamLiveMessages(
 }> {
   const { clock } = source;
   const partition = parsePartitions(parameters.partition);
-  const maxRecords =
-    createFilterForSource(source, parameters) === undefined
-      ? MAX_MESSAGES_PER_LINE
-      : MAX_FILTERED_MESSAGES;
-  const groupsByLeader = brokerIds !== undefined;
-  const runsOnEachBroker = !groupsByLeader && source.getBrokers()[0]?.remoteBrokers !== undefined;
+  const hasFilter = createFilterForSource(source, parameters) !== undefined;
+  const maxRecordsPerPart = hasFilter ? MAX_FILTERED_MESSAGES : MAX_MESSAGES_PER_LINE;
+  const shouldGroupByLeader = brokerIds !== undefined;
+  const isTailedPerBroker =
+    !shouldGroupByLeader && source.getBrokers()[0]?.remoteBrokers !== undefined;
+
   const buildLine = async ({ records, skippedCount, leaderId }: TailBatchPart) => {
-    // The thread of a filter ends with its broker, which the stream outlasts.
+    // A new filter for each line: its worker thread ends with its broker, and the stream outlasts a
+    // restart.
     const matches = createFilterForSource(source, parameters)?.matches;
     const matchingRecords: RecordEntry[] = [];
     const pacer = new ClockTimeSlicer(clock, { areItemsLarge: true });
     for (const locatedRecord of records) {
-      if ((await matches?.(locatedRecord)) ?? true) matchingRecords.push(locatedRecord);
+      const isMatch = (await matches?.(locatedRecord)) ?? true;
+      if (isMatch) matchingRecords.push(locatedRecord);
       if (pacer.shouldYield()) await pacer.yieldToEventLoop();
     }
+
     const newestRecords = matchingRecords.slice(-MAX_MESSAGES_PER_LINE);
     const decodedRecords = await decodeIfRequested(newestRecords, parameters, source);
     const messages = newestRecords.map((locatedRecord, index) =>
       toMessageJson(locatedRecord, parameters, decodedRecords[index]),
     );
+
     const omittedCount = skippedCount + matchingRecords.length - messages.length;
     const undecidedRecords = matchingRecords
       .slice(0, -MAX_MESSAGES_PER_LINE)
       .filter(({ record }) => needsClientSideFiltering(record, parameters));
     const unsearchedCount = matches === undefined ? 0 : skippedCount + undecidedRecords.length;
+
     return {
       messages,
       skipped: omittedCount,
@@ -343,32 +347,24 @@ async function* streamLiveMessages(
       broker: leaderId,
     };
   };
-  const options = {
-    partition,
-    signal,
-    maxRecordsPerPart: maxRecords,
-    shouldGroupByLeader: groupsByLeader,
-    isTailedPerBroker: runsOnEachBroker,
-  };
-  for await (const { parts: recordGroups, workMs } of tailRecords(
-    source,
-    parameters.topic,
-    options,
-  )) {
+
+  const options = { partition, signal, maxRecordsPerPart, shouldGroupByLeader, isTailedPerBroker };
+  const batches = tailRecords(source, parameters.topic, options);
+  for await (const { parts: recordGroups, workMs } of batches) {
     if (recordGroups.length === 0) {
       for (const broker of brokerIds ?? [undefined]) yield { messages: [], skipped: 0, broker };
       continue;
     }
+
     const startedMs = clock.monotonic();
     const lines = await Promise.all(recordGroups.map(buildLine));
     const spentMs = workMs + clock.monotonic() - startedMs;
     yield* lines.filter(
       ({ messages, skipped: skippedCount }) => messages.length > 0 || skippedCount > 0,
     );
-    await sleep(
-      clock,
-      Math.min(MAX_PAUSE_MS, Math.max(1000 / LINES_PER_SECOND, spentMs / MAX_READ_TIME_FRACTION)),
-    );
+
+    const pauseMs = Math.max(1000 / LINES_PER_SECOND, spentMs / MAX_READ_TIME_FRACTION);
+    await sleep(clock, Math.min(MAX_PAUSE_MS, pauseMs));
   }
 }
 
@@ -401,15 +397,18 @@ async function readRequestedPage(
     maxBytes,
     isolation = 'read_committed',
   } = parameters;
+
   const { partitions } = await getReadableTopicOrThrow(source, topic, parsePartitions(partition));
   const filter = createFilterForSource(source, parameters);
+
   const page = await readRecordPage({
     partitions,
     isNewestFirst: !isForward,
     mirrorsForward: from === undefined && !isForward,
     getStartOffset: async ({ log }) => {
       if (fromTimeMs === undefined) return from === 'earliest' ? 0 : Number(from);
-      return (await log.offsetForTimestamp(fromTimeMs))?.offset ?? log.logEndOffset;
+      const firstMatch = await log.offsetForTimestamp(fromTimeMs);
+      return firstMatch?.offset ?? log.logEndOffset;
     },
     cursor: nextCursor,
     limit,
@@ -418,6 +417,7 @@ async function readRequestedPage(
     pacer,
     matches: filter?.matches,
   });
+
   return { ...page, missingFields: filter?.fieldTracker?.missingFields };
 }
 
@@ -426,12 +426,11 @@ async function decodeIfRequested(
   { decoded: shouldDecode, topic }: MessageFormatOptions & { readonly topic: string },
   source: InspectionSource,
 ): Promise<readonly (DecodedRecord | undefined)[]> {
-  return shouldDecode === true
-    ? (await getRecordDecoder(source)).decodeRecords(
-        records.map(({ record }) => record),
-        topic,
-      )
-    : [];
+  if (shouldDecode !== true) return [];
+
+  const decoder = await getRecordDecoder(source);
+  const encodedRecords = records.map(({ record }) => record);
+  return decoder.decodeRecords(encodedRecords, topic);
 }
 
 function toMessageJson(
@@ -443,17 +442,21 @@ function toMessageJson(
   const internalRecord = decodeRecord(topic, false, record);
   const decodedRecord =
     internalRecord === undefined ? schemaDecodedRecord : toRedactedJson('fetch', internalRecord);
+
   const { offset, timestamp, key, value, headers } = record;
   const isUndecided = needsClientSideFiltering(record, parameters);
+  // A client that must apply the filter itself cannot decode a truncated value.
   const isTruncated =
     value !== null &&
     value.length > maxValueBytes &&
     !(isUndecided && filtersReadPart(parameters, 'value'));
+
   const encodeBytes = (buffer: Buffer | null): Message['key'] => {
     if (buffer === null) return null;
     if (bytesEncoding === 'base64') return buffer.toString('base64');
     return isUtf8(buffer) ? buffer.toString() : { base64: buffer.toString('base64') };
   };
+
   const { baseOffset, codec, partitionLeaderEpoch, producerId, producerEpoch, isTransactional } =
     batch;
   return {

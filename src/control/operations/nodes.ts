@@ -38,8 +38,11 @@ function defineNodeStep<B extends TSchema, A extends TSchema>(
     isMutating: true,
     body,
     responseSchema,
-    run: async (laboratory, input) =>
-      ((await run(await laboratory.nodeSnapshots, input.body, laboratory)) ?? {}) as never,
+    run: async (laboratory, input) => {
+      const node = await laboratory.nodeSnapshots;
+      const response = await run(node, input.body, laboratory);
+      return (response ?? {}) as never;
+    },
   });
 }
 
@@ -49,14 +52,17 @@ function defineNodeStep<B extends TSchema, A extends TSchema>(
 const foldersFor = (
   { services }: Laboratory,
   { snapshot }: { readonly snapshot: string },
-): readonly string[] =>
-  resolveSnapshotFolders([dirname(services.logDirectories[0]?.path ?? '')], snapshot);
+): readonly string[] => {
+  const clusterDirectory = dirname(services.logDirectories[0]?.path ?? '');
+  return resolveSnapshotFolders([clusterDirectory], snapshot);
+};
 
 const EmptyObject = Type.Object({});
 const SnapshotRequest = Type.Object({ snapshot: Type.String() });
 const SnapshotPart = Type.Union([Type.Literal('transactions'), Type.Literal('others')]);
 const LogLocationsSchema = Type.Record(Type.String(), Type.String());
 const PARTITION_PROPERTIES = { topic: Type.String(), partition: Type.Integer() };
+/** With a profile: the partitions that a reset may keep. */
 const UnusedNames = Type.Optional(Type.Array(Type.String()));
 
 const PreviousClientStateSchema = Type.Unsafe<PreResetClientState>(
@@ -92,7 +98,8 @@ export const CATCH_UP_OPERATION = defineOperation({
   isMutating: true,
   responseSchema: EmptyObject,
   run: async ({ pendingWorkWaiter }) => {
-    if (!(await pendingWorkWaiter.catchUp())) {
+    const hasCaughtUp = await pendingWorkWaiter.catchUp();
+    if (!hasCaughtUp) {
       throw new Failure('timeout', 'the broker has not received the latest metadata');
     }
     return {};
@@ -136,7 +143,9 @@ export const KAFKA_REQUEST_OPERATION = defineOperation({
   responseSchema: Type.Object({ response: Type.String(), nowMs: Type.Number() }),
   run: async ({ running: runningBroker, services }, { body: { request, groupId } }) => {
     if (groupId !== undefined) assertIsGroupCoordinator(groupId, services);
-    const response = await createFrameSender(runningBroker)(Buffer.from(request, 'base64'));
+
+    const sendFrame = createFrameSender(runningBroker);
+    const response = await sendFrame(Buffer.from(request, 'base64'));
     return { response: response.toString('base64'), nowMs: services.clock.now() };
   },
 });
@@ -158,7 +167,8 @@ export const LATEST_RESET_OPERATION = defineOperation({
   body: Type.Object({ topic: Type.String() }),
   responseSchema: LatestReset,
   run: ({ services }, { body: { topic } }) => {
-    const partitionIndexes = [...(services.image.topicsByName.get(topic)?.partitions.keys() ?? [])];
+    const partitions = services.image.topicsByName.get(topic)?.partitions;
+    const partitionIndexes = [...(partitions?.keys() ?? [])];
     const replicas = partitionIndexes.flatMap(
       (index) => getReplicaStateAtReset(services, topic, index) ?? [],
     );
@@ -200,6 +210,7 @@ export const NODE_OPERATIONS: readonly Operation[] = [
     EmptyObject,
     async (node) => ({ writes: [...(await node.openWrites())] }),
     Type.Object({
+      // `mark` tells a write from all others.
       writes: Type.Array(Type.Object({ producerId: Type.Integer(), mark: Type.String() })),
     }),
   ),

@@ -44,6 +44,7 @@ export const PRODUCING_OPERATIONS = [
       }));
       const key = decodeBytes('key', body.key);
       const value = decodeBytes('value', body.value);
+
       const record = { key, value, headers: recordHeaders, timestamp, partition };
       return produce(topic, record, kafka);
     },
@@ -52,6 +53,7 @@ export const PRODUCING_OPERATIONS = [
 
 function decodeBytes(fieldName: string, jsonBytes: JsonBytes = null): Buffer | null {
   if (jsonBytes === null) return null;
+
   const bytes =
     typeof jsonBytes === 'string' ? Buffer.from(jsonBytes) : tryDecodeBase64(jsonBytes.base64);
   if (bytes === undefined) throw new Refusal('invalid', `${fieldName} is not valid base64`);

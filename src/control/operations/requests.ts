@@ -147,10 +147,9 @@ export const REQUEST_OPERATIONS = [
     isMutating: false,
     responseSchema: RequestSample,
     run: async function* (laboratory, { signal }) {
-      for await (const { requests, unsampledCounts: unrecordedCounts } of getOrCreateWatch(
-        laboratory,
-      ).follow(signal)) {
-        yield { requests: requests.map(toRequestSummary), counted: unrecordedCounts };
+      const samples = getOrCreateWatch(laboratory).follow(signal);
+      for await (const { requests, unsampledCounts } of samples) {
+        yield { requests: requests.map(toRequestSummary), counted: unsampledCounts };
         await laboratory.pause(1000 / SAMPLES_PER_SECOND);
       }
     },
@@ -176,10 +175,8 @@ export const REQUEST_OPERATIONS = [
     responseSchema: RequestDetails,
     run: async (laboratory, { parameters: { id } }) => {
       const recorder = await laboratory.requests();
-      return toRequestDetails(
-        recorder.list().find((recordedRequest) => recordedRequest.id === id),
-        id,
-      );
+      const recordedRequest = recorder.list().find((request) => request.id === id);
+      return toRequestDetails(recordedRequest, id);
     },
   }),
 ];
@@ -201,6 +198,7 @@ function toRequestDetails(
   if (recordedRequest === undefined) {
     throw new Refusal('missing', `request ${id} was not recorded, or is no longer kept`);
   }
+
   return {
     ...toRequestSummary(recordedRequest),
     request: recordedRequest.request ?? null,
@@ -220,9 +218,16 @@ function toRequestSummary(recordedRequest: RecordedRequest): RequestSummary {
     listener,
     api,
     apiVersion,
+    correlationId,
+    topics,
+    requestBytes,
+    responseBytes,
+    durationMs,
+    error,
+    delay,
+    race,
   } = recordedRequest;
-  const { correlationId, topics, requestBytes, responseBytes, durationMs, error, delay, race } =
-    recordedRequest;
+
   return {
     id,
     nodeId,

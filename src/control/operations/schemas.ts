@@ -180,11 +180,9 @@ export const SCHEMA_OPERATIONS = [
         registry.listVersions(subject, signal),
         registry.getLevel(subject, signal),
       ]);
-      const { schemaType } = await registry.getVersion(
-        subject,
-        versions.at(-1)?.version ?? 'latest',
-        signal,
-      );
+
+      const latestVersion = versions.at(-1)?.version ?? 'latest';
+      const { schemaType } = await registry.getVersion(subject, latestVersion, signal);
       return { subject, schemaType, versions, level, isDefaultLevel: isDefault };
     },
   }),
@@ -222,11 +220,8 @@ export const SCHEMA_OPERATIONS = [
       }),
     }),
     run: async (registry, { parameters, body, signal }) => {
-      const messages = await registry.findIncompatibilities(
-        parameters.subject,
-        withSchemaDefaults(body),
-        signal,
-      );
+      const schema = withSchemaDefaults(body);
+      const messages = await registry.findIncompatibilities(parameters.subject, schema, signal);
       return { isCompatible: messages.length === 0, messages };
     },
   }),

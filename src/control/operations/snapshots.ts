@@ -80,9 +80,10 @@ export const SNAPSHOT_OPERATIONS = [
     responseSchema: Type.Object({
       stopped: Type.Boolean({ description: 'False for an unknown id' }),
     }),
-    run: async (cluster, { parameters: { id } }) => ({
-      stopped: await (await cluster.forks).stop(id),
-    }),
+    run: async (cluster, { parameters: { id } }) => {
+      const forks = await cluster.forks;
+      return { stopped: await forks.stop(id) };
+    },
   }),
   defineClusterWideOperation({
     method: 'GET',
@@ -101,7 +102,10 @@ export const SNAPSHOT_OPERATIONS = [
         }),
       ),
     }),
-    run: async (cluster) => ({ snapshots: await (await cluster.snapshotStore).snapshots() }),
+    run: async (cluster) => {
+      const store = await cluster.snapshotStore;
+      return { snapshots: await store.snapshots() };
+    },
   }),
   defineClusterWideOperation({
     method: 'PUT',
@@ -113,7 +117,8 @@ export const SNAPSHOT_OPERATIONS = [
     example: { parameters: { name: 'seeded' } },
     responseSchema: EmptyResponse,
     run: async (cluster, { parameters: { name } }) => {
-      await (await cluster.snapshotStore).snapshot(name);
+      const store = await cluster.snapshotStore;
+      await store.snapshot(name);
       return {};
     },
   }),
@@ -127,7 +132,8 @@ export const SNAPSHOT_OPERATIONS = [
     example: { parameters: { name: 'seeded' } },
     responseSchema: EmptyResponse,
     run: async (cluster, { parameters: { name } }) => {
-      await (await cluster.snapshotStore).restore(name);
+      const store = await cluster.snapshotStore;
+      await store.restore(name);
       return {};
     },
   }),

@@ -104,9 +104,10 @@ export const TOPIC_OPERATIONS = [
     responseSchema: Type.Object({
       endOffset: Type.Integer({ minimum: 0, description: 'The offset of the next record' }),
     }),
-    run: async (cluster, { parameters, body }) => ({
-      endOffset: await (await cluster.snapshotStore).truncate({ ...parameters, ...body }),
-    }),
+    run: async (cluster, { parameters, body }) => {
+      const store = await cluster.snapshotStore;
+      return { endOffset: await store.truncate({ ...parameters, ...body }) };
+    },
   }),
   defineKafkaOperation({
     method: 'GET',
@@ -127,9 +128,10 @@ export const TOPIC_OPERATIONS = [
     isMutating: false,
     runsOnce: true,
     responseSchema: TopicNames,
-    run: async (kafka) => ({
-      topics: (await fetchTopics(kafka)).map(({ name, isInternal }) => ({ name, isInternal })),
-    }),
+    run: async (kafka) => {
+      const topics = await fetchTopics(kafka);
+      return { topics: topics.map(({ name, isInternal }) => ({ name, isInternal })) };
+    },
   }),
   defineKafkaOperation({
     method: 'GET',
@@ -149,20 +151,17 @@ export const TOPIC_OPERATIONS = [
     merge: (responses) => {
       const [firstResponse, ...otherResponses] = responses;
       if (firstResponse === undefined) throw new Error('no broker has answered');
-      const partitions = firstResponse.partitions.map((firstState) =>
-        otherResponses.reduce(
-          (currentState, otherResponse) =>
-            preferLeaderState(currentState, otherResponse.partitions[firstState.partition]),
-          firstState,
-        ),
-      );
-      return {
-        ...otherResponses.reduce(
-          (totals, otherResponse) => addTotals(totals, otherResponse, partitions.length),
-          firstResponse,
-        ),
-        partitions,
-      };
+
+      let totals = firstResponse;
+      let { partitions } = firstResponse;
+      for (const response of otherResponses) {
+        totals = addTotals(totals, response, partitions.length);
+        partitions = partitions.map((state) =>
+          preferLeaderState(state, response.partitions[state.partition]),
+        );
+      }
+
+      return { ...totals, partitions };
     },
   }),
   defineKafkaOperation({
@@ -283,8 +282,10 @@ function addTotals<T extends TopicTotals>(
   otherSummary: TopicTotals,
   partitionCount: number,
 ): T {
+  // No partition is counted by both, so this leaves those that neither has counted.
   const uncountedPartitions =
     (summary.uncounted ?? 0) + (otherSummary.uncounted ?? 0) - partitionCount;
+
   return {
     ...summary,
     uncounted: uncountedPartitions > 0 ? uncountedPartitions : undefined,
@@ -298,13 +299,13 @@ function mergeTopicSummaries(summaries: readonly TopicSummary[]): TopicSummary[]
   const summaryByName = new Map<string, TopicSummary>();
   for (const summary of summaries) {
     const existingSummary = summaryByName.get(summary.name);
-    summaryByName.set(
-      summary.name,
+    const mergedSummary =
       existingSummary === undefined
         ? summary
-        : addTotals(existingSummary, summary, summary.partitions),
-    );
+        : addTotals(existingSummary, summary, summary.partitions);
+    summaryByName.set(summary.name, mergedSummary);
   }
+
   return [...summaryByName.values()];
 }
 

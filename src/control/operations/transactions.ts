@@ -53,10 +53,10 @@ export const TRANSACTION_OPERATIONS = [
         topic,
         partition: partitionIndex,
       }));
-      const openTransactions = await findBlockingTransactions(
-        await findBlockedPartitions(partitions, kafka),
-        kafka,
-      );
+
+      const allBlockedPartitions = await findBlockedPartitions(partitions, kafka);
+      const openTransactions = await findBlockingTransactions(allBlockedPartitions, kafka);
+
       return {
         transactions: openTransactions.map(({ producerId, transaction, blockedPartitions }) => ({
           transactionalId: transaction?.transactionalId,

@@ -26,6 +26,8 @@ const Message = Type.Object({
   decoded: Type.Optional(DecodedRecordSchema),
 });
 
+type WaitResponse = Static<typeof WaitResponse>;
+
 const WaitResponse = Type.Object({
   messages: Type.Optional(Type.Array(Message, { description: 'All messages of the topic' })),
   group: Type.Optional(
@@ -122,6 +124,7 @@ function toFaultCondition(
   faults: readonly Fault[],
 ): Condition | undefined {
   if (id === undefined) return undefined;
+
   const fault = faults.find((candidate) => candidate.id === id);
   if (fault === undefined) throw new Failure('missing', `there is no fault ${id}`);
   return { fault, hits };
@@ -129,20 +132,17 @@ function toFaultCondition(
 
 function parseCondition({ timeoutMs: _timeoutMs, ...parameters }: WaitParameters): Condition {
   const { topic, messages, group, request, ...otherParameters } = parameters;
-  if (
-    topic !== undefined &&
-    messages !== undefined &&
-    group === undefined &&
-    request === undefined
-  ) {
+  const hasTopic = topic !== undefined;
+  const hasMessages = messages !== undefined;
+  const hasGroup = group !== undefined;
+  const hasRequest = request !== undefined;
+
+  if (hasTopic && hasMessages && !hasGroup && !hasRequest) {
     return { topic, messages, ...otherParameters };
   }
-  if (group !== undefined && topic === undefined && request === undefined) {
-    return { group, ...otherParameters };
-  }
-  if (request !== undefined && messages === undefined && group === undefined) {
-    return { request, topic, ...otherParameters };
-  }
+  if (hasGroup && !hasTopic && !hasRequest) return { group, ...otherParameters };
+  if (hasRequest && !hasMessages && !hasGroup) return { request, topic, ...otherParameters };
+
   throw new Failure(
     'invalid',
     'give one condition: topic=orders&messages=3, group=billing&lag=0, fault=1, or request=Produce, optionally with topic=orders',
@@ -171,16 +171,14 @@ export const WAITING_OPERATIONS = [
       if (parameters.fault !== undefined || 'request' in parseCondition(parameters)) {
         return waitOnAnyBroker(brokers, parameters, signal);
       }
+
       // A suspended broker must not hold up the wait for a group. It can only make the lag unknown.
       const groupTimeout =
         parameters.group === undefined
           ? undefined
           : { waitMs: SILENCE_TIMEOUT_MS, unresponsiveBrokerIds: new Set<number>() };
-      return waitOnSource(
-        await createSource({ ...input, timeout: input.timeout ?? groupTimeout }),
-        parameters,
-        signal,
-      );
+      const source = await createSource({ ...input, timeout: input.timeout ?? groupTimeout });
+      return waitOnSource(source, parameters, signal);
     },
   }),
 ];
@@ -189,18 +187,18 @@ async function waitOnSource(
   source: InspectionSource,
   parameters: WaitParameters,
   signal: AbortSignal,
-): Promise<Static<typeof WaitResponse>> {
-  const condition =
-    toFaultCondition(parameters, source.faults?.list() ?? []) ?? parseCondition(parameters);
+): Promise<WaitResponse> {
+  const faults = source.faults?.list() ?? [];
+  const condition = toFaultCondition(parameters, faults) ?? parseCondition(parameters);
   const result = await waitFor(source, condition, { timeoutMs: parameters.timeoutMs, signal });
+
   if ('fault' in condition) return { fault: toFaultHitJson(result as Hit) };
-  if (!('messages' in condition)) {
-    return ('group' in condition ? { group: result } : { request: result }) as Static<
-      typeof WaitResponse
-    >;
+  if ('messages' in condition) {
+    checkJsonLength(condition.topic, result as readonly unknown[]);
+    return { messages: result } as WaitResponse;
   }
-  checkJsonLength(condition.topic, result as readonly unknown[]);
-  return { messages: result } as Static<typeof WaitResponse>;
+  if ('group' in condition) return { group: result } as WaitResponse;
+  return { request: result } as WaitResponse;
 }
 
 /**
@@ -211,24 +209,21 @@ async function waitOnAnyBroker(
   brokers: readonly BrokerRunner<WaitParameters>[],
   parameters: WaitParameters,
   signal: AbortSignal,
-): Promise<Static<typeof WaitResponse>> {
+): Promise<WaitResponse> {
   const abortController = new AbortController();
   const combinedSignal = AbortSignal.any([signal, abortController.signal]);
+
   try {
-    return (await Promise.any(
-      brokers.map((runOnBroker) => runOnBroker(parameters, combinedSignal)),
-    )) as Static<typeof WaitResponse>;
+    const pendingWaits = brokers.map((runOnBroker) => runOnBroker(parameters, combinedSignal));
+    return (await Promise.any(pendingWaits)) as WaitResponse;
   } catch (error) {
     const failures = (error as AggregateError).errors.map(toFailure);
     const timeouts = failures.filter(({ code }) => code === 'timeout');
     const informativeTimeout = timeouts.find(({ fields }) => fields?.sawNothing !== true);
-    throw (
-      informativeTimeout ??
-      timeouts[0] ??
-      failures[0] ??
-      new Failure('unavailable', 'no broker is running yet')
-    );
+    const failure = informativeTimeout ?? timeouts[0] ?? failures[0];
+    throw failure ?? new Failure('unavailable', 'no broker is running yet');
   } finally {
+    // The other brokers would go on waiting until their timeout.
     abortController.abort();
   }
 }
