@@ -16,6 +16,8 @@ export class ClusterChangeCounters {
       if (change.kind !== 'partitionChanged') continue;
       const { partition, previous } = change;
       if (isUncleanElection(partition, previous)) this.#uncleanElections++;
+
+      // Every node sees the change. Only the leader counts it, so that the cluster's sum is right.
       if (partition.leader !== nodeId) continue;
       if (partition.isr.length < previous.isr.length) this.#isrShrinks++;
       if (partition.isr.length > previous.isr.length) this.#isrExpands++;
@@ -31,6 +33,7 @@ export class ClusterChangeCounters {
   }
 }
 
+/** Whether the new leader was neither in sync nor an eligible leader replica (ELR). */
 function isUncleanElection({ leader }: PartitionImage, previous: PartitionImage): boolean {
   return (
     leader !== NO_LEADER &&
@@ -49,6 +52,7 @@ export function* writeClusterMetrics(
   exposition: MetricsExposition,
 ): Generator<undefined> {
   if (!isController(services)) return;
+
   const { image, controller } = services;
   let offlineCount = 0;
   let imbalancedCount = 0;
@@ -59,6 +63,7 @@ export function* writeClusterMetrics(
       if (leader !== replicas[0]) imbalancedCount++;
     }
   }
+
   const fencedCount = [...image.brokers.values()].filter((broker) => broker.fenced).length;
   exposition.add(CONTROLLER_METRICS.active, controller.isActive ? 1 : 0);
   exposition.add(CONTROLLER_METRICS.topics, image.topicsByName.size);

@@ -46,6 +46,7 @@ export class MetricsExposition {
    */
   add(metric: Metric, value: number | undefined, labels = '', suffix = ''): void {
     if (value === undefined) return;
+
     const family = getOrAdd(this.#familiesByName, metric.name, () => ({
       metric,
       fullChunks: [],
@@ -53,6 +54,7 @@ export class MetricsExposition {
     }));
     family.currentChunk += `${metric.name}${suffix}${labels} ${formatSampleValue(value)}\n`;
     if (family.currentChunk.length < CHUNK_LENGTH) return;
+
     family.fullChunks.push(family.currentChunk);
     family.currentChunk = '';
   }
@@ -65,29 +67,35 @@ export class MetricsExposition {
         header = '';
       }
     }
+
     if (format === 'openMetrics') yield '# EOF\n';
   }
 }
 
 function formatHeader({ name, type, help }: Metric, format: TextFormat): string {
   if (format === 'text') return `# HELP ${name} ${escapeText(help)}\n# TYPE ${name} ${type}\n`;
+
   const familyName = type === 'counter' ? name.replace(/_total$/, '') : name;
   const openMetricsType = type === 'untyped' ? 'unknown' : type;
-  return `# TYPE ${familyName} ${openMetricsType}\n# HELP ${familyName} ${escapeText(help).replaceAll('"', String.raw`\"`)}\n`;
+  return `# TYPE ${familyName} ${openMetricsType}\n# HELP ${familyName} ${escapeTextAndQuotes(help)}\n`;
 }
 
 function formatSampleValue(value: number): string {
   if (Number.isFinite(value)) return String(value);
-  return Number.isNaN(value) ? 'NaN' : value > 0 ? '+Inf' : '-Inf';
+  if (Number.isNaN(value)) return 'NaN';
+  return value > 0 ? '+Inf' : '-Inf';
 }
 
 const escapeText = (text: string): string =>
   text.replaceAll('\\', String.raw`\\`).replaceAll('\n', String.raw`\n`);
 
+const escapeTextAndQuotes = (text: string): string =>
+  escapeText(text).replaceAll('"', String.raw`\"`);
+
 /** Escapes the values of labels, but not their names. */
 export function formatLabels(labels: Readonly<Record<string, string | number>>): string {
   const pairs = Object.entries(labels).map(
-    ([name, value]) => `${name}="${escapeText(String(value)).replaceAll('"', String.raw`\"`)}"`,
+    ([name, value]) => `${name}="${escapeTextAndQuotes(String(value))}"`,
   );
   return pairs.length === 0 ? '' : `{${pairs.join()}}`;
 }
@@ -98,9 +106,11 @@ export function negotiateFormat(acceptHeader: string | undefined): TextFormat {
       .split(',')
       .map((range) => range.split(';').map((part) => part.trim()))
       .filter(([name]) => name === type)
-      .map((parts) => Number(parts.find((part) => part.startsWith('q='))?.slice(2) ?? 1));
+      .map((parts) => parts.find((part) => part.startsWith('q=')))
+      .map((qualityParameter) => Number(qualityParameter?.slice('q='.length) ?? 1));
     return Math.max(0, ...weights);
   };
+
   return getQualityValue('application/openmetrics-text') > getQualityValue('text/plain')
     ? 'openMetrics'
     : 'text';

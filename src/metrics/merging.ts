@@ -1,4 +1,4 @@
-/** Merges the metrics of several brokers. Each sample gets the label `brokerId`. */
+/** Merges the metrics of several brokers. Each sample gets the label `broker`. */
 import type { ScrapeResult } from './exposition.ts';
 
 const SAMPLE_PATTERN = /^(\w+)(?:\{(.+)\})?(?= \S+$)/gm;
@@ -14,9 +14,11 @@ export function mergeScrapes(
   brokerIds: readonly number[],
 ): ScrapeResult {
   const samplesByHeader = new Map<string, BrokerSamples[]>();
+
   for (const [i, { pieces }] of scrapes.entries()) {
     let brokerSamples: BrokerSamples[] = [];
     for (const chunk of pieces) {
+      // A chunk without a header continues the metric of the previous chunk.
       const [header = ''] = /^(?:#.*\n)+/.exec(chunk) ?? [];
       if (header !== '') {
         brokerSamples = samplesByHeader.get(header) ?? [];
@@ -25,6 +27,7 @@ export function mergeScrapes(
       brokerSamples.push({ samples: chunk.slice(header.length), brokerId: brokerIds[i] });
     }
   }
+
   return { contentType: scrapes[0]?.contentType ?? '', pieces: renderChunks(samplesByHeader) };
 }
 
@@ -36,13 +39,19 @@ function* renderChunks(
 ): Iterable<string> {
   for (const [header, brokerSamples] of samplesByHeader) {
     if (header === EOF_MARKER) continue;
+
     let prefix = header;
     for (const { samples, brokerId } of brokerSamples) {
-      const withBrokerLabel = (_match: string, name: string, labels?: string): string =>
-        `${name}{${labels === undefined ? '' : `${labels},`}broker="${brokerId}"}`;
+      const withBrokerLabel = (_match: string, name: string, labels?: string): string => {
+        const otherLabels = labels === undefined ? '' : `${labels},`;
+        return `${name}{${otherLabels}broker="${brokerId}"}`;
+      };
+
       yield prefix + samples.replaceAll(SAMPLE_PATTERN, withBrokerLabel);
       prefix = '';
     }
   }
+
+  // The marker must come last, even if a later broker has metrics that the first one lacks.
   if (samplesByHeader.has(EOF_MARKER)) yield EOF_MARKER;
 }

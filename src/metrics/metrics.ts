@@ -83,19 +83,24 @@ export class Metrics {
     if (this.#instrumentedBroker !== runningBroker) this.#instrumentBroker(runningBroker);
     const { services } = runningBroker;
     runningBroker.telemetry.onScrape();
+
     const exposition = new MetricsExposition();
     this.#traffic.write(exposition);
     this.#requestTimes.write(exposition);
+
     const timeSlicer = new ClockTimeSlicer(clock);
     await runInSlices(writePartitionMetrics(services, exposition), timeSlicer);
     await runInSlices(writeClusterMetrics(services, exposition), timeSlicer);
+
     this.#changeCounters.write(services, exposition);
     writeDirectoryMetrics(services, exposition);
     await writeGroupMetrics(services, exposition);
     writeConnectionMetrics(runningBroker, exposition);
     writeProcessMetrics(await this.#source.readProcessStats(), exposition);
+
     const clients = await runningBroker.telemetry.instances;
     for (const series of clients?.series() ?? []) series.write(exposition);
+
     const format = negotiateFormat(acceptHeader);
     return { contentType: CONTENT_TYPES[format], pieces: exposition.render(format) };
   }
@@ -106,11 +111,13 @@ export class Metrics {
     const { partitions, controller, nodeId } = runningBroker.services;
     runningBroker.intercept(this.#requestTimes.middleware);
     this.#traffic.installHooks(partitions.trafficHooks);
+
     const { onFetch: previousFetchHook } = partitions.trafficHooks;
     partitions.trafficHooks.onFetch = (replicaId, results) => {
       if (replicaId >= 0) this.#requestTimes.markAsFollowerFetch();
       previousFetchHook?.(replicaId, results);
     };
+
     controller.onChange((changes) => {
       this.#changeCounters.recordChanges(changes, nodeId);
       for (const change of changes) {
@@ -124,14 +131,10 @@ function writeDirectoryMetrics(
   { logDirectories }: BrokerServices,
   exposition: MetricsExposition,
 ): void {
-  exposition.add(
-    DIRECTORY_METRICS.offline,
-    logDirectories.filter(({ failure }) => failure !== undefined).length,
-  );
-  exposition.add(
-    DIRECTORY_METRICS.cordoned,
-    logDirectories.filter(({ isCordoned }) => isCordoned).length,
-  );
+  const offlineCount = logDirectories.filter(({ failure }) => failure !== undefined).length;
+  const cordonedCount = logDirectories.filter(({ isCordoned }) => isCordoned).length;
+  exposition.add(DIRECTORY_METRICS.offline, offlineCount);
+  exposition.add(DIRECTORY_METRICS.cordoned, cordonedCount);
 }
 
 async function writeGroupMetrics(
@@ -144,10 +147,12 @@ async function writeGroupMetrics(
   });
   // Some partitions of the coordinator may still be loading.
   if (errorCode !== ErrorCode.NONE) return;
+
   const { all: totalMetric, ...metricsByState } = GROUP_METRICS;
   exposition.add(totalMetric, listedGroups.length);
   for (const [state, metric] of Object.entries(metricsByState)) {
-    exposition.add(metric, listedGroups.filter(({ groupState }) => groupState === state).length);
+    const groupsInState = listedGroups.filter(({ groupState }) => groupState === state);
+    exposition.add(metric, groupsInState.length);
   }
 }
 
@@ -160,12 +165,11 @@ function writeConnectionMetrics(
 ): void {
   const countsBySoftwareLabels = new Map<string, number>();
   const countsByListener = new Map(runningBroker.listeners.map(({ name }) => [name, 0]));
-  for (const {
-    listenerName: listener,
-    clientSoftwareName,
-    clientSoftwareVersion,
-  } of runningBroker.connections()) {
+
+  for (const connection of runningBroker.connections()) {
+    const { listenerName: listener, clientSoftwareName, clientSoftwareVersion } = connection;
     countsByListener.set(listener, (countsByListener.get(listener) ?? 0) + 1);
+
     const labels = formatLabels({
       clientSoftwareName,
       clientSoftwareVersion,
@@ -174,12 +178,10 @@ function writeConnectionMetrics(
     });
     countsBySoftwareLabels.set(labels, (countsBySoftwareLabels.get(labels) ?? 0) + 1);
   }
+
   for (const [listener, count] of countsByListener) {
-    exposition.add(
-      CONNECTION_METRICS.count,
-      count,
-      formatLabels({ listener, networkProcessor: NETWORK_PROCESSOR_ID }),
-    );
+    const labels = formatLabels({ listener, networkProcessor: NETWORK_PROCESSOR_ID });
+    exposition.add(CONNECTION_METRICS.count, count, labels);
   }
   for (const [labels, count] of countsBySoftwareLabels) {
     exposition.add(CONNECTION_METRICS.software, count, labels);
@@ -189,6 +191,7 @@ function writeConnectionMetrics(
 function writeProcessMetrics(processStats: ProcessMetrics, exposition: MetricsExposition): void {
   exposition.add(EVENT_LOOP_METRICS.network, processStats.idleRatio);
   exposition.add(EVENT_LOOP_METRICS.requests, processStats.idleRatio);
+
   exposition.add(PROCESS_METRICS.diskRead, processStats.diskReadBytes);
   exposition.add(PROCESS_METRICS.diskWritten, processStats.diskWrittenBytes);
   exposition.add(PROCESS_METRICS.cpu, processStats.cpuSeconds);
@@ -197,15 +200,18 @@ function writeProcessMetrics(processStats: ProcessMetrics, exposition: MetricsEx
   exposition.add(PROCESS_METRICS.virtual, processStats.virtualBytes);
   exposition.add(PROCESS_METRICS.openFiles, processStats.openFiles);
   exposition.add(PROCESS_METRICS.maxFiles, processStats.maxFiles);
+
   exposition.add(PROCESS_METRICS.memory, processStats.heapBytes, formatLabels({ area: 'heap' }));
   exposition.add(
     PROCESS_METRICS.memory,
     processStats.outsideHeapBytes,
     formatLabels({ area: 'nonheap' }),
   );
+
   for (const { kind, count, seconds } of processStats.garbageCollections) {
     exposition.add(PROCESS_METRICS.collections, count, formatLabels({ gc: kind }), '_count');
     exposition.add(PROCESS_METRICS.collections, seconds, formatLabels({ gc: kind }), '_sum');
   }
+
   exposition.add(PROCESS_METRICS.threads, processStats.threads);
 }

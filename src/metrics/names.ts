@@ -18,6 +18,7 @@ const createMBeanMetricFactory =
     const mbean = `${mbeanPrefix},name=${name}`;
     const suffixedName = mbean.replace(/PerSec$/, '_total').replace(/Percent$/, '_percent');
     const metricName = suffixedName.replaceAll(/:type=|,name=|[.-]/g, '_').toLowerCase();
+
     return {
       name: metricName,
       type: name.endsWith('PerSec') ? 'counter' : 'gauge',
@@ -83,7 +84,7 @@ const defineRequestTimeMetric = createMBeanMetricFactory(
   'quantile',
 );
 
-/** The number of times that a metric of `defineRequestTimeMetric` is computed from. */
+/** The number of samples from which a metric of `defineRequestTimeMetric` is computed. */
 const defineRequestCountMetric = (name: string, help: string): BrokerMetric => {
   const metric = createMBeanMetricFactory(REQUEST_MBEAN_PREFIX, 'request')(name, help);
   return { ...metric, type: 'counter', name: `${metric.name}_count_total` };
@@ -263,7 +264,8 @@ const defineConnectionMetric = (
   help: string,
   ...labels: readonly string[]
 ): BrokerMetric => {
-  const mbean = `kafka.server:type=socket-server-metrics,${labels.map((label) => `${label}=*`).join()}`;
+  const labelPatterns = labels.map((label) => `${label}=*`).join();
+  const mbean = `kafka.server:type=socket-server-metrics,${labelPatterns}`;
   return {
     ...defineMetric('gauge', `kafka_server_socket_server_metrics_${name}`, help, ...labels),
     mbean,

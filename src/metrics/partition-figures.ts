@@ -13,6 +13,7 @@ const labelsByPartition = new WeakMap<Partition, string>();
 function getPartitionLabels(partition: Partition): string {
   const cachedLabels = labelsByPartition.get(partition);
   if (cachedLabels !== undefined) return cachedLabels;
+
   const labels = formatLabels({ partition: partition.index, topic: partition.topic });
   labelsByPartition.set(partition, labels);
   return labels;
@@ -32,31 +33,35 @@ export function* writePartitionMetrics(
     atMinIsr: 0,
     reassigning: 0,
   };
-  writeLogMetrics(
-    controller.log,
-    formatLabels({ partition: 0, topic: CLUSTER_METADATA_TOPIC }),
-    exposition,
-  );
+
+  const metadataLogLabels = formatLabels({ partition: 0, topic: CLUSTER_METADATA_TOPIC });
+  writeLogMetrics(controller.log, metadataLogLabels, exposition);
+
   for (const partition of partitions.listAll()) {
     yield;
     const { topic, index, failure, isLeader } = partition;
     if (failure === ErrorCode.UNKNOWN_TOPIC_OR_PARTITION) continue;
+
     totals.partitions++;
     if (failure !== ErrorCode.NONE) {
       totals.offline++;
       continue;
     }
+
     const labels = getPartitionLabels(partition);
     writeLogMetrics(partition.log, labels, exposition);
     const isrFlags = writeReplicaMetrics(partition, labels, exposition);
     if (!isLeader) continue;
+
     totals.leaders++;
     totals.underReplicated += isrFlags.underReplicated;
     totals.underMinIsr += isrFlags.underMinIsr;
     totals.atMinIsr += isrFlags.atMinIsr;
+
     const { addingReplicas = [], removingReplicas = [] } = image.partition(topic, index) ?? {};
     if (addingReplicas.length + removingReplicas.length > 0) totals.reassigning++;
   }
+
   for (const [name, value] of Object.entries(totals)) {
     exposition.add(REPLICA_METRICS[name as keyof typeof totals], value);
   }
@@ -77,15 +82,15 @@ function writeReplicaMetrics(partition: Partition, labels: string, exposition: M
   const underReplicated = toLeaderFlag(isr.length < replicas.length);
   const underMinIsr = toLeaderFlag(isr.length < effectiveMinIsr);
   const atMinIsr = toLeaderFlag(isr.length === effectiveMinIsr);
+
   exposition.add(PARTITION_METRICS.replicas, isLeader ? replicas.length : 0, labels);
   exposition.add(PARTITION_METRICS.inSync, isLeader ? isr.length : 0, labels);
   exposition.add(PARTITION_METRICS.underReplicated, underReplicated, labels);
   exposition.add(PARTITION_METRICS.underMinIsr, underMinIsr, labels);
   exposition.add(PARTITION_METRICS.atMinIsr, atMinIsr, labels);
-  exposition.add(
-    PARTITION_METRICS.unstable,
-    isLeader ? log.highWatermark - log.lastStableOffset : 0,
-    labels,
-  );
+
+  const lastStableOffsetLag = isLeader ? log.highWatermark - log.lastStableOffset : 0;
+  exposition.add(PARTITION_METRICS.unstable, lastStableOffsetLag, labels);
+
   return { underReplicated, underMinIsr, atMinIsr };
 }

@@ -12,6 +12,13 @@ const MIN_DURATION_MS = 0.001;
 const BUCKET_COUNT = 40 * BUCKETS_PER_DOUBLING;
 const WINDOW_MS = 150_000;
 
+function toBucketIndex(durationMs: number): number {
+  if (durationMs <= MIN_DURATION_MS) return 0;
+
+  const doublings = Math.log2(durationMs / MIN_DURATION_MS);
+  return Math.min(BUCKET_COUNT - 1, Math.trunc(doublings * BUCKETS_PER_DOUBLING));
+}
+
 export class DurationHistogram {
   count = 0;
   #currentWindow = new Uint32Array(BUCKET_COUNT);
@@ -24,13 +31,7 @@ export class DurationHistogram {
 
   add(durationMs: number): void {
     this.count++;
-    const bucket =
-      durationMs <= MIN_DURATION_MS
-        ? 0
-        : Math.min(
-            BUCKET_COUNT - 1,
-            Math.trunc(Math.log2(durationMs / MIN_DURATION_MS) * BUCKETS_PER_DOUBLING),
-          );
+    const bucket = toBucketIndex(durationMs);
     this.#currentWindow[bucket] = (this.#currentWindow[bucket] ?? 0) + 1;
   }
 
@@ -41,25 +42,25 @@ export class DurationHistogram {
   computeQuantiles(quantiles: readonly number[], nowMs: number): readonly number[] {
     const counts = this.#currentWindow.map((count, i) => count + (this.#previousWindow[i] ?? 0));
     if (nowMs - this.#windowStartMs >= WINDOW_MS) this.#rotateWindows(nowMs);
+
     const total = counts.reduce((sum, count) => sum + count, 0);
     let bucket = -1;
     let cumulativeCount = 0;
     return quantiles.map((quantile) => {
-      while (
-        bucket < BUCKET_COUNT - 1 &&
-        (cumulativeCount === 0 || cumulativeCount < quantile * total)
-      ) {
-        cumulativeCount += counts[++bucket] ?? 0;
+      const rank = Math.max(1, quantile * total);
+      while (bucket < BUCKET_COUNT - 1 && cumulativeCount < rank) {
+        bucket++;
+        cumulativeCount += counts[bucket] ?? 0;
       }
+
       return total === 0 ? 0 : MIN_DURATION_MS * 2 ** ((bucket + 0.5) / BUCKETS_PER_DOUBLING);
     });
   }
 
   #rotateWindows(nowMs: number): void {
-    [this.#currentWindow, this.#previousWindow] = [
-      this.#previousWindow.fill(0),
-      this.#currentWindow,
-    ];
+    const recycledWindow = this.#previousWindow.fill(0);
+    this.#previousWindow = this.#currentWindow;
+    this.#currentWindow = recycledWindow;
     this.#windowStartMs = nowMs;
   }
 }

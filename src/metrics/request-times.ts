@@ -40,16 +40,16 @@ export class RequestTimes {
       this.#isFollower = false;
       const response = next(head, connection, isDuringShutdown);
       const localEndMs = clock.monotonic();
+
       const stats = this.#getOrCreateStats(head.servedApi);
       const recordCompletion = (endMs: number): void => {
-        stats.countsByVersion.set(
-          head.apiVersion,
-          (stats.countsByVersion.get(head.apiVersion) ?? 0) + 1,
-        );
+        const previousCount = stats.countsByVersion.get(head.apiVersion) ?? 0;
+        stats.countsByVersion.set(head.apiVersion, previousCount + 1);
         stats.totalHistogram.add(endMs - startMs);
         stats.localHistogram.add(localEndMs - startMs);
         stats.remoteHistogram.add(endMs - localEndMs);
       };
+
       if (!(response instanceof Promise)) {
         recordCompletion(localEndMs);
         return response;
@@ -62,8 +62,9 @@ export class RequestTimes {
   };
 
   #getOrCreateStats(servedApi: ServedApi): ApiStats {
-    const key =
-      servedApi.name !== 'fetch' ? servedApi : this.#isFollower ? 'FetchFollower' : 'FetchConsumer';
+    const fetchName = this.#isFollower ? 'FetchFollower' : 'FetchConsumer';
+    const key = servedApi.name === 'fetch' ? fetchName : servedApi;
+
     let stats = this.#statsByApi.get(key);
     if (stats === undefined) {
       const nowMs = this.#clock.monotonic();
@@ -79,6 +80,7 @@ export class RequestTimes {
       };
       this.#statsByApi.set(key, stats);
     }
+
     return stats;
   }
 
@@ -92,16 +94,13 @@ export class RequestTimes {
       remoteTime,
       remoteTimeCount,
     } = REQUEST_METRICS;
-    for (const {
-      name: requestName,
-      countsByVersion,
-      totalHistogram,
-      localHistogram,
-      remoteHistogram,
-    } of this.#statsByApi.values()) {
-      for (const [version, count] of countsByVersion) {
+
+    for (const stats of this.#statsByApi.values()) {
+      const { name: requestName, totalHistogram, localHistogram, remoteHistogram } = stats;
+      for (const [version, count] of stats.countsByVersion) {
         exposition.add(requests, count, formatLabels({ request: requestName, version }));
       }
+
       this.#writeHistogram(exposition, requestName, totalHistogram, totalTime, totalTimeCount);
       this.#writeHistogram(exposition, requestName, localHistogram, localTime, localTimeCount);
       this.#writeHistogram(exposition, requestName, remoteHistogram, remoteTime, remoteTimeCount);
@@ -115,15 +114,12 @@ export class RequestTimes {
     metric: Metric,
     countMetric: Metric,
   ): void {
-    for (const [i, durationMs] of histogram
-      .computeQuantiles(QUANTILE_VALUES, this.#clock.monotonic())
-      .entries()) {
-      exposition.add(
-        metric,
-        durationMs,
-        formatLabels({ quantile: QUANTILE_LABELS[i] ?? '', request: requestName }),
-      );
+    const durationsMs = histogram.computeQuantiles(QUANTILE_VALUES, this.#clock.monotonic());
+    for (const [index, durationMs] of durationsMs.entries()) {
+      const labels = formatLabels({ quantile: QUANTILE_LABELS[index] ?? '', request: requestName });
+      exposition.add(metric, durationMs, labels);
     }
+
     exposition.add(countMetric, histogram.count, formatLabels({ request: requestName }));
   }
 }

@@ -52,6 +52,7 @@ export class TopicTrafficCounters {
     hooks.onFetch = (replicaId, results) => {
       const countResults = (fetchResults: readonly FetchedData[]): void =>
         this.#recordFetch(replicaId, fetchResults);
+
       if (results instanceof Promise) results.then(countResults, () => undefined);
       else countResults(results);
     };
@@ -73,10 +74,12 @@ export class TopicTrafficCounters {
   #recordAppend(topic: string, sizeInBytes: number, result: AppendResult): void {
     const isFailure = !result.ok && !EXPECTED_ERRORS.has(result.error);
     const messageCount = result.ok ? result.lastOffset - result.firstOffset + 1 : 0;
+
     for (const counts of [this.#totalCounts, this.#getOrCreateCounts(topic)]) {
       counts.produceRequests++;
       if (isFailure) counts.failedProduceRequests++;
       if (!result.ok) continue;
+
       counts.messagesIn += messageCount;
       counts.bytesIn += sizeInBytes;
     }
@@ -85,12 +88,15 @@ export class TopicTrafficCounters {
   #recordFetch(replicaId: number, results: readonly FetchedData[]): void {
     for (const { partition, data, sizeInBytes } of results) {
       if (partition.topic === undefined) continue;
+
       const isFailure = data.errorCode !== ErrorCode.NONE && !EXPECTED_ERRORS.has(data.errorCode);
-      if (replicaId >= 0) this.#replicationBytesOut += sizeInBytes;
+      const isFromFollower = replicaId >= 0;
+      if (isFromFollower) this.#replicationBytesOut += sizeInBytes;
+
       for (const counts of [this.#totalCounts, this.#getOrCreateCounts(partition.topic)]) {
         counts.fetchRequests++;
         if (isFailure) counts.failedFetchRequests++;
-        if (replicaId < 0) counts.bytesOut += sizeInBytes;
+        if (!isFromFollower) counts.bytesOut += sizeInBytes;
       }
     }
   }
@@ -104,6 +110,7 @@ export class TopicTrafficCounters {
         }
       }
     }
+
     exposition.add(REPLICATION_BYTES_OUT, this.#replicationBytesOut);
   }
 }

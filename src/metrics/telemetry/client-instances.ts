@@ -42,7 +42,7 @@ interface ClientInstance {
   readonly matchAttributes: ClientMatchAttributes;
   readonly series: PushedSeries;
   subscription: Subscription;
-  /** The value of `ClientInstances.#version` when the subscription was computed. */
+  /** The value of `ClientInstances.#subscriptionsVersion` when the subscription was computed. */
   subscriptionsVersion: number;
   subscribedMs: number;
   pushedMs: number;
@@ -88,6 +88,7 @@ export class ClientInstances {
       if (expiresAtMs > nowMs) yield series;
       else this.#instancesById.delete(id);
     }
+
     for (const [id, { series, retainUntilMs }] of this.#disconnectedById) {
       if (retainUntilMs > nowMs) yield series;
       else this.#disconnectedById.delete(id);
@@ -103,14 +104,16 @@ export class ClientInstances {
       request.clientInstanceId === ZERO_UUID ? randomUuid(random) : request.clientInstanceId;
     const instance = this.#getOrCreateInstance(id, context);
     const { subscription } = instance;
+
     const nowMs = clock.now();
-    const isDue =
-      nowMs - Math.max(instance.subscribedMs, instance.pushedMs) >= subscription.pushIntervalMs;
+    const lastRequestMs = Math.max(instance.subscribedMs, instance.pushedMs);
+    const isDue = nowMs - lastRequestMs >= subscription.pushIntervalMs;
     if (isDue) {
       instance.subscribedMs = nowMs;
     } else if (!ERRORS_ALLOWING_RESUBSCRIBE.has(instance.error)) {
       return { ...EMPTY_SUBSCRIPTION_RESPONSE, errorCode: ErrorCode.THROTTLING_QUOTA_EXCEEDED };
     }
+
     instance.error = ErrorCode.NONE;
     return {
       throttleTimeMs: 0,
@@ -131,9 +134,11 @@ export class ClientInstances {
 
   #push(request: Request<'pushTelemetry'>, context: RequestContext): ErrorCode {
     if (RESERVED_INSTANCE_IDS.has(request.clientInstanceId)) return ErrorCode.INVALID_REQUEST;
+
     const instance = this.#getOrCreateInstance(request.clientInstanceId, context);
     instance.error = this.#validatePush(request, instance);
     instance.isTerminating = request.terminating;
+
     if (instance.error === ErrorCode.NONE && request.metrics.length > 0) {
       instance.error = this.#ingestMetrics(request, instance.series);
     }
@@ -159,12 +164,14 @@ export class ClientInstances {
   #validatePush(request: Request<'pushTelemetry'>, instance: ClientInstance): ErrorCode {
     const nowMs = this.#services.clock.now();
     if (instance.isTerminating) return ErrorCode.INVALID_REQUEST;
+
     // The first push after a subscription may be early, because clients add jitter to the interval.
     const isDue =
       instance.subscribedMs > instance.pushedMs ||
       nowMs - instance.pushedMs >= instance.subscription.pushIntervalMs;
     if (isDue) instance.pushedMs = nowMs;
     else if (!request.terminating) return ErrorCode.THROTTLING_QUOTA_EXCEEDED;
+
     if (request.subscriptionId !== instance.subscription.id) {
       return ErrorCode.UNKNOWN_SUBSCRIPTION_ID;
     }
@@ -177,6 +184,7 @@ export class ClientInstances {
   #getOrCreateInstance(id: string, context: RequestContext): ClientInstance {
     const { image, clock } = this.#services;
     const nowMs = clock.monotonic();
+
     let instance = this.#instancesById.get(id);
     if (instance === undefined || instance.expiresAtMs <= nowMs) {
       const matchAttributes = buildMatchAttributes(id, context);
@@ -197,15 +205,16 @@ export class ClientInstances {
         ...INITIAL_STATE,
       });
     }
+
     this.#disconnectedById.delete(id);
     this.#trackConnection(id, context.connection);
+
+    // Moves the instance to the end of the map. Otherwise, an active client could be evicted before
+    // an idle one.
     this.#instancesById.delete(id);
     this.#instancesById.set(id, instance);
-    if (this.#instancesById.size > MAX_INSTANCES) {
-      for (const oldestId of [...this.#instancesById.keys()].slice(0, 1)) {
-        this.#instancesById.delete(oldestId);
-      }
-    }
+    evictOldestIfOverLimit(this.#instancesById);
+
     instance.expiresAtMs =
       nowMs + Math.max(MIN_EXPIRY_MS, 3 * instance.subscription.pushIntervalMs);
     return instance;
@@ -216,6 +225,7 @@ export class ClientInstances {
     const isKnown = this.#instanceIdByConnectionId.has(connection.id);
     this.#instanceIdByConnectionId.set(connection.id, id);
     if (isKnown) return;
+
     connection.onClosed(() => {
       const lastInstanceId = this.#instanceIdByConnectionId.get(connection.id);
       this.#instanceIdByConnectionId.delete(connection.id);
@@ -227,16 +237,21 @@ export class ClientInstances {
     const series = this.#instancesById.get(id)?.series;
     this.#instancesById.delete(id);
     if (series === undefined || series.isEmpty) return;
+
     this.#disconnectedById.set(id, {
       series,
       retainUntilMs: this.#services.clock.monotonic() + DISCONNECTED_RETENTION_MS,
     });
-    if (this.#disconnectedById.size > MAX_INSTANCES) {
-      for (const oldestId of [...this.#disconnectedById.keys()].slice(0, 1)) {
-        this.#disconnectedById.delete(oldestId);
-      }
-    }
+    evictOldestIfOverLimit(this.#disconnectedById);
   }
+}
+
+/** Clients choose their instance ids, so without a limit they could fill the broker's memory. */
+function evictOldestIfOverLimit(entriesById: Map<string, unknown>): void {
+  if (entriesById.size <= MAX_INSTANCES) return;
+
+  const [oldestId] = entriesById.keys();
+  if (oldestId !== undefined) entriesById.delete(oldestId);
 }
 
 /**

@@ -33,8 +33,10 @@ export class PushedSeries {
     for (const pushedMetric of metrics) {
       const metric = toPrometheusMetric(pushedMetric);
       for (const { attributes, value } of pushedMetric.points) {
+        // The client's identity comes last, so that its attributes cannot pose as another client.
         const labels = formatLabels({ ...toPrometheusLabels(attributes), ...this.#clientLabels });
         const key = `${metric.name}${labels}`;
+
         const existingSeries = this.#seriesByKey.get(key);
         if (existingSeries !== undefined) {
           existingSeries.value = pushedMetric.isDelta ? existingSeries.value + value : value;
@@ -53,10 +55,13 @@ export class PushedSeries {
 }
 
 function toPrometheusMetric({ name, description, kind, isMonotonic }: PushedMetric): Metric {
+  // A name cannot be empty or begin with a digit. The prefix keeps clients from adding samples to
+  // the broker's own metrics.
   const sanitizedName = name
     .replaceAll(/[^a-zA-Z0-9_]/g, '_')
     .replace(/^(?=\d|$)/, '_')
     .replace(BROKER_PREFIX_PATTERN, 'client_$&');
+
   const isCounter = kind === 'sum' && isMonotonic;
   return {
     name: isCounter ? sanitizedName.replace(/(?:_total)?$/, '_total') : sanitizedName,

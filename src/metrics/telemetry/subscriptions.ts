@@ -9,7 +9,7 @@ import { ConfigResourceType } from '../../wire/config-resource.ts';
 import { crc32c } from '../../wire/crc32c.ts';
 import { sortLikeJavaHashMap } from '../../wire/java-hash.ts';
 
-/** The properties of a client, under the names that the config `matchConfig` uses. */
+/** The properties of a client, under the names that the config `match` uses. */
 export type ClientMatchAttributes = Readonly<Record<string, string>>;
 
 export interface Subscription {
@@ -29,19 +29,17 @@ export function computeSubscription(
 ): Subscription {
   const requestedMetrics = new Set<string>();
   let pushIntervalMs = DEFAULT_INTERVAL_MS;
+
   for (const { resource, configs } of image.configuredResources()) {
-    if (
-      resource.type !== ConfigResourceType.CLIENT_METRICS ||
-      !matchesSelectors(configs.get('match') ?? '', matchAttributes)
-    ) {
-      continue;
-    }
+    if (resource.type !== ConfigResourceType.CLIENT_METRICS) continue;
+    if (!matchesSelectors(configs.get('match') ?? '', matchAttributes)) continue;
+
     for (const name of splitCommaList(configs.get('metrics') ?? '')) requestedMetrics.add(name);
-    pushIntervalMs = Math.min(
-      pushIntervalMs,
-      Number(configs.get('interval.ms') ?? DEFAULT_INTERVAL_MS),
-    );
+    const intervalMs = Number(configs.get('interval.ms') ?? DEFAULT_INTERVAL_MS);
+    pushIntervalMs = Math.min(pushIntervalMs, intervalMs);
   }
+
+  // The id depends on the order of the names, so only Java's order gives Apache Kafka's id.
   const metrics = requestedMetrics.has(ALL_METRICS_WILDCARD)
     ? [ALL_METRICS_WILDCARD]
     : sortLikeJavaHashMap([...requestedMetrics], (name) => name);
@@ -56,6 +54,7 @@ function matchesSelectors(matchConfig: string, matchAttributes: ClientMatchAttri
       (selector) => selector.split('=').map((part) => part.trim()) as [string, string],
     ),
   );
+
   return [...selectors].every(([name, pattern]) =>
     new RegExp(`^(?:${pattern})$`, 's').test(matchAttributes[name] ?? ''),
   );
