@@ -114,6 +114,7 @@ function mergeReleaseDefinitions(
   const removedDefinitions = olderConfigs.flatMap(({ name, type }): ConfigFact[] =>
     type === undefined ? [] : [{ name, type, importance: 'LOW' }],
   );
+
   const widenedDefinitions = currentDefinitions.map((definition) => {
     const minValue = olderConfigs.find(
       (olderConfig) => olderConfig.name === definition.name && olderConfig.least !== undefined,
@@ -122,6 +123,7 @@ function mergeReleaseDefinitions(
       ? withLegacyMinSegmentBytes(definition)
       : { ...definition, valid: `[${minValue},...]` };
   });
+
   return [...removedDefinitions, ...widenedDefinitions];
 }
 
@@ -147,11 +149,13 @@ export function findProfileValueProblem(definition: ConfigFact, text: string): s
   if (/\p{Cc}/u.test(text)) {
     return 'the value contains a line break or another control character; remove it';
   }
+
   const users = definition.name === 'super.users' ? text.split(';').map((user) => user.trim()) : [];
   const userWithoutType = users.find((user) => user !== '' && !user.includes(':'));
   if (userWithoutType !== undefined) {
     return `write User:${userWithoutType}, and a semicolon between several users`;
   }
+
   const parseResult = parseConfig(definition, text);
   return parseResult.ok ? undefined : parseResult.message;
 }
@@ -161,8 +165,8 @@ export function findProfileValueProblem(definition: ConfigFact, text: string): s
  * unit.
  */
 export function getBrokerSynonyms(topicConfig: string) {
-  const { broker: synonyms = [{ name: `log.${topicConfig}` }] }: Partial<ConfigFact> =
-    PROFILE_TOPIC_CONFIGS.get(topicConfig) ?? {};
+  const definition = PROFILE_TOPIC_CONFIGS.get(topicConfig);
+  const synonyms: ConfigFact['broker'] = definition?.broker ?? [{ name: `log.${topicConfig}` }];
   return typeof synonyms === 'string' ? [] : synonyms;
 }
 
@@ -177,13 +181,17 @@ export function normalizeToMilliseconds(
   for (const topicConfig of PROFILE_TOPIC_CONFIGS.keys()) {
     const [primarySynonym, ...otherSynonyms] = getBrokerSynonyms(topicConfig);
     if (primarySynonym === undefined) continue;
+
     for (const { name, factor = 1 } of otherSynonyms) {
       const text = result.get(name);
       result.delete(name);
       if (text !== undefined && !result.has(primarySynonym.name)) {
-        result.set(primarySynonym.name, String(Math.max(-1, Number(text) * factor)));
+        // -1 means no limit in every unit, and must not be scaled.
+        const valueMs = Math.max(-1, Number(text) * factor);
+        result.set(primarySynonym.name, String(valueMs));
       }
     }
   }
+
   return result;
 }

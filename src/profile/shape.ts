@@ -38,18 +38,17 @@ const MAX_QUOTED_LENGTH = 60;
 const MAX_LISTED_NAMES = 16;
 
 export function throwWrongValue(json: Json, path: JsonPath, expected: string): never {
-  if (isObject(json) || isArray(json)) {
-    throw new WrongValue(path, `write ${expected}, not ${isArray(json) ? 'a list' : 'an object'}`);
-  }
-  throw new WrongValue(
-    path,
-    `write ${expected}, not ${truncateText(printJson(json), MAX_QUOTED_LENGTH)}`,
-  );
+  if (isArray(json)) throw new WrongValue(path, `write ${expected}, not a list`);
+  if (isObject(json)) throw new WrongValue(path, `write ${expected}, not an object`);
+
+  const quotedValue = truncateText(printJson(json), MAX_QUOTED_LENGTH);
+  throw new WrongValue(path, `write ${expected}, not ${quotedValue}`);
 }
 
 function suggestValidName(name: string, validNames: readonly string[]): string {
   const suggestion = findClosestName(name, validNames);
   if (suggestion !== undefined) return `did you mean ${suggestion}?`;
+
   return validNames.length > MAX_LISTED_NAMES
     ? 'blumfeld profile --json-schema lists all names'
     : `use ${formatListWithConjunction(validNames, MAX_LISTED_NAMES, ' or ')}`;
@@ -74,19 +73,14 @@ export const createNumberShape = (
   schema: { type, minimum, maximum },
   read(json, path) {
     const value = json instanceof JsonNumber ? Number(json.text) : Number.NaN;
-    if (value >= minimum && value <= maximum && (type === 'number' || Number.isInteger(value))) {
-      return value;
-    }
+    const isInRange = value >= minimum && value <= maximum;
+    if (isInRange && (type === 'number' || Number.isInteger(value))) return value;
+
     const kind = type === 'integer' ? 'a whole number' : 'a number';
-    const range =
-      maximum > Number.MAX_SAFE_INTEGER && !(value > maximum)
-        ? `${minimum} on`
-        : `${minimum} to ${maximum}`;
-    return throwWrongValue(
-      json,
-      path,
-      minimum === maximum ? `${minimum}` : `${kind} from ${range}`,
-    );
+    const shouldNameMaximum = maximum <= Number.MAX_SAFE_INTEGER || value > maximum;
+    const range = shouldNameMaximum ? `${minimum} to ${maximum}` : `${minimum} on`;
+    const expected = minimum === maximum ? `${minimum}` : `${kind} from ${range}`;
+    return throwWrongValue(json, path, expected);
   },
 });
 
@@ -95,13 +89,10 @@ export const createEnumShape = <Name extends string>(names: readonly Name[]): Sh
   read(json, path) {
     const text = STRING_SHAPE.read(json, path);
     const name = names.find((candidate) => candidate === text);
-    if (name === undefined) {
-      throw new WrongValue(
-        path,
-        `"${truncateText(text, MAX_QUOTED_LENGTH)}" is not valid; ${suggestValidName(text, names)}`,
-      );
-    }
-    return name;
+    if (name !== undefined) return name;
+
+    const quotedText = truncateText(text, MAX_QUOTED_LENGTH);
+    throw new WrongValue(path, `"${quotedText}" is not valid; ${suggestValidName(text, names)}`);
   },
 });
 
@@ -169,13 +160,14 @@ export const createMapShape = <T>(
   value: Shape<T>,
 ): Shape<ReadonlyMap<string, T>> => ({
   schema: { type: 'object', propertyNames: key.schema, additionalProperties: value.schema },
-  read: (json, path) =>
-    new Map(
-      [...requireObject(json, path)].map(([name, memberJson]) => [
-        key.read(name, [...path, name]),
-        value.read(memberJson, [...path, name]),
-      ]),
-    ),
+  read(json, path) {
+    const valuesByName = new Map<string, T>();
+    for (const [name, memberJson] of requireObject(json, path)) {
+      const memberPath = [...path, name];
+      valuesByName.set(key.read(name, memberPath), value.read(memberJson, memberPath));
+    }
+    return valuesByName;
+  },
 });
 
 /**
@@ -196,14 +188,14 @@ export const createKnownKeysShape = <T>(
     for (const [name, memberJson] of requireObject(json, path)) {
       const shape = shapes.get(name);
       if (shape === undefined) {
-        throw new WrongValue(
-          [...path, name],
+        const problem =
           explainUnknownName?.(name) ??
-            `this name is unknown; ${suggestValidName(name, [...shapes.keys()])}`,
-        );
+          `this name is unknown; ${suggestValidName(name, [...shapes.keys()])}`;
+        throw new WrongValue([...path, name], problem);
       }
       values.set(name, shape.read(memberJson, [...path, name]));
     }
+
     return values;
   },
 });
@@ -216,20 +208,21 @@ export function createObjectShape<T>(
   const requiredNames = shapes
     .filter(([, { fallback }]) => fallback === undefined)
     .map(([name]) => name);
+
   const shape = withConversion(createKnownKeysShape(new Map(shapes)), (valuesByName, path) => {
     const missingNames = requiredNames.filter((name) => !valuesByName.has(name));
     if (missingNames.length > 0) {
-      throw new WrongValue(
-        path,
-        `add ${formatListWithConjunction(missingNames, MAX_LISTED_NAMES, ' and ')}`,
-      );
+      const nameList = formatListWithConjunction(missingNames, MAX_LISTED_NAMES, ' and ');
+      throw new WrongValue(path, `add ${nameList}`);
     }
+
     const entries = shapes.map(([name, { fallback }]) => [
       name,
       valuesByName.has(name) ? valuesByName.get(name) : fallback?.value,
     ]);
     return Object.fromEntries(entries.filter(([, value]) => value !== undefined)) as T;
   });
+
   return requiredNames.length === 0
     ? shape
     : { ...shape, schema: { ...shape.schema, required: requiredNames } };

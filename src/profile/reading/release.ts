@@ -1,4 +1,4 @@
-/** Tells the release of a cluster by the versions of its APIs, and reads its features. */
+/** Detects the release of a cluster from the versions of its APIs, and reads its features. */
 import { formatTruncatedList, formatListWithConjunction } from '../../basics/shortened.ts';
 import type { ApiResponse, Kafka } from '../../client/kafka.ts';
 import { CLIENT_SOFTWARE } from '../../client/kafka-client.ts';
@@ -22,8 +22,8 @@ type AdvertisedApiVersions = ApiResponse<'apiVersions'>;
 /** The oldest first. */
 const CANDIDATE_RELEASES = OLDER_RELEASES.filter(({ release }) => release !== '0.10.2').flatMap(
   ({ release, zooKeeper, kraft }) => [
-    ...(zooKeeper === undefined ? [] : [{ name: release, rows: zooKeeper }]),
-    ...(kraft === undefined ? [] : [{ name: `${release}-kraft`, rows: kraft }]),
+    ...(zooKeeper === undefined ? [] : [{ name: release, apiVersionRanges: zooKeeper }]),
+    ...(kraft === undefined ? [] : [{ name: `${release}-kraft`, apiVersionRanges: kraft }]),
   ],
 );
 
@@ -44,28 +44,27 @@ export async function readRelease(
     throwOnErrorCode('the versions of APIs', 'cannot be read', response.errorCode);
     return response;
   };
-  const { answers: responses } = await requestFromEachBroker(await kafka.listBrokerIds(), (id) =>
+
+  const brokerIds = await kafka.listBrokerIds();
+  const { answers: responses } = await requestFromEachBroker(brokerIds, (id) =>
     kafka.sendToBroker(id, 'apiVersions', CLIENT_SOFTWARE).then(throwOnError),
   );
   if (responses.length === 0) {
     responses.push(throwOnError(await kafka.sendToAnyBroker('apiVersions', CLIENT_SOFTWARE)));
   }
+
   const matches = responses
     .map((response) => findNearestRelease(response, getReleaseCapabilities))
     .sort((a, b) => a.index - b.index);
-  const {
-    release,
-    doubt: uncertaintyReason,
-    answer: response,
-  } = matches[0] as (typeof matches)[number];
+  const { release, uncertaintyReason, response } = matches[0] as (typeof matches)[number];
+
   const names = [...new Set(matches.map((candidate) => candidate.release.name))];
   if (uncertaintyReason !== undefined) gaps.set('release', uncertaintyReason);
   if (names.length > 1) {
-    gaps.set(
-      'brokers.release',
-      `the brokers run ${formatListWithConjunction(names, MAX_LISTED_NAMES, ' and ')}; the profile has the oldest`,
-    );
+    const releaseList = formatListWithConjunction(names, MAX_LISTED_NAMES, ' and ');
+    gaps.set('brokers.release', `the brokers run ${releaseList}; the profile has the oldest`);
   }
+
   return { release, features: extractFeatureLevels(response, release, gaps) };
 }
 
@@ -77,49 +76,38 @@ function findNearestRelease(
   const clusterMaxVersions = new Map(
     response.apiKeys.map(({ apiKey, maxVersion }) => [apiKey, maxVersion]),
   );
-  const comparisons = CANDIDATE_RELEASES.map(({ name, rows: apiVersionRanges }, index) => {
+
+  const comparisons = CANDIDATE_RELEASES.map(({ name, apiVersionRanges }, index) => {
     const releaseMaxVersions = new Map(
       apiVersionRanges.map(([key, , maxVersion]) => [key, maxVersion]),
     );
     const keys = [...new Set([...releaseMaxVersions.keys(), ...clusterMaxVersions.keys()])];
-    return {
-      name,
-      index,
-      differing: keys.filter(
-        (key) =>
-          !OPTIONAL_API_KEYS.includes(key) &&
-          releaseMaxVersions.get(key) !== clusterMaxVersions.get(key),
-      ),
-    };
+    const differingApiKeys = keys.filter(
+      (key) =>
+        !OPTIONAL_API_KEYS.includes(key) &&
+        releaseMaxVersions.get(key) !== clusterMaxVersions.get(key),
+    );
+    return { name, index, differingApiKeys };
   });
-  const minDifferenceCount = Math.min(
-    ...comparisons.map(({ differing: differingApiKeys }) => differingApiKeys.length),
-  );
+
+  const differenceCounts = comparisons.map(({ differingApiKeys }) => differingApiKeys.length);
+  const minDifferenceCount = Math.min(...differenceCounts);
   const nearestCandidates = comparisons
-    .filter(({ differing: differingApiKeys }) => differingApiKeys.length === minDifferenceCount)
+    .filter(({ differingApiKeys }) => differingApiKeys.length === minDifferenceCount)
     .map((candidate) => ({ ...candidate, release: getReleaseCapabilities(candidate.name) }));
-  const level = response.supportedFeatures.find(
-    ({ name }) => name === METADATA_VERSION,
-  )?.maxVersion;
+
+  // Releases with the same API versions may still differ in their highest metadata version.
+  const metadataFeature = response.supportedFeatures.find(({ name }) => name === METADATA_VERSION);
   const candidatesWithSameLevel = nearestCandidates.filter(
-    ({ release }) => release.features.get(METADATA_VERSION)?.max === level,
+    ({ release }) => release.features.get(METADATA_VERSION)?.max === metadataFeature?.maxVersion,
   );
   const bestCandidates =
     candidatesWithSameLevel.length > 0 ? candidatesWithSameLevel : nearestCandidates;
-  const {
-    index,
-    release,
-    differing: differingApiKeys,
-  } = bestCandidates[0] as (typeof bestCandidates)[number];
-  return {
-    index,
-    release,
-    answer: response,
-    doubt: explainUncertainty(
-      bestCandidates.map((candidate) => candidate.release.name),
-      differingApiKeys,
-    ),
-  };
+
+  const { index, release, differingApiKeys } = bestCandidates[0] as (typeof bestCandidates)[number];
+  const releaseNames = bestCandidates.map((candidate) => candidate.release.name);
+  const uncertaintyReason = explainUncertainty(releaseNames, differingApiKeys);
+  return { index, release, response, uncertaintyReason };
 }
 
 function explainUncertainty(
@@ -130,11 +118,13 @@ function explainUncertainty(
     (key) => Object.values(APIS).find((api) => api.key === key)?.name ?? `API ${key}`,
   );
   if (apis.length > 0) {
-    return `no known release has the cluster's API versions; the nearest, ${releases[0]}, differs in ${formatTruncatedList(apis, MAX_LISTED_NAMES)}`;
+    const apiList = formatTruncatedList(apis, MAX_LISTED_NAMES);
+    return `no known release has the cluster's API versions; the nearest, ${releases[0]}, differs in ${apiList}`;
   }
-  return releases.length > 1
-    ? `${formatListWithConjunction(releases, MAX_LISTED_NAMES, ' and ')} have the same API versions`
-    : undefined;
+
+  if (releases.length <= 1) return undefined;
+  const releaseList = formatListWithConjunction(releases, MAX_LISTED_NAMES, ' and ');
+  return `${releaseList} have the same API versions`;
 }
 
 /** Only controllers notice this feature. */
@@ -150,11 +140,13 @@ function extractFeatureLevels(
     if (release.features.size > 0) gaps.set('features', 'the cluster does not show them');
     return features;
   }
+
   const levels = new Map(
     finalizedFeatures.map(({ name, maxVersionLevel }) => [name, maxVersionLevel]),
   );
   for (const name of new Set([...release.features.keys(), ...levels.keys()])) {
     if (name === KRAFT_VERSION_FEATURE) continue;
+
     // Brokers leave out the features that are off.
     const level = levels.get(name) ?? 0;
     const minLevel =
@@ -165,5 +157,6 @@ function extractFeatureLevels(
       gaps.set(`features.${name}`, UNSUPPORTED_REASON);
     }
   }
+
   return features;
 }

@@ -33,29 +33,37 @@ export async function readAcls(
     : await listAcls(kafka).catch((error: unknown) =>
         explainGapFromError(error, 'DESCRIBE on the cluster'),
       );
+
+  // Another authorizer may keep its rules elsewhere, so its lack of ACLs says nothing about who has
+  // access.
   const hasCustomAuthorizer = hasPlugIn(brokers, 'authorizer.class.name');
   const aclsOrGapReason =
     hasCustomAuthorizer && (describeResult ?? []).length === 0
       ? CUSTOM_AUTHORIZER_GAP_REASON
       : describeResult;
   if (aclsOrGapReason === undefined) return undefined;
+
   gaps.set('topics', 'the cluster lists only those that the login may describe');
   if (typeof aclsOrGapReason === 'string') {
     gaps.set('acls', aclsOrGapReason);
     return undefined;
   }
+
   if (hasCustomAuthorizer) {
     gaps.set('authorizer', CUSTOM_AUTHORIZER_GAP_REASON);
   } else if (!brokers.some((configs) => configs.get('authorizer.class.name'))) {
     gaps.set('authorizer', "the cluster does not show whether it is Apache Kafka's");
   }
+
   for (const { name } of AUTHORIZER_SETTINGS) {
     if (brokers.some((configs) => typeof configs.get(name) === 'string')) continue;
+
     const reason = brokers.some((configs) => configs.has(name))
       ? 'it is set, but the cluster hides the value;'
       : 'the cluster does not show it; if it is set,';
     gaps.set(`settings.${name}`, `${reason} write it into "settings"`);
   }
+
   const acls = aclsOrGapReason.flatMap((acl) => tryParseWithShape(ACL_SHAPE, acl) ?? []);
   if (acls.length < aclsOrGapReason.length) {
     gaps.set('acls.others', 'some ACLs have resources or operations that Blumfeld does not know');
@@ -71,12 +79,14 @@ export async function readQuotas(kafka: Kafka, gaps: ProfileGaps): Promise<Profi
     gaps.set('quotas', quotasOrGapReason);
     return [];
   }
+
   return quotasOrGapReason.flatMap(({ entity, values }) => {
     const entries = Object.entries(values);
     const supportedEntries = entries.filter(
       ([name, value]) =>
         tryParseWithShape(QUOTA_SHAPE, { ...entity, values: { [name]: value } }) !== undefined,
     );
+
     if (supportedEntries.length < entries.length) gaps.set('quotas.others', UNSUPPORTED_REASON);
     return supportedEntries.length === 0 ? [] : { ...entity, values: new Map(supportedEntries) };
   });

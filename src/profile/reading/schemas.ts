@@ -31,23 +31,29 @@ export async function readSchemas(
     .listSubjects(false, signal)
     .catch(createGapRecorder('schemas', gaps));
   if (allSubjects === undefined) return undefined;
+
   const pendingSubjects = allSubjects.map(({ subject }) => subject).filter(isSelected);
   const seenSubjects = new Set(pendingSubjects);
   const subjects = new Map<string, ProfileSubject>();
+
   const loadSubject = async (name: string): Promise<void> => {
     const subject = await readSubject(registry, name, gaps).catch(
       createGapRecorder(toGapPath(name), gaps),
     );
     if (subject === undefined) return;
+
     subjects.set(name, subject);
     for (const { subject: referencedSubject } of listReferences(name, subject)) {
       if (!seenSubjects.has(referencedSubject)) pendingSubjects.push(referencedSubject);
       seenSubjects.add(referencedSubject);
     }
   };
+
   while (pendingSubjects.length > 0) {
-    await Promise.all(pendingSubjects.splice(-MAX_CONCURRENT_SUBJECTS).map(loadSubject));
+    const batch = pendingSubjects.splice(-MAX_CONCURRENT_SUBJECTS);
+    await Promise.all(batch.map(loadSubject));
   }
+
   removeUnresolved(subjects, gaps);
   return { compatibility: await readCompatibilityLevel(registry, undefined, gaps), subjects };
 }
@@ -56,12 +62,12 @@ const createGapRecorder =
   (gapPath: string, gaps: ProfileGaps) =>
   (error: unknown): undefined => {
     if (!(error instanceof RegistryRefusal) || error.kind === 'unavailable') throw error;
-    gaps.set(
-      gapPath,
+
+    const reason =
       error.kind === 'missing'
         ? 'the schema registry answers with status 404'
-        : 'the schema registry refuses the request or the login; its URL takes a user and a password',
-    );
+        : 'the schema registry refuses the request or the login; its URL takes a user and a password';
+    gaps.set(gapPath, reason);
     return undefined;
   };
 
@@ -70,17 +76,18 @@ async function readCompatibilityLevel(
   subject: string | undefined,
   gaps: ProfileGaps,
 ) {
-  const gapPath = `${subject === undefined ? 'schemas' : toGapPath(subject)}.compatibility`;
+  const parentPath = subject === undefined ? 'schemas' : toGapPath(subject);
+  const gapPath = `${parentPath}.compatibility`;
   const compatibility = await registry
     .getLevel(subject, signal)
     .catch(createGapRecorder(gapPath, gaps));
+  if (compatibility === undefined) return undefined;
+
   // A subject in a context may inherit the level of this context, which a profile does not have.
-  if (
-    compatibility === undefined ||
-    (compatibility.isDefault && subject !== undefined && parseSubject(subject).name === subject)
-  ) {
-    return undefined;
-  }
+  const inheritsGlobalLevel =
+    compatibility.isDefault && subject !== undefined && parseSubject(subject).name === subject;
+  if (inheritsGlobalLevel) return undefined;
+
   const level = tryParseWithShape(COMPATIBILITY_LEVEL_SHAPE, compatibility.level);
   if (level === undefined) {
     gaps.set(gapPath, 'the schema registry shows no level that Blumfeld knows');
@@ -96,13 +103,11 @@ async function readSubject(
   const versions = [];
   for (const { version, isDeleted } of await registry.listVersions(subject, signal)) {
     if (isDeleted) continue;
-    const { id, schemaType, schema, references } = await registry.getVersion(
-      subject,
-      version,
-      signal,
-    );
+    const registeredSchema = await registry.getVersion(subject, version, signal);
+    const { id, schemaType, schema, references } = registeredSchema;
     versions.push({ version, id, schemaType, schema, references });
   }
+
   const latestVersion = versions.at(-1);
   const content =
     latestVersion &&
@@ -113,10 +118,9 @@ async function readSubject(
       'a profile leaves out metadata and rules, which may contain secrets',
     );
   }
-  const profileSubject = tryParseWithShape(SUBJECT_SHAPE, {
-    compatibility: await readCompatibilityLevel(registry, subject, gaps),
-    versions,
-  });
+
+  const compatibility = await readCompatibilityLevel(registry, subject, gaps);
+  const profileSubject = tryParseWithShape(SUBJECT_SHAPE, { compatibility, versions });
   if (profileSubject === undefined) gaps.set(toGapPath(subject), UNSUPPORTED_REASON);
   return profileSubject;
 }
@@ -139,8 +143,11 @@ function removeUnresolved(subjects: Map<string, ProfileSubject>, gaps: ProfileGa
         ?.versions.some((candidate) => version < 0 || candidate.version === version),
     );
     if (isResolved) continue;
+
     subjects.delete(name);
     gaps.set(toGapPath(name), 'a schema to which it refers could not be read');
   }
+
+  // A subject that has passed the check may refer to one that was removed afterwards.
   if (subjects.size < initialCount) removeUnresolved(subjects, gaps);
 }

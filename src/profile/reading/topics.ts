@@ -50,52 +50,40 @@ export async function readTopics(
     topics: null,
     allowAutoTopicCreation: false,
   });
+
   const listedNames = new Set(cluster.topics.map(({ name }) => name));
   const missingTopics = [...selection.expectedTopics]
     .filter((name) => !listedNames.has(name))
     .map((name) => ({ name }));
-  const unlistedTopics =
-    missingTopics.length === 0
-      ? []
-      : (
-          await kafka.sendToAnyBroker('metadata', {
-            topics: missingTopics,
-            allowAutoTopicCreation: false,
-          })
-        ).topics;
+  let unlistedTopics: typeof cluster.topics = [];
+  if (missingTopics.length > 0) {
+    const request = { topics: missingTopics, allowAutoTopicCreation: false };
+    const response = await kafka.sendToAnyBroker('metadata', request);
+    unlistedTopics = response.topics;
+  }
+
   // A broker that is down still has its replicas.
   const brokerIds = new Set(cluster.brokers.map(({ nodeId }) => nodeId));
   const topics = new Map<string, ProfileTopic>();
-  for (const { name, errorCode, isInternal, partitions } of [
-    ...cluster.topics,
-    ...unlistedTopics,
-  ]) {
+  const allTopics = [...cluster.topics, ...unlistedTopics];
+  for (const { name, errorCode, isInternal, partitions } of allTopics) {
     for (const { replicaNodes } of partitions) {
       for (const id of replicaNodes) brokerIds.add(id);
     }
-    if (
-      name === null ||
-      isInternal ||
-      isOwnedByBrokers(name) ||
-      errorCode === ErrorCode.UNKNOWN_TOPIC_OR_PARTITION
-    ) {
-      continue;
-    }
-    if (
-      !selection.expectedTopics.has(name) &&
-      (name === SCHEMAS_TOPIC || !selection.matches(name))
-    ) {
-      continue;
-    }
+
+    if (name === null || isInternal || isOwnedByBrokers(name)) continue;
+    if (errorCode === ErrorCode.UNKNOWN_TOPIC_OR_PARTITION) continue;
+    if (!isTopicSelected(name, selection)) continue;
+
     if (partitions.length === 0 || findTopicNameError(name) !== null) {
-      gaps.set(
-        `topics.${name}`,
+      const reason =
         errorCode === ErrorCode.NONE
           ? UNSUPPORTED_REASON
-          : explainGapFromErrorCode(errorCode, 'DESCRIBE on the topic'),
-      );
+          : explainGapFromErrorCode(errorCode, 'DESCRIBE on the topic');
+      gaps.set(`topics.${name}`, reason);
       continue;
     }
+
     // A partition has more replicas while it is reassigned.
     const replicaCounts = new Set(
       partitions.map(({ replicaNodes }) => Math.max(1, new Set(replicaNodes).size)),
@@ -106,27 +94,29 @@ export async function readTopics(
         'the partitions differ; the profile has the lowest number',
       );
     }
+
     topics.set(name, {
       partitions: partitions.length,
       replicationFactor: Math.min(...replicaCounts),
       configs: new Map(),
     });
   }
-  // One CreateTopics request can create both topics.
+
+  // A cluster can have topics with colliding names, such as `a.b` and `a_b`, if one CreateTopics
+  // request created both. A profile with both would be invalid.
   for (const [name, reason] of findTopicNameCollisions([...topics.keys()].sort(compareStrings))) {
     topics.delete(name);
     gaps.set(`topics.${name}`, reason);
   }
+
   const inheritedSettings = new Map<string, string | null>();
-  for await (const [name, configs] of describeTopicConfigs(
-    [...topics.keys()].sort(compareStrings),
-    kafka,
-    gaps,
-  )) {
+  const sortedNames = [...topics.keys()].sort(compareStrings);
+  for await (const [name, configs] of describeTopicConfigs(sortedNames, kafka, gaps)) {
     topics.set(name, {
       ...topics.get(name),
       configs: extractTopicOverrides(name, configs, release, gaps),
     });
+
     for (const config of configs) {
       const [setting] = getBrokerSynonyms(config.name);
       if (setting !== undefined && !isTopicOverride(config) && !config.isSensitive) {
@@ -134,7 +124,13 @@ export async function readTopics(
       }
     }
   }
+
   return { topics, inherited: inheritedSettings, brokers: Math.max(1, brokerIds.size) };
+}
+
+function isTopicSelected(name: string, selection: TopicSelection): boolean {
+  if (selection.expectedTopics.has(name)) return true;
+  return name !== SCHEMAS_TOPIC && selection.matches(name);
 }
 
 async function* describeTopicConfigs(
@@ -154,6 +150,7 @@ async function* describeTopicConfigs(
       for (const name of names.slice(index)) gaps.set(`topics.${name}.configs`, results);
       return;
     }
+
     const resultsByName = new Map(results.map((result) => [result.resourceName, result]));
     for (const name of batchNames) {
       const { errorCode = ErrorCode.NONE, configs = [] } = resultsByName.get(name) ?? {};
@@ -181,23 +178,27 @@ function extractTopicOverrides(
   release: ReleaseCapabilities,
   gaps: ProfileGaps,
 ): Map<string, string> {
-  const overrides = new Map<string, string>();
-  for (const { name, value, isSensitive } of configs.filter(
+  const overridingConfigs = configs.filter(
     (config) => isTopicOverride(config) && !TRANSIENT_CONFIG_PATTERN.test(config.name),
-  )) {
+  );
+
+  const overrides = new Map<string, string>();
+  for (const { name, value, isSensitive } of overridingConfigs) {
     const definition = release.topicConfigs.has(name) ? PROFILE_TOPIC_CONFIGS.get(name) : undefined;
     const gapPath = `topics.${topic}.configs.${name}`;
+
     if (value === null || isSensitive) {
       gaps.set(gapPath, 'the cluster does not show the value');
-    } else if (
-      definition === undefined ||
-      findProfileValueProblem(definition, value) !== undefined ||
-      UNSUPPORTED_CONFIG_PATTERN.test(`${name}=${value}`)
-    ) {
-      gaps.set(gapPath, UNSUPPORTED_REASON);
-    } else {
-      overrides.set(name, toConfigDisplayValue(definition, value) ?? value);
+      continue;
     }
+
+    const isSupported =
+      definition !== undefined &&
+      findProfileValueProblem(definition, value) === undefined &&
+      !UNSUPPORTED_CONFIG_PATTERN.test(`${name}=${value}`);
+    if (isSupported) overrides.set(name, toConfigDisplayValue(definition, value) ?? value);
+    else gaps.set(gapPath, UNSUPPORTED_REASON);
   }
+
   return overrides;
 }
