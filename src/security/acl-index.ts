@@ -58,6 +58,7 @@ export class AclIndex {
     const { resourceName: name, patternType } = acl;
     const isPrefix = patternType === PatternType.PREFIXED;
     const patterns = isPrefix ? this.#prefixedPatterns : this.#literalPatterns;
+
     let pattern = patterns.get(name);
     if (pattern === undefined) {
       pattern = new Map();
@@ -65,6 +66,7 @@ export class AclIndex {
       if (isPrefix) this.#prefixes.splice(this.#countPrefixesUpTo(name), 0, name);
       this.#patternCache.clear();
     }
+
     const key = toAclKey(acl.principal, acl.host);
     appendToMultiMap(pattern, key, acl);
     getOrAdd(this.#aclsByKey, key, () => new Set()).add(acl);
@@ -74,17 +76,21 @@ export class AclIndex {
     const { resourceName: name, patternType } = acl;
     const isPrefix = patternType === PatternType.PREFIXED;
     const patterns = isPrefix ? this.#prefixedPatterns : this.#literalPatterns;
+
     const pattern = patterns.get(name);
     const key = toAclKey(acl.principal, acl.host);
     const acls = pattern?.get(key);
     if (pattern === undefined || acls === undefined) return;
+
     acls.splice(acls.indexOf(acl), 1);
     if (acls.length === 0) pattern.delete(key);
+    // An empty pattern would still match, and so deny what allow.everyone.if.no.acl.found allows.
     if (pattern.size === 0) {
       patterns.delete(name);
       if (isPrefix) this.#prefixes.splice(this.#countPrefixesUpTo(name) - 1, 1);
       this.#patternCache.clear();
     }
+
     const aclsWithKey = this.#aclsByKey.get(key);
     aclsWithKey?.delete(acl);
     if (aclsWithKey?.size === 0) this.#aclsByKey.delete(key);
@@ -106,6 +112,7 @@ export class AclIndex {
   findMatchingPatterns(name: string): readonly AclsOfPattern[] {
     const cachedPatterns = this.#patternCache.get(name);
     if (cachedPatterns !== undefined) return cachedPatterns;
+
     // As in Apache Kafka, the wildcard does not match names that start with an asterisk.
     const wildcard = name.startsWith(WILDCARD) ? undefined : this.#literalPatterns.get(WILDCARD);
     const candidates = [
@@ -114,6 +121,7 @@ export class AclIndex {
       wildcard,
     ];
     const patterns = candidates.filter((pattern) => pattern !== undefined);
+
     if (this.#patternCache.size >= MAX_CACHE_ENTRIES) this.#patternCache.clear();
     this.#patternCache.set(name, patterns);
     return patterns;
@@ -125,10 +133,15 @@ export class AclIndex {
     for (let upperBound = name; upperBound !== ''; ) {
       const prefix = this.#prefixes[this.#countPrefixesUpTo(upperBound) - 1];
       if (prefix === undefined) break;
+
       const sharedLength = measureCommonPrefix(name, prefix);
-      if (sharedLength === prefix.length) prefixes.push(prefix);
-      upperBound = name.slice(0, sharedLength === prefix.length ? sharedLength - 1 : sharedLength);
+      const isMatch = sharedLength === prefix.length;
+      if (isMatch) prefixes.push(prefix);
+
+      // Any further match lies within the shared part, so the search skips all prefixes in between.
+      upperBound = name.slice(0, isMatch ? sharedLength - 1 : sharedLength);
     }
+
     return prefixes;
   }
 
@@ -136,11 +149,13 @@ export class AclIndex {
   #countPrefixesUpTo(name: string): number {
     let low = 0;
     let high = this.#prefixes.length;
+
     while (low < high) {
       const middle = (low + high) >>> 1;
       if ((this.#prefixes[middle] as string) <= name) low = middle + 1;
       else high = middle;
     }
+
     return low;
   }
 }

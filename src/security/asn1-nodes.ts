@@ -11,25 +11,28 @@ interface Asn1Library extends Omit<typeof Asn1, 'fromDer'> {
   ): Asn1Node;
 }
 
-/** Loads only this part of node-forge, because the whole library takes ten times as long. */
-const loadLibrary = (): Asn1Library =>
-  (cachedLibrary ??= createRequire(import.meta.url)('node-forge/lib/asn1.js') as Asn1Library);
-
 let cachedLibrary: Asn1Library | undefined;
+
+/** Loads only this part of node-forge, because the whole library takes ten times as long. */
+function loadLibrary(): Asn1Library {
+  cachedLibrary ??= createRequire(import.meta.url)('node-forge/lib/asn1.js') as Asn1Library;
+  return cachedLibrary;
+}
 
 export const getChildNodes = (node: Asn1Node | undefined): readonly Asn1Node[] =>
   Array.isArray(node?.value) ? node.value : [];
 
 /** The only type whose values node-forge decodes. */
 const BMP_STRING = 30;
+const UNIVERSAL_TAG_CLASS = 0;
 
 /** The bytes of a primitive value. In BER, it may be split into several nodes. */
 export function readNodeBytes(node: Asn1Node | undefined): Buffer {
   const { value = '' } = node ?? {};
   if (typeof value !== 'string') return Buffer.concat(value.map(readNodeBytes));
-  return node?.type === BMP_STRING && node.tagClass === 0
-    ? Buffer.from(value, 'utf16le').swap16()
-    : Buffer.from(value, 'latin1');
+
+  const isBmpString = node?.type === BMP_STRING && node.tagClass === UNIVERSAL_TAG_CLASS;
+  return isBmpString ? Buffer.from(value, 'utf16le').swap16() : Buffer.from(value, 'latin1');
 }
 
 export function readOid(node: Asn1Node | undefined): string {

@@ -101,11 +101,13 @@ export class StandardAuthorizer {
   /** Adds or replaces an ACL from the metadata. If `acl` is undefined, removes it. */
   put(id: string, acl: Acl | undefined): void {
     this.#decisionCache.clear();
+
     const previousAcl = this.#aclsById.get(id);
     if (previousAcl !== undefined) {
       this.#aclsById.delete(id);
       this.#indexByResourceType.get(previousAcl.resourceType)?.remove(previousAcl);
     }
+
     if (acl === undefined) return;
     const indexedAcl = toIndexedAcl(acl);
     this.#aclsById.set(id, indexedAcl);
@@ -123,6 +125,7 @@ export class StandardAuthorizer {
     const identity = this.#getIdentity(requester);
     const allowedNames = new Set<string>();
     const { log } = this.#options;
+
     for (const name of new Set(names)) {
       const rule = this.#findRule(identity, operation, resourceType, name);
       const isGranted = isAllowed(rule);
@@ -138,17 +141,25 @@ export class StandardAuthorizer {
           matchedDenyAcl: aclOf(rule),
         });
       }
+
       const level = selectLogLevel(isGranted, auditContext?.kind);
       if (!log.isAt(level)) continue;
+
       const count = names.reduce((sum, otherName) => (otherName === name ? sum + 1 : sum), 0);
-      const resource = `${toPascalCase(findEnumName(ResourceType, resourceType))}:LITERAL:${name}`;
+      const resourceTypeName = toPascalCase(findEnumName(ResourceType, resourceType));
+      const resource = `${resourceTypeName}:LITERAL:${name}`;
+      const decision = isGranted ? 'Allowed' : 'Denied';
+      const operationName = findEnumName(AclOperation, operation);
+      const apiName = auditContext?.apiName ?? 'unknown';
       const message =
-        `Principal = ${identity.principal} is ${isGranted ? 'Allowed' : 'Denied'} operation = ${findEnumName(AclOperation, operation)} ` +
-        `from host = ${identity.host} on resource = ${resource} for request = ${auditContext?.apiName ?? 'unknown'} ` +
+        `Principal = ${identity.principal} is ${decision} operation = ${operationName} ` +
+        `from host = ${identity.host} on resource = ${resource} for request = ${apiName} ` +
         `with resourceRefCount = ${count} based on rule ${formatRule(rule)}`;
+
       if (level === 'INFO') log.info(message);
       else log.debug(message);
     }
+
     return allowedNames;
   }
 
@@ -159,9 +170,9 @@ export class StandardAuthorizer {
     auditContext?: AuthorizationLogContext,
   ): boolean {
     if (this.#allowsAny(requester, operation, resourceType, auditContext)) return true;
-    const denyAcl = aclOf(
-      this.#findRule(this.#getIdentity(requester), operation, resourceType, ANY_NAME),
-    );
+
+    const identity = this.#getIdentity(requester);
+    const denyAcl = aclOf(this.#findRule(identity, operation, resourceType, ANY_NAME));
     if (shouldReportDenial(auditContext)) {
       this.#onDenial?.({
         requester,
@@ -183,41 +194,46 @@ export class StandardAuthorizer {
     auditContext?: AuthorizationLogContext,
   ): boolean {
     const filterContext = { apiName: auditContext?.apiName ?? 'unknown', kind: 'filter' } as const;
-    if (
-      this.filterAllowed(requester, operation, resourceType, [ANY_NAME], filterContext).size > 0
-    ) {
-      return true;
-    }
+    const allowedNames = this.filterAllowed(
+      requester,
+      operation,
+      resourceType,
+      [ANY_NAME],
+      filterContext,
+    );
+    if (allowedNames.size > 0) return true;
+
     const identity = this.#getIdentity(requester);
     const index = this.#indexByResourceType.get(resourceType);
     if (index === undefined) return false;
+
     const allowAcls: IndexedAcl[] = [];
     const deniedPatterns = new Set<string>();
     for (const key of identity.keys) {
       for (const acl of index.getAcls(key)) {
-        if (
-          (acl.operation !== operation && acl.operation !== ALL_OPERATIONS) ||
-          acl.range?.(identity.host) === false
-        ) {
-          continue;
-        }
+        if (acl.operation !== operation && acl.operation !== ALL_OPERATIONS) continue;
+        if (acl.range?.(identity.host) === false) continue;
+
         if (!acl.isDeny) allowAcls.push(acl);
         else if (isWildcard(acl)) return false;
         else deniedPatterns.add(`${acl.patternType}${acl.resourceName}`);
       }
     }
+
     return allowAcls.some((acl) => isWildcard(acl) || !isOverridden(acl, deniedPatterns));
   }
 
   #getIdentity(requester: Requester): AclIdentity {
     const cachedIdentity = this.#identities.get(requester);
     if (cachedIdentity !== undefined) return cachedIdentity;
+
     const { principal, host } = requester;
     const principalName = `${principal.type}:${principal.name}`;
     const address = formatJavaAddress(host);
     const keys = [principalName, ANY_PRINCIPAL].flatMap((name) =>
       [WILDCARD, address, ADDRESS_RANGE_KEY].map((aclHost) => toAclKey(name, aclHost)),
     );
+
     const identity = { principal: principalName, host: address, keys };
     this.#identities.set(requester, identity);
     return identity;
@@ -231,14 +247,18 @@ export class StandardAuthorizer {
   ): Rule {
     const { superUsers, allowsWithoutAcl } = this.#options;
     if (superUsers.has(identity.principal)) return 'SuperUser';
+
     const index = this.#indexByResourceType.get(resourceType);
     const patterns = index?.findMatchingPatterns(name) ?? [];
     if (patterns.length === 0) return allowsWithoutAcl ? 'DefaultAllow' : 'DefaultDeny';
+
+    // Once a resource has an ACL, even one for someone else, it is no longer open to everyone.
     const keys = index?.filterUsedKeys(identity.keys) ?? [];
     if (keys.length === 0) return 'DefaultDeny';
     if (patterns.length <= MAX_UNCACHED_PATTERNS) {
       return evaluatePatterns(patterns, keys, identity.host, operation);
     }
+
     // Names may contain any character. The length makes the key unambiguous.
     const key = `${operation},${resourceType},${identity.host},${name.length},${name}${identity.principal}`;
     let rule = this.#decisionCache.get(key);
@@ -263,8 +283,10 @@ function evaluatePatterns(
   let matchedAcl: IndexedAcl | undefined;
   for (const acls of patterns) {
     matchedAcl = findMatchingAcl(acls, keys, host, operation) ?? matchedAcl;
+    // An ALLOW must not end the search: a DENY in a later pattern overrides it.
     if (matchedAcl?.isDeny === true) return matchedAcl;
   }
+
   return matchedAcl ?? 'DefaultDeny';
 }
 
@@ -285,18 +307,22 @@ function findMatchingAcl(
 ): IndexedAcl | undefined {
   let denyAcl: IndexedAcl | undefined;
   let allowAcl: IndexedAcl | undefined;
+
   for (const key of keys) {
     const aclsWithKey = acls.get(key);
     if (aclsWithKey === undefined) continue;
+
     for (const acl of aclsWithKey) {
       if (!coversOperation(acl, operation) || acl.range?.(host) === false) continue;
-      if (!acl.isDeny) {
-        allowAcl = allowAcl === undefined || compareAcls(acl, allowAcl) > 0 ? acl : allowAcl;
-      } else if (denyAcl === undefined || compareAcls(acl, denyAcl) < 0) {
-        denyAcl = acl;
+
+      if (acl.isDeny) {
+        if (denyAcl === undefined || compareAcls(acl, denyAcl) < 0) denyAcl = acl;
+      } else if (allowAcl === undefined || compareAcls(acl, allowAcl) > 0) {
+        allowAcl = acl;
       }
     }
   }
+
   return denyAcl ?? allowAcl;
 }
 
@@ -312,12 +338,9 @@ function isOverridden(
   { patternType, resourceName }: Acl,
   deniedPatterns: ReadonlySet<string>,
 ): boolean {
-  if (
-    patternType === PatternType.LITERAL &&
-    deniedPatterns.has(`${PatternType.LITERAL}${resourceName}`)
-  ) {
-    return true;
-  }
+  const isLiteral = patternType === PatternType.LITERAL;
+  if (isLiteral && deniedPatterns.has(`${PatternType.LITERAL}${resourceName}`)) return true;
+
   for (let length = 1; length <= resourceName.length; length++) {
     if (deniedPatterns.has(`${PatternType.PREFIXED}${resourceName.slice(0, length)}`)) return true;
   }
@@ -335,6 +358,7 @@ function selectLogLevel(
 
 function formatRule(rule: Rule): string {
   if (typeof rule === 'string') return rule;
+
   const fields = {
     resourceType: findEnumName(ResourceType, rule.resourceType),
     resourceName: rule.resourceName,
@@ -345,6 +369,7 @@ function formatRule(rule: Rule): string {
       rule.operation === ALL_OPERATIONS ? 'ALL' : findEnumName(AclOperation, rule.operation),
     permissionType: findEnumName(PermissionType, rule.permissionType),
   };
+
   const fieldTexts = Object.entries(fields).map(([name, value]) => `${name}=${value}`);
   return `MatchingAcl(acl=StandardAcl[${fieldTexts.join(', ')}])`;
 }
@@ -377,10 +402,9 @@ export function readAuthorizerSettings(
 ): AuthorizerSettings {
   const explicitConfigs = settings.explicit();
   const name = explicitConfigs.get('authorizer.class.name')?.trim() ?? '';
-  if (
-    name !== STANDARD_AUTHORIZER_CLASS &&
-    !(hasZooKeeper && ZOOKEEPER_AUTHORIZER_CLASSES.has(name))
-  ) {
+  const isSupported =
+    name === STANDARD_AUTHORIZER_CLASS || (hasZooKeeper && ZOOKEEPER_AUTHORIZER_CLASSES.has(name));
+  if (!isSupported) {
     const reason = ZOOKEEPER_AUTHORIZER_CLASSES.has(name)
       ? 'kept its ACLs in ZooKeeper, which Apache Kafka 4 no longer has, and works only with a release such as --like kafka:2.8'
       : 'cannot be loaded, since Blumfeld runs no Java';
@@ -388,6 +412,7 @@ export function readAuthorizerSettings(
       `authorizer.class.name=${name} ${reason}; set it to ${STANDARD_AUTHORIZER_CLASS}, or remove it to allow all requests`,
     );
   }
+
   const superUsers = (explicitConfigs.get('super.users') ?? '')
     .split(';')
     .map((user) => user.trim())
@@ -398,9 +423,8 @@ export function readAuthorizerSettings(
       `super.users has ${invalidUser}, where a type and a name are expected; write User:${invalidUser}, and a semicolon between several`,
     );
   }
-  return {
-    superUsers: new Set(superUsers),
-    allowsWithoutAcl:
-      explicitConfigs.get('allow.everyone.if.no.acl.found')?.trim().toLowerCase() === 'true',
-  };
+
+  const allowEveryoneText = explicitConfigs.get('allow.everyone.if.no.acl.found');
+  const allowsWithoutAcl = allowEveryoneText?.trim().toLowerCase() === 'true';
+  return { superUsers: new Set(superUsers), allowsWithoutAcl };
 }

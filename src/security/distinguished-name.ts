@@ -41,7 +41,8 @@ export const readDistinguishedName = (certificate: Buffer): string =>
   formatName(readSubject(certificate));
 
 function readSubject(certificate: Buffer): Asn1Node | undefined {
-  const fields = getChildNodes(getChildNodes(parseAsn1(certificate))[0]);
+  const [signedContent] = getChildNodes(parseAsn1(certificate));
+  const fields = getChildNodes(signedContent);
   const hasVersion = fields[0]?.tagClass === VERSION_TAG_CLASS;
   return fields[SUBJECT_FIELD_INDEX + (hasVersion ? 1 : 0)];
 }
@@ -62,7 +63,9 @@ function formatAttribute(attribute: Asn1Node): string {
   if (keyword === undefined || !STRING_TYPES.has(value?.type ?? -1)) {
     return `${keyword ?? oid}=#${toDer(value).toString('hex')}`;
   }
-  return `${keyword}=${escapeValue(readNodeBytes(value).toString())}`;
+
+  const text = readNodeBytes(value).toString();
+  return `${keyword}=${escapeValue(text)}`;
 }
 
 function escapeValue(text: string): string {
@@ -96,7 +99,11 @@ function formatAttributeForDisplay(attribute: Asn1Node): string {
   const oid = readOid(type);
   const keyword = DISPLAY_KEYWORD_BY_OID[oid] ?? `OID.${oid}`;
   if (!STRING_TYPES.has(value?.type ?? -1)) return `${keyword}=#${toDer(value).toString('hex')}`;
+
   const text = readNodeBytes(value).toString();
   const needsQuotes = /[,+=\n<>#;\\"]|^ | $| {2}/.test(text);
-  return `${keyword}=${needsQuotes ? `"${text.replaceAll(/["\\]/g, '\\$&')}"` : text}`;
+  if (!needsQuotes) return `${keyword}=${text}`;
+
+  const escapedText = text.replaceAll(/["\\]/g, '\\$&');
+  return `${keyword}="${escapedText}"`;
 }

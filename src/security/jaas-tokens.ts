@@ -4,6 +4,7 @@
  * a quoted string ends at the end of its line.
  */
 export interface JaasToken {
+  /** `sign`: a single character of punctuation, such as `=` or `;`. */
   readonly kind: 'text' | 'number' | 'sign';
   /** The text without quotes; escapes are resolved. */
   readonly text: string;
@@ -32,35 +33,45 @@ export function tokenizeJaas(text: string): readonly JaasToken[] {
   const tokens: JaasToken[] = [];
   let position = 0;
   let line = 1;
+
   const consume = (pattern: RegExp): RegExpExecArray | null => {
     pattern.lastIndex = position;
     const match = pattern.exec(text);
     if (match === null) return null;
+
     position = pattern.lastIndex;
     line += match[0].split('\n').length - 1;
     return match;
   };
+
   while (position < text.length) {
     if (consume(SPACE_PATTERN) !== null || consume(COMMENT_PATTERN) !== null) continue;
+
     const tokenLine = line;
     const numberMatch = consume(NUMBER_PATTERN);
-    const wordMatch = numberMatch ?? consume(WORD_PATTERN);
-    const quotedMatch = wordMatch ?? consume(QUOTED_PATTERN);
     if (numberMatch !== null) {
       tokens.push({ kind: 'number', text: numberMatch[0], line: tokenLine });
-    } else if (wordMatch !== null) {
-      tokens.push({ kind: 'text', text: wordMatch[0], line: tokenLine });
-    } else if (quotedMatch !== null) {
-      tokens.push({
-        kind: 'text',
-        text: resolveEscapes(quotedMatch[2] ?? ''),
-        line: tokenLine,
-        isUnterminated: quotedMatch[3] === '',
-      });
-    } else {
-      tokens.push({ kind: 'sign', text: text.charAt(position++), line: tokenLine });
+      continue;
     }
+
+    const wordMatch = consume(WORD_PATTERN);
+    if (wordMatch !== null) {
+      tokens.push({ kind: 'text', text: wordMatch[0], line: tokenLine });
+      continue;
+    }
+
+    const quotedMatch = consume(QUOTED_PATTERN);
+    if (quotedMatch !== null) {
+      const [, , content = '', closingQuote] = quotedMatch;
+      const isUnterminated = closingQuote === '';
+      tokens.push({ kind: 'text', text: resolveEscapes(content), line: tokenLine, isUnterminated });
+      continue;
+    }
+
+    tokens.push({ kind: 'sign', text: text.charAt(position), line: tokenLine });
+    position++;
   }
+
   return tokens;
 }
 

@@ -41,15 +41,19 @@ export function parseJaasModule(text: string, origin: string): JaasModule {
 export function parseJaasSections(text: string, origin: string): JaasSections {
   const sections = new Map<string, readonly JaasModule[]>();
   const parser = new Parser(text, origin);
+
   while (!parser.isAtEnd) {
     const name = parser.readText('the name of a section, such as KafkaServer');
     parser.expectSymbol('{', `after ${name}`);
+
     const modules: JaasModule[] = [];
     while (!parser.tryConsume('}')) modules.push(parser.parseModule());
     parser.expectSymbol(';', `after the } of ${name}`);
+
     if (sections.has(name)) parser.fail(`there are two sections ${name}`);
     sections.set(name, modules);
   }
+
   return sections;
 }
 
@@ -73,17 +77,18 @@ class Parser {
   fail(problem: string): never {
     const token = this.#tokens[Math.min(this.#index, this.#tokens.length - 1)];
     const isMultiline = (this.#tokens.at(-1)?.line ?? 1) > 1;
+    const location = isMultiline ? `${this.#origin}, line ${token?.line}` : this.#origin;
     const hint = this.#hasNoBreakSpace
       ? '; there is a no-break space, as web pages have them: type a plain one'
       : '';
-    throw new SettingsError(
-      `${this.#origin}${isMultiline ? `, line ${token?.line}` : ''}: ${problem}${hint}`,
-    );
+
+    throw new SettingsError(`${location}: ${problem}${hint}`);
   }
 
   tryConsume(symbol: string): boolean {
     const token = this.#tokens[this.#index];
     if (token?.kind !== 'sign' || token.text !== symbol) return false;
+
     this.#index++;
     return true;
   }
@@ -96,6 +101,7 @@ class Parser {
     const token = this.#tokens[this.#index];
     if (token?.kind !== 'text') this.fail(`${description} is missing`);
     if (token.isUnterminated === true) this.fail('a quote has no end on its line');
+
     this.#index++;
     return token.text;
   }
@@ -107,12 +113,14 @@ class Parser {
       this.fail('"required" is missing after the class of a login module');
     }
     this.#index++;
+
     const options = new Map<string, string>();
     let lastOptionName = 'required';
     while (!this.tryConsume(';')) {
       if (this.isAtEnd) this.fail(`; is missing after the last option, ${lastOptionName}`);
       lastOptionName = this.#parseOption(options, lastOptionName);
     }
+
     return { className, options };
   }
 
@@ -128,6 +136,7 @@ class Parser {
       );
     }
     if (value?.kind !== 'text') this.fail(`the value of ${key.text} is missing, or needs quotes`);
+
     this.#index += 2;
     options.set(key.text, this.readText(`the value of ${key.text}`));
     return key.text;

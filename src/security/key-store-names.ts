@@ -35,24 +35,26 @@ export function findKeyStoreChangeProblem(
   if (existingEntries.length !== newEntries.length) {
     return `Keystore entries do not match, existing store contains ${existingEntries.length} entries, new store contains ${newEntries.length} entries`;
   }
+
   const pairs = existingEntries.flatMap((entry, index) => {
     const newEntry = newEntries[index];
     return newEntry === undefined ? [] : [[entry, newEntry] as const];
   });
-  return (
-    (allowedChanges.allowsSubjects ? undefined : findSubjectMismatch(pairs)) ??
-    (allowedChanges.allowsHosts ? undefined : findHostMismatch(pairs))
-  );
+
+  const subjectMismatch = allowedChanges.allowsSubjects ? undefined : findSubjectMismatch(pairs);
+  if (subjectMismatch !== undefined) return subjectMismatch;
+  return allowedChanges.allowsHosts ? undefined : findHostMismatch(pairs);
 }
 
 type EntryPairs = readonly (readonly [existing: StoreEntry, next: StoreEntry])[];
 
 function findSubjectMismatch(pairs: EntryPairs): string | undefined {
   const pair = pairs.find(
-    (entries) =>
-      new Set(entries.map(({ certificate }) => toComparableSubject(certificate))).size > 1,
+    ([existingEntry, newEntry]) =>
+      toComparableSubject(existingEntry.certificate) !== toComparableSubject(newEntry.certificate),
   );
   if (pair === undefined) return undefined;
+
   const [existingText, newText] = pair.map(
     ({ alias, certificate }) => `{alias=${alias}, DN=${formatSubjectForDisplay(certificate)}}`,
   );
@@ -66,16 +68,17 @@ const toComparableSubject = (certificate: Buffer): string =>
     .replaceAll(/(?:\\? )+/g, ' ');
 
 function findHostMismatch(pairs: EntryPairs): string | undefined {
-  for (const pair of pairs) {
-    const [existingNames = [], newNames = []] = pair.map(({ certificate }) =>
-      readAlternativeNames(certificate),
-    );
+  for (const [existingEntry, newEntry] of pairs) {
+    const existingNames = readAlternativeNames(existingEntry.certificate);
+    const newNames = readAlternativeNames(newEntry.certificate);
+    // More names do no harm, but clients that use a removed one would reject the certificate.
     if (existingNames.every((name) => newNames.includes(name))) continue;
-    const [existingText, newText] = [existingNames, newNames].map(
-      (names, index) => `{alias=${pair[index]?.alias}, SAN=[${names.join(', ')}]}`,
-    );
+
+    const existingText = `{alias=${existingEntry.alias}, SAN=[${existingNames.join(', ')}]}`;
+    const newText = `{alias=${newEntry.alias}, SAN=[${newNames.join(', ')}]}`;
     return `Keystore SubjectAltNames do not match:  existing=${existingText}, new=${newText}`;
   }
+
   return undefined;
 }
 
@@ -89,15 +92,19 @@ const REGISTERED_ID_TAG = 8;
 
 /** Returns the alternative names with their X.509 type numbers, as Java prints them. */
 function readAlternativeNames(certificate: Buffer): string[] {
-  const fields = getChildNodes(getChildNodes(parseAsn1(certificate))[0]);
-  const extensions = fields.find(
+  const [signedContent] = getChildNodes(parseAsn1(certificate));
+  const extensionsField = getChildNodes(signedContent).find(
     ({ tagClass, type }) => tagClass === CONTEXT_CLASS && type === EXTENSIONS_TAG,
   );
-  const names = getChildNodes(getChildNodes(extensions)[0]).find(
+
+  const [extensionList] = getChildNodes(extensionsField);
+  const namesExtension = getChildNodes(extensionList).find(
     (extension) => readOid(getChildNodes(extension)[0]) === SUBJECT_ALT_NAME_OID,
   );
-  if (names === undefined) return [];
-  return getChildNodes(parseAsn1(readNodeBytes(getChildNodes(names).at(-1)))).map(
+  if (namesExtension === undefined) return [];
+
+  const encodedNames = readNodeBytes(getChildNodes(namesExtension).at(-1));
+  return getChildNodes(parseAsn1(encodedNames)).map(
     (node) => `[${node.type}, ${formatAlternativeName(node)}]`,
   );
 }
@@ -105,10 +112,13 @@ function readAlternativeNames(certificate: Buffer): string[] {
 function formatAlternativeName(node: Asn1Node): string {
   if (node.type === DIRECTORY_NAME_TAG) return formatDerName(toDer(getChildNodes(node)[0]));
   if (node.type === REGISTERED_ID_TAG) return readOid(node);
+
   const bytes = readNodeBytes(node);
   if (node.type !== IP_ADDRESS_TAG) return bytes.toString('latin1');
   if (bytes.length === 4) return bytes.join('.');
-  return Array.from({ length: bytes.length / 2 }, (_, group) =>
-    bytes.readUInt16BE(2 * group).toString(16),
-  ).join(':');
+
+  const ipv6Groups = Array.from({ length: bytes.length / 2 }, (_, index) =>
+    bytes.readUInt16BE(2 * index).toString(16),
+  );
+  return ipv6Groups.join(':');
 }

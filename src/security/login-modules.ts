@@ -34,14 +34,17 @@ export function selectLoginModule(
   origin: string,
 ): JaasModule | undefined {
   if (!isMechanism(mechanism)) return undefined;
+
   const expectedClass = LOGIN_MODULES[mechanism];
   const matchingModule = modules.find(({ className }) => className === expectedClass);
   if (matchingModule !== undefined) return matchingModule;
+
   const unknownModule = modules.find(
     ({ className }) =>
       !KNOWN_MODULE_CLASSES.has(className) && !className.startsWith(JDK_MODULE_PREFIX),
   );
   if (unknownModule === undefined) return undefined;
+
   throw new SettingsError(
     `${origin}: the login module ${unknownModule.className} does not exist here; ${mechanism} needs ${expectedClass}`,
   );
@@ -58,12 +61,14 @@ export function readModuleUsers(
   module: JaasModule | undefined,
   mechanism: Mechanism,
 ): ReadonlyMap<string, string> {
-  const options = module?.className === LOGIN_MODULES[mechanism] ? [...module.options] : [];
-  return new Map(
-    options.flatMap(([name, value]) =>
-      name.startsWith(USER_OPTION_PREFIX) ? [[name.slice(USER_OPTION_PREFIX.length), value]] : [],
-    ),
-  );
+  const passwordByUser = new Map<string, string>();
+  if (module?.className !== LOGIN_MODULES[mechanism]) return passwordByUser;
+
+  for (const [name, password] of module.options) {
+    if (!name.startsWith(USER_OPTION_PREFIX)) continue;
+    passwordByUser.set(name.slice(USER_OPTION_PREFIX.length), password);
+  }
+  return passwordByUser;
 }
 
 /**
@@ -75,6 +80,7 @@ export function requireModuleUsers(
   listenerName: string,
 ): ReadonlyMap<string, string> {
   if (module !== undefined) return readModuleUsers(module, mechanism);
+
   const name = `listener.name.${listenerName.toLowerCase()}.${mechanism.toLowerCase()}.sasl.jaas.config`;
   throw new SettingsError(
     `Listener ${listenerName} offers ${mechanism}, but no users; set ${name}=${LOGIN_MODULES[mechanism]} required user_<name>="<password>";`,
@@ -89,10 +95,17 @@ export function formatJaasConfig(
   className: string,
   options: Iterable<readonly [string, string]>,
 ): string {
-  return `${[`${className} required`, ...[...options].map(([name, value]) => `${quote(name)}=${quote(value)}`)].join(' ')};`;
+  const optionTexts = [...options].map(([name, value]) => `${quote(name)}=${quote(value)}`);
+  const words = [className, 'required', ...optionTexts];
+  return `${words.join(' ')};`;
 }
 
 const ESCAPES: Readonly<Record<string, string>> = { '\n': '\\n', '\r': '\\r' };
 
-const quote = (text: string): string =>
-  `"${text.replaceAll(/["\\\n\r]/g, (character) => ESCAPES[character] ?? `\\${character}`)}"`;
+function quote(text: string): string {
+  const escapedText = text.replaceAll(
+    /["\\\n\r]/g,
+    (character) => ESCAPES[character] ?? `\\${character}`,
+  );
+  return `"${escapedText}"`;
+}

@@ -35,16 +35,20 @@ export function createNodeLogin(
       `${setting}=${mechanism} is not supported; set it to PLAIN, SCRAM-SHA-256 or SCRAM-SHA-512`,
     );
   }
+
   const options = readLoginModule(settings, listenerName, mechanism)?.options;
   const username = options?.get('username');
   const password = options?.get('password');
   if (username === undefined || password === undefined) {
+    const jaasConfigName = `listener.name.${listenerName.toLowerCase()}.${mechanism.toLowerCase()}.sasl.jaas.config`;
     throw new SettingsError(
-      `This node has to authenticate to the listener ${listenerName} of other nodes: set username and password in listener.name.${listenerName.toLowerCase()}.${mechanism.toLowerCase()}.sasl.jaas.config`,
+      `This node has to authenticate to the listener ${listenerName} of other nodes: set username and password in ${jaasConfigName}`,
     );
   }
+
   const login = { username, password };
-  const hash = `sha${SCRAM_MECHANISM_PATTERN.exec(mechanism)?.[1] ?? ''}`;
+  const hashBits = SCRAM_MECHANISM_PATTERN.exec(mechanism)?.[1] ?? '';
+  const hash = `sha${hashBits}`;
   return {
     mechanism,
     createResponder: () =>

@@ -19,11 +19,13 @@ export function createPrincipalMapper(text: string): (distinguishedName: string)
   const rules = [...text.trim().matchAll(RULE_LIST_PATTERN)].flatMap(
     ([, rule = '']) => parseRule(rule) ?? [],
   );
+
   return (distinguishedName) => {
     for (const rule of rules) {
       const name = rule(distinguishedName);
       if (name !== undefined) return name;
     }
+
     throw new Error(
       `no rule of ssl.principal.mapping.rules applies to ${distinguishedName}: ${text}`,
     );
@@ -35,28 +37,31 @@ function parseRule(text: string): Rule | undefined {
   const [matchedText = '', defaultKeyword, pattern, replacement = '', caseFlag] =
     SINGLE_RULE_PATTERN.exec(text) ?? [];
   if (matchedText.length < text.length) {
+    const unmatchedText = text.slice(matchedText.length);
     throw new SettingsError(
-      `ssl.principal.mapping.rules: Invalid rule: \`${text}\`, unmatched substring: \`${text.slice(matchedText.length)}\``,
+      `ssl.principal.mapping.rules: Invalid rule: \`${text}\`, unmatched substring: \`${unmatchedText}\``,
     );
   }
+
   if (defaultKeyword !== undefined) return (name) => name;
   if (pattern === undefined) return undefined;
+
   const expression = compileJavaPattern(pattern);
   validateGroupReferences(replacement, expression, text);
   const fullMatchPattern = new RegExp(
     `^(?:${expression.source})$`,
     expression.flags.replace('g', ''),
   );
+
   return (name) => {
     if (!fullMatchPattern.test(name)) return undefined;
+
     const result = name.replaceAll(expression, (...replacerArgs: unknown[]) =>
       expandReplacement(replacement, toMatch(replacerArgs)),
     );
-    return caseFlag === 'L'
-      ? result.toLowerCase()
-      : caseFlag === 'U'
-        ? result.toUpperCase()
-        : result;
+    if (caseFlag === 'L') return result.toLowerCase();
+    if (caseFlag === 'U') return result.toUpperCase();
+    return result;
   };
 }
 
@@ -64,6 +69,7 @@ function parseRule(text: string): Rule | undefined {
 function compileJavaPattern(pattern: string): RegExp {
   const [flagPrefix = '', flags = ''] = /^\(\?([ims]+)\)/.exec(pattern) ?? [];
   const body = pattern.slice(flagPrefix.length);
+
   for (const mode of ['u', '']) {
     try {
       return new RegExp(body, `g${mode}${flags}`);
@@ -71,6 +77,7 @@ function compileJavaPattern(pattern: string): RegExp {
       // The next attempt is without the `u` flag, which does not allow unnecessary escapes.
     }
   }
+
   throw new SettingsError(
     `ssl.principal.mapping.rules: ${pattern} is not a valid regular expression`,
   );
@@ -105,15 +112,17 @@ function validateGroupReferences(
   { source, flags }: RegExp,
   rule: string,
 ): void {
-  const { length = 1, groups = {} } =
-    new RegExp(`${source}|`, flags.replace('g', '')).exec('') ?? {};
-  for (const [reference, escapedCharacter, digits, name] of replacement.matchAll(
-    GROUP_REFERENCE_PATTERN,
-  )) {
+  // The empty alternative always matches, and the match lists all groups of the pattern.
+  const emptyMatch = new RegExp(`${source}|`, flags.replace('g', '')).exec('');
+  const { length = 1, groups = {} } = emptyMatch ?? {};
+  const hasGroups = length > 1;
+
+  const references = replacement.matchAll(GROUP_REFERENCE_PATTERN);
+  for (const [reference, escapedCharacter, digits, name] of references) {
     const isKnown =
       digits === undefined
         ? name !== undefined && name in groups
-        : length > 1 || digits.startsWith('0');
+        : hasGroups || digits.startsWith('0');
     if (escapedCharacter === undefined && !isKnown) {
       throw new SettingsError(
         `ssl.principal.mapping.rules: ${rule} refers to ${reference}, but has no such group`,
@@ -133,10 +142,12 @@ function expandReplacement(replacement: string, { groups, namedGroups }: Match):
     (text, escapedCharacter?: string, digits?: string, name?: string) => {
       if (escapedCharacter !== undefined) return escapedCharacter;
       if (digits === undefined) return namedGroups[name ?? ''] ?? '';
+
       let groupDigits = digits;
       while (groupDigits.length > 1 && Number(groupDigits) >= groups.length) {
         groupDigits = groupDigits.slice(0, -1);
       }
+
       if (Number(groupDigits) >= groups.length) return text;
       return (groups[Number(groupDigits)] ?? '') + digits.slice(groupDigits.length);
     },

@@ -33,6 +33,7 @@ export function createBearerResponder(
     ([name, value]) => `${name}=${value}\u0001`,
   );
   const tokens = [Buffer.from(`${GS2_HEADER}\u0001${pairs.join('')}\u0001`)];
+
   return (challenge) => {
     if (challenge.length > 0) {
       throw new Error(
@@ -58,33 +59,36 @@ export function createScramResponder(
   login: Login,
   clientNonce: string,
 ): SaslResponder {
-  const clientFirstBare = `n=${escapeSaslName(login.username)},r=${clientNonce}${login.isToken === true ? ',tokenauth=true' : ''}`;
+  const extensions = login.isToken === true ? ',tokenauth=true' : '';
+  const clientFirstBare = `n=${escapeSaslName(login.username)},r=${clientNonce}${extensions}`;
   let expectedSignature: Buffer | undefined;
-  const steps = [
-    () => Buffer.from(GS2_HEADER + clientFirstBare),
-    (message: string) => {
-      const { proof, serverSignature } = computeProof(
-        hash,
-        login.password,
-        clientFirstBare,
-        message,
-        clientNonce,
-      );
-      expectedSignature = serverSignature;
-      return Buffer.from(proof);
-    },
-    (message: string) => {
-      const signature = Buffer.from(parseAttributes(message).get('v') ?? '', 'base64');
-      if (
-        expectedSignature === undefined ||
-        signature.length !== expectedSignature.length ||
-        !timingSafeEqual(signature, expectedSignature)
-      ) {
-        throw new Error('it does not prove that it knows the password');
-      }
-      return undefined;
-    },
-  ];
+
+  const buildClientFirst = (): Buffer => Buffer.from(GS2_HEADER + clientFirstBare);
+
+  const buildClientFinal = (serverFirst: string): Buffer => {
+    const { clientFinal, serverSignature } = computeProof(
+      hash,
+      login.password,
+      clientFirstBare,
+      serverFirst,
+      clientNonce,
+    );
+    expectedSignature = serverSignature;
+    return Buffer.from(clientFinal);
+  };
+
+  // Without this check, a server could pose as the broker by accepting every proof.
+  const verifyServerFinal = (serverFinal: string): undefined => {
+    const signature = Buffer.from(parseAttributes(serverFinal).get('v') ?? '', 'base64');
+    const isValid =
+      expectedSignature !== undefined &&
+      signature.length === expectedSignature.length &&
+      timingSafeEqual(signature, expectedSignature);
+    if (!isValid) throw new Error('it does not prove that it knows the password');
+    return undefined;
+  };
+
+  const steps = [buildClientFirst, buildClientFinal, verifyServerFinal];
   return (challenge) => steps.shift()?.(challenge.toString());
 }
 
@@ -96,31 +100,30 @@ function computeProof(
   clientNonce: string,
 ) {
   const attributes = parseAttributes(serverFirst);
-  const [nonce = '', salt = '', iterations = ''] = ['r', 's', 'i'].map((name) =>
-    attributes.get(name),
-  );
-  if (!nonce.startsWith(clientNonce) || !(Number(iterations) > 0)) {
+  const nonce = attributes.get('r') ?? '';
+  const salt = attributes.get('s') ?? '';
+  const iterations = Number(attributes.get('i') ?? '');
+  const isValid = nonce.startsWith(clientNonce) && iterations > 0;
+  if (!isValid) {
     throw new Error('its response is not valid SCRAM');
   }
+
   const digest = (bytes: Buffer): Buffer => createHash(hash).update(bytes).digest();
   const hmac = (key: Buffer, text: string): Buffer => createHmac(hash, key).update(text).digest();
-  const { length } = digest(Buffer.alloc(0));
-  const saltedPassword = pbkdf2Sync(
-    password,
-    Buffer.from(salt, 'base64'),
-    Number(iterations),
-    length,
-    hash,
-  );
+  const hashLength = digest(Buffer.alloc(0)).length;
+  const saltBytes = Buffer.from(salt, 'base64');
+  const saltedPassword = pbkdf2Sync(password, saltBytes, iterations, hashLength, hash);
+
   const clientKey = hmac(saltedPassword, 'Client Key');
-  const clientFinalWithoutProof = `c=${Buffer.from(GS2_HEADER).toString('base64')},r=${nonce}`;
+  const channelBinding = Buffer.from(GS2_HEADER).toString('base64');
+  const clientFinalWithoutProof = `c=${channelBinding},r=${nonce}`;
   const authMessage = `${clientFirst},${serverFirst},${clientFinalWithoutProof}`;
   const signature = hmac(digest(clientKey), authMessage);
-  const proof = Buffer.from(
-    clientKey.map((byte, index) => byte ^ (signature[index] ?? 0)),
-  ).toString('base64');
+  const proofBytes = clientKey.map((byte, index) => byte ^ (signature[index] ?? 0));
+  const proof = Buffer.from(proofBytes).toString('base64');
+
   return {
-    proof: `${clientFinalWithoutProof},p=${proof}`,
+    clientFinal: `${clientFinalWithoutProof},p=${proof}`,
     serverSignature: hmac(hmac(saltedPassword, 'Server Key'), authMessage),
   };
 }

@@ -35,37 +35,31 @@ export function createListenerSasl(
   settings: BrokerConfigs,
   resources: SaslResources,
 ): ListenerSasl {
-  const names = splitCommaList(
-    getListenerConfig(settings, listenerName, ENABLED_MECHANISMS_CONFIG) ?? '',
-  );
+  const enabledMechanisms = getListenerConfig(settings, listenerName, ENABLED_MECHANISMS_CONFIG);
+  const names = splitCommaList(enabledMechanisms ?? '');
+
   // IAM has a second form, unless the listener uses OAUTHBEARER for tokens of its own.
-  const hasIamTokens =
-    names.includes(IAM_MECHANISM) &&
-    !(
-      names.includes(BEARER_MECHANISM) &&
-      readLoginModule(settings, listenerName, BEARER_MECHANISM) !== undefined
-    );
+  const hasOwnBearerModule = (): boolean =>
+    names.includes(BEARER_MECHANISM) &&
+    readLoginModule(settings, listenerName, BEARER_MECHANISM) !== undefined;
+  const hasIamTokens = names.includes(IAM_MECHANISM) && !hasOwnBearerModule();
+
   const setUpByName = (name: string): OfferedMechanism => {
     if (name === BEARER_MECHANISM && hasIamTokens) {
       return setUpMechanism(IAM_MECHANISM, setUpIamBearer, listenerName, settings, resources);
     }
-    return setUpMechanism(
-      name,
-      name === IAM_MECHANISM ? setUpIam : SETUP_BY_MECHANISM.get(name),
-      listenerName,
-      settings,
-      resources,
-    );
+    const setup = name === IAM_MECHANISM ? setUpIam : SETUP_BY_MECHANISM.get(name);
+    return setUpMechanism(name, setup, listenerName, settings, resources);
   };
-  const orderedNames = sortLikeJavaHashMap(
-    [...new Set(hasIamTokens ? [...names, BEARER_MECHANISM] : names)],
-    (name) => name,
-  );
+
+  const offeredNames = new Set(hasIamTokens ? [...names, BEARER_MECHANISM] : names);
+  const orderedNames = sortLikeJavaHashMap([...offeredNames], (name) => name);
   if (orderedNames.length === 0) {
     throw new SettingsError(
       `Listener ${listenerName} requires SASL, but ${ENABLED_MECHANISMS_CONFIG} is empty; ${MECHANISMS_HINT}`,
     );
   }
+
   const mechanismsByName = new Map(orderedNames.map((name) => [name, setUpByName(name)]));
   return {
     maxReceiveBytes: settings.int('sasl.server.max.receive.size'),
@@ -74,7 +68,8 @@ export function createListenerSasl(
   };
 }
 
-const MECHANISMS_HINT = `set ${ENABLED_MECHANISMS_CONFIG} to some of ${[...SETUP_BY_MECHANISM.keys()].join(', ')}`;
+const SUPPORTED_MECHANISMS = [...SETUP_BY_MECHANISM.keys()].join(', ');
+const MECHANISMS_HINT = `set ${ENABLED_MECHANISMS_CONFIG} to some of ${SUPPORTED_MECHANISMS}`;
 
 function setUpMechanism(
   mechanism: string,
@@ -94,6 +89,7 @@ function setUpMechanism(
       `Listener ${listenerName} offers ${mechanism} (${origin}), which is not supported; ${MECHANISMS_HINT}`,
     );
   }
+
   const resolvedSettings = readMechanismSettings(settings, listenerName, mechanism, resources);
   const maxReauth = resolvedSettings.getConfig(MAX_REAUTH_CONFIG) ?? '0';
   if (!/^[+-]?\d+$/.test(maxReauth.trim())) {
@@ -101,5 +97,6 @@ function setUpMechanism(
       `Invalid value ${maxReauth} for configuration ${MAX_REAUTH_CONFIG}: Not a number of type LONG`,
     );
   }
+
   return { beginExchange: setup(resolvedSettings), maxReauthMs: Number(maxReauth) };
 }

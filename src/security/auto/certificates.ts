@@ -71,6 +71,8 @@ const SUBJECT_ALT_NAME_OID = '2.5.29.17';
 const BASIC_CONSTRAINTS_OID = '2.5.29.19';
 const AUTHORITY_KEY_ID_OID = '2.5.29.35';
 const EXTENDED_KEY_USAGE_OID = '2.5.29.37';
+const SHA256_WITH_RSA_OID = '1.2.840.113549.1.1.11';
+const ECDSA_WITH_SHA256_OID = '1.2.840.10045.4.3.2';
 const SERVER_AND_CLIENT_AUTH_OIDS = ['1.3.6.1.5.5.7.3.1', '1.3.6.1.5.5.7.3.2'];
 
 /** Key usages as values of the type BIT STRING: first the number of unused bits, then the bits. */
@@ -94,14 +96,16 @@ export function createCertificate(options: CertificateOptions): CertificateWithK
     options.keyType === 'rsa'
       ? generateKeyPairSync('rsa', { modulusLength: 2048 })
       : generateKeyPairSync('ec', { namedCurve: 'P-256' });
+
   const signerKey = issuer === undefined ? privateKey : createPrivateKey(issuer.key);
-  const algorithm = encodeSequence(
-    ...(signerKey.asymmetricKeyType === 'rsa'
-      ? [encodeOid('1.2.840.113549.1.1.11'), encodePrimitive(Type.NULL, '')]
-      : [encodeOid('1.2.840.10045.4.3.2')]),
-  );
+  const algorithm =
+    signerKey.asymmetricKeyType === 'rsa'
+      ? encodeSequence(encodeOid(SHA256_WITH_RSA_OID), encodePrimitive(Type.NULL, ''))
+      : encodeSequence(encodeOid(ECDSA_WITH_SHA256_OID));
+
   const subject = encodeName(options.subject);
   const content = encodeSequence(
+    // Versions count from 0, so this is X.509 v3, which has extensions.
     encodeTagged(0, [encodePrimitive(Type.INTEGER, '\x02')]),
     encodePrimitive(Type.INTEGER, deriveSerialNumber(publicKey)),
     algorithm,
@@ -113,12 +117,14 @@ export function createCertificate(options: CertificateOptions): CertificateWithK
       encodeSequence(...buildExtensions(options, publicKey, createPublicKey(signerKey))),
     ]),
   );
+
   const signature = sign('sha256', toDer(content), signerKey).toString('latin1');
   const certificate = encodeSequence(
     content,
     algorithm,
     encodePrimitive(Type.BITSTRING, `\0${signature}`),
   );
+
   return {
     certificate: new X509Certificate(toDer(certificate)).toString(),
     key: privateKey.export({ type: 'pkcs8', format: 'pem' }) as string,
@@ -135,6 +141,7 @@ function buildExtensions(
     subjectKey.asymmetricKeyType === 'rsa'
       ? SIGNATURE_AND_ENCIPHERMENT_KEY_USAGE
       : SIGNATURE_KEY_USAGE;
+
   const extensions = [
     encodeExtension(
       BASIC_CONSTRAINTS_OID,
@@ -152,19 +159,16 @@ function buildExtensions(
     ),
     encodeExtension(AUTHORITY_KEY_ID_OID, encodeSequence(encodeTagged(0, computeKeyId(signerKey)))),
   ];
+
   if (!isAuthority) {
-    extensions.push(
-      encodeExtension(
-        EXTENDED_KEY_USAGE_OID,
-        encodeSequence(...SERVER_AND_CLIENT_AUTH_OIDS.map(encodeOid)),
-      ),
-    );
+    const purposes = encodeSequence(...SERVER_AND_CLIENT_AUTH_OIDS.map(encodeOid));
+    extensions.push(encodeExtension(EXTENDED_KEY_USAGE_OID, purposes));
   }
   if (hosts.length > 0) {
-    extensions.push(
-      encodeExtension(SUBJECT_ALT_NAME_OID, encodeSequence(...hosts.map(encodeHost))),
-    );
+    const alternativeNames = encodeSequence(...hosts.map(encodeHost));
+    extensions.push(encodeExtension(SUBJECT_ALT_NAME_OID, alternativeNames));
   }
+
   return extensions;
 }
 
@@ -186,14 +190,16 @@ function encodeHost(host: string): Asn1Node {
 function parseIpAddress(host: string): number[] | undefined {
   if (/^\d+(?:\.\d+){3}$/.test(host)) return host.split('.').map(Number);
   if (!host.includes(':')) return undefined;
+
   const [leadingGroups = [], trailingGroups = []] = host
     .split('::')
     .map((half) => half.split(':').filter(Boolean));
   const zeros = new Array<string>(8 - leadingGroups.length - trailingGroups.length).fill('0');
-  return [...leadingGroups, ...zeros, ...trailingGroups].flatMap((group) => [
-    Number.parseInt(group, 16) >> 8,
-    Number.parseInt(group, 16) & 0xff,
-  ]);
+
+  return [...leadingGroups, ...zeros, ...trailingGroups].flatMap((group) => {
+    const value = Number.parseInt(group, 16);
+    return [value >> 8, value & 0xff];
+  });
 }
 
 function encodeName(subject: CertificateOptions['subject']): Asn1Node {
@@ -205,17 +211,16 @@ function encodeName(subject: CertificateOptions['subject']): Asn1Node {
         Buffer.from(text).toString('latin1'),
       ),
     );
-  return encodeSequence(
-    ...subject.map((attributes) =>
-      createNode(Class.UNIVERSAL, Type.SET, true, Object.entries(attributes).map(encodeAttribute)),
-    ),
+
+  const relativeNames = subject.map((attributes) =>
+    createNode(Class.UNIVERSAL, Type.SET, true, Object.entries(attributes).map(encodeAttribute)),
   );
+  return encodeSequence(...relativeNames);
 }
 
 function readSubject({ certificate }: CertificateWithKey): Asn1Node {
-  const [content] = asn1.fromDer(new X509Certificate(certificate).raw.toString('latin1')).value as [
-    Asn1Node,
-  ];
+  const der = new X509Certificate(certificate).raw.toString('latin1');
+  const [content] = asn1.fromDer(der).value as [Asn1Node];
   return (content.value as Asn1Node[])[SUBJECT_FIELD_INDEX] as Asn1Node;
 }
 

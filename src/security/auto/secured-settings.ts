@@ -22,6 +22,13 @@ const ENABLED_MECHANISMS_CONFIG = 'sasl.enabled.mechanisms';
 const PROTOCOL_MAP_CONFIG = 'listener.security.protocol.map';
 const PROTOCOLS: ReadonlySet<string> = new Set(['PLAINTEXT', 'SSL', 'SASL_PLAINTEXT', 'SASL_SSL']);
 
+const CONFIGS_WITH_LISTENER_NAMES = [
+  'listeners',
+  'advertised.listeners',
+  'inter.broker.listener.name',
+  'security.inter.broker.protocol',
+];
+
 /** Returns the settings that override `settings`. Throws SettingsError. */
 export function buildSecurityOverrides(
   settings: ReadonlyMap<string, string>,
@@ -29,11 +36,11 @@ export function buildSecurityOverrides(
 ): Map<string, string> {
   const overrides = new Map<string, string>();
   const protocolByListener = parseSecurityProtocolMap(settings);
+  const controllerListenerNames = settings.get('controller.listener.names') ?? 'CONTROLLER';
   const controllerListeners = new Set(
-    splitCommaList(settings.get('controller.listener.names') ?? 'CONTROLLER').map((name) =>
-      name.toUpperCase(),
-    ),
+    splitCommaList(controllerListenerNames).map((name) => name.toUpperCase()),
   );
+
   const newNameByOldName = new Map<string, string>();
   for (const listener of splitCommaList(settings.get('listeners') ?? '')) {
     const name = listener.slice(0, Math.max(0, listener.indexOf(':'))).toUpperCase();
@@ -41,25 +48,21 @@ export function buildSecurityOverrides(
     const protocol = protocolByListener.get(name) ?? name;
     // Unknown protocols are rejected later, together with other invalid settings.
     if (!PROTOCOLS.has(protocol)) continue;
-    const securedProtocol = upgradeProtocol(
-      name,
-      protocol,
-      certificates !== undefined,
-      users.size > 0,
-    );
+
+    const addsTls = certificates !== undefined;
+    const addsUsers = users.size > 0;
+    const securedProtocol = upgradeProtocol(name, protocol, addsTls, addsUsers);
     // If the listener's name is its protocol, the name changes together with the protocol.
     const newName = name === protocol ? securedProtocol : name;
     newNameByOldName.set(name, newName);
     protocolByListener.set(newName, securedProtocol);
+
     const usesIam = isIamEnabled(settings, [name, newName]);
-    for (const [setting, value] of buildListenerSettings(
-      newName,
-      { certificates, users },
-      usesIam,
-    )) {
-      overrides.set(setting, value);
-    }
+    const listenerSettings = buildListenerSettings(newName, { certificates, users }, usesIam);
+    for (const [setting, value] of listenerSettings) overrides.set(setting, value);
   }
+
+  // A renamed listener would otherwise lose the settings that have its old name as their prefix.
   for (const [setting, value] of settings) {
     const [, name = '', suffix = ''] = /^listener\.name\.([^.]+)(\..+)$/.exec(setting) ?? [];
     const newName = newNameByOldName.get(name.toUpperCase())?.toLowerCase();
@@ -67,31 +70,29 @@ export function buildSecurityOverrides(
       overrides.set(`listener.name.${newName}${suffix}`, value);
     }
   }
-  for (const setting of [
-    'listeners',
-    'advertised.listeners',
-    'inter.broker.listener.name',
-    'security.inter.broker.protocol',
-  ]) {
+
+  for (const setting of CONFIGS_WITH_LISTENER_NAMES) {
     if (settings.has(setting)) {
       overrides.set(setting, renameListeners(settings.get(setting) ?? '', newNameByOldName));
     }
   }
+
   if (settings.has(PROTOCOL_MAP_CONFIG)) {
-    overrides.set(
-      PROTOCOL_MAP_CONFIG,
-      [...protocolByListener].map(([name, protocol]) => `${name}:${protocol}`).join(','),
-    );
+    const entries = [...protocolByListener].map(([name, protocol]) => `${name}:${protocol}`);
+    overrides.set(PROTOCOL_MAP_CONFIG, entries.join(','));
   }
+
   if (users.size > 0 && !settings.has('authorizer.class.name')) {
     overrides.set(
       'authorizer.class.name',
       'org.apache.kafka.metadata.authorizer.StandardAuthorizer',
     );
+    // Without this, the added authorizer would lock out the users until someone creates ACLs.
     if (!settings.has('allow.everyone.if.no.acl.found')) {
       overrides.set('allow.everyone.if.no.acl.found', 'true');
     }
   }
+
   return overrides;
 }
 
@@ -103,6 +104,7 @@ function upgradeProtocol(
 ): string {
   const hadTls = protocol.endsWith('SSL');
   const hadUsers = protocol.startsWith('SASL');
+
   if (addsTls && hadTls) {
     throw new SettingsError(
       `--tls auto makes certificates, and listener ${name} (${protocol}) has its own; leave out --tls auto`,
@@ -113,6 +115,7 @@ function upgradeProtocol(
       `--user names users, and listener ${name} (${protocol}) has its own; leave out --user, or add them there`,
     );
   }
+
   const transport = addsTls || hadTls ? 'SSL' : 'PLAINTEXT';
   return addsUsers || hadUsers ? `SASL_${transport}` : transport;
 }
@@ -124,9 +127,8 @@ function isIamEnabled(
   const listenerMechanisms = listenerNames
     .map((name) => settings.get(`listener.name.${name.toLowerCase()}.${ENABLED_MECHANISMS_CONFIG}`))
     .find(Boolean);
-  return splitCommaList(
-    listenerMechanisms ?? settings.get(ENABLED_MECHANISMS_CONFIG) ?? '',
-  ).includes(IAM_MECHANISM);
+  const mechanisms = listenerMechanisms ?? settings.get(ENABLED_MECHANISMS_CONFIG) ?? '';
+  return splitCommaList(mechanisms).includes(IAM_MECHANISM);
 }
 
 function* buildListenerSettings(
@@ -142,6 +144,7 @@ function* buildListenerSettings(
     yield [`${prefix}.ssl.truststore.type`, 'PEM'];
     yield [`${prefix}.ssl.truststore.certificates`, certificates.ca];
   }
+
   if (users.size === 0) return;
   const mechanisms = usesIam ? ([...MECHANISMS, IAM_MECHANISM] as const) : MECHANISMS;
   yield [`${prefix}.${ENABLED_MECHANISMS_CONFIG}`, mechanisms.join(',')];
@@ -156,6 +159,7 @@ const renameListeners = (text: string, newNameByOldName: ReadonlyMap<string, str
   text.replaceAll(
     /(^|,)(\s*)([\w-]+)(?=\s*(?:$|,|:))/g,
     (_match, separator: string, whitespace: string, name: string) => {
-      return `${separator}${whitespace}${newNameByOldName.get(name.toUpperCase()) ?? name}`;
+      const newName = newNameByOldName.get(name.toUpperCase()) ?? name;
+      return `${separator}${whitespace}${newName}`;
     },
   );

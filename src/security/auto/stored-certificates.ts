@@ -53,6 +53,8 @@ export async function loadOrCreateCertificates(
   const caFile = `${folder}/${CA_FILE}`;
   const write = (name: string, text: string): Promise<void> =>
     files.replaceFile(`${folder}/${name}`, text, 'owner');
+
+  // The CA is replaced as late as possible, because all clients must then trust the new one.
   let ca = readIdentity(files, caFile, `${folder}/${CA_KEY_FILE}`);
   if (ca === undefined || readExpiryMs(ca) < nowMs + DAY_MS) {
     ca = createCertificate({
@@ -64,6 +66,7 @@ export async function loadOrCreateCertificates(
     await write(CA_KEY_FILE, ca.key);
     await write(CA_FILE, ca.certificate);
   }
+
   const serverFile = `${folder}/${SERVER_FILE}`;
   let server = readIdentity(files, serverFile, serverFile);
   if (server === undefined || !isReusable(server, ca, hosts, nowMs)) {
@@ -76,6 +79,7 @@ export async function loadOrCreateCertificates(
     });
     await write(SERVER_FILE, server.key + server.certificate);
   }
+
   return { ca: ca.certificate, caFile, server };
 }
 
@@ -87,16 +91,17 @@ function isReusable(
 ): boolean {
   const certificate = new X509Certificate(server.certificate);
   const minExpiryMs = Math.min(nowMs + MIN_REMAINING_DAYS * DAY_MS, readExpiryMs(ca));
+
   return (
     Date.parse(certificate.validTo) >= minExpiryMs &&
     certificate.verify(new X509Certificate(ca.certificate).publicKey) &&
-    hosts.every(
-      (host) =>
-        (IP_ADDRESS_PATTERN.test(host)
-          ? certificate.checkIP(host)
-          : certificate.checkHost(host)) !== undefined,
-    )
+    hosts.every((host) => coversHost(certificate, host))
   );
+}
+
+function coversHost(certificate: X509Certificate, host: string): boolean {
+  if (IP_ADDRESS_PATTERN.test(host)) return certificate.checkIP(host) !== undefined;
+  return certificate.checkHost(host) !== undefined;
 }
 
 const readExpiryMs = ({ certificate }: CertificateWithKey): number =>
@@ -113,14 +118,18 @@ function readIdentity(
   );
   if (otherMissingFiles.length > 0) return undefined;
   if (missingFile !== undefined) {
+    // A new pair would overwrite the remaining file, which may belong to the user's own CA.
+    const remainingFile = missingFile === keyFile ? certificateFile : keyFile;
     throw new SettingsError(
-      `${missingFile} is missing: put it back, or remove ${missingFile === keyFile ? certificateFile : keyFile} to get a new CA`,
+      `${missingFile} is missing: put it back, or remove ${remainingFile} to get a new CA`,
     );
   }
-  const certificate = (
-    files.readFile(certificateFile).toString().match(CERTIFICATE_PATTERN) ?? []
-  ).join('');
-  const [key = ''] = PRIVATE_KEY_PATTERN.exec(files.readFile(keyFile).toString()) ?? [];
+
+  const certificateText = files.readFile(certificateFile).toString();
+  const certificate = (certificateText.match(CERTIFICATE_PATTERN) ?? []).join('');
+  const keyText = files.readFile(keyFile).toString();
+  const [key = ''] = PRIVATE_KEY_PATTERN.exec(keyText) ?? [];
+
   try {
     const isPair = new X509Certificate(certificate).checkPrivateKey(createPrivateKey(key));
     if (isPair) return { certificate, key };
@@ -129,6 +138,7 @@ function readIdentity(
       `${certificateFile} cannot be used: ${getErrorMessage(error)}; remove it and ${keyFile} to get new ones`,
     );
   }
+
   throw new SettingsError(
     `${keyFile} is not the key of ${certificateFile}; put the right one there, or remove both to get new ones`,
   );

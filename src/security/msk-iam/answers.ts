@@ -18,11 +18,10 @@ export function createIamResponder(
   nowMs: number,
 ): SaslResponder {
   if (mechanism === 'OAUTHBEARER') {
-    return createBearerResponder(
-      encodeIamToken(signRequest(keys, getTokenHost(region), region, nowMs)),
-      [],
-    );
+    const request = signRequest(keys, getTokenHost(region), region, nowMs);
+    return createBearerResponder(encodeIamToken(request), []);
   }
+
   const messages = [encodeIamJson(signRequest(keys, host, region, nowMs))];
   return (challenge) => {
     if (messages.length === 0 && parseIamJsonMembers(challenge) === undefined) {

@@ -43,14 +43,13 @@ export function checkJson(message: Buffer, context: IamCheckContext): SaslStep {
       `the message is not a JSON object with a host and the version ${IAM_PAYLOAD_VERSION}`,
     );
   }
+
   const problem = findFormatProblem(request) ?? findSignatureProblem(request, context);
   if (problem !== undefined) return denyAccess(problem);
-  const token = Buffer.from(
-    JSON.stringify({
-      version: IAM_PAYLOAD_VERSION,
-      'request-id': randomCanonicalUuid(context.random),
-    }),
-  );
+
+  const requestId = randomCanonicalUuid(context.random);
+  const response = { version: IAM_PAYLOAD_VERSION, 'request-id': requestId };
+  const token = Buffer.from(JSON.stringify(response));
   return {
     kind: 'done',
     token,
@@ -66,12 +65,15 @@ export function checkBearer(message: Buffer, context: IamCheckContext): SaslStep
       "the token is not a signed URL in base64url; create it with AWS's signer for MSK",
     );
   }
+
   const problem = findFormatProblem(request) ?? findSignatureProblem(request, context);
   if (problem !== undefined) return denyAccess(problem);
+
   const { accessKeyId, region } = parseCredential(request);
   if (request.host !== getTokenHost(region)) {
     return denyAccess(`the host of the token is not ${getTokenHost('REGION')}`);
   }
+
   return acceptBearerToken(
     { name: accessKeyId, expiresAtMs: Number.POSITIVE_INFINITY },
     authorizationId,
@@ -95,23 +97,26 @@ function findFormatProblem(request: SignedRequest): string | undefined {
   for (const [name, value] of FIXED_PARAMETERS) {
     if (query.get(name) !== value) return `${name} is not ${value}`;
   }
+
   const date = query.get(DATE_PARAMETER) ?? '';
   const timeMs = parseAmzDate(date);
   if (!/^\d{8}T/.test(date) || Number.isNaN(timeMs) || formatAmzDate(timeMs) !== date) {
     return `${DATE_PARAMETER} is not a time such as 20301231T235959Z`;
   }
+
   const { accessKeyId, region } = parseCredential(request);
-  if (
-    region === '' ||
-    query.get(CREDENTIAL_PARAMETER) !== `${accessKeyId}/${buildCredentialScope(date, region)}`
-  ) {
-    return `${CREDENTIAL_PARAMETER} is not KEY/${buildCredentialScope('DAY', 'REGION')}, with the day of ${DATE_PARAMETER}`;
+  const expectedCredential = `${accessKeyId}/${buildCredentialScope(date, region)}`;
+  if (region === '' || query.get(CREDENTIAL_PARAMETER) !== expectedCredential) {
+    const scopeTemplate = buildCredentialScope('DAY', 'REGION');
+    return `${CREDENTIAL_PARAMETER} is not KEY/${scopeTemplate}, with the day of ${DATE_PARAMETER}`;
   }
+
   // A signer may send the remaining lifetime of its keys, with a fraction.
   const seconds = query.get(EXPIRES_PARAMETER) ?? '';
   if (!/^\d+(?:\.\d+)?$/.test(seconds) || Number(seconds) > MAX_LIFETIME_SECONDS) {
     return `${EXPIRES_PARAMETER} is not a number of seconds from 0 to ${MAX_LIFETIME_SECONDS}`;
   }
+
   return /^[\da-f]{64}$/.test(signature)
     ? undefined
     : 'the signature does not consist of 64 hexadecimal digits';
@@ -123,6 +128,7 @@ function findSignatureProblem(
 ): string | undefined {
   const { accessKeyId, region } = parseCredential(request);
   const secret = secrets.get(accessKeyId);
+
   // An unknown user takes as long as a known one.
   const isSignatureValid = timingSafeEqual(
     Buffer.from(computeSignature(request, region, secret ?? '')),
@@ -131,14 +137,17 @@ function findSignatureProblem(
   if (!isSignatureValid || secret === undefined) {
     return "the keys are wrong; use a user's name as the access key id, and its password as the secret key";
   }
+
   const signedAtMs = parseAmzDate(request.query.get(DATE_PARAMETER));
   const expiresAtMs = signedAtMs + 1000 * Number(request.query.get(EXPIRES_PARAMETER));
   const currentTimeNote = `and it is ${formatAmzDate(nowMs)} on the broker's machine`;
+
   if (nowMs > expiresAtMs) {
     return `the signature expired at ${formatAmzDate(expiresAtMs)}, ${currentTimeNote}; sign each login anew`;
   }
   if (signedAtMs > nowMs + MAX_CLOCK_SKEW_MS) {
     return `the signature is from ${formatAmzDate(signedAtMs)}, ${currentTimeNote}; check the client's clock`;
   }
+
   return undefined;
 }

@@ -33,19 +33,18 @@ const buildParameters = ({ query, signature }: SignedRequest): ReadonlyMap<strin
 
 export function encodeIamJson(request: SignedRequest): Buffer {
   const members = [...buildParameters(request)].map(([name, value]) => [name.toLowerCase(), value]);
-  return Buffer.from(
-    JSON.stringify({
-      version: IAM_PAYLOAD_VERSION,
-      host: request.host,
-      ...Object.fromEntries(members),
-    }),
-  );
+  const payload = {
+    version: IAM_PAYLOAD_VERSION,
+    host: request.host,
+    ...Object.fromEntries(members),
+  };
+  return Buffer.from(JSON.stringify(payload));
 }
 
-export const encodeIamToken = (request: SignedRequest): string =>
-  Buffer.from(
-    `https://${request.host}/?${formatCanonicalQuery(buildParameters(request))}`,
-  ).toString('base64url');
+export const encodeIamToken = (request: SignedRequest): string => {
+  const query = formatCanonicalQuery(buildParameters(request));
+  return Buffer.from(`https://${request.host}/?${query}`).toString('base64url');
+};
 
 /**
  * Returns the members that have a text, or undefined if the message is no JSON object of the known
@@ -53,39 +52,39 @@ export const encodeIamToken = (request: SignedRequest): string =>
  */
 export function parseIamJsonMembers(message: Buffer): ReadonlyMap<string, string> | undefined {
   const value = tryParseJson(message.toString());
-  if (
-    typeof value !== 'object' ||
-    value === null ||
-    !('version' in value) ||
-    value.version !== IAM_PAYLOAD_VERSION
-  ) {
-    return undefined;
+  if (typeof value !== 'object' || value === null) return undefined;
+  if (!('version' in value) || value.version !== IAM_PAYLOAD_VERSION) return undefined;
+
+  const members = new Map<string, string>();
+  for (const [name, text] of Object.entries(value)) {
+    if (typeof text === 'string' && text !== '') members.set(name, text);
   }
-  return new Map(
-    Object.entries(value).flatMap(([name, text]) =>
-      typeof text === 'string' && text !== '' ? [[name, text]] : [],
-    ),
-  );
+  return members;
 }
 
 export function decodeIamJson(message: Buffer): SignedRequest | undefined {
   const members = parseIamJsonMembers(message);
   const host = members?.get('host');
   if (members === undefined || host === undefined) return undefined;
+
   const query = new Map<string, string>();
   for (const name of SIGNED_PARAMETERS) {
     const value = members.get(name.toLowerCase());
     if (value !== undefined) query.set(name, value);
   }
+
   return { host, query, signature: members.get(SIGNATURE_PARAMETER.toLowerCase()) ?? '' };
 }
 
 export function decodeIamToken(token: string): SignedRequest | undefined {
-  const [, host, text] =
-    /^https:\/\/([^/?]+)\/?\?(.*)$/.exec(Buffer.from(token, 'base64url').toString()) ?? [];
-  const parameters = new URLSearchParams(text);
+  const url = Buffer.from(token, 'base64url').toString();
+  const [, host, queryText] = /^https:\/\/([^/?]+)\/?\?(.*)$/.exec(url) ?? [];
+
+  const parameters = new URLSearchParams(queryText);
   const query = new Map(parameters);
-  if (host === undefined || query.size < parameters.size) return undefined;
+  const hasRepeatedParameter = query.size < parameters.size;
+  if (host === undefined || hasRepeatedParameter) return undefined;
+
   // Clients add these two after they have signed.
   query.delete(SIGNATURE_PARAMETER);
   query.delete(USER_AGENT_PARAMETER);

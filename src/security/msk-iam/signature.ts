@@ -50,6 +50,7 @@ export function signRequest(
     .set(DATE_PARAMETER, date)
     .set(EXPIRES_PARAMETER, String(LIFETIME_SECONDS));
   if (keys.sessionToken !== undefined) query.set(SESSION_TOKEN_PARAMETER, keys.sessionToken);
+
   return {
     host,
     query,
@@ -64,6 +65,7 @@ export function computeSignature(
 ): string {
   const date = query.get(DATE_PARAMETER) ?? '';
   const scope = buildCredentialScope(date, region);
+
   const canonicalRequest = [
     'GET',
     '/',
@@ -73,9 +75,12 @@ export function computeSignature(
     'host',
     sha256(''),
   ].join('\n');
-  let key: Buffer = Buffer.from(`AWS4${secretAccessKey}`);
-  for (const part of scope.split('/')) key = hmac(key, part);
-  return hmac(key, [ALGORITHM, date, scope, sha256(canonicalRequest)].join('\n')).toString('hex');
+
+  let signingKey: Buffer = Buffer.from(`AWS4${secretAccessKey}`);
+  for (const part of scope.split('/')) signingKey = hmac(signingKey, part);
+
+  const stringToSign = [ALGORITHM, date, scope, sha256(canonicalRequest)].join('\n');
+  return hmac(signingKey, stringToSign).toString('hex');
 }
 
 export const formatCanonicalQuery = (query: ReadonlyMap<string, string>): string =>

@@ -54,11 +54,13 @@ export class KeySet {
     const nowMs = clock.monotonic();
     const sinceLastAttemptMs = nowMs - this.#lastAttemptMs;
     if (this.#keys.length > 0 && sinceLastAttemptMs <= refreshMs) return this.#keys;
+
     const pendingRefresh = this.refresh();
     const areStale = nowMs - this.#lastSuccessMs > Math.max(2 * refreshMs, MIN_STALE_MS);
     if (this.#keys.length === 0 || (areStale && sinceLastAttemptMs > MIN_STALE_MS)) {
       await pendingRefresh;
     }
+
     return this.#keys;
   }
 
@@ -73,18 +75,18 @@ export class KeySet {
    */
   reportMissing(keyId: string): void {
     const nowMs = this.#options.clock.monotonic();
-    if (
-      keyId.length > MAX_KEY_ID_LENGTH ||
-      (this.#retryTimeByMissingKeyId.get(keyId) ?? 0) > nowMs
-    ) {
-      return;
-    }
+    if (keyId.length > MAX_KEY_ID_LENGTH) return;
+    const retryAtMs = this.#retryTimeByMissingKeyId.get(keyId) ?? 0;
+    if (retryAtMs > nowMs) return;
+
+    // Moves the id to the end of the map, so that it is evicted last.
     this.#retryTimeByMissingKeyId.delete(keyId);
     this.#retryTimeByMissingKeyId.set(keyId, nowMs + MISSING_KEY_RETRY_MS);
     const [oldestKeyId] = this.#retryTimeByMissingKeyId.keys();
     if (this.#retryTimeByMissingKeyId.size > MAX_MISSING_KEYS && oldestKeyId !== undefined) {
       this.#retryTimeByMissingKeyId.delete(oldestKeyId);
     }
+
     void this.refresh();
   }
 
@@ -100,6 +102,7 @@ export class KeySet {
   async #read(): Promise<void> {
     const { url, documents, tls, clock, retryBackoffMs, retryBackoffMaxMs } = this.#options;
     const deadlineMs = clock.monotonic() + retryBackoffMaxMs;
+
     for (let retry = 0; ; retry++) {
       try {
         this.#keys = parseKeys(await documents.read(url, tls));
@@ -110,10 +113,9 @@ export class KeySet {
         const remainingMs = deadlineMs - clock.monotonic();
         this.problem = `the keys of the token server (sasl.oauthbearer.jwks.endpoint.url) cannot be read: ${getErrorMessage(error)}`;
         if (remainingMs <= 0) return;
-        await sleep(
-          clock,
-          Math.min(Math.max(computeBackoffMs(retryBackoffMs, retry), 1), remainingMs),
-        );
+
+        const backoffMs = Math.max(computeBackoffMs(retryBackoffMs, retry), 1);
+        await sleep(clock, Math.min(backoffMs, remainingMs));
       }
     }
   }

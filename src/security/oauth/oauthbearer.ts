@@ -69,12 +69,14 @@ function selectTokenCheckFactory(settings: MechanismSettings): (clock: Clock) =>
         `set ${prefix}sasl.jaas.config=org.apache.kafka.common.security.oauthbearer.OAuthBearerLoginModule required;`,
     );
   }
+
   const handler = settings.getConfig(HANDLER_CLASS_CONFIG)?.trim() ?? '';
   if (handler === '' || UNSECURED_HANDLER_PATTERN.test(handler)) {
     const checkToken = createUnsecuredTokenCheck(module.options, `${prefix}sasl.jaas.config`);
     return () => checkToken;
   }
   if (SIGNED_HANDLER_PATTERN.test(handler)) return createSignedTokenCheckFactory(settings);
+
   throw new SettingsError(
     `${prefix}${HANDLER_CLASS_CONFIG} is ${handler}, which is not supported; remove it`,
   );
@@ -85,6 +87,7 @@ function createSignedTokenCheckFactory(settings: MechanismSettings): (clock: Clo
   const tokenSettings = readSignedTokenSettings(settings);
   const options = { ...readKeySetSettings(settings), documents: settings.documents };
   let keySet: KeySet | undefined;
+
   return (clock) => {
     keySet ??= new KeySet({ ...options, clock });
     const keys = keySet;
@@ -99,8 +102,10 @@ function createExchange(checkToken: TokenCheck, now: () => number): SaslExchange
   /** The error message that the client has received; undefined if its token was not rejected. */
   let sentError: string | undefined;
   let reason: string | undefined;
+
   const refuse = (error: unknown): SaslStep => {
     if (!(error instanceof TokenRefused)) throw error;
+
     const { missingScope } = error;
     reason = `its token is refused: ${error.message}`;
     sentError =
@@ -109,13 +114,16 @@ function createExchange(checkToken: TokenCheck, now: () => number): SaslExchange
         : `{"status":"insufficient_scope", "scope":"${missingScope}"}`;
     return { kind: 'challenge', token: Buffer.from(sentError) };
   };
+
   return {
     step: (bytes) => {
       if (sentError !== undefined && bytes.toString('latin1') === ERROR_ACKNOWLEDGEMENT) {
         return { kind: 'refused', message: sentError, reason };
       }
+
       const message = readClientMessage(bytes);
       if (message === undefined) return { kind: 'refused' };
+
       const accept = (token: BearerToken): SaslStep =>
         acceptBearerToken(token, message.authorizationId);
       try {
@@ -138,5 +146,6 @@ export function acceptBearerToken(
       `that is different from the token's principal name (${name})`;
     return { kind: 'refused', message };
   }
+
   return { kind: 'done', token: Buffer.alloc(0), principal: { type: 'User', name }, expiresAtMs };
 }

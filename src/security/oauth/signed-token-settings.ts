@@ -33,9 +33,11 @@ export function readSignedTokenSettings(settings: MechanismSettings): SignedToke
   if (validator !== '' && !SUPPORTED_VALIDATOR_PATTERN.test(validator)) {
     fail(settings, `${VALIDATOR_CONFIG} is ${validator}, which is not supported; remove it`);
   }
+
   const issuer = readString(settings, ISSUER_CONFIG);
   const audience = splitCommaList(readString(settings, AUDIENCE_CONFIG));
   const isTrue = (name: string): boolean => readString(settings, name).toLowerCase() === 'true';
+
   if (audience.length === 0 && !isTrue(ALLOW_ANY_AUDIENCE_CONFIG)) {
     fail(
       settings,
@@ -48,6 +50,7 @@ export function readSignedTokenSettings(settings: MechanismSettings): SignedToke
       `the expected issuer of tokens is not set; set ${ISSUER_CONFIG}, or ${ALLOW_ANY_ISSUER_CONFIG}=true to accept any`,
     );
   }
+
   return {
     issuer: issuer === '' ? undefined : issuer,
     audience,
@@ -66,16 +69,15 @@ export function readKeySetSettings(settings: MechanismSettings): KeySettings {
   if (!/^(?:https?|file):/i.test(url) || !URL.canParse(url)) {
     fail(settings, `${URL_CONFIG} is ${url}, which is not an http, https or file URL`);
   }
-  if (
-    !(settings.getSystemProperty(ALLOWED_URLS_PROPERTY) ?? '')
-      .split(',')
-      .some((allowedUrl) => allowedUrl.trim() === url)
-  ) {
+
+  const allowedUrls = (settings.getSystemProperty(ALLOWED_URLS_PROPERTY) ?? '').split(',');
+  if (!allowedUrls.some((allowedUrl) => allowedUrl.trim() === url)) {
     fail(
       settings,
       `${URL_CONFIG} is ${url}, which is not allowed; add -D${ALLOWED_URLS_PROPERTY}=${url} to KAFKA_OPTS`,
     );
   }
+
   return {
     url,
     tls: readTlsFromJaas(settings),
@@ -91,12 +93,15 @@ export function readKeySetSettings(settings: MechanismSettings): KeySettings {
  */
 function readTlsFromJaas(settings: MechanismSettings): TlsTerms | undefined {
   const options = settings.module?.options ?? new Map<string, string>();
-  if (![...options.keys()].some((name) => name.startsWith('ssl.'))) return undefined;
+  const hasTlsOptions = [...options.keys()].some((name) => name.startsWith('ssl.'));
+  if (!hasTlsOptions) return undefined;
+
   try {
-    return loadTlsOptions(
-      createListenerConfigReader({ explicit: () => options }, settings.listenerName),
-      settings.files,
+    const configReader = createListenerConfigReader(
+      { explicit: () => options },
+      settings.listenerName,
     );
+    return loadTlsOptions(configReader, settings.files);
   } catch (error) {
     if (!(error instanceof SettingsError)) throw error;
     return fail(settings, `the options of its login module cannot be used: ${error.message}`);

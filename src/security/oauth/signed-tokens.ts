@@ -31,14 +31,17 @@ export async function checkSignedToken(
 ): Promise<BearerToken> {
   const { issuer, audience, clockSkewSeconds } = settings;
   const keys = await keySet.keys();
+
   const resolveKey = async (header: JWTHeaderParameters): Promise<JWK> => {
     const key = findKey(header, keys) ?? findKey(header, await keySet.getKeysAfterRefresh());
     if (key !== undefined) return key;
+
     keySet.reportMissing(header.kid ?? '');
     throw new TokenRefused(
       keySet.problem ?? `the token server has no key ${header.kid ?? 'for it'} (${header.alg})`,
     );
   };
+
   let claims: JWTPayload;
   try {
     const { payload } = await jwtVerify(token, resolveKey, {
@@ -52,9 +55,13 @@ export async function checkSignedToken(
   } catch (error) {
     throw error instanceof TokenRefused ? error : new TokenRefused(getErrorMessage(error));
   }
-  const { exp = 0, iat = exp, nbf = exp } = claims;
-  if (exp < iat || exp < nbf) throw new TokenRefused('it expires before it is valid');
+
+  const { exp: expiresAt = 0, iat: issuedAt = expiresAt, nbf: notBefore = expiresAt } = claims;
+  if (expiresAt < issuedAt || expiresAt < notBefore) {
+    throw new TokenRefused('it expires before it is valid');
+  }
   checkScope(claims[settings.scopeClaim], settings.scopeClaim);
+
   const name = claims[settings.subClaim];
   if (typeof name !== 'string' || name.trim() === '') {
     throw new TokenRefused(`its claim ${settings.subClaim} has no user name`);
@@ -75,6 +82,7 @@ function findKey({ kid, alg }: JWTHeaderParameters, keys: readonly JWK[]): JWK |
       (key.use === undefined || key.use === 'sig')
     );
   });
+
   return matchingKeys.length > 1
     ? matchingKeys.find((key) => key.alg === undefined || key.alg === alg)
     : matchingKeys[0];
@@ -86,11 +94,16 @@ function keyTypeOf(alg: string): string {
   return /^[RP]S/.test(alg) ? 'RSA' : 'OKP';
 }
 
+function listScopes(claimValue: unknown): readonly unknown[] {
+  if (typeof claimValue === 'string') return [claimValue];
+  return Array.isArray(claimValue) ? claimValue : [];
+}
+
 /** Rejects tokens with invalid scopes. Valid scopes have no effect. */
 function checkScope(scope: unknown, claim: string): void {
-  const scopes: readonly unknown[] =
-    typeof scope === 'string' ? [scope] : Array.isArray(scope) ? scope : [];
+  const scopes = listScopes(scope);
   const names = scopes.map((name) => (typeof name === 'string' ? name.trim() : ''));
+
   if (names.includes('')) throw new TokenRefused(`its claim ${claim} has an empty scope`);
   if (new Set(names).size < names.length) {
     throw new TokenRefused(`its claim ${claim} has a scope twice`);

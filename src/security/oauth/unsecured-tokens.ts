@@ -25,6 +25,7 @@ export function createUnsecuredTokenCheck(
   const scopeClaim = readOption('ScopeClaimName') || 'scope';
   const requiredScope = readOption('RequiredScope').split(' ').filter(Boolean);
   const skew = readOption('AllowableClockSkewMs') || '0';
+
   if (!requiredScope.every((item) => SCOPE_ITEM_PATTERN.test(item))) {
     throw new SettingsError(
       `${origin}: ${OPTION_PREFIX}RequiredScope has an invalid scope; use names with spaces between them`,
@@ -35,15 +36,18 @@ export function createUnsecuredTokenCheck(
       `${origin}: ${OPTION_PREFIX}AllowableClockSkewMs is "${skew}", which is not a number of milliseconds`,
     );
   }
+
   return (token, nowMs) => {
     const claims = parseClaims(token);
     const { name, expiresAtMs } = readPrincipal(claims, principalClaim);
     checkTimes(claims, nowMs, Number(skew));
+
     const scope = parseScope(claims.get(scopeClaim));
     const missingScope = requiredScope.find((item) => !scope.has(item));
     if (missingScope !== undefined) {
       throw new TokenRefused(`its scope lacks ${missingScope}`, `[${requiredScope.join(', ')}]`);
     }
+
     return { name, expiresAtMs };
   };
 }
@@ -52,12 +56,14 @@ function parseClaims(token: string): Claims {
   const parts = token.split('.');
   const [header = '', payload = '', signature] = parts;
   if (parts.length !== 3) throw new TokenRefused('it does not have three parts separated by dots');
+
   if (decodeTokenPart(header).get('alg') !== 'none') {
     throw new TokenRefused('its algorithm is not "none", and only unsecured tokens are accepted');
   }
   if (signature !== '') {
     throw new TokenRefused('it has a signature, and only unsecured tokens are accepted');
   }
+
   return decodeTokenPart(payload);
 }
 
@@ -65,13 +71,13 @@ function decodeTokenPart(text: string): Claims {
   try {
     if (/^[\w-]+={0,2}$/.test(text)) {
       const value: unknown = JSON.parse(Buffer.from(text, 'base64url').toString('utf8'));
-      return new Map(
-        Object.entries(value as object).map(([name, claim]) => [name, toClaim(claim)]),
-      );
+      const entries = Object.entries(value as object);
+      return new Map(entries.map(([name, claim]) => [name, toClaim(claim)]));
     }
   } catch {
     // Invalid JSON is rejected below.
   }
+
   throw new TokenRefused('one of its parts is not JSON in base64url');
 }
 
@@ -91,6 +97,7 @@ function readPrincipal(claims: Claims, claim: string): BearerToken {
   if (typeof name !== 'string' || name.trim() === '') {
     throw new TokenRefused(`its claim ${claim} has no user name`);
   }
+
   return { name, expiresAtMs: Math.round(expiresAtSeconds * MS_PER_SECOND) };
 }
 
@@ -100,6 +107,7 @@ function checkTimes(claims: Claims, nowMs: number, skewMs: number): void {
   if (issuedAtSeconds !== undefined && typeof issuedAtSeconds !== 'number') {
     throw new TokenRefused('its claim iat is not a number');
   }
+
   if (issuedAtSeconds !== undefined && issuedAtSeconds * MS_PER_SECOND > nowMs + skewMs) {
     throw new TokenRefused('it is issued in the future');
   }
@@ -112,7 +120,7 @@ function checkTimes(claims: Claims, nowMs: number, skewMs: number): void {
 /** A string is one scope, even if it contains spaces. */
 function parseScope(claim: ReturnType<typeof toClaim> = []): ReadonlySet<string> {
   if (typeof claim === 'number') throw new TokenRefused('its scope is a number');
-  return new Set(
-    (typeof claim === 'string' ? [claim] : claim).map((item) => item.trim()).filter(Boolean),
-  );
+
+  const scopes = typeof claim === 'string' ? [claim] : claim;
+  return new Set(scopes.map((item) => item.trim()).filter(Boolean));
 }

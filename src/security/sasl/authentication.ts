@@ -53,7 +53,7 @@ export class Authentication {
   /** Why the authentication failed. Only logged. */
   reason = '';
 
-  /** `before`: the previous identity of the client, if it re-authenticates. */
+  /** `previousIdentity` is set if the client re-authenticates. */
   constructor(offeredMechanisms: OfferedMechanisms, previousIdentity?: SaslIdentity) {
     this.#offeredMechanisms = offeredMechanisms;
     this.#previousIdentity = previousIdentity;
@@ -70,16 +70,21 @@ export class Authentication {
   ): SaslHandshakeResponseDraft {
     const mechanisms = [...this.#offeredMechanisms.keys()];
     if (context.apiVersion >= 1) this.usesSaslAuthenticate = true;
+
     const selectedMechanism = this.#offeredMechanisms.get(mechanism);
     if (selectedMechanism === undefined) {
       this.failure = this.#previousIdentity === undefined ? 'reported' : 'abrupt';
       this.reason = `the client's SASL mechanism is not one of ${mechanisms.join(', ')}`;
       return { errorCode: ErrorCode.UNSUPPORTED_SASL_MECHANISM, mechanisms };
     }
+
     this.#mechanism = mechanism;
+    // A re-authentication must keep its mechanism. With another one, the handshake succeeds, and
+    // the next step fails for lack of an exchange.
     if (this.#previousIdentity === undefined || this.#previousIdentity.mechanism === mechanism) {
       this.#exchange = selectedMechanism.beginExchange(context);
     }
+
     return { errorCode: ErrorCode.NONE, mechanisms };
   }
 
@@ -90,6 +95,7 @@ export class Authentication {
     // There is no exchange if the client has not selected a mechanism, or has selected one that it
     // must not use.
     if (this.#exchange === undefined) return this.#refuse('silent', undefined);
+
     const step = this.#exchange.step(authBytes);
     return step instanceof Promise
       ? step.then((resolvedStep) => this.#buildResponse(resolvedStep, context))
@@ -98,40 +104,43 @@ export class Authentication {
 
   #buildResponse(step: SaslStep, { clock }: AuthenticationServices): SaslAuthenticateResponseDraft {
     if (step.kind === 'refused') {
+      if (this.usesSaslAuthenticate) return this.#refuse('reported', step.message, step.reason);
+
+      // Raw tokens have no field for an error, so the client only sees its connection close.
       const isReasonHidden = step.message === undefined;
-      return this.#refuse(
-        this.usesSaslAuthenticate ? 'reported' : isReasonHidden ? 'abrupt' : 'silent',
-        step.message,
-        step.reason,
-      );
+      return this.#refuse(isReasonHidden ? 'abrupt' : 'silent', step.message, step.reason);
     }
     if (step.kind === 'challenge') {
       return { errorCode: ErrorCode.NONE, errorMessage: '', authBytes: step.token };
     }
+
     const { principal, token: authBytes } = step;
     const previousPrincipal = this.#previousIdentity?.principal;
-    if (
+    const changesPrincipal =
       previousPrincipal !== undefined &&
-      (previousPrincipal.name !== principal.name || previousPrincipal.type !== principal.type)
-    ) {
+      (previousPrincipal.name !== principal.name || previousPrincipal.type !== principal.type);
+    if (changesPrincipal) {
       return this.#refuse(
         this.usesSaslAuthenticate ? 'reported' : 'silent',
         `Cannot change principals during re-authentication from ${previousPrincipal.type}.${previousPrincipal.name}: ${principal.type}.${principal.name}`,
       );
     }
+
+    // The session ends with its credentials. Otherwise, an expired token would give access for as
+    // long as the connection stays open.
     const maxReauthMs = this.#offeredMechanisms.get(this.#mechanism)?.maxReauthMs ?? 0;
     const credentialLifetimeMs =
       step.expiresAtMs === undefined ? Number.POSITIVE_INFINITY : step.expiresAtMs - clock.now();
-    const lifetimeMs = Math.max(
-      0,
-      Math.min(credentialLifetimeMs, maxReauthMs > 0 ? maxReauthMs : Number.POSITIVE_INFINITY),
-    );
+    const maxLifetimeMs = maxReauthMs > 0 ? maxReauthMs : Number.POSITIVE_INFINITY;
+    const lifetimeMs = Math.max(0, Math.min(credentialLifetimeMs, maxLifetimeMs));
     const isLimited = lifetimeMs < Number.POSITIVE_INFINITY;
+
     this.identity = {
       mechanism: this.#mechanism,
       principal,
       endsAtMs: isLimited ? clock.monotonic() + lifetimeMs : undefined,
     };
+
     return {
       errorCode: ErrorCode.NONE,
       errorMessage: '',

@@ -9,6 +9,7 @@ const createIamSetup =
   (checkName: 'checkJson' | 'checkBearer'): MechanismSetup =>
   ({ listenerName, module, machineClock }) => {
     const secrets = requireModuleUsers(module, IAM_MECHANISM, listenerName);
+
     return ({ random }) => ({
       step: async (token) => {
         // The memory of the request may be reused meanwhile.

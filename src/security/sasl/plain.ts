@@ -29,28 +29,30 @@ function createExchange(passwordDigestByUser: ReadonlyMap<string, Buffer>): Sasl
     step: (token) => {
       const parts = token.toString('utf8').split('\0');
       const [authorizationId, user, password] = parts;
-      if (
-        authorizationId === undefined ||
-        user === undefined ||
-        password === undefined ||
-        parts.length > 3
-      ) {
-        return refuse(
-          `Invalid SASL/PLAIN response: expected 3 tokens, got ${Math.min(parts.length, 4)}`,
-        );
+      const isComplete =
+        authorizationId !== undefined && user !== undefined && password !== undefined;
+      if (!isComplete || parts.length > 3) {
+        const reportedCount = Math.min(parts.length, 4);
+        return refuse(`Invalid SASL/PLAIN response: expected 3 tokens, got ${reportedCount}`);
       }
+
       if (user === '') return refuse('Authentication failed: username not specified');
       if (password === '') return refuse('Authentication failed: password not specified');
+
+      // The password of an unknown user is compared, too. A faster refusal would reveal which users
+      // exist.
       const expectedDigest = passwordDigestByUser.get(user);
       const isPasswordCorrect = timingSafeEqual(digest(password), expectedDigest ?? DUMMY_DIGEST);
       if (!isPasswordCorrect || expectedDigest === undefined) {
         return refuse('Authentication failed: Invalid username or password');
       }
+
       if (authorizationId !== '' && authorizationId !== user) {
         return refuse(
           'Authentication failed: Client requested an authorization id that is different from username',
         );
       }
+
       return { kind: 'done', token: Buffer.alloc(0), principal: { type: 'User', name: user } };
     },
   };

@@ -54,6 +54,7 @@ export function createScramCredentialLookup(
   // first time.
   const credentialByUser = new Map<string, Promise<ScramCredential>>();
   const credentialByToken = new WeakMap<object, Promise<ScramCredential>>();
+
   const deriveCredential = async (password: string, random: Random): Promise<ScramCredential> => {
     const salt = random.bytes(SALT_BYTES);
     const saltedPassword = await pbkdf2Async(
@@ -65,17 +66,21 @@ export function createScramCredentialLookup(
     );
     return { salt, iterations: ITERATIONS, ...deriveScramKeys(hash.name, saltedPassword) };
   };
+
   return ({ user, isToken }, { image, random }) => {
     if (!isToken) {
       const password = passwords.get(user);
       if (password === undefined) return image.scramCredential(user, hash.id);
       return getOrAdd(credentialByUser, user, () => deriveCredential(password, random));
     }
+
     const token = image.delegationTokens.get(user);
     if (token === undefined || !tokenSecret) return undefined;
-    const tokenCredential = getOrAdd(credentialByToken, token, () =>
-      deriveCredential(computeTokenHmac(token, tokenSecret).toString('base64'), random),
-    );
+
+    const tokenCredential = getOrAdd(credentialByToken, token, () => {
+      const password = computeTokenHmac(token, tokenSecret).toString('base64');
+      return deriveCredential(password, random);
+    });
     const owner = parsePrincipal(token.owner)?.name ?? token.owner;
     return tokenCredential.then((keys) => ({
       ...keys,

@@ -40,6 +40,7 @@ export function parseClientFirst(token: Buffer): ClientFirstMessage | undefined 
   const [, authorizationId = '', bareMessage, name, nonce, extensions = ''] =
     CLIENT_FIRST_PATTERN.exec(token.toString('utf8')) ?? [];
   if (bareMessage === undefined || name === undefined || nonce === undefined) return undefined;
+
   const user = name.replaceAll('=2C', ',').replaceAll('=3D', '=');
   const isToken = /,tokenauth=true(?:,|$)/i.test(extensions);
   return { user, authorizationId, nonce, isToken, bareMessage };

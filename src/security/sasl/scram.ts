@@ -46,11 +46,10 @@ interface Challenge {
 export const createScramSetup =
   (hash: ScramHash): MechanismSetup =>
   ({ module, getConfig }) => {
-    const findCredential = createScramCredentialLookup(
-      hash,
-      readModuleUsers(module, 'SCRAM-SHA-256'),
-      getConfig('delegation.token.secret.key'),
-    );
+    // Both SCRAM mechanisms have the same login module.
+    const passwordByUser = readModuleUsers(module, 'SCRAM-SHA-256');
+    const tokenSecret = getConfig('delegation.token.secret.key');
+    const findCredential = createScramCredentialLookup(hash, passwordByUser, tokenSecret);
     return (services) => createExchange(hash.name, findCredential, services);
   };
 
@@ -60,11 +59,13 @@ function createExchange(
   services: AuthenticationServices,
 ): SaslExchange {
   let challenge: Challenge | undefined;
+
   const issueChallenge = (
     firstMessage: ClientFirstMessage,
     credential: ScramCredential | undefined,
   ): SaslStep => {
     if (credential === undefined) return REFUSED_STEP;
+
     const { user, authorizationId } = firstMessage;
     if (authorizationId !== '' && authorizationId !== user) {
       const message =
@@ -72,16 +73,20 @@ function createExchange(
       return { kind: 'refused', message };
     }
     if (credential.iterations < MIN_SCRAM_ITERATIONS) return REFUSED_STEP;
+
     const nonce = firstMessage.nonce + generateNonce(services.random);
     const text = `r=${nonce},s=${credential.salt.toString('base64')},i=${credential.iterations}`;
     challenge = { credential, firstMessage, nonce, text };
     return { kind: 'challenge', token: Buffer.from(text) };
   };
+
   return {
     step: (token) => {
       if (challenge !== undefined) return verifyProof(hash, challenge, parseClientFinal(token));
+
       const firstMessage = parseClientFirst(token);
       if (firstMessage === undefined) return REFUSED_STEP;
+
       const credential = findCredential(firstMessage, services);
       return credential instanceof Promise
         ? credential.then((resolvedCredential) => issueChallenge(firstMessage, resolvedCredential))
@@ -96,13 +101,19 @@ function verifyProof(
   finalMessage: ClientFinalMessage | undefined,
 ): SaslStep {
   if (finalMessage === undefined || !finalMessage.nonce.endsWith(nonce)) return REFUSED_STEP;
+
   const { storedKey, serverKey, owner, expiresAtMs } = credential;
   const authMessage = `${firstMessage.bareMessage},${text},${finalMessage.withoutProof}`;
   const sign = (key: Buffer): Buffer => createHmac(hash, key).update(authMessage).digest();
+
+  // Only the hash of the client's key is stored, so the key is recovered from the proof, and
+  // hashed.
   const clientKey = xor(sign(storedKey), finalMessage.proof);
   const isProofValid = timingSafeEqual(createHash(hash).update(clientKey).digest(), storedKey);
   if (!isProofValid) return REFUSED_STEP;
-  const token = Buffer.from(`v=${sign(serverKey).toString('base64')}`);
+
+  const serverSignature = sign(serverKey).toString('base64');
+  const token = Buffer.from(`v=${serverSignature}`);
   const principal = {
     type: 'User',
     name: owner ?? firstMessage.user,
@@ -112,5 +123,7 @@ function verifyProof(
 }
 
 /** Returns a random number of 130 bits, in the format of Kafka's nonces. */
-const generateNonce = (random: Random): string =>
-  BigInt.asUintN(130, BigInt(`0x${random.bytes(17).toString('hex')}`)).toString(36);
+function generateNonce(random: Random): string {
+  const hexDigits = random.bytes(17).toString('hex');
+  return BigInt.asUintN(130, BigInt(`0x${hexDigits}`)).toString(36);
+}

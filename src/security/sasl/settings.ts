@@ -56,7 +56,9 @@ export function readLoginModule(
   const name = `${toListenerPrefix(listenerName)}${mechanism.toLowerCase()}.sasl.jaas.config`;
   const text = settings.explicit().get(name);
   if (text === undefined) return undefined;
+
   const module = parseJaasModule(text, name);
+  // Called only because it throws for an unknown class.
   selectLoginModule(mechanism, [module], name);
   return module;
 }
