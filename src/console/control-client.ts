@@ -35,7 +35,7 @@ export interface RequestOptions {
   onUnresponsiveBrokers?(ids: string): void;
 }
 
-/** Builds a path below `/api/` and encodes the names in it: at`topics/${name}`. */
+/** Builds a path below `/api/` and encodes the names in it: encodeApiPath`topics/${name}`. */
 export function encodeApiPath(literals: TemplateStringsArray, ...names: readonly string[]): string {
   return literals.map((text, index) => text + encodeURIComponent(names[index] ?? '')).join('');
 }
@@ -54,35 +54,42 @@ async function send(
   const queryEntries = Object.entries(query).flatMap(([name, value]) =>
     value === undefined ? [] : [[name, String(value)]],
   );
+  const queryString =
+    queryEntries.length === 0 ? '' : `?${new URLSearchParams(queryEntries).toString()}`;
+
   const response = await trackReachability(
-    fetch(
-      `${basePath}/api/${path}${queryEntries.length === 0 ? '' : `?${new URLSearchParams(queryEntries).toString()}`}`,
-      {
-        method: method ?? 'GET',
-        // No page waits longer for a node that does not respond.
-        headers: {
-          prefer: 'wait=2',
-          ...(body === undefined ? {} : { 'content-type': 'application/json' }),
-        },
-        ...(body === undefined ? {} : { body: JSON.stringify(body) }),
-        ...(abortSignal === undefined ? {} : { signal: abortSignal }),
+    fetch(`${basePath}/api/${path}${queryString}`, {
+      method: method ?? 'GET',
+      // No page waits longer for a node that does not respond.
+      headers: {
+        prefer: 'wait=2',
+        ...(body === undefined ? {} : { 'content-type': 'application/json' }),
       },
-    ),
+      ...(body === undefined ? {} : { body: JSON.stringify(body) }),
+      ...(abortSignal === undefined ? {} : { signal: abortSignal }),
+    }),
   );
+
   if (!response.ok) {
     const controlError = await parseErrorResponse(response);
     if (controlError.code === 'unavailable') await handleUnavailable(path, controlError);
     throw controlError;
   }
+
   if (path === IDENTITY_PATH) {
-    [unreachableReason.value, unreachableSinceMs.value] = [undefined, undefined];
+    unreachableReason.value = undefined;
+    unreachableSinceMs.value = undefined;
   }
   return response;
 }
 
-/** Other requests may fail because of a single broker, or because of the schema registry. */
+/**
+ * Only the request for the identity decides that the cluster is unreachable. Other requests may
+ * fail because of a single broker, or because of the schema registry.
+ */
 async function handleUnavailable(path: string, { message }: ControlError): Promise<void> {
   if (path !== IDENTITY_PATH) return requestApi(IDENTITY_PATH).then(noop, noop);
+
   unreachableReason.value = message;
   unreachableSinceMs.value ??= Date.now();
 }
@@ -91,9 +98,9 @@ const noop = (): void => undefined;
 
 /** Opening the address with the token sets a cookie that authorizes changes from this browser. */
 export async function signIn(token: string): Promise<void> {
-  const response = await trackReachability(
-    fetch(`${basePath}/?${new URLSearchParams({ token: token.trim() }).toString()}`),
-  );
+  const queryString = new URLSearchParams({ token: token.trim() }).toString();
+  const response = await trackReachability(fetch(`${basePath}/?${queryString}`));
+
   if (!response.ok) {
     throw new ControlError(
       response.status,
@@ -106,10 +113,12 @@ export async function signIn(token: string): Promise<void> {
 async function trackReachability(pendingResponse: Promise<Response>): Promise<Response> {
   try {
     const response = await pendingResponse;
+    // If the server has lost its cluster, a response alone does not show that the cluster is back.
     if (unreachableReason.value === undefined) unreachableSinceMs.value = undefined;
     return response;
   } catch (error) {
     if (error instanceof DOMException && error.name === 'AbortError') throw error;
+
     unreachableReason.value = undefined;
     unreachableSinceMs.value ??= Date.now();
     throw new Error('The broker is unreachable', { cause: error });
@@ -139,16 +148,19 @@ async function parseErrorResponse(response: Response): Promise<ControlError> {
 export async function* streamLines<T>(path: string, options: RequestOptions): AsyncGenerator<T> {
   const response = await send(path, options);
   if (response.body === null) return;
+
   const reader = response.body.pipeThrough(new TextDecoderStream()).getReader();
   let partialLine = '';
   for (;;) {
     const { done, value } = await reader.read();
     if (done) return;
+
     const lines = (partialLine + value).split('\n');
     partialLine = lines.pop() ?? '';
     for (const line of lines) {
       if (line !== '') yield JSON.parse(line) as T;
     }
+
     // Yields to the event loop, so that the page stays responsive under a fast stream.
     await new Promise((resolve) => setTimeout(resolve));
   }

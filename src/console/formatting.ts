@@ -30,19 +30,25 @@ export function formatBytes(value: number): string {
   const unitIndex =
     value < 1000 ? 0 : Math.min(BYTE_UNITS.length - 1, Math.floor(Math.log10(value) / 3));
   const scaledValue = value / 1000 ** unitIndex;
-  return `${unitIndex === 0 || scaledValue >= 100 ? INTEGER_FORMAT.format(scaledValue) : ONE_DECIMAL_FORMAT.format(scaledValue)} ${BYTE_UNITS[unitIndex]}`;
+
+  const numberFormat = unitIndex === 0 || scaledValue >= 100 ? INTEGER_FORMAT : ONE_DECIMAL_FORMAT;
+  return `${numberFormat.format(scaledValue)} ${BYTE_UNITS[unitIndex]}`;
 }
 
 export function formatRate(perSecond: number): string {
-  return `${perSecond > 0 && perSecond < 10 ? ONE_DECIMAL_FORMAT.format(perSecond) : INTEGER_FORMAT.format(perSecond)}/s`;
+  const numberFormat = perSecond > 0 && perSecond < 10 ? ONE_DECIMAL_FORMAT : INTEGER_FORMAT;
+  return `${numberFormat.format(perSecond)}/s`;
 }
 
 /** Formats a duration. Kafka uses -1 for an unlimited time. */
 export function formatDuration(ms: number): string {
   if (ms < 0) return 'forever';
+
   const [unitMs, unit] = DURATION_UNITS.find(([thresholdMs]) => ms >= thresholdMs) ?? [1, 'ms'];
   const value = ms / unitMs;
-  return `${Number.isInteger(value) || value >= 100 ? INTEGER_FORMAT.format(value) : ONE_DECIMAL_FORMAT.format(value)} ${unit}`;
+  const numberFormat =
+    Number.isInteger(value) || value >= 100 ? INTEGER_FORMAT : ONE_DECIMAL_FORMAT;
+  return `${numberFormat.format(value)} ${unit}`;
 }
 
 const padTwoDigits = (value: number): string => String(value).padStart(2, '0');
@@ -54,13 +60,21 @@ export const getTimeZone = (): string => Intl.DateTimeFormat().resolvedOptions()
 export function formatTimeOfDay(ms: number): string {
   const time = new Date(ms);
   if (Number.isNaN(time.getTime())) return String(ms);
-  return `${padTwoDigits(time.getHours())}:${padTwoDigits(time.getMinutes())}:${padTwoDigits(time.getSeconds())}.${String(time.getMilliseconds()).padStart(3, '0')}`;
+
+  const hours = padTwoDigits(time.getHours());
+  const minutes = padTwoDigits(time.getMinutes());
+  const seconds = padTwoDigits(time.getSeconds());
+  const milliseconds = String(time.getMilliseconds()).padStart(3, '0');
+  return `${hours}:${minutes}:${seconds}.${milliseconds}`;
 }
 
 export function formatDate(ms: number): string {
   const time = new Date(ms);
   if (Number.isNaN(time.getTime())) return '';
-  return `${time.getFullYear()}-${padTwoDigits(time.getMonth() + 1)}-${padTwoDigits(time.getDate())}`;
+
+  const month = padTwoDigits(time.getMonth() + 1);
+  const day = padTwoDigits(time.getDate());
+  return `${time.getFullYear()}-${month}-${day}`;
 }
 
 export const formatDateTime = (ms: number): string =>

@@ -17,6 +17,7 @@ export const currentLocation = signal(readLocation());
 
 export function navigate(url: string, options: { readonly replace?: boolean } = {}): void {
   if (url === location.pathname + location.search) return;
+
   if (options.replace === true) history.replaceState(null, '', url);
   else history.pushState(null, '', url);
   currentLocation.value = readLocation();
@@ -29,30 +30,24 @@ export function updateQueryParams(
   changes: QueryParams,
   options: { readonly replace?: boolean } = { replace: true },
 ): void {
-  navigate(
-    buildPageUrl(currentLocation.value.path, { ...currentLocation.value.query, ...changes }),
-    options,
-  );
+  const { path, query } = currentLocation.value;
+  navigate(buildPageUrl(path, { ...query, ...changes }), options);
 }
 
 export function installLinkNavigation(): void {
   addEventListener('popstate', () => {
     currentLocation.value = readLocation();
   });
+
   document.addEventListener('click', (event) => {
     const isUnmodifiedClick =
       event.button === 0 && !event.metaKey && !event.ctrlKey && !event.shiftKey && !event.altKey;
     const link = event.target instanceof Element ? event.target.closest('a') : null;
-    if (
-      !isUnmodifiedClick ||
-      event.defaultPrevented ||
-      link === null ||
-      link.target !== '' ||
-      link.hasAttribute('download')
-    ) {
-      return;
-    }
+
+    if (!isUnmodifiedClick || event.defaultPrevented || link === null) return;
+    if (link.target !== '' || link.hasAttribute('download')) return;
     if (link.origin !== location.origin || !link.hasAttribute('data-page')) return;
+
     event.preventDefault();
     navigate(link.pathname + link.search);
   });

@@ -38,12 +38,14 @@ export function useIdentity(
 
 function toClusterIdentity(response: BrokerIdentityResponse): ClusterIdentity | undefined {
   if ('nodeIds' in response) return { ...response, isCluster: false };
+
   const brokerIdentities =
     'brokers' in response
       ? response.brokers.flatMap((brokerResult) => brokerResult.answer ?? [])
       : [response];
   const [firstIdentity] = brokerIdentities;
   if (firstIdentity === undefined) return undefined;
+
   return {
     ...firstIdentity,
     isCluster: 'brokers' in response,

@@ -18,21 +18,19 @@ export async function streamFromAllBrokers<T>(
     () => requestApi<BrokerIdentityResponse>('broker', { signal }),
     signal,
   );
+
   // A broker that is down now may lead partitions later.
   const brokers =
     identityResponse !== undefined && 'brokers' in identityResponse
       ? identityResponse.brokers.map(({ broker }) => broker)
       : [undefined];
+
   await Promise.all(
     brokers.map(async (broker) => {
       while (!signal.aborted) {
         await retryUntilReachable(async () => {
-          for await (const event of streamLines<T>(path, {
-            ...options,
-            query: { ...options.query, broker },
-          })) {
-            onEvent(event);
-          }
+          const brokerOptions = { ...options, query: { ...options.query, broker } };
+          for await (const event of streamLines<T>(path, brokerOptions)) onEvent(event);
         }, signal);
         await waitBeforeRetry();
       }
@@ -55,5 +53,6 @@ async function retryUntilReachable<T>(
     }
     await waitBeforeRetry();
   }
+
   return undefined;
 }

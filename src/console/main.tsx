@@ -10,5 +10,6 @@ scheduleRendering();
 applyTheme();
 installLinkNavigation();
 installKeyboardShortcuts();
+
 const page = document.getElementById('page');
 if (page !== null) render(<Shell />, page);

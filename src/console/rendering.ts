@@ -16,11 +16,13 @@ export function scheduleRendering(): void {
     pendingRender = undefined;
     render?.();
   };
+
   options.debounceRendering = (render) => {
     pendingRender = render;
     // Browsers run no animation frames for pages in the background.
     if (document.hidden) setTimeout(flushRender);
     else requestAnimationFrame(flushRender);
   };
+
   for (const event of USER_EVENTS) addEventListener(event, flushRender);
 }

@@ -1,6 +1,6 @@
 /**
  * A long list that grows at both ends without copying. Above its maximum length, it drops rows at
- * the lower end. While it is held, new rows wait instead of moving the others.
+ * the lower end. While it is paused, new rows wait instead of moving the others.
  */
 
 /**
@@ -27,7 +27,7 @@ export class RowBuffer<T> {
     this.#timeOf = timeOf;
   }
 
-  /** Number of new rows that wait until the list is released. */
+  /** Number of new rows that wait until the pause ends. */
   get pendingCount(): number {
     return this.#pendingRows.length;
   }
@@ -35,6 +35,7 @@ export class RowBuffer<T> {
   setPaused(isPaused: boolean): void {
     this.#isPaused = isPaused;
     if (isPaused || this.#pendingRows.length === 0) return;
+
     const rows = this.#pendingRows;
     this.#pendingRows = [];
     this.prepend(rows);
@@ -43,9 +44,8 @@ export class RowBuffer<T> {
   /** Returns the newest rows, including those that wait. */
   getNewest(maxRows: number): T[] {
     const pendingRows = this.#pendingRows.slice(-maxRows).reverse();
-    return maxRows <= pendingRows.length
-      ? pendingRows
-      : pendingRows.concat(this.slice(0, maxRows - pendingRows.length));
+    if (maxRows <= pendingRows.length) return pendingRows;
+    return pendingRows.concat(this.slice(0, maxRows - pendingRows.length));
   }
 
   get length(): number {
@@ -63,17 +63,14 @@ export class RowBuffer<T> {
   /** Indexes count from the top. */
   slice(startIndex: number, endIndex: number): T[] {
     const upperRowCount = this.#upperRows.length;
-    const rows =
-      startIndex >= upperRowCount
-        ? []
-        : this.#upperRows
-            .slice(Math.max(0, upperRowCount - endIndex), upperRowCount - startIndex)
-            .reverse();
-    return endIndex <= upperRowCount
-      ? rows
-      : rows.concat(
-          this.#lowerRows.slice(Math.max(0, startIndex - upperRowCount), endIndex - upperRowCount),
-        );
+    const upperStart = Math.max(0, upperRowCount - endIndex);
+    const upperEnd = upperRowCount - startIndex;
+    const upperSlice = upperEnd <= 0 ? [] : this.#upperRows.slice(upperStart, upperEnd).reverse();
+    if (endIndex <= upperRowCount) return upperSlice;
+
+    const lowerStart = Math.max(0, startIndex - upperRowCount);
+    const lowerEnd = endIndex - upperRowCount;
+    return upperSlice.concat(this.#lowerRows.slice(lowerStart, lowerEnd));
   }
 
   /** Adds `rows` in order of arrival: the last one becomes the top row. */
@@ -82,14 +79,15 @@ export class RowBuffer<T> {
       this.#pendingRows = this.#pendingRows.concat(rows).slice(-this.#maxRows);
       return;
     }
-    for (const row of this.#timeOf === undefined
-      ? rows
-      : this.#mergeInTimeOrder(rows, this.#timeOf)) {
-      this.#upperRows.push(row);
-    }
+
+    const orderedRows =
+      this.#timeOf === undefined ? rows : this.#mergeInTimeOrder(rows, this.#timeOf);
+    for (const row of orderedRows) this.#upperRows.push(row);
     this.prependedCount += rows.length;
+
     const surplus = this.length - this.#maxRows;
     if (surplus <= 0) return;
+
     const droppedLowerRows = Math.min(surplus, this.#lowerRows.length);
     this.#lowerRows.length -= droppedLowerRows;
     // Drops a tenth more than necessary, because each splice moves all remaining rows.
@@ -104,19 +102,19 @@ export class RowBuffer<T> {
     const latestMs = first === undefined ? Number.NEGATIVE_INFINITY : timeOf(first);
     const getSortTimeMs = (row: T): number =>
       timeOf(row) < latestMs - MAX_REORDER_WINDOW_MS ? latestMs : timeOf(row);
+
     const earliestMs = rows.reduce(
       (minMs, row) => Math.min(minMs, getSortTimeMs(row)),
       Number.POSITIVE_INFINITY,
     );
+
     const firstNewerIndex = this.#upperRows.findLastIndex((row) => timeOf(row) <= earliestMs) + 1;
-    return [...this.#upperRows.splice(firstNewerIndex), ...rows].sort(
-      (a, b) => getSortTimeMs(a) - getSortTimeMs(b),
-    );
+    const newerRows = this.#upperRows.splice(firstNewerIndex);
+    return [...newerRows, ...rows].sort((a, b) => getSortTimeMs(a) - getSortTimeMs(b));
   }
 
   append(rows: readonly T[]): void {
-    for (const row of rows.slice(0, Math.max(0, this.#maxRows - this.length))) {
-      this.#lowerRows.push(row);
-    }
+    const freeRowCount = Math.max(0, this.#maxRows - this.length);
+    for (const row of rows.slice(0, freeRowCount)) this.#lowerRows.push(row);
   }
 }

@@ -27,6 +27,7 @@ const cache = new Map<string, unknown>();
 function addToCache(path: string, value: unknown): void {
   cache.delete(path);
   cache.set(path, value);
+
   const oldestPath = cache.size > MAX_CACHE_ENTRIES ? cache.keys().next().value : undefined;
   if (oldestPath !== undefined) cache.delete(oldestPath);
 }
@@ -51,12 +52,15 @@ export function usePolledResource<T>(
 
   useEffect(() => {
     if (path === undefined) return;
+
     const abortController = new AbortController();
     let timer: ReturnType<typeof setTimeout> | undefined;
     let previousWorkMs = 0;
+
     const request = async (): Promise<void> => {
       clearTimeout(timer);
       if (document.hidden) return;
+
       const startMs = performance.now();
       let hasFailed = false;
       try {
@@ -68,20 +72,21 @@ export function usePolledResource<T>(
         hasFailed = true;
         if (unreachableSinceMs.value === undefined) setLastResult({ path, error: error as Error });
       }
-      // A single slow response has waited for a dead node. Then the next one is all the more
-      // urgent.
+
+      // Only two slow responses in a row lengthen the pause. A single one may have waited for a
+      // dead node, and then the next poll is all the more urgent.
       const workMs = hasFailed ? 0 : performance.now() - startMs - idleMs;
-      const pauseMs = Math.max(
-        intervalMs,
-        Math.min(workMs, previousWorkMs) / MAX_SERVER_LOAD_RATIO,
-      );
+      const sustainedWorkMs = Math.min(workMs, previousWorkMs);
+      const pauseMs = Math.max(intervalMs, sustainedWorkMs / MAX_SERVER_LOAD_RATIO);
       previousWorkMs = workMs;
       if (!abortController.signal.aborted) timer = setTimeout(() => void request(), pauseMs);
     };
+
     poll.current = () => void request();
     const onVisibilityChange = (): void => poll.current();
     document.addEventListener('visibilitychange', onVisibilityChange);
     void request();
+
     return () => {
       abortController.abort();
       clearTimeout(timer);
@@ -91,6 +96,7 @@ export function usePolledResource<T>(
 
   const isCurrent = lastResult.path === path;
   const freshValue = isCurrent ? lastResult.value : undefined;
+
   return {
     value: freshValue ?? (path === undefined ? undefined : (cache.get(path) as T | undefined)),
     freshValue,

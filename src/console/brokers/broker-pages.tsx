@@ -19,12 +19,13 @@ const TITLES: Readonly<Record<keyof typeof VIEWS, string>> = {
   quotas: 'Quotas',
 };
 
-/** The shell asks for the identity regularly. Here, the last response is enough. */
+/** The shell polls the identity regularly. Here, the last response is enough. */
 const IDENTITY_POLL_INTERVAL_MS = 3_600_000;
 
 export function BrokerPages(): JSX.Element {
   const { value: identity } = useIdentity(IDENTITY_POLL_INTERVAL_MS);
   const pathSegment = currentLocation.value.path[1] ?? '';
+
   if (/^\d+$/.test(pathSegment)) {
     return (
       <Page
@@ -35,11 +36,13 @@ export function BrokerPages(): JSX.Element {
       </Page>
     );
   }
+
   const activeView = Object.hasOwn(VIEWS, pathSegment) ? (pathSegment as keyof typeof VIEWS) : '';
   const View = VIEWS[activeView];
   const titles = Object.fromEntries(
     Object.entries(TITLES).filter(([view]) => identity?.unsupported.includes(view) !== true),
   );
+
   return (
     <Page
       title="Cluster"

@@ -6,8 +6,8 @@ import { usePolledResource } from '../watching.ts';
 
 const POLL_INTERVAL_MS = 1000;
 /**
- * The choice soon stays, so that the page does not change while the user reads it. A list costs a
- * large cluster seconds.
+ * The choice is final after a few polls, so that the page does not change while the user reads it.
+ * A large cluster takes seconds to list its topics.
  */
 const MAX_POLLS = isExternalCluster ? 2 : 5;
 
@@ -32,9 +32,11 @@ export function useBusiestTopic(isNeeded: boolean): string | undefined {
     isNeeded && search.remainingPolls > 0 ? 'topics' : undefined,
     POLL_INTERVAL_MS,
   );
+
   useLayoutEffect(() => {
     if (freshValue !== undefined) setSearch(applyTopicList(search, freshValue));
   }, [freshValue]);
+
   return search.name;
 }
 
@@ -48,18 +50,21 @@ function applyTopicList(
     uncounted: partitionsWithoutEndOffset,
   }: TopicSummary): number => {
     const previousSummary = previousTopicsByName.get(name);
+    if (previousSummary === undefined) return 0;
     // The sum also changes when a leader fails or returns.
-    return previousSummary === undefined || previousSummary.uncounted !== partitionsWithoutEndOffset
-      ? 0
-      : endOffsets - previousSummary.endOffsets;
+    if (previousSummary.uncounted !== partitionsWithoutEndOffset) return 0;
+
+    return endOffsets - previousSummary.endOffsets;
   };
+
   const [busiestTopic] = topics
     .filter(({ name, endOffsets }) => !isSystemTopic(name) && endOffsets > 0)
     .sort((a, b) => computeOffsetGrowth(b) - computeOffsetGrowth(a) || b.endOffsets - a.endOffsets);
+  const isGrowing = busiestTopic !== undefined && computeOffsetGrowth(busiestTopic) > 0;
+
   return {
     name: busiestTopic?.name,
-    remainingPolls:
-      busiestTopic !== undefined && computeOffsetGrowth(busiestTopic) > 0 ? 0 : remainingPolls - 1,
+    remainingPolls: isGrowing ? 0 : remainingPolls - 1,
     previousTopicsByName: new Map(topics.map((topic) => [topic.name, topic])),
   };
 }

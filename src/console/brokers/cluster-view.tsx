@@ -19,10 +19,12 @@ export function ClusterView(): JSX.Element {
     isExternalCluster ? undefined : 'controllers',
     1000,
   );
+
   const onChanged = (): void => {
     controllersResource.refresh();
     refresh?.();
   };
+
   return (
     <div class="cluster-view">
       {cluster !== undefined && (
@@ -45,14 +47,11 @@ export function ClusterView(): JSX.Element {
 export function ClusterFacts(): JSX.Element | null {
   const cluster = polledClusterState.value?.value;
   if (cluster === undefined || cluster.clusterId === '') return null;
+
+  const brokers = cluster.nodes.filter(({ roles }) => roles.includes('broker'));
   return (
     <>
-      <span>
-        {formatCountWithNoun(
-          cluster.nodes.filter(({ roles }) => roles.includes('broker')).length,
-          'broker',
-        )}
-      </span>
+      <span>{formatCountWithNoun(brokers.length, 'broker')}</span>
       <span>{formatCountWithNoun(cluster.partitions, 'partition')}</span>
       <span class="extra">
         id <span class="mono">{sanitizeText(cluster.clusterId)}</span>
@@ -61,11 +60,15 @@ export function ClusterFacts(): JSX.Element | null {
   );
 }
 
-const toSentence = (text: string): string =>
-  `${text.charAt(0).toUpperCase()}${sanitizeText(text.slice(1)).replace(/\.$/, '')}.`;
+function toSentence(text: string): string {
+  const firstLetter = text.charAt(0).toUpperCase();
+  const restWithoutPeriod = sanitizeText(text.slice(1)).replace(/\.$/, '');
+  return `${firstLetter}${restWithoutPeriod}.`;
+}
 
 function Problems({ cluster }: { readonly cluster: ClusterState }): JSX.Element {
   const { controllerId, controllerProblem = 'no active controller' } = cluster;
+
   return (
     <div class="cluster-problems" role="status">
       {controllerId === -1 && (
@@ -85,13 +88,14 @@ function Problems({ cluster }: { readonly cluster: ClusterState }): JSX.Element 
 
 const PROBLEM_KINDS = {
   leaderless: {
-    level: 'bad',
-    text: (partitions: number) =>
+    statusClass: 'bad',
+    formatCount: (partitions: number) =>
       `${formatCountWithNoun(partitions, 'partition')} without a leader`,
   },
   underReplicated: {
-    level: 'warn',
-    text: (partitions: number) => formatCountWithNoun(partitions, 'under-replicated partition'),
+    statusClass: 'warn',
+    formatCount: (partitions: number) =>
+      formatCountWithNoun(partitions, 'under-replicated partition'),
   },
 };
 
@@ -103,14 +107,17 @@ function AffectedTopics({
   readonly kind: keyof typeof PROBLEM_KINDS;
 }): JSX.Element | null {
   if (cluster[kind] === 0) return null;
+
+  const { statusClass, formatCount } = PROBLEM_KINDS[kind];
   const topics = cluster.affectedTopics.filter((topic) => topic[kind] > 0);
   const otherPartitionCount = topics.reduce(
     (remainingCount, topic) => remainingCount - topic[kind],
     cluster[kind],
   );
+
   return (
     <p>
-      <span class={PROBLEM_KINDS[kind].level}>{PROBLEM_KINDS[kind].text(cluster[kind])}:</span>{' '}
+      <span class={statusClass}>{formatCount(cluster[kind])}:</span>{' '}
       {topics.map((topic, index) => (
         <span key={topic.name}>
           {index > 0 && ', '}

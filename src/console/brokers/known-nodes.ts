@@ -17,18 +17,23 @@ export function mergeKnownNodes(
   controllers: ControllerList['controllers'],
 ): readonly ClusterNode[] {
   const nodesById = new Map(nodes.map((node) => [node.nodeId, node]));
+
   const hasControllers =
     voters.length > 0 || nodes.some(({ roles }) => roles.includes('controller'));
-  for (const previousController of hasControllers
-    ? []
-    : previousNodes.filter(({ roles }) => roles.includes('controller'))) {
-    nodesById.set(previousController.nodeId, {
-      ...(nodesById.get(previousController.nodeId) ?? { ...previousController, state: 'unknown' }),
-      roles: previousController.roles,
-    });
+  if (!hasControllers) {
+    const previousControllers = previousNodes.filter(({ roles }) => roles.includes('controller'));
+    for (const previousController of previousControllers) {
+      const { nodeId, roles } = previousController;
+      const node: ClusterNode = nodesById.get(nodeId) ?? {
+        ...previousController,
+        state: 'unknown',
+      };
+      nodesById.set(nodeId, { ...node, roles });
+    }
   }
+
   for (const { nodeId, address, isRunning } of controllers) {
-    // A suspended process runs, but its leader knows that it is silent.
+    // A suspended process counts as running, but the quorum's leader reports it as down.
     const state = isRunning && nodesById.get(nodeId)?.state !== 'down' ? 'running' : 'down';
     nodesById.set(nodeId, {
       nodeId,
@@ -40,5 +45,6 @@ export function mergeKnownNodes(
       replicas: 0,
     });
   }
+
   return [...nodesById.values()].sort((a, b) => a.nodeId - b.nodeId);
 }

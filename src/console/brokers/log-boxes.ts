@@ -17,8 +17,10 @@ export interface OffsetScale {
 export function computeOffsetScale(offsets: readonly number[]): OffsetScale {
   const minOffset = Math.min(...offsets);
   const maxOffset = Math.max(0, ...offsets);
+
   let offsetsPerBox = 1;
   while (maxOffset - minOffset > (offsetsPerBox * BOXES_PER_REPLICA) / 2) offsetsPerBox *= 2;
+
   return { firstOffset: Math.max(0, maxOffset - BOXES_PER_REPLICA * offsetsPerBox), offsetsPerBox };
 }
 

@@ -11,23 +11,23 @@ const ACTIONS = {
   Stop: {
     path: 'stop',
     kill: false,
-    busy: 'stopping',
-    done: 'Stopped',
+    busyLabel: 'stopping',
+    successLabel: 'Stopped',
     title: 'Shut the node down cleanly',
   },
   Kill: {
     path: 'stop',
     kill: true,
-    busy: 'killing',
-    done: 'Killed',
+    busyLabel: 'killing',
+    successLabel: 'Killed',
     title: 'End the node at once, as kill -9 does',
   },
   // A suspended process is down, too, and would never finish a clean shutdown.
   Start: {
     path: 'restart',
     kill: true,
-    busy: 'starting',
-    done: 'Started',
+    busyLabel: 'starting',
+    successLabel: 'Started',
     title: 'Start the node with its data',
   },
 };
@@ -46,9 +46,11 @@ export function NodeActions({
   const [runningAction, setRunningAction] = useState<Action | undefined>();
   const [unauthorizedAction, setUnauthorizedAction] = useState<Action | undefined>();
   const name = `${roles[0]} ${nodeId}`;
+
   const runAction = async (action: Action): Promise<void> => {
     if (runningAction !== undefined) return;
-    const { path, kill, done: successLabel } = ACTIONS[action];
+
+    const { path, kill, successLabel } = ACTIONS[action];
     setRunningAction(action);
     try {
       await requestApi(`brokers/${nodeId}/${path}`, { method: 'POST', body: { kill } });
@@ -60,8 +62,10 @@ export function NodeActions({
     }
     setRunningAction(undefined);
   };
+
   const availableActions: readonly Action[] = state === 'down' ? ['Start'] : ['Stop', 'Kill'];
   const visibleActions = runningAction === undefined ? availableActions : [runningAction];
+
   return (
     <>
       {visibleActions.map((action, index) => (
@@ -73,7 +77,7 @@ export function NodeActions({
           title={ACTIONS[action].title}
           onClick={() => void runAction(action)}
         >
-          {runningAction === undefined ? action : `${ACTIONS[action].busy} …`}
+          {runningAction === undefined ? action : `${ACTIONS[action].busyLabel} …`}
         </button>
       ))}
       {unauthorizedAction !== undefined && (

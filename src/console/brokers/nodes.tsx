@@ -38,21 +38,26 @@ interface NodesProps {
 
 export function Nodes({ cluster, controllers, onChanged }: NodesProps): JSX.Element {
   const { controllerId, voters } = cluster;
+  const lacksActiveController = controllerId !== null && controllerId < 0;
   // Without an active controller, this list fails.
   const brokerSummaries = usePolledResource<BrokerList>(
-    (controllerId ?? 0) < 0 ? undefined : 'brokers',
+    lacksActiveController ? undefined : 'brokers',
     SIZE_POLL_INTERVAL_MS,
   ).value?.brokers;
+
   const [error, setError] = useState<Error | undefined>();
   const nodes = useRef<readonly ClusterNode[]>([]);
   nodes.current = mergeKnownNodes(cluster, nodes.current, controllers);
+
   // Only the interface of a whole cluster lists controllers, and only it can stop nodes.
   const canStop = controllers.length > 0;
   const hasRacks = nodes.current.some(({ rack }) => rack !== null);
+
   const onDone = (failure: Error | undefined): void => {
     setError(failure);
     onChanged();
   };
+
   return (
     <section>
       <table class="nodes" aria-label="Nodes">
@@ -74,9 +79,13 @@ export function Nodes({ cluster, controllers, onChanged }: NodesProps): JSX.Elem
           {nodes.current.map((node) => {
             const { nodeId, roles, state, address, rack, leaders, replicas } = node;
             const isBroker = roles.includes('broker');
+            const roleLabels = roles.map((role) =>
+              role === 'controller' && nodeId === controllerId ? 'active controller' : role,
+            );
             const sizeBytes =
               brokerSummaries?.find((broker) => broker.nodeId === nodeId)?.bytes ?? null;
             const voter = voters.find((candidate) => candidate.nodeId === nodeId);
+
             return (
               <tr key={nodeId}>
                 <th scope="row">
@@ -92,13 +101,7 @@ export function Nodes({ cluster, controllers, onChanged }: NodesProps): JSX.Elem
                     nodeId
                   )}
                 </th>
-                <td>
-                  {roles
-                    .map((role) =>
-                      role === 'controller' && nodeId === controllerId ? 'active controller' : role,
-                    )
-                    .join(', ')}
-                </td>
+                <td>{roleLabels.join(', ')}</td>
                 <td>
                   <span
                     class={`state ${DISPLAY_BY_STATE[state].statusClass}`}
@@ -149,6 +152,7 @@ function Voter({ voter: { nodeId, endOffset, lag }, leaderId }: VoterProps): JSX
       </>
     );
   }
+
   return (
     <>
       follower <span class="dim">· lag {lag === null ? 'unknown' : formatNumber(lag)}</span>

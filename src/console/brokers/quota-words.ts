@@ -31,10 +31,12 @@ export const QUOTA_LIMITS: Readonly<Record<string, QuotaLimit>> = {
  * Returns the limits that an entity supports. IP addresses support only the limit on new
  * connections, and other entities support all other limits.
  */
-export const getSupportedLimits = ({ ip }: QuotaEntity): (readonly [string, QuotaLimit])[] =>
-  Object.entries(QUOTA_LIMITS).filter(
-    ([, { isIpLimit = false }]) => isIpLimit === (ip !== undefined),
+export function getSupportedLimits({ ip }: QuotaEntity): (readonly [string, QuotaLimit])[] {
+  const isIpEntity = ip !== undefined;
+  return Object.entries(QUOTA_LIMITS).filter(
+    ([, { isIpLimit = false }]) => isIpLimit === isIpEntity,
   );
+}
 
 const ENTITY_FIELD_LABELS: readonly (readonly [keyof QuotaEntity, string])[] = [
   ['user', 'user'],
@@ -45,9 +47,8 @@ const ENTITY_FIELD_LABELS: readonly (readonly [keyof QuotaEntity, string])[] = [
 export const formatQuotaEntity = (entity: QuotaEntity): string =>
   ENTITY_FIELD_LABELS.flatMap(([field, label]) => {
     const name = entity[field];
-    return name === undefined
-      ? []
-      : [name === null ? `every other ${label}` : `${label} ${sanitizeLine(name)}`];
+    if (name === undefined) return [];
+    return [name === null ? `every other ${label}` : `${label} ${sanitizeLine(name)}`];
   }).join(', ');
 
 export function formatQuotaValue(name: string, value: number): string {
@@ -63,10 +64,12 @@ export function computeQuotaChanges(
   const changedEntries = Object.entries(editedTexts).filter(
     ([name, text]) => text !== String(values[name] ?? ''),
   );
-  const set = Object.fromEntries(
+
+  const limitsToSet = Object.fromEntries(
     changedEntries.flatMap(([name, text]) => (text === '' ? [] : [[name, Number(text)]])),
   );
-  const remove = changedEntries.flatMap(([name, text]) => (text === '' ? [name] : []));
+  const limitsToRemove = changedEntries.flatMap(([name, text]) => (text === '' ? [name] : []));
+
   const changeDescriptions = changedEntries.map(([name, text]) => {
     const previousValue = values[name];
     const title = QUOTA_LIMITS[name]?.title ?? name;
@@ -75,5 +78,6 @@ export function computeQuotaChanges(
     const newText = text === '' ? 'unlimited' : formatQuotaValue(name, Number(text));
     return `${title.toLowerCase()} ${newText} (was ${oldText})`;
   });
-  return { set, remove, sentences: changeDescriptions };
+
+  return { set: limitsToSet, remove: limitsToRemove, sentences: changeDescriptions };
 }

@@ -26,6 +26,7 @@ const getQuotaId = ({ entity }: Pick<Quota, 'entity'>): string => JSON.stringify
 export function Quotas(): JSX.Element {
   const quotasResource = usePolledResource<QuotaList>('quotas');
   const quotas = quotasResource.value?.quotas;
+
   return (
     <AccessList
       label="Quotas"
@@ -88,6 +89,7 @@ function SetQuota({
 }: AccessFormCallbacks & { readonly quotas: readonly Quota[] }): JSX.Element {
   const [kind, setKind] = useState<EntityKind>('user');
   const [names, setNames] = useState({ user: '', clientId: '', ip: '' });
+
   const entityFields = kind === 'both' ? (['user', 'clientId'] as const) : [kind];
   /**
    * An empty name means the default entity, whose quota applies to all entities without a more
@@ -98,6 +100,7 @@ function SetQuota({
   );
   const existingQuota = quotas.find((quota) => getQuotaId(quota) === getQuotaId({ entity }));
   const labels = { user: 'User', clientId: 'Client id', ip: 'Address' };
+
   return (
     <Dialog title="Set a quota" class="wide" onClose={onClose}>
       <div class="fields wraps">
@@ -133,16 +136,27 @@ interface LimitsFormProps {
 
 function LimitsForm({ entity, values, onChanged, onClose }: LimitsFormProps): JSX.Element {
   const [editedTexts, setEditedTexts] = useState<Readonly<Record<string, string>>>({});
-  const { set, remove, sentences: changeDescriptions } = computeQuotaChanges(values, editedTexts);
+  const {
+    set: limitsToSet,
+    remove: limitsToRemove,
+    sentences: changeDescriptions,
+  } = computeQuotaChanges(values, editedTexts);
+
   const saveQuota = async (): Promise<void> => {
-    await requestApi('quotas', { method: 'PUT', body: { entity, set, remove } });
+    await requestApi('quotas', {
+      method: 'PUT',
+      body: { entity, set: limitsToSet, remove: limitsToRemove },
+    });
     notify(`Changed the quota of ${formatQuotaEntity(entity)}`);
     setEditedTexts({});
-    if (remove.length === Object.keys(values).length && Object.keys(set).length === 0) {
-      updateQueryParams({ open: undefined });
-    }
+
+    // An entity without limits leaves the list, so there is nothing left to show in the panel.
+    const removesAllLimits =
+      limitsToRemove.length === Object.keys(values).length && Object.keys(limitsToSet).length === 0;
+    if (removesAllLimits) updateQueryParams({ open: undefined });
     onChanged();
   };
+
   return (
     <ChangeForm
       label="Change the quota"

@@ -25,6 +25,7 @@ const MECHANISMS: Readonly<Record<Mechanism, string>> = {
 
 export function Users(): JSX.Element {
   const usersResource = usePolledResource<UserList>('users');
+
   return (
     <AccessList
       label="Users"
@@ -68,6 +69,7 @@ function AddUser({
   onChanged,
 }: AccessFormCallbacks & { readonly users: readonly User[] }): JSX.Element {
   const [name, setName] = useState('');
+
   return (
     <Dialog title="Add a user" onClose={onClose}>
       <PasswordForm
@@ -107,12 +109,14 @@ function PasswordForm({
   );
   const replacesPassword =
     existingUser?.mechanisms.some((credential) => credential.mechanism === mechanism) === true;
+
   const savePassword = async (): Promise<void> => {
     await requestApi('users', { method: 'PUT', body: { name, password, mechanism } });
     setPassword('');
     notify(`Set the password of ${sanitizeLine(name)}`);
     onChanged();
   };
+
   return (
     <ChangeForm
       label={label}
@@ -156,12 +160,14 @@ function UserDetail({
   const { name, mechanisms } = user;
   const [mechanismToDelete, setMechanismToDelete] = useState<Mechanism | undefined>();
   const remainingMechanisms = mechanisms.filter(({ mechanism }) => mechanism !== mechanismToDelete);
+
   const remove = async (): Promise<void> => {
     await requestApi('users', { method: 'DELETE', query: { name, mechanism: mechanismToDelete } });
     notify(`Deleted the ${mechanismToDelete} password of ${sanitizeLine(name)}`);
     if (remainingMechanisms.length === 0) updateQueryParams({ open: undefined });
     onChanged();
   };
+
   return (
     <Detail label="User" title={<bdi>{sanitizeLine(name)}</bdi>}>
       <div class="detail-body prose">

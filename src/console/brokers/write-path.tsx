@@ -28,25 +28,30 @@ export function WritePath({
 }: {
   readonly cluster: ClusterState | undefined;
 }): JSX.Element | null {
-  const topics = usePolledResource<TopicNames>('topic-names', TOPIC_NAMES_POLL_INTERVAL_MS).value
-    ?.topics;
-  const names = topics
-    ?.map(({ name }) => name)
+  const { value: topicList } = usePolledResource<TopicNames>(
+    'topic-names',
+    TOPIC_NAMES_POLL_INTERVAL_MS,
+  );
+  const names = topicList?.topics
+    .map(({ name }) => name)
     .toSorted((a, b) => Number(isSystemTopic(a)) - Number(isSystemTopic(b)));
+
   const selectedTopic = currentLocation.value.query['topic'];
   const busiestTopic = useBusiestTopic(selectedTopic === undefined);
   const topic = selectedTopic ?? names?.find((name) => name === busiestTopic) ?? names?.[0];
+
   const { value, error } = usePolledResource<TopicReplicas>(
     topic && encodeApiPath`topics/${topic}/replicas`,
     REPLICAS_POLL_INTERVAL_MS,
   );
   const [partitionLimit, setPartitionLimit] = useState(INITIAL_PARTITION_LIMIT);
   if (names === undefined || cluster === undefined) return null;
+
   // After an error, old offsets would look like current ones.
-  const partitions =
-    error === undefined && cluster.nodes.some(({ state }) => state === 'running')
-      ? (value?.partitions ?? [])
-      : [];
+  const hasCurrentOffsets =
+    error === undefined && cluster.nodes.some(({ state }) => state === 'running');
+  const partitions = hasCurrentOffsets ? (value?.partitions ?? []) : [];
+
   return (
     <section class="write-path" aria-label="Write path">
       <header>
@@ -104,11 +109,9 @@ export function WritePath({
 
 function Replicas({ partition }: { readonly partition: Partition }): JSX.Element {
   const { highWatermark, leader, leaderEpoch, replicas } = partition;
-  const scale = computeOffsetScale(
-    [highWatermark, ...replicas.map(({ endOffset }) => endOffset)].filter(
-      (offset) => offset !== null,
-    ),
-  );
+  const offsets = [highWatermark, ...replicas.map(({ endOffset }) => endOffset)];
+  const scale = computeOffsetScale(offsets.filter((offset) => offset !== null));
+
   return (
     <li aria-label={`Partition ${partition.partition}`}>
       <div class="partition">
@@ -149,34 +152,27 @@ function Replica({
   partition: { leader, highWatermark },
   scale,
 }: ReplicaProps): JSX.Element {
-  const { nodeId, endOffset, isInSync } = replica;
+  const { nodeId, endOffset } = replica;
   const isLeader = nodeId === leader;
   const storedBoxCount = endOffset === null ? 0 : countBoxesBefore(endOffset, scale);
   const committedBoxCount =
     highWatermark === null || endOffset === null
       ? undefined
       : countBoxesBefore(highWatermark, scale);
+
   const getBoxClass = (boxIndex: number): string | undefined => {
     if (boxIndex >= storedBoxCount) return undefined;
     if (committedBoxCount === undefined) return 'is-stored';
     return boxIndex < committedBoxCount ? 'is-committed' : 'is-pending';
   };
+
   return (
     <div
       class={`replica${isLeader ? ' is-leader' : ''}${endOffset === null ? ' is-silent' : ''}`}
       role="group"
       aria-label={`Broker ${nodeId}`}
     >
-      <span>Broker {nodeId}</span>{' '}
-      <span class="role">
-        {isLeader ? (
-          'leader'
-        ) : isInSync || endOffset === null ? (
-          'follower'
-        ) : (
-          <span class="warn">out of sync</span>
-        )}
-      </span>{' '}
+      <span>Broker {nodeId}</span> <span class="role">{renderReplicaRole(replica, isLeader)}</span>{' '}
       {endOffset === null ? (
         <span class="end bad">no response</span>
       ) : (
@@ -201,4 +197,13 @@ function Replica({
       </span>
     </div>
   );
+}
+
+function renderReplicaRole(
+  { endOffset, isInSync }: ReplicaProps['replica'],
+  isLeader: boolean,
+): JSX.Element | string {
+  if (isLeader) return 'leader';
+  if (isInSync || endOffset === null) return 'follower';
+  return <span class="warn">out of sync</span>;
 }

@@ -39,8 +39,10 @@ export function appendSample(
   );
   const baselineSample =
     history.findLast((sample) => sample.timestampMs <= timestampMs - RATE_WINDOW_MS) ?? history[0];
+
   const computeRate = (offsetOf: (partition: PartitionOffsets) => number | null): number | null => {
     if (baselineSample === undefined || baselineSample.timestampMs >= timestampMs) return null;
+
     const offsetDeltas = [...partitions].flatMap(([name, currentOffsets]) => {
       const baselineOffsets = baselineSample.partitions.get(name);
       const fromOffset = baselineOffsets === undefined ? null : offsetOf(baselineOffsets);
@@ -48,16 +50,19 @@ export function appendSample(
       // Another tool may have moved the offsets back.
       return fromOffset === null || toOffset === null ? [] : [Math.max(0, toOffset - fromOffset)];
     });
-    return offsetDeltas.length === 0
-      ? null
-      : (1000 * offsetDeltas.reduce((sum, delta) => sum + delta)) /
-          (timestampMs - baselineSample.timestampMs);
+    if (offsetDeltas.length === 0) return null;
+
+    const recordCount = offsetDeltas.reduce((sum, delta) => sum + delta);
+    const elapsedMs = timestampMs - baselineSample.timestampMs;
+    return (1000 * recordCount) / elapsedMs;
   };
+
   const writeRate = computeRate(({ endOffset }) => endOffset);
   const spansReset = baselineSample !== undefined && baselineSample.timestampMs <= resetAtMs;
   const readRate = spansReset
     ? null
     : computeRate(({ committedOffset }) => (committedOffset < 0 ? null : committedOffset));
+
   return [
     ...history.filter((sample) => sample.timestampMs >= timestampMs - HISTORY_RETENTION_MS),
     { timestampMs, partitions, writeRate, readRate },

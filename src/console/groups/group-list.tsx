@@ -1,6 +1,9 @@
 /** A list of groups: all groups, or those that read a topic. */
 import type { JSX } from 'preact';
-import type { GroupList as Groups, GroupSummary } from '../../control/operations/groups.ts';
+import type {
+  GroupList as GroupListResponse,
+  GroupSummary,
+} from '../../control/operations/groups.ts';
 import { OFFSETS_TOPIC } from '../../wire/topic-name.ts';
 import { buildPageUrl } from '../address.ts';
 import { formatNumber, formatCountWithNoun } from '../formatting.ts';
@@ -20,11 +23,13 @@ interface GroupListProps {
  * Says which groups a list lacks. No broker lists the groups in a partition of the offsets topic
  * that has no running leader.
  */
-export function describeOmittedGroups(list: Groups | undefined): readonly string[] {
-  const { leaderless: leaderlessCount = 0 } =
-    polledClusterState.value?.value?.affectedTopics.find(({ name }) => name === OFFSETS_TOPIC) ??
-    {};
-  const leaderlessNote = `any groups in ${formatCountWithNoun(leaderlessCount, 'partition')} of ${OFFSETS_TOPIC} without a running leader`;
+export function describeOmittedGroups(list: GroupListResponse | undefined): readonly string[] {
+  const cluster = polledClusterState.value?.value;
+  const offsetsTopic = cluster?.affectedTopics.find(({ name }) => name === OFFSETS_TOPIC);
+  const leaderlessCount = offsetsTopic?.leaderless ?? 0;
+
+  const partitionsText = formatCountWithNoun(leaderlessCount, 'partition');
+  const leaderlessNote = `any groups in ${partitionsText} of ${OFFSETS_TOPIC} without a running leader`;
   return list?.omitted ?? (leaderlessCount === 0 ? [] : [leaderlessNote]);
 }
 

@@ -32,12 +32,15 @@ export function GroupPage({ groupId, view }: GroupPageProps): JSX.Element {
   const [isResetting, setResetting] = useState(false);
   const [resetAtMs, setResetAtMs] = useState<number>();
   const history = useHistory(freshValue, resetAtMs);
+
   const onReset = (): void => {
     setResetAtMs(Date.now());
     refresh();
   };
+
   const membersTabTitle =
     group === undefined ? 'Members' : formatCountWithNoun(group.members.length, 'member');
+
   return (
     <Page
       title={sanitizeLine(groupId)}
@@ -78,7 +81,10 @@ export function GroupPage({ groupId, view }: GroupPageProps): JSX.Element {
 function formatTotalLag({ offsets }: GroupDescription): string {
   const knownLags = offsets.flatMap(({ lag }) => lag ?? []);
   if (knownLags.length === 0) return 'unknown';
-  return `${knownLags.length < offsets.length ? 'at least ' : ''}${formatNumber(knownLags.reduce((sum, lag) => sum + lag))}`;
+
+  const totalLag = knownLags.reduce((sum, lag) => sum + lag);
+  const prefix = knownLags.length < offsets.length ? 'at least ' : '';
+  return `${prefix}${formatNumber(totalLag)}`;
 }
 
 function useHistory(

@@ -1,6 +1,6 @@
 /** Lists groups of every type with their lag. */
 import type { JSX } from 'preact';
-import type { GroupList as Groups } from '../../control/operations/groups.ts';
+import type { GroupList as GroupListResponse } from '../../control/operations/groups.ts';
 import { formatCountWithNoun } from '../formatting.ts';
 import { currentLocation } from '../here.ts';
 import { FilterField } from '../parts/filters.tsx';
@@ -10,17 +10,20 @@ import { usePolledResource } from '../watching.ts';
 import { GroupList, OmittedGroups, describeOmittedGroups } from './group-list.tsx';
 
 export function GroupsPage(): JSX.Element {
-  const { value: groupList, error } = usePolledResource<Groups>('groups');
+  const { value: groupList, error } = usePolledResource<GroupListResponse>('groups');
   const { filter = '' } = currentLocation.value.query;
+
   const lowerCaseFilter = filter.toLowerCase();
   const groups = (groupList?.groups ?? []).filter(
     ({ groupId, topics }) =>
       groupId.toLowerCase().includes(lowerCaseFilter) ||
       topics.some((topic) => topic.toLowerCase().includes(lowerCaseFilter)),
   );
+
   const omissionNotes = describeOmittedGroups(groupList);
   const hasNoGroups =
     groupList !== undefined && groupList.groups.length === 0 && omissionNotes.length === 0;
+
   return (
     <Page
       title="Groups"

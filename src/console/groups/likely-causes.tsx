@@ -40,49 +40,58 @@ export function LikelyCauses({ groupId }: { readonly groupId: string }): JSX.Ele
     OBSERVATION_MS,
   );
   const [selectedAction, setSelectedAction] = useState<Action | undefined>();
+
   const [topCause, ...otherCauses] = explanation?.causes ?? [];
   const text =
     sanitizeText(stripLagAndRates(explanation?.text ?? '')) ||
     'No broker has an explanation at the moment.';
-  return (
-    <section class="causes" aria-label="Likely causes">
-      {explanation === undefined ? (
-        error === undefined ? (
-          <p class="dim">Looking for causes …</p>
-        ) : (
-          <ErrorAlert error={error} />
-        )
-      ) : topCause === undefined ? (
+
+  const renderExplanation = (): JSX.Element => {
+    if (explanation === undefined) {
+      if (error !== undefined) return <ErrorAlert error={error} />;
+      return <p class="dim">Looking for causes …</p>;
+    }
+
+    if (topCause === undefined) {
+      return (
         <details>
           <summary>
             <span>{text}</span>
             <ExplanationAge explanation={explanation} />
           </summary>
         </details>
-      ) : (
-        <CauseLine
-          cause={topCause}
-          otherCauseCount={otherCauses.length}
-          age={<ExplanationAge explanation={explanation} />}
-          onChoose={setSelectedAction}
-        >
-          {otherCauses.map((cause) => (
-            <CauseLine
-              key={cause.cause}
-              cause={cause}
-              otherCauseCount={0}
-              onChoose={setSelectedAction}
-            />
-          ))}
-          {explanation.doubt !== undefined && <p class="dim">{sanitizeText(explanation.doubt)}</p>}
-          {explanation.checked !== undefined && (
-            <p class="dim">Checked: {toSentence(explanation.checked.join('; '))}</p>
-          )}
-          {explanation.unseen !== undefined && (
-            <p class="dim">Not visible: {toSentence(explanation.unseen.join('; '))}</p>
-          )}
-        </CauseLine>
-      )}
+      );
+    }
+
+    return (
+      <CauseLine
+        cause={topCause}
+        otherCauseCount={otherCauses.length}
+        age={<ExplanationAge explanation={explanation} />}
+        onChoose={setSelectedAction}
+      >
+        {otherCauses.map((cause) => (
+          <CauseLine
+            key={cause.cause}
+            cause={cause}
+            otherCauseCount={0}
+            onChoose={setSelectedAction}
+          />
+        ))}
+        {explanation.doubt !== undefined && <p class="dim">{sanitizeText(explanation.doubt)}</p>}
+        {explanation.checked !== undefined && (
+          <p class="dim">Checked: {toSentence(explanation.checked.join('; '))}</p>
+        )}
+        {explanation.unseen !== undefined && (
+          <p class="dim">Not visible: {toSentence(explanation.unseen.join('; '))}</p>
+        )}
+      </CauseLine>
+    );
+  };
+
+  return (
+    <section class="causes" aria-label="Likely causes">
+      {renderExplanation()}
       {selectedAction !== undefined && (
         <RemedyDialog
           action={selectedAction}
@@ -99,10 +108,12 @@ export function LikelyCauses({ groupId }: { readonly groupId: string }): JSX.Ele
 function ExplanationAge({ explanation }: { readonly explanation: Explanation }): JSX.Element {
   const receivedAtMs = useMemo(Date.now, [explanation]);
   const [, setNowMs] = useState(0);
+
   useEffect(() => {
     const timer = setInterval(() => setNowMs(Date.now()), 1000);
     return () => clearInterval(timer);
   }, []);
+
   return <span class="tag dim">{formatNumber((Date.now() - receivedAtMs) / 1000)} s ago</span>;
 }
 
@@ -156,11 +167,13 @@ interface RemedyDialogProps {
 
 function RemedyDialog({ action, groupId, onClose, onDone }: RemedyDialogProps): JSX.Element {
   const { label, effect, method, path, body, lostRecords = 0 } = action;
+
   const applyRemedy = async (): Promise<void> => {
     await requestApi(path, { method, body });
     notify(`Done: ${sanitizeLine(label)}`);
     onDone();
   };
+
   return (
     <Dialog title={sanitizeLine(label)} onClose={onClose}>
       <DestructiveChangeForm

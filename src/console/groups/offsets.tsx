@@ -18,6 +18,7 @@ export function GroupOffsetsTable({ group }: { readonly group: GroupDescription 
       `${clientId} ${formatClientHost(clientHost)}`,
     ]),
   );
+
   const memberColumn: Column<GroupOffset> = {
     title: 'Member',
     growFactor: 2,
@@ -30,6 +31,7 @@ export function GroupOffsetsTable({ group }: { readonly group: GroupDescription 
         <bdi title={memberId}>{sanitizeLine(clientLabelByMemberId.get(memberId) ?? memberId)}</bdi>
       ),
   };
+
   return (
     <Grid
       label={`Offsets of ${sanitizeLine(group.groupId)}`}

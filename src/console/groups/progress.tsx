@@ -18,6 +18,7 @@ export function GroupProgressCharts({
     ['written', history.map((sample) => sample.writeRate)],
     ['read', history.map((sample) => sample.readRate)],
   ]);
+
   return (
     <div class="progress">
       <section aria-label="Lag">

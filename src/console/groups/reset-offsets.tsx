@@ -4,7 +4,7 @@ import { useEffect, useReducer, useState } from 'preact/hooks';
 import { pluralize } from '../../basics/plural.ts';
 import type {
   GroupDescription,
-  ResetOffsets as ResetAnswer,
+  ResetOffsets as ResetOffsetsResponse,
 } from '../../control/operations/groups.ts';
 import { requestApi, ControlError, signIn } from '../control-client.ts';
 import { formatNumber, formatCountWithNoun } from '../formatting.ts';
@@ -33,38 +33,38 @@ const RESET_TARGET_LABELS: Readonly<Record<ResetTargetKind, string>> = {
 
 const ALL_PARTITIONS_SCOPE = '';
 
-const listScopeOptions = ({
-  offsets,
-}: GroupDescription): readonly (readonly [string, string])[] => [
-  [ALL_PARTITIONS_SCOPE, 'all partitions'],
-  ...[...new Set(offsets.map(({ topic }) => topic))].map(
-    (topic) => [JSON.stringify([topic]), topic] as const,
-  ),
-  ...offsets.map(
+/** A scope is the JSON of `[topic]` or of `[topic, partition]`. */
+function listScopeOptions({ offsets }: GroupDescription): readonly (readonly [string, string])[] {
+  const topics = new Set(offsets.map(({ topic }) => topic));
+  const topicOptions = [...topics].map((topic) => [JSON.stringify([topic]), topic] as const);
+  const partitionOptions = offsets.map(
     ({ topic, partition }) =>
       [JSON.stringify([topic, partition]), `${topic} ${partition}`] as const,
-  ),
-];
+  );
+
+  return [[ALL_PARTITIONS_SCOPE, 'all partitions'], ...topicOptions, ...partitionOptions];
+}
 
 export function ResetOffsets({ group, onClose, onReset }: ResetOffsetsProps): JSX.Element {
   const [kind, setKind] = useState<ResetTargetKind>('earliest');
   const [time, setTime] = useState('');
   const [offset, setOffset] = useState('');
   const [scope, setScope] = useState(ALL_PARTITIONS_SCOPE);
-  const [preview, setPreview] = useState<ResetAnswer | undefined>();
+  const [preview, setPreview] = useState<ResetOffsetsResponse | undefined>();
   const [error, setError] = useState<Error | undefined>();
   const [signInCount, recordSignIn] = useReducer((previousCount: number) => previousCount + 1, 0);
 
   const [topic, partition] =
     scope === ALL_PARTITIONS_SCOPE ? [] : (JSON.parse(scope) as readonly [string, number?]);
-  const isComplete = kind === 'time' ? time !== '' : kind === 'offset' ? offset !== '' : true;
+  const isTargetMissing = (kind === 'time' && time === '') || (kind === 'offset' && offset === '');
   const resetTarget = {
     earliest: 'earliest',
     latest: 'latest',
     time: { timeMs: new Date(time).getTime() },
     offset: { offset: Number(offset) },
   }[kind];
-  const requestReset = (validateOnly: boolean): Promise<ResetAnswer> =>
+
+  const requestReset = (validateOnly: boolean): Promise<ResetOffsetsResponse> =>
     requestApi('group/offsets', {
       method: 'POST',
       query: { group: group.groupId },
@@ -79,14 +79,21 @@ export function ResetOffsets({ group, onClose, onReset }: ResetOffsetsProps): JS
   useEffect(() => {
     let isStale = false;
     setError(undefined);
-    if (!isComplete) {
+
+    if (isTargetMissing) {
       setPreview(undefined);
     } else {
       requestReset(true).then(
-        (response) => isStale || setPreview(response),
-        (caughtError: unknown) => isStale || setError(caughtError as Error),
+        (response) => {
+          if (!isStale) setPreview(response);
+        },
+        (caughtError: unknown) => {
+          if (!isStale) setError(caughtError as Error);
+        },
       );
     }
+
+    // A late response must not replace the preview of a newer choice.
     return () => {
       isStale = true;
     };
@@ -99,6 +106,7 @@ export function ResetOffsets({ group, onClose, onReset }: ResetOffsetsProps): JS
     );
     onReset();
   };
+
   if (error instanceof ControlError && error.status === 401) {
     return (
       <Dialog title={`Reset offsets of ${sanitizeLine(group.groupId)}`} onClose={onClose}>
@@ -114,6 +122,7 @@ export function ResetOffsets({ group, onClose, onReset }: ResetOffsetsProps): JS
       </Dialog>
     );
   }
+
   const changedOffsets =
     preview?.offsets.filter(({ committedOffset, newOffset }) => committedOffset !== newOffset) ??
     [];
@@ -121,6 +130,7 @@ export function ResetOffsets({ group, onClose, onReset }: ResetOffsetsProps): JS
     (sum, offsetChange) => sum + countSkippedRecords(offsetChange, group),
     0,
   );
+
   return (
     <Dialog
       title={`Reset offsets of ${sanitizeLine(group.groupId)}`}
@@ -178,7 +188,7 @@ export function ResetOffsets({ group, onClose, onReset }: ResetOffsetsProps): JS
   );
 }
 
-type OffsetChange = ResetAnswer['offsets'][number];
+type OffsetChange = ResetOffsetsResponse['offsets'][number];
 
 /** Without a committed offset, the group may still have to read the whole partition. */
 function countSkippedRecords(
@@ -186,9 +196,11 @@ function countSkippedRecords(
   { offsets }: GroupDescription,
 ): number {
   if (committedOffset >= 0) return Math.max(0, newOffset - committedOffset);
-  const startOffset =
-    offsets.find((entry) => entry.topic === topic && entry.partition === partition)?.startOffset ??
-    0;
+
+  const partitionOffsets = offsets.find(
+    (entry) => entry.topic === topic && entry.partition === partition,
+  );
+  const startOffset = partitionOffsets?.startOffset ?? 0;
   return Math.max(0, newOffset - startOffset);
 }
 
@@ -196,7 +208,7 @@ function OffsetChangeTable({
   preview,
   group,
 }: {
-  readonly preview: ResetAnswer;
+  readonly preview: ResetOffsetsResponse;
   readonly group: GroupDescription;
 }): JSX.Element {
   return (
@@ -235,11 +247,13 @@ function OffsetChangeTable({
 function formatOffsetChange(offsetChange: OffsetChange, group: GroupDescription): string {
   const { committedOffset, newOffset } = offsetChange;
   const skippedRecords = countSkippedRecords(offsetChange, group);
+
   if (committedOffset < 0) {
     return skippedRecords === 0
       ? ''
       : `up to ${formatCountWithNoun(skippedRecords, 'record')} skipped`;
   }
+
   if (committedOffset === newOffset) return 'unchanged';
   return newOffset < committedOffset
     ? `${formatCountWithNoun(committedOffset - newOffset, 'record')} again`

@@ -72,10 +72,12 @@ export function Faults(): JSX.Element {
   const isCluster = useIdentity().value?.isCluster === true;
   const [formValues, setFormValues] = useState(INITIAL_FORM_VALUES);
   const { api, effect, error, delayMs, timing, repetition, topic } = formValues;
+
   const createFieldSetter =
     <N extends keyof FaultFormValues>(name: N) =>
     (value: FaultFormValues[N]): void =>
       setFormValues({ ...formValues, [name]: value });
+
   const addFault = async (): Promise<void> => {
     await requestApi('faults', {
       method: 'POST',
@@ -89,12 +91,15 @@ export function Faults(): JSX.Element {
         ...(repetition === 'always' ? { everyTime: true } : { times: Number(repetition) }),
       },
     });
+
     notify('The fault applies from the next request on');
     refresh();
   };
+
   // Each broker of a cluster has its own ids.
   const toBrokerRequestOptions = ({ broker }: Fault): RequestOptions =>
     isCluster ? { query: { broker } } : {};
+
   const removeFault = async (fault: Fault): Promise<void> => {
     await requestApi(encodeApiPath`faults/${String(fault.id)}`, {
       method: 'DELETE',
@@ -102,6 +107,7 @@ export function Faults(): JSX.Element {
     });
     refresh();
   };
+
   const resolveHeldRequests = async (fault: Fault, action: 'release' | 'drop'): Promise<void> => {
     await requestApi(encodeApiPath`faults/${String(fault.id)}/${action}`, {
       method: 'POST',
@@ -109,6 +115,7 @@ export function Faults(): JSX.Element {
     });
     refresh();
   };
+
   return (
     <section class="bench is-wide">
       <h2>Faults</h2>
@@ -202,8 +209,10 @@ function formatFault({ api, effect, error, delayMs, when: timing, scope }: Fault
     delay: `is delayed by ${formatDuration(delayMs ?? 0)}`,
     hold: 'is held',
   }[effect];
+
   const scopeLabels = Object.entries(scope).map(([name, value]) => `${name} ${value}`);
-  return sanitizeLine(
-    `${api} ${effectText}${timing === 'after' ? ', after processing' : ''}${scopeLabels.length === 0 ? '' : ` (${scopeLabels.join(', ')})`}`,
-  );
+  const scopeText = scopeLabels.length === 0 ? '' : ` (${scopeLabels.join(', ')})`;
+  const timingText = timing === 'after' ? ', after processing' : '';
+
+  return sanitizeLine(`${api} ${effectText}${timingText}${scopeText}`);
 }

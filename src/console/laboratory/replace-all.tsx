@@ -32,21 +32,24 @@ function describeOperation(replacement: StateReplacement, address: string) {
   if (replacement === 'reset') {
     const outcomeText =
       'Afterwards, the broker has only the topics of its start command, without records. Users, ACLs, quotas and settings return to their state at startup. Forks stop.';
-    return { path: 'reset', label: 'Reset', done: 'Reset', name: address, result: outcomeText };
+    return { path: 'reset', label: 'Reset', successLabel: 'Reset', name: address, outcomeText };
   }
+
   if (replacement === 'clear') {
     const outcomeText =
       'Afterwards, the topics have no records, and all groups are at their end. Schemas and the changelogs of Kafka Streams keep their records. Faults are removed, and forks stop.';
-    return { path: 'clear', label: 'Clear', done: 'Cleared', name: address, result: outcomeText };
+    return { path: 'clear', label: 'Clear', successLabel: 'Cleared', name: address, outcomeText };
   }
+
   const { name, createdMs, sizeBytes } = replacement;
-  const outcomeText = `Afterwards, the broker has the topics and groups of the snapshot from ${formatDateTime(createdMs).slice(0, 19)} (${formatBytes(sizeBytes)}).`;
+  const createdTime = formatDateTime(createdMs).slice(0, 19);
+  const outcomeText = `Afterwards, the broker has the topics and groups of the snapshot from ${createdTime} (${formatBytes(sizeBytes)}).`;
   return {
     path: encodeApiPath`snapshots/${name}/restore`,
     label: 'Restore',
-    done: 'Restored',
+    successLabel: 'Restored',
     name,
-    result: outcomeText,
+    outcomeText,
   };
 }
 
@@ -56,6 +59,7 @@ export function ReplaceStateDialog({ replacement, onClose }: ReplaceStateDialogP
     groups: usePolledResource<GroupList>('groups'),
   };
   const address = getFirstBootstrapAddress(useIdentity().value);
+
   const topics = resources.topics.value && filterUserTopics(resources.topics.value);
   const groups = resources.groups.value?.groups;
   const error = resources.topics.error ?? resources.groups.error;
@@ -67,21 +71,29 @@ export function ReplaceStateDialog({ replacement, onClose }: ReplaceStateDialogP
       requestApi<TopicList>('topics'),
       requestApi<GroupList>('groups'),
     ]);
+
+    const shownTopicNames = toTopicNames(topics ?? []);
+    const shownGroupIds = toGroupIds(groups ?? []);
+    const currentTopicNames = toTopicNames(filterUserTopics({ topics: currentTopics }));
     const newlyCreatedNames = [
-      ...toTopicNames(filterUserTopics({ topics: currentTopics })).filter(
-        (name) => !toTopicNames(topics ?? []).includes(name),
-      ),
-      ...toGroupIds(currentGroups).filter((id) => !toGroupIds(groups ?? []).includes(id)),
+      ...currentTopicNames.filter((name) => !shownTopicNames.includes(name)),
+      ...toGroupIds(currentGroups).filter((id) => !shownGroupIds.includes(id)),
     ];
+
+    // The user has agreed to lose only what the dialog lists. A topic or group that was created
+    // since the last poll would be lost unseen.
     if (newlyCreatedNames.length > 0) {
       for (const { refresh } of Object.values(resources)) refresh();
+      const nameList = newlyCreatedNames.map(sanitizeLine).join(', ');
       throw new Error(
-        `Nothing was deleted, because ${newlyCreatedNames.map(sanitizeLine).join(', ')} did not exist before. Check the list again.`,
+        `Nothing was deleted, because ${nameList} did not exist before. Check the list again.`,
       );
     }
+
     await requestApi(operation.path, { method: 'POST' });
-    notify(`${operation.done} ${sanitizeLine(operation.name)}`);
+    notify(`${operation.successLabel} ${sanitizeLine(operation.name)}`);
   };
+
   return (
     <Dialog title={`${operation.label} ${sanitizeLine(operation.name)}`} onClose={onClose}>
       {error !== undefined && <ErrorAlert error={error} />}
@@ -93,7 +105,7 @@ export function ReplaceStateDialog({ replacement, onClose }: ReplaceStateDialogP
         onClose={onClose}
       >
         {isLoaded && <DataLossSummary topics={topics} groups={groups} />}
-        <p>{operation.result} Snapshots are kept.</p>
+        <p>{operation.outcomeText} Snapshots are kept.</p>
       </DestructiveChangeForm>
     </Dialog>
   );
@@ -117,6 +129,7 @@ function DataLossSummary({ topics, groups }: DataLossSummaryProps): JSX.Element 
   if (topics.length + groups.length === 0) {
     return <p>There are no topics and no groups, so nothing will be lost.</p>;
   }
+
   return (
     <>
       <p>

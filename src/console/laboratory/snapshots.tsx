@@ -14,12 +14,14 @@ export function Snapshots(): JSX.Element {
   }>('snapshots');
   const [name, setName] = useState('');
   const [pendingReplacement, setPendingReplacement] = useState<StateReplacement | undefined>();
+
   const takeSnapshot = async (): Promise<void> => {
     await requestApi(encodeApiPath`snapshots/${name}`, { method: 'PUT' });
     notify(`Took the snapshot ${sanitizeLine(name)}`);
     setName('');
     refresh();
   };
+
   return (
     <>
       <section class="bench">

@@ -18,6 +18,7 @@ export function ClockPanel(): JSX.Element {
     duration === '' ? undefined : encodeApiPath`expiring?after=${duration}`,
   );
   const address = getFirstBootstrapAddress(useIdentity().value);
+
   const advance = async (): Promise<void> => {
     const { advancedMs } = await requestApi<{ readonly advancedMs: number }>('time/advance', {
       method: 'POST',
@@ -26,11 +27,13 @@ export function ClockPanel(): JSX.Element {
     notify(`Advanced the broker's clock by ${formatDuration(advancedMs)}`);
     refresh();
   };
+
   const reset = async (): Promise<void> => {
     await requestApi('time/reset', { method: 'POST' });
     notify("The broker uses the machine's time again");
     refresh();
   };
+
   return (
     <section class="bench">
       <h2>Time</h2>

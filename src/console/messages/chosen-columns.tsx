@@ -15,9 +15,11 @@ const buildStorageKey = (topic: string): string => `blumfeld.columns${basePath}.
 export function useChosenColumns(topic: string): readonly FieldColumn[] {
   const columnsParam = currentLocation.value.query['columns'];
   const columnList = columnsParam ?? localStorage.getItem(buildStorageKey(topic)) ?? '';
+
   useLayoutEffect(() => {
     if (columnsParam === undefined && columnList !== '') updateQueryParams({ columns: columnList });
   }, [columnsParam, columnList]);
+
   return useMemo(() => parseFieldColumns(columnList), [columnList]);
 }
 
@@ -30,11 +32,12 @@ export const isColumnSelected = (columnPath: string): boolean =>
   getSelectedColumnPaths().includes(columnPath);
 
 export function toggleColumn(topic: string, columnPath: string): void {
-  const columnList = (
-    isColumnSelected(columnPath)
-      ? getSelectedColumnPaths().filter((selectedPath) => selectedPath !== columnPath)
-      : [...getSelectedColumnPaths(), columnPath]
-  ).join();
+  const selectedPaths = getSelectedColumnPaths();
+  const newPaths = selectedPaths.includes(columnPath)
+    ? selectedPaths.filter((selectedPath) => selectedPath !== columnPath)
+    : [...selectedPaths, columnPath];
+  const columnList = newPaths.join();
+
   localStorage.setItem(buildStorageKey(topic), columnList);
   updateQueryParams({ columns: columnList });
 }
@@ -46,6 +49,7 @@ interface ChosenColumnsProps {
 
 export function ChosenColumns({ topic, columns }: ChosenColumnsProps): JSX.Element | null {
   if (columns.length === 0) return null;
+
   return (
     <div class="notice chips" role="group" aria-label="Columns">
       <span class="dim">Columns</span>

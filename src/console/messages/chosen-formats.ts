@@ -41,17 +41,21 @@ export function useChosenFormat(topic: string, part: RecordPart): ChosenFormat {
     return format?.wrappers === undefined ? undefined : stringifyDataFormat(format);
   }, [topic, selectionVersion.value]);
   const text = formatFromUrl ?? formatFromStorage;
+
   useLayoutEffect(() => {
     if (formatFromUrl !== text) updateQueryParams({ [parameter]: text });
   }, [formatFromUrl, text]);
+
   return useMemo(() => resolveChosenFormat(topic, text), [topic, text, selectionVersion.value]);
 }
 
 function resolveChosenFormat(topic: string, text: string | undefined): ChosenFormat {
   if (text === undefined) return {};
+
   try {
     const format = parseDataFormat(text);
     if (format.file === undefined) return { format };
+
     const { schema, references } = loadStoredFormats(topic).get(format.file) ?? {};
     return schema === undefined
       ? { formatMissingSchema: format }
@@ -74,15 +78,18 @@ export function chooseFormat(
   if (format === undefined) storedFormats.delete(part);
   else storedFormats.set(part, { ...format, schema: undefined, references: undefined });
   if (format?.file !== undefined) storedFormats.set(format.file, format);
+
   try {
     localStorage.setItem(buildStorageKey(topic), JSON.stringify([...storedFormats]));
   } catch (error) {
+    // A format without a file works without storage, because the address contains all of it.
     if (format?.file !== undefined) {
       throw new Error(`This browser has no room for ${format.file}. Clear the data of this site`, {
         cause: error,
       });
     }
   }
+
   selectionVersion.value++;
   updateQueryParams({ [`${part}Format`]: format && stringifyDataFormat(format) });
 }

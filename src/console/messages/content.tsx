@@ -4,7 +4,7 @@ import { useMemo, useRef, useState } from 'preact/hooks';
 import { stringifyDataFormat } from '../../registry/records/plain/data-format.ts';
 import { isTimeHeader, decodeNumericHeader } from '../../registry/records/plain/known-headers.ts';
 import { buildPageUrl } from '../address.ts';
-import { formatBytes as size, formatDateTime, getTimeZone } from '../formatting.ts';
+import { formatBytes, formatDateTime, getTimeZone } from '../formatting.ts';
 import { CopyButton } from '../parts/copy.tsx';
 import { useIsWide } from '../parts/width.ts';
 import { sanitizeLine, sanitizeText } from '../plain.ts';
@@ -42,6 +42,7 @@ export function RecordContent({
 }: RecordContentProps): JSX.Element {
   const section = useRef<HTMLElement>(null);
   const isWide = useIsWide(section, WIDE_HEX_DUMP_MIN_WIDTH_PX);
+
   const { base64, schemaHeader, format } = encoded;
   const content = useMemo(() => detectFormat(base64, schemaHeader), [base64, schemaHeader]);
   const { bytes, schema } = content;
@@ -53,24 +54,29 @@ export function RecordContent({
   const readableText = numericHeaderText ?? decoded.text ?? (content.text || undefined);
   const isTree = useMemo(() => readableText !== undefined && isJson(readableText), [readableText]);
   const [selectedView, setSelectedView] = useState<View | undefined>();
+
   // Many binary numbers begin like the id of a schema.
   const mayHaveSchema = header === undefined || header.endsWith('_schema_id');
   const hasSchema =
     format === undefined &&
     (decoded.json !== undefined || (mayHaveSchema && content.format === 'schema'));
+
   const views: readonly View[] = isTree ? ['tree', 'text', 'hex'] : ['text', 'hex'];
-  const view =
-    views.find((viewName) => viewName === selectedView) ??
-    (readableText === undefined ? 'hex' : views[0]);
+  const defaultView = readableText === undefined ? 'hex' : views[0];
+  const view = views.find((viewName) => viewName === selectedView) ?? defaultView;
+
   const isEmpty = bytes.length === 0 && !readableText;
-  const text = useMemo(
-    () =>
-      view === 'hex'
-        ? formatHexDump(bytes, isWide ? 16 : 8)
-        : (readableText ?? UTF8_DECODER.decode(bytes)),
-    [view, bytes, readableText, isWide],
-  );
+  const text = useMemo(() => {
+    if (view === 'hex') return formatHexDump(bytes, isWide ? 16 : 8);
+    return readableText ?? UTF8_DECODER.decode(bytes);
+  }, [view, bytes, readableText, isWide]);
   const isTime = header !== undefined && isTimeHeader(header) && /^\d{1,15}$/.test(text);
+
+  const saveAsFile = (): void => {
+    const extension = FILE_EXTENSION_BY_FORMAT[content.format] ?? 'bin';
+    downloadFile(`${fileName}.${extension}`, 'application/octet-stream', bytes);
+  };
+
   return (
     <section ref={section} class={`content${header === undefined ? '' : ' is-small'}`}>
       <header>
@@ -83,11 +89,7 @@ export function RecordContent({
             )}
           </bdi>
         </h3>
-        {isEmpty ? (
-          <span class="dim">{content.format}</span>
-        ) : (
-          <span class="dim">{size(bytes.length)}</span>
-        )}
+        <span class="dim">{isEmpty ? content.format : formatBytes(bytes.length)}</span>
         {hasSchema && <SchemaTag id={schema?.id} />}
         {format !== undefined && decoded.json !== undefined && (
           <bdi class="dim">{sanitizeLine(stringifyDataFormat(format))}</bdi>
@@ -108,16 +110,7 @@ export function RecordContent({
               ))}
             </span>
             <CopyButton text={text} />
-            <button
-              class="quiet"
-              onClick={() =>
-                downloadFile(
-                  `${fileName}.${FILE_EXTENSION_BY_FORMAT[content.format] ?? 'bin'}`,
-                  'application/octet-stream',
-                  bytes,
-                )
-              }
-            >
+            <button class="quiet" onClick={saveAsFile}>
               Save
             </button>
           </>
@@ -154,6 +147,7 @@ export function RecordContent({
 /** Only ids lead to the page of a schema, because registries do not list the subjects of a GUID. */
 function SchemaTag({ id }: { readonly id: number | string | undefined }): JSX.Element {
   if (typeof id !== 'number') return <span class="tag">schema {id}</span>;
+
   return (
     <a class="tag" href={buildPageUrl(['schemas'], { id })} data-page>
       schema {id}

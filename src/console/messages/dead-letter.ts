@@ -52,8 +52,10 @@ export function findDeadLetterOrigin({
       const header = headers.find(({ key }) => key === name);
       return (header && decodeHeaderValue(header)) ?? '';
     };
+
     const topic = readTextHeader(convention.topic);
     if (topic === '') continue;
+
     const readNumberHeader = (name: string): number | undefined =>
       /^\d{1,15}$/.test(readTextHeader(name)) ? Number(readTextHeader(name)) : undefined;
     return {
@@ -62,6 +64,7 @@ export function findDeadLetterOrigin({
       offset: readNumberHeader(convention.offset),
     };
   }
+
   return undefined;
 }
 

@@ -7,9 +7,11 @@ export function downloadFile(
   ...content: (string | Uint8Array<ArrayBuffer> | Blob)[]
 ): void {
   const objectUrl = URL.createObjectURL(new Blob(content, { type }));
+
   const link = document.createElement('a');
   link.href = objectUrl;
   link.download = name;
   link.click();
+
   setTimeout(() => URL.revokeObjectURL(objectUrl), 10_000);
 }

@@ -33,12 +33,16 @@ export const parseFieldColumns = (list: string): readonly FieldColumn[] =>
 
 function parseColumnPath(text: string): FieldColumn['path'] {
   try {
-    const [{ root, names } = { root: undefined, names: [] }] = extractFieldPaths(text);
+    const [firstPath] = extractFieldPaths(text);
+    if (firstPath === undefined) return undefined;
+
+    const { root, names } = firstPath;
     const isSupportedRoot =
       root === 'key' || root === 'value' || (root === 'headers' && names.length === 1);
-    return isSupportedRoot && formatFieldPath({ root, names }) === text
-      ? { root, names }
-      : undefined;
+    if (!isSupportedRoot) return undefined;
+
+    // An expression that merely contains a path is not a column.
+    return formatFieldPath({ root, names }) === text ? { root, names } : undefined;
   } catch {
     return undefined;
   }
@@ -55,12 +59,11 @@ export function buildColumnPath(
   const needsIndexes = pathSegments.some(
     (segment) => typeof segment === 'string' && ARRAY_PROPERTY_PATTERN.test(segment),
   );
-  return formatFieldPath({
-    root,
-    names: pathSegments
-      .filter((segment) => needsIndexes || typeof segment === 'string')
-      .map(String),
-  });
+  const names = pathSegments
+    .filter((segment) => needsIndexes || typeof segment === 'string')
+    .map(String);
+
+  return formatFieldPath({ root, names });
 }
 
 /**
@@ -72,11 +75,13 @@ export function buildColumnTitle(
   allColumns: readonly FieldColumn[],
   reservedTitles: readonly string[],
 ): string {
+  const otherColumns = allColumns.filter(({ text }) => text !== column.text);
   const unavailableTitles = new Set([
     '',
     ...reservedTitles,
-    ...allColumns.filter(({ text }) => text !== column.text).flatMap(listPathSuffixes),
+    ...otherColumns.flatMap(listPathSuffixes),
   ]);
+
   return listPathSuffixes(column).find((suffix) => !unavailableTitles.has(suffix)) ?? column.text;
 }
 
@@ -101,12 +106,11 @@ export function formatFieldValue(
   jsonNames?: JsonNamePairs,
 ): string | undefined {
   try {
-    const fieldValue = resolveFieldPath(
-      { [path.root]: parseExactJson(json), jsonNames: { [path.root]: jsonNames } },
-      path,
-    );
+    const record = { [path.root]: parseExactJson(json), jsonNames: { [path.root]: jsonNames } };
+    const fieldValue = resolveFieldPath(record, path);
     const values = fieldValue instanceof MultiValue ? fieldValue.values : [fieldValue];
     if (values.every((value) => value === undefined)) return undefined;
+
     return values
       .map((value = '–') => (typeof value === 'string' ? value : stringifyExactJson(value)))
       .join(', ');

@@ -30,9 +30,11 @@ export function MessageFilters(props: MessageFiltersProps): JSX.Element {
   const { topic, messageQuery, columns, onProduce, onRefresh, isPaused, onPause, children } = props;
   const { from = 'newest', live } = currentLocation.value.query;
   const isLive = live !== undefined;
+
   const [isOpen, setOpen] = useState(false);
   const isCollapsed = isNarrow.value && !isOpen;
   const activeFilterCount = countActiveFilters(messageQuery);
+
   return (
     <>
       {/* A style hides these controls, because a notice can open the dialog of a folded one. */}
@@ -99,11 +101,16 @@ const KEY_FILTERS = { key: 'Key contains', exactKey: 'Key is' } as const;
 function KeyFilter(): JSX.Element {
   const { key, exactKey } = currentLocation.value.query;
   const [selectedKeyFilter, setSelectedKeyFilter] = useState<keyof typeof KEY_FILTERS>('key');
-  const name = exactKey !== undefined ? 'exactKey' : key !== undefined ? 'key' : selectedKeyFilter;
+
+  let name = selectedKeyFilter;
+  if (exactKey !== undefined) name = 'exactKey';
+  else if (key !== undefined) name = 'key';
+
   const handleChange = (newKind: keyof typeof KEY_FILTERS): void => {
     setSelectedKeyFilter(newKind);
     updateQueryParams({ key: undefined, exactKey: undefined, [newKind]: key ?? exactKey });
   };
+
   return (
     <span class="joined">
       <Select
@@ -133,9 +140,11 @@ interface FilterProps {
 function Filter({ name, label, hint = label, isShortcutTarget }: FilterProps): JSX.Element {
   const field = useRef<HTMLInputElement>(null);
   const value = currentLocation.value.query[name] ?? '';
+
   useLayoutEffect(() => {
     if (field.current !== null) field.current.value = value;
   }, [value]);
+
   return (
     <input
       ref={field}
@@ -173,12 +182,14 @@ function StartPositionSelect({
 }): JSX.Element {
   const [kind, setKind] = useState(classifyStartPosition(from));
   const selectedKind = isLive ? 'newest' : kind;
+
   const handleChange = (newKind: StartPositionKind): void => {
     setKind(newKind);
     if (newKind === 'newest' || newKind === 'earliest') {
       updateQueryParams({ from: newKind === 'newest' ? undefined : newKind, live: undefined });
     }
   };
+
   return (
     <>
       <Select

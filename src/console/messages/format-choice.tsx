@@ -53,9 +53,17 @@ export function FormatChoice({
     ...COMMON_WRAPPED_FORMATS[part],
     currentFormatText,
   ]);
+  const formatOptions = [...formatTexts].map((text) => {
+    const title = text ? buildFormatTitle(parseDataFormat(text)) : 'automatic';
+    return [text, `${LABELS[part]}: ${title}`] as const;
+  });
+
   const isOpen = partBeingEdited.value === part;
-  const close = (): void => void (partBeingEdited.value = undefined);
+  const close = (): void => {
+    partBeingEdited.value = undefined;
+  };
   useEffect(() => close, []);
+
   const handleChange = (text: string): void => {
     if (text === OTHER_FORMAT_OPTION) {
       partBeingEdited.value = part;
@@ -63,21 +71,13 @@ export function FormatChoice({
       chooseFormat(topic, part, text === '' ? undefined : parseDataFormat(text));
     }
   };
+
   return (
     <>
       <Select
         aria-label={`Format of the ${part}s`}
         value={isOpen ? OTHER_FORMAT_OPTION : currentFormatText}
-        options={[
-          ...[...formatTexts].map(
-            (text) =>
-              [
-                text,
-                `${LABELS[part]}: ${text ? buildFormatTitle(parseDataFormat(text)) : 'automatic'}`,
-              ] as const,
-          ),
-          [OTHER_FORMAT_OPTION, '.proto, .avsc or other …'],
-        ]}
+        options={[...formatOptions, [OTHER_FORMAT_OPTION, '.proto, .avsc or other …']]}
         onChange={handleChange}
       />
       {isOpen && (
@@ -106,16 +106,25 @@ export function FormatNotices({
   const guesses = useGuesses(messageQuery, reader);
   const { topic, key, exactKey, value, where: filterExpression } = messageQuery;
   const filters = { key: key ?? exactKey, value };
+
   const notices = RECORD_PARTS.map((part) => {
     const { format, formatMissingSchema, problem } = chosenFormats[part];
     if (format !== undefined) return null;
+
     const guess = guesses?.[part];
-    const isPartFiltered =
-      (filters[part] ?? (filterExpression?.includes(part) || undefined)) !== undefined;
+    const isPartFiltered = filters[part] !== undefined || filterExpression?.includes(part) === true;
+
     const renderDialogButton = (label: string): JSX.Element => (
-      <button onClick={() => (partBeingEdited.value = part)}>{label}</button>
+      <button
+        onClick={() => {
+          partBeingEdited.value = part;
+        }}
+      >
+        {label}
+      </button>
     );
     const fallbackNote = `The ${part}s are shown and searched without this format.`;
+
     if (problem !== undefined) {
       return renderNotice(
         part,
@@ -124,6 +133,7 @@ export function FormatNotices({
         renderDialogButton('Choose a format'),
       );
     }
+
     if (formatMissingSchema !== undefined) {
       return renderNotice(
         part,
@@ -132,21 +142,23 @@ export function FormatNotices({
         renderDialogButton('Choose the file'),
       );
     }
+
     if (guess === undefined) return null;
     const textComparisonNote = isPartFiltered
       ? ' Without a format, filters compare their bytes as text.'
       : '';
     if (guess.format === undefined) {
-      return isPartFiltered
-        ? renderNotice(
-            part,
-            true,
-            `Some ${part}s are binary.${textComparisonNote}`,
-            renderDialogButton('Choose a format'),
-          )
-        : null;
+      if (!isPartFiltered) return null;
+      return renderNotice(
+        part,
+        true,
+        `Some ${part}s are binary.${textComparisonNote}`,
+        renderDialogButton('Choose a format'),
+      );
     }
-    const text = `A guess: the ${part}s have the format ${buildFormatTitle(guess.format)} (the newest is ${guess.example}).${textComparisonNote}`;
+
+    const guessedTitle = buildFormatTitle(guess.format);
+    const text = `A guess: the ${part}s have the format ${guessedTitle} (the newest is ${guess.example}).${textComparisonNote}`;
     return renderNotice(
       part,
       isPartFiltered,
@@ -154,6 +166,7 @@ export function FormatNotices({
       <UseFormatButton topic={topic} part={part} format={guess.format} />,
     );
   });
+
   return <>{notices}</>;
 }
 
@@ -192,26 +205,32 @@ function useGuesses(
   const [guesses, setGuesses] = useState<FormatGuesses | undefined>();
   const rows = reader.rows.slice(0, INSPECTED_ROW_COUNT);
   const [shouldGuess, setShouldGuess] = useState(false);
+
   useEffect(() => {
+    if (shouldGuess) return;
+
     const partsWithoutFormat = RECORD_PARTS.filter((part) => formats?.[part] === undefined);
     const isBinary = (base64: string | null): boolean =>
       ['binary', 'schema'].includes(detectFormat(base64).format);
     const isFiltered = (key ?? exactKey ?? value ?? filterExpression) !== undefined;
-    if (
-      !shouldGuess &&
-      partsWithoutFormat.some((part) => isFiltered || rows.some((row) => isBinary(row[part])))
-    ) {
-      setShouldGuess(true);
-    }
+
+    const mayHaveBinaryData = partsWithoutFormat.some(
+      (part) => isFiltered || rows.some((row) => isBinary(row[part])),
+    );
+    if (mayHaveBinaryData) setShouldGuess(true);
   }, [reader, rows.length]);
+
   useEffect(() => {
     if (!shouldGuess) return;
+
     const abortController = new AbortController();
     import('./guess.ts')
       .then(({ guessTopicFormats }) => guessTopicFormats(topic, abortController.signal))
       // The list reports why the topic cannot be read.
       .then(setGuesses, () => setShouldGuess(false));
+
     return () => abortController.abort();
   }, [topic, shouldGuess]);
+
   return guesses;
 }

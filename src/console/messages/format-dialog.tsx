@@ -65,13 +65,15 @@ export function FormatDialog({
     FormatTestResult & { readonly testedFormat?: object }
   >();
   const samples = useSamples(topic, part);
+
   const extension = FILE_EXTENSION_BY_FORMAT[name];
   const [mainFile, ...importedFiles] = files;
   // A pasted schema keeps the name in the link, so that the link works in this browser from now on.
-  const file =
-    [mainFile?.name, initialFormat?.file].find(
-      (fileName) => extension && fileName?.toLowerCase().endsWith(extension),
-    ) ?? `${part}${extension}`;
+  const existingFileName = [mainFile?.name, initialFormat?.file].find(
+    (fileName) => extension && fileName?.toLowerCase().endsWith(extension),
+  );
+  const file = existingFileName ?? `${part}${extension}`;
+
   const candidateFormat = useMemo<DataFormat>(
     () =>
       extension === undefined
@@ -79,11 +81,12 @@ export function FormatDialog({
         : { wrappers, name, file, message, schema: mainFile?.schema ?? '' },
     [name, wrappers, files, message],
   );
+
   useEffect(() => {
     let isCancelled = false;
-    void testFormat(candidateFormat, importedFiles, samples, part).then(
-      (result) => isCancelled || setTestResult({ ...result, testedFormat: candidateFormat }),
-    );
+    void testFormat(candidateFormat, importedFiles, samples, part).then((result) => {
+      if (!isCancelled) setTestResult({ ...result, testedFormat: candidateFormat });
+    });
     return () => {
       isCancelled = true;
     };
@@ -92,22 +95,26 @@ export function FormatDialog({
   const addFiles = async (selectedFiles: readonly File[]): Promise<void> => {
     try {
       const addedFiles = await readFiles(selectedFiles);
-      setFiles(
-        await mergeSchemaFiles(
-          files,
-          addedFiles,
-          addedFiles.find((schemaFile) => schemaFile.name === initialFormat?.file)?.name,
-        ),
+      const initialMainFile = addedFiles.find(
+        (schemaFile) => schemaFile.name === initialFormat?.file,
       );
+      setFiles(await mergeSchemaFiles(files, addedFiles, initialMainFile?.name));
       setName(isProtobuf(addedFiles[0]) ? 'protobuf' : 'avro');
     } catch (error) {
       setTestResult({ verdict: getErrorMessage(error), isError: true });
     }
   };
+
+  const selectMainFile = (indexText: string): void => {
+    const newMainFile = files[Number(indexText)];
+    setFiles(files.toSorted((a, b) => Number(b === newMainFile) - Number(a === newMainFile)));
+  };
+
   const format = testResult?.testedFormat === candidateFormat ? testResult.format : undefined;
   const messages = testResult?.messages ?? [];
   const shownMessage =
     messages.find((messageName) => messageName === message) ?? testResult?.format?.message ?? '';
+
   return (
     <Dialog title={`Format of the ${part}s of ${topic}`} class="wide" onClose={onClose}>
       <ChangeForm
@@ -186,13 +193,7 @@ export function FormatDialog({
                 options={files.map(
                   (schemaFile, index) => [String(index), sanitizeLine(schemaFile.name)] as const,
                 )}
-                onChange={(index) =>
-                  setFiles(
-                    files.toSorted(
-                      (a, b) => Number(b === files[+index]) - Number(a === files[+index]),
-                    ),
-                  )
-                }
+                onChange={selectMainFile}
               />
             )}
             <LongTextField
@@ -222,6 +223,7 @@ const NO_SAMPLES: readonly EncodedContent[] = [];
 
 function useSamples(topic: string, part: RecordPart): readonly EncodedContent[] {
   const [samples, setSamples] = useState(NO_SAMPLES);
+
   useEffect(() => {
     const abortController = new AbortController();
     fetchSamples(topic, abortController.signal).then(
@@ -230,6 +232,7 @@ function useSamples(topic: string, part: RecordPart): readonly EncodedContent[] 
     );
     return () => abortController.abort();
   }, [topic, part]);
+
   return samples;
 }
 
@@ -240,6 +243,7 @@ async function testFormat(
   part: RecordPart,
 ): Promise<FormatTestResult> {
   if (candidateFormat.schema?.trim() === '') return { verdict: '', isError: false };
+
   let messages: readonly string[] = [];
   try {
     messages = await listProtobufMessages(candidateFormat);
@@ -247,21 +251,26 @@ async function testFormat(
       `.${messageName}`.endsWith(`.${candidateFormat.message}`),
     );
     const message = matchingMessage ?? (messages.length > 1 ? messages[0] : undefined);
+
     const format = {
       ...candidateFormat,
       message,
       references: await resolveSchemaReferences(candidateFormat, importedFiles),
     };
+    // Only the error matters: this finds a broken schema even if the topic has no records.
     await createRecordDraft(format);
     if (samples.length === 0) return { format, messages, verdict: '', isError: false };
+
     const decodedSamples = await Promise.all(
       samples.map((sample) => decodeContent({ ...sample, format })),
     );
     const failedSamples = decodedSamples.filter(({ problem }) => problem !== undefined);
+    const sampleCountText = formatCountWithNoun(samples.length, part);
     const verdict =
       failedSamples.length === 0
-        ? `The format fits the newest ${formatCountWithNoun(samples.length, part)}, such as ${decodedSamples[0]?.text}`
-        : `The format does not fit ${formatNumber(failedSamples.length)} of the newest ${formatCountWithNoun(samples.length, part)}: ${failedSamples[0]?.problem}`;
+        ? `The format fits the newest ${sampleCountText}, such as ${decodedSamples[0]?.text}`
+        : `The format does not fit ${formatNumber(failedSamples.length)} of the newest ${sampleCountText}: ${failedSamples[0]?.problem}`;
+
     return {
       format,
       messages,

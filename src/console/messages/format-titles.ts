@@ -36,7 +36,7 @@ export function buildFormatTitle({ wrappers, name, file = '', message }: DataFor
       : FORMAT_TITLES[name];
   const truncatedTitle =
     innerTitle.length > MAX_TITLE_CHARS ? `${innerTitle.slice(0, MAX_TITLE_CHARS)}…` : innerTitle;
-  return [truncatedTitle, ...wrappers.toReversed().map((wrapper) => WRAPPER_TITLES[wrapper])].join(
-    ' in ',
-  );
+
+  const wrapperTitles = wrappers.toReversed().map((wrapper) => WRAPPER_TITLES[wrapper]);
+  return [truncatedTitle, ...wrapperTitles].join(' in ');
 }

@@ -7,7 +7,7 @@ import { tryParseJsonObjectOrArray } from '../../basics/json.ts';
 import {
   parseSchemaIdHeader,
   parseSchemaIdPrefix,
-  type SchemaIdAndData as Found,
+  type SchemaIdAndData,
 } from '../../registry/records/schema-id.ts';
 
 export type Format = 'null' | 'empty' | 'json' | 'text' | 'schema' | 'binary';
@@ -21,10 +21,8 @@ export interface DetectedContent {
    * Binary data can begin with the same bytes as data with a large id, so only the registry knows
    * whether it has a schema.
    */
-  readonly schema?: SchemaOfBytes;
+  readonly schema?: SchemaIdAndData<Uint8Array<ArrayBuffer>>;
 }
-
-type SchemaOfBytes = Found<Uint8Array<ArrayBuffer>>;
 
 const EMPTY_BYTES = new Uint8Array(0);
 /**
@@ -44,22 +42,18 @@ export function detectFormat(
   if (base64 === null || base64 === undefined) {
     return { format: 'null', text: '', bytes: EMPTY_BYTES };
   }
+
   const bytes = base64ToBytes(base64);
   if (bytes.length === 0) return { format: 'empty', text: '', bytes };
+
   const schema = schemaHeader
     ? parseSchemaIdHeader(base64ToBytes(schemaHeader), bytes)
     : parseSchemaIdPrefix(bytes);
   if (schema !== undefined) {
-    return {
-      format:
-        typeof schema.id === 'number' && schema.id >= MIN_IMPLAUSIBLE_SCHEMA_ID
-          ? 'binary'
-          : 'schema',
-      text: '',
-      bytes,
-      schema,
-    };
+    const isIdImplausible = typeof schema.id === 'number' && schema.id >= MIN_IMPLAUSIBLE_SCHEMA_ID;
+    return { format: isIdImplausible ? 'binary' : 'schema', text: '', bytes, schema };
   }
+
   const text = decodeUtf8(bytes);
   if (text === undefined || CONTROL_CHARACTER_PATTERN.test(text)) {
     return { format: 'binary', text: '', bytes };
@@ -70,10 +64,9 @@ export function detectFormat(
 /** Decodes UTF-8 text, even if it was truncated within a character. */
 function decodeUtf8(bytes: Uint8Array): string | undefined {
   try {
-    return (
-      new TextDecoder('utf-8', { fatal: true, ignoreBOM: true }).decode(bytes, { stream: true }) ||
-      undefined
-    );
+    const decoder = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true });
+    const text = decoder.decode(bytes, { stream: true });
+    return text === '' ? undefined : text;
   } catch {
     return undefined;
   }
@@ -93,13 +86,16 @@ export function formatHexDump(bytes: Uint8Array, bytesInRow = 16, maxBytes = 64 
     const printableChars = row
       .map((byte) => (byte >= 0x20 && byte < 0x7f ? String.fromCharCode(byte) : '.'))
       .join('');
-    lines.push(
-      `${position.toString(16).padStart(8, '0')}  ${hex.padEnd(bytesInRow * 3)} ${printableChars}`,
-    );
+
+    const positionText = position.toString(16).padStart(8, '0');
+    lines.push(`${positionText}  ${hex.padEnd(bytesInRow * 3)} ${printableChars}`);
   }
+
   return lines.join('\n');
 }
 
-export const formatHex = (bytes: Uint8Array, maxBytes = 64): string =>
-  [...bytes.subarray(0, maxBytes)].map((byte) => byte.toString(16).padStart(2, '0')).join(' ') +
-  (bytes.length > maxBytes ? ' …' : '');
+export function formatHex(bytes: Uint8Array, maxBytes = 64): string {
+  const shownBytes = [...bytes.subarray(0, maxBytes)];
+  const hex = shownBytes.map((byte) => byte.toString(16).padStart(2, '0')).join(' ');
+  return bytes.length > maxBytes ? `${hex} …` : hex;
+}

@@ -36,10 +36,12 @@ export async function fetchSamples(
       onUnresponsiveBrokers: () => undefined,
     },
   );
+
   const extractSamples = (part: RecordPart): EncodedContent[] =>
     messages
       .map((message) => toEncodedContent(message, part, { topic }))
       .filter(({ base64 }) => base64 !== null);
+
   return { key: extractSamples('key'), value: extractSamples('value') };
 }
 
@@ -63,13 +65,16 @@ async function guessPartFormat(
     binaryContents.map((content) => mayBeRegistered(content, samples[0]?.subject)),
   );
   if (registrationFlags.every(Boolean)) return undefined;
+
   const bytes = contents.map((content) => content.bytes);
   const format = registrationFlags.includes(true) ? undefined : guessDataFormat(bytes, part);
   if (format === undefined) return {};
+
   const decodedSamples = await Promise.all(
     samples.filter(({ base64 }) => base64).map((sample) => decodeContent({ ...sample, format })),
   );
   if (decodedSamples.some(({ problem }) => problem !== undefined)) return {};
+
   const text = decodedSamples[0]?.text ?? '';
   return {
     format,
@@ -86,6 +91,7 @@ async function mayBeRegistered(
   subject: string | undefined,
 ): Promise<boolean> {
   if (schema === undefined || !(await hasRegistry())) return false;
+
   return fetchSchema(schema.id, subject).then(
     () => true,
     (error: unknown) => !(error instanceof ControlError && error.status === 404),

@@ -34,21 +34,16 @@ export function MessageDetail({
   const [isProducing, setProducing] = useState(false);
   const recordLocation = parseMessageId(id);
   const isComplete = message !== undefined && message.valueSize === undefined;
+
   useEffect(() => {
-    if (
-      recordLocation === undefined ||
-      (listedMessage !== undefined && listedMessage.valueSize === undefined)
-    ) {
-      return;
-    }
-    fetchFullMessage(topic, recordLocation.partition, recordLocation.offset).then(
+    const isListedInFull = listedMessage !== undefined && listedMessage.valueSize === undefined;
+    if (recordLocation === undefined || isListedInFull) return;
+
+    const { partition, offset } = recordLocation;
+    fetchFullMessage(topic, partition, offset).then(
       (fullMessage) => {
         if (fullMessage === undefined) {
-          setError(
-            new Error(
-              `Partition ${recordLocation.partition} no longer has a record at offset ${recordLocation.offset}`,
-            ),
-          );
+          setError(new Error(`Partition ${partition} no longer has a record at offset ${offset}`));
         } else {
           setMessage(fullMessage);
         }
@@ -56,10 +51,12 @@ export function MessageDetail({
       (caughtError: unknown) => setError(caughtError as Error),
     );
   }, [id]);
+
   const createFieldSelection = (part: 'key' | 'value' | 'headers'): FieldSelection => ({
     isChosen: (pathSegments) => isColumnSelected(buildColumnPath(part, pathSegments)),
     toggle: (pathSegments) => toggleColumn(topic, buildColumnPath(part, pathSegments)),
   });
+
   return (
     <Detail
       label="Record"
@@ -151,6 +148,7 @@ function BatchDetails({
     Producer: producerId < 0 ? 'not idempotent' : `${producerId}, epoch ${producerEpoch}`,
     Transaction: isTransactional ? (transaction ?? 'committed') : 'none',
   };
+
   return (
     <dl class="facts-list">
       {Object.entries(details).map(([name, value]) => (

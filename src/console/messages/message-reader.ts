@@ -61,13 +61,16 @@ export class MessageReader {
   /** True after the user has stopped a search. */
   isStopped = false;
   error: Error | undefined;
+
   #query: MessageQuery;
   readonly #isLive: boolean;
   readonly #onChange: () => void;
   readonly #closeController = new AbortController();
   /** A page may contain messages that the live stream has already delivered. */
   readonly #countedUndecodableIds = new Set<string>();
-  readonly #onUnresponsiveBrokers = (ids: string): void => void (this.unresponsiveBrokerIds = ids);
+  readonly #onUnresponsiveBrokers = (ids: string): void => {
+    this.unresponsiveBrokerIds = ids;
+  };
   #stopController = new AbortController();
   #pageSize = FIRST_PAGE_SIZE;
   #nextCursor: string | undefined;
@@ -117,20 +120,20 @@ export class MessageReader {
 
   async loadMore(): Promise<void> {
     if (this.isBusy || this.isAtEnd || this.isStopped || this.error !== undefined) return;
+
     this.isBusy = true;
     this.#onChange();
+
     const targetRowCount = this.rows.length + MIN_NEW_ROWS_PER_LOAD;
+    const needsMoreRows = (): boolean =>
+      !this.#isLive && !this.isAtEnd && !this.isStopped && this.rows.length < targetRowCount;
     await this.#runCatchingErrors(async () => {
       do {
         await this.#readPage();
         this.#onChange();
-      } while (
-        !this.#isLive &&
-        !this.isAtEnd &&
-        !this.isStopped &&
-        this.rows.length < targetRowCount
-      );
+      } while (needsMoreRows());
     });
+
     this.isBusy = false;
     if (!this.#closeController.signal.aborted) this.#onChange();
   }
@@ -163,6 +166,7 @@ export class MessageReader {
       undecodable: undecodableRecords,
     } = page;
     this.#pageSize = Math.min(MAX_PAGE_SIZE, this.#pageSize * 2);
+
     // The live stream may have delivered the newest messages already.
     const knownIds = this.hasLoadedFirstPage ? NO_IDS : this.#getNewestIds(this.rows.length);
     this.rows.append(messages.filter((message) => !knownIds.has(toMessageId(message))));
@@ -170,13 +174,14 @@ export class MessageReader {
     this.#newestPage ??= page;
     this.hasLoadedFirstPage = true;
     for (const { value } of messages) this.#loadedValueChars += value?.length ?? 0;
+
     this.searchedCount += searchedCount;
     this.missingFields = intersectMissingFields([this.missingFields, page.missingFields]);
     this.#nextCursor = nextCursor;
     this.#countUndecodable(undecodableRecords);
-    this.isFull =
-      nextCursor !== undefined &&
-      (this.rows.isFull || this.#loadedValueChars >= MAX_LOADED_VALUE_CHARS);
+
+    const hasReachedLimit = this.rows.isFull || this.#loadedValueChars >= MAX_LOADED_VALUE_CHARS;
+    this.isFull = nextCursor !== undefined && hasReachedLimit;
     this.isAtEnd = nextCursor === undefined || this.isFull;
   }
 
@@ -186,6 +191,7 @@ export class MessageReader {
       if (this.#countedUndecodableIds.size < MAX_LIVE_ROWS) {
         this.#countedUndecodableIds.add(toMessageId(record));
       }
+
       this.undecodableCount++;
       this.firstUndecodable ??= record;
     }
@@ -205,11 +211,13 @@ export class MessageReader {
           isFirst,
         }) => {
           if (isFirst) {
+            // A stream has just been opened, and does not deliver what was written before.
             const previousRows = this.rows.getNewest(MAX_LIVE_ROWS);
             this.#pendingCatchUp = this.#pendingCatchUp.then(() => this.#catchUp(previousRows));
           } else {
             this.#addLiveMessages(messages, messages.length);
           }
+
           this.skippedCount += skippedCount - unsearchedCount;
           this.unsearchedCount += unsearchedCount;
           this.#countUndecodable(undecodableRecords);
@@ -225,16 +233,19 @@ export class MessageReader {
    */
   async #catchUp(previousRows: readonly Message[]): Promise<void> {
     if (this.#newestPage === undefined) return this.loadMore();
+
     const nextOffsetByPartition = new Map(parseCursorOffsets(this.#newestPage.next));
     const isNew = (partition: number, offset: number): boolean =>
       offset >= (nextOffsetByPartition.get(partition) ?? 0);
     for (const { partition, offset } of [...this.#newestPage.messages, ...previousRows]) {
       if (isNew(partition, offset)) nextOffsetByPartition.set(partition, offset + 1);
     }
+
     const leavesGap = (nextCursor: string | undefined): boolean =>
       [...parseCursorOffsets(nextCursor)].some(([partition, cursorOffset]) =>
         isNew(partition, cursorOffset - 1),
       );
+
     const readPage = (limit: number, nextCursor?: string) =>
       fetchMessagePage(this.#query, {
         limit,
@@ -242,6 +253,7 @@ export class MessageReader {
         signal: this.#closeController.signal,
         onUnresponsiveBrokers: this.#onUnresponsiveBrokers,
       });
+
     await this.#runCatchingErrors(async () => {
       const page = await readPage(FIRST_PAGE_SIZE);
       const secondPage = leavesGap(page.next)
@@ -249,6 +261,7 @@ export class MessageReader {
         : undefined;
       const missedMessages =
         secondPage?.messages.filter(({ partition, offset }) => isNew(partition, offset)) ?? [];
+
       this.#newestPage = page;
       this.hasGap ||= leavesGap(secondPage?.next);
       this.#addLiveMessages(
@@ -268,6 +281,7 @@ export class MessageReader {
     // The live stream does not tell which fields its messages have.
     if (messages.length > 0) this.missingFields = [];
     this.#trackTruncatedValues(messages);
+
     const knownIds = this.#getNewestIds(dedupRowCount);
     this.rows.prepend(messages.filter((message) => !knownIds.has(toMessageId(message))));
   }
@@ -276,7 +290,7 @@ export class MessageReader {
     return new Set(this.rows.getNewest(maxRows).map(toMessageId));
   }
 
-  /** While the list is held, new messages wait. */
+  /** While the list is paused, new messages wait. */
   setPaused(isPaused: boolean): void {
     this.rows.setPaused(isPaused);
     this.#onChange();
@@ -290,14 +304,10 @@ export class MessageReader {
     try {
       await work();
     } catch (error) {
+      if (this.#closeController.signal.aborted || this.isStopped) return;
       // The shell reports an unreachable broker, and the next scroll retries.
-      if (
-        this.#closeController.signal.aborted ||
-        this.isStopped ||
-        unreachableSinceMs.value !== undefined
-      ) {
-        return;
-      }
+      if (unreachableSinceMs.value !== undefined) return;
+
       this.error = error as Error;
       this.#onChange();
     }

@@ -46,11 +46,13 @@ export function MessagesView({ topic }: { readonly topic: TopicDescription }): J
       topic.isInternal ? {} : { key: chosenFormats.key.format, value: chosenFormats.value.format },
     [chosenFormats.key.format, chosenFormats.value.format],
   );
+
   const fields = useChosenColumns(topic.name);
   const columns = useMemo(
     () => buildColumns({ topic: topic.name, formats }, fields),
     [topic.name, formats, fields],
   );
+
   const {
     partition,
     from = 'newest',
@@ -63,11 +65,13 @@ export function MessagesView({ topic }: { readonly topic: TopicDescription }): J
     live,
     open: selectedId,
   } = currentLocation.value.query;
+
   const [, forceRender] = useReducer((version: number) => version + 1, 0);
   const [isProducing, setProducing] = useState(false);
   const [autoPauseReason, setAutoPauseReason] = useState<ListPauseReason | undefined>();
   const [isPaused, setPaused] = useState(false);
   const [reloadCount, reload] = useReducer((version: number) => version + 1, 0);
+
   const isLive = live !== undefined;
   const isUncommitted = uncommitted !== undefined;
   const messageQuery = useMemo<MessageQuery>(
@@ -97,11 +101,13 @@ export function MessagesView({ topic }: { readonly topic: TopicDescription }): J
       isLive,
     ],
   );
+
   const reader = useMemo(
     () => new MessageReader(messageQuery, isLive, () => forceRender(undefined)),
     [messageQuery, reloadCount],
   );
   reader.setColumns(fields.some(({ path }) => path?.root === 'value'));
+
   useEffect(() => {
     if (reader.hasOverTruncatedValues) reload(undefined);
   }, [reader, reader.hasOverTruncatedValues]);
@@ -110,6 +116,7 @@ export function MessagesView({ topic }: { readonly topic: TopicDescription }): J
     if (!isLive) void reader.loadMore();
     return () => reader.close();
   }, [reader]);
+
   // A stream has only the partitions whose leaders responded when it was opened.
   const leadersKey = topic.partitions
     .map(({ leader, endOffset }) => (endOffset === null ? '' : leader))
@@ -119,6 +126,7 @@ export function MessagesView({ topic }: { readonly topic: TopicDescription }): J
     if (isLive) void reader.watch(abortController.signal);
     return () => abortController.abort();
   }, [reader, leadersKey, reader.maxValueBytes]);
+
   const missedPartitions = useMemo(() => new Set<number>(), [reader]);
   for (const partitionInfo of topic.partitions) {
     if (partitionInfo.endOffset === null) missedPartitions.add(partitionInfo.partition);
@@ -129,6 +137,8 @@ export function MessagesView({ topic }: { readonly topic: TopicDescription }): J
       (partitionInfo) =>
         partitionInfo.endOffset !== null && missedPartitions.has(partitionInfo.partition),
     );
+  const mayLackRecords =
+    isLeaderBack || (reader.unresponsiveBrokerIds !== undefined && topic.uncounted === undefined);
 
   const pauseReason = isPaused ? 'pause' : autoPauseReason;
   useLayoutEffect(() => reader.setPaused(pauseReason !== undefined), [reader, pauseReason]);
@@ -138,11 +148,13 @@ export function MessagesView({ topic }: { readonly topic: TopicDescription }): J
     () => rows.slice(0, rows.length).find((message) => toMessageId(message) === selectedId),
     [selectedId],
   );
+
   const buildMessageUrl = (message: Message): string =>
     buildPageUrl(currentLocation.value.path, {
       ...currentLocation.value.query,
       open: toMessageId(message),
     });
+
   return (
     <>
       <MessageFilters
@@ -175,8 +187,7 @@ export function MessagesView({ topic }: { readonly topic: TopicDescription }): J
       />
       <MissingFields fields={reader.missingFields} />
       <UnsearchedNotice unsearchedCount={reader.unsearchedCount} />
-      {(isLeaderBack ||
-        (reader.unresponsiveBrokerIds !== undefined && topic.uncounted === undefined)) && (
+      {mayLackRecords && (
         <p class="notice warn" role="status">
           The list may lack records, because{' '}
           {isLeaderBack ? 'a leader' : `broker ${reader.unresponsiveBrokerIds}`} did not respond in
@@ -277,14 +288,11 @@ function EmptyMessageList({
   if (isLive) return <EmptyState title="Waiting for new messages" />;
   if (isPartial && reader.searchedCount === 0) return <EmptyState title="No records were read" />;
   if (topic.records === 0) return <EmptyState title={`${topic.name} is empty`} />;
+
+  const searchedText = formatCountWithNoun(reader.searchedCount, 'record');
+  const noMatchTitle = `None of ${searchedText} matches${reader.isStopped ? ' so far' : ''}`;
   return (
-    <EmptyState
-      title={
-        reader.searchedCount > 0
-          ? `None of ${formatCountWithNoun(reader.searchedCount, 'record')} matches${reader.isStopped ? ' so far' : ''}`
-          : 'No records here'
-      }
-    >
+    <EmptyState title={reader.searchedCount > 0 ? noMatchTitle : 'No records here'}>
       <button onClick={clearFilters}>Show all messages</button>
     </EmptyState>
   );
@@ -335,13 +343,16 @@ const buildColumns = (
   ...fields.flatMap((field): Column<Message>[] => {
     const { path } = field;
     if (path === undefined) return [];
+
     const renderCell = (message: Message): JSX.Element => {
       if (path.root !== 'headers') {
         return <FieldPreview encoded={toEncodedContent(message, path.root, topic)} path={path} />;
       }
+
       const header = findHeaderByPath(message.headers, path);
       return header === undefined ? <span class="dim">–</span> : <HeaderPreview header={header} />;
     };
+
     return [
       {
         title: sanitizeLine(buildColumnTitle(field, fields, BUILT_IN_COLUMN_TITLES)),

@@ -27,16 +27,24 @@ export function UncommittedRecordsNotice({
       sum + (highWatermark ?? 0) - (lastStableOffset ?? highWatermark ?? 0),
     0,
   );
+
   const path =
     blockedRecordCount > 0 ? encodeApiPath`topics/${topic.name}/transactions` : undefined;
   const { transactions = [] } = usePolledResource<OpenTransactions>(path).value ?? {};
   if (blockedRecordCount === 0 && !isShown) return null;
+
+  const describeBlockedRecords = (): string => {
+    const recordsText = formatCountWithNoun(blockedRecordCount, 'record');
+    const verb = pluralize(blockedRecordCount, 'waits', 'wait');
+    return `${recordsText} ${verb} for ${sanitizeText(formatTransactionList(transactions))}`;
+  };
+
   return (
     <div class="notice">
       <span>
         {blockedRecordCount === 0
           ? 'The list includes the records of aborted transactions'
-          : `${formatCountWithNoun(blockedRecordCount, 'record')} ${pluralize(blockedRecordCount, 'waits', 'wait')} for ${sanitizeText(formatTransactionList(transactions))}`}
+          : describeBlockedRecords()}
       </span>
       <button onClick={() => updateQueryParams({ uncommitted: isShown ? undefined : 'yes' })}>
         {isShown
@@ -51,16 +59,23 @@ const MAX_LISTED_TRANSACTIONS = 3;
 
 function formatTransactionList(transactions: OpenTransactions['transactions']): string {
   if (transactions.length === 0) return 'an open transaction';
-  const names = transactions
-    .slice(0, MAX_LISTED_TRANSACTIONS)
-    .map(({ transactionalId, producerId, openForMs }) => {
-      const name =
-        transactionalId ??
-        (producerId === undefined ? 'an unknown producer' : `producer ${producerId}`);
-      return openForMs === undefined
-        ? name
-        : `${name} (open for ${formatDuration(Math.floor(openForMs / 1000) * 1000)})`;
-    });
+
+  const names = transactions.slice(0, MAX_LISTED_TRANSACTIONS).map(formatTransaction);
   const unlistedCount = transactions.length - names.length;
-  return `the open ${pluralize(transactions.length, 'transaction')} of ${names.join(', ')}${unlistedCount > 0 ? ` and ${unlistedCount} more` : ''}`;
+  const unlistedNote = unlistedCount > 0 ? ` and ${unlistedCount} more` : '';
+  const noun = pluralize(transactions.length, 'transaction');
+  return `the open ${noun} of ${names.join(', ')}${unlistedNote}`;
+}
+
+function formatTransaction({
+  transactionalId,
+  producerId,
+  openForMs,
+}: OpenTransactions['transactions'][number]): string {
+  const producerName = producerId === undefined ? 'an unknown producer' : `producer ${producerId}`;
+  const name = transactionalId ?? producerName;
+  if (openForMs === undefined) return name;
+
+  const openForSeconds = Math.floor(openForMs / 1000);
+  return `${name} (open for ${formatDuration(openForSeconds * 1000)})`;
 }

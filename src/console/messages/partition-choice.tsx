@@ -12,6 +12,7 @@ export function PartitionChoice({
   const selectedPartitions = (currentLocation.value.query['partition'] ?? '')
     .split(',')
     .filter((partitionId) => partitionId !== '');
+
   const togglePartition = (partition: string, isChosen: boolean): void => {
     const otherPartitions = selectedPartitions.filter((partitionId) => partitionId !== partition);
     const nextSelection = isChosen
@@ -19,10 +20,12 @@ export function PartitionChoice({
       : otherPartitions;
     updateQueryParams({ partition: nextSelection.join(',') });
   };
+
   const title =
     selectedPartitions.length === 0
       ? 'All partitions'
       : `${pluralize(selectedPartitions.length, 'Partition')} ${selectedPartitions.join(', ')}`;
+
   return (
     <details
       class="menu"
@@ -33,6 +36,7 @@ export function PartitionChoice({
       }}
       onKeyDown={(event) => {
         if (event.key !== 'Escape' || !event.currentTarget.open) return;
+
         event.preventDefault();
         event.currentTarget.open = false;
         event.currentTarget.querySelector('summary')?.focus();

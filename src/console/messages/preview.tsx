@@ -4,7 +4,7 @@ import { useMemo } from 'preact/hooks';
 import type { FieldPath } from '../../inspect/filter/field-paths.ts';
 import { isText } from '../../registry/records/plain/data-format.ts';
 import { decodeNumericHeader } from '../../registry/records/plain/known-headers.ts';
-import { formatBytes as size } from '../formatting.ts';
+import { formatBytes } from '../formatting.ts';
 import { sanitizeLine } from '../plain.ts';
 import { useDecodedContent } from '../schemas/decoded.ts';
 import { extractConnectPayload } from './envelope.ts';
@@ -29,6 +29,7 @@ export function Preview({ encoded, decoded, isWide = false }: PreviewProps): JSX
     () => extractConnectPayload(content.text, encoded.wholeSize === undefined),
     [content],
   );
+
   if (decoded !== undefined) return <Text text={JSON.stringify(decoded)} />;
   if (payload !== undefined && format === undefined) {
     return (
@@ -38,9 +39,9 @@ export function Preview({ encoded, decoded, isWide = false }: PreviewProps): JSX
       </span>
     );
   }
-  if (base64 === null || (format ?? content.schema) === undefined) {
-    return <DetectedPreview content={content} />;
-  }
+
+  const hasFormatOrSchema = format !== undefined || content.schema !== undefined;
+  if (base64 === null || !hasFormatOrSchema) return <DetectedPreview content={content} />;
   return <DecodedPreview encoded={encoded} content={content} />;
 }
 
@@ -56,6 +57,7 @@ export function FieldPreview({
   const content = useMemo(() => detectFormat(base64, schemaHeader), [base64, schemaHeader]);
   const { text: json = content.text, jsonNames, problem } = useDecodedContent(encoded, content);
   const text = useMemo(() => formatFieldValue(json, path, jsonNames), [json, path]);
+
   if (text !== undefined) return <Text text={text} />;
   if (wholeSize !== undefined) {
     return (
@@ -65,6 +67,7 @@ export function FieldPreview({
     );
   }
   if (problem !== undefined) return <span class="dim">not decoded</span>;
+
   const isDecoding = base64 !== null && json === '' && (format ?? content.schema) !== undefined;
   return isDecoding ? null : <span class="dim">–</span>;
 }
@@ -80,6 +83,7 @@ export function HeaderPreview({
     { base64: numericHeaderText === undefined ? value : null },
     content,
   );
+
   return text === undefined ? <DetectedPreview content={content} /> : <Text text={text} />;
 }
 
@@ -107,11 +111,13 @@ function DecodedPreview({
 }): JSX.Element {
   const { text, problem } = useDecodedContent(encoded, content);
   const { format, wholeSize } = encoded;
+
   if (text) return <Text text={text} />;
   if (text === '') return <span class="mono dim">empty</span>;
   if (format === undefined && content.format === 'binary') {
     return <DetectedPreview content={content} />;
   }
+
   if (problem !== undefined) {
     const problemText = truncateForPreview(problem);
     return (
@@ -123,8 +129,9 @@ function DecodedPreview({
       </span>
     );
   }
+
   const isReadable =
     content.text !== '' && format !== undefined && (isText(format) || format.name === 'json');
   if (wholeSize === undefined || isReadable) return <DetectedPreview content={content} />;
-  return <span class="dim">{size(wholeSize)}: open the record to decode it</span>;
+  return <span class="dim">{formatBytes(wholeSize)}: open the record to decode it</span>;
 }

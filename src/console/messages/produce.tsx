@@ -40,6 +40,7 @@ export function Produce(props: ProduceProps): JSX.Element {
     onClose,
     onProduced,
   } = props;
+
   // Undefined while the JSON does not match its schema or format.
   const [key, setKey] = useState<string | null | undefined>(recordToCopy?.key ?? null);
   const [value, setValue] = useState<string | null | undefined>(
@@ -47,11 +48,14 @@ export function Produce(props: ProduceProps): JSX.Element {
   );
   const [headers, setHeaders] = useState(recordToCopy?.headers ?? []);
   const [partition, setPartition] = useState(String(recordToCopy?.partition ?? ''));
+
   const originalPartitions =
     recordToCopy?.partition === undefined ? [] : [{ partition: recordToCopy.partition }];
   const { partitions = originalPartitions } = topic;
+
   const produce = async (): Promise<void> => {
     if (key === undefined || value === undefined) return;
+
     const selectedPartition = partition === '' ? undefined : Number(partition);
     const recordMetadata = await produceRecord(topic.name, {
       key,
@@ -59,11 +63,13 @@ export function Produce(props: ProduceProps): JSX.Element {
       headers,
       partition: selectedPartition,
     });
+
     notify(
       `Produced to ${topic.name}, partition ${recordMetadata.partition}, offset ${recordMetadata.offset}`,
     );
     onProduced?.();
   };
+
   return (
     <Dialog title={title} class="wide" onClose={onClose}>
       <ChangeForm
@@ -159,6 +165,7 @@ function PartField({
     typeof originalContent.schema?.id === 'number';
   const [selectedSchema, setSelectedSchema] = useState<string | undefined>();
   const hasFormat = format !== undefined && canEncode(format);
+
   const getDefaultSchema = (): string => {
     if (format !== undefined) {
       return hasFormat && originalBase64 !== null ? CHOSEN_FORMAT_OPTION : '';
@@ -166,47 +173,51 @@ function PartField({
     if (hasOriginalSchema) return ORIGINAL_SCHEMA_OPTION;
     return originalBase64 === undefined && subjects.includes(subject) ? subject : '';
   };
+
   const schema = selectedSchema ?? getDefaultSchema();
   const getSortPriority = (name: string): number => Number(name === subject);
   const names = subjects
     .toSorted((a, b) => getSortPriority(b) - getSortPriority(a))
     .slice(0, MAX_SUBJECTS);
+
   const selectSchema = (newSchema: string): void => {
     setSelectedSchema(newSchema);
     if (newSchema === '') {
       onChange(originalBase64 === undefined || hasOriginalSchema ? '' : originalBase64);
     }
   };
+
+  const schemaOptions: (readonly [string, string])[] = [
+    ['', hasFormat ? 'As plain text' : 'Without a schema'],
+  ];
+  if (hasFormat) schemaOptions.push([CHOSEN_FORMAT_OPTION, `As ${buildFormatTitle(format)}`]);
+  if (hasOriginalSchema) {
+    schemaOptions.push([ORIGINAL_SCHEMA_OPTION, `Schema ${originalContent.schema?.id}`]);
+  }
+  for (const name of names) schemaOptions.push([name, sanitizeLine(name)]);
+
   const schemaSelect = (names.length > 0 || hasOriginalSchema || hasFormat) && (
     <Select
       aria-label={`Schema of the ${field.label.toLowerCase()}`}
       value={schema}
-      options={[
-        ['', hasFormat ? 'As plain text' : 'Without a schema'],
-        ...(hasFormat ? [[CHOSEN_FORMAT_OPTION, `As ${buildFormatTitle(format)}`] as const] : []),
-        ...(hasOriginalSchema
-          ? [[ORIGINAL_SCHEMA_OPTION, `Schema ${originalContent.schema?.id}`] as const]
-          : []),
-        ...names.map((name) => [name, sanitizeLine(name)] as const),
-      ]}
+      options={schemaOptions}
       onChange={selectSchema}
     />
   );
+
   const setRawValue = (newValue: string | null): void => {
     setSelectedSchema('');
     onChange(newValue);
   };
+
   if (schema !== '') {
+    const editsOriginal = schema === ORIGINAL_SCHEMA_OPTION || schema === CHOSEN_FORMAT_OPTION;
     return (
       <RecordEditor
         {...field}
         key={schema}
         source={schema === CHOSEN_FORMAT_OPTION && format !== undefined ? format : schema}
-        base64={
-          schema === ORIGINAL_SCHEMA_OPTION || schema === CHOSEN_FORMAT_OPTION
-            ? (originalBase64 ?? null)
-            : null
-        }
+        base64={editsOriginal ? (originalBase64 ?? null) : null}
         onChange={onChange}
         onNull={() => setRawValue(null)}
       >
@@ -214,6 +225,7 @@ function PartField({
       </RecordEditor>
     );
   }
+
   const hint =
     format === undefined || hasFormat
       ? undefined
@@ -249,6 +261,7 @@ function BytesField({ label, hint, base64, rows, onChange }: BytesFieldProps): J
   const { format, text, bytes } = detectFormat(base64);
   const isText = format === 'json' || format === 'text' || format === 'empty';
   const placeholder = format === 'null' ? 'null' : `${bytes.length} bytes of binary data`;
+
   return (
     <LongTextField
       label={label}

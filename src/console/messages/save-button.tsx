@@ -20,12 +20,15 @@ export function SaveButton({ messageQuery, columns }: SaveButtonProps): JSX.Elem
   const [incompleteResult, setIncompleteResult] = useState<SaveMessagesResult | undefined>();
   const abortControllerRef = useRef<AbortController | undefined>(undefined);
   useEffect(() => () => abortControllerRef.current?.abort(), [messageQuery]);
+
   const startSaving = async (type: FileType): Promise<void> => {
     const abortController = new AbortController();
     abortControllerRef.current = abortController;
     setSavedCount(0);
+
     try {
-      const result = await (await import('./saving.ts')).saveMessages(
+      const { saveMessages } = await import('./saving.ts');
+      const result = await saveMessages(
         { ...messageQuery, columns },
         type,
         abortController.signal,
@@ -35,8 +38,10 @@ export function SaveButton({ messageQuery, columns }: SaveButtonProps): JSX.Elem
     } catch (error) {
       if (!abortController.signal.aborted) notify(getErrorMessage(error));
     }
+
     setSavedCount(undefined);
   };
+
   return (
     <>
       <Menu
@@ -70,6 +75,7 @@ function IncompleteSaveDialog({
   onClose(): void;
 }): JSX.Element {
   const { messages, omittedCount, undecodedCount } = result;
+
   return (
     <Dialog title={`Saved ${formatCountWithNoun(messages, 'message')}`} onClose={onClose}>
       <div class="form">

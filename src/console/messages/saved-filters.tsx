@@ -25,6 +25,7 @@ export function SavedFilters({ topic }: { readonly topic: string }): JSX.Element
   const [filtersByName, setFiltersByName] = useState(() => loadSavedFilters(topic));
   const [isNaming, setNaming] = useState(false);
   const [name, setName] = useState('');
+
   const { path, query } = currentLocation.value;
   // These parts of the address are not filters. They stay as they are when saved filters are
   // applied.
@@ -32,6 +33,7 @@ export function SavedFilters({ topic }: { readonly topic: string }): JSX.Element
   const activeName = [...filtersByName.keys()].find((savedName) =>
     areFiltersEqual(filtersByName.get(savedName) ?? {}, filters),
   );
+
   const isFiltered = Object.keys(filters).length > 0;
   if (filtersByName.size === 0 && !isFiltered) return null;
 
@@ -39,6 +41,7 @@ export function SavedFilters({ topic }: { readonly topic: string }): JSX.Element
     localStorage.setItem(buildStorageKey(topic), JSON.stringify([...updatedFiltersByName]));
     setFiltersByName(updatedFiltersByName);
   };
+
   const items: MenuItem[] = [...filtersByName].map(([text, savedFilters]) => ({
     text,
     isChecked: text === activeName,
@@ -47,16 +50,20 @@ export function SavedFilters({ topic }: { readonly topic: string }): JSX.Element
         buildPageUrl(path, { from, live, keyFormat, valueFormat, columns, ...savedFilters }),
       ),
   }));
+
   if (activeName !== undefined) {
     items.push({
       text: `Delete “${activeName}”`,
       isDangerous: true,
-      run: () =>
-        storeFilters(new Map([...filtersByName].filter(([savedName]) => savedName !== activeName))),
+      run: () => {
+        const otherEntries = [...filtersByName].filter(([savedName]) => savedName !== activeName);
+        storeFilters(new Map(otherEntries));
+      },
     });
   } else if (isFiltered) {
     items.push({ text: 'Save these filters …', run: () => setNaming(true) });
   }
+
   return (
     <>
       <Menu title={activeName ?? 'Saved filters'} label="Saved filters" items={items} />

@@ -62,16 +62,13 @@ export async function saveMessages(
       ? { ...requestedQuery, from: 'earliest' }
       : requestedQuery;
   const formatLine = isCsv ? formatCsvRow : formatJsonLine;
+
   const fields = messageQuery.columns.flatMap(({ text, path }) =>
     path === undefined ? [] : [text],
   );
-  const blobs = isCsv
-    ? [
-        new Blob([
-          formatCsvRows([['time', 'partition', 'offset', 'key', 'value', 'headers', ...fields]]),
-        ]),
-      ]
-    : [];
+  const columnTitles = ['time', 'partition', 'offset', 'key', 'value', 'headers', ...fields];
+  const blobs = isCsv ? [new Blob([formatCsvRows([columnTitles])])] : [];
+
   const result = { messages: 0, omittedCount: 0, undecodedCount: 0 };
   let nextCursor: string | undefined;
   do {
@@ -85,12 +82,14 @@ export async function saveMessages(
       page.messages.map((message) => formatLine(message, messageQuery)),
     );
     blobs.push(new Blob([lines.map(({ text }) => text).join('')]));
+
     result.messages += lines.length;
     result.omittedCount += page.undecodable.length;
     result.undecodedCount += lines.filter(({ isUndecoded }) => isUndecoded).length;
     onProgress(result.messages);
-    ({ next: nextCursor } = page);
+    nextCursor = page.next;
   } while (nextCursor !== undefined);
+
   signal.throwIfAborted();
   downloadFile(`${messageQuery.topic}.${type}`, isCsv ? 'text/csv' : 'application/jsonl', ...blobs);
   return result;
@@ -102,17 +101,20 @@ async function formatCsvRow(
 ): Promise<ExportLine> {
   const { timestamp, partition, offset, headers } = message;
   const time = new Date(timestamp);
+
   const decodedParts = await Promise.all(
     RECORD_PARTS.map((part) => decodePart(toEncodedContent(message, part, topic), true)),
   );
   const decodedHeaders = await Promise.all(
-    headers.map(async ({ key, value }) => ({
-      key,
-      text:
-        decodeNumericHeader(key, base64ToBytes(value ?? '')) ??
-        (await decodePart({ base64: value }, true)).text(),
-    })),
+    headers.map(async ({ key, value }) => {
+      const numericText = decodeNumericHeader(key, base64ToBytes(value ?? ''));
+      if (numericText !== undefined) return { key, text: numericText };
+
+      const decodedValue = await decodePart({ base64: value }, true);
+      return { key, text: decodedValue.text() };
+    }),
   );
+
   const cells = [
     Number.isNaN(time.getTime()) ? String(timestamp) : time.toISOString(),
     String(partition),
@@ -126,6 +128,7 @@ async function formatCsvRow(
       return part ? [formatFieldValue(part.text(), path, part.jsonNames) ?? ''] : [];
     }),
   ];
+
   return {
     text: formatCsvRows([cells]),
     isUndecoded: decodedParts.some(({ isUndecoded }) => isUndecoded),
@@ -142,19 +145,19 @@ async function formatJsonLine(
       decodePart(toEncodedContent(message, part, topicWithFormats), false),
     ),
   );
+
   // With its format's name, `prove` does not take the beginning of a Long for the id of a schema.
   const formats = RECORD_PARTS.flatMap((part, index) => {
     const format = topicWithFormats.formats?.[part];
-    return format === undefined || decodedParts[index]?.json === undefined
-      ? []
-      : [[part, stringifyDataFormat(format)] as const];
+    if (format === undefined || decodedParts[index]?.json === undefined) return [];
+    return [[part, stringifyDataFormat(format)] as const];
   });
   const errors = RECORD_PARTS.flatMap((part, index) => {
     const problem = decodedParts[index]?.problem;
-    return topicWithFormats.formats?.[part] === undefined || problem === undefined
-      ? []
-      : [[part, problem] as const];
+    if (topicWithFormats.formats?.[part] === undefined || problem === undefined) return [];
+    return [[part, problem] as const];
   });
+
   const line = JSON.stringify({
     topic: topicWithFormats.topic,
     partition,
@@ -169,16 +172,21 @@ async function formatJsonLine(
     formats: formats.length === 0 ? undefined : Object.fromEntries(formats),
     errors: errors.length === 0 ? undefined : Object.fromEntries(errors),
   });
+
   // The decoded JSON stays text, because its integers may have more digits than JavaScript's
   // numbers. Data with a JSON Schema is whatever its producer wrote, with line breaks or errors.
-  const members = decodedParts.flatMap(({ json }, index) =>
-    json === undefined || tryParseJson(json) === undefined
-      ? []
-      : [`"${RECORD_PARTS[index]}":${json.replaceAll(/[\r\n]/g, '')}`],
-  );
+  const decodedMembers = decodedParts.flatMap(({ json }, index) => {
+    if (json === undefined || tryParseJson(json) === undefined) return [];
+    const singleLineJson = json.replaceAll(/[\r\n]/g, '');
+    return [`"${RECORD_PARTS[index]}":${singleLineJson}`];
+  });
+  const completeLine =
+    decodedMembers.length === 0
+      ? line
+      : `${line.slice(0, -1)},"decoded":{${decodedMembers.join()}}}`;
+
   return {
-    text:
-      members.length === 0 ? `${line}\n` : `${line.slice(0, -1)},"decoded":{${members.join()}}}\n`,
+    text: `${completeLine}\n`,
     isUndecoded: decodedParts.some(({ isUndecoded }) => isUndecoded),
   };
 }
@@ -199,6 +207,7 @@ async function decodePart(encoded: EncodedContent, isReadable: boolean): Promise
   const { json, jsonNames, text, problem } = await decodeContent(encoded, { content, isReadable });
   const isUndecoded =
     problem !== undefined && (encoded.format !== undefined || content.format === 'schema');
+
   const { bytes } = content;
   return {
     json,

@@ -20,6 +20,7 @@ const getBaseName = (path: string): string => path.slice(path.lastIndexOf('/') +
 export function listSchemaFiles(format: DataFormat | undefined): readonly SchemaFile[] {
   const { file, schema, references = [] } = format ?? {};
   if (file === undefined || schema === undefined) return [];
+
   return [
     { name: file, schema },
     ...references.map((reference) => ({ ...reference, name: getBaseName(reference.name) })),
@@ -33,12 +34,14 @@ export async function readFiles(files: readonly File[]): Promise<readonly Schema
       `${unsupportedFile.name} is neither a .proto file nor an .avsc file; paste its content instead`,
     );
   }
+
   const size = files.reduce((sum, file) => sum + file.size, 0);
   if (size > MAX_TOTAL_FILE_BYTES) {
     throw new Error(
       `The files have ${formatBytes(size)}; choose at most ${formatBytes(MAX_TOTAL_FILE_BYTES)}`,
     );
   }
+
   return Promise.all(
     files.map(async (file) => ({ name: file.name, schema: await readFileText(file) })),
   );
@@ -60,8 +63,8 @@ const outlineFiles = (
 ): Promise<SchemaFileOutline[]> =>
   Promise.all(
     files.map(async (file) => {
-      const { messages = [], imports = [] } =
-        (await parseSchemaOutline(file.schema, isAvro).catch(() => undefined)) ?? {};
+      const outline = await parseSchemaOutline(file.schema, isAvro).catch(() => undefined);
+      const { messages = [], imports = [] } = outline ?? {};
       return isAvro
         ? { file, names: messages, imports }
         : { file, names: [file.name], imports: imports.map(getBaseName) };
@@ -87,24 +90,30 @@ export async function mergeSchemaFiles(
   mainFileName: string | undefined,
 ): Promise<readonly SchemaFile[]> {
   const isAvro = !isProtobuf(addedFiles[0]);
-  const retainedFiles = existingFiles.filter(
-    (existingFile) =>
-      existingFile.schema.trim() !== '' &&
-      !addedFiles.some(({ name }) => name === existingFile.name) &&
-      (existingFile.name === '' || isProtobuf(existingFile) !== isAvro),
-  );
+
+  const retainedFiles = existingFiles.filter((existingFile) => {
+    if (existingFile.schema.trim() === '') return false;
+    if (addedFiles.some(({ name }) => name === existingFile.name)) return false;
+
+    const isPasted = existingFile.name === '';
+    const isAvroFile = !isProtobuf(existingFile);
+    return isPasted || isAvroFile === isAvro;
+  });
+
   const addedOutlines = await outlineFiles(addedFiles, isAvro);
   const addedNames = new Set(addedOutlines.flatMap(({ names }) => names));
+  const retainedOutlines = await outlineFiles(retainedFiles, isAvro);
   const allOutlines = [
     ...addedOutlines,
-    ...(await outlineFiles(retainedFiles, isAvro)).filter(
-      ({ names }) => !names.some((name) => addedNames.has(name)),
-    ),
+    ...retainedOutlines.filter(({ names }) => !names.some((name) => addedNames.has(name))),
   ];
-  const getSortRank = (candidate: SchemaFileOutline): number =>
-    candidate.file.name === mainFileName
-      ? 0
-      : 1 + Number(allOutlines.some((otherFile) => dependsOn(otherFile, candidate)));
+
+  const getSortRank = (candidate: SchemaFileOutline): number => {
+    if (candidate.file.name === mainFileName) return 0;
+    const isImported = allOutlines.some((otherFile) => dependsOn(otherFile, candidate));
+    return isImported ? 2 : 1;
+  };
+
   return allOutlines.toSorted((a, b) => getSortRank(a) - getSortRank(b)).map(({ file }) => file);
 }
 
@@ -112,10 +121,11 @@ export async function mergeSchemaFiles(
 async function readFileText(file: File): Promise<string> {
   const content = new Uint8Array(await file.arrayBuffer());
   const [firstByte, secondByte] = content;
+
+  // UTF-16 begins with a byte order mark, or with an ASCII character of which one byte is zero.
   if (firstByte === 0xfe || firstByte === 0) return new TextDecoder('utf-16be').decode(content);
-  return new TextDecoder(firstByte === 0xff || secondByte === 0 ? 'utf-16le' : 'utf-8').decode(
-    content,
-  );
+  if (firstByte === 0xff || secondByte === 0) return new TextDecoder('utf-16le').decode(content);
+  return new TextDecoder('utf-8').decode(content);
 }
 
 export const listProtobufMessages = async ({
@@ -131,12 +141,16 @@ export async function resolveSchemaReferences(
 ): Promise<readonly SchemaFile[]> {
   if (schema === undefined) return [];
   if (name === 'avro') return sortByDependencies(await outlineFiles(otherFiles, true));
+
   const references: SchemaFile[] = [];
   const seenPaths = new Set<string>();
+
   const addImports = async (text: string): Promise<void> => {
-    for (const path of (await parseSchemaOutline(text)).imports) {
+    const { imports } = await parseSchemaOutline(text);
+    for (const path of imports) {
       const file = otherFiles.find((candidate) => candidate.name === getBaseName(path));
       if (file === undefined || seenPaths.has(path)) continue;
+
       seenPaths.add(path);
       await addImports(file.schema).catch((error: unknown) => {
         throw new Error(`${path}: ${getErrorMessage(error)}`, { cause: error });
@@ -144,6 +158,7 @@ export async function resolveSchemaReferences(
       references.push({ name: path, schema: file.schema });
     }
   };
+
   await addImports(schema);
   return references;
 }
@@ -153,10 +168,8 @@ function sortByDependencies(files: readonly SchemaFileOutline[]): readonly Schem
   const independentFile =
     files.find((candidate) => !files.some((otherFile) => dependsOn(candidate, otherFile))) ??
     files[0];
-  return independentFile === undefined
-    ? []
-    : [
-        independentFile.file,
-        ...sortByDependencies(files.filter((candidate) => candidate !== independentFile)),
-      ];
+  if (independentFile === undefined) return [];
+
+  const remainingFiles = files.filter((candidate) => candidate !== independentFile);
+  return [independentFile.file, ...sortByDependencies(remainingFiles)];
 }

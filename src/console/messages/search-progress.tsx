@@ -24,6 +24,7 @@ interface SearchProgressProps {
 export function SearchProgress({ reader, total }: SearchProgressProps): JSX.Element | null {
   const { searchedCount, rows, isBusy, isStopped } = reader;
   if (searchedCount <= rows.length || !(isBusy || isStopped)) return null;
+
   const progressMax = Math.max(total, searchedCount);
   return (
     <div class="notice">
@@ -55,18 +56,16 @@ export function UndecodableNotice({
   firstUndecodable,
 }: UndecodableNoticeProps): JSX.Element | null {
   if (firstUndecodable === undefined) return null;
+
+  const { path, query } = currentLocation.value;
+  const recordUrl = buildPageUrl(path, { ...query, open: toMessageId(firstUndecodable) });
+
   return (
     <div class="notice warn" role="status">
       <span>
         The search leaves out {formatCountWithNoun(undecodableCount, 'record')} that cannot be
         decoded.{' '}
-        <a
-          href={buildPageUrl(currentLocation.value.path, {
-            ...currentLocation.value.query,
-            open: toMessageId(firstUndecodable),
-          })}
-          data-page
-        >
+        <a href={recordUrl} data-page>
           The {firstUndecodable.part} in partition {firstUndecodable.partition} at offset{' '}
           {firstUndecodable.offset}
         </a>
@@ -82,10 +81,13 @@ export function MissingFields({
   readonly fields: readonly MissingField[] | undefined;
 }): JSX.Element {
   const { where: filterExpression = '' } = currentLocation.value.query;
+
   return (
     <>
       {fields.map(({ field, nearest: closestField }) => {
         const [textBefore, textAfter, ...extraSegments] = filterExpression.split(field);
+        const occursExactlyOnce = textAfter !== undefined && extraSegments.length === 0;
+
         return (
           <div key={field} class="notice warn" role="status">
             <span>
@@ -97,17 +99,15 @@ export function MissingFields({
                 </>
               )}
             </span>
-            {closestField !== undefined &&
-              textAfter !== undefined &&
-              extraSegments.length === 0 && (
-                <button
-                  onClick={() =>
-                    updateQueryParams({ where: `${textBefore}${closestField}${textAfter}` })
-                  }
-                >
-                  Use it
-                </button>
-              )}
+            {closestField !== undefined && occursExactlyOnce && (
+              <button
+                onClick={() =>
+                  updateQueryParams({ where: `${textBefore}${closestField}${textAfter}` })
+                }
+              >
+                Use it
+              </button>
+            )}
           </div>
         );
       })}
@@ -121,6 +121,7 @@ export function UnsearchedNotice({
   readonly unsearchedCount: number;
 }): JSX.Element | null {
   if (unsearchedCount === 0) return null;
+
   return (
     <div class="notice warn" role="status">
       The live search has not examined {formatCountWithNoun(unsearchedCount, 'record')} that arrived

@@ -43,30 +43,42 @@ export function ResendDeadLettersDialog({
   const lostCount = useRef(0);
   const [error, setError] = useState<Error | undefined>();
   const unmountController = useRef(new AbortController());
+
   useEffect(() => () => unmountController.current.abort(), []);
   useEffect(() => {
     const searchController = new AbortController();
     const signal = AbortSignal.any([unmountController.current.signal, searchController.signal]);
     setSearchResult(undefined);
+
+    // An earlier dialog may still be sending a record. A search before it has finished would list
+    // that record again, and it would be sent twice.
     pendingSend
       .then(() =>
         findDeadLetters(name, includeAlreadySent ? new Map() : loadResendOffsets(topicId), signal),
       )
       .then(
-        (result) => signal.aborted || setSearchResult(result),
-        (caughtError: unknown) => signal.aborted || setError(caughtError as Error),
+        (result) => {
+          if (!signal.aborted) setSearchResult(result);
+        },
+        (caughtError: unknown) => {
+          if (!signal.aborted) setError(caughtError as Error);
+        },
       );
+
     return () => searchController.abort();
   }, [name, topicId, includeAlreadySent]);
 
   const { deadLetters = [], hasMore = false, alreadySentCount = 0 } = searchResult ?? {};
   const total = deadLetters.length;
+
   const sendDeadLetters = async (): Promise<void> => {
     if (includeAlreadySent && sentCount === 0) clearResendOffsets(topicId);
+
     // After an error, continues with the record that has failed.
     for (const [index, deadLetter] of deadLetters.entries()) {
       if (index < sentCount) continue;
       if (unmountController.current.signal.aborted) return;
+
       const origin = findDeadLetterOrigin(deadLetter);
       try {
         if (origin !== undefined) {
@@ -76,22 +88,25 @@ export function ResendDeadLettersDialog({
         if (!(caughtError instanceof LostRecord)) throw caughtError;
         lostCount.current++;
       }
+
+      // Marked only now, so that a record whose request has failed is offered again.
       markDeadLetterResent(topicId, deadLetter);
       setSentCount(index + 1);
     }
-    const lostRecordsNote =
-      lostCount.current === 0
-        ? ''
-        : `. ${formatCountWithNoun(lostCount.current, 'record')} no longer ${pluralize(lostCount.current, 'exists', 'exist')}`;
-    notify(
-      `Sent ${formatCountWithNoun(total - lostCount.current, 'record')} back${lostRecordsNote}`,
-    );
+
+    const lostText = formatCountWithNoun(lostCount.current, 'record');
+    const verb = pluralize(lostCount.current, 'exists', 'exist');
+    const lostRecordsNote = lostCount.current === 0 ? '' : `. ${lostText} no longer ${verb}`;
+    const sentText = formatCountWithNoun(total - lostCount.current, 'record');
+    notify(`Sent ${sentText} back${lostRecordsNote}`);
   };
+
   const handleSubmit = (): Promise<void> => {
     const sendPromise = sendDeadLetters();
     pendingSend = sendPromise.catch(() => undefined);
     return sendPromise;
   };
+
   return (
     <Dialog title={`Send the dead letters of ${name} back`} onClose={onClose}>
       {error !== undefined && <ErrorAlert error={error} />}
@@ -147,11 +162,13 @@ async function findDeadLetters(
   let nextCursor: string | undefined;
   let bytes = 0;
   let alreadySentCount = 0;
+
   do {
     const page = await fetchMessagePage(
       { topic, from: 'earliest' },
       { limit: PAGE_SIZE, nextCursor, signal, includeFullValues: true },
     );
+
     for (const message of page.messages) {
       if (findDeadLetterOrigin(message) === undefined) continue;
       if (message.offset < (nextOffsetByPartition.get(message.partition) ?? 0)) {
@@ -161,16 +178,19 @@ async function findDeadLetters(
       deadLetters.push(message);
       bytes += message.value?.length ?? 0;
     }
+
     nextCursor = page.next;
   } while (nextCursor !== undefined && deadLetters.length < MAX_DEAD_LETTERS && bytes < MAX_BYTES);
+
   return { deadLetters, hasMore: nextCursor !== undefined, alreadySentCount };
 }
 
 function describeSearchResult({ deadLetters, alreadySentCount }: DeadLetterSearchResult): string {
+  const alreadySentText = formatCountWithNoun(alreadySentCount, 'record');
+  const verb = pluralize(alreadySentCount, 'was', 'were');
   const alreadySentNote =
-    alreadySentCount === 0
-      ? ''
-      : ` ${formatCountWithNoun(alreadySentCount, 'record')} ${pluralize(alreadySentCount, 'was', 'were')} sent back earlier.`;
+    alreadySentCount === 0 ? '' : ` ${alreadySentText} ${verb} sent back earlier.`;
+
   if (deadLetters.length > 0) {
     return `${describeOrigins(deadLetters)}. Each record goes to the partition it came from. The dead letters also stay in this topic.${alreadySentNote}`;
   }
@@ -184,6 +204,7 @@ function describeOrigins(deadLetters: readonly Message[]): string {
     const topic = findDeadLetterOrigin(deadLetter)?.topic ?? '';
     countByTopic.set(topic, (countByTopic.get(topic) ?? 0) + 1);
   }
+
   return [...countByTopic]
     .map(([topic, records]) => `${formatCountWithNoun(records, 'record')} came from ${topic}`)
     .join(', ');

@@ -23,6 +23,7 @@ export function ResendDeadLetterButton({
   const [record, setRecord] = useState<RecordToProduce | undefined>();
   const origin = findDeadLetterOrigin(deadLetter);
   if (origin === undefined) return null;
+
   const openDialog = async (): Promise<void> => {
     try {
       setRecord(await restoreOriginalRecord(deadLetter, origin));
@@ -30,6 +31,7 @@ export function ResendDeadLetterButton({
       notify(getErrorMessage(error));
     }
   };
+
   return (
     <>
       <button onClick={() => void openDialog()}>Send back to {origin.topic}</button>
@@ -62,8 +64,10 @@ export async function restoreOriginalRecord(
   if (containsRecord || partition === undefined || offset === undefined) {
     return { ...deadLetter, headers, partition };
   }
+
   const original = await fetchFullMessage(topic, partition, offset);
   if (original !== undefined) return original;
+
   throw new LostRecord(
     `The dead letter has no copy of the record, and ${topic} no longer has a record at offset ${offset}`,
   );

@@ -66,10 +66,11 @@ const buildQueryParams = async (messageQuery: MessageQuery) => {
     where: filterExpression,
     isUncommitted,
   } = messageQuery;
+
   const partsWithFormat = RECORD_PARTS.filter((part) => messageQuery.formats?.[part] !== undefined);
-  const needsDecoding =
-    (key ?? exactKey ?? value ?? filterExpression) !== undefined &&
-    (partsWithFormat.length > 0 || (await hasRegistry()));
+  const filtersKeyOrValue = (key ?? exactKey ?? value ?? filterExpression) !== undefined;
+  const needsDecoding = filtersKeyOrValue && (partsWithFormat.length > 0 || (await hasRegistry()));
+
   return {
     partition,
     key,
@@ -78,6 +79,8 @@ const buildQueryParams = async (messageQuery: MessageQuery) => {
     header,
     where: filterExpression,
     isolation: isUncommitted === true ? 'read_uncommitted' : undefined,
+    // The broker also returns the records that it cannot compare with the filters, and the console
+    // decodes and compares them.
     undecided: needsDecoding ? 'include' : undefined,
     encoded: needsDecoding && partsWithFormat.length > 0 ? partsWithFormat.join() : undefined,
     bytes: 'base64',
@@ -99,7 +102,9 @@ async function applyClientSideFilters(
   messageQuery: MessageQuery,
 ): Promise<MessageFilterResult> {
   if (!messages.some(({ isUndecided }) => isUndecided)) return { messages, undecodable: [] };
-  return (await import('./undecided.ts')).filterUndecidedMessages(messages, messageQuery);
+
+  const { filterUndecidedMessages } = await import('./undecided.ts');
+  return filterUndecidedMessages(messages, messageQuery);
 }
 
 interface PageOptions {
@@ -130,18 +135,18 @@ export async function fetchMessagePage(
 ): Promise<MessagePage & MessageFilterResult> {
   const { topic, from } = messageQuery;
   const { limit, nextCursor, signal, includeFullValues = false } = options;
+
   const startPosition = /^\d{4}-/.test(from) ? { fromTimeMs: new Date(from).getTime() } : { from };
   const query = await buildQueryParams(messageQuery);
   const requestsLongValues = needsLongValues(messageQuery);
+  // Values that only the console can compare with the filters are never truncated.
+  const needsByteLimit = includeFullValues || requestsLongValues || query.undecided !== undefined;
+
   const page = await requestApi<MessagePage>(encodeApiPath`topics/${topic}/messages`, {
     query: {
       ...query,
       maxValueBytes: includeFullValues ? undefined : getMaxValueBytes(messageQuery, false),
-      // Values that only the console can compare with the filters are never truncated.
-      maxBytes:
-        includeFullValues || requestsLongValues || query.undecided !== undefined
-          ? PAGE_BYTES
-          : undefined,
+      maxBytes: needsByteLimit ? PAGE_BYTES : undefined,
       ...startPosition,
       limit,
       next: nextCursor,
@@ -149,9 +154,12 @@ export async function fetchMessagePage(
     signal,
     onUnresponsiveBrokers: options.onUnresponsiveBrokers ?? throwBrokersUnresponsive,
   });
+
   if (!requestsLongValues && detectUnreadableTruncation(topic, page.messages)) {
+    // The topic now has a higher limit for its values, so the same page is requested again.
     return fetchMessagePage(messageQuery, options);
   }
+
   const filterResult = await applyClientSideFilters(page.messages, messageQuery);
   return {
     ...page,
@@ -163,12 +171,14 @@ export async function fetchMessagePage(
 /** Notes a topic whose truncated values show nothing of their data. Returns true if that is new. */
 function detectUnreadableTruncation(topic: string, messages: readonly Message[]): boolean {
   const previousTopicCount = topicsWithSchemas.size + topicsWithEnvelopes.size;
+
   for (const message of messages) {
     if (message.valueSize === undefined) continue;
     const { schema, text } = detectFormat(message.value, findSchemaHeader(message, 'value'));
     if (schema !== undefined) topicsWithSchemas.add(topic);
     else if (beginsWithSchema(text)) topicsWithEnvelopes.add(topic);
   }
+
   return topicsWithSchemas.size + topicsWithEnvelopes.size > previousTopicCount;
 }
 
@@ -176,12 +186,11 @@ function detectUnreadableTruncation(topic: string, messages: readonly Message[])
  * For each partition with older records, the offset at which a page of the newest messages has
  * stopped.
  */
-export const parseCursorOffsets = (nextCursor: string | undefined): ReadonlyMap<number, number> =>
-  new Map(
-    nextCursor
-      ?.split('_')
-      .map((cursorEntry) => cursorEntry.split('.').map(Number) as [number, number]),
-  );
+export function parseCursorOffsets(nextCursor: string | undefined): ReadonlyMap<number, number> {
+  // A cursor consists of `partition.offset` pairs, joined by underscores.
+  const pairs = nextCursor?.split('_') ?? [];
+  return new Map(pairs.map((pair) => pair.split('.').map(Number) as [number, number]));
+}
 
 export async function fetchFullMessage(
   topic: string,
@@ -190,15 +199,19 @@ export async function fetchFullMessage(
 ): Promise<Message | undefined> {
   let unresponsiveBrokerIds: string | undefined;
   const { messages } = await requestApi<MessagePage>(encodeApiPath`topics/${topic}/messages`, {
-    onUnresponsiveBrokers: (ids) => void (unresponsiveBrokerIds = ids),
+    onUnresponsiveBrokers: (ids) => {
+      unresponsiveBrokerIds = ids;
+    },
     query: { partition, from: offset, limit: 1, bytes: 'base64', isolation: 'read_uncommitted' },
   });
-  return (
-    messages.find((message) => message.offset === offset) ??
-    (unresponsiveBrokerIds === undefined
-      ? undefined
-      : throwBrokersUnresponsive(unresponsiveBrokerIds))
-  );
+
+  const message = messages.find((candidate) => candidate.offset === offset);
+  if (message !== undefined) return message;
+
+  // Callers take undefined to mean that the record is deleted, which a missing response does not
+  // show.
+  if (unresponsiveBrokerIds !== undefined) throwBrokersUnresponsive(unresponsiveBrokerIds);
+  return undefined;
 }
 
 const toBytesField = (base64: string | null): { readonly base64: string } | null =>
@@ -218,12 +231,13 @@ export function produceRecord(
     headers: encodedHeaders,
     partition,
   };
+
   return requestApi(encodeApiPath`topics/${topic}/messages`, { method: 'POST', body });
 }
 
 interface LiveMessageBatch extends MessageBatch, MessageFilterResult {
   /**
-   * Each stream begins with an empty bunch, including a stream that is reopened after a broker
+   * Each stream begins with an empty batch, including a stream that is reopened after a broker
    * restart.
    */
   readonly isFirst: boolean;
@@ -238,8 +252,10 @@ export async function streamLiveMessages(
     ...(await buildQueryParams(messageQuery)),
     maxValueBytes: getMaxValueBytes(messageQuery, true),
   };
+
   const failureController = new AbortController();
   const combinedSignal = AbortSignal.any([signal, failureController.signal]);
+
   let processingChain = Promise.resolve();
   await streamFromAllBrokers<MessageBatch>(
     encodeApiPath`topics/${messageQuery.topic}/messages/live`,
@@ -248,12 +264,15 @@ export async function streamLiveMessages(
       const { messages, skipped } = batch;
       if (!needsLongValues(messageQuery)) detectUnreadableTruncation(messageQuery.topic, messages);
       const isFirst = messages.length === 0 && skipped === 0;
+
+      // Filtering is asynchronous. Without the chain, a batch could overtake an earlier one.
       processingChain = processingChain.then(async () =>
         onBatch({ ...batch, ...(await applyClientSideFilters(messages, messageQuery)), isFirst }),
       );
       processingChain.catch(() => failureController.abort());
     },
   );
+
   // Rejects if messages could not be compared, so that the page shows why the live view has ended.
   await processingChain;
 }

@@ -14,9 +14,7 @@ export const formatCsvRows = (rows: readonly (readonly string[])[]): string =>
 
 function formatSafeCell(text: string): string {
   const sanitizedText = sanitizeText(text);
-  return quoteCsvCell(
-    FORMULA_PATTERN.test(sanitizedText) && !NUMBER_PATTERN.test(sanitizedText)
-      ? `'${sanitizedText}`
-      : sanitizedText,
-  );
+  const looksLikeFormula =
+    FORMULA_PATTERN.test(sanitizedText) && !NUMBER_PATTERN.test(sanitizedText);
+  return quoteCsvCell(looksLikeFormula ? `'${sanitizedText}` : sanitizedText);
 }

@@ -42,21 +42,20 @@ export async function filterUndecidedMessages(
   messages: readonly Message[],
   search: Search,
 ): Promise<MessageFilterResult> {
-  const matches = createMessagePredicate({ ...search, exactKey: undefined });
+  const matchesOtherFilters = createMessagePredicate({ ...search, exactKey: undefined });
   const matchesExactKey = await createExactKeyMatcher(search);
+  const matchesFilters = (record: FilterableMessage): boolean =>
+    matchesExactKey(record) && matchesOtherFilters(record);
   const fieldTracker = createMissingFieldTracker(search);
+
   const outcomes = await Promise.all(
     messages.map((message) =>
       message.isUndecided === true
-        ? evaluateMessage(
-            message,
-            search,
-            (record) => matchesExactKey(record) && matches(record),
-            fieldTracker,
-          )
+        ? evaluateMessage(message, search, matchesFilters, fieldTracker)
         : Promise.resolve(true),
     ),
   );
+
   return {
     messages: messages.filter((_, index) => outcomes[index] === true),
     undecodable: outcomes.filter((outcome) => typeof outcome === 'object'),
@@ -67,7 +66,7 @@ export async function filterUndecidedMessages(
 async function evaluateMessage(
   message: Message,
   search: Search,
-  matches: (record: FilterableMessage) => boolean,
+  matchesFilters: (record: FilterableMessage) => boolean,
   fieldTracker: MissingFieldTracker | undefined,
 ): Promise<boolean | UndecodableMessage> {
   const { partition, offset, timestamp, headers } = message;
@@ -75,12 +74,14 @@ async function evaluateMessage(
     decodePart(message, 'key', search),
     decodePart(message, 'value', search),
   ]);
+
   let undecodable: UndecodableMessage | undefined;
   // A part that cannot be decoded matters only if the filters come to read it.
   const readPartText = (part: RecordPart, { text, problem }: DecodedContent): string | null => {
     if (problem !== undefined) undecodable ??= { partition, offset, part, problem };
     return text ?? null;
   };
+
   const filterInput: FilterableMessage = {
     partition,
     offset,
@@ -96,7 +97,8 @@ async function evaluateMessage(
       return headers.map((header) => ({ key: header.key, value: decodeHeaderValue(header) }));
     },
   };
-  const isMatching = matches(filterInput);
+
+  const isMatching = matchesFilters(filterInput);
   if (key.problem === undefined && value.problem === undefined) {
     fieldTracker?.observe(toMessageFields(filterInput));
   }
@@ -109,13 +111,14 @@ async function decodePart(
   search: Search,
 ): Promise<DecodedContent> {
   if (message[part] === null || !filtersReadPart(search, part)) return {};
+
   const encoded = toEncodedContent(message, part, search);
   const content = detectFormat(encoded.base64, encoded.schemaHeader);
   const decoded = await decodeContent(encoded, { content });
+
   const needsDecoding = encoded.format !== undefined || content.format === 'schema';
-  return needsDecoding || decoded.text !== undefined
-    ? decoded
-    : { text: content.text || UTF8_DECODER.decode(content.bytes) };
+  if (needsDecoding || decoded.text !== undefined) return decoded;
+  return { text: content.text || UTF8_DECODER.decode(content.bytes) };
 }
 
 /**
@@ -129,21 +132,22 @@ async function createExactKeyMatcher({
   if (exactKey === undefined) return () => true;
   const format = formats?.key;
   if (format === undefined) return ({ key }) => key === exactKey;
+
   const acceptedKeys = new Set([exactKey]);
   try {
-    acceptedKeys.add(
-      jsonToDisplayText(
-        format,
-        (await decode(format, await encode(format, displayTextToJson(format, exactKey)), true))
-          .json,
-      ),
-    );
+    // Encoding and decoding the key yields the spelling that decoded records have.
+    const keyBytes = await encode(format, displayTextToJson(format, exactKey));
+    const { json } = await decode(format, keyBytes, true);
+    acceptedKeys.add(jsonToDisplayText(format, json));
   } catch {
     // No key of this format has another spelling of this text.
   }
+
   const isWindowed = format.wrappers.some((wrapper) => wrapper !== 'gzip');
-  return ({ key }) =>
-    key !== null && (acceptedKeys.has(key) || (isWindowed && acceptedKeys.has(stripWindow(key))));
+  return ({ key }) => {
+    if (key === null) return false;
+    return acceptedKeys.has(key) || (isWindowed && acceptedKeys.has(stripWindow(key)));
+  };
 }
 
 function stripWindow(windowedKey: string): string {

@@ -53,11 +53,13 @@ export function ChangeForm({
     },
     [],
   );
+
   const needsToken = error instanceof ControlError && error.status === 401;
   const submit = async (event: SubmitEvent): Promise<void> => {
     event.preventDefault();
     const form = new FormData(event.currentTarget as HTMLFormElement);
     setBusy(true);
+
     try {
       if (needsToken) await signIn(String(form.get('token')));
       await onSubmit(form);
@@ -70,6 +72,7 @@ export function ChangeForm({
       setBusy(false);
     }
   };
+
   if (isReadOnly && isLocal !== true) {
     return (
       <div class="form" inert>
@@ -77,6 +80,8 @@ export function ChangeForm({
       </div>
     );
   }
+
+  const harmlessButtonClass = isSecondary === true ? undefined : 'main';
   return (
     <form class="form" onSubmit={(event) => void submit(event)}>
       {children}
@@ -93,7 +98,7 @@ export function ChangeForm({
           </button>
         )}
         <button
-          class={isDangerous === true ? 'danger' : isSecondary === true ? undefined : 'main'}
+          class={isDangerous === true ? 'danger' : harmlessButtonClass}
           disabled={isBusy || isDisabled === true}
         >
           {label}

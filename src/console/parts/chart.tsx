@@ -34,6 +34,7 @@ const COLOURS = [
 export function Chart({ label, timesMs, lines }: ChartProps): JSX.Element {
   const containerRef = useRef<HTMLDivElement>(null);
   const chart = useRef<uPlot | undefined>(undefined);
+
   const names = [...lines.keys()];
   const data: uPlot.AlignedData = [
     timesMs.map((ms) => ms / 1000),
@@ -45,6 +46,7 @@ export function Chart({ label, timesMs, lines }: ChartProps): JSX.Element {
   useEffect(() => {
     const element = containerRef.current;
     if (element === null) return;
+
     let isUnmounted = false;
     const observer = new ResizeObserver(() => chart.current?.setSize(getPlotSize(element)));
     void import('uplot').then(({ default: UPlot }) => {
@@ -52,6 +54,7 @@ export function Chart({ label, timesMs, lines }: ChartProps): JSX.Element {
       chart.current = new UPlot(buildPlotOptions(names, element), latestData.current, element);
       observer.observe(element);
     });
+
     return () => {
       isUnmounted = true;
       observer.disconnect();
@@ -61,6 +64,7 @@ export function Chart({ label, timesMs, lines }: ChartProps): JSX.Element {
   }, [names.join('\n')]);
 
   useEffect(() => chart.current?.setData(data), [timesMs]);
+
   return (
     <>
       <link
@@ -84,6 +88,7 @@ function buildPlotOptions(names: readonly string[], element: HTMLElement): uPlot
     grid: { stroke: GRID_COLOUR, width: 1 },
     ticks: { show: false },
   };
+
   return {
     ...getPlotSize(element),
     cursor: { drag: { x: false, y: false } },
@@ -91,10 +96,11 @@ function buildPlotOptions(names: readonly string[], element: HTMLElement): uPlot
     scales: {
       // For a single sample, the library would propose a range of many days.
       x: {
-        range: ({ data: [times] }) => [
-          times[0] ?? 0,
-          Math.max(times[times.length - 1] ?? 0, (times[0] ?? 0) + MIN_TIME_RANGE_SECONDS),
-        ],
+        range: ({ data: [times] }) => {
+          const firstTime = times[0] ?? 0;
+          const lastTime = times[times.length - 1] ?? 0;
+          return [firstTime, Math.max(lastTime, firstTime + MIN_TIME_RANGE_SECONDS)];
+        },
       },
       y: { range: (_, __, maxValue) => [0, Math.max(1, maxValue * 1.1)] },
     },

@@ -38,25 +38,25 @@ export function computeGridTemplateColumns(
       .map(({ contentWidth, growFactor = 0 }) => `minmax(${contentWidth}px, ${growFactor}fr)`)
       .join(' ');
   }
+
   const textColumns = columns.filter(
     ({ growFactor, isNumber }) => growFactor !== undefined && isNumber !== true,
   );
   let remainingWidth = spareWidth + sum(textColumns.map(({ contentWidth }) => contentWidth));
   let remainingWeight = sum(textColumns.map(weightOf));
-  const widthByColumn = new Map<MeasuredColumn, number>();
-  for (const column of textColumns.toSorted(
+
+  // Narrow columns come first, so that the room that they do not need goes to the wider ones.
+  const sortedColumns = textColumns.toSorted(
     (a, b) => a.contentWidth / weightOf(a) - b.contentWidth / weightOf(b),
-  )) {
-    const width = Math.min(
-      column.contentWidth,
-      Math.max(
-        MIN_COLUMN_WIDTH_PX,
-        Math.floor((remainingWidth * weightOf(column)) / remainingWeight),
-      ),
-    );
+  );
+  const widthByColumn = new Map<MeasuredColumn, number>();
+  for (const column of sortedColumns) {
+    const fairWidth = Math.floor((remainingWidth * weightOf(column)) / remainingWeight);
+    const width = Math.min(column.contentWidth, Math.max(MIN_COLUMN_WIDTH_PX, fairWidth));
     widthByColumn.set(column, width);
     remainingWidth -= width;
     remainingWeight -= weightOf(column);
   }
+
   return columns.map((column) => `${widthByColumn.get(column) ?? column.contentWidth}px`).join(' ');
 }

@@ -19,38 +19,39 @@ export function useColumnWidths(
     const grid = list.current;
     const head = grid?.firstElementChild;
     if (!grid || !head) return;
+
     const measuredColumns = columns.map((column) => ({ ...column, contentWidth: 0 }));
     let timer: ReturnType<typeof setTimeout> | undefined;
     let hasChanged = false;
 
     const applyWidths = (): void => {
       const { paddingLeft, columnGap } = getComputedStyle(head);
-      const availableWidth =
-        head.clientWidth -
-        2 * Number.parseFloat(paddingLeft) -
-        (columns.length - 1) * Number.parseFloat(columnGap);
+      const paddingWidth = 2 * Number.parseFloat(paddingLeft);
+      const gapsWidth = (columns.length - 1) * Number.parseFloat(columnGap);
+      const availableWidth = head.clientWidth - paddingWidth - gapsWidth;
       grid.style.setProperty(
         '--columns',
         computeGridTemplateColumns(measuredColumns, availableWidth),
       );
     };
+
     const measure = (): void => {
       const rows = grid.querySelectorAll('.grid-head, .grid-row');
       grid.classList.add('is-measured');
       for (const { children } of rows) {
         for (const [columnIndex, column] of measuredColumns.entries()) {
-          column.contentWidth = Math.max(
-            column.contentWidth,
-            Math.ceil(children[columnIndex]?.getBoundingClientRect().width ?? 0),
-          );
+          const cellWidth = Math.ceil(children[columnIndex]?.getBoundingClientRect().width ?? 0);
+          column.contentWidth = Math.max(column.contentWidth, cellWidth);
         }
       }
       grid.classList.remove('is-measured');
+
       applyWidths();
       hasChanged = false;
       // The first rows are measured before they are painted.
       timer = rows.length === 1 ? undefined : setTimeout(onThrottleEnd, MEASURE_THROTTLE_MS);
     };
+
     const onThrottleEnd = (): void => {
       timer = undefined;
       if (hasChanged) measure();
@@ -65,6 +66,7 @@ export function useColumnWidths(
     mutationObserver.observe(grid, { subtree: true, childList: true, characterData: true });
     resizeObserver.observe(grid);
     measure();
+
     return () => {
       clearTimeout(timer);
       mutationObserver.disconnect();

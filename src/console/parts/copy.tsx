@@ -15,11 +15,13 @@ export function CopyButton({
   readonly label?: string;
 }): JSX.Element {
   const [isCopied, setCopied] = useState(false);
+
   const copy = async (): Promise<void> => {
     if (!(await copyToClipboard(text))) return;
     setCopied(true);
     setTimeout(() => setCopied(false), CONFIRMATION_MS);
   };
+
   return (
     <button class="quiet copy" onClick={() => void copy()}>
       {isCopied ? 'Copied' : label}
@@ -32,9 +34,13 @@ async function copyToClipboard(text: string): Promise<boolean> {
     await navigator.clipboard.writeText(text);
     return true;
   }
+
   const textarea = document.createElement('textarea');
   textarea.value = text;
-  (document.querySelector('dialog[open]') ?? document.body).append(textarea);
+  // Nothing outside an open modal dialog can be selected.
+  const container = document.querySelector('dialog[open]') ?? document.body;
+  container.append(textarea);
+
   textarea.select();
   const didCopy = document.execCommand('copy');
   textarea.remove();

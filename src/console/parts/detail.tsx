@@ -28,6 +28,7 @@ interface DetailProps {
 
 export function Detail({ label, title, actions, error, children }: DetailProps): JSX.Element {
   const pane = useRef<HTMLElement>(null);
+
   return (
     <aside
       ref={pane}
@@ -61,6 +62,7 @@ function ResizeHandle({ pane }: { readonly pane: RefObject<HTMLElement | null> }
     width.value = Math.round(pane.current.offsetWidth + deltaPx);
     localStorage.setItem(WIDTH_STORAGE_KEY, String(width.value));
   };
+
   return (
     <div
       class="edge"

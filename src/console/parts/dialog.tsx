@@ -17,16 +17,19 @@ export function Dialog({
 }: DialogProps): JSX.Element {
   const element = useRef<HTMLDialogElement>(null);
   const id = useId();
+
   // A layout effect opens the dialog before the next key event, which the dialog must receive.
   useLayoutEffect(() => {
     const previouslyFocusedElement = document.activeElement;
     element.current?.showModal();
+
     return () => {
       // Nothing outside a modal dialog can get the focus.
       element.current?.remove();
       if (previouslyFocusedElement instanceof HTMLElement) previouslyFocusedElement.focus();
     };
   }, []);
+
   return (
     <dialog
       ref={element}

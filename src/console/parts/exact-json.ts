@@ -28,6 +28,7 @@ export function stringifyExactJson(value: unknown): string {
   if (value instanceof ExactNumber) return value.digits;
   if (typeof value !== 'object' || value === null) return JSON.stringify(value ?? null);
   if (Array.isArray(value)) return `[${value.map(stringifyExactJson).join()}]`;
+
   const members = Object.entries(value).map(
     ([name, memberValue]) => `${JSON.stringify(name)}:${stringifyExactJson(memberValue)}`,
   );

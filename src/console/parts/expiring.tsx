@@ -21,26 +21,27 @@ interface ExpiringList {
 /** `path` is a request to `expiring`. Undefined if the change cannot delete records. */
 export function useExpiringRecords(path: string | undefined): ExpiringRecordsEstimate {
   const { value, error } = usePolledResource<ExpiringList>(isReadOnly ? undefined : path);
+
   // The broker also refuses the change itself if its value is invalid.
   const isInvalid = error instanceof ControlError && error.status === 400;
   if (path === undefined || isInvalid || isReadOnly) return { records: 0, note: null };
+
   if (error !== undefined) {
     const note = <p>The number of records that may be deleted is unknown: {error.message}</p>;
     return { records: Number.POSITIVE_INFINITY, note };
   }
   if (value === undefined) return { records: undefined, note: null };
+
   const records = value.topics.reduce((sum, topicEntry) => sum + topicEntry.records, 0);
   if (records === 0) return { records, note: null };
+
+  const topicTexts = value.topics.map(
+    (topicEntry) => `${formatCountWithNoun(topicEntry.records, 'record')} of ${topicEntry.topic}`,
+  );
   const note = (
     <p>
       Up to <strong>{formatCountWithNoun(records, 'record')}</strong> may be deleted:{' '}
-      {value.topics
-        .map(
-          (topicEntry) =>
-            `${formatCountWithNoun(topicEntry.records, 'record')} of ${topicEntry.topic}`,
-        )
-        .join(', ')}
-      .
+      {topicTexts.join(', ')}.
     </p>
   );
   return { records, note };

@@ -176,6 +176,7 @@ export function Select<T extends string>({
   const optionEntries = (
     Array.isArray(options) ? options : Object.entries(options)
   ) as readonly (readonly [T, string])[];
+
   return (
     <select
       {...controlAttributes}

@@ -34,7 +34,7 @@ interface SliceableList<T> {
 interface GridProps<T> {
   readonly label: string;
   readonly columns: readonly Column<T>[];
-  /** The rows, as an array or as `Rows`. */
+  /** The rows, as an array or as a `RowBuffer`. */
   readonly rows: SliceableList<T>;
   getRowKey(row: T): string;
   getRowUrl?(row: T): string;
@@ -63,49 +63,57 @@ export function Grid<T>(props: GridProps<T>): JSX.Element {
   const [viewport, setViewport] = useState({ top: 0, height: 600 });
   const [isHovered, setHovered] = useState(false);
   const rows = useSortedRows(props, isHovered);
+
   const [activeIndex, setRenderedActiveIndex] = useState(-1);
   // The latest active row, because a key event can arrive before the page has rendered the effect
   // of the previous key.
   const latestActiveIndex = useRef(-1);
   const activeKey = useRef<string | undefined>(undefined);
+
   const setActive = (index: number): void => {
-    const [row] = index < 0 ? [] : rows.slice(index, index + 1);
+    const row = index < 0 ? undefined : getRowAt(rows, index);
     latestActiveIndex.current = index;
     activeKey.current = row === undefined ? undefined : getRowKey(row);
     setRenderedActiveIndex(index);
   };
+
   const id = useId();
   const rowHeight = isNarrow.value ? ROW_HEIGHT.narrow : ROW_HEIGHT.wide;
   const columns = isNarrow.value
     ? props.columns.filter(({ isLowPriority }) => isLowPriority !== true)
     : props.columns;
-  useColumnWidths(scroller, columns, `${columns.map(({ title }) => title).join()} ${getViewKey()}`);
+  const columnTitles = columns.map(({ title }) => title).join();
+  useColumnWidths(scroller, columns, `${columnTitles} ${getViewKey()}`);
 
   useEffect(() => {
     const element = scroller.current;
     if (element === null) return;
+
     const measure = (): void =>
       setViewport({ top: element.scrollTop, height: element.clientHeight });
     const observer = new ResizeObserver(measure);
     observer.observe(element);
     element.addEventListener('scroll', measure, { passive: true });
+
     return () => {
       observer.disconnect();
       element.removeEventListener('scroll', measure);
     };
   }, []);
 
-  const pauseReason = isHovered ? 'pointer' : viewport.top > 0 ? 'scroll' : undefined;
-  // A layout effect holds the list before more rows can arrive.
+  const pauseReason = findPauseReason(isHovered, viewport.top);
+  // A layout effect pauses the list before more rows can arrive.
   useLayoutEffect(() => onPauseChange?.(pauseReason), [pauseReason]);
 
   // A changed list can have the active row at another index. If the row is gone, its neighbour
   // becomes active.
   useLayoutEffect(() => {
     if (latestActiveIndex.current < 0) return;
+
     const allRows = rows.slice(0, rows.length);
     const row = allRows[latestActiveIndex.current];
     if (row !== undefined && getRowKey(row) === activeKey.current) return;
+
     const currentIndex = allRows.findIndex(
       (candidate) => getRowKey(candidate) === activeKey.current,
     );
@@ -127,21 +135,23 @@ export function Grid<T>(props: GridProps<T>): JSX.Element {
   const activate = (index: number): void => {
     const targetIndex = Math.max(0, Math.min(rows.length - 1, index));
     setActive(targetIndex);
+
     const element = scroller.current;
     if (element === null) return;
+
     const headerHeight = rowHeight;
-    if (targetIndex * rowHeight < element.scrollTop) {
-      element.scrollTop = targetIndex * rowHeight;
-    } else if (
-      (targetIndex + 1) * rowHeight + headerHeight >
-      element.scrollTop + element.clientHeight
-    ) {
-      element.scrollTop = (targetIndex + 1) * rowHeight + headerHeight - element.clientHeight;
+    const rowTop = targetIndex * rowHeight;
+    const rowBottom = rowTop + rowHeight + headerHeight;
+    if (rowTop < element.scrollTop) {
+      element.scrollTop = rowTop;
+    } else if (rowBottom > element.scrollTop + element.clientHeight) {
+      element.scrollTop = rowBottom - element.clientHeight;
     }
   };
 
   const onKeyDown = (event: KeyboardEvent): void => {
     if (event.metaKey || event.ctrlKey || event.altKey) return;
+
     const rowsPerPage = Math.max(1, Math.floor(viewport.height / rowHeight) - 2);
     // Details that were opened with a link have no active row yet.
     if (latestActiveIndex.current < 0 && selectedKey !== undefined) {
@@ -149,6 +159,7 @@ export function Grid<T>(props: GridProps<T>): JSX.Element {
         .slice(0, rows.length)
         .findIndex((row) => getRowKey(row) === selectedKey);
     }
+
     const targetIndex = getTargetIndexForKey(
       event.key,
       latestActiveIndex.current,
@@ -158,19 +169,20 @@ export function Grid<T>(props: GridProps<T>): JSX.Element {
     if (targetIndex !== undefined) {
       activate(targetIndex);
       if (selectedKey !== undefined) {
-        openRow(props, rows.slice(latestActiveIndex.current, latestActiveIndex.current + 1)[0], {
-          replace: true,
-        });
+        openRow(props, getRowAt(rows, latestActiveIndex.current), { replace: true });
       }
     } else if (event.key === 'Enter' && event.target === event.currentTarget) {
-      openRow(props, rows.slice(latestActiveIndex.current, latestActiveIndex.current + 1)[0]);
+      openRow(props, getRowAt(rows, latestActiveIndex.current));
     } else {
       return;
     }
+
     event.preventDefault();
   };
 
   const isActiveShown = activeIndex >= startIndex && activeIndex < endIndex;
+  const linkClass = props.getRowUrl === undefined ? '' : ' opens';
+
   return (
     <div
       ref={scroller}
@@ -200,6 +212,8 @@ export function Grid<T>(props: GridProps<T>): JSX.Element {
         {rows.slice(startIndex, endIndex).map((row, indexInWindow) => {
           const index = startIndex + indexInWindow;
           const key = getRowKey(row);
+          const isActive = index === activeIndex;
+
           return (
             // Each row reuses the element of a row that has scrolled out of view, which is faster
             // than creating a new element.
@@ -208,15 +222,14 @@ export function Grid<T>(props: GridProps<T>): JSX.Element {
               id={`${id}-${index}`}
               role="row"
               aria-rowindex={index + 2}
-              aria-selected={index === activeIndex}
+              aria-selected={isActive}
               aria-current={key === selectedKey || undefined}
-              aria-labelledby={
-                index === activeIndex ? buildAriaLabelledBy(columns.length, id) : undefined
-              }
-              class={`grid-row${index === activeIndex ? ' active' : ''}${props.getRowUrl === undefined ? '' : ' opens'}`}
+              aria-labelledby={isActive ? buildAriaLabelledBy(columns.length, id) : undefined}
+              class={`grid-row${isActive ? ' active' : ''}${linkClass}`}
               style={{ transform: `translateY(${index * rowHeight}px)` }}
               onClick={(event) => {
                 setActive(index);
+                // A click that ends a selection of text must not open the row.
                 if (!event.defaultPrevented && (getSelection()?.isCollapsed ?? true)) {
                   openRow(props, row);
                 }
@@ -225,7 +238,7 @@ export function Grid<T>(props: GridProps<T>): JSX.Element {
               {columns.map((column, columnIndex) => (
                 <span
                   key={column.title}
-                  id={index === activeIndex ? `${id}-active-${columnIndex}` : undefined}
+                  id={isActive ? `${id}-active-${columnIndex}` : undefined}
                   role="gridcell"
                   class={column.isNumber === true ? 'number' : undefined}
                 >
@@ -244,6 +257,15 @@ export function Grid<T>(props: GridProps<T>): JSX.Element {
       </div>
     </div>
   );
+}
+
+function getRowAt<T>(rows: SliceableList<T>, index: number): T | undefined {
+  return rows.slice(index, index + 1)[0];
+}
+
+function findPauseReason(isHovered: boolean, scrollTop: number): ListPauseReason | undefined {
+  if (isHovered) return 'pointer';
+  return scrollTop > 0 ? 'scroll' : undefined;
 }
 
 /** Changes with the filters and the order, but not with the open row. */
@@ -266,13 +288,16 @@ function useSortedRows<T>(
     viewKey,
     indexByKey: new Map(),
   });
+
   return useMemo(() => {
     if (!Array.isArray(rows)) return rows;
+
     const sortedRows = sortRows(rows as readonly T[], columns, currentLocation.value.query['sort']);
-    const list =
-      isHovered && lastRenderedOrder.current.viewKey === viewKey
-        ? preserveRowOrder(sortedRows, lastRenderedOrder.current.indexByKey, getRowKey)
-        : sortedRows;
+    const keepsOrder = isHovered && lastRenderedOrder.current.viewKey === viewKey;
+    const list = keepsOrder
+      ? preserveRowOrder(sortedRows, lastRenderedOrder.current.indexByKey, getRowKey)
+      : sortedRows;
+
     lastRenderedOrder.current = {
       viewKey,
       indexByKey: new Map(list.map((row, index) => [getRowKey(row), index])),
@@ -294,6 +319,7 @@ function ColumnHeader<T>({
   const { title, hint, isNumber = false, sortBy } = column;
   const { sort } = currentLocation.value.query;
   const direction = getSortDirection(column, sort);
+
   return (
     <span
       id={id}
@@ -321,11 +347,10 @@ function ColumnHeader<T>({
  * labelled with its column title.
  */
 const buildAriaLabelledBy = (columnCount: number, id: string): string =>
-  Array.from(
-    { length: columnCount },
-    (_, columnIndex) =>
-      `${columnIndex === 0 ? '' : `${id}-title-${columnIndex} `}${id}-active-${columnIndex}`,
-  ).join(' ');
+  Array.from({ length: columnCount }, (_, columnIndex) => {
+    const cellId = `${id}-active-${columnIndex}`;
+    return columnIndex === 0 ? cellId : `${id}-title-${columnIndex} ${cellId}`;
+  }).join(' ');
 
 function openRow<T>(
   { getRowUrl }: GridProps<T>,

@@ -47,8 +47,10 @@ interface NodeProps {
 function Node({ pathSegments, value, openDepth, fieldSelection }: NodeProps): JSX.Element {
   const [isOpen, setOpen] = useState(openDepth > 0);
   const [childLimit, setChildLimit] = useState(INITIAL_CHILD_LIMIT);
+
   const name = pathSegments.length === 0 ? undefined : sanitizeText(String(pathSegments.at(-1)));
   const label = name === undefined ? null : <span class="member">{name}: </span>;
+
   if (typeof value !== 'object' || value === null || value instanceof ExactNumber) {
     return (
       <div class="leaf">
@@ -64,15 +66,18 @@ function Node({ pathSegments, value, openDepth, fieldSelection }: NodeProps): JS
       </div>
     );
   }
+
   // The envelope does not count as a level.
   const isEnvelope = pathSegments.length === 0 && isConnectEnvelope(value);
   const getChildOpenDepth = (childKey: string): number => {
     if (!isEnvelope) return openDepth - 1;
     return childKey === 'schema' ? 0 : openDepth;
   };
+
   const isList = Array.isArray(value);
   const children: readonly (readonly [string, unknown])[] = Object.entries(value);
-  const [openBracket, closeBracket] = isList ? ['[', ']'] : ['{', '}'];
+  const openBracket = isList ? '[' : '{';
+  const closeBracket = isList ? ']' : '}';
   if (children.length === 0) {
     return (
       <div class="leaf">
@@ -82,6 +87,7 @@ function Node({ pathSegments, value, openDepth, fieldSelection }: NodeProps): JS
       </div>
     );
   }
+
   return (
     <details open={isOpen} onToggle={(event) => setOpen(event.currentTarget.open)}>
       <summary>

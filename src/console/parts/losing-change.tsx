@@ -36,6 +36,7 @@ export function DestructiveChangeForm({
     lostRecordCount !== undefined && lostRecordCount >= CONFIRMATION_THRESHOLD_RECORDS;
   const isUnconfirmed =
     lostRecordCount === undefined || (needsName && typedName !== confirmationName);
+
   return (
     <ChangeForm
       {...formProps}

@@ -30,25 +30,28 @@ export function Menu({ title, label, items }: MenuProps): JSX.Element {
   useLayoutEffect(() => {
     if (activeIndex !== undefined) list.current?.querySelectorAll('button')[activeIndex]?.focus();
   }, [activeIndex]);
+
   const close = (): void => {
     setActiveIndex(undefined);
     button.current?.focus();
   };
+
   const onKeyDown = (event: KeyboardEvent): void => {
     const targetIndex = getTargetIndexForKey(event, activeIndex, items);
     if (targetIndex !== undefined) setActiveIndex(targetIndex);
     else if (activeIndex !== undefined && (event.key === 'Escape' || event.key === 'Tab')) close();
     else return;
+
     if (event.key !== 'Tab') event.preventDefault();
   };
+
   return (
     <div
       class="menu is-of-actions"
       onKeyDown={onKeyDown}
       onFocusOut={({ currentTarget, relatedTarget }) => {
-        if (!(relatedTarget instanceof Node && currentTarget.contains(relatedTarget))) {
-          setActiveIndex(undefined);
-        }
+        const staysInMenu = relatedTarget instanceof Node && currentTarget.contains(relatedTarget);
+        if (!staysInMenu) setActiveIndex(undefined);
       }}
       // Safari gives a clicked button no focus, so the menu would close before the click.
       onMouseDown={(event) => event.preventDefault()}
@@ -98,9 +101,13 @@ function getTargetIndexForKey(
   if (key === 'ArrowUp') {
     return activeIndex === undefined || activeIndex === 0 ? lastIndex : activeIndex - 1;
   }
+
   if (activeIndex === undefined || ctrlKey || metaKey) return undefined;
-  if (key === 'Home' || key === 'End') return key === 'Home' ? 0 : lastIndex;
+  if (key === 'Home') return 0;
+  if (key === 'End') return lastIndex;
   if (!/^\S$/u.test(key)) return undefined;
+
+  // A character moves to the next item that begins with it.
   const matchingIndexes = items.flatMap(({ text }, index) =>
     text.toLowerCase().startsWith(key.toLowerCase()) ? [index] : [],
   );

@@ -1,7 +1,7 @@
 import { signal } from '@preact/signals';
 
 /**
- * The notification at the edge of the page. Apart from the forms that set it, which the first page
- * does not load.
+ * The notification at the edge of the page. It has its own module, so that the first page does not
+ * load the forms that set it.
  */
 export const notificationText = signal<string | undefined>(undefined);

@@ -9,9 +9,9 @@ let stylesPromise: Promise<unknown> | undefined;
 const loadStyles = (): Promise<unknown> =>
   new Promise((onload, onerror) => {
     const href = document.querySelector<HTMLMetaElement>('meta[name=styles]')?.content;
-    document.head.append(
-      Object.assign(document.createElement('link'), { rel: 'stylesheet', href, onload, onerror }),
-    );
+    const link = document.createElement('link');
+    Object.assign(link, { rel: 'stylesheet', href, onload, onerror });
+    document.head.append(link);
   });
 
 export function createLazyComponent<P extends object>(
@@ -19,10 +19,14 @@ export function createLazyComponent<P extends object>(
 ): FunctionComponent<P> {
   const component = signal<FunctionComponent<P> | undefined>(undefined);
   const hasFailed = signal(false);
+
   return (props) => {
     useEffect(() => {
       if (component.value !== undefined) return;
-      Promise.all([load(), (stylesPromise ??= loadStyles())]).then(
+
+      const componentPromise = load();
+      stylesPromise ??= loadStyles();
+      Promise.all([componentPromise, stylesPromise]).then(
         ([loadedComponent]) => {
           component.value = loadedComponent;
         },
@@ -31,10 +35,12 @@ export function createLazyComponent<P extends object>(
         },
       );
     }, []);
+
     const LoadedComponent = component.value;
     if (LoadedComponent !== undefined) return <LoadedComponent {...props} />;
-    return hasFailed.value ? (
+    if (!hasFailed.value) return null;
+    return (
       <ErrorAlert error={new Error('This part of the console cannot be loaded. Reload the page')} />
-    ) : null;
+    );
   };
 }

@@ -38,14 +38,15 @@ export function sortRows<T>(
       candidate.sortBy !== undefined && getSortDirection(candidate, sortParam) !== undefined,
   );
   if (column?.sortBy === undefined) return rows;
+
   const sign = getSortDirection(column, sortParam) === 'desc' ? -1 : 1;
   return rows
     .map((row) => ({ row, value: column.sortBy?.(row) ?? null }))
-    .sort((a, b) =>
-      a.value === null || b.value === null
-        ? +(a.value === null) - +(b.value === null)
-        : sign * compare(a.value, b.value),
-    )
+    .sort((a, b) => {
+      if (a.value === null) return b.value === null ? 0 : 1;
+      if (b.value === null) return -1;
+      return sign * compare(a.value, b.value);
+    })
     .map(({ row }) => row);
 }
 
@@ -60,7 +61,9 @@ export function getNextSortParam<T>(
 ): string | undefined {
   const directions: readonly SortDirection[] = isNumber ? ['desc', 'asc'] : ['asc', 'desc'];
   const direction = getSortDirection(column, sortParam);
-  const nextDirection = directions[direction === undefined ? 0 : directions.indexOf(direction) + 1];
+
+  const nextIndex = direction === undefined ? 0 : directions.indexOf(direction) + 1;
+  const nextDirection = directions[nextIndex];
   return nextDirection && `${toSortKey(column)} ${nextDirection}`;
 }
 

@@ -26,6 +26,7 @@ export function PendingRowsNotice({
   pauseReason,
 }: PendingRowsNoticeProps): JSX.Element | null {
   if (pendingCount === 0 || pauseReason === undefined) return null;
+
   return (
     <span class="waiting">
       {formatCountWithNoun(pendingCount, `new ${rowNoun}`)}{' '}

@@ -13,16 +13,20 @@ NARROW_MEDIA_QUERY.addEventListener('change', () => {
 });
 
 /** Returns whether the element has at least `minWidth` pixels. */
-export function useIsWide(element: RefObject<HTMLElement | null>, minWidth: number): boolean {
+export function useIsWide(elementRef: RefObject<HTMLElement | null>, minWidth: number): boolean {
   const [isWide, setWide] = useState(false);
+
   useLayoutEffect(() => {
-    const { current } = element;
-    if (current === null) return;
-    const measure = (): void => setWide(current.clientWidth >= minWidth);
+    const element = elementRef.current;
+    if (element === null) return;
+
+    const measure = (): void => setWide(element.clientWidth >= minWidth);
     measure();
+
     const observer = new ResizeObserver(measure);
-    observer.observe(current);
+    observer.observe(element);
     return () => observer.disconnect();
   }, []);
+
   return isWide;
 }

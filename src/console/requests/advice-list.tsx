@@ -16,12 +16,16 @@ export function AdviceList({
   // Examines one Produce request, because a running client rarely changes its settings. It is the
   // oldest one, so that new requests do not change the choice.
   const produceRequest = requests.findLast(({ api }) => api === 'Produce');
+  const requestKey = produceRequest === undefined ? undefined : toRequestKey(produceRequest);
+  const requestPath = useRequestPath(requestKey);
   const { value: produceDetails } = usePolledResource<RequestDetails>(
-    useRequestPath(produceRequest === undefined ? undefined : toRequestKey(produceRequest)),
+    requestPath,
     NO_POLLING_INTERVAL_MS,
   );
+
   const advice = buildClientAdvice(requests, produceDetails);
   if (advice.length === 0) return null;
+
   return (
     <section class="why" aria-label="Advice for production">
       {advice.map((adviceText) => (

@@ -13,40 +13,41 @@ const MAX_BURST_INTERVAL_MS = 50;
 
 type RequestSample = Pick<RequestSummary, 'api' | 'timeMs' | 'requestBytes' | 'responseBytes'>;
 
+const hasSmallRequest = ({ requestBytes }: RequestSample): boolean =>
+  requestBytes < SMALL_PAYLOAD_BYTES;
+
+const hasSmallResponse = ({ responseBytes }: RequestSample): boolean =>
+  responseBytes < SMALL_PAYLOAD_BYTES;
+
 /** `requests` contains the requests of one connection, newest first. */
 export function buildClientAdvice(
   requests: readonly RequestSample[],
   lastProduce: Pick<RequestDetails, 'request'> | undefined,
 ): string[] {
   const { acks } = (lastProduce?.request ?? {}) as { readonly acks?: number };
-  return [
-    ...(acks === 0
-      ? ['The producer uses acks=0 and does not notice lost records. Set acks=all.']
-      : []),
-    ...(acks === 1
-      ? [
-          'The producer uses acks=1: if the leader fails, records that it had not yet replicated are lost. Set acks=all, and enable.idempotence=true against duplicates.',
-        ]
-      : []),
-    ...(hasInefficientBurst(
-      requests,
-      'Produce',
-      ({ requestBytes }) => requestBytes < SMALL_PAYLOAD_BYTES,
-    )
-      ? [
-          'The producer sends each small record in a separate request. Set linger.ms to 5 or more to batch them.',
-        ]
-      : []),
-    ...(hasInefficientBurst(
-      requests,
-      'Fetch',
-      ({ responseBytes }) => responseBytes < SMALL_PAYLOAD_BYTES,
-    )
-      ? [
-          'The consumer fetches a few bytes many times per second. Increase fetch.min.bytes and fetch.max.wait.ms.',
-        ]
-      : []),
-  ];
+  const advice: string[] = [];
+
+  if (acks === 0) {
+    advice.push('The producer uses acks=0 and does not notice lost records. Set acks=all.');
+  }
+  if (acks === 1) {
+    advice.push(
+      'The producer uses acks=1: if the leader fails, records that it had not yet replicated are lost. Set acks=all, and enable.idempotence=true against duplicates.',
+    );
+  }
+
+  if (hasInefficientBurst(requests, 'Produce', hasSmallRequest)) {
+    advice.push(
+      'The producer sends each small record in a separate request. Set linger.ms to 5 or more to batch them.',
+    );
+  }
+  if (hasInefficientBurst(requests, 'Fetch', hasSmallResponse)) {
+    advice.push(
+      'The consumer fetches a few bytes many times per second. Increase fetch.min.bytes and fetch.max.wait.ms.',
+    );
+  }
+
+  return advice;
 }
 
 function hasInefficientBurst(
@@ -57,15 +58,15 @@ function hasInefficientBurst(
   const recentRequests = requests
     .filter((request) => request.api === api)
     .slice(0, MAX_EXAMINED_REQUESTS);
+
   // The broker samples the requests of a busy client: it records several consecutive requests, then
   // none for a while.
   return recentRequests.some((newestRequest, index) => {
     const burst = recentRequests.slice(index, index + MIN_BURST_LENGTH);
     const oldestRequest = burst[MIN_BURST_LENGTH - 1];
-    return (
-      oldestRequest !== undefined &&
-      newestRequest.timeMs - oldestRequest.timeMs < MIN_BURST_LENGTH * MAX_BURST_INTERVAL_MS &&
-      burst.every(isInefficient)
-    );
+    if (oldestRequest === undefined) return false;
+
+    const burstDurationMs = newestRequest.timeMs - oldestRequest.timeMs;
+    return burstDurationMs < MIN_BURST_LENGTH * MAX_BURST_INTERVAL_MS && burst.every(isInefficient);
   });
 }

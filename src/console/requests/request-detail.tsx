@@ -16,6 +16,7 @@ export function RequestDetail({ id }: { readonly id: string }): JSX.Element {
     NO_POLLING_INTERVAL_MS,
   );
   const advice = getErrorAdvice(details?.error ?? '');
+
   return (
     <Detail
       label="Request"

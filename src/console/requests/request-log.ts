@@ -58,17 +58,15 @@ export class RequestLog {
         { signal: this.#abortController.signal },
         ({ requests, counted: omittedRequestCounts }) => {
           for (const request of requests) this.#addRequest(request);
-          for (const {
-            nodeId,
-            connectionId,
-            api,
-            requests: requestCount,
-          } of omittedRequestCounts) {
+
+          for (const omittedRequests of omittedRequestCounts) {
+            const { nodeId, connectionId, api, requests: requestCount } = omittedRequests;
             const connection = this.#touchConnection(`${nodeId}-${connectionId}`);
             connection.requests += requestCount;
             connection.apis.add(api);
             this.requests += requestCount;
           }
+
           this.#onChange();
         },
       );
@@ -79,7 +77,7 @@ export class RequestLog {
     }
   }
 
-  /** While the list of a connection is held, its new requests wait. */
+  /** While the list of a connection is paused, its new requests wait. */
   setPaused(id: string, isPaused: boolean): void {
     this.#connections.get(id)?.rows.setPaused(isPaused);
     this.#onChange();
@@ -112,9 +110,11 @@ export class RequestLog {
     };
     this.#connections.delete(id);
     this.#connections.set(id, connection);
+
     const oldestId =
       this.#connections.size > MAX_CONNECTIONS ? this.#connections.keys().next().value : undefined;
     if (oldestId !== undefined) this.#connections.delete(oldestId);
+
     return connection;
   }
 }

@@ -33,6 +33,7 @@ export function RequestPages(): JSX.Element {
     void log.watch();
     return () => log.close();
   }, [log]);
+
   const [, connectionId] = currentLocation.value.path;
   const [pauseReason, setPauseReason] = useState<ListPauseReason | undefined>();
   useLayoutEffect(() => {
@@ -40,8 +41,10 @@ export function RequestPages(): JSX.Element {
     log.setPaused(connectionId, pauseReason !== undefined);
     return () => log.setPaused(connectionId, false);
   }, [log, connectionId, pauseReason]);
+
   const { open: selectedRequestKey } = currentLocation.value.query;
   const errorAlert = log.error !== undefined && <ErrorAlert error={log.error} />;
+
   if (connectionId === undefined) {
     const { connections } = log;
     return (
@@ -63,8 +66,10 @@ export function RequestPages(): JSX.Element {
       </Page>
     );
   }
+
   const rows = log.getConnection(connectionId)?.rows ?? EMPTY_ROWS;
   const { first: newestRequest } = rows;
+
   return (
     <Page
       title={newestRequest === undefined ? connectionId : sanitizeLine(newestRequest.clientId)}

@@ -9,6 +9,7 @@ import { useIdentity } from '../identity.ts';
 export function useRequestPath(request: string | undefined): string | undefined {
   const { value: identity } = useIdentity();
   if (request === undefined || identity === undefined) return undefined;
+
   const [broker = '', id = ''] = request.split('-');
   return identity.isCluster
     ? encodeApiPath`requests/watch/${id}?broker=${broker}`

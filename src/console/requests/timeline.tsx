@@ -17,10 +17,12 @@ export function Timeline({
 }): JSX.Element | null {
   const [latestRequest] = requests;
   if (latestRequest === undefined) return null;
+
   const endMs = latestRequest.timeMs + (latestRequest.durationMs ?? 0);
   const visibleRequests = requests.filter(({ timeMs }) => timeMs > endMs - WINDOW_MS);
   const lanes = [...new Set(visibleRequests.map(({ api }) => api))].sort();
   const toXPercent = (ms: number): number => Math.max(0, 100 - ((endMs - ms) / WINDOW_MS) * 100);
+
   return (
     <figure class="timeline" aria-label={`Requests of the last ${formatDuration(WINDOW_MS)}`}>
       <div class="lanes">
@@ -31,13 +33,15 @@ export function Timeline({
       <svg width="100%" height={lanes.length * LANE_HEIGHT} aria-hidden="true">
         {visibleRequests.map((request) => {
           const { id, api, timeMs, durationMs = 0 } = request;
+          const widthPercent = Math.max(0.15, (durationMs / WINDOW_MS) * 100);
+
           return (
             <rect
               key={id}
               class={hasFailed(request) ? 'failed' : undefined}
               x={`${toXPercent(timeMs)}%`}
               y={lanes.indexOf(api) * LANE_HEIGHT + 4}
-              width={`${Math.max(0.15, (durationMs / WINDOW_MS) * 100)}%`}
+              width={`${widthPercent}%`}
               height={LANE_HEIGHT - 8}
               rx="1.5"
             >

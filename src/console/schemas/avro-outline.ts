@@ -10,12 +10,16 @@ export function parseAvroOutline(schema: string): {
   messages: readonly string[];
   imports: readonly string[];
 } {
-  const types = [parseJson(schema, { allowsComments: true })].flat().filter(isObject);
+  // The top level is a single type, or an array of types.
+  const topLevel = parseJson(schema, { allowsComments: true });
+  const types = [topLevel].flat().filter(isObject);
+
   const messages = types.flatMap((type) => {
     const name = type.get('name');
     const namespace = type.get('namespace');
     if (typeof name !== 'string') return [];
     return typeof namespace === 'string' && !name.includes('.') ? `${namespace}.${name}` : name;
   });
+
   return { messages, imports: findUndefinedNames(schema) };
 }

@@ -28,6 +28,7 @@ export function CompatibilityLevelDialog({
     subject === undefined
       ? 'Default compatibility level'
       : `Compatibility level of ${sanitizeLine(subject)}`;
+
   const saveLevel = async (): Promise<void> => {
     await requestApi('compatibility-level', {
       method: 'PUT',
@@ -37,6 +38,7 @@ export function CompatibilityLevelDialog({
     onChanged();
     notify(`${title}: ${selectedLevel || 'default'}`);
   };
+
   return (
     <Dialog title={title} onClose={onClose}>
       <ChangeForm

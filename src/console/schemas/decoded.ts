@@ -40,28 +40,30 @@ export function useDecodedContent(
   content: DetectedContent,
 ): DecodedContent {
   const { base64, format, schemaHeader, subject, wholeSize } = encoded;
-  const key = `${format && getCodecId(format)} ${subject} ${schemaHeader ?? ''} ${wholeSize} ${base64}`;
+  const codecId = format && getCodecId(format);
+  const key = `${codecId} ${subject} ${schemaHeader ?? ''} ${wholeSize} ${base64}`;
   const [lastResult, setLastResult] = useState<{
     readonly cacheKey: string;
     readonly content: DecodedContent;
   }>();
   const cachedContent = lastResult?.cacheKey === key ? lastResult.content : cache.get(key);
+
   useEffect(() => {
     if (cachedContent !== undefined || (format ?? content.schema) === undefined) return;
+
     let isCancelled = false;
     void decodeContent(encoded, { content }).then((decoded) => {
-      if (
-        decoded.json !== undefined &&
-        key.length + decoded.json.length <= MAX_CACHE_ENTRY_LENGTH
-      ) {
-        addToCache(key, decoded);
-      }
+      const isCacheable =
+        decoded.json !== undefined && key.length + decoded.json.length <= MAX_CACHE_ENTRY_LENGTH;
+      if (isCacheable) addToCache(key, decoded);
       if (!isCancelled) setLastResult({ cacheKey: key, content: decoded });
     });
+
     return () => {
       isCancelled = true;
     };
   }, [key]);
+
   return cachedContent ?? EMPTY_CONTENT;
 }
 
@@ -79,6 +81,7 @@ export async function decodeContent(
   const { base64, format, schemaHeader, subject, wholeSize } = encoded;
   const { content = detectFormat(base64, schemaHeader), isReadable = true } = options;
   if (base64 === null) return EMPTY_CONTENT;
+
   try {
     if (format !== undefined) {
       // The beginning of a Protobuf message may look like a whole one.
@@ -86,10 +89,12 @@ export async function decodeContent(
       const decoded = await decode(format, content.bytes, isReadable);
       return { ...decoded, text: jsonToDisplayText(format, decoded.json) };
     }
+
     if (content.schema === undefined) return EMPTY_CONTENT;
     const { id, data } = content.schema;
     const schema = await fetchSchema(id, subject);
     if (wholeSize !== undefined && schema.schemaType !== 'JSON') return EMPTY_CONTENT;
+
     const decoded =
       schema.schemaType === 'JSON'
         ? { json: UTF8_DECODER.decode(data) }

@@ -75,13 +75,16 @@ addEventListener('message', ({ data }: MessageEvent<readonly DecoderTask[]>) => 
 async function processTasks(tasks: readonly DecoderTask[]): Promise<void> {
   let results: DecoderResult[] = [];
   let lastReportMs = performance.now();
+
   for (const task of tasks) {
     results.push(await runTask(task));
     if (performance.now() - lastReportMs < REPORT_INTERVAL_MS) continue;
+
     postMessage(results);
     results = [];
     lastReportMs = performance.now();
   }
+
   postMessage(results);
 }
 
@@ -94,6 +97,7 @@ async function runTask(task: DecoderTask): Promise<DecoderResult> {
         : loadProtoOutline;
       return { id, content: await parseOutline(task.outline) };
     }
+
     const { codecId, encoding, work: operation } = task;
     const codecPromise = getOrAdd(codecs, codecId, () =>
       'wrappers' in encoding ? loadFormatCodec(encoding) : loadSchemaCodec(encoding),
@@ -115,11 +119,13 @@ function runOperation(
     };
   }
   if ('encode' in operation) return codec.encode(operation.encode, operation.message);
+
   const { draft, message } = operation;
   const { names = [], readName: readMessageName } = codec.messages ?? {};
   if (draft === undefined) {
     return { json: codec.buildExample(message), messages: names, message: message ?? names[0] };
   }
+
   const name = readMessageName?.(draft);
   return { json: decodeForEditing(draft, codec, name), messages: names, message: name };
 }
@@ -136,5 +142,6 @@ function decodeForEditing(
   } catch {
     // For example, bytes that are shown in hex.
   }
+
   return codec.decode(data);
 }

@@ -66,10 +66,14 @@ const convert = (
 
 async function sendToWorker(request: DecoderRequest): Promise<DecoderResult['content']> {
   const { content, problem } = await new Promise<Omit<DecoderResult, 'id'>>((resolve) => {
-    const id = ++lastId;
+    lastId++;
+    const id = lastId;
     resolverByTaskId.set(id, resolve);
-    if (unsentTasks.push({ ...request, id }) === 1) queueMicrotask(flushTasks);
+
+    unsentTasks.push({ ...request, id });
+    if (unsentTasks.length === 1) queueMicrotask(flushTasks);
   });
+
   if (content === undefined) throw new Error(problem);
   return content;
 }
@@ -92,6 +96,7 @@ function resetResponseTimeout(): void {
 function startWorker(): Worker {
   const scriptUrl = document.querySelector<HTMLMetaElement>('meta[name=decoder]')?.content ?? '';
   const newWorker = new Worker(scriptUrl, { type: 'module' });
+
   newWorker.addEventListener('message', ({ data }: MessageEvent<readonly DecoderResult[]>) => {
     for (const result of data) {
       resolverByTaskId.get(result.id)?.(result);
@@ -100,6 +105,7 @@ function startWorker(): Worker {
     resetResponseTimeout();
   });
   newWorker.addEventListener('error', () => terminateWorker('The decoder failed'));
+
   return newWorker;
 }
 
@@ -107,6 +113,7 @@ function startWorker(): Worker {
 function terminateWorker(problem: string): void {
   worker?.terminate();
   worker = undefined;
+
   for (const resolve of resolverByTaskId.values()) resolve({ problem });
   resolverByTaskId.clear();
   resetResponseTimeout();

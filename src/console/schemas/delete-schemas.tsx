@@ -38,6 +38,7 @@ export function DeleteSchemas({
   );
   const isDeleted = affectedVersions.every((versionInfo) => versionInfo.isDeleted);
   const [isPermanent, setPermanent] = useState(isDeleted);
+
   const { value: topics, error } = usePolledResource<TopicList>('topics');
   const topic = topics?.topics.find(
     ({ name }) => subject === `${name}-key` || subject === `${name}-value`,
@@ -46,27 +47,37 @@ export function DeleteSchemas({
     version === undefined
       ? sanitizeLine(subject)
       : `version ${version} of ${sanitizeLine(subject)}`;
+
   const referrerCountBySubject = new Map<string, number>();
   for (const referrer of referencedBy) {
-    referrerCountBySubject.set(
-      referrer.subject,
-      (referrerCountBySubject.get(referrer.subject) ?? 0) + 1,
-    );
+    const previousCount = referrerCountBySubject.get(referrer.subject) ?? 0;
+    referrerCountBySubject.set(referrer.subject, previousCount + 1);
   }
+  const referrerTexts = [...referrerCountBySubject].map(
+    ([referrerSubject, count]) =>
+      `${formatCountWithNoun(count, 'version')} of ${sanitizeLine(referrerSubject)}`,
+  );
+  const isBlockedByReferences =
+    referencedBy.length > 0 &&
+    affectedVersions.some((versionInfo) => versionInfo.version === displayedVersion.version);
+
   const remove = async (): Promise<void> => {
     await requestApi(encodeApiPath`subjects/${subject}`, {
       method: 'DELETE',
       query: { version, permanent: isPermanent },
     });
     notify(`Deleted ${name}`);
-    if (version === undefined || (isPermanent && versions.length === 1)) {
-      return navigate(buildPageUrl(['schemas']));
-    }
+
+    const isSubjectDeleted = version === undefined || (isPermanent && versions.length === 1);
+    if (isSubjectDeleted) return navigate(buildPageUrl(['schemas']));
+
     updateQueryParams({ version: undefined, since: undefined });
     onDeleted();
   };
+
   const topicRecordCount = estimateMaxRecords(topic === undefined ? [] : [topic]);
   const records = topics === undefined ? undefined : topicRecordCount;
+
   return (
     <Dialog title={`Delete ${name}`} onClose={onClose}>
       {error !== undefined && isPermanent && <ErrorAlert error={error} />}
@@ -89,22 +100,13 @@ export function DeleteSchemas({
             {isPermanent ? ', which may need these schemas.' : '.'}
           </p>
         )}
-        {referencedBy.length > 0 &&
-          affectedVersions.some(
-            (versionInfo) => versionInfo.version === displayedVersion.version,
-          ) && (
-            <p>
-              <strong>{formatCountWithNoun(referencedBy.length, 'schema')}</strong> must be deleted
-              first, because they refer to version {displayedVersion.version}:{' '}
-              {[...referrerCountBySubject]
-                .map(
-                  ([name, count]) =>
-                    `${formatCountWithNoun(count, 'version')} of ${sanitizeLine(name)}`,
-                )
-                .join(', ')}
-              .
-            </p>
-          )}
+        {isBlockedByReferences && (
+          <p>
+            <strong>{formatCountWithNoun(referencedBy.length, 'schema')}</strong> must be deleted
+            first, because they refer to version {displayedVersion.version}:{' '}
+            {referrerTexts.join(', ')}.
+          </p>
+        )}
         <CheckField isChecked={isPermanent} isDisabled={isDeleted} onChange={setPermanent}>
           Delete permanently
         </CheckField>

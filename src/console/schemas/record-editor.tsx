@@ -70,12 +70,10 @@ export function RecordEditor({
     setText(inputText);
     latestText.current = inputText;
     onChange(undefined);
+
     const isLatest = (): boolean => latestText.current === inputText;
-    encode(
-      encoding,
-      format === undefined ? inputText : displayTextToJson(format, inputText),
-      message,
-    ).then(
+    const json = format === undefined ? inputText : displayTextToJson(format, inputText);
+    encode(encoding, json, message).then(
       (data) => {
         if (!isLatest()) return;
         setProblem(undefined);
@@ -86,23 +84,28 @@ export function RecordEditor({
       },
     );
   };
+
   const loadDraft = async (message?: string): Promise<void> => {
     const { id, encoding, existingData } = await resolveEncoding(source, base64);
     const data = message === undefined ? existingData : undefined;
     const draft = { ...(await createRecordDraft(encoding, data, message)), id, encoding };
     if (latestText.current === undefined) return;
+
     const inputText = toEditableText(draft.json, format);
     setLoadedDraft(draft);
     if (data === undefined) return updateAndEncode(draft, inputText, draft.message);
+
     // Until the user changes something, an existing record stays as it is, with fields that the
     // schema does not know.
     setText(inputText);
     onChange(base64 ?? undefined);
   };
+
   useEffect(() => {
     onChange(undefined);
     loadDraft().catch((error: unknown) => {
       if (latestText.current === undefined) return;
+
       const keepsOriginalBytes = format !== undefined && base64 !== null;
       setProblem(
         keepsOriginalBytes
@@ -111,6 +114,7 @@ export function RecordEditor({
       );
       if (keepsOriginalBytes) onChange(base64);
     });
+
     return () => {
       latestText.current = undefined;
     };
@@ -118,6 +122,7 @@ export function RecordEditor({
 
   const { messages = [], message, id } = loadedDraft ?? {};
   const validMessage = id === undefined ? 'Valid' : `Valid for schema ${id}`;
+
   return (
     <>
       <LongTextField
@@ -163,6 +168,7 @@ async function resolveEncoding(
   if (typeof source !== 'string') {
     return { id: undefined, encoding: source, existingData: base64 === null ? undefined : bytes };
   }
+
   const id = typeof schema?.id === 'number' ? schema.id : await fetchLatestSchemaId(source);
   return { id, encoding: await fetchSchema(id, source), existingData: schema?.data };
 }
@@ -177,13 +183,14 @@ function toEditableText(json: string, format: DataFormat | undefined): string {
 async function fetchLatestSchemaId(subject: string): Promise<number> {
   const { versions } = await requestApi<SubjectDescription>(encodeApiPath`subjects/${subject}`);
   const latestVersion = versions.findLast(({ isDeleted }) => !isDeleted)?.version ?? 1;
-  return (
-    await requestApi<VersionDescription>(
-      encodeApiPath`subjects/${subject}/versions/${String(latestVersion)}`,
-    )
-  ).id;
+
+  const { id } = await requestApi<VersionDescription>(
+    encodeApiPath`subjects/${subject}/versions/${String(latestVersion)}`,
+  );
+  return id;
 }
 
+/** The prefix is a zero byte, followed by the id in four bytes. */
 function prependSchemaId(id: number, data: Uint8Array): Uint8Array {
   const bytes = new Uint8Array(data.length + 5);
   new DataView(bytes.buffer).setInt32(1, id);

@@ -23,6 +23,7 @@ export function References({ version }: { readonly version: VersionDescription }
     })),
     ...referencedBy,
   ];
+
   return (
     <Grid
       label={`References of ${sanitizeLine(subject)}`}

@@ -47,6 +47,7 @@ export function RegisterSchemaDialog({
       })) ?? [],
   );
   const editor = useRef<HTMLTextAreaElement>(null);
+
   const body = useMemo(
     () => ({
       schemaType,
@@ -58,6 +59,7 @@ export function RegisterSchemaDialog({
     [schemaType, schema, references],
   );
   const check = useCompatibilityCheck(subject, body);
+
   const register = async (): Promise<void> => {
     const { version } = await requestApi<{ readonly version: number }>(
       encodeApiPath`subjects/${subject}/versions`,
@@ -66,19 +68,24 @@ export function RegisterSchemaDialog({
         body,
       },
     );
+
     notify(`Registered version ${version} of ${sanitizeLine(subject)}`);
     onRegistered?.();
     navigate(buildPageUrl(['schemas', subject], { version }));
   };
+
   const selectRange = (range: readonly [number, number]): void => {
     const { current: textarea } = editor;
     if (textarea === null) return;
+
     textarea.focus();
     textarea.setSelectionRange(...range);
+
     const lineCount = schema.split('\n').length;
     const lineNumber = schema.slice(0, range[0]).split('\n').length;
     textarea.scrollTop = ((lineNumber - 3) / lineCount) * textarea.scrollHeight;
   };
+
   return (
     <Dialog
       title={
@@ -175,8 +182,10 @@ function useCompatibilityCheck(
   const [check, setCheck] = useState<
     { readonly checkedBody: object; readonly result: CompatibilityCheck } | undefined
   >();
+
   useEffect(() => {
     if (subject === '' || body.schema.trim() === '') return;
+
     const abortController = new AbortController();
     const timer = setTimeout(() => {
       requestApi<CompatibilityCheck>(encodeApiPath`subjects/${subject}/check`, {
@@ -192,11 +201,13 @@ function useCompatibilityCheck(
         },
       );
     }, DEBOUNCE_MS);
+
     return () => {
       abortController.abort();
       clearTimeout(timer);
     };
   }, [subject, body]);
+
   return check?.checkedBody === body ? check.result : undefined;
 }
 
@@ -216,6 +227,7 @@ function Verdict({ check, schema, onSelect }: VerdictProps): JSX.Element {
       </p>
     );
   }
+
   if (check.isCompatible) {
     return (
       <p class="good" role="status">
@@ -223,6 +235,7 @@ function Verdict({ check, schema, onSelect }: VerdictProps): JSX.Element {
       </p>
     );
   }
+
   const { version, problems } = parseSchemaProblems(check.messages, schema);
   return (
     <div class="error" role="status">

@@ -22,6 +22,7 @@ export function fetchSchema(id: number | string, subject?: string): Promise<Whol
   const cacheKey = `${id} ${subject}`;
   const cachedSchema = schemaCache.get(cacheKey);
   if (cachedSchema !== undefined) return cachedSchema;
+
   const schema = loadSchema(id, subject);
   schemaCache.set(cacheKey, schema);
   schema.catch(() => setTimeout(() => schemaCache.delete(cacheKey), RETRY_DELAY_MS));
@@ -33,7 +34,9 @@ export async function hasRegistry(): Promise<boolean> {
   registryInfo.catch(() => {
     registryInfo = undefined;
   });
-  return (await registryInfo).registry !== null;
+
+  const { registry } = await registryInfo;
+  return registry !== null;
 }
 
 async function loadSchema(id: number | string, subject: string | undefined): Promise<WholeSchema> {

@@ -8,6 +8,7 @@ import { SubjectsPage } from './subjects-page.tsx';
 export function SchemaPages(): JSX.Element {
   const [, subject, view] = currentLocation.value.path;
   const { id } = currentLocation.value.query;
+
   if (subject !== undefined) {
     return <SubjectPage key={subject} subject={subject} view={view ?? ''} />;
   }

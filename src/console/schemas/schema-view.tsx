@@ -30,12 +30,24 @@ export function SchemaView({ subject, displayedVersion }: SchemaViewProps): JSX.
     () => prettyPrintSchema(displayedVersion.schemaType, displayedVersion.schema),
     [displayedVersion.schema],
   );
+
   const versions = subject.versions.toReversed();
   const formatVersionLabel = ({
     version,
     isDeleted,
-  }: SubjectDescription['versions'][number]): string =>
-    `${version}${version === versions[0]?.version ? ' (latest)' : ''}${isDeleted ? ' (deleted)' : ''}`;
+  }: SubjectDescription['versions'][number]): string => {
+    const latestNote = version === versions[0]?.version ? ' (latest)' : '';
+    const deletedNote = isDeleted ? ' (deleted)' : '';
+    return `${version}${latestNote}${deletedNote}`;
+  };
+
+  const comparisonOptions = versions
+    .filter(({ version }) => version !== displayedVersion.version)
+    .map((versionInfo) => {
+      const label = `Changes since version ${formatVersionLabel(versionInfo)}`;
+      return [String(versionInfo.version), label] as const;
+    });
+
   return (
     <>
       <div class="filters">
@@ -52,18 +64,7 @@ export function SchemaView({ subject, displayedVersion }: SchemaViewProps): JSX.
           <Select
             aria-label="Compare with"
             value={baseVersionParam}
-            options={[
-              ['', 'Whole schema'],
-              ...versions
-                .filter(({ version }) => version !== displayedVersion.version)
-                .map(
-                  (versionInfo) =>
-                    [
-                      String(versionInfo.version),
-                      `Changes since version ${formatVersionLabel(versionInfo)}`,
-                    ] as const,
-                ),
-            ]}
+            options={[['', 'Whole schema'], ...comparisonOptions]}
             onChange={(version) => updateQueryParams({ since: version })}
           />
         )}
@@ -135,15 +136,18 @@ interface SchemaDiffProps {
 function SchemaDiff({ oldText, newText, schemaType }: SchemaDiffProps): JSX.Element {
   const lines = useMemo(() => diffLines(oldText, newText), [oldText, newText]);
   const sections = useMemo(() => splitIntoSections(lines), [lines]);
-  const [addedCount, removedCount] = (['added', 'removed'] as const).map(
-    (kind) => lines.filter(({ change }) => change === kind).length,
-  );
+
+  const addedCount = lines.filter(({ change }) => change === 'added').length;
+  const removedCount = lines.filter(({ change }) => change === 'removed').length;
+  const addedText = formatCountWithNoun(addedCount, 'line');
+  const removedText = formatCountWithNoun(removedCount, 'line');
+
   return (
     <>
       <p class="notice" role="status">
         {addedCount === 0 && removedCount === 0
           ? 'The schemas are equal'
-          : `${formatCountWithNoun(addedCount ?? 0, 'line')} added, ${formatCountWithNoun(removedCount ?? 0, 'line')} removed`}
+          : `${addedText} added, ${removedText} removed`}
       </p>
       <pre class="schema" tabIndex={0} role="region" aria-label="Differences">
         {sections.map((section, index) => (
@@ -173,42 +177,39 @@ function DiffSectionLines({
       </button>
     );
   }
+
   return (
     <>
-      {lines.map(({ text, change }, index) =>
-        change === 'added' ? (
-          <ins key={index}>+ {sanitizeText(text)}</ins>
-        ) : change === 'removed' ? (
-          <del key={index}>- {sanitizeText(text)}</del>
-        ) : (
-          <HighlightedSchema key={index} text={`  ${text}\n`} schemaType={schemaType} />
-        ),
-      )}
+      {lines.map(({ text, change }, index) => {
+        if (change === 'added') return <ins key={index}>+ {sanitizeText(text)}</ins>;
+        if (change === 'removed') return <del key={index}>- {sanitizeText(text)}</del>;
+        return <HighlightedSchema key={index} text={`  ${text}\n`} schemaType={schemaType} />;
+      })}
     </>
   );
 }
 
 /** Folds unchanged lines, except for some lines around each change. */
 function splitIntoSections(lines: readonly DiffLine[]): readonly DiffSection[] {
-  const sections: { readonly lines: DiffLine[]; readonly isFolded: boolean }[] = [];
-  let lastChangeIndex = Number.NEGATIVE_INFINITY;
   const nextChangeIndexes: number[] = [];
-  for (
-    let index = lines.length - 1, nextChangeIndex = Number.POSITIVE_INFINITY;
-    index >= 0;
-    index--
-  ) {
+  let nextChangeIndex = Number.POSITIVE_INFINITY;
+  for (let index = lines.length - 1; index >= 0; index--) {
     if (lines[index]?.change !== undefined) nextChangeIndex = index;
     nextChangeIndexes[index] = nextChangeIndex;
   }
+
+  const sections: { readonly lines: DiffLine[]; readonly isFolded: boolean }[] = [];
+  let lastChangeIndex = Number.NEGATIVE_INFINITY;
   for (const [index, diffLine] of lines.entries()) {
     if (diffLine.change !== undefined) lastChangeIndex = index;
     const isFolded =
       index - lastChangeIndex > CONTEXT_LINES &&
       (nextChangeIndexes[index] ?? 0) - index > CONTEXT_LINES;
+
     const lastSection = sections.at(-1);
     if (lastSection?.isFolded === isFolded) lastSection.lines.push(diffLine);
     else sections.push({ lines: [diffLine], isFolded });
   }
+
   return sections;
 }

@@ -15,13 +15,13 @@ interface Versions {
 export function SchemaWithId({ id }: { readonly id: string }): JSX.Element {
   const { value, error } = usePolledResource<Versions>(encodeApiPath`schemas/${id}/versions`);
   const onlyVersion = value?.versions.length === 1 ? value.versions[0] : undefined;
+
   useEffect(() => {
-    if (onlyVersion !== undefined) {
-      navigate(buildPageUrl(['schemas', onlyVersion.subject], { version: onlyVersion.version }), {
-        replace: true,
-      });
-    }
+    if (onlyVersion === undefined) return;
+    const url = buildPageUrl(['schemas', onlyVersion.subject], { version: onlyVersion.version });
+    navigate(url, { replace: true });
   }, [onlyVersion]);
+
   return (
     <Page title={`Schema ${id}`} parentLink={{ title: 'Schemas', url: buildPageUrl(['schemas']) }}>
       {error !== undefined && <ErrorAlert error={error} />}

@@ -45,11 +45,14 @@ export function SubjectPage({ subject, view }: SubjectPageProps): JSX.Element {
     version === undefined ? undefined : encodeApiPath`subjects/${subject}/versions/${version}`,
     VERSION_POLL_INTERVAL_MS,
   );
+
   useEffect(() => {
     if (description !== undefined) cacheSubjectDescription(description);
   }, [description]);
+
   const [openDialog, setOpenDialog] = useState<DialogKind | undefined>();
   const close = (): void => setOpenDialog(undefined);
+
   const referenceCount =
     displayedVersion === undefined
       ? 0
@@ -63,6 +66,8 @@ export function SubjectPage({ subject, view }: SubjectPageProps): JSX.Element {
   const tabs = buildTabs(['schemas', subject], view, titles, {
     version: currentLocation.value.query['version'],
   });
+
+  const shownError = error ?? versionError;
   return (
     <Page
       title={sanitizeLine(subject)}
@@ -110,9 +115,7 @@ export function SubjectPage({ subject, view }: SubjectPageProps): JSX.Element {
       }
       tabs={tabs}
     >
-      {(error ?? versionError) !== undefined && (
-        <ErrorAlert error={(error ?? versionError) as Error} />
-      )}
+      {shownError !== undefined && <ErrorAlert error={shownError} />}
       {description !== undefined && displayedVersion !== undefined && (
         <>
           {view === '' && <SchemaView subject={description} displayedVersion={displayedVersion} />}

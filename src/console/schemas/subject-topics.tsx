@@ -32,6 +32,7 @@ export function SubjectTopics({
   readonly version: VersionDescription;
 }): JSX.Element {
   const [{ uses, searchedCount, topicCount, error }, setSearch] = useState(INITIAL_SEARCH_STATE);
+
   useEffect(() => {
     const abortController = new AbortController();
     searchTopics(subject, abortController.signal, setSearch).catch((caughtError: unknown) => {
@@ -41,6 +42,7 @@ export function SubjectTopics({
     });
     return () => abortController.abort();
   }, [subject]);
+
   const isDone = topicCount > 0 && searchedCount === Math.min(topicCount, MAX_TOPICS);
   return (
     <>
@@ -71,16 +73,16 @@ async function searchTopics(
 ): Promise<void> {
   const { topics } = await requestApi<TopicNames>('topic-names', { signal });
   const names = topics.filter(({ isInternal }) => !isInternal).map(({ name }) => name);
-  const scoreSimilarity = (name: string): number => +subject.startsWith(name);
+  const scoreSimilarity = (name: string): number => Number(subject.startsWith(name));
   const pendingTopics = names
     .toSorted((a, b) => scoreSimilarity(b) - scoreSimilarity(a))
     .slice(0, MAX_TOPICS);
+
   updateState(() => ({ ...INITIAL_SEARCH_STATE, topicCount: names.length }));
   while (pendingTopics.length > 0) {
+    const nextTopics = pendingTopics.splice(0, SEARCH_CONCURRENCY);
     const usesPerTopic = await Promise.all(
-      pendingTopics
-        .splice(0, SEARCH_CONCURRENCY)
-        .map((topic) => findSubjectUsesInTopic(topic, subject, signal)),
+      nextTopics.map((topic) => findSubjectUsesInTopic(topic, subject, signal)),
     );
     updateState((previousState) => ({
       ...previousState,
@@ -105,15 +107,13 @@ const COLUMNS: readonly Column<TopicUse>[] = [
   {
     title: 'Versions in the newest records',
     growFactor: 3,
-    renderCell: ({ versions }) =>
-      versions.length === 0 ? (
-        <span class="dim">none</span>
-      ) : (
-        versions
-          .map(
-            ([version, records]) => `version ${version}: ${formatCountWithNoun(records, 'record')}`,
-          )
-          .join(' · ')
-      ),
+    renderCell: ({ versions }) => {
+      if (versions.length === 0) return <span class="dim">none</span>;
+      return versions
+        .map(
+          ([version, records]) => `version ${version}: ${formatCountWithNoun(records, 'record')}`,
+        )
+        .join(' · ');
+    },
   },
 ];

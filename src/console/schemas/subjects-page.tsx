@@ -30,12 +30,15 @@ export function SubjectsPage(): JSX.Element {
     `subjects?deleted=${showDeletedParam !== undefined}`,
     POLL_INTERVAL_MS,
   );
+
   const [openDialog, setOpenDialog] = useState<'register' | 'level' | undefined>();
   const close = (): void => setOpenDialog(undefined);
+
   const subjects = (subjectList?.subjects ?? []).filter(({ subject }) =>
     subject.toLowerCase().includes(filter.toLowerCase()),
   );
   const hasNoSubjects = subjectList?.subjects.length === 0;
+
   if (subjectList?.registry === null) {
     return (
       <Page title="Schemas">
@@ -48,6 +51,7 @@ export function SubjectsPage(): JSX.Element {
       </Page>
     );
   }
+
   return (
     <Page
       title="Schemas"
@@ -151,6 +155,7 @@ interface SubjectFieldCellProps {
 function SubjectFieldCell({ subject, field }: SubjectFieldCellProps): JSX.Element {
   const description = getOrLoadSubjectDescription(subject);
   if (description === undefined) return <span class="dim">–</span>;
+
   const { schemaType, versions, level, isDefaultLevel } = description;
   if (field === 'type') return <>{SCHEMA_TYPE_LABELS[schemaType]}</>;
   if (field === 'version') return <>{versions.at(-1)?.version}</>;

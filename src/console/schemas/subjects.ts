@@ -26,12 +26,14 @@ export function cacheSubjectDescription(description: SubjectDescription): void {
 export function getOrLoadSubjectDescription(subject: string): SubjectDescription | undefined {
   const entry = getCacheEntry(subject);
   if (Date.now() - entry.fetchedAtMs > CACHE_TTL_MS) {
+    // Set before the response, or each cell that renders meanwhile would send the request again.
     entry.fetchedAtMs = Date.now();
     requestApi<SubjectDescription>(encodeApiPath`subjects/${subject}`).then(
       cacheSubjectDescription,
       () => {},
     );
   }
+
   return entry.description.value;
 }
 

@@ -40,16 +40,16 @@ const MAX_HIGHLIGHTED_CHARS = 200_000;
 
 export function tokenizeSchema(text: string, schemaType: string): readonly SyntaxToken[] {
   if (text.length > MAX_HIGHLIGHTED_CHARS) return [{ text }];
+
+  const tokenPattern = schemaType === 'PROTOBUF' ? PROTOBUF_TOKEN_PATTERN : JSON_TOKEN_PATTERN;
   const tokens: SyntaxToken[] = [];
   let lastMatchEnd = 0;
-  for (const { 0: matchedText, index, groups = {} } of text.matchAll(
-    schemaType === 'PROTOBUF' ? PROTOBUF_TOKEN_PATTERN : JSON_TOKEN_PATTERN,
-  )) {
-    tokens.push(
-      { text: text.slice(lastMatchEnd, index) },
-      { text: matchedText, kind: Object.keys(groups).find((kind) => groups[kind] !== undefined) },
-    );
+  for (const { 0: matchedText, index, groups = {} } of text.matchAll(tokenPattern)) {
+    // The name of each group in the pattern is a class in the stylesheet.
+    const kind = Object.keys(groups).find((groupName) => groups[groupName] !== undefined);
+    tokens.push({ text: text.slice(lastMatchEnd, index) }, { text: matchedText, kind });
     lastMatchEnd = index + matchedText.length;
   }
+
   return [...tokens, { text: text.slice(lastMatchEnd) }];
 }

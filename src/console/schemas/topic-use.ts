@@ -19,6 +19,8 @@ interface Versions {
   readonly versions: readonly { readonly subject: string; readonly version: number }[];
 }
 
+type MessagePage = Omit<MessageList, 'messages'> & { readonly messages: readonly Message[] };
+
 const RECORD_PARTS = ['key', 'value'] as const;
 
 /** Returns an entry for keys and one for values, if they use the subject or if its name says so. */
@@ -27,30 +29,30 @@ export async function findSubjectUsesInTopic(
   subject: string,
   signal: AbortSignal,
 ): Promise<readonly TopicUse[]> {
-  const { messages } = await requestApi<
-    Omit<MessageList, 'messages'> & { readonly messages: readonly Message[] }
-  >(encodeApiPath`topics/${topic}/messages`, {
+  const { messages } = await requestApi<MessagePage>(encodeApiPath`topics/${topic}/messages`, {
     query: { limit: SAMPLED_RECORD_COUNT, maxValueBytes: VALUE_BYTES, bytes: 'base64' },
     signal,
   });
-  const uses = RECORD_PARTS.map(async (part): Promise<TopicUse> => {
+
+  const pendingUses = RECORD_PARTS.map(async (part): Promise<TopicUse> => {
     const recordCountByVersion = new Map<number, number>();
     for (const message of messages) {
       const id = detectFormat(message[part], findSchemaHeader(message, part)).schema?.id;
       if (typeof id !== 'number') continue;
-      const version = (await fetchVersionsOfSchema(id)).find(
-        (candidate) => candidate.subject === subject,
-      )?.version;
+
+      const schemaVersions = await fetchVersionsOfSchema(id);
+      const version = schemaVersions.find((candidate) => candidate.subject === subject)?.version;
       if (version !== undefined) {
         recordCountByVersion.set(version, (recordCountByVersion.get(version) ?? 0) + 1);
       }
     }
+
     return { topic, part, versions: [...recordCountByVersion].sort(([a], [b]) => b - a) };
   });
+
   const matchesSubjectName = (part: TopicUse['part']): boolean => subject === `${topic}-${part}`;
-  return (await Promise.all(uses)).filter(
-    ({ part, versions }) => versions.length > 0 || matchesSubjectName(part),
-  );
+  const uses = await Promise.all(pendingUses);
+  return uses.filter(({ part, versions }) => versions.length > 0 || matchesSubjectName(part));
 }
 
 const versionsBySchemaId = new Map<number, Promise<Versions['versions']>>();

@@ -239,7 +239,9 @@ export function getSettingHelp({
   readonly documentation: string;
 }): string {
   if (!NO_EFFECT_DOCUMENTATION_PATTERN.test(documentation)) return documentation;
+
   const purpose =
     PURPOSE_BY_SETTING[name] ?? PURPOSE_BY_SETTING[name.replace(/^(?:log|group)\./, '')];
-  return `${purpose === undefined ? '' : `${purpose}. `}Only Apache Kafka acts on this setting: Blumfeld just checks and shows it.`;
+  const purposeSentence = purpose === undefined ? '' : `${purpose}. `;
+  return `${purposeSentence}Only Apache Kafka acts on this setting: Blumfeld just checks and shows it.`;
 }

@@ -15,10 +15,8 @@ const DURATION_UNITS: readonly (readonly [string, number])[] = [
   ['second', 1000],
 ];
 
-const SIZE_UNIT_SYSTEMS = [
-  { units: ['bytes', 'KiB', 'MiB', 'GiB', 'TiB'], step: 1024 },
-  { units: ['bytes', 'KB', 'MB', 'GB', 'TB'], step: 1000 },
-];
+const BINARY_SIZE_UNITS = { units: ['bytes', 'KiB', 'MiB', 'GiB', 'TiB'], step: 1024 };
+const DECIMAL_SIZE_UNITS = { units: ['bytes', 'KB', 'MB', 'GB', 'TB'], step: 1000 };
 
 /**
  * Settings in which -1 means that there is no limit. In other settings, a negative value has
@@ -33,16 +31,17 @@ export function humanizeSettingValue(name: string, value: string): string | unde
   if (!/^-?\d+$/.test(value)) return undefined;
   const number = Number(value);
   if (number === -1 && UNLIMITED_SETTING_PATTERN.test(name)) return 'unlimited';
+
   const unit = name.slice(name.lastIndexOf('.') + 1);
   const msPerUnit = MS_BY_UNIT[unit];
   const isSize = unit === 'bytes' || name.endsWith('buffer.size');
   if ((msPerUnit === undefined && !isSize) || number <= 0) return undefined;
   if (number >= Number.MAX_SAFE_INTEGER) return 'unlimited';
+
   const humanizedText =
     msPerUnit === undefined ? humanizeSize(number) : humanizeDuration(number * msPerUnit);
-  return humanizedText === formatCountWithNoun(number, unit.replace(/s$/, ''))
-    ? undefined
-    : humanizedText;
+  const literalText = formatCountWithNoun(number, unit.replace(/s$/, ''));
+  return humanizedText === literalText ? undefined : humanizedText;
 }
 
 const DESCRIPTION_BY_TYPE: Readonly<Record<string, string>> = {
@@ -69,29 +68,31 @@ function humanizeDuration(ms: number): string | undefined {
   const unitIndex = DURATION_UNITS.findIndex(([, unitMs]) => ms >= unitMs);
   const [name, unitMs] = DURATION_UNITS[unitIndex] ?? ['', 0];
   if (unitMs === 0) return undefined;
+
   if (name === 'second') {
     return Number.isInteger(ms / unitMs)
       ? formatCountWithNoun(ms / unitMs, name)
       : `${ms / unitMs} seconds`;
   }
+
   const [smallerUnit, smallerUnitMs] = DURATION_UNITS[unitIndex + 1] ?? ['', 1];
   const smallerUnitCount = Math.floor((ms % unitMs) / smallerUnitMs);
-  const text = [
-    formatCountWithNoun(Math.floor(ms / unitMs), name),
-    ...(smallerUnitCount === 0 ? [] : [formatCountWithNoun(smallerUnitCount, smallerUnit)]),
-  ].join(' ');
+  let text = formatCountWithNoun(Math.floor(ms / unitMs), name);
+  if (smallerUnitCount !== 0) text += ` ${formatCountWithNoun(smallerUnitCount, smallerUnit)}`;
+
   return ms % smallerUnitMs === 0 ? text : `about ${text}`;
 }
 
 /** Uses binary units, except for round decimal sizes such as 1000000. */
 function humanizeSize(bytes: number): string | undefined {
-  const { units, step } = SIZE_UNIT_SYSTEMS.find((unitSystem) => bytes % unitSystem.step === 0) ?? {
-    units: SIZE_UNIT_SYSTEMS[0]?.units ?? [],
-    step: 1024,
-  };
+  const isRoundDecimal =
+    bytes % BINARY_SIZE_UNITS.step !== 0 && bytes % DECIMAL_SIZE_UNITS.step === 0;
+  const { units, step } = isRoundDecimal ? DECIMAL_SIZE_UNITS : BINARY_SIZE_UNITS;
   const power = Math.min(units.length - 1, Math.floor(Math.log(bytes) / Math.log(step)));
   if (power < 1) return undefined;
+
   const scaledSize = bytes / step ** power;
   const roundedSize = Math.round(scaledSize * 10) / 10;
-  return `${roundedSize === scaledSize ? '' : 'about '}${roundedSize} ${units[power]}`;
+  const text = `${roundedSize} ${units[power]}`;
+  return roundedSize === scaledSize ? text : `about ${text}`;
 }

@@ -43,17 +43,21 @@ export function SettingDetail({
     setting;
   const [value, setValue] = useState(setting.value ?? '');
   const isRemovable = REMOVABLE_SOURCES.has(source) && !isReadOnly;
+
   const expiringRecordsPath = RETENTION_SETTING_PATTERN.test(name)
     ? encodeApiPath`expiring?kind=${kind}&name=${resourceName}&setting=${name}`
     : undefined;
+  const hasNewValue = value !== '' && value !== setting.value;
   const expiringOnChange = useExpiringRecords(
-    expiringRecordsPath && !['', setting.value].includes(value)
+    expiringRecordsPath && hasNewValue
       ? expiringRecordsPath + encodeApiPath`&value=${value}`
       : undefined,
   );
   const expiringOnRemoval = useExpiringRecords(isRemovable ? expiringRecordsPath : undefined);
+
   const replacesAllConfigs =
     useIdentity().value?.unsupported.includes('incremental-configs') === true;
+
   const close = (): void => updateQueryParams({ open: undefined });
   const updateSettings = async (body: object, notification: string): Promise<void> => {
     await requestApi(encodeApiPath`settings?kind=${kind}&name=${resourceName}`, {
@@ -63,6 +67,7 @@ export function SettingDetail({
     notify(notification);
     onChanged();
   };
+
   return (
     <Detail label={name} title={<span class="mono">{name}</span>}>
       <div class="detail-body prose">

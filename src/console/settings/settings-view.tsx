@@ -31,19 +31,23 @@ export function SettingsView({ kind, name }: SettingsViewProps): JSX.Element {
     encodeApiPath`settings?kind=${kind}&name=${name}`,
     POLL_INTERVAL_MS,
   );
+
   const {
     filter = '',
     changed: changedOnlyParam,
     open: selectedName,
   } = currentLocation.value.query;
+
   const lowerCaseFilter = filter.toLowerCase();
-  const settings = (settingsList?.settings ?? []).filter(
-    (setting) =>
-      (changedOnlyParam === undefined || describeSettingOrigin(setting).isChanged) &&
-      (setting.name.includes(lowerCaseFilter) ||
-        getSettingHelp(setting).toLowerCase().includes(lowerCaseFilter)),
-  );
+  const matchesFilters = (setting: Setting): boolean => {
+    if (changedOnlyParam !== undefined && !describeSettingOrigin(setting).isChanged) return false;
+    if (setting.name.includes(lowerCaseFilter)) return true;
+    return getSettingHelp(setting).toLowerCase().includes(lowerCaseFilter);
+  };
+
+  const settings = (settingsList?.settings ?? []).filter(matchesFilters);
   const selectedSetting = settingsList?.settings.find((setting) => setting.name === selectedName);
+
   return (
     <>
       <div class="filters">
@@ -90,6 +94,19 @@ export function SettingsView({ kind, name }: SettingsViewProps): JSX.Element {
   );
 }
 
+function renderSettingValue({ name, value, isSensitive }: Setting): JSX.Element {
+  if (isSensitive) return <span class="dim">secret</span>;
+  if (value === null || value === '') return <span class="dim">–</span>;
+
+  const humanizedValue = humanizeSettingValue(name, value);
+  return (
+    <>
+      {humanizedValue}{' '}
+      <bdi class={humanizedValue === undefined ? 'mono' : 'mono dim'}>{sanitizeLine(value)}</bdi>
+    </>
+  );
+}
+
 const COLUMNS: readonly Column<Setting>[] = [
   {
     title: 'Setting',
@@ -100,19 +117,7 @@ const COLUMNS: readonly Column<Setting>[] = [
   {
     title: 'Value',
     growFactor: 2,
-    renderCell: ({ name, value, isSensitive }) =>
-      isSensitive ? (
-        <span class="dim">secret</span>
-      ) : value === null || value === '' ? (
-        <span class="dim">–</span>
-      ) : (
-        <>
-          {humanizeSettingValue(name, value)}{' '}
-          <bdi class={`mono${humanizeSettingValue(name, value) === undefined ? '' : ' dim'}`}>
-            {sanitizeLine(value)}
-          </bdi>
-        </>
-      ),
+    renderCell: renderSettingValue,
   },
   {
     title: 'Source',

@@ -20,22 +20,23 @@ export function ClusterChoice(): JSX.Element {
   const { value } = usePolledResource<ClusterNames>('clusters', POLL_INTERVAL_MS);
   const clusters = value?.clusters ?? [{ name: clusterName }];
   const colour = clusters.find(({ name }) => name === clusterName)?.colour;
+
   useEffect(() => {
     const { style } = document.documentElement;
     if (colour === undefined) style.removeProperty('--cluster');
     else style.setProperty('--cluster', colour);
   }, [colour]);
+
   return (
     <select
       class="cluster"
       aria-label="Cluster"
       value={clusterName}
       // Loads the page again, because nothing that it remembers belongs to the other cluster.
-      onChange={({ currentTarget }) =>
-        location.assign(
-          `${buildClusterBasePath(currentTarget.value)}/${currentLocation.value.path[0] ?? ''}`,
-        )
-      }
+      onChange={({ currentTarget }) => {
+        const sectionSegment = currentLocation.value.path[0] ?? '';
+        location.assign(`${buildClusterBasePath(currentTarget.value)}/${sectionSegment}`);
+      }}
     >
       {clusters.map(({ name }) => (
         <option key={name} value={name}>

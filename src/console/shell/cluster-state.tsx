@@ -15,24 +15,26 @@ export const polledClusterState = signal<PolledResource<ClusterState> | undefine
 
 export function ClusterStatusBadge(): JSX.Element | null {
   // Each request asks for the metadata of all topics.
-  const intervalMs =
-    (currentLocation.value.path.join() === 'brokers' ? 1000 : 2500) * (isExternalCluster ? 2 : 1);
+  const isOnClusterPage = currentLocation.value.path.join() === 'brokers';
+  const baseIntervalMs = isOnClusterPage ? 1000 : 2500;
+  const intervalMs = isExternalCluster ? 2 * baseIntervalMs : baseIntervalMs;
+
   const clusterResource = usePolledResource<ClusterState>('cluster', intervalMs);
   const { value: cluster, error } = clusterResource;
   useLayoutEffect(() => {
     polledClusterState.value = clusterResource;
   }, [cluster, error]);
+
   if (unreachableSinceMs.value !== undefined) return renderBadge('bad', ['unreachable']);
   if (error !== undefined) return renderBadge('dim', ['state unknown'], error.message);
   if (cluster === undefined) return null;
+
   const problems = findClusterProblems(cluster);
+  if (problems.length === 0) return renderBadge('good', ['ready'], cluster.controllerProblem);
+
   const worstLevel = problems.some((problem) => problem.level === 'bad') ? 'bad' : 'warn';
-  const level = problems.length === 0 ? 'good' : worstLevel;
-  return renderBadge(
-    level,
-    problems.length === 0 ? ['ready'] : problems.map(({ text }) => text),
-    cluster.controllerProblem,
-  );
+  const problemTexts = problems.map(({ text }) => text);
+  return renderBadge(worstLevel, problemTexts, cluster.controllerProblem);
 }
 
 const renderBadge = (level: string, texts: readonly string[], tooltip?: string): JSX.Element => (

@@ -13,7 +13,9 @@ export function ConnectionWarning(): JSX.Element | null {
     const timer = setInterval(() => void requestApi('broker').catch(() => {}), RETRY_INTERVAL_MS);
     return () => clearInterval(timer);
   }, [sinceMs]);
+
   if (sinceMs === undefined) return null;
+
   const sinceTimeElement = <time>{formatTimeOfDay(sinceMs).slice(0, 8)}</time>;
   return (
     <p class="lost" role="alert">

@@ -15,28 +15,40 @@ export function findClusterProblems({
   leaderless,
   underReplicated,
 }: ClusterState): readonly ClusterProblem[] {
-  const describeMissingNodes = (role: 'broker' | 'controller'): string | false => {
-    const nodesWithRole = nodes.filter(({ roles }) => roles.includes(role));
-    const runningNodes = nodesWithRole.filter(
-      ({ state }) => state === 'running' || state === 'unknown',
-    );
-    // A node with both roles is reported once.
-    const shouldReport =
-      role === 'broker' ||
-      nodesWithRole.some((node) => !runningNodes.includes(node) && node.roles.length === 1);
-    return (
-      shouldReport &&
-      runningNodes.length < nodesWithRole.length &&
-      `${runningNodes.length} of ${formatCountWithNoun(nodesWithRole.length, role)}`
-    );
-  };
-  const problems = [
-    [nodes.length === 0 && 'not running', 'bad'],
-    [controllerId === -1 && 'no active controller', 'bad'],
-    [describeMissingNodes('broker'), 'warn'],
-    [describeMissingNodes('controller'), 'warn'],
-    [leaderless > 0 && `${formatCountWithNoun(leaderless, 'partition')} without a leader`, 'bad'],
-    [underReplicated > 0 && `${formatNumber(underReplicated)} under-replicated`, 'warn'],
-  ] as const;
-  return problems.flatMap(([text, level]) => (text === false ? [] : [{ text, level }]));
+  const problems: ClusterProblem[] = [];
+  if (nodes.length === 0) problems.push({ text: 'not running', level: 'bad' });
+  if (controllerId === -1) problems.push({ text: 'no active controller', level: 'bad' });
+
+  for (const role of ['broker', 'controller'] as const) {
+    const text = describeMissingNodes(nodes, role);
+    if (text !== undefined) problems.push({ text, level: 'warn' });
+  }
+
+  if (leaderless > 0) {
+    const text = `${formatCountWithNoun(leaderless, 'partition')} without a leader`;
+    problems.push({ text, level: 'bad' });
+  }
+  if (underReplicated > 0) {
+    problems.push({ text: `${formatNumber(underReplicated)} under-replicated`, level: 'warn' });
+  }
+
+  return problems;
+}
+
+function describeMissingNodes(
+  nodes: ClusterState['nodes'],
+  role: 'broker' | 'controller',
+): string | undefined {
+  const nodesWithRole = nodes.filter(({ roles }) => roles.includes(role));
+  const missingNodes = nodesWithRole.filter(
+    ({ state }) => state !== 'running' && state !== 'unknown',
+  );
+  if (missingNodes.length === 0) return undefined;
+
+  // A node with both roles is reported once, as a broker.
+  const shouldReport = role === 'broker' || missingNodes.some(({ roles }) => roles.length === 1);
+  if (!shouldReport) return undefined;
+
+  const runningCount = nodesWithRole.length - missingNodes.length;
+  return `${runningCount} of ${formatCountWithNoun(nodesWithRole.length, role)}`;
 }

@@ -15,28 +15,26 @@ export function installKeyboardShortcuts(): void {
       activeShellDialog.value = 'search';
       return;
     }
-    if (
-      event.metaKey ||
-      event.ctrlKey ||
-      event.altKey ||
-      event.defaultPrevented ||
-      document.querySelector('dialog[open]') !== null
-    ) {
-      return;
-    }
+
+    const hasModifier = event.metaKey || event.ctrlKey || event.altKey;
+    if (hasModifier || event.defaultPrevented) return;
+    if (document.querySelector('dialog[open]') !== null) return;
     if (event.key === 'Escape') return handleEscape();
     if (handlesOwnKeys(event.target)) return;
+
     if (event.key === '?') {
       activeShellDialog.value = 'keys';
     } else if (event.key === '/') {
       focusElement('[data-filter]');
     } else if ((event.key === 'j' || event.key === 'k') && focusElement('[data-list]')) {
+      // The list got the focus after the key was pressed, so it has not received the key yet.
       document.activeElement?.dispatchEvent(
         new KeyboardEvent('keydown', { key: event.key, bubbles: true }),
       );
     } else {
       return;
     }
+
     event.preventDefault();
   });
 }
@@ -62,6 +60,7 @@ function handleEscape(): void {
     focusElement('[data-list]');
     return;
   }
+
   const { path, query } = currentLocation.value;
   if (query['open'] !== undefined) navigate(buildPageUrl(path, { ...query, open: undefined }));
   else if (path.length > 1) navigate(buildPageUrl(path.slice(0, 1)));

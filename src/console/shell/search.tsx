@@ -14,6 +14,7 @@ export function Search({ onClose }: { readonly onClose: () => void }): JSX.Eleme
   const [text, setText] = useState('');
   const [activeIndex, setActiveIndex] = useState(0);
   const id = useId();
+
   useEffect(() => {
     for (const pendingItems of loadAllSearchItems()) {
       void pendingItems
@@ -23,19 +24,23 @@ export function Search({ onClose }: { readonly onClose: () => void }): JSX.Eleme
   }, []);
 
   const results = rankMatches(items, text).slice(0, MAX_RESULTS);
+
   const openItem = (item: SearchItem | undefined): void => {
     if (item === undefined) return;
     onClose();
     if (item.url !== undefined) navigate(item.url);
     item.run?.();
   };
+
   const onKeyDown = (event: KeyboardEvent): void => {
     const step = { ArrowDown: 1, ArrowUp: results.length - 1 }[event.key];
     if (step !== undefined) setActiveIndex((activeIndex + step) % Math.max(1, results.length));
     else if (event.key === 'Enter') openItem(results[activeIndex]);
     else return;
+
     event.preventDefault();
   };
+
   return (
     <Dialog title="Search" class="search" onClose={onClose}>
       <input

@@ -112,6 +112,7 @@ export function loadAllSearchItems(): Promise<readonly SearchItem[]>[] {
     name: title,
     url: buildPageUrl([pathSegment]),
   }));
+
   return [
     Promise.resolve([...pages, ...COMMANDS]),
     ...visibleSections.flatMap((section) => section.loadSearchItems?.() ?? []),

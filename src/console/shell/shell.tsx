@@ -28,9 +28,11 @@ export function Shell(): JSX.Element {
   const section = getVisibleSections().find(
     (navSection) => navSection.pathSegment === sectionSegment,
   );
+
   const isUnreachable = unreachableSinceMs.value !== undefined;
   const { value: identity, error } = useIdentity();
   const needsToken = error instanceof ControlError && error.status === 401;
+
   const names = path.slice(1).map(sanitizeLine);
   const title = [
     ...names.toReversed(),
@@ -41,9 +43,26 @@ export function Shell(): JSX.Element {
   useEffect(() => {
     document.title = title;
   }, [title]);
+
   const close = (): void => {
     activeShellDialog.value = undefined;
   };
+
+  const renderPage = (): JSX.Element => {
+    if (needsToken) return <SignIn />;
+    if (section !== undefined) return <section.pages />;
+
+    return (
+      <EmptyState title="Page not found">
+        <p>
+          <a href={buildPageUrl([])} data-page>
+            Go to Topics
+          </a>
+        </p>
+      </EmptyState>
+    );
+  };
+
   return (
     <div class={`shell${isUnreachable ? ' is-lost' : ''}`}>
       <a class="skip" href="#main">
@@ -64,19 +83,7 @@ export function Shell(): JSX.Element {
       </nav>
       <main id="main" tabIndex={-1}>
         <ConnectionWarning />
-        {needsToken ? (
-          <SignIn />
-        ) : section === undefined ? (
-          <EmptyState title="Page not found">
-            <p>
-              <a href={buildPageUrl([])} data-page>
-                Go to Topics
-              </a>
-            </p>
-          </EmptyState>
-        ) : (
-          <section.pages />
-        )}
+        {renderPage()}
       </main>
       <p class="note" role="status">
         {notificationText.value}
@@ -91,6 +98,7 @@ function TopBar({ identity }: { readonly identity: ClusterIdentity | undefined }
   const brokers =
     polledClusterState.value?.value?.nodes.filter(({ roles }) => roles.includes('broker')) ?? [];
   const imitationLabels = [identity?.hasProfile && 'a profile', identity?.like].filter(Boolean);
+
   return (
     <header class="top">
       <a class="mark" href={buildPageUrl([])} data-page>

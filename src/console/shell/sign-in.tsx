@@ -9,6 +9,7 @@ export function SignIn(): JSX.Element {
     await signIn(String(form.get('token')));
     location.reload();
   };
+
   return (
     <section class="first">
       <h2>This broker requires a token</h2>

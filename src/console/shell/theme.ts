@@ -27,8 +27,10 @@ export function applyTheme(): void {
  */
 export function switchTheme(): void {
   const systemTheme: Theme = PREFERS_DARK_QUERY.matches ? 'dark' : 'light';
-  const nextTheme: Theme = (selectedTheme.value ?? systemTheme) === 'dark' ? 'light' : 'dark';
+  const currentTheme = selectedTheme.value ?? systemTheme;
+  const nextTheme: Theme = currentTheme === 'dark' ? 'light' : 'dark';
   selectedTheme.value = nextTheme === systemTheme ? undefined : nextTheme;
+
   if (selectedTheme.value === undefined) localStorage.removeItem(THEME_STORAGE_KEY);
   else localStorage.setItem(THEME_STORAGE_KEY, selectedTheme.value);
   applyTheme();

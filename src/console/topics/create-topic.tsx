@@ -25,6 +25,7 @@ export function CreateTopic({ onClose, onCreated }: CreateTopicProps): JSX.Eleme
   const [partitions, setPartitions] = useState('');
   const [replicas, setReplicas] = useState('');
   const [policy, setPolicy] = useState('');
+
   const create = async (): Promise<void> => {
     await requestApi('topics', {
       method: 'POST',
@@ -35,10 +36,12 @@ export function CreateTopic({ onClose, onCreated }: CreateTopicProps): JSX.Eleme
         ...(policy === '' ? {} : { configs: { 'cleanup.policy': policy } }),
       },
     });
+
     onCreated();
     notify(`Created ${name}`);
     navigate(buildPageUrl(['topics', name]));
   };
+
   return (
     <Dialog title="Create a topic" onClose={onClose}>
       <ChangeForm label="Create" onSubmit={create} onClose={onClose} isDisabled={name === ''}>

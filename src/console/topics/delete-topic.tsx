@@ -24,11 +24,13 @@ export function DeleteTopic({
   const { value: groupList, error } = usePolledResource<GroupList>('groups');
   const groups = (groupList?.groups ?? []).filter(({ topics }) => topics.includes(name));
   const omittedGroupsReason = error?.message ?? groupList?.omitted?.join('. ');
+
   const remove = async (): Promise<void> => {
     await requestApi(encodeApiPath`topics/${name}`, { method: 'DELETE' });
     notify(`Deleted ${name}`);
     navigate(buildPageUrl(['topics']));
   };
+
   return (
     <Dialog title={`Delete ${name}`} onClose={onClose}>
       <DestructiveChangeForm

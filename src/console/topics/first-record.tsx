@@ -15,9 +15,11 @@ export function FirstRecord(): JSX.Element {
   const [selectedLanguage, setSelectedLanguage] = useState(
     localStorage.getItem(LANGUAGE_STORAGE_KEY),
   );
+
   const language = LANGUAGES.find(({ name }) => name === selectedLanguage) ?? LANGUAGES[0];
   const servers = identity?.bootstrapServers ?? `${location.hostname}:9092`;
   const text = language?.buildSnippet(servers) ?? '';
+
   return (
     <section class="first">
       <h2>Produce a first record</h2>

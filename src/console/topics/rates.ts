@@ -19,9 +19,10 @@ export class Rates {
       return;
     }
     if (sampledAtMs <= previousHistory.sampledAtMs) return;
-    const rate =
-      ((endOffset - previousHistory.endOffset) * 1000) /
-      (sampledAtMs - previousHistory.sampledAtMs);
+
+    const recordCount = endOffset - previousHistory.endOffset;
+    const elapsedMs = sampledAtMs - previousHistory.sampledAtMs;
+    const rate = (recordCount * 1000) / elapsedMs;
     this.#histories.set(name, {
       sampledAtMs,
       endOffset,

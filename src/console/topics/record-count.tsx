@@ -18,7 +18,9 @@ export const estimateMaxRecords = (topics: readonly Counts[]): number =>
 
 export function formatMaxRecords(records: number): string {
   if (records === Number.POSITIVE_INFINITY) return 'an unknown number of records';
-  return `${records === 0 ? '' : 'up to '}${formatCountWithNoun(records, 'record')}`;
+
+  const text = formatCountWithNoun(records, 'record');
+  return records === 0 ? text : `up to ${text}`;
 }
 
 export function RecordCount({ topics }: { readonly topics: readonly Counts[] }): JSX.Element {

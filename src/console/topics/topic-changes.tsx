@@ -21,9 +21,11 @@ export function DeleteRecords({ topic, onClose }: ChangeProps): JSX.Element {
   const { name, partitions } = topic;
   const [selectedPartition, setSelectedPartition] = useState('');
   const [beforeOffset, setBeforeOffset] = useState('');
+
   const affectedPartitions = partitions.filter(
     ({ partition }) => selectedPartition === '' || String(partition) === selectedPartition,
   );
+
   // Records that the dialog cannot count are not deleted.
   const ranges = affectedPartitions.flatMap(({ partition, startOffset, endOffset }) => {
     if (startOffset === null || endOffset === null) return [];
@@ -35,6 +37,7 @@ export function DeleteRecords({ topic, onClose }: ChangeProps): JSX.Element {
       },
     ];
   });
+
   const unavailablePartitions = affectedPartitions.filter(
     ({ startOffset, endOffset }) => startOffset === null || endOffset === null,
   );
@@ -42,17 +45,21 @@ export function DeleteRecords({ topic, onClose }: ChangeProps): JSX.Element {
     (sum, { startOffset, endOffset }) => sum + Math.max(0, endOffset - startOffset),
     0,
   );
+
   const deleteRecords = async (): Promise<void> => {
     const offsets = ranges.map(({ partition, endOffset }) => ({
       partition,
+      // Kafka reads -1 as the high watermark, so this includes records written since the last poll.
       offset: beforeOffset === '' ? -1 : endOffset,
     }));
+
     await requestApi(encodeApiPath`topics/${name}/delete-records`, {
       method: 'POST',
       body: { offsets },
     });
     notify(`Deleted ${formatMaxRecords(lostRecordCount)} of ${name}`);
   };
+
   return (
     <Dialog title={`Delete records of ${name}`} onClose={onClose}>
       <DestructiveChangeForm
@@ -100,6 +107,7 @@ export function DeleteRecords({ topic, onClose }: ChangeProps): JSX.Element {
 export function AddPartitions({ topic, onClose }: ChangeProps): JSX.Element {
   const { name, partitions } = topic;
   const [total, setTotal] = useState(String(partitions.length + 1));
+
   const addPartitions = async (): Promise<void> => {
     await requestApi(encodeApiPath`topics/${name}/partitions`, {
       method: 'POST',
@@ -107,6 +115,7 @@ export function AddPartitions({ topic, onClose }: ChangeProps): JSX.Element {
     });
     notify(`${name} has ${formatCountWithNoun(Number(total), 'partition')}`);
   };
+
   return (
     <Dialog title={`Add partitions to ${name}`} onClose={onClose}>
       <ChangeForm

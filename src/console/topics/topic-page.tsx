@@ -33,6 +33,7 @@ export function TopicPage({ topic, view }: TopicPageProps): JSX.Element {
   );
   const [openDialog, setOpenDialog] = useState<DialogKind | undefined>();
   const close = (): void => setOpenDialog(undefined);
+
   return (
     <Page
       title={topic}
@@ -101,6 +102,7 @@ function UnavailablePartitionsNotice({
 }): JSX.Element | null {
   const unavailablePartitions = topic.partitions.filter(({ endOffset }) => endOffset === null);
   if (unavailablePartitions.length === 0) return null;
+
   return (
     <p class="notice warn" role="status">
       No leader responds for {formatCountWithNoun(unavailablePartitions.length, 'partition')}, whose

@@ -52,6 +52,7 @@ export function TopicsPage(): JSX.Element {
   const { value, freshValue, error, refresh } = usePolledResource<TopicList>('topics');
   const [isCreating, setCreating] = useState(false);
   const { filter = '', internal: showInternalParam } = currentLocation.value.query;
+
   useMemo(() => {
     for (const { name, endOffsets } of freshValue?.topics ?? []) {
       rates.add(name, endOffsets, Date.now());
@@ -61,12 +62,15 @@ export function TopicsPage(): JSX.Element {
   const names = useNames(isExternalCluster && value === undefined);
   const list = value ?? names;
   const topics: readonly Row[] = list?.topics ?? [];
+
   const userTopics = topics.filter(({ isInternal }) => !isInternal);
-  const visibleTopics = (showInternalParam === undefined ? userTopics : topics).filter(({ name }) =>
+  const unfilteredTopics = showInternalParam === undefined ? userTopics : topics;
+  const visibleTopics = unfilteredTopics.filter(({ name }) =>
     name.toLowerCase().includes(filter.toLowerCase()),
   );
   const isFirstVisit =
     list !== undefined && userTopics.length === 0 && showInternalParam === undefined;
+
   return (
     <Page
       title="Topics"
@@ -103,6 +107,7 @@ export function TopicsPage(): JSX.Element {
 
 function TopicTotals({ topics }: { readonly topics: readonly Row[] }): JSX.Element {
   const size = topics.reduce((sum, topic) => sum + (topic.bytes ?? 0), 0);
+
   return (
     <>
       <span>{formatCountWithNoun(topics.length, 'topic')}</span>
@@ -192,6 +197,7 @@ const COLUMNS: readonly Column<Row>[] = [
 function Rate({ name }: { readonly name: string }): JSX.Element {
   const values = rates.getRates(name);
   const currentRate = values.at(-1);
+
   return (
     <span class="rate">
       {values.some((value) => value > 0) && (
