@@ -14,11 +14,13 @@ async function main([command, ...args]: readonly string[]): Promise<number> {
     process.stderr.write(await buildHelpText());
     return 1;
   }
+
   const load = COMMAND_LOADERS.get(command);
   if (load !== undefined) return (await load()).main(command, args);
   if (KAFKA_TOOL_NAMES.includes(command)) {
     return (await import('./client.ts')).runKafkaTool(command, args);
   }
+
   switch (command) {
     case CLUSTER_NODE_COMMAND:
       return (await import('./cluster/node.ts')).runClusterNode(args);
@@ -50,6 +52,7 @@ async function main([command, ...args]: readonly string[]): Promise<number> {
       const suggestion = command.endsWith('.properties')
         ? `start ${command}`
         : findClosestName(command, names);
+
       const hint = suggestion === undefined ? 'see' : `did you mean ${suggestion}? See`;
       process.stderr.write(`Unknown command ${command}; ${hint} blumfeld --help\n`);
       return 1;

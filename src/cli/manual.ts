@@ -11,5 +11,7 @@ const PACKAGE_ROOT = '../../../';
 
 export function formatManualLine(): string {
   const path = fileURLToPath(new URL(`${PACKAGE_ROOT}${MANUAL_INDEX_PATH}`, import.meta.url));
-  return `The manual: ${new NodeFiles().stat(path) === undefined ? `${MANUAL_INDEX_PATH} in Blumfeld's repository` : path}\n`;
+  const isInstalled = new NodeFiles().stat(path) !== undefined;
+  const location = isInstalled ? path : `${MANUAL_INDEX_PATH} in Blumfeld's repository`;
+  return `The manual: ${location}\n`;
 }

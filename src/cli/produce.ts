@@ -109,6 +109,7 @@ export const PRODUCE_COMMAND = defineClientCommand({
   flags: FLAGS,
   createAction(values, [topic, ...records]) {
     if (topic === undefined) throw new Error('Which topic? Write blumfeld produce TOPIC');
+
     const codec = CODEC_NAMES.indexOf(values.compression) as CompressionCodec;
     const acks = ACKS_BY_NAME[values.acks];
     if (acks === undefined) throw new Error(`--acks ${values.acks} is not one of all, 1, 0`);
@@ -119,6 +120,7 @@ export const PRODUCE_COMMAND = defineClientCommand({
       acks,
       isRoundRobin: true,
     };
+
     const prefersDecoded = values['from-decoded'];
     if (prefersDecoded && (!values.json || values.raw)) {
       throw new Error('--from-decoded needs --json, and no --raw');
@@ -128,9 +130,11 @@ export const PRODUCE_COMMAND = defineClientCommand({
         warn(`--${flag} has no effect with --json; write it into the lines`);
       }
     }
+
     const createPlainParser = values.json ? undefined : createPlainParserFactory(values);
     const createRecordSchemas = createRecordSchemasFactory(values);
     const loadEncoders = createEncoderLoader(values, topic);
+
     return async (session) => {
       const schemas = createRecordSchemas(session.client);
       const encoders = await loadEncoders(schemas);
@@ -138,16 +142,14 @@ export const PRODUCE_COMMAND = defineClientCommand({
         records.length > 0
           ? [[records.map((text) => Buffer.from(text))]]
           : openStdinInput(values, encoders);
+
       if (createPlainParser !== undefined) {
         const parseRecord = createPlainParser(encoders);
-        return produce(
-          session,
-          options,
-          records.length > 0 ? parseRecord : withInputWarnings(values, encoders, parseRecord),
-          input,
-          lineSplitter,
-        );
+        const parseInput =
+          records.length > 0 ? parseRecord : withInputWarnings(values, encoders, parseRecord);
+        return produce(session, options, parseInput, input, lineSplitter);
       }
+
       const jsonInput = new JsonInput({
         topic,
         encoders,
@@ -159,6 +161,7 @@ export const PRODUCE_COMMAND = defineClientCommand({
         withErrorPrefix(`Line ${lineNumber}`, () =>
           jsonInput.read(decodeUtf8Line(rawRecord), lineNumber),
         );
+
       const retentionAdvice = ['add --now to write the present time'];
       return produce(
         session,
@@ -177,19 +180,17 @@ function openStdinInput(
 ): readonly [RawRecordBatches, TextLineSplitter?] {
   const delimiter = parseBackslashEscapes(values.delimiter);
   const format = values['value-format'];
-  // An empty line is a text, but no other value.
-  const isJson =
-    values.json || (encoders.value !== undefined && (format === undefined || !isText(format)));
+  // Text may be empty. Other values are written as JSON, for which empty lines are skipped.
+  const hasJsonValues = encoders.value !== undefined && (format === undefined || !isText(format));
+  const isJson = values.json || hasJsonValues;
+
   if (!isJson && !values.text) {
-    return [
-      splitByDelimiter(
-        values.raw
-          ? process.stdin
-          : detectEncodingIssues(process.stdin, delimiter, warnAboutEncoding),
-        delimiter,
-      ),
-    ];
+    const chunks = values.raw
+      ? process.stdin
+      : detectEncodingIssues(process.stdin, delimiter, warnAboutEncoding);
+    return [splitByDelimiter(chunks, delimiter)];
   }
+
   const jsonKind = values.text ? 'json text' : 'json';
   const lineSplitter = new TextLineSplitter(delimiter, isJson ? jsonKind : 'text');
   return [lineSplitter.readStream(process.stdin), lineSplitter];
@@ -211,8 +212,10 @@ function withInputWarnings(
     !values.raw && values['value-format']?.name === 'json' && values.delimiter !== '';
   const storesLinesVerbatim = !values.raw && encoders.value === undefined;
   let shouldWarnAboutEmptyLine = storesLinesVerbatim;
+
   return (rawRecord, lineNumber) => {
     if (values.text) withErrorPrefix(`Line ${lineNumber}`, () => requireTextLine(rawRecord));
+
     if (shouldWarnAboutCr && rawRecord.at(-1) === 0x0d) {
       shouldWarnAboutCr = false;
       warnAboutEncoding({ problem: CARRIAGE_RETURN_PROBLEM, isUnicode: true });
@@ -223,11 +226,13 @@ function withInputWarnings(
         `Line ${lineNumber} is empty, and becomes a record with an empty value; remove it, or add --raw if that is intended`,
       );
     }
+
     if (lineNumber === 1 && storesLinesVerbatim && /^\s*[[{]\s*$/.test(rawRecord.toString())) {
       warn(
         `Line 1 begins JSON with several lines, and each line becomes a record; ${ONE_RECORD_PER_LINE_ADVICE}`,
       );
     }
+
     return parseRecord(rawRecord, lineNumber);
   };
 }
@@ -241,8 +246,9 @@ async function produce(
   input: RawRecordBatches,
   lineSplitter?: TextLineSplitter,
 ): Promise<void> {
-  const onMissing = (): Promise<void> => warnOfMissingTopic(client, options.topic);
-  const sender = await RecordSender.open(client, { ...options, onMissingTopic: onMissing });
+  const onMissingTopic = (): Promise<void> => warnOfMissingTopic(client, options.topic);
+  const sender = await RecordSender.open(client, { ...options, onMissingTopic });
+
   try {
     await sender.sendAll(input, parseRecord, (line) => lineSplitter?.getLineNumber(line));
   } catch (error) {
@@ -256,10 +262,8 @@ async function produce(
 
 /** Suggests a similar topic, because most brokers create a topic even for a misspelt name. */
 async function warnOfMissingTopic(client: KafkaClient, topic: string): Promise<void> {
-  const suggestion = findClosestName(
-    topic,
-    (await fetchTopics(client)).map(({ name }) => name),
-  );
+  const topicNames = (await fetchTopics(client)).map(({ name }) => name);
+  const suggestion = findClosestName(topic, topicNames);
   const hint = suggestion === undefined ? '' : `; did you mean ${suggestion}?`;
   warn(`Topic ${topic} does not exist, so the broker is asked to create it${hint}`);
 }
@@ -270,15 +274,18 @@ function createEncoderLoader(
   topic: string,
 ): (schemas?: RecordSchemas) => Promise<KeyValueEncoders> {
   const formats = { key: resolveFormat(values, 'key'), value: resolveFormat(values, 'value') };
+
   return async (schemas) => {
     const loadedFormats = await loadFormats(formats);
     const formatEncoders = {
       key: loadedFormats.key && createFormatEncoder(loadedFormats.key),
       value: loadedFormats.value && createFormatEncoder(loadedFormats.value),
     };
+
     if (RECORD_PARTS.every((part) => formatEncoders[part] !== undefined)) return formatEncoders;
     const hasSchemaFlag = (values['key-schema'] ?? values['value-schema']) !== undefined;
     if (!hasSchemaFlag && (await schemas?.mayHaveSubjects(topic)) !== true) return formatEncoders;
+
     const createSchemaEncoder = async (
       part: 'key' | 'value',
     ): Promise<RecordPartEncoder | undefined> => {
@@ -294,6 +301,7 @@ function createEncoderLoader(
       }
       return encoder;
     };
+
     const [key, value] = await Promise.all(
       RECORD_PARTS.map(async (part) => formatEncoders[part] ?? createSchemaEncoder(part)),
     );
@@ -307,6 +315,7 @@ function resolveFormat(
 ): DataFormat | undefined {
   const format = values[`${part}-format`];
   if (format === undefined) return undefined;
+
   if (values[`${part}-schema`] !== undefined) {
     throw new Error(`Use either --${part}-format or --${part}-schema`);
   }
@@ -315,6 +324,7 @@ function resolveFormat(
       `--${part}-format ${format.name} can only be read; name the schema's file, such as order.proto`,
     );
   }
+
   const { message } = values;
   if (part === 'key' || message === undefined) return format;
   if (format.name !== 'protobuf' || (format.message ?? message) !== message) {
@@ -347,33 +357,30 @@ function createPlainParserFactory(
       Buffer.from(text.slice(separatorIndex + 1)),
     ];
   });
+
   return (encoders) => {
     const encodePart = (part: 'key' | 'value', bytes: Buffer): Buffer => {
       const encoder = encoders[part];
       if (encoder?.encodeText !== undefined) return encoder.encodeText(decodeUtf8Line(bytes));
       // Data that begins with a zero byte has the id of its schema already.
-      return encoder === undefined || bytes[0] === 0
-        ? bytes
-        : encoder.encodeJson(decodeUtf8Line(bytes));
+      if (encoder === undefined || bytes[0] === 0) return bytes;
+      return encoder.encodeJson(decodeUtf8Line(bytes));
     };
+
     const defaultKey =
       keyText === undefined
         ? null
         : withErrorPrefix(`The key ${keyText}`, () => encodePart('key', Buffer.from(keyText)));
+
     return (rawRecord, lineNumber) => {
       const separatorIndex = separator.length === 0 ? -1 : rawRecord.indexOf(separator);
-      return withErrorPrefix(`Line ${lineNumber}`, () => ({
-        key:
-          separatorIndex < 0
-            ? defaultKey
-            : encodePart('key', rawRecord.subarray(0, separatorIndex)),
-        value: encodePart(
-          'value',
-          separatorIndex < 0 ? rawRecord : rawRecord.subarray(separatorIndex + separator.length),
-        ),
-        headers,
-        timestamp: undefined,
-      }));
+      const hasKey = separatorIndex >= 0;
+
+      return withErrorPrefix(`Line ${lineNumber}`, () => {
+        const key = hasKey ? encodePart('key', rawRecord.subarray(0, separatorIndex)) : defaultKey;
+        const rawValue = hasKey ? rawRecord.subarray(separatorIndex + separator.length) : rawRecord;
+        return { key, value: encodePart('value', rawValue), headers, timestamp: undefined };
+      });
     };
   };
 }

@@ -15,6 +15,7 @@ export function onShutdownSignals(
     beforeForcedExit();
     process.exit(1);
   };
+
   for (const signal of ['SIGTERM', 'SIGINT', 'SIGHUP'] as const) process.on(signal, onSignal);
 }
 

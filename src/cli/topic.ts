@@ -83,6 +83,7 @@ async function printTopicList(
       partitions: partitions.length,
       replicas: Math.max(0, ...partitions.map(({ replicaNodes }) => replicaNodes.length)),
     }));
+
   if (isJson) {
     for (const row of rows) await output.writeJson(row);
   } else {
@@ -108,15 +109,15 @@ function buildCreateAction(
       configs: { ...configs, ...topic.configs },
     };
   });
+
   return async ({ client, output, isJson }) => {
-    for (const { name, errorCode, errorMessage, ...createdTopic } of await createTopics(
-      topics,
-      client,
-    )) {
+    const results = await createTopics(topics, client);
+    for (const { name, errorCode, errorMessage, ...createdTopic } of results) {
       const exists = errorCode === ErrorCode.TOPIC_ALREADY_EXISTS;
       if (!(exists && values['if-not-exists'])) {
         throwOnErrorCode(`topic ${name}`, 'was not created', errorCode, errorMessage);
       }
+
       const sizeFields = exists
         ? {}
         : { partitions: createdTopic.numPartitions, replicas: createdTopic.replicationFactor };
@@ -130,9 +131,8 @@ function buildCreateAction(
 export function parseConfigEntry(text: string): [string, string] {
   const equalsIndex = text.indexOf('=');
   if (equalsIndex < 1) {
-    throw new Error(
-      `${equalsIndex < 0 ? text : 'A config'} has no value or no name; write NAME=VALUE`,
-    );
+    const subject = equalsIndex < 0 ? text : 'A config';
+    throw new Error(`${subject} has no value or no name; write NAME=VALUE`);
   }
   return [text.slice(0, equalsIndex).trim(), text.slice(equalsIndex + 1)];
 }
@@ -147,6 +147,7 @@ async function runDelete(
     if (!(isMissing && ifExists)) {
       throwOnErrorCode(`topic ${name}`, 'was not deleted', errorCode, errorMessage);
     }
+
     if (isJson) {
       await output.writeJson({ topic: name, deleted: !isMissing });
     } else {
@@ -166,6 +167,7 @@ async function runDescribe(session: CommandSession, names: readonly string[]): P
         `${topic.name} has partitions without a leader. ${lostReplicas.reason}. ${lostReplicas.remedy}`,
       );
     }
+
     if (isJson) {
       await output.writeJson({
         topic: topic.name,
@@ -176,6 +178,7 @@ async function runDescribe(session: CommandSession, names: readonly string[]): P
       });
       continue;
     }
+
     const configTexts = Object.entries(configs).map(([name, value]) => ` ${name}=${value}`);
     await output.writeLine(`${topic.name}${configTexts.join('')}`);
     await output.writeTable(
@@ -198,6 +201,7 @@ async function fetchPartitionRows({ client }: CommandSession, { name: topic, par
     listOffsetsAtTimestamp(client, topicPartitions, EARLIEST_TIMESTAMP),
     listOffsetsAtTimestamp(client, topicPartitions, LATEST_TIMESTAMP),
   ]);
+
   return partitions.map(({ partitionIndex: partition, leaderId, replicaNodes, isrNodes }) => ({
     partition,
     leader: leaderId < 0 ? null : leaderId,

@@ -42,6 +42,7 @@ export const KAFKA_SHARE_GROUPS: KafkaTool = {
       }
     }
     if (options.has('reset-offsets')) checkResetOptions(options);
+
     const action = requireSingleAction(options, ACTIONS, '.');
     if (action === 'list') await runList(call);
     else if (action === 'describe') await runDescribe(call);
@@ -59,9 +60,11 @@ function checkResetOptions(options: ToolOptions): void {
       throw new UsageError(`Option [reset-offsets] takes ${text}`);
     }
   };
+
   requireOneOf(['execute', 'dry-run'], 'the option: [execute] or [dry-run]');
   requireOneOf(['group'], 'the option: [group]');
   requireOneOf(['topic', 'all-topics'], 'one of these options: [all-topics], [topic]');
+
   const scenarios = ['to-earliest', 'to-latest', 'to-datetime'];
   for (const scenario of scenarios) {
     options.forbidTogether(scenario, ...scenarios.filter((other) => other !== scenario));
@@ -77,6 +80,7 @@ async function runList(call: ToolInvocation): Promise<void> {
   const groups = (await listShareGroups(call)).filter(({ state }) =>
     matchesListFilter(options, 'state', state),
   );
+
   const width = Math.max(15, ...groups.map(({ groupId }) => groupId.length));
   const rows = options.has('state')
     ? [
@@ -92,15 +96,18 @@ async function runDescribe(call: ToolInvocation): Promise<void> {
   const groupIds = options.has('all-groups')
     ? (await listShareGroups(call)).map(({ groupId }) => groupId)
     : options.values('group');
+
   for (const groupId of groupIds.toSorted()) {
     const group = await findGroup(groupId, client);
     if (group?.type !== 'share') {
       throw new Error(formatJavaError(ErrorCode.GROUP_ID_NOT_FOUND, `Group ${groupId} not found.`));
     }
+
     const isOffsetsView = !options.has('members') && !options.has('state');
     if (group.state === 'Empty' && !isOffsetsView) {
       printToStderr(`\nShare group '${groupId}' has no active members.\n`);
     }
+
     if (options.has('members')) await describeMembers(call, group);
     else if (options.has('state')) await printGroupState(call, group);
     else await describeOffsets(call, groupId);
@@ -114,6 +121,7 @@ async function describeOffsets(
   const { groups } = await client.sendToCoordinator(groupId, 'describeShareGroupOffsets', {
     groups: [{ groupId, topics: null }],
   });
+
   const isVerbose = options.has('verbose');
   const rows = groups
     .flatMap(({ topics }) =>
@@ -121,9 +129,10 @@ async function describeOffsets(
         partitions.map((partition) => ({ topic: topicName, ...partition })),
       ),
     )
-    .toSorted((a, b) =>
-      a.topic === b.topic ? a.partitionIndex - b.partitionIndex : a.topic < b.topic ? -1 : 1,
-    )
+    .toSorted((a, b) => {
+      if (a.topic === b.topic) return a.partitionIndex - b.partitionIndex;
+      return a.topic < b.topic ? -1 : 1;
+    })
     .map(({ topic, partitionIndex, startOffset, leaderEpoch, lag }) => {
       const hasStartOffset = startOffset >= 0n;
       const offset = hasStartOffset ? String(startOffset) : null;
@@ -136,6 +145,7 @@ async function describeOffsets(
         hasStartOffset && lag >= 0n ? String(lag) : null,
       ];
     });
+
   const headerRow = [
     'GROUP',
     'TOPIC',
@@ -144,14 +154,11 @@ async function describeOffsets(
     'START-OFFSET',
     'LAG',
   ];
+  const minWidths = [15, 15, 10, ...(isVerbose ? [13] : []), 13, 0];
   await output.write(
     rows.length === 0
       ? `\nShare group '${groupId}' has no offset information.\n`
-      : formatGroupTable(
-          [15, 15, 10, ...(isVerbose ? [13] : []), 13, 0],
-          [headerRow, ...rows],
-          (index) => index < 2,
-        ),
+      : formatGroupTable(minWidths, [headerRow, ...rows], (index) => index < 2),
   );
 }
 
@@ -160,20 +167,20 @@ async function describeMembers(
   { groupId, members }: GroupDescription,
 ): Promise<void> {
   if (members.length === 0) return;
+
   const isVerbose = options.has('verbose');
   const rows = members
     .toSorted((a, b) => (a.memberId < b.memberId ? -1 : 1))
     .map(({ memberId, clientHost, clientId, assignment, memberEpoch }) => [
-      ...[
-        groupId,
-        memberId,
-        clientHost,
-        clientId,
-        countAssignedPartitions(assignment),
-        ...(isVerbose ? [memberEpoch] : []),
-      ],
+      groupId,
+      memberId,
+      clientHost,
+      clientId,
+      countAssignedPartitions(assignment),
+      ...(isVerbose ? [memberEpoch] : []),
       formatAssignment(assignment),
     ]);
+
   const headerRow = [
     'GROUP',
     'CONSUMER-ID',
@@ -183,13 +190,8 @@ async function describeMembers(
     ...(isVerbose ? ['MEMBER-EPOCH'] : []),
     'ASSIGNMENT',
   ];
-  await output.write(
-    formatGroupTable(
-      [15, 15, 15, 15, 12, ...(isVerbose ? [13] : []), 0],
-      [headerRow, ...rows],
-      (index) => index < 4,
-    ),
-  );
+  const minWidths = [15, 15, 15, 15, 12, ...(isVerbose ? [13] : []), 0];
+  await output.write(formatGroupTable(minWidths, [headerRow, ...rows], (index) => index < 4));
 }
 
 async function runDelete(call: ToolInvocation): Promise<void> {
@@ -198,7 +200,10 @@ async function runDelete(call: ToolInvocation): Promise<void> {
   const requestedGroupIds = options.has('all-groups')
     ? existingGroups.map(({ groupId }) => groupId)
     : options.values('group');
+
   await deleteGroupsAndReport(new Set(requestedGroupIds), 'share', call, async (groupId) => {
+    // DeleteGroups deletes groups of any type. Without this check, the tool would delete a consumer
+    // group of that name.
     const state = existingGroups.find((group) => group.groupId === groupId)?.state;
     if (state === undefined) {
       throw new Error(
@@ -210,6 +215,7 @@ async function runDelete(call: ToolInvocation): Promise<void> {
         formatJavaError(ErrorCode.NON_EMPTY_GROUP, `Share group '${groupId}' is not EMPTY.`),
       );
     }
+
     await deleteGroup(groupId, client);
   });
 }
@@ -221,6 +227,7 @@ async function runResetOffsets({ client, options, output }: ToolInvocation): Pro
     printToStderr(`Share group '${groupId}' is not empty.\n`);
     return 1;
   }
+
   const currentOffsets = await fetchGroupOffsets({ groupId, type: 'share' }, client);
   const requestedPartitions = options.has('topic')
     ? await selectCommittedOffsets(
@@ -229,11 +236,13 @@ async function runResetOffsets({ client, options, output }: ToolInvocation): Pro
         client,
       )
     : currentOffsets;
+
   const timeMs = parseToDatetimeOption(options);
-  const position: OffsetResetTarget =
-    timeMs === undefined ? (options.has('to-earliest') ? 'earliest' : 'latest') : { timeMs };
-  const offsets = await computeResetOffsets(requestedPartitions, position, client);
+  const logBoundary = options.has('to-earliest') ? 'earliest' : 'latest';
+  const target: OffsetResetTarget = timeMs === undefined ? logBoundary : { timeMs };
+  const offsets = await computeResetOffsets(requestedPartitions, target, client);
   if (options.has('execute')) await alterGroupOffsets({ groupId, type: 'share' }, offsets, client);
+
   await output.write(
     formatResetTable(
       [groupId],
@@ -253,6 +262,7 @@ async function removeOffsets({ client, options, output }: ToolInvocation): Promi
   if (GROUP_ERROR_CODES.includes(errorCode)) {
     await output.write(`\nError: ${getJavaErrorMessage(errorCode, errorMessage)}\n`);
   }
+
   const rows = topics.map((topic) => {
     const topicResult =
       errorCode === ErrorCode.NONE
@@ -266,5 +276,6 @@ async function removeOffsets({ client, options, output }: ToolInvocation): Promi
         : `Error: ${getJavaErrorMessage(topicResult.errorCode, topicResult.errorMessage)}`,
     ];
   });
+
   await output.write(formatGroupTable([15, 0], [['TOPIC', 'STATUS'], ...rows]));
 }

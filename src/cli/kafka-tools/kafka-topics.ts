@@ -33,32 +33,12 @@ const DEFAULT_PARTITIONS_PER_RESPONSE = 2000;
 export const KAFKA_TOPICS: KafkaTool = {
   async run(call) {
     const { options, output } = call;
-    const actions = ACTIONS.filter((action) => options.has(action));
-    if (actions.length !== 1) {
-      throw new UsageError(
-        'Command must include exactly one action: --list, --describe, --create, --alter or --delete',
-      );
-    }
-    if (!options.has('bootstrap-server')) throw new Error('--bootstrap-server must be specified');
-    if (!options.has('list') && !options.has('describe') && !options.has('topic')) {
-      throw new UsageError('Missing required argument "[topic]"');
-    }
-    if (options.has('alter') && !options.has('partitions')) {
-      throw new UsageError('Missing required argument "[partitions]"');
-    }
-    for (const [option, allowedActions] of Object.entries(ACTIONS_BY_OPTION)) {
-      options.forbidTogether(
-        option,
-        ...ACTIONS.filter((action) => !allowedActions.includes(action)),
-      );
-    }
-    if (options.has('create')) {
-      options.forbidTogether('replica-assignment', 'partitions', 'replication-factor');
-    }
+    checkOptions(options);
+
     if (options.has('list')) {
-      await output.write(
-        `${(await findMatchingTopics(call)).map(({ name }) => name).join('\n')}\n`,
-      );
+      const topics = await findMatchingTopics(call);
+      const names = topics.map(({ name }) => name);
+      await output.write(`${names.join('\n')}\n`);
     } else if (options.has('create')) {
       await runCreate(call);
     } else if (options.has('describe')) {
@@ -73,6 +53,31 @@ export const KAFKA_TOPICS: KafkaTool = {
   errorFormat: { prefix: 'Error while executing topic command :', exitCode: 1 },
 };
 
+function checkOptions(options: ToolOptions): void {
+  const actions = ACTIONS.filter((action) => options.has(action));
+  if (actions.length !== 1) {
+    throw new UsageError(
+      'Command must include exactly one action: --list, --describe, --create, --alter or --delete',
+    );
+  }
+
+  if (!options.has('bootstrap-server')) throw new Error('--bootstrap-server must be specified');
+  if (!options.has('list') && !options.has('describe') && !options.has('topic')) {
+    throw new UsageError('Missing required argument "[topic]"');
+  }
+  if (options.has('alter') && !options.has('partitions')) {
+    throw new UsageError('Missing required argument "[partitions]"');
+  }
+
+  for (const [option, allowedActions] of Object.entries(ACTIONS_BY_OPTION)) {
+    const forbiddenActions = ACTIONS.filter((action) => !allowedActions.includes(action));
+    options.forbidTogether(option, ...forbiddenActions);
+  }
+  if (options.has('create')) {
+    options.forbidTogether('replica-assignment', 'partitions', 'replication-factor');
+  }
+}
+
 /**
  * Returns the topics whose whole name matches `--topic`, a comma-separated list of regular
  * expressions.
@@ -85,13 +90,14 @@ async function findMatchingTopics({ client, options }: ToolInvocation): Promise<
     .replaceAll(',', '|')
     .replaceAll(' ', '');
   const topicRegex = pattern === undefined ? undefined : new RegExp(`^(?:${pattern})$`);
-  const id = options.has('describe') ? options.value('topic-id') : undefined;
+  const topicId = options.has('describe') ? options.value('topic-id') : undefined;
+
+  const isRequested = (topic: Topic): boolean =>
+    topicId === undefined ? (topicRegex?.test(topic.name) ?? true) : topic.topicId === topicId;
+  const isExcluded = (topic: Topic): boolean => topic.isInternal && options.has('exclude-internal');
+
   const topics = await fetchTopics(client);
-  return topics.filter(
-    (topic) =>
-      (id === undefined ? (topicRegex?.test(topic.name) ?? true) : topic.topicId === id) &&
-      !(topic.isInternal && options.has('exclude-internal')),
-  );
+  return topics.filter((topic) => isRequested(topic) && !isExcluded(topic));
 }
 
 async function requireMatchingTopics(call: ToolInvocation): Promise<Topic[]> {
@@ -109,6 +115,7 @@ function parseReplicaAssignments(options: ToolOptions) {
   if (!/^(?:\d+(?:[:,]\d+)*)?$/.test(text)) {
     throw new Error(`Invalid replica assignment '${text}'; write 1:2,2:1`);
   }
+
   const partitions = text === '' ? [] : text.split(',');
   return partitions.map((brokers, partitionIndex) => ({
     partitionIndex,
@@ -123,6 +130,7 @@ async function runCreate({ client, options, output }: ToolInvocation): Promise<v
       "WARNING: Due to limitations in metric names, topics with a period ('.') or underscore ('_') could collide. To avoid issues it is best to use either, but not both.\n",
     );
   }
+
   const configs = options.values('config').map((text): [string, string] => {
     const [, key, value] = /^\s*([^=]*?)\s*=\s*(.*?)\s*$/.exec(text) ?? [];
     if (key === undefined || value === undefined || value === '') {
@@ -132,6 +140,7 @@ async function runCreate({ client, options, output }: ToolInvocation): Promise<v
     }
     return [key, value];
   });
+
   const replicationFactor = options.int('replication-factor');
   const partitions = options.int('partitions');
   if (replicationFactor !== undefined && (replicationFactor < 1 || replicationFactor > 32767)) {
@@ -140,6 +149,7 @@ async function runCreate({ client, options, output }: ToolInvocation): Promise<v
   if (partitions !== undefined && partitions < 1) {
     throw new Error('The partitions must be greater than 0');
   }
+
   const topic = {
     name,
     partitions,
@@ -152,18 +162,17 @@ async function runCreate({ client, options, output }: ToolInvocation): Promise<v
   if (result !== undefined && result.errorCode !== 0) {
     throw new Error(result.errorMessage ?? failureFromErrorCode(name, result.errorCode).message);
   }
+
   await output.write(`Created topic ${name}.\n`);
 }
 
 async function runAlter(call: ToolInvocation): Promise<void> {
   const count = call.options.int('partitions') ?? 0;
   const names = (await requireMatchingTopics(call)).map(({ name }) => name);
-  for (const { name, errorCode, errorMessage } of await createPartitions(
-    names,
-    count,
-    call.client,
-    parseReplicaAssignments(call.options),
-  )) {
+  const assignments = parseReplicaAssignments(call.options);
+
+  const results = await createPartitions(names, count, call.client, assignments);
+  for (const { name, errorCode, errorMessage } of results) {
     if (errorCode !== 0) {
       throw new Error(errorMessage ?? failureFromErrorCode(name, errorCode).message);
     }
@@ -173,6 +182,7 @@ async function runAlter(call: ToolInvocation): Promise<void> {
 async function runDelete(call: ToolInvocation): Promise<void> {
   const names = (await requireMatchingTopics(call)).map(({ name }) => name);
   if (names.length === 0) return;
+
   for (const { name, errorCode, errorMessage } of await deleteTopics(names, call.client)) {
     if (errorCode !== 0) {
       throw new Error(errorMessage ?? failureFromErrorCode(name ?? '', errorCode).message);
@@ -190,13 +200,16 @@ async function runDescribe(call: ToolInvocation): Promise<void> {
   const { client, options, output } = call;
   const topics = await requireMatchingTopics(call);
   if (topics.length === 0) return;
+
   const limit = options.int('partition-size-limit-per-response') ?? DEFAULT_PARTITIONS_PER_RESPONSE;
   const partitions = await fetchPartitionsByTopic(client, topics, limit);
   const { brokers } = await client.getClusterMetadata();
+
   const hasOption = (name: string): boolean => options.has(name);
   const isUnfiltered = !['under-replicated', 'unavailable', 'under-min-isr', 'at-min-isr'].some(
     (name) => hasOption(`${name}-partitions`),
   );
+
   for (const topic of topics) {
     const { configs } = await describeConfigs(
       { type: ConfigResourceType.TOPIC, name: topic.name },
@@ -206,7 +219,9 @@ async function runDescribe(call: ToolInvocation): Promise<void> {
       ({ configSource }) => configSource !== ConfigSource.DEFAULT_CONFIG,
     );
     const topicPartitions = partitions.get(topic.name) ?? [];
-    if (isUnfiltered && !(hasOption('topics-with-overrides') && overriddenConfigs.length === 0)) {
+
+    const isHidden = hasOption('topics-with-overrides') && overriddenConfigs.length === 0;
+    if (isUnfiltered && !isHidden) {
       const configsText = overriddenConfigs.map(({ name, value }) => `${name}=${value}`).join(',');
       const replicationFactor = topicPartitions[0]?.replicaNodes.length ?? 0;
       await output.write(
@@ -214,6 +229,7 @@ async function runDescribe(call: ToolInvocation): Promise<void> {
       );
     }
     if (hasOption('topics-with-overrides')) continue;
+
     const minIsr = Number(configs.find(({ name }) => name === 'min.insync.replicas')?.value ?? 1);
     const matchesFilter = ({
       leaderId,
@@ -225,12 +241,11 @@ async function runDescribe(call: ToolInvocation): Promise<void> {
       (hasOption('unavailable-partitions') && !brokers.some(({ nodeId }) => nodeId === leaderId)) ||
       (hasOption('under-min-isr-partitions') && (leaderId < 0 || isr.length < minIsr)) ||
       (hasOption('at-min-isr-partitions') && isr.length === minIsr);
-    await output.write(
-      topicPartitions
-        .filter(matchesFilter)
-        .map((partition) => formatPartitionLine(topic.name, partition))
-        .join(''),
-    );
+
+    const lines = topicPartitions
+      .filter(matchesFilter)
+      .map((partition) => formatPartitionLine(topic.name, partition));
+    await output.write(lines.join(''));
   }
 }
 
@@ -261,20 +276,21 @@ async function fetchPartitionsByTopic(
   if (!(await client.supportsApi('describeTopicPartitions'))) {
     return new Map(topics.map(({ name, partitions }) => [name, partitions]));
   }
+
   const partitionsByTopic = new Map<string, Partition[]>();
   const names = topics.map(({ name }) => ({ name }));
-  for (let cursor: ApiResponse<'describeTopicPartitions'>['nextCursor'] = null; ; ) {
+  let cursor: ApiResponse<'describeTopicPartitions'>['nextCursor'] = null;
+  for (;;) {
     const request = { topics: names, responsePartitionLimit: limit, cursor };
     const response: ApiResponse<'describeTopicPartitions'> = await client.sendToAnyBroker(
       'describeTopicPartitions',
       request,
     );
     for (const { name, partitions } of response.topics) {
-      partitionsByTopic.set(name ?? '', [
-        ...(partitionsByTopic.get(name ?? '') ?? []),
-        ...partitions,
-      ]);
+      const earlierPartitions = partitionsByTopic.get(name ?? '') ?? [];
+      partitionsByTopic.set(name ?? '', [...earlierPartitions, ...partitions]);
     }
+
     cursor = response.nextCursor;
     if (cursor === null) return partitionsByTopic;
   }

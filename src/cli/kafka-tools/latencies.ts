@@ -15,14 +15,19 @@ export function createLatencyStats(now: () => number): LatencyStats {
   const latenciesMs: number[] = [];
   let bytes = 0;
   let latencySumMs = 0;
+
   const computeRates = () => {
     const seconds = Math.max(1, now() - startMs) / 1000;
-    return { records: latenciesMs.length / seconds, megabytes: bytes / seconds / MEGABYTE };
+    return {
+      recordsPerSecond: latenciesMs.length / seconds,
+      megabytesPerSecond: bytes / seconds / MEGABYTE,
+    };
   };
   const computeAverageMs = (): number =>
     latenciesMs.length === 0 ? 0 : latencySumMs / latenciesMs.length;
   const computeMaxMs = (): number =>
     latenciesMs.reduce((maxMs, latencyMs) => Math.max(maxMs, latencyMs), 0);
+
   return {
     startMs,
     recordLatency(latencyMs, size) {
@@ -31,18 +36,34 @@ export function createLatencyStats(now: () => number): LatencyStats {
       latencySumMs += flooredMs;
       bytes += size;
     },
+
     formatWindowReport() {
-      const { records: recordsPerSecond, megabytes: megabytesPerSecond } = computeRates();
-      return `${latenciesMs.length} records sent, ${recordsPerSecond.toFixed(1)} records/sec (${megabytesPerSecond.toFixed(2)} MB/sec), ${computeAverageMs().toFixed(1)} ms avg latency, ${computeMaxMs().toFixed(1)} ms max latency.\n`;
+      const { recordsPerSecond, megabytesPerSecond } = computeRates();
+      const fields = [
+        `${latenciesMs.length} records sent`,
+        `${recordsPerSecond.toFixed(1)} records/sec (${megabytesPerSecond.toFixed(2)} MB/sec)`,
+        `${computeAverageMs().toFixed(1)} ms avg latency`,
+        `${computeMaxMs().toFixed(1)} ms max latency`,
+      ];
+      return `${fields.join(', ')}.\n`;
     },
+
     formatTotalReport(label) {
-      const { records: recordsPerSecond, megabytes: megabytesPerSecond } = computeRates();
+      const { recordsPerSecond, megabytesPerSecond } = computeRates();
       const sortedLatenciesMs = latenciesMs.toSorted((a, b) => a - b);
-      const percentileTexts = [50, 95, 99, 99.9].map(
-        (percentile) =>
-          `${sortedLatenciesMs[Math.floor((percentile / 100) * sortedLatenciesMs.length)] ?? 0} ms ${percentile}th`,
-      );
-      return `${latenciesMs.length}${label} records sent, ${recordsPerSecond.toFixed(6)} records/sec (${megabytesPerSecond.toFixed(2)} MB/sec), ${computeAverageMs().toFixed(2)} ms avg latency, ${computeMaxMs().toFixed(2)} ms max latency, ${percentileTexts.join(', ')}.\n`;
+      const percentileTexts = [50, 95, 99, 99.9].map((percentile) => {
+        const index = Math.floor((percentile / 100) * sortedLatenciesMs.length);
+        return `${sortedLatenciesMs[index] ?? 0} ms ${percentile}th`;
+      });
+
+      const fields = [
+        `${latenciesMs.length}${label} records sent`,
+        `${recordsPerSecond.toFixed(6)} records/sec (${megabytesPerSecond.toFixed(2)} MB/sec)`,
+        `${computeAverageMs().toFixed(2)} ms avg latency`,
+        `${computeMaxMs().toFixed(2)} ms max latency`,
+        ...percentileTexts,
+      ];
+      return `${fields.join(', ')}.\n`;
     },
   };
 }

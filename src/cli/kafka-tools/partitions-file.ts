@@ -27,13 +27,10 @@ function readEntries<T extends TopicPartition>(
   fileLabel: string,
   example: T,
 ): readonly T[] {
-  const { partitions } = parseJsonObject(
-    decodeTextFile(new NodeFiles().readFile(path)),
-    fileLabel,
-  ) as {
-    readonly partitions?: unknown;
-  };
+  const text = decodeTextFile(new NodeFiles().readFile(path));
+  const { partitions } = parseJsonObject(text, fileLabel) as { readonly partitions?: unknown };
   if (!Array.isArray(partitions)) throw new Error(`${fileLabel} is missing "partitions" field`);
+
   const entries = partitions.map((rawEntry: unknown) => {
     const entry = Object(rawEntry) as T;
     const isValid = Object.entries(example).every(([name, value]) => {
@@ -41,18 +38,17 @@ function readEntries<T extends TopicPartition>(
       return typeof value === 'string' ? typeof field === 'string' : Number.isSafeInteger(field);
     });
     if (!isValid || entry.partition >= 2 ** 31) {
-      throw new Error(
-        `${fileLabel} has ${JSON.stringify(rawEntry)}; write ${JSON.stringify(example).replaceAll(/([:,])/g, '$1 ')}`,
-      );
+      const exampleText = JSON.stringify(example).replaceAll(/([:,])/g, '$1 ');
+      throw new Error(`${fileLabel} has ${JSON.stringify(rawEntry)}; write ${exampleText}`);
     }
     return entry;
   });
+
   const partitionKeys = entries.map(toPartitionKey);
   const duplicateKeys = partitionKeys.filter((key, index) => partitionKeys.indexOf(key) !== index);
   if (duplicateKeys.length > 0) {
-    throw new Error(
-      `${fileLabel} contains duplicate partitions: ${[...new Set(duplicateKeys)].join(',')}`,
-    );
+    const duplicatesText = [...new Set(duplicateKeys)].join(',');
+    throw new Error(`${fileLabel} contains duplicate partitions: ${duplicatesText}`);
   }
   return entries;
 }

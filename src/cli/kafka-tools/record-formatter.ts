@@ -31,17 +31,19 @@ export function createRecordFormatter(
   const getPropertyBytes = (name: string, defaultValue: string): Buffer =>
     Buffer.from(properties.get(name) ?? defaultValue);
   const nullLiteral = getPropertyBytes('null.literal', 'null');
+
   const createBytesFormatter = (part: string): BytesFormatter => {
     const name = properties.get(`${part}.deserializer`)?.split('.').at(-1);
     if (name === undefined || PASS_THROUGH_DESERIALIZERS.includes(name)) {
       return (bytes) => bytes ?? nullLiteral;
     }
+
     const deserializer = DESERIALIZERS[name];
     if (deserializer === undefined) {
-      throw new Error(
-        `The deserializer ${name} is not supported; use ${Object.keys(DESERIALIZERS).join(', ')}`,
-      );
+      const supportedNames = Object.keys(DESERIALIZERS).join(', ');
+      throw new Error(`The deserializer ${name} is not supported; use ${supportedNames}`);
     }
+
     const [size, read] = deserializer;
     return (bytes) => {
       if (bytes === null) return nullLiteral;
@@ -49,28 +51,28 @@ export function createRecordFormatter(
       return Buffer.from(String(read(bytes)));
     };
   };
+
   const formatKey = createBytesFormatter('key');
   const formatValue = createBytesFormatter('value');
   const formatHeaderValue = createBytesFormatter('headers');
   const separator = getPropertyBytes('key.separator', '\t');
   const lineSeparator = getPropertyBytes('line.separator', '\n');
   const headersSeparator = getPropertyBytes('headers.separator', ',');
-  const formatHeaders = ({ record: { headers } }: TopicRecord): Buffer =>
-    headers.length === 0
-      ? Buffer.from('NO_HEADERS')
-      : joinBuffers(
-          headers.map((recordHeader) =>
-            Buffer.concat([
-              Buffer.from(`${recordHeader.key}:`),
-              formatHeaderValue(recordHeader.value),
-            ]),
-          ),
-          headersSeparator,
-        );
-  const formatTimestamp = ({ record, isAppendTime }: TopicRecord): string =>
-    record.timestamp < 0
-      ? 'NO_TIMESTAMP'
-      : `${isAppendTime === true ? 'LogAppendTime' : 'CreateTime'}:${record.timestamp}`;
+
+  const formatHeaders = ({ record: { headers } }: TopicRecord): Buffer => {
+    if (headers.length === 0) return Buffer.from('NO_HEADERS');
+    const formattedHeaders = headers.map(({ key, value }) =>
+      Buffer.concat([Buffer.from(`${key}:`), formatHeaderValue(value)]),
+    );
+    return joinBuffers(formattedHeaders, headersSeparator);
+  };
+
+  const formatTimestamp = ({ record, isAppendTime }: TopicRecord): string => {
+    if (record.timestamp < 0) return 'NO_TIMESTAMP';
+    const timestampType = isAppendTime === true ? 'LogAppendTime' : 'CreateTime';
+    return `${timestampType}:${record.timestamp}`;
+  };
+
   const columnFormatters: ((record: TopicRecord) => Buffer)[] = [];
   if (isEnabled('print.timestamp')) {
     columnFormatters.push((record) => Buffer.from(formatTimestamp(record)));
@@ -88,14 +90,11 @@ export function createRecordFormatter(
   if (isEnabled('print.value', true)) {
     columnFormatters.push(({ record }) => formatValue(record.value));
   }
-  return (record) =>
-    Buffer.concat([
-      joinBuffers(
-        columnFormatters.map((formatColumn) => formatColumn(record)),
-        separator,
-      ),
-      lineSeparator,
-    ]);
+
+  return (record) => {
+    const columns = columnFormatters.map((formatColumn) => formatColumn(record));
+    return Buffer.concat([joinBuffers(columns, separator), lineSeparator]);
+  };
 }
 
 const joinBuffers = (parts: readonly Buffer[], separator: Buffer): Buffer =>

@@ -23,16 +23,21 @@ export function readResetPlan(
 ): ReadonlyMap<string, readonly Committed[]> {
   const plan = new Map<string, Committed[]>();
   const lines = decodeTextFile(new NodeFiles().readFile(path)).split(/\r?\n/);
+
   for (const [index, line] of lines.entries()) {
     if (line.trim() === '') continue;
+
     const cells = parseCsvLine(line);
-    const [group = '', topic = '', partition = '', offset = ''] =
-      cells.length === 3 && groups.length === 1 ? [groups[0], ...cells] : cells;
+    const isGroupImplied = cells.length === 3 && groups.length === 1;
+    const cellsWithGroup = isGroupImplied ? [groups[0], ...cells] : cells;
+    const [group = '', topic = '', partition = '', offset = ''] = cellsWithGroup;
     if (cells.length > 4 || topic === '' || !/^\d+$/.test(partition) || !/^\d+$/.test(offset)) {
+      const groupColumn = groups.length === 1 ? '' : 'group,';
       throw new Error(
-        `line ${index + 1} of ${path} is ${line}; write ${groups.length === 1 ? '' : 'group,'}topic,partition,offset`,
+        `line ${index + 1} of ${path} is ${line}; write ${groupColumn}topic,partition,offset`,
       );
     }
+
     const groupOffsets = plan.get(group) ?? [];
     plan.set(group, groupOffsets);
     groupOffsets.push({
@@ -42,5 +47,6 @@ export function readResetPlan(
       metadata: '',
     });
   }
+
   return plan;
 }

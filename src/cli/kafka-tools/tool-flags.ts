@@ -2,12 +2,12 @@
  * The flags and the description of each tool. The parser, `--help` and shell completion use this
  * table. Unsupported flags of Apache Kafka's tools are listed with the alternative to use.
  */
+
 /**
  * The values that an option takes. `flag`: none. `value`: one, and the option may not be repeated.
  * `repeatable`: one each time. `latest`: one, and the last one applies, as in those tools of Apache
- * Kafka that use argparse4j. `optional`: none or one. `values`: several. `instead` names the
- * alternative to an unsupported option. An option with `short` is an alias of the option that
- * `short` names.
+ * Kafka that use argparse4j. `optional`: none or one. `values`: several. `alternative` says what to
+ * use in place of an unsupported option. `aliasOf` names the option that a short option stands for.
  */
 export type OptionKind =
   | 'flag'

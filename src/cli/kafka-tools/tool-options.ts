@@ -21,15 +21,18 @@ export class ToolOptions {
   constructor(args: readonly string[], kinds: OptionKinds) {
     const remainingArgs = [...args];
     const positionals: string[] = [];
+
     for (let arg = remainingArgs.shift(); arg !== undefined; arg = remainingArgs.shift()) {
       const [, typedName, inlineValue] = /^--?([^=]+)(?:=([\s\S]*))?$/.exec(arg) ?? [];
       if (typedName === undefined) {
         positionals.push(arg);
         continue;
       }
+
       const [name, kind] = resolveOption(typedName, kinds);
       const values = this.#valuesByOption.get(name) ?? [];
       this.#valuesByOption.set(name, values);
+
       const takeNext = (): string | undefined =>
         remainingArgs[0] !== undefined && !isOption(remainingArgs[0], kinds)
           ? remainingArgs.shift()
@@ -37,8 +40,10 @@ export class ToolOptions {
       const optionValue = kind === 'flag' ? undefined : (inlineValue ?? takeNext());
       this.#orderedOptions.push([name, optionValue ?? '']);
       if (kind === 'flag') continue;
+
       if (optionValue !== undefined) values.push(optionValue);
       else if (kind !== 'optional') throw new UsageError(`Option ${name} requires an argument`);
+
       if (kind === 'value' && values.length > 1) throw createMultipleValuesError(name);
       if (kind === 'latest') values.splice(0, values.length - 1);
       if (kind === 'values') {
@@ -47,6 +52,7 @@ export class ToolOptions {
         }
       }
     }
+
     this.positionals = positionals;
   }
 
@@ -70,14 +76,14 @@ export class ToolOptions {
       .map(([, value]) => value);
   }
 
-  /** Throws UsageError if the option `name` is combined with one of the `others`. */
+  /** Throws UsageError if the option `name` is combined with one of the `conflictingNames`. */
   forbidTogether<Name extends string>(
     name: DeclaredOptionName<Name>,
     ...conflictingNames: readonly DeclaredOptionName<Name>[]
   ): void {
-    const conflictingName = this.has(name)
-      ? conflictingNames.find((candidate) => this.has(candidate))
-      : undefined;
+    if (!this.has(name)) return;
+
+    const conflictingName = conflictingNames.find((candidate) => this.has(candidate));
     if (conflictingName !== undefined) {
       throw new UsageError(`Option "[${name}]" can't be used with option "[${conflictingName}]"`);
     }
@@ -113,17 +119,15 @@ export class ToolOptions {
   getKeyValuePairs<Name extends string>(
     ...names: readonly DeclaredOptionName<Name>[]
   ): ReadonlyMap<string, string> {
-    return new Map(
-      names
-        .flatMap((name) => this.values(name))
-        .map((text) => {
-          const equalsIndex = text.indexOf('=');
-          return equalsIndex < 0
-            ? [text, '']
-            : [text.slice(0, equalsIndex), text.slice(equalsIndex + 1)];
-        }),
-    );
+    const pairTexts = names.flatMap((name) => this.values(name));
+    return new Map(pairTexts.map(splitKeyValuePair));
   }
+}
+
+function splitKeyValuePair(text: string): [key: string, value: string] {
+  const equalsIndex = text.indexOf('=');
+  if (equalsIndex < 0) return [text, ''];
+  return [text.slice(0, equalsIndex), text.slice(equalsIndex + 1)];
 }
 
 const createMultipleValuesError = (name: string): UsageError =>
@@ -146,6 +150,7 @@ function resolveOption(
   if (kind === undefined || otherMatches.length > 0) {
     throw new UsageError(`${typedName} is not a recognized option`);
   }
+
   if (typeof kind === 'string') return [name, kind];
   if ('short' in kind) return resolveOption(kind.short, kinds);
   throw new UsageError(`--${name} is not supported here; use ${kind.instead}`);

@@ -60,6 +60,7 @@ export async function runTool(
   const output = new CommandOutput(process.stdout);
   const flags = TOOL_FLAGS[name] as ToolFlags;
   const optionKinds = { ...flags.options, ...COMMON_TOOL_OPTIONS };
+
   let client: KafkaClient | undefined;
   try {
     const options = new ToolOptions(args, optionKinds);
@@ -67,6 +68,7 @@ export async function runTool(
       await output.writeLine(`${RELEASE}.0`);
       return 0;
     }
+
     if (args.length === 0 || options.has('help')) throw new UsageError(flags.description);
     if (flags.commands !== undefined) checkCommand(name, flags.commands, options);
     for (const optionName of flags.requiredOptions ?? []) {
@@ -74,31 +76,8 @@ export async function runTool(
         throw new UsageError(`Missing required argument "[${optionName}]"`);
       }
     }
-    const file = (tool.configOptions ?? ['command-config'])
-      .map((optionName) => options.value(optionName))
-      .findLast((path) => path !== undefined);
-    const servers = options.value('bootstrap-server') ?? options.value('broker-list');
-    const configs = Object.entries(tool.configByOption ?? {}).flatMap(([option, config]) => {
-      const value = options.value(option);
-      return value === undefined ? [] : [[config, value] as const];
-    });
-    const properties = new Map([
-      ...options.getKeyValuePairs(...(tool.propertyOptions ?? [])),
-      ...configs,
-    ]);
-    const config = loadClientConfig(
-      { servers, file, properties, rejectsInvalidTimeouts: true },
-      { ...process.env, KAFKA_BOOTSTRAP_SERVERS: undefined },
-    );
-    // Other clients ignore this config, which a shared file may contain.
-    const maxBlockMs = name.includes('producer')
-      ? readMsProperty(config.properties, 'max.block.ms', file ?? 'property')
-      : undefined;
-    const timeouts = {
-      unreachableTimeoutMs: maxBlockMs ?? TIMEOUT_MS,
-      timeoutMs: maxBlockMs ?? config.timeoutMs,
-    };
-    client = createKafkaClient({ ...config, ...timeouts });
+
+    client = createToolClient(name, tool, options);
     const call = { options, client, output, args };
     try {
       const exitCode = await tool.run(call);
@@ -107,12 +86,14 @@ export async function runTool(
     } catch (caughtError) {
       const error = toCommandFailure(caughtError);
       if (error instanceof UsageError || error instanceof ReaderGone) throw error;
+
       const cause =
         tool.printsJavaExceptions === true ? getBrokerResponseError(caughtError) : undefined;
       const message =
         cause === undefined
           ? getErrorMessage(error)
           : formatJavaError(cause.errorCode, cause.errorMessage);
+
       if (tool.errorFormat !== undefined) {
         await output.write(`${tool.errorFormat.prefix} ${message}\n`);
         return tool.errorFormat.exitCode;
@@ -134,6 +115,34 @@ export async function runTool(
   }
 }
 
+function createToolClient(toolName: string, tool: KafkaTool, options: ToolOptions): KafkaClient {
+  const file = (tool.configOptions ?? ['command-config'])
+    .map((optionName) => options.value(optionName))
+    .findLast((path) => path !== undefined);
+  const servers = options.value('bootstrap-server') ?? options.value('broker-list');
+
+  const optionConfigs = Object.entries(tool.configByOption ?? {}).flatMap(([option, config]) => {
+    const value = options.value(option);
+    return value === undefined ? [] : [[config, value] as const];
+  });
+  const explicitProperties = options.getKeyValuePairs(...(tool.propertyOptions ?? []));
+  const properties = new Map([...explicitProperties, ...optionConfigs]);
+  const config = loadClientConfig(
+    { servers, file, properties, rejectsInvalidTimeouts: true },
+    { ...process.env, KAFKA_BOOTSTRAP_SERVERS: undefined },
+  );
+
+  // Other clients ignore this config, which a shared file may contain.
+  const maxBlockMs = toolName.includes('producer')
+    ? readMsProperty(config.properties, 'max.block.ms', file ?? 'property')
+    : undefined;
+  const timeouts = {
+    unreachableTimeoutMs: maxBlockMs ?? TIMEOUT_MS,
+    timeoutMs: maxBlockMs ?? config.timeoutMs,
+  };
+  return createKafkaClient({ ...config, ...timeouts });
+}
+
 function checkCommand(
   name: string,
   commands: NonNullable<ToolFlags['commands']>,
@@ -142,10 +151,10 @@ function checkCommand(
   const [command = '', ...unrecognizedArgs] = options.positionals;
   const commandOptions = commands[command];
   if (commandOptions === undefined) {
-    throw new UsageError(
-      `${name} takes one of these commands: ${Object.keys(commands).join(', ')}`,
-    );
+    const commandNames = Object.keys(commands).join(', ');
+    throw new UsageError(`${name} takes one of these commands: ${commandNames}`);
   }
+
   const allCommandOptions = new Set(Object.values(commands).flat());
   for (const option of allCommandOptions) {
     if (options.has(option) && !commandOptions.includes(option)) {
@@ -159,10 +168,13 @@ function checkCommand(
 
 const VALUE_HINT_BY_KIND: Readonly<Record<string, string>> = { flag: '', values: ' <value>...' };
 
-const formatUsage = (optionKinds: OptionKinds): string =>
-  `Options:\n${listSupportedOptions(optionKinds)
-    .map((name) => `  --${name}${VALUE_HINT_BY_KIND[optionKinds[name] as string] ?? ' <value>'}`)
-    .join('\n')}`;
+function formatUsage(optionKinds: OptionKinds): string {
+  const lines = listSupportedOptions(optionKinds).map((name) => {
+    const valueHint = VALUE_HINT_BY_KIND[optionKinds[name] as string] ?? ' <value>';
+    return `  --${name}${valueHint}`;
+  });
+  return `Options:\n${lines.join('\n')}`;
+}
 
 /**
  * Writes to standard error, and escapes control characters, because the text may contain untrusted

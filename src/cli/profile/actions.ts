@@ -54,6 +54,7 @@ export async function printProfile(
       `The profile has more than ${MAX_PROFILE_MIB} MiB; select fewer topics with --topics`,
     );
   }
+
   await output.write(text);
   if (profile.topics.size === 0) {
     warn(`no topic matches ${selection.topicPattern} with its whole name`);
@@ -70,20 +71,14 @@ export async function checkProfile(
   const expectedProfile = await withFailureExitCode(EXIT_CODE.misused, async () =>
     readExpectedProfile(file),
   );
-  const {
-    changes,
-    notCompared: skipReasonBySubject,
-    isInterrupted,
-  } = await withFailureExitCode(EXIT_CODE.unreachable, async () =>
-    diffProfiles(
-      expectedProfile,
-      await fetchProfileWithNewClient(client.config, {
-        topicPattern: expectedProfile.topicPattern,
-        expectedProfile,
-        registry,
-      }),
-    ),
-  );
+
+  const diff = await withFailureExitCode(EXIT_CODE.unreachable, async () => {
+    const selection = { topicPattern: expectedProfile.topicPattern, expectedProfile, registry };
+    const actualProfile = await fetchProfileWithNewClient(client.config, selection);
+    return diffProfiles(expectedProfile, actualProfile);
+  });
+  const { changes, notCompared: skipReasonBySubject, isInterrupted } = diff;
+
   try {
     for (const change of changes) {
       await (isJson ? output.writeJson(change) : output.writeLine(formatChange(change)));
@@ -94,9 +89,11 @@ export async function checkProfile(
       }
     }
   } catch (error) {
+    // The exit code has to report the comparison, even if its result cannot be printed.
     if (!(error instanceof ReaderGone)) warn(getErrorMessage(error));
   }
   for (const line of formatGapLines(skipReasonBySubject)) warn(`not compared: ${line}`);
+
   if (changes.length > 0) {
     throw new Failure(
       `The cluster differs from ${file} in ${formatCountWithNoun(changes.length, 'place')}`,
@@ -108,9 +105,9 @@ export async function checkProfile(
       EXIT_CODE.unreachable,
     );
   }
-  warn(
-    `The cluster matches ${file}${skipReasonBySubject.size > 0 ? ', as far as it was compared' : ''}`,
-  );
+
+  const caveat = skipReasonBySubject.size > 0 ? ', as far as it was compared' : '';
+  warn(`The cluster matches ${file}${caveat}`);
 }
 
 const withFailureExitCode = <T>(exitCode: number, run: () => Promise<T>): Promise<T> =>
@@ -124,6 +121,7 @@ function readExpectedProfile(file: string): Profile {
   if (problem !== undefined) {
     throw createErrorAtPath(['topicPattern'], `this is not a regular expression: ${problem}`);
   }
+
   try {
     return { ...profile, release: profile.release && parseOlderRelease(profile.release).name };
   } catch (error) {

@@ -48,6 +48,7 @@ export const PROFILE_COMMAND = defineClientCommand({
     if (profileFile !== undefined && values['json-schema']) {
       throw new Error('Use either --check or --json-schema');
     }
+
     const registry = createRegistryFromFlags(values, process.env);
     return async (session) => {
       const { checkProfile, printJsonSchema, printProfile } = await import('./actions.ts');

@@ -139,6 +139,9 @@ const SELECTION_AND_REPORT_FLAGS: readonly (keyof typeof PROVE_FLAGS)[] = [
 
 const DELIVERY_GUARANTEES = ['exactly-once', 'at-least-once'];
 
+/** Leaves the number of partitions or replicas to the broker. */
+const BROKER_DEFAULT = -1;
+
 export interface ProveOptions extends RunOptions {
   readonly input: readonly InputRecord[];
   readonly schemas: InputSchemas;
@@ -174,6 +177,7 @@ export function parseProveOptions(
   if (deliveryGuarantee !== undefined && !DELIVERY_GUARANTEES.includes(deliveryGuarantee)) {
     throw new Error(`--promise ${deliveryGuarantee} is neither exactly-once nor at-least-once`);
   }
+
   const strikeAtFraction = values.at === undefined ? undefined : Number(values.at);
   if (strikeAtFraction !== undefined && !(strikeAtFraction > 0 && strikeAtFraction <= 1)) {
     throw new Error(`--at ${values.at} is not a number above 0 and up to 1, such as 0.9`);
@@ -181,16 +185,17 @@ export function parseProveOptions(
   if (strikeAtFraction !== undefined && values.strikes !== undefined) {
     throw new Error('--at makes a single strike; leave out --at or --strikes');
   }
+
   const events = selectEvents(values.only, values.without);
-  const input = withTimestamps(
-    values.input.flatMap((text) => readInputFile(text, files)),
-    new NodeClock().now(),
-  );
+  const inputRecords = values.input.flatMap((text) => readInputFile(text, files));
+  const input = withTimestamps(inputRecords, new NodeClock().now());
+
   // Each run is compared with an undisturbed one, so only the events may disturb the application.
   const options = parseRunOptions('prove', values, command, {
     ...environment,
     BLUMFELD_WORST_CASE: undefined,
   });
+
   return {
     ...options,
     broker: {
@@ -223,16 +228,10 @@ export function parseProveOptions(
     junitFile: values.junit,
     acceptedFindings:
       values.accept === undefined ? new Map() : readAcceptFile(values.accept, files),
-    formatRerunCommand: (event) =>
-      formatShellCommand(
-        'blumfeld',
-        'prove',
-        '--only',
-        event,
-        ...toRerunArgs(givenFlags),
-        '--',
-        ...command,
-      ),
+    formatRerunCommand(event) {
+      const flags = ['--only', event, ...toRerunArgs(givenFlags)];
+      return formatShellCommand('blumfeld', 'prove', ...flags, '--', ...command);
+    },
     keepDir: values.keep,
   };
 }
@@ -248,10 +247,10 @@ function selectEvents(
       .map((name) => {
         if (names.includes(name)) return name;
         const suggestion = findClosestName(name, names);
-        throw new Error(
-          `${flag} ${name} is not an event; ${suggestion === undefined ? 'see' : `did you mean ${suggestion}? See`} blumfeld prove --list`,
-        );
+        const hint = suggestion === undefined ? 'see' : `did you mean ${suggestion}? See`;
+        throw new Error(`${flag} ${name} is not an event; ${hint} blumfeld prove --list`);
       });
+
   const includedNames = parseEventNames(onlyValues.length > 0 ? onlyValues : names, '--only');
   const excludedNames = parseEventNames(withoutValues, '--without');
   return PROOF_EVENTS.filter(
@@ -278,18 +277,15 @@ function readInputFile(text: string, files: Files): InputRecord[] {
     throw new Error(`--input ${text} must have the form TOPIC=FILE`);
   }
   if (files.stat(path) === undefined) throw new Error(`--input ${text}: there is no file ${path}`);
+
   const lineSplitter = new TextLineSplitter();
   const createWarnForLine = createLineWarningReporter(warn);
-  const records = lineSplitter
-    .readBuffer(files.readFile(path))
-    .map((line) =>
-      parseInputRecord(
-        line,
-        `${path}: line ${lineSplitter.getLineNumber(line)}`,
-        topic,
-        createWarnForLine,
-      ),
-    );
+  const lines = lineSplitter.readBuffer(files.readFile(path));
+  const records = lines.map((line) => {
+    const lineLabel = `${path}: line ${lineSplitter.getLineNumber(line)}`;
+    return parseInputRecord(line, lineLabel, topic, createWarnForLine);
+  });
+
   if (records.length === 0) {
     throw new Error(
       `--input ${text}: ${path} is empty; write records to it with blumfeld consume TOPIC --json`,
@@ -315,6 +311,7 @@ function parseInputRecord(
       { key: encoder, value: encoder },
       createWarnForLine(lineLabel),
     );
+
     const { partition } = JSON.parse(line) as { readonly partition?: unknown };
     return {
       topic,
@@ -337,15 +334,20 @@ function findUndeclaredInputTopics(
   declaredTopics: readonly TopicToCreate[],
 ): TopicToCreate[] {
   const partitionCountByTopic = new Map<string, number>();
-  for (const { topic, partition = -2 } of input) {
-    partitionCountByTopic.set(
-      topic,
-      Math.max(partitionCountByTopic.get(topic) ?? -1, partition + 1),
-    );
+  for (const { topic, partition } of input) {
+    const neededCount = partition === undefined ? BROKER_DEFAULT : partition + 1;
+    const previousCount = partitionCountByTopic.get(topic) ?? BROKER_DEFAULT;
+    partitionCountByTopic.set(topic, Math.max(previousCount, neededCount));
   }
+
   return [...partitionCountByTopic]
     .filter(([topic]) => !declaredTopics.some(({ name }) => name === topic))
-    .map(([name, partitions]) => ({ name, partitions, replicationFactor: -1, configs: {} }));
+    .map(([name, partitions]) => ({
+      name,
+      partitions,
+      replicationFactor: BROKER_DEFAULT,
+      configs: {},
+    }));
 }
 
 /**
@@ -360,8 +362,11 @@ function parseIgnoredFields(texts: readonly string[]): FieldPathsByTopic {
     if (topic === undefined || field === undefined) {
       throw new Error(`--ignore ${text} must have the form TOPIC.FIELD`);
     }
+
     const path = /^(?:key|value)(?:\.|$)/.test(field) ? field : `value.${field}`;
-    fieldsByTopic.set(topic, (fieldsByTopic.get(topic) ?? new Set()).add(path));
+    const paths = fieldsByTopic.get(topic) ?? new Set<string>();
+    paths.add(path);
+    fieldsByTopic.set(topic, paths);
   }
   return fieldsByTopic;
 }
@@ -380,6 +385,7 @@ function readAcceptFile(path: string, files: Files): AcceptedFailures {
       `--accept ${path}: there is no such file; write blumfeld prove --json ... > ${path}`,
     );
   }
+
   try {
     return parseAcceptedFailures(decodeTextFile(files.readFile(path)));
   } catch (error) {

@@ -4,8 +4,8 @@ import { withProfile } from '../../library/like-option.ts';
 import { parseTopicSpec } from '../../broker/settings/environment.ts';
 
 /**
- * The input does not decide their number of partitions, but `topicFlagValues`, the values of
- * `--topic`, do.
+ * A topic of the profile keeps its number of partitions, whatever the input needs, unless one of
+ * `topicFlagValues`, the values of `--topic`, names it.
  */
 export async function applyProfileForProof(
   baseSources: BrokerSources,
@@ -14,6 +14,7 @@ export async function applyProfileForProof(
   const sources = await withProfile(baseSources);
   const profileTopics = sources.imitation?.profile.topics;
   if (profileTopics === undefined) return sources;
+
   const explicitTopicNames = new Set(
     topicFlagValues.map((text) => parseTopicSpec(text, '--topic').name),
   );

@@ -37,10 +37,9 @@ export class ProgressReporter {
 
   #scheduleReport(): void {
     this.#timer?.cancel();
-    this.#timer = this.#clock.after(REPORT_INTERVAL_MS, () =>
-      this.show(
-        `    ...  ${this.#step}, ${formatWholeSeconds(this.#clock.monotonic() - this.#startedMs)}: ${this.state}`,
-      ),
-    );
+    this.#timer = this.#clock.after(REPORT_INTERVAL_MS, () => {
+      const elapsedText = formatWholeSeconds(this.#clock.monotonic() - this.#startedMs);
+      this.show(`    ...  ${this.#step}, ${elapsedText}: ${this.state}`);
+    });
   }
 }

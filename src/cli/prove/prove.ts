@@ -45,17 +45,20 @@ export const PROVE_COMMAND = defineCommand({
   }),
   async run(args) {
     if (args.values.list) {
-      process.stdout.write(
-        PROOF_EVENTS.map(({ name, description }) => `${name.padEnd(17)}${description}\n`).join(''),
+      const lines = PROOF_EVENTS.map(
+        ({ name, description }) => `${name.padEnd(17)}${description}\n`,
       );
+      process.stdout.write(lines.join(''));
       return PROVE_EXIT_CODES.survived;
     }
+
     const files = new NodeFiles();
     const parsedOptions = parseProveOptions(args, process.env, files);
     const options = {
       ...parsedOptions,
       broker: await applyProfileForProof(parsedOptions.broker, args.values.topic),
     };
+
     const abortController = new AbortController();
     // Node.js would end with exit code 1, which says that the application has failed.
     onShutdownSignals(
@@ -68,21 +71,21 @@ export const PROVE_COMMAND = defineCommand({
         new Error(`not judged, because prove itself has failed: ${getErrorMessage(error)}`),
       );
     });
+
     const clock = new NodeClock();
     const progress = new ProgressReporter(clock, (text) => process.stderr.write(text));
     const machine = {
       clock,
       files,
       abortController,
-      reportProgress: (state: string) => void (progress.state = state),
+      reportProgress: (state: string) => {
+        progress.state = state;
+      },
     };
+
     try {
-      return await proveAll(
-        options,
-        createProofSetup(options, machine, (sources) => Broker.startFrom(sources)),
-        files,
-        progress,
-      );
+      const setup = createProofSetup(options, machine, (sources) => Broker.startFrom(sources));
+      return await proveAll(options, setup, files, progress);
     } finally {
       progress.end();
     }
@@ -97,25 +100,27 @@ async function proveAll(
 ): Promise<number> {
   const { json, junitFile, acceptedFindings, command, formatRerunCommand } = options;
   if (junitFile !== undefined) files.makeDirectory(dirname(junitFile));
+
   const startedMs = setup.clock.monotonic();
   progress.begin('without an event');
   if (!json) progress.show('Two runs without an event');
   const baseline = await recordBaseline(setup, options.isExactlyOnce);
+
   const outcomes: EventOutcome[] = [];
-  for (const event of baseline.stats.kind === 'tests'
-    ? selectEventsForTests(options)
-    : options.events) {
+  const events = baseline.stats.kind === 'tests' ? selectEventsForTests(options) : options.events;
+  for (const event of events) {
     progress.begin(event.name);
     const outcome = await proveEvent(setup, event, baseline);
     outcomes.push(outcome);
+
     if (json) {
-      process.stdout.write(
-        `${escapeJsonControlCharacters(formatOutcomeJson(outcome, baseline.notes))}\n`,
-      );
+      const outcomeJson = formatOutcomeJson(outcome, baseline.notes);
+      process.stdout.write(`${escapeJsonControlCharacters(outcomeJson)}\n`);
     } else {
       progress.show(formatProgressLine(outcome));
     }
   }
+
   const totalMs = setup.clock.monotonic() - startedMs;
   const isAcceptedOutcome = (outcome: EventOutcome): boolean =>
     isAcceptedFailure(outcome, acceptedFindings);
@@ -127,10 +132,12 @@ async function proveAll(
     isKnownFailure: isAcceptedOutcome,
     formatRerunCommand,
   };
+
   if (!json) process.stdout.write(escapeMultilineText(formatProofReport(proof)));
   if (junitFile !== undefined) {
     files.writeFile(junitFile, formatJunitReport(command.join(' '), proof));
   }
+
   setup.signal.throwIfAborted();
   return getProofExitCode(proof);
 }

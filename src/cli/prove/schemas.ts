@@ -22,9 +22,10 @@ import { tryDecode, replaceSchemaIdAndData } from '../copy/records.ts';
 import { SchemaCopier } from '../copy/schemas.ts';
 
 const { signal } = new AbortController();
+
 /**
- * What a record has that contains only the JSON of a key or value: the zero byte, and an id that is
- * replaced.
+ * Stands in for the bytes of a key or value of which the input has only the JSON: the zero byte,
+ * and a schema id that is replaced later.
  */
 export const JSON_ONLY_PLACEHOLDER_BYTES = Buffer.from([0, 0x7f, 0xff, 0xff, 0xff]);
 
@@ -37,6 +38,7 @@ export function parseDecodedMember(line: string): InputRecord['decoded'] {
     ? (parseJson(line) as ReadonlyMap<string, Json>).get('decoded')
     : undefined;
   if (!(decodedJson instanceof Map)) return undefined;
+
   return Object.fromEntries(
     [...(decodedJson as ReadonlyMap<string, Json>)].map(([part, json]) => [part, printJson(json)]),
   );
@@ -51,6 +53,7 @@ export function findFormatDecodedParts(line: string): readonly RecordPart[] {
     formats?: Partial<Record<RecordPart, unknown>>;
   };
   const parts = RECORD_PARTS.filter((part) => members.formats?.[part] !== undefined);
+
   const partWithoutBytes = parts.find((part) => members[part] === undefined);
   if (partWithoutBytes !== undefined) {
     throw new Error(
@@ -96,8 +99,10 @@ export class SchemaMapping implements InputSchemas {
   async register(records: readonly InputRecord[], broker: Broker): Promise<void> {
     const registry = this.#sourceRegistry && (await broker.ownRegistry());
     if (this.#sourceRegistry === undefined || registry === undefined) return;
+
     const schemaCopier = new SchemaCopier(this.#sourceRegistry, registry);
     this.#schemaCopierByBroker.set(broker, schemaCopier);
+
     for (const record of records) {
       for (const part of RECORD_PARTS) {
         const schemaReference = findInputSchemaReference(record, part);
@@ -112,28 +117,25 @@ export class SchemaMapping implements InputSchemas {
     records: readonly InputRecord[],
     broker: Broker,
   ): Promise<readonly InputRecord[]> {
-    if (
-      !records.some((record) =>
-        RECORD_PARTS.some(
-          (part) => findInputSchemaReference(record, part) ?? isWrittenAsJson(record, part),
-        ),
-      )
-    ) {
-      return records;
-    }
+    const mayNeedMapping = (record: InputRecord): boolean =>
+      RECORD_PARTS.some(
+        (part) => findInputSchemaReference(record, part) ?? isWrittenAsJson(record, part),
+      );
+    if (!records.some(mayNeedMapping)) return records;
+
     const registry = await broker.ownRegistry();
     if (registry === undefined) return records;
-    // The application may register schemas at any time, so that their versions are not kept.
+    // The application may register schemas at any time, so versions are cached only for this call.
     const target: TargetRegistry = {
       registry,
       schemaCopier: this.#schemaCopierByBroker.get(broker),
       versionsBySubject: new Map(),
     };
+
     const mappedRecords: InputRecord[] = [];
     for (const record of records) {
-      mappedRecords.push(
-        await this.#mapPart(await this.#mapPart(record, 'key', target), 'value', target),
-      );
+      const recordWithMappedKey = await this.#mapPart(record, 'key', target);
+      mappedRecords.push(await this.#mapPart(recordWithMappedKey, 'value', target));
     }
     return mappedRecords;
   }
@@ -144,20 +146,20 @@ export class SchemaMapping implements InputSchemas {
     target: TargetRegistry,
   ): Promise<InputRecord> {
     const subject = `${record.topic}-${part}`;
-    if (
-      isWrittenAsJson(record, part) &&
-      !this.#hasOtherRegistry &&
-      (await getCachedVersions(target, subject)).length > 0
-    ) {
+    const canEncodeJson = isWrittenAsJson(record, part) && !this.#hasOtherRegistry;
+    if (canEncodeJson && (await getCachedVersions(target, subject)).length > 0) {
       return this.#mapPart({ ...record, [part]: JSON_ONLY_PLACEHOLDER_BYTES }, part, target);
     }
+
     const schemaReference = findInputSchemaReference(record, part);
     if (schemaReference === undefined) return record;
+
     const isJsonOnly = record[part]?.equals(JSON_ONLY_PLACEHOLDER_BYTES) === true;
     const json = record.decoded?.[part];
     const mappedPayload = this.#hasOtherRegistry
       ? undefined
       : await this.#findMapping(schemaReference, subject, { json, isJsonOnly }, target);
+
     if (mappedPayload === undefined) {
       if (isJsonOnly) {
         throw new Error(
@@ -172,6 +174,7 @@ export class SchemaMapping implements InputSchemas {
       }
       return record;
     }
+
     const { headers = [] } = record;
     const { header, bytes } = replaceSchemaIdAndData(
       { ...record, headers },
@@ -209,32 +212,31 @@ export class SchemaMapping implements InputSchemas {
       ? undefined
       : await schemaCopier?.resolveTargetId(schemaReference.id, subject);
     if (copiedId !== undefined) return { id: copiedId, data: schemaReference.data };
+
     const resolveId = async (version: SchemaVersion) =>
       typeof schemaReference.id === 'number' ? version.id : registry.getGuid(version, signal);
     const subjectVersions = await getCachedVersions(target, subject);
     // Subjects may be named after their records. Only the JSON shows whether a schema of such a
     // subject fits.
-    const subjects =
-      subjectVersions.length > 0 || json === undefined
-        ? []
-        : await registry.listSubjects(false, signal);
+    const shouldTryOtherSubjects = subjectVersions.length === 0 && json !== undefined;
+    const subjects = shouldTryOtherSubjects ? await registry.listSubjects(false, signal) : [];
     const otherSubjectVersions = await Promise.all(
       subjects.map((subjectInfo) => getCachedVersions(target, subjectInfo.subject)),
     );
-    const matchingVersions = [...subjectVersions, ...otherSubjectVersions.flat()].filter(
-      (version) => {
-        const decodedJson = isJsonOnly ? undefined : tryDecode(version, schemaReference.data);
-        return (
-          decodedJson !== undefined &&
-          (json === undefined || printJson(parseJson(decodedJson)) === json)
-        );
-      },
-    );
+
+    const candidateVersions = [...subjectVersions, ...otherSubjectVersions.flat()];
+    const matchingVersions = candidateVersions.filter((version) => {
+      const decodedJson = isJsonOnly ? undefined : tryDecode(version, schemaReference.data);
+      if (decodedJson === undefined) return false;
+      return json === undefined || printJson(parseJson(decodedJson)) === json;
+    });
+
     const bestMatch =
       matchingVersions.find(({ id }) => id === schemaReference.id) ?? matchingVersions[0];
     if (bestMatch !== undefined) {
       return { id: await resolveId(bestMatch), data: schemaReference.data };
     }
+
     const [latestVersion] = subjectVersions;
     if (latestVersion === undefined || json === undefined) return undefined;
     try {
@@ -243,9 +245,7 @@ export class SchemaMapping implements InputSchemas {
       const advice = 'Pass the schema with which it was written, or --from-schema-registry URL';
       throw new Error(
         `a record of --input does not match the schema of ${subject}: ${getErrorMessage(error)}. ${advice}`,
-        {
-          cause: error,
-        },
+        { cause: error },
       );
     }
   }
@@ -283,12 +283,8 @@ async function fetchVersions(
   return Promise.all(
     versionInfos.toReversed().map(async ({ version }) => {
       const { id } = await registry.getVersion(subject, version, signal);
-      return {
-        subject,
-        version,
-        id,
-        codec: await loadSchemaCodec(await registry.getSchemaById(id, signal, subject)),
-      };
+      const schema = await registry.getSchemaById(id, signal, subject);
+      return { subject, version, id, codec: await loadSchemaCodec(schema) };
     }),
   );
 }

@@ -65,6 +65,7 @@ export function createProofSetup(
     betweenCommand,
     checkCommand,
   } = options;
+
   const machine = { clock, files, signal: abortController.signal };
   const portsByFolder = new Map<string, readonly number[]>();
   const buildRunEnvironment = (folder: string, instance: InstanceNumber = 1) => ({
@@ -73,6 +74,7 @@ export function createProofSetup(
     BLUMFELD_INSTANCE_DIR: getInstanceDirectory(folder, instance),
     BLUMFELD_INSTANCE_PORT: portsByFolder.get(folder)?.[instance - 1]?.toString(),
   });
+
   return {
     input,
     schemas: options.schemas,
@@ -88,6 +90,7 @@ export function createProofSetup(
     clock,
     reportProgress,
     signal: abortController.signal,
+
     async startBroker(worstCase = false) {
       const broker = await startBroker({
         ...options.broker,
@@ -95,6 +98,7 @@ export function createProofSetup(
         requests: true,
         worstCase,
       });
+
       try {
         await options.schemas.register(input, broker);
       } catch (error) {
@@ -103,37 +107,39 @@ export function createProofSetup(
       }
       return broker;
     },
+
     async prepare(runName) {
       const folder =
         keepDir === undefined
           ? reserveTemporaryPath(`blumfeld-prove-${process.pid}-${runName}`)
           : join(keepDir, runName);
+
+      // With `--keep`, the folder may hold files of an earlier proof, which would affect this run.
       await files.removeLater(folder);
       for (const instance of INSTANCE_NUMBERS) {
         files.makeDirectory(getInstanceDirectory(folder, instance));
       }
-      portsByFolder.set(
-        folder,
-        await findFreePorts(new NodeNetwork(), '127.0.0.1', INSTANCE_NUMBERS.length),
-      );
+
+      const ports = await findFreePorts(new NodeNetwork(), '127.0.0.1', INSTANCE_NUMBERS.length);
+      portsByFolder.set(folder, ports);
+
       if (betweenCommand !== undefined) {
         await runBetweenCommand(betweenCommand, buildRunEnvironment(folder), folder, machine);
       }
       return folder;
     },
+
     launch: (broker, folder, instance = 1) =>
       runInBackground(
         command,
         buildCommandEnvironment(broker, options, buildRunEnvironment(folder, instance)),
         join(folder, OUTPUT_FILE_BY_INSTANCE[instance]),
         (code) => {
-          abortController.abort(
-            new Error(
-              `${command[0]} ${code === 'ENOENT' ? 'is not a command' : `cannot be run: ${code}`}`,
-            ),
-          );
+          const problem = code === 'ENOENT' ? 'is not a command' : `cannot be run: ${code}`;
+          abortController.abort(new Error(`${command[0]} ${problem}`));
         },
       ),
+
     check:
       checkCommand === undefined
         ? undefined
@@ -144,6 +150,7 @@ export function createProofSetup(
               folder,
               machine,
             ),
+
     readOutputTail: (folder, instance = 1) =>
       readLastLines(files, join(folder, OUTPUT_FILE_BY_INSTANCE[instance])),
     getOutputSizeBytes: (folder) => files.stat(join(folder, OUTPUT_FILE_BY_INSTANCE[1]))?.size ?? 0,

@@ -34,9 +34,8 @@ export async function runBetweenCommand(
   const program = runInBackground(command, environment, path, () => undefined);
   const status = await waitForExitCode(program, machine);
   if (status !== 0) {
-    throw new Error(
-      `--between ${command} ended with exit code ${status}\n${readLastLines(machine.files, path)}`.trimEnd(),
-    );
+    const outputTail = readLastLines(machine.files, path);
+    throw new Error(`--between ${command} ended with exit code ${status}\n${outputTail}`.trimEnd());
   }
 }
 
@@ -53,6 +52,7 @@ export async function runCheckCommand(
   const { clock, files } = machine;
   const paths = { output: join(folder, 'check.txt'), errors: join(folder, 'check.log') };
   for (const path of Object.values(paths)) files.writeFile(path, '');
+
   const deadlineMs = clock.monotonic() + CHECK_TIMEOUT_SECONDS * MS_PER_SECOND;
   const program = runInBackground(command, environment, paths, () => undefined);
   const status = await waitForExitCode(program, machine, () => {
@@ -67,10 +67,10 @@ export async function runCheckCommand(
       );
     }
   });
+
   if (status !== 0) {
-    return new Error(
-      `--check ${command} ended with exit code ${status}\n${readLastLines(files, paths.errors, ERROR_TAIL_LINES)}`.trimEnd(),
-    );
+    const errorTail = readLastLines(files, paths.errors, ERROR_TAIL_LINES);
+    return new Error(`--check ${command} ended with exit code ${status}\n${errorTail}`.trimEnd());
   }
   return decodeTextFile(files.readFile(paths.output))
     .split(/\r?\n/)

@@ -20,6 +20,7 @@ export async function startCluster(
     { usage: '', description: '', flags: CLUSTER_FLAGS },
     FIXED_CLUSTER_ARGS,
   );
+
   const {
     brokers = fixedArguments.values.brokers,
     controllers = fixedArguments.values.controllers,
@@ -34,15 +35,16 @@ export async function startCluster(
     port,
     'no-control': control === undefined,
   };
-  const processes = await ClusterProcesses.start(
-    await parseClusterOptions({ ...fixedArguments, values }),
-  );
+
+  const options = await parseClusterOptions({ ...fixedArguments, values });
+  const processes = await ClusterProcesses.start(options);
   try {
     await processes.ready;
   } catch (error) {
     await processes.stop();
     throw error;
   }
+
   const { bootstrapServers, security } = processes;
   return {
     bootstrapServers,

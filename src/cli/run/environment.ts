@@ -44,16 +44,20 @@ function buildLoginVariables(
 ): Record<string, string> {
   const [user] = Object.entries(users);
   if (ca === undefined && user === undefined) return {};
-  return {
-    KAFKA_SECURITY_PROTOCOL: `${user === undefined ? '' : 'SASL_'}${ca === undefined ? 'PLAINTEXT' : 'SSL'}`,
+
+  const transport = ca === undefined ? 'PLAINTEXT' : 'SSL';
+  const connectionVariables = {
+    KAFKA_SECURITY_PROTOCOL: user === undefined ? transport : `SASL_${transport}`,
     ...(caFile === undefined ? {} : { KAFKA_SSL_CA_LOCATION: caFile, NODE_EXTRA_CA_CERTS: caFile }),
-    ...(user === undefined
-      ? {}
-      : {
-          KAFKA_SASL_MECHANISM: 'SCRAM-SHA-512',
-          KAFKA_SASL_USERNAME: user[0],
-          KAFKA_SASL_PASSWORD: user[1],
-        }),
+  };
+  if (user === undefined) return connectionVariables;
+
+  const [username, password] = user;
+  return {
+    ...connectionVariables,
+    KAFKA_SASL_MECHANISM: 'SCRAM-SHA-512',
+    KAFKA_SASL_USERNAME: username,
+    KAFKA_SASL_PASSWORD: password,
   };
 }
 

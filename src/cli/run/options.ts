@@ -80,6 +80,7 @@ export function parseRunOptions(
   if (command.length === 0) {
     throw new Error(`There is no command to run; write blumfeld ${name} -- npm test`);
   }
+
   const addressVariables = [
     BOOTSTRAP_SERVERS_VARIABLE,
     ...values.env.flatMap((names) => names.split(',')),
@@ -90,6 +91,7 @@ export function parseRunOptions(
       `--env ${invalidName} is not the name of a variable; its value will be the address of the broker`,
     );
   }
+
   const control =
     values.control === undefined ? undefined : parseControlConfig(values, environment);
   return {
@@ -124,7 +126,9 @@ export function splitAtCommand(args: readonly string[], flags: Flags) {
     if (!arg.startsWith('-')) {
       return { argsToParse: args.slice(0, index), positionals: args.slice(index) };
     }
-    index += flags[arg.slice(2)]?.valuePlaceholder === undefined ? 1 : 2;
+
+    const takesValue = flags[arg.slice(2)]?.valuePlaceholder !== undefined;
+    index += takesValue ? 2 : 1;
   }
   return { argsToParse: args, positionals: [] };
 }

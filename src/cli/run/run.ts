@@ -49,19 +49,21 @@ async function runWithBroker(
   let broker: RunningKafka | undefined;
   let program: RunningProgram | undefined;
   let signalDuringStartup: NodeJS.Signals | undefined;
+
   const forwardSignal = (signal: NodeJS.Signals): void => {
     if (program === undefined) signalDuringStartup = signal;
     else program.signal(signal);
   };
+
   try {
     const isOnTerminal = process.stdin.isTTY || process.stdout.isTTY || process.stderr.isTTY;
     for (const signal of FORWARDED_SIGNALS) process.on(signal, forwardSignal);
     for (const signal of KEYBOARD_SIGNALS) {
-      process.on(
-        signal,
-        (name) => void (isOnTerminal && program !== undefined ? 0 : forwardSignal(name)),
-      );
+      process.on(signal, (receivedSignal) => {
+        if (!isOnTerminal || program === undefined) forwardSignal(receivedSignal);
+      });
     }
+
     if (process.env['BLUMFELD_KAFKA']?.trim()) {
       process.stderr.write(
         'blumfeld: run starts Blumfeld; BLUMFELD_KAFKA applies only to the libraries for tests\n',
@@ -70,16 +72,13 @@ async function runWithBroker(
     broker = await start();
     // If a signal arrives during startup, the command does not run.
     if (signalDuringStartup !== undefined) return signalToExitStatus(signalDuringStartup);
-    const [name] = options.command;
-    program = runProgram(
-      options.command,
-      buildCommandEnvironment(broker, options, process.env),
-      (code) => {
-        process.stderr.write(
-          `blumfeld: ${name} ${code === 'ENOENT' ? 'is not a command' : `cannot be run: ${code}`}\n`,
-        );
-      },
-    );
+
+    const [programName] = options.command;
+    const environment = buildCommandEnvironment(broker, options, process.env);
+    program = runProgram(options.command, environment, (code) => {
+      const problem = code === 'ENOENT' ? 'is not a command' : `cannot be run: ${code}`;
+      process.stderr.write(`blumfeld: ${programName} ${problem}\n`);
+    });
     return await program.status;
   } finally {
     await broker?.stop();

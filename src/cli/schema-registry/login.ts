@@ -36,16 +36,21 @@ export function createBasicAuthAccess(
       `SCHEMA_REGISTRY_AUTHENTICATION_METHOD ${method} is not supported; use BASIC`,
     );
   }
+
   const roles = (settings.get('authentication.roles') ?? '*').split(',').map((role) => role.trim());
   const users = loadUsers(settings, files);
   const isAllowed = (user: User): boolean =>
     roles.some((role) => role === '*' || role === '**' || user.roles.includes(role));
+
   return {
     authenticate: ({ headers }) => {
       const encodedCredentials = /^Basic\s+(\S+)$/i.exec(headers['authorization'] ?? '')?.[1] ?? '';
-      const [, name = '', password = ''] =
-        /^([^:]*):([\s\S]*)$/.exec(Buffer.from(encodedCredentials, 'base64').toString()) ?? [];
+      const credentials = Buffer.from(encodedCredentials, 'base64').toString();
+      const [, name = '', password = ''] = /^([^:]*):([\s\S]*)$/.exec(credentials) ?? [];
+
       const user = users.get(name);
+      // The password of an unknown user is compared too, because a faster refusal would reveal
+      // which users exist.
       const isPasswordCorrect = matchesPassword(password, user?.password ?? '');
       return user !== undefined && isPasswordCorrect && isAllowed(user)
         ? Promise.resolve(() => true)
@@ -61,16 +66,19 @@ function loadUsers(settings: RegistrySettings, files: Files): ReadonlyMap<string
       `${JAVA_OPTS_VARIABLE} names no users; add -Djava.security.auth.login.config=FILE, a JAAS file`,
     );
   }
+
   const realm = settings.get('authentication.realm') ?? '';
-  const module = parseJaasSections(readTextFile(file, JAVA_OPTS_VARIABLE, files), file)
+  const sections = parseJaasSections(readTextFile(file, JAVA_OPTS_VARIABLE, files), file);
+  const loginModule = sections
     .get(realm)
     ?.find(({ className }) => LOGIN_MODULE_PATTERN.test(className));
-  const usersFile = module?.options.get('file');
+  const usersFile = loginModule?.options.get('file');
   if (usersFile === undefined) {
     throw new SettingsError(
       `${file} has no PropertyFileLoginModule with an option file in a section ${realm}, which SCHEMA_REGISTRY_AUTHENTICATION_REALM names`,
     );
   }
+
   const lines = readTextFile(usersFile, file, files).split(/\r?\n/);
   return new Map(lines.flatMap((line) => parseUserLine(line, usersFile)));
 }
@@ -78,23 +86,17 @@ function loadUsers(settings: RegistrySettings, files: Files): ReadonlyMap<string
 function parseUserLine(line: string, file: string): readonly (readonly [string, User])[] {
   const [, name, value = ''] = USER_LINE_PATTERN.exec(line) ?? [];
   if (name === undefined) return [];
+
   const [password = '', ...roles] = value.split(',').map((part) => part.trim());
   if (ENCRYPTED_PASSWORD_PATTERN.test(password)) {
     throw new SettingsError(
       `${file}: the password of ${name} is encrypted; write it as plain text, MD5: or OBF:`,
     );
   }
-  return [
-    [
-      name,
-      {
-        password: password.startsWith('OBF:')
-          ? deobfuscateJettyPassword(password.slice(4))
-          : password,
-        roles,
-      },
-    ],
-  ];
+
+  const isObfuscated = password.startsWith('OBF:');
+  const storedPassword = isObfuscated ? deobfuscateJettyPassword(password.slice(4)) : password;
+  return [[name, { password: storedPassword, roles }]];
 }
 
 function readTextFile(path: string, origin: string, files: Files): string {
@@ -110,9 +112,11 @@ function readTextFile(path: string, origin: string, files: Files): string {
  * the same distance from the other end.
  */
 function deobfuscateJettyPassword(text: string): string {
-  const bytes = (text.match(/U?[\da-z]{4}/g) ?? []).map((part) => {
-    const number = Number.parseInt(part.replace('U', ''), 36);
-    return part.startsWith('U') ? number >> 8 : ((number >> 8) + (number & 255) - 254) / 2;
+  const bytes = (text.match(/U?[\da-z]{4}/g) ?? []).map((digits) => {
+    const bytePair = Number.parseInt(digits.replace('U', ''), 36);
+    const highByte = bytePair >> 8;
+    const lowByte = bytePair & 255;
+    return digits.startsWith('U') ? highByte : (highByte + lowByte - 254) / 2;
   });
   return Buffer.from(bytes).toString();
 }
@@ -127,10 +131,8 @@ const computeDigest = (text: string, algorithm = 'sha256'): Buffer =>
 function matchesPassword(suppliedPassword: string, storedPassword: string): boolean {
   const isHashed = storedPassword.startsWith('MD5:');
   const expectedValue = isHashed ? storedPassword.slice(4).toLowerCase() : storedPassword;
-  return timingSafeEqual(
-    computeDigest(
-      isHashed ? computeDigest(suppliedPassword, 'md5').toString('hex') : suppliedPassword,
-    ),
-    computeDigest(expectedValue),
-  );
+  const suppliedValue = isHashed
+    ? computeDigest(suppliedPassword, 'md5').toString('hex')
+    : suppliedPassword;
+  return timingSafeEqual(computeDigest(suppliedValue), computeDigest(expectedValue));
 }

@@ -54,6 +54,7 @@ export const SCHEMA_REGISTRY_COMMAND = defineClientCommand({
     if (positionals.length > 0) {
       throw new Error(`What is ${positionals.join(' ')}? See blumfeld schema-registry --help`);
     }
+
     const settings = readRegistrySettings(process.env);
     const listenAddress = resolveListenAddress(values, settings);
     const { usesTls } = parseRegistryListener(settings);
@@ -61,15 +62,18 @@ export const SCHEMA_REGISTRY_COMMAND = defineClientCommand({
     const topic = values.topic ?? extractKafkaSettings(settings).get('topic');
     const readyFile = values['ready-file'];
     const files = new NodeFiles();
+
     return async ({ client }) => {
       const stopRequested = new Promise<void>((resolve) => onShutdownSignals(resolve));
       // The other commands for any Kafka cluster are in the same program, and start faster without
       // this code.
       const { openRegistry } = await import('../../registry/open-registry.ts');
+
       const logger = createLogger(new NodeClock(), (line) => void process.stderr.write(line));
       const log = (message: string, logFields: { readonly error: unknown }): void =>
         logger.error(message, logFields);
       for (const warning of findUnknownSettingWarnings(settings)) logger.warn(warning);
+
       const tlsSettings = usesTls ? await loadRegistryTlsSettings(settings, files) : undefined;
       const access = createBasicAuthAccess(settings, files);
       // Health checks open connections without a handshake.
@@ -79,6 +83,7 @@ export const SCHEMA_REGISTRY_COMMAND = defineClientCommand({
       );
       const tls =
         tlsSettings && (() => Promise.resolve({ terms: tlsSettings, failed: onHandshakeFailure }));
+
       const registry = openRegistry({
         kafka: client,
         topic,
@@ -90,11 +95,16 @@ export const SCHEMA_REGISTRY_COMMAND = defineClientCommand({
       const server = await openRegistryServer({ ...listenAddress, tls }, () =>
         Promise.resolve(registry.handle),
       );
+
       try {
         if (readyFile !== undefined) {
-          await files.replaceFile(readyFile, `${server.url.replace(/^https?:\/\//, '')}\n`);
+          const address = server.url.replace(/^https?:\/\//, '');
+          await files.replaceFile(readyFile, `${address}\n`);
         }
         process.stdout.write(`blumfeld schema registry is ready on ${server.url}\n`);
+
+        // Reports an unreachable cluster early. The registry keeps running, because Kafka may still
+        // be starting.
         client
           .getClusterMetadata()
           .catch((error: unknown) =>

@@ -14,6 +14,12 @@ const KAFKA_SETTING_PREFIX = 'kafkastore.';
 const COMPATIBILITY_SETTING_NAMES = ['schema.compatibility.level', 'avro.compatibility.level'];
 const SEPARATOR_BY_UNDERSCORES: Readonly<Record<string, string>> = { _: '.', __: '_', ___: '-' };
 
+const UNDERSCORES_BY_SEPARATOR: Readonly<Record<string, string>> = {
+  '.': '_',
+  _: '__',
+  '-': '___',
+};
+
 /**
  * Settings that this registry uses, or can ignore without a warning. `port` and `service` are
  * variables that Kubernetes sets.
@@ -33,6 +39,7 @@ export function readRegistrySettings(environment: Environment): RegistrySettings
       .slice(ENV_PREFIX.length)
       .toLowerCase()
       .replaceAll(/_{1,3}/g, (underscores) => SEPARATOR_BY_UNDERSCORES[underscores] ?? underscores);
+
   return new Map(
     Object.entries(environment).flatMap(([name, value]) =>
       name.startsWith(ENV_PREFIX) && value ? [[toSettingName(name), value] as const] : [],
@@ -40,14 +47,13 @@ export function readRegistrySettings(environment: Environment): RegistrySettings
   );
 }
 
-const toVariableName = (name: string): string =>
-  ENV_PREFIX +
-  name
-    .replaceAll(
-      /[._-]/g,
-      (separator) => ({ '.': '_', _: '__', '-': '___' })[separator] ?? separator,
-    )
-    .toUpperCase();
+function toVariableName(name: string): string {
+  const underscoredName = name.replaceAll(
+    /[._-]/g,
+    (separator) => UNDERSCORES_BY_SEPARATOR[separator] ?? separator,
+  );
+  return ENV_PREFIX + underscoredName.toUpperCase();
+}
 
 /** Configs of the connection to Kafka. */
 export const extractKafkaSettings = (settings: RegistrySettings): ReadonlyMap<string, string> =>
@@ -80,6 +86,7 @@ export function parseRegistryListener(settings: RegistrySettings): RegistryListe
   if (listeners === undefined) {
     return { port: `${DEFAULT_REGISTRY_PORT}`, host: '', usesTls: false };
   }
+
   const [, scheme, host = '', port = ''] =
     /^\s*(https?):\/\/(\[[^\]]+\]|[^:/,]*):(\d+)\/?\s*$/i.exec(listeners) ?? [];
   if (scheme === undefined) {
@@ -87,6 +94,7 @@ export function parseRegistryListener(settings: RegistrySettings): RegistryListe
       `${toVariableName('listeners')} ${listeners} is not supported; write one address, such as http://0.0.0.0:8081`,
     );
   }
+
   return {
     port,
     host: host.replace(/^\[(.*)\]$/, '$1'),
@@ -100,12 +108,12 @@ export function parseCompatibilityLevel(
 ): CompatibilityLevel | undefined {
   const name = COMPATIBILITY_SETTING_NAMES.find((candidate) => settings.has(candidate));
   if (name === undefined) return undefined;
+
   const levelText = settings.get(name);
   const level = COMPATIBILITY_LEVELS.find((candidate) => candidate === levelText?.toUpperCase());
   if (level === undefined) {
-    throw new Error(
-      `${toVariableName(name)} ${levelText} is not valid; use ${COMPATIBILITY_LEVELS.join(', ').toLowerCase()}`,
-    );
+    const validLevels = COMPATIBILITY_LEVELS.join(', ').toLowerCase();
+    throw new Error(`${toVariableName(name)} ${levelText} is not valid; use ${validLevels}`);
   }
   return level;
 }
@@ -116,16 +124,14 @@ export async function loadRegistryTlsSettings(
   files: Files,
 ): Promise<TlsServerTerms> {
   const { loadServerTlsOptions } = await import('../../security/tls-configs.ts');
+
   const isRequired = settings.get('ssl.client.auth')?.toLowerCase() === 'true';
   const clientAuth =
     settings.get('ssl.client.authentication')?.toLowerCase() ?? (isRequired ? 'required' : 'none');
-  const configs = new Map([...settings].filter(([name]) => name.startsWith('ssl.'))).set(
-    'ssl.client.auth',
-    clientAuth,
-  );
-  return loadServerTlsOptions(
-    createListenerConfigReader({ explicit: () => configs }, 'https'),
-    files,
-    'https',
-  );
+
+  const configs = new Map([...settings].filter(([name]) => name.startsWith('ssl.')));
+  configs.set('ssl.client.auth', clientAuth);
+
+  const configReader = createListenerConfigReader({ explicit: () => configs }, 'https');
+  return loadServerTlsOptions(configReader, files, 'https');
 }

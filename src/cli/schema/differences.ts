@@ -23,37 +23,36 @@ export async function printSchemaDiff(
   values: SchemaFileFlagValues,
 ): Promise<void> {
   const { registry, signal, output, isJson } = session;
+
   const loadSide = async (text: string): Promise<DiffSide> => {
     if (!/^(?:\d+|latest)$/.test(text)) {
       return { name: text, schema: await readSchemaFile(text, values, session) };
     }
-    const schema = await registry.getVersion(
-      subject,
-      text === 'latest' ? text : Number(text),
-      signal,
-    );
+    const version = text === 'latest' ? text : Number(text);
+    const schema = await registry.getVersion(subject, version, signal);
     return { name: `version ${schema.version}`, schema };
   };
-  const [oldSide, newSide] = await Promise.all(
-    (await resolveDiffSides(session, subject, versionsOrFiles)).map(loadSide),
-  );
+
+  const sideNames = await resolveDiffSides(session, subject, versionsOrFiles);
+  const [oldSide, newSide] = await Promise.all(sideNames.map(loadSide));
   if (oldSide === undefined || newSide === undefined) {
     throw new Failure(`${subject} has only one version; name a file to compare it with`);
   }
+
   const { schemaType, schema } = newSide.schema;
   const lines = diffLines(
     prettyPrintSchema(oldSide.schema.schemaType, oldSide.schema.schema, schema),
     prettyPrintSchema(schemaType, schema),
   );
   const changes = lines.filter(({ change }) => change !== undefined);
+
   if (isJson) {
     await output.writeJson({ subject, from: oldSide.name, to: newSide.name, changes });
   } else if (changes.length === 0) {
     await output.writeLine(`${oldSide.name} and ${newSide.name} of ${subject} have no differences`);
   } else {
-    await output.write(
-      `--- ${subject}, ${oldSide.name}\n+++ ${subject}, ${newSide.name}\n${formatDiffWithContext(lines)}`,
-    );
+    const header = `--- ${subject}, ${oldSide.name}\n+++ ${subject}, ${newSide.name}\n`;
+    await output.write(`${header}${formatDiffWithContext(lines)}`);
   }
 }
 
@@ -69,6 +68,7 @@ async function resolveDiffSides(
       ? [...versionsOrFiles, 'latest']
       : ['latest', ...versionsOrFiles];
   }
+
   const versions = (await registry.listVersions(subject, signal)).filter(
     ({ isDeleted }) => !isDeleted,
   );
@@ -78,23 +78,20 @@ async function resolveDiffSides(
 const MARKER_BY_CHANGE = { added: '+', removed: '-' };
 
 function formatDiffWithContext(lines: readonly DiffLine[]): string {
-  const changedIndexes = lines.flatMap(({ change }, index) =>
-    change === undefined ? [] : [index],
-  );
-  const visibleIndexes = new Set(
-    changedIndexes.flatMap((index) =>
-      Array.from(
-        { length: 2 * CONTEXT_LINES + 1 },
-        (_unused, offset) => index - CONTEXT_LINES + offset,
-      ),
-    ),
-  );
+  const visibleIndexes = new Set<number>();
+  for (const [index, { change }] of lines.entries()) {
+    if (change === undefined) continue;
+    for (let i = index - CONTEXT_LINES; i <= index + CONTEXT_LINES; i++) visibleIndexes.add(i);
+  }
+
   return lines
     .map(({ text, change }, index) => {
       if (visibleIndexes.has(index)) {
-        return `${change === undefined ? ' ' : MARKER_BY_CHANGE[change]} ${text}\n`;
+        const marker = change === undefined ? ' ' : MARKER_BY_CHANGE[change];
+        return `${marker} ${text}\n`;
       }
-      return visibleIndexes.has(index - 1) || index === 0 ? '  …\n' : '';
+      const startsGap = visibleIndexes.has(index - 1) || index === 0;
+      return startsGap ? '  …\n' : '';
     })
     .join('');
 }

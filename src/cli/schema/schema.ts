@@ -62,18 +62,17 @@ export const SCHEMA_COMMAND = defineClientCommand({
   flags: FLAGS,
   rejectsFlag: () => true,
   createAction(values, [name = '', ...names]) {
-    if (
-      !['register', 'check', 'diff'].includes(name) &&
-      (values.type !== undefined || values.reference.length > 0)
-    ) {
-      throw new Error(
-        `--${values.type === undefined ? 'reference' : 'type'} describes a file, and blumfeld schema ${name} takes none`,
-      );
+    const takesFile = ['register', 'check', 'diff'].includes(name);
+    if (!takesFile && (values.type !== undefined || values.reference.length > 0)) {
+      const flag = values.type === undefined ? 'reference' : 'type';
+      throw new Error(`--${flag} describes a file, and blumfeld schema ${name} takes none`);
     }
+
     const { usage, minArgs, maxArgs, run } = SUBCOMMANDS[name] as Subcommand;
     if (names.length < minArgs || names.length > maxArgs) {
       throw new Error(`Write blumfeld schema ${name} ${usage}`);
     }
+
     const explicitRegistry = createRegistryFromFlags(values, process.env);
     return async (session) => {
       const registry = explicitRegistry ?? (await openClusterRegistry(session.client));
@@ -89,6 +88,7 @@ async function listSubjects(
 ): Promise<void> {
   const { registry, signal, output, isJson } = session;
   if (subject !== undefined) return listVersions(session, subject, values.deleted);
+
   const subjects = await registry.listSubjects(values.deleted, signal);
   const rows = await mapInBatches(subjects, async ({ subject: name, isDeleted }) => {
     const latestSchema = isDeleted ? undefined : await registry.getVersion(name, 'latest', signal);
@@ -99,6 +99,7 @@ async function listSubjects(
       type: latestSchema?.schemaType ?? null,
     };
   });
+
   if (isJson) {
     for (const row of rows) await output.writeJson(row);
   } else {
@@ -121,8 +122,9 @@ async function listVersions(
     ...toSchemaRow(await registry.getVersion(subject, version, signal)),
     isDeleted,
   }));
+
   if (isJson) {
-    for (const { schema: _, ...row } of rows) await output.writeJson(row);
+    for (const { schema: _schema, ...row } of rows) await output.writeJson(row);
   } else {
     await output.writeTable(
       ['VERSION', 'ID', 'TYPE', 'REGISTERED', 'REFERENCES'],
@@ -131,13 +133,14 @@ async function listVersions(
         row.id,
         row.type,
         row.registered,
-        row.references
-          .map((reference) => `${reference.name}=${reference.subject}:${reference.version}`)
-          .join(' ') || null,
+        formatReferences(row.references) || null,
       ]),
     );
   }
 }
+
+const formatReferences = (references: RegisteredSchema['references']): string =>
+  references.map(({ name, subject, version }) => `${name}=${subject}:${version}`).join(' ');
 
 async function mapInBatches<T, R>(
   items: readonly T[],
@@ -145,11 +148,9 @@ async function mapInBatches<T, R>(
 ): Promise<readonly R[]> {
   const results: R[] = [];
   for (let batchStart = 0; batchStart < items.length; batchStart += MAX_CONCURRENT_REQUESTS) {
-    results.push(
-      ...(await Promise.all(
-        items.slice(batchStart, batchStart + MAX_CONCURRENT_REQUESTS).map(request),
-      )),
-    );
+    const batch = items.slice(batchStart, batchStart + MAX_CONCURRENT_REQUESTS);
+    const batchResults = await Promise.all(batch.map(request));
+    results.push(...batchResults);
   }
   return results;
 }
@@ -168,6 +169,7 @@ async function showSchema(
   const schema = isId
     ? await registry.getSchemaById(Number(subject), signal)
     : await registry.getVersion(subject, parseVersion(version), signal);
+
   if (!isJson) {
     await output.write(`${prettyPrintSchema(schema.schemaType, schema.schema)}\n`);
   } else if ('subject' in schema) {
@@ -195,6 +197,7 @@ async function registerSchema(
 ): Promise<void> {
   const { registry, signal, output, isJson } = session;
   const schema = await readSchemaFile(file, values, session);
+
   try {
     const { id, version } = await registry.register(subject, schema, signal);
     if (isJson) await output.writeJson({ subject, version, id });
@@ -214,13 +217,10 @@ async function checkSchema(
   values: SchemaFlagValues,
 ): Promise<void> {
   const { registry, signal, output, isJson } = session;
-  const level = await requireCompatible(
-    session,
-    subject,
-    file,
-    await readSchemaFile(file, values, session),
-  );
+  const schema = await readSchemaFile(file, values, session);
+  const level = await requireCompatible(session, subject, file, schema);
   const exists = (await ignoreNotFound(() => registry.listVersions(subject, signal))) !== undefined;
+
   if (isJson) {
     await output.writeJson({ subject, isCompatible: true, level, version: null, problems: [] });
   } else if (exists) {
@@ -246,6 +246,7 @@ async function requireCompatible(
     registry.getLevel(subject, signal),
   ]);
   if (messages.length === 0) return level;
+
   const { version, problems } = parseSchemaProblems(messages, schema.schema);
   const texts = problems.map(({ text }) => text);
   const details = { version: version === undefined ? null : Number(version), problems: texts };
@@ -254,6 +255,7 @@ async function requireCompatible(
   } else {
     for (const text of texts) await output.writeLine(text);
   }
+
   const comparisonTarget = version === undefined ? subject : `version ${version} of ${subject}`;
   throw new Failure(`${file} is incompatible with ${comparisonTarget} (${level})`);
 }
@@ -270,6 +272,7 @@ async function deleteSchema(
       ? (await registry.getVersion(subject, requestedVersion, signal)).version
       : requestedVersion;
   await registry.delete({ subject, version }, isPermanent, signal);
+
   const deletedLabel =
     version === undefined ? `subject ${subject}` : `version ${version} of ${subject}`;
   if (isJson) {

@@ -19,7 +19,6 @@ export interface SecuredBroker {
 
 const MECHANISM = 'SCRAM-SHA-512';
 const LOGIN_MODULE = 'org.apache.kafka.common.security.scram.ScramLoginModule';
-/** Placeholder for the password. */
 const PASSWORD_PLACEHOLDER = '...';
 
 export function formatClientSettings(broker: SecuredBroker): string {
@@ -28,59 +27,76 @@ export function formatClientSettings(broker: SecuredBroker): string {
     SecurityProtocolName,
     number,
   ];
-  const trustHints = usesTls(securityProtocol) && caFile !== undefined ? [`trust ${caFile}`] : [];
-  const loginHints =
-    usesSasl(securityProtocol) && users.length > 0
-      ? [`log in as ${users.join(' or ')} (${PASSWORD_PLACEHOLDER} is the password)`]
-      : [];
-  const user = loginHints.length > 0 ? users[0] : undefined;
+
+  const trustedCaFile = usesTls(securityProtocol) ? caFile : undefined;
+  const user = usesSasl(securityProtocol) ? users[0] : undefined;
+  const hints: string[] = [];
+  if (trustedCaFile !== undefined) hints.push(`trust ${trustedCaFile}`);
+  if (user !== undefined) {
+    hints.push(`log in as ${users.join(' or ')} (${PASSWORD_PLACEHOLDER} is the password)`);
+  }
+
   const commonLines = [`bootstrap.servers=${broker.bootstrapServers}`, `security.protocol=${name}`];
-  const javaLines = [
-    '# Java and the tools of Apache Kafka',
-    ...commonLines,
-    ...(trustHints.length > 0
-      ? ['ssl.truststore.type=PEM', `ssl.truststore.location=${escapeForProperties(caFile ?? '')}`]
-      : []),
-    ...(user === undefined
-      ? []
-      : [
-          `sasl.mechanism=${MECHANISM}`,
-          `sasl.jaas.config=${escapeForProperties(`${LOGIN_MODULE} required username=${JSON.stringify(user)} password="${PASSWORD_PLACEHOLDER}";`)}`,
-        ]),
-  ];
-  const librdkafkaLines = [
-    '# librdkafka: Python, Go, .NET, C',
-    ...commonLines,
-    ...(trustHints.length > 0 ? [`ssl.ca.location=${caFile}`] : []),
-    ...(user === undefined
-      ? []
-      : [
-          `sasl.mechanism=${MECHANISM}`,
-          `sasl.username=${user}`,
-          `sasl.password=${PASSWORD_PLACEHOLDER}`,
-        ]),
-  ];
-  const kafkajsLines = [
-    '// kafkajs',
-    'new Kafka({',
-    `  brokers: [${broker.bootstrapServers.split(',').map(quoteForJavaScript).join(', ')}],`,
-    ...(trustHints.length > 0
-      ? [`  ssl: { ca: fs.readFileSync(${quoteForJavaScript(caFile ?? '')}, 'utf8') },`]
-      : []),
-    ...(user === undefined
-      ? []
-      : [
-          `  sasl: { mechanism: '${MECHANISM.toLowerCase()}', username: ${quoteForJavaScript(user)}, password: '${PASSWORD_PLACEHOLDER}' },`,
-        ]),
-    '})',
-  ];
   const sections = [
-    [`Clients ${[...trustHints, ...loginHints].join(' and ')}:`],
-    javaLines,
-    librdkafkaLines,
-    kafkajsLines,
+    [`Clients ${hints.join(' and ')}:`],
+    [
+      '# Java and the tools of Apache Kafka',
+      ...commonLines,
+      ...formatJavaLines(trustedCaFile, user),
+    ],
+    [
+      '# librdkafka: Python, Go, .NET, C',
+      ...commonLines,
+      ...formatLibrdkafkaLines(trustedCaFile, user),
+    ],
+    ['// kafkajs', ...formatKafkajsLines(broker.bootstrapServers, trustedCaFile, user)],
   ];
   return sections.map((lines) => `${lines.join('\n')}\n`).join('\n');
+}
+
+function formatJavaLines(caFile: string | undefined, user: string | undefined): string[] {
+  const lines: string[] = [];
+  if (caFile !== undefined) {
+    lines.push('ssl.truststore.type=PEM', `ssl.truststore.location=${escapeForProperties(caFile)}`);
+  }
+  if (user !== undefined) {
+    const credentials = `username=${JSON.stringify(user)} password="${PASSWORD_PLACEHOLDER}"`;
+    const jaasConfig = escapeForProperties(`${LOGIN_MODULE} required ${credentials};`);
+    lines.push(`sasl.mechanism=${MECHANISM}`, `sasl.jaas.config=${jaasConfig}`);
+  }
+  return lines;
+}
+
+function formatLibrdkafkaLines(caFile: string | undefined, user: string | undefined): string[] {
+  const lines: string[] = [];
+  if (caFile !== undefined) lines.push(`ssl.ca.location=${caFile}`);
+  if (user !== undefined) {
+    lines.push(
+      `sasl.mechanism=${MECHANISM}`,
+      `sasl.username=${user}`,
+      `sasl.password=${PASSWORD_PLACEHOLDER}`,
+    );
+  }
+  return lines;
+}
+
+function formatKafkajsLines(
+  bootstrapServers: string,
+  caFile: string | undefined,
+  user: string | undefined,
+): string[] {
+  const brokers = bootstrapServers.split(',').map(quoteForJavaScript).join(', ');
+  const optionLines = [`  brokers: [${brokers}],`];
+
+  if (caFile !== undefined) {
+    optionLines.push(`  ssl: { ca: fs.readFileSync(${quoteForJavaScript(caFile)}, 'utf8') },`);
+  }
+  if (user !== undefined) {
+    const credentials = `username: ${quoteForJavaScript(user)}, password: '${PASSWORD_PLACEHOLDER}'`;
+    optionLines.push(`  sasl: { mechanism: '${MECHANISM.toLowerCase()}', ${credentials} },`);
+  }
+
+  return ['new Kafka({', ...optionLines, '})'];
 }
 
 /** Backslashes start an escape sequence in Java properties. */

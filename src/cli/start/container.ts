@@ -25,7 +25,9 @@ export function parsePublishedAddress(text: string): PublishedAddress {
   const [, ipv6Host, plainHost, port] =
     /^(?:\[([\da-fA-F:.]+)\]|([\w.-]+))(?::(\d+))?$/.exec(text) ?? [];
   const host = ipv6Host ?? plainHost;
-  if (host === undefined || Number(port ?? 1) > 65535 || Number(port ?? 1) < 1) {
+
+  const isPortValid = port === undefined || (Number(port) >= 1 && Number(port) <= 65535);
+  if (host === undefined || !isPortValid) {
     throw new SettingsError(
       `--published ${text} is not an address; write HOST or HOST:PORT as clients outside the container use it`,
     );

@@ -71,12 +71,14 @@ export function parseControlConfig(
   { isExposed = false, publishedAddress }: ContainerOptions = {},
 ): ControlConfig | undefined {
   if (flags['no-control'] === true) return undefined;
+
   const token = environment[CONTROL_TOKEN_VARIABLE] || undefined;
   if (token !== undefined && !/^[\w.~+/=-]{16,}$/.test(token)) {
     throw new SettingsError(
       `${CONTROL_TOKEN_VARIABLE} takes at least 16 letters, digits and -._~+/=; leave it out for a new one with each start`,
     );
   }
+
   return {
     port: flags.control,
     host: isExposed ? '' : undefined,
@@ -133,6 +135,7 @@ export function parseBuiltInRegistryConfig(
   const [name, port] = readRegistrySetting(flag, environment);
   const schemas = parseSchemaFlags(files);
   const baseConfig = isExposed ? { host: '', schemas } : { schemas };
+
   if (/^\d+$/.test(port)) return { schemaRegistry: { ...baseConfig, port: parsePort(port, name) } };
   if (schemas !== undefined) {
     return { schemaRegistry: { ...baseConfig, port: DEFAULT_REGISTRY_PORT } };
@@ -150,6 +153,7 @@ export function parseSchemaFlags(
   texts: readonly string[],
 ): Readonly<Record<string, string>> | undefined {
   if (texts.length === 0) return undefined;
+
   return Object.fromEntries(
     texts.map((text) => {
       const [, subject, file] = /^([^=]+)=(.+)$/.exec(text) ?? [];
@@ -175,5 +179,6 @@ export function formatControlUrl(
   controlConfig: ControlConfig | undefined,
 ): string | undefined {
   if (controlUrl === undefined) return undefined;
-  return `${controlUrl}/${controlConfig?.token === undefined ? `?token=${controlToken}` : ''}`;
+  const query = controlConfig?.token === undefined ? `?token=${controlToken}` : '';
+  return `${controlUrl}/${query}`;
 }

@@ -35,9 +35,9 @@ interface Mount {
  */
 export function findDataDirectory(files: Files, defaultDirectory: string): string {
   const mounts = readMounts(files);
-  const directoriesOnVolumes = [...new Set([defaultDirectory, ...DATA_DIRECTORIES])].filter(
-    (path) => isOnVolume(path, mounts),
-  );
+  const candidateDirectories = [...new Set([defaultDirectory, ...DATA_DIRECTORIES])];
+  const directoriesOnVolumes = candidateDirectories.filter((path) => isOnVolume(path, mounts));
+
   const directoriesWithData = directoriesOnVolumes.filter((path) => hasKafkaData(files, path));
   if (directoriesWithData.length > 1) {
     throw new SettingsError(
@@ -60,12 +60,13 @@ export function buildVolumeWarnings(
     mounts.length === 0
       ? []
       : listDataDirectories(sources).filter((path) => !isOnVolume(path, mounts));
-  const warnings =
-    unmountedDirectories.length === 0
-      ? []
-      : [
-          `no volume is mounted at ${unmountedDirectories.join(', ')}: the data there is lost when the container is removed`,
-        ];
+
+  const warnings: string[] = [];
+  if (unmountedDirectories.length > 0) {
+    warnings.push(
+      `no volume is mounted at ${unmountedDirectories.join(', ')}: the data there is lost when the container is removed`,
+    );
+  }
   return { origin: 'container', values: new Map(), warnings };
 }
 
@@ -76,6 +77,7 @@ function listDataDirectories(sources: readonly SettingsSource[]): readonly strin
     const text = source?.values.get(name) ?? '';
     return source?.isOnePath === true ? [text] : splitCommaList(text);
   };
+
   const logDirs = readListSetting('log.dirs');
   const directories = [
     ...(logDirs.length > 0 ? logDirs : readListSetting('log.dir')),
@@ -87,6 +89,7 @@ function listDataDirectories(sources: readonly SettingsSource[]): readonly strin
 /** Returns the mounted file systems. The list is empty on systems other than Linux. */
 function readMounts(files: Files): Mount[] {
   if (files.stat(MOUNTS_FILE) === undefined) return [];
+
   const lines = files.readFile(MOUNTS_FILE).toString().trimEnd().split('\n');
   return lines.map((line) => {
     const [, path = '', type] = line.split(' ');

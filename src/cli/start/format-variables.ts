@@ -12,19 +12,22 @@ export function readFormatOptionsFromEnv(environment: Environment): BrokerSource
   const apacheFormatArgs = splitShellWords(environment['STORAGE_FORMAT_ARGS'] ?? '');
   const bitnamiInitialControllers = environment['KAFKA_INITIAL_CONTROLLERS']?.trim() ?? '';
   if (apacheFormatArgs.length === 0 && bitnamiInitialControllers === '') return undefined;
+
   const variable =
     apacheFormatArgs.length > 0 ? 'STORAGE_FORMAT_ARGS' : 'KAFKA_INITIAL_CONTROLLERS';
   const args =
     apacheFormatArgs.length > 0
       ? apacheFormatArgs
       : ['--initial-controllers', bitnamiInitialControllers];
+
   return async (settings, warn, imitatedLevels) => {
     const { buildFormatPlan, parseStorageOptions } = await import(
       '../kafka-storage/format-options.ts'
     );
+
     try {
       const options = parseStorageOptions(args);
-      // The words are not shown, since they may be a part of a password.
+      // The arguments are not shown, since they may be a part of a password.
       if (options.positionals.length > 0) {
         throw new Error('a value belongs to no option; put values with spaces in quotes');
       }

@@ -115,13 +115,12 @@ export function parseNodeOptions(
 ) {
   // The variable is for the container image, whose users seldom set flags.
   const imitatedSystem = values.like ?? environment['BLUMFELD_LIKE'] ?? '';
+  const worstCaseFlag = values['worst-case-scale'] ?? (values['worst-case'] || undefined);
+
   return {
     likeProduction: values['like-production'],
     ...(imitatedSystem === '' ? {} : { like: imitatedSystem }),
-    ...resolveWorstCaseOption(
-      values['worst-case-scale'] ?? (values['worst-case'] || undefined),
-      environment,
-    ),
+    ...resolveWorstCaseOption(worstCaseFlag, environment),
     requests: values.requests === true,
   };
 }
@@ -185,18 +184,21 @@ export function parseStartOptions(
     'in-container': isInContainer,
   } = values;
   const files = new NodeFiles();
+
   const rawSources = collectSettingsSources(environment, positionals, values, isInContainer);
   const resolvedSources = resolveConfigProviders(rawSources, environment, files);
   const sources = [
     ...withContainerImageSecurity(withDerivedListeners(resolvedSources, port), environment, files),
   ];
   if (values.host !== undefined) sources.push(createHostOverride(values.host, sources));
+
   const isTemporary = shouldUseTemporaryDir(values);
   const dataDir = isTemporary
     ? undefined
     : (values['data-dir'] ?? resolveDefaultDataDir(sources, likeProduction, isInContainer));
   if (dataDir !== undefined) sources.push(createDataDirSource(dataDir, '--data-dir', files));
   if (isInContainer) sources.push(buildVolumeWarnings(files, sources));
+
   const clusterId = ['CLUSTER_ID', 'KAFKA_CLUSTER_ID', 'KAFKA_KRAFT_CLUSTER_ID']
     .map((name) => environment[name])
     .find(Boolean);
@@ -204,6 +206,7 @@ export function parseStartOptions(
     isInContainer || values.published !== undefined
       ? parsePublishedAddress(values.published ?? 'localhost')
       : undefined;
+
   const isExposed = isInContainer && !isLoopback(values.host ?? '');
   const control = parseControlConfig(values, environment, { isExposed, publishedAddress });
   const [file] = positionals;
@@ -212,9 +215,12 @@ export function parseStartOptions(
     isInContainer,
     isExposed,
   });
+
   // A manually restarted node of `blumfeld cluster` uses the token of the cluster.
-  const clusterNodeControl =
-    control === undefined || control.token !== undefined ? undefined : nodeControl;
+  const needsToken = control !== undefined && control.token === undefined;
+  const usesClusterToken = needsToken && nodeControl !== undefined;
+  const effectiveControl = usesClusterToken ? { ...control, token: nodeControl.token } : control;
+
   return {
     sources: isTemporary ? sources.map(withoutDataDir) : sources,
     topics: [
@@ -235,15 +241,8 @@ export function parseStartOptions(
     }),
     ...(publishedAddress === undefined ? {} : { published: publishedAddress }),
     ...(port === undefined ? {} : { port }),
-    ...(control === undefined
-      ? {}
-      : {
-          control:
-            clusterNodeControl === undefined
-              ? control
-              : { ...control, token: clusterNodeControl.token },
-        }),
-    clusterFile: clusterNodeControl === undefined ? undefined : file,
+    ...(effectiveControl === undefined ? {} : { control: effectiveControl }),
+    clusterFile: usesClusterToken ? file : undefined,
     ...(clusterId === undefined ? {} : { clusterId }),
   };
 }
@@ -257,6 +256,7 @@ function collectSettingsSources(
   // Parses the overrides first, because a stray argument may be part of a secret, which error
   // messages must not show.
   const flagSources = parseSettingFlags(flags);
+
   const files = new NodeFiles();
   const setting = positionals
     .find((text) => /^[a-z.]+=/.test(text) && files.stat(text) === undefined)
@@ -266,10 +266,12 @@ function collectSettingsSources(
       `${setting} is not a properties file; write --override ${setting}=VALUE`,
     );
   }
+
   const [file, ...extraArgs] = positionals;
   if (extraArgs.length > 0) {
     throw new SettingsError(`One properties file is enough; what is ${extraArgs.join(' ')}?`);
   }
+
   const fileSources = file === undefined ? [] : [readSettingsFile(files, file)];
   const environmentSource = readEnvironmentSettings(environment);
   // In images of Apache Kafka the variables override the mounted file.
@@ -302,10 +304,10 @@ export const parseFlagSettingsSource = (
 function parseSetting(text: string, flag: string): [string, string] {
   const equalsIndex = text.indexOf('=');
   if (equalsIndex > 0) return [text.slice(0, equalsIndex).trim(), text.slice(equalsIndex + 1)];
+
   const name = /^[a-z]+(?:\.[a-z]+)+/.exec(text)?.[0];
-  throw new SettingsError(
-    `${flag} ${name === undefined ? '' : `${name} `}is not a setting; write KEY=VALUE`,
-  );
+  const subject = name === undefined ? flag : `${flag} ${name}`;
+  throw new SettingsError(`${subject} is not a setting; write KEY=VALUE`);
 }
 
 /** Whether the data goes to a temporary directory. */
@@ -333,10 +335,11 @@ function createHostOverride(host: string, sources: readonly SettingsSource[]): S
     sources.findLast(({ values }) => values.has('listeners'))?.values.get('listeners') ??
     'PLAINTEXT://:9092';
   const address = bracketIpv6Host(parseHost(host));
-  const values = new Map([
-    ['listeners', listeners.replaceAll(/:\/\/(?:\[[^\]]*\]|[^:,[]*):/g, () => `://${address}:`)],
-  ]);
-  return { origin: '--host', values };
+  const movedListeners = listeners.replaceAll(
+    /:\/\/(?:\[[^\]]*\]|[^:,[]*):/g,
+    () => `://${address}:`,
+  );
+  return { origin: '--host', values: new Map([['listeners', movedListeners]]) };
 }
 
 /**
@@ -351,6 +354,7 @@ function resolveDefaultDataDir(
   if (sources.some(({ values }) => values.has('log.dirs') || values.has('log.dir'))) {
     return undefined;
   }
+
   const defaultDirectory = likeProduction
     ? (new Settings([]).list('log.dir')[0] ?? DEFAULT_DATA_DIR)
     : DEFAULT_DATA_DIR;

@@ -38,6 +38,7 @@ export function formatReadyMessage(info: ReadyMessageInfo, isTerminal: boolean):
     controlUrl,
     schemaRegistryUrl,
   } = info;
+
   const dataDirsText = dataDirs.join(', ');
   const defaults = [
     ...(info.worstCase || info.delaysInitialRebalance === true ? [] : ['no rebalance delay']),
@@ -45,6 +46,7 @@ export function formatReadyMessage(info: ReadyMessageInfo, isTerminal: boolean):
   ].join(', ');
   const shouldListDefaults = !isLikeProduction && defaults !== '';
   const worstCaseText = formatWorstCaseNotice(info.worstCase, isTerminal);
+
   if (!isTerminal) {
     const developmentText = shouldListDefaults
       ? ` (development defaults: ${defaults}; --like-production for Apache Kafka's)`
@@ -54,8 +56,19 @@ export function formatReadyMessage(info: ReadyMessageInfo, isTerminal: boolean):
     const consoleText = controlUrl === undefined ? '' : `; control at ${controlUrl}`;
     const registryText =
       schemaRegistryUrl === undefined ? '' : `; schema registry on ${schemaRegistryUrl}`;
-    return `blumfeld is ready on ${bootstrapServers}, data in ${dataDirsText}, ${startupMs} ms since the process began${developmentText}${releaseText}${worstCaseText}${openAccessText}${registryText}${consoleText}\n`;
+
+    const summary = `blumfeld is ready on ${bootstrapServers}, data in ${dataDirsText}, ${startupMs} ms since the process began`;
+    const details = [
+      developmentText,
+      releaseText,
+      worstCaseText,
+      openAccessText,
+      registryText,
+      consoleText,
+    ];
+    return `${summary}${details.join('')}\n`;
   }
+
   const lines = [
     ...(controlUrl === undefined ? [] : [`Console: ${controlUrl}`]),
     `blumfeld is ready on ${bootstrapServers}, ${startupMs} ms after its start`,

@@ -28,12 +28,14 @@ export function parseSecurityOptions(
       `--tls takes only auto, which creates certificates, not ${tls}; set your own with ssl.keystore.location in the properties file`,
     );
   }
+
   const users = new Map<string, string>();
   for (const text of user) {
     const [name, password] = parseUserFlag(text, environment, files);
     if (users.has(name)) throw new SettingsError(`--user ${name} is given twice; remove one`);
     users.set(name, password);
   }
+
   return {
     ...(tls === undefined ? {} : { tls }),
     ...(users.size === 0 ? {} : { users: Object.fromEntries(users) }),
@@ -50,12 +52,14 @@ function parseUserFlag(
   if (name === '') {
     throw new SettingsError('--user has no name; write --user NAME or NAME:PASSWORD');
   }
+
   const variable = `BLUMFELD_PASSWORD_${name.toUpperCase().replaceAll(/[^A-Z\d]/g, '_')}`;
   const password =
     passwordArg?.startsWith('@') === true
       ? readPasswordFile(passwordArg.slice(1), name, variable, files)
       : (passwordArg ?? environment[variable]);
   if (password !== undefined && password !== '') return [name, password];
+
   throw new SettingsError(
     `--user ${name} has no password; set ${variable}, or write --user ${name}:@FILE or ${name}:PASSWORD`,
   );

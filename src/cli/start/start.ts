@@ -39,15 +39,18 @@ export const START_COMMAND = defineCommand({
     const options = await (brokerCountText === undefined
       ? withProfile(parsedOptions, { port: DEFAULT_REGISTRY_PORT, isOptional: true })
       : withProfile({ ...parsedOptions, brokersOfCluster: Number(brokerCountText) }));
+
     if (options.settingsFile !== undefined) {
       const values = new Map(options.sources.flatMap((source) => [...source.values]));
       await new NodeFiles().replaceFile(options.settingsFile, formatProperties(values), 'owner');
       return 0;
     }
+
     const { promise: fatalExit, resolve: signalFatalExit } = createDeferred<number>();
     const { promise: stopRequested, resolve: requestStop } = createDeferred<number>();
     let isStarted = false;
     let graceTimer: Timer | undefined;
+
     // Registered before the ready line is printed, because other programs may send signals as soon
     // as they read that line.
     const stop = (): void => {
@@ -56,20 +59,26 @@ export const START_COMMAND = defineCommand({
     };
     onShutdownSignals(stop);
     if (options.stopAtEof) onEndOfInput(stop);
+
     const sources = await replaceUnresolvableHosts(
       options.sources,
       (host) => new NodeNetwork().addressOf(host),
       options.like,
     );
+
     const onFatal = (): void => {
       // After a disk failure, the startup may wait forever for a write.
       if (!isStarted) graceTimer ??= options.clock.after(START_GRACE_MS, () => process.exit(1));
       signalFatalExit(1);
     };
+
     const broker = await Broker.startFrom({ ...options, sources, onFatal, ownsProcess: true });
     isStarted = true;
     graceTimer?.cancel();
+
     try {
+      // With a timer, the broker was told to stop or has failed during startup, so clients must not
+      // be told to connect.
       if (graceTimer === undefined) await reportReady(broker, options);
       return await Promise.race([fatalExit, stopRequested]);
     } finally {
@@ -99,20 +108,27 @@ async function reportReady(broker: Broker, options: StartOptions): Promise<void>
   if (readyFile !== undefined) {
     await new NodeFiles().replaceFile(readyFile, `${broker.bootstrapServers}\n`);
   }
+
   process.stdout.write(formatReadyMessage(collectReadyInfo(broker, options), process.stdout.isTTY));
   if (isInContainer) {
     process.stdout.write(
       formatKafkaReadyLines(broker.settings.int('node.id'), new Date(clock.now())),
     );
   }
+
   if (tls === undefined && users === undefined) return;
   const { formatClientSettings } = await import('./client-settings.ts');
   const [listener] = parseListenerConfigs(broker.settings).client;
   const { bootstrapServers, caFile } = broker;
   const securityProtocol = listener?.securityProtocol ?? SecurityProtocol.PLAINTEXT;
-  process.stdout.write(
-    `\n${formatClientSettings({ bootstrapServers, securityProtocol, caFile, users: Object.keys(users ?? {}) })}`,
-  );
+  const userNames = Object.keys(users ?? {});
+  const settingsText = formatClientSettings({
+    bootstrapServers,
+    securityProtocol,
+    caFile,
+    users: userNames,
+  });
+  process.stdout.write(`\n${settingsText}`);
 }
 
 function collectReadyInfo(broker: Broker, options: StartOptions): ReadyMessageInfo {

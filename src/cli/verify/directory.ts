@@ -42,6 +42,7 @@ const KNOWN_FILE_NAMES = new Set([
 export function verifyDirectory(files: Files, path: string, findings: VerifyFindings): void {
   const isCleanShutdown = verifyCleanShutdown(files, path, findings);
   verifyMetaProperties(files, path, findings);
+
   const entries = files.list(path).toSorted((a, b) => (a.name < b.name ? -1 : 1));
   const hasMetadata = entries.some(
     ({ name, directory }) => directory && name === METADATA_DIRECTORY,
@@ -52,22 +53,16 @@ export function verifyDirectory(files: Files, path: string, findings: VerifyFind
   if (!hasMetadata) {
     findings.addNote(path, `no ${METADATA_DIRECTORY}: cannot check whether the topics still exist`);
   }
+
   const partitions = new Map<string, VerifiedPartition>();
   const recoveryPoints = readOffsetCheckpoint(files, `${path}/${RECOVERY_POINT_FILE}`);
-  for (const { name, directory } of entries) {
+  const state = { isCleanShutdown, image, partitions, recoveryPoints };
+  for (const { name, directory: isDirectory } of entries) {
     if (name === METADATA_DIRECTORY) continue;
-    if (!directory) {
-      verifyFileName(`${path}/${name}`, name, findings);
-    } else {
-      verifyFolder(
-        files,
-        `${path}/${name}`,
-        name,
-        { isCleanShutdown, image, partitions, recoveryPoints },
-        findings,
-      );
-    }
+    if (isDirectory) verifyFolder(files, `${path}/${name}`, name, state, findings);
+    else verifyFileName(`${path}/${name}`, name, findings);
   }
+
   for (const [name, offsetLabel] of Object.entries(OFFSET_LABEL_BY_CHECKPOINT_FILE)) {
     verifyCheckpoint(files, `${path}/${name}`, offsetLabel, partitions, isCleanShutdown, findings);
   }
@@ -82,6 +77,7 @@ function verifyCleanShutdown(files: Files, path: string, findings: VerifyFinding
     );
     return false;
   }
+
   if (!/"brokerEpoch"\s*:\s*-?\d+/.test(files.readFile(file).toString('utf8'))) {
     findings.addError(file, 'it contains no broker epoch');
   }
@@ -121,6 +117,7 @@ function verifyFolder(
   findings: VerifyFindings,
 ): void {
   if (name === 'remote-log-index-cache') return;
+
   const parsedName = parseDirectoryName(name);
   if (parsedName === undefined) {
     return findings.addError(
@@ -134,6 +131,7 @@ function verifyFolder(
   if (parsedName.state === 'stray') {
     return findings.addNote(path, 'a stray partition: its topic did not exist at an earlier start');
   }
+
   const { topic, partition } = parsedName;
   const recoveryPoint = recoveryPoints.get(formatDirectoryName(topic, partition));
   const verifiedPartition = verifyPartition(
@@ -141,14 +139,17 @@ function verifyFolder(
     { path, isCleanShutdown, isMetadata: false, recoveryPoint },
     findings,
   );
+
   // While a replica moves between log directories, the checkpoints of this directory refer to the
   // future log of the partition.
   const key = `${topic} ${partition}`;
   if (parsedName.state === 'live' || !partitions.has(key)) partitions.set(key, verifiedPartition);
+
   const topicId = verifyPartitionMetadata(files, path, findings);
   if (image === undefined || topicId === undefined) return;
   const topicInMetadata = image.topicsById.get(topicId);
   if (topicInMetadata?.name === topic && topicInMetadata.partitions.has(partition)) return;
+
   const problem =
     topicInMetadata === undefined
       ? `topic id ${topicId} is not in the metadata`
@@ -168,14 +169,18 @@ function verifyCheckpoint(
   if (stat === undefined) return findings.addNote(path, 'missing: the next start creates it');
   // Apache Kafka creates this file empty, and writes to it after the first compaction.
   if (stat.size === 0 && path.endsWith(`/${CLEANER_CHECKPOINT_FILE}`)) return;
+
   const lines = readCheckpoint(files, path);
   if (lines === undefined) {
     return findings.addError(path, 'its version is not 0, or the number of lines does not match');
   }
+
   for (const [index, [topic = '', partitionText = '', offsetText]] of lines.entries()) {
+    // The first two lines hold the version and the number of entries.
     const line = `line ${index + 3}`;
     const offset = Number(offsetText);
     const log = partitions.get(`${topic} ${partitionText}`);
+
     if (offsetText === undefined || !Number.isSafeInteger(offset) || offset < 0) {
       findings.addError(path, `${line} is not a topic, partition and offset`);
     } else if (log === undefined) {

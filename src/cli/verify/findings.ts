@@ -5,6 +5,7 @@ export interface Finding {
   readonly path: string;
   /** Position in the file; undefined if the finding is about the whole file. */
   readonly position: number | undefined;
+  /** The message. `--json` prints it under this name. */
   readonly what: string;
   /** True if the finding does no harm, or if the broker repairs it on the next startup. */
   readonly isHarmless: boolean;

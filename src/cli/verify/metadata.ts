@@ -29,6 +29,7 @@ export function verifyMetadata(
   const state = new MetadataState();
   const snapshotEndOffset = loadSnapshots(files, directory, state, findings);
   let hasLoadFailed = snapshotEndOffset === undefined;
+
   const loadBatch = (batch: RecordBatch): void => {
     if (hasLoadFailed || batch.lastOffset < (snapshotEndOffset ?? 0)) return;
     try {
@@ -41,6 +42,7 @@ export function verifyMetadata(
       );
     }
   };
+
   const { firstOffset, endOffset } = verifyPartition(
     files,
     { path: directory, isCleanShutdown, isMetadata: true, onBatch: loadBatch },
@@ -58,21 +60,22 @@ export function verifyMetadata(
       `the log ends at ${endOffset}, before its snapshot at ${snapshotEndOffset}`,
     );
   }
+
   const partitionMetadata = `${directory}/${PARTITION_METADATA_FILE}`;
-  if (
-    files.stat(partitionMetadata) !== undefined &&
-    readPartitionMetadata(files, directory) !== METADATA_TOPIC_ID
-  ) {
+  const hasPartitionMetadata = files.stat(partitionMetadata) !== undefined;
+  if (hasPartitionMetadata && readPartitionMetadata(files, directory) !== METADATA_TOPIC_ID) {
     findings.addError(
       partitionMetadata,
       `the topic id is not ${METADATA_TOPIC_ID}, the fixed id of the metadata topic`,
     );
   }
+
   try {
     readQuorumState(files, directory);
   } catch (error) {
     findings.addError(`${directory}/quorum-state`, getErrorMessage(error));
   }
+
   return hasLoadFailed ? undefined : state.committedImage;
 }
 
@@ -88,14 +91,11 @@ function loadSnapshots(
 ): number | undefined {
   const snapshotIds = listSnapshots(files, directory);
   const newestId = snapshotIds.at(-1);
+
   for (const id of snapshotIds) {
-    const isLoaded = loadSnapshot(
-      files,
-      directory,
-      id,
-      id === newestId ? state : new MetadataState(),
-      findings,
-    );
+    // An older snapshot is only checked: its records must not enter the state.
+    const targetState = id === newestId ? state : new MetadataState();
+    const isLoaded = loadSnapshot(files, directory, id, targetState, findings);
     if (id === newestId && !isLoaded) return undefined;
   }
   return newestId?.endOffset ?? 0;

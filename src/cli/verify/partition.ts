@@ -50,6 +50,7 @@ export function verifyPartition(
   const { path } = options;
   const names = listKnownFiles(files, options, findings);
   const segments = listSegments(options, names);
+
   const replay = new LogReplay(files, path, segments, findings);
   let endOffset = segments[0]?.baseOffset ?? 0;
   for (const segment of segments) {
@@ -61,6 +62,7 @@ export function verifyPartition(
     endOffset = Math.max(endOffset, segmentEndOffset);
   }
   replay.end(endOffset);
+
   for (const name of names) {
     const offset = parseOffsetFromFileName(name);
     const isOrphan =
@@ -71,6 +73,7 @@ export function verifyPartition(
   if (segments.length === 0) {
     findings.addError(path, 'no log file: the next start creates an empty log');
   }
+
   return { firstOffset: segments[0]?.baseOffset ?? 0, endOffset };
 }
 
@@ -95,6 +98,7 @@ function listKnownFiles(
       findings.addError(`${path}/${name}`, `an unknown ${directory ? 'directory' : 'file'}`);
     }
   }
+
   findings.fileCount += names.length;
   return names;
 }
@@ -106,6 +110,7 @@ function listSegments(
   const logFileNames = names.filter((name) => name.endsWith('.log')).toSorted();
   const getEndOffset = (i: number): number =>
     parseOffsetFromFileName(logFileNames[i + 1] ?? '') ?? Number.MAX_SAFE_INTEGER;
+
   return logFileNames.map((name, i) => ({
     pathPrefix: `${path}/${name.slice(0, -'.log'.length)}`,
     baseOffset: parseOffsetFromFileName(name) ?? 0,
@@ -150,6 +155,7 @@ class LogReplay {
       partitionName: path,
       expirationMs: Number.MAX_SAFE_INTEGER,
     });
+
     this.#epochs = readLeaderEpochs(files, path, findings);
     for (const { name } of files.list(path)) {
       if (name.endsWith('.snapshot')) this.#readSnapshot(files, name);
@@ -170,9 +176,12 @@ class LogReplay {
   }
 
   applyBatch(batch: RecordBatch, path: string, position: number): void {
+    // A gap may come from compaction. The removed batches may have changed the producers, so a
+    // comparison would report damage where there is none.
     if (batch.magic >= 2 && batch.baseOffset > this.#nextOffset) this.#isComplete = false;
     this.#compareSnapshot(batch.baseOffset);
     this.#nextOffset = batch.lastOffset + 1;
+
     if (batch.magic < 2) return;
     this.#compareEpoch(batch, path, position);
     this.#state.replay(batch, (transaction, lastStableOffset) => {
@@ -202,6 +211,7 @@ class LogReplay {
         );
       }
     }
+
     for (const { epoch, startOffset } of this.#epochs) {
       if (startOffset > endOffset) {
         this.#findings.addError(
@@ -220,14 +230,14 @@ class LogReplay {
   #compareSnapshot(offset: number): void {
     const entries = this.#snapshots.get(offset);
     if (entries === undefined || !this.#isComplete) return;
+
     for (const entry of entries) {
       const replayedEntry = this.#state.get(entry.producerId);
-      if (
+      const isMatch =
         replayedEntry !== undefined &&
-        formatProducerEntry(replayedEntry) === formatProducerEntry(entry)
-      ) {
-        continue;
-      }
+        formatProducerEntry(replayedEntry) === formatProducerEntry(entry);
+      if (isMatch) continue;
+
       const replayedText =
         replayedEntry === undefined
           ? 'does not contain it'
@@ -241,23 +251,23 @@ class LogReplay {
   }
 
   #compareEpoch(batch: RecordBatch, path: string, position: number): void {
+    if (this.#hasEpochMismatch) return;
+
     const [earliestEpoch] = this.#epochs;
     // The checkpoint has no entries for records that are deleted or due for deletion.
-    if (
-      earliestEpoch === undefined ||
-      batch.baseOffset < earliestEpoch.startOffset ||
-      this.#hasEpochMismatch
-    ) {
-      return;
-    }
+    if (earliestEpoch === undefined || batch.baseOffset < earliestEpoch.startOffset) return;
+
     const entry = this.#epochs.findLast(({ startOffset }) => startOffset <= batch.baseOffset);
     if (entry?.epoch === batch.partitionLeaderEpoch || batch.partitionLeaderEpoch < 0) return;
+
     this.#hasEpochMismatch = true;
     const file = `${this.#path}/${LEADER_EPOCH_FILE}`;
     const recordedEpochText = entry === undefined ? 'none' : `${entry.epoch}`;
+    const segmentName = path.slice(this.#path.length + 1);
+    const batchLabel = `the batch at offset ${batch.baseOffset} (position ${position} of ${segmentName})`;
     this.#findings.addError(
       file,
-      `the batch at offset ${batch.baseOffset} (position ${position} of ${path.slice(this.#path.length + 1)}) has leader epoch ${batch.partitionLeaderEpoch}, but this file has ${recordedEpochText}`,
+      `${batchLabel} has leader epoch ${batch.partitionLeaderEpoch}, but this file has ${recordedEpochText}`,
     );
   }
 }
@@ -277,11 +287,13 @@ function readLeaderEpochs(
     .list(directory)
     .some(({ name }) => name.endsWith('.log') && getFileSize(`${directory}/${name}`) > 0);
   if (files.stat(path) === undefined || (getFileSize(path) === 0 && !hasRecords)) return [];
+
   const lines = readCheckpoint(files, path);
   if (lines === undefined) {
     findings.addError(path, 'its version is not 0, or the number of lines does not match');
     return [];
   }
+
   const entries = lines.map(([epoch, startOffset]) => ({
     epoch: Number(epoch),
     startOffset: Number(startOffset),
@@ -290,15 +302,10 @@ function readLeaderEpochs(
     const previous = entries[i - 1];
     const isAscending =
       previous === undefined || (epoch > previous.epoch && startOffset > previous.startOffset);
-    if (
-      Number.isSafeInteger(epoch) &&
-      Number.isSafeInteger(startOffset) &&
-      epoch >= 0 &&
-      startOffset >= 0 &&
-      isAscending
-    ) {
-      continue;
-    }
+    const isEpochValid = Number.isSafeInteger(epoch) && epoch >= 0;
+    const isOffsetValid = Number.isSafeInteger(startOffset) && startOffset >= 0;
+    if (isEpochValid && isOffsetValid && isAscending) continue;
+
     findings.addError(path, `line ${i + 3} is out of order or invalid: ${lines[i]?.join(' ')}`);
     return [];
   }

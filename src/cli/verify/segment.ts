@@ -33,7 +33,7 @@ interface BatchSummary {
 }
 
 /**
- * Verifies the batches and indexes. Calls `each` with every valid batch, in order. Returns the
+ * Verifies the batches and indexes. Calls `onBatch` with every valid batch, in order. Returns the
  * offset after the last batch.
  */
 export function verifySegment(
@@ -46,6 +46,7 @@ export function verifySegment(
   const batchByPosition = new Map<number, BatchSummary>();
   let nextOffset = segment.baseOffset;
   let maxTimestamp = -1;
+
   const file = files.open(path, 'read');
   try {
     for (const { batch, position } of readFileBatches(file)) {
@@ -58,9 +59,12 @@ export function verifySegment(
         }
         break;
       }
+
       const problem = findBatchProblem(batch, segment, nextOffset);
       if (problem === undefined) onBatch(batch, path, position);
       else findings.addError(path, problem, position);
+
+      // A damaged offset is not adopted, or the batches after it would be judged against it.
       if (batch.lastOffset >= nextOffset && batch.lastOffset < segment.endOffset) {
         nextOffset = batch.lastOffset + 1;
       }
@@ -70,6 +74,7 @@ export function verifySegment(
   } finally {
     file.close();
   }
+
   verifyOffsetIndex(files, segment, batchByPosition, findings);
   verifyTimeIndex(files, segment, batchByPosition, nextOffset, findings);
   return nextOffset;
@@ -87,6 +92,7 @@ function findBatchProblem(
   if (batch.lastOffset >= endOffset) {
     return `offset ${batch.lastOffset} in a segment of offsets ${baseOffset} to ${endOffset - 1}`;
   }
+
   try {
     const records = decodeBatchRecords(batch);
     const lastRecord = records[records.length - 1];
@@ -111,6 +117,7 @@ function verifyOffsetIndex(
   const path = `${segment.pathPrefix}.index`;
   const entries = indexEntries(files, path, OFFSET_ENTRY_SIZE, findings);
   if (entries === undefined) return;
+
   const index = new OffsetIndex(segment.baseOffset, entries);
   let previousOffset = -1;
   for (let i = 0; i < index.count; i++) {
@@ -149,10 +156,12 @@ function verifyTimeIndex(
   const path = `${segment.pathPrefix}.timeindex`;
   const entries = indexEntries(files, path, TIME_ENTRY_SIZE, findings);
   if (entries === undefined) return;
+
   const index = new TimeIndex(segment.baseOffset, entries);
   const batchSummaries = [...batches.values()];
   let batchIndex = 0;
   let previousEntry = { timestamp: -1, offset: -1 };
+
   for (let i = 0; i < index.count; i++) {
     const entry = index.getEntry(i);
     const position = i * TIME_ENTRY_SIZE;
@@ -176,12 +185,7 @@ function verifyTimeIndex(
         batchIndex++;
       }
       const batch = batchSummaries[batchIndex];
-      const isWrong =
-        batch !== undefined &&
-        (batch.lastOffset === entry.offset
-          ? batch.maxTimestamp !== entry.timestamp
-          : batch.maxTimestamp > entry.timestamp);
-      if (isWrong) {
+      if (batch !== undefined && contradictsTimeEntry(batch, entry)) {
         findings.addError(
           path,
           `an entry with ${entry.timestamp} as the greatest timestamp up to offset ${entry.offset}, but it is ${batch.maxTimestamp}`,
@@ -193,11 +197,20 @@ function verifyTimeIndex(
   }
 }
 
+function contradictsTimeEntry(
+  batch: BatchSummary,
+  entry: { readonly timestamp: number; readonly offset: number },
+): boolean {
+  if (batch.lastOffset === entry.offset) return batch.maxTimestamp !== entry.timestamp;
+  return batch.maxTimestamp > entry.timestamp;
+}
+
 function indexEntries(files: Files, path: string, entrySize: number, findings: VerifyFindings) {
   if (files.stat(path) === undefined) {
     findings.addNote(path, 'missing: the next start rebuilds it');
     return undefined;
   }
+
   const entries = readIndexEntries(files, path, entrySize);
   if (entries === undefined) findings.addError(path, `its size is not a multiple of ${entrySize}`);
   return entries;
@@ -215,6 +228,7 @@ export function verifyTransactionIndex(
 ): void {
   const path = `${segment.pathPrefix}.txnindex`;
   const bytes = files.stat(path) === undefined ? Buffer.alloc(0) : files.readFile(path);
+
   const report = (message: string, position?: number): void => {
     if (segment.willBeRecovered) {
       findings.addNote(path, `${message}: the next start rebuilds this index`, position);
@@ -222,21 +236,27 @@ export function verifyTransactionIndex(
       findings.addError(path, message, position);
     }
   };
+
   const entries = parseTransactionIndex(bytes, segment.baseOffset);
   if (entries === undefined) {
     return report('an entry has an unknown version, or ends before the segment starts');
   }
   const trailingBytes = bytes.length % TRANSACTION_ENTRY_SIZE;
   if (trailingBytes > 0) report('a truncated entry', bytes.length - trailingBytes);
+
   if (expectedTransactions === undefined) return;
   const formatTransaction = (transaction: AbortedTransaction | undefined): string =>
     transaction === undefined
       ? 'nothing'
       : `producer ${transaction.producerId}, offsets ${transaction.firstOffset} to ${transaction.lastOffset}, stable before ${transaction.lastStableOffset}`;
+
   for (let i = 0; i < Math.max(entries.length, expectedTransactions.length); i++) {
-    if (formatTransaction(entries[i]) === formatTransaction(expectedTransactions[i])) continue;
+    const actualText = formatTransaction(entries[i]);
+    const expectedText = formatTransaction(expectedTransactions[i]);
+    if (actualText === expectedText) continue;
+
     report(
-      `the entry is ${formatTransaction(entries[i])}, but the aborted transaction in the log is ${formatTransaction(expectedTransactions[i])}`,
+      `the entry is ${actualText}, but the aborted transaction in the log is ${expectedText}`,
       i * TRANSACTION_ENTRY_SIZE,
     );
     return;

@@ -25,6 +25,7 @@ export async function verifyOfflineDirectory(files: Files, path: string): Promis
     throw new Error(`${path} is not a directory; name a data directory`);
   }
   await assertDirectoryNotInUse(files, path);
+
   const findings = new VerifyFindings(path);
   verifyDirectory(files, path, findings);
   return findings;
@@ -36,8 +37,11 @@ export async function assertDirectoryNotInUse(files: Files, path: string): Promi
   }
 }
 
-const formatFinding = ({ path, position, what: message, isHarmless }: Finding): string =>
-  `${isHarmless ? 'note ' : 'wrong'} ${path}${position === undefined ? '' : ` at byte ${position}`}: ${message}`;
+function formatFinding({ path, position, what: message, isHarmless }: Finding): string {
+  const severity = isHarmless ? 'note ' : 'wrong';
+  const location = position === undefined ? path : `${path} at byte ${position}`;
+  return `${severity} ${location}: ${message}`;
+}
 
 export const VERIFY_COMMAND = defineCommand({
   usage: 'DIR [--json]',
@@ -48,6 +52,7 @@ export const VERIFY_COMMAND = defineCommand({
     if (path === undefined || extraArgs.length > 0) {
       throw new Error('blumfeld verify DIR [--json] takes one data directory');
     }
+
     const findings = await verifyOfflineDirectory(new NodeFiles(), resolve(path));
     const lines = findings.entries.map((finding) =>
       json
@@ -57,6 +62,7 @@ export const VERIFY_COMMAND = defineCommand({
     if (!json) {
       lines.push(`${findings.fileCount} files looked at, ${findings.errorCount} things wrong`);
     }
+
     process.stdout.write(lines.map((line) => `${line}\n`).join(''));
     return findings.errorCount === 0 ? 0 : 1;
   },
