@@ -42,22 +42,27 @@ export function createLowImpactClient(
     string,
     { readonly expiresAtMs: number; readonly response: Promise<ApiResponse<'describeConfigs'>> }
   >();
+
   const describeConfigsCached = (
     request: ApiRequest<'describeConfigs'>,
   ): Promise<ApiResponse<'describeConfigs'>> => {
     if (request.resources.length < 2) return kafka.sendToAnyBroker('describeConfigs', request);
+
     const nowMs = kafka.clock.monotonic();
     for (const [key, { expiresAtMs }] of configsCache) {
       if (expiresAtMs < nowMs) configsCache.delete(key);
     }
+
     const key = JSON.stringify(request);
     const cacheEntry = configsCache.get(key);
     if (cacheEntry !== undefined) return cacheEntry.response;
+
     const response = kafka.sendToAnyBroker('describeConfigs', request);
     configsCache.set(key, { expiresAtMs: nowMs + CONFIGS_MAX_AGE_MS, response });
     response.catch(() => configsCache.delete(key));
     return response;
   };
+
   const sendToAnyBroker: SendRequest = <N extends ApiName>(
     name: N,
     request: ApiRequest<N>,
@@ -65,6 +70,7 @@ export function createLowImpactClient(
     name === 'describeConfigs'
       ? describeConfigsCached(request as ApiRequest<'describeConfigs'>)
       : kafka.sendToAnyBroker(name, request);
+
   const client: Kafka = {
     clock: kafka.clock,
     random: kafka.random,

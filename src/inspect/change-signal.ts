@@ -21,6 +21,9 @@ export class ChangeSignal {
   }
 
   async waitForChange(): Promise<void> {
-    if (!this.#hasChanged) await new Promise<void>((resolve) => (this.#resolve = resolve));
+    if (this.#hasChanged) return;
+    await new Promise<void>((resolve) => {
+      this.#resolve = resolve;
+    });
   }
 }

@@ -49,8 +49,10 @@ export async function countExpiringRecordsByTopic(
 ) {
   const changedConfigs = change === undefined ? configs : withConfigChange(configs, change);
   const recordCountByTopic = new Map<string, number>();
+
   for (const { topic, resolveRetentionRules, countExpiringRecords } of topics) {
     if (INTERNAL_TOPICS.has(topic)) continue;
+
     const currentRules = resolveRetentionRules(configs);
     const futureRules = resolveRetentionRules(changedConfigs);
     if (change !== undefined && serializeRules(currentRules) === serializeRules(futureRules)) {
@@ -62,12 +64,15 @@ export async function countExpiringRecordsByTopic(
         `${change?.config} takes a number, not ${JSON.stringify(change?.value)}`,
       );
     }
+
+    // Only reading the keys would show which records compaction deletes, so all count as at risk.
     const isNewlyCompacted =
       futureRules.cleanupPolicy.includes('compact') &&
       !currentRules.cleanupPolicy.includes('compact');
     const records = await countExpiringRecords(isNewlyCompacted ? 'all' : futureRules, atMs);
     if (records > 0) recordCountByTopic.set(topic, (recordCountByTopic.get(topic) ?? 0) + records);
   }
+
   return [...recordCountByTopic].map(([topic, records]) => ({ topic, records }));
 }
 
@@ -78,6 +83,7 @@ const withConfigChange = (
   configsOf(resourceType, name) {
     const resourceConfigs = image.configsOf(resourceType, name);
     if (resourceType !== type || name !== resource) return resourceConfigs;
+
     const otherEntries = [...resourceConfigs].filter(([configName]) => configName !== config);
     return new Map(value === undefined ? otherEntries : [...otherEntries, [config, value]]);
   },

@@ -42,7 +42,8 @@ const DEFAULT_BROKER_RESOURCE_NAME = '';
 export async function countExpiringRecordsInCluster(scenario: ExpiryScenario, kafka: Kafka) {
   const { change } = scenario;
   const topics = await fetchTopics(kafka, change?.type === TOPIC ? [change.resource] : undefined);
-  const { configs, layersOf: getConfigLayers } = await fetchRetentionConfigs(topics, kafka);
+  const { configs, getConfigLayers } = await fetchRetentionConfigs(topics, kafka);
+
   const partitionsWithLeader = topics.flatMap(({ name, partitions }) =>
     partitions.map(({ partitionIndex, leaderId }) => ({
       topic: name,
@@ -50,16 +51,17 @@ export async function countExpiringRecordsInCluster(scenario: ExpiryScenario, ka
       leader: leaderId,
     })),
   );
-  const { offsetsAt: fetchOffsetsAt, sizeOf: fetchReplicaSize } = createReplicaLookup(
+  const { fetchOffsetsAt, fetchReplicaSize } = createReplicaLookup(
     partitionsWithLeader,
     topics,
     kafka,
   );
+
   const partitionsPerLeaderAndTopic = [
     ...groupBy(partitionsWithLeader, ({ topic, leader }) => `${leader} ${topic}`).values(),
   ];
   const topicCounters = partitionsPerLeaderAndTopic.map((partitions): LocallyLedTopic => {
-    const [{ topic, leader } = { topic: '', leader: -1 }] = partitions;
+    const { topic, leader } = partitions[0] ?? { topic: '', leader: -1 };
     return {
       topic,
       resolveRetentionRules: (configsByResource) =>
@@ -78,23 +80,31 @@ export async function countExpiringRecordsInCluster(scenario: ExpiryScenario, ka
             : undefined;
         const offsetsAtCutoff =
           retentionCutoffMs === undefined ? undefined : await fetchOffsetsAt(retentionCutoffMs);
+
         let records = 0;
         for (const partition of partitions) {
           const key = toPartitionKey(partition);
           const end = endOffsets.get(key) ?? throwNotReported(partition, 'offsets');
           const start = startOffsets.get(key) ?? end;
-          if (rules === 'all') records += end - start;
-          if (rules === 'all' || !rules.cleanupPolicy.includes('delete') || start === end) continue;
+          if (rules === 'all') {
+            records += end - start;
+            continue;
+          }
+          if (!rules.cleanupPolicy.includes('delete') || start === end) continue;
+
+          // ListOffsets returns -1 if all records are older than the cutoff.
           const firstRetainedOffset = offsetsAtCutoff?.get(key) ?? start;
           const expiredCount = (firstRetainedOffset < 0 ? end : firstRetainedOffset) - start;
           const bytes = rules.retentionBytes < 0 ? 0 : await fetchReplicaSize(partition);
           const excessRatio = bytes === 0 ? 0 : Math.max(0, bytes - rules.retentionBytes) / bytes;
+          // Both limits delete from the start of the log, so a sum would count records twice.
           records += Math.max(expiredCount, Math.ceil(excessRatio * (end - start)));
         }
         return records;
       },
     };
   });
+
   return countExpiringRecordsByTopic(topicCounters, configs, scenario);
 }
 
@@ -128,15 +138,15 @@ function createReplicaLookup(
       ),
     );
   };
+
   let sizes: ReturnType<typeof fetchReplicaSizes> | undefined;
   const fetchReplicaSize = async (partition: PartitionWithLeader): Promise<number> => {
     sizes ??= fetchReplicaSizes(kafka, topics);
-    return (
-      (await sizes).get(partition.leader)?.get(toPartitionKey(partition)) ??
-      throwNotReported(partition, 'size')
-    );
+    const sizeByPartition = (await sizes).get(partition.leader);
+    return sizeByPartition?.get(toPartitionKey(partition)) ?? throwNotReported(partition, 'size');
   };
-  return { offsetsAt: fetchOffsetsAt, sizeOf: fetchReplicaSize };
+
+  return { fetchOffsetsAt, fetchReplicaSize };
 }
 
 function resolveRetentionRules(
@@ -159,6 +169,7 @@ async function fetchRetentionConfigs(topics: readonly Topic[], kafka: Kafka) {
   const addConfig = (owner: string, name: string, value: string | null): void => {
     if (value !== null) getOrAdd(configsByOwner, owner, () => new Map()).set(name, value);
   };
+
   const topicResources = topics.map(({ name }) => ({
     resourceType: TOPIC,
     resourceName: name,
@@ -173,6 +184,7 @@ async function fetchRetentionConfigs(topics: readonly Topic[], kafka: Kafka) {
       }
     }
   }
+
   for (const id of await kafka.listBrokerIds()) {
     const ownerBySource: Readonly<Record<number, string>> = {
       [ConfigSource.DYNAMIC_BROKER_CONFIG]: `${BROKER} ${id}`,
@@ -190,16 +202,18 @@ async function fetchRetentionConfigs(topics: readonly Topic[], kafka: Kafka) {
       resources,
       includeSynonyms: true,
     });
+
     for (const { errorCode } of brokerResults) {
       throwOnErrorCode(`the configs of broker ${id}`, 'cannot be read', errorCode);
     }
-    for (const { name, value, source } of brokerResults.flatMap(({ configs }) =>
-      configs.flatMap(({ synonyms }) => synonyms),
-    )) {
+
+    const brokerConfigs = brokerResults.flatMap(({ configs }) => configs);
+    for (const { name, value, source } of brokerConfigs.flatMap(({ synonyms }) => synonyms)) {
       const owner = ownerBySource[source];
       if (owner !== undefined) addConfig(owner, name, value);
     }
   }
+
   const NO_CONFIGS: ReadonlyMap<string, string> = new Map();
   const configs: ConfigsByResource = {
     configsOf: (type, name) => configsByOwner.get(`${type} ${name}`) ?? NO_CONFIGS,
@@ -208,5 +222,5 @@ async function fetchRetentionConfigs(topics: readonly Topic[], kafka: Kafka) {
     buildConfigLayers(configsByResource, nodeId, {
       explicit: () => configsByOwner.get(`static ${nodeId}`) ?? NO_CONFIGS,
     });
-  return { configs, layersOf: getConfigLayers };
+  return { configs, getConfigLayers };
 }

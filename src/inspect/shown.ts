@@ -46,9 +46,11 @@ export const hasSecrets = (name: ApiName): boolean => SECRET_FIELDS_BY_API[name]
 
 export function toRedactedJson(name: ApiName, message: object): Shown {
   const secrets = new Set(SECRET_FIELDS_BY_API[name] ?? []);
+
   const convertValue = (value: unknown, field: string, parent: object): Shown => {
     if (secrets.has(field)) return HIDDEN_PLACEHOLDER;
     if (field === 'value' && isSecretConfig(parent)) return HIDDEN_PLACEHOLDER;
+
     if (Buffer.isBuffer(value)) {
       return RECORD_SET_FIELDS.has(field)
         ? { sizeInBytes: value.length }
@@ -63,12 +65,14 @@ export function toRedactedJson(name: ApiName, message: object): Shown {
     if (typeof value === 'object' && value !== null) return convertStruct(value);
     return (value ?? null) as Shown;
   };
+
   const convertStruct = (value: object): Shown =>
     Object.fromEntries(
       Object.entries(value).flatMap(([field, fieldValue]) =>
         field === 'unknownTags' ? [] : [[field, convertValue(fieldValue, field, value)]],
       ),
     );
+
   return convertStruct(message);
 }
 

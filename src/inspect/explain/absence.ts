@@ -22,16 +22,17 @@ export function isManuallyAssigned(
   if (group.type === 'share' || history.memberships.some(({ endMs }) => endMs === undefined)) {
     return false;
   }
+
   const sinceMs = Math.max(fromMs, ...listDepartures(history, 0).map(({ endMs }) => endMs));
   return progress.some((partitionProgress) => {
     const commitTimesMs = (history.commits.get(toPartitionKey(partitionProgress)) ?? [])
       .map(({ timeMs }) => timeMs)
       .filter((timeMs) => timeMs > sinceMs);
+    // With fewer than three commits, `lastMs` is 0, which is never recent.
     const [firstMs = 0, , lastMs = 0] = commitTimesMs.slice(-3);
-    return (
-      measureCommitAdvance(partitionProgress) > 0 ||
-      nowMs - lastMs <= Math.max(RECENT_COMMIT_WINDOW_MS, lastMs - firstMs)
-    );
+
+    if (measureCommitAdvance(partitionProgress) > 0) return true;
+    return nowMs - lastMs <= Math.max(RECENT_COMMIT_WINDOW_MS, lastMs - firstMs);
   });
 }
 
@@ -46,6 +47,7 @@ export async function explainUnknownGroup(
     groupId,
     existingGroups?.map((listedGroup) => listedGroup.groupId) ?? [],
   );
+
   return {
     basis: 'seen',
     cause: SYMPTOMS.noMembers(groupId),
@@ -73,20 +75,22 @@ export function explainNoMembers(
         'Set auto.offset.reset=earliest if they got no records. Poll until records arrive, and commit them before the end',
     };
   }
-  const committedPartitionsText = formatCountWithNoun(
-    progress.filter(({ committedOffset }) => committedOffset >= 0).length,
-    'partition',
-  );
-  const lastDepartureTexts = departures
-    .slice(-1)
-    .map(({ endMs }) => `, and its last member left ${formatSeconds(nowMs - endMs)} ago`);
+
+  const committedPartitions = progress.filter(({ committedOffset }) => committedOffset >= 0);
+  const committedPartitionsText = formatCountWithNoun(committedPartitions.length, 'partition');
+  const lastDeparture = departures.at(-1);
+  const lastDepartureText =
+    lastDeparture === undefined
+      ? ''
+      : `, and its last member left ${formatSeconds(nowMs - lastDeparture.endMs)} ago`;
+
   return {
     basis: 'seen',
     cause: SYMPTOMS.noMembers(group.groupId),
     evidence:
       group.type === 'share'
         ? 'It is a share group without members'
-        : `It has committed offsets of ${committedPartitionsText}${lastDepartureTexts.join('')}`,
+        : `It has committed offsets of ${committedPartitionsText}${lastDepartureText}`,
     remedy: "Find out from the end of the consumer's log why it has stopped, or does not join",
   };
 }

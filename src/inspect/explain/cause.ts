@@ -118,19 +118,18 @@ export function buildExplanation(
   if (distinctCauses.length === 0 && summary !== '') {
     return { text: escapeControlCharacters(`${summary}.`), causes: causes.slice(0, 1), ...caveats };
   }
+
   const topCauses = keepFirstGuessOnly(distinctCauses).slice(0, MAX_CAUSES);
   const sentences = topCauses.map(({ basis, cause, evidence, possibilities = [], remedy }) => {
     const guesses = possibilities.map((possibility) => `A guess: ${possibility}`);
-    return `${[`${basis === 'guess' ? 'A guess: ' : ''}${cause}`, evidence, ...guesses, remedy].join('. ')}.`;
+    const causeText = basis === 'guess' ? `A guess: ${cause}` : cause;
+    return `${[causeText, evidence, ...guesses, remedy].join('. ')}.`;
   });
   const lists = buildCheckLists(caveats).map(([title, items]) => `${title}: ${items.join('; ')}.`);
-  return {
-    text: escapeControlCharacters(
-      [summary && `${summary}.`, ...sentences, caveats.doubt, ...lists].filter(Boolean).join(' '),
-    ),
-    causes: topCauses,
-    ...caveats,
-  };
+
+  const textParts = [summary && `${summary}.`, ...sentences, caveats.doubt, ...lists];
+  const text = escapeControlCharacters(textParts.filter(Boolean).join(' '));
+  return { text, causes: topCauses, ...caveats };
 }
 
 /** Returns the sentence before the causes, which only the text has, or an empty string. */
@@ -142,7 +141,9 @@ export function extractSummary({
   unseen: skippedChecks,
 }: Explanation): string {
   if (text === escapeControlCharacters(`${causes[0]?.cause}.`)) return text.slice(0, -1);
-  const textAfterSummary = `. ${buildExplanation(causes, { doubt: uncertaintyNote, checked: completedChecks, unseen: skippedChecks }).text}`;
+
+  const caveats = { doubt: uncertaintyNote, checked: completedChecks, unseen: skippedChecks };
+  const textAfterSummary = `. ${buildExplanation(causes, caveats).text}`;
   return text.endsWith(textAfterSummary) ? text.slice(0, -textAfterSummary.length) : '';
 }
 
@@ -151,6 +152,7 @@ export function formatExplanationParagraphs(explanation: Explanation): readonly 
   const { text, causes, doubt: uncertaintyNote } = explanation;
   const summary = extractSummary(explanation);
   if (text === `${summary}.`) return [text];
+
   const paragraphs = causes.map(({ basis, cause, evidence, possibilities = [], remedy }) =>
     [
       `${cause}.`,
@@ -165,6 +167,7 @@ export function formatExplanationParagraphs(explanation: Explanation): readonly 
   const lists = buildCheckLists(explanation).map(([title, items]) =>
     [`${title}:`, ...items.map((item) => `  - ${escapeControlCharacters(item)}`)].join('\n'),
   );
+
   const allParagraphs = [
     summary && `${summary}.`,
     ...paragraphs,

@@ -32,6 +32,7 @@ async function fetchConfigs(
     throwOnErrorCode('they', 'cannot be read', errorCode, errorMessage);
     return configs;
   });
+
   return new Map(
     configEntries?.flatMap((entry) =>
       entry.value === null ? [] : [[entry.name, entry.value] as const],
@@ -68,10 +69,12 @@ export async function explainUnavailablePartitions(
       selectedPartitions.map(({ partitionIndex }) => formatPartitionName(name, partitionIndex)),
     );
   const causes: Cause[] = [];
+
   const lostReplicas = await findLostReplicas({ name, partitions }, kafka);
   const partitionsAwaitingElection = new Set(lostReplicas?.partitionIndexes);
   if (lostReplicas !== undefined) {
-    const cause = `${formatCountWithNoun(partitionsAwaitingElection.size, 'partition')} of ${name} cannot be read or written until a leader is elected`;
+    const countText = formatCountWithNoun(partitionsAwaitingElection.size, 'partition');
+    const cause = `${countText} of ${name} cannot be read or written until a leader is elected`;
     causes.push({
       basis: 'seen',
       cause,
@@ -79,6 +82,7 @@ export async function explainUnavailablePartitions(
       remedy: lostReplicas.remedy,
     });
   }
+
   const leaderlessPartitions = partitions.filter(
     ({ leaderId, partitionIndex }) =>
       leaderId < 0 && !partitionsAwaitingElection.has(partitionIndex),
@@ -87,19 +91,23 @@ export async function explainUnavailablePartitions(
     const replicaBrokerIds = leaderlessPartitions.flatMap(({ isrNodes, replicaNodes }) =>
       isrNodes.length > 0 ? isrNodes : replicaNodes,
     );
+    const brokerList = formatNameList([...new Set(replicaBrokerIds.map(String))]);
     causes.push({
       basis: 'seen',
       cause: `${formatCountWithNoun(leaderlessPartitions.length, 'partition')} of ${name} cannot be read or written`,
       evidence: `There is no leader for ${formatPartitions(leaderlessPartitions)}`,
-      remedy: `Start broker ${formatNameList([...new Set(replicaBrokerIds.map(String))])}, which has the records`,
+      remedy: `Start broker ${brokerList}, which has the records`,
     });
   }
+
   const minInSyncReplicas = Number(configs.get('min.insync.replicas') ?? 1);
   const underMinIsrPartitions = partitions.filter(
     ({ leaderId, isrNodes, replicaNodes }) =>
       leaderId >= 0 && isrNodes.length < Math.min(minInSyncReplicas, replicaNodes.length),
   );
-  for (const { isrNodes } of underMinIsrPartitions.slice(0, 1)) {
+  const [examplePartition] = underMinIsrPartitions;
+  if (examplePartition !== undefined) {
+    const { isrNodes } = examplePartition;
     causes.push({
       basis: 'seen',
       cause: `${formatPartitions(underMinIsrPartitions)} refuses producers with acks=all`,
@@ -107,18 +115,19 @@ export async function explainUnavailablePartitions(
       remedy: 'Start the other brokers, or lower min.insync.replicas',
     });
   }
+
   return causes;
 }
 
 const COORDINATORS = {
   group: {
     topic: OFFSETS_TOPIC,
-    factor: 'offsets.topic.replication.factor',
+    replicationFactorConfig: 'offsets.topic.replication.factor',
     effect: 'No consumer can join a group or commit',
   },
   transaction: {
     topic: TRANSACTION_TOPIC,
-    factor: 'transaction.state.log.replication.factor',
+    replicationFactorConfig: 'transaction.state.log.replication.factor',
     effect: 'No producer can initialize transactions',
   },
 };
@@ -137,17 +146,18 @@ export async function checkCoordinator(
   key: string,
   context: DiagnosisContext,
 ): Promise<CoordinatorStatus> {
-  const { topic: name, factor: replicationFactorConfig, effect } = COORDINATORS[kind];
+  const { topic: name, replicationFactorConfig, effect } = COORDINATORS[kind];
   const { brokers, topics } = await context.kafka.sendToAnyBroker('metadata', {
     topics: [{ name }],
     allowAutoTopicCreation: false,
   });
   const { errorCode, partitions = [] } = topics[0] ?? {};
+
   if (errorCode === ErrorCode.UNKNOWN_TOPIC_OR_PARTITION) {
-    const replicationFactor = Number(
-      (await fetchBrokerConfigs(context)).get(replicationFactorConfig) ?? 0,
-    );
+    const brokerConfigs = await fetchBrokerConfigs(context);
+    const replicationFactor = Number(brokerConfigs.get(replicationFactorConfig) ?? 0);
     if (replicationFactor <= brokers.length) return { exists: false, causes: [] };
+
     const extraSettingText = kind === 'transaction' ? ' and transaction.state.log.min.isr' : '';
     const cause: Cause = {
       basis: 'seen',
@@ -158,22 +168,21 @@ export async function checkCoordinator(
     };
     return { exists: false, causes: [cause] };
   }
+
   if (partitions.length === 0) {
     context.skippedChecks.add(`the history in ${name}, which this user may not read`);
     return { exists: true, causes: [] };
   }
+
   const partition = computeCoordinatorPartition(key, partitions.length);
   const coordinatorTopic = {
     name,
     partitions: partitions.filter(({ partitionIndex }) => partitionIndex === partition),
   };
-  const causes = (
-    await explainUnavailablePartitions(
-      coordinatorTopic,
-      await fetchTopicConfigs(name, context),
-      context,
-    )
-  ).map((partitionCause) => ({
+
+  const configs = await fetchTopicConfigs(name, context);
+  const partitionCauses = await explainUnavailablePartitions(coordinatorTopic, configs, context);
+  const causes = partitionCauses.map((partitionCause) => ({
     ...partitionCause,
     cause: `The coordinator of ${key} is not available: ${partitionCause.cause}`,
   }));
@@ -186,11 +195,13 @@ export async function guessQuotaCauses(
   context: DiagnosisContext,
 ): Promise<readonly Cause[]> {
   if (context.brokerDiagnostics !== undefined) return [];
+
   const quotas = (await context.runCheck('quotas', () => listQuotas(context.kafka))) ?? [];
   const limits = quotas.flatMap(({ entity: { user, clientId }, values }) => {
     if (typeof clientId === 'string' && !members.some((member) => member.clientId === clientId)) {
       return [];
     }
+
     const entityComponents = Object.entries({ user, 'client id': clientId }).filter(
       ([, name]) => name !== undefined,
     );
@@ -201,6 +212,7 @@ export async function guessQuotaCauses(
       name in values ? [`${name}=${values[name]} for ${entityLabel}`] : [],
     );
   });
+
   if (limits.length === 0) return [];
   return [
     {

@@ -43,41 +43,56 @@ export async function explainDroppedRecords(
 ): Promise<readonly Cause[] | undefined> {
   const startedPartitions = progress.filter(({ committedOffset }) => committedOffset >= 0);
   if (type !== 'share' || startedPartitions.length === 0) return [];
+
   const archivedRanges = await context.runCheck(
     `the latest deliveries in ${SHARE_STATE_TOPIC}`,
     () => readArchivedRanges(groupId, startedPartitions, context),
   );
   if (archivedRanges === undefined) return undefined;
   if (archivedRanges.length === 0) return [];
+
   const configs = await fetchGroupConfigs(groupId, context);
   const limit =
     configs.get(DELIVERY_LIMIT_CONFIG) ??
     (await fetchBrokerConfigs(context)).get(`group.${DELIVERY_LIMIT_CONFIG}`);
   if (limit === undefined) return undefined;
+
   const droppedRanges = archivedRanges
     .filter(({ deliveryCount }) => deliveryCount >= Number(limit))
     .sort((a, b) => a.timeMs - b.timeMs);
+  const lastRange = droppedRanges.at(-1);
+  if (lastRange === undefined) return [];
+
   const rangesByPartition = groupBy(droppedRanges, ({ partitionLabel }) => partitionLabel);
-  const count = [...rangesByPartition.values()].reduce(
-    (sum, ranges) => sum + countDistinctOffsets(ranges),
-    0,
-  );
+  let droppedCount = 0;
+  for (const ranges of rangesByPartition.values()) droppedCount += countDistinctOffsets(ranges);
+
+  const partitionList = formatNameList([...rangesByPartition.keys()].sort());
+  const countText = formatCountWithNoun(droppedCount, 'offset');
+  const lastTime = new Date(lastRange.timeMs).toISOString();
+  const lastDropText = `offset ${lastRange.lastOffset} of ${lastRange.partitionLabel} at ${lastTime}`;
   const deadLetterTopic = configs.get('errors.deadletterqueue.topic.name');
-  return droppedRanges.slice(-1).map(({ partitionLabel, lastOffset, timeMs }) => ({
-    basis: 'seen',
-    cause: `The broker drops records of ${formatNameList([...rangesByPartition.keys()].sort())} after ${limit} deliveries, because no member accepts them`,
-    evidence: `It archived at least ${formatCountWithNoun(count, 'offset')} at the delivery limit, last offset ${lastOffset} of ${partitionLabel} at ${new Date(timeMs).toISOString()}${deadLetterTopic ? `. The group's dead-letter queue is ${deadLetterTopic}` : ''}`,
-    remedy: `Find out from the consumer's log why it releases or rejects them, or holds them longer than share.record.lock.duration.ms. If they need more attempts, raise ${DELIVERY_LIMIT_CONFIG} of the group or group.${DELIVERY_LIMIT_CONFIG} of the broker`,
-  }));
+  const deadLetterText = deadLetterTopic
+    ? `. The group's dead-letter queue is ${deadLetterTopic}`
+    : '';
+
+  return [
+    {
+      basis: 'seen',
+      cause: `The broker drops records of ${partitionList} after ${limit} deliveries, because no member accepts them`,
+      evidence: `It archived at least ${countText} at the delivery limit, last ${lastDropText}${deadLetterText}`,
+      remedy: `Find out from the consumer's log why it releases or rejects them, or holds them longer than share.record.lock.duration.ms. If they need more attempts, raise ${DELIVERY_LIMIT_CONFIG} of the group or group.${DELIVERY_LIMIT_CONFIG} of the broker`,
+    },
+  ];
 }
 
 /** Snapshots repeat and join the ranges of earlier updates. */
 function countDistinctOffsets(ranges: readonly ArchivedRange[]): number {
+  const sortedRanges = ranges.toSorted((a, b) => a.firstOffset - b.firstOffset);
+
   let count = 0;
   let nextOffset = 0;
-  for (const { firstOffset, lastOffset } of ranges.toSorted(
-    (a, b) => a.firstOffset - b.firstOffset,
-  )) {
+  for (const { firstOffset, lastOffset } of sortedRanges) {
     count += Math.max(0, lastOffset + 1 - Math.max(firstOffset, nextOffset));
     nextOffset = Math.max(nextOffset, lastOffset + 1);
   }
@@ -94,6 +109,7 @@ async function readArchivedRanges(
   const topicIdByName = new Map(
     (await fetchTopics(kafka)).map(({ name, topicId }) => [name, topicId]),
   );
+
   const toCoordinatorKey = ({ topic, partition }: Progress): string =>
     formatShareCoordinatorKey({ groupId, topicId: topicIdByName.get(topic) ?? '', partition });
   const partitionLabelByKey = new Map(
@@ -102,6 +118,7 @@ async function readArchivedRanges(
       toPartitionKey(partitionProgress),
     ]),
   );
+
   const statePartitionIndexes = new Set(
     [...partitionLabelByKey.keys()].map((key) =>
       computeCoordinatorPartition(key, partitions.length),
@@ -110,34 +127,38 @@ async function readArchivedRanges(
   const offsetsPerPartition = Math.floor(
     HISTORY_TAIL_OFFSETS / Math.min(statePartitionIndexes.size, MAX_SAMPLED_PARTITIONS),
   );
+
   let archivedRanges: ArchivedRange[] = [];
   for (const index of statePartitionIndexes) {
-    for await (const { key, value, timeMs: writtenMs } of readRecentCoordinatorRecords(
+    const stateRecords = readRecentCoordinatorRecords(
       groupId,
       SHARE_STATE_TOPIC,
       index,
       kafka,
       offsetsPerPartition,
-    )) {
+    );
+    for await (const { key, value, timeMs: writtenMs } of stateRecords) {
       const record = readShareRecord(key, value);
       const partitionLabel =
         record && partitionLabelByKey.get(formatShareCoordinatorKey(record.key));
       if (record === undefined || partitionLabel === undefined) continue;
+
       // A reset of the group's offsets delivers the later records again.
       const startOffset = Number(record.value?.startOffset ?? -1);
-      if (
+      const isReset =
         record.value === null ||
-        (record.kind === 'ShareSnapshot' && record.value.stateBatches.length === 0)
-      ) {
+        (record.kind === 'ShareSnapshot' && record.value.stateBatches.length === 0);
+      if (isReset) {
         archivedRanges = archivedRanges.filter(
           (range) => range.partitionLabel !== partitionLabel || range.lastOffset < startOffset,
         );
       }
+
       // The coordinator also writes snapshots of idle partitions.
       const timeMs =
         record.kind === 'ShareSnapshot' ? Number(record.value?.createTimestamp) : writtenMs;
-      for (const { firstOffset, lastOffset, deliveryState, deliveryCount } of record.value
-        ?.stateBatches ?? []) {
+      const stateBatches = record.value?.stateBatches ?? [];
+      for (const { firstOffset, lastOffset, deliveryState, deliveryCount } of stateBatches) {
         if (deliveryState === ARCHIVED_DELIVERY_STATE && deliveryCount > 1) {
           archivedRanges.push({
             partitionLabel,
@@ -150,6 +171,7 @@ async function readArchivedRanges(
       }
     }
   }
+
   const fromMs = getRecentWindowStartMs(context);
   // A clear also resets an advanced clock, so the records of an earlier test may have later times.
   const clearedPartitions = progress.filter(
@@ -161,6 +183,7 @@ async function readArchivedRanges(
       partitionProgress.startOffset ?? 0,
     ]),
   );
+
   return archivedRanges.filter(
     ({ timeMs, partitionLabel, lastOffset }) =>
       timeMs > fromMs && lastOffset >= (startOffsetByPartition.get(partitionLabel) ?? 0),

@@ -85,34 +85,31 @@ const isStableOrEmpty = ({ state }: GroupDescription): boolean =>
 export async function diagnoseGroup(groupId: string, context: DiagnosisContext): Promise<Findings> {
   const { exists, partition, causes } = await checkCoordinator('group', groupId, context);
   if (causes.length > 0) return { causes };
+
   const group = exists ? await findGroup(groupId, context.kafka) : undefined;
   context.completedChecks.add('the state, members and offsets of the group');
   if (group === undefined) {
-    return diagnoseMissingGroup(
-      groupId,
-      (await readGroupHistory(groupId, partition, context)) ?? NO_HISTORY,
-      context,
-    );
+    const history = await readGroupHistory(groupId, partition, context);
+    return diagnoseMissingGroup(groupId, history ?? NO_HISTORY, context);
   }
-  let observation = await observeGroup(
-    group,
-    partition,
-    context.brokerDiagnostics === undefined ? COMMIT_OBSERVATION_MS : 0,
-    context,
-  );
+
+  const minDurationMs = context.brokerDiagnostics === undefined ? COMMIT_OBSERVATION_MS : 0;
+  let observation = await observeGroup(group, partition, minDurationMs, context);
   if (isInconclusive(observation)) {
     observation = await observeGroup(observation.group, partition, COMMIT_OBSERVATION_MS, context);
   }
   if (observation.observedMs >= COMMIT_OBSERVATION_MS) {
     context.completedChecks.add(`how they changed in ${formatSeconds(observation.observedMs)}`);
   }
-  const findings = await (observation.group.members.length > 0
-    ? diagnoseActiveGroup
-    : diagnoseEmptyGroup)(observation, context);
-  return addDroppedRecordCauses(
-    findings,
-    await explainDroppedRecords(observation.group, observation.progress, context),
+
+  const diagnose = observation.group.members.length > 0 ? diagnoseActiveGroup : diagnoseEmptyGroup;
+  const findings = await diagnose(observation, context);
+  const droppedRecordCauses = await explainDroppedRecords(
+    observation.group,
+    observation.progress,
+    context,
   );
+  return addDroppedRecordCauses(findings, droppedRecordCauses);
 }
 
 /**
@@ -127,6 +124,7 @@ function addDroppedRecordCauses(
     const summary = `${healthyState.cause}; I cannot see whether records are dropped at the delivery limit`;
     return { ...findings, summary, state: { ...healthyState, cause: summary } };
   }
+
   if (droppedRecordCauses === undefined || droppedRecordCauses.length === 0) return findings;
   return {
     ...findings,
@@ -142,36 +140,44 @@ async function observeGroup(
   context: DiagnosisContext,
 ): Promise<ObservationWithTransactions> {
   const { kafka, brokerDiagnostics } = context;
+  const initialProgress = await fetchGroupProgress(initialGroup, kafka);
   const initialProgressByPartition = new Map(
-    (await fetchGroupProgress(initialGroup, kafka)).map((entry) => [toPartitionKey(entry), entry]),
+    initialProgress.map((entry) => [toPartitionKey(entry), entry]),
   );
   const initiallyBlockedPartitions = await findBlockedPartitions(
     [...initialProgressByPartition.values()],
     kafka,
   );
+
   const startMs = kafka.clock.monotonic();
   if (brokerDiagnostics === undefined) await sleep(kafka.clock, minDurationMs);
-  const memberActivity =
-    (initialGroup.members.length > 0
+  const observedActivity =
+    initialGroup.members.length > 0
       ? await brokerDiagnostics?.observeMembers(initialGroup, minDurationMs)
-      : undefined) ?? NO_MEMBER_ACTIVITY;
+      : undefined;
+  const memberActivity = observedActivity ?? NO_MEMBER_ACTIVITY;
   const observedMs = Math.max(minDurationMs, kafka.clock.monotonic() - startMs);
+
   const group = (await findGroup(initialGroup.groupId, kafka)) ?? initialGroup;
   const currentProgress = await correctLag(group, await fetchGroupProgress(group, kafka), kafka);
-  const blockedPartitions = (await findBlockedPartitions(initiallyBlockedPartitions, kafka)).filter(
-    (entry) =>
-      initiallyBlockedPartitions.some(
-        (otherEntry) =>
-          toPartitionKey(otherEntry) === toPartitionKey(entry) &&
-          otherEntry.stableOffset === entry.stableOffset,
-      ),
+
+  // A last stable offset that has moved belongs to a later transaction, which is ordinary traffic.
+  const stillBlockedPartitions = await findBlockedPartitions(initiallyBlockedPartitions, kafka);
+  const blockedPartitions = stillBlockedPartitions.filter((entry) =>
+    initiallyBlockedPartitions.some(
+      (initialEntry) =>
+        toPartitionKey(initialEntry) === toPartitionKey(entry) &&
+        initialEntry.stableOffset === entry.stableOffset,
+    ),
   );
+
   const history = (await readGroupHistory(group.groupId, partition, context)) ?? NO_HISTORY;
   const preJoinRecordsByPartition = await countPreJoinRecords(
     memberActivity.lastOffsetLookup === 'earliest' ? [] : currentProgress,
     history,
     kafka,
   );
+
   const progress = currentProgress
     .map((entry) => ({
       ...entry,
@@ -180,6 +186,7 @@ async function observeGroup(
     }))
     .map((entry) => (isWaitingAtEnd(entry, { memberActivity }) ? { ...entry, lag: 0 } : entry));
   const commitRateByMember = await measureCommitRates(progress, history, kafka);
+
   return {
     group,
     progress,
@@ -198,14 +205,12 @@ async function observeGroup(
  */
 function isInconclusive({ group, memberActivity, progress }: ObservationWithTransactions): boolean {
   if (group.members.length === 0 || memberActivity.causes.length > 0) return false;
-  return (
-    !isStableOrEmpty(group) ||
-    progress.some(
-      (entry) =>
-        hasBacklog(entry) &&
-        (measureCommitAdvance(entry) > 0 || !isFetchRepeated(entry, memberActivity)),
-    )
-  );
+  if (!isStableOrEmpty(group)) return true;
+
+  return progress.some((entry) => {
+    if (!hasBacklog(entry)) return false;
+    return measureCommitAdvance(entry) > 0 || !isFetchRepeated(entry, memberActivity);
+  });
 }
 
 /** What can go wrong whether or not the group makes progress. */
@@ -217,19 +222,22 @@ function findGeneralProblems(
   const { group, progress, history } = observation;
   const fromMs = getRecentWindowStartMs(context);
   const departures = listDepartures(history, fromMs);
+
   const evictions = context.brokerDiagnostics?.explainEvictions(group.groupId) ?? [];
+  const minOccurrences = isStalled ? 1 : 2;
   const timeoutGuesses =
-    evictions.length > 0 ? [] : guessMissedDeadlines(departures, history, isStalled ? 1 : 2);
+    evictions.length > 0 ? [] : guessMissedDeadlines(departures, history, minOccurrences);
   const [churnCause] =
     evictions.length > 0
       ? []
       : explainMemberChurn(departures, observation, isStalled || timeoutGuesses.length > 0);
+
   const offsetCauses = [
     ...explainOutOfRangeOffsets(observation),
     ...explainOffsetRewinds(history, fromMs),
     ...explainDeletedOffsets(history, fromMs, progress),
   ];
-  return { causes: [...evictions, ...offsetCauses], deadlines: timeoutGuesses, churn: churnCause };
+  return { causes: [...evictions, ...offsetCauses], timeoutGuesses, churnCause };
 }
 
 /** Returns certain causes and guesses. */
@@ -239,6 +247,7 @@ async function explainStalledRecords(
   context: DiagnosisContext,
 ): Promise<readonly Cause[]> {
   if (stalledPartitions.length === 0) return [];
+
   const causes = await context.runCheck('the records at the committed offsets', async () => {
     const recordWindows = [];
     for (const entry of stalledPartitions.slice(0, MAX_SAMPLED_PARTITIONS)) {
@@ -258,37 +267,32 @@ async function diagnoseActiveGroup(
 ): Promise<Findings> {
   const { group, progress, memberActivity } = observation;
   const isProgressing = progress.some((entry) => measureCommitAdvance(entry) > 0);
+
   const subscribedTopics = await findSubscribedTopics(group, [], context.kafka);
-  const topics = [
-    ...new Set([
-      ...subscribedTopics,
-      ...progress.flatMap((entry) => (entry.memberId === null ? [] : entry.topic)),
-    ]),
-  ];
+  const assignedTopics = progress.flatMap((entry) => (entry.memberId === null ? [] : entry.topic));
+  const topics = [...new Set([...subscribedTopics, ...assignedTopics])];
   const missingTopicCauses = await explainMissingTopics(group.groupId, topics, context);
+  const isIdle = !isProgressing && !progress.some(hasLag);
   const topicCauses = [
     ...missingTopicCauses,
-    ...(await findCausesInTopics(topics, !isProgressing && !progress.some(hasLag), context)),
+    ...(await findCausesInTopics(topics, isIdle, context)),
   ];
+
   if (!isStableOrEmpty(group) && !isProgressing) {
-    const {
-      causes,
-      deadlines: timeoutGuesses,
-      churn: churnCause,
-    } = findGeneralProblems(observation, progress.some(hasBacklog), context);
+    const { causes, timeoutGuesses, churnCause } = findGeneralProblems(
+      observation,
+      progress.some(hasBacklog),
+      context,
+    );
     const summary = 'The group makes no progress';
     if (group.state === 'NotReady' && missingTopicCauses.length > 0) {
       return { summary, causes: topicCauses };
     }
+
     const symptom = churnCause ?? explainRebalance(observation);
-    const guesses = [
-      ...timeoutGuesses,
-      ...(await explainStalledRecords(
-        group,
-        churnCause === undefined ? [] : progress.filter(hasBacklog),
-        context,
-      )),
-    ];
+    const partitionsToSample = churnCause === undefined ? [] : progress.filter(hasBacklog);
+    const recordGuesses = await explainStalledRecords(group, partitionsToSample, context);
+    const guesses = [...timeoutGuesses, ...recordGuesses];
     return {
       summary,
       causes: [...memberActivity.causes, ...topicCauses, ...causes],
@@ -296,6 +300,7 @@ async function diagnoseActiveGroup(
       guesses,
     };
   }
+
   // Partitions have no member for a moment while the group rebalances.
   const stalledPartitions = isStableOrEmpty(group) ? findStalledPartitions(observation) : [];
   const blockedPartitions = observation.blockedPartitions.filter((entry) =>
@@ -307,34 +312,33 @@ async function diagnoseActiveGroup(
         toPartitionKey(blockedPartition) === toPartitionKey(entry) &&
         getNextUnreadOffset(entry) >= blockedPartition.stableOffset,
     );
+
   const partitionsWithoutConsumer = stalledPartitions.filter((entry) =>
     hasNoConsumer(entry, group),
   );
+  const isUnexplained = (entry: ObservedPartition): boolean =>
+    !isOffsetOutOfRange(entry) &&
+    !isBlockedByTransaction(entry) &&
+    !partitionsWithoutConsumer.includes(entry);
   const unexplainedPartitions =
-    memberActivity.causes.length > 0
-      ? []
-      : stalledPartitions.filter(
-          (entry) =>
-            !isOffsetOutOfRange(entry) &&
-            !isBlockedByTransaction(entry) &&
-            !partitionsWithoutConsumer.includes(entry),
-        );
+    memberActivity.causes.length > 0 ? [] : stalledPartitions.filter(isUnexplained);
+
   const {
     causes: generalCauses,
-    deadlines: timeoutGuesses,
-    churn: churnCause,
+    timeoutGuesses,
+    churnCause,
   } = findGeneralProblems(observation, unexplainedPartitions.length > 0, context);
+  const isFullyAssigned = partitionsWithoutConsumer.length === 0 && isStableOrEmpty(group);
   const causes = [
     ...memberActivity.causes,
     ...topicCauses,
     ...generalCauses,
     ...(await explainOpenTransactions(blockedPartitions, context.kafka)),
     ...explainUnconsumedPartitions(partitionsWithoutConsumer, group),
-    ...(partitionsWithoutConsumer.length > 0 || !isStableOrEmpty(group)
-      ? []
-      : explainIdleMembers(observation)),
+    ...(isFullyAssigned ? explainIdleMembers(observation) : []),
     ...explainStartedAtEnd(observation),
   ];
+
   const summary =
     explainStartedAtEnd(observation).length > 0
       ? 'The group has read nothing'
@@ -349,24 +353,22 @@ async function diagnoseActiveGroup(
       state: describeHealthyGroup(summary, observation),
     };
   }
+
+  const isRefetching = isFetchRepeated(firstUnexplained, memberActivity);
+  const hasFetchProblem = memberActivity.unfetchedPartitions.size > 0 || isRefetching;
   const guesses = [
     ...timeoutGuesses,
     ...(await explainStalledRecords(group, unexplainedPartitions, context)),
     ...(await guessMissingReadAcls(group.groupId, topics, false, context)),
-    ...(memberActivity.unfetchedPartitions.size > 0 ||
-    isFetchRepeated(firstUnexplained, memberActivity)
-      ? []
-      : guessOffByOneCommit(observation)),
+    ...(hasFetchProblem ? [] : guessOffByOneCommit(observation)),
     ...(await guessQuotaCauses(group, context)),
   ];
-  return {
-    summary,
-    causes,
-    symptom:
-      (isFetchRepeated(firstUnexplained, memberActivity) ? undefined : churnCause) ??
-      explainStall(firstUnexplained, unexplainedPartitions, observation),
-    guesses,
-  };
+
+  const symptom =
+    isRefetching || churnCause === undefined
+      ? explainStall(firstUnexplained, unexplainedPartitions, observation)
+      : churnCause;
+  return { summary, causes, symptom, guesses };
 }
 
 async function explainMissingTopicsOfFormerMembers(
@@ -375,11 +377,8 @@ async function explainMissingTopicsOfFormerMembers(
   context: DiagnosisContext,
 ): Promise<readonly Cause[]> {
   const formerMembers = listDepartures(history, getRecentWindowStartMs(context));
-  return explainMissingTopics(
-    groupId,
-    await findSubscribedTopics(undefined, formerMembers, context.kafka),
-    context,
-  );
+  const topics = await findSubscribedTopics(undefined, formerMembers, context.kafka);
+  return explainMissingTopics(groupId, topics, context);
 }
 
 /** The coordinator deletes a group without members and offsets within minutes. */
@@ -408,13 +407,11 @@ async function diagnoseEmptyGroup(
   const stalledPartitions = usesManualAssignment
     ? []
     : progress.filter((entry) => hasLag(entry) && !isOffsetOutOfRange(entry));
-  const {
-    causes,
-    deadlines: timeoutGuesses,
-    churn: churnCause,
-  } = findGeneralProblems(
+
+  const isStalled = stalledPartitions.length > 0 || progress.length === 0;
+  const { causes, timeoutGuesses, churnCause } = findGeneralProblems(
     observation,
-    stalledPartitions.length > 0 || progress.length === 0,
+    isStalled,
     context,
   );
   const unreadRecordsText = formatCountWithNoun(sumKnownLag(progress), 'unread record');
@@ -422,11 +419,9 @@ async function diagnoseEmptyGroup(
     const summary = `The group commits offsets without members, as a consumer with assign() does, and has ${unreadRecordsText}`;
     return { summary, causes, state: describeHealthyGroup(summary, observation) };
   }
-  if (
-    progress.some((entry) => entry.committedOffset > (entry.startOffset ?? 0)) &&
-    !progress.some(hasLag) &&
-    group.type !== 'share'
-  ) {
+
+  const hasConsumed = progress.some((entry) => entry.committedOffset > (entry.startOffset ?? 0));
+  if (hasConsumed && !progress.some(hasLag) && group.type !== 'share') {
     const summary = `${describeProgress(observation, [])}, and has no members`;
     return {
       summary,
@@ -436,11 +431,14 @@ async function diagnoseEmptyGroup(
       state: describeHealthyGroup(summary, observation),
     };
   }
+
   const committedPartitions = stalledPartitions.filter(
     ({ committedOffset }) => committedOffset >= 0,
   );
   const topics = [...new Set(progress.map(({ topic }) => topic))];
-  const summary = `The group makes no progress${stalledPartitions.length > 0 ? `, and has ${unreadRecordsText}` : ''}`;
+  const backlogText = stalledPartitions.length > 0 ? `, and has ${unreadRecordsText}` : '';
+  const summary = `The group makes no progress${backlogText}`;
+
   const missingTopicCauses = await explainMissingTopicsOfFormerMembers(
     group.groupId,
     observation.history,
@@ -450,6 +448,7 @@ async function diagnoseEmptyGroup(
   if (missingTopicCauses.length > 0 && progress.length === 0) {
     return { summary, causes: missingTopicCauses };
   }
+
   return {
     summary,
     causes: [...missingTopicCauses, ...causes],

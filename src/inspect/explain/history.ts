@@ -69,13 +69,10 @@ export async function* readRecentCoordinatorRecords(
       `the leader of ${formatPartitionName(topic, partitionIndex)} does not respond`,
     );
   }
+
   const endOffset = partition.log.highWatermark;
-  for await (const { record, transaction } of readRecordRange(
-    partition,
-    endOffset - tailOffsetCount,
-    endOffset,
-    kafka,
-  )) {
+  const entries = readRecordRange(partition, endOffset - tailOffsetCount, endOffset, kafka);
+  for await (const { record, transaction } of entries) {
     const { key, value, timestamp: timeMs } = record;
     if (transaction === undefined && key?.includes(id) === true) yield { key, value, timeMs };
   }
@@ -88,6 +85,7 @@ export async function readGroupHistory(
   context: DiagnosisContext,
 ): Promise<GroupHistory | undefined> {
   if (partition === undefined) return undefined;
+
   return context.runCheck(`the latest members and commits in ${OFFSETS_TOPIC}`, async () => {
     const memberships: MembershipPeriod[] = [];
     const activeMembershipById = new Map<string, MembershipPeriod>();
@@ -95,6 +93,7 @@ export async function readGroupHistory(
     const deletions = new Map<string, number>();
     let isComplete = false;
     let sourceTopics: readonly string[] = [];
+
     const beginMembership = (membership: MembershipPeriod): void => {
       const existingMembership = activeMembershipById.get(membership.memberId);
       if (existingMembership === undefined) {
@@ -104,16 +103,20 @@ export async function readGroupHistory(
         existingMembership.subscribed = membership.subscribed;
       }
     };
+
     const endMembership = (memberId: string, endMs: number): void => {
-      Object.assign(activeMembershipById.get(memberId) ?? {}, { endMs });
+      const membership = activeMembershipById.get(memberId);
+      if (membership !== undefined) membership.endMs = endMs;
       activeMembershipById.delete(memberId);
     };
-    for await (const { key, value, timeMs } of readRecentCoordinatorRecords(
+
+    const logRecords = readRecentCoordinatorRecords(
       groupId,
       OFFSETS_TOPIC,
       partition,
       context.kafka,
-    )) {
+    );
+    for await (const { key, value, timeMs } of logRecords) {
       const record = readGroupRecord(key, value);
       if (record?.kind === 'OffsetCommit' && record.key.group === groupId) {
         const partitionLabel = toPartitionKey(record.key);
@@ -127,30 +130,25 @@ export async function readGroupHistory(
       } else if (record?.kind === 'GroupMetadata' && record.key.group === groupId) {
         const { members = [], generation = Infinity, protocolType } = record.value ?? {};
         isComplete ||= generation <= 1;
+
+        // The record of a classic group lists all members, so a member that it omits has left.
         const memberIds = new Set(members.map(({ memberId }) => memberId));
         for (const memberId of activeMembershipById.keys()) {
           if (!memberIds.has(memberId)) endMembership(memberId, timeMs);
         }
-        for (const {
-          memberId,
-          clientId,
-          groupInstanceId,
-          sessionTimeout,
-          rebalanceTimeout,
-          subscription,
-        } of members) {
-          const timeouts = {
-            sessionTimeoutMs: sessionTimeout,
-            rebalanceTimeoutMs: rebalanceTimeout,
-          };
+
+        for (const member of members) {
           const subscribedTopics =
-            (protocolType === CONSUMER_PROTOCOL_TYPE && decodeSubscribedTopics(subscription)) || [];
+            protocolType === CONSUMER_PROTOCOL_TYPE
+              ? decodeSubscribedTopics(member.subscription)
+              : [];
           beginMembership({
-            memberId,
-            clientId,
-            groupInstanceId,
-            ...timeouts,
-            subscribed: subscribedTopics,
+            memberId: member.memberId,
+            clientId: member.clientId,
+            groupInstanceId: member.groupInstanceId,
+            sessionTimeoutMs: member.sessionTimeout,
+            rebalanceTimeoutMs: member.rebalanceTimeout,
+            subscribed: subscribedTopics ?? [],
             startMs: timeMs,
           });
         }
@@ -187,6 +185,7 @@ export async function readGroupHistory(
         }
       }
     }
+
     return { memberships, commits, deletions, isComplete };
   });
 }
@@ -215,15 +214,18 @@ export async function readTransactionChanges(
 ): Promise<readonly TransactionChange[]> {
   const changes: TransactionChange[] = [];
   if (partition === undefined) return changes;
+
   await context.runCheck(`the latest transactions in ${TRANSACTION_TOPIC}`, async () => {
-    for await (const { key, value, timeMs } of readRecentCoordinatorRecords(
+    const logRecords = readRecentCoordinatorRecords(
       id,
       TRANSACTION_TOPIC,
       partition,
       context.kafka,
-    )) {
+    );
+    for await (const { key, value, timeMs } of logRecords) {
       const record = readTransactionRecord(key, value);
       if (record?.key.transactionalId !== id || record.value === null) continue;
+
       const {
         transactionStatus: status,
         transactionTimeoutMs: timeoutMs,

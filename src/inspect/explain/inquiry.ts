@@ -15,7 +15,7 @@ export interface MemberFetchPosition {
 /** What the members of a group have sent to the broker. */
 export interface MemberActivity {
   readonly causes: readonly Cause[];
-  /** Fetch positions by partition. The keys come from `placeOf`. */
+  /** Fetch positions by partition. The keys come from `toPartitionKey`. */
   readonly positions: ReadonlyMap<string, MemberFetchPosition>;
   /** Assigned partitions that no member fetches. */
   readonly unfetchedPartitions: ReadonlySet<string>;
@@ -53,15 +53,15 @@ export interface BrokerDiagnostics {
 export interface Findings {
   /** Whether a group makes progress, and how fast. */
   readonly summary?: string;
-  /** Faults that were seen, the most important first. */
+  /** Problems that were seen, the most important first. */
   readonly causes: readonly Cause[];
-  /** A fault that was seen without its reason. */
+  /** A problem that was seen without its reason. */
   readonly symptom?: Cause | undefined;
   /** The most likely first. Those that turn out to be certain count as causes. */
   readonly guesses?: readonly Cause[];
   /** Whether a client is missing, so that a failure of an unknown client may be the reason. */
   readonly isClientMissing?: boolean;
-  /** What to say if there is no fault. */
+  /** What to report if there is no problem. */
   readonly state?: Cause;
 }
 

@@ -26,22 +26,25 @@ export const isOffsetOutOfRange = ({
 /** Finds committed offsets outside the logs of their partitions. */
 export function explainOutOfRangeOffsets({ group, progress }: GroupObservation): readonly Cause[] {
   const outOfRangePartitions = progress.filter(isOffsetOutOfRange);
-  return outOfRangePartitions
-    .slice(0, 1)
-    .map(({ committedOffset, startOffset, endOffset, topic }) => {
-      const reason =
-        committedOffset < (startOffset ?? 0)
-          ? 'Retention or DeleteRecords deleted records before the group read them'
-          : 'The topic was created again or truncated, or a client committed a wrong offset';
-      return {
-        basis: 'seen',
-        error: 'OFFSET_OUT_OF_RANGE',
-        cause: `${SYMPTOMS.lostOffset} ${formatPartitionList(outOfRangePartitions)} that does not exist`,
-        evidence: `It committed ${committedOffset}, and the partition has offsets ${startOffset} to ${endOffset}, so it is out of range. ${reason}`,
-        remedy: `auto.offset.reset decides where the group continues: latest skips all remaining records, and none fails. To start at the beginning: ${buildOffsetResetCommand(group, topic)}`,
-        action: buildOffsetResetAction(group, topic, progress),
-      };
-    });
+  const [firstPartition] = outOfRangePartitions;
+  if (firstPartition === undefined) return [];
+
+  const { committedOffset, startOffset, endOffset, topic } = firstPartition;
+  const reason =
+    committedOffset < (startOffset ?? 0)
+      ? 'Retention or DeleteRecords deleted records before the group read them'
+      : 'The topic was created again or truncated, or a client committed a wrong offset';
+
+  return [
+    {
+      basis: 'seen',
+      error: 'OFFSET_OUT_OF_RANGE',
+      cause: `${SYMPTOMS.lostOffset} ${formatPartitionList(outOfRangePartitions)} that does not exist`,
+      evidence: `It committed ${committedOffset}, and the partition has offsets ${startOffset} to ${endOffset}, so it is out of range. ${reason}`,
+      remedy: `auto.offset.reset decides where the group continues: latest skips all remaining records, and none fails. To start at the beginning: ${buildOffsetResetCommand(group, topic)}`,
+      action: buildOffsetResetAction(group, topic, progress),
+    },
+  ];
 }
 
 /** `consumedPartitions`: the partitions that the group still reads, if it exists. */
@@ -50,17 +53,26 @@ export function explainDeletedOffsets(
   fromMs: number,
   consumedPartitions?: readonly Progress[],
 ): readonly Cause[] {
+  const isConsumed = (partitionLabel: string): boolean =>
+    consumedPartitions === undefined ||
+    consumedPartitions.map(toPartitionKey).includes(partitionLabel);
   const recentDeletions = [...deletions].filter(
-    ([partitionLabel, timeMs]) =>
-      timeMs > fromMs && consumedPartitions?.map(toPartitionKey).includes(partitionLabel) !== false,
+    ([partitionLabel, timeMs]) => timeMs > fromMs && isConsumed(partitionLabel),
   );
-  return recentDeletions.slice(-1).map(([, timeMs]) => ({
-    basis: 'seen',
-    cause: `The committed offsets of ${formatNameList(recentDeletions.map(([partitionLabel]) => partitionLabel))} expired or were deleted, so auto.offset.reset decides where the group continues`,
-    evidence: `The coordinator removed them at ${new Date(timeMs).toISOString()}`,
-    remedy:
-      'If nobody deleted the group or its topic, raise offsets.retention.minutes of the broker, or keep a consumer running',
-  }));
+  const lastDeletion = recentDeletions.at(-1);
+  if (lastDeletion === undefined) return [];
+
+  const [, timeMs] = lastDeletion;
+  const partitionList = formatNameList(recentDeletions.map(([partitionLabel]) => partitionLabel));
+  return [
+    {
+      basis: 'seen',
+      cause: `The committed offsets of ${partitionList} expired or were deleted, so auto.offset.reset decides where the group continues`,
+      evidence: `The coordinator removed them at ${new Date(timeMs).toISOString()}`,
+      remedy:
+        'If nobody deleted the group or its topic, raise offsets.retention.minutes of the broker, or keep a consumer running',
+    },
+  ];
 }
 
 export function explainOffsetRewinds({ commits }: GroupHistory, fromMs: number): readonly Cause[] {
@@ -71,7 +83,9 @@ export function explainOffsetRewinds({ commits }: GroupHistory, fromMs: number):
         ? [`from ${previousOffset} to ${offset}`]
         : [];
     });
+    // A single rewind may be a deliberate reset of the offsets.
     if (rewinds.length < 2) continue;
+
     return [
       {
         basis: 'seen',
@@ -86,8 +100,8 @@ export function explainOffsetRewinds({ commits }: GroupHistory, fromMs: number):
 }
 
 /**
- * Returns `older` by `toPartitionKey`. Some clients commit the end of a partition without having
- * read a record.
+ * Returns `preJoinRecordCount` by `toPartitionKey`. Some clients commit the end of a partition
+ * without having read a record.
  */
 export async function countPreJoinRecords(
   progress: readonly Progress[],
@@ -97,17 +111,18 @@ export async function countPreJoinRecords(
   const recordCountByPartition = new Map<string, number>();
   const findMembership = (partition: Progress) =>
     memberships.findLast(({ memberId }) => memberId === (partition.memberId ?? memberId));
-  for (const [membership, memberPartitions] of groupBy(
-    isComplete ? progress : [],
-    findMembership,
-  )) {
+
+  const partitionsByMembership = groupBy(isComplete ? progress : [], findMembership);
+  for (const [membership, memberPartitions] of partitionsByMembership) {
     if (membership === undefined) continue;
+
     const firstCommitOf = (partition: Progress) => commits.get(toPartitionKey(partition))?.[0];
     const newlyConsumedPartitions = memberPartitions.filter(
       (partition) =>
         partition.committedOffset < 0 ||
         (firstCommitOf(partition)?.timeMs ?? 0) >= membership.startMs,
     );
+
     const offsetsAtJoin = await listOffsetsAtTimestamp(
       kafka,
       newlyConsumedPartitions,
@@ -116,14 +131,14 @@ export async function countPreJoinRecords(
     for (const partition of newlyConsumedPartitions) {
       const offsetAtJoin = offsetsAtJoin.get(toPartitionKey(partition)) ?? -1;
       const preJoinEndOffset = offsetAtJoin < 0 ? (partition.endOffset ?? 0) : offsetAtJoin;
-      if ((firstCommitOf(partition)?.offset ?? preJoinEndOffset) >= preJoinEndOffset) {
-        recordCountByPartition.set(
-          toPartitionKey(partition),
-          preJoinEndOffset - (partition.startOffset ?? 0),
-        );
+      const firstCommit = firstCommitOf(partition);
+      if (firstCommit === undefined || firstCommit.offset >= preJoinEndOffset) {
+        const recordCount = preJoinEndOffset - (partition.startOffset ?? 0);
+        recordCountByPartition.set(toPartitionKey(partition), recordCount);
       }
     }
   }
+
   return recordCountByPartition;
 }
 
@@ -157,18 +172,26 @@ export function explainStartedAtEnd(observation: GroupObservation): readonly Cau
     ({ startOffset, endOffset }) => startOffset !== endOffset,
   );
   if (!nonEmptyPartitions.every((partition) => isWaitingAtEnd(partition, observation))) return [];
-  return nonEmptyPartitions.slice(0, 1).map((partition) => ({
-    basis: 'seen',
-    cause: STARTED_AT_END_ADVICE.cause(formatPartitionList(nonEmptyPartitions)),
-    evidence: `${memberActivity.positions.get(toPartitionKey(partition))?.clientId} asked for the latest offset, and waits at offset ${partition.endOffset}, although the partition already had ${formatCountWithNoun(partition.preJoinRecordCount, 'record')}`,
-    remedy: STARTED_AT_END_ADVICE.remedy,
-    action: buildOffsetResetAction(group, partition.topic, progress),
-  }));
+
+  const [partition] = nonEmptyPartitions;
+  if (partition === undefined) return [];
+
+  const clientId = memberActivity.positions.get(toPartitionKey(partition))?.clientId;
+  const recordsText = formatCountWithNoun(partition.preJoinRecordCount, 'record');
+  return [
+    {
+      basis: 'seen',
+      cause: STARTED_AT_END_ADVICE.cause(formatPartitionList(nonEmptyPartitions)),
+      evidence: `${clientId} asked for the latest offset, and waits at offset ${partition.endOffset}, although the partition already had ${recordsText}`,
+      remedy: STARTED_AT_END_ADVICE.remedy,
+      action: buildOffsetResetAction(group, partition.topic, progress),
+    },
+  ];
 }
 
 /**
- * Says how the group stands still in the first of the `stalledPartitions` partitions, as far as its
- * fetches show.
+ * Says how the group stands still in `partition`, the first of the `stalledPartitions`, as far as
+ * its fetches show.
  */
 export function explainStall(
   partition: ObservedPartition,
@@ -178,6 +201,7 @@ export function explainStall(
   const position = memberActivity.positions.get(toPartitionKey(partition));
   const partitionList = formatPartitionList(stalledPartitions);
   const nextOffset = getNextUnreadOffset(partition);
+
   const commitText =
     partition.committedOffset < 0
       ? 'It has no committed offset'
@@ -186,12 +210,14 @@ export function explainStall(
     position === undefined
       ? ''
       : `; ${position.clientId} has fetched up to offset ${position.fetchOffset}`;
+
   const checkLogRemedy = `Look in the consumer's log for an error with ${formatRecordReference(partition, nextOffset)} or one soon after it`;
   const baseCause = {
     basis: 'seen',
     evidence: `${commitText}, and ${toPartitionKey(partition)} ends at ${partition.endOffset}${fetchText}`,
     remedy: `${checkLogRemedy}. If there is none, check that the consumer polls and commits. If it is only slow, explain the group again later`,
   } as const;
+
   if (position?.isRepeated === true) {
     return {
       ...baseCause,
@@ -199,10 +225,9 @@ export function explainStall(
       remedy: checkLogRemedy,
     };
   }
-  if (
-    memberActivity.unfetchedPartitions.has(toPartitionKey(partition)) &&
-    memberActivity.isFetchWaiting === true
-  ) {
+
+  const isUnfetched = memberActivity.unfetchedPartitions.has(toPartitionKey(partition));
+  if (isUnfetched && memberActivity.isFetchWaiting === true) {
     const remedy = 'Lower fetch.min.bytes or fetch.max.wait.ms of the consumer';
     return {
       ...baseCause,
@@ -210,18 +235,20 @@ export function explainStall(
       remedy,
     };
   }
-  if (memberActivity.unfetchedPartitions.has(toPartitionKey(partition))) {
+  if (isUnfetched) {
     return {
       ...baseCause,
       cause: `The consumer does not fetch ${partitionList}: it has paused, is busy with one poll, or does not get past offset ${nextOffset}`,
     };
   }
+
   if (partition.committedOffset >= 0) {
     return {
       ...baseCause,
       cause: `The group does not get past offset ${nextOffset} of ${toPartitionKey(partition)}`,
     };
   }
+
   const startedAtEndGuess = `The consumer is still busy with its first poll, or began at the end, after these records. In that case: ${STARTED_AT_END_ADVICE.remedy}`;
   return {
     ...baseCause,
@@ -235,11 +262,18 @@ export function guessOffByOneCommit({ group, progress }: GroupObservation): read
     ({ committedOffset, memberId }) => committedOffset >= 0 && memberId !== null,
   );
   if (group.type === 'share' || committedPartitions.some(({ lag }) => lag !== 1)) return [];
-  return committedPartitions.slice(0, 1).map((partition) => ({
-    basis: 'guess',
-    cause:
-      'The consumer probably commits the offset of its last record, instead of that offset + 1',
-    evidence: `The lag is exactly 1 in ${formatPartitionList(committedPartitions)}, and the last offset is a record, not a transaction marker`,
-    remedy: `Commit the offset of the next record: offset + 1. If the consumer does that, check its log for an error with ${formatRecordReference(partition, getNextUnreadOffset(partition))}`,
-  }));
+
+  const [partition] = committedPartitions;
+  if (partition === undefined) return [];
+
+  const recordReference = formatRecordReference(partition, getNextUnreadOffset(partition));
+  return [
+    {
+      basis: 'guess',
+      cause:
+        'The consumer probably commits the offset of its last record, instead of that offset + 1',
+      evidence: `The lag is exactly 1 in ${formatPartitionList(committedPartitions)}, and the last offset is a record, not a transaction marker`,
+      remedy: `Commit the offset of the next record: offset + 1. If the consumer does that, check its log for an error with ${recordReference}`,
+    },
+  ];
 }

@@ -46,14 +46,15 @@ export function explainUnconsumedPartitions(
     group.members,
     ({ subscribed: subscribedTopics }) => subscribedTopics.toSorted().join(', ') || 'other topics',
   );
-  const evidence = formatNameList(
-    [...membersBySubscription].map(
-      ([topics, members]) => `${formatClientIds(members)} subscribes to ${topics}`,
-    ),
+
+  const subscriptionTexts = [...membersBySubscription].map(
+    ([topics, members]) => `${formatClientIds(members)} subscribes to ${topics}`,
   );
+  const evidence = formatNameList(subscriptionTexts);
   const buildCauses = (cause: string, remedy: string): readonly Cause[] => [
     { basis: 'seen', cause, evidence, remedy },
   ];
+
   if (partitions.length === 0) return [];
   if (subscribedPartitions.length === 0) {
     return buildCauses(
@@ -80,6 +81,7 @@ export function explainIdleMembers({ group, progress }: GroupObservation): reado
   const { members, protocolType, protocol } = group;
   const idleMembers = members.filter((member) => !hasPartitions(member));
   if (idleMembers.length === 0 || !['consumer', 'streams'].includes(protocolType)) return [];
+
   const assignedPartitions = progress.filter(({ memberId }) => memberId !== null);
   const [topic, ...otherTopics] = new Set(assignedPartitions.map((partition) => partition.topic));
   const idleMembersText = `${formatCountWithNoun(idleMembers.length, 'member')} of the group got no partition`;
@@ -90,7 +92,10 @@ export function explainIdleMembers({ group, progress }: GroupObservation): reado
       ? []
       : [{ basis: 'seen', cause: idleMembersText, evidence, remedy }];
   }
-  const evidence = `${members.length} members share ${formatCountWithNoun(assignedPartitions.length, 'partition')} of ${formatNameList([topic, ...otherTopics])}; none is left for ${formatClientIds(idleMembers)}`;
+
+  const partitionsText = formatCountWithNoun(assignedPartitions.length, 'partition');
+  const topicList = formatNameList([topic, ...otherTopics]);
+  const evidence = `${members.length} members share ${partitionsText} of ${topicList}; none is left for ${formatClientIds(idleMembers)}`;
   if (members.length <= assignedPartitions.length) {
     const remedy =
       'The assignor range divides each topic by itself. Set partition.assignment.strategy to a round-robin or sticky one';
@@ -98,6 +103,7 @@ export function explainIdleMembers({ group, progress }: GroupObservation): reado
       ? [{ basis: 'seen', cause: `${idleMembersText} from the assignor range`, evidence, remedy }]
       : [];
   }
+
   return [
     {
       basis: 'seen',
@@ -138,6 +144,7 @@ export function explainRebalance({
   const disconnectedMember = earlierMembers.find(
     ({ memberId }) => memberActivity.connectedMemberIds?.has(memberId) === false,
   );
+
   const evidence = `Its state is ${state}, with ${formatCountWithNoun(members.length, 'member')}`;
   if (state === 'NotReady') {
     return {
@@ -148,6 +155,7 @@ export function explainRebalance({
         "Look in the application's log for a missing source or internal topic, or for one with the wrong number of partitions",
     };
   }
+
   if (disconnectedMember !== undefined) {
     return {
       basis: 'seen',
@@ -157,23 +165,29 @@ export function explainRebalance({
       remedy: 'Close the consumer when its process ends, or lower session.timeout.ms',
     };
   }
+
   const busyText =
     'is still processing records, and does not poll. Process fewer records per poll (max.poll.records)';
-  const awaitedMemberGuess = `An earlier member (${formatClientIds(earlierMembers)}) ${memberActivity.connectedMemberIds === undefined ? 'was killed without leaving the group, or ' : ''}${busyText}`;
+  const killedText =
+    memberActivity.connectedMemberIds === undefined
+      ? 'was killed without leaving the group, or '
+      : '';
+  const awaitedMemberGuess = `An earlier member (${formatClientIds(earlierMembers)}) ${killedText}${busyText}`;
+  const mayAwaitMember = earlierMembers.length > 0 && state === 'PreparingRebalance';
+
   return {
     basis: 'seen',
     cause: SYMPTOMS.rebalancing(groupId),
     evidence,
-    ...(earlierMembers.length > 0 &&
-      state === 'PreparingRebalance' && { possibilities: [awaitedMemberGuess] }),
+    ...(mayAwaitMember && { possibilities: [awaitedMemberGuess] }),
     remedy:
       'The group waits for a dead member until its session.timeout.ms ends, and for a busy one until max.poll.interval.ms',
   };
 }
 
-/** The log shows the start of a stay later than the member's timers begin. */
+/** The log shows the start of a membership later than the member's timers begin. */
 const EARLY_TOLERANCE_MS = 1000;
-/** The end of a stay is logged only when the remaining members have joined again. */
+/** The end of a membership is logged only when the remaining members have joined again. */
 const LATE_TOLERANCE_MS = 5000;
 /** A job that runs on a schedule stays away for longer. */
 const MAX_REJOIN_DELAY_MS = 20_000;
@@ -190,8 +204,11 @@ export const listDepartures = (
       membership.endMs !== undefined && membership.endMs > fromMs,
   );
 
-export const formatDepartures = (departures: readonly EndedMembership[]): string =>
-  `${formatClientIds(departures)} left ${formatTimes(departures.length)}, last after ${formatSeconds((departures.at(-1)?.endMs ?? 0) - (departures.at(-1)?.startMs ?? 0))} in the group`;
+export function formatDepartures(departures: readonly EndedMembership[]): string {
+  const { startMs = 0, endMs = 0 } = departures.at(-1) ?? {};
+  const durationText = formatSeconds(endMs - startMs);
+  return `${formatClientIds(departures)} left ${formatTimes(departures.length)}, last after ${durationText} in the group`;
+}
 
 export const MISSED_HEARTBEAT_REMEDY =
   'Find out what stops its heartbeats: a crash, a long pause, or slow processing in a client that sends none meanwhile, such as kafkajs. Or raise session.timeout.ms';
@@ -199,7 +216,7 @@ export const MISSED_HEARTBEAT_REMEDY =
 const DEADLINES = [
   {
     setting: 'max.poll.interval.ms',
-    of: (membership: MembershipPeriod) => membership.rebalanceTimeoutMs,
+    getTimeoutMs: (membership: MembershipPeriod) => membership.rebalanceTimeoutMs,
     cause:
       'A consumer probably takes longer between two polls than max.poll.interval.ms, and leaves the group',
     remedy:
@@ -207,7 +224,7 @@ const DEADLINES = [
   },
   {
     setting: 'session.timeout.ms',
-    of: (membership: MembershipPeriod) => membership.sessionTimeoutMs ?? Infinity,
+    getTimeoutMs: (membership: MembershipPeriod) => membership.sessionTimeoutMs ?? Infinity,
     cause:
       'A member probably sends no heartbeat within its session timeout, and loses its partitions',
     remedy: MISSED_HEARTBEAT_REMEDY,
@@ -226,18 +243,22 @@ export function guessMissedDeadlines(
   const commitTimesMs = [...commits.values()].flat().map(({ timeMs }) => timeMs);
   const measureInactivityMs = ({ startMs, endMs }: EndedMembership): number =>
     endMs - Math.max(startMs, ...commitTimesMs.filter((timeMs) => timeMs < endMs));
-  return DEADLINES.flatMap(({ setting, of: getTimeoutMs, cause, remedy }) => {
+
+  return DEADLINES.flatMap(({ setting, getTimeoutMs, cause, remedy }) => {
     const timedOutDepartures = departures.filter(
       (membership) =>
         measureInactivityMs(membership) > getTimeoutMs(membership) - EARLY_TOLERANCE_MS &&
         measureInactivityMs(membership) < getTimeoutMs(membership) + LATE_TOLERANCE_MS,
     );
-    return timedOutDepartures.slice(minOccurrences - 1, minOccurrences).map((membership) => ({
+    const membership = timedOutDepartures[minOccurrences - 1];
+    if (membership === undefined) return [];
+
+    return {
       basis: 'guess',
       cause,
       evidence: `${formatDepartures(timedOutDepartures)}, which fits its ${setting}=${getTimeoutMs(membership)}`,
       remedy,
-    }));
+    };
   });
 }
 
@@ -252,7 +273,9 @@ export function explainMemberChurn(
       ({ startMs }) => startMs >= endMs && (isStalled || startMs < endMs + MAX_REJOIN_DELAY_MS),
     ),
   );
-  if (rejoins.length < (isStalled ? 2 : Math.max(1, group.members.length) + 2)) return [];
+  const minRejoins = isStalled ? 2 : Math.max(1, group.members.length) + 2;
+  if (rejoins.length < minRejoins) return [];
+
   const instanceId = rejoins.at(-1)?.groupInstanceId ?? undefined;
   const fencingGuess = `Several consumers have the group.instance.id ${instanceId}. Look for FENCED_INSTANCE_ID in their logs`;
   return [

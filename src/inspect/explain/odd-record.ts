@@ -18,11 +18,14 @@ const DEFAULT_MAX_POLL_RECORDS = 500;
 const LARGE_VALUE_BYTES = 1024 * 1024;
 const BINARY_NUMBER_SIZES = [4, 8];
 
-export const formatRecordReference = (
+export function formatRecordReference(
   { topic, partition }: TopicPartition,
   offset: number,
-): string =>
-  `the record at offset ${offset} (${formatShellCommand('blumfeld', 'consume', topic, '--partition', `${partition}`, '--from', `${offset}`, '--max', '1')})`;
+): string {
+  const flags = ['--partition', `${partition}`, '--from', `${offset}`, '--max', '1'];
+  const command = formatShellCommand('blumfeld', 'consume', topic, ...flags);
+  return `the record at offset ${offset} (${command})`;
+}
 
 /** Completes the sentence "its value is". */
 function describeValueFormat({ record }: RecordEntry): string {
@@ -30,12 +33,14 @@ function describeValueFormat({ record }: RecordEntry): string {
   if (value === null) return 'null (a tombstone)';
   if (value.length === 0) return 'empty';
   if (value.length > LARGE_VALUE_BYTES) return 'larger than 1 MiB';
+
   const isText = isUtf8(value) && !value.some((byte) => byte < '\t'.charCodeAt(0));
   if (isText) {
     return tryParseJsonObjectOrArray(value.toString()) === undefined
       ? 'text, but not JSON'
       : 'JSON';
   }
+
   if (BINARY_NUMBER_SIZES.includes(value.length)) return `binary with ${value.length} bytes`;
   return findRecordSchemaId(record, 'value') === undefined
     ? 'binary'
@@ -50,21 +55,21 @@ export function guessPoisonRecord(recordWindow: RecordWindow): readonly Cause[] 
     consumedRecords.length,
     consumedRecords.length + DEFAULT_MAX_POLL_RECORDS,
   );
+
   // Without earlier records, the last one stands for the usual format.
-  const [usualFormat, ...otherFormats] = new Set(
-    (consumedRecords.length > 0 ? consumedRecords : unreadRecords.slice(-1)).map(
-      describeValueFormat,
-    ),
-  );
+  const typicalRecords = consumedRecords.length > 0 ? consumedRecords : unreadRecords.slice(-1);
+  const [usualFormat, ...otherFormats] = new Set(typicalRecords.map(describeValueFormat));
   const unusualRecords =
     otherFormats.length > 0
       ? []
       : unreadRecords.filter((entry) => describeValueFormat(entry) !== usualFormat);
+
   // Some clients fail at a whole response if one of its batches cannot be decompressed.
   const recordsWithNewCodec = unreadRecords.filter(
     ({ batch }) =>
       batch.codec > GZIP && consumedRecords.every((entry) => entry.batch.codec !== batch.codec),
   );
+
   const formatGuesses = unusualRecords.slice(0, 1).map(
     (entry): Cause => ({
       basis: 'guess',
@@ -73,6 +78,7 @@ export function guessPoisonRecord(recordWindow: RecordWindow): readonly Cause[] 
       remedy: `Look in the consumer's log for an error with ${formatRecordReference(recordWindow, entry.record.offset)}, and make the consumer handle such records`,
     }),
   );
+
   const codecGuesses = recordsWithNewCodec.slice(0, 1).map(
     ({ batch, record }): Cause => ({
       basis: 'guess',
@@ -82,6 +88,7 @@ export function guessPoisonRecord(recordWindow: RecordWindow): readonly Cause[] 
         "Check the consumer's log. Add the codec to its client (kafkajs and kafka-python need a package for it)",
     }),
   );
+
   return consumedRecords.length > 0
     ? [...codecGuesses, ...formatGuesses]
     : [...formatGuesses, ...codecGuesses];

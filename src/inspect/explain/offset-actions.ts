@@ -37,6 +37,7 @@ export function buildOffsetResetAction(
     (sum, { startOffset, endOffset }) => sum + (endOffset ?? 0) - (startOffset ?? 0),
     0,
   );
+
   return {
     label: `Read ${topic} from the beginning`,
     effect: `Resets the offsets of ${group.groupId}, which then reads ${formatCountWithNoun(records, 'record')} of ${topic}. Stop its members first.`,

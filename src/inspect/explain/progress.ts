@@ -88,11 +88,13 @@ export async function measureCommitRates(
 ): Promise<GroupObservation['commitRateByMember']> {
   const commitRateByMember = new Map<string | null, CommitRate>();
   const getCommits = (partition: Progress) => history.commits.get(toPartitionKey(partition)) ?? [];
+
   for (const [memberId, memberPartitions] of groupBy(progress, (partition) => partition.memberId)) {
     const joinedMs = history.memberships.findLast(
       (membership) => membership.memberId === memberId,
     )?.startMs;
     if (joinedMs === undefined || !memberPartitions.some(hasLag)) continue;
+
     const commitTimesMs = memberPartitions.flatMap(getCommits).map(({ timeMs }) => timeMs);
     const lastMs = Math.max(joinedMs, ...commitTimesMs);
     const previousMs = Math.max(
@@ -103,33 +105,36 @@ export async function measureCommitRates(
     if (gapMs < SAME_COMMIT_WINDOW_MS || kafka.clock.now() - lastMs > OVERDUE_FACTOR * gapMs) {
       continue;
     }
-    const getPreviousOffset = (partition: Progress): number =>
-      getCommits(partition).findLast(({ timeMs }) => timeMs <= previousMs)?.offset ??
-      (history.isComplete ? (partition.startOffset ?? 0) : (getCommits(partition)[0]?.offset ?? 0));
+
+    const getPreviousOffset = (partition: Progress): number => {
+      const previousCommit = getCommits(partition).findLast(({ timeMs }) => timeMs <= previousMs);
+      if (previousCommit !== undefined) return previousCommit.offset;
+      if (history.isComplete) return partition.startOffset ?? 0;
+      return getCommits(partition)[0]?.offset ?? 0;
+    };
+
     // The history is read after the offsets, so it may have a later commit.
     const getLatestAdvance = (partition: Progress): number =>
       (getCommits(partition).at(-1)?.offset ?? 0) - getPreviousOffset(partition);
     const advancedPartitions = memberPartitions.filter(
       (partition) => getLatestAdvance(partition) > 0,
     );
+
     // A member that had no records for most of that time was idle, not slow.
-    const offsetsAtMidpoint = await listOffsetsAtTimestamp(
-      kafka,
-      advancedPartitions,
-      Math.round(previousMs + gapMs / 2),
+    const midpointMs = Math.round(previousMs + gapMs / 2);
+    const offsetsAtMidpoint = await listOffsetsAtTimestamp(kafka, advancedPartitions, midpointMs);
+    const hadRecordsAtMidpoint = advancedPartitions.some(
+      (partition) =>
+        offsetsAtMidpoint.get(toPartitionKey(partition)) !== getPreviousOffset(partition),
     );
-    if (
-      advancedPartitions.some(
-        (partition) =>
-          offsetsAtMidpoint.get(toPartitionKey(partition)) !== getPreviousOffset(partition),
-      )
-    ) {
+    if (hadRecordsAtMidpoint) {
       commitRateByMember.set(memberId, {
         gapMs,
         offsetCount: sumBy(advancedPartitions, getLatestAdvance),
       });
     }
   }
+
   return commitRateByMember;
 }
 
@@ -143,39 +148,34 @@ export function findStalledPartitions({
   commitRateByMember,
   memberActivity,
 }: GroupObservation): readonly ObservedPartition[] {
-  return [...groupBy(progress, ({ memberId }) => memberId)].flatMap(
-    ([memberId, memberPartitions]) => {
-      const idlePartitionsWithBacklog = memberPartitions.filter(
-        (partition) => hasBacklog(partition) && measureCommitAdvance(partition) === 0,
-      );
-      if (
-        memberPartitions.some(
-          (partition) =>
-            partition.committedOffset > (partition.initialProgress.endOffset ?? Infinity) &&
-            measureCommitAdvance(partition) > 0,
-        )
-      ) {
-        return idlePartitionsWithBacklog;
-      }
-      if (
-        memberId !== null &&
-        memberPartitions.some((partition) => measureCommitAdvance(partition) > 0)
-      ) {
-        return [];
-      }
-      return idlePartitionsWithBacklog.filter(
-        (partition) =>
-          !commitRateByMember.has(memberId) || isFetchRepeated(partition, memberActivity),
-      );
-    },
-  );
+  const hasAdvanced = (partition: ObservedPartition): boolean =>
+    measureCommitAdvance(partition) > 0;
+  const hasReadNewRecords = (partition: ObservedPartition): boolean =>
+    partition.committedOffset > (partition.initialProgress.endOffset ?? Infinity) &&
+    hasAdvanced(partition);
+
+  const partitionsByMember = groupBy(progress, ({ memberId }) => memberId);
+  return [...partitionsByMember].flatMap(([memberId, memberPartitions]) => {
+    const idlePartitionsWithBacklog = memberPartitions.filter(
+      (partition) => hasBacklog(partition) && !hasAdvanced(partition),
+    );
+    if (memberPartitions.some(hasReadNewRecords)) return idlePartitionsWithBacklog;
+    if (memberId !== null && memberPartitions.some(hasAdvanced)) return [];
+
+    // A member whose next commit is not overdue is only slow, unless it fetches the same records
+    // again.
+    return idlePartitionsWithBacklog.filter(
+      (partition) =>
+        !commitRateByMember.has(memberId) || isFetchRepeated(partition, memberActivity),
+    );
+  });
 }
 
 const MIN_OBSERVATION_MS = 500;
 
 function formatRecordRate(perSecond: number): string {
-  const isSlow = perSecond < 1;
-  return `${formatCountWithNoun(Math.round(isSlow ? perSecond * 60 : perSecond), 'record')} a ${isSlow ? 'minute' : 'second'}`;
+  if (perSecond < 1) return `${formatCountWithNoun(Math.round(perSecond * 60), 'record')} a minute`;
+  return `${formatCountWithNoun(Math.round(perSecond), 'record')} a second`;
 }
 
 /** The first sentence of each explanation of a group with members. */
@@ -183,25 +183,22 @@ export function describeProgress(
   observation: GroupObservation,
   stalledPartitions: readonly ObservedPartition[],
 ): string {
-  const { group, progress, observedMs, commitRateByMember } = observation;
+  const { progress, observedMs, commitRateByMember } = observation;
   const toPerSecond = (offsets: number, ms = observedMs): number =>
     (offsets * 1000) / Math.max(ms, 1);
-  const readRate = sumBy(
-    [...groupBy(progress, ({ memberId }) => memberId)],
-    ([memberId, memberPartitions]) => {
-      const commitRate = commitRateByMember.get(memberId);
-      return commitRate === undefined
-        ? toPerSecond(sumBy(memberPartitions, measureCommitAdvance))
-        : toPerSecond(commitRate.offsetCount, commitRate.gapMs);
-    },
-  );
-  const writeRate = toPerSecond(
-    sumBy(
-      progress,
-      ({ endOffset, initialProgress }) =>
-        (endOffset ?? 0) - (initialProgress.endOffset ?? endOffset ?? 0),
-    ),
-  );
+
+  const partitionsByMember = groupBy(progress, ({ memberId }) => memberId);
+  const readRate = sumBy([...partitionsByMember], ([memberId, memberPartitions]) => {
+    const commitRate = commitRateByMember.get(memberId);
+    return commitRate === undefined
+      ? toPerSecond(sumBy(memberPartitions, measureCommitAdvance))
+      : toPerSecond(commitRate.offsetCount, commitRate.gapMs);
+  });
+
+  const countWrittenOffsets = ({ endOffset, initialProgress }: ObservedPartition): number =>
+    (endOffset ?? 0) - (initialProgress.endOffset ?? endOffset ?? 0);
+  const writeRate = toPerSecond(sumBy(progress, countWrittenOffsets));
+
   const unreadRecordsText = formatCountWithNoun(sumKnownLag(progress), 'unread record');
   // A broker that throttles a member says so at once, without an observation.
   if (observedMs < MIN_OBSERVATION_MS && progress.some(hasLag)) {
@@ -213,22 +210,32 @@ export function describeProgress(
   if (stalledPartitions.length > 0) {
     return `The group reads about ${formatRecordRate(readRate)}, but made no progress in ${formatPartitionList(stalledPartitions)}`;
   }
+
   if (progress.some(hasBacklog)) {
-    return `The group reads about ${formatRecordRate(readRate)}, and has ${unreadRecordsText}${writeRate > 0 ? `; producers add about ${formatRecordRate(writeRate)}` : ''}`;
+    const producersText =
+      writeRate > 0 ? `; producers add about ${formatRecordRate(writeRate)}` : '';
+    return `The group reads about ${formatRecordRate(readRate)}, and has ${unreadRecordsText}${producersText}`;
   }
   if (writeRate > 0) {
     return `The group keeps up with its producers, at about ${formatRecordRate(writeRate)}`;
   }
+
+  return describeCaughtUpGroup(observation);
+}
+
+function describeCaughtUpGroup({ group, progress }: GroupObservation): string {
   const nonEmptyPartitions = progress.filter(
     ({ startOffset, endOffset }) => startOffset !== endOffset,
   );
   if (nonEmptyPartitions.length === 0) return 'The group has nothing to read';
+
   const readAllText = `The group has read all of ${formatPartitionList(nonEmptyPartitions)}`;
   if (group.type === 'share') return `${readAllText}, or began at the end`;
   const preJoinRecordCount = sumBy(nonEmptyPartitions, (partition) => partition.preJoinRecordCount);
   if (preJoinRecordCount > 0) {
     return `${readAllText}, or began at the end and skipped ${formatCountWithNoun(preJoinRecordCount, 'earlier record')}`;
   }
+
   const hasMarkers = nonEmptyPartitions.some(
     ({ committedOffset, endOffset }) => committedOffset < (endOffset ?? 0),
   );
@@ -249,18 +256,21 @@ export function describeHealthyGroup(cause: string, { group, progress }: GroupOb
     const evidence = `There are no records in ${formatPartitionList(progress) || 'its partitions'}`;
     return { basis: 'seen', cause, evidence, remedy: 'If you expect records, explain the topic' };
   }
+
   const evidence = `It is at offset ${getNextUnreadOffset(examplePartition)} of ${toPartitionKey(examplePartition)}, which ends at ${examplePartition.endOffset}`;
   if (progress.some(hasLag)) {
     const remedy =
       'If that is too slow, process records faster, or run more consumers, up to one for each partition';
     return { basis: 'seen', cause, evidence, remedy };
   }
+
   const setting = group.type === 'share' ? 'share.auto.offset.reset' : 'auto.offset.reset';
+  const resetCommand = buildOffsetResetCommand(group, examplePartition.topic);
   return {
     basis: 'seen',
     cause,
     evidence,
-    remedy: `To read the records again, stop the consumers and reset the offsets: ${buildOffsetResetCommand(group, examplePartition.topic)}. ${setting}=earliest applies only while the group has no offset`,
+    remedy: `To read the records again, stop the consumers and reset the offsets: ${resetCommand}. ${setting}=earliest applies only while the group has no offset`,
     action: buildOffsetResetAction(group, examplePartition.topic, progress),
   };
 }

@@ -28,11 +28,9 @@ interface ClientErrorHistory {
 }
 
 export function validateExplainQuestion({ group, transactionalId, topic }: Question): void {
-  if (
-    [group, transactionalId, topic].filter((subject) => typeof subject === 'string').length === 1
-  ) {
-    return;
-  }
+  const subjects = [group, transactionalId, topic].filter((subject) => typeof subject === 'string');
+  if (subjects.length === 1) return;
+
   throw new Refusal(
     'invalid',
     "explain takes one of { group: 'billing' }, { transactionalId: 'payments' } and { topic: 'orders' }",
@@ -90,28 +88,31 @@ export async function runDiagnosis(
     isClientMissing = false,
     state: healthyState,
   } = await collectFindings(question, context);
+
   const observedCauses = [...causes, ...guesses.filter((cause) => !isGuess(cause))];
   const errors = (await errorHistory?.listClientErrors()) ?? [];
   const reportedErrors = errors
     .filter((cause) => !isGuess(cause) && !EVICTED_MEMBER_ERRORS.has(cause.error))
     .map((cause) => withReason(cause, [...causes, ...guesses]));
   const certainCauses = [...reportedErrors, ...observedCauses];
-  // An error or a record that cannot be decoded explains the symptom. Other faults may exist beside
-  // it.
+
+  // An error or a record that cannot be decoded explains the symptom. Other problems may exist
+  // beside it.
   const isUnexplained =
     symptom === undefined
       ? certainCauses.length === 0
       : reportedErrors.length === 0 && observedCauses.length === causes.length;
   const [guess] = [...(isClientMissing ? errors : []), ...guesses].filter(isGuess);
-  const candidateCauses = [
-    ...certainCauses,
-    ...(isUnexplained ? [guess ?? [], symptom ?? []].flat() : []),
-  ];
+  const candidateCauses = [...certainCauses];
+  if (isUnexplained && guess !== undefined) candidateCauses.push(guess);
+  if (isUnexplained && symptom !== undefined) candidateCauses.push(symptom);
+
   const skippedChecks = [
     ...(errorHistory === undefined ? BROKER_BLIND_SPOTS : []),
     ...context.skippedChecks,
   ];
   const caveats = skippedChecks.length > 0 ? { unseen: skippedChecks } : {};
+
   const revisedCauses = (await errorHistory?.reviseCauses(candidateCauses)) ?? candidateCauses;
   if (revisedCauses.length === 0 && healthyState !== undefined) {
     return buildExplanation([healthyState], caveats, healthyState.cause);
@@ -119,6 +120,7 @@ export async function runDiagnosis(
   if (certainCauses.length > 0 || revisedCauses.some((cause) => !candidateCauses.includes(cause))) {
     return buildExplanation(revisedCauses, caveats, summary);
   }
+
   const completedChecks = [
     ...(errorHistory === undefined ? [] : ['the errors that this broker sent to clients']),
     ...context.completedChecks,
@@ -128,6 +130,7 @@ export async function runDiagnosis(
     guess === undefined ? 'I cannot see the reason behind this.' : 'I cannot confirm this guess.';
   const uncertaintyNote =
     symptom === undefined ? `I cannot see why a client of ${name} would fail.` : reason;
+
   return buildExplanation(
     revisedCauses,
     {

@@ -64,22 +64,15 @@ export function buildAllowAclCommand(
   name: string,
   operation = 'READ',
 ): string {
-  const words = operation
+  const operationName = operation
     .split('_')
-    .map((word) => `${word.slice(0, 1)}${word.slice(1).toLowerCase()}`);
-  const flags = [
-    '--allow-principal',
-    principal,
-    '--operation',
-    words.join(''),
-    `--${resourceKind.replace(' ', '-')}`,
-  ];
-  return formatShellCommand(
-    'kafka-acls',
-    '--add',
-    ...flags,
-    ...(resourceKind === 'cluster' ? [] : [name]),
-  );
+    .map((word) => `${word.slice(0, 1)}${word.slice(1).toLowerCase()}`)
+    .join('');
+  const resourceFlag = `--${resourceKind.replace(' ', '-')}`;
+
+  const args = ['--allow-principal', principal, '--operation', operationName, resourceFlag];
+  if (resourceKind !== 'cluster') args.push(name);
+  return formatShellCommand('kafka-acls', '--add', ...args);
 }
 
 const WILDCARD_PRINCIPAL = 'User:*';
@@ -94,6 +87,7 @@ async function fetchAcls(
   context: DiagnosisContext,
 ) {
   if (context.brokerDiagnostics !== undefined) return undefined;
+
   const filter =
     resourceName === undefined
       ? { resourceType }
@@ -121,20 +115,17 @@ function findAllowedPrincipals(
           [requiredOperation, ALL_OPERATIONS].includes(operation) && permissionType === permission,
       )
       .map(({ principal }) => principal);
+
   const deniedPrincipals = listPrincipals(PermissionType.DENY);
-  return new Set(
-    deniedPrincipals.includes(WILDCARD_PRINCIPAL)
-      ? []
-      : listPrincipals(PermissionType.ALLOW).filter(
-          (principal) => !deniedPrincipals.includes(principal),
-        ),
-  );
+  if (deniedPrincipals.includes(WILDCARD_PRINCIPAL)) return new Set();
+
+  const allowedPrincipals = listPrincipals(PermissionType.ALLOW);
+  return new Set(allowedPrincipals.filter((principal) => !deniedPrincipals.includes(principal)));
 }
 
 const ACL_EXEMPTIONS_NOTE =
   'Only super users are exempt, and resources without any ACL if allow.everyone.if.no.acl.found is set';
 
-/** `hasNoMembers`: whether the group has no members. */
 export async function guessMissingReadAcls(
   groupId: string,
   topics: readonly string[],
@@ -143,15 +134,18 @@ export async function guessMissingReadAcls(
 ): Promise<readonly Cause[]> {
   const groupAcls = await fetchAcls(ResourceType.GROUP, groupId, context);
   if (groupAcls === undefined) return [];
+
   const groupReaders = findAllowedPrincipals(groupAcls, AclOperation.READ);
   const allTopicAcls = (await fetchAcls(ResourceType.TOPIC, undefined, context)) ?? [];
   const topicReaders = findAllowedPrincipals(
     allTopicAcls.filter(({ permissionType }) => permissionType === PermissionType.ALLOW),
     AclOperation.READ,
   );
+
   if (hasNoMembers && groupReaders.size === 0) {
     const allGroupAcls = (await fetchAcls(ResourceType.GROUP, undefined, context)) ?? [];
     if (allGroupAcls.length + allTopicAcls.length === 0) return [];
+
     const [suggestedPrincipal = 'User:NAME'] = topicReaders.size === 1 ? topicReaders : [];
     const topicReadersNote =
       topicReaders.size === 0
@@ -166,13 +160,14 @@ export async function guessMissingReadAcls(
       },
     ];
   }
+
   const [firstPrincipal] = groupReaders;
   if (firstPrincipal === undefined || groupReaders.has(WILDCARD_PRINCIPAL)) return [];
   const cause = `${formatNameList([...groupReaders])} may read the group ${groupId}`;
-  if (
-    topics.length === 0 &&
-    ![WILDCARD_PRINCIPAL, ...groupReaders].some((principal) => topicReaders.has(principal))
-  ) {
+  const includesGroupReader = (principals: ReadonlySet<string>): boolean =>
+    [WILDCARD_PRINCIPAL, ...groupReaders].some((principal) => principals.has(principal));
+
+  if (topics.length === 0 && !includesGroupReader(topicReaders)) {
     const evidence = `No ACL allows them READ on a topic. ${ACL_EXEMPTIONS_NOTE}`;
     return [
       {
@@ -183,16 +178,13 @@ export async function guessMissingReadAcls(
       },
     ];
   }
+
   const causes: Cause[] = [];
   for (const topic of topics) {
     const acls = (await fetchAcls(ResourceType.TOPIC, topic, context)) ?? [];
     const allowedPrincipals = findAllowedPrincipals(acls, AclOperation.READ);
-    if (
-      acls.length === 0 ||
-      [WILDCARD_PRINCIPAL, ...groupReaders].some((principal) => allowedPrincipals.has(principal))
-    ) {
-      continue;
-    }
+    if (acls.length === 0 || includesGroupReader(allowedPrincipals)) continue;
+
     causes.push({
       basis: 'guess',
       cause: `${cause}, but not its topic ${topic}`,
@@ -216,23 +208,21 @@ export async function guessMissingWriteAcls(
 ): Promise<readonly Cause[]> {
   const acls = await fetchAcls(WRITABLE_RESOURCE_TYPES[resourceKind], name, context);
   if (acls === undefined || findAllowedPrincipals(acls, AclOperation.WRITE).size > 0) return [];
+
   const relatedAcls =
     acls.length > 0 ? acls : ((await fetchAcls(ResourceType.TOPIC, undefined, context)) ?? []);
   const users = [...new Set(relatedAcls.map(({ principal }) => principal))];
   const [firstPrincipal] = users;
   if (firstPrincipal === undefined) return [];
+
   const principal = users.length === 1 ? firstPrincipal : 'User:NAME';
+  const resourceLabel = resourceKind === 'topic' ? resourceKind : 'transactional id';
   return [
     {
       basis: 'guess',
-      cause: `The producer may lack the ACL WRITE on the ${resourceKind.replace('-', ' ')} ${name}`,
+      cause: `The producer may lack the ACL WRITE on the ${resourceLabel} ${name}`,
       evidence: `No ACL allows WRITE on it, also not to ${formatNameList(users)}, for whom there are other ACLs. ${ACL_EXEMPTIONS_NOTE}`,
-      remedy: buildAllowAclCommand(
-        principal,
-        resourceKind === 'topic' ? resourceKind : 'transactional id',
-        name,
-        'WRITE',
-      ),
+      remedy: buildAllowAclCommand(principal, resourceLabel, name, 'WRITE'),
     },
   ];
 }

@@ -20,12 +20,9 @@ export async function openReadablePartitions(
   indexes: readonly number[] | undefined,
   kafka: Kafka,
 ) {
-  return (
-    await openRemotePartitions(kafka, topic, indexes, {
-      signal: new AbortController().signal,
-      rate: kafka.readRate,
-    })
-  ).partitions;
+  const options = { signal: new AbortController().signal, rate: kafka.readRate };
+  const { partitions } = await openRemotePartitions(kafka, topic, indexes, options);
+  return partitions;
 }
 
 /** Includes the records of open and aborted transactions. */
@@ -52,7 +49,8 @@ async function readSample(
   let bytes = 0;
   for await (const entry of readRecordRange(partition, fromOffset, toOffset, kafka)) {
     bytes += measureContentBytes(entry.record);
-    if (sample.push(entry) >= MAX_RECORDS || bytes >= MAX_BYTES) break;
+    sample.push(entry);
+    if (sample.length >= MAX_RECORDS || bytes >= MAX_BYTES) break;
   }
   return sample;
 }
@@ -78,6 +76,7 @@ export async function readRecordWindow(
       ...(await readSample(readablePartition, nextOffset, Infinity, kafka)),
     );
   }
+
   return {
     topic,
     partition,
@@ -91,18 +90,15 @@ export async function readLatestRecords(
   partitions: readonly ReadablePartition[],
   kafka: Kafka,
 ): Promise<readonly RecordEntry[]> {
-  const records: RecordEntry[] = [];
-  for (const readablePartition of partitions
+  const sampledPartitions = partitions
     .filter(({ log }) => log.highWatermark > log.logStartOffset)
-    .slice(0, MAX_SAMPLED_PARTITIONS)) {
-    records.push(
-      ...(await readSample(
-        readablePartition,
-        readablePartition.log.highWatermark - LOOKBACK_OFFSETS,
-        Infinity,
-        kafka,
-      )),
-    );
+    .slice(0, MAX_SAMPLED_PARTITIONS);
+
+  const records: RecordEntry[] = [];
+  for (const partition of sampledPartitions) {
+    const fromOffset = partition.log.highWatermark - LOOKBACK_OFFSETS;
+    const sample = await readSample(partition, fromOffset, Infinity, kafka);
+    records.push(...sample);
   }
   return records;
 }

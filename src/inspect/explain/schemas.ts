@@ -17,20 +17,20 @@ export async function explainUndecodableRecords(
   recordWindows: readonly RecordWindow[],
   kafka: Kafka,
 ): Promise<readonly Cause[]> {
-  const windowsWithSchemas = recordWindows.filter(({ found }) =>
-    found.some(
+  const windowsWithSchemas = recordWindows.filter((recordWindow) =>
+    recordWindow.found.some(
       ({ record }) => findRecordSchemaId(record, 'key') ?? findRecordSchemaId(record, 'value'),
     ),
   );
-  if (
-    windowsWithSchemas.length === 0 ||
-    !(await fetchTopics(kafka)).some(({ name }) => name === SCHEMAS_TOPIC)
-  ) {
-    return [];
-  }
+  if (windowsWithSchemas.length === 0) return [];
+
+  const topics = await fetchTopics(kafka);
+  if (!topics.some(({ name }) => name === SCHEMAS_TOPIC)) return [];
+
   const { RegistrySchemas } = await import('../../registry/records/registry-schemas.ts');
   const schemas = new RegistrySchemas(kafka);
   await schemas.catchUp();
+
   for (const recordWindow of windowsWithSchemas) {
     const records = recordWindow.found.map(({ record }) => record);
     for (const part of ['value', 'key'] as const) {
@@ -41,6 +41,7 @@ export async function explainUndecodableRecords(
         (id) => schemas.find(id, `${recordWindow.topic}-${part}`) !== undefined,
       );
       if (undecodableRecord === undefined) continue;
+
       const { offset, problem, evidence } = undecodableRecord;
       return [
         {
@@ -67,8 +68,8 @@ interface UndecodableRecord {
 }
 
 /**
- * Returns the first record from `next` on that consumers cannot decode, if other records show that
- * they use schemas.
+ * Returns the first record from `nextOffset` on that consumers cannot decode, if other records show
+ * that they use schemas.
  */
 function findUndecodableRecord(
   records: readonly KafkaRecord[],
@@ -88,24 +89,26 @@ function findUndecodableRecord(
         mayBeNumber: part === 'key' || record[part]?.length === LONG_BYTES,
       };
     });
+
   const registeredCount = candidates.filter(({ isKnown }) => isKnown).length;
-  const undecodableRecord = candidates.find(
-    ({ offset, id, isKnown, mayBeNumber }) =>
-      offset >= nextOffset &&
-      !isKnown &&
-      (registeredCount > 0 || (id !== undefined && !mayBeNumber)),
-  );
+  const undecodableRecord = candidates.find(({ offset, id, isKnown, mayBeNumber }) => {
+    if (offset < nextOffset || isKnown) return false;
+    return registeredCount > 0 || (id !== undefined && !mayBeNumber);
+  });
   if (undecodableRecord === undefined) return undefined;
+
   const { offset, id } = undecodableRecord;
-  return id === undefined
-    ? {
-        offset,
-        problem: 'it has no schema',
-        evidence: `${formatCountWithNoun(registeredCount, `other ${part}`)} nearby begin with the id of a schema`,
-      }
-    : {
-        offset,
-        problem: `its schema ${id} is not registered`,
-        evidence: `the topic ${SCHEMAS_TOPIC} has no schema with this id`,
-      };
+  if (id === undefined) {
+    const othersText = formatCountWithNoun(registeredCount, `other ${part}`);
+    return {
+      offset,
+      problem: 'it has no schema',
+      evidence: `${othersText} nearby begin with the id of a schema`,
+    };
+  }
+  return {
+    offset,
+    problem: `its schema ${id} is not registered`,
+    evidence: `the topic ${SCHEMAS_TOPIC} has no schema with this id`,
+  };
 }

@@ -12,7 +12,7 @@ import { listSubscribedTopics } from './membership.ts';
 import { explainMissingTopic } from './topic.ts';
 
 /**
- * Of the `formerMembers` members only the last one counts, because a user may have corrected the
+ * Of the `formerMembers` only the last one counts, because a user may have corrected the
  * subscription of the others.
  */
 export async function findSubscribedTopics(
@@ -23,8 +23,10 @@ export async function findSubscribedTopics(
   // A member of an earlier test with an advanced clock seems to leave in the future.
   const lastMember = formerMembers.findLast(({ endMs = 0 }) => endMs <= kafka.clock.now());
   if (group === undefined || group.members.length === 0) return lastMember?.subscribed ?? [];
+
   const { groupId, type } = group;
   if (type !== 'streams') return listSubscribedTopics(group);
+
   const request = { groupIds: [groupId], includeAuthorizedOperations: false };
   const { groups } = await kafka.sendToCoordinator(groupId, 'streamsGroupDescribe', request);
   return groups[0]?.topology?.subtopologies?.flatMap(({ sourceTopics }) => sourceTopics) ?? [];
@@ -44,16 +46,19 @@ export async function explainMissingTopics(
   context: DiagnosisContext,
 ): Promise<readonly Cause[]> {
   if (subscribedTopics.length === 0) return [];
+
   const topics = await fetchTopics(context.kafka);
   const missingNames = subscribedTopics.filter(
     (name) => !topics.some((topic) => topic.name === name),
   );
-  const causes = missingNames.flatMap(
-    (name) =>
-      context.brokerDiagnostics?.explainDeletedTopic(name) ??
-      (isStreamsInternalTopic(groupId, name) ? [] : explainMissingTopic(name, topics)),
-  );
+
+  const causes = missingNames.flatMap((name) => {
+    const deletionCause = context.brokerDiagnostics?.explainDeletedTopic(name);
+    if (deletionCause !== undefined) return deletionCause;
+    return isStreamsInternalTopic(groupId, name) ? [] : explainMissingTopic(name, topics);
+  });
   if (causes.length > 0) return causes;
+
   return missingNames.slice(0, 1).map((name) => ({
     basis: 'seen',
     cause: `Kafka Streams has not created its internal topic ${name}`,

@@ -18,10 +18,10 @@ export function explainAbortedRecords(
 ): readonly Cause[] {
   const isAborted = (entry: RecordEntry | undefined): boolean => entry?.transaction === 'aborted';
   const abortedCount = latestRecords.filter(isAborted).length;
-  const lastRecordPerPartition = [
-    ...groupBy(latestRecords, ({ partition }) => partition).values(),
-  ].map((records) => records.at(-1));
+  const recordsByPartition = groupBy(latestRecords, ({ partition }) => partition);
+  const lastRecordPerPartition = [...recordsByPartition.values()].map((records) => records.at(-1));
   if (!lastRecordPerPartition.some(isAborted) || abortedCount < latestRecords.length / 2) return [];
+
   return [
     {
       basis: 'seen',
@@ -43,6 +43,7 @@ export function guessWrongTimestamps(
     (timestamp) =>
       timestamp > nowMs + HOUR_MS || (timestamp >= 0 && timestamp < MIN_PLAUSIBLE_TIMESTAMP_MS),
   );
+
   return wrongTimestamps.slice(0, 1).map((timestamp) => ({
     basis: 'guess',
     cause: `Retention may delete the records of ${name} too ${timestamp > nowMs ? 'late' : 'early'}, because their timestamps are wrong`,
@@ -64,20 +65,16 @@ export function guessPartitionSkew(
   }));
   const total = sizes.reduce((sum, { size }) => sum + size, 0);
   const hotPartition = sizes.find(({ size }) => size >= total * SKEW_THRESHOLD_RATIO);
-  const keys = new Set(
-    latestRecords.flatMap(
-      ({ partition, record }) =>
-        (partition === hotPartition?.index && record.key?.toString('hex')) || [],
-    ),
-  );
-  if (
-    sizes.length < 2 ||
-    total < MIN_RECORDS_FOR_SKEW ||
-    hotPartition === undefined ||
-    keys.size === 0
-  ) {
-    return [];
+  if (sizes.length < 2 || total < MIN_RECORDS_FOR_SKEW || hotPartition === undefined) return [];
+
+  const keys = new Set<string>();
+  for (const { partition, record } of latestRecords) {
+    if (partition !== hotPartition.index) continue;
+    const hexKey = record.key?.toString('hex');
+    if (hexKey) keys.add(hexKey);
   }
+  if (keys.size === 0) return [];
+
   return [
     {
       basis: 'guess',
@@ -99,10 +96,11 @@ export function guessDuplicateBatches(
     nonIdempotentRecords,
     ({ partition, batch }) => `${partition} ${batch.crc}`,
   );
-  const duplicatedRecords =
-    [...recordsByBatchCrc.values()].find(
-      (records) => new Set(records.map(({ batch }) => batch.baseOffset)).size > 1,
-    ) ?? [];
+
+  const spansSeveralBatches = (records: readonly RecordEntry[]): boolean =>
+    new Set(records.map(({ batch }) => batch.baseOffset)).size > 1;
+  const duplicatedRecords = [...recordsByBatchCrc.values()].find(spansSeveralBatches) ?? [];
+
   return duplicatedRecords.slice(-1).map(({ batch, partition }) => ({
     basis: 'guess',
     cause: `A producer without idempotence has probably written a batch to ${name} twice, after a timeout`,

@@ -47,6 +47,7 @@ function listOtherTopicNames(topic: string, topics: readonly TopicListing[]): re
     ({ isInternal, name }) => !isInternal && !name.startsWith('__') && name !== topic,
   );
   const topicNames = userTopics.map(({ name }) => name);
+
   const closestName = findClosestName(topic, topicNames);
   return closestName === undefined
     ? topicNames
@@ -82,6 +83,7 @@ async function explainUncreatedTopic(
 ): Promise<Cause> {
   const deletionCause = context.brokerDiagnostics?.explainDeletedTopic(name);
   if (deletionCause !== undefined) return deletionCause;
+
   const cause = explainMissingTopic(name, topics);
   const nameError = findTopicNameError(name);
   if (nameError !== null) {
@@ -93,6 +95,7 @@ async function explainUncreatedTopic(
       remedy: 'Correct the name in the client',
     };
   }
+
   const response = await context.kafka.sendToAnyBroker('metadata', {
     topics: [{ name }],
     allowAutoTopicCreation: false,
@@ -102,6 +105,7 @@ async function explainUncreatedTopic(
   if (errorCode === ErrorCode.TOPIC_AUTHORIZATION_FAILED) {
     throwOnErrorCode(`topic ${name}`, 'cannot be described', errorCode);
   }
+
   const configs = await fetchBrokerConfigs(context);
   const remedy = 'Create it, or correct its name in the client';
   if (configs.get('auto.create.topics.enable') === 'false') {
@@ -111,11 +115,13 @@ async function explainUncreatedTopic(
       remedy,
     };
   }
+
   const maxReplicas = Math.max(
     response.brokers.length,
     context.brokerDiagnostics?.imitatedBrokerCount ?? 0,
   );
   if (Number(configs.get('default.replication.factor') ?? 0) <= maxReplicas) return cause;
+
   return {
     basis: 'seen',
     error: 'UNKNOWN_TOPIC_OR_PARTITION',
@@ -131,33 +137,36 @@ export async function diagnoseTopic(name: string, context: DiagnosisContext): Pr
   const topics = await fetchTopics(kafka);
   const topic = topics.find((candidate) => candidate.name === name);
   if (topic === undefined) return { causes: [await explainUncreatedTopic(name, topics, context)] };
+
   const configs = await fetchTopicConfigs(name, context);
   const topicPartitions = topic.partitions.map(({ partitionIndex }) => ({
     topic: name,
     partition: partitionIndex,
   }));
   const unavailabilityCauses = await explainUnavailablePartitions(topic, configs, context);
-  const transactionCauses = await explainOpenTransactions(
-    await findBlockedPartitions(topicPartitions, kafka),
-    kafka,
-  );
+  const blockedPartitions = await findBlockedPartitions(topicPartitions, kafka);
+  const transactionCauses = await explainOpenTransactions(blockedPartitions, kafka);
+
   const partitions = await openReadablePartitions(name, undefined, kafka);
   const records = partitions.reduce(
     (sum, { log }) => sum + log.highWatermark - log.logStartOffset,
     0,
   );
+  const partitionsText = formatCountWithNoun(topicPartitions.length, 'partition');
+  const offsetsText = formatCountWithNoun(records, 'offset');
   context.completedChecks.add(
-    `the leaders, in-sync replicas and open transactions of ${formatCountWithNoun(topicPartitions.length, 'partition')}, with ${formatCountWithNoun(records, 'offset')}`,
+    `the leaders, in-sync replicas and open transactions of ${partitionsText}, with ${offsetsText}`,
   );
   context.skippedChecks.add('the consumers of the topic: explain their group');
+
   const latestRecords =
     (await context.runCheck('the latest records', () => readLatestRecords(partitions, kafka))) ??
     [];
   if (configs.size > 0) {
-    context.completedChecks.add(
-      `its limits: ${LIMITING_CONFIGS.map((configName) => formatSetting(configs, configName)).join(', ')}`,
-    );
+    const limits = LIMITING_CONFIGS.map((configName) => formatSetting(configs, configName));
+    context.completedChecks.add(`its limits: ${limits.join(', ')}`);
   }
+
   const symptom = explainEmptyTopic(name, partitions, topics, configs, context);
   return {
     causes: [
@@ -187,24 +196,30 @@ export async function findCausesInTopics(
 ): Promise<readonly Cause[]> {
   const topics = await fetchTopics(context.kafka);
   const existingTopics = topics.filter(({ name }) => names.includes(name));
+
   const causes: Cause[] = [];
   for (const topic of existingTopics) {
     causes.push(...(await explainUnavailablePartitions(topic, new Map(), context)));
   }
-  for (const { name } of isIdle ? existingTopics.slice(0, MAX_TOPICS) : []) {
+
+  if (!isIdle) return causes;
+
+  for (const { name } of existingTopics.slice(0, MAX_TOPICS)) {
     const partitions = await openReadablePartitions(name, undefined, context.kafka);
     const latestRecords =
       (await context.runCheck('the latest records', () =>
         readLatestRecords(partitions, context.kafka),
       )) ?? [];
     causes.push(...explainAbortedRecords(name, latestRecords));
-    // An empty topic is a fault only if its name seems to be misspelt.
+
+    // An empty topic is a problem only if its name seems to be misspelt.
     const emptyTopicCause =
       names.length === 1
         ? explainEmptyTopic(name, partitions, topics, new Map(), context)
         : undefined;
     if (emptyTopicCause?.possibilities !== undefined) causes.push(emptyTopicCause);
   }
+
   return causes;
 }
 
@@ -216,12 +231,9 @@ function explainEmptyTopic(
   configs: ConfigValues,
   { brokerDiagnostics, resetHistory }: DiagnosisContext,
 ): Cause | undefined {
-  if (
-    partitions.length === 0 ||
-    partitions.some(({ log }) => log.logStartOffset < log.highWatermark)
-  ) {
-    return undefined;
-  }
+  if (partitions.length === 0) return undefined;
+  if (partitions.some(({ log }) => log.logStartOffset < log.highWatermark)) return undefined;
+
   const writtenOffsetCount = partitions.reduce((sum, { log }) => sum + log.highWatermark, 0);
   if (writtenOffsetCount > resetHistory.getClearedOffsetSum(name)) {
     return {
@@ -231,6 +243,7 @@ function explainEmptyTopic(
       remedy: `Raise ${formatSetting(configs, 'retention.ms')} or ${formatSetting(configs, 'retention.bytes')} of the topic, and check that the producer's timestamps are current and in milliseconds`,
     };
   }
+
   // A name that only begins like this one, such as that of its dead-letter topic, is no
   // misspelling.
   const otherNames = listOtherTopicNames(name, topics).filter(
@@ -241,6 +254,7 @@ function explainEmptyTopic(
       ? undefined
       : findClosestName(name, otherNames);
   const misspellingGuess = `A client has misspelt ${similarName} as ${name}, and has created this topic automatically`;
+
   return {
     basis: 'seen',
     cause: SYMPTOMS.emptyTopic(name),

@@ -29,10 +29,9 @@ export async function explainOpenTransactions(
   blockedPartitions: readonly BlockedPartition[],
   kafka: Kafka,
 ): Promise<readonly Cause[]> {
+  const openTransactions = await findBlockingTransactions(blockedPartitions, kafka);
   return Promise.all(
-    (await findBlockingTransactions(blockedPartitions, kafka)).map((openTransaction) =>
-      explainOpenTransaction(openTransaction, kafka),
-    ),
+    openTransactions.map((transaction) => explainOpenTransaction(transaction, kafka)),
   );
 }
 
@@ -52,17 +51,21 @@ async function explainOpenTransaction(
     transaction === undefined
       ? `Producer ${producerId ?? ''}`.trim()
       : `Transactional id ${transaction.transactionalId}`;
-  const openDurationText =
-    transaction &&
-    `, open for ${formatSeconds(kafka.clock.now() - Number(transaction.transactionStartTimeMs))}`;
-  const timeoutNote =
-    transaction &&
-    `; the broker aborts it after transaction.timeout.ms=${transaction.transactionTimeoutMs}`;
+
+  let openDurationText = '';
+  let timeoutNote = '';
+  if (transaction !== undefined) {
+    const openMs = kafka.clock.now() - Number(transaction.transactionStartTimeMs);
+    openDurationText = `, open for ${formatSeconds(openMs)}`;
+    timeoutNote = `; the broker aborts it after transaction.timeout.ms=${transaction.transactionTimeoutMs}`;
+  }
+
+  const blockedOffsetsText = formatCountWithNoun(countBlockedOffsets(blockedPartitions), 'offset');
   return {
     basis: 'seen',
     cause: `An open transaction holds back ${formatNameList(blockedPartitions.map(toPartitionKey))}`,
-    evidence: `${producerLabel} began it at offset ${formatNameList(startOffsetTexts)}${openDurationText ?? ''}, and it holds back ${formatCountWithNoun(countBlockedOffsets(blockedPartitions), 'offset')} from there on`,
-    remedy: `Commit or abort it${timeoutNote ?? ''}. Consumers with isolation.level=read_uncommitted do not wait`,
+    evidence: `${producerLabel} began it at offset ${formatNameList(startOffsetTexts)}${openDurationText}, and it holds back ${blockedOffsetsText} from there on`,
+    remedy: `Commit or abort it${timeoutNote}. Consumers with isolation.level=read_uncommitted do not wait`,
     ...(transaction && {
       action: buildAbortAction(
         transaction.transactionalId,
@@ -109,6 +112,7 @@ export async function diagnoseTransaction(
   const { kafka } = context;
   const coordinator = await checkCoordinator('transaction', transactionalId, context);
   if (coordinator.causes.length > 0) return { causes: coordinator.causes };
+
   const transaction = await findTransaction(transactionalId, kafka);
   context.completedChecks.add('the state of the transactional id');
   if (transaction === undefined) {
@@ -120,14 +124,15 @@ export async function diagnoseTransaction(
       isClientMissing: true,
     };
   }
+
   const fromMs = getRecentWindowStartMs(context);
-  const changes = (
-    await readTransactionChanges(transactionalId, coordinator.partition, context)
-  ).filter(({ timeMs }) => timeMs >= fromMs);
+  const allChanges = await readTransactionChanges(transactionalId, coordinator.partition, context);
+  const changes = allChanges.filter(({ timeMs }) => timeMs >= fromMs);
   const findings = {
     causes: explainTimeouts(transactionalId, changes),
     guesses: guessProducerFencing(transactionalId, changes),
   };
+
   const {
     transactionState: state,
     producerId,
@@ -136,6 +141,7 @@ export async function diagnoseTransaction(
     transactionStartTimeMs,
   } = transaction;
   const stateText = `Its state is ${state}, with producer id ${producerId} and epoch ${producerEpoch}`;
+
   if (!isTransactionOpen(transaction)) {
     const lastOutcomeText = OUTCOME_TEXT_BY_STATE[state] ?? 'its latest producer has not begun one';
     const cause = `${transactionalId} has no open transaction, and ${lastOutcomeText}`;
@@ -145,18 +151,23 @@ export async function diagnoseTransaction(
       evidence: stateText,
       remedy: 'If the producer fails, look for the error in its log',
     };
-    return { ...findings, [state === 'CompleteAbort' ? 'symptom' : 'state']: noTransactionCause };
+    if (state === 'CompleteAbort') return { ...findings, symptom: noTransactionCause };
+    return { ...findings, state: noTransactionCause };
   }
+
   const writtenPartitions = listTransactionPartitions(transaction);
   const blockedPartitions = await findBlockedPartitions(writtenPartitions, kafka);
   const blockedConsumersNote =
     blockedPartitions.length === 0
       ? ''
       : `, and consumers with isolation.level=read_committed wait in ${formatNameList(blockedPartitions.map(toPartitionKey))}`;
+
+  const openMs = kafka.clock.now() - Number(transactionStartTimeMs);
+  const writtenText = formatNameList(writtenPartitions.map(toPartitionKey)) || 'nothing yet';
   const openTransactionCause: Cause = {
     basis: 'seen',
-    cause: `The transaction of ${transactionalId} has been open for ${formatSeconds(kafka.clock.now() - Number(transactionStartTimeMs))}`,
-    evidence: `${stateText}; it has written to ${formatNameList(writtenPartitions.map(toPartitionKey)) || 'nothing yet'}${blockedConsumersNote}`,
+    cause: `The transaction of ${transactionalId} has been open for ${formatSeconds(openMs)}`,
+    evidence: `${stateText}; it has written to ${writtenText}${blockedConsumersNote}`,
     remedy: `Commit or abort it in the producer. The broker aborts it after transaction.timeout.ms=${transactionTimeoutMs}`,
     action: buildAbortAction(transactionalId, blockedPartitions),
   };
@@ -190,6 +201,7 @@ function explainTimeouts(
       status === TransactionStatus.PREPARE_COMMIT && timeMs > (lastTimeout?.timeMs ?? 0),
   );
   if (lastTimeout === undefined || (hasRecovered && timeoutAborts.length === 1)) return [];
+
   return [
     {
       basis: 'seen',
@@ -208,6 +220,7 @@ function guessProducerFencing(
   const initializations = changes.filter(({ status }) => status === TransactionStatus.EMPTY);
   // The second start is usually a restart.
   if (initializations.length < 3) return [];
+
   return [
     {
       basis: 'guess',

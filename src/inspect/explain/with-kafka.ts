@@ -16,6 +16,7 @@ export async function explainWithKafka(
   validateExplainQuestion(question);
   const unreachableCauses = await explainUnreachableBrokers(kafka);
   if (unreachableCauses.length > 0) return buildExplanation(unreachableCauses);
+
   const context = new DiagnosisContext(kafka, undefined, resetHistory);
   context.completedChecks.add('the advertised addresses of this listener, from this machine');
   try {
@@ -39,6 +40,7 @@ function explainAuthorizationFailure(error: unknown): Cause | undefined {
   if (!(error instanceof Refusal) || !AUTHORIZATION_ERROR_CODES.has(error.error?.errorCode)) {
     return undefined;
   }
+
   return {
     basis: 'seen',
     cause: `The user of this connection has no right to see the ${error.error?.what}`,
@@ -55,6 +57,7 @@ function explainAuthorizationFailure(error: unknown): Cause | undefined {
 export async function explainUnreachableBrokers(kafka: Kafka): Promise<readonly Cause[]> {
   const request = { topics: [], allowAutoTopicCreation: false };
   const { brokers } = await kafka.sendToAnyBroker('metadata', request);
+
   const causes = brokers.map(async ({ nodeId, host, port }): Promise<readonly Cause[]> => {
     try {
       await kafka.sendToBroker(nodeId, 'metadata', request);

@@ -57,6 +57,7 @@ export function compileExpression(source: string): Expression {
   if (source.length > MAX_EXPRESSION_LENGTH) {
     throw new InvalidExpression(`an expression has at most ${MAX_EXPRESSION_LENGTH} characters`);
   }
+
   const parser = new Parser(tokenize(source));
   const evaluate = parser.parseOr();
   parser.expectEnd();
@@ -66,16 +67,21 @@ export function compileExpression(source: string): Expression {
 function tokenize(source: string): readonly Token[] {
   const tokens: Token[] = [];
   const end = source.trimEnd().length;
+
   TOKEN_PATTERN.lastIndex = 0;
   while (TOKEN_PATTERN.lastIndex < end) {
     const startIndex = TOKEN_PATTERN.lastIndex;
     const match = TOKEN_PATTERN.exec(source);
     if (match?.groups === undefined) {
-      const position = startIndex + (/^\s*/.exec(source.slice(startIndex))?.[0].length ?? 0);
+      const whitespaceLength = /^\s*/.exec(source.slice(startIndex))?.[0].length ?? 0;
+      const position = startIndex + whitespaceLength;
+      const character = JSON.stringify(source.charAt(position));
+      const hint = buildSyntaxHint(source, position);
       throw new InvalidExpression(
-        `${JSON.stringify(source.charAt(position))} at character ${position + 1} is not valid here${buildSyntaxHint(source, position)}`,
+        `${character} at character ${position + 1} is not valid here${hint}`,
       );
     }
+
     const [kind = 'end', text = ''] =
       Object.entries(match.groups).find(([, groupText]) => groupText !== undefined) ?? [];
     tokens.push({
@@ -84,6 +90,7 @@ function tokenize(source: string): readonly Token[] {
       position: TOKEN_PATTERN.lastIndex - text.length,
     });
   }
+
   return [...tokens, { kind: 'end', text: '', position: source.length }];
 }
 
@@ -141,32 +148,36 @@ class Parser {
     const { text, kind } = this.#nextToken;
     const compare = kind === 'text' ? undefined : COMPARISONS.get(text);
     if (compare === undefined) return left;
+
     this.#index++;
     const right = this.#parseOperand();
-    if (this.paths.length - pathsBefore < 2) {
-      return (fields) => compare(left(fields), right(fields));
-    }
+    const comparesTwoFields = this.paths.length - pathsBefore >= 2;
+    if (!comparesTwoFields) return (fields) => compare(left(fields), right(fields));
     return (fields) => compare(enforceItemLimit(left(fields)), enforceItemLimit(right(fields)));
   }
 
   #parseOperand(): Evaluator {
     const { kind, text, position } = this.#nextToken;
     if (this.#consumeIf('(')) {
-      if (++this.#nestingDepth > MAX_NESTING_DEPTH) {
+      this.#nestingDepth++;
+      if (this.#nestingDepth > MAX_NESTING_DEPTH) {
         throw new InvalidExpression(
           `an expression has at most ${MAX_NESTING_DEPTH} nested parentheses`,
         );
       }
+
       const innerEvaluator = this.parseOr();
       if (!this.#consumeIf(')')) this.#throwExpected(')');
       this.#nestingDepth--;
       return innerEvaluator;
     }
+
     if (kind === 'end' || kind === 'sign') this.#throwExpected('a field or a value');
     this.#index++;
     if (kind === 'text') return createConstant(unquote(text));
     if (kind === 'number') return createConstant(parseExactNumber(text));
     if (LITERALS.has(text)) return createConstant(LITERALS.get(text));
+
     const root = FIELD_ROOTS.find((rootName) => rootName === text);
     if (root === undefined) {
       throw new InvalidExpression(
@@ -180,13 +191,14 @@ class Parser {
     const names: string[] = [];
     const path = { root, names };
     this.paths.push(path);
+
     for (;;) {
       const isIndex = this.#consumeIf('[');
       if (!isIndex && !this.#consumeIf('.')) return (fields) => resolveFieldPath(fields, path);
+
       const { kind, text } = this.#nextToken;
-      if (kind !== 'name' && !(isIndex && (kind === 'text' || kind === 'number'))) {
-        this.#throwExpected('the name of a field');
-      }
+      const isMemberName = kind === 'name' || (isIndex && (kind === 'text' || kind === 'number'));
+      if (!isMemberName) this.#throwExpected('the name of a field');
       this.#index++;
       if (isIndex && !this.#consumeIf(']')) this.#throwExpected(']');
       names.push(kind === 'text' ? unquote(text) : text);
@@ -214,18 +226,19 @@ class Parser {
   }
 }
 
-const createConstant =
-  (value: unknown): Evaluator =>
-  () =>
-    value;
+function createConstant(value: unknown): Evaluator {
+  return () => value;
+}
 
-const unquote = (text: string): string =>
-  text
-    .slice(1, -1)
-    .replaceAll(
-      /\\(.)/gs,
-      (_, letter: string) => ({ n: '\n', t: '\t', r: '\r' })[letter] ?? letter,
-    );
+const CHARACTER_BY_ESCAPE: Readonly<Record<string, string>> = { n: '\n', t: '\t', r: '\r' };
+
+function unquote(text: string): string {
+  const content = text.slice(1, -1);
+  return content.replaceAll(
+    /\\(.)/gs,
+    (_match, letter: string) => CHARACTER_BY_ESCAPE[letter] ?? letter,
+  );
+}
 
 const isTruthy = (value: unknown): boolean =>
   value instanceof MultiValue ? value.values.some(Boolean) : Boolean(value);
@@ -248,9 +261,9 @@ const matchAnyValue =
  */
 const matchAnyArrayItem = (compare: Comparison): Comparison =>
   matchAnyValue((left, right) => {
-    if (!(Array.isArray(left) || Array.isArray(right)) || isMissing(left) || isMissing(right)) {
-      return compare(left, right);
-    }
+    const hasArray = Array.isArray(left) || Array.isArray(right);
+    if (!hasArray || isMissing(left) || isMissing(right)) return compare(left, right);
+
     const rightItems = flattenArrays([right]);
     return flattenArrays([left]).some((item) =>
       rightItems.some((otherItem) => compare(item, otherItem)),
@@ -291,6 +304,7 @@ function areLooselyEqual(left: unknown, right: unknown): boolean {
   if (typeof left === 'boolean' || typeof right === 'boolean') {
     return String(left) === String(right);
   }
+
   const leftNumber = toNumericValue(left);
   const rightNumber = toNumericValue(right);
   return (

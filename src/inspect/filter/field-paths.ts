@@ -37,6 +37,7 @@ export const ARRAY_PROPERTY_PATTERN = /^(?:\d+|length)$/;
 /** Returns undefined for a missing field, and `MultiValue` if the path leads through an array. */
 export function resolveFieldPath(fields: MessageFields, { root, names }: FieldPath): unknown {
   const jsonNames = root === 'key' || root === 'value' ? fields.jsonNames?.[root] : undefined;
+
   let fieldValue = fields[root];
   for (const name of names) {
     const appliesToItems = !ARRAY_PROPERTY_PATTERN.test(name);
@@ -77,10 +78,11 @@ function getOwnMember(value: unknown, name: string, jsonNames: JsonNamePairs = [
   if (value === null || value === undefined) return undefined;
   const parent = Object(value) as Readonly<Record<string, unknown>>;
   if (Object.hasOwn(parent, name)) return parent[name];
-  const pair = jsonNames.find(
+
+  const namePair = jsonNames.find(
     ([declaredName, jsonName]) => declaredName === name && Object.hasOwn(parent, jsonName),
   );
-  return pair && parent[pair[1]];
+  return namePair && parent[namePair[1]];
 }
 
 /**
@@ -92,16 +94,14 @@ const ANCHORED_NAME_PATTERN = new RegExp(`^${FIELD_NAME_PATTERN.source}$`, 'u');
 
 /** Writes the path as in an expression. */
 export const formatFieldPath = ({ root, names }: FieldPath): string =>
-  root +
-  names
-    .map((name) =>
-      ANCHORED_NAME_PATTERN.test(name)
-        ? `.${name}`
-        : /^\d+$/.test(name)
-          ? `[${name}]`
-          : `["${name.replaceAll(/["\\]/g, '\\$&')}"]`,
-    )
-    .join('');
+  root + names.map(formatPathSegment).join('');
+
+function formatPathSegment(name: string): string {
+  if (ANCHORED_NAME_PATTERN.test(name)) return `.${name}`;
+  if (/^\d+$/.test(name)) return `[${name}]`;
+  const escapedName = name.replaceAll(/["\\]/g, '\\$&');
+  return `["${escapedName}"]`;
+}
 
 /**
  * With `schemas.enable`, the JSON converter of Kafka Connect puts the data into such an envelope.
@@ -125,11 +125,12 @@ export function intersectMissingFields(
   lists: readonly (readonly MissingField[] | undefined)[],
 ): MissingField[] | undefined {
   const [firstList, ...otherLists] = lists.filter((list) => list !== undefined);
-  return firstList?.flatMap(({ field, nearest }) => {
+  return firstList?.flatMap(({ field, nearest: similarField }) => {
     const matchingEntries = otherLists.map((list) => list.find((entry) => entry.field === field));
-    return matchingEntries.includes(undefined)
-      ? []
-      : [{ field, nearest: nearest ?? matchingEntries.find((entry) => entry?.nearest)?.nearest }];
+    if (matchingEntries.includes(undefined)) return [];
+
+    const suggestion = similarField ?? matchingEntries.find((entry) => entry?.nearest)?.nearest;
+    return [{ field, nearest: suggestion }];
   });
 }
 
@@ -146,27 +147,27 @@ const MAX_NAME_LENGTH = 200;
 export class MissingFieldTracker {
   #unseenPaths: readonly FieldPath[];
   #messageCount = 0;
-  /** What other censuses have found in further messages. */
+  /** What other trackers have found in further messages. */
   #mergedMissingFields: readonly MissingField[] | undefined;
   readonly #knownPathsByText = new Map<string, FieldPath>();
 
   constructor(paths: readonly FieldPath[]) {
-    this.#unseenPaths = [
-      ...new Map(
-        paths.filter(({ names }) => names.length > 0).map((path) => [formatFieldPath(path), path]),
-      ).values(),
-    ];
+    const memberPaths = paths.filter(({ names }) => names.length > 0);
+    const pathByText = new Map(memberPaths.map((path) => [formatFieldPath(path), path]));
+    this.#unseenPaths = [...pathByText.values()];
   }
 
   observe(fields: MessageFields): void {
     this.#messageCount++;
     if (this.#unseenPaths.length === 0) return;
+
     this.#unseenPaths = this.#unseenPaths.filter((path) => {
       const fieldValue = resolveFieldPath(fields, path);
       return fieldValue instanceof MultiValue
         ? fieldValue.values.every((itemValue) => itemValue === undefined)
         : fieldValue === undefined;
     });
+
     if (this.#messageCount <= SAMPLED_MESSAGE_COUNT) {
       for (const root of new Set(this.#unseenPaths.map((path) => path.root))) {
         this.#collectKnownPaths(root, fields[root]);
@@ -195,6 +196,7 @@ export class MissingFieldTracker {
     const queue = [{ names: [] as readonly string[], value: rootValue }];
     for (const { names, value } of queue) {
       if (typeof value !== 'object' || value === null || names.length >= MAX_DEPTH) continue;
+
       const isEnvelope = names.length === 0 && isConnectEnvelope(value);
       for (const [name, childValue] of Object.entries(value).slice(0, MAX_VISITS - queue.length)) {
         if ((isEnvelope && name === 'schema') || name.length > MAX_NAME_LENGTH) continue;
@@ -220,6 +222,7 @@ export class MissingFieldTracker {
       lastSegmentOf(missingPath),
       new Set(candidatePaths.map(([, path]) => lastSegmentOf(path))),
     );
+
     const texts = candidatePaths.flatMap(([text, path]) =>
       lastSegmentOf(path) === nearestLastSegment ? [text] : [],
     );

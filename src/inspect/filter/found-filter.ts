@@ -20,6 +20,7 @@ import {
 
 export interface RecordFilterOptions extends Filters {
   readonly topic: string;
+  /** Also returns the records that only the client can decode, so that it can filter them. */
   readonly undecided?: 'include' | undefined;
   /** The parts whose format only the client knows, separated by a comma. */
   readonly encoded?: string | undefined;
@@ -63,13 +64,15 @@ export function createRecordFilter(
   thread?: FilterThread,
 ): RecordFilter | undefined {
   if (!hasFilter(filterOptions)) return undefined;
-  const { matches, census: fieldTracker } = createMatcher(filterOptions);
+  const { matches, fieldTracker } = createMatcher(filterOptions);
   if (thread === undefined) return { matches, fieldTracker };
+
   const matchesInWorker = async (entry: PartitionRecord): Promise<boolean> => {
     const result = await runFilterInWorker(thread, filterOptions, entry);
     fieldTracker?.merge(result.missingFields);
     return result.matches;
   };
+
   return {
     matches: (entry) =>
       measureContentBytes(entry.record) < LARGE_RECORD_BYTES
@@ -92,22 +95,20 @@ async function runFilterInWorker(
     timestamp,
     headerKeys: headers.map((header) => header.key),
   };
-  const workerResponse = await thread.runWithBuffers(work, [
-    key,
-    value,
-    ...headers.map((header) => header.value),
-  ]);
+
+  const buffers = [key, value, ...headers.map((header) => header.value)];
+  const workerResponse = await thread.runWithBuffers(work, buffers);
   if (workerResponse === undefined) {
     throw new Refusal(
       'unavailable',
       `the thread that filters large records has ended: ${thread.endReason}; try again`,
     );
   }
-  if ('refusal' in workerResponse.result) {
-    throw new Refusal('invalid', workerResponse.result.refusal);
-  }
-  if ('failure' in workerResponse.result) throw workerResponse.result.failure as Error;
-  return workerResponse.result;
+
+  const { result } = workerResponse;
+  if ('refusal' in result) throw new Refusal('invalid', result.refusal);
+  if ('failure' in result) throw result.failure as Error;
+  return result;
 }
 
 export function doFilterWork(
@@ -117,7 +118,8 @@ export function doFilterWork(
   const { filterOptions, partition, offset, timestamp, headerKeys } = work;
   const [key = null, value = null, ...values] = bytes;
   const headers = headerKeys.map((name, index) => ({ key: name, value: values[index] ?? null }));
-  const { matches, census: fieldTracker } = createMatcher(filterOptions);
+
+  const { matches, fieldTracker } = createMatcher(filterOptions);
   return {
     matches: matches({ partition, record: { offset, timestamp, key, value, headers } }),
     missingFields: fieldTracker?.missingFields,
@@ -131,23 +133,27 @@ function createMatcher(filterOptions: RecordFilterOptions) {
   const matchesKeyAndHeaders = createMessagePredicate({ key, exactKey, header });
   const matchesValueAndHeaders = createMessagePredicate({ value, header });
   const matchesHeaders = createMessagePredicate({ header });
+
   const mayMatch = ({ record }: PartitionRecord, text: DecodedText): boolean => {
     if (!isEncoded(record, 'key', filterOptions)) return matchesKeyAndHeaders(text);
     return isEncoded(record, 'value', filterOptions)
       ? matchesHeaders(text)
       : matchesValueAndHeaders(text);
   };
+
   const matches = (entry: PartitionRecord): boolean => {
     const text = new DecodedText(topic, entry);
     if (!needsClientSideFiltering(entry.record, filterOptions)) {
       return translateExpressionErrors(() => matchesAllFilters(text));
     }
+
     if (mayMatch(entry, text)) return true;
     // The client does not get this record, so it may have any field.
     fieldTracker?.merge([]);
     return false;
   };
-  return { matches, census: fieldTracker };
+
+  return { matches, fieldTracker };
 }
 
 function translateExpressionErrors<T>(run: () => T): T {
@@ -187,6 +193,7 @@ function isEncoded(
   const { [part]: bytes, headers } = record;
   if (bytes === null) return false;
   if (clientDecodedParts?.includes(part) === true) return true;
+
   const hasId = bytes.length > 5 && bytes[0] === 0 && bytes.readInt32BE(1) > 0;
   return hasId || headers.some(({ key }) => key === `__${part}_schema_id`);
 }
@@ -237,10 +244,10 @@ class DecodedText implements FilterableMessage {
     const { record } = this.#entry;
     if (!this.#isDecoded) this.#decoded = decodeRecord(this.#topic, false, record);
     this.#isDecoded = true;
+
     const decoded = this.#decoded?.[part];
     if (decoded === undefined) return decodeUtf8(record[part]);
-    return JSON.stringify(
-      (toRedactedJson('fetch', { decoded }) as { readonly decoded: unknown }).decoded,
-    );
+    const redactedJson = toRedactedJson('fetch', { decoded }) as { readonly decoded: unknown };
+    return JSON.stringify(redactedJson.decoded);
   }
 }

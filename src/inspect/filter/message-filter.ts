@@ -19,6 +19,7 @@ export interface Filters {
   readonly value?: string | undefined;
   /** Text in the key or value of a header. */
   readonly header?: string | undefined;
+  /** An expression, such as `value.total > 100`. */
   readonly where?: string | undefined;
 }
 
@@ -72,9 +73,11 @@ export function createMessagePredicate(
       ),
     );
   }
+
   if (filterExpression === undefined) {
     return (message) => predicates.every((predicate) => predicate(message));
   }
+
   const { matches } = compileExpression(filterExpression);
   return (message) => {
     const fields = toMessageFields(message);
@@ -134,11 +137,13 @@ class DecodedFields implements MessageFields {
   }
 
   get key(): unknown {
-    return (this.#key ??= parseJsonOrText(this.#message.key));
+    this.#key ??= parseJsonOrText(this.#message.key);
+    return this.#key;
   }
 
   get value(): unknown {
-    return (this.#value ??= parseJsonOrText(this.#message.value));
+    this.#value ??= parseJsonOrText(this.#message.value);
+    return this.#value;
   }
 
   /**
@@ -173,6 +178,7 @@ const LONG_INTEGER_MARKER = '\u0000';
 /** Returns objects, lists and quoted texts as values, and anything else as text. */
 function parseJsonOrText(text: string | null): unknown {
   if (text === null || !/^\s*[[{"]/.test(text)) return text;
+
   try {
     if (!LONG_INTEGER_PATTERN.test(text)) return JSON.parse(text);
     const markedJson = replaceLongIntegers(text, (digits) => `"\\u0000${digits}"`);

@@ -1,6 +1,6 @@
 /**
- * Limits the memory of answers that contain messages. The limits follow the size of the heap, so
- * that only answers are refused that would endanger the process.
+ * Limits the memory of responses that contain messages. The limits follow the size of the heap, so
+ * that only responses are refused that would endanger the process.
  */
 import { constants } from 'node:buffer';
 import { getHeapStatistics } from 'node:v8';
@@ -31,11 +31,9 @@ export function measureContentBytes({ key, value, headers }: KafkaRecord): numbe
  * Estimates the memory of a record as a message, which has its contents both as text and as bytes.
  */
 export function estimateMessageMemory(record: KafkaRecord, isDecoded = false): number {
-  return (
-    MESSAGE_OVERHEAD_BYTES +
-    HEADER_OVERHEAD_BYTES * record.headers.length +
-    2 * measureContentBytes(record) * (isDecoded ? DECODED_SIZE_FACTOR : 1)
-  );
+  const overheadBytes = MESSAGE_OVERHEAD_BYTES + HEADER_OVERHEAD_BYTES * record.headers.length;
+  const sizeFactor = isDecoded ? DECODED_SIZE_FACTOR : 1;
+  return overheadBytes + 2 * measureContentBytes(record) * sizeFactor;
 }
 
 /** The memory of all lists that are being read. All brokers of a process share its heap. */
@@ -54,6 +52,7 @@ export class MessageListMemoryTracker {
   add(bytes: number): void {
     this.#bytes += bytes;
     bytesOfAllLists += bytes;
+
     if (bytesOfAllLists > MAX_LIST_BYTES) {
       throw createTooLargeError(
         this.#topic,

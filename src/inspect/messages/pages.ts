@@ -19,7 +19,7 @@ import {
 
 export interface PageOptions {
   readonly partitions: readonly ReadablePartition[];
-  /** True: reads backward from the newest message. False: reads forward from `from`. */
+  /** True: reads backward from the newest message. False: reads forward from `getStartOffset`. */
   readonly isNewestFirst: boolean;
   /**
    * Reads backward in the reverse of the forward order, for a caller that returns the page with the
@@ -45,6 +45,7 @@ export interface RecordPage {
   readonly records: readonly RecordEntry[];
   /** The cursor for the next page; undefined if there are no more messages. */
   readonly next: string | undefined;
+  /** The number of records that were examined, whether they matched or not. */
   readonly searched: number;
 }
 
@@ -88,6 +89,7 @@ export async function readRecordPage(options: PageOptions): Promise<RecordPage> 
     pacer,
   } = options;
   const cursorByPartition = options.cursor === undefined ? undefined : parseCursor(options.cursor);
+
   const maxBatchSizePerPartition = Math.max(
     1,
     Math.ceil(MAX_SEARCHED_RECORDS / Math.max(1, options.partitions.length)),
@@ -97,11 +99,13 @@ export async function readRecordPage(options: PageOptions): Promise<RecordPage> 
     matches === undefined ? unfilteredSize : INITIAL_BATCH_SIZE,
     maxBatchSizePerPartition,
   );
+
   const openReader = async (partition: ReadablePartition): Promise<PartitionReader> => {
     const cursor = cursorByPartition?.get(partition.index);
     const end = cursor?.end ?? getReadableEndOffset(partition, isolation);
     const offset =
       cursor?.offset ?? (isNewestFirst ? end : ((await options.getStartOffset?.(partition)) ?? 0));
+
     return {
       partition,
       offset,
@@ -112,18 +116,21 @@ export async function readRecordPage(options: PageOptions): Promise<RecordPage> 
       isExhausted: false,
     };
   };
+
   // A cursor leaves out the partitions that have no more messages.
   const remainingPartitions = options.partitions.filter(
     ({ index }) => cursorByPartition?.has(index) ?? true,
   );
   const readers = await Promise.all(remainingPartitions.map(openReader));
   const maxReadAheadBytes = Math.ceil(MAX_PAGE_BYTES / Math.max(1, readers.length));
+
   const scanRecord = (entry: RecordEntry): ScannedRecord | Promise<ScannedRecord> => {
     const isMatch = matches?.(entry) ?? true;
     return isMatch instanceof Promise
       ? isMatch.then((isResolvedMatch) => toScannedRecord(entry, isResolvedMatch))
       : toScannedRecord(entry, isMatch);
   };
+
   const readNextBatch = async ({
     partition,
     offset,
@@ -141,41 +148,42 @@ export async function readRecordPage(options: PageOptions): Promise<RecordPage> 
       if (mirrorsForward) makeTimestampsMonotonic(newestRecords);
       return newestRecords.toReversed();
     }
+
     const records: ScannedRecord[] = [];
     const range = { from: offset, to: end };
     let readBytes = 0;
     for await (const entry of readRecords(partition, range, isolation, pacer)) {
       readBytes += measureContentBytes(entry.record);
       const scanResult = scanRecord(entry);
-      if (
-        records.push(scanResult instanceof Promise ? await scanResult : scanResult) >= batchSize ||
-        readBytes >= maxReadAheadBytes
-      ) {
-        break;
-      }
+      records.push(scanResult instanceof Promise ? await scanResult : scanResult);
+      if (records.length >= batchSize || readBytes >= maxReadAheadBytes) break;
     }
     return records;
   };
+
   const refill = async (reader: PartitionReader): Promise<void> => {
     reader.readAhead = await readNextBatch(reader);
     reader.index = 0;
     reader.isExhausted = reader.readAhead.length === 0;
+
     const matchCount = reader.readAhead.reduce(
       (sum, scannedRecord) => sum + (scannedRecord.match === undefined ? 0 : 1),
       0,
     );
-    const size =
-      matchCount * 8 < reader.batchSize
-        ? Math.min(reader.batchSize * 2, MAX_BATCH_SIZE, maxBatchSizePerPartition)
-        : firstSize;
+    const hasFewMatches = matchCount * 8 < reader.batchSize;
+    const size = hasFewMatches
+      ? Math.min(reader.batchSize * 2, MAX_BATCH_SIZE, maxBatchSizePerPartition)
+      : firstSize;
     // If the records were too large to keep them all, reading backward would read most of them
     // again.
     reader.batchSize = Math.min(size, 2 * reader.readAhead.length);
   };
+
   const matchedRecords: RecordEntry[] = [];
   let searchedCount = 0;
   let bytes = 0;
   let contentBytes = 0;
+
   await Promise.all(readers.map(refill));
   const readersInTieBreakOrder = mirrorsForward ? readers.toReversed() : readers;
   while (
@@ -187,30 +195,28 @@ export async function readRecordPage(options: PageOptions): Promise<RecordPage> 
     const reader = selectNextReader(readersInTieBreakOrder, isNewestFirst);
     const scannedRecord = reader?.readAhead[reader.index];
     if (reader === undefined || scannedRecord === undefined) break;
+
     reader.index++;
     reader.offset = isNewestFirst ? scannedRecord.offset : scannedRecord.offset + 1;
     searchedCount++;
+
     if (scannedRecord.match !== undefined) {
       matchedRecords.push(scannedRecord.match);
-      contentBytes += measureContentBytes(scannedRecord.match.record);
-      bytes +=
-        (scannedRecord.match.record.key?.length ?? 0) +
-        (scannedRecord.match.record.value?.length ?? 0);
+      const { record } = scannedRecord.match;
+      contentBytes += measureContentBytes(record);
+      bytes += (record.key?.length ?? 0) + (record.value?.length ?? 0);
     }
+
     if (reader.index === reader.readAhead.length && matchedRecords.length < limit) {
       await refill(reader);
     }
   }
+
   const unfinishedReaders = readers.filter(
     ({ isExhausted, offset, end, partition }) =>
       !isExhausted && (isNewestFirst ? offset > partition.log.logStartOffset : offset < end),
   );
-  const nextCursor = unfinishedReaders
-    .map(
-      ({ partition, offset, end }) =>
-        `${partition.index}.${offset}${isNewestFirst ? '' : `.${end}`}`,
-    )
-    .join('_');
+  const nextCursor = formatCursor(unfinishedReaders, isNewestFirst);
   return {
     records: matchedRecords,
     next: unfinishedReaders.length === 0 ? undefined : nextCursor,
@@ -230,14 +236,16 @@ function selectNextReader(
 ): PartitionReader | undefined {
   let bestReader: PartitionReader | undefined;
   let bestTimeMs = 0;
+
   for (const reader of readers) {
     const timeMs = reader.readAhead[reader.index]?.timeMs;
-    if (
-      timeMs === undefined ||
-      (bestReader !== undefined && (isNewestFirst ? timeMs <= bestTimeMs : timeMs >= bestTimeMs))
-    ) {
-      continue;
+    if (timeMs === undefined) continue;
+    if (bestReader !== undefined) {
+      // Among equal timestamps, the earlier reader wins.
+      const comesLater = isNewestFirst ? timeMs <= bestTimeMs : timeMs >= bestTimeMs;
+      if (comesLater) continue;
     }
+
     bestReader = reader;
     bestTimeMs = timeMs;
   }
@@ -249,6 +257,13 @@ interface PartitionCursor {
   readonly end: number | undefined;
 }
 
+function formatCursor(readers: readonly PartitionReader[], isNewestFirst: boolean): string {
+  const entries = readers.map(({ partition, offset, end }) =>
+    isNewestFirst ? `${partition.index}.${offset}` : `${partition.index}.${offset}.${end}`,
+  );
+  return entries.join('_');
+}
+
 /** Parses a cursor: the partition, the next offset and, when reading forward, the end offset. */
 function parseCursor(cursor: string): ReadonlyMap<number, PartitionCursor> {
   if (!/^\d+(\.\d+){1,2}(_\d+(\.\d+){1,2})*$/.test(cursor)) {
@@ -257,6 +272,7 @@ function parseCursor(cursor: string): ReadonlyMap<number, PartitionCursor> {
       `next takes the value of "next" in the previous page, not ${JSON.stringify(cursor)}`,
     );
   }
+
   return new Map(
     cursor.split('_').map((entry) => {
       const [partition = 0, offset = 0, end] = entry.split('.').map(Number);

@@ -41,7 +41,7 @@ export interface ReadablePartition {
   };
   /** The offset at which this leader epoch ends in the leader's log; -1 if it is unknown. */
   fetchEpochEndOffset(leaderEpoch: number): Promise<number>;
-  /** The returned function takes the batches that `log.batches` returns for these offsets. */
+  /** The returned function takes the batches that `log.readBatches` returns for these offsets. */
   createTransactionLookup(
     fromOffset: number,
     toOffset: number,
@@ -63,11 +63,13 @@ export async function* readRecords(
   const fromOffset = Math.max(range.from, log.logStartOffset);
   const toOffset = Math.min(range.to, getReadableEndOffset(partition, isolation));
   if (fromOffset >= toOffset) return;
+
   const getTransactionState = partition.createTransactionLookup(fromOffset, toOffset);
   for await (const batch of log.readBatches(fromOffset)) {
     if (batch.baseOffset >= toOffset) return;
     const transaction = getTransactionState(batch);
     if (batch.isControl || (transaction !== undefined && isolation === 'read_committed')) continue;
+
     const records = log.decodeRecords?.(batch) ?? iterateBatchRecords(batch);
     for (const record of records instanceof Promise ? await records : records) {
       if (record.offset >= fromOffset && record.offset < toOffset) {
@@ -100,22 +102,17 @@ export async function readNewestRecords<T>(
   let end = Math.min(toOffset, getReadableEndOffset(partition, isolation));
   let results: T[] = [];
   let bytes = 0;
+
   // Control records, aborted records and compaction leave gaps, so a range may have too few
   // records.
-  for (
-    let windowSize = limit;
-    results.length < limit && bytes < maxBytes && end > logStartOffset;
-    windowSize *= 4
-  ) {
+  let windowSize = limit;
+  while (results.length < limit && bytes < maxBytes && end > logStartOffset) {
     const start = Math.max(logStartOffset, end - windowSize);
     const windowEntries: ({ readonly mappedRecord: T; readonly bytes: number } | undefined)[] = [];
     let oldestIndex = 0;
-    for await (const recordEntry of readRecords(
-      partition,
-      { from: start, to: end },
-      isolation,
-      pacer,
-    )) {
+
+    const range = { from: start, to: end };
+    for await (const recordEntry of readRecords(partition, range, isolation, pacer)) {
       const mappedRecord = mapRecord(recordEntry);
       const entry = {
         mappedRecord: mappedRecord instanceof Promise ? await mappedRecord : mappedRecord,
@@ -123,21 +120,26 @@ export async function readNewestRecords<T>(
       };
       windowEntries.push(entry);
       bytes += entry.bytes;
-      for (
-        let oldestEntry = windowEntries[oldestIndex];
-        oldestEntry !== undefined && bytes - oldestEntry.bytes >= maxBytes;
-        oldestEntry = windowEntries[oldestIndex]
-      ) {
+
+      // Old entries are dropped during the read, or a window of large records would fill the
+      // memory.
+      let oldestEntry = windowEntries[oldestIndex];
+      while (oldestEntry !== undefined && bytes - oldestEntry.bytes >= maxBytes) {
         bytes -= oldestEntry.bytes;
-        windowEntries[oldestIndex++] = undefined;
+        windowEntries[oldestIndex] = undefined;
+        oldestIndex++;
+        oldestEntry = windowEntries[oldestIndex];
       }
     }
-    results = [
-      ...windowEntries.flatMap((entry) => (entry === undefined ? [] : [entry.mappedRecord])),
-      ...results,
-    ];
+
+    const windowResults = windowEntries.flatMap((entry) =>
+      entry === undefined ? [] : [entry.mappedRecord],
+    );
+    results = [...windowResults, ...results];
     end = start;
+    windowSize *= 4;
   }
+
   return results.slice(-limit);
 }
 
@@ -147,5 +149,8 @@ export async function readNewestRecords<T>(
  */
 export function makeTimestampsMonotonic(records: readonly { timeMs: number }[]): void {
   let latestMs = Number.NEGATIVE_INFINITY;
-  for (const record of records) record.timeMs = latestMs = Math.max(latestMs, record.timeMs);
+  for (const record of records) {
+    latestMs = Math.max(latestMs, record.timeMs);
+    record.timeMs = latestMs;
+  }
 }

@@ -64,6 +64,7 @@ export async function openRemotePartitionsOfTopic(
       partition: partitionIndex,
       leader: leaderId,
     }));
+
   const fetchOffsetsAt = (
     timestamp: number,
     endOffsetKind: EndOffsetKind,
@@ -75,27 +76,24 @@ export async function openRemotePartitionsOfTopic(
       timestamp,
       endOffsetKind,
     );
+
   const [startOffsets, lastStableOffsets, highWatermarks] = await Promise.all([
     fetchOffsetsAt(EARLIEST_TIMESTAMP, 'read_uncommitted'),
     fetchOffsetsAt(LATEST_TIMESTAMP, 'read_committed'),
     fetchOffsetsAt(LATEST_TIMESTAMP, 'read_uncommitted'),
   ]);
-  const leaderEpochs = (await extractPartitionLeaders(kafka, topicMetadata)).map(
-    ({ epoch }) => epoch,
-  );
+  const leaders = await extractPartitionLeaders(kafka, topicMetadata);
+  const leaderEpochs = leaders.map(({ epoch }) => epoch);
+
   const partitions = requestedPartitions.flatMap((requestedPartition): ReadablePartition[] => {
-    const [logStartOffset, lastStableOffset, highWatermark] = [
-      startOffsets,
-      lastStableOffsets,
-      highWatermarks,
-    ].map((offsetByPartition) => offsetByPartition.get(toPartitionKey(requestedPartition)));
-    if (
-      logStartOffset === undefined ||
-      lastStableOffset === undefined ||
-      highWatermark === undefined
-    ) {
-      return [];
-    }
+    const partitionKey = toPartitionKey(requestedPartition);
+    const logStartOffset = startOffsets.get(partitionKey);
+    const lastStableOffset = lastStableOffsets.get(partitionKey);
+    const highWatermark = highWatermarks.get(partitionKey);
+    const hasOffsets =
+      logStartOffset !== undefined && lastStableOffset !== undefined && highWatermark !== undefined;
+    if (!hasOffsets) return [];
+
     const leaderEpoch = leaderEpochs[requestedPartition.partition] ?? -1;
     return [
       new RemotePartition(
@@ -105,6 +103,7 @@ export async function openRemotePartitionsOfTopic(
       ),
     ];
   });
+
   return { partitions, leaderEpochs, isComplete: partitions.length === requestedPartitions.length };
 }
 
@@ -130,9 +129,9 @@ class RemotePartition implements ReadablePartition {
   async fetchEpochEndOffset(leaderEpoch: number): Promise<number> {
     const { topic, partition, leader } = this.#state;
     const epochQuery = { topic, partition, leaderEpoch, currentLeaderEpoch: this.leaderEpoch };
-    const { errorCode, offset } = (await fetchEpochEndOffsets(this.#kafka, leader, [epochQuery]))(
-      epochQuery,
-    );
+    const getResult = await fetchEpochEndOffsets(this.#kafka, leader, [epochQuery]);
+
+    const { errorCode, offset } = getResult(epochQuery);
     throwOnErrorCode(`partition ${toPartitionKey(epochQuery)}`, 'cannot be read', errorCode);
     return offset;
   }
@@ -169,15 +168,15 @@ class RemotePartition implements ReadablePartition {
   async *#readBatches(fromOffset: number): AsyncGenerator<RecordBatch> {
     let offset = fromOffset;
     let openTransactionStartByProducer: ReadonlyMap<number, number> | undefined;
+
     while (offset < this.#state.highWatermark) {
       // Only responses to read_committed name the aborted transactions. They end at the last stable
       // offset.
       const isStable = offset < this.#state.lastStableOffset;
       if (!isStable) openTransactionStartByProducer ??= await this.#fetchOpenTransactions();
-      const { errorCode, batches, abortedBatches } = await this.#fetch(
-        offset,
-        isStable ? READ_COMMITTED : READ_UNCOMMITTED,
-      );
+      const isolationLevel = isStable ? READ_COMMITTED : READ_UNCOMMITTED;
+      const { errorCode, batches, abortedBatches } = await this.#fetch(offset, isolationLevel);
+
       if (errorCode === ErrorCode.OFFSET_OUT_OF_RANGE) {
         // The broker has deleted these records in the meantime.
         const start = await this.#fetchOffsetAt(EARLIEST_TIMESTAMP);
@@ -185,12 +184,17 @@ class RemotePartition implements ReadablePartition {
         offset = start;
         continue;
       }
+
       this.#markTransactionStates(batches, abortedBatches, openTransactionStartByProducer);
       yield* batches;
-      // Compaction may have removed the last records.
-      offset =
-        (batches.at(-1)?.lastOffset ??
-          (isStable ? this.#state.lastStableOffset : this.#state.highWatermark) - 1) + 1;
+
+      const lastBatch = batches.at(-1);
+      if (lastBatch === undefined) {
+        // Compaction may have removed the last records. Fetching this offset again would never end.
+        offset = isStable ? this.#state.lastStableOffset : this.#state.highWatermark;
+      } else {
+        offset = lastBatch.lastOffset + 1;
+      }
     }
   }
 
@@ -207,10 +211,11 @@ class RemotePartition implements ReadablePartition {
       if (batch.isControl || !batch.isTransactional) continue;
       if (abortedBatches.has(batch)) {
         this.#transactionStateByBatch.set(batch, 'aborted');
-      } else if (
-        batch.baseOffset >=
-        (openTransactionStartByProducer?.get(batch.producerId) ?? Number.POSITIVE_INFINITY)
-      ) {
+        continue;
+      }
+
+      const transactionStartOffset = openTransactionStartByProducer?.get(batch.producerId);
+      if (transactionStartOffset !== undefined && batch.baseOffset >= transactionStartOffset) {
         this.#transactionStateByBatch.set(batch, 'open');
       }
     }
@@ -232,8 +237,10 @@ class RemotePartition implements ReadablePartition {
   async #fetchOpenTransactions(): Promise<ReadonlyMap<number, number>> {
     const { topic, partition, leader } = this.#state;
     if (!(await this.#kafka.supportsApi('describeProducers'))) return new Map();
+
     const topics = [{ name: topic, partitionIndexes: [partition] }];
     const response = await this.#kafka.sendToBroker(leader, 'describeProducers', { topics });
+
     const producers = response.topics[0]?.partitions[0]?.activeProducers ?? [];
     const producersInTransaction = producers.filter(
       ({ currentTxnStartOffset }) => currentTxnStartOffset >= 0,

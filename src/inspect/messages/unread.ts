@@ -25,34 +25,34 @@ export async function correctLag(
 ): Promise<readonly CorrectedProgress[]> {
   // The broker itself computes the lag of a share group.
   if (type === 'share') return progress;
+
   const correctedByOriginal = new Map<Progress, CorrectedProgress>();
   const readOptions = { signal: new AbortController().signal, rate: kafka.readRate };
   const laggingPartitions = progress.filter(({ lag }) => (lag ?? 0) > 0);
-  for (const [topic, topicProgress] of groupBy(
-    laggingPartitions,
-    (partitionProgress) => partitionProgress.topic,
-  )) {
+  const progressByTopic = groupBy(laggingPartitions, ({ topic }) => topic);
+
+  for (const [topic, topicProgress] of progressByTopic) {
     try {
+      const partitionIndexes = topicProgress.map(({ partition }) => partition);
       const { partitions } = await openRemotePartitions(
         kafka,
         topic,
-        topicProgress.map(({ partition }) => partition),
+        partitionIndexes,
         readOptions,
       );
       for (const partitionProgress of topicProgress) {
         const partition = partitions.find(({ index }) => index === partitionProgress.partition);
-        if (partition !== undefined) {
-          correctedByOriginal.set(
-            partitionProgress,
-            await correctPartitionLag(partitionProgress, partition),
-          );
-        }
+        if (partition === undefined) continue;
+
+        const correctedProgress = await correctPartitionLag(partitionProgress, partition);
+        correctedByOriginal.set(partitionProgress, correctedProgress);
       }
     } catch (error) {
       // If the records cannot be read, the lag stays too high rather than too low.
       if (!(error instanceof Refusal)) throw error;
     }
   }
+
   return progress.map(
     (partitionProgress) => correctedByOriginal.get(partitionProgress) ?? partitionProgress,
   );
@@ -65,15 +65,10 @@ export function correctLagExcludingDeleted(
   kafka: Kafka,
 ): Promise<readonly Progress[]> {
   const progressWithoutDeleted = progress.map((partitionProgress) => {
+    const { committedOffset, startOffset, lag } = partitionProgress;
     const deletedCount =
-      partitionProgress.committedOffset < 0
-        ? 0
-        : Math.max(0, (partitionProgress.startOffset ?? 0) - partitionProgress.committedOffset);
-    return {
-      ...partitionProgress,
-      lag:
-        partitionProgress.lag === null ? null : Math.max(0, partitionProgress.lag - deletedCount),
-    };
+      committedOffset < 0 ? 0 : Math.max(0, (startOffset ?? 0) - committedOffset);
+    return { ...partitionProgress, lag: lag === null ? null : Math.max(0, lag - deletedCount) };
   });
   return correctLag(group, group.type === 'share' ? progress : progressWithoutDeleted, kafka);
 }
@@ -85,11 +80,13 @@ async function correctPartitionLag(
   const fromOffset = Math.max(progress.committedOffset, progress.startOffset ?? 0);
   const toOffset = progress.endOffset ?? fromOffset;
   const getTransactionState = partition.createTransactionLookup(fromOffset, toOffset);
+
   let lag = progress.lag ?? 0;
   let records = 0;
   let firstUnread: number | undefined;
   for await (const batch of partition.log.readBatches(fromOffset)) {
     if (batch.baseOffset >= toOffset) break;
+
     const firstOffset = Math.max(fromOffset, batch.baseOffset);
     const count = Math.min(toOffset, batch.lastOffset + 1) - firstOffset;
     if (batch.isControl || getTransactionState(batch) === 'aborted') {
@@ -100,5 +97,6 @@ async function correctPartitionLag(
       if (records >= MAX_COUNTED_RECORDS) break;
     }
   }
+
   return { ...progress, lag, firstUnread };
 }
