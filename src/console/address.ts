@@ -28,11 +28,14 @@ export function buildPageUrl(path: readonly string[], query: QueryParams = {}): 
   const segments = path.map((name) =>
     encodeURIComponent(DOT_SEGMENT_PATTERN.test(name) ? `~${name}` : name),
   );
+
   const searchParams = new URLSearchParams();
   for (const [name, value] of Object.entries(query)) {
     if (value !== undefined && value !== '') searchParams.set(name, String(value));
   }
-  return `${basePath}/${segments.join('/')}${searchParams.size === 0 ? '' : `?${searchParams.toString()}`}`;
+
+  const search = searchParams.size === 0 ? '' : `?${searchParams.toString()}`;
+  return `${basePath}/${segments.join('/')}${search}`;
 }
 
 export function parsePageLocation(pathname: string, search: string): PageLocation {

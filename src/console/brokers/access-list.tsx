@@ -39,11 +39,13 @@ export function AccessList<T>(props: AccessListProps<T>): JSX.Element {
   const [isAdding, setAdding] = useState(false);
   const { path, query } = currentLocation.value;
   const { filter = '', open: selectedId } = query;
+
   const matchingRows = rows?.filter((row) =>
     getRowId(row).toLowerCase().includes(filter.toLowerCase()),
   );
   const selectedRow = rows?.find((row) => getRowId(row) === selectedId);
   const isUnsupported = resource.error instanceof ControlError && resource.error.status === 409;
+
   return (
     <>
       <div class="filters">

@@ -63,9 +63,10 @@ export function formatAclResource({ resourceType, resourceName, patternType }: A
 export function formatAclRule(acl: Acl): string {
   const isDenied = acl.permissionType === 'DENY';
   const wildcardSubject = isDenied ? 'No user can' : 'Every user can';
+  const verb = isDenied ? 'cannot' : 'can';
   const subject =
-    acl.principal === 'User:*'
-      ? wildcardSubject
-      : `${sanitizeLine(acl.principal)} ${isDenied ? 'cannot' : 'can'}`;
-  return `${subject} ${formatAclTerm(acl.operation)} ${formatAclResource(acl)}${acl.host === '*' ? '' : ` from ${sanitizeLine(acl.host)}`}`;
+    acl.principal === 'User:*' ? wildcardSubject : `${sanitizeLine(acl.principal)} ${verb}`;
+
+  const hostText = acl.host === '*' ? '' : ` from ${sanitizeLine(acl.host)}`;
+  return `${subject} ${formatAclTerm(acl.operation)} ${formatAclResource(acl)}${hostText}`;
 }

@@ -25,6 +25,7 @@ export function Acls(): JSX.Element {
   const aclsResource = usePolledResource<AclList>('acls');
   const { value: aclList } = aclsResource;
   const isEnabled = aclList?.isEnabled === true;
+
   return (
     <AccessList
       label="ACLs"
@@ -107,6 +108,7 @@ function CreateAcl({ acls, isEnabled, onClose, onChanged }: CreateAclProps): JSX
   const [name, setName] = useState('');
   const [patternType, setPatternType] = useState<Pattern>('LITERAL');
   const [host, setHost] = useState('');
+
   const operations = OPERATIONS_BY_RESOURCE_TYPE[resourceType] ?? [];
   const operation = operations.includes(selectedOperation)
     ? selectedOperation
@@ -121,16 +123,19 @@ function CreateAcl({ acls, isEnabled, onClose, onChanged }: CreateAclProps): JSX
     patternType: isCluster ? 'LITERAL' : patternType,
     host: host === '' ? '*' : host,
   };
+
   const isComplete = user !== '' && acl.resourceName !== '';
   const isFirstAclOfResource = !acls.some(
     (existingAcl) =>
       existingAcl.resourceType === resourceType && existingAcl.resourceName === acl.resourceName,
   );
+
   const create = async (): Promise<void> => {
     await requestApi('acls', { method: 'POST', body: acl });
     notify(formatAclRule(acl));
     onChanged();
   };
+
   return (
     <Dialog title="Create an ACL" class="wide" onClose={onClose}>
       <ChangeForm label="Create" onSubmit={create} onClose={onClose} isDisabled={!isComplete}>
@@ -210,12 +215,14 @@ interface AclDetailProps {
 function AclDetail({ acl, isEnabled, onChanged }: AclDetailProps): JSX.Element {
   const [isDeleting, setDeleting] = useState(false);
   const close = (): void => setDeleting(false);
+
   const remove = async (): Promise<void> => {
     await requestApi('acls', { method: 'DELETE', query: acl });
     notify(`Deleted: ${formatAclRule(acl)}`);
     updateQueryParams({ open: undefined });
     onChanged();
   };
+
   return (
     <Detail
       label="ACL"
