@@ -30,13 +30,15 @@ function toSortedRecord<T>(
   parseValue: (rawValue: unknown) => T | undefined,
 ): Readonly<Record<string, T>> | undefined {
   if (!isObject(value)) return undefined;
+
   const entries = Object.entries(value).flatMap(([name, rawValue]) => {
     const parsedValue = parseValue(rawValue);
     return parsedValue === undefined ? [] : [[name, parsedValue] as const];
   });
-  return entries.length === 0
-    ? undefined
-    : Object.fromEntries(entries.sort(([a], [b]) => (a < b ? -1 : 1)));
+  if (entries.length === 0) return undefined;
+
+  entries.sort(([a], [b]) => (a < b ? -1 : 1));
+  return Object.fromEntries(entries);
 }
 
 const toScalarString = (value: unknown): string | undefined =>
@@ -54,6 +56,7 @@ export function parseMetadata(value: unknown): SchemaMetadata | undefined {
 function parseRule(value: unknown): Rule {
   const rule: JsonRecord = isObject(value) ? value : {};
   const readString = (name: string): string | undefined => asString(rule[name]) || undefined;
+
   return omitUndefined({
     name: readString('name') ?? '',
     doc: readString('doc'),
@@ -71,10 +74,12 @@ function parseRule(value: unknown): Rule {
 
 export function parseRuleSet(value: unknown): RuleSet | undefined {
   if (!isObject(value)) return undefined;
+
   const readRules = (name: string): readonly Rule[] | undefined => {
     const rules = asArray(value[name]).map(parseRule);
     return rules.length === 0 ? undefined : rules;
   };
+
   return omitUndefined({
     migrationRules: readRules('migrationRules'),
     domainRules: readRules('domainRules'),
@@ -86,6 +91,7 @@ export function parseRuleSet(value: unknown): RuleSet | undefined {
 /** Throws a RegistryError if a client could not execute the rules. */
 export function validateRuleSet(ruleSet: RuleSet | undefined): RuleSet | undefined {
   const names = new Set<string>();
+
   const validateRules = (
     rules: readonly Rule[] = [],
     modes: readonly string[],
@@ -99,9 +105,11 @@ export function validateRuleSet(ruleSet: RuleSet | undefined): RuleSet | undefin
       if (!modes.includes(rule.mode)) {
         throw invalidRuleSetError(`${category} rules can only be ${modes.join(', ')}`);
       }
+
       names.add(rule.name);
     }
   };
+
   validateRules(ruleSet?.migrationRules, MIGRATION_MODES, 'Migration');
   validateRules(ruleSet?.domainRules, DATA_MODES, 'Domain');
   validateRules(ruleSet?.encodingRules, DATA_MODES, 'Encoding');
@@ -119,8 +127,11 @@ function findRuleProblem({
   if (name.length > MAX_NAME_LENGTH) return 'Rule name too long';
   if (!/^[\p{L}_]/u.test(name)) return `Illegal initial character in rule name: ${name}`;
   if (!/^[\p{L}\p{Nd}_-]+$/u.test(name)) return `Illegal character in rule name: ${name}`;
+
   if (type === undefined) return 'Missing rule type';
-  if (/,/.test(onSuccess + onFailure) && mode !== 'WRITEREAD' && mode !== 'UPDOWN') {
+
+  const hasMultipleActions = /,/.test(onSuccess + onFailure);
+  if (hasMultipleActions && mode !== 'WRITEREAD' && mode !== 'UPDOWN') {
     return 'Multiple actions only valid with WRITEREAD and UPDOWN';
   }
   return undefined;
@@ -143,6 +154,7 @@ function mergeRuleSets(
   overrides: RuleSet | undefined,
 ): RuleSet | undefined {
   if (base === undefined || overrides === undefined) return overrides ?? base;
+
   const mergeRules = (
     baseRules: readonly Rule[] = [],
     overridingRules: readonly Rule[] = [],
@@ -151,6 +163,7 @@ function mergeRuleSets(
     const rules = [...baseRules.filter(({ name }) => !names.has(name)), ...overridingRules];
     return rules.length === 0 ? undefined : rules;
   };
+
   return omitUndefined({
     migrationRules: mergeRules(base.migrationRules, overrides.migrationRules),
     domainRules: mergeRules(base.domainRules, overrides.domainRules),
@@ -170,16 +183,19 @@ export function completeContract(
   previousContract: Contract | undefined,
   config: RegistryConfig,
 ): Contract {
-  return {
-    metadata: mergeMetadata(
-      mergeMetadata(config.defaultMetadata, contract.metadata ?? previousContract?.metadata),
-      config.overrideMetadata,
-    ),
-    ruleSet: mergeRuleSets(
-      mergeRuleSets(config.defaultRuleSet, contract.ruleSet ?? previousContract?.ruleSet),
-      config.overrideRuleSet,
-    ),
-  };
+  const baseMetadata = mergeMetadata(
+    config.defaultMetadata,
+    contract.metadata ?? previousContract?.metadata,
+  );
+  const metadata = mergeMetadata(baseMetadata, config.overrideMetadata);
+
+  const baseRuleSet = mergeRuleSets(
+    config.defaultRuleSet,
+    contract.ruleSet ?? previousContract?.ruleSet,
+  );
+  const ruleSet = mergeRuleSets(baseRuleSet, config.overrideRuleSet);
+
+  return { metadata, ruleSet };
 }
 
 /** The version number that clients may store in the metadata. */

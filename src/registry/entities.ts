@@ -13,6 +13,7 @@ export interface SchemaReference {
 export interface SchemaMetadata {
   readonly tags?: Readonly<Record<string, readonly string[]>>;
   readonly properties?: Readonly<Record<string, string>>;
+  /** The names of the properties whose values are sensitive. */
   readonly sensitive?: readonly string[];
 }
 
@@ -24,6 +25,7 @@ export interface Rule {
   readonly type?: string;
   readonly tags?: readonly string[];
   readonly params?: Readonly<Record<string, string>>;
+  /** The expression that clients evaluate. */
   readonly expr?: string;
   readonly onSuccess?: string;
   readonly onFailure?: string;
@@ -34,6 +36,7 @@ export interface RuleSet {
   readonly migrationRules?: readonly Rule[];
   readonly domainRules?: readonly Rule[];
   readonly encodingRules?: readonly Rule[];
+  /** Where the rules are executed, such as in clients or in a gateway. */
   readonly enableAt?: string;
 }
 
@@ -82,6 +85,7 @@ export type RegistryMode = (typeof REGISTRY_MODES)[number];
 
 export interface RegistryConfig {
   readonly alias?: string;
+  /** Like `alias`, for data encryption keys (DEKs). */
   readonly aliasForDeks?: string;
   readonly normalize?: boolean;
   readonly validateFields?: boolean;

@@ -32,9 +32,8 @@ export const versionNotFoundError = defineError(
   (version: number) => `Version ${version} not found.`,
 );
 
-export const schemaNotFoundError = defineError(
-  40403,
-  (id?: number | string) => `Schema ${id === undefined ? '' : `${id} `}not found`,
+export const schemaNotFoundError = defineError(40403, (id?: number | string) =>
+  id === undefined ? 'Schema not found' : `Schema ${id} not found`,
 );
 
 export const subjectSoftDeletedError = defineError(

@@ -20,6 +20,7 @@ export function hashSchemaContent({
     bytes.writeInt32BE(version);
     hash.update(name).update(subject).update(bytes);
   }
+
   if (metadata !== undefined) addMetadata(hash.update(PRESENCE_MARKER), metadata);
   if (ruleSet !== undefined) addRules(hash.update(PRESENCE_MARKER), ruleSet);
   return hash.digest();
@@ -55,6 +56,7 @@ function addRule(hash: Hash, rule: Rule): void {
     onSuccess = '',
     onFailure = '',
   } = rule;
+
   hash.update(name + doc + kind + mode + type + tags.join(''));
   hash.update(Object.entries(params).flat().join('') + expr + onSuccess + onFailure);
   if (rule.disabled) hash.update(PRESENCE_MARKER);

@@ -17,7 +17,9 @@ export function asInteger(value: unknown): number | undefined {
 
 export function asBoolean(value: unknown): boolean | undefined {
   const text = String(value).toLowerCase();
-  return text === 'true' ? true : text === 'false' ? false : undefined;
+  if (text === 'true') return true;
+  if (text === 'false') return false;
+  return undefined;
 }
 
 export const asArray = (value: unknown): readonly unknown[] =>
@@ -27,7 +29,8 @@ export const asArray = (value: unknown): readonly unknown[] =>
 export function omitUndefined<T extends object>(
   object: T,
 ): { [K in keyof T]: Exclude<T[K], undefined> } {
-  return Object.fromEntries(Object.entries(object).filter(([, value]) => value !== undefined)) as {
+  const definedEntries = Object.entries(object).filter(([, value]) => value !== undefined);
+  return Object.fromEntries(definedEntries) as {
     [K in keyof T]: Exclude<T[K], undefined>;
   };
 }

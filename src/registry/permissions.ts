@@ -28,10 +28,12 @@ export function canReadSubject(
   if (hasPermission(subjectToTopic(subject), 'read')) return true;
   if (visitedSubjects.has(subject)) return false;
   visitedSubjects.add(subject);
+
   const referrers = state
     .getVersions(subject)
     .flatMap(({ version }) => state.listReferrers(subject, version));
-  return [...new Set(referrers.map((referrer) => referrer.subject))].some((referrer) =>
+  const referringSubjects = new Set(referrers.map((referrer) => referrer.subject));
+  return [...referringSubjects].some((referrer) =>
     canReadSubject(state, hasPermission, referrer, visitedSubjects),
   );
 }
@@ -44,16 +46,14 @@ export function isPermitted(
   permission: Permission,
 ): boolean {
   if (permission === 'read') return canReadSubject(state, hasPermission, subject);
-  return hasPermission(
-    parseSubject(subject).name === '' ? undefined : subjectToTopic(subject),
-    permission,
-  );
+
+  const topic = parseSubject(subject).name === '' ? undefined : subjectToTopic(subject);
+  return hasPermission(topic, permission);
 }
 
 export const unauthorizedError = (): RegistryError => new RegistryError(401, 'Unauthorized');
 
-export const forbiddenError = (subject: string): RegistryError =>
-  new RegistryError(
-    40301,
-    `User is denied operation on ${subject === '' ? 'this server' : `subject '${subject}'`}`,
-  );
+export const forbiddenError = (subject: string): RegistryError => {
+  const resource = subject === '' ? 'this server' : `subject '${subject}'`;
+  return new RegistryError(40301, `User is denied operation on ${resource}`);
+};

@@ -66,21 +66,15 @@ export function createRegistryHandler(options: RegistryHttpOptions): HttpHandler
     try {
       const { status, value } = await handleRequest(request, options);
       if (value === undefined) return { status, headers: {}, body: '' };
-      return buildResponse(
-        status,
-        mediaType,
-        value instanceof BareText ? value.text : JSON.stringify(value),
-      );
+
+      const body = value instanceof BareText ? value.text : JSON.stringify(value);
+      return buildResponse(status, mediaType, body);
     } catch (error) {
       const { status, code, message } = toRegistryError(error, options);
       const challengeHeaders =
         status === 401 ? { 'www-authenticate': 'Basic realm="schema-registry"' } : {};
-      return buildResponse(
-        status,
-        mediaType,
-        JSON.stringify({ error_code: code, message }),
-        challengeHeaders,
-      );
+      const body = JSON.stringify({ error_code: code, message });
+      return buildResponse(status, mediaType, body, challengeHeaders);
     }
   };
 }
@@ -102,14 +96,17 @@ const buildResponse = (
  */
 function negotiateMediaType(accept = ''): string {
   if (accept === '' || accept === MEDIA_TYPES[0]) return MEDIA_TYPES[0];
+
   const acceptedTypes = accept.split(',').map((entry) => {
     const [type = '', ...parameters] = entry.split(';').map((part) => part.trim().toLowerCase());
     const weight = parameters.find((parameter) => parameter.startsWith('q='))?.slice(2);
     return { type, weight: Number(weight ?? 1) };
   });
+
   for (const { type } of acceptedTypes.toSorted((a, b) => b.weight - a.weight)) {
     const supportedType = MEDIA_TYPES.find((candidate) => candidate === type);
-    if (supportedType !== undefined || type.endsWith('/*')) return supportedType ?? MEDIA_TYPES[0];
+    if (supportedType !== undefined) return supportedType;
+    if (type.endsWith('/*')) return MEDIA_TYPES[0];
   }
   return MEDIA_TYPES[0];
 }
@@ -122,6 +119,7 @@ function toRegistryError(error: unknown, { log }: RegistryHttpOptions): Registry
   if (error instanceof Refusal) {
     return storeFailedError(`Error in the backend Kafka store: ${error.message}`);
   }
+
   log('a request to the schema registry failed', { error });
   return new RegistryError(500, 'Internal Server Error');
 }
@@ -132,23 +130,25 @@ async function handleRequest(request: HttpRequest, { registry, access }: Registr
   const path = target.slice(0, pathEnd);
   const searchParams = new URLSearchParams(target.slice(pathEnd));
   const { route, parameters } = findRouteWithContext(request.method, splitPath(path), searchParams);
+
   // Any web page can send simple POST requests to this machine.
   if (route.method !== 'GET' && request.headers['sec-fetch-site'] === 'cross-site') {
     throw new RegistryError(403, 'A web page of another site sent this request');
   }
+
   const hasPermission = (await access?.authenticate(request)) ?? ALLOW_ALL;
   const body =
     request.method === 'POST' || request.method === 'PUT' ? await readJsonBody(request) : {};
+
   const needsState = route.path !== '/' && route.path !== '/schemas/types';
   const state = needsState ? await registry.readState() : EMPTY_STATE;
   const subject = resolveSubject(state, route.path, parameters['subject']);
-  if (
-    route.requiredPermission !== undefined &&
-    !isPermitted(state, hasPermission, subject, route.requiredPermission)
-  ) {
+  const permission = route.requiredPermission;
+  if (permission !== undefined && !isPermitted(state, hasPermission, subject, permission)) {
     throw forbiddenError(subject);
   }
-  const isReadable = (candidateSubject: string): boolean =>
+
+  const canRead = (candidateSubject: string): boolean =>
     canReadSubject(state, hasPermission, candidateSubject);
   const query = new QueryParameters(searchParams);
   const value = await route.handle({
@@ -158,7 +158,7 @@ async function handleRequest(request: HttpRequest, { registry, access }: Registr
     parameters,
     query,
     body,
-    canRead: isReadable,
+    canRead,
   });
   return { status: route.status ?? 200, value };
 }
@@ -176,32 +176,31 @@ function findRouteWithContext(
   if (firstSegment !== 'contexts' || contextName === undefined || otherSegments.length === 0) {
     return findRegistryRoute(method, segments);
   }
+
   const context = parseContextName(contextName);
   if (context === undefined) {
     throw new RegistryError(400, `Context name '${contextName}' cannot contain a colon`);
   }
+
   const prefix = toContextPrefix(context);
   const qualifySubject = (subject: string): string =>
     /^:[.*]/.test(subject) ? subject : prefix + subject;
-  const isList =
-    otherSegments.length === 1 &&
-    (otherSegments[0] === 'subjects' || otherSegments[0] === 'schemas');
+
+  const [resource, subresource] = otherSegments;
+  const isTopLevel = otherSegments.length === 1;
+  const isList = isTopLevel && (resource === 'subjects' || resource === 'schemas');
   if (isList) query.set('subjectPrefix', qualifySubject(query.get('subjectPrefix') ?? ''));
-  if (otherSegments[0] === 'schemas' && otherSegments[1] === 'ids') {
+  if (resource === 'schemas' && subresource === 'ids') {
     query.set('subject', qualifySubject(query.get('subject') ?? ''));
   }
-  const isSetting =
-    otherSegments.length === 1 && (otherSegments[0] === 'config' || otherSegments[0] === 'mode');
-  const { route, parameters } = findRegistryRoute(
-    method,
-    isSetting ? [...otherSegments, prefix] : otherSegments,
-  );
+
+  const isSetting = isTopLevel && (resource === 'config' || resource === 'mode');
+  const routeSegments = isSetting ? [...otherSegments, prefix] : otherSegments;
+  const { route, parameters } = findRegistryRoute(method, routeSegments);
+
   const { subject } = parameters;
-  return {
-    route,
-    parameters:
-      subject === undefined ? parameters : { ...parameters, subject: qualifySubject(subject) },
-  };
+  if (subject === undefined) return { route, parameters };
+  return { route, parameters: { ...parameters, subject: qualifySubject(subject) } };
 }
 
 /** Replaces an alias by its subject, except in requests for settings. */
@@ -218,6 +217,7 @@ async function readJsonBody(request: HttpRequest): Promise<JsonRecord> {
   if (bytes === undefined) {
     throw schemaTooLargeError(`The request is larger than ${MAX_BODY_BYTES} bytes`);
   }
+
   const body = bytes.length === 0 ? {} : tryParseJson(decodeTextFile(bytes));
   if (!isObject(body)) throw new RegistryError(400, 'The body is not a JSON object');
   return body;

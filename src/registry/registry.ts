@@ -57,7 +57,9 @@ export class Registry {
       { kafka, name: topic, getTopicEnd, yieldsToForeignWriter },
       {
         apply: (record) => this.#state.apply(record),
-        restart: () => void (this.#state = new RegistryState(defaultLevel)),
+        restart: () => {
+          this.#state = new RegistryState(defaultLevel);
+        },
       },
     );
   }
@@ -75,7 +77,7 @@ export class Registry {
   }
 
   /**
-   * Writes the records that `decide` returns, and resolves with its answer once they are applied.
+   * Writes the records that `decide` returns, and resolves with its result once they are applied.
    * If another registry has changed the topic in the meantime, `decide` is called again.
    */
   applyChange<T>(
@@ -85,7 +87,11 @@ export class Registry {
       for (let attempt = 1; ; attempt++) {
         await this.#topic.open();
         const { records, result } = await decide(this.#state);
-        if (records.length === 0 || (await this.#topic.write(records))) return result;
+        if (records.length === 0) return result;
+
+        const isWritten = await this.#topic.write(records);
+        if (isWritten) return result;
+
         await this.#topic.backOff(attempt);
       }
     });
@@ -99,6 +105,8 @@ export class Registry {
   }
 
   async register(registration: Registration): Promise<RegisteredVersion> {
+    // Serializers mostly register schemas that exist already, which need not wait for other
+    // changes.
     const mismatchCache: MismatchCache = new Map();
     const existingVersion = await findExistingRegistration(
       await this.readState(),
@@ -107,6 +115,7 @@ export class Registry {
       mismatchCache,
     );
     if (existingVersion !== undefined) return existingVersion;
+
     return this.applyChange((state) =>
       planRegistration(state, registration, this.parser, mismatchCache),
     );

@@ -65,6 +65,7 @@ export class RegistryHttpClient {
   ) {
     const { protocol, host, pathname, username, password } = new URL(url);
     const credentials = `${decodeURIComponent(username)}:${decodeURIComponent(password)}`;
+
     this.address = `${protocol}//${host}${pathname.replace(/\/+$/, '')}`;
     this.#headers = {
       accept: 'application/vnd.schemaregistry.v1+json, application/json',
@@ -82,6 +83,7 @@ export class RegistryHttpClient {
     if (status >= 200 && status < 300) {
       return parseBody<T>(text) ?? this.throwUnexpectedResponse('something other than JSON');
     }
+
     const { message } = parseBody<{ readonly message?: string }>(text) ?? {};
     if (status === 404) {
       throw new RegistryRefusal(
@@ -89,28 +91,30 @@ export class RegistryHttpClient {
         `the schema registry at ${this.address} has no ${request.resourceLabel}`,
       );
     }
+    // A 403 with a message refuses one operation, and says nothing about the login.
     if (status === 401 || (status === 403 && message === undefined)) {
       throw new RejectedLogin(
         'conflict',
         `the schema registry at ${this.address} rejected the user or password; write them into its address, as in http://USER:PASSWORD@localhost:8081`,
       );
     }
+
     if (RETRIABLE_STATUSES.has(status)) {
-      const reason = `status ${status}${message === undefined ? '' : ` (${message})`}`;
+      const reason = describeStatus(status, message);
       throw new RegistryRefusal(
         'unavailable',
         `the schema registry at ${this.address} responded with ${reason}; try again later`,
       );
     }
+
     if (status >= 400 && status < 500 && message !== undefined) {
       throw new RegistryRefusal(
         status === 409 || status === 403 ? 'conflict' : 'invalid',
         `the schema registry refuses this: ${message}`,
       );
     }
-    return this.throwUnexpectedResponse(
-      `status ${status}${message === undefined ? '' : ` (${message})`}`,
-    );
+
+    return this.throwUnexpectedResponse(describeStatus(status, message));
   }
 
   /** Returns undefined if the registry responds with 404. */
@@ -132,13 +136,16 @@ export class RegistryHttpClient {
 
   async #sendWithRetries(request: RegistryRequest): Promise<RawResponse> {
     if (this.#retries === undefined) return this.#sendWithTimeout(request);
+
     const { clock, random } = this.#retries;
     for (let retry = 0; retry < MAX_RETRIES; retry++) {
       const response = await this.#sendWithTimeout(request).catch(ignoreLostConnection);
       if (response !== undefined && !RETRIABLE_STATUSES.has(response.status)) return response;
+
       // A random pause keeps clients from returning at the same time.
       await sleep(clock, 1 + random.below(computeBackoffMs(INITIAL_BACKOFF_MS, retry)));
     }
+
     return this.#sendWithTimeout(request);
   }
 
@@ -146,6 +153,7 @@ export class RegistryHttpClient {
     // Keeps a reference to the timeout, because Node.js garbage-collects a timeout that only
     // `AbortSignal.any` refers to.
     const timeoutSignal = AbortSignal.timeout(this.#timeoutMs);
+
     try {
       return await this.#send({
         ...request,
@@ -165,6 +173,7 @@ export class RegistryHttpClient {
     const contentTypeHeader =
       bodyText === undefined ? {} : { 'content-type': 'application/vnd.schemaregistry.v1+json' };
     const headers = { ...this.#headers, ...contentTypeHeader };
+
     const response = await this.#callHttp({
       method,
       url: `${this.address}${path}`,
@@ -172,15 +181,19 @@ export class RegistryHttpClient {
       body: bodyText,
       signal,
     });
+
     let text = '';
     for await (const chunk of response.body) {
-      if ((text += chunk).length > MAX_RESPONSE_LENGTH) break;
+      text += chunk;
+      if (text.length > MAX_RESPONSE_LENGTH) break;
     }
+
     return { status: response.status, text };
   }
 
   #toRegistryError(error: unknown): RegistryRefusal {
     if (error instanceof Refusal) return new RegistryRefusal(error.kind, error.message);
+
     const { code = '' } = error as { readonly code?: string };
     if (code === 'ECONNRESET' || code === 'EPIPE') {
       return new LostConnection(
@@ -188,6 +201,7 @@ export class RegistryHttpClient {
         `the schema registry at ${this.address} closed the connection; check its address`,
       );
     }
+
     const isUntrusted = /CERT|SIGNED|VERIFY/.test(code);
     return new RegistryRefusal(
       'unavailable',
@@ -205,5 +219,8 @@ function ignoreLostConnection(error: unknown): undefined {
   if (error instanceof LostConnection) return undefined;
   throw error;
 }
+
+const describeStatus = (status: number, message: string | undefined): string =>
+  message === undefined ? `status ${status}` : `status ${status} (${message})`;
 
 const parseBody = <T>(text: string): T | undefined => (tryParseJson(text) as T | null) ?? undefined;

@@ -93,10 +93,8 @@ export class SchemaRegistry {
    */
   async getSchemaById(id: number, signal: AbortSignal, subject?: string): Promise<SchemaWithId> {
     const query = subject === undefined ? '' : `?subject=${encodeURIComponent(subject)}`;
-    return {
-      id,
-      ...(await this.#fetchWithReferences(`ids/${id}${query}`, `schema ${id}`, signal)),
-    };
+    const schema = await this.#fetchWithReferences(`ids/${id}${query}`, `schema ${id}`, signal);
+    return { id, ...schema };
   }
 
   /** Some clients identify schemas by GUIDs, which are the same in all registries. */
@@ -146,11 +144,11 @@ export class SchemaRegistry {
       await this.#http.request<readonly { readonly context: string; readonly id: number }[]>(
         request,
       );
-    return (
-      await Promise.all(
-        ids.map(({ context, id }) => this.listVersionsOfRecord(id, `:${context}:`, signal)),
-      )
-    ).flat();
+
+    const versionLists = await Promise.all(
+      ids.map(({ context, id }) => this.listVersionsOfRecord(id, `:${context}:`, signal)),
+    );
+    return versionLists.flat();
   }
 
   /** With `includesDeleted`, also returns subjects that are deleted, but not permanently. */
@@ -162,6 +160,7 @@ export class SchemaRegistry {
         ? this.#http.request<readonly string[]>({ ...request, path: '/subjects?deleted=true' })
         : undefined,
     ]);
+
     const liveNames = new Set(liveSubjects);
     return (allSubjects ?? liveSubjects)
       .toSorted()
@@ -176,6 +175,7 @@ export class SchemaRegistry {
       this.#http.requestOptional<readonly number[]>({ ...request, path }),
       this.#http.request<readonly number[]>({ ...request, path: `${path}?deleted=true` }),
     ]);
+
     return allVersions.map((version) => ({ version, isDeleted: !liveVersions.includes(version) }));
   }
 
@@ -187,6 +187,7 @@ export class SchemaRegistry {
   ): Promise<RegisteredSchema> {
     const response = await this.#fetchVersion(subject, version, signal);
     const { schema, schemaType = 'AVRO', references = [], id, ts: timestampMs } = response;
+
     return {
       subject,
       version: response.version,
@@ -221,43 +222,43 @@ export class SchemaRegistry {
     signal: AbortSignal,
   ): Promise<readonly SubjectVersion[]> {
     const path = `${buildSubjectPath(subject)}/versions/${version}/referencedby`;
-    const ids = [
-      ...(await this.#http.request<readonly number[]>({
-        path,
-        resourceLabel: describeVersion(subject, version),
-        signal,
-      })),
-    ];
+    const resourceLabel = describeVersion(subject, version);
+    const ids = await this.#http.request<readonly number[]>({ path, resourceLabel, signal });
+
+    const remainingIds = [...ids];
     const referrers: SubjectVersion[] = [];
-    while (ids.length > 0) {
+    while (remainingIds.length > 0) {
+      const batchIds = remainingIds.splice(0, MAX_CONCURRENT_REQUESTS);
       const versionLists = await Promise.all(
-        ids
-          .splice(0, MAX_CONCURRENT_REQUESTS)
-          .map((id) => this.listVersionsById(id, signal, subject)),
+        batchIds.map((id) => this.listVersionsById(id, signal, subject)),
       );
       referrers.push(...versionLists.flat());
     }
+
     return referrers;
   }
 
   /** Without a subject, returns the default level. */
   async getLevel(subject: string | undefined, signal: AbortSignal): Promise<SubjectLevel> {
-    const fetchLevel = async (path: string): Promise<CompatibilityLevel | undefined> =>
-      (
-        await this.#http.requestOptional<{ compatibilityLevel?: CompatibilityLevel }>({
-          path,
-          resourceLabel: 'level',
-          signal,
-        })
-      )?.compatibilityLevel;
+    const fetchLevel = async (path: string): Promise<CompatibilityLevel | undefined> => {
+      const config = await this.#http.requestOptional<{ compatibilityLevel?: CompatibilityLevel }>({
+        path,
+        resourceLabel: 'level',
+        signal,
+      });
+      return config?.compatibilityLevel;
+    };
+
     const subjectLevel =
       subject === undefined ? undefined : await fetchLevel(buildSubjectPath(subject, 'config'));
     if (subjectLevel !== undefined) return { level: subjectLevel, isDefault: false };
+
     const inheritedLevel =
       subject === undefined
         ? undefined
         : await fetchLevel(`${buildSubjectPath(subject, 'config')}?defaultToGlobal=true`);
-    return { level: inheritedLevel ?? (await fetchLevel('/config')) ?? null, isDefault: true };
+    const level = inheritedLevel ?? (await fetchLevel('/config')) ?? null;
+    return { level, isDefault: true };
   }
 
   /**
@@ -296,10 +297,12 @@ export class SchemaRegistry {
         body: toRequestBody(schema),
         signal,
       });
+
     // Some registries can only compare with a single version. A new subject has none.
-    const response = (await checkCompatibility('versions')) ??
-      (await checkCompatibility('versions/latest')) ?? { is_compatible: true };
-    if (response.is_compatible) return [];
+    let response = await checkCompatibility('versions');
+    response ??= await checkCompatibility('versions/latest');
+
+    if (response === undefined || response.is_compatible) return [];
     return response.messages?.length
       ? response.messages
       : ['The schema is incompatible with an earlier version'];
@@ -316,10 +319,12 @@ export class SchemaRegistry {
       body: toRequestBody(schema),
       signal,
     } as const;
+
     const response = await this.#http.request<Partial<SchemaResponse>>({
       ...request,
       path: `${buildSubjectPath(subject)}/versions`,
     });
+
     // Older registries return only the id.
     const { id, version } =
       response.version === undefined
@@ -342,6 +347,7 @@ export class SchemaRegistry {
     } catch (error) {
       if (!(error instanceof RegistryRefusal) || error.kind !== 'invalid') throw error;
     }
+
     const configRequest = {
       path: buildSubjectPath(subject, 'config'),
       resourceLabel: `config of ${subject}`,
@@ -350,14 +356,17 @@ export class SchemaRegistry {
     const previousConfig = await this.#http.requestOptional<{
       readonly validateNewSchemas?: boolean;
     }>(configRequest);
+
     await this.#http.request({
       ...configRequest,
       method: 'PUT',
       body: { validateNewSchemas: false },
     });
+
     try {
       return await this.register(subject, schema, signal);
     } finally {
+      // Restores the configuration, or else the subject would go on accepting invalid schemas.
       const body = { validateNewSchemas: previousConfig?.validateNewSchemas ?? null };
       await this.#http.request(
         previousConfig === undefined
@@ -373,12 +382,17 @@ export class SchemaRegistry {
     isPermanent: boolean,
     signal: AbortSignal,
   ): Promise<void> {
-    const [path, resourceLabel] =
-      version === undefined
-        ? [buildSubjectPath(subject), describeSubject(subject)]
-        : [`${buildSubjectPath(subject)}/versions/${version}`, describeVersion(subject, version)];
+    const subjectPath = buildSubjectPath(subject);
+    const path = version === undefined ? subjectPath : `${subjectPath}/versions/${version}`;
+    const resourceLabel =
+      version === undefined ? describeSubject(subject) : describeVersion(subject, version);
     const request = { method: 'DELETE', resourceLabel, signal } as const;
-    if (!isPermanent) return void (await this.#http.request({ ...request, path }));
+
+    if (!isPermanent) {
+      await this.#http.request({ ...request, path });
+      return;
+    }
+
     // Registries delete permanently only what is deleted already.
     await this.#http.requestOptional({ ...request, path });
     await this.#http.request({ ...request, path: `${path}?permanent=true` });
@@ -392,27 +406,34 @@ export class SchemaRegistry {
     const response: Partial<SchemaResponse> & Pick<SchemaResponse, 'schema'> =
       await this.#fetchSchema(`/schemas/${path}`, resourceLabel, signal);
     const { schema, schemaType = 'AVRO', references = [] } = response;
+
     const textByName = new Map<string, string>();
     const seenNames = new Set<string>();
+
     const addReference = async (
       parentSubject: string,
       { name, subject: referencedSubject, version }: SchemaReference,
     ): Promise<void> => {
       const subject = resolveRelativeSubject(parentSubject, referencedSubject);
       if (seenNames.has(name)) return;
-      if (seenNames.add(name).size > MAX_REFERENCES) {
+
+      seenNames.add(name);
+      if (seenNames.size > MAX_REFERENCES) {
         throw new RegistryRefusal(
           'conflict',
           `${resourceLabel} has more than ${MAX_REFERENCES} references, which is too many to show`,
         );
       }
+
       const referencedSchema = await this.getVersion(subject, version, signal);
       for (const nestedReference of referencedSchema.references) {
         await addReference(subject, nestedReference);
       }
       textByName.set(name, referencedSchema.schema);
     };
+
     for (const reference of references) await addReference(response.subject ?? '', reference);
+
     return {
       schemaType,
       schema,
@@ -425,7 +446,8 @@ export class SchemaRegistry {
     version: number | 'latest',
     signal: AbortSignal,
   ): Promise<SchemaResponse> {
-    const path = `${buildSubjectPath(subject)}/versions/${version}${version === 'latest' ? '' : '?deleted=true'}`;
+    const query = version === 'latest' ? '' : '?deleted=true';
+    const path = `${buildSubjectPath(subject)}/versions/${version}${query}`;
     return this.#fetchSchema(path, describeVersion(subject, version), signal);
   }
 
@@ -442,6 +464,7 @@ export class SchemaRegistry {
     if (typeof response.schema !== 'string') {
       return this.#http.throwUnexpectedResponse('something other than a schema');
     }
+
     return response as SchemaResponse;
   }
 }

@@ -93,6 +93,7 @@ class Scanner {
       return firstCharacter === '{' ? this.#readObject(depth) : this.#readArray(depth);
     }
     if (firstCharacter === '"') return this.#readString();
+
     const number = this.#match(NUMBER_PATTERN);
     if (number !== undefined) {
       if (number.length <= MAX_DIGITS) return new JsonNumber(number);
@@ -100,10 +101,12 @@ class Scanner {
         `Number value length (${number.length}) exceeds the maximum allowed (${MAX_DIGITS})`,
       );
     }
+
     const word = this.#match(WORD_PATTERN);
     if (word === 'null') return null;
     if (word === 'true' || word === 'false') return word === 'true';
     if (word === undefined) throw this.#createUnexpectedError('a valid value');
+
     this.#position -= word.length;
     throw this.#createSyntaxError(
       `Unrecognized token '${word.slice(0, 256)}': was expecting (JSON String, Number, Array, Object or token 'null', 'true' or 'false')`,
@@ -117,6 +120,7 @@ class Scanner {
   #readObject(depth: number): JsonObject {
     const members = new Map<string, Json>();
     if (this.#tryConsume('}')) return members;
+
     for (;;) {
       if (this.#peek() !== '"') {
         throw this.#createUnexpectedError('double-quote to start field name');
@@ -126,10 +130,12 @@ class Scanner {
       if (!this.#tryConsume(':')) {
         throw this.#createUnexpectedError('a colon to separate field name and value');
       }
+
       this.#path[depth] = name;
       this.#onMember?.(this.#path.slice(0, depth + 1), position);
       if (members.has(name)) this.#onDuplicate?.(this.#path.slice(0, depth + 1));
       members.set(name, this.readValue(depth + 1));
+
       if (this.#tryConsume('}')) return members;
       if (!this.#tryConsume(',')) {
         throw this.#createUnexpectedError('comma to separate Object entries');
@@ -141,12 +147,14 @@ class Scanner {
   #readArray(depth: number): readonly Json[] {
     const items: Json[] = [];
     if (this.#tryConsume(']')) return items;
+
     for (;;) {
       this.#path[depth] = items.length;
       if (this.#onMember && this.#peek()) {
         this.#onMember(this.#path.slice(0, depth + 1), this.#position);
       }
       items.push(this.readValue(depth + 1));
+
       if (this.#tryConsume(']')) return items;
       if (!this.#tryConsume(',')) {
         throw this.#createUnexpectedError('comma to separate Array entries');
@@ -160,6 +168,7 @@ class Scanner {
     while (end < this.#text.length && this.#text[end] !== '"') {
       end += this.#text[end] === '\\' ? 2 : 1;
     }
+
     try {
       const string = JSON.parse(this.#text.slice(this.#position, end + 1)) as string;
       this.#position = end + 1;
@@ -202,9 +211,8 @@ class Scanner {
 
   #createSyntaxError(problem: string): InvalidSchema {
     const lines = this.#text.slice(0, this.#position).split('\n');
-    return new InvalidSchema(
-      `${problem} at line: ${lines.length}, column: ${(lines.at(-1) ?? '').length + 1}`,
-    );
+    const column = (lines.at(-1) ?? '').length + 1;
+    return new InvalidSchema(`${problem} at line: ${lines.length}, column: ${column}`);
   }
 }
 
@@ -230,8 +238,12 @@ export function printJson(json: Json, options: JsonPrintOptions = {}): string {
   if (typeof json === 'string') return printString(json);
   if (json instanceof JsonNumber) return options.printNumber?.(json) ?? json.text;
   if (isArray(json)) return `[${json.map((item) => printJson(item, options)).join(',')}]`;
+
   const members = options.sortsKeys ? [...json].sort(([a], [b]) => (a < b ? -1 : 1)) : [...json];
-  return `{${members.map(([name, value]) => `${printString(name)}:${printJson(value, options)}`).join(',')}}`;
+  const memberTexts = members.map(
+    ([name, value]) => `${printString(name)}:${printJson(value, options)}`,
+  );
+  return `{${memberTexts.join(',')}}`;
 }
 
 /** As Jackson prints it: with uppercase digits in `\u001F`. */

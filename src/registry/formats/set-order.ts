@@ -3,6 +3,9 @@
  */
 import { sortLikeJavaHashMap } from '../../wire/java-hash.ts';
 
+const JAVA_MIN_CAPACITY = 16;
+const JAVA_LOAD_FACTOR = 0.75;
+
 const identity = (name: string): string => name;
 
 export const mapOrder = (names: readonly string[]): readonly string[] =>
@@ -17,9 +20,9 @@ export function sortLikeJavaHashSet(
   addedKeys: readonly string[],
 ): readonly string[] {
   const names = new Set([initialKeys, addedKeys].flatMap(mapOrder));
-  return sortLikeJavaHashMap(
-    [...names],
-    identity,
-    Math.max(16, Math.ceil(initialKeys.length / 0.75)),
+  const initialCapacity = Math.max(
+    JAVA_MIN_CAPACITY,
+    Math.ceil(initialKeys.length / JAVA_LOAD_FACTOR),
   );
+  return sortLikeJavaHashMap([...names], identity, initialCapacity);
 }

@@ -50,6 +50,7 @@ export function buildAvroExample(
     case 'record':
       // A record that always contains itself cannot be written.
       if (isRecursive(type, enclosingRecords) || budget.fields <= 0) return null;
+
       budget.fields -= type.fields.length;
       return new Map(
         type.fields.map((field) => [

@@ -68,6 +68,7 @@ export class AvroReader {
         if (type.kind === 'int' && value !== (Number(value) | 0)) {
           throw new Error('the data contains an int of more than 32 bits');
         }
+
         const text = this.#isHumanReadable
           ? formatLogicalTime(BigInt(value), getLogicalType(type.props))
           : undefined;
@@ -90,12 +91,18 @@ export class AvroReader {
         }
         return JSON.stringify(symbol);
       }
-      case 'array':
-        return `[${this.#readBlocks((index) => this.#readMember(index, type.items)).join(',')}]`;
-      case 'map':
-        return `{${this.#readBlocks(() => this.#readMember(this.#readString(), type.values)).join(',')}}`;
-      case 'record':
-        return `{${type.fields.map((field) => this.#readMember(field.name, field.type)).join(',')}}`;
+      case 'array': {
+        const items = this.#readBlocks((index) => this.#readMember(index, type.items));
+        return `[${items.join(',')}]`;
+      }
+      case 'map': {
+        const entries = this.#readBlocks(() => this.#readMember(this.#readString(), type.values));
+        return `{${entries.join(',')}}`;
+      }
+      case 'record': {
+        const fields = type.fields.map((field) => this.#readMember(field.name, field.type));
+        return `{${fields.join(',')}}`;
+      }
       case 'union':
         return this.#readUnion(type);
     }
@@ -109,6 +116,7 @@ export class AvroReader {
         isDecimal ? formatDecimal(bytes, scaleOf(props)) : formatReadableBytes(bytes),
       );
     }
+
     const text = decodeLatin1(bytes);
     // The writer refuses such bytes, or takes them for the number that they look like.
     return isDecimal && looksLikeText(text)
@@ -126,6 +134,7 @@ export class AvroReader {
   #readUnion({ branches }: UnionType): string {
     const branch = branches[this.#readSize()];
     if (branch === undefined) throw new Error('the data contains an unknown type of a union');
+
     const text = this.#readValue(branch);
     return this.#isHumanReadable || branch.kind === 'null'
       ? text
@@ -137,14 +146,19 @@ export class AvroReader {
     const items: string[] = [];
     for (let count = Number(this.#readVarint()); count !== 0; count = Number(this.#readVarint())) {
       if (count < 0) this.#readVarint();
+
       for (let remainingItems = Math.abs(count); remainingItems > 0; remainingItems--) {
         const startPosition = this.#position;
         items.push(readItem(items.length));
-        if (this.#position === startPosition && ++this.#emptyItemCount > MAX_EMPTY_ITEMS) {
+        if (this.#position !== startPosition) continue;
+
+        this.#emptyItemCount++;
+        if (this.#emptyItemCount > MAX_EMPTY_ITEMS) {
           throw new Error(`the data contains more than ${MAX_EMPTY_ITEMS} empty items`);
         }
       }
     }
+
     return items;
   }
 
@@ -163,6 +177,7 @@ export class AvroReader {
       value += (byte & 0x7f) * factor;
       if (byte < 0x80) return value % 2 === 0 ? value / 2 : -(value + 1) / 2;
     }
+
     let bigValue = BigInt(value);
     for (let shift = 49n; shift < 70n; shift += 7n) {
       const byte = this.#readByte();
@@ -171,6 +186,7 @@ export class AvroReader {
         return BigInt.asIntN(64, (bigValue >> 1n) ^ -(bigValue & 1n));
       }
     }
+
     throw new Error('the data contains an integer of more than 64 bits');
   }
 
@@ -189,6 +205,7 @@ export class AvroReader {
     if (startPosition + length > this.#bytes.length) {
       throw new Error('the data is truncated, or has another schema');
     }
+
     this.#position += length;
     return startPosition;
   }
@@ -206,6 +223,7 @@ export const looksLikeText = (text: string): boolean =>
 export const getLogicalType = (props: JsonObject): string => {
   const name = props.get('logicalType');
   if (typeof name !== 'string') return '';
+
   const precision = precisionOf(props);
   const scale = scaleOf(props);
   const isValid =
@@ -228,10 +246,14 @@ function decodeLatin1(bytes: Uint8Array): string {
 }
 
 function formatDecimal(bytes: Uint8Array, scale: number): string {
-  const value = BigInt.asIntN(bytes.length * 8, BigInt(`0x0${toHexPairs(bytes).join('')}`));
+  const hexDigits = toHexPairs(bytes).join('');
+  const value = BigInt.asIntN(bytes.length * 8, BigInt(`0x0${hexDigits}`));
   const digits = String(value < 0n ? -value : value).padStart(scale + 1, '0');
+
   const pointIndex = digits.length - scale;
-  return `${value < 0n ? '-' : ''}${digits.slice(0, pointIndex)}${scale === 0 ? '' : `.${digits.slice(pointIndex)}`}`;
+  const sign = value < 0n ? '-' : '';
+  const fraction = scale === 0 ? '' : `.${digits.slice(pointIndex)}`;
+  return `${sign}${digits.slice(0, pointIndex)}${fraction}`;
 }
 
 /** Text as text, and other bytes in hex. */

@@ -4,6 +4,10 @@ const MS_PER_DAY = 86_400_000n;
 /** Where the time begins in `1970-01-01T12:00:00.000Z`. */
 const TIME_START_INDEX = 11;
 
+/** Captures the day, the time, the fraction of a second and the zone. */
+const ISO_TIMESTAMP_PATTERN =
+  /^(.*)(T\d\d:\d\d(?::\d\d)?)(?:(?<=:\d\d:\d\d)\.(\d{1,9}))?(Z|[+-]\d\d:\d\d)$/;
+
 interface TimeFormat {
   /** The number of units per millisecond. */
   readonly unitsPerMs: bigint;
@@ -31,13 +35,11 @@ const FORMAT_BY_LOGICAL_TYPE = new Map<string, TimeFormat>(
  */
 export function formatLogicalTime(value: bigint, logicalType: string): string | undefined {
   if (logicalType === 'date') return toIsoTimestamp(value * MS_PER_DAY, 1n)?.replace(/T.*/, '');
+
   const format = FORMAT_BY_LOGICAL_TYPE.get(logicalType);
-  if (
-    format === undefined ||
-    (format.sliceStart === TIME_START_INDEX && !isWithinDay(value, format))
-  ) {
-    return undefined;
-  }
+  if (format === undefined) return undefined;
+  if (isTimeOfDay(format) && !isWithinDay(value, format)) return undefined;
+
   return toIsoTimestamp(value, format.unitsPerMs)?.slice(format.sliceStart, format.sliceEnd);
 }
 
@@ -46,20 +48,26 @@ export function parseLogicalTime(text: string, logicalType: string): bigint | un
   if (logicalType === 'date') {
     return isValidDate(text) ? BigInt(Date.parse(text)) / MS_PER_DAY : undefined;
   }
+
   const format = FORMAT_BY_LOGICAL_TYPE.get(logicalType);
   if (format === undefined) return undefined;
-  const isoTimestamp = `${format.sliceStart === 0 ? '' : '1970-01-01T'}${text}${format.sliceEnd === undefined ? '' : 'Z'}`;
-  const [, day = '', time, fraction = '', zone] =
-    /^(.*)(T\d\d:\d\d(?::\d\d)?)(?:(?<=:\d\d:\d\d)\.(\d{1,9}))?(Z|[+-]\d\d:\d\d)$/.exec(
-      isoTimestamp,
-    ) ?? [];
+
+  const datePrefix = isTimeOfDay(format) ? '1970-01-01T' : '';
+  const zoneSuffix = format.sliceEnd === undefined ? '' : 'Z';
+  const isoTimestamp = `${datePrefix}${text}${zoneSuffix}`;
+  const [, day = '', time, fraction = '', zone] = ISO_TIMESTAMP_PATTERN.exec(isoTimestamp) ?? [];
+
   const epochMs = Date.parse(`${day}${time}${zone}`);
   if (Number.isNaN(epochMs) || !isValidDate(day)) return undefined;
+
   const millionths = BigInt(fraction.padEnd(9, '0')) * format.unitsPerMs;
   if (millionths % 1_000_000n !== 0n) return undefined;
+
   const value = BigInt(epochMs) * format.unitsPerMs + millionths / 1_000_000n;
-  return format.sliceStart === TIME_START_INDEX && !isWithinDay(value, format) ? undefined : value;
+  return isTimeOfDay(format) && !isWithinDay(value, format) ? undefined : value;
 }
+
+const isTimeOfDay = ({ sliceStart }: TimeFormat): boolean => sliceStart === TIME_START_INDEX;
 
 const isWithinDay = (value: bigint, { unitsPerMs }: TimeFormat): boolean =>
   value >= 0n && value < MS_PER_DAY * unitsPerMs;
@@ -74,6 +82,7 @@ function toIsoTimestamp(value: bigint, unitsPerMs: bigint): string | undefined {
   const subMsUnits = ((value % unitsPerMs) + unitsPerMs) % unitsPerMs;
   const time = new Date(Number((value - subMsUnits) / unitsPerMs));
   if (Number.isNaN(time.getTime())) return undefined;
+
   const digits =
     unitsPerMs === 1n ? '' : String(subMsUnits).padStart(String(unitsPerMs).length - 1, '0');
   return time.toISOString().replace('Z', `${digits}Z`);

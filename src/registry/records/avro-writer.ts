@@ -83,23 +83,8 @@ export class AvroWriter {
         this.#writeVarint(BigInt(bytes.length));
         return this.#append(bytes);
       }
-      case 'fixed': {
-        const bytes = this.#toBytesTrackingLoss(type, json, path);
-        // Avro for Java fills a short default with zeros.
-        if (
-          this.#isWritingDefault &&
-          bytes.length < type.size &&
-          type.size <= MAX_ZERO_PADDED_BYTES
-        ) {
-          return this.#append(
-            Uint8Array.from({ length: type.size }, (_unused, i) => bytes[i] ?? 0),
-          );
-        }
-        if (bytes.length !== type.size) {
-          throw createPathError(path, `expected ${type.size} bytes, not ${bytes.length}`);
-        }
-        return this.#append(bytes);
-      }
+      case 'fixed':
+        return this.#writeFixed(type, json, path);
       case 'enum': {
         const index = typeof json === 'string' ? type.symbols.indexOf(json) : -1;
         if (index < 0) throw createMismatchError(path, formatAlternatives(type.symbols), json);
@@ -128,15 +113,33 @@ export class AvroWriter {
     this.#append(this.#toBytesTrackingLoss(type, json, path));
   }
 
+  #writeFixed(type: FixedType, json: Json, path: string): void {
+    const bytes = this.#toBytesTrackingLoss(type, json, path);
+
+    // Avro for Java fills a short default with zeros.
+    const isShortDefault = this.#isWritingDefault && bytes.length < type.size;
+    if (isShortDefault && type.size <= MAX_ZERO_PADDED_BYTES) {
+      this.#append(Uint8Array.from({ length: type.size }, (_unused, index) => bytes[index] ?? 0));
+      return;
+    }
+
+    if (bytes.length !== type.size) {
+      throw createPathError(path, `expected ${type.size} bytes, not ${bytes.length}`);
+    }
+    this.#append(bytes);
+  }
+
   #writeRecord(type: RecordType, json: Json, path: string): void {
     if (!isObject(json)) {
       throw createMismatchError(path, `an object for ${toBranchKey(type)}`, json);
     }
+
     const names = type.fields.map(({ name }) => name);
     const unknownName = [...json.keys()].find((name) => !names.includes(name));
     if (unknownName !== undefined && !this.#isWritingDefault) {
       throw createUnknownFieldError(path, unknownName, toBranchKey(type), names);
     }
+
     for (const field of type.fields) {
       const fieldPath = joinMemberPath(path, field.name);
       if (json.has(field.name)) {
@@ -165,6 +168,7 @@ export class AvroWriter {
         `the schema is invalid: the default of ${field.name} contains itself`,
       );
     }
+
     this.#defaultsInProgress.add(field);
     try {
       this.writeValue(field.type, json, path);
@@ -180,6 +184,7 @@ export class AvroWriter {
         ? this.#chooseBranch(type, json, candidates, path)
         : candidates[0];
     if (branch === undefined) throw createMismatchError(path, describeExpectedValue(type), json);
+
     this.#writeBranch(type, branch, path);
   }
 
@@ -190,10 +195,10 @@ export class AvroWriter {
 
   #chooseBranch(type: UnionType, json: Json, candidates: readonly Branch[], path: string): Branch {
     this.#branchCache ??= new Map();
-    const branchByUnion =
-      (isObject(json) ? this.#branchCache.get(json) : undefined) ??
-      new Map<UnionType, Branch | Error>();
+    const cachedBranches = isObject(json) ? this.#branchCache.get(json) : undefined;
+    const branchByUnion = cachedBranches ?? new Map<UnionType, Branch | Error>();
     if (isObject(json)) this.#branchCache.set(json, branchByUnion);
+
     const branch = getOrAdd(branchByUnion, type, () =>
       this.#findBestBranch(type, candidates, path),
     );
@@ -205,24 +210,27 @@ export class AvroWriter {
   #findBestBranch(type: UnionType, candidates: readonly Branch[], path: string): Branch | Error {
     const savedLength = this.#length;
     const savedLossRank = this.#lossRank;
+
     let bestBranch: Branch | Error | undefined;
     let minLossRank = Number.POSITIVE_INFINITY;
     for (const candidate of candidates) {
       this.#lossRank = LOSS_RANK.none;
       try {
         this.#writeBranch(type, candidate, path);
-        if (this.#lossRank < minLossRank) [bestBranch, minLossRank] = [candidate, this.#lossRank];
+        if (this.#lossRank < minLossRank) {
+          bestBranch = candidate;
+          minLossRank = this.#lossRank;
+        }
       } catch (error) {
         bestBranch ??= error as Error;
       }
       this.#length = savedLength;
-      if (
-        minLossRank === LOSS_RANK.none ||
-        (minLossRank < Number.POSITIVE_INFINITY && candidate.isNamed)
-      ) {
-        break;
-      }
+
+      if (minLossRank === LOSS_RANK.none) break;
+      // The type that the JSON names is used even if another one would lose less.
+      if (candidate.isNamed && minLossRank < Number.POSITIVE_INFINITY) break;
     }
+
     this.#lossRank = savedLossRank;
     return bestBranch as Branch | Error;
   }
@@ -251,6 +259,7 @@ export class AvroWriter {
       if (value !== Number(json.text)) this.#lossRank = Math.max(this.#lossRank, LOSS_RANK.float);
       else if (!fitsInDouble(json)) this.#lossRank = Math.max(this.#lossRank, LOSS_RANK.double);
     }
+
     const view = new DataView(new ArrayBuffer(kind === 'float' ? 4 : 8));
     if (kind === 'float') view.setFloat32(0, value, true);
     else view.setFloat64(0, value, true);
@@ -274,6 +283,7 @@ export class AvroWriter {
       grownBuffer.set(this.#bytes);
       this.#bytes = grownBuffer;
     }
+
     this.#bytes.set(bytes, this.#length);
     this.#length = end;
   }
@@ -285,21 +295,26 @@ function findCandidateBranches(
   json: Json,
   isDefault: boolean,
 ): readonly Branch[] {
+  // Avro's JSON wraps the value of a union in an object with one member, as in `{"int": 1}`.
   const [name = '', wrappedValue = null] =
     isObject(json) && json.size === 1 ? ([...json][0] ?? []) : [];
+
   const allBranches = branches.map((type, index) => ({ type, index, json }));
   const nonNullBranches = allBranches.filter(({ type }) => type.kind !== 'null');
   const namedBranches = nonNullBranches
     .filter(({ type }) => toBranchKey(type) === name)
     .map(({ index }) => ({ index, json: wrappedValue, isNamed: true }));
   const matchingBranches = allBranches.filter(({ type }) => canHoldValue(type, json));
+
   const candidates = isDefault
     ? [...matchingBranches, ...namedBranches]
     : [...namedBranches, ...matchingBranches];
+
   // If there is only one other type, its own error is more precise.
-  return candidates.length === 0 && nonNullBranches.length === 1 && json !== null
-    ? nonNullBranches
-    : candidates;
+  if (candidates.length === 0 && nonNullBranches.length === 1 && json !== null) {
+    return nonNullBranches;
+  }
+  return candidates;
 }
 
 /**
@@ -355,17 +370,19 @@ function parseInteger(type: PrimitiveType, json: Json, path: string): bigint {
   const time =
     typeof json === 'string' ? parseLogicalTime(json, getLogicalType(type.props)) : undefined;
   const value = json instanceof JsonNumber && json.isInteger ? BigInt(json.text) : time;
-  if (
+
+  const isTooPreciseTime =
     value === undefined &&
     typeof json === 'string' &&
-    parseLogicalTime(json.replace(/\.\d+/, ''), getLogicalType(type.props)) !== undefined
-  ) {
+    parseLogicalTime(json.replace(/\.\d+/, ''), getLogicalType(type.props)) !== undefined;
+  if (isTooPreciseTime) {
     throw createMismatchError(
       path,
       `a time that ${getLogicalType(type.props)} holds with all decimal places`,
       json,
     );
   }
+
   if (value === undefined || !isInRange(type.kind, value)) {
     throw createMismatchError(path, describeExpectedValue(type), json);
   }
@@ -380,6 +397,7 @@ function parseFloatingPoint(kind: 'float' | 'double', json: Json, path: string):
     if (Number.isFinite(value)) return value;
     throw createMismatchError(path, `a number that fits into a ${kind}`, json);
   }
+
   if (typeof json === 'string' && NON_FINITE_NAMES.includes(json)) return Number(json);
   throw createMismatchError(path, 'a number', json);
 }
@@ -402,6 +420,7 @@ function parseBytes(type: BytesType, json: Json, path: string, isDefault: boolea
       throw createMismatchError(path, describeExpectedValue(type), json);
     }
   }
+
   if (typeof json !== 'string') throw createMismatchError(path, describeExpectedValue(type), json);
   if (BINARY_LOGICAL_TYPES.includes(logicalType) && !isDefault && /^[ -~]+$/.test(json)) {
     throw createMismatchError(
@@ -410,6 +429,7 @@ function parseBytes(type: BytesType, json: Json, path: string, isDefault: boolea
       json,
     );
   }
+
   const nonLatin1Character = /[^\0-\xff]/u.exec(json)?.[0];
   if (nonLatin1Character !== undefined) {
     throw createPathError(
@@ -417,6 +437,7 @@ function parseBytes(type: BytesType, json: Json, path: string, isDefault: boolea
       `expected bytes, written as characters from \\u0000 to \\u00ff, not ${nonLatin1Character}`,
     );
   }
+
   return Uint8Array.from(json, (character) => character.charCodeAt(0));
 }
 
@@ -428,6 +449,7 @@ function encodeDecimal(type: BytesType, number: JsonNumber, path: string): Uint8
   const scale = scaleOf(type.props);
   const precision = precisionOf(type.props);
   const size = 'size' in type ? type.size : undefined;
+
   const value = toUnscaledInteger(number, scale);
   if (value === undefined) {
     throw createMismatchError(path, `a number with at most ${scale} decimal places`, number);
@@ -435,14 +457,17 @@ function encodeDecimal(type: BytesType, number: JsonNumber, path: string): Uint8
   if (String(value).replace('-', '').length > precision) {
     throw createMismatchError(path, `a number with at most ${precision} digits`, number);
   }
+
   let length = size ?? 1;
   while (size === undefined && BigInt.asIntN(length * 8, value) !== value) length++;
   if (BigInt.asIntN(length * 8, value) !== value) {
     throw createMismatchError(path, `a number that fits into ${length} bytes`, number);
   }
-  return Uint8Array.from({ length }, (_unused, index) =>
-    Number((value >> BigInt(8 * (length - 1 - index))) & 0xffn),
-  );
+
+  return Uint8Array.from({ length }, (_unused, index) => {
+    const shiftBits = BigInt(8 * (length - 1 - index));
+    return Number((value >> shiftBits) & 0xffn);
+  });
 }
 
 /** What a value of this type looks like, for error messages. */
@@ -452,7 +477,9 @@ function describeExpectedValue(type: AvroType): string {
     case 'int':
     case 'long': {
       const example = formatLogicalTime(0n, logicalType);
-      return `a whole number (${logicalType === '' ? type.kind : logicalType})${example === undefined ? '' : `, or text such as "${example}"`}`;
+      const typeName = logicalType === '' ? type.kind : logicalType;
+      const textHint = example === undefined ? '' : `, or text such as "${example}"`;
+      return `a whole number (${typeName})${textHint}`;
     }
     case 'float':
     case 'double':

@@ -15,13 +15,13 @@ export function createAvroCodec(
   { schema, references }: WholeSchema,
   usesRegistrySerializer = true,
 ): RecordCodec {
-  const { type } = parseAvroSchema(
-    schema,
-    new Map(references.map((reference) => [reference.name, reference.schema])),
-    false,
+  const referencedSchemas = new Map(
+    references.map((reference) => [reference.name, reference.schema]),
   );
-  // With the schema `readBytesValue`, these serializers write the bytes without a length.
+  const { type } = parseAvroSchema(schema, referencedSchemas, false);
+  // With the schema `bytes`, these serializers write the bytes without a length.
   const isRawBytes = usesRegistrySerializer && type.kind === 'bytes';
+
   return {
     decode(data, { isReadable = false } = {}) {
       const reader = new AvroReader(data, isReadable);
@@ -29,12 +29,14 @@ export function createAvroCodec(
       reader.expectEnd();
       return text;
     },
+
     encode(json) {
       const writer = new AvroWriter();
       if (isRawBytes) writer.writeRawBytes(type, parseRecordJson(json), '');
       else writer.writeValue(type, parseRecordJson(json), '');
       return writer.toBytes();
     },
+
     buildExample: () => printJson(buildAvroExample(type)),
   };
 }

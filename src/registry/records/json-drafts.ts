@@ -20,9 +20,10 @@ export class NumberSubstitutes {
   toPlainValue(json: Json): unknown {
     if (json instanceof JsonNumber) return this.#substitute(json);
     if (isArray(json)) return json.map((item) => this.toPlainValue(item));
-    return isObject(json)
-      ? toNullPrototypeObject([...json].map(([name, value]) => [name, this.toPlainValue(value)]))
-      : json;
+    if (!isObject(json)) return json;
+    return toNullPrototypeObject(
+      [...json].map(([name, value]) => [name, this.toPlainValue(value)]),
+    );
   }
 
   /** The inverse function. */
@@ -47,11 +48,13 @@ export class NumberSubstitutes {
 
   #substitute(number: JsonNumber): number {
     const key = toNumberKey(number);
-    return getOrAdd(
-      this.#substituteByKey,
-      key,
-      () => this.#numbers.push(number) - (key.includes('e-') ? 0.5 : 1),
-    );
+    return getOrAdd(this.#substituteByKey, key, () => {
+      const index = this.#numbers.length;
+      this.#numbers.push(number);
+
+      const hasFraction = key.includes('e-');
+      return hasFraction ? index + 0.5 : index;
+    });
   }
 }
 
@@ -67,25 +70,27 @@ const toNullPrototypeObject = (
   Object.assign(Object.create(null) as Record<string, unknown>, Object.fromEntries(members));
 
 /** The first and the last draft in which a keyword has an effect. */
-const DRAFT_RANGE_BY_KEYWORD = new Map<string, readonly [JsonSchemaDraft, JsonSchemaDraft]>(
-  (
-    [
-      [4, 7, 'format'],
-      [4, 2019, 'additionalItems'],
-      [6, 2020, '$id const contains propertyNames'],
-      [7, 2020, 'if then else'],
-      [2019, 2019, '$recursiveRef $recursiveAnchor'],
-      [
-        2019,
-        2020,
-        'dependentRequired dependentSchemas minContains maxContains unevaluatedItems unevaluatedProperties',
-      ],
-      [2020, 2020, 'prefixItems $dynamicRef'],
-    ] as const
-  ).flatMap(([firstDraft, lastDraft, names]) =>
-    names.split(' ').map((name) => [name, [firstDraft, lastDraft]] as const),
-  ),
-);
+const DRAFT_RANGE_BY_KEYWORD = new Map<string, readonly [JsonSchemaDraft, JsonSchemaDraft]>([
+  ['format', [4, 7]],
+  ['additionalItems', [4, 2019]],
+  ['$id', [6, 2020]],
+  ['const', [6, 2020]],
+  ['contains', [6, 2020]],
+  ['propertyNames', [6, 2020]],
+  ['if', [7, 2020]],
+  ['then', [7, 2020]],
+  ['else', [7, 2020]],
+  ['$recursiveRef', [2019, 2019]],
+  ['$recursiveAnchor', [2019, 2019]],
+  ['dependentRequired', [2019, 2020]],
+  ['dependentSchemas', [2019, 2020]],
+  ['minContains', [2019, 2020]],
+  ['maxContains', [2019, 2020]],
+  ['unevaluatedItems', [2019, 2020]],
+  ['unevaluatedProperties', [2019, 2020]],
+  ['prefixItems', [2020, 2020]],
+  ['$dynamicRef', [2020, 2020]],
+]);
 
 /**
  * Up to draft 7, these keywords have no effect beside `$ref`. Other members stay, because
@@ -98,6 +103,7 @@ const IGNORED_BESIDE_REF_PATTERN =
 const NAMED_MEMBERS_KEYWORD_PATTERN =
   /^(?:properties|definitions|\$defs|dependencies|dependentSchemas|dependentRequired)$/;
 
+/** A custom check, in the form that TypeBox expects. `error` returns its message. */
 interface Refinement {
   readonly check: (value: unknown) => boolean;
   readonly error: () => string;
@@ -123,9 +129,11 @@ export function toValidatorSchema(
   if (json instanceof JsonNumber) return Number(json.text);
   if (isArray(json)) return json.map((item) => toValidatorSchema(item, defaultDraft, substitutes));
   if (!isObject(json)) return json;
+
   const draft = detectDraft(json) ?? defaultDraft;
   const convertSubschema = (subschema: Json): unknown =>
     toValidatorSchema(subschema, draft, substitutes);
+
   const schema = toNullPrototypeObject([]);
   const refinements: Refinement[] = [];
   for (const [name, value] of listEffectiveKeywords(json, draft)) {
@@ -157,6 +165,7 @@ export function toValidatorSchema(
       schema[name] = convertSubschema(value);
     }
   }
+
   if (refinements.length > 0) schema['~refine'] = refinements;
   return schema;
 }
@@ -167,24 +176,19 @@ function listEffectiveKeywords(
   draft: JsonSchemaDraft,
 ): readonly (readonly [string, Json])[] {
   const isReference = draft <= 7 && typeof json.get('$ref') === 'string';
+
   return [...json]
     .flatMap(([name, value]): (readonly [string, Json])[] => {
       const [firstDraft, lastDraft] = DRAFT_RANGE_BY_KEYWORD.get(name) ?? [draft, draft];
-      if (
-        draft < firstDraft ||
-        draft > lastDraft ||
-        (isReference && IGNORED_BESIDE_REF_PATTERN.test(name))
-      ) {
-        return [];
-      }
+      if (draft < firstDraft || draft > lastDraft) return [];
+      if (isReference && IGNORED_BESIDE_REF_PATTERN.test(name)) return [];
+
       if (draft === 4 && name === 'id' && typeof value === 'string') return [['$id', value]];
+
+      // In draft 4, `exclusiveMinimum: true` makes the value of `minimum` exclusive.
       const exclusiveKeyword = `exclusiveM${name.slice(1)}`;
-      return [
-        [
-          LIMIT_CHECKS.has(name) && json.get(exclusiveKeyword) === true ? exclusiveKeyword : name,
-          value,
-        ],
-      ];
+      const isExclusive = LIMIT_CHECKS.has(name) && json.get(exclusiveKeyword) === true;
+      return [[isExclusive ? exclusiveKeyword : name, value]];
     })
     .filter(([name, value]) => !(LIMIT_CHECKS.has(name) && typeof value === 'boolean'));
 }
@@ -192,15 +196,18 @@ function listEffectiveKeywords(
 function createPatternCheck(pattern: string): Refinement {
   const regExp = compileSchemaPattern(pattern);
   return {
-    check: (instance) =>
-      typeof instance !== 'string' || (regExp ?? throwUnsupportedPattern(pattern)).test(instance),
+    check: (instance) => {
+      if (typeof instance !== 'string') return true;
+      if (regExp === undefined) throwUnsupportedPattern(pattern);
+      return regExp.test(instance);
+    },
     error: () => `must match pattern "${pattern}"`,
   };
 }
 
 /**
- * The validator takes only the text of these patterns. It refuses those that stay as they are when
- * it needs them.
+ * The validator takes only the text of a pattern in `patternProperties`. One that needs flags, or
+ * does not compile, stays as it is, and the validator refuses it when it needs it.
  */
 function withoutFlags(pattern: string): string {
   const regExp = compileSchemaPattern(pattern);

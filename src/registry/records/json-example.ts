@@ -27,22 +27,24 @@ export function buildJsonExample(
   depth = 0,
   budget = { fields: MAX_EXAMPLE_FIELDS },
 ): unknown {
-  if (typeof schema !== 'object' || schema === null || depth > MAX_DEPTH || budget.fields-- <= 0) {
-    return {};
-  }
+  if (typeof schema !== 'object' || schema === null || depth > MAX_DEPTH) return {};
+  if (budget.fields <= 0) return {};
+  budget.fields--;
+
   const buildNested = (subschema: unknown): unknown =>
     buildJsonExample(subschema, resolve, depth + 1, budget);
   const { $ref, type, properties, items, minimum, ...otherKeywords } = schema as Schema;
   if (typeof $ref === 'string') return buildNested(resolve($ref));
+
   const suggestionKeyword = ['const', 'default', 'examples', 'enum'].find((name) =>
     Object.hasOwn(otherKeywords, name),
   );
   if (suggestionKeyword !== undefined) {
     const value = otherKeywords[suggestionKeyword];
-    return suggestionKeyword === 'examples' || suggestionKeyword === 'enum'
-      ? (value as readonly unknown[])[0]
-      : value;
+    const isList = suggestionKeyword === 'examples' || suggestionKeyword === 'enum';
+    return isList ? (value as readonly unknown[])[0] : value;
   }
+
   const [alternative] = ['anyOf', 'oneOf'].flatMap(
     (name) => (otherKeywords[name] as readonly unknown[] | undefined) ?? [],
   );
@@ -50,16 +52,16 @@ export function buildJsonExample(
   if (Array.isArray(otherKeywords['allOf'])) {
     return Object.assign({}, ...otherKeywords['allOf'].map(buildNested)) as unknown;
   }
+
   const [firstType] = Array.isArray(type) ? (type as readonly unknown[]) : [type];
   if (firstType === 'array') return typeof items === 'object' ? [buildNested(items)] : [];
   if (firstType === 'integer' || firstType === 'number') return minimum ?? 0;
   if (typeof firstType === 'string' && firstType !== 'object') {
     return EMPTY_VALUE_BY_TYPE[firstType];
   }
+
+  const propertySchemas = Object.entries((properties as Schema | undefined) ?? {});
   return Object.fromEntries(
-    Object.entries((properties as Schema | undefined) ?? {}).map(([name, subschema]) => [
-      name,
-      buildNested(subschema),
-    ]),
+    propertySchemas.map(([name, subschema]) => [name, buildNested(subschema)]),
   );
 }

@@ -29,14 +29,19 @@ export function compileSchemaPattern(pattern: string): RegExp | undefined {
 function toStrictToken(token: string): string {
   if (token.length === 1) return `\\${token}`;
   if (!token.startsWith('[')) return JAVA_ANCHOR_REPLACEMENTS[token] ?? toStrictEscape(token);
+
   return token.replaceAll(CLASS_TOKEN_PATTERN, (classToken) =>
     /\\[dsw]/i.test(classToken) ? classToken.replaceAll('-', '\\-') : toStrictEscape(classToken),
   );
 }
 
 /** After a backslash, all characters but letters and digits mean themselves. */
-const toStrictEscape = (token: string): string =>
-  /^\\[^a-zA-Z\d]$/u.test(token) ? `\\u{${(token.codePointAt(1) as number).toString(16)}}` : token;
+function toStrictEscape(token: string): string {
+  if (!/^\\[^a-zA-Z\d]$/u.test(token)) return token;
+
+  const codePoint = token.codePointAt(1) as number;
+  return `\\u{${codePoint.toString(16)}}`;
+}
 
 function tryCompile(pattern: string, flags: string): RegExp | undefined {
   try {

@@ -22,31 +22,33 @@ export function createJsonSchemaCodec({ schema, references }: WholeSchema): Reco
   const draft = detectDraft(parseJson(schema)) ?? 7;
   const prepareSchema = (text: string): Schema =>
     toValidatorSchema(parseJson(text), draft, substitutes) as Schema;
+
   const root = prepareSchema(schema);
-  const baseUri = new URL(
-    typeof root === 'object' && '$id' in root ? String(root.$id) : readSchemaId(schema),
-    DEFAULT_BASE_URI,
-  ).href;
+  const rootId =
+    typeof root === 'object' && '$id' in root ? String(root.$id) : readSchemaId(schema);
+  const baseUri = new URL(rootId, DEFAULT_BASE_URI).href;
   const mainSchema = typeof root === 'object' ? { ...root, $id: baseUri } : root;
-  const needsMetaSchemas = [schema, ...references.map((reference) => reference.schema)].some(
-    (text) => META_REFERENCE_PATTERN.test(text),
-  );
+
+  const schemaTexts = [schema, ...references.map((reference) => reference.schema)];
+  const needsMetaSchemas = schemaTexts.some((text) => META_REFERENCE_PATTERN.test(text));
   const metaSchemas = Object.entries(needsMetaSchemas ? Meta : {}).map(([name, metaSchema]) => ({
     name: name.replace('#', ''),
     schema: JSON.stringify(metaSchema),
   }));
+
   const indexSchemasByAddress = (parseSchema: (text: string) => Schema): Record<string, Schema> =>
     Object.fromEntries(
       [...metaSchemas, ...references].flatMap(({ name, schema: text }) => {
         const referencedSchema = parseSchema(text);
-        return [name, URL.canParse(name, baseUri) ? new URL(name, baseUri).href : name].map(
-          (address) => [address, referencedSchema],
-        );
+        const absoluteUri = URL.canParse(name, baseUri) ? new URL(name, baseUri).href : name;
+        return [name, absoluteUri].map((address) => [address, referencedSchema]);
       }),
     );
   const context = indexSchemasByAddress(prepareSchema);
+
   return {
     decode: (data) => printJson(parseRecordJson(UTF8_DECODER.decode(data))),
+
     encode(text) {
       const json = parseRecordJson(text);
       substitutes.withPlainValue(json, (plainValue) => {
@@ -55,9 +57,11 @@ export function createJsonSchemaCodec({ schema, references }: WholeSchema): Reco
       });
       return UTF8_ENCODER.encode(printJson(json));
     },
+
     buildExample() {
       const rawSchema: unknown = JSON.parse(schema);
       const schemasByAddress = indexSchemasByAddress((text) => JSON.parse(text) as Schema);
+
       const resolve = (reference: string): unknown => {
         const [address = '', pointer = ''] = reference.split('#');
         const names = splitPointer(decodeURIComponent(pointer));
@@ -70,6 +74,7 @@ export function createJsonSchemaCodec({ schema, references }: WholeSchema): Reco
           document,
         );
       };
+
       return JSON.stringify(buildJsonExample(rawSchema, resolve));
     },
   };
@@ -87,37 +92,37 @@ const SUMMARY_KEYWORDS = new Set(['boolean', 'anyOf', 'oneOf', 'allOf', '$ref'])
 /** Returns an error for one place. The types in `anyOf` have an error each. */
 function toFirstError(errors: readonly SchemaError[], substitutes: NumberSubstitutes): Error {
   const specificErrors = errors.filter(({ keyword }) => !SUMMARY_KEYWORDS.has(keyword));
-  const [firstError = errors[0]] = specificErrors;
+  const firstError = specificErrors[0] ?? errors[0];
   if (firstError === undefined) return new Error('does not match the schema');
+
   const path = pointerToPath(firstError.instancePath);
   if (firstError.keyword === 'required') {
-    return createPathError(
-      joinMemberPath(path, firstError.params.requiredProperties[0] ?? ''),
-      'is missing',
-    );
+    const missingName = firstError.params.requiredProperties[0] ?? '';
+    return createPathError(joinMemberPath(path, missingName), 'is missing');
   }
   if (firstError.keyword === 'additionalProperties') {
-    return createPathError(
-      joinMemberPath(path, String(firstError.params.additionalProperties[0])),
-      'is not in the schema',
-    );
+    const unknownName = String(firstError.params.additionalProperties[0]);
+    return createPathError(joinMemberPath(path, unknownName), 'is not in the schema');
   }
   if (specificErrors.length === 0) {
     return createPathError(path, 'is not allowed by the schema, or its $ref points to nothing');
   }
+
   const alternatives = specificErrors.filter(
     ({ instancePath }) => instancePath === firstError.instancePath,
   );
-  return createPathError(
-    path,
-    [...new Set(alternatives.map((error) => formatSchemaError(error, substitutes)))].join(', or '),
-  );
+  const messages = new Set(alternatives.map((error) => formatSchemaError(error, substitutes)));
+  return createPathError(path, [...messages].join(', or '));
 }
 
-const formatSchemaError = (error: SchemaError, substitutes: NumberSubstitutes): string =>
-  error.keyword === 'enum'
-    ? `must be one of ${error.params.allowedValues.map((allowedValue) => printJson(substitutes.toExactJson(allowedValue))).join(', ')}`
-    : error.message;
+function formatSchemaError(error: SchemaError, substitutes: NumberSubstitutes): string {
+  if (error.keyword !== 'enum') return error.message;
+
+  const allowedTexts = error.params.allowedValues.map((allowedValue) =>
+    printJson(substitutes.toExactJson(allowedValue)),
+  );
+  return `must be one of ${allowedTexts.join(', ')}`;
+}
 
 /** The names in a JSON pointer. */
 const splitPointer = (pointer: string): readonly string[] =>

@@ -16,14 +16,14 @@ export function formatDouble(value: number): string {
  * The shortest number that is the same float, whether a parser rounds it to a double first or not.
  */
 export function formatFloat(value: number): string {
-  for (let digits = 1; digits <= 9 && Number.isFinite(value) && value !== 0; digits++) {
+  if (!Number.isFinite(value) || value === 0) return formatDouble(value);
+
+  for (let digits = 1; digits <= 9; digits++) {
     const roundedText = value.toPrecision(digits);
-    if (
+    const isSameFloat =
       Math.fround(Number(roundedText)) === value &&
-      roundToFloat(new JsonNumber(roundedText)) === value
-    ) {
-      return formatDouble(Number(roundedText));
-    }
+      roundToFloat(new JsonNumber(roundedText)) === value;
+    if (isSameFloat) return formatDouble(Number(roundedText));
   }
   return formatDouble(value);
 }
@@ -36,13 +36,12 @@ export function roundToFloat(number: JsonNumber): number {
   const double = Number(number.text);
   const float = Math.fround(double);
   const neighborFloat = 2 * double - float;
-  if (
-    float === double ||
-    !Number.isFinite(neighborFloat) ||
-    Math.fround(neighborFloat) !== neighborFloat
-  ) {
-    return float;
-  }
+  const isHalfway =
+    float !== double &&
+    Number.isFinite(neighborFloat) &&
+    Math.fround(neighborFloat) === neighborFloat;
+  if (!isHalfway) return float;
+
   const comparison = compareNumbers(number, toExactDecimal(double));
   return comparison === Math.sign(neighborFloat - float) ? neighborFloat : float;
 }
@@ -59,5 +58,7 @@ export function fitsInDouble(number: JsonNumber): boolean {
 }
 
 /** Floats, and the numbers halfway between them, are multiples of 2^-150. */
-const toExactDecimal = (value: number): JsonNumber =>
-  new JsonNumber(`${BigInt(value * 2 ** 150) * 5n ** 150n}e-150`);
+function toExactDecimal(value: number): JsonNumber {
+  const digits = BigInt(value * 2 ** 150) * 5n ** 150n;
+  return new JsonNumber(`${digits}e-150`);
+}

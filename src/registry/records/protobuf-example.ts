@@ -32,40 +32,43 @@ const WELL_KNOWN_TYPE_EXAMPLES: Readonly<Record<string, unknown>> = {
 export function buildProtobufExample(
   type: Type,
   enclosingTypes: readonly Type[] = [],
-  budget = { fields: MAX_EXAMPLE_FIELDS },
+  budget = { remainingFields: MAX_EXAMPLE_FIELDS },
 ): unknown {
   const { name, fullName } = type;
   if (fullName === `.google.protobuf.${name}` && Object.hasOwn(WELL_KNOWN_TYPE_EXAMPLES, name)) {
     return WELL_KNOWN_TYPE_EXAMPLES[name];
   }
-  const fields = type.fieldsArray.filter(
-    (field) =>
-      (field.partOf === null ||
-        field.partOf.fieldsArray.length === 1 ||
-        field.partOf.fieldsArray[0] === field) &&
-      !(
-        field.resolvedType instanceof protobuf.Type &&
-        [...enclosingTypes, type].includes(field.resolvedType)
-      ),
-  );
-  budget.fields -= fields.length;
+
+  const fields = type.fieldsArray.filter((field) => {
+    const isLaterAlternative =
+      field.partOf !== null &&
+      field.partOf.fieldsArray.length !== 1 &&
+      field.partOf.fieldsArray[0] !== field;
+    if (isLaterAlternative) return false;
+
+    const isRecursive =
+      field.resolvedType instanceof protobuf.Type &&
+      [...enclosingTypes, type].includes(field.resolvedType);
+    return !isRecursive;
+  });
+  budget.remainingFields -= fields.length;
+
   const isOverBudget = ({ resolvedType }: Field): boolean =>
-    budget.fields <= 0 && resolvedType instanceof protobuf.Type;
-  return Object.fromEntries(
-    fields.flatMap((field) =>
-      isOverBudget(field)
-        ? []
-        : [[field.jsonName, buildFieldExample(field, [...enclosingTypes, type], budget)]],
-    ),
-  );
+    budget.remainingFields <= 0 && resolvedType instanceof protobuf.Type;
+  const entries = fields.flatMap((field) => {
+    if (isOverBudget(field)) return [];
+    return [[field.jsonName, buildFieldExample(field, [...enclosingTypes, type], budget)]];
+  });
+  return Object.fromEntries(entries);
 }
 
 function buildFieldExample(
   field: Field,
   enclosingTypes: readonly Type[],
-  budget: { fields: number },
+  budget: { remainingFields: number },
 ): unknown {
   if (field.map) return {};
+
   const { resolvedType } = field;
   const value =
     resolvedType instanceof protobuf.Type

@@ -48,6 +48,7 @@ export function messageFromJson(
 
 function fromText(type: Type, json: Json, path: string): MessageValues {
   if (typeof json !== 'string') throw createMismatchError(path, `the text of a ${type.name}`, json);
+
   try {
     return protojson.fromJson(type, requireString(json, '')) as unknown as MessageValues;
   } catch (error) {
@@ -61,6 +62,7 @@ function selectValueField(json: Json, path: string): string {
   if (typeof json === 'string') return 'string_value';
   if (typeof json === 'boolean') return 'bool_value';
   if (!(json instanceof JsonNumber)) return isArray(json) ? 'list_value' : 'struct_value';
+
   // Nothing tells users that the id in a Struct is a double.
   if (json.isInteger && !fitsInDouble(json) && !isShortestDouble(json)) {
     throw createMismatchError(path, 'a number that a double holds with all digits, or text', json);
@@ -75,51 +77,49 @@ const isShortestDouble = (number: JsonNumber): boolean =>
 function anyFromJson(types: ProtobufTypes, json: Json, path: string): MessageValues {
   if (!isObject(json)) throw createMismatchError(path, 'an object with @type', json);
   if (json.size === 0) return {};
+
   const urlPath = joinMemberPath(path, '@type');
   if (!json.has('@type')) throw createPathError(urlPath, 'is missing');
   const url = requireString(json.get('@type') ?? null, urlPath);
   const type = types.resolveTypeUrl(url, urlPath);
+
   const payload = new Map([...json].filter(([name]) => name !== '@type'));
   if (getJsonForm(type) === 'fields') {
-    return {
-      type_url: url,
-      value: type.encode(fieldsFromJson(types, type, payload, path)).finish(),
-    };
+    const message = fieldsFromJson(types, type, payload, path);
+    return { type_url: url, value: type.encode(message).finish() };
   }
+
+  // A well-known type with a JSON form of its own is in the member `value`.
   const unknownName = [...payload.keys()].find((name) => name !== 'value');
   if (unknownName !== undefined) {
     throw createUnknownFieldError(path, unknownName, type.name, ['value']);
   }
   const valuePath = joinMemberPath(path, 'value');
   if (!payload.has('value')) throw createPathError(valuePath, 'is missing');
-  return {
-    type_url: url,
-    value: type
-      .encode(messageFromJson(types, type, payload.get('value') ?? null, valuePath))
-      .finish(),
-  };
+
+  const message = messageFromJson(types, type, payload.get('value') ?? null, valuePath);
+  return { type_url: url, value: type.encode(message).finish() };
 }
 
 function fieldsFromJson(types: ProtobufTypes, type: Type, json: Json, path: string): MessageValues {
   if (!isObject(json)) throw createMismatchError(path, `an object for ${type.name}`, json);
+
   const { fieldsArray: fields } = type;
   // Fields may have names such as `toString`.
   const message = Object.create(null) as Record<string, unknown>;
   const jsonNameByFieldOrOneof = new Map<object, string>();
+
   for (const [name, value] of json) {
     const childPath = joinMemberPath(path, name);
     const field =
       fields.find((candidate) => candidate.jsonName === name) ??
       fields.find((candidate) => candidate.name === name);
     if (field === undefined) {
-      throw createUnknownFieldError(
-        path,
-        name,
-        type.name,
-        fields.map(({ jsonName }) => jsonName),
-      );
+      const knownNames = fields.map(({ jsonName }) => jsonName);
+      throw createUnknownFieldError(path, name, type.name, knownNames);
     }
     if (value === null && !canHoldNull(field)) continue;
+
     const conflictingName = jsonNameByFieldOrOneof.get(field.partOf ?? field);
     if (conflictingName !== undefined) {
       throw createPathError(
@@ -127,9 +127,11 @@ function fieldsFromJson(types: ProtobufTypes, type: Type, json: Json, path: stri
         `${conflictingName} is set, too; only one of them is allowed`,
       );
     }
+
     jsonNameByFieldOrOneof.set(field.partOf ?? field, name);
     message[field.name] = fieldFromJson(types, field, value, childPath);
   }
+
   const missingField = fields.find((field) => field.required && !(field.name in message));
   if (missingField !== undefined) {
     throw createPathError(
@@ -150,6 +152,7 @@ function fieldFromJson(types: ProtobufTypes, field: Field, json: Json, path: str
     return json.map((item, index) => itemFromJson(types, field, item, `${path}[${index}]`));
   }
   if (!field.map) return itemFromJson(types, field, json, path);
+
   if (!isObject(json)) throw createMismatchError(path, 'an object', json);
   const entries = Object.create(null) as Record<string, unknown>;
   for (const [name, item] of json) {
@@ -158,6 +161,7 @@ function fieldFromJson(types: ProtobufTypes, field: Field, json: Json, path: str
     if (key in entries) throw createPathError(childPath, 'occurs twice');
     entries[key] = itemFromJson(types, field, item, childPath);
   }
+
   return entries;
 }
 
@@ -180,6 +184,7 @@ function itemFromJson(
     return messageFromJson(types, resolvedType, json, path);
   }
   if (resolvedType instanceof protobuf.Enum) return parseEnumValue(resolvedType, json, path);
+
   switch (type) {
     case 'bool':
       if (typeof json !== 'boolean') throw createMismatchError(path, 'true or false', json);
@@ -202,6 +207,7 @@ function parseEnumValue(type: Enum, json: Json, path: string): number {
   if (typeof json === 'string' && Object.hasOwn(type.values, json)) {
     return type.values[json] as number;
   }
+
   const number = json instanceof JsonNumber ? Number(parseInteger('int32', json, path)) : undefined;
   const isClosed =
     (type as unknown as { _features: { enum_type?: string } })._features.enum_type === 'CLOSED';
@@ -214,29 +220,31 @@ function parseEnumValue(type: Enum, json: Json, path: string): number {
  * holds is not base64.
  */
 function parseBase64(json: Json, path: string): Uint8Array {
-  const text =
-    typeof json === 'string'
-      ? json.replaceAll('-', '+').replaceAll('_', '/').replace(/==?$/, '')
-      : '?';
-  const binary = /^[A-Za-z\d+/]*$/.test(text) && text.length % 4 !== 1 ? atob(text) : undefined;
+  if (typeof json !== 'string') throw createMismatchError(path, 'bytes in base64', json);
+
+  const text = json.replaceAll('-', '+').replaceAll('_', '/').replace(/==?$/, '');
+  const isDecodable = /^[A-Za-z\d+/]*$/.test(text) && text.length % 4 !== 1;
+  const binary = isDecodable ? atob(text) : undefined;
   if (binary === undefined || btoa(binary).replace(/==?$/, '') !== text) {
     throw createMismatchError(path, 'bytes in base64', json);
   }
+
   return Uint8Array.from(binary, (character) => character.charCodeAt(0));
 }
 
 /** All numbers may be in quotes. */
 function toJsonNumber(json: Json): JsonNumber | undefined {
   if (json instanceof JsonNumber) return json;
-  return typeof json === 'string' && json.length <= MAX_DIGITS && NUMBER_PATTERN.test(json)
-    ? new JsonNumber(json)
-    : undefined;
+  if (typeof json !== 'string' || json.length > MAX_DIGITS) return undefined;
+  return NUMBER_PATTERN.test(json) ? new JsonNumber(json) : undefined;
 }
 
 function parseFloatingPoint(type: 'float' | 'double', json: Json, path: string): number {
   if (NON_FINITE_NAMES.includes(json)) return Number(json);
+
   const number = toJsonNumber(json);
   if (number === undefined) throw createMismatchError(path, 'a number', json);
+
   const value = type === 'float' ? Math.fround(Number(number.text)) : Number(number.text);
   if (!Number.isFinite(value)) {
     throw createMismatchError(path, `a number that fits into a ${type}`, json);
@@ -251,9 +259,13 @@ function parseInteger(type: string, json: Json, path: string): number | string {
   if (number === undefined || value === undefined) {
     throw createPathError(path, `invalid integer: ${printJson(json)}`);
   }
+
   const bits = type.endsWith('64') ? 64 : 32;
-  if ((/^[uf]/.test(type) ? BigInt.asUintN(bits, value) : BigInt.asIntN(bits, value)) !== value) {
+  const isUnsigned = /^[uf]/.test(type);
+  const truncatedValue = isUnsigned ? BigInt.asUintN(bits, value) : BigInt.asIntN(bits, value);
+  if (truncatedValue !== value) {
     throw createPathError(path, `out of range for ${type}: "${number.text}"`);
   }
+
   return Number.isSafeInteger(Number(value)) ? Number(value) : String(value);
 }

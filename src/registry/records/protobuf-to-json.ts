@@ -34,9 +34,8 @@ function decodeMessage(type: Type, data: Uint8Array, path: string): MessageValue
     return type.decode(new ExactReader(data));
   } catch (error) {
     // The library reports only positions in its buffer.
-    throw getErrorMessage(error).startsWith('index out of range')
-      ? createPathError(path, 'the data is truncated, or has another schema')
-      : error;
+    if (!getErrorMessage(error).startsWith('index out of range')) throw error;
+    throw createPathError(path, 'the data is truncated, or has another schema');
   }
 }
 
@@ -57,9 +56,12 @@ export class ProtobufPrinter {
   #printMessage(type: Type, message: MessageValues, path: string): string {
     const jsonForm = getJsonForm(type);
     const unknownFields = (message['$unknowns'] ?? []) as readonly Uint8Array[];
-    if (unknownFields[0] !== undefined && !(this.#isHumanReadable && jsonForm === 'fields')) {
+    // JSON that is meant to be encoded again must not lose fields unnoticed.
+    const canShowUnknownFields = this.#isHumanReadable && jsonForm === 'fields';
+    if (unknownFields[0] !== undefined && !canShowUnknownFields) {
       throw createUnknownFieldError(type, unknownFields[0], path);
     }
+
     switch (jsonForm) {
       case 'text':
         return printAsString(type, message, path);
@@ -78,16 +80,17 @@ export class ProtobufPrinter {
       case 'any':
         return this.#printAny(message, path);
       case 'fields': {
-        const members = type.fieldsArray
-          .filter((field) => Object.hasOwn(message, field.name) || !tracksPresence(field))
-          .map(
-            (field) =>
-              `${JSON.stringify(field.jsonName)}:${this.#printField(field, message, joinMemberPath(path, field.jsonName))}`,
-          );
+        const shownFields = type.fieldsArray.filter(
+          (field) => Object.hasOwn(message, field.name) || !tracksPresence(field),
+        );
+        const members = shownFields.map((field) => {
+          const valueText = this.#printField(field, message, joinMemberPath(path, field.jsonName));
+          return `${JSON.stringify(field.jsonName)}:${valueText}`;
+        });
+
         if (unknownFields.length > 0) {
-          members.push(
-            `"(fields that are not in the schema)":${JSON.stringify(unknownFields.map(toBase64))}`,
-          );
+          const unknownFieldsText = JSON.stringify(unknownFields.map(toBase64));
+          members.push(`"(fields that are not in the schema)":${unknownFieldsText}`);
         }
         return `{${members.join(',')}}`;
       }
@@ -99,11 +102,14 @@ export class ProtobufPrinter {
     const data = Uint8Array.from(message['value'] as Uint8Array);
     if (url === '' && data.length === 0) return '{}';
     const type = this.#types.resolveTypeUrl(url, joinMemberPath(path, '@type'));
-    if (++this.#anyDepth > MAX_ANY_DEPTH) {
+
+    this.#anyDepth++;
+    if (this.#anyDepth > MAX_ANY_DEPTH) {
       throw createPathError(path, `more than ${MAX_ANY_DEPTH} messages of type Any are nested`);
     }
     const text = this.printEncoded(type, data, path);
     this.#anyDepth--;
+
     const prefix = `{"@type":${JSON.stringify(url)}`;
     if (getJsonForm(type) !== 'fields') return `${prefix},"value":${text}}`;
     return text === '{}' ? `${prefix}}` : `${prefix},${text.slice(1)}`;
@@ -112,19 +118,27 @@ export class ProtobufPrinter {
   #printField(field: Field, message: MessageValues, path: string): string {
     const value = Object.hasOwn(message, field.name) ? message[field.name] : undefined;
     if (field.repeated) {
-      return `[${((value ?? []) as readonly unknown[]).map((item, index) => this.#printItem(field, item, `${path}[${index}]`)).join(',')}]`;
+      const items = (value ?? []) as readonly unknown[];
+      const itemTexts = items.map((item, index) =>
+        this.#printItem(field, item, `${path}[${index}]`),
+      );
+      return `[${itemTexts.join(',')}]`;
     }
+
     if (!field.map) {
       return value === undefined
         ? JSON.stringify(getDefaultValue(field))
         : this.#printItem(field, value, path);
     }
+
     const { keyType } = field as unknown as MapField;
     const entries = Object.entries((value ?? {}) as MessageValues).map(([key, item]) => {
       const name = keyType.endsWith('64')
         ? formatLong(protobuf.util.longFromHash(key, /^[uf]/.test(keyType)))
         : key;
-      return `${quoteString(name, path)}:${this.#printItem(field, item, joinMemberPath(path, name))}`;
+      const keyText = quoteString(name, path);
+      const valueText = this.#printItem(field, item, joinMemberPath(path, name));
+      return `${keyText}:${valueText}`;
     });
     return `{${entries.join(',')}}`;
   }
@@ -136,11 +150,12 @@ export class ProtobufPrinter {
     if (resolvedType instanceof protobuf.Enum) {
       if (resolvedType.fullName === '.google.protobuf.NullValue' && value === 0) return 'null';
       // Of several names for a number, the first one counts.
-      return JSON.stringify(
-        Object.keys(resolvedType.values).find((name) => resolvedType.values[name] === value) ??
-          value,
+      const constantName = Object.keys(resolvedType.values).find(
+        (name) => resolvedType.values[name] === value,
       );
+      return JSON.stringify(constantName ?? value);
     }
+
     if (type === 'float') return formatFloat(value as number);
     if (type === 'double') return formatDouble(value as number);
     if (type === 'string') return quoteString(value as string, path);
@@ -165,13 +180,12 @@ function quoteString(text: string, path: string): string {
 }
 
 function printAsString(type: Type, message: MessageValues, path: string): string {
-  if (
-    ((message['paths'] ?? []) as readonly string[]).some(
-      (maskPath) => maskPath === '' || maskPath === INVALID_UTF8_MARKER || maskPath.includes(','),
-    )
-  ) {
-    throw createPathError(path, 'the FieldMask has a path that is not a name');
-  }
+  const maskPaths = (message['paths'] ?? []) as readonly string[];
+  const hasInvalidPath = maskPaths.some(
+    (maskPath) => maskPath === '' || maskPath === INVALID_UTF8_MARKER || maskPath.includes(','),
+  );
+  if (hasInvalidPath) throw createPathError(path, 'the FieldMask has a path that is not a name');
+
   try {
     return JSON.stringify(protojson.toJson(type, message));
   } catch (error) {
@@ -186,6 +200,7 @@ function printAsString(type: Type, message: MessageValues, path: string): string
 function createUnknownFieldError(type: Type, bytes: Uint8Array, path: string): Error {
   const number = protobuf.Reader.create(bytes).uint32() >>> 3;
   const field = type.fieldsById[number];
+
   if (field !== undefined) {
     return createPathError(
       joinMemberPath(path, field.jsonName),

@@ -59,10 +59,9 @@ export class ProtobufTypes {
   readonly #messageTypesByName = new Map<string, Type>();
 
   constructor(file: ProtoFile, references: WholeSchema['references']) {
-    this.#scope = new TypeScope(
-      [...references.map(({ schema }) => parseProtoFile(schema)), file],
-      getWellKnownTypes(),
-    );
+    const referencedFiles = references.map(({ schema }) => parseProtoFile(schema));
+    this.#scope = new TypeScope([...referencedFiles, file], getWellKnownTypes());
+
     this.#addFile(file);
     this.#root.resolveAll();
   }
@@ -76,13 +75,15 @@ export class ProtobufTypes {
 
   /** The type of the message in an Any. */
   resolveTypeUrl(url: string, path: string): Type {
-    const declaredType = this.#scope.getTypeByName(url.slice(url.lastIndexOf('/') + 1));
+    const typeName = url.slice(url.lastIndexOf('/') + 1);
+    const declaredType = this.#scope.getTypeByName(typeName);
     if (declaredType?.message === undefined) {
       throw createPathError(
         path,
         `neither the schema nor its references have the message "${url}"`,
       );
     }
+
     if (!this.#files.has(declaredType.file)) {
       this.#addFile(declaredType.file);
       this.#root.resolveAll();
@@ -97,21 +98,23 @@ export class ProtobufTypes {
   #addFile(file: ProtoFile): void {
     if (this.#files.has(file)) return;
     this.#files.add(file);
+
     const { package: scope = '', edition = file.syntax ?? 'proto2' } = file;
     const types = this.#convertDeclarations(file, {
       scope,
       edition,
       features: extractFeatures(file.options),
     });
+
     const namespace = scope === '' ? this.#root : this.#root.define(scope);
     for (const [name, type] of Object.entries(types)) {
-      if (this.#scope.getTypeByName(qualifyName(scope, name))?.file === file) {
-        namespace.add(
-          'values' in type
-            ? protobuf.Enum.fromJSON(name, type)
-            : protobuf.Type.fromJSON(name, type),
-        );
-      }
+      // If several files declare a name, only one declaration counts. The library refuses
+      // duplicates.
+      if (this.#scope.getTypeByName(qualifyName(scope, name))?.file !== file) continue;
+
+      const libraryType =
+        'values' in type ? protobuf.Enum.fromJSON(name, type) : protobuf.Type.fromJSON(name, type);
+      namespace.add(libraryType);
     }
   }
 
@@ -120,20 +123,20 @@ export class ProtobufTypes {
     context: DeclarationContext,
   ): Record<string, IType | IEnum> {
     const { edition, features } = context;
-    return Object.fromEntries<IType | IEnum>([
-      ...messages.map((message): [string, IType] => [
-        message.name,
-        this.#convertMessage(message, context),
-      ]),
-      ...enums.map(({ name, constants, options }): [string, IEnum] => [
-        name,
-        {
-          edition,
-          options: { allow_alias: true, features: { ...features, ...extractFeatures(options) } },
-          values: Object.fromEntries(constants.map((constant) => [constant.name, constant.number])),
-        },
-      ]),
+    const messageEntries = messages.map((message): [string, IType] => [
+      message.name,
+      this.#convertMessage(message, context),
     ]);
+    const enumEntries = enums.map(({ name, constants, options }): [string, IEnum] => [
+      name,
+      {
+        edition,
+        options: { allow_alias: true, features: { ...features, ...extractFeatures(options) } },
+        values: Object.fromEntries(constants.map((constant) => [constant.name, constant.number])),
+      },
+    ]);
+
+    return Object.fromEntries<IType | IEnum>([...messageEntries, ...enumEntries]);
   }
 
   #convertMessage(
@@ -145,6 +148,7 @@ export class ProtobufTypes {
       edition,
       features: { ...features, ...extractFeatures(message.options) },
     };
+
     const fields = [...message.fields, ...message.oneofs.flatMap((oneof) => oneof.fields)];
     const groups = fields.flatMap(({ group }): [string, IType][] =>
       group === undefined
@@ -153,24 +157,24 @@ export class ProtobufTypes {
     );
     const extensions =
       message.extensions.length === 0 ? [] : this.#scope.listExtensions(context.scope);
+
+    const fieldEntries = fields.map((field): [string, IField] => [
+      getFieldName(field),
+      this.#convertField(field, context),
+    ]);
+    const extensionEntries = extensions
+      .filter(({ field }) => field.group === undefined)
+      .map(({ name, field, scope: declaringScope }): [string, IField] => {
+        const jsonName = `[${name}]`;
+        const options = [...field.options, createJsonNameOption(jsonName)];
+        const declaringContext = { ...context, scope: declaringScope };
+        return [jsonName, this.#convertField({ ...field, options }, declaringContext)];
+      });
+
     return {
       edition,
       options: { features: context.features },
-      fields: Object.fromEntries([
-        ...fields.map((field): [string, IField] => [
-          getFieldName(field),
-          this.#convertField(field, context),
-        ]),
-        ...extensions
-          .filter(({ field }) => field.group === undefined)
-          .map(({ name, field, scope: declaringScope }): [string, IField] => [
-            `[${name}]`,
-            this.#convertField(
-              { ...field, options: [...field.options, createJsonNameOption(`[${name}]`)] },
-              { ...context, scope: declaringScope },
-            ),
-          ]),
-      ]),
+      fields: Object.fromEntries([...fieldEntries, ...extensionEntries]),
       oneofs: Object.fromEntries(
         message.oneofs.map(({ name, fields }) => [name, { oneof: fields.map(getFieldName) }]),
       ),
@@ -182,15 +186,15 @@ export class ProtobufTypes {
     { label, type, name, number: id, options, group }: ProtoField,
     { scope, edition }: DeclarationContext,
   ): IField | IMapField {
-    const [packed, jsonName] = ['packed', 'json_name'].map((option) =>
-      findOptionText(options, option),
-    );
+    const packed = findOptionText(options, 'packed');
+    const jsonName = findOptionText(options, 'json_name');
     const tracksPresence = edition === 'proto3' && label === 'optional';
     const fieldOptions = {
       features: tracksPresence ? { field_presence: 'EXPLICIT' } : extractFeatures(options),
       ...(packed === undefined ? {} : { packed: packed === 'true' }),
       ...(jsonName === undefined ? {} : { json_name: jsonName }),
     };
+
     const map = parseMapType(type) ?? this.#findMapEntryTypes(type, scope);
     if (map !== undefined) {
       return {
@@ -200,6 +204,7 @@ export class ProtobufTypes {
         options: fieldOptions,
       };
     }
+
     const rule = label === undefined ? {} : { rule: label };
     return {
       type: group === undefined ? this.#requireType(type, scope) : name,
@@ -215,9 +220,9 @@ export class ProtobufTypes {
     if (entry === undefined || findOptionText(entry.options, 'map_entry') !== 'true') {
       return undefined;
     }
-    const [key, value] = ['key', 'value'].map(
-      (part) => entry.fields.find((field) => field.name === part)?.type,
-    );
+
+    const key = entry.fields.find((field) => field.name === 'key')?.type;
+    const value = entry.fields.find((field) => field.name === 'value')?.type;
     return key === undefined || value === undefined ? undefined : { key, value };
   }
 
@@ -226,10 +231,10 @@ export class ProtobufTypes {
    * itself.
    */
   #requireType(type: string, scope: string): string {
-    const declaredType = Object.hasOwn(protobuf.types.basic, type)
-      ? undefined
-      : this.#scope.resolveType(type, scope);
+    if (Object.hasOwn(protobuf.types.basic, type)) return type;
+    const declaredType = this.#scope.resolveType(type, scope);
     if (declaredType === undefined) return type;
+
     this.#addFile(declaredType.file);
     return `.${declaredType.name}`;
   }
@@ -266,6 +271,7 @@ function extractFeatures(options: readonly ProtoOption[]): Features {
       ? [...(value as ReadonlyMap<string, unknown>)]
       : [[featureName ?? '', value]];
   });
+
   return Object.fromEntries(
     entries.map(([name, value]) => [name, (value as { readonly word?: string }).word ?? '']),
   );

@@ -17,34 +17,32 @@ import { listMessageNames } from './record-names.ts';
 export function createProtobufCodec({ schema, references }: WholeSchema): RecordCodec {
   const file = parseProtoFile(schema);
   const types = new ProtobufTypes(file, references);
+
   return {
     decode(data, { isReadable = false } = {}) {
       const { indexes, position } = readMessageIndexes(data);
       const type = types.getMessageType(resolveMessageName(file, indexes));
       return new ProtobufPrinter(types, isReadable).printEncoded(type, data.subarray(position), '');
     },
+
     encode(text, message) {
       const indexes = message === undefined ? [0] : findMessageIndexes(file, message);
       const type = types.getMessageType(resolveMessageName(file, indexes));
       const content = messageFromJson(types, type, parseRecordJson(text), '');
+
       const isFirstMessage = indexes.length === 1 && indexes[0] === 0;
       const writer = protobuf.Writer.create();
-      for (const number of isFirstMessage ? indexes : [indexes.length, ...indexes]) {
-        writer.sint32(number);
-      }
+      const prefixNumbers = isFirstMessage ? indexes : [indexes.length, ...indexes];
+      for (const number of prefixNumbers) writer.sint32(number);
       return Uint8Array.from(type.encode(content, writer).finish());
     },
-    buildExample: (message) =>
-      JSON.stringify(
-        buildProtobufExample(
-          types.getMessageType(
-            resolveMessageName(
-              file,
-              message === undefined ? [0] : findMessageIndexes(file, message),
-            ),
-          ),
-        ),
-      ),
+
+    buildExample(message) {
+      const indexes = message === undefined ? [0] : findMessageIndexes(file, message);
+      const type = types.getMessageType(resolveMessageName(file, indexes));
+      return JSON.stringify(buildProtobufExample(type));
+    },
+
     jsonNames: () => types.listJsonNames(),
     messages: {
       names: listMessageNames(file),
@@ -65,21 +63,21 @@ export function createProtobufMessageCodec(
   const file = parseProtoFile(schema);
   if (file.messages.length === 0) throw new Error('the schema has no message');
   if (name === undefined && file.messages.length > 1) {
-    throw new Error(
-      `the schema has several messages; choose ${formatAlternatives(file.messages.map((message) => message.name))}, as in FILE.proto#MESSAGE`,
-    );
+    const choices = formatAlternatives(file.messages.map((message) => message.name));
+    throw new Error(`the schema has several messages; choose ${choices}, as in FILE.proto#MESSAGE`);
   }
+
   const types = loadTypes(file, references);
-  const type = types.getMessageType(
-    resolveMessageName(file, name === undefined ? [0] : findMessageIndexes(file, name)),
-  );
+  const indexes = name === undefined ? [0] : findMessageIndexes(file, name);
+  const type = types.getMessageType(resolveMessageName(file, indexes));
+
   return {
     decode: (data, { isReadable = false } = {}) =>
       new ProtobufPrinter(types, isReadable).printEncoded(type, data, ''),
-    encode: (text) =>
-      Uint8Array.from(
-        type.encode(messageFromJson(types, type, parseRecordJson(text), '')).finish(),
-      ),
+    encode(text) {
+      const content = messageFromJson(types, type, parseRecordJson(text), '');
+      return Uint8Array.from(type.encode(content).finish());
+    },
     buildExample: () => JSON.stringify(buildProtobufExample(type)),
     jsonNames: () => types.listJsonNames(),
   };
@@ -93,17 +91,15 @@ function loadTypes(file: ProtoFile, references: WholeSchema['references']): Prot
   try {
     return new ProtobufTypes(file, references);
   } catch (error) {
-    const imports = [file, ...references.map(({ schema }) => parseProtoFile(schema))].flatMap(
-      listImports,
-    );
+    const referencedFiles = references.map(({ schema }) => parseProtoFile(schema));
+    const imports = [file, ...referencedFiles].flatMap(listImports);
     const missingImports = imports.filter((path) => !references.some(({ name }) => name === path));
     if (missingImports.length === 0) throw error;
-    throw new Error(
-      `${getErrorMessage(error)}; these imports were not found: ${[...new Set(missingImports)].join(', ')}`,
-      {
-        cause: error,
-      },
-    );
+
+    const importList = [...new Set(missingImports)].join(', ');
+    throw new Error(`${getErrorMessage(error)}; these imports were not found: ${importList}`, {
+      cause: error,
+    });
   }
 }
 
@@ -127,20 +123,23 @@ function resolveMessageName(file: ProtoFile, indexes: readonly number[]): string
     parent = message;
     return message.name;
   });
+
   return [file.package ?? '', ...names].join('.');
 }
 
 /** `name`: with or without the package. */
 function findMessageIndexes(file: ProtoFile, name: string): readonly number[] {
   const prefix = file.package === undefined ? '' : `${file.package}.`;
+  const localName = name.startsWith(prefix) ? name.slice(prefix.length) : name;
   let messages: readonly ProtoMessage[] = file.messages;
-  return (name.startsWith(prefix) ? name.slice(prefix.length) : name).split('.').map((part) => {
+
+  return localName.split('.').map((part) => {
     const index = messages.findIndex((message) => message.name === part);
     if (index < 0) {
-      throw new Error(
-        `the schema has no message ${name}; choose ${formatAlternatives(listMessageNames(file))}`,
-      );
+      const choices = formatAlternatives(listMessageNames(file));
+      throw new Error(`the schema has no message ${name}; choose ${choices}`);
     }
+
     messages = messages[index]?.messages ?? [];
     return index;
   });
@@ -159,6 +158,7 @@ function readMessageIndexes(bytes: Uint8Array): {
   if (count < 0 || count > bytes.length) {
     throw new Error(`${count} is not a valid number of message indexes`);
   }
+
   const indexes = Array.from({ length: count }, () => reader.sint32());
   return { indexes: count === 0 ? [0] : indexes, position: reader.pos };
 }

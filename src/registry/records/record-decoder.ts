@@ -41,26 +41,29 @@ export class RecordDecoder {
   ): Promise<readonly (DecodedRecord | undefined)[]> {
     let hasReadSchemas = false;
     const decodedRecords: (DecodedRecord | undefined)[] = [];
+
     for (const record of records) {
       const decodedParts: Record<string, unknown> = {};
       for (const part of ['key', 'value'] as const) {
         const schema = findRecordSchemaId(record, part);
         if (schema === undefined) continue;
+
         if (!hasReadSchemas) await this.#schemas.catchUp();
         hasReadSchemas = true;
+
         try {
-          decodedParts[part] = parseLosslessJson(
-            (await this.#getCodec(schema.id, `${topic}-${part}`)).decode(schema.data, {
-              isReadable: true,
-            }),
-          );
+          const codec = await this.#getCodec(schema.id, `${topic}-${part}`);
+          const json = codec.decode(schema.data, { isReadable: true });
+          decodedParts[part] = parseLosslessJson(json);
         } catch (error) {
           decodedParts['error'] ??=
             `The ${part} cannot be decoded by schema ${schema.id}: ${getErrorMessage(error)}`;
         }
       }
+
       decodedRecords.push(Object.keys(decodedParts).length === 0 ? undefined : decodedParts);
     }
+
     return decodedRecords;
   }
 

@@ -18,13 +18,9 @@ export function getRecordNames(version: SchemaVersion): readonly string[] {
 
 function parseRecordNames({ schemaType, schema }: SchemaVersion): readonly string[] {
   if (schemaType === 'PROTOBUF') return listMessageNames(parseProtoFile(schema));
+
   const root = tryParseJson(schema);
-  const name =
-    schemaType === 'JSON'
-      ? isObject(root)
-        ? asString(root['title'])
-        : undefined
-      : getAvroName(root);
+  const name = schemaType === 'JSON' ? getJsonSchemaTitle(root) : getAvroName(root);
   return name === undefined ? [] : [name];
 }
 
@@ -38,10 +34,14 @@ const listNestedNames = ({ messages }: Declarations, prefix: string): readonly s
     ...listNestedNames(message, `${prefix}${message.name}.`),
   ]);
 
+const getJsonSchemaTitle = (schema: unknown): string | undefined =>
+  isObject(schema) ? asString(schema['title']) : undefined;
+
 /** Types without a name, such as arrays, have the name of their type. */
 function getAvroName(schema: unknown): string | undefined {
   if (Array.isArray(schema)) return 'union';
   if (!isObject(schema)) return asString(schema);
+
   const name = asString(schema['name']);
   const namespace = asString(schema['namespace']);
   if (name === undefined) return asString(schema['type']);

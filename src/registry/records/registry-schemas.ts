@@ -72,6 +72,7 @@ export class RegistrySchemas {
   getRecordCheck(topic: TopicValidationConfig): RecordCheck {
     const cachedCheck = this.#checkByTopic.get(topic);
     if (cachedCheck !== undefined) return cachedCheck;
+
     const check = createSchemaCheck(this.#state, topic.name, topic.parts);
     this.#checkByTopic.set(topic, check);
     return check;

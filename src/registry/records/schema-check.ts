@@ -55,6 +55,7 @@ export function createSchemaCheck(
     const config = parts.find((candidate) => candidate.part === part);
     return config && new RecordPartCheck(state, topic, config);
   });
+
   return {
     allowedKeySchemaIds: keyCheck?.acceptedIds,
     allowedValueSchemaIds: valueCheck?.acceptedIds,
@@ -81,9 +82,9 @@ class RecordPartCheck {
     this.#topic = topic;
     this.#part = part;
     this.#headerName = Buffer.from(schemaHeaderName(part));
-    this.#deriveSubjects = STRATEGIES[
-      strategy.slice(strategy.lastIndexOf('.') + 1)
-    ] as SubjectNameStrategy;
+
+    const className = strategy.slice(strategy.lastIndexOf('.') + 1);
+    this.#deriveSubjects = STRATEGIES[className] as SubjectNameStrategy;
   }
 
   findProblem(
@@ -93,18 +94,15 @@ class RecordPartCheck {
     record: RecordCursor,
   ): string | undefined {
     if (length < 0) return undefined;
+
     const header = record.headerCount === 0 ? undefined : record.findHeaderValue(this.#headerName);
-    if (
-      !header &&
-      length >= ID_BYTES &&
-      bytes[position] === 0 &&
-      this.acceptedIds.has(bytes.readInt32BE(position + 1))
-    ) {
-      return undefined;
-    }
+    const hasIdPrefix = !header && length >= ID_BYTES && bytes[position] === 0;
+    if (hasIdPrefix && this.acceptedIds.has(bytes.readInt32BE(position + 1))) return undefined;
+
     const data = bytes.subarray(position, position + length);
     const schema = header ? parseSchemaIdHeader(header, data) : parseSchemaIdPrefix(data);
     if (schema === undefined) return `the ${this.#part} does not begin with the id of a schema`;
+
     const problem = this.#findIdProblem(schema.id);
     if (problem === undefined && typeof schema.id === 'number') this.acceptedIds.add(schema.id);
     return problem;
@@ -114,10 +112,12 @@ class RecordPartCheck {
     const allVersions = this.#findVersions(id, '');
     const names = [...new Set(allVersions.flatMap(getRecordNames))];
     const subjects = this.#deriveSubjects(this.#topic, this.#part, names);
+
     let deletedVersion: SchemaVersion | undefined;
     for (const subject of subjects) {
       const alias = this.#state.getConfig(subject)?.alias;
-      for (const target of alias ? [subject, resolveRelativeSubject(subject, alias)] : [subject]) {
+      const targetSubjects = alias ? [subject, resolveRelativeSubject(subject, alias)] : [subject];
+      for (const target of targetSubjects) {
         const subjectVersions = this.#findVersions(id, target).filter(
           (candidate) => candidate.subject === target,
         );
@@ -125,19 +125,21 @@ class RecordPartCheck {
         deletedVersion ??= subjectVersions[0];
       }
     }
+
     const schemaLabel = `the schema ${id} of the ${this.#part}`;
     if (deletedVersion !== undefined) {
       return `${schemaLabel} was deleted from subject ${deletedVersion.subject}`;
     }
     if (allVersions.length === 0) return `${schemaLabel} is not registered`;
-    const actualSubjects = formatSubjects(
-      [...new Set(allVersions.map(({ subject }) => subject))],
-      ' and ',
-    );
+
+    const registeredSubjects = new Set(allVersions.map(({ subject }) => subject));
+    const actualSubjects = formatSubjects([...registeredSubjects], ' and ');
     if (subjects.length === 0) {
       return `${schemaLabel} has no name, which the subject name strategy of the topic needs`;
     }
-    return `${schemaLabel} belongs to subject ${actualSubjects}, not to ${formatSubjects(subjects, ' or ')}`;
+
+    const expectedSubjects = formatSubjects(subjects, ' or ');
+    return `${schemaLabel} belongs to subject ${actualSubjects}, not to ${expectedSubjects}`;
   }
 
   /**
@@ -150,6 +152,7 @@ class RecordPartCheck {
       typeof id === 'number'
         ? id
         : findIdsByGuid(this.#state, id).find((candidate) => candidate.context === context)?.id;
+
     const ids = this.#state.getIds(context);
     return numericId === undefined
       ? []

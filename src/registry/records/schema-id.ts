@@ -37,6 +37,7 @@ export function parseSchemaIdHeader(
   headerAndData.set(header);
   headerAndData.set(bytes, header.length);
   if (header[0] !== 1 || header.length < GUID_BYTES) return parseSchemaIdPrefix(headerAndData);
+
   const digits = [...header.subarray(1, GUID_BYTES)]
     .map((byte) => byte.toString(16).padStart(2, '0'))
     .join('');
@@ -53,6 +54,7 @@ export function findRecordSchemaId(
 ): SchemaIdAndData | undefined {
   const bytes = record[part];
   if (bytes === null) return undefined;
+
   const name = schemaHeaderName(part);
   const header = record.headers.findLast(({ key }) => key === name)?.value;
   return header ? parseSchemaIdHeader(header, bytes) : parseSchemaIdPrefix(bytes);

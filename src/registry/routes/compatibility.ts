@@ -17,6 +17,7 @@ async function checkCompatibility(request: RouteRequest, versions: readonly Sche
       throw error as Error;
     },
   );
+
   return { is_compatible: messages.length === 0, ...(isVerbose ? { messages } : {}) };
 }
 
@@ -29,6 +30,7 @@ async function collectIncompatibilityMessages(
   const content = parseSchemaRequest(request);
   const config = getEffectiveConfig(state, subject);
   if (content.schema.trim() === '') throw invalidSchemaError('Empty schema');
+
   const parsedSchema = await parser.parse(state, subject, content, {
     isNew: shouldValidateNewSchemas(config),
   });
@@ -39,6 +41,7 @@ async function collectIncompatibilityMessages(
     parsedSchema,
     shouldNormalize(request),
   );
+
   return findSubjectIncompatibilities({ candidate, config, versions, parser, state });
 }
 
@@ -66,6 +69,7 @@ export const COMPATIBILITY_ROUTES: readonly RegistryRoute[] = [
       if (selectedVersions.length === 0 && version !== LATEST_VERSION) {
         throw versionNotFoundError(version);
       }
+
       return checkCompatibility(request, selectedVersions);
     },
   },

@@ -69,13 +69,16 @@ export class QueryParameters {
   paginate<T>(items: readonly T[], maxItems = Number.POSITIVE_INFINITY): readonly T[] {
     const offset = this.#getInteger('offset') ?? 0;
     const limit = this.#getInteger('limit') ?? -1;
+
     const startIndex = Math.max(0, offset);
-    return items.slice(startIndex, startIndex + Math.min(limit <= 0 ? maxItems : limit, maxItems));
+    const pageSize = limit <= 0 ? maxItems : Math.min(limit, maxItems);
+    return items.slice(startIndex, startIndex + pageSize);
   }
 
   #getInteger(name: string): number | undefined {
     const value = this.#searchParams.get(name);
     if (value === null || value === '') return undefined;
+
     const number = asInteger(value);
     if (number === undefined) throw new RegistryError(404, 'HTTP 404 Not Found');
     return number;
@@ -85,12 +88,10 @@ export class QueryParameters {
 export function parseVersionParameter({ parameters }: RouteRequest): number {
   const text = parameters['version'] ?? '';
   if (text.trim().toLowerCase() === 'latest') return LATEST_VERSION;
+
   const version = asInteger(text);
-  if (
-    version === undefined ||
-    (version <= 0 && version !== LATEST_VERSION) ||
-    version > 2 ** 31 - 1
-  ) {
+  if (version === LATEST_VERSION) return version;
+  if (version === undefined || version <= 0 || version > 2 ** 31 - 1) {
     throw invalidVersionError(text);
   }
   return version;
@@ -103,6 +104,7 @@ export function formatSchemaText(
 ): string | Promise<string> {
   const format = query.getString('format')?.trim();
   if (!format) return version.schema;
+
   const { parser } = registry;
   return parser
     .format(parser.toStoredSource(state, version), format)

@@ -37,12 +37,10 @@ function requireReadable(
   { state, canRead }: RouteRequest,
   schemaVersion: SchemaVersion,
 ): SchemaVersion {
-  if (
-    canRead(schemaVersion.subject) ||
-    listVersionsSharingId(state, schemaVersion, true).some(({ subject }) => canRead(subject))
-  ) {
-    return schemaVersion;
-  }
+  if (canRead(schemaVersion.subject)) return schemaVersion;
+
+  const versionsWithSameId = listVersionsSharingId(state, schemaVersion, true);
+  if (versionsWithSameId.some(({ subject }) => canRead(subject))) return schemaVersion;
   throw forbiddenError(schemaVersion.subject);
 }
 
@@ -58,23 +56,23 @@ export const SCHEMA_ROUTES: readonly RegistryRoute[] = [
           ruleSet?.domainRules,
           ruleSet?.encodingRules,
         ].flatMap((ruleList) => ruleList ?? []);
-        return (
-          (query.getBoolean('deleted') || !isDeleted) &&
-          (!ruleType || rules.some(({ type }) => type === ruleType))
-        );
+        if (!query.getBoolean('deleted') && isDeleted) return false;
+        return !ruleType || rules.some(({ type }) => type === ruleType);
       };
+
       // Unlike /subjects, this route lists only the default context unless the prefix names others.
       const prefix = query.getString('subjectPrefix') ?? '';
       const prefixedSubjects = listSubjectsWithPrefix(state, prefix);
       const aliasesBySubject = query.getBoolean('aliases')
         ? collectAliases(state, prefix)
         : new Map<string, string[]>();
-      const matchingVersions = [...new Set([...prefixedSubjects, ...aliasesBySubject.keys()])]
-        .filter(canRead)
-        .flatMap((subject) => {
-          const versions = state.getVersions(subject).filter(matchesFilters);
-          return query.getBoolean('latestOnly') ? versions.slice(-1) : versions;
-        });
+
+      const subjects = new Set([...prefixedSubjects, ...aliasesBySubject.keys()]);
+      const matchingVersions = [...subjects].filter(canRead).flatMap((subject) => {
+        const versions = state.getVersions(subject).filter(matchesFilters);
+        return query.getBoolean('latestOnly') ? versions.slice(-1) : versions;
+      });
+
       return query.paginate(matchingVersions, MAX_SCHEMAS).map((schemaVersion) => {
         const subjectAliases = aliasesBySubject.get(schemaVersion.subject);
         return subjectAliases === undefined
@@ -92,6 +90,7 @@ export const SCHEMA_ROUTES: readonly RegistryRoute[] = [
       const schemaVersion = findRequestedSchema(request);
       const { subject, version } = schemaVersion;
       const hasSubjectParameter = query.getString('subject') !== undefined;
+
       return {
         subject: hasSubjectParameter ? subject : undefined,
         version: hasSubjectParameter ? version : undefined,
@@ -116,11 +115,9 @@ export const SCHEMA_ROUTES: readonly RegistryRoute[] = [
     path: '/schemas/ids/{id}/subjects',
     handle(request) {
       const { state, query, canRead } = request;
-      const subjects = listVersionsSharingId(
-        state,
-        findRequestedSchema(request),
-        query.getBoolean('deleted'),
-      ).map(({ subject }) => subject);
+      const schemaVersion = findRequestedSchema(request);
+      const versions = listVersionsSharingId(state, schemaVersion, query.getBoolean('deleted'));
+      const subjects = versions.map(({ subject }) => subject);
       return query.paginate(subjects.filter(canRead).toSorted());
     },
   },
@@ -129,11 +126,9 @@ export const SCHEMA_ROUTES: readonly RegistryRoute[] = [
     path: '/schemas/ids/{id}/versions',
     handle(request) {
       const { state, query, canRead } = request;
-      const matchingVersions = listVersionsSharingId(
-        state,
-        findRequestedSchema(request),
-        query.getBoolean('deleted'),
-      ).filter(({ subject }) => canRead(subject));
+      const schemaVersion = findRequestedSchema(request);
+      const versions = listVersionsSharingId(state, schemaVersion, query.getBoolean('deleted'));
+      const matchingVersions = versions.filter(({ subject }) => canRead(subject));
       return query.paginate(matchingVersions.map(({ subject, version }) => ({ subject, version })));
     },
   },
@@ -144,6 +139,7 @@ export const SCHEMA_ROUTES: readonly RegistryRoute[] = [
       const { state, parameters } = request;
       const [firstMatch] = findIdsByGuid(state, parameters['guid'] ?? '');
       if (firstMatch === undefined) throw schemaNotFoundError(parameters['guid']);
+
       const schemaVersion = requireReadable(
         request,
         requireSchemaById(state, firstMatch.id, toContextPrefix(firstMatch.context)),

@@ -56,11 +56,10 @@ function findIncompatibilities(
   hasWorkLimit = false,
 ): readonly string[] {
   try {
-    return findAvroDifferences(
-      (reader as AvroSchema).type,
-      (writer as AvroSchema).type,
-      hasWorkLimit,
-    ).map((difference) => formatDifference(difference, roleLabels));
+    const readerType = (reader as AvroSchema).type;
+    const writerType = (writer as AvroSchema).type;
+    const differences = findAvroDifferences(readerType, writerType, hasWorkLimit);
+    return differences.map((difference) => formatDifference(difference, roleLabels));
   } catch (error) {
     if (error instanceof LongComparison) throw error;
     return [`Unexpected exception during compatibility check: ${getErrorMessage(error)}`];
@@ -79,5 +78,6 @@ function formatDifference(
     READER_FIELD_MISSING_DEFAULT_VALUE: `The field '${detail}' at path '${path}' in the ${reader} schema has no default value and is missing in the ${writer} schema`,
     TYPE_MISMATCH: `The type (path '${path}') of a field in the ${reader} schema does not match with the ${writer} schema`,
   };
+
   return `{errorType:'${type}', description:'${descriptions[type]}', additionalInfo:'${detail}'}`;
 }

@@ -79,16 +79,21 @@ class Comparison {
       this.#resultsByReader.get(reader) ?? new Map<AvroType, readonly AvroDifference[]>();
     const cachedDifferences = resultsByWriter.get(writer);
     if (cachedDifferences !== undefined) return cachedDifferences;
+
     if (this.#hasWorkLimit && this.#pairCount > WORK_LIMIT_PAIRS) throw new LongComparison();
-    if (++this.#pairCount > MAX_PAIRS || this.#depth > MAX_NESTED_PAIRS) {
+    this.#pairCount++;
+    if (this.#pairCount > MAX_PAIRS || this.#depth > MAX_NESTED_PAIRS) {
       throw new Error('the schemas are too complex to be compared');
     }
+
     this.#resultsByReader.set(reader, resultsByWriter);
     // In a recursive schema, a pair is compatible unless a difference is found elsewhere.
     resultsByWriter.set(writer, []);
+
     this.#depth++;
     const differences = this.#findDifferences(reader, writer, location).slice(0, MAX_DIFFERENCES);
     this.#depth--;
+
     resultsByWriter.set(writer, differences);
     return differences;
   }
@@ -111,18 +116,18 @@ class Comparison {
       );
     }
     if (reader.kind === 'union') {
-      return this.#findCandidateBranches(reader, writer).some((branch) =>
-        this.#canRead(branch, writer),
-      )
-        ? []
-        : [createMissingBranchDifference(writer, location)];
+      const candidates = this.#findCandidateBranches(reader, writer);
+      const isReadable = candidates.some((branch) => this.#canRead(branch, writer));
+      return isReadable ? [] : [createMissingBranchDifference(writer, location)];
     }
+
     if (reader.kind === 'array' && writer.kind === 'array') {
       return this.compare(reader.items, writer.items, toChildLocation(location, 'items'));
     }
     if (reader.kind === 'map' && writer.kind === 'map') {
       return this.compare(reader.values, writer.values, toChildLocation(location, 'values'));
     }
+
     if (reader.kind === 'record' && writer.kind === 'record') {
       return [
         ...findNameMismatch(reader, writer, location),
@@ -135,6 +140,7 @@ class Comparison {
         ...findMissingSymbols(reader, writer, toChildLocation(location, 'symbols')),
       ];
     }
+
     if (reader.kind === 'fixed' && writer.kind === 'fixed') {
       const detail = `expected: ${writer.size}, found: ${reader.size}`;
       const sizeDifferences =
@@ -143,6 +149,7 @@ class Comparison {
           : [createDifference('FIXED_SIZE_MISMATCH', toChildLocation(location, 'size'), detail)];
       return [...findNameMismatch(reader, writer, location), ...sizeDifferences];
     }
+
     if (reader.kind === writer.kind || PROMOTIONS[reader.kind]?.includes(writer.kind)) return [];
     const detail = `reader type: ${formatKind(reader)} not compatible with writer type: ${formatKind(writer)}`;
     return [createDifference('TYPE_MISMATCH', location, detail)];
@@ -150,10 +157,12 @@ class Comparison {
 
   #findCandidateBranches(reader: UnionType, writer: AvroType): readonly AvroType[] {
     if (reader.branches.length <= LARGE_UNION_THRESHOLD) return reader.branches;
+
     const branchesByName = getOrAdd(this.#branchIndexByUnion, reader, () =>
       indexBranchesByName(reader),
     );
     if (!isNamed(writer)) return reader.branches.filter((branch) => !isNamed(branch));
+
     return [
       ...(branchesByName.get(writer.name.simpleName) ?? []),
       ...(branchesByName.get(toAliasKey(writer.name)) ?? []),
@@ -171,6 +180,7 @@ class Comparison {
     location: SchemaLocation,
   ): readonly AvroDifference[] {
     const writerFieldsByName = new Map(writer.fields.map((field) => [field.name, field]));
+
     return this.#collectDifferences(reader.fields, (field, index) => {
       const fieldLocation = toChildLocation(location, String(index));
       const writerFields = [field.name, ...field.aliases].flatMap(
@@ -182,10 +192,12 @@ class Comparison {
           `Reader record field ${name} matches multiple fields in writer record schema ${printSchema(writer)}`,
         );
       }
+
       const [writerField] = writerFields;
       if (writerField !== undefined) {
         return this.compare(field.type, writerField.type, toChildLocation(fieldLocation, 'type'));
       }
+
       if (field.default !== undefined) return [];
       // Avro compares the enum with the whole record here, which never fits.
       if (field.type.kind === 'enum' && field.type.default !== undefined) {
@@ -208,6 +220,7 @@ class Comparison {
   }
 }
 
+/** For each type of a reader, the other types of a writer that it can read. */
 const PROMOTIONS: Readonly<Partial<Record<AvroType['kind'], readonly AvroType['kind'][]>>> = {
   long: ['int'],
   float: ['int', 'long'],
@@ -239,13 +252,9 @@ function findNameMismatch(
   location: SchemaLocation | undefined,
 ): readonly AvroDifference[] {
   if (namesMatch(reader, writer)) return [];
-  return [
-    createDifference(
-      'NAME_MISMATCH',
-      toChildLocation(location, 'name'),
-      `expected: ${toFullName(writer.name)}`,
-    ),
-  ];
+
+  const nameLocation = toChildLocation(location, 'name');
+  return [createDifference('NAME_MISMATCH', nameLocation, `expected: ${toFullName(writer.name)}`)];
 }
 
 function findMissingSymbols(
@@ -253,18 +262,15 @@ function findMissingSymbols(
   writer: EnumType,
   location: SchemaLocation,
 ): readonly AvroDifference[] {
+  // A reader replaces the symbols that it does not know with its default.
   if (reader.default !== undefined) return [];
+
   const readerSymbols = new Set(reader.symbols);
   const missingSymbols = writer.symbols.filter((symbol) => !readerSymbols.has(symbol));
-  return missingSymbols.length === 0
-    ? []
-    : [
-        createDifference(
-          'MISSING_ENUM_SYMBOLS',
-          location,
-          `[${missingSymbols.toSorted().join(', ')}]`,
-        ),
-      ];
+  if (missingSymbols.length === 0) return [];
+
+  const symbolList = missingSymbols.toSorted().join(', ');
+  return [createDifference('MISSING_ENUM_SYMBOLS', location, `[${symbolList}]`)];
 }
 
 const createMissingBranchDifference = (

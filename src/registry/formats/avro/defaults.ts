@@ -28,9 +28,11 @@ class DefaultValueValidator {
     if (typeof value !== 'object' || value === null || value instanceof JsonNumber) {
       return this.#matchesType(type, value);
     }
+
     const resultByType = getOrAdd(this.#resultsByValue, value, () => new Map());
     const cachedResult = resultByType.get(type);
     if (cachedResult !== undefined) return cachedResult;
+
     const result = this.#matchesType(type, value);
     resultByType.set(type, result);
     return result;
@@ -70,12 +72,14 @@ class DefaultValueValidator {
   #hasValidField(record: ReadonlyMap<string, Json>, field: AvroField): boolean {
     const value = record.get(field.name);
     if (value !== undefined) return this.isValid(field.type, value);
+
     if (field.default === undefined) return false;
     if (this.#fieldsInProgress.has(field)) {
       throw new InvalidSchema(
         `Invalid default for field ${field.name}: ${printJson(field.default)} contains itself`,
       );
     }
+
     this.#fieldsInProgress.add(field);
     const isValid = this.isValid(field.type, field.default);
     this.#fieldsInProgress.delete(field);

@@ -16,12 +16,15 @@ export const NORMALIZED_PRINT_STYLE: AvroPrintStyle = {
 
 function normalizeProps(props: JsonObject, owner: AvroType | AvroField): JsonObject {
   const logicalType = 'kind' in owner ? findValidLogicalType(props, owner) : undefined;
-  const sortsFirst = (name: string): boolean =>
-    name === 'logicalType' ||
-    (logicalType === 'decimal' &&
-      (name === 'precision' || (name === 'scale' && !isZero(props.get(name)))));
+
+  const sortsFirst = (name: string): boolean => {
+    if (name === 'logicalType') return true;
+    if (logicalType !== 'decimal') return false;
+    return name === 'precision' || (name === 'scale' && !isZero(props.get(name)));
+  };
   const getSortRank = (name: string): number =>
     logicalType !== undefined && sortsFirst(name) ? 0 : 1;
+
   return new Map(
     [...props].sort(([a], [b]) => getSortRank(a) - getSortRank(b) || (a < b ? -1 : 1)),
   );
@@ -60,17 +63,15 @@ function findValidLogicalType(props: JsonObject, type: AvroType): string | undef
 function isDecimal(type: AvroType, props: JsonObject): boolean {
   const precision = toInteger(props.get('precision'));
   const scale = props.has('scale') ? toInteger(props.get('scale')) : 0;
-  if (
-    precision === undefined ||
-    scale === undefined ||
-    precision <= 0 ||
-    scale < 0 ||
-    scale > precision
-  ) {
-    return false;
-  }
+  if (precision === undefined || scale === undefined) return false;
+  if (precision <= 0 || scale < 0 || scale > precision) return false;
+
   if (type.kind === 'bytes') return true;
-  return type.kind === 'fixed' && precision <= Math.floor(Math.log10(2) * (8 * type.size - 1));
+  if (type.kind !== 'fixed') return false;
+
+  // One bit holds the sign.
+  const maxPrecision = Math.floor(Math.log10(2) * (8 * type.size - 1));
+  return precision <= maxPrecision;
 }
 
 const toInteger = (value: Json | undefined): number | undefined =>
@@ -79,6 +80,7 @@ const toInteger = (value: Json | undefined): number | undefined =>
 /** The value in the notation of its type: 1.0 for the integer 1 in a field of type double. */
 function normalizeDefaultValue(value: Json, type: AvroType): Json | undefined {
   if (value === null || typeof value === 'boolean') return value;
+
   if (type.kind === 'union') {
     for (const branch of type.branches) {
       const normalizedValue =
@@ -87,6 +89,7 @@ function normalizeDefaultValue(value: Json, type: AvroType): Json | undefined {
     }
     return undefined;
   }
+
   if (value instanceof JsonNumber) return normalizeNumber(value, type);
   if (typeof value === 'string') {
     return ['string', 'enum', 'bytes', 'fixed'].includes(type.kind) ? value : undefined;
@@ -97,12 +100,14 @@ function normalizeDefaultValue(value: Json, type: AvroType): Json | undefined {
       : value;
   }
   if (!isObject(value)) return value;
+
   const typeByFieldName =
     type.kind === 'record'
       ? new Map(type.fields.map((field) => [field.name, field.type]))
       : undefined;
   const typeOf = (name: string): AvroType | undefined =>
     type.kind === 'map' ? type.values : typeByFieldName?.get(name);
+
   return new Map(
     [...value].map(([name, member]) => [name, normalizeMemberValue(member, typeOf(name))]),
   );

@@ -117,11 +117,13 @@ class Parser {
     let rootType = this.#parseType(parseJson(text, { allowsComments: true }), undefined, (type) => {
       rootType = type;
     });
+
     for (const { name, replace, problem } of this.#unresolvedReferences.splice(0)) {
       const type = this.#typesByName.get(name);
       if (type === undefined) throw new InvalidSchema(problem);
       replace(type);
     }
+
     for (const union of this.#unions.splice(0)) checkBranches(union);
     if (this.#shouldValidate) checkDefaults(this.#fieldsWithDefaults.splice(0));
     return rootType;
@@ -149,16 +151,20 @@ class Parser {
   ): AvroType {
     const kind = findPrimitiveKind(name);
     if (kind !== undefined) return { kind, props: NO_PROPS };
+
     const qualifiedName =
       namespace === undefined || name.includes('.') ? name : `${namespace}.${name}`;
     const type = this.#typesByName.get(qualifiedName) ?? this.#typesByName.get(name);
     if (type !== undefined) return type;
+
     this.#unresolvedReferences.push({
       name: qualifiedName,
       nameAsWritten: name,
       replace,
       problem: problem ?? `Undefined schema: ${qualifiedName}`,
     });
+
+    // A placeholder. `parse` replaces it once it has read all definitions.
     return {
       kind: 'fixed',
       name: parseName(qualifiedName, undefined),
@@ -175,6 +181,7 @@ class Parser {
         branches[index] = type;
       }),
     );
+
     const union: UnionType = { kind: 'union', branches };
     this.#unions.push(union);
     return union;
@@ -188,6 +195,7 @@ class Parser {
     const type = readRequiredString(json, 'type', 'No type');
     const kind = findPrimitiveKind(type);
     if (kind !== undefined) return { kind, props: extractProps(json, RESERVED_IN_SCHEMAS) };
+
     switch (type) {
       case 'record':
       case 'error':
@@ -201,6 +209,7 @@ class Parser {
         if (items === undefined) {
           throw new InvalidSchema(`Array has no items type: ${formatJsonExcerpt(json)}`);
         }
+
         const replace: TypeReplacer = (resolvedType) => {
           array.items = resolvedType;
         };
@@ -216,6 +225,7 @@ class Parser {
         if (values === undefined) {
           throw new InvalidSchema(`Map has no values type: ${formatJsonExcerpt(json)}`);
         }
+
         const replace: TypeReplacer = (resolvedType) => {
           map.values = resolvedType;
         };
@@ -237,6 +247,7 @@ class Parser {
     if (!isArray(rawFields)) {
       throw new InvalidSchema(`Record has no fields: ${formatJsonExcerpt(json)}`);
     }
+
     const fields = rawFields.map((rawField) => this.#parseField(rawField, naming.name.namespace));
     const seenNames = new Set<string>();
     for (const { name } of fields) {
@@ -245,6 +256,7 @@ class Parser {
       }
       seenNames.add(name);
     }
+
     return this.#defineType({
       kind: 'record',
       ...naming,
@@ -259,11 +271,13 @@ class Parser {
     const name = readRequiredString(json, 'name', 'No field name');
     const rawType = json.get('type');
     if (rawType === undefined) throw new InvalidSchema(`No field type: ${formatJsonExcerpt(json)}`);
+
     const replace: TypeReplacer = (resolvedType) => {
       field.type = resolvedType;
     };
     const type = this.#parseType(rawType, namespace, replace);
     this.#checkName(name);
+
     const defaultValue = json.get('default');
     const isFloatingPoint = type.kind === 'float' || type.kind === 'double';
     const field: Writable<AvroField> = {
@@ -278,6 +292,7 @@ class Parser {
       aliases: parseAliases(json),
       props: extractProps(json, RESERVED_IN_FIELDS),
     };
+
     if (defaultValue !== undefined) this.#fieldsWithDefaults.push(field);
     return field;
   }
@@ -288,6 +303,7 @@ class Parser {
     if (!isArray(symbols)) {
       throw new InvalidSchema(`Enum has no symbols: ${formatJsonExcerpt(json)}`);
     }
+
     const seenNames = new Set<string>();
     for (const symbol of symbols) {
       if (typeof symbol !== 'string') throw new InvalidSchema('Null name');
@@ -295,12 +311,15 @@ class Parser {
       if (seenNames.has(symbol)) throw new InvalidSchema(`Duplicate enum symbol: ${symbol}`);
       seenNames.add(symbol);
     }
+
     const defaultValue = readOptionalString(json, 'default');
     if (defaultValue !== undefined && !seenNames.has(defaultValue)) {
+      const symbolList = [...seenNames].join(', ');
       throw new InvalidSchema(
-        `The Enum Default: ${defaultValue} is not in the enum symbol set: [${[...seenNames].join(', ')}]`,
+        `The Enum Default: ${defaultValue} is not in the enum symbol set: [${symbolList}]`,
       );
     }
+
     return this.#defineType({
       kind: 'enum',
       ...naming,
@@ -317,6 +336,7 @@ class Parser {
     if (sizeBytes < 0 || sizeBytes > MAX_FIXED_SIZE) {
       throw new InvalidSchema(`Invalid or no size: ${formatJsonExcerpt(json)}`);
     }
+
     return this.#defineType({
       kind: 'fixed',
       ...naming,
@@ -334,10 +354,12 @@ class Parser {
       readOptionalString(json, 'namespace') ?? namespace,
     );
     this.#checkName(name.simpleName);
+
     const qualifiedName = toFullName(name);
     if (findPrimitiveKind(qualifiedName) !== undefined) {
       throw new InvalidSchema(`Schemas may not be named after primitives: ${qualifiedName}`);
     }
+
     if (this.#shouldValidate) {
       for (const part of name.namespace?.split('.') ?? []) {
         const problem = findNameProblem(part);
@@ -346,6 +368,7 @@ class Parser {
         }
       }
     }
+
     return {
       name,
       doc: readOptionalString(json, 'doc'),
@@ -367,6 +390,7 @@ class Parser {
     } else if (printDefinition(existingType) !== printDefinition(type)) {
       throw new InvalidSchema(`Can't redefine: ${name}`);
     }
+
     return existingType ?? type;
   }
 }
@@ -395,6 +419,7 @@ function checkBranches(union: UnionType): void {
     if (branch.kind === 'union') {
       throw new InvalidSchema(`Nested union: ${toExcerpt(printSchema(union))}`);
     }
+
     const key = toBranchKey(branch);
     if (seenNames.has(key)) throw new InvalidSchema(`Duplicate in union:${key}`);
     seenNames.add(key);
@@ -411,12 +436,14 @@ function extractProps(json: JsonObject, reservedNames: ReadonlySet<string>): Jso
 function parseOrder(json: JsonObject): AvroField['order'] {
   const rawOrder = json.get('order');
   if (rawOrder === undefined) return 'ascending';
+
   const order = (['ascending', 'descending', 'ignore'] as const).find(
     (name) => typeof rawOrder === 'string' && name === rawOrder.toLowerCase(),
   );
   if (order === undefined) {
     throw new InvalidSchema(`Invalid order of a field: ${formatJsonExcerpt(rawOrder)}`);
   }
+
   return order;
 }
 
@@ -424,10 +451,12 @@ function parseAliases(json: JsonObject): readonly string[] {
   const names = json.get('aliases');
   if (names === undefined) return [];
   if (!isArray(names)) throw new InvalidSchema(`aliases not an array: ${formatJsonExcerpt(json)}`);
+
   const invalidAlias = names.find((name) => typeof name !== 'string');
   if (invalidAlias !== undefined) {
     throw new InvalidSchema(`alias not a string: ${formatJsonExcerpt(invalidAlias)}`);
   }
+
   return [...new Set(names as readonly string[])];
 }
 

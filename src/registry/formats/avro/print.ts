@@ -45,11 +45,8 @@ export function printSchema(
   definedNames: Iterable<string> = [],
   style: Partial<AvroPrintStyle> = {},
 ): string {
-  return new Printer(new Set(definedNames), { ...AS_WRITTEN_STYLE, ...style }).printType(
-    type,
-    undefined,
-    0,
-  );
+  const printer = new Printer(new Set(definedNames), { ...AS_WRITTEN_STYLE, ...style });
+  return printer.printType(type, undefined, 0);
 }
 
 /** The definition of one type. It contains the names of other types, not their definitions. */
@@ -57,11 +54,9 @@ export function printDefinition(type: NamedType): string {
   const name = toFullName(type.name);
   const allOtherNames: NameSet = { has: (otherName) => otherName !== name, add: () => undefined };
   const typeWithoutAliases = { ...type, aliases: [] };
-  return new Printer(allOtherNames, {
-    ...AS_WRITTEN_STYLE,
-    isSorted: true,
-    mapDoc: () => undefined,
-  }).printType(typeWithoutAliases, undefined, 0);
+
+  const style: AvroPrintStyle = { ...AS_WRITTEN_STYLE, isSorted: true, mapDoc: () => undefined };
+  return new Printer(allOtherNames, style).printType(typeWithoutAliases, undefined, 0);
 }
 
 interface NameSet {
@@ -84,17 +79,26 @@ class Printer {
         `The types of the schema contain each other more than ${MAX_DEPTH} levels deep`,
       );
     }
+
     switch (type.kind) {
       case 'record':
       case 'enum':
       case 'fixed':
         return this.#printNamedType(type, namespace, depth);
-      case 'union':
-        return `[${type.branches.map((branch) => this.printType(branch, namespace, depth + 1)).join(',')}]`;
-      case 'array':
-        return `{"type":"array","items":${this.printType(type.items, namespace, depth + 1)}${this.#printProps(type)}}`;
-      case 'map':
-        return `{"type":"map","values":${this.printType(type.values, namespace, depth + 1)}${this.#printProps(type)}}`;
+      case 'union': {
+        const branches = type.branches.map((branch) =>
+          this.printType(branch, namespace, depth + 1),
+        );
+        return `[${branches.join(',')}]`;
+      }
+      case 'array': {
+        const items = this.printType(type.items, namespace, depth + 1);
+        return `{"type":"array","items":${items}${this.#printProps(type)}}`;
+      }
+      case 'map': {
+        const values = this.printType(type.values, namespace, depth + 1);
+        return `{"type":"map","values":${values}${this.#printProps(type)}}`;
+      }
       default:
         return type.props.size === 0
           ? `"${type.kind}"`
@@ -108,23 +112,37 @@ class Printer {
       return printString(toRelativeName(type.name, namespace));
     }
     this.#definedNames.add(qualifiedName);
+
     const typeNamespace = type.name.namespace;
     const aliases = this.#style.isSorted ? type.aliases.toSorted(compareByFullName) : type.aliases;
     const kind = type.kind === 'record' ? this.#style.getRecordKeyword(type.isError) : type.kind;
+
     const namespaceMember =
       typeNamespace === namespace ? '' : `,"namespace":${printString(typeNamespace ?? '')}`;
     const doc = printStringMember('doc', this.#style.mapDoc(type.doc, type));
     const definition = this.#printTypeBody(type, depth);
-    const propsAndAliases = `${this.#printProps(type)}${printAliases(aliases.map((alias) => toRelativeName(alias, typeNamespace)))}`;
-    return `{"type":"${kind}","name":${printString(type.name.simpleName)}${namespaceMember}${doc}${definition}${propsAndAliases}}`;
+    const props = this.#printProps(type);
+    const aliasesMember = printAliases(
+      aliases.map((alias) => toRelativeName(alias, typeNamespace)),
+    );
+
+    const typeAndName = `"type":"${kind}","name":${printString(type.name.simpleName)}`;
+    return `{${typeAndName}${namespaceMember}${doc}${definition}${props}${aliasesMember}}`;
   }
 
   #printTypeBody(type: NamedType, depth: number): string {
     switch (type.kind) {
-      case 'record':
-        return `,"fields":[${type.fields.map((field) => this.#printField(field, type.name.namespace, depth + 3)).join(',')}]`;
-      case 'enum':
-        return `,"symbols":[${type.symbols.map(printString).join(',')}]${printStringMember('default', type.default)}`;
+      case 'record': {
+        // In JSON, the type of a field is inside the record, its array of fields and the field.
+        const fields = type.fields.map((field) =>
+          this.#printField(field, type.name.namespace, depth + 3),
+        );
+        return `,"fields":[${fields.join(',')}]`;
+      }
+      case 'enum': {
+        const symbols = type.symbols.map(printString).join(',');
+        return `,"symbols":[${symbols}]${printStringMember('default', type.default)}`;
+      }
       case 'fixed':
         return `,"size":${type.size}`;
     }
@@ -135,11 +153,16 @@ class Printer {
       field.default === undefined
         ? undefined
         : this.#style.mapDefaultValue(field.default, field.type);
-    const definition = `"name":${printString(field.name)},"type":${this.printType(field.type, namespace, depth)}`;
+
+    const name = printString(field.name);
+    const type = this.printType(field.type, namespace, depth);
     const defaultMember = value === undefined ? '' : `,"default":${this.#printJson(value)}`;
     const order = field.order === 'ascending' ? '' : `,"order":"${field.order}"`;
     const aliases = printAliases(this.#style.isSorted ? field.aliases.toSorted() : field.aliases);
-    return `{${definition}${printStringMember('doc', field.doc)}${defaultMember}${order}${aliases}${this.#printProps(field)}}`;
+    const doc = printStringMember('doc', field.doc);
+    const props = this.#printProps(field);
+
+    return `{"name":${name},"type":${type}${doc}${defaultMember}${order}${aliases}${props}}`;
   }
 
   #printProps(owner: Exclude<AvroType, { kind: 'union' }> | AvroField): string {

@@ -40,6 +40,7 @@ export function findJsonSchemaDifferences(
   const permittedTypes = policy === 'LENIENT' ? PERMITTED_IF_LENIENT : new Set<DifferenceType>();
   const budget = { remainingSteps: hasWorkLimit ? WORK_LIMIT_STEPS : MAX_STEPS, hasWorkLimit };
   let incompatiblePairs: DifferencesByPair = new Map();
+
   // In a recursive schema, a pair is assumed to be compatible while it is compared. If that was
   // wrong, other results may be wrong too, and all pairs are compared again, with the incompatible
   // pairs found so far.
@@ -47,12 +48,9 @@ export function findJsonSchemaDifferences(
     const comparison = new Comparison(permittedTypes, incompatiblePairs, budget);
     const differences = comparison.compare(reader, writer);
     const nextPairs = comparison.collectIncompatiblePairs();
-    if (
-      !comparison.hasAssumedCompatibility ||
-      countPairs(nextPairs) === countPairs(incompatiblePairs)
-    ) {
-      return differences;
-    }
+    if (!comparison.hasAssumedCompatibility) return differences;
+    if (countPairs(nextPairs) === countPairs(incompatiblePairs)) return differences;
+
     incompatiblePairs = nextPairs;
   }
 }
@@ -106,12 +104,14 @@ class Comparison {
     const writer = dereference(writerOrReference);
     const cachedDifferences = this.#resultsByPair.get(reader)?.get(writer);
     if (cachedDifferences !== undefined) return cachedDifferences;
+
     const writersInProgress = getOrAdd(this.#pairsInProgress, reader, () => new Set());
     if (writersInProgress.has(writer)) {
       const earlierDifferences = this.#incompatiblePairs.get(reader)?.get(writer);
       this.hasAssumedCompatibility ||= earlierDifferences === undefined;
       return earlierDifferences ?? [];
     }
+
     this.#spendSteps(STEPS_FOR_PAIR);
     writersInProgress.add(writer);
     this.#depth++;
@@ -120,10 +120,9 @@ class Comparison {
     );
     this.#depth--;
     writersInProgress.delete(writer);
-    getOrAdd(this.#resultsByPair, reader, () => new Map()).set(
-      writer,
-      differences.slice(0, MAX_DIFFERENCES),
-    );
+
+    const resultsByWriter = getOrAdd(this.#resultsByPair, reader, () => new Map());
+    resultsByWriter.set(writer, differences.slice(0, MAX_DIFFERENCES));
     return differences.slice(0, MAX_DIFFERENCES);
   }
 
@@ -152,6 +151,7 @@ class Comparison {
         return [];
       }
     }
+
     if (reader.kind === 'string' && writer.kind === 'string') return compareStrings(reader, writer);
     if (reader.kind === 'number' && writer.kind === 'number') return compareNumbers(reader, writer);
     if (reader.kind === 'object' && writer.kind === 'object') {
@@ -163,11 +163,14 @@ class Comparison {
     if (reader.kind === 'combined' && writer.kind === 'combined') {
       return this.#compareCombined(reader, writer);
     }
+
     if (reader.kind === 'not' && writer.kind === 'not') {
+      // The roles are swapped: the reader may exclude only values that the writer excludes, too.
       return this.#canRead(writer.schema, reader.schema)
         ? []
         : [createDifference('NOT_TYPE_EXTENDED', 'not')];
     }
+
     if (
       (reader.kind === 'enum' && writer.kind === 'enum') ||
       (reader.kind === 'const' && writer.kind === 'const')
@@ -178,6 +181,7 @@ class Comparison {
         createDifference(isNarrowed ? 'ENUM_ARRAY_NARROWED' : 'ENUM_ARRAY_CHANGED', reader.kind),
       ];
     }
+
     if (reader.kind === writer.kind || reader.kind === 'any' || writer.kind === 'none') return [];
     // Decimals of Kafka Connect may be written as strings or numbers.
     if (reader.connectType === 'bytes' && writer.connectType === 'bytes') return [];
@@ -185,14 +189,16 @@ class Comparison {
   }
 
   #compareCombined(reader: CombinedSchema, writer: CombinedSchema): Differences {
-    const isSingle = [reader.schemas.length === 1, writer.schemas.length === 1] as const;
+    const hasSingleReaderSchema = reader.schemas.length === 1;
+    const hasSingleWriterSchema = writer.schemas.length === 1;
     const isExtended =
       reader.criterion === 'anyOf' ||
-      (isSingle[0] && (isSingle[1] || writer.criterion === 'allOf')) ||
-      (isSingle[1] && reader.criterion === 'oneOf');
+      (hasSingleReaderSchema && (hasSingleWriterSchema || writer.criterion === 'allOf')) ||
+      (hasSingleWriterSchema && reader.criterion === 'oneOf');
     if (reader.criterion !== writer.criterion && !isExtended) {
       return [createDifference('COMBINED_TYPE_CHANGED')];
     }
+
     const readerSchemas = dedupeSchemas(reader.schemas);
     const writerSchemas = dedupeSchemas(writer.schemas);
     const differences: Difference[] = [];
@@ -202,22 +208,24 @@ class Comparison {
     if (writerSchemas.length > readerSchemas.length && writer.criterion !== 'allOf') {
       differences.push(createDifference('SUM_TYPE_NARROWED'));
     }
-    const [shorterList, longerList] =
-      readerSchemas.length <= writerSchemas.length
-        ? [readerSchemas, writerSchemas]
-        : [writerSchemas, readerSchemas];
+
+    // Each schema of the shorter list needs a compatible partner of its own in the longer one.
+    const isReaderListShorter = readerSchemas.length <= writerSchemas.length;
+    const shorterList = isReaderListShorter ? readerSchemas : writerSchemas;
+    const longerList = isReaderListShorter ? writerSchemas : readerSchemas;
     const canPair = (item: JsonSchema, partner: JsonSchema): boolean => {
       this.#spendSteps(1);
-      return shorterList === readerSchemas
-        ? this.#canRead(item, partner)
-        : this.#canRead(partner, item);
+      return isReaderListShorter ? this.#canRead(item, partner) : this.#canRead(partner, item);
     };
-    if (
-      countMaximumMatching(shorterList, longerList, { getKey: toSchemaKey, canPair }) <
-      shorterList.length
-    ) {
+
+    const pairCount = countMaximumMatching(shorterList, longerList, {
+      getKey: toSchemaKey,
+      canPair,
+    });
+    if (pairCount < shorterList.length) {
       differences.push(createDifference('COMBINED_TYPE_SUBSCHEMAS_CHANGED'));
     }
+
     return differences;
   }
 
@@ -232,6 +240,7 @@ class Comparison {
         !writer.required.has(name)
       );
     });
+
     return [
       ...newlyRequiredNames.map((name) =>
         createDifference('REQUIRED_ATTRIBUTE_ADDED', `required/${name}`),
@@ -267,6 +276,8 @@ class Comparison {
     if (readerSchema !== undefined && writerSchema !== undefined) {
       return this.compare(readerSchema, writerSchema);
     }
+
+    // Only the writer lists the property.
     if (writerSchema !== undefined) {
       if (hasOpenContentModel(reader)) return [];
       const additionalSchema = this.#findUnlistedPropertySchema(name, reader);
@@ -277,10 +288,14 @@ class Comparison {
           'PROPERTY_REMOVED_NOT_COVERED_BY_PARTIALLY_OPEN_CONTENT_MODEL',
         );
       }
+
       return writerSchema.kind === 'none'
         ? []
         : [createDifference('PROPERTY_REMOVED_FROM_CLOSED_CONTENT_MODEL')];
     }
+
+    // Only the reader lists it. If the writer's model is open, its records may already have a value
+    // of any type under this name.
     if (readerSchema === undefined) return [];
     const isRequired = reader.required.has(name);
     if (hasOpenContentModel(writer)) {
@@ -291,6 +306,7 @@ class Comparison {
       }
       return [createDifference('REQUIRED_PROPERTY_ADDED_TO_OPEN_CONTENT_MODEL')];
     }
+
     const additionalSchema = this.#findUnlistedPropertySchema(name, writer);
     const coverageDifferences =
       additionalSchema === undefined
@@ -300,13 +316,12 @@ class Comparison {
             additionalSchema,
             'PROPERTY_ADDED_NOT_COVERED_BY_PARTIALLY_OPEN_CONTENT_MODEL',
           );
-    const isMissing = isRequired && !readerSchema.hasDefault;
-    return isMissing
-      ? [
-          ...coverageDifferences,
-          createDifference('REQUIRED_PROPERTY_ADDED_TO_UNOPEN_CONTENT_MODEL'),
-        ]
-      : coverageDifferences;
+    if (!isRequired || readerSchema.hasDefault) return coverageDifferences;
+
+    return [
+      ...coverageDifferences,
+      createDifference('REQUIRED_PROPERTY_ADDED_TO_UNOPEN_CONTENT_MODEL'),
+    ];
   }
 
   #checkCoverage(reader: JsonSchema, writer: JsonSchema, failureType: DifferenceType): Differences {
@@ -331,16 +346,12 @@ class Comparison {
       if (writerNames === undefined) {
         differences.push(createDifference('DEPENDENCY_ARRAY_ADDED', path));
       } else if (!isSubset(readerNames, writerNames)) {
-        differences.push(
-          createDifference(
-            isSubset(writerNames, readerNames)
-              ? 'DEPENDENCY_ARRAY_EXTENDED'
-              : 'DEPENDENCY_ARRAY_CHANGED',
-            path,
-          ),
-        );
+        const isExtended = isSubset(writerNames, readerNames);
+        const type = isExtended ? 'DEPENDENCY_ARRAY_EXTENDED' : 'DEPENDENCY_ARRAY_CHANGED';
+        differences.push(createDifference(type, path));
       }
     }
+
     for (const [name, readerSchema] of reader.dependentSchemas) {
       const writerSchema = writer.dependentSchemas.get(name);
       const schemaDifferences =
@@ -349,14 +360,14 @@ class Comparison {
           : this.compare(readerSchema, writerSchema);
       differences.push(...prefixPaths(`dependencies/${name}`, schemaDifferences));
     }
+
     return differences;
   }
 
   #compareArrays(reader: ArraySchema, writer: ArraySchema): Differences {
-    const indexes = Array.from(
-      { length: Math.max(reader.items.length, writer.items.length) },
-      (_, index) => index,
-    );
+    const itemCount = Math.max(reader.items.length, writer.items.length);
+    const indexes = Array.from({ length: itemCount }, (_, index) => index);
+
     return [
       ...prefixPaths('items', this.#compareOptional(reader.allItemsSchema, writer.allItemsSchema)),
       ...collectDifferences(indexes, (index) =>
@@ -380,6 +391,7 @@ class Comparison {
     if (readerSchema !== undefined && writerSchema !== undefined) {
       return this.compare(readerSchema, writerSchema);
     }
+
     if (writerSchema !== undefined) {
       if (hasOpenContentModel(reader)) return [];
       const additionalSchema = findAdditionalSchema(reader);
@@ -390,16 +402,19 @@ class Comparison {
           'ITEM_REMOVED_NOT_COVERED_BY_PARTIALLY_OPEN_CONTENT_MODEL',
         );
       }
+
       return writerSchema.kind === 'none'
         ? []
         : [createDifference('ITEM_REMOVED_FROM_CLOSED_CONTENT_MODEL')];
     }
+
     if (readerSchema === undefined) return [];
     if (hasOpenContentModel(writer)) {
       return readerSchema.kind === 'any'
         ? []
         : [createDifference('ITEM_ADDED_TO_OPEN_CONTENT_MODEL')];
     }
+
     const additionalSchema = findAdditionalSchema(writer);
     return additionalSchema === undefined
       ? []
@@ -425,6 +440,7 @@ class Comparison {
         ? []
         : [createDifference(`ADDITIONAL_${memberKind}_REMOVED`)];
     }
+
     if (reader.additional === true || writer.additional === false) return [];
     return writer.additional === true
       ? [createDifference(`ADDITIONAL_${memberKind}_NARROWED`)]
@@ -442,6 +458,7 @@ class Comparison {
     if (readerSchema.kind === 'none') {
       return [createDifference(`UNEVALUATED_${memberKind}_REMOVED`)];
     }
+
     if (writerSchema === undefined) return [createDifference(`UNEVALUATED_${memberKind}_NARROWED`)];
     if (readerSchema.kind === 'any') return [];
     return writerSchema.kind === 'any'
@@ -485,9 +502,8 @@ const hasOpenContentModel = (schema: ArraySchema | ObjectSchema): boolean =>
 
 function findAdditionalSchema({ additional, unevaluated }: ContentModel): JsonSchema | undefined {
   if (typeof additional !== 'boolean') return additional;
-  return additional && unevaluated?.kind !== 'none' && unevaluated?.kind !== 'any'
-    ? unevaluated
-    : undefined;
+  if (!additional || unevaluated?.kind === 'none' || unevaluated?.kind === 'any') return undefined;
+  return unevaluated;
 }
 
 /**
@@ -498,10 +514,11 @@ class PatternCache {
 
   matches(pattern: string, name: string): boolean {
     if (!this.#compiledByPattern.has(pattern)) {
-      this.#compiledByPattern.set(
-        pattern,
-        isLargePattern(pattern) ? undefined : compileRe2Pattern(`(?s:.*)(?:${pattern})(?s:.*)`),
-      );
+      // A pattern of JSON Schema may match anywhere in the name.
+      const compiledPattern = isLargePattern(pattern)
+        ? undefined
+        : compileRe2Pattern(`(?s:.*)(?:${pattern})(?s:.*)`);
+      this.#compiledByPattern.set(pattern, compiledPattern);
     }
     return this.#compiledByPattern.get(pattern)?.matches(name) ?? false;
   }

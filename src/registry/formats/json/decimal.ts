@@ -8,6 +8,7 @@ export function isMultiple(number: JsonNumber, divisor: JsonNumber): boolean {
   if (Math.max(dividendDecimal.exponent, divisorDecimal.exponent) - exponent > MAX_EXPONENT) {
     return false;
   }
+
   const toCommonScale = ({ digits, exponent: valueExponent }: Decimal): bigint =>
     digits * 10n ** BigInt(valueExponent - exponent);
   return (
@@ -22,14 +23,16 @@ export function compareNumbers(leftNumber: JsonNumber, rightNumber: JsonNumber):
   const b = parseDecimal(rightNumber);
   const sign = signOf(a.digits);
   if (sign === 0 || sign !== signOf(b.digits)) return Math.sign(sign - signOf(b.digits));
+
+  // Comparing magnitudes first avoids computing a huge power of ten for a number such as 1e999999.
   const magnitudeDifference =
     String(a.digits).length + a.exponent - (String(b.digits).length + b.exponent);
   if (magnitudeDifference !== 0) return sign * Math.sign(magnitudeDifference);
+
   const exponent = Math.min(a.exponent, b.exponent);
-  return signOf(
-    a.digits * 10n ** BigInt(a.exponent - exponent) -
-      b.digits * 10n ** BigInt(b.exponent - exponent),
-  );
+  const scaledLeft = a.digits * 10n ** BigInt(a.exponent - exponent);
+  const scaledRight = b.digits * 10n ** BigInt(b.exponent - exponent);
+  return signOf(scaledLeft - scaledRight);
 }
 
 const signOf = (value: bigint): number => Math.sign(Number(value));
@@ -38,6 +41,7 @@ const signOf = (value: bigint): number => Math.sign(Number(value));
 export function toReducedDecimal(number: JsonNumber): Decimal {
   const { digits, exponent } = parseDecimal(number);
   if (digits === 0n) return { digits, exponent: 0 };
+
   const text = String(digits);
   const trimmedDigits = text.replace(/0+$/, '');
   return { digits: BigInt(trimmedDigits), exponent: exponent + text.length - trimmedDigits.length };
@@ -60,15 +64,22 @@ const MAX_EXPONENT = 1000;
 /** As Java prints a `BigDecimal`: 1.50 as it is, 1e3 as 1E+3. */
 export function printNumber(number: JsonNumber): string {
   if (number.isInteger) return number.text === '-0' ? '0' : number.text;
+
   const { digits, exponent } = parseDecimal(number);
-  const [sign, text] = digits < 0n ? ['-', String(-digits)] : ['', String(digits)];
+  const sign = digits < 0n ? '-' : '';
+  const text = String(digits < 0n ? -digits : digits);
+
   const adjustedExponent = exponent + text.length - 1;
   if (exponent > 0 || adjustedExponent < -6) {
-    return `${sign}${text[0]}${text.length > 1 ? `.${text.slice(1)}` : ''}E${adjustedExponent < 0 ? '' : '+'}${adjustedExponent}`;
+    const mantissa = text.length > 1 ? `${text[0]}.${text.slice(1)}` : text;
+    const exponentSign = adjustedExponent < 0 ? '' : '+';
+    return `${sign}${mantissa}E${exponentSign}${adjustedExponent}`;
   }
+
   const paddedDigits = text.padStart(1 - exponent, '0');
   const pointIndex = paddedDigits.length + exponent;
-  return `${sign}${paddedDigits.slice(0, pointIndex)}${exponent === 0 ? '' : `.${paddedDigits.slice(pointIndex)}`}`;
+  const fraction = exponent === 0 ? '' : `.${paddedDigits.slice(pointIndex)}`;
+  return `${sign}${paddedDigits.slice(0, pointIndex)}${fraction}`;
 }
 
 interface Decimal {

@@ -138,5 +138,7 @@ export const createDifference = (type: DifferenceType, path = ''): Difference =>
 export const describeDifference = (
   { type, path }: Difference,
   { reader, writer }: ComparisonOptions,
-): string =>
-  `{errorType:"${type}", description:"${DESCRIPTIONS[type](`#/${path}`, reader, writer)}'}`;
+): string => {
+  const description = DESCRIPTIONS[type](`#/${path}`, reader, writer);
+  return `{errorType:"${type}", description:"${description}'}`;
+};

@@ -21,9 +21,8 @@ const META_SCHEMA_PATTERN = /^https?:\/\/json-schema\.org\/(?:draft|schema)/;
 /** The draft that a schema names. */
 export function detectDraft(json: Json): JsonSchemaDraft | undefined {
   const schemaUri = isObject(json) ? json.get('$schema') : undefined;
-  return DRAFT_URI_PATTERNS.find(
-    ([uriPattern]) => typeof schemaUri === 'string' && uriPattern.test(schemaUri),
-  )?.[1];
+  if (typeof schemaUri !== 'string') return undefined;
+  return DRAFT_URI_PATTERNS.find(([uriPattern]) => uriPattern.test(schemaUri))?.[1];
 }
 
 /** A part of a document with its own base URI. */
@@ -56,6 +55,7 @@ export class SchemaDocuments {
   constructor(json: Json, referencedSchemas: ReferencedSchemas) {
     this.#referencedSchemas = referencedSchemas;
     this.mainDocument = this.#addDocument(json, DEFAULT_BASE_URI, 7);
+
     for (const name of referencedSchemas.keys()) {
       for (const spelling of [name, `./${name}`, this.#resolveLocation(name)]) {
         this.#referenceNameBySpelling.set(spelling, name);
@@ -75,31 +75,32 @@ export class SchemaDocuments {
     const uri = resolveUri(reference, scope.baseUri);
     const indexedSchema = this.#schemasByUri.get(uri);
     if (indexedSchema !== undefined) return indexedSchema;
+
     const [location = '', fragment = ''] = splitFragment(reference);
     const document =
       location === ''
         ? { json: scope.root, scope }
         : this.#findDocument(location, splitFragment(uri)[0] ?? '', scope);
-    if (document === undefined) {
-      if (META_SCHEMA_PATTERN.test(reference)) return undefined;
-      if (/^https?:/i.test(uri)) {
-        throw new InvalidSchema(
-          `Remote schema reference fetching over HTTP(S) is disabled: ${uri}`,
-        );
-      }
-      throw new InvalidSchema(
-        `No schema reference has the name "${location}" of $ref "${reference}"`,
-      );
+    if (document !== undefined) return this.#resolveFragment(document, fragment, reference);
+
+    if (META_SCHEMA_PATTERN.test(reference)) return undefined;
+    // Fetching would let anyone who registers a schema send requests from the broker.
+    if (/^https?:/i.test(uri)) {
+      throw new InvalidSchema(`Remote schema reference fetching over HTTP(S) is disabled: ${uri}`);
     }
-    return this.#resolveFragment(document, fragment, reference);
+    throw new InvalidSchema(
+      `No schema reference has the name "${location}" of $ref "${reference}"`,
+    );
   }
 
   #findDocument(location: string, uri: string, scope: DocumentScope): ScopedSchema | undefined {
     const indexedSchema = this.#schemasByUri.get(uri);
     if (indexedSchema !== undefined) return indexedSchema;
+
     const name =
       this.#referenceNameBySpelling.get(location) ?? this.#referenceNameBySpelling.get(uri);
     if (name === undefined) return undefined;
+
     const document =
       this.#documentsByName.get(name) ??
       this.#addDocument(
@@ -117,21 +118,22 @@ export class SchemaDocuments {
 
   #resolveFragment(document: ScopedSchema, fragment: string, reference: string): ScopedSchema {
     if (fragment === '') return document;
+
     const segments = safeDecodeUriComponent(fragment)
       .split('/')
       .slice(1)
       .map((name) => name.replaceAll('~1', '/').replaceAll('~0', '~'));
     const [firstSegment, ...otherSegments] = segments;
-    const target =
-      followPointer(document, segments, this) ??
-      followPointer(
-        document,
-        [ALTERNATE_DEFINITIONS_KEYWORD[firstSegment ?? ''] ?? '', ...otherSegments],
-        this,
-      );
+
+    let target = followPointer(document, segments, this);
+    if (target === undefined) {
+      const alternateKeyword = ALTERNATE_DEFINITIONS_KEYWORD[firstSegment ?? ''] ?? '';
+      target = followPointer(document, [alternateKeyword, ...otherSegments], this);
+    }
     if (!fragment.startsWith('/') || target === undefined) {
       throw new InvalidSchema(`$ref "${reference}" points to nothing`);
     }
+
     return target;
   }
 
@@ -148,16 +150,20 @@ export class SchemaDocuments {
       for (const item of json) this.#indexIds(item, outerScope);
     }
     if (!isObject(json)) return;
+
     const scope = this.enterScope(json, outerScope);
     const scopedSchema = { json, scope };
     const id = readId(json, scope.draft);
     if (id !== undefined) this.#schemasByUri.set(resolveUri(id, outerScope.baseUri), scopedSchema);
+
     for (const anchor of [json.get('$anchor'), json.get('$dynamicAnchor')]) {
       if (typeof anchor === 'string') {
         this.#schemasByUri.set(resolveUri(`#${anchor}`, scope.baseUri), scopedSchema);
       }
     }
+
     for (const [name, value] of json) {
+      // These keywords hold data, in which an `$id` identifies nothing.
       if (name !== 'enum' && name !== 'const' && name !== 'default') this.#indexIds(value, scope);
     }
   }
@@ -181,6 +187,7 @@ function followPointer(
     else target = isObject(target) ? target.get(name) : undefined;
     if (isObject(target)) targetScope = documents.enterScope(target, targetScope);
   }
+
   return target === undefined ? undefined : { json: target, scope: targetScope };
 }
 

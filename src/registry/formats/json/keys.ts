@@ -13,12 +13,18 @@ export class SchemaKeyCache {
     if (!isObject(json) && !isArray(json)) return hashIfLong(printJson(json));
     const cachedKey = this.#keyByJson.get(json);
     if (cachedKey !== undefined) return cachedKey;
-    const text = isArray(json)
-      ? `[${json.map((item) => this.getKey(item)).join(',')}]`
-      : `{${[...json]
-          .map(([name, value]) => `${JSON.stringify(name)}:${this.getKey(value)}`)
-          .toSorted()
-          .join(',')}}`;
+
+    let text: string;
+    if (isArray(json)) {
+      const itemKeys = json.map((item) => this.getKey(item));
+      text = `[${itemKeys.join(',')}]`;
+    } else {
+      const memberKeys = [...json].map(
+        ([name, value]) => `${JSON.stringify(name)}:${this.getKey(value)}`,
+      );
+      text = `{${memberKeys.toSorted().join(',')}}`;
+    }
+
     const key = hashIfLong(text);
     this.#keyByJson.set(json, key);
     return key;

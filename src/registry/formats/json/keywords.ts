@@ -85,8 +85,9 @@ export const createWrongTypeError = (
   new InvalidSchema(`${path}: expected ${expected}, found ${getJsonTypeName(actualValue)}`);
 
 export function getJsonTypeName(json: Json): string {
-  if (json === null || isArray(json)) return json === null ? 'NULL' : 'ARRAY';
-  return json instanceof JsonNumber
-    ? 'NUMBER'
-    : (isObject(json) ? 'object' : typeof json).toUpperCase();
+  if (json === null) return 'NULL';
+  if (isArray(json)) return 'ARRAY';
+  if (json instanceof JsonNumber) return 'NUMBER';
+  if (isObject(json)) return 'OBJECT';
+  return (typeof json).toUpperCase();
 }

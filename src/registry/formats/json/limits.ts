@@ -28,19 +28,18 @@ export function compareMinimum(
 }
 
 export function compareStrings(reader: StringSchema, writer: StringSchema): readonly Difference[] {
-  const hasDifferentPattern = reader.pattern !== undefined && reader.pattern !== writer.pattern;
   return [
     ...compareMaximum(reader.maxLength, writer.maxLength, 'MAX_LENGTH', 'maxLength'),
     ...compareMinimum(reader.minLength, writer.minLength, 'MIN_LENGTH', 'minLength'),
-    ...(hasDifferentPattern
-      ? [
-          createDifference(
-            writer.pattern === undefined ? 'PATTERN_ADDED' : 'PATTERN_CHANGED',
-            'pattern',
-          ),
-        ]
-      : []),
+    ...comparePatterns(reader, writer),
   ];
+}
+
+function comparePatterns(reader: StringSchema, writer: StringSchema): readonly Difference[] {
+  if (reader.pattern === undefined || reader.pattern === writer.pattern) return [];
+
+  const type = writer.pattern === undefined ? 'PATTERN_ADDED' : 'PATTERN_CHANGED';
+  return [createDifference(type, 'pattern')];
 }
 
 export function compareNumbers(reader: NumberSchema, writer: NumberSchema): readonly Difference[] {
@@ -71,10 +70,8 @@ function compareMultiples(
   if (readerMultiple === undefined) return [];
   if (writerMultiple === undefined) return [createDifference('MULTIPLE_OF_ADDED', 'multipleOf')];
   if (isMultiple(writerMultiple, readerMultiple)) return [];
-  return [
-    createDifference(
-      isMultiple(readerMultiple, writerMultiple) ? 'MULTIPLE_OF_EXPANDED' : 'MULTIPLE_OF_CHANGED',
-      'multipleOf',
-    ),
-  ];
+
+  const isExpanded = isMultiple(readerMultiple, writerMultiple);
+  const type = isExpanded ? 'MULTIPLE_OF_EXPANDED' : 'MULTIPLE_OF_CHANGED';
+  return [createDifference(type, 'multipleOf')];
 }

@@ -36,6 +36,7 @@ export function loadSchema(json: Json, referencedSchemas: ReferencedSchemas): Js
       `Invalid JSON schema: expected an object or boolean at the root, found ${getJsonTypeName(json)}`,
     );
   }
+
   const documents = new SchemaDocuments(json, referencedSchemas);
   const loader = new Loader(documents);
   const schema = loader.load(json, documents.mainDocument.scope, '#');
@@ -73,6 +74,7 @@ function listObjectKeywords(draft: JsonSchemaDraft): readonly string[] {
     'patternProperties',
     'additionalProperties',
   ];
+
   if (draft < 2019) return [...keywords, 'dependencies', ...(draft === 4 ? [] : ['propertyNames'])];
   return [
     ...keywords,
@@ -109,18 +111,18 @@ class Loader {
   }
 
   followReferences(): void {
-    for (
-      let reference = this.#pendingReferences.pop();
-      reference !== undefined;
-      reference = this.#pendingReferences.pop()
-    ) {
+    // Loading the target of a reference can add more references.
+    let reference = this.#pendingReferences.pop();
+    while (reference !== undefined) {
       reference.resolve(this.#documents.resolveReference(reference.value, reference.scope));
+      reference = this.#pendingReferences.pop();
     }
   }
 
   load(json: Json, outerScope: DocumentScope, path: string): JsonSchema {
     const cachedSchema = this.#schemaByJson.get(json);
     if (cachedSchema !== undefined && isObject(json)) return cachedSchema;
+
     if (typeof json === 'boolean') {
       return createPlainSchema(json ? 'any' : 'none', {
         ...WITHOUT_ANNOTATIONS,
@@ -128,6 +130,7 @@ class Loader {
       });
     }
     if (!isObject(json)) throw createWrongTypeError(path, 'a schema', json);
+
     const getKey = (): string => this.#keys.getKey(json);
     const source: SchemaSource = {
       json,
@@ -135,16 +138,20 @@ class Loader {
       path,
       commonFields: { ...WITHOUT_ANNOTATIONS, getKey },
     };
+
+    // The values are not needed, but reading them refuses those of a wrong type.
     for (const name of ['title', 'description', '$id']) readStringKeyword(source, name);
     if (source.scope.draft === 7) {
       for (const name of ['readOnly', 'writeOnly']) readBooleanKeyword(source, name);
     }
+
     const parts = this.#loadParts(source);
     const [firstPart] = parts;
     const schema =
       parts.length > 1
         ? { ...createCombinedSchema('allOf', parts, source.commonFields), isImplied: true }
         : (firstPart ?? createPlainSchema('any', source.commonFields));
+
     const connectType = json.get('connect.type');
     const annotatedSchema = {
       ...schema,
@@ -163,21 +170,22 @@ class Loader {
       readStringKeyword(source, '$recursiveRef');
     const isModernDraft = scope.draft >= 2019;
     const references = reference === undefined ? [] : [this.#loadReference(reference, source)];
+    // Before the draft of 2019, the keywords beside a reference are ignored.
     if (references.length > 0 && !isModernDraft) return references;
+
     // Unused definitions are checked, too.
     if (isModernDraft) this.#loadSchemaMap(source, '$defs');
-    const combinations = COMBINING_KEYWORDS.filter((keyword) => json.has(keyword)).map((keyword) =>
-      createCombinedSchema(
-        keyword,
-        isModernDraft
-          ? this.#loadSchemaList(source, keyword).flatMap(flattenImplied)
-          : this.#loadSchemaList(source, keyword),
-        commonFields,
-      ),
-    );
+
+    const combiningKeywords = COMBINING_KEYWORDS.filter((keyword) => json.has(keyword));
+    const combinations = combiningKeywords.map((keyword) => {
+      const listedSchemas = this.#loadSchemaList(source, keyword);
+      const schemas = isModernDraft ? listedSchemas.flatMap(flattenImplied) : listedSchemas;
+      return createCombinedSchema(keyword, schemas, commonFields);
+    });
     const negation: readonly JsonSchema[] = json.has('not')
       ? [{ kind: 'not', schema: this.#loadChild(source, 'not'), ...commonFields }]
       : [];
+
     return [
       ...references,
       ...loadEnumAndConst(source),
@@ -194,6 +202,7 @@ class Loader {
         target = this.load(targetSchema.json, targetSchema.scope, `${path}/$ref`);
       }
     };
+
     this.#pendingReferences.push({ value, scope, resolve });
     return { kind: 'reference', getTarget: () => target, ...commonFields };
   }
@@ -202,9 +211,9 @@ class Loader {
   #loadTypedSchemas(source: SchemaSource): readonly JsonSchema[] {
     const { json, scope, commonFields } = source;
     const rawType = json.get('type');
-    const names = isArray(rawType) ? rawType : rawType === undefined ? [] : [rawType];
-    const types = names.map((name) => parseTypeName(name, source));
+    const types = toJsonList(rawType).map((name) => parseTypeName(name, source));
     const explicitSchemas = types.map((type) => this.#loadType(type, source));
+
     const hasAnyKeyword = (keywords: readonly string[]): boolean =>
       keywords.some((keyword) => json.has(keyword));
     const implicitSchemas: JsonSchema[] = [];
@@ -220,23 +229,21 @@ class Loader {
     if (!types.includes('string') && hasAnyKeyword(STRING_KEYWORDS)) {
       implicitSchemas.push(loadStringSchema(source));
     }
+
     if (scope.draft >= 7 && hasAnyKeyword(CONDITIONAL_KEYWORDS)) {
       for (const keyword of CONDITIONAL_KEYWORDS) {
         if (json.has(keyword)) this.#loadChild(source, keyword);
       }
       implicitSchemas.push(createPlainSchema('conditional', commonFields));
     }
-    return [
-      ...(isArray(rawType)
-        ? [
-            {
-              ...createCombinedSchema('anyOf', explicitSchemas, commonFields),
-              getKey: () => `type ${commonFields.getKey()}`,
-            },
-          ]
-        : explicitSchemas),
-      ...implicitSchemas,
-    ];
+
+    if (!isArray(rawType)) return [...explicitSchemas, ...implicitSchemas];
+
+    const unionOfTypes = {
+      ...createCombinedSchema('anyOf', explicitSchemas, commonFields),
+      getKey: () => `type ${commonFields.getKey()}`,
+    };
+    return [unionOfTypes, ...implicitSchemas];
   }
 
   #loadType(type: TypeName, source: SchemaSource): JsonSchema {
@@ -261,26 +268,26 @@ class Loader {
     const isModernDraft = scope.draft >= 2019;
     const tupleKeyword = json.has('prefixItems') && isModernDraft ? 'prefixItems' : 'items';
     const isTuple = isArray(json.get(tupleKeyword));
-    const restKeyword =
-      isTuple && tupleKeyword === 'items'
-        ? 'additionalItems'
-        : isModernDraft
-          ? 'items'
-          : 'additionalItems';
+    const isLegacyTuple = isTuple && tupleKeyword === 'items';
+    const restKeyword = isModernDraft && !isLegacyTuple ? 'items' : 'additionalItems';
+
     const allItemsSchema =
       !isTuple && json.has('items') ? this.#loadChild(source, 'items') : undefined;
     const isClosed = isModernDraft && allItemsSchema?.kind === 'none';
     if (json.has('contains') && scope.draft !== 4) this.#loadChild(source, 'contains');
+
+    const items = isTuple ? this.#loadSchemaList(source, tupleKeyword) : [];
+    const usesRestKeyword = isTuple || !isModernDraft;
+    let additional: boolean | JsonSchema = true;
+    if (isClosed) additional = false;
+    else if (usesRestKeyword) additional = this.#loadAdditional(source, restKeyword);
+
     return {
       kind: 'array',
       allItemsSchema:
         isModernDraft && (json.get('items') === true || isClosed) ? undefined : allItemsSchema,
-      items: isTuple ? this.#loadSchemaList(source, tupleKeyword) : [],
-      additional: isClosed
-        ? false
-        : isTuple || !isModernDraft
-          ? this.#loadAdditional(source, restKeyword)
-          : true,
+      items,
+      additional,
       unevaluated:
         json.has('unevaluatedItems') && isModernDraft
           ? this.#loadChild(source, 'unevaluatedItems')
@@ -302,22 +309,16 @@ class Loader {
     const patternProperties = this.#loadSchemaMap(source, 'patternProperties');
     for (const pattern of patternProperties.keys()) checkPattern(pattern, source);
     if (json.has('propertyNames') && scope.draft !== 4) this.#loadChild(source, 'propertyNames');
-    const dependencies = [
-      ...readObjectKeyword(source, isModernDraft ? 'dependentRequired' : 'dependencies'),
-    ];
+
+    const dependenciesKeyword = isModernDraft ? 'dependentRequired' : 'dependencies';
+    const dependencies = [...readObjectKeyword(source, dependenciesKeyword)];
     const dependentSchemas = isModernDraft
       ? this.#loadSchemaMap(source, 'dependentSchemas')
-      : new Map(
-          dependencies
-            .filter(([, value]) => !isArray(value))
-            .map(([name, value]) => [
-              name,
-              this.#loadNested(source, value, `dependencies/${name}`),
-            ]),
-        );
+      : this.#loadLegacyDependentSchemas(source, dependencies);
     const dependentRequired = dependencies.filter(
       ([, value]) => isArray(value) && value.length > 0,
     );
+
     return {
       kind: 'object',
       properties: this.#loadSchemaMap(source, 'properties'),
@@ -345,6 +346,19 @@ class Loader {
     };
   }
 
+  /** Before the draft of 2019, `dependencies` holds both schemas and lists of required names. */
+  #loadLegacyDependentSchemas(
+    source: SchemaSource,
+    dependencies: readonly (readonly [string, Json])[],
+  ): ReadonlyMap<string, JsonSchema> {
+    const schemaByName = new Map<string, JsonSchema>();
+    for (const [name, value] of dependencies) {
+      if (isArray(value)) continue;
+      schemaByName.set(name, this.#loadNested(source, value, `dependencies/${name}`));
+    }
+    return schemaByName;
+  }
+
   #loadAdditional(source: SchemaSource, keyword: string): boolean | JsonSchema {
     const value = source.json.has(keyword) ? source.json.get(keyword) : true;
     return typeof value === 'boolean' ? value : this.#loadChild(source, keyword);
@@ -370,6 +384,11 @@ class Loader {
       entries.map(([name, value]) => [name, this.#loadNested(source, value, `${keyword}/${name}`)]),
     );
   }
+}
+
+function toJsonList(valueOrList: Json | undefined): readonly Json[] {
+  if (valueOrList === undefined) return [];
+  return isArray(valueOrList) ? valueOrList : [valueOrList];
 }
 
 const createPlainSchema = (kind: PlainSchema['kind'], commonFields: CommonFields): JsonSchema => ({
@@ -413,6 +432,7 @@ function loadEnumAndConst({
       ...commonFields,
     });
   }
+
   const constant = json.get('const');
   if (constant !== undefined && scope.draft !== 4) {
     schemas.push({
@@ -421,6 +441,7 @@ function loadEnumAndConst({
       ...commonFields,
     });
   }
+
   return schemas;
 }
 
@@ -428,6 +449,7 @@ function loadStringSchema(source: SchemaSource): StringSchema {
   const pattern = readStringKeyword(source, 'pattern');
   if (pattern !== undefined) checkPattern(pattern, source);
   readStringKeyword(source, 'format');
+
   return {
     kind: 'string',
     minLength: readIntegerKeyword(source, 'minLength'),
@@ -439,19 +461,23 @@ function loadStringSchema(source: SchemaSource): StringSchema {
 
 function loadNumberSchema(source: SchemaSource, isInteger: boolean): NumberSchema {
   const { json, scope, path, commonFields } = source;
+
   const readLimit = (keyword: string): number | undefined => {
     const value = readNumberKeyword(source, keyword);
     return value === undefined ? undefined : Number(value.text);
   };
+
   // In draft 4 these are booleans that refer to the other limits.
   const readExclusiveLimit = (keyword: string): number | undefined =>
     scope.draft === 4 && readBooleanKeyword(source, keyword) !== undefined
       ? undefined
       : readLimit(keyword);
+
   const multipleOf = readNumberKeyword(source, 'multipleOf');
   if (multipleOf !== undefined && Number(multipleOf.text) === 0) {
     throw new InvalidSchema(`${path}: multipleOf should not be 0`);
   }
+
   return {
     kind: 'number',
     isInteger,

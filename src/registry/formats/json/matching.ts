@@ -18,6 +18,7 @@ export function countMaximumMatching<T>(
   const { getKey, canPair } = options;
   const itemByPartner = new Map<number, number>();
   const partnerIndexByKey = new Map(partners.map((partner, index) => [getKey(partner), index]));
+
   const unmatchedIndexes: number[] = [];
   for (const [index, item] of items.entries()) {
     const partnerIndex = partnerIndexByKey.get(getKey(item)) ?? index;
@@ -28,31 +29,39 @@ export function countMaximumMatching<T>(
       unmatchedIndexes.push(index);
     }
   }
-  return items.length - unmatchedIndexes.filter((item) => !findPartner(item)).length;
+
+  const indexesWithoutPartner = unmatchedIndexes.filter((index) => !findPartner(index));
+  return items.length - indexesWithoutPartner.length;
 
   /** Searches breadth-first for a partner that is free, or whose item can take another one. */
   function findPartner(startIndex: number): boolean {
     const claimantByPartner = new Map<number, number>();
     const queue = [startIndex];
+
     for (const index of queue) {
       for (const [candidate, partner] of partners.entries()) {
         if (claimantByPartner.has(candidate) || !canPair(items[index] as T, partner)) continue;
         claimantByPartner.set(candidate, index);
+
         const currentItem = itemByPartner.get(candidate);
-        if (currentItem !== undefined) queue.push(currentItem);
-        else return reassign(candidate, claimantByPartner, startIndex);
+        if (currentItem === undefined) return reassign(candidate, claimantByPartner, startIndex);
+        queue.push(currentItem);
       }
     }
+
     return false;
   }
 
+  /** Follows the search back to its start, and gives each item the partner that it claimed. */
   function reassign(
     freePartner: number,
     claimantByPartner: ReadonlyMap<number, number>,
     startIndex: number,
   ): boolean {
     const partnerByItem = new Map([...itemByPartner].map(([partner, item]) => [item, partner]));
-    for (let partner: number | undefined = freePartner; partner !== undefined; ) {
+
+    let partner: number | undefined = freePartner;
+    while (partner !== undefined) {
       const item = claimantByPartner.get(partner) as number;
       itemByPartner.set(partner, item);
       partner = item === startIndex ? undefined : partnerByItem.get(item);

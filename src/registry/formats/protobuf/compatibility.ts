@@ -43,13 +43,14 @@ export function findProtobufIncompatibilities(
   roleLabels: ComparisonOptions,
 ): string[] {
   const comparison = new Comparison({ reader, writer });
+
   return comparison.findDifferences().map(({ name, path }) => {
-    const description = DIFFERENCE_MESSAGES[name].replaceAll(/PATH|FIRST|SECOND/g, (placeholder) =>
-      placeholder === 'PATH'
-        ? path
-        : placeholder === 'FIRST'
-          ? roleLabels.reader
-          : roleLabels.writer,
+    const description = DIFFERENCE_MESSAGES[name].replaceAll(
+      /PATH|FIRST|SECOND/g,
+      (placeholder) => {
+        if (placeholder === 'PATH') return path;
+        return placeholder === 'FIRST' ? roleLabels.reader : roleLabels.writer;
+      },
     );
     return `{errorType:"${name}", description:"${description}"}`;
   });
@@ -71,6 +72,7 @@ class Comparison {
     const { writer, reader } = this.#schemas;
     const packages = { writer: writer.file.package ?? '', reader: reader.file.package ?? '' };
     const location = { packages, message: '', path: [] };
+
     if (packages.writer !== packages.reader) this.#addDifference('PACKAGE_CHANGED', location);
     this.#compareMessageLists(writer.file.messages, reader.file.messages, location);
     return this.#differences;
@@ -81,9 +83,10 @@ class Comparison {
     { path }: SchemaLocation,
     ...subpath: readonly string[]
   ): void {
-    if (this.#differences.length < MAX_DIFFERENCES) {
-      this.#differences.push({ name, path: `#/${[...path, ...subpath].join('/')}` });
-    }
+    if (this.#differences.length >= MAX_DIFFERENCES) return;
+
+    const fullPath = [...path, ...subpath].join('/');
+    this.#differences.push({ name, path: `#/${fullPath}` });
   }
 
   #compareMessageLists(
@@ -91,9 +94,9 @@ class Comparison {
     readerMessages: readonly ProtoMessage[],
     location: SchemaLocation,
   ): void {
-    const [writerByName, readerByName] = [writerMessages, readerMessages].map(
-      (messages) => new Map(messages.map((message) => [message.name, message])),
-    ) as [Map<string, ProtoMessage>, Map<string, ProtoMessage>];
+    const writerByName = new Map(writerMessages.map((message) => [message.name, message]));
+    const readerByName = new Map(readerMessages.map((message) => [message.name, message]));
+
     for (const name of sortLikeJavaHashSet([...writerByName.keys()], [...readerByName.keys()])) {
       const writerMessage = writerByName.get(name);
       const readerMessage = readerByName.get(name);
@@ -102,6 +105,7 @@ class Comparison {
         message: qualifyName(location.message, name),
         path: [...location.path, name],
       };
+
       if (writerMessage !== undefined && readerMessage !== undefined) {
         this.#compareMessages(writerMessage, readerMessage, innerLocation);
       } else if (writerMessage !== undefined && !isMapEntry(writerMessage)) {
@@ -120,6 +124,7 @@ class Comparison {
       this.#messagesInProgress.add(writerMessage);
       this.#compareFields(writerMessage, readerMessage, location);
     }
+
     this.#compareMessageLists(writerMessage.messages, readerMessage.messages, location);
     if (!isInProgress) this.#messagesInProgress.delete(writerMessage);
   }
@@ -132,19 +137,17 @@ class Comparison {
     const writerFields = indexFieldsByNumber(writerMessage);
     const readerFields = indexFieldsByNumber(readerMessage);
     this.#compareOneofs(writerFields, readerMessage, location);
+
     const removedOneofNames = findRemovedOneofs(writerMessage, readerMessage, readerFields);
-    const numbers = [...new Set([...writerFields.keys(), ...readerFields.keys()])].sort(
-      (a, b) => a - b,
-    );
+    const distinctNumbers = new Set([...writerFields.keys(), ...readerFields.keys()]);
+    const numbers = [...distinctNumbers].sort((a, b) => a - b);
+
     for (const number of numbers) {
       const writerEntry = writerFields.get(number);
       const readerEntry = readerFields.get(number);
       if (writerEntry !== undefined && readerEntry !== undefined) {
-        const path = [
-          ...location.path,
-          ...(readerEntry.oneof === undefined ? [] : [readerEntry.oneof]),
-          String(number),
-        ];
+        const oneofPath = readerEntry.oneof === undefined ? [] : [readerEntry.oneof];
+        const path = [...location.path, ...oneofPath, String(number)];
         this.#compareTypes(writerEntry.field, readerEntry.field, { ...location, path });
       } else if (writerEntry?.oneof !== undefined) {
         if (!removedOneofNames.has(writerEntry.oneof)) {
@@ -167,20 +170,20 @@ class Comparison {
     for (const { name, fields } of readerMessage.oneofs) {
       const members = fields.flatMap(({ number }) => writerFields.get(number) ?? []);
       const movedCount = members.filter(({ oneof }) => oneof === undefined).length;
-      const originCount = new Set(members.flatMap(({ oneof }) => oneof ?? [])).size + movedCount;
-      if (originCount > 1) {
-        this.#addDifference(
-          movedCount > 1 ? 'MULTIPLE_FIELDS_MOVED_TO_ONEOF' : 'FIELD_MOVED_TO_EXISTING_ONEOF',
-          location,
-          name,
-        );
-      }
+      const writerOneofNames = new Set(members.flatMap(({ oneof }) => oneof ?? []));
+      const maxSimultaneousFields = writerOneofNames.size + movedCount;
+      if (maxSimultaneousFields <= 1) continue;
+
+      const differenceName =
+        movedCount > 1 ? 'MULTIPLE_FIELDS_MOVED_TO_ONEOF' : 'FIELD_MOVED_TO_EXISTING_ONEOF';
+      this.#addDifference(differenceName, location, name);
     }
   }
 
   #compareTypes(writerField: TypedField, readerField: TypedField, location: SchemaLocation): void {
     const writerType = this.#resolveType(writerField.type, 'writer', location);
     const readerType = this.#resolveType(readerField.type, 'reader', location);
+
     if (writerType.kind !== readerType.kind) {
       this.#addDifference('FIELD_KIND_CHANGED', location);
     } else if (writerType.kind === 'map' && readerType.kind === 'map') {
@@ -189,12 +192,8 @@ class Comparison {
     } else if (writerType.kind === 'scalar' && readerType.kind === 'scalar') {
       if (writerType.encoding !== readerType.encoding) {
         this.#addDifference('FIELD_SCALAR_KIND_CHANGED', location);
-      } else if (
-        writerField.label !== readerField.label &&
-        writerField.label !== undefined &&
-        readerField.label !== undefined &&
-        writerType.encoding !== 'text'
-      ) {
+      } else if (haveDifferentLabels(writerField, readerField) && writerType.encoding !== 'text') {
+        // Repeated numbers may be packed, which a reader of a single number cannot parse.
         this.#addDifference('FIELD_NUMERIC_LABEL_CHANGED', location);
       }
     } else if (writerType.kind === 'message' && readerType.kind === 'message') {
@@ -211,10 +210,12 @@ class Comparison {
     const declaration = isScalar
       ? undefined
       : this.#schemas[side].types.resolveType(typeName, qualifyName(packages[side], message));
+
     const map =
       parseMapType(typeName) ??
       (declaration === undefined ? undefined : getMapEntryTypes(declaration));
     if (map !== undefined) return { kind: 'map', ...map };
+
     if (isScalar || declaration?.enum !== undefined) {
       return { kind: 'scalar', encoding: ENCODING_BY_TYPE[typeName] ?? 'varint' };
     }
@@ -234,26 +235,27 @@ class Comparison {
       }
       return;
     }
+
     const name = toLocalName(writerDeclaration);
     if (name !== toLocalName(readerDeclaration)) {
       this.#addDifference('FIELD_NAMED_TYPE_CHANGED', location);
-    } else if (!this.#isAlreadyCompared(writerDeclaration, readerDeclaration)) {
-      const packages = {
-        writer: writerDeclaration.file.package ?? '',
-        reader: readerDeclaration.file.package ?? '',
-      };
-      const differences = this.#compareImportedMessages(
-        writerDeclaration.message,
-        readerDeclaration.message,
-        {
-          packages,
-          message: name,
-          path: name.split('.'),
-        },
-      );
-      this.#differences.push(...differences.slice(0, MAX_DIFFERENCES - this.#differences.length));
-      if (differences.length > 0) this.#addDifference('FIELD_NAMED_TYPE_CHANGED', location);
+      return;
     }
+    if (this.#isAlreadyCompared(writerDeclaration, readerDeclaration)) return;
+
+    const packages = {
+      writer: writerDeclaration.file.package ?? '',
+      reader: readerDeclaration.file.package ?? '',
+    };
+    const importedLocation = { packages, message: name, path: name.split('.') };
+    const differences = this.#compareImportedMessages(
+      writerDeclaration.message,
+      readerDeclaration.message,
+      importedLocation,
+    );
+
+    this.#differences.push(...differences.slice(0, MAX_DIFFERENCES - this.#differences.length));
+    if (differences.length > 0) this.#addDifference('FIELD_NAMED_TYPE_CHANGED', location);
   }
 
   /**
@@ -275,22 +277,28 @@ class Comparison {
   ): readonly Difference[] {
     const cachedDifferences = this.#differencesByPair.get(writerMessage)?.get(readerMessage);
     if (cachedDifferences !== undefined) return cachedDifferences;
+
     const outerDifferences = this.#differences;
     this.#differences = [];
     this.#compareMessages(writerMessage, readerMessage, location);
     const differences = this.#differences;
     this.#differences = outerDifferences;
-    this.#differencesByPair.set(
-      writerMessage,
-      (
-        this.#differencesByPair.get(writerMessage) ?? new Map<ProtoMessage, readonly Difference[]>()
-      ).set(readerMessage, differences),
-    );
+
+    const differencesByReader =
+      this.#differencesByPair.get(writerMessage) ?? new Map<ProtoMessage, readonly Difference[]>();
+    differencesByReader.set(readerMessage, differences);
+    this.#differencesByPair.set(writerMessage, differencesByReader);
     return differences;
   }
 }
 
 type TypedField = Pick<ProtoField, 'label' | 'type'>;
+
+/** A field without a label does not differ from any other. */
+const haveDifferentLabels = (writerField: TypedField, readerField: TypedField): boolean =>
+  writerField.label !== readerField.label &&
+  writerField.label !== undefined &&
+  readerField.label !== undefined;
 
 interface MessageType {
   readonly kind: 'message';
@@ -326,6 +334,7 @@ function indexFieldsByNumber({ fields, oneofs }: ProtoMessage): FieldsByNumber {
   const oneofEntries = oneofs.flatMap(({ name, fields }) =>
     fields.map((field) => ({ field, oneof: name })),
   );
+
   const entries = [...fields.map((field) => ({ field })), ...oneofEntries].filter(
     ({ field }) => field.group === undefined,
   );

@@ -144,6 +144,7 @@ export function findOptionText(options: readonly ProtoOption[], name: string): s
   const value = options.findLast(
     ({ path }) => path.length === 1 && path[0].name === name && !path[0].isExtension,
   )?.value;
+
   if (value === undefined || typeof value === 'string') return value;
   return 'word' in value ? value.word : undefined;
 }
@@ -156,12 +157,14 @@ export function orderFieldOptions(
   options: readonly ProtoOption[],
 ): readonly ProtoOption[] {
   if (!options.some(({ path }) => PSEUDO_OPTION_NAMES.has(path[0].name))) return options;
+
   const pseudoOptions = [...PSEUDO_OPTION_NAMES].flatMap((name): ProtoOption[] => {
     const text = findOptionText(options, name);
     if (text === undefined) return [];
     const isUnquoted = name === 'default' && type !== 'string' && /^[\w.+-]+$/.test(text);
     return [{ path: [{ name, isExtension: false }], value: isUnquoted ? { word: text } : text }];
   });
+
   return [
     ...options.filter(({ path }) => !PSEUDO_OPTION_NAMES.has(path[0].name)),
     ...pseudoOptions,

@@ -43,7 +43,8 @@ class DecodedDescriptor {
 
   getString(name: string): string {
     const value = this.#entries.get(name);
-    if (value === undefined || typeof value === 'string') return value ?? '';
+    if (value === undefined) return '';
+    if (typeof value === 'string') return value;
     return 'word' in value ? value.word : '';
   }
 
@@ -82,8 +83,10 @@ class DecodedDescriptor {
   get options(): ProtoOption[] {
     const options = this.#entries.get('options');
     if (!(options instanceof Map)) return [];
+
     return [...(options as MessageFields)].flatMap(([name, value]) => {
       if (IGNORED_OPTIONS.has(name)) return [];
+
       const isExtension = name.startsWith('[');
       const path = [{ name: isExtension ? name.slice(1, -1) : name, isExtension }] as const;
       const values = Array.isArray(value) ? (value as readonly ProtoValue[]) : [value];
@@ -99,12 +102,14 @@ class DecodedDescriptor {
 export function decodeDescriptor(bytes: Buffer, types: TypeScope): ProtoFile {
   const type = types.getTypeByName('google.protobuf.FileDescriptorProto');
   if (type === undefined) throw new InvalidSchema('The type of descriptors is missing');
+
   const file = new DecodedDescriptor(decodeMessage(bytes, type, types));
   const syntax = file.getString('syntax');
   const name = file.getString('package');
   const publicIndexes = new Set(file.getNumbers('public_dependency'));
   const weakIndexes = new Set(file.getNumbers('weak_dependency'));
   const imports = file.getStrings('dependency');
+
   const reader = new DescriptorReader(syntax === 'proto3');
   return {
     ...(syntax === 'proto2' || syntax === 'proto3' ? { syntax } : {}),
@@ -129,12 +134,14 @@ class DescriptorReader {
 
   readMessage(descriptor: DecodedDescriptor): ProtoMessage {
     const fields = descriptor.mapChildren('field', (field) => {
+      // A descriptor puts each optional field of proto3 into a oneof that the schema does not have.
       const index = field.getBoolean('proto3_optional')
         ? undefined
         : field.getOptionalString('oneof_index');
       return { index, field: this.#readField(field, index !== undefined) };
     });
     const oneofs = descriptor.mapChildren('oneof_decl', (oneof) => oneof);
+
     return {
       name: descriptor.getString('name'),
       options: descriptor.options,
@@ -162,13 +169,16 @@ class DescriptorReader {
   }
 
   readExtensions(descriptor: DecodedDescriptor): ExtendBlock[] {
-    const fieldsByExtendee = new Map<string, ProtoField[]>();
-    for (const [name, field] of descriptor.mapChildren(
+    const extensions = descriptor.mapChildren(
       'extension',
       (field) => [field.getString('extendee'), this.#readField(field, false)] as const,
-    )) {
+    );
+
+    const fieldsByExtendee = new Map<string, ProtoField[]>();
+    for (const [name, field] of extensions) {
       appendToMultiMap(fieldsByExtendee, name, field);
     }
+
     return [...fieldsByExtendee].map(([name, fields]) => ({ name, fields }));
   }
 
@@ -177,6 +187,7 @@ class DescriptorReader {
       descriptor.getOptionalString('type_name') ??
       descriptor.getString('type').replace('TYPE_', '').toLowerCase();
     const label = this.#readLabel(descriptor);
+
     const toPseudoOption = (name: string, value: string | undefined): ProtoOption[] =>
       value === undefined ? [] : [{ path: [{ name, isExtension: false }], value }];
     const rawDefault = this.#isProto3 ? undefined : descriptor.getOptionalString('default_value');
@@ -184,11 +195,13 @@ class DescriptorReader {
       rawDefault !== undefined && type === 'bytes'
         ? new ProtoScanner(`"${rawDefault}"`).readString()
         : rawDefault;
+
     const options = [
       ...descriptor.options,
       ...toPseudoOption('default', defaultValue),
       ...toPseudoOption('json_name', descriptor.getOptionalString('json_name')),
     ];
+
     return {
       ...(isInOneof || label === undefined ? {} : { label }),
       type,
@@ -198,15 +211,13 @@ class DescriptorReader {
     };
   }
 
-  /**
-   * In proto3, only optional fields that track their presence have the label `getOptionalString`.
-   */
+  /** In proto3, only optional fields that track their presence have the label `optional`. */
   #readLabel(descriptor: DecodedDescriptor): FieldLabel | undefined {
-    const label = (descriptor.getString('label').replace('LABEL_', '').toLowerCase() ||
-      'optional') as FieldLabel;
-    return this.#isProto3 && label !== 'repeated' && !descriptor.getBoolean('proto3_optional')
-      ? undefined
-      : label;
+    const labelName = descriptor.getString('label').replace('LABEL_', '').toLowerCase();
+    const label = (labelName || 'optional') as FieldLabel;
+    const isImplicit =
+      this.#isProto3 && label !== 'repeated' && !descriptor.getBoolean('proto3_optional');
+    return isImplicit ? undefined : label;
   }
 }
 
@@ -258,17 +269,13 @@ function readRange(range: DecodedDescriptor, endAdjustment: number): number | Nu
  * written the value of a parameter before its key.
  */
 function reorderMetadataParams(value: ProtoValue): ProtoValue {
-  const params =
-    value instanceof Map
-      ? ((value as MessageFields).get('params') as readonly MessageFields[] | undefined)
-      : undefined;
+  if (!(value instanceof Map)) return value;
+  const params = (value as MessageFields).get('params') as readonly MessageFields[] | undefined;
   if (params === undefined) return value;
-  const isReversed = (parameter: MessageFields): boolean =>
-    ['precision', 'scale'].includes(parameter.get('key') as string);
-  return new Map(value as MessageFields).set(
-    'params',
-    params.map((parameter) =>
-      isReversed(parameter) ? new Map([...parameter].reverse()) : parameter,
-    ),
-  );
+
+  const reorderedParams = params.map((parameter) => {
+    const isDecimalParameter = ['precision', 'scale'].includes(parameter.get('key') as string);
+    return isDecimalParameter ? new Map([...parameter].reverse()) : parameter;
+  });
+  return new Map(value as MessageFields).set('params', reorderedParams);
 }

@@ -30,6 +30,7 @@ export function encodeMessage(message: MessageFields, type: NamedType, types: Ty
     const values = Array.isArray(value) ? (value as readonly ProtoValue[]) : [value];
     for (const item of values) parts.push(...encodeField(item, scopedField, types));
   }
+
   return Buffer.concat(parts);
 }
 
@@ -51,10 +52,9 @@ export function findFieldByName(
   types: TypeScope,
 ): ScopedField | undefined {
   if (name.startsWith('[')) return types.resolveExtension(name.slice(1, -1), scope);
-  const field =
-    message === undefined
-      ? undefined
-      : listAllFields(message).find((candidate) => candidate.name === name);
+  if (message === undefined) return undefined;
+
+  const field = listAllFields(message).find((candidate) => candidate.name === name);
   return field === undefined ? undefined : { field, scope };
 }
 
@@ -66,6 +66,7 @@ export function resolveMessageType(
   if (field.group !== undefined) return types.resolveType(field.group.name, scope);
   const map = parseMapType(field.type);
   if (map === undefined) return types.resolveType(field.type, scope);
+
   const fields = [
     { name: 'key', type: map.key, number: 1, options: [] },
     { name: 'value', type: map.value, number: 2, options: [] },
@@ -92,9 +93,11 @@ function encodeField(value: ProtoValue, scopedField: ScopedField, types: TypeSco
     encodeVarint(BigInt(bytes.length)),
     bytes,
   ];
+
   if (typeof value === 'string') {
     return encodeDelimited(Buffer.from(value, field.type === 'bytes' ? 'latin1' : 'utf8'));
   }
+
   const type = resolveMessageType(scopedField, types);
   if (!('word' in value)) {
     if (type?.message === undefined || Array.isArray(value)) return [];
@@ -103,12 +106,14 @@ function encodeField(value: ProtoValue, scopedField: ScopedField, types: TypeSco
       ? encodeDelimited(bytes)
       : [encodeTag(GROUP_START), bytes, encodeTag(GROUP_END)];
   }
+
   const { word: literal } = value;
   if (type?.enum !== undefined) {
     const number =
       type.enum.constants.find(({ name }) => name === literal)?.number ?? Number(literal);
     return Number.isInteger(number) ? [encodeTag(VARINT), encodeVarint(BigInt(number))] : [];
   }
+
   const [wireType, bytes] = encodeNumber(literal, field.type);
   return [encodeTag(wireType), bytes];
 }
@@ -117,6 +122,7 @@ function encodeNumber(literal: string, type: string): readonly [wireType: number
   if (type === 'bool') {
     return [VARINT, encodeVarint(literal === 'true' || literal === '1' ? 1n : 0n)];
   }
+
   if (type === 'double' || type === 'float') {
     const number = Number(literal.replace(/inf(?:inity)?$/i, 'Infinity').replace(/f$/i, ''));
     const bytes = Buffer.alloc(type === 'double' ? 8 : 4);
@@ -124,16 +130,17 @@ function encodeNumber(literal: string, type: string): readonly [wireType: number
     else bytes.writeFloatLE(number);
     return [type === 'double' ? FIXED64 : FIXED32, bytes];
   }
+
   const number = parseIntegerLiteral(literal);
   if (type.endsWith('fixed32') || type.endsWith('fixed64')) {
     const bytes = Buffer.alloc(8);
     bytes.writeBigUInt64LE(BigInt.asUintN(64, number));
     return type.endsWith('32') ? [FIXED32, bytes.subarray(0, 4)] : [FIXED64, bytes];
   }
-  return [
-    VARINT,
-    encodeVarint(type.startsWith('sint') ? (number << 1n) ^ (number >> 63n) : number),
-  ];
+
+  const isZigzag = type.startsWith('sint');
+  const varintValue = isZigzag ? (number << 1n) ^ (number >> 63n) : number;
+  return [VARINT, encodeVarint(varintValue)];
 }
 
 /** Integers can be decimal, hexadecimal or octal. */
@@ -165,10 +172,12 @@ export function decodeMessage(
   if (depth > MAX_DEPTH) {
     throw new DecodeError(`messages are nested more than ${MAX_DEPTH} levels deep`, 0);
   }
+
   const encodedByNumber = new Map<number, EncodedField[]>();
   for (const field of readProtobufFields(bytes)) {
     appendToMultiMap(encodedByNumber, field.number, field);
   }
+
   const declaredFields = type.message === undefined ? [] : listAllFields(type.message);
   const namedFields = [
     ...declaredFields.map((field): [string, ScopedField] => [
@@ -179,17 +188,21 @@ export function decodeMessage(
       .listExtensions(type.name)
       .map((extension): [string, ScopedField] => [`[${extension.name}]`, extension]),
   ];
+
   const message = new Map<string, ProtoValue>();
   for (const [name, scopedField] of namedFields) {
+    const encodedFields = encodedByNumber.get(scopedField.field.number);
     const values =
-      encodedByNumber
-        .get(scopedField.field.number)
-        ?.flatMap((encodedField) => decodeField(encodedField, scopedField, types, depth)) ?? [];
+      encodedFields?.flatMap((encodedField) =>
+        decodeField(encodedField, scopedField, types, depth),
+      ) ?? [];
+
     const lastValue = values.at(-1);
     const isList =
       scopedField.field.label === 'repeated' || parseMapType(scopedField.field.type) !== undefined;
     if (lastValue !== undefined) message.set(name, isList ? values : lastValue);
   }
+
   return message;
 }
 
@@ -203,13 +216,16 @@ function decodeField(
   const { type: name } = scopedField.field;
   if (name === 'string') return [encodedField.text];
   if (name === 'bytes') return [encodedField.bytes.toString('latin1')];
+
   const type = resolveMessageType(scopedField, types);
   if (type?.message !== undefined) {
     return [decodeMessage(encodedField.bytes, type, types, depth + 1)];
   }
+
   if (name === 'double') return [{ word: String(encodedField.double) }];
   return encodedField.varints.map((value) => {
     if (name === 'bool') return { word: String(value !== 0n) };
+
     const number = name.startsWith('uint') ? value : BigInt.asIntN(64, value);
     const constant = type?.enum?.constants.find(
       (candidate) => BigInt(candidate.number) === number,

@@ -22,31 +22,38 @@ export function normalizeOptions(
     string,
     { readonly extension: DeclaredExtension | undefined; readonly occurrences: ProtoOption[] }
   >();
+
   for (const option of options) {
     const [firstPart, ...otherParts] = option.path;
     const extension = firstPart.isExtension
       ? types.resolveExtension(firstPart.name, scopeName)
       : undefined;
     const name = extension?.name ?? firstPart.name;
+
+    // `(a).b.c = 1` means the same as `(a) = { b: { c: 1 } }`.
     const value = otherParts.reduceRight<ProtoValue>(
       (innerValue, part) =>
         new Map([[part.isExtension ? `[${part.name}]` : part.name, innerValue]]),
       option.value,
     );
+
     const group = getOrAdd(groupsByName, name, () => ({ extension, occurrences: [] }));
     group.occurrences.push(
       extension === undefined ? option : { path: [{ name, isExtension: true }], value },
     );
   }
+
   const sortedGroups = [...groupsByName].sort(([a], [b]) => (a < b ? -1 : 1));
   return sortedGroups.flatMap(([name, { extension, occurrences }]) => {
     const shouldMerge = extension !== undefined && extension.field.label !== 'repeated';
-    return (shouldMerge ? mergeExtensionOptions(occurrences, extension, types) : occurrences).map(
-      ({ path, value }) => ({
-        path,
-        value: isBytesField && name === 'default' ? value : normalizeValue(value, scopeName, types),
-      }),
-    );
+    const mergedOptions = shouldMerge
+      ? mergeExtensionOptions(occurrences, extension, types)
+      : occurrences;
+    const isBytesDefault = isBytesField && name === 'default';
+    return mergedOptions.map(({ path, value }) => ({
+      path,
+      value: isBytesDefault ? value : normalizeValue(value, scopeName, types),
+    }));
   });
 }
 
@@ -58,6 +65,7 @@ function mergeExtensionOptions(
   const values = options.map(({ value }) => value);
   const lastOptions = options.slice(-1);
   if (!values.every(isMap)) return lastOptions;
+
   return lastOptions.map((option) => ({
     ...option,
     value: mergeMessages(values, resolveMessageType(extension, types), types),
@@ -73,25 +81,22 @@ function normalizeValue(value: ProtoValue, scopeName: string, types: TypeScope):
 function normalizeNestedValue(value: ProtoValue, scopeName: string, types: TypeScope): ProtoValue {
   if (typeof value === 'string') return value;
   if (isList(value)) {
-    const [firstItem, ...otherItems] = value.map((item) =>
-      normalizeNestedValue(item, scopeName, types),
-    );
-    return firstItem !== undefined && otherItems.length === 0
-      ? firstItem
-      : [...(firstItem === undefined ? [] : [firstItem]), ...otherItems];
+    const items = value.map((item) => normalizeNestedValue(item, scopeName, types));
+    const [firstItem] = items;
+    return firstItem !== undefined && items.length === 1 ? firstItem : items;
   }
   if (!isMap(value)) return { word: normalizeLiteral(value.word) };
+
   const entries = [...value]
     .filter(([, item]) => !isList(item) || item.length > 0)
     .map(([name, item]): [string, ProtoValue] => {
       const extension = name.startsWith('[')
         ? types.resolveExtension(name.slice(1, -1), scopeName)
         : undefined;
-      return [
-        extension === undefined ? name : `[${extension.name}]`,
-        normalizeNestedValue(item, scopeName, types),
-      ];
+      const normalizedName = extension === undefined ? name : `[${extension.name}]`;
+      return [normalizedName, normalizeNestedValue(item, scopeName, types)];
     });
+
   return new Map(entries.sort(([a], [b]) => (a < b ? -1 : 1)));
 }
 
@@ -102,11 +107,13 @@ function normalizeNestedValue(value: ProtoValue, scopeName: string, types: TypeS
 function normalizeLiteral(literal: string): string {
   const [, sign, digits] = /^(-?)(0[0-7]+|0[xX][\da-fA-F]+|\d+)$/.exec(literal) ?? [];
   if (digits !== undefined) {
-    return `${sign}${BigInt(/^0\d/.test(digits) ? `0o${digits.slice(1)}` : digits)}`;
+    const isOctal = /^0\d/.test(digits);
+    const magnitude = BigInt(isOctal ? `0o${digits.slice(1)}` : digits);
+    return `${sign}${magnitude}`;
   }
-  return /^-?\d*\.?\d+(?:[eE][+-]?\d+)?$/.test(literal)
-    ? expandExponent(String(Number(literal)))
-    : literal;
+
+  const isFloat = /^-?\d*\.?\d+(?:[eE][+-]?\d+)?$/.test(literal);
+  return isFloat ? expandExponent(String(Number(literal))) : literal;
 }
 
 /** JavaScript writes numbers from 10^21 on with an exponent. */

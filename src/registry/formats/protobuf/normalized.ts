@@ -29,6 +29,7 @@ export const SCALAR_TYPE_PATTERN =
 export function normalizeFile(file: ProtoFile, types: TypeScope): ProtoFile {
   const { syntax, ...otherProperties } = file;
   const scopeName = file.package ?? '';
+
   return {
     ...otherProperties,
     ...(syntax === 'proto3' ? { syntax } : {}),
@@ -74,6 +75,7 @@ function normalizeMessage(
       options: normalizeOptions(options, scopeName, types),
     })),
   );
+
   return {
     ...message,
     ...normalizeDeclarations(message, scopeName, types),
@@ -106,6 +108,7 @@ const normalizeFields = (
 function normalizeField(field: ProtoField, scopeName: string, types: TypeScope): ProtoField {
   const { label, ...otherProperties } = field;
   const options = normalizeOptions(field.options, scopeName, types, field.type === 'bytes');
+
   if (field.group !== undefined) {
     return {
       ...field,
@@ -113,6 +116,7 @@ function normalizeField(field: ProtoField, scopeName: string, types: TypeScope):
       group: normalizeMessage(field.group, qualifyName(scopeName, field.group.name), types),
     };
   }
+
   const type = normalizeTypeName(field.type, scopeName, types);
   return type.startsWith('map<') || label === undefined
     ? { ...otherProperties, type, options }
@@ -121,12 +125,15 @@ function normalizeField(field: ProtoField, scopeName: string, types: TypeScope):
 
 function normalizeTypeName(type: string, scopeName: string, types: TypeScope): string {
   if (SCALAR_TYPE_PATTERN.test(type)) return type;
+
   const map = parseMapType(type) ?? getMapEntryTypes(resolveType(type, scopeName, types));
   if (map === undefined) return `.${resolveType(type, scopeName, types).name}`;
+
   const value = SCALAR_TYPE_PATTERN.test(map.value)
     ? undefined
     : types.resolveType(map.value, scopeName);
-  return `map<${map.key}, ${value === undefined ? map.value : `.${value.name}`}>`;
+  const valueTypeName = value === undefined ? map.value : `.${value.name}`;
+  return `map<${map.key}, ${valueTypeName}>`;
 }
 
 /** The types of the keys and values, if a type stands for the entries of a map. */
@@ -134,9 +141,9 @@ export function getMapEntryTypes({
   message,
 }: DeclaredType): { readonly key: string; readonly value: string } | undefined {
   if (message === undefined || !isMapEntry(message)) return undefined;
-  const [key, value] = ['key', 'value'].map(
-    (name) => message.fields.find((field) => field.name === name)?.type,
-  );
+
+  const key = message.fields.find((field) => field.name === 'key')?.type;
+  const value = message.fields.find((field) => field.name === 'value')?.type;
   return key === undefined || value === undefined ? undefined : { key, value };
 }
 
@@ -157,6 +164,7 @@ function normalizeExtends(
     const fullName = `.${resolveType(name, scopeName, types).name}`;
     getOrAdd(fieldsByExtendee, fullName, () => []).push(...fields);
   }
+
   return [...fieldsByExtendee].map(([name, extensionFields]) => ({
     name,
     fields: normalizeFields(extensionFields, scopeName, types),
@@ -170,6 +178,7 @@ function normalizeEnum(enumType: ProtoEnum, scopeName: string, types: TypeScope)
       options: normalizeOptions(constant.options, scopeName, types),
     }),
   );
+
   return {
     ...enumType,
     options: normalizeOptions(enumType.options, scopeName, types),
@@ -186,6 +195,7 @@ function normalizeReserved(statements: ProtoMessage['reserved']): ProtoMessage['
       value: typeof value === 'string' ? value : collapseRange(value),
     })),
   );
+
   const sortedStatements = singleValueStatements.sort(
     (a, b) =>
       getRangeStart(a.value) - getRangeStart(b.value) ||
@@ -212,5 +222,6 @@ function normalizeService(service: Service, scopeName: string, types: TypeScope)
     output: `.${resolveType(method.output, scopeName, types).name}`,
     options: normalizeOptions(method.options, scopeName, types),
   }));
+
   return { ...service, options: normalizeOptions(service.options, scopeName, types), methods };
 }

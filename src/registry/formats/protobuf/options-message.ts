@@ -18,15 +18,18 @@ export function buildOptionsMessage(
 ): MessageFields {
   const optionsType = types.getTypeByName(type);
   if (optionsType === undefined || options.length === 0) return new Map();
+
   const messages = options.map(({ path, value }): ProtoValue => {
-    const names = path.flatMap(({ name, isExtension }) =>
-      isExtension
-        ? [`[${types.resolveExtension(name, scopeName)?.name ?? name}]`]
-        : name.split('.'),
-    );
+    const names = path.flatMap(({ name, isExtension }) => {
+      if (!isExtension) return name.split('.');
+      const fullName = types.resolveExtension(name, scopeName)?.name ?? name;
+      return [`[${fullName}]`];
+    });
     return names.reduceRight((innerValue, name) => new Map([[name, innerValue]]), value);
   });
-  const knownEntries = [...mergeMessages(messages.filter(isMap), optionsType, types)].filter(
+
+  const mergedMessage = mergeMessages(messages.filter(isMap), optionsType, types);
+  const knownEntries = [...mergedMessage].filter(
     ([name]) => findFieldByName(name, optionsType, types) !== undefined,
   );
   return new Map(knownEntries);
@@ -44,6 +47,7 @@ export function mergeMessages(
   for (const message of messages) {
     for (const [name, value] of message) appendToMultiMap(valuesByName, name, value);
   }
+
   return new Map(
     [...valuesByName].map(([name, values]) => [name, mergeFieldValues(name, values, type, types)]),
   );
@@ -57,6 +61,7 @@ function mergeFieldValues(
 ): ProtoValue {
   const lastValue = values.at(-1) ?? '';
   if (values.length === 1) return lastValue;
+
   const scopedField = type === undefined ? undefined : findFieldByName(name, type, types);
   if (scopedField === undefined || scopedField.field.label === 'repeated') {
     return unionValues(values);
@@ -71,7 +76,8 @@ function unionValues(values: readonly ProtoValue[]): ProtoValue {
   const flatValues = values.flatMap((value) =>
     Array.isArray(value) ? (value as readonly ProtoValue[]) : [value],
   );
-  return [
-    ...new Map(flatValues.map((value) => [printValueLines(value).join('\n'), value])).values(),
-  ];
+  const valueByText = new Map(
+    flatValues.map((value) => [printValueLines(value).join('\n'), value]),
+  );
+  return [...valueByText.values()];
 }

@@ -12,13 +12,14 @@ export const MAX_DEPTH = 100;
 export function parseBracketedOptions(scanner: ProtoScanner): ProtoOption[] {
   const options: ProtoOption[] = [];
   if (!scanner.tryConsume('[')) return options;
+
   do options.push(parseOption(scanner));
   while (scanner.tryConsume(','));
   scanner.expect(']');
   return options;
 }
 
-/** Parses the text after the keyword `parseOption`. */
+/** Parses the text after the keyword `option`. */
 export function parseOptionStatement(scanner: ProtoScanner): ProtoOption {
   const option = parseOption(scanner);
   scanner.expect(';');
@@ -29,10 +30,10 @@ function parseOption(scanner: ProtoScanner): ProtoOption {
   const path: [OptionName, ...OptionName[]] = [parseOptionName(scanner)];
   while (scanner.tryConsume('.')) {
     const { name, isExtension } = parseOptionName(scanner);
-    path.push(
-      ...(isExtension ? [name] : name.split('.')).map((part) => ({ name: part, isExtension })),
-    );
+    const parts = isExtension ? [name] : name.split('.');
+    path.push(...parts.map((part) => ({ name: part, isExtension })));
   }
+
   scanner.expect('=');
   return { path, value: parseValue(scanner, 0) };
 }
@@ -41,6 +42,7 @@ function parseOptionName(scanner: ProtoScanner): OptionName {
   if (!scanner.tryConsume('(')) {
     return { name: scanner.readName('the name of an option'), isExtension: false };
   }
+
   const name = scanner.readFullName('the name of an extension');
   scanner.expect(')');
   return { name, isExtension: true };
@@ -48,12 +50,12 @@ function parseOptionName(scanner: ProtoScanner): OptionName {
 
 function parseValue(scanner: ProtoScanner, depth: number): ProtoValue {
   if (depth > MAX_DEPTH) scanner.fail(`the value is nested more than ${MAX_DEPTH} levels deep`);
+
   if (scanner.isAtString()) return scanner.readString();
   if (scanner.tryConsume('{')) return parseMessageLiteral('}', scanner, depth);
   if (scanner.tryConsume('<')) return parseMessageLiteral('>', scanner, depth);
-  return scanner.tryConsume('[')
-    ? parseList(scanner, depth)
-    : { word: scanner.readWord('a value') };
+  if (scanner.tryConsume('[')) return parseList(scanner, depth);
+  return { word: scanner.readWord('a value') };
 }
 
 function parseList(scanner: ProtoScanner, depth: number): ProtoValue {
@@ -74,21 +76,28 @@ function parseMessageLiteral(
   const entries = new Map<string, ProtoValue>();
   while (!scanner.tryConsume(closingToken)) {
     const name = parseFieldName(scanner);
-    if (!scanner.tryConsume(':') && !'{<'.includes(scanner.peek() || ' ')) scanner.expect(':');
+    // Only before a nested message may the colon be left out.
+    if (!scanner.tryConsume(':') && !isAtMessageLiteral(scanner)) scanner.expect(':');
+
     const value = parseValue(scanner, depth + 1);
     const previousValue = entries.get(name);
-    entries.set(
-      name,
-      previousValue === undefined
-        ? value
-        : [previousValue, value].flatMap((item) =>
-            Array.isArray(item) ? (item as ProtoValue[]) : [item],
-          ),
-    );
+    entries.set(name, previousValue === undefined ? value : concatValues(previousValue, value));
+
     if (!scanner.tryConsume(',')) scanner.tryConsume(';');
   }
+
   return entries;
 }
+
+function isAtMessageLiteral(scanner: ProtoScanner): boolean {
+  const nextCharacter = scanner.peek();
+  return nextCharacter === '{' || nextCharacter === '<';
+}
+
+const concatValues = (firstValue: ProtoValue, secondValue: ProtoValue): ProtoValue[] =>
+  [firstValue, secondValue].flatMap((item) =>
+    Array.isArray(item) ? (item as ProtoValue[]) : [item],
+  );
 
 /** The name of an extension, or the URL of a type, keeps its brackets. */
 function parseFieldName(scanner: ProtoScanner): string {

@@ -55,8 +55,10 @@ class Parser {
       extends: [],
       services: [],
     };
+
     for (let isFirst = true; scanner.peek() !== ''; isFirst = false) {
       if (scanner.tryConsume(';')) continue;
+
       const keyword = scanner.readWord('a declaration');
       if (keyword === 'syntax' || keyword === 'edition') {
         if (!isFirst) scanner.fail(`'${keyword}' has to be the first declaration`);
@@ -74,6 +76,7 @@ class Parser {
         scanner.fail(`unexpected '${keyword}'`);
       }
     }
+
     requireUnique(scanner, [...file.messages, ...file.enums]);
     requireUnique(scanner, file.services);
     return file;
@@ -84,9 +87,11 @@ class Parser {
     scanner.expect('=');
     const version = scanner.readString();
     scanner.expect(';');
+
     if (keyword === 'edition') file.edition = version;
     else if (version === 'proto2' || version === 'proto3') file.syntax = version;
     else scanner.fail(`unexpected syntax '${version}'; use 'proto2' or 'proto3'`);
+
     this.#isProto2 = version === 'proto2';
     this.#isProto3 = version === 'proto3';
     this.#hasEdition = keyword === 'edition';
@@ -104,6 +109,7 @@ class Parser {
     const imports =
       importsByKind.get(kind) ??
       this.#scanner.fail(`expected the name of a file but found '${kind}'`);
+
     imports.push(this.#scanner.readString());
     this.#scanner.expect(';');
   }
@@ -116,10 +122,8 @@ class Parser {
     if (visibility !== undefined && this.#hasEdition) {
       const kind = this.#scanner.readWord("'message' or 'enum'");
       if (kind === 'message') {
-        parent.messages.push({
-          visibility,
-          ...this.#parseMessage(this.#scanner.readWord('the name of a message'), depth),
-        });
+        const name = this.#scanner.readWord('the name of a message');
+        parent.messages.push({ visibility, ...this.#parseMessage(name, depth) });
       } else if (kind === 'enum') {
         parent.enums.push({ visibility, ...this.#parseEnum() });
       } else {
@@ -127,10 +131,10 @@ class Parser {
       }
       return true;
     }
+
     if (keyword === 'message') {
-      parent.messages.push(
-        this.#parseMessage(this.#scanner.readWord('the name of a message'), depth),
-      );
+      const name = this.#scanner.readWord('the name of a message');
+      parent.messages.push(this.#parseMessage(name, depth));
     } else if (keyword === 'enum') {
       parent.enums.push(this.#parseEnum());
     } else if (keyword === 'extend') {
@@ -144,6 +148,7 @@ class Parser {
   #parseMessage(name: string, depth: number): ProtoMessage {
     const scanner = this.#scanner;
     if (depth > MAX_DEPTH) scanner.fail(`messages are nested more than ${MAX_DEPTH} levels deep`);
+
     const message: Mutable<ProtoMessage> = {
       name,
       options: [],
@@ -155,6 +160,7 @@ class Parser {
       enums: [],
       extends: [],
     };
+
     this.#parseBlock(() => {
       const keyword = scanner.readWord('a field');
       if (keyword === 'option') {
@@ -169,6 +175,7 @@ class Parser {
         message.fields.push(this.#parseField(keyword, depth));
       }
     });
+
     return message;
   }
 
@@ -184,11 +191,13 @@ class Parser {
   #parseField(firstWord: string, depth: number): ProtoField {
     const scanner = this.#scanner;
     if (firstWord === 'required' && this.#isProto3) scanner.fail("proto3 has no 'required' fields");
+
     if (LABELS.has(firstWord)) {
       const type = this.#parseType(scanner.readWord('a type'));
       if (type.startsWith('map<')) scanner.fail('a map field cannot have a label');
       return { label: firstWord as FieldLabel, ...this.#parseFieldAfterType(type, depth) };
     }
+
     if (this.#isProto2 && firstWord !== 'map') {
       scanner.fail(
         `expected 'optional', 'required' or 'repeated' but found '${firstWord}'; only proto3 has fields without a label`,
@@ -201,9 +210,11 @@ class Parser {
     const scanner = this.#scanner;
     const name = scanner.readWord('the name of the field');
     if (/^\d/.test(name)) scanner.fail(`'${name}' is not a name, because it starts with a digit`);
+
     scanner.expect('=');
     const number = scanner.readInteger();
     const options = orderFieldOptions(type, parseBracketedOptions(scanner));
+
     if (type === 'group') {
       return { type, name, number, options, group: this.#parseMessage(name, depth + 1) };
     }
@@ -214,10 +225,12 @@ class Parser {
   #parseType(firstWord: string): string {
     const scanner = this.#scanner;
     if (firstWord !== 'map' || !scanner.tryConsume('<')) return scanner.readRestOfName(firstWord);
+
     const key = scanner.readWord('the type of the keys');
     if (!MAP_KEY_TYPE_PATTERN.test(key)) {
       scanner.fail(`the keys of a map cannot have the type '${key}'`);
     }
+
     scanner.expect(',');
     const value = scanner.readFullName('the type of the values');
     scanner.expect('>');
@@ -230,6 +243,7 @@ class Parser {
       options: [],
       fields: [],
     };
+
     this.#parseBlock(() => {
       const type = this.#scanner.readWord('a type');
       if (type === 'option') oneof.options.push(parseOptionStatement(this.#scanner));
@@ -243,6 +257,7 @@ class Parser {
       name: this.#scanner.readFullName('the name of a message'),
       fields: [],
     };
+
     this.#parseBlock(() =>
       extend.fields.push(this.#parseField(this.#scanner.readWord('a field'), depth)),
     );
@@ -256,6 +271,7 @@ class Parser {
       if (this.#scanner.isAtString()) values.push(this.#scanner.readString());
       else values.push(areUnquoted ? this.#scanner.readWord('a name') : this.#parseRange());
     } while (this.#scanner.tryConsume(','));
+
     this.#scanner.expect(';');
     return areUnquoted ? { values, areUnquoted } : { values };
   }
@@ -272,6 +288,7 @@ class Parser {
   #parseRange(): number | NumberRange {
     const from = this.#scanner.readInteger();
     if (!/[a-z]/.test(this.#scanner.peek())) return from;
+
     if (this.#scanner.readWord("'to'") !== 'to') this.#scanner.fail("expected 'to'");
     if (this.#scanner.peek() !== 'm') return { from, to: this.#scanner.readInteger() };
     if (this.#scanner.readWord("'max'") !== 'max') this.#scanner.fail("expected a number or 'max'");
@@ -286,6 +303,7 @@ class Parser {
       reserved: [],
       constants: [],
     };
+
     this.#parseBlock(() => {
       const word = scanner.readWord('the name of a constant');
       if (word === 'option') enumType.options.push(parseOptionStatement(scanner));
@@ -310,6 +328,7 @@ class Parser {
       options: [],
       methods: [],
     };
+
     this.#parseBlock(() => {
       const keyword = scanner.readWord("'rpc' or 'option'");
       if (keyword === 'option') service.options.push(parseOptionStatement(scanner));
@@ -325,6 +344,7 @@ class Parser {
     const input = this.#parseRpcType();
     if (scanner.readWord("'returns'") !== 'returns') scanner.fail("expected 'returns'");
     const output = this.#parseRpcType();
+
     const options: ProtoOption[] = [];
     if (scanner.peek() !== '{') {
       scanner.expect(';');
@@ -334,6 +354,7 @@ class Parser {
         options.push(parseOptionStatement(scanner));
       });
     }
+
     return {
       name,
       options,
@@ -351,6 +372,7 @@ class Parser {
     const type = isStream
       ? this.#scanner.readFullName('the type of a message')
       : this.#scanner.readRestOfName(firstWord);
+
     this.#scanner.expect(')');
     return { type, isStream };
   }

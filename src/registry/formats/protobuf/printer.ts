@@ -30,6 +30,7 @@ export function printProtoFile(file: ProtoFile): string {
     ...(edition === undefined ? [] : [`edition = "${edition}";`]),
     ...(name === undefined ? [] : [`package ${name};`]),
   ];
+
   const sections = [
     [
       ...file.imports.map((path) => `import ${quote(path)};`),
@@ -41,11 +42,9 @@ export function printProtoFile(file: ProtoFile): string {
     file.extends.flatMap(printExtend),
     file.services.flatMap(printService),
   ];
-  return [
-    ...header,
-    ...sections.flatMap((lines) => (lines.length === 0 ? [] : ['', ...lines])),
-    '',
-  ].join('\n');
+
+  const body = sections.flatMap((lines) => (lines.length === 0 ? [] : ['', ...lines]));
+  return [...header, ...body, ''].join('\n');
 }
 
 const indent = (lines: Lines): string[] => lines.map((line) => `  ${line}`);
@@ -54,6 +53,7 @@ const indent = (lines: Lines): string[] => lines.map((line) => `  ${line}`);
 function printBlock(header: string, sections: readonly Lines[]): string[] {
   const [firstSection, ...otherSections] = sections.filter((lines) => lines.length > 0);
   if (firstSection === undefined) return [`${header} {}`];
+
   return [
     `${header} {`,
     ...indent(firstSection),
@@ -103,27 +103,33 @@ const printExtend = ({ name, fields }: ExtendBlock): string[] =>
   printBlock(`extend ${name}`, [fields.flatMap(printField)]);
 
 function printField({ label, type, name, number, options, group }: ProtoField): string[] {
-  const header = `${label === undefined ? '' : `${label} `}${type} ${name} = ${number}`;
+  const labelPrefix = label === undefined ? '' : `${label} `;
+  const header = `${labelPrefix}${type} ${name} = ${number}`;
   const lines = withOptions(header, options);
+
   return group === undefined
     ? wrapLines('', lines, ';')
     : [...lines.slice(0, -1), ...printMessageBody(lines.at(-1) ?? '', group)];
 }
 
 function printReserved({ values, areUnquoted = false }: ReservedStatement): string {
-  const texts = values.map((value) =>
-    typeof value !== 'string' ? printRange(value) : areUnquoted ? value : quote(value),
-  );
+  const texts = values.map((value) => {
+    if (typeof value !== 'string') return printRange(value);
+    return areUnquoted ? value : quote(value);
+  });
   return `reserved ${texts.join(', ')};`;
 }
 
-const printExtensionRanges = ({ values, options }: ExtensionRanges): string[] =>
-  wrapLines('', withOptions(`extensions ${values.map(printRange).join(', ')}`, options), ';');
+function printExtensionRanges({ values, options }: ExtensionRanges): string[] {
+  const ranges = values.map(printRange).join(', ');
+  return wrapLines('', withOptions(`extensions ${ranges}`, options), ';');
+}
 
-const printRange = (value: number | NumberRange): string =>
-  typeof value === 'number'
-    ? String(value)
-    : `${value.from} to ${value.to < MAX_FIELD_NUMBER ? value.to : 'max'}`;
+function printRange(value: number | NumberRange): string {
+  if (typeof value === 'number') return String(value);
+  const end = value.to < MAX_FIELD_NUMBER ? value.to : 'max';
+  return `${value.from} to ${end}`;
+}
 
 const printEnum = ({ visibility, name, reserved, options, constants }: ProtoEnum): string[] =>
   printBlock(`${printVisibility({ visibility })}enum ${name}`, [
@@ -152,10 +158,14 @@ function printMethod({
 }: Method): string[] {
   const printRpcType = (name: string, isStreamed: boolean): string =>
     `(${isStreamed ? 'stream ' : ''}${name})`;
-  const header = `rpc ${name} ${printRpcType(input, isInputStreamed)} returns ${printRpcType(output, isOutputStreamed)}`;
-  return options.length === 0
-    ? [`${header};`]
-    : wrapLines('', printBlock(header, [options.flatMap(printOptionStatement)]), ';');
+
+  const requestType = printRpcType(input, isInputStreamed);
+  const responseType = printRpcType(output, isOutputStreamed);
+  const header = `rpc ${name} ${requestType} returns ${responseType}`;
+  if (options.length === 0) return [`${header};`];
+
+  const block = printBlock(header, [options.flatMap(printOptionStatement)]);
+  return wrapLines('', block, ';');
 }
 
 const printOptionStatement = (option: ProtoOption): string[] =>
@@ -168,11 +178,10 @@ const withOptions = (header: string, options: readonly ProtoOption[]): string[] 
 
 function printOption({ path, value }: ProtoOption): string[] {
   const name = path.map((part) => (part.isExtension ? `(${part.name})` : part.name)).join('.');
-  return wrapLines(
-    `${name} = `,
-    Array.isArray(value) ? printList(value.map(printValueLines)) : printValueLines(value),
-    '',
-  );
+  const valueLines = Array.isArray(value)
+    ? printList(value.map(printValueLines))
+    : printValueLines(value);
+  return wrapLines(`${name} = `, valueLines, '');
 }
 
 /** A single item stays on the line of its brackets. */
@@ -191,16 +200,15 @@ export function printValueLines(value: ProtoValue): string[] {
   if (typeof value === 'string') return [quote(value)];
   if ('word' in value) return [value.word];
   if (Array.isArray(value)) {
-    return ['[', ...separateWithCommas((value as readonly ProtoValue[]).map(printValueLines)), ']'];
+    const items = (value as readonly ProtoValue[]).map(printValueLines);
+    return ['[', ...separateWithCommas(items), ']'];
   }
+
   const entries = [...(value as ReadonlyMap<string, ProtoValue>)];
-  return [
-    '{',
-    ...separateWithCommas(
-      entries.map(([name, fieldValue]) => wrapLines(`${name}: `, printValueLines(fieldValue), '')),
-    ),
-    '}',
-  ];
+  const fields = entries.map(([name, fieldValue]) =>
+    wrapLines(`${name}: `, printValueLines(fieldValue), ''),
+  );
+  return ['{', ...separateWithCommas(fields), '}'];
 }
 
 const ESCAPES: Readonly<Record<string, string>> = {
@@ -216,5 +224,10 @@ const ESCAPES: Readonly<Record<string, string>> = {
   '"': '\\"',
 };
 
-const quote = (text: string): string =>
-  `"${text.replaceAll(/['"\\]|\p{Cc}/gu, (character) => ESCAPES[character] ?? character)}"`;
+function quote(text: string): string {
+  const escapedText = text.replaceAll(
+    /['"\\]|\p{Cc}/gu,
+    (character) => ESCAPES[character] ?? character,
+  );
+  return `"${escapedText}"`;
+}

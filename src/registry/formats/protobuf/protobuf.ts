@@ -34,10 +34,11 @@ class ProtobufSchema implements ParsedSchema {
       : parseProtoFile(text);
     this.text = printProtoFile(this.file);
     this.#referencedSchemas = referencedSchemas;
-    this.types = new TypeScope(
-      [...referencedSchemas].map(([name, text]) => parseReference(name, text)).concat(this.file),
-      getWellKnownTypes(),
+
+    const referencedFiles = [...referencedSchemas].map(([name, text]) =>
+      parseReference(name, text),
     );
+    this.types = new TypeScope(referencedFiles.concat(this.file), getWellKnownTypes());
   }
 
   toNormalizedText(): string {
@@ -45,17 +46,14 @@ class ProtobufSchema implements ParsedSchema {
   }
 
   toIdentityKey(): string {
-    return JSON.stringify([
-      this.text,
-      [...this.#referencedSchemas].toSorted(([a], [b]) => (a < b ? -1 : 1)),
-    ]);
+    const sortedReferences = [...this.#referencedSchemas].toSorted(([a], [b]) => (a < b ? -1 : 1));
+    return JSON.stringify([this.text, sortedReferences]);
   }
 
   toFormat(format: string): string | undefined {
     if (format === 'serialized') return encodeDescriptor(this.file, this.types).toString('base64');
-    return format === 'ignore_extensions'
-      ? printProtoFile(withoutExtensions(this.file))
-      : undefined;
+    if (format === 'ignore_extensions') return printProtoFile(withoutExtensions(this.file));
+    return undefined;
   }
 }
 
@@ -74,9 +72,8 @@ function parseReference(name: string, text: string): ProtoFile {
   try {
     return parseProtoFile(text);
   } catch (error) {
-    throw error instanceof InvalidSchema
-      ? new InvalidSchema(`The reference ${name} is invalid: ${error.message}`)
-      : error;
+    if (!(error instanceof InvalidSchema)) throw error;
+    throw new InvalidSchema(`The reference ${name} is invalid: ${error.message}`);
   }
 }
 

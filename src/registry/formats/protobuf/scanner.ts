@@ -24,6 +24,12 @@ const CONTROL_CHARACTERS: Readonly<Record<string, string>> = {
 
 const INTEGER_PATTERN = /^-?(?:\d+|0[xX][\da-fA-F]+)$/;
 
+const TAB = 9;
+const CARRIAGE_RETURN = 13;
+const SPACE = 32;
+const SLASH = 47;
+const BYTE_ORDER_MARK = 0xfeff;
+
 export class ProtoScanner {
   readonly #text: string;
   #position = 0;
@@ -75,12 +81,10 @@ export class ProtoScanner {
   /** `firstWord`: the word with which the name begins. */
   readRestOfName(firstWord: string): string {
     let name = firstWord;
-    for (
-      let lastWord = firstWord;
-      lastWord.endsWith('.') || this.peek() === '.';
-      name += lastWord
-    ) {
+    let lastWord = firstWord;
+    while (lastWord.endsWith('.') || this.peek() === '.') {
       lastWord = this.readWord('the rest of the name');
+      name += lastWord;
     }
     return name;
   }
@@ -99,10 +103,13 @@ export class ProtoScanner {
 
   readInteger(): number {
     const word = this.readWord('a number');
-    const value = INTEGER_PATTERN.test(word)
-      ? Number(word.replace('-', '')) * (word.startsWith('-') ? -1 : 1)
-      : Number.NaN;
-    if (value >= -(2 ** 31) && value < 2 ** 31) return value;
+    if (INTEGER_PATTERN.test(word)) {
+      // `Number` does not accept a sign before a hexadecimal number.
+      const magnitude = Number(word.replace('-', ''));
+      const value = word.startsWith('-') ? -magnitude : magnitude;
+      if (value >= -(2 ** 31) && value < 2 ** 31) return value;
+    }
+
     return this.fail(`expected a 32-bit integer but found '${word}'`);
   }
 
@@ -115,25 +122,29 @@ export class ProtoScanner {
   }
 
   #appendStringLiteral(parts: string[]): void {
-    const quote = this.#text.charAt(this.#position++) as '"' | "'";
+    const quote = this.#text.charAt(this.#position) as '"' | "'";
+    this.#position++;
+
     for (;;) {
       parts.push(this.#match(UNESCAPED_PATTERN_BY_QUOTE[quote])?.[0] ?? '');
       if (this.#position >= this.#text.length) this.fail('the string does not end');
       if (this.#text.charAt(this.#position) === quote) break;
-      const [escapeSequence, hex, octal, shortUnicode, longUnicode, escapedCharacter = ''] =
-        this.#match(ESCAPE_PATTERN) ?? [];
-      if (escapeSequence === undefined) this.fail('the string contains an invalid escape sequence');
-      const code =
-        octal === undefined
-          ? Number.parseInt(hex ?? shortUnicode ?? longUnicode ?? '', 16)
-          : Number.parseInt(octal, 8);
-      parts.push(
-        Number.isNaN(code)
-          ? (CONTROL_CHARACTERS[escapedCharacter] ?? escapedCharacter)
-          : String.fromCodePoint(Math.min(code, 0x10_ffff)),
-      );
+      parts.push(this.#readEscapeSequence());
     }
     this.#position++;
+  }
+
+  #readEscapeSequence(): string {
+    const [escapeSequence, hex, octal, shortUnicode, longUnicode, escapedCharacter = ''] =
+      this.#match(ESCAPE_PATTERN) ?? [];
+    if (escapeSequence === undefined) this.fail('the string contains an invalid escape sequence');
+
+    const code =
+      octal === undefined
+        ? Number.parseInt(hex ?? shortUnicode ?? longUnicode ?? '', 16)
+        : Number.parseInt(octal, 8);
+    if (Number.isNaN(code)) return CONTROL_CHARACTERS[escapedCharacter] ?? escapedCharacter;
+    return String.fromCodePoint(Math.min(code, 0x10_ffff));
   }
 
   /** Throws an error at the word or character that was looked at last. */
@@ -148,9 +159,10 @@ export class ProtoScanner {
 
   #describeNextToken(): string {
     const nextCharacter = this.peek();
-    return nextCharacter === ''
-      ? 'the end of the schema'
-      : `'${this.#match(WORD_PATTERN)?.[0] ?? nextCharacter}'`;
+    if (nextCharacter === '') return 'the end of the schema';
+
+    const token = this.#match(WORD_PATTERN)?.[0] ?? nextCharacter;
+    return `'${token}'`;
   }
 
   #match(pattern: RegExp): RegExpExecArray | null {
@@ -163,8 +175,9 @@ export class ProtoScanner {
   #skipWhitespaceAndComments(): void {
     for (;;) {
       const code = this.#text.charCodeAt(this.#position);
-      if (code === 32 || (code >= 9 && code <= 13) || code === 0xfeff) this.#position++;
-      else if (code === 47) this.#skipComment();
+      const isWhitespace = code === SPACE || (code >= TAB && code <= CARRIAGE_RETURN);
+      if (isWhitespace || code === BYTE_ORDER_MARK) this.#position++;
+      else if (code === SLASH) this.#skipComment();
       else return;
     }
   }
@@ -173,8 +186,10 @@ export class ProtoScanner {
     this.#tokenStart = this.#position;
     const commentOpener = this.#text.slice(this.#position, this.#position + 2);
     if (commentOpener !== '//' && commentOpener !== '/*') this.fail("unexpected '/'");
-    const end = this.#text.indexOf(commentOpener === '//' ? '\n' : '*/', this.#position + 2);
+
+    const commentCloser = commentOpener === '//' ? '\n' : '*/';
+    const end = this.#text.indexOf(commentCloser, this.#position + 2);
     if (end === -1 && commentOpener === '/*') this.fail('the comment does not end');
-    this.#position = end === -1 ? this.#text.length : end + (commentOpener === '//' ? 1 : 2);
+    this.#position = end === -1 ? this.#text.length : end + commentCloser.length;
   }
 }

@@ -62,13 +62,12 @@ export class TypeScope {
         this.#extensionsByName.set(name, { name, field, extendee, scope });
       }
     }
+
     for (const enumType of enums) {
-      this.#typesByName.set(qualifyName(scope, enumType.name), {
-        name: qualifyName(scope, enumType.name),
-        file,
-        enum: enumType,
-      });
+      const name = qualifyName(scope, enumType.name);
+      this.#typesByName.set(name, { name, file, enum: enumType });
     }
+
     for (const message of messages) {
       const name = qualifyName(scope, message.name);
       this.#typesByName.set(name, { name, file, message });
@@ -102,6 +101,9 @@ export class TypeScope {
   }
 }
 
+const getOuterScope = (scope: string): string =>
+  scope.slice(0, Math.max(0, scope.lastIndexOf('.')));
+
 /** Searches the innermost scope first. A name with a leading dot is complete. */
 function resolveName<T>(
   name: string,
@@ -110,8 +112,9 @@ function resolveName<T>(
 ): T | undefined {
   if (name.startsWith('.')) scopeName = '';
   checkNameLength(scopeName);
+
   const relativeName = name.replace(/^\./, '');
-  for (let scope = scopeName; ; scope = scope.slice(0, Math.max(0, scope.lastIndexOf('.')))) {
+  for (let scope = scopeName; ; scope = getOuterScope(scope)) {
     const fullName = qualifyName(scope, relativeName);
     const declaration = find(fullName);
     if (declaration !== undefined) return declaration;

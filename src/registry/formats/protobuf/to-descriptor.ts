@@ -27,9 +27,10 @@ const FILE_NAME = 'default';
 
 export function encodeDescriptor(file: ProtoFile, types: TypeScope): Buffer {
   const type = types.getTypeByName(FILE_DESCRIPTOR_TYPE);
-  return type === undefined
-    ? Buffer.alloc(0)
-    : encodeMessage(new DescriptorBuilder(file, types).buildFile(), type, types);
+  if (type === undefined) return Buffer.alloc(0);
+
+  const descriptor = new DescriptorBuilder(file, types).buildFile();
+  return encodeMessage(descriptor, type, types);
 }
 
 type DescriptorFields = Readonly<Record<string, ProtoValue | number | boolean | undefined>>;
@@ -40,12 +41,17 @@ function toMessageFields(content: DescriptorFields): MessageFields {
     if (value === undefined || value === false || (Array.isArray(value) && value.length === 0)) {
       return [];
     }
-    return [[name, typeof value === 'number' || value === true ? { word: String(value) } : value]];
+
+    const isLiteral = typeof value === 'number' || value === true;
+    return [[name, isLiteral ? { word: String(value) } : value]];
   });
   return new Map(entries);
 }
 
 const toLiteral = (text: string): ProtoValue => ({ word: text });
+
+const buildVisibility = (visibility: ProtoMessage['visibility']): ProtoValue | undefined =>
+  visibility === undefined ? undefined : toLiteral(`VISIBILITY_${visibility.toUpperCase()}`);
 
 class DescriptorBuilder {
   readonly #file: ProtoFile;
@@ -69,6 +75,7 @@ class DescriptorBuilder {
       options,
       package: scopeName = '',
     } = this.#file;
+
     return toMessageFields({
       name: FILE_NAME,
       package: this.#file.package,
@@ -96,6 +103,8 @@ class DescriptorBuilder {
 
   #buildMessage(message: ProtoMessage, outerScopeName: string): MessageFields {
     const scopeName = qualifyName(outerScopeName, message.name);
+
+    // In a descriptor, each optional field of proto3 needs a oneof of its own, after the real ones.
     const optionalFields =
       this.#file.syntax === 'proto3'
         ? message.fields.filter(({ label }) => label === 'optional')
@@ -109,6 +118,7 @@ class DescriptorBuilder {
     const oneofIndexByField = new Map(
       oneofs.flatMap(({ fields }, index) => fields.map((field) => [field, index])),
     );
+
     const isGroup = ({ group }: ProtoField): boolean => group !== undefined;
     const nonGroupFields = message.fields.filter((field) => !isGroup(field));
     const allFields = [
@@ -116,9 +126,9 @@ class DescriptorBuilder {
       ...message.oneofs.flatMap(({ fields }) => fields),
       ...message.fields.filter(isGroup),
     ];
-    const groups = [...allFields, ...message.extends.flatMap(({ fields }) => fields)].flatMap(
-      ({ group }) => group ?? [],
-    );
+    const extensionFields = message.extends.flatMap(({ fields }) => fields);
+    const groups = [...allFields, ...extensionFields].flatMap(({ group }) => group ?? []);
+
     return toMessageFields({
       name: message.name,
       field: allFields.map((field) =>
@@ -150,21 +160,20 @@ class DescriptorBuilder {
         toMessageFields({ name, options: this.#buildOptions('OneofOptions', options, scopeName) }),
       ),
       ...buildReserved(message.reserved, 1),
-      visibility:
-        message.visibility === undefined
-          ? undefined
-          : toLiteral(`VISIBILITY_${message.visibility.toUpperCase()}`),
+      visibility: buildVisibility(message.visibility),
     });
   }
 
   #buildField(field: ProtoField, scopeName: string, extraFields: DescriptorFields): MessageFields {
     const { label = 'optional', name, number, options, group } = field;
     const map = parseMapType(field.type);
+    const effectiveLabel = map === undefined ? label : 'repeated';
     const defaultValue = findOptionText(options, 'default');
+
     return toMessageFields({
       name: group === undefined ? name : name.toLowerCase(),
       number,
-      label: toLiteral(`LABEL_${(map === undefined ? label : 'repeated').toUpperCase()}`),
+      label: toLiteral(`LABEL_${effectiveLabel.toUpperCase()}`),
       ...(map === undefined
         ? this.#buildTypeFields(field, scopeName)
         : { type: toLiteral('TYPE_MESSAGE'), type_name: `.${scopeName}.${toMapEntryName(name)}` }),
@@ -184,6 +193,7 @@ class DescriptorBuilder {
       return { type: toLiteral('TYPE_GROUP'), type_name: `.${qualifyName(scopeName, group.name)}` };
     }
     if (SCALAR_TYPE_PATTERN.test(type)) return { type: toLiteral(`TYPE_${type.toUpperCase()}`) };
+
     const declaredType = this.#types.resolveType(type, scopeName);
     // Libraries determine whether an unknown type is a message or an enum.
     if (declaredType === undefined) return { type_name: type };
@@ -196,18 +206,19 @@ class DescriptorBuilder {
   #buildMapEntry({ name, type }: ProtoField, scopeName: string): MessageFields[] {
     const map = parseMapType(type);
     if (map === undefined) return [];
+
     const createField = (name: string, type: string, number: number): ProtoField => ({
       name,
       type,
       number,
       options: [],
     });
+
+    const entryFields = [createField('key', map.key, 1), createField('value', map.value, 2)];
     return [
       toMessageFields({
         name: toMapEntryName(name),
-        field: [createField('key', map.key, 1), createField('value', map.value, 2)].map(
-          (entryField) => this.#buildField(entryField, scopeName, {}),
-        ),
+        field: entryFields.map((entryField) => this.#buildField(entryField, scopeName, {})),
         options: toMessageFields({ map_entry: true }),
       }),
     ];
@@ -219,6 +230,7 @@ class DescriptorBuilder {
       const extendeeName = extendee === undefined ? name : `.${extendee.name}`;
       const isOptional = ({ label }: ProtoField): boolean =>
         this.#file.syntax === 'proto3' && label === 'optional';
+
       return fields.map((field) =>
         this.#buildField(field, scopeName, {
           extendee: extendeeName,
@@ -240,10 +252,7 @@ class DescriptorBuilder {
       ),
       options: this.#buildOptions('EnumOptions', enumType.options, scopeName),
       ...buildReserved(enumType.reserved, 0),
-      visibility:
-        enumType.visibility === undefined
-          ? undefined
-          : toLiteral(`VISIBILITY_${enumType.visibility.toUpperCase()}`),
+      visibility: buildVisibility(enumType.visibility),
     });
   }
 
@@ -252,6 +261,7 @@ class DescriptorBuilder {
       const declaredType = this.#types.resolveType(type, scopeName);
       return declaredType === undefined ? type : `.${declaredType.name}`;
     };
+
     return toMessageFields({
       name,
       method: methods.map((method) =>
@@ -289,16 +299,21 @@ function buildReserved(
 }
 
 /** The name that the Protobuf compiler gives to the message for the entries of a map. */
-const toMapEntryName = (field: string): string =>
-  `${field.replaceAll(/(?:^|_)([a-z\d]?)/g, (_, letter: string) => letter.toUpperCase())}Entry`;
+function toMapEntryName(fieldName: string): string {
+  const pascalCaseName = fieldName.replaceAll(/(?:^|_)([a-z\d]?)/g, (_, letter: string) =>
+    letter.toUpperCase(),
+  );
+  return `${pascalCaseName}Entry`;
+}
 
 /** Bytes are escaped as in C. Integers are decimal. */
 function formatDefault(value: string, type: string): string {
   if (type === 'bytes') {
-    return value.replaceAll(
-      /[^ -~]|["'\\]/g,
-      (character) => `\\${character.charCodeAt(0).toString(8).padStart(3, '0')}`,
-    );
+    return value.replaceAll(/[^ -~]|["'\\]/g, (character) => {
+      const octalCode = character.charCodeAt(0).toString(8).padStart(3, '0');
+      return `\\${octalCode}`;
+    });
   }
+
   return /int|fixed/.test(type) ? String(parseIntegerLiteral(value)) : value;
 }

@@ -61,16 +61,19 @@ export function parseDataFormat(text: string): DataFormat {
     if (wrapper === undefined) break;
     wrappers.push(wrapper);
   }
+
   if (wrappers.length > MAX_WRAPPERS) {
     throw new Error(`at most ${MAX_WRAPPERS} formats can contain another one`);
   }
   if (wrappers.length === parts.length) return { wrappers, name: 'text' };
+
   const innerFormat = parts.slice(wrappers.length).join(':');
   if (/\.avsc$/i.test(innerFormat)) return { wrappers, name: 'avro', file: innerFormat };
   const [, file, message] = /^(.*\.proto)(?:#(.+))?$/is.exec(innerFormat) ?? [];
   if (file !== undefined) {
     return { wrappers, name: 'protobuf', file, ...(message === undefined ? {} : { message }) };
   }
+
   const requestedName = FORMAT_ALIASES.get(innerFormat.toLowerCase()) ?? innerFormat.toLowerCase();
   const name = SCHEMALESS_FORMAT_NAMES.find((candidate) => candidate === requestedName);
   if (name === undefined) {
@@ -84,16 +87,21 @@ function suggestFormat(name: string): string {
   if (name === 'protobuf') {
     return 'name the file of the schema, such as order.proto, or use raw-protobuf';
   }
+
   const names = [...SCHEMALESS_FORMAT_NAMES, ...WRAPPER_NAMES];
   const suggestion = findClosestName(name.replace(/:.*/s, ''), names);
   if (suggestion !== undefined && !name.startsWith(`${suggestion}:`)) {
     return `did you mean ${suggestion}?`;
   }
-  return `use ${SCHEMALESS_FORMAT_NAMES.join(', ')}, FILE.proto or FILE.avsc, alone or after ${WRAPPER_NAMES.join(':, ')}:`;
+
+  const formatList = SCHEMALESS_FORMAT_NAMES.join(', ');
+  const wrapperList = WRAPPER_NAMES.join(':, ');
+  return `use ${formatList}, FILE.proto or FILE.avsc, alone or after ${wrapperList}:`;
 }
 
 export function stringifyDataFormat({ wrappers, name, file, message }: DataFormat): string {
-  return [...wrappers, file ?? name].join(':') + (message === undefined ? '' : `#${message}`);
+  const messageSuffix = message === undefined ? '' : `#${message}`;
+  return [...wrappers, file ?? name].join(':') + messageSuffix;
 }
 
 /** Without a schema, JSON does not tell the types of Protobuf's fields. */

@@ -10,10 +10,16 @@ import type { RecordCodec } from '../codec.ts';
 
 const MAX_MEBIBYTES = 16;
 const MAX_BYTES = MAX_MEBIBYTES * 1024 * 1024;
-/** A step expands to at most about a thousand times its size. */
+/** A chunk expands to at most about a thousand times its size. */
 const INPUT_CHUNK_BYTES = 4096;
 const TRAILER_BYTES = 8;
 const MIN_GZIP_BYTES = 20;
+
+/** Where a member of a gzip file ends. */
+interface MemberEnd {
+  readonly compressedPosition: number;
+  readonly contentPosition: number;
+}
 
 export const createGzipCodec = (innerCodec: RecordCodec): RecordCodec => ({
   decode: (data, options) => innerCodec.decode(decompress(data), options),
@@ -22,6 +28,7 @@ export const createGzipCodec = (innerCodec: RecordCodec): RecordCodec => ({
     if (content.length > MAX_BYTES) {
       throw new Error(`the data has more than ${MAX_MEBIBYTES} MiB before its compression`);
     }
+
     // Without a time in the header, equal keys have equal bytes.
     return Uint8Array.from(gzipSync(content, { mtime: 0 }));
   },
@@ -33,49 +40,62 @@ function decompress(data: Uint8Array): Uint8Array {
     throw new Error('the data does not begin with 1f 8b, as gzip does');
   }
   if (data.length < MIN_GZIP_BYTES) throw new Error('the gzip data is truncated');
+
   const chunks: Uint8Array[] = [];
   let size = 0;
-  /** Where each member ends, in the data and in its content. */
-  const memberEnds: { readonly position: number; readonly size: number }[] = [];
+  const memberEnds: MemberEnd[] = [];
   const stream = new Gunzip((chunk) => {
     chunks.push(chunk);
     size += chunk.length;
   });
-  stream.onmember = (position) => void memberEnds.push({ position, size });
+  stream.onmember = (position) => {
+    memberEnds.push({ compressedPosition: position, contentPosition: size });
+  };
+
+  // The size is checked after each chunk, so that a small record cannot fill the memory.
   for (let position = 0; position < data.length; position += INPUT_CHUNK_BYTES) {
+    const chunkEnd = position + INPUT_CHUNK_BYTES;
+    const isLastChunk = chunkEnd >= data.length;
     try {
-      stream.push(
-        data.subarray(position, position + INPUT_CHUNK_BYTES),
-        position + INPUT_CHUNK_BYTES >= data.length,
-      );
+      stream.push(data.subarray(position, chunkEnd), isLastChunk);
     } catch (error) {
       throw new Error(
         `the gzip data is damaged, truncated or followed by other bytes (${getErrorMessage(error)})`,
-        {
-          cause: error,
-        },
+        { cause: error },
       );
     }
     if (size > MAX_BYTES) {
       throw new Error(`the gzip data expands to more than ${MAX_MEBIBYTES} MiB`);
     }
   }
+
   const content = concatBytes(chunks);
-  // The library ignores the checksum and the size at the end of each member.
+  memberEnds.push({ compressedPosition: data.length, contentPosition: size });
+  verifyTrailers(data, content, memberEnds);
+  return content;
+}
+
+/** The library ignores the checksum and the size at the end of each member. */
+function verifyTrailers(
+  data: Uint8Array,
+  content: Uint8Array,
+  memberEnds: readonly MemberEnd[],
+): void {
   const view = new DataView(data.buffer, data.byteOffset, data.length);
-  let start = 0;
-  for (const end of [...memberEnds, { position: data.length, size }]) {
-    const member = content.subarray(start, end.size);
-    const trailerPosition = end.position - TRAILER_BYTES;
-    if (
-      view.getInt32(trailerPosition, true) !== crc32.buf(member) ||
-      view.getUint32(trailerPosition + 4, true) !== member.length
-    ) {
+
+  let memberStart = 0;
+  for (const { compressedPosition, contentPosition } of memberEnds) {
+    const member = content.subarray(memberStart, contentPosition);
+    const trailerPosition = compressedPosition - TRAILER_BYTES;
+    const isIntact =
+      view.getInt32(trailerPosition, true) === crc32.buf(member) &&
+      view.getUint32(trailerPosition + 4, true) === member.length;
+    if (!isIntact) {
       throw new Error(
         'the gzip data is damaged, truncated or followed by other bytes (wrong checksum)',
       );
     }
-    start = end.size;
+
+    memberStart = contentPosition;
   }
-  return content;
 }

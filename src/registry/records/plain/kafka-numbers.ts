@@ -21,17 +21,20 @@ function createNumberCodec(type: NumberType): RecordCodec {
   return {
     decode(data) {
       if (data.length !== type.sizeBytes) {
+        const actualSize = formatCountWithNoun(data.length, 'byte');
         throw new Error(
-          `the data has ${formatCountWithNoun(data.length, 'byte')}, but ${type.displayName} has ${type.sizeBytes}`,
+          `the data has ${actualSize}, but ${type.displayName} has ${type.sizeBytes}`,
         );
       }
       return type.read(new DataView(data.buffer, data.byteOffset, data.length));
     },
+
     encode(json) {
       const data = new Uint8Array(type.sizeBytes);
       type.write(new DataView(data.buffer), parseRecordJson(json));
       return data;
     },
+
     buildExample: () => '0',
   };
 }
@@ -44,8 +47,8 @@ function toNumberText(json: Json): string {
 function parseInteger(json: Json, bits: number): bigint {
   const digits = toNumberText(json);
   const limit = 1n << BigInt(bits - 1);
-  const value = /^[+-]?\d{1,100}$/.test(digits) ? BigInt(digits) : limit;
-  if (value < -limit || value >= limit) {
+  const value = /^[+-]?\d{1,100}$/.test(digits) ? BigInt(digits) : undefined;
+  if (value === undefined || value < -limit || value >= limit) {
     throw createMismatchError('', `an integer from ${-limit} to ${limit - 1n}`, json);
   }
   return value;
@@ -59,12 +62,14 @@ function parseFloatingPoint(
 ): number {
   const digits = toNumberText(json);
   if (NON_FINITE_NAMES.includes(digits)) return Number(digits);
+
   const [, sign, integerPart, fraction, exponent = ''] =
     /^([+-]?)(?=\.?\d)(\d*)(?:\.(\d*))?(e[+-]?\d+)?$/i.exec(digits) ?? [];
   if (integerPart === undefined) throw createMismatchError('', 'a number', json);
-  const value = round(
-    new JsonNumber(`${sign === '-' ? sign : ''}${integerPart || 0}.${fraction || 0}${exponent}`),
-  );
+
+  const minusSign = sign === '-' ? sign : '';
+  const mantissa = `${integerPart || 0}.${fraction || 0}`;
+  const value = round(new JsonNumber(`${minusSign}${mantissa}${exponent}`));
   if (!Number.isFinite(value)) {
     throw createMismatchError('', `a number within the range of ${displayName}`, json);
   }

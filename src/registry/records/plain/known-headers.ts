@@ -19,13 +19,12 @@ export const isTimeHeader = (name: string): boolean => TIMESTAMP_HEADER_PATTERN.
  * names.
  */
 export function decodeNumericHeader(name: string, bytes: Uint8Array): string | undefined {
-  if (
-    bytes.length > MAX_INTEGER_BYTES ||
-    !(INTEGER_HEADER_PATTERN.test(name) || TIMESTAMP_HEADER_PATTERN.test(name))
-  ) {
-    return undefined;
-  }
-  if (bytes.every((byte) => byte >= 0x20 && byte < 0x7f)) return undefined;
+  if (bytes.length > MAX_INTEGER_BYTES) return undefined;
+  if (!INTEGER_HEADER_PATTERN.test(name) && !TIMESTAMP_HEADER_PATTERN.test(name)) return undefined;
+
+  const isPrintableText = bytes.every((byte) => byte >= 0x20 && byte < 0x7f);
+  if (isPrintableText) return undefined;
+
   const unsignedValue = bytes.reduce((sum, byte) => (sum << 8n) + BigInt(byte), 0n);
   return String(BigInt.asIntN(bytes.length * 8, unsignedValue));
 }

@@ -59,6 +59,7 @@ class Unpacker {
 
   readRoot(): string {
     const text = this.#readValue(0);
+
     const remainingBytes = this.#data.length - this.#position;
     if (remainingBytes > 0) {
       throw new Error(
@@ -72,13 +73,20 @@ class Unpacker {
   #readValue(depth: number): string {
     if (depth > MAX_DEPTH) throw new Error(`more than ${MAX_DEPTH} arrays and maps are nested`);
     const typeByte = this.#readUnsigned(1);
+
+    // These bytes contain the value itself, or its length.
     if (typeByte < 0x80 || typeByte >= 0xe0) return this.#readScalar(0);
     if (typeByte < 0x90) return this.#readMap(typeByte - 0x80, depth);
     if (typeByte < 0xa0) return this.#readArray(typeByte - 0x90, depth);
     if (typeByte < 0xc0) return this.#readString(typeByte - 0xa0);
     if (typeByte < 0xc4) return this.#readScalar(0);
+
+    // Within each of these ranges, the size of the value or of its length doubles from one byte to
+    // the next.
     if (typeByte < 0xc7) {
-      return `{"$binary":"${bytesToBase64(this.#readBytes(this.#readUnsigned(2 ** (typeByte - 0xc4))))}"}`;
+      const length = this.#readUnsigned(2 ** (typeByte - 0xc4));
+      const base64 = bytesToBase64(this.#readBytes(length));
+      return `{"$binary":"${base64}"}`;
     }
     if (typeByte < 0xca) return this.#readExtension(this.#readUnsigned(2 ** (typeByte - 0xc7)));
     if (typeByte < 0xcc) {
@@ -107,17 +115,20 @@ class Unpacker {
   }
 
   #readExtension(length: number): string {
+    // The type is a signed byte.
     const type = (this.#readUnsigned(1) << 24) >> 24;
     const data = this.#readBytes(length);
+
     if (type === EXT_TIMESTAMP) {
       const { sec, nsec } = decodeTimestampToTimeSpec(data);
       if (nsec >= NANOS_PER_SECOND) throw new Error(`a timestamp has ${nsec} nanoseconds`);
-      const time = formatLogicalTime(
-        BigInt(sec) * NANOS_PER_SECOND + BigInt(nsec),
-        NANOS_LOGICAL_TYPE,
-      );
-      if (time !== undefined) return `{"$timestamp":"${time.replace(/\.?(?:000)+Z$/, 'Z')}"}`;
+
+      const epochNanos = BigInt(sec) * NANOS_PER_SECOND + BigInt(nsec);
+      const time = formatLogicalTime(epochNanos, NANOS_LOGICAL_TYPE);
+      const trimmedTime = time?.replace(/\.?(?:000)+Z$/, 'Z');
+      if (trimmedTime !== undefined) return `{"$timestamp":"${trimmedTime}"}`;
     }
+
     return `{"$extension":[${type},"${bytesToBase64(data)}"]}`;
   }
 
@@ -132,12 +143,18 @@ class Unpacker {
     while (entries.length < count) {
       entries.push([this.#readValue(depth + 1), this.#readValue(depth + 1)]);
     }
+
     const keys = entries.map(([key]) => key);
     const looksLikeTag = count === 1 && TYPE_TAGS.some((tag) => keys[0] === `"${tag}"`);
-    if (!looksLikeTag && keys.every((key) => key.startsWith('"')) && new Set(keys).size === count) {
-      return `{${entries.map(([key, value]) => `${key}:${value}`).join(',')}}`;
+    const fitsJsonObject =
+      !looksLikeTag && keys.every((key) => key.startsWith('"')) && new Set(keys).size === count;
+    if (fitsJsonObject) {
+      const members = entries.map(([key, value]) => `${key}:${value}`);
+      return `{${members.join(',')}}`;
     }
-    return `{"$map":[${entries.map(([key, value]) => `[${key},${value}]`).join(',')}]}`;
+
+    const pairs = entries.map(([key, value]) => `[${key},${value}]`);
+    return `{"$map":[${pairs.join(',')}]}`;
   }
 
   #readUnsigned(size: number): number {
@@ -190,12 +207,15 @@ function encodeNumber(number: JsonNumber, path: string): Uint8Array {
     }
     return FLOAT_ENCODER.encode(Number(number.text));
   }
+
   const value = BigInt(number.text);
   if (value < -(2n ** 63n) || value >= 2n ** 64n) {
     throw createMismatchError(path, 'an integer of at most 64 bits', number);
   }
+
   // The library gives 64 bits to every bigint.
-  return ENCODER.encode(value >= -(2n ** 31n) && value < 2n ** 32n ? Number(value) : value);
+  const fitsIn32Bits = value >= -(2n ** 31n) && value < 2n ** 32n;
+  return ENCODER.encode(fitsIn32Bits ? Number(value) : value);
 }
 
 function* encodeObject(json: JsonObject, path: string): Generator<Uint8Array> {
@@ -208,12 +228,14 @@ function* encodeObject(json: JsonObject, path: string): Generator<Uint8Array> {
     }
     return;
   }
+
   const content = json.get(tag) ?? null;
   const tagPath = joinMemberPath(path, tag);
   if (tag !== '$map') {
     yield ENCODER.encode(parseTaggedValue(tag, content, tagPath));
     return;
   }
+
   if (!isArray(content)) throw createMismatchError(tagPath, 'an array of [KEY, VALUE]', content);
   yield encodeCollectionHeader(0x80, 0xde, content.length);
   for (const [index, entry] of content.entries()) {
@@ -232,6 +254,7 @@ function parseTaggedValue(tag: string, content: Json, path: string): Uint8Array 
     }
     return Number(content);
   }
+
   const [type, data] = requirePair(content, '[TYPE, BASE64]', path);
   const number = type instanceof JsonNumber && type.isInteger ? Number(type.text) : Number.NaN;
   if (!(number >= -128 && number <= 127)) {
@@ -261,6 +284,7 @@ function parseTimestamp(json: Json, path: string): ExtData {
   if (nanos === undefined) {
     throw createMismatchError(path, 'a time such as "2026-01-31T12:00:00Z"', json);
   }
+
   const nsec = ((nanos % NANOS_PER_SECOND) + NANOS_PER_SECOND) % NANOS_PER_SECOND;
   const sec = (nanos - nsec) / NANOS_PER_SECOND;
   return new ExtData(

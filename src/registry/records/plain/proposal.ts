@@ -22,8 +22,10 @@ export function guessDataFormat(
   const samples = allSamples.filter((sample) => sample.length > 0);
   if (samples.every(isText)) return undefined;
   if (samples.every(isGzip)) return { wrappers: ['gzip'], name: 'text' };
+
   const windowedFormat = part === 'key' ? guessWindowedFormat(samples) : undefined;
   if (windowedFormat !== undefined) return windowedFormat;
+
   const name = guessNumberFormat(samples) ?? guessStructuredFormat(samples);
   return name === undefined ? undefined : { wrappers: [], name };
 }
@@ -42,17 +44,21 @@ function guessNumberFormat(samples: Samples): DataFormat['name'] | undefined {
   if (views.every((view) => view.byteLength === 4 && [0, -1].includes(view.getInt8(0)))) {
     return 'integer';
   }
+
   if (views.some((view) => view.byteLength !== 8)) return undefined;
   if (views.every((view) => [0, -1].includes(view.getInt16(0)))) return 'long';
+
   // The large ids of a generator look like doubles, too, but not like doubles with few digits.
   const doubles = views.map((view) => Math.abs(view.getFloat64(0)));
   const hasPlausibleMagnitude = doubles.every(
     (value) => value === 0 || (value > 1e-9 && value < 1e15),
   );
-  return hasPlausibleMagnitude &&
-    doubles.some((value) => value !== 0 && Number(value.toPrecision(9)) === value)
-    ? 'double'
-    : undefined;
+  if (!hasPlausibleMagnitude) return undefined;
+
+  const hasFewDigits = doubles.some(
+    (value) => value !== 0 && Number(value.toPrecision(9)) === value,
+  );
+  return hasFewDigits ? 'double' : undefined;
 }
 
 /**
@@ -60,52 +66,71 @@ function guessNumberFormat(samples: Samples): DataFormat['name'] | undefined {
  * time.
  */
 function readPlausibleTime(bytes: Uint8Array, bytesFromEnd: number): number {
-  const time =
-    bytes.length > bytesFromEnd
-      ? Number(toDataView(bytes).getBigInt64(bytes.length - bytesFromEnd))
-      : 0;
+  if (bytes.length <= bytesFromEnd) return Number.NaN;
+
+  const time = Number(toDataView(bytes).getBigInt64(bytes.length - bytesFromEnd));
   return time >= EARLIEST_MS && time <= LATEST_MS ? time : Number.NaN;
 }
 
-const WINDOW_DETECTORS: readonly (readonly [WrapperName, number, (key: Uint8Array) => boolean])[] =
-  [
-    ['session-window', 16, (key) => readPlausibleTime(key, 16) >= readPlausibleTime(key, 8)],
-    ['time-window', 8, (key) => readPlausibleTime(key, 8) > 0],
-    ['window-store', 12, (key) => readPlausibleTime(key, 12) > 0 && key.at(-4) === 0],
-  ];
+interface WindowDetector {
+  readonly wrapper: WrapperName;
+  /** The size of what Kafka Streams appends to the key. */
+  readonly suffixBytes: number;
+  readonly matchesKey: (key: Uint8Array) => boolean;
+}
+
+const WINDOW_DETECTORS: readonly WindowDetector[] = [
+  {
+    wrapper: 'session-window',
+    suffixBytes: 16,
+    matchesKey: (key) => readPlausibleTime(key, 16) >= readPlausibleTime(key, 8),
+  },
+  { wrapper: 'time-window', suffixBytes: 8, matchesKey: (key) => readPlausibleTime(key, 8) > 0 },
+  {
+    wrapper: 'window-store',
+    suffixBytes: 12,
+    matchesKey: (key) => readPlausibleTime(key, 12) > 0 && key.at(-4) === 0,
+  },
+];
 
 function guessWindowedFormat(samples: Samples): DataFormat | undefined {
-  const detector = WINDOW_DETECTORS.find(([, , matchesKey]) => samples.every(matchesKey));
+  const detector = WINDOW_DETECTORS.find(({ matchesKey }) => samples.every(matchesKey));
   if (detector === undefined) return undefined;
-  const [wrapper, size] = detector;
-  const keys = samples.map((sample) => sample.subarray(0, -size));
+
+  const { wrapper, suffixBytes } = detector;
+  const keys = samples.map((sample) => sample.subarray(0, -suffixBytes));
   const name = keys.every(isText) ? 'text' : guessNumberFormat(keys);
   return name === undefined ? undefined : { wrappers: [wrapper], name };
 }
 
 function guessStructuredFormat(samples: Samples): DataFormat['name'] | undefined {
   if (samples.every(isMessagePackMap)) return 'msgpack';
+
   const counts = samples.map(countProtobufFields);
   const total = counts.reduce((sum, count) => sum + count, 0);
-  return !counts.includes(0) && total >= MIN_PROTOBUF_FIELDS && total > counts.length
-    ? 'raw-protobuf'
-    : undefined;
+  const isLikelyProtobuf =
+    !counts.includes(0) && total >= MIN_PROTOBUF_FIELDS && total > counts.length;
+  return isLikelyProtobuf ? 'raw-protobuf' : undefined;
 }
 
 /** A map whose first key is a short name. */
 function isMessagePackMap(bytes: Uint8Array): boolean {
   const [typeByte = 0] = bytes;
   if (typeByte !== 0xde && (typeByte <= 0x80 || typeByte > 0x8f)) return false;
+
   const start = typeByte === 0xde ? 4 : 2;
   const length = (bytes[start - 1] ?? 0) - 0xa0;
   if (length < 1 || length > 31 || bytes.length <= start + length) return false;
-  return /^[\w$@.-]+$/.test(String.fromCharCode(...bytes.subarray(start, start + length)));
+
+  const firstKey = String.fromCharCode(...bytes.subarray(start, start + length));
+  return /^[\w$@.-]+$/.test(firstKey);
 }
 
 /** Returns 0 unless the fields have small numbers in ascending order, as serializers write them. */
 function countProtobufFields(bytes: Uint8Array): number {
   let count = 0;
   let previousNumber = 0;
+
   try {
     for (const { number, type } of readProtobufFields(bytes)) {
       if (number < previousNumber || number > MAX_PROTOBUF_FIELD_NUMBER || type === GROUP_START) {
@@ -117,5 +142,6 @@ function countProtobufFields(bytes: Uint8Array): number {
   } catch {
     return 0;
   }
+
   return count;
 }

@@ -33,16 +33,17 @@ export const RAW_PROTOBUF_CODEC: RecordCodec = {
 /** A field that occurs several times is an array. */
 function formatMessage(data: Uint8Array, depth: number): string {
   if (depth > MAX_DEPTH) throw new DecodeError(`more than ${MAX_DEPTH} messages are nested`, 0);
+
   const textsByFieldNumber = new Map<number, string[]>();
   // The whole message is checked first, so that no time is spent within bytes that are no message.
   for (const field of Array.from(readProtobufFields(data))) {
     getOrAdd(textsByFieldNumber, field.number, () => []).push(formatField(field, depth));
   }
-  const members = Array.from(
-    textsByFieldNumber,
-    ([number, values]) =>
-      `"${number}":${values.length === 1 ? values[0] : `[${values.join(',')}]`}`,
-  );
+
+  const members = Array.from(textsByFieldNumber, ([number, values]) => {
+    const valueText = values.length === 1 ? values[0] : `[${values.join(',')}]`;
+    return `"${number}":${valueText}`;
+  });
   return `{${members.join(',')}}`;
 }
 
@@ -50,16 +51,23 @@ function formatField(field: ProtobufField<Uint8Array>, depth: number): string {
   const { type, content } = field;
   if (type === VARINT) return String(BigInt.asIntN(64, field.varints[0] ?? 0n));
   if (type === GROUP_START) return formatMessage(content, depth + 1);
+
   const view = new DataView(content.buffer, content.byteOffset, content.length);
   if (type === FIXED64) {
-    return `{"int64":${view.getBigInt64(0, true)},"double":${formatDouble(view.getFloat64(0, true))}}`;
+    const integer = view.getBigInt64(0, true);
+    const double = formatDouble(view.getFloat64(0, true));
+    return `{"int64":${integer},"double":${double}}`;
   }
   if (type === FIXED32) {
-    return `{"int32":${view.getInt32(0, true)},"float":${formatFloat(view.getFloat32(0, true))}}`;
+    const integer = view.getInt32(0, true);
+    const float = formatFloat(view.getFloat32(0, true));
+    return `{"int32":${integer},"float":${float}}`;
   }
+
   const text = tryDecodePrintable(content);
   // A message begins with a line break if its first field has a length.
   if (text !== undefined && !/^[\t\n\r]/.test(text)) return JSON.stringify(text);
+
   try {
     return formatMessage(content, depth + 1);
   } catch (error) {

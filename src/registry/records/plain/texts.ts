@@ -24,10 +24,12 @@ const JSON_CODEC: RecordCodec = {
     parseJson(text);
     return text.replaceAll(STRING_OR_SPACE_PATTERN, '$1');
   },
+
   encode(json) {
     parseJson(json);
     return encodeUtf8(requireString(json, ''));
   },
+
   buildExample: () => '{}',
 };
 
@@ -35,19 +37,23 @@ const JSON_CODEC: RecordCodec = {
 const UUID_CODEC: RecordCodec = {
   decode(data) {
     if (data.length !== UUID_BYTES) {
+      const actualSize = formatCountWithNoun(data.length, 'byte');
       throw new Error(
-        `the data has ${formatCountWithNoun(data.length, 'byte')}, but Kafka writes a UUID as ${UUID_BYTES} characters`,
+        `the data has ${actualSize}, but Kafka writes a UUID as ${UUID_BYTES} characters`,
       );
     }
+
     const text = decodeUtf8Strictly(data);
     if (!UUID_PATTERN.test(text)) throw createMismatchError('', 'a UUID', text);
     return `"${text.toLowerCase()}"`;
   },
+
   encode(json) {
     const text = requireString(parseRecordJson(json), '').trim();
     if (!UUID_PATTERN.test(text)) throw createMismatchError('', 'a UUID', text);
     return encodeUtf8(text.toLowerCase());
   },
+
   buildExample: () => '"00000000-0000-0000-0000-000000000000"',
 };
 

@@ -57,37 +57,48 @@ type Window = Partial<Record<WindowMember, bigint>>;
 export function createWindowCodec(name: keyof typeof LAYOUTS, keyCodec: RecordCodec): RecordCodec {
   const { size, members } = LAYOUTS[name];
   const names = ['key', ...members.map(([member]) => member)];
+
   return {
     decode(data, options) {
       if (data.length < size) {
-        throw new Error(
-          `the data has ${formatCountWithNoun(data.length, 'byte')}, but the window alone has ${size}`,
-        );
+        const actualSize = formatCountWithNoun(data.length, 'byte');
+        throw new Error(`the data has ${actualSize}, but the window alone has ${size}`);
       }
+
       const view = new DataView(data.buffer, data.byteOffset + data.length - size, size);
       const window: Window = {};
       const texts = members.map(([member, position]) => {
         const value =
           member === 'sequence' ? BigInt(view.getInt32(position)) : view.getBigInt64(position);
         window[member] = value;
+
         const isTime = options?.isReadable === true && member !== 'sequence';
-        return `"${member}":${isTime ? JSON.stringify(formatLogicalTime(value, MILLIS_LOGICAL_TYPE)) : value}`;
+        const valueText = isTime
+          ? JSON.stringify(formatLogicalTime(value, MILLIS_LOGICAL_TYPE))
+          : value;
+        return `"${member}":${valueText}`;
       });
       validateWindow(window);
-      return `{"key":${withKeyErrorPath(() => keyCodec.decode(data.subarray(0, -size), options))},${texts.join(',')}}`;
+
+      const keyText = withKeyErrorPath(() => keyCodec.decode(data.subarray(0, -size), options));
+      return `{"key":${keyText},${texts.join(',')}}`;
     },
+
     encode(text) {
       const json = parseRecordJson(text);
       if (!isObject(json)) {
         throw createMismatchError('', `an object with ${names.join(', ')}`, json);
       }
+
       const unknownName = [...json.keys()].find((memberName) => !names.includes(memberName));
       if (unknownName !== undefined) throw createUnknownFieldError('', unknownName, name, names);
       const missingName = names.find((memberName) => !json.has(memberName));
       if (missingName !== undefined) throw createPathError(missingName, 'is missing');
+
       const key = withKeyErrorPath(() => keyCodec.encode(printJson(json.get('key') ?? null)));
       const data = new Uint8Array(key.length + size);
       data.set(key);
+
       const view = new DataView(data.buffer, key.length);
       const window: Window = {};
       for (const [member, position] of members) {
@@ -97,16 +108,22 @@ export function createWindowCodec(name: keyof typeof LAYOUTS, keyCodec: RecordCo
         else view.setBigInt64(position, value);
       }
       validateWindow(window);
+
       return data;
     },
-    buildExample: () =>
-      `{"key":${keyCodec.buildExample()},${members.map(([member]) => `"${member}":0`).join(',')}}`,
+
+    buildExample() {
+      const keyText = keyCodec.buildExample();
+      const memberTexts = members.map(([member]) => `"${member}":0`);
+      return `{"key":${keyText},${memberTexts.join(',')}}`;
+    },
   };
 }
 
 function parseWindowMember(member: WindowMember, json: Json): bigint {
   if (json instanceof JsonNumber && json.isInteger) return BigInt(json.text);
   if (member === 'sequence') throw createMismatchError(member, 'an integer', json);
+
   // A time without a zone is UTC.
   const time =
     typeof json === 'string'
@@ -129,6 +146,7 @@ function validateWindow({ start = 0n, end = start, sequence = 0n }: Window): voi
       throw createPathError(member, `${time} is not the time of a window`);
     }
   }
+
   if (end < start) throw new Error(`the window ends at ${end}, before its start at ${start}`);
   if (sequence < 0n || sequence > MAX_SEQUENCE) {
     throw createPathError('sequence', `${sequence} is not from 0 to ${MAX_SEQUENCE}`);
