@@ -22,10 +22,12 @@ export function createInterNodeTls(
   const configs = createListenerConfigReader(settings, listenerName);
   let fingerprint = computeTlsFingerprint(configs, files);
   let tlsOptions = loadTlsOptions(configs, files);
+
   return {
     get terms() {
       const latestFingerprint = computeTlsFingerprint(configs, files);
       if (latestFingerprint === fingerprint) return tlsOptions;
+
       fingerprint = latestFingerprint;
       try {
         tlsOptions = loadTlsOptions(configs, files);

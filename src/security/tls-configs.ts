@@ -35,9 +35,8 @@ const TLS_CONFIG_NAMES = [
 export function computeTlsFingerprint(configs: ListenerConfigReader, files: Files): string {
   const values = TLS_CONFIG_NAMES.map((name) => {
     const value = configs.optional(name) ?? '';
-    return name.endsWith('.location') && value !== ''
-      ? [value, readModifiedMs(value, files)]
-      : value;
+    const isStorePath = name.endsWith('.location') && value !== '';
+    return isStorePath ? [value, readModifiedMs(value, files)] : value;
   });
   return JSON.stringify(values);
 }
@@ -56,7 +55,7 @@ export class TlsConfigError extends SettingsError {
   readonly problem: string;
 
   constructor(setting: string, value: string | null, problem: string) {
-    super(`${setting}${value === null ? '' : `=${value}`} ${problem}`);
+    super(value === null ? `${setting} ${problem}` : `${setting}=${value} ${problem}`);
     this.setting = setting;
     this.problem = value === null ? problem : `${value} ${problem}`;
   }
@@ -88,6 +87,7 @@ export function loadServerTlsOptions(
       `Listener ${listenerName} needs a certificate for TLS; set ssl.keystore.location, or ssl.keystore.certificate.chain and ssl.keystore.key`,
     );
   }
+
   return {
     ...tlsOptions,
     clientAuth: configs.string('ssl.client.auth') as TlsServerTerms['clientAuth'],
@@ -108,14 +108,15 @@ export function loadTlsOptions(
       'has no supported cipher suite; use the names of Java, such as TLS_AES_256_GCM_SHA384',
     );
   }
+
   const { keys, entries } = loadStore('keystore', configs, files) ?? { keys: [], entries: [] };
   const identities = selectPreferredKeys(keys).map(({ key, chain }) => ({
     certificates: chain.map(toPem).join(''),
     key: key.export({ type: 'pkcs8', format: 'pem' }) as string,
   }));
-  const trustedCertificates = loadStore('truststore', configs, files)?.trustedCertificates.map(
-    toPem,
-  );
+  const trustStore = loadStore('truststore', configs, files);
+  const trustedCertificates = trustStore?.trustedCertificates.map(toPem);
+
   return {
     identities,
     entries,
@@ -156,9 +157,10 @@ function findStoreSource(
   const locationConfig = `ssl.${kind}.location` as const;
   const path = configs.optional(locationConfig);
   if (path !== null) return [configs.resolveName(locationConfig), path];
-  return configs.optional(INLINE_CONFIG_BY_KIND[kind]) === null
-    ? undefined
-    : [configs.resolveName(INLINE_CONFIG_BY_KIND[kind]), null];
+
+  const inlineConfig = INLINE_CONFIG_BY_KIND[kind];
+  if (configs.optional(inlineConfig) === null) return undefined;
+  return [configs.resolveName(inlineConfig), null];
 }
 
 function loadStore(
@@ -177,19 +179,24 @@ function loadStore(
       `and ${configs.resolveName(locationConfig)} are both set; remove one of them`,
     );
   }
+
   const isKeyStore = kind === 'keystore';
   const chain = isKeyStore ? configs.optional(CHAIN_CONFIG) : null;
-  if (isKeyStore && (chain === null) !== (text === null)) {
-    const [presentConfig, missingConfig] =
-      chain === null ? [inlineConfig, CHAIN_CONFIG] : [CHAIN_CONFIG, inlineConfig];
+  const hasChain = chain !== null;
+  const hasInlineText = text !== null;
+  if (isKeyStore && hasChain !== hasInlineText) {
+    const presentConfig = hasChain ? CHAIN_CONFIG : inlineConfig;
+    const missingConfig = hasChain ? inlineConfig : CHAIN_CONFIG;
     throw new TlsConfigError(
       configs.resolveName(presentConfig),
       null,
       `is set, but ${missingConfig} is not; they belong together`,
     );
   }
+
   const source = findStoreSource(kind, configs);
   if (source === undefined) return undefined;
+
   const storePassword = configs.optional(`ssl.${kind}.password`) ?? undefined;
   const keyPassword = isKeyStore ? (configs.optional('ssl.key.password') ?? undefined) : undefined;
   try {
@@ -202,21 +209,20 @@ function loadStore(
     return contents;
   } catch (error) {
     if (error instanceof StorageFailure) {
-      throw new TlsConfigError(
-        ...source,
-        error.code === 'ENOENT' ? 'does not exist' : `cannot be read: ${error.code}`,
-      );
+      const problem = error.code === 'ENOENT' ? 'does not exist' : `cannot be read: ${error.code}`;
+      throw new TlsConfigError(...source, problem);
     }
+
     if (!(error instanceof StoreProblem)) throw error;
     const { message, secret: passwordKind } = error;
+    if (passwordKind === undefined) throw new TlsConfigError(...source, message);
+
+    // Without a password of their own, keys are decrypted with that of the store.
     const concernsStorePassword =
       passwordKind === 'store' || (keyPassword === undefined && storePassword !== undefined);
     const setting = concernsStorePassword ? (`ssl.${kind}.password` as const) : 'ssl.key.password';
-    const remedy =
-      passwordKind === undefined
-        ? ''
-        : `; ${configs.isSet(setting) ? 'see' : 'set'} ${configs.resolveName(setting)}`;
-    throw new TlsConfigError(...source, `${message}${remedy}`);
+    const verb = configs.isSet(setting) ? 'see' : 'set';
+    throw new TlsConfigError(...source, `${message}; ${verb} ${configs.resolveName(setting)}`);
   }
 }
 
@@ -239,11 +245,13 @@ function toOpensslCiphers(suites: readonly string[]): string | undefined {
 function toOpensslName(suite: string): string | undefined {
   const [, keyExchange = '', cipher = ''] = CIPHER_SUITE_PATTERN.exec(suite) ?? [];
   if (cipher === '') return /^TLS_(?:AES|CHACHA20)_/.test(suite) ? suite : undefined;
+
   const name = cipher
     .replace(/^CHACHA20_POLY1305_SHA256$/, 'CHACHA20-POLY1305')
     .replace(/^3DES_EDE_CBC_/, 'DES-CBC3-')
     .replace(/^(AES|CAMELLIA|ARIA)_(\d+)_/, '$1$2_')
     .replace(/_CBC_/, '_')
     .replaceAll('_', '-');
+
   return keyExchange === 'RSA' ? name : `${keyExchange.replaceAll('_', '-')}-${name}`;
 }

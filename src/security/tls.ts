@@ -44,16 +44,19 @@ export class ListenerTls {
   constructor(listenerName: string, settings: BrokerConfigs, files: Files) {
     this.#listenerName = listenerName;
     this.#files = files;
+
     const configs = createListenerConfigReader(settings, listenerName);
     this.#mapPrincipal = createPrincipalMapper(configs.string('ssl.principal.mapping.rules'));
     this.#allowedChanges = {
       allowsSubjects: configs.boolean('ssl.allow.dn.changes'),
       allowsHosts: configs.boolean('ssl.allow.san.changes'),
     };
+
     this.#fingerprint = computeTlsFingerprint(configs, files);
     this.#tlsOptions = loadServerTlsOptions(configs, files, listenerName);
   }
 
+  /** The certificates, protocols and ciphers for new connections. */
   get terms(): TlsServerTerms {
     return this.#tlsOptions;
   }
@@ -67,6 +70,8 @@ export class ListenerTls {
     const fingerprint = computeTlsFingerprint(configs, this.#files);
     if (fingerprint === this.#fingerprint) return;
     this.#fingerprint = fingerprint;
+
+    // If the new stores cannot be used, the old ones stay, so that clients can still connect.
     try {
       const tlsOptions = loadServerTlsOptions(configs, this.#files, this.#listenerName);
       const problem = this.#findChangeProblem(tlsOptions);
@@ -89,6 +94,7 @@ export class ListenerTls {
     if (!hasKeys) {
       return 'Cannot remove the SSL keystore from an existing listener for which a keystore was configured.';
     }
+
     return this.#findChangeProblem(loadServerTlsOptions(configs, this.#files, this.#listenerName));
   }
 
@@ -101,13 +107,11 @@ export class ListenerTls {
       entries,
       this.#allowedChanges,
     );
-    if (
-      problem !== undefined ||
-      trustedCertificates === undefined ||
-      this.#tlsOptions.trusted !== undefined
-    ) {
-      return problem;
-    }
+    if (problem !== undefined) return problem;
+
+    const addsTrustStore =
+      trustedCertificates !== undefined && this.#tlsOptions.trusted === undefined;
+    if (!addsTrustStore) return undefined;
     return 'Cannot add SSL truststore to an existing listener for which no truststore was configured.';
   }
 
@@ -118,12 +122,11 @@ export class ListenerTls {
   /** Returns a warning if certificates have expired or will expire soon, at most once a day. */
   checkExpiry(nowMs: number): string | undefined {
     const tlsOptions = this.#tlsOptions;
-    if (
-      tlsOptions === this.#lastExpiryCheck.tlsOptions &&
-      nowMs - this.#lastExpiryCheck.checkedAtMs < DAY_MS
-    ) {
-      return undefined;
-    }
+    const lastCheck = this.#lastExpiryCheck;
+    const wasCheckedRecently =
+      tlsOptions === lastCheck.tlsOptions && nowMs - lastCheck.checkedAtMs < DAY_MS;
+    if (wasCheckedRecently) return undefined;
+
     this.#lastExpiryCheck = { tlsOptions, checkedAtMs: nowMs };
     return buildExpiryWarning(tlsOptions, this.#listenerName, nowMs);
   }
@@ -152,7 +155,11 @@ export function buildExpiryWarning(
     Date.parse(new X509Certificate(certificates).validTo),
   );
   const earliestExpiryMs = Math.min(...expiryTimesMs);
-  if (!((earliestExpiryMs - nowMs) / DAY_MS < EXPIRY_WARNING_DAYS)) return undefined;
-  const state = `${earliestExpiryMs <= nowMs ? 'expired' : 'expires'} on ${new Date(earliestExpiryMs).toISOString().slice(0, 10)}`;
-  return `The certificate of listener ${listenerName} ${state}: renew it in its key store, which is read again when it changes`;
+  const remainingDays = (earliestExpiryMs - nowMs) / DAY_MS;
+  const expiresSoon = remainingDays < EXPIRY_WARNING_DAYS;
+  if (!expiresSoon) return undefined;
+
+  const verb = earliestExpiryMs <= nowMs ? 'expired' : 'expires';
+  const expiryDate = new Date(earliestExpiryMs).toISOString().slice(0, 10);
+  return `The certificate of listener ${listenerName} ${verb} on ${expiryDate}: renew it in its key store, which is read again when it changes`;
 }

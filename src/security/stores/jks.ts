@@ -18,6 +18,7 @@ const JCEKS_MAGIC = 0xcececece;
 const KEY_ENTRY_TAG = 1;
 const CERTIFICATE_ENTRY_TAG = 2;
 const DIGEST_BYTES = 20;
+const TIMESTAMP_BYTES = 8;
 /** A constant of the format, which is part of the input for each store's digest. */
 const SALT = 'Mighty Aphrodite';
 
@@ -36,6 +37,7 @@ export function readJks(
     );
   }
   if (storePassword !== undefined) verifyDigest(bytes, storePassword);
+
   return readEntries(new JksReader(bytes), shouldReadKeys ? (keyPassword ?? '') : undefined);
 }
 
@@ -72,24 +74,30 @@ class JksReader {
   }
 
   readString(): string {
-    return this.readBytes(this.readBytes(2).readUInt16BE(0)).toString();
+    const lengthBytes = this.readBytes(2).readUInt16BE(0);
+    return this.readBytes(lengthBytes).toString();
   }
 }
 
 function readEntries(reader: JksReader, keyPassword: string | undefined): KeyStoreContents {
   const keys: KeyEntry[] = [];
   const entries: StoreEntry[] = [];
+
+  // Skips the magic number.
   reader.readInt();
   const version = reader.readInt();
+
   const readCertificate = (): Buffer => {
     // Certificates in version 1 have no type field.
     if (version > 1) reader.readString();
     return parseCertificate(reader.readBytes(reader.readInt())).raw;
   };
+
   for (let count = reader.readInt(); count > 0; count--) {
     const kind = reader.readInt();
     const alias = reader.readString().toLowerCase();
-    reader.readBytes(8);
+    reader.readBytes(TIMESTAMP_BYTES);
+
     if (kind === CERTIFICATE_ENTRY_TAG) {
       entries.push({ alias, certificate: readCertificate() });
     } else if (kind === KEY_ENTRY_TAG) {
@@ -98,9 +106,9 @@ function readEntries(reader: JksReader, keyPassword: string | undefined): KeySto
       for (let remainingCount = reader.readInt(); remainingCount > 0; remainingCount--) {
         chain.push(readCertificate());
       }
-      entries.push(
-        ...chain.slice(0, 1).map((leafCertificate) => ({ alias, certificate: leafCertificate })),
-      );
+
+      const [leafCertificate] = chain;
+      if (leafCertificate !== undefined) entries.push({ alias, certificate: leafCertificate });
       if (keyPassword !== undefined) {
         keys.push({ alias, key: parsePrivateKey(decryptKey(protectedKey, keyPassword)), chain });
       }
@@ -108,17 +116,20 @@ function readEntries(reader: JksReader, keyPassword: string | undefined): KeySto
       throw new RangeError();
     }
   }
+
   return {
     keys,
     entries,
-    trustedCertificates: entries.map(({ certificate: leafCertificate }) => leafCertificate),
+    trustedCertificates: entries.map(({ certificate }) => certificate),
   };
 }
 
 /** Decrypts an EncryptedPrivateKeyInfo and returns the key in PKCS#8. */
 function decryptKey(protectedKey: Buffer, password: string): Buffer {
+  // The data consists of a salt, the encrypted key, and a digest of the password and the key.
   const data = readNodeBytes(getChildNodes(parseAsn1(protectedKey))[1]);
   if (data.length < 2 * DIGEST_BYTES) throw new RangeError();
+
   const secret = encodeUtf16(password);
   const key = Buffer.from(data.subarray(DIGEST_BYTES, -DIGEST_BYTES));
   let digest: Buffer = data.subarray(0, DIGEST_BYTES);
@@ -126,8 +137,10 @@ function decryptKey(protectedKey: Buffer, password: string): Buffer {
     if (i % DIGEST_BYTES === 0) digest = sha1(secret, digest);
     key[i] = (key[i] ?? 0) ^ (digest[i % DIGEST_BYTES] ?? 0);
   }
+
   if (!timingSafeEqual(sha1(secret, key), data.subarray(-DIGEST_BYTES))) {
     throw new StoreProblem('has a private key with another password', 'key');
   }
+
   return key;
 }

@@ -40,12 +40,17 @@ export function buildKeyEntry(
         : 'has a private key that matches none of its certificates',
     );
   }
+
   const chain = [leafCertificate];
-  for (let lastInChain = leafCertificate; ; ) {
+  let lastInChain = leafCertificate;
+  for (;;) {
+    // A root certificate is its own issuer, so the chain would never end if certificates could
+    // repeat.
     const issuer = parsedCertificates.find(
       (certificate) => !chain.includes(certificate) && lastInChain.checkIssued(certificate),
     );
     if (issuer === undefined) return { alias, key, chain: chain.map(({ raw }) => raw) };
+
     chain.push(issuer);
     lastInChain = issuer;
   }

@@ -25,12 +25,13 @@ interface Block {
 
 function parseBlocks(text: string): Block[] {
   // In environment variables, line breaks are often written as the two characters `\n`.
-  return [...text.replaceAll(/\\r|\\n/g, '\n').matchAll(BLOCK_PATTERN)].map(
-    ([, label = '', content = '']) => {
-      const headers = HEADERS_PATTERN.exec(content)?.[1] ?? '';
-      return { label, headers, base64: content.replace(HEADERS_PATTERN, '').replaceAll(/\s/g, '') };
-    },
-  );
+  const unescapedText = text.replaceAll(/\\r|\\n/g, '\n');
+
+  return [...unescapedText.matchAll(BLOCK_PATTERN)].map(([, label = '', content = '']) => {
+    const headers = HEADERS_PATTERN.exec(content)?.[1] ?? '';
+    const base64 = content.replace(HEADERS_PATTERN, '').replaceAll(/\s/g, '');
+    return { label, headers, base64 };
+  });
 }
 
 /** Throws StoreProblem. */
@@ -43,12 +44,15 @@ export function readPem(
   const certificates = blocks
     .filter(({ label }) => CERTIFICATE_LABELS.has(label))
     .map(({ base64 }) => parseCertificate(Buffer.from(base64, 'base64')).raw);
+
   const keyBlocks = shouldReadKeys
     ? blocks.filter(({ label }) => label.endsWith('PRIVATE KEY'))
     : [];
-  const keyEntries = keyBlocks.map((block, index) =>
-    buildKeyEntry(`kafka${index || ''}`, readPrivateKey(block, password), certificates),
-  );
+  const keyEntries = keyBlocks.map((block, index) => {
+    const alias = index === 0 ? 'kafka' : `kafka${index}`;
+    return buildKeyEntry(alias, readPrivateKey(block, password), certificates);
+  });
+
   return {
     keys: keyEntries,
     entries: listLeafCertificates(keyEntries),
@@ -64,9 +68,11 @@ function readPrivateKey(
   if (isEncrypted && password === undefined) {
     throw new StoreProblem('has an encrypted private key', 'key');
   }
+
   const headerText = headers === '' ? '' : `${headers.replaceAll('\r', '')}\n`;
   const lines = (base64.match(LINE_PATTERN) ?? []).join('\n');
   const key = `-----BEGIN ${label}-----\n${headerText}${lines}\n-----END ${label}-----\n`;
+
   try {
     return createPrivateKey({
       key,

@@ -60,8 +60,11 @@ function decryptPbes2(
 ): Buffer | undefined {
   const [type, iv] = getChildNodes(scheme);
   const cipher = CIPHER_BY_OID[readOid(type)];
-  const key = cipher && derivePbkdf2Key(derivation, password, cipher[1]);
-  return key && decipher(cipher[0], key, readNodeBytes(iv), data);
+  if (cipher === undefined) return undefined;
+
+  const [cipherName, keyBytes] = cipher;
+  const key = derivePbkdf2Key(derivation, password, keyBytes);
+  return key && decipher(cipherName, key, readNodeBytes(iv), data);
 }
 
 function decipher(cipher: string, key: Buffer, iv: Buffer, data: Buffer): Buffer {
@@ -75,13 +78,16 @@ function decryptLegacy(
   data: Buffer,
   password: string,
 ): Buffer | undefined {
-  const cipher = LEGACY_CIPHERS[/^1\.2\.840\.113549\.1\.12\.1\.(\d)$/.exec(oid)?.[1] ?? ''];
+  const lastOidPart = /^1\.2\.840\.113549\.1\.12\.1\.(\d)$/.exec(oid)?.[1] ?? '';
+  const cipher = LEGACY_CIPHERS[lastOidPart];
   if (cipher === undefined) return undefined;
+
   const [name, keyBytes] = cipher;
   const deriveBytes = (purpose: number, size: number): Buffer =>
     derivePkcs12Key(password, readNodeBytes(salt), readIterations(rounds), purpose, size);
   const key = deriveBytes(PURPOSE_KEY, keyBytes);
   const iv = deriveBytes(PURPOSE_IV, IV_BYTES);
+
   if (name === 'rc2') return decryptRc2(key, iv, data);
   // Triple DES with two keys uses the first key again as the third.
   return decipher(name, Buffer.concat([key, key]).subarray(0, 24), iv, data);
@@ -93,6 +99,7 @@ function decryptRc2(key: Buffer, iv: Buffer, data: Buffer): Buffer | undefined {
   const util = loadModule('node-forge/lib/util.js') as typeof Util;
   const toForgeBuffer = (bytes: Buffer): Util.ByteStringBuffer =>
     util.createBuffer(bytes.toString('latin1'));
+
   const stream = rc2.createDecryptionCipher(toForgeBuffer(key), key.length * 8);
   stream.start(iv.toString('latin1'));
   stream.update(toForgeBuffer(data));

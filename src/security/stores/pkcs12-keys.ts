@@ -65,14 +65,17 @@ export function derivePkcs12Key(
     repeatToBlockSize(encodePassword(password), blockBytes),
   ]);
   const purposeBlock = Buffer.alloc(blockBytes, purpose);
+
   const outputBlocks: Buffer[] = [];
   for (let length = 0; length < size; ) {
     let part: Buffer = hash(digest, Buffer.concat([purposeBlock, input]), 'buffer');
     for (let round = 1; round < iterations; round++) part = hash(digest, part, 'buffer');
+
     outputBlocks.push(part);
     length += part.length;
     addToBlocks(input, repeatToBlockSize(part, blockBytes).subarray(0, blockBytes));
   }
+
   return Buffer.concat(outputBlocks).subarray(0, size);
 }
 
@@ -100,6 +103,7 @@ export function derivePbkdf2Key(
 ): Buffer | undefined {
   const [type, parameters] = getChildNodes(algorithm);
   if (readOid(type) !== PBKDF2_OID) return undefined;
+
   const [salt, iterations, ...optionalParameters] = getChildNodes(parameters);
   const hmacAlgorithm = optionalParameters.find((parameter) => getChildNodes(parameter).length > 0);
   const digest =
@@ -107,6 +111,7 @@ export function derivePbkdf2Key(
       ? 'sha1'
       : HMAC_DIGEST_BY_OID[readOid(getChildNodes(hmacAlgorithm)[0])];
   if (digest === undefined) return undefined;
+
   return pbkdf2Sync(password, readNodeBytes(salt), readIterations(iterations), size, digest);
 }
 
@@ -119,21 +124,24 @@ export function isMacValid(content: Buffer, mac: Asn1Node, password: string): bo
   const [type, parameters] = getChildNodes(algorithm);
   const expectedMac = readNodeBytes(macNode);
   const size = expectedMac.length;
+
   const matchesMac = (digest: string, key: Buffer): boolean => {
     const actualMac = createHmac(digest, key).update(content).digest();
     return actualMac.length === size && timingSafeEqual(actualMac, expectedMac);
   };
+
   if (readOid(type) === PBMAC1_OID) {
     const [derivation, scheme] = getChildNodes(parameters);
     const digest = HMAC_DIGEST_BY_OID[readOid(getChildNodes(scheme)[0])];
     const key = derivePbkdf2Key(derivation, password, size);
     return digest === undefined || key === undefined || matchesMac(digest, key);
   }
+
   const digest = DIGEST_BY_OID[readOid(type)];
   if (digest === undefined) return true;
+
   const rounds = iterations === undefined ? 1 : readIterations(iterations);
-  return matchesMac(
-    digest[0],
-    derivePkcs12Key(password, readNodeBytes(salt), rounds, PURPOSE_MAC, size, digest),
-  );
+  const [digestName] = digest;
+  const key = derivePkcs12Key(password, readNodeBytes(salt), rounds, PURPOSE_MAC, size, digest);
+  return matchesMac(digestName, key);
 }

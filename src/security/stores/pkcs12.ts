@@ -55,30 +55,27 @@ export function readPkcs12(
   if (readOid(type) !== DATA_OID) throw new StoreProblem('is neither PEM nor PKCS#12 nor JKS');
   const authenticatedSafe = readNodeBytes(getChildNodes(wrapper)[0]);
   const contentInfos = getChildNodes(parseAsn1(authenticatedSafe));
+
   // Encrypted parts already prove that the password is right. The MAC is checked only if there are
   // none, because it is slow to compute.
   const hasEncryptedContent = contentInfos.some(isEncrypted);
-  if (
-    !hasEncryptedContent &&
-    mac !== undefined &&
-    storePassword !== undefined &&
-    !isMacValid(authenticatedSafe, mac, storePassword)
-  ) {
+  const shouldCheckMac = !hasEncryptedContent && mac !== undefined && storePassword !== undefined;
+  if (shouldCheckMac && !isMacValid(authenticatedSafe, mac, storePassword)) {
     throw new StoreProblem('is damaged, or its password is wrong', 'store');
   }
+
   const bags = contentInfos.flatMap((contentInfo) => readBags(contentInfo, storePassword));
   const certificateBags = bags.filter((bag) => bag.type === CERTIFICATE_BAG_OID);
-  const readCertificate = ({ value }: SafeBag): Buffer =>
-    parseCertificate(readNodeBytes(getChildNodes(getChildNodes(value)[1])[0])).raw;
   const keyBags = bags.filter(
     (bag) => bag.type === ENCRYPTED_KEY_BAG_OID || bag.type === KEY_BAG_OID,
   );
+
   const allCertificates = certificateBags.map(readCertificate);
-  const keys: KeyEntry[] = !shouldReadKeys
-    ? []
-    : keyBags.map((bag, index) =>
-        buildKeyEntry(aliasOf(bag, index), readPrivateKey(bag, keyPassword), allCertificates),
-      );
+  const keyBagsToRead = shouldReadKeys ? keyBags : [];
+  const keys: KeyEntry[] = keyBagsToRead.map((bag, index) =>
+    buildKeyEntry(aliasOf(bag, index), readPrivateKey(bag, keyPassword), allCertificates),
+  );
+
   const keyIds = new Set(keyBags.map(({ keyId }) => keyId));
   // As in Java, the issuers in a key's certificate chain are not trusted certificates.
   const isTrusted = (bag: SafeBag): boolean =>
@@ -88,11 +85,18 @@ export function readPkcs12(
     alias: aliasOf(bag, keyBags.length),
     certificate: readCertificate(bag),
   }));
+
   return {
     keys,
     entries: [...listLeafCertificates(keys), ...trustedEntries],
     trustedCertificates: certificateBags.filter(isTrusted).map(readCertificate),
   };
+}
+
+function readCertificate({ value }: SafeBag): Buffer {
+  const [, wrapper] = getChildNodes(value);
+  const [certificateNode] = getChildNodes(wrapper);
+  return parseCertificate(readNodeBytes(certificateNode)).raw;
 }
 
 const aliasOf = ({ name }: SafeBag, index: number): string =>
@@ -115,8 +119,10 @@ function readBags(contentInfo: Asn1Node, password: string | undefined): SafeBag[
   if (readOid(type) === DATA_OID) {
     return getChildNodes(parseAsn1(readNodeBytes(content))).map(parseBag);
   }
+
   if (!isEncrypted(contentInfo)) return [];
   if (password === undefined) throw new StoreProblem('is encrypted', 'store');
+
   const [, encryptedContent] = getChildNodes(content);
   const [, algorithm, data] = getChildNodes(encryptedContent);
   return getChildNodes(decryptNode(algorithm, data, password, 'store')).map(parseBag);
@@ -125,11 +131,12 @@ function readBags(contentInfo: Asn1Node, password: string | undefined): SafeBag[
 function parseBag(node: Asn1Node): SafeBag {
   const [type, wrapper, attributes] = getChildNodes(node);
   const attributeByOid = new Map(
-    getChildNodes(attributes).map((attributeNode) => [
-      readOid(getChildNodes(attributeNode)[0]),
-      getChildNodes(getChildNodes(attributeNode)[1])[0],
-    ]),
+    getChildNodes(attributes).map((attributeNode) => {
+      const [oidNode, valuesNode] = getChildNodes(attributeNode);
+      return [readOid(oidNode), getChildNodes(valuesNode)[0]];
+    }),
   );
+
   const readAttribute = (oid: string): Buffer | undefined =>
     attributeByOid.has(oid) ? readNodeBytes(attributeByOid.get(oid)) : undefined;
   const name = readAttribute(FRIENDLY_NAME_OID);
@@ -145,6 +152,7 @@ function parseBag(node: Asn1Node): SafeBag {
 function readPrivateKey({ type, value }: SafeBag, password: string | undefined): KeyObject {
   if (type === KEY_BAG_OID) return parsePrivateKey(toDer(value));
   if (password === undefined) throw new StoreProblem('has an encrypted private key', 'key');
+
   try {
     return createPrivateKey({
       key: toDer(value),
@@ -174,6 +182,7 @@ function decryptNode(
   } catch {
     // The error is thrown below, as for invalid padding.
   }
+
   throw new StoreProblem(
     passwordKind === 'key'
       ? 'has a private key with another password'

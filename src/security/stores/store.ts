@@ -19,11 +19,8 @@ export function readStore(
   try {
     if (isJks(bytes)) return readJks(bytes, passwords, shouldReadKeys);
     if (isPem(bytes)) {
-      return readPem(
-        bytes.toString('latin1'),
-        passwords.keyPassword ?? passwords.storePassword,
-        shouldReadKeys,
-      );
+      const password = passwords.keyPassword ?? passwords.storePassword;
+      return readPem(bytes.toString('latin1'), password, shouldReadKeys);
     }
     return readPkcs12(bytes, passwords, shouldReadKeys);
   } catch (error) {
