@@ -49,16 +49,19 @@ export function parseArguments<F extends Flags>(
   };
   const parsed = tokenizeArguments(command, syntax, argsToParse);
   const givenFlags = parsed.tokens.filter((token) => token.kind === 'option');
+
   const values = {} as FlagValues<F>;
   for (const [name, flag] of Object.entries(syntax.flags)) {
     const rawValues = givenFlags
       .filter((token) => token.name === name)
       .map(({ value = '' }) => value);
+    // A value is parsed only when the command reads it, so an unused flag cannot cause an error.
     Object.defineProperty(values, name, {
       get: () => flag.read(rawValues, `--${name}`),
       enumerable: true,
     });
   }
+
   return { values, positionals: positionals ?? parsed.positionals, givenFlags };
 }
 
@@ -74,12 +77,14 @@ function tokenizeArguments(command: string, syntax: CommandSyntax, args: readonl
     };
   }
   options['help'] = { type: 'boolean', short: 'h' };
+
   try {
     return parseArgs({ args: [...args], options, allowPositionals: true, tokens: true });
   } catch (error) {
     // The first sentence of Node's message names the problem.
     const problem = (error as Error).message.split(/\.?\n|\. /)[0] ?? '';
     const [, dashes, unknownFlag = ''] = /^Unknown option '(--?)([^'=]*)/.exec(problem) ?? [];
+
     const flagNames = Object.keys(syntax.flags);
     const suggestion =
       dashes === '-'

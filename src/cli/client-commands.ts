@@ -33,6 +33,7 @@ export function withToolName(argv: readonly string[], argv0: string): readonly s
   const name = names.find(
     (candidate) => candidate === 'kafka-storage' || KAFKA_TOOL_NAMES.includes(candidate),
   );
+
   return name === undefined ? argv : [...argv.slice(0, 2), name, ...argv.slice(2)];
 }
 

@@ -37,17 +37,19 @@ export function defineCommand<F extends Flags>(declaration: CommandDeclaration<F
   const main = async (name: string, args: readonly string[]): Promise<number> => {
     try {
       const parsedArgs = parseArguments(name, declaration, args);
-      if (!parsedArgs.givenFlags.some((flag) => flag.name === 'help')) {
-        return await declaration.run(parsedArgs, name);
-      }
+      const isHelpRequested = parsedArgs.givenFlags.some((flag) => flag.name === 'help');
+      if (!isHelpRequested) return await declaration.run(parsedArgs, name);
+
       const { formatCommandHelp } = await import('./help.ts');
       process.stdout.write(formatCommandHelp(name, declaration));
       return 0;
     } catch (error) {
-      const { line, exitCode } = (declaration.describeError ?? describeErrorWithPrefix)(error);
+      const describeError = declaration.describeError ?? describeErrorWithPrefix;
+      const { line, exitCode } = describeError(error);
       process.stderr.write(`${escapeMultilineText(line)}\n`);
       return exitCode;
     }
   };
+
   return { ...declaration, main };
 }

@@ -23,9 +23,6 @@ export const COMMAND_LOADERS = new Map<string, () => Promise<Command>>([
 ]);
 
 export async function loadAllCommands(): Promise<ReadonlyMap<string, Command>> {
-  return new Map(
-    await Promise.all(
-      [...COMMAND_LOADERS].map(async ([name, load]) => [name, await load()] as const),
-    ),
-  );
+  const entries = [...COMMAND_LOADERS].map(async ([name, load]) => [name, await load()] as const);
+  return new Map(await Promise.all(entries));
 }

@@ -19,14 +19,13 @@ export function printCompletionScript(
   const [shell = ''] = args;
   if (args.length !== 1 || !SHELLS.includes(shell)) {
     const isHelp = shell === '--help' || shell === '-h';
-    (isHelp ? process.stdout : process.stderr).write(
-      'Write blumfeld completion bash or blumfeld completion zsh\n',
-    );
+    const stream = isHelp ? process.stdout : process.stderr;
+    stream.write('Write blumfeld completion bash or blumfeld completion zsh\n');
     return isHelp ? 0 : 1;
   }
-  process.stdout.write(
-    (shell === 'bash' ? buildBashScript : buildZshScript)(buildCompletions(commands)),
-  );
+
+  const buildScript = shell === 'bash' ? buildBashScript : buildZshScript;
+  process.stdout.write(buildScript(buildCompletions(commands)));
   return 0;
 }
 
@@ -38,6 +37,7 @@ function buildCompletions(syntaxByCommand: ReadonlyMap<string, CommandSyntax>): 
       flags: listSupportedOptions({ ...options, help: 'flag' }).map((name) => `--${name}`),
     }),
   );
+
   const commands = [...syntaxByCommand].map(([command, { choices = [], flags }]) => ({
     command,
     choices,
@@ -54,8 +54,11 @@ function formatCaseBranches(
   commandCompletions: readonly Completion[],
   formatAssignment: (words: readonly string[]) => string,
 ): string {
+  const commandNames = commandCompletions.map(({ command }) => command);
+  const firstWords = [...commandNames, 'completion', '--help', '--licenses', '--version'];
+
   const lines = [
-    `1:*) ${formatAssignment([...commandCompletions.map(({ command }) => command), 'completion', '--help', '--licenses', '--version'])} ;;`,
+    `1:*) ${formatAssignment(firstWords)} ;;`,
     `2:completion:*) ${formatAssignment(SHELLS)} ;;`,
     ...commandCompletions.flatMap(({ command, choices }) =>
       choices.map((words, index) => `${index + 2}:${command}:*) ${formatAssignment(words)} ;;`),

@@ -38,6 +38,7 @@ export const CONFIG_COMMAND = defineClientCommand({
     if (resourceType === undefined || name === undefined) {
       throw new Error(`Whose configs? Write blumfeld config ${subcommand} topic|broker|group NAME`);
     }
+
     const resource: Resource = {
       type,
       resourceType,
@@ -46,11 +47,14 @@ export const CONFIG_COMMAND = defineClientCommand({
     if (subcommand === 'describe') {
       return (session) => printConfigs(session, resource, configArgs, values.all);
     }
+
     if (configArgs.length === 0) {
+      const configSyntax = subcommand === 'set' ? 'NAME=VALUE' : 'NAME';
       throw new Error(
-        `Which configs? Write blumfeld config ${subcommand} ${type} ${name} ${subcommand === 'set' ? 'NAME=VALUE' : 'NAME'}`,
+        `Which configs? Write blumfeld config ${subcommand} ${type} ${name} ${configSyntax}`,
       );
     }
+
     const changes =
       subcommand === 'set' ? { added: configArgs.map(parseConfigEntry) } : { deleted: configArgs };
     return ({ client }) => applyConfigChanges(client, resource, changes);
@@ -81,6 +85,7 @@ async function printConfigs(
     result.errorCode,
     result.errorMessage,
   );
+
   const rows = result.configs
     .filter(
       ({ configSource }) =>
@@ -93,6 +98,7 @@ async function printConfigs(
       ...(isSensitive ? { sensitive: true } : {}),
     }))
     .toSorted((a, b) => (a.config < b.config ? -1 : 1));
+
   if (isJson) {
     for (const row of rows) await output.writeJson(row);
   } else {

@@ -60,6 +60,7 @@ export const CONSUME_COMMAND = defineClientCommand({
     if (topic === undefined || extraArgs.length > 0) {
       throw new Error('Which topic? Write blumfeld consume TOPIC');
     }
+
     const format = compileRecordFormat(values.format);
     const startPosition = parseStartPosition('--from', values.from, new NodeClock().now());
     const maxRecords = values.max ?? Infinity;
@@ -67,6 +68,7 @@ export const CONSUME_COMMAND = defineClientCommand({
     const createRecordSchemas = createRecordSchemasFactory(values);
     const formats = { key: values['key-format'], value: values['value-format'] };
     const partsWithoutFormat = RECORD_PARTS.filter((part) => formats[part] === undefined);
+
     const withPrinter =
       (readRecords: (session: CommandSession, printer: Printer) => Promise<void>): CommandAction =>
       async (session) => {
@@ -75,20 +77,23 @@ export const CONSUME_COMMAND = defineClientCommand({
           buildIgnoredConsumerConfigs(values.group, startPosition, values.uncommitted),
           warn,
         );
+
         const schemas = createRecordSchemas(session.client);
         const decoder = new FormatDecoder(await loadFormats(formats));
         const printer = new Printer(session.output, maxRecords, async (topicRecord) => {
-          const record = decoder.decode(
-            (await schemas?.decode(topicRecord, partsWithoutFormat)) ?? topicRecord,
-          );
+          const schemaDecodedRecord = await schemas?.decode(topicRecord, partsWithoutFormat);
+          const record = decoder.decode(schemaDecodedRecord ?? topicRecord);
           const { isTerminal } = session.output;
           if (!session.isJson) return format(record, isTerminal);
+
           const line = `${formatRecordAsJson(record)}\n`;
           return Buffer.from(isTerminal ? escapeJsonControlCharacters(line) : line);
         });
+
         await readRecords(session, printer);
         decoder.end();
       };
+
     const { group } = values;
     if (group !== undefined) {
       if (typeof startPosition === 'object' || values.partition.length > 0) {
@@ -96,6 +101,7 @@ export const CONSUME_COMMAND = defineClientCommand({
           '--group continues at the committed offsets, so --from can only be beginning or end; change the offsets with blumfeld group reset',
         );
       }
+
       const readerOptions = {
         isolationLevel,
         autoOffsetReset: startPosition === 'latest' ? startPosition : 'earliest',
@@ -105,6 +111,7 @@ export const CONSUME_COMMAND = defineClientCommand({
         consumeAsMember(session, topic, group, readerOptions, printer),
       );
     }
+
     const partitions = values.partition.flatMap((text) => text.split(',')).map(parsePartition);
     const options = { partitions, startPosition, isFollowing: values.follow, isolationLevel };
     return withPrinter((session, printer) => consume(session, topic, options, printer));
@@ -160,6 +167,8 @@ class Printer {
         chunks.push(await this.#formatRecord(record));
       }
     } finally {
+      // Records count only once they are written. Otherwise, a group could commit offsets of
+      // records that nobody has seen.
       await this.#output.write(Buffer.concat(chunks));
       this.#remainingRecords -= chunks.length;
       onPrinted?.(chunks.length);
@@ -194,6 +203,7 @@ async function consume(
   if (missingPartition !== undefined) {
     throw new Failure(`Topic ${name} has no partition ${missingPartition}`, EXIT_CODE.missing);
   }
+
   const partitions = options.partitions.length > 0 ? options.partitions : existingPartitions;
   const { isolationLevel, isFollowing } = options;
   // Only the last records depend on the isolation level: `end` lies behind open transactions.
@@ -213,6 +223,7 @@ async function consume(
       ? undefined
       : resolvePositionOffsets(client, topic, partitions, 'latest', isolationLevel),
   ]);
+
   const timeoutMs = isFollowing ? Infinity : client.config.timeoutMs;
   const reader = new PartitionReader(client, {
     ...parseFetchLimits(client.config.properties),
@@ -222,6 +233,7 @@ async function consume(
     requiresTopics: true,
     warn,
   });
+
   for (const [partition, offset] of startOffsets) {
     reader.assign({
       topic: name,
@@ -234,6 +246,7 @@ async function consume(
   if (isFollowing && options.partitions.length === 0) {
     reader.watchForNewPartitions(name, existingPartitions.length);
   }
+
   for await (const { records } of reader) {
     if (records.length > 0) await printer.print(records);
     if (printer.hasReachedLimit) return;
@@ -247,7 +260,9 @@ async function consumeAsMember(
   readerOptions: ReaderOptions,
   printer: Printer,
 ): Promise<void> {
+  // Fails if the topic does not exist.
   await fetchTopics(client, [topic]);
+
   const { properties: configs, timeoutMs } = client.config;
   const member = new GroupMember(client, {
     ...parseGroupMemberLimits(configs),
@@ -257,10 +272,12 @@ async function consumeAsMember(
     timeoutMs,
     warn,
   });
+
   for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP'] as const) {
     process.once(signal, () => member.stop());
   }
   output.onWriteFailure(() => member.stop());
+
   await member.read(async (records, onWritten) => {
     await printer.print(records, onWritten);
     if (printer.hasReachedLimit) member.stop();

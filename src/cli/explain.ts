@@ -48,6 +48,7 @@ const FLAGS = {
 
 /** An explanation, with the address of the server that gave it. */
 interface SourcedExplanation extends Explanation {
+  /** The server that was asked, as `--json` prints it. */
   readonly asked: string;
 }
 
@@ -66,15 +67,16 @@ export const EXPLAIN_COMMAND = defineCommand({
     if (parameter === undefined || name === undefined || extraArgs.length > 0) {
       throw new Error(USAGE);
     }
+
     const explanation = await fetchExplanation({ [parameter]: name }, values);
     const paragraphs = formatExplanationParagraphs(explanation);
     const isOneLine = !paragraphs.join('\n').includes('\n');
     const text = escapeMultilineText(
       [...paragraphs, `Asked ${explanation.asked}.`].join(isOneLine ? ' ' : '\n\n'),
     );
-    process.stdout.write(
-      `${values.json ? escapeJsonControlCharacters(JSON.stringify(explanation)) : text}\n`,
-    );
+
+    const output = values.json ? escapeJsonControlCharacters(JSON.stringify(explanation)) : text;
+    process.stdout.write(`${output}\n`);
     return 0;
   },
 });
@@ -90,11 +92,13 @@ async function fetchExplanation(
   const isClusterSpecified = [servers, file, env['KAFKA_BOOTSTRAP_SERVERS'] || undefined].some(
     (setting) => setting !== undefined,
   );
+
   // If a control interface or its token is given but no Kafka cluster, asks only the control
   // interface.
   if (!isClusterSpecified && (controlUrl ?? env[TOKEN_VARIABLE]) !== undefined) {
     return fetchControlExplanation(controlUrl ?? DEFAULT_CONTROL_URL, question);
   }
+
   const client = createKafkaClient(loadClientConfig({ servers, file }, env));
   try {
     const { clusterId } = await client.getClusterMetadata();
@@ -102,6 +106,7 @@ async function fetchExplanation(
     if (controlUrl === undefined) {
       return { ...(await explainWithKafka(question, client)), asked: queriedServer };
     }
+
     const controlClusterId = await fetchControlClusterId(controlUrl);
     if (controlClusterId === clusterId) {
       // Only a client can try the advertised addresses.
@@ -110,10 +115,12 @@ async function fetchExplanation(
         ? { ...buildExplanation(unreachableCauses), asked: queriedServer }
         : await fetchControlExplanation(controlUrl, question);
     }
+
     throw new Error(
       `--control ${new URL(controlUrl).origin} belongs to cluster ${controlClusterId}, and ${formatBootstrapServers(client)} to cluster ${clusterId}; leave --control out, or name the control interface of the same cluster`,
     );
   } catch (error) {
+    // A local broker on another port may still have its control interface at the default address.
     const isDefaultClusterUnavailable =
       !isClusterSpecified && error instanceof Refusal && error.kind === 'unavailable';
     const fallbackExplanation = isDefaultClusterUnavailable
@@ -133,9 +140,8 @@ async function fetchControlExplanation(
   controlUrl: string,
   question: Question,
 ): Promise<SourcedExplanation> {
-  const explanation = JSON.parse(
-    await callControlApi(controlUrl, 'explain', question),
-  ) as Explanation;
+  const responseBody = await callControlApi(controlUrl, 'explain', question);
+  const explanation = JSON.parse(responseBody) as Explanation;
   return { ...explanation, asked: new URL(controlUrl).origin };
 }
 
@@ -148,10 +154,10 @@ async function fetchControlClusterId(controlUrl: string): Promise<string | undef
   const response = JSON.parse(await callControlApi(controlUrl, 'broker')) as Identity & {
     readonly brokers?: readonly { readonly answer?: Identity }[];
   };
+
   return (
     response.clusterId ??
-    response.brokers?.find(({ answer: brokerIdentity }) => brokerIdentity !== undefined)?.answer
-      ?.clusterId
+    response.brokers?.find((broker) => broker.answer !== undefined)?.answer?.clusterId
   );
 }
 
@@ -163,6 +169,7 @@ async function callControlApi(
   if (!URL.canParse(controlUrl) || !/^https?:$/.test(new URL(controlUrl).protocol)) {
     throw new Error(`--control ${controlUrl} is not a URL; write one like ${DEFAULT_CONTROL_URL}`);
   }
+
   const url = new URL(`/api/${path}`, controlUrl);
   // The address in the ready line contains the token. A broker with users requires the token even
   // for reading.
@@ -170,6 +177,7 @@ async function callControlApi(
   for (const [name, value] of Object.entries(parameters) as [string, string][]) {
     url.searchParams.set(name, value);
   }
+
   try {
     return await new NodeDocumentFetcher().read(
       url.href,

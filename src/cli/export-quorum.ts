@@ -32,6 +32,7 @@ import { assertDirectoryNotInUse } from './verify/verify.ts';
 const USAGE =
   'blumfeld export-quorum DIR takes --controllers ID@HOST:PORT,... and --to FOLDER, or --alone BROKER_DIR; see blumfeld export-quorum --help';
 
+const DEFAULT_CONTROLLER_PORT = 9093;
 const CONTROLLER_ADDRESS_PATTERN = /^(\d+)@(.+):(\d{1,5})$/;
 
 interface NewController {
@@ -68,6 +69,7 @@ export const EXPORT_QUORUM_COMMAND = defineCommand({
         ? controllers !== undefined && targetFolder !== undefined
         : (controllers ?? targetFolder) === undefined;
     if (sourceDir === undefined || extraArgs.length > 0 || !hasValidFlags) throw new Error(USAGE);
+
     const files = new NodeFiles();
     const source = resolve(sourceDir);
     const lines =
@@ -80,6 +82,7 @@ export const EXPORT_QUORUM_COMMAND = defineCommand({
             listener,
           )
         : await exportToBroker(files, source, resolve(standaloneBrokerDir), listener);
+
     process.stdout.write(`${lines.join('\n')}\n`);
     return 0;
   },
@@ -88,14 +91,17 @@ export const EXPORT_QUORUM_COMMAND = defineCommand({
 function parseControllers(text: string): readonly NewController[] {
   const controllers = text.split(',').map((part) => {
     const [, id, host, port] = CONTROLLER_ADDRESS_PATTERN.exec(part.trim()) ?? [];
-    if (id === undefined || host === undefined || !(Number(port) > 0 && Number(port) < 65_536)) {
+    const isValidPort = Number(port) > 0 && Number(port) < 65_536;
+    if (id === undefined || host === undefined || !isValidPort) {
       throw new Error(
         `--controllers has ${JSON.stringify(part)}, which is not an ID@HOST:PORT such as 101@kafka-1:9093`,
       );
     }
     return { nodeId: Number(id), host: host.replace(/^\[(.*)\]$/, '$1'), port: Number(port) };
   });
-  if (new Set(controllers.map(({ nodeId }) => nodeId)).size < controllers.length) {
+
+  const distinctIds = new Set(controllers.map(({ nodeId }) => nodeId));
+  if (distinctIds.size < controllers.length) {
     throw new Error(`--controllers ${text} has an id twice`);
   }
   return controllers;
@@ -109,12 +115,14 @@ async function readMetadataDirectory(
     throw new Error(`${path} is not a directory; name a data directory`);
   }
   await assertDirectoryNotInUse(files, path);
+
   const identity = readMetaProperties(files, path);
   if (identity === undefined || files.stat(`${path}/${METADATA_DIRECTORY}`) === undefined) {
     throw new Error(
       `${path} has no ${METADATA_DIRECTORY}; name the directory with the metadata, which metadata.log.dir may set`,
     );
   }
+
   return { identity, copy: readMetadataCopy(files, `${path}/${METADATA_DIRECTORY}`) };
 }
 
@@ -135,6 +143,7 @@ async function exportToControllers(
       `${conflictingController.nodeId} is the id of a broker; give that controller another`,
     );
   }
+
   const random = new NodeRandom();
   const nowMs = new NodeClock().now();
   const newControllers = controllers.map((controller) => ({
@@ -150,6 +159,7 @@ async function exportToControllers(
       `${controllerWithExistingPath.path} exists; remove it, or name another folder with --to`,
     );
   }
+
   const voters = newControllers.map(({ nodeId, directoryId, host, port }) =>
     createSoleVoterRecord(nodeId, directoryId, { name: listener, host, port }),
   );
@@ -163,8 +173,10 @@ async function exportToControllers(
       nowMs,
     );
   }
+
   // This is the last step, so that the old controller stays usable if an earlier step fails.
   await replaceMetadata(files, source, copy, voters, nowMs);
+
   const servers = controllers.map(formatHostAndPort).join(',');
   return [
     `The metadata up to offset ${copy.id.endOffset} is that of ${pluralize(controllers.length, 'a new controller', 'new controllers')}. ${source} no longer decides.`,
@@ -190,6 +202,7 @@ async function exportToBroker(
     throw new Error(`${target} is not the data directory of a broker: it has no meta.properties`);
   }
   if (source !== target) await assertDirectoryNotInUse(files, target);
+
   if (brokerIdentity.clusterId !== identity.clusterId) {
     throw new Error(
       `${target} belongs to cluster ${brokerIdentity.clusterId}, and ${source} to ${identity.clusterId}; name directories of one`,
@@ -200,6 +213,7 @@ async function exportToBroker(
       `the metadata in ${source} does not know node ${brokerIdentity.nodeId}, whose data is in ${target}; name a broker's directory`,
     );
   }
+
   const partitionsByDirectoryId = groupPartitionsByDirectory(
     copy.state.committedImage,
     brokerIdentity.nodeId,
@@ -209,6 +223,8 @@ async function exportToBroker(
     target,
     [...partitionsByDirectoryId.keys()].filter((id) => id !== brokerIdentity.directoryId),
   );
+
+  // Writing to another directory than the present one would leave the node with two metadata logs.
   const directoryWithMetadata = otherDirectories.find(({ folders }) =>
     folders.some((path) => hasMetadata(files, path)),
   );
@@ -222,9 +238,11 @@ async function exportToBroker(
       `node ${brokerIdentity.nodeId} keeps its metadata in ${locationText}, not in ${target}; give the former to --alone`,
     );
   }
+
   // If several folders have the same id, nothing shows which of them is the copy.
   const paths = otherDirectories.flatMap(({ folders }) => (folders.length === 1 ? folders : []));
   for (const path of paths) await assertDirectoryNotInUse(files, path);
+
   const voters = [
     createSoleVoterRecord(brokerIdentity.nodeId, brokerIdentity.directoryId, {
       name: listener,
@@ -233,39 +251,42 @@ async function exportToBroker(
     }),
   ];
   await replaceMetadata(files, target, copy, voters, new NodeClock().now());
+
   // metadata.log.dir may lie outside log.dirs.
   const isDataDirectory =
     partitionsByDirectoryId.size === 0 || partitionsByDirectoryId.has(brokerIdentity.directoryId);
   const dataDirs = isDataDirectory ? [target, ...paths] : paths;
-  const command = [
-    'blumfeld start',
-    ...(dataDirs.length === 0 ? [] : ['--data-dir', formatShellCommand(dataDirs.join(','))]),
-  ];
+  const command = ['blumfeld start'];
+  if (dataDirs.length > 0) command.push('--data-dir', formatShellCommand(dataDirs.join(',')));
   command.push(`--override node.id=${brokerIdentity.nodeId}`);
   if (!isDataDirectory) {
     command.push('--override', formatShellCommand(`metadata.log.dir=${target}`));
   }
-  return [
+
+  const lines = [
     `Node ${brokerIdentity.nodeId} is the only controller now, with the metadata up to offset ${copy.id.endOffset}. Start it with`,
     `${command.join(' ')}, and never start the other controllers again.`,
-    ...(paths.length === 0
-      ? []
-      : [
-          `First make sure that ${paths.join(', ')} is not a backup, which has the same directory.id.`,
-        ]),
-    ...otherDirectories
-      .filter(({ folders }) => folders.length !== 1)
-      .map(({ id, folders }) => {
-        const reason =
-          folders.length === 0
-            ? `it is not next to ${target}`
-            : `${folders.length} folders next to ${target} have this id, and at most one is the original`;
-        return (
-          `Add its data directory with directory.id=${id} in meta.properties to --data-dir, after a comma: ${reason}. ` +
-          `It has ${formatPartitionNames(partitionsByDirectoryId.get(id) ?? [])}. Without it, these partitions start empty.`
-        );
-      }),
   ];
+  if (paths.length > 0) {
+    lines.push(
+      `First make sure that ${paths.join(', ')} is not a backup, which has the same directory.id.`,
+    );
+  }
+
+  for (const { id, folders } of otherDirectories) {
+    if (folders.length === 1) continue;
+
+    const reason =
+      folders.length === 0
+        ? `it is not next to ${target}`
+        : `${folders.length} folders next to ${target} have this id, and at most one is the original`;
+    const partitionNames = formatPartitionNames(partitionsByDirectoryId.get(id) ?? []);
+    lines.push(
+      `Add its data directory with directory.id=${id} in meta.properties to --data-dir, after a comma: ${reason}. ` +
+        `It has ${partitionNames}. Without it, these partitions start empty.`,
+    );
+  }
+  return lines;
 }
 
 const hasMetadata = (files: Files, path: string): boolean =>
@@ -281,6 +302,7 @@ function findSiblingFolders(
   ids: readonly string[],
 ): readonly { readonly id: string; readonly folders: readonly string[] }[] {
   const parent = dirname(target);
+
   const tryRead = <T>(read: () => T): T | undefined => {
     try {
       return read();
@@ -289,16 +311,15 @@ function findSiblingFolders(
       return undefined;
     }
   };
+
   const siblings = (tryRead(() => files.list(parent)) ?? []).filter(({ directory }) => directory);
   const siblingsWithIds = siblings.map(({ name }) => {
     const path = join(parent, name);
     return { path, id: tryRead(() => readMetaProperties(files, path))?.directoryId };
   });
+
   return ids.map((id) => ({
     id,
     folders: siblingsWithIds.filter((sibling) => sibling.id === id).map(({ path }) => path),
   }));
 }
-
-/** Quotes an argument for the shell if necessary. */
-const DEFAULT_CONTROLLER_PORT = 9093;

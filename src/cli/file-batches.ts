@@ -14,26 +14,30 @@ export interface PositionedBatch {
   readonly batch: RecordBatch | undefined;
 }
 
+function hasKnownMagic(bytes: Buffer, position: number): boolean {
+  const magic = readMagic(bytes, position);
+  return magic >= 0 && magic <= 2;
+}
+
 /** Each batch is valid until the next one is requested. */
 export function* readFileBatches(file: OpenFile): Generator<PositionedBatch> {
   const fileSize = file.size();
   let position = 0;
   let bytes = Buffer.alloc(0);
   let chunkStart = 0;
+
   while (position < fileSize) {
     const positionInChunk = position - chunkStart;
     const hasBatchHeader = bytes.length - positionInChunk >= MIN_BATCH_BYTES;
     const size = hasBatchHeader ? readBatchSize(bytes, positionInChunk) : 0;
     const neededBytes = size > 0 ? size : MIN_BATCH_BYTES;
-    if (
-      size < 0 ||
-      position + neededBytes > fileSize ||
-      (hasBatchHeader &&
-        (readMagic(bytes, positionInChunk) > 2 || readMagic(bytes, positionInChunk) < 0))
-    ) {
+
+    const isIncomplete = size < 0 || position + neededBytes > fileSize;
+    if (isIncomplete || (hasBatchHeader && !hasKnownMagic(bytes, positionInChunk))) {
       yield { position, batch: undefined };
       return;
     }
+
     if (size === 0 || bytes.length - positionInChunk < size) {
       const readBuffer = Buffer.alloc(
         Math.min(fileSize - position, Math.max(READ_CHUNK_BYTES, neededBytes)),
@@ -42,6 +46,7 @@ export function* readFileBatches(file: OpenFile): Generator<PositionedBatch> {
       chunkStart = position;
       continue;
     }
+
     yield { position, batch: new RecordBatch(bytes, positionInChunk) };
     position += size;
   }

@@ -1,9 +1,9 @@
 /**
  * The internal command with which the libraries for Java and Python use the Kafka in
- * BLUMFELD_KAFKA. Its arguments are a word for the calling thread, and the command that would start
+ * BLUMFELD_KAFKA. Its arguments are the id of the calling thread, and the command that would start
  * their broker. Each line of its output is a JSON object: a `notice` for people, the addresses as
- * soon as it is the turn of this fixture, or an `error` with its `code`, `requiredFeature` and
- * `settings`.
+ * soon as it is the turn of this fixture, or an `error` with its `code`, `need` (the feature that
+ * only Blumfeld has) and `settings`.
  */
 import { getErrorMessage } from '../basics/thrown.ts';
 import { openFixture } from '../library/other-kafka/fixture.ts';
@@ -25,6 +25,7 @@ export async function runFixtureCommand([
   const stopRequested = new Promise((resolve) => signal.addEventListener('abort', resolve));
   onShutdownSignals(() => stopController.abort());
   onEndOfInput(() => stopController.abort());
+
   try {
     if (command !== 'start') throw new NeedsBlumfeld('a cluster');
     const parsedArgs = parseArguments(
@@ -34,6 +35,7 @@ export async function runFixtureCommand([
     );
     const { clock: _clock, ...options } = parseStartOptions(parsedArgs, process.env);
     if (!parsedArgs.values.temporary) throw new NeedsBlumfeld('the option dataDir');
+
     const waiter = {
       threadId: thread,
       label: formatProcessName(process.ppid),
@@ -41,6 +43,7 @@ export async function runFixtureCommand([
       signal,
     };
     const kafkaFixture = await openFixture(process.env['BLUMFELD_KAFKA'] ?? '', options, waiter);
+
     const { bootstrapServers, control, schemaRegistryUrl, announcement } = kafkaFixture;
     print({
       bootstrapServers,
@@ -49,6 +52,7 @@ export async function runFixtureCommand([
       schemaRegistryUrl,
       announcement,
     });
+
     await stopRequested;
     await kafkaFixture
       .stop()

@@ -83,6 +83,7 @@ export function createIntegerParser(min = 1, max = Number.MAX_SAFE_INTEGER): Fla
   return (text, flag) => {
     const count = /^\d+$/.test(text) ? Number(text) : -1;
     if (count >= min && count <= max) return count;
+
     const range = max === Number.MAX_SAFE_INTEGER ? `${min} or more` : `${min} to ${max}`;
     throw new Error(`${flag} ${text} is not valid; use ${range}`);
   };
@@ -105,9 +106,10 @@ export function parsePort(text: string, flag = '--port'): number {
 /** Returns the host without the brackets of an IPv6 address. */
 export function parseHost(host: string): string {
   const unbracketedHost = host.replace(/^\[(.*)\]$/, '$1');
-  if (/^[\w.%:-]+$/.test(unbracketedHost) && !/^[^:]*:\d+$/.test(unbracketedHost)) {
-    return unbracketedHost;
-  }
+  const hasValidCharacters = /^[\w.%:-]+$/.test(unbracketedHost);
+  const hasPort = /^[^:]*:\d+$/.test(unbracketedHost);
+  if (hasValidCharacters && !hasPort) return unbracketedHost;
+
   throw new SettingsError(
     `--host ${host} is not an address; write a name or address of this machine, and set the port with --port`,
   );

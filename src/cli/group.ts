@@ -43,8 +43,7 @@ export const GROUP_COMMAND = defineClientCommand({
   usage: '[NAME...]',
   description: 'manages groups of any Kafka cluster: members, offsets and lag',
   flags: FLAGS,
-  // If `delete` ignored a flag of `createResetAction`, it would delete more than the user asked
-  // for.
+  // If `delete` ignored a flag of `reset`, it would delete more than the user asked for.
   rejectsFlag: (subcommand) => subcommand === 'delete',
   mayBePartial: true,
   createAction(values, [subcommand, ...names]) {
@@ -52,11 +51,11 @@ export const GROUP_COMMAND = defineClientCommand({
       throw new Error('blumfeld group list takes no names');
     }
     if (subcommand === 'list') return printGroupList;
+
     if (names.length === 0) throw new Error(`Which group? Write blumfeld group ${subcommand} NAME`);
     if (subcommand === 'describe') return (session) => printGroupDescriptions(session, names);
-    return subcommand === 'delete'
-      ? (session) => deleteGroups(session, names)
-      : createResetAction(values, names);
+    if (subcommand === 'delete') return (session) => deleteGroups(session, names);
+    return createResetAction(values, names);
   },
 });
 
@@ -87,6 +86,7 @@ async function printGroupDescriptions(
       members,
       offsets,
     } = await describeGroupWithOffsets(name, client);
+
     const partitions = offsets.map(
       ({ topic, partition, committedOffset, endOffset: end, lag, memberId }) => {
         const { clientId = null, clientHost: host = null } =
@@ -102,6 +102,7 @@ async function printGroupDescriptions(
         };
       },
     );
+
     if (isJson) {
       const memberRows = members.map(
         ({ memberId, groupInstanceId: instanceId, clientId, clientHost: host, assignment }) => {
@@ -117,6 +118,7 @@ async function printGroupDescriptions(
       await output.writeJson({ group, type, state, assignor, members: memberRows, partitions });
       continue;
     }
+
     await output.writeLine(`${name}: ${state}, ${formatCountWithNoun(members.length, 'member')}`);
     await output.writeTable(
       ['TOPIC', 'PARTITION', 'OFFSET', 'END', 'LAG', 'CLIENT', 'HOST'],
@@ -139,6 +141,7 @@ function createResetAction(
 ): CommandAction {
   const [group = '', ...extraNames] = names;
   if (extraNames.length > 0) throw new Error('blumfeld group reset takes one group at a time');
+
   const { to: positionText } = values;
   if (positionText === undefined) {
     throw new Error(
@@ -147,9 +150,12 @@ function createResetAction(
   }
   const position = parseStartPosition('--to', positionText, new NodeClock().now());
   const topics = values.topic.map(parseTopicFlag);
+
   return async ({ client, output, isJson }) => {
-    const targetGroup = { groupId: group, type: (await findGroup(group, client))?.type };
+    const existingGroup = await findGroup(group, client);
+    const targetGroup = { groupId: group, type: existingGroup?.type };
     const currentOffsets = await fetchGroupOffsets(targetGroup, client);
+
     const offsetsToReset =
       topics.length === 0
         ? currentOffsets
@@ -161,6 +167,7 @@ function createResetAction(
         EXIT_CODE.missing,
       );
     }
+
     if (!values['dry-run']) {
       await withNonEmptyGroupError(
         group,
@@ -168,6 +175,7 @@ function createResetAction(
         alterGroupOffsets(targetGroup, offsets, client),
       );
     }
+
     if (isJson) {
       for (const { topic, partition, newOffset: offset } of offsets) {
         await output.writeJson({ group, topic, partition, offset });
@@ -205,11 +213,9 @@ async function withNonEmptyGroupError(
   try {
     await change;
   } catch (error) {
-    if (
-      !(error instanceof Refusal && NON_EMPTY_GROUP_ERROR_CODES.includes(error.error?.errorCode))
-    ) {
-      throw error;
-    }
+    const hasMembers =
+      error instanceof Refusal && NON_EMPTY_GROUP_ERROR_CODES.includes(error.error?.errorCode);
+    if (!hasMembers) throw error;
     throw new Failure(`Group ${group} has members; stop them before ${purpose}`);
   }
 }

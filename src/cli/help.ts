@@ -20,7 +20,9 @@ export function formatFlagDescription({
   onlyForSubcommand,
   isRepeatable,
 }: Flag): string {
-  return `${onlyForSubcommand === undefined ? '' : `\`${onlyForSubcommand}\`: `}${description}${isRepeatable === true ? '; may be repeated' : ''}`;
+  const prefix = onlyForSubcommand === undefined ? '' : `\`${onlyForSubcommand}\`: `;
+  const suffix = isRepeatable === true ? '; may be repeated' : '';
+  return `${prefix}${description}${suffix}`;
 }
 
 export const formatFlagDefault = (flag: Flag): string | undefined =>
@@ -37,15 +39,14 @@ function wrapWords(words: readonly string[], indent: string): string {
       lines[lines.length - 1] = `${lastLine} ${word}`;
     }
   }
+
   return `${lines.join('\n')}\n`;
 }
 
 /** The sentence begins on the line of the term if there is room. */
 function formatHelpEntry(term: string, markdown: string): string {
-  const wrappedText = wrapWords(
-    markdown.replaceAll(/`|\[([^\]]*)\]\([^)]*\)/g, '$1').split(' '),
-    INDENT,
-  );
+  const plainText = markdown.replaceAll(/`|\[([^\]]*)\]\([^)]*\)/g, '$1');
+  const wrappedText = wrapWords(plainText.split(' '), INDENT);
   return term.length < INDENT.length
     ? `${term}${wrappedText.slice(term.length)}`
     : `${term}\n${wrappedText}`;
@@ -53,9 +54,10 @@ function formatHelpEntry(term: string, markdown: string): string {
 
 function formatFlagEntry([name, flag]: [string, Flag]): string {
   const defaultText = formatFlagDefault(flag);
+  const defaultSuffix = defaultText === undefined ? '' : ` (default: ${defaultText})`;
   return formatHelpEntry(
     `      ${formatFlagUsage(name, flag)}`,
-    `${formatFlagDescription(flag)}${defaultText === undefined ? '' : ` (default: ${defaultText})`}`,
+    `${formatFlagDescription(flag)}${defaultSuffix}`,
   );
 }
 
@@ -63,17 +65,17 @@ function formatCommandEntry(
   name: string,
   { choices = [], usage, description }: CommandSyntax,
 ): string {
-  return formatHelpEntry(
-    `  blumfeld ${[name, ...choices.map((words) => words.join('|')), usage].join(' ')}`,
-    description,
-  );
+  const choiceTexts = choices.map((words) => words.join('|'));
+  const synopsis = [name, ...choiceTexts, usage].join(' ');
+  return formatHelpEntry(`  blumfeld ${synopsis}`, description);
 }
 
 const formatNote = ({ note }: CommandSyntax): string =>
   note === undefined ? '' : `\n${wrapWords(note.split(' '), '')}`;
 
 export function formatCommandHelp(name: string, command: CommandSyntax): string {
-  return `${formatCommandEntry(name, command)}${listVisibleFlags(command.flags).map(formatFlagEntry).join('')}${formatNote(command)}`;
+  const flagEntries = listVisibleFlags(command.flags).map(formatFlagEntry);
+  return [formatCommandEntry(name, command), ...flagEntries, formatNote(command)].join('');
 }
 
 export function formatMainHelp(commands: ReadonlyMap<string, CommandSyntax>): string {
@@ -85,12 +87,14 @@ export function formatMainHelp(commands: ReadonlyMap<string, CommandSyntax>): st
       .filter(([, flag]) => printedFlags.has(flag))
       .map((namedFlag) => `${formatFlagUsage(...namedFlag)},`);
     for (const [, flag] of newFlags) printedFlags.add(flag);
+
     const sharedFlagsEntry =
       sharedFlagUsages.length === 0
         ? ''
         : formatHelpEntry(wrapWords(sharedFlagUsages, '      ').replace(/,\n$/, ''), 'as above');
     return [formatCommandEntry(name, command), ...newFlags.map(formatFlagEntry), sharedFlagsEntry];
   });
+
   return `blumfeld: a broker with the protocol and the file formats of Apache Kafka
 
 ${entries.join('')}  blumfeld kafka-topics, kafka-console-consumer and so on

@@ -13,7 +13,7 @@ import { readSettingsFile } from '../../broker/settings/properties-file.ts';
 import type { SettingsSource } from '../../broker/settings/settings.ts';
 import { splitCommaList } from '../../config/list.ts';
 import { createListenerConfigReader } from '../../config/listener-configs.ts';
-import { loadTlsOptions as storedTermsOf, TlsConfigError } from '../../security/tls-configs.ts';
+import { loadTlsOptions, TlsConfigError } from '../../security/tls-configs.ts';
 import { getErrorMessage } from '../../basics/thrown.ts';
 import type { TlsCaller, TlsTerms } from '../../world/network.ts';
 import { NodeClock } from '../../world/node-clock.ts';
@@ -60,6 +60,9 @@ const TLS_CLASS_CONFIGS = ['ssl.engine.factory.class'];
 
 const SECURITY_CONFIG_PATTERN = /^(?:ssl|sasl|security)\./;
 
+/** Matches `[PROTOCOL://]HOST[:PORT]`. Captures an IPv6 host, any other host, and the port. */
+const BROKER_ADDRESS_PATTERN = /^(?:[A-Z][\w-]*:\/\/)?(?:\[([^\]]+)\]|([^\s:/[\]]+))(?::(\d+))?$/i;
+
 const warnOnStandardError = (warning: string): void =>
   void process.stderr.write(`Warning: ${escapeMultilineText(warning)}\n`);
 
@@ -69,6 +72,7 @@ export function readPropertiesFile(
   warn = warnOnStandardError,
 ): Properties {
   if (file === undefined) return new Map();
+
   const { values, warnings = [] } = readSettingsFile(new NodeFiles(), file);
   for (const warning of warnings) warn(warning);
   return values;
@@ -96,8 +100,10 @@ export function loadClientConfig(
     environment,
     systemProperties,
   );
+
   for (const warning of findMisspeltConfigWarnings(properties.keys(), sourceName)) warn(warning);
   warnAboutIgnoredConfigs(properties, IGNORED_CONNECTION_CONFIGS, warn);
+
   const protocol = properties.get('security.protocol')?.toUpperCase() ?? 'PLAINTEXT';
   if (!SECURITY_PROTOCOLS.includes(protocol)) {
     throw createConfigFailure(
@@ -106,15 +112,18 @@ export function loadClientConfig(
       `${protocol} is not one of ${SECURITY_PROTOCOLS.join(', ')}`,
     );
   }
+
   const servers =
     options.servers ??
     properties.get('bootstrap.servers') ??
     (environment['KAFKA_BOOTSTRAP_SERVERS'] || DEFAULT_SERVERS);
+
   const { count: readMsLeniently } = createLenientConfigReader(properties, warn);
   const readTimeoutMs = (name: string): number | undefined =>
     options.rejectsInvalidTimeouts === true
       ? readMsProperty(properties, name, sourceName)
       : readMsLeniently(name);
+
   const brokers = parseBootstrapServers(servers);
   const hosts = brokers.map(({ host }) => host);
   return {
@@ -189,6 +198,7 @@ function provided(
       }
     },
   );
+
   return new Map(
     [...values].map(([name, value]) => [name, value.replaceAll(/^[\0- ]+|[\0- ]+$/g, '')]),
   );
@@ -202,13 +212,16 @@ export function parseBootstrapServers(servers: string): Address[] {
   if (parts.length === 0) {
     throw new Failure('The list of brokers is empty; write HOST:PORT', EXIT_CODE.misused);
   }
+
   return parts.map((part) => {
-    const [, ipv6Host, host = ipv6Host, port = DEFAULT_PORT] =
-      /^(?:[A-Z][\w-]*:\/\/)?(?:\[([^\]]+)\]|([^\s:/[\]]+))(?::(\d+))?$/i.exec(part) ?? [];
-    if (host === undefined || !(Number(port) >= 1 && Number(port) <= 65535)) {
+    const [, ipv6Host, host = ipv6Host, portText] = BROKER_ADDRESS_PATTERN.exec(part) ?? [];
+    const port = Number(portText ?? DEFAULT_PORT);
+    const isValidPort = port >= 1 && port <= 65535;
+    if (host === undefined || !isValidPort) {
       throw new Failure(`${part} is not a broker address; write HOST:PORT`, EXIT_CODE.misused);
     }
-    return { host, port: Number(port) };
+
+    return { host, port };
   });
 }
 
@@ -229,6 +242,7 @@ function buildTlsClientOptions(properties: Properties, sourceName: string): TlsC
   requireBuiltInClasses(TLS_CLASS_CONFIGS, properties, sourceName);
   const tlsSettings = loadClientTlsSettings(properties, sourceName);
   validateTlsSettings(tlsSettings, sourceName);
+
   // As in Java, an empty ssl.endpoint.identification.algorithm disables the check of the host name.
   const checksHost = properties.get('ssl.endpoint.identification.algorithm') !== '';
   return { terms: tlsSettings, checksHost, isClient: true, failed: () => undefined };
@@ -237,25 +251,22 @@ function buildTlsClientOptions(properties: Properties, sourceName: string): TlsC
 /** If a store is given both as text and as a file, uses the text. */
 function loadClientTlsSettings(properties: Properties, sourceName: string): TlsTerms {
   const protocols = parseEnabledTlsProtocols(properties, sourceName);
+
   const effectiveProperties = new Map(properties);
   if (effectiveProperties.has('ssl.truststore.certificates')) {
     effectiveProperties.delete('ssl.truststore.location');
   }
   if (effectiveProperties.has('ssl.keystore.key')) {
-    effectiveProperties
-      .set(CERTIFICATE_CHAIN_CONFIG, effectiveProperties.get(CERTIFICATE_CHAIN_CONFIG) ?? '')
-      .delete('ssl.keystore.location');
+    const certificateChain = effectiveProperties.get(CERTIFICATE_CHAIN_CONFIG) ?? '';
+    effectiveProperties.set(CERTIFICATE_CHAIN_CONFIG, certificateChain);
+    effectiveProperties.delete('ssl.keystore.location');
   } else {
     effectiveProperties.delete(CERTIFICATE_CHAIN_CONFIG);
   }
+
   try {
-    return {
-      ...storedTermsOf(
-        createListenerConfigReader({ explicit: () => effectiveProperties }, ''),
-        new NodeFiles(),
-      ),
-      protocols,
-    };
+    const configReader = createListenerConfigReader({ explicit: () => effectiveProperties }, '');
+    return { ...loadTlsOptions(configReader, new NodeFiles()), protocols };
   } catch (error) {
     throw error instanceof TlsConfigError
       ? createConfigFailure(error.setting, sourceName, error.problem)
@@ -285,6 +296,7 @@ function parseEnabledTlsProtocols(properties: Properties, sourceName: string): r
       `has ${unknownProtocol}; there are ${TLS_VERSIONS.join(', ')}`,
     );
   }
+
   const supportedProtocols = protocols.filter((protocol) => TLS_VERSIONS.includes(protocol));
   if (supportedProtocols.length === 0 && protocols.length > 0) {
     throw createConfigFailure(
@@ -293,5 +305,6 @@ function parseEnabledTlsProtocols(properties: Properties, sourceName: string): r
       `has only ${protocols.join(', ')}; add ${TLS_VERSIONS.join(', ')}`,
     );
   }
+
   return supportedProtocols;
 }

@@ -56,20 +56,23 @@ function checkSubcommand(
 ): void {
   const [subcommands] = declaration.choices ?? [];
   if (subcommands === undefined) return;
+
   const [subcommand = ''] = positionals;
   const helpHint = `see blumfeld ${name} --help`;
   if (!subcommands.includes(subcommand)) {
     throw new Error(`Write blumfeld ${name} ${subcommands.join('|')}; ${helpHint}`);
   }
+
+  const isGiven = (flag: string): boolean =>
+    givenFlags.some((givenFlag) => givenFlag.name === flag);
   const misplacedFlags = Object.entries(declaration.flags)
-    .filter(
-      ([flag, { onlyForSubcommand: flagSubcommand = subcommand }]) =>
-        flagSubcommand !== subcommand && givenFlags.some((givenFlag) => givenFlag.name === flag),
-    )
-    .map(([flag, { onlyForSubcommand: flagSubcommand }]) => ({
+    .filter(([, { onlyForSubcommand = subcommand }]) => onlyForSubcommand !== subcommand)
+    .filter(([flag]) => isGiven(flag))
+    .map(([flag, { onlyForSubcommand }]) => ({
       flag,
-      owner: `blumfeld ${name} ${flagSubcommand}`,
+      owner: `blumfeld ${name} ${onlyForSubcommand}`,
     }));
+
   const rejectedFlag = misplacedFlags.find(({ flag }) =>
     declaration.rejectsFlag?.(subcommand, flag),
   );
@@ -78,6 +81,7 @@ function checkSubcommand(
       `--${rejectedFlag.flag} belongs to ${rejectedFlag.owner}, not to ${subcommand}; ${helpHint}`,
     );
   }
+
   for (const { flag, owner } of misplacedFlags) {
     warn(`--${flag} has no effect on ${subcommand}; it belongs to ${owner}`);
   }
@@ -88,12 +92,14 @@ function joinNegativeValues(args: readonly string[]): string[] {
   const joinedArgs: string[] = [];
   for (const arg of args) {
     const previousArg = joinedArgs.at(-1) ?? '';
-    if (/^-\d/.test(arg) && /^--[a-z-]+$/.test(previousArg) && previousArg !== '--') {
+    const isNegativeNumber = /^-\d/.test(arg);
+    if (isNegativeNumber && /^--[a-z-]+$/.test(previousArg) && previousArg !== '--') {
       joinedArgs[joinedArgs.length - 1] = `${previousArg}=${arg}`;
     } else {
       joinedArgs.push(arg);
     }
   }
+
   return joinedArgs;
 }
 
@@ -114,11 +120,13 @@ export function defineClientCommand<F extends Flags>(
       checkSubcommand(name, declaration, args);
       const values = args.values as FlagValues<F> & FlagValues<typeof CLIENT_FLAGS>;
       const action = declaration.createAction(values, args.positionals);
+
       const properties = declaration.readEnvProperties?.(process.env) ?? new Map<string, string>();
       const config = loadClientConfig(
         { servers: values['bootstrap-server'], file: values['command-config'], properties },
         process.env,
       );
+
       const session = {
         client: createKafkaClient(config),
         output: new CommandOutput(process.stdout),

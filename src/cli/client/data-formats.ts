@@ -66,8 +66,10 @@ async function loadFormat(part: RecordPart, format: DataFormat): Promise<LoadedF
   const { loadFormatCodec } = await import('../../registry/records/plain/codecs.ts');
   const flag = `--${part}-format ${stringifyDataFormat(format)}`;
   const { file, name } = format;
+
   try {
     if (file === undefined) return { format, flag, codec: await loadFormatCodec(format) };
+
     const schema = await readInputText(file);
     const references = name === 'protobuf' ? await loadProtoImports(file, schema) : [];
     const formatWithSchema = { ...format, schema, references };
@@ -85,20 +87,25 @@ async function loadProtoImports(file: string, schema: string): Promise<WholeSche
   const { loadProtoOutline } = await import('../../registry/records/plain/codecs.ts');
   const roots = [...listAncestorDirectories(resolve(file)), '.'];
   const files = new NodeFiles();
+
   const references: WholeSchema['references'][number][] = [];
   const importNames = new Set((await loadProtoOutline(schema)).imports);
+  // The loop also visits the names that it adds to the set, each of them once.
   for (const name of importNames) {
     const path = roots
       .map((root) => join(root, name))
       .find((candidatePath) => files.stat(candidatePath) !== undefined);
     if (path === undefined) continue;
+
     const text = await readInputText(path);
     references.unshift({ name, schema: text });
+
     const { imports } = await loadProtoOutline(text).catch((error: unknown) => {
       throw new Error(`${name}: ${getErrorMessage(error)}`, { cause: error });
     });
     for (const importName of imports) importNames.add(importName);
   }
+
   return references;
 }
 
@@ -111,19 +118,17 @@ export function createFormatEncoder({ format, codec, flag }: LoadedFormat): Reco
       return convert();
     } catch (error) {
       const advice = getAdvice();
-      throw new Error(
-        `does not fit ${flag}: ${getErrorMessage(error)}${advice === undefined ? '' : `; ${advice}`}`,
-        {
-          cause: error,
-        },
-      );
+      const suffix = advice === undefined ? '' : `; ${advice}`;
+      throw new Error(`does not fit ${flag}: ${getErrorMessage(error)}${suffix}`, { cause: error });
     }
   };
+
   const encodeJson = (json: string): Buffer =>
     withFormatError(
       () => Buffer.from(codec.encode(json)),
       () => suggestJsonFix(json),
     );
+
   return {
     encodeJson,
     encodeText: (text) => encodeJson(displayTextToJson(format, text)),
@@ -155,18 +160,23 @@ export class FormatDecoder {
         result = this.#decodePart(result, part, bytes, loadedFormat);
       }
     }
-    if (result.errors !== undefined && ++this.#undecodableCount === MAX_WARNINGS) {
+
+    if (result.errors === undefined) return result;
+
+    this.#undecodableCount++;
+    if (this.#undecodableCount === MAX_WARNINGS) {
       warn('Further records that do not fit are only marked in the output');
     }
+
     return result;
   }
 
   /** Throws a Failure if a record did not fit. */
   end(): void {
     if (this.#undecodableCount > 0) {
-      throw new Failure(
-        `${formatCountWithNoun(this.#undecodableCount, 'record')} ${pluralize(this.#undecodableCount, 'does', 'do')} not fit the format`,
-      );
+      const records = formatCountWithNoun(this.#undecodableCount, 'record');
+      const verb = pluralize(this.#undecodableCount, 'does', 'do');
+      throw new Failure(`${records} ${verb} not fit the format`);
     }
   }
 
@@ -187,10 +197,11 @@ export class FormatDecoder {
     } catch (error) {
       const reason = getErrorMessage(error);
       if (this.#undecodableCount < MAX_WARNINGS) {
-        warn(
-          `The record at offset ${topicRecord.record.offset} of ${formatPartitionName(topicRecord.topic, topicRecord.partition)} does not fit ${flag}: ${reason}`,
-        );
+        const { offset } = topicRecord.record;
+        const partitionName = formatPartitionName(topicRecord.topic, topicRecord.partition);
+        warn(`The record at offset ${offset} of ${partitionName} does not fit ${flag}: ${reason}`);
       }
+
       const placeholder = `<not ${stringifyDataFormat(format)}: ${bytes.toString('hex')}>`;
       return {
         ...topicRecord,

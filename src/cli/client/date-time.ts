@@ -22,6 +22,8 @@ export function datePartsToTimestamp(
   const date = new Date(0);
   date.setUTCFullYear(year, month - 1, day);
   date.setUTCHours(hours, minutes, seconds, ms);
+
+  // `Date` turns February 30 into a day in March, so only reading it back shows the mistake.
   const [actualYear = 0, ...actualPartsAfterYear] =
     date.toISOString().match(/\d+/g)?.map(Number) ?? [];
   const isValidDate =
@@ -58,6 +60,7 @@ export function parseIsoDate(text: string): number | undefined {
     zone = 'Z',
   ] = ISO_DATE_PATTERN.exec(text.trim()) ?? [];
   if (fullMatch === undefined) return undefined;
+
   const ms = fraction.slice(0, 3).padEnd(3, '0');
   return datePartsToTimestamp(
     [year, month, day, hours, minutes, seconds, ms].map(Number),

@@ -67,6 +67,7 @@ export function toCommandFailure(caughtError: unknown): unknown {
     return new Failure(capitalize(caughtError.message), exitCodeOf(caughtError.kind));
   }
   if (!(caughtError instanceof Refusal)) return caughtError;
+
   const error = getBrokerResponseError(caughtError);
   if (error === undefined) return new Failure(caughtError.message, exitCodeOf(caughtError.kind));
   return failureFromErrorCode(capitalize(error.what), error.errorCode, error.errorMessage);

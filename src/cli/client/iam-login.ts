@@ -57,6 +57,7 @@ export function createIamLogin(
       "selects IAM, but the brokers' names contain no region; set AWS_REGION",
     );
   }
+
   return {
     mechanism,
     isIam: true,
@@ -83,12 +84,14 @@ function readAwsKeys(options: Properties, context: IamLoginContext): AwsKeys {
   // The keys in the variables may belong to someone with other rights.
   const unsupportedOption = UNSUPPORTED_IDENTITY_OPTIONS.find((name) => options.has(name));
   if (unsupportedOption !== undefined) {
+    const exportCommand = formatExportCommand('--profile NAME --format env');
     throw createConfigFailure(
       'sasl.jaas.config',
       context.sourceName,
-      `has ${unsupportedOption}, but this client takes keys only from variables; remove it, and run ${formatExportCommand('--profile NAME --format env')}`,
+      `has ${unsupportedOption}, but this client takes keys only from variables; remove it, and run ${exportCommand}`,
     );
   }
+
   const requireEnvVariable = (name: string): string => {
     const value = readEnvVariable(context, name);
     if (value !== undefined) return value;
@@ -98,6 +101,7 @@ function readAwsKeys(options: Properties, context: IamLoginContext): AwsKeys {
       `selects IAM, but ${name} is not set; run ${formatExportCommand('--format env')}`,
     );
   };
+
   return {
     accessKeyId: requireEnvVariable('AWS_ACCESS_KEY_ID'),
     secretAccessKey: requireEnvVariable('AWS_SECRET_ACCESS_KEY'),

@@ -29,14 +29,13 @@ export function warnAboutIgnoredConfigs(
 ): void {
   const ignoredConfigs = Object.entries(noOpValues).flatMap(([name, noOpValue]) => {
     const value = configs.get(name);
-    if (
-      value === undefined ||
-      (typeof noOpValue === 'string' ? value.toLowerCase() === noOpValue : noOpValue(value))
-    ) {
-      return [];
-    }
-    return [`${name}=${value}`];
+    if (value === undefined) return [];
+
+    const isNoOp =
+      typeof noOpValue === 'string' ? value.toLowerCase() === noOpValue : noOpValue(value);
+    return isNoOp ? [] : [`${name}=${value}`];
   });
+
   if (ignoredConfigs.length > 0) {
     warn(`These client configs have no effect on this command: ${ignoredConfigs.join(', ')}`);
   }

@@ -20,6 +20,7 @@ export type JavaClientConfigs = ReadonlyMap<string, string>;
 export function createConfigReader(configs: JavaClientConfigs) {
   const createInvalidValueError = (name: string, reason: string): Error =>
     new Error(`Invalid value ${configs.get(name)} for configuration ${name}: ${reason}`);
+
   const readChoice = (
     name: string,
     values: readonly string[],
@@ -33,18 +34,21 @@ export function createConfigReader(configs: JavaClientConfigs) {
     }
     return value;
   };
+
   const readBoolean = (name: string): boolean | undefined =>
     configs.has(name) ? readChoice(name, ['true', 'false'], '', true) === 'true' : undefined;
+
   const readInteger = (name: string, min = 0, max = Infinity): number | undefined => {
     const text = configs.get(name);
     if (text === undefined) return undefined;
     if (!/^[+-]?\d+$/.test(text)) throw createInvalidValueError(name, 'Not a number');
-    if (Number(text) < min) throw createInvalidValueError(name, `Value must be at least ${min}`);
-    if (Number(text) > max) {
-      throw createInvalidValueError(name, `Value must be no more than ${max}`);
-    }
-    return Number(text);
+
+    const value = Number(text);
+    if (value < min) throw createInvalidValueError(name, `Value must be at least ${min}`);
+    if (value > max) throw createInvalidValueError(name, `Value must be no more than ${max}`);
+    return value;
   };
+
   return {
     invalid: createInvalidValueError,
     oneOf: readChoice,
@@ -64,6 +68,7 @@ export function createLenientConfigReader(configs: JavaClientConfigs, warn = war
   const { flag: readBoolean, count: readInteger } = createConfigReader(configs);
   const warnedConfigNames = warnedNamesByConfigs.get(configs) ?? new Set();
   warnedNamesByConfigs.set(configs, warnedConfigNames);
+
   function readOrWarn<T>(name: string, expectedFormat: string, read: () => T): T | undefined {
     try {
       return read();
@@ -77,6 +82,7 @@ export function createLenientConfigReader(configs: JavaClientConfigs, warn = war
       return undefined;
     }
   }
+
   return {
     flag: (name: string) => readOrWarn(name, 'true or false', () => readBoolean(name)),
     count(this: void, name: string, min = 0, max = Infinity) {
@@ -118,12 +124,14 @@ export function parseGroupMemberLimits(
     heartbeatIntervalMs: readInteger('heartbeat.interval.ms'),
     sessionTimeoutMs: readInteger('session.timeout.ms', 0, MAX_INT32),
     rebalanceTimeoutMs: readInteger('max.poll.interval.ms', 1, MAX_INT32),
-    // Released tools accept any value.
+    // Always lenient, because earlier releases of these tools accepted any value.
     maxPollRecords: createLenientConfigReader(configs).count('max.poll.records', 1),
     commitIntervalMs: readInteger('auto.commit.interval.ms'),
     metadataMaxAgeMs: readInteger('metadata.max.age.ms'),
   };
 }
+
+type OffsetResetStrategy = 'earliest' | 'latest' | 'none';
 
 export type ConsumerConfigs = ReturnType<typeof parseConsumerConfigs>;
 
@@ -135,19 +143,24 @@ export function parseConsumerConfigs(configs: JavaClientConfigs) {
     ['read_committed', 'read_uncommitted'],
     'read_uncommitted',
   );
+
   const assignorClasses = configs.get('partition.assignment.strategy')?.split(',') ?? [];
   const assignors = assignorClasses.flatMap(
     (name) => ASSIGNOR_BY_JAVA_CLASS.get(name.trim()) ?? [],
   );
+
+  const autoOffsetReset =
+    parseResetByDuration(configs) ??
+    (readChoice(
+      'auto.offset.reset',
+      ['earliest', 'latest', 'none'],
+      'latest',
+    ) as OffsetResetStrategy);
+
   return {
     reader: {
       isolationLevel: isolationLevel === 'read_committed' ? 1 : 0,
-      autoOffsetReset:
-        parseResetByDuration(configs) ??
-        (readChoice('auto.offset.reset', ['earliest', 'latest', 'none'], 'latest') as
-          | 'earliest'
-          | 'latest'
-          | 'none'),
+      autoOffsetReset,
       ...parseFetchLimits(configs, createConfigReader(configs)),
     },
     protocol: readChoice('group.protocol', ['classic', 'consumer'], 'classic', true) as

@@ -23,10 +23,13 @@ export function parseDateTimeMs(text: string): number {
     return parseJavaDateMs(text);
   } catch (error) {
     if (Number.isNaN(Date.parse(text))) throw error;
+
+    // `Date.parse` would take a day that does not exist, such as February 30, for a later one.
     const [, ...dateParts] = /^\s*(\d{4})-(\d\d)-(\d\d)/.exec(text) ?? [];
     if (dateParts.length > 0 && datePartsToTimestamp(dateParts.map(Number), 0) === undefined) {
       throw error;
     }
+
     const timestamp =
       parseIsoDate(text) ??
       (TRAILING_ZONE_PATTERN.test(text) ? Date.parse(text) : parseAsUtc(text));
@@ -48,6 +51,7 @@ function parseJavaDateMs(text: string): number {
       "java.text.ParseException: Error parsing timestamp. It does not contain a 'T' according to ISO8601 format",
     );
   }
+
   const textWithZone = /[-+Z]/.test(time) ? text : `${text}Z`;
   const [, ...dateParts] = JAVA_DATE_PATTERN.exec(textWithZone) ?? [];
   const zoneMinutes = parseZoneOffsetMinutes(dateParts.at(-1) ?? '');
@@ -55,6 +59,7 @@ function parseJavaDateMs(text: string): number {
     Number(dateParts[0]) > 0 &&
     zoneMinutes >= ZONE_OFFSET_RANGE.fromMinutes &&
     zoneMinutes <= ZONE_OFFSET_RANGE.toMinutes;
+
   const timestamp = isInRange
     ? datePartsToTimestamp(dateParts.slice(0, -1).map(Number), zoneMinutes)
     : undefined;

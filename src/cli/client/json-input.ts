@@ -41,6 +41,7 @@ export class JsonInput {
       this.#createWarnForLine(`Line ${lineNumber}`),
       prefersDecoded,
     );
+
     this.#uncheckedRecords.push([record, lineNumber]);
     return keepsTimestamps ? record : { ...record, timestamp: undefined };
   }
@@ -69,13 +70,16 @@ export class JsonInput {
         const lacksDecodedValue =
           prefersDecoded && part === 'value' && part in record.expectedJsonByPart;
         if (expectedJson === undefined && !lacksDecodedValue) continue;
+
         const headers = record.headers.map(([key, value]) => ({ key: key.toString(), value }));
         const schemaReference = findRecordSchemaId({ ...record, headers }, part);
         if (schemaReference === undefined) continue;
+
         const reason = lacksDecodedValue
           ? 'because the line has no "decoded"'
           : await schemas?.explainDecodeMismatch(schemaReference, `${topic}-${part}`, expectedJson);
         if (reason === undefined) continue;
+
         const advice = lacksDecodedValue
           ? 'let consume read the schemas of the source'
           : 'add --from-decoded to encode "decoded" instead';
@@ -85,6 +89,7 @@ export class JsonInput {
         return true;
       }
     }
+
     return false;
   }
 }

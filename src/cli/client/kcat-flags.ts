@@ -38,9 +38,11 @@ export function suggestForKcatFlag(
     supportedFlags.includes(flagName),
   );
   if (name !== undefined) return `--${name}`;
+
   if (letter === 't' && ['produce', 'consume'].includes(command)) {
     return `blumfeld ${command} TOPIC`;
   }
+
   const modeCommand = COMMAND_BY_KCAT_MODE[letter];
   return modeCommand === undefined ? undefined : `blumfeld ${modeCommand}`;
 }

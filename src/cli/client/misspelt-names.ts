@@ -22,18 +22,19 @@ const CLIENT_ONLY_CONFIGS = [
     'claim.nbf.seconds',
     'claim.sub',
     'file',
-  ]
-    .concat('private.key.file', 'private.key.passphrase', 'template.file')
-    .map((name) => `sasl.oauthbearer.assertion.${name}`),
+    'private.key.file',
+    'private.key.passphrase',
+    'template.file',
+  ].map((name) => `sasl.oauthbearer.assertion.${name}`),
   ...[
     'client.credentials.client.id',
     'client.credentials.client.secret',
     'header.urlencode',
     'jwt.retriever.class',
     'scope',
-  ]
-    .concat('jwt.validator.class', 'token.endpoint.url')
-    .map((name) => `sasl.oauthbearer.${name}`),
+    'jwt.validator.class',
+    'token.endpoint.url',
+  ].map((name) => `sasl.oauthbearer.${name}`),
 ];
 
 /**
@@ -46,16 +47,19 @@ export function findMisspeltConfigWarnings(
 ): readonly string[] {
   const connectionConfigNames = [...names].filter((name) => CONNECTION_CONFIG_PATTERN.test(name));
   if (connectionConfigNames.length === 0) return [];
+
   const knownNames = new Set([
     ...CLIENT_ONLY_CONFIGS,
     ...BROKER_CONFIGS.map(({ name }) => name).filter((name) =>
       CONNECTION_CONFIG_PATTERN.test(name),
     ),
   ]);
+
   return connectionConfigNames
     .filter((name) => !knownNames.has(name))
     .map((name) => {
       const suggestion = findClosestName(name, knownNames);
-      return `${name} (${sourceName}) is not a client config and has no effect${suggestion === undefined ? '' : `; did you mean ${suggestion}?`}`;
+      const hint = suggestion === undefined ? '' : `; did you mean ${suggestion}?`;
+      return `${name} (${sourceName}) is not a client config and has no effect${hint}`;
     });
 }

@@ -32,10 +32,8 @@ const REFRESH_WINDOW_FACTOR = 0.8;
 
 /** Returns a function that begins an authentication with a valid token. */
 export function createBearerLogin(context: OAuthLoginContext): () => Promise<SaslResponder> {
-  const isSigned =
-    context.properties
-      .get(CALLBACK_HANDLER_CONFIG)
-      ?.endsWith('.OAuthBearerLoginCallbackHandler') === true;
+  const handlerClass = context.properties.get(CALLBACK_HANDLER_CONFIG);
+  const isSigned = handlerClass?.endsWith('.OAuthBearerLoginCallbackHandler') === true;
   const getToken = isSigned
     ? createSignedTokenProvider(context)
     : createUnsecuredTokenProvider(context);
@@ -43,6 +41,7 @@ export function createBearerLogin(context: OAuthLoginContext): () => Promise<Sas
     isSigned ? 'extension_' : 'unsecuredLoginExtension_',
     context.options,
   );
+
   return async () => {
     try {
       return createBearerResponder(await getToken(), extensions);
@@ -59,17 +58,22 @@ const pickOptionsWithPrefix = (prefix: string, options: Properties): [string, st
     .filter(([name]) => name.startsWith(prefix))
     .map(([name, value]) => [name.slice(prefix.length), value]);
 
+const encodeJwtPart = (part: object): string =>
+  Buffer.from(JSON.stringify(part)).toString('base64url');
+
 function createUnsecuredTokenProvider({ options, sourceName }: OAuthLoginContext): () => string {
   const stringClaims = pickOptionsWithPrefix('unsecuredLoginStringClaim_', options);
   const numberClaims = pickOptionsWithPrefix('unsecuredLoginNumberClaim_', options).map(
     ([name, value]) => [name, Number(value)],
   );
+  // The first character of a list is its delimiter.
   const listClaims = pickOptionsWithPrefix('unsecuredLoginListClaim_', options).map(
     ([name, value]) => [name, value.slice(1).split(value[0] ?? '')],
   );
   const claims = Object.fromEntries([...stringClaims, ...numberClaims, ...listClaims]) as Readonly<
     Record<string, unknown>
   >;
+
   const principalClaimName = options.get('unsecuredLoginPrincipalClaimName') ?? 'sub';
   if (claims[principalClaimName] === undefined) {
     throw createConfigFailure(
@@ -78,16 +82,15 @@ function createUnsecuredTokenProvider({ options, sourceName }: OAuthLoginContext
       `has no unsecuredLoginStringClaim_${principalClaimName}; for tokens of an endpoint or a file set ${CALLBACK_HANDLER_CONFIG}=${OAUTH_JAVA_PACKAGE}.OAuthBearerLoginCallbackHandler`,
     );
   }
+
   const lifetimeSeconds = Number(
     options.get('unsecuredLoginLifetimeSeconds') ?? DEFAULT_TOKEN_LIFETIME_SECONDS,
   );
   return () => {
     const issuedAtSeconds = new NodeClock().now() / 1000;
-    const parts = [
-      { alg: 'none' },
-      { iat: issuedAtSeconds, exp: issuedAtSeconds + lifetimeSeconds, ...claims },
-    ];
-    return `${parts.map((part) => Buffer.from(JSON.stringify(part)).toString('base64url')).join('.')}.`;
+    const header = { alg: 'none' };
+    const payload = { iat: issuedAtSeconds, exp: issuedAtSeconds + lifetimeSeconds, ...claims };
+    return `${encodeJwtPart(header)}.${encodeJwtPart(payload)}.`;
   };
 }
 
@@ -101,6 +104,7 @@ function createSignedTokenProvider(context: OAuthLoginContext): () => Promise<st
       `${retriever} is not supported; there are ${OAUTH_JAVA_PACKAGE}.ClientCredentialsJwtRetriever and FileJwtRetriever`,
     );
   }
+
   const urlText = properties.get(URL_CONFIG) ?? '';
   const url = URL.canParse(urlText) ? new URL(urlText) : undefined;
   if (url?.protocol === 'file:') {
@@ -109,6 +113,7 @@ function createSignedTokenProvider(context: OAuthLoginContext): () => Promise<st
   if (url === undefined || !/^https?:$/.test(url.protocol)) {
     throw createConfigFailure(URL_CONFIG, sourceName, 'has to be an https, http or file URL');
   }
+
   const readCredential = (part: 'id' | 'secret', option: string): string => {
     const name = `sasl.oauthbearer.client.credentials.client.${part}`;
     const value = properties.get(name) ?? options.get(option);
@@ -119,13 +124,16 @@ function createSignedTokenProvider(context: OAuthLoginContext): () => Promise<st
         `is missing, and so is ${option} in sasl.jaas.config`,
       );
     }
+
     return properties.get('sasl.oauthbearer.header.urlencode') === 'true'
       ? encodeURIComponent(value)
       : value;
   };
-  const basicCredentials = Buffer.from(
-    `${readCredential('id', 'clientId')}:${readCredential('secret', 'clientSecret')}`,
-  ).toString('base64');
+
+  const clientId = readCredential('id', 'clientId');
+  const clientSecret = readCredential('secret', 'clientSecret');
+  const basicCredentials = Buffer.from(`${clientId}:${clientSecret}`).toString('base64');
+
   const scope = properties.get('sasl.oauthbearer.scope') ?? options.get('scope');
   const form = new URLSearchParams({
     grant_type: 'client_credentials',
@@ -133,12 +141,11 @@ function createSignedTokenProvider(context: OAuthLoginContext): () => Promise<st
   });
   // The login module may have `ssl.*` options for this endpoint.
   const tls = url.protocol === 'https:' ? context.loadTlsSettings(options, sourceName) : undefined;
+
   return withTokenCache(async () => {
-    const token = parseAccessToken(
-      await new NodeDocumentFetcher().post(urlText, form, tls, {
-        authorization: `Basic ${basicCredentials}`,
-      }),
-    );
+    const headers = { authorization: `Basic ${basicCredentials}` };
+    const responseBody = await new NodeDocumentFetcher().post(urlText, form, tls, headers);
+    const token = parseAccessToken(responseBody);
     if (token === undefined) throw new Error(`the response of ${url.host} has no access_token`);
     return token;
   }, new NodeClock());
@@ -156,6 +163,7 @@ export function withTokenCache(
     | { readonly token: string; readonly renewsAtMs: number; readonly expiresAtMs: number }
     | undefined;
   let pendingRenewal: Promise<string> | undefined;
+
   const renewToken = async (): Promise<string> => {
     try {
       const token = await requestToken();
@@ -171,9 +179,13 @@ export function withTokenCache(
       return cachedToken.token;
     }
   };
+
   return async () => {
     if (cachedToken !== undefined && clock.now() < cachedToken.renewsAtMs) return cachedToken.token;
-    pendingRenewal ??= renewToken().finally(() => (pendingRenewal = undefined));
+
+    pendingRenewal ??= renewToken().finally(() => {
+      pendingRenewal = undefined;
+    });
     return pendingRenewal;
   };
 }
@@ -181,9 +193,8 @@ export function withTokenCache(
 /** Returns 0 for a token without a readable expiry, which is therefore never reused. */
 function parseTokenExpiryMs(token: string): number {
   try {
-    const { exp } = JSON.parse(Buffer.from(token.split('.')[1] ?? '', 'base64url').toString()) as {
-      readonly exp?: unknown;
-    };
+    const payload = Buffer.from(token.split('.')[1] ?? '', 'base64url').toString();
+    const { exp } = JSON.parse(payload) as { readonly exp?: unknown };
     return typeof exp === 'number' ? exp * 1000 : 0;
   } catch {
     return 0;

@@ -11,7 +11,7 @@ import {
 } from '../../basics/control-characters.ts';
 import { EXIT_CODE, Failure } from './failure.ts';
 
-/** The reader, such as `columnNames`, has closed the pipe. The command ends successfully. */
+/** The reader, such as `head`, has closed the pipe. The command ends successfully. */
 export class ReaderGone extends Failure {
   constructor() {
     super('the reader is gone', EXIT_CODE.done);
@@ -86,6 +86,7 @@ export class CommandOutput {
       );
       if (error) this.#fail(error);
     }
+
     if (this.#failure !== undefined) throw this.#failure;
   }
 
@@ -112,17 +113,14 @@ export class CommandOutput {
     const isNumericColumn = columnNames.map(
       (_name, i) => rows.length > 0 && rows.every((row) => typeof (row[i] ?? 0) === 'number'),
     );
-    const formatRow = (row: readonly string[]): string =>
-      row
-        .map((cell, i) =>
-          isNumericColumn[i] === true
-            ? cell.padStart(widths[i] as number)
-            : cell.padEnd(widths[i] as number),
-        )
-        .join('  ');
-    await this.write(
-      `${[columnNames, ...textRows].map((row) => formatRow(row).trimEnd()).join('\n')}\n`,
-    );
+
+    const padCell = (cell: string, column: number): string => {
+      const width = widths[column] as number;
+      return isNumericColumn[column] === true ? cell.padStart(width) : cell.padEnd(width);
+    };
+
+    const lines = [columnNames, ...textRows].map((row) => row.map(padCell).join('  ').trimEnd());
+    await this.write(`${lines.join('\n')}\n`);
   }
 }
 

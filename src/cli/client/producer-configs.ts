@@ -30,6 +30,7 @@ export function parseProducerConfigs(configs: JavaClientConfigs) {
     flag: readBoolean,
     count: readInteger,
   } = createConfigReader(configs);
+
   const partitioner = configs.get('partitioner.class') ?? '';
   const builtInMatch = BUILT_IN_PARTITIONER_PATTERN.exec(partitioner);
   if (builtInMatch === null && partitioner !== ROUND_ROBIN_PARTITIONER_CLASS) {
@@ -44,6 +45,7 @@ export function parseProducerConfigs(configs: JavaClientConfigs) {
       'the tool does not start transactions; remove this config',
     );
   }
+
   const acks = ACKS_BY_NAME[readChoice('acks', ['all', '-1', '0', '1'], 'all')] as number;
   const compression = readChoice('compression.type', CODEC_NAMES, 'none');
   const isIdempotent = readBoolean('enable.idempotence');
@@ -53,17 +55,17 @@ export function parseProducerConfigs(configs: JavaClientConfigs) {
   if (isIdempotent === true && readInteger('retries') === 0) {
     throw new Error('Must set retries to non-zero when using the idempotent producer.');
   }
+
+  const isRoundRobin = partitioner === ROUND_ROBIN_PARTITIONER_CLASS;
+  const isUniformSticky = builtInMatch?.[1] !== undefined;
   return {
     acks,
     codec: CODEC_NAMES.findIndex((name) => name === compression) as CompressionCodec,
     isIdempotent,
     compressionLevel: readInteger(`compression.${compression}.level`, -Infinity),
     ...parseProducerLimits(configs, createConfigReader(configs)),
-    ignoresKeys:
-      partitioner === ROUND_ROBIN_PARTITIONER_CLASS ||
-      builtInMatch?.[1] !== undefined ||
-      readBoolean('partitioner.ignore.keys'),
-    isRoundRobin: partitioner === ROUND_ROBIN_PARTITIONER_CLASS,
+    ignoresKeys: isRoundRobin || isUniformSticky || readBoolean('partitioner.ignore.keys'),
+    isRoundRobin,
   };
 }
 
@@ -72,9 +74,11 @@ export function parseProducerLimits(
   configs: JavaClientConfigs,
   { count: readInteger } = createLenientConfigReader(configs),
 ) {
-  // Java forgets the leaders of an idle topic. Released tools accept any value for this time.
+  // Java evicts the metadata of an idle topic, so this time limits its age, too. It is always read
+  // leniently, because earlier releases of these tools accepted any value.
   const idleMs = createLenientConfigReader(configs).count('metadata.max.idle.ms');
   const agesMs = [readInteger('metadata.max.age.ms'), idleMs].filter((ms) => ms !== undefined);
+
   return {
     batchBytes: readInteger('batch.size'),
     lingerMs: readInteger('linger.ms'),

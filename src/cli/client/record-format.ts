@@ -90,6 +90,7 @@ export function compileRecordFormat(format: string): RecordFormatter {
       throw new Error(`--format does not support ${token}; use %${SUPPORTED_LETTERS_TEXT} and %%`);
     }
   }
+
   return (topicRecord, isTerminal) =>
     Buffer.concat(
       parts.map((part) => {

@@ -50,6 +50,7 @@ export function formatRecordAsJson({
     formats,
     errors,
   });
+
   // The JSON of a schema has integers with more digits than JavaScript's numbers.
   const decodedMembers = Object.entries(decoded ?? {}).flatMap(([part, json]) =>
     json === undefined ? [] : [`"${part}":${json}`],
@@ -134,15 +135,18 @@ export function parseJsonRecord(
   const members = toJsonObject(parseJsonLine(text));
   const line: ParsedJsonLine = { members, warn, extractJson: (path) => extractJson(text, path) };
   const decodedMembers = toJsonObject(members['decoded']);
+
   warnAboutUnknownMembers(members, KNOWN_MEMBER_NAMES, '', warn);
   warnAboutUnknownMembers(decodedMembers, RECORD_PARTS, ' in "decoded"', warn);
   if (members['value'] === undefined && decodedMembers['value'] === undefined) {
     throw new Error('has no value');
   }
+
   const { timestamp } = members;
   if (timestamp !== undefined && !Number.isSafeInteger(timestamp)) {
     throw new Error('has a timestamp that is not a number');
   }
+
   const sourceJsonByPart: JsonRecord['sourceJsonByPart'] = {};
   const expectedJsonByPart: JsonRecord['expectedJsonByPart'] = {};
   let headers = parseHeaders(line);
@@ -150,10 +154,11 @@ export function parseJsonRecord(
     const encoder = encoders[part];
     const hasFormat = toJsonObject(members['formats'])[part] !== undefined;
     // The bytes of a format name no schema, so they are valid in any cluster.
-    const isReplaced =
-      members[part] === undefined || (prefersDecoded && (encoder !== undefined || !hasFormat));
+    const shouldReencode = prefersDecoded && (encoder !== undefined || !hasFormat);
+    const isReplaced = members[part] === undefined || shouldReencode;
     const isDecoded = isReplaced && decodedMembers[part] !== undefined;
     const bytes = isDecoded ? undefined : parseJsonBytes(part, members[part], warn);
+
     if (bytes !== undefined) {
       // Otherwise, the key "198" would be stored as text among Longs. A copy keeps the records that
       // `consume` has marked.
@@ -163,6 +168,7 @@ export function parseJsonRecord(
       if (!hasFormat) expectedJsonByPart[part] = decodedMembers[part];
       return bytes;
     }
+
     const json = line.extractJson(isDecoded ? ['decoded', part] : [part]);
     sourceJsonByPart[part] = json;
     if (encoder === undefined && isDecoded) {
@@ -171,6 +177,7 @@ export function parseJsonRecord(
       );
     }
     if (encoder === undefined) return Buffer.from(json);
+
     if (encoder.encodeText !== undefined) {
       return isDecoded ? encoder.encodeJson(json) : encoder.encodeText(json);
     }
@@ -178,6 +185,7 @@ export function parseJsonRecord(
     headers = headers.filter(([name]) => name.toString() !== schemaHeaderName(part));
     return encoder.encodeJson(json);
   });
+
   return {
     key,
     value,
@@ -214,14 +222,14 @@ function warnAboutUnknownMembers(
 ): void {
   for (const name of Object.keys(members)) {
     if (knownNames.includes(name)) continue;
+
     const suggestion = findClosestName(name, knownNames);
     const advice =
       suggestion === undefined
         ? 'the data belongs in "key", "value" and "headers"'
         : `did you mean "${suggestion}"?`;
-    warn(
-      `has the unknown member "${truncateText(name, MAX_NAME_LENGTH)}"${locationSuffix}, which is ignored; ${advice}`,
-    );
+    const shownName = truncateText(name, MAX_NAME_LENGTH);
+    warn(`has the unknown member "${shownName}"${locationSuffix}, which is ignored; ${advice}`);
   }
 }
 
@@ -231,6 +239,7 @@ function extractJson(text: string, path: JsonPath): string {
       throw new Error(`has the member "${duplicatePath.at(-1)}" twice`);
     }
   };
+
   let json: Json | undefined = parseJson(text, { onDuplicate });
   for (const name of path) {
     if (isObject(json)) json = json.get(String(name));
@@ -247,13 +256,12 @@ function parseJsonLine(line: string): unknown {
   try {
     json = JSON.parse(line);
   } catch {
+    if (line.includes('\0')) throw new Error(NUL_BYTES_MESSAGE);
+
     const advice = line.trimStart().startsWith('[') ? NO_ARRAY_ADVICE : suggestJsonFix(line);
-    throw new Error(
-      line.includes('\0')
-        ? NUL_BYTES_MESSAGE
-        : `is not valid JSON${advice === undefined ? '' : `; ${advice}`}`,
-    );
+    throw new Error(advice === undefined ? 'is not valid JSON' : `is not valid JSON; ${advice}`);
   }
+
   if (Array.isArray(json)) throw new Error(`is not a record; ${NO_ARRAY_ADVICE}`);
   return json;
 }
@@ -263,12 +271,13 @@ export function suggestJsonFix(line: string): string | undefined {
   if (line.trimEnd().includes('\r')) return 'save the file with LF or CRLF as line ends, not CR';
   if (/^\s*(?:#|\/\/|```)/.test(line)) return 'remove comments and Markdown from the file';
   if (/(?:,\s*[\]}]|[\]}]\s*,)$/.test(line.trimEnd())) return 'remove the last comma';
-  const brackets = /^\s*[[{]/.test(line)
-    ? line.replaceAll(/"[^"\\]*(?:\\.[^"\\]*)*"|[^[\]{}"]+/g, '')
-    : '';
-  return 2 * brackets.replaceAll(/[^[{]/g, '').length > brackets.length
-    ? ONE_RECORD_PER_LINE_ADVICE
-    : undefined;
+  if (!/^\s*[[{]/.test(line)) return undefined;
+
+  // Brackets that stay open, outside of strings, show that the JSON continues in the next line.
+  const brackets = line.replaceAll(/"[^"\\]*(?:\\.[^"\\]*)*"|[^[\]{}"]+/g, '');
+  const openingCount = brackets.replaceAll(/[^[{]/g, '').length;
+  const closingCount = brackets.length - openingCount;
+  return openingCount > closingCount ? ONE_RECORD_PER_LINE_ADVICE : undefined;
 }
 
 /** Returns undefined for JSON that does not describe bytes. */
@@ -279,27 +288,28 @@ function parseJsonBytes(
 ): Buffer | null | undefined {
   if (value === null || value === undefined) return null;
   if (typeof value === 'string') return encodeUtf8(fieldName, value);
-  const { base64, ...otherMembers } = Array.isArray(value)
-    ? toJsonObject(null)
-    : toJsonObject(value);
+  if (Array.isArray(value)) return undefined;
+
+  const { base64, ...otherMembers } = toJsonObject(value);
   const [firstOtherName, secondOtherName] = Object.keys(otherMembers);
-  if (
+  const hasWrongCase =
     base64 === undefined &&
     secondOtherName === undefined &&
-    firstOtherName?.toLowerCase() === 'base64'
-  ) {
+    firstOtherName?.toLowerCase() === 'base64';
+  if (hasWrongCase) {
     warn(
       `has a ${fieldName} with the member "${firstOtherName}", so it is taken as JSON; did you mean "base64"?`,
     );
   }
-  if (base64 === undefined || (typeof base64 !== 'string' && firstOtherName !== undefined)) {
-    return undefined;
-  }
+
+  if (base64 === undefined) return undefined;
+  if (typeof base64 !== 'string' && firstOtherName !== undefined) return undefined;
   if (firstOtherName !== undefined) {
     warn(
       `has a ${fieldName} with other members beside "base64", which are ignored; write JSON as a string`,
     );
   }
+
   const bytes = typeof base64 === 'string' ? tryDecodeBase64(base64) : undefined;
   if (bytes === undefined) throw new Error(`has a ${fieldName} that is not valid base64`);
   return bytes;
@@ -326,12 +336,14 @@ function parseHeaders({
       'has headers that are neither {NAME: VALUE} nor [[NAME, VALUE]], so their names are wrong',
     );
   }
+
   const isList = Array.isArray(headers);
   const headerPairs = isList ? (headers as unknown[]) : Object.entries(headers);
   return headerPairs.map((pair, index) => {
     if (!Array.isArray(pair) || typeof pair[0] !== 'string') {
       throw new Error('has a header that is not [NAME, VALUE]');
     }
+
     const bytes = parseJsonBytes('header', pair[1], warn);
     const path = isList ? ['headers', index, 1] : ['headers', pair[0]];
     return [

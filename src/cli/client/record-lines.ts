@@ -21,6 +21,7 @@ class Splitter {
     this.#pendingChunks.push(chunk);
     const lastDelimiterByte = delimiter.at(-1);
     if (lastDelimiterByte === undefined || !chunk.includes(lastDelimiterByte)) return [];
+
     const bytes = this.#pendingChunks.length === 1 ? chunk : Buffer.concat(this.#pendingChunks);
     const records: Buffer[] = [];
     let start = 0;
@@ -28,6 +29,7 @@ class Splitter {
       records.push(bytes.subarray(start, end));
       start = end + delimiter.length;
     }
+
     this.#pendingChunks = start < bytes.length ? [bytes.subarray(start)] : [];
     return records;
   }
@@ -49,6 +51,7 @@ async function* splitStream(
     const records = splitter.push(chunk);
     if (records.length > 0) yield records;
   }
+
   const finalRecords = splitter.end();
   if (finalRecords.length > 0) yield finalRecords;
 }
@@ -128,11 +131,16 @@ export class TextLineSplitter {
     let bytes = chunk;
     if (this.#leadingBytes !== undefined) {
       bytes = Buffer.concat([this.#leadingBytes, chunk]);
-      this.#leadingBytes = bytes.length < 2 ? bytes : undefined;
-      if (this.#leadingBytes !== undefined) return [];
+      if (bytes.length < 2) {
+        this.#leadingBytes = bytes;
+        return [];
+      }
+
+      this.#leadingBytes = undefined;
       const encoding = detectUtf16Encoding(bytes);
       if (encoding !== undefined) this.#utf16Converter = new Utf16Converter(encoding);
     }
+
     return this.#splitLines(this.#utf16Converter?.convert(bytes) ?? bytes);
   }
 
@@ -146,9 +154,8 @@ export class TextLineSplitter {
   }
 
   #splitLines(utf8: Buffer): Buffer[] {
-    return this.#cleanAndNumberLines(
-      this.#splitter.push(this.#lineEndingNormalizer?.convert(utf8) ?? utf8),
-    );
+    const normalizedBytes = this.#lineEndingNormalizer?.convert(utf8) ?? utf8;
+    return this.#cleanAndNumberLines(this.#splitter.push(normalizedBytes));
   }
 
   #cleanAndNumberLines(rawLines: readonly Buffer[]): Buffer[] {
@@ -160,9 +167,11 @@ export class TextLineSplitter {
         rawLine[0] === BYTE_ORDER_MARK[0] && rawLine.indexOf(BYTE_ORDER_MARK) === 0;
       const line = hasByteOrderMark ? rawLine.subarray(BYTE_ORDER_MARK.length) : rawLine;
       if (!this.#keepsBlankLines && line.every((byte) => WHITESPACE_BYTES.includes(byte))) continue;
+
       this.#lineNumbers.set(line, this.#lineCount);
       lines.push(line);
     }
+
     return lines;
   }
 }

@@ -55,7 +55,7 @@ export interface ResolvedSchema {
 }
 
 export class RecordSchemas {
-  /** Why `find` has returned undefined. */
+  /** Why `findSchema` has returned undefined. */
   unknownSchemaReason = 'the schema registry does not have the id';
   readonly #client: KafkaClient;
   readonly #explicitRegistry: SchemaRegistry | undefined;
@@ -70,8 +70,8 @@ export class RecordSchemas {
   readonly #reportedSchemaIds = new Set<number | string>();
 
   /**
-   * `explicitRegistry`: the registry to use instead of the one that `find` returns. `advice`: what
-   * to do if that one cannot be read.
+   * `explicitRegistry`: the registry to use instead of the one that `findClusterRegistry` returns.
+   * `advice`: what to do if that one cannot be read.
    */
   constructor(
     client: KafkaClient,
@@ -94,6 +94,7 @@ export class RecordSchemas {
       ? findRecordSchemaId(topicRecord.record, 'value')
       : undefined;
     if (keySchemaReference === undefined && valueSchemaReference === undefined) return topicRecord;
+
     return {
       ...topicRecord,
       decoded: {
@@ -106,7 +107,7 @@ export class RecordSchemas {
   /**
    * Returns an encoder that puts the schema's id before the data. `schema` is an id, or a subject,
    * whose latest schema is used. `subject` is that of the topic, and selects the context of an id.
-   * `message` is the name of a Protobuf message. Returns undefined if there is no such schema.
+   * Returns undefined if there is no such schema.
    */
   async createEncoder(
     schema: string,
@@ -118,16 +119,17 @@ export class RecordSchemas {
     const registeredSchema = await ignoreNotFound(async () => {
       if (registry === undefined) return undefined;
       if (/^\d+$/.test(schema)) return registry.getSchemaById(Number(schema), signal, subject);
-      return registry.getSchemaById(
-        (await registry.getVersion(schema, 'latest', signal)).id,
-        signal,
-        schema,
-      );
+
+      const latestVersion = await registry.getVersion(schema, 'latest', signal);
+      return registry.getSchemaById(latestVersion.id, signal, schema);
     });
     if (registeredSchema === undefined) return undefined;
+
     const codec = await loadSchemaCodec(registeredSchema);
+    // The magic byte 0, followed by the id.
     const prefix = Buffer.alloc(5);
     prefix.writeInt32BE(registeredSchema.id, 1);
+
     const encodeJson = (json: string): Buffer => {
       try {
         return Buffer.concat([prefix, codec.encode(json, protobufMessageName)]);
@@ -142,17 +144,19 @@ export class RecordSchemas {
             { cause: error },
           );
         }
+
         throw new Error(
           `does not match schema ${registeredSchema.id} (${schema}): ${getErrorMessage(error)}`,
           { cause: error },
         );
       }
     };
+
     return { encodeJson };
   }
 
   /**
-   * Says why readers in this cluster would not get the `expectedJson` JSON from the data. Returns
+   * Says why readers in this cluster would not get `expectedJson` from the data. Returns
    * undefined if they get it.
    */
   async explainDecodeMismatch(
@@ -163,10 +167,12 @@ export class RecordSchemas {
     try {
       const resolvedSchema = await this.findSchema(id, subject);
       if (resolvedSchema !== undefined) {
-        return isDeepStrictEqual(JSON.parse(resolvedSchema.codec.decode(data)), expectedJson)
+        const actualJson: unknown = JSON.parse(resolvedSchema.codec.decode(data));
+        return isDeepStrictEqual(actualJson, expectedJson)
           ? undefined
           : 'by which it reads here as data other than "decoded"';
       }
+
       const hasRegistry = (await this.getRegistry()) !== undefined;
       return hasRegistry
         ? 'which the registry does not have'
@@ -187,41 +193,43 @@ export class RecordSchemas {
     topicRecord: TopicRecord,
   ): Promise<string | undefined> {
     if (schema === undefined) return undefined;
+
     const warnOnce = (warningKey: number | string, problem: string): undefined => {
       if (this.#reportedSchemaIds.has(warningKey)) return undefined;
       this.#reportedSchemaIds.add(warningKey);
-      const recordLocation = `offset ${topicRecord.record.offset} of ${formatPartitionName(topicRecord.topic, topicRecord.partition)}`;
-      return void process.stderr.write(
+
+      const partitionName = formatPartitionName(topicRecord.topic, topicRecord.partition);
+      const recordLocation = `offset ${topicRecord.record.offset} of ${partitionName}`;
+      process.stderr.write(
         escapeMultilineText(`blumfeld: The record at ${recordLocation} ${problem}\n`),
       );
+      return undefined;
     };
+
     let resolvedSchema: ResolvedSchema | undefined;
     try {
       resolvedSchema = await this.findSchema(schema.id, `${topicRecord.topic}-${part}`);
     } catch (error) {
-      if (
-        error instanceof RejectedLogin ||
-        (error instanceof RegistryRefusal && error.kind === 'unavailable')
-      ) {
-        throw error;
-      }
+      const isRegistryUnavailable =
+        error instanceof RegistryRefusal && error.kind === 'unavailable';
+      if (error instanceof RejectedLogin || isRegistryUnavailable) throw error;
+
       return warnOnce(
         schema.id,
         `has schema ${schema.id}, which cannot be used, so its bytes are printed: ${getErrorMessage(error)}`,
       );
     }
+
     // Binary numbers in keys look like ids, and a cluster without schemas has no records that need
     // them.
-    if (
-      resolvedSchema === undefined &&
-      part === 'value' &&
-      (await this.getRegistry()) !== undefined
-    ) {
+    const hasUnknownValueSchema = resolvedSchema === undefined && part === 'value';
+    if (hasUnknownValueSchema && (await this.getRegistry()) !== undefined) {
       return warnOnce(
         'unknown',
         `names schema ${schema.id}, which the registry does not have, so its bytes are printed`,
       );
     }
+
     try {
       return resolvedSchema?.codec.decode(schema.data);
     } catch (error) {
@@ -243,6 +251,7 @@ export class RecordSchemas {
     if (cachedLookup !== undefined && now < (this.#retryAtMsByCacheKey.get(cacheKey) ?? Infinity)) {
       return cachedLookup;
     }
+
     this.#retryAtMsByCacheKey.set(cacheKey, now + SCHEMA_LOOKUP_RETRY_MS);
     const pendingLookup = this.#load(id, subject).then((resolvedSchema) => {
       if (resolvedSchema !== undefined) this.#retryAtMsByCacheKey.delete(cacheKey);
@@ -271,6 +280,7 @@ export class RecordSchemas {
 
   async #openRegistry(): Promise<SchemaRegistry | undefined> {
     if (this.#explicitRegistry !== undefined) return this.#explicitRegistry;
+
     const errorCode = await fetchSchemasTopicErrorCode(this.#client);
     if (errorCode === ErrorCode.TOPIC_AUTHORIZATION_FAILED) {
       this.unknownSchemaReason = `you may not read topic ${SCHEMAS_TOPIC}, which has the schemas`;
@@ -278,6 +288,7 @@ export class RecordSchemas {
       this.unknownSchemaReason = 'the cluster has no schemas';
     }
     if (errorCode !== 0) return undefined;
+
     try {
       const registry = await this.#findClusterRegistry(this.#client);
       // Reads the topic, so that its errors appear here.

@@ -35,7 +35,7 @@ export interface SenderOptions extends WriterOptions {
   readonly topic: string;
   /** If undefined, the key selects the partition as in Java clients. */
   readonly partition: number | undefined;
-  /** Waits for the outcome of each group of pieces before it reads the next one. */
+  /** Waits for the outcome of each group of records before it reads the next one. */
   readonly isSync?: boolean;
   /** What the command offers for records that are too old for the topic's retention. */
   readonly retentionAdvice?: readonly string[];
@@ -57,7 +57,6 @@ export class RecordSender {
   #lastRecordNumber = 0;
   #storedCount = 0;
   #possibleDuplicateCount = 0;
-  /** The first failure. */
   #firstFailure: FailedOutcome | undefined;
   /** Ends the wait for more input. */
   #interruptInputWait = (): void => undefined;
@@ -76,14 +75,14 @@ export class RecordSender {
         'This command writes records only to Apache Kafka 0.11 and later; use a client of the same release as the cluster',
       );
     }
-    if (
-      options.codec === ZSTD &&
-      !(await client.supportsApi('produce', MIN_PRODUCE_VERSION_FOR_ZSTD))
-    ) {
+
+    const usesZstd = options.codec === ZSTD;
+    if (usesZstd && !(await client.supportsApi('produce', MIN_PRODUCE_VERSION_FOR_ZSTD))) {
       throw new Failure(
         'The cluster is older than Apache Kafka 2.1, and does not know zstd; choose another compression',
       );
     }
+
     const { properties: configs, timeoutMs, requestTimeoutMs } = client.config;
     const writerOptions = {
       ...parseProducerLimits(configs),
@@ -93,10 +92,12 @@ export class RecordSender {
       skipsInvalidRecords: onRejected !== undefined,
       ...options,
     };
+
     if (!warnedClients.has(client)) {
       warnAboutIgnoredConfigs(configs, buildIgnoredProducerConfigs(writerOptions), warn);
     }
     warnedClients.add(client);
+
     const writer = await RecordWriter.open(client, topic, writerOptions);
     if (partition !== undefined && partition >= writer.partitionCount) {
       throw new Failure(`Topic ${topic} has no partition ${partition}`, EXIT_CODE.missing);
@@ -105,8 +106,8 @@ export class RecordSender {
   }
 
   /**
-   * Parses each piece with `parseRecord` and sends the records. If `parseRecord` throws, the
-   * records before that piece are still sent. `getLineNumber` returns the number of a line, if the
+   * Parses each raw record with `parseRecord` and sends it. If `parseRecord` throws, the
+   * records before that one are still sent. `getLineNumber` returns the number of a line, if the
    * input leaves out lines.
    */
   async sendAll(
@@ -117,8 +118,10 @@ export class RecordSender {
     const batchIterator =
       Symbol.asyncIterator in input ? input[Symbol.asyncIterator]() : input[Symbol.iterator]();
     let isInputExhausted = false;
+
     try {
       while (this.#firstFailure === undefined && !isInputExhausted) {
+        // A failed record ends this wait. Otherwise, an idle input would delay the error for ever.
         const nextBatch = await new Promise<IteratorResult<readonly Buffer[], unknown> | undefined>(
           (resolve, reject) => {
             this.#interruptInputWait = () => resolve(undefined);
@@ -127,13 +130,14 @@ export class RecordSender {
         );
         isInputExhausted = nextBatch?.done === true;
         if (nextBatch === undefined || nextBatch.done === true) break;
+
         for (const rawRecord of nextBatch.value) {
           const recordNumber = getLineNumber?.(rawRecord) ?? this.#lastRecordNumber + 1;
           this.#write(parseRecord(rawRecord, recordNumber), recordNumber);
         }
-        await (this.#options.isSync === true
-          ? this.#writer.flush()
-          : this.#writer.waitForBufferSpace());
+
+        if (this.#options.isSync === true) await this.#writer.flush();
+        else await this.#writer.waitForBufferSpace();
       }
     } finally {
       await this.#finish(() =>
@@ -155,7 +159,9 @@ export class RecordSender {
     onStored?: (record: InputRecord) => void,
   ): Promise<void> {
     for (const record of records) this.#write(record, this.#lastRecordNumber + 1, onStored);
-    await (this.#firstFailure === undefined ? this.#writer.waitForBufferSpace() : this.flush());
+
+    if (this.#firstFailure === undefined) await this.#writer.waitForBufferSpace();
+    else await this.flush();
   }
 
   /** Resolves when the brokers have acknowledged all records. Throws Failure. */
@@ -170,6 +176,7 @@ export class RecordSender {
     await this.#writer.flush();
     this.#writer.close();
     await this.#retentionWarning.pendingConfigRequest;
+
     if (this.#possibleDuplicateCount > 0) {
       warn(
         `${this.#possibleDuplicateCount} of the records may be stored twice, because they were sent again without idempotence, or after a change of leader`,
@@ -187,6 +194,7 @@ export class RecordSender {
       key: name.toString(),
       value: content,
     }));
+
     this.#lastRecordNumber = recordNumber;
     this.#retentionWarning.observeTimestamp(timestamp);
     this.#writer.write({ key, value, headers, timestamp, partition }, (outcome) => {
@@ -201,12 +209,14 @@ export class RecordSender {
       if (outcome.mayBeDuplicated) this.#possibleDuplicateCount++;
       return;
     }
+
     const { onRejected } = this.#options;
     this.#unconfirmedNumbers[outcome.status].push(recordNumber);
     if (onRejected !== undefined && isRecordLevelError(outcome.refusal)) {
       onRejected(record, outcome.refusal.error?.errorMessage ?? outcome.refusal.message);
       return;
     }
+
     this.#firstFailure ??= outcome;
     this.#interruptInputWait();
   }
@@ -214,6 +224,7 @@ export class RecordSender {
   async #finish(formatReport: () => string): Promise<void> {
     await this.#writer.flush();
     if (this.#firstFailure === undefined) return;
+
     const { kind, error } = this.#firstFailure.refusal;
     const isDeleted = error?.errorCode === ErrorCode.UNKNOWN_TOPIC_OR_PARTITION;
     const exitCode = exitCodeOf(isDeleted ? 'missing' : kind);

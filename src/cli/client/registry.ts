@@ -78,6 +78,7 @@ export function createSourceRegistry(values: {
   if (schemaRegistry !== undefined && !isRegistryAddress(schemaRegistry)) {
     throw new Error(`--from-schema-registry takes ${REGISTRY_ADDRESS_DESCRIPTION}`);
   }
+
   return createRegistryFromConfig({
     schemaRegistry,
     schemaRegistryCa: values['from-schema-registry-ca'],
@@ -104,10 +105,13 @@ export function createLazyClusterRegistry(client: KafkaClient): SchemaRegistry {
     callerPromise ??= openEmbeddedRegistry(client).then(
       (embeddedRegistry) => embeddedRegistry.call,
     );
+    // A failure is not cached, so that the next request connects again.
     callerPromise.catch(() => {
       callerPromise = undefined;
     });
-    return (await callerPromise)(request);
+
+    const sendRequest = await callerPromise;
+    return sendRequest(request);
   });
 }
 
@@ -129,16 +133,19 @@ async function openEmbeddedRegistry(client: KafkaClient) {
       `You may not read topic ${SCHEMAS_TOPIC}; name the schema registry with --schema-registry URL`,
     );
   }
+
   const { openRegistry } = await import('../../registry/open-registry.ts');
-  const log = (message: string, { error }: { readonly error: unknown }): void =>
-    void process.stderr.write(
-      `blumfeld: ${escapeMultilineText(`${message}: ${getErrorMessage(error)}`)}\n`,
-    );
+  const log = (message: string, { error }: { readonly error: unknown }): void => {
+    const text = escapeMultilineText(`${message}: ${getErrorMessage(error)}`);
+    process.stderr.write(`blumfeld: ${text}\n`);
+  };
+
   const { handleInternal, hasForeignWriter: isWrittenByOtherVendor } = openRegistry({
     kafka: client,
     yieldsToForeignWriter: true,
     log,
   });
+
   const httpCall = createInProcessHttpCaller(handleInternal);
   return {
     registry: new SchemaRegistry(formatKafkaUrl(client), httpCall),
@@ -156,7 +163,8 @@ const formatKafkaUrl = ({ config }: KafkaClient): string =>
  */
 export async function fetchSchemasTopicErrorCode(client: KafkaClient): Promise<number> {
   const request = { topics: [{ name: SCHEMAS_TOPIC }], allowAutoTopicCreation: false };
-  return (await client.sendToAnyBroker('metadata', request)).topics[0]?.errorCode ?? 0;
+  const response = await client.sendToAnyBroker('metadata', request);
+  return response.topics[0]?.errorCode ?? 0;
 }
 
 /**
@@ -165,14 +173,18 @@ export async function fetchSchemasTopicErrorCode(client: KafkaClient): Promise<n
  */
 export async function mayHaveSubjects(client: KafkaClient, topic: string): Promise<boolean> {
   if ((await fetchSchemasTopicErrorCode(client)) !== 0) return false;
+
   const { SchemasTopic } = await import('../../registry/topic/schemas-topic.ts');
+  // The keys are JSON, so a quotation mark ends the name of a subject.
   const subjects = [`${topic}-key"`, `${topic}-value"`];
   let isFound = false;
   const recordHandler = {
-    apply: ({ key }: { readonly key: string }) =>
-      void (isFound ||= subjects.some((subject) => key.includes(subject))),
+    apply: ({ key }: { readonly key: string }) => {
+      isFound ||= subjects.some((subject) => key.includes(subject));
+    },
     restart: () => undefined,
   };
+
   // The registry explains why the topic cannot be read.
   return new SchemasTopic({ kafka: client, name: SCHEMAS_TOPIC }, recordHandler).catchUp().then(
     () => isFound,

@@ -35,6 +35,7 @@ export class RetentionWarning {
   observeTimestamp(timestamp = -1): void {
     const ageMs = timestamp < 0 ? 0 : this.#kafka.clock.now() - timestamp;
     if (ageMs <= this.#oldestAgeMs) return;
+
     this.#oldestAgeMs = ageMs;
     this.pendingConfigRequest ??= this.#fetchRetentionConfigs();
     this.#warnIfNearExpiry();
@@ -50,14 +51,12 @@ export class RetentionWarning {
     const [retention, policy, timestampType] = RETENTION_CONFIG_NAMES.map(
       (config) => configsResult?.configs.find(({ name }) => name === config)?.value,
     );
+
     const retentionMs = Number(retention ?? DEFAULT_RETENTION_MS);
-    if (
-      retentionMs < 0 ||
-      policy?.includes('delete') === false ||
-      timestampType === 'LogAppendTime'
-    ) {
-      return;
-    }
+    const isUnaffected =
+      retentionMs < 0 || policy?.includes('delete') === false || timestampType === 'LogAppendTime';
+    if (isUnaffected) return;
+
     const caveat = retention === undefined ? ', whose configs cannot be read, by default' : '';
     const reason = `topic ${this.#topic}${caveat} keeps records for ${formatDuration(retentionMs)}`;
     this.#warningThreshold = { ageMs: NEAR_EXPIRY_RATIO * retentionMs, reason };
@@ -68,10 +67,11 @@ export class RetentionWarning {
     if (this.#warningThreshold === undefined || this.#oldestAgeMs < this.#warningThreshold.ageMs) {
       return;
     }
+
     const age = formatDuration(this.#oldestAgeMs);
-    warn(
-      `A record is ${age} old, and ${this.#warningThreshold.reason}, so the broker may delete it soon; ${this.#suggestions.join(', or ')}`,
-    );
+    const { reason } = this.#warningThreshold;
+    const advice = this.#suggestions.join(', or ');
+    warn(`A record is ${age} old, and ${reason}, so the broker may delete it soon; ${advice}`);
     this.#warningThreshold = undefined;
   }
 }

@@ -60,13 +60,12 @@ export function createSaslLogin(context: SaslLoginContext): SaslLogin {
       `${mechanism} is not supported; there are ${MECHANISMS.join(', ')}`,
     );
   }
+
   const nonIamClassConfigs = SASL_CLASS_CONFIGS.filter(
     (name) => !IAM_HANDLER_CLASS_PATTERN.test(properties.get(name) ?? ''),
   );
-  if (
-    mechanism === IAM_MECHANISM ||
-    (mechanism === OAUTHBEARER_MECHANISM && !nonIamClassConfigs.includes(LOGIN_HANDLER_CONFIG))
-  ) {
+  const hasIamHandler = !nonIamClassConfigs.includes(LOGIN_HANDLER_CONFIG);
+  if (mechanism === IAM_MECHANISM || (mechanism === OAUTHBEARER_MECHANISM && hasIamHandler)) {
     requireBuiltInClasses(nonIamClassConfigs, properties, sourceName);
     const hasModule = properties.has('sasl.jaas.config') || context.jaasFile !== undefined;
     return createIamLogin(
@@ -75,6 +74,7 @@ export function createSaslLogin(context: SaslLoginContext): SaslLogin {
       context,
     );
   }
+
   requireBuiltInClasses(SASL_CLASS_CONFIGS, properties, sourceName);
   const { options } = readLoginModule(context);
   if (mechanism === OAUTHBEARER_MECHANISM) {
@@ -88,6 +88,7 @@ export function createSaslLogin(context: SaslLoginContext): SaslLogin {
       }),
     };
   }
+
   const requireOption = (name: string): string => {
     const value = options.get(name);
     if (value === undefined) {
@@ -99,10 +100,12 @@ export function createSaslLogin(context: SaslLoginContext): SaslLogin {
     }
     return value;
   };
+
   const user = { username: requireOption('username'), password: requireOption('password') };
   if (mechanism === 'PLAIN') {
     return { mechanism, createResponder: () => createPlainResponder(user) };
   }
+
   const isToken = options.get('tokenauth')?.toLowerCase() === 'true';
   const generateNonce = (): string => new NodeRandom().bytes(NONCE_BYTES).toString('base64url');
   return {
@@ -129,6 +132,7 @@ function readLoginModule({
   if (text !== undefined) {
     return parseJaasModuleLeniently(text, `sasl.jaas.config (${sourceName})`, warn);
   }
+
   if (jaasFile === undefined) {
     throw createConfigFailure(
       'sasl.jaas.config',
@@ -136,6 +140,7 @@ function readLoginModule({
       'is missing; write ... required username="..." password="...";',
     );
   }
+
   const content = decodeTextFile(
     readConfiguredFile(jaasFile, `KAFKA_OPTS (${JAAS_FILE_PROPERTY})`),
   );
@@ -152,6 +157,12 @@ function readLoginModule({
 const JAAS_OPTION_PATTERN =
   /(?<![\w.])(\w+)\s*=\s*(?:"((?:[^"\\]|\\.)*)"|'((?:[^'\\]|\\.)*)'|([^\s;"]+))/g;
 
+function toJaasOptionEntry(match: RegExpMatchArray): [string, string] {
+  const [, name = '', doubleQuotedValue, singleQuotedValue, unquotedValue = ''] = match;
+  const quotedValue = doubleQuotedValue ?? singleQuotedValue;
+  return [name, quotedValue?.replaceAll(/\\(.)/g, '$1') ?? unquotedValue];
+}
+
 /**
  * Also accepts text that Java rejects, for example without the final `;`, as long as the text
  * contains a user and a password.
@@ -165,17 +176,12 @@ function parseJaasModuleLeniently(
     return parseJaasModule(text, origin);
   } catch (error) {
     if (!(error instanceof SettingsError)) throw error;
-    const optionEntries = [...text.matchAll(JAAS_OPTION_PATTERN)].map(
-      ([, name = '', doubleQuotedValue, singleQuotedValue, unquotedValue = '']): [
-        string,
-        string,
-      ] => [
-        name,
-        (doubleQuotedValue ?? singleQuotedValue)?.replaceAll(/\\(.)/g, '$1') ?? unquotedValue,
-      ],
-    );
+
+    const optionEntries = [...text.matchAll(JAAS_OPTION_PATTERN)].map(toJaasOptionEntry);
+    // Reversed, so that the first value of a repeated option wins.
     const options = new Map(optionEntries.toReversed());
     if (!options.has('username') || !options.has('password')) throw error;
+
     warn(`${error.message}. Java clients reject this`);
     return { options };
   }

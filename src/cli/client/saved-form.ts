@@ -35,6 +35,7 @@ export async function* detectEncodingIssues(
   const decoder = new TextDecoder('utf-8', { fatal: true });
   let isFirstChunk = true;
   let isDetectionDone = false;
+
   const reportProblems = (problems: readonly string[], isUnicode: boolean): void => {
     const allProblems = isUnicode
       ? problems
@@ -42,6 +43,7 @@ export async function* detectEncodingIssues(
     isDetectionDone = allProblems.length > 0;
     if (isDetectionDone) onIssue({ problem: allProblems.join(', and '), isUnicode });
   };
+
   const isStillValidUtf8 = (chunk?: Buffer): boolean => {
     try {
       decoder.decode(chunk, { stream: chunk !== undefined });
@@ -50,32 +52,31 @@ export async function* detectEncodingIssues(
       return false;
     }
   };
+
   const inspectChunk = (chunk: Buffer): void => {
     const text = chunk.toString('latin1');
-    if (
+    const isUtf16 =
       (isFirstChunk && UTF16_BOM_PATTERN.test(text)) ||
-      (chunk.includes(0) && !delimiter.includes(0) && UTF16_TEXT_PATTERN.test(text))
-    ) {
-      return reportProblems(['is UTF-16, so the records contain NUL bytes'], true);
-    }
+      (chunk.includes(0) && !delimiter.includes(0) && UTF16_TEXT_PATTERN.test(text));
+    if (isUtf16) return reportProblems(['is UTF-16, so the records contain NUL bytes'], true);
+
     isDetectionDone = BINARY_DATA_PATTERN.test(text);
     if (isDetectionDone) return;
+
     const isAsciiOnly = isAscii(chunk);
-    const bomProblems =
-      !isAsciiOnly && UTF8_BOM_PATTERN.test(text)
-        ? ['has a byte-order mark, which becomes part of a record']
-        : [];
-    reportProblems(
-      text.includes('\r') && !delimiter.includes('\r')
-        ? [...bomProblems, CARRIAGE_RETURN_PROBLEM]
-        : bomProblems,
-      isAsciiOnly || isStillValidUtf8(chunk),
-    );
+    const problems: string[] = [];
+    if (!isAsciiOnly && UTF8_BOM_PATTERN.test(text)) {
+      problems.push('has a byte-order mark, which becomes part of a record');
+    }
+    if (text.includes('\r') && !delimiter.includes('\r')) problems.push(CARRIAGE_RETURN_PROBLEM);
+    reportProblems(problems, isAsciiOnly || isStillValidUtf8(chunk));
   };
+
   for await (const chunk of input) {
     if (!isDetectionDone) inspectChunk(chunk);
     isFirstChunk = false;
     yield chunk;
   }
+
   if (!isDetectionDone) reportProblems([], isStillValidUtf8());
 }

@@ -39,6 +39,7 @@ export async function readSchemaFile(
       EXIT_CODE.misused,
     );
   }
+
   const references = await Promise.all(
     values.reference.map(async (text): Promise<SchemaReference> => {
       const [, name, subject, version] = /^([^=]+)=(.+?)(?::(\d+))?$/.exec(text) ?? [];
@@ -48,6 +49,7 @@ export async function readSchemaFile(
           EXIT_CODE.misused,
         );
       }
+
       const fetchLatestVersion = async (): Promise<number> =>
         (await registry.getVersion(subject, 'latest', signal)).version;
       return {
@@ -57,6 +59,7 @@ export async function readSchemaFile(
       };
     }),
   );
+
   return { schemaType: schemaType as SchemaType, schema: await readInputText(file), references };
 }
 
@@ -65,15 +68,14 @@ export async function readInputText(file: string): Promise<string> {
   try {
     return decodeTextFileStrictly(bytes);
   } catch (error) {
-    throw new Failure(
-      `${file === '-' ? 'Standard input' : file}: ${getErrorMessage(error)}`,
-      EXIT_CODE.misused,
-    );
+    const sourceName = file === '-' ? 'Standard input' : file;
+    throw new Failure(`${sourceName}: ${getErrorMessage(error)}`, EXIT_CODE.misused);
   }
 }
 
 async function readInputBytes(file: string): Promise<Buffer> {
   if (file === '-') return Buffer.concat((await process.stdin.toArray()) as Buffer[]);
+
   try {
     return new NodeFiles().readFile(file);
   } catch {

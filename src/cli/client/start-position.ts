@@ -35,6 +35,7 @@ export function parseStartPosition(
   if (value === 'end' || value === 'latest') return 'latest';
   if (/^-?\d+$/.test(value)) return { offset: Number(value) };
   if (/^\d+[smhd]$/.test(value)) return { timeMs: now - parseDurationMs(value) };
+
   const timeMs = /^@\d+$/.test(value)
     ? Number(value.slice(1))
     : parseIsoDate(value.replace(UTC_NAME_PATTERN, ''));
@@ -44,6 +45,7 @@ export function parseStartPosition(
     }
     return { timeMs };
   }
+
   throw new Error(
     `${flag} ${value} is not a position; write beginning, end, an offset, -10 for the last 10, 15m for the time 15 minutes ago, or 2026-01-31T12:00 (in UTC; add +02:00 for another zone)`,
   );
@@ -58,7 +60,12 @@ function warnAboutTimeZone(
   // JavaScript reads a time without a zone as local time.
   const zoneOffsetMinutes = Math.round((date.getTime() - Date.parse(wallClock)) / 60_000);
   if (zoneOffsetMinutes === 0) return;
-  const zone = `${zoneOffsetMinutes < 0 ? '-' : '+'}${new Date(Math.abs(zoneOffsetMinutes) * 60_000).toISOString().slice(11, 16)}`;
+
+  const sign = zoneOffsetMinutes < 0 ? '-' : '+';
+  const hoursAndMinutes = new Date(Math.abs(zoneOffsetMinutes) * 60_000)
+    .toISOString()
+    .slice(11, 16);
+  const zone = `${sign}${hoursAndMinutes}`;
   const time = wallClock.replace(/(?::00)?\.000$/, '');
   reportWarning(
     `${flagText} is read as UTC (${time}Z); for this machine's time zone, write ${time}${zone}`,
@@ -78,10 +85,12 @@ export async function resolvePositionOffsets(
       isolationLevel,
       timeoutMs: client.config.timeoutMs,
     });
+
   if (typeof position === 'string') {
     return fetchOffsets(position === 'earliest' ? EARLIEST_TIMESTAMP : LATEST_TIMESTAMP);
   }
   if ('timeMs' in position) return fetchOffsets(Math.max(0, position.timeMs));
+
   const [startOffsets, endOffsets] = await Promise.all([
     fetchOffsets(EARLIEST_TIMESTAMP),
     fetchOffsets(LATEST_TIMESTAMP),
@@ -92,6 +101,7 @@ export async function resolvePositionOffsets(
     start: startOffsets.get(partition) ?? 0,
     end,
   }));
+
   if (position.offset < 0) {
     return findOffsetsOfLastRecords(client, ranges, -position.offset, isolationLevel);
   }
@@ -120,13 +130,14 @@ async function findOffsetsOfLastRecords(
 ): Promise<Map<number, number>> {
   const startOffsetByPartition = new Map(ranges.map(({ partition, start }) => [partition, start]));
   let pendingRanges = ranges.map((range) => ({ ...range, missing: count }));
-  for (
-    let step = count;
-    (pendingRanges = pendingRanges.filter(
-      ({ start, end, missing: missingCount }) => missingCount > 0 && end - start > missingCount,
-    )).length > 0;
-    step *= 2
-  ) {
+
+  for (let step = count; ; step *= 2) {
+    // A range that has no more offsets than records are missing is read from its start anyway.
+    pendingRanges = pendingRanges.filter(
+      (range) => range.missing > 0 && range.end - range.start > range.missing,
+    );
+    if (pendingRanges.length === 0) break;
+
     const reader = new PartitionReader(client, {
       ...parseFetchLimits(client.config.properties),
       isolationLevel,
@@ -136,14 +147,17 @@ async function findOffsetsOfLastRecords(
     const offsetsByPartition = new Map(
       pendingRanges.map(({ partition }): [number, number[]] => [partition, []]),
     );
+
     for (const range of pendingRanges) {
       const { topic, partition, start, end } = range;
       range.end = Math.max(start, end - step);
       reader.assign({ topic, partition, start: { offset: range.end }, endOffset: end });
     }
+
     for await (const { partition, records } of reader) {
       for (const { record } of records) offsetsByPartition.get(partition)?.push(record.offset);
     }
+
     for (const range of pendingRanges) {
       const recordOffsets = offsetsByPartition.get(range.partition) ?? [];
       const firstOffset = recordOffsets.at(-range.missing);
@@ -151,5 +165,6 @@ async function findOffsetsOfLastRecords(
       range.missing -= recordOffsets.length;
     }
   }
+
   return startOffsetByPartition;
 }

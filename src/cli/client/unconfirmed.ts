@@ -17,26 +17,28 @@ export function formatUnconfirmedLines(
   lastReadLine: number | undefined,
 ): string {
   const { 'not stored': notStoredLines, unknown: unknownStatusNumbers } = unconfirmedNumbers;
-  const unreadInputTexts =
-    lastReadLine === undefined ? [] : [`any input after line ${lastReadLine}`];
-  const notStoredTexts = [
-    ...(notStoredLines.length === 0 ? [] : [formatLineRanges(notStoredLines)]),
-    ...unreadInputTexts,
-  ];
-  return [
-    ...(notStoredTexts.length === 0 ? [] : [`Not stored: ${notStoredTexts.join(', and ')}`]),
-    ...(unknownStatusNumbers.length === 0
-      ? []
-      : [`Unknown whether stored: ${formatLineRanges(unknownStatusNumbers)}`]),
-    ...(storedCount === 0 ? [] : [`Stored: all other lines (${storedCount})`]),
-  ].join('\n');
+
+  const notStoredTexts: string[] = [];
+  if (notStoredLines.length > 0) notStoredTexts.push(formatLineRanges(notStoredLines));
+  if (lastReadLine !== undefined) notStoredTexts.push(`any input after line ${lastReadLine}`);
+
+  const reportLines: string[] = [];
+  if (notStoredTexts.length > 0) reportLines.push(`Not stored: ${notStoredTexts.join(', and ')}`);
+  if (unknownStatusNumbers.length > 0) {
+    reportLines.push(`Unknown whether stored: ${formatLineRanges(unknownStatusNumbers)}`);
+  }
+  if (storedCount !== 0) reportLines.push(`Stored: all other lines (${storedCount})`);
+  return reportLines.join('\n');
 }
 
 export const formatUnconfirmedRecords = (
   { unknown: unknownStatusNumbers }: UnconfirmedRecordNumbers,
   storedCount: number,
-): string =>
-  `Records stored: ${storedCount}${unknownStatusNumbers.length === 0 ? '' : `; unknown whether stored: ${unknownStatusNumbers.length}`}; the others were not stored`;
+): string => {
+  const unknownCount = unknownStatusNumbers.length;
+  const unknownText = unknownCount === 0 ? '' : `; unknown whether stored: ${unknownCount}`;
+  return `Records stored: ${storedCount}${unknownText}; the others were not stored`;
+};
 
 function formatLineRanges(lineNumbers: readonly number[]): string {
   const ranges: { readonly first: number; last: number }[] = [];
@@ -45,14 +47,17 @@ function formatLineRanges(lineNumbers: readonly number[]): string {
     if (range?.last === lineNumber - 1) range.last = lineNumber;
     else ranges.push({ first: lineNumber, last: lineNumber });
   }
+
   const rangeTexts = ranges
     .slice(0, MAX_RANGES)
     .map(({ first, last }) => (first === last ? `${first}` : `${first}-${last}`));
+
   const omittedRanges = ranges.slice(MAX_RANGES);
   const omittedCount = omittedRanges.reduce((sum, { first, last }) => sum + last - first + 1, 0);
   const omittedSuffix =
     omittedCount === 0
       ? ''
       : ` and ${omittedCount} of the lines ${omittedRanges[0]?.first}-${omittedRanges.at(-1)?.last}`;
+
   return `${pluralize(lineNumbers.length, 'line')} ${rangeTexts.join(', ')}${omittedSuffix}`;
 }

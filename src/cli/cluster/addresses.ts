@@ -37,6 +37,7 @@ export async function findFreeAddresses({
   const sockets: ListeningSocket[] = [];
   const getNextPort = (): number => (firstPort === 0 ? 0 : firstPort + sockets.length);
   const controllerLabel = controllers === 1 ? 'of the controller' : 'of a controller';
+
   try {
     for (let i = 0; i < brokers; i++) {
       sockets.push(await probePort(network, host, getNextPort(), 'of a broker'));
@@ -44,6 +45,7 @@ export async function findFreeAddresses({
     for (let i = 0; i < controllers; i++) {
       sockets.push(await probePort(network, CONTROLLER_HOST, getNextPort(), controllerLabel));
     }
+
     const addresses = sockets.map(({ port }, i) => {
       if (i >= brokers) {
         return { listener: `${CONTROLLER_HOST}:${port}`, address: `${CONTROLLER_HOST}:${port}` };
@@ -54,6 +56,8 @@ export async function findFreeAddresses({
       };
     });
     if (schemaRegistry?.port !== 0) return { addresses, registryPort: schemaRegistry?.port };
+
+    // The probes of fixed ports are closed already, so the system may hand out one of these ports.
     for (;;) {
       const registrySocket = await probePort(network, host, 0, 'of the schema registry');
       const isNodePort = sockets.some(({ port }) => port === registrySocket.port);
@@ -73,6 +77,7 @@ async function probePort(
 ): Promise<ListeningSocket> {
   try {
     if (port === 0) return await reserveFreePort(network, host);
+
     // Clients of an earlier run may know this port, so it must not stay open while the other ports
     // are checked.
     const socket = await network.listen(host, port, (connection) => connection.destroy());

@@ -29,16 +29,20 @@ async function runCluster(command: ClusterCommandOptions): Promise<number> {
     );
     if (command.stopAtEof) onEndOfInput(() => resolve('stopped'));
   });
+
   try {
     processes = await ClusterProcesses.start(command);
     const { ready, ended, control } = processes;
-    if ((await Promise.race([ready, stopRequested])) !== 'stopped') {
+    const startupOutcome = await Promise.race([ready, stopRequested]);
+    if (startupOutcome !== 'stopped') {
       process.stdout.write(formatReadyMessage(command, processes, control, process.stdout.isTTY));
       if (command.tls !== undefined || command.users !== undefined) {
         process.stdout.write(`\n${await formatClusterClientSettings(command, processes)}`);
       }
     }
-    return (await Promise.race([ended, stopRequested])) === 'stopped' ? 0 : 1;
+
+    const outcome = await Promise.race([ended, stopRequested]);
+    return outcome === 'stopped' ? 0 : 1;
   } finally {
     await processes?.stop();
   }
@@ -54,24 +58,44 @@ function formatReadyMessage(
   const controllers = nodes.filter(({ id }) => isController(id));
   const hasMultipleControllers = controllers.length > 1;
   const brokerPidsText = formatNodePids(nodes.filter(({ id }) => !isController(id)));
+
   const startupMs = Math.round(new NodeClock().getProcessUptimeMs());
   const addresses = controllers.map(({ address }) => address).join();
-  const readyText = `blumfeld is ready on ${bootstrapServers}, ${hasMultipleControllers ? 'controllers' : 'controller'} on ${addresses}`;
+  const controllerNoun = hasMultipleControllers ? 'controllers' : 'controller';
+  const readyText = `blumfeld is ready on ${bootstrapServers}, ${controllerNoun} on ${addresses}`;
   const worstCaseText = formatWorstCaseNotice(nodeOptions.worstCase, isTerminal);
+
   if (isTerminal) {
     const consoleText = controlAddress === undefined ? '' : `Console: ${controlAddress}\n`;
     const registryText = registryUrl === undefined ? '' : `Schema registry: ${registryUrl}\n`;
     const controllerPidsText = hasMultipleControllers
       ? `Processes of the controllers: ${formatNodePids(controllers)}\n`
       : '';
-    return `${consoleText}${readyText}, ${startupMs} ms after its start\nData: ${dataDir}\n${registryText}Processes of the brokers: ${brokerPidsText}\n${controllerPidsText}${worstCaseText}`;
+    return [
+      consoleText,
+      `${readyText}, ${startupMs} ms after its start\n`,
+      `Data: ${dataDir}\n`,
+      registryText,
+      `Processes of the brokers: ${brokerPidsText}\n`,
+      controllerPidsText,
+      worstCaseText,
+    ].join('');
   }
+
   const consoleText = controlAddress === undefined ? '' : `; control at ${controlAddress}`;
   const registryText = registryUrl === undefined ? '' : `; schema registry on ${registryUrl}`;
   const controllerPidsText = hasMultipleControllers
     ? `; processes of the controllers: ${formatNodePids(controllers)}`
     : '';
-  return `${readyText}, data in ${dataDir}, ${startupMs} ms since the process began; processes of the brokers: ${brokerPidsText}${controllerPidsText}${worstCaseText}${registryText}${consoleText}\n`;
+  return [
+    `${readyText}, data in ${dataDir}, ${startupMs} ms since the process began`,
+    `; processes of the brokers: ${brokerPidsText}`,
+    controllerPidsText,
+    worstCaseText,
+    registryText,
+    consoleText,
+    '\n',
+  ].join('');
 }
 
 const formatNodePids = (nodes: readonly NodeProcess[]): string =>
@@ -86,6 +110,7 @@ async function formatClusterClientSettings(
   const transport = tls === undefined ? 'PLAINTEXT' : 'SSL';
   const securityProtocol =
     SecurityProtocol[userNames.length > 0 ? (`SASL_${transport}` as const) : transport];
+
   return formatClientSettings({
     bootstrapServers,
     securityProtocol,

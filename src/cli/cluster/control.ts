@@ -37,13 +37,13 @@ import type { InspectionSource } from '../../lab/sources/source.ts';
 const CONTROL_URL_PATTERN = /; control at (\S+)\/$/;
 const REGISTRY_URL_PATTERN = /; schema registry on ([^\s;]+)/;
 
-/** What only the process can do that started the nodes. */
+/** The operations that need the parent process of the nodes. */
 interface NodeProcessManager {
   /** `token`: the token of the fork's control interface. */
   fork(store: Snapshots, token: string | undefined): Promise<Fork>;
   restart: Restorable['restart'];
   stopNode: Restorable['stopNode'];
-  /** `isAlive`: whether the process runs that this command has started last. */
+  /** `isAlive`: whether the latest process that this command started for the node still runs. */
   getNode(nodeId: number): { readonly address: string; readonly isAlive: boolean };
 }
 
@@ -123,6 +123,7 @@ export class ClusterControl implements Restorable {
     const { control } = this.#command;
     this.#ca = ca;
     if (control === undefined) return;
+
     this.#controlServer = await openControlServer(control, {
       log: createLogger(new NodeClock(), (line) => void process.stderr.write(line)),
       random: new NodeRandom(),
@@ -144,6 +145,7 @@ export class ClusterControl implements Restorable {
 
   async #createRegistryClient(): Promise<SchemaRegistry | undefined> {
     if (this.registryUrl === undefined) return undefined;
+
     const url = new URL(this.registryUrl);
     url.username = this.#token;
     return createRegistryClient(url.href, this.#ca);
@@ -154,6 +156,7 @@ export class ClusterControl implements Restorable {
       import('../../control/remote.ts'),
       import('../../world/node-http-caller.ts'),
     ]);
+
     const files = new NodeFiles();
     const findControlEndpoint = (id: number): { url: string; token: string } | undefined => {
       const url =
@@ -161,6 +164,7 @@ export class ClusterControl implements Restorable {
         readNodeControl(files, getPropertiesPath(this.#command, id))?.url;
       return url === undefined ? undefined : { url, token: this.#token };
     };
+
     return ids.map((id) =>
       createRemoteControlledBroker(id, () => findControlEndpoint(id), createHttpClient()),
     );
@@ -173,12 +177,13 @@ export class ClusterControl implements Restorable {
   }
 
   async #openSnapshots(): Promise<Snapshots> {
-    const { ProcessSnapshots: ProcessSnapshotsClass } = await import('./snapshots.ts');
+    const { ProcessSnapshots } = await import('./snapshots.ts');
     const controllers = await this.#createNodeActors(listControllerIds(this.#command));
     const brokers = await this.#createNodeActors(listBrokerIds(this.#command));
     const getActiveControllerId = async (): Promise<number> =>
       controllers.length === 1 ? FIRST_CONTROLLER_ID : (await this.activeController()).nodeId;
-    return new ProcessSnapshotsClass(new NodeFiles(), this.#command.dataDir, {
+
+    return new ProcessSnapshots(new NodeFiles(), this.#command.dataDir, {
       controllers,
       brokers,
       getActiveControllerId,
@@ -188,6 +193,7 @@ export class ClusterControl implements Restorable {
   async controllers(): Promise<readonly ControllerState[]> {
     const { fetchActiveEpoch } = await import('./snapshots.ts');
     const actors = await this.#createNodeActors(listControllerIds(this.#command));
+
     const reports = actors.map(async (actor) => {
       const epoch = await fetchActiveEpoch(actor);
       const { address, isAlive } = this.#processes.getNode(actor.id);
@@ -199,6 +205,7 @@ export class ClusterControl implements Restorable {
         activeEpoch: epoch ?? -1,
       };
     });
+
     return toControllerStates(await Promise.all(reports));
   }
 
@@ -233,26 +240,35 @@ export class ClusterControl implements Restorable {
     const { schemas } = this.#command.schemaRegistry ?? {};
     const registry = schemas && (await this.#createRegistryClient());
     if (schemas === undefined || registry === undefined) return;
-    this.#registerStartSchemas ??= (
-      await import('../../library/registry/start-schemas.ts')
-    ).createSchemaRegistrar(schemas, new NodeFiles());
+
+    if (this.#registerStartSchemas === undefined) {
+      const { createSchemaRegistrar } = await import('../../library/registry/start-schemas.ts');
+      this.#registerStartSchemas = createSchemaRegistrar(schemas, new NodeFiles());
+    }
     await this.#registerStartSchemas(registry);
   }
 
   async reset(): Promise<void> {
-    await (await this.snapshotStore).reset();
+    const snapshotStore = await this.snapshotStore;
+    await snapshotStore.reset();
     await this.registerSchemas();
-    await (await this.#forks)?.stopAll();
+
+    const forks = await this.#forks;
+    await forks?.stopAll();
   }
 
   async clear(): Promise<void> {
-    await (await this.snapshotStore).clear();
-    await (await this.#forks)?.stopAll();
+    const snapshotStore = await this.snapshotStore;
+    await snapshotStore.clear();
+
+    const forks = await this.#forks;
+    await forks?.stopAll();
   }
 
   async close(): Promise<void> {
     if (this.#forks !== undefined) {
-      await (await this.#forks).close();
+      const forks = await this.#forks;
+      await forks.close();
       await removeUnlessInUse(new NodeFiles(), getForksDirectory(this.#command));
     }
     await this.#controlServer?.close();

@@ -97,22 +97,28 @@ export async function parseClusterOptions({
       `What is ${positionals.join(' ')}? Settings of a cluster are written --override KEY=VALUE`,
     );
   }
+
   const { brokers, controllers, port } = values;
   const controllersText = controllers === 1 ? 'their controller' : `${controllers} controllers`;
-  if (port > 0 && port + brokers + controllers - 1 > 65535) {
+  const lastPort = port + brokers + controllers - 1;
+  if (port > 0 && lastPort > 65535) {
     throw new SettingsError(
       `--port ${port} leaves no ports for ${brokers} brokers and ${controllersText}; use a lower one`,
     );
   }
+
   const { 'log-level': logLevel, topic: topics } = values;
   const dataDir = shouldUseTemporaryDir(values)
     ? reserveTemporaryDirectory()
     : resolveSingleDirectory(values['data-dir'] ?? DEFAULT_DATA_DIR);
+
   const [properties, overrides] = parseSettingFlags(values);
   rejectPerNodeSettings(overrides.values.keys(), overrides.origin);
   const sharedProperties = dropPerNodeSettings(properties);
+
   // Validates the topics here, so that errors are reported before any broker starts.
   for (const text of topics) parseTopicSpec(text, '--topic');
+
   const { host } = values;
   const nodeOptions = parseNodeOptions(values, process.env);
   const {
@@ -123,6 +129,7 @@ export async function parseClusterOptions({
     { ...nodeOptions, ...parseBuiltInRegistryConfig(values, process.env) },
     { port: port === 0 ? 0 : DEFAULT_REGISTRY_PORT },
   );
+
   const sources = [
     imitation?.getSettingsNotOverridden([sharedProperties, overrides]) ?? [],
     sharedProperties,
@@ -132,6 +139,7 @@ export async function parseClusterOptions({
   const settings = new Settings(sources, { ...nodeOptions, like: imitatedSystem });
   // These warnings depend on the listeners and the authorizer, which the cluster adds later.
   const prematureWarnings = findIneffectiveSecuritySettings(settings.explicit());
+
   const security = parseSecurityOptions(values, process.env, new NodeFiles());
   return {
     brokers,

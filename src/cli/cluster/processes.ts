@@ -101,6 +101,7 @@ export class ClusterProcesses {
     this.nodes = nodes;
     this.control = control;
     this.security = security;
+
     this.ended = Promise.all(nodes.map((node) => this.#watchNodeExit(node))).then(() => undefined);
     this.ready = Promise.all(nodes.map(waitUntilReady)).then(() => control.registerSchemas());
     // Avoids an unhandled rejection if a signal ends the process during startup.
@@ -110,11 +111,15 @@ export class ClusterProcesses {
   async #watchNodeExit(node: NodeProcess): Promise<void> {
     const { child } = node;
     void child.readyLine.then((line) => this.control.setReadyLine(node.id, line));
+
     const exitStatus = await child.exitStatus;
     if (node.child === child) node.isAlive = false;
     this.control.setReadyLine(node.id, undefined);
+
+    // An exit that is part of a restart is expected, and must not count as the end of the node.
     await node.pendingRestart;
     if (node.child !== child) return this.#watchNodeExit(node);
+
     node.hasExitedUnexpectedly = true;
     if (!this.#isStopping && (await child.readyLine) !== undefined) {
       process.stderr.write(formatNodeExitMessage(node, exitStatus, this.#command));
@@ -129,7 +134,9 @@ export class ClusterProcesses {
     const node = this.#getNode(nodeId);
     node.endPause?.();
     await this.#replaceProcess(node, restartOptions);
-    await (this.#isVoter(node) ? this.#waitForReadyWhileQuorumRuns(node) : waitUntilReady(node));
+
+    if (this.#isVoter(node)) await this.#waitForReadyWhileQuorumRuns(node);
+    else await waitUntilReady(node);
   }
 
   #isVoter({ id }: NodeProcess): boolean {
@@ -146,12 +153,15 @@ export class ClusterProcesses {
       () => true,
       () => true,
     );
+
     const clock = new NodeClock();
     do {
-      if (await Promise.race([readySettled, sleep(clock, POLL_INTERVAL_MS).then(() => false)])) {
-        return ready;
-      }
+      const pollTimeout = sleep(clock, POLL_INTERVAL_MS).then(() => false);
+      const hasSettled = await Promise.race([readySettled, pollTimeout]);
+      if (hasSettled) return ready;
     } while (isMajorityRunning(await this.control.controllers()));
+
+    // Nobody awaits the start any more, so a failure has to be reported here.
     ready.catch((error: unknown) => {
       if (!this.#isStopping && node.pendingRestart === undefined) {
         process.stderr.write(`${getErrorMessage(error)}\n`);
@@ -162,6 +172,7 @@ export class ClusterProcesses {
   async stopNode(nodeId: number, { kill }: Pick<NodeRestartOptions, 'kill'>): Promise<void> {
     const node = this.#getNode(nodeId);
     const { exitStatus } = node.child;
+    // A stop is a restart whose pause lasts until `restart` ends it.
     void this.#replaceProcess(node, { kill, pauseMs: Number.POSITIVE_INFINITY });
     await exitStatus;
   }
@@ -182,17 +193,23 @@ export class ClusterProcesses {
       if (kill) node.child.kill();
       else node.child.stop();
       await node.child.exitStatus;
+
       const restartPause = startDelay(new NodeClock(), this.#isStopping ? 0 : pauseMs);
       node.endPause = restartPause.end;
       await restartPause.promise;
       delete node.endPause;
       if (this.#isStopping) return;
+
       node.child = node.start();
       node.isAlive = true;
+      // An unexpected exit has ended the watch of this node.
       if (node.hasExitedUnexpectedly === true) void this.#watchNodeExit(node);
       node.hasExitedUnexpectedly = false;
     };
-    node.pendingRestart ??= stopAndRespawn().finally(() => (node.pendingRestart = undefined));
+
+    node.pendingRestart ??= stopAndRespawn().finally(() => {
+      node.pendingRestart = undefined;
+    });
     return node.pendingRestart;
   }
 
@@ -201,10 +218,12 @@ export class ClusterProcesses {
     const files = new NodeFiles();
     const log = createLogger(new NodeClock(), (line) => void process.stderr.write(line));
     for (const warning of command.warnings) log.warn(warning);
+
     const clusterId =
       (await inspectClusterDirectory(files, dataDir, command)) ?? randomUuid(new NodeRandom());
     const { addresses, registryPort } = await findFreeAddresses(command);
     const unlock = await lockClusterDirectory(files, dataDir);
+
     let processes: ClusterProcesses | undefined;
     const requireStarted = (): ClusterProcesses => {
       if (processes === undefined) {
@@ -212,12 +231,14 @@ export class ClusterProcesses {
       }
       return processes;
     };
+
     const control = new ClusterControl(command, {
       fork: (store, token) => forkCluster(command, store, token),
       restart: async (nodeId, restartOptions) => requireStarted().restart(nodeId, restartOptions),
       getNode: (nodeId) => requireStarted().#getNode(nodeId),
       stopNode: async (nodeId, restartOptions) => processes?.stopNode(nodeId, restartOptions),
     });
+
     const inheritedVariables = Object.entries(process.env).filter(
       ([name]) => !EXCLUDED_ENV_PATTERN.test(name),
     );
@@ -226,28 +247,21 @@ export class ClusterProcesses {
       ...control.environment,
       CLUSTER_ID: clusterId,
     };
+
     const nodes: NodeProcess[] = [];
     try {
       const security = await setUpSecurity(command, files);
       await control.open(security !== undefined, security?.certificates?.ca);
+
       for (const [id, { address, values }] of buildSettingsByNodeId(command, addresses, security)) {
         // A path with a comma in a properties file counts as one directory only if it exists.
         files.makeDirectory(`${dataDir}/${getNodeFolderName(id)}`);
         const file = await control.writeNodeFiles(id, formatProperties(values));
-        const flags = [
-          ...Object.entries(command.nodeOptions).flatMap(optionToFlagArgs),
-          ...(id === FIRST_BROKER_ID && registryPort !== undefined
-            ? ['--schema-registry', `${registryPort}`]
-            : []),
-        ];
-        const { worstCase, like: imitatedSystem } = command.nodeOptions;
-        // In the worst case, a broker delays the topics of which it learns after its start. With a
-        // profile, any may be first.
-        const hasTopics =
-          id === FIRST_BROKER_ID ||
-          isController(id) ||
-          worstCase !== undefined ||
-          isProfilePath(imitatedSystem);
+
+        const flags = Object.entries(command.nodeOptions).flatMap(optionToFlagArgs);
+        if (id === FIRST_BROKER_ID && registryPort !== undefined) {
+          flags.push('--schema-registry', `${registryPort}`);
+        }
         const args = [
           CLUSTER_NODE_COMMAND,
           file,
@@ -255,15 +269,16 @@ export class ClusterProcesses {
           command.logLevel,
           ...control.flags,
           ...flags,
-          ...(hasTopics ? command.topics.flatMap((topic) => ['--topic', topic]) : []),
+          ...buildTopicArgs(id, command),
         ];
+
         const printNodeLine = (line: string): void =>
           void process.stderr.write(`${getNodeFolderName(id)}: ${line}\n`);
         // This command reports the settings and the progress of a start itself, but only the node
         // sees the data.
         const shouldForwardLine = (line: string): boolean =>
           line.includes(`${dataDir}/${getNodeFolderName(id)}`) ||
-          line.includes(` profile ${imitatedSystem}: `);
+          line.includes(` profile ${command.nodeOptions.like}: `);
         const start = (brokers = 0): ChildHandle =>
           startChild(
             args,
@@ -271,6 +286,7 @@ export class ClusterProcesses {
             printNodeLine,
             shouldForwardLine,
           );
+
         nodes.push({
           id,
           address,
@@ -281,6 +297,7 @@ export class ClusterProcesses {
           isAlive: true,
         });
       }
+
       processes = new ClusterProcesses(command, nodes, { control, security }, unlock);
       return processes;
     } catch (error) {
@@ -312,6 +329,18 @@ export class ClusterProcesses {
   }
 }
 
+/** Returns the `--topic` flags for a node, if it needs them. */
+function buildTopicArgs(nodeId: number, { nodeOptions, topics }: ClusterCommandOptions): string[] {
+  // In the worst case, a broker delays the topics of which it learns after its start. With a
+  // profile, any may be first.
+  const needsTopics =
+    nodeId === FIRST_BROKER_ID ||
+    isController(nodeId) ||
+    nodeOptions.worstCase !== undefined ||
+    isProfilePath(nodeOptions.like);
+  return needsTopics ? topics.flatMap((topic) => ['--topic', topic]) : [];
+}
+
 /**
  * Starts a copy of the cluster. The copy's data is on the same file system as the original, so that
  * both can share files.
@@ -324,10 +353,12 @@ async function forkCluster(
   const files = new NodeFiles();
   const dataDir = `${getForksDirectory(command)}/fork-${new NodeRandom().bytes(4).toString('hex')}`;
   let processes: ClusterProcesses | undefined;
+
   const stop = async (): Promise<void> => {
     await processes?.stop();
     for (const path of [dataDir, `${dataDir}.snapshots`]) await removeUnlessInUse(files, path);
   };
+
   try {
     const { schemaRegistry } = command;
     processes = await ClusterProcesses.start({
@@ -339,8 +370,10 @@ async function forkCluster(
       control: { port: 0, token },
       ...(schemaRegistry && { schemaRegistry: { ...schemaRegistry, port: 0 } }),
     });
+
     await processes.ready;
     await store.fork(await processes.control.snapshotStore);
+
     const { bootstrapServers, control, security } = processes;
     return {
       bootstrapServers,
@@ -361,16 +394,18 @@ async function stopAll(nodes: readonly NodeProcess[]): Promise<void> {
     for (const { child } of nodesToStop) child.stop();
     await Promise.all(nodesToStop.map(({ child }) => child.exitStatus));
   };
+
   await stopNodes(nodes.filter(({ id }) => !isController(id)));
   await stopNodes(nodes.filter(({ id }) => isController(id)));
 }
 
 async function waitUntilReady({ id, child }: NodeProcess): Promise<void> {
   if ((await child.readyLine) !== undefined) return;
+
   const lastErrorLine = child.startupStderr.trimEnd().split('\n').at(-1) ?? '';
-  throw new Error(
-    `${getNodeFolderName(id)} did not start: ${lastErrorLine.replace(/^blumfeld: /, '') || `it ended with ${await child.exitStatus}`}`,
-  );
+  const reason =
+    lastErrorLine.replace(/^blumfeld: /, '') || `it ended with ${await child.exitStatus}`;
+  throw new Error(`${getNodeFolderName(id)} did not start: ${reason}`);
 }
 
 /** Returns undefined for a cluster without TLS and users. */
@@ -414,9 +449,11 @@ function buildSettingsByNodeId(
     brokers,
     sessionTimeoutMs: nodeOptions.likeProduction ? undefined : BROKER_SESSION_TIMEOUT_MS,
   });
+
   const controllers = addresses.slice(brokers).map(({ address }) => address);
   const ids = [...listBrokerIds(command), ...listControllerIds(command)];
   const nodes = ids.map((id, i) => ({ id, ...(addresses[i] ?? { listener: '', address: '' }) }));
+
   return new Map(
     nodes.map(({ id, listener, address }) => {
       const nodeSpecificSettings = buildNodeSettings(id, listener, controllers);
@@ -429,16 +466,10 @@ function buildSettingsByNodeId(
         ...advertisedListenerEntries,
         ['log.dirs', `${dataDir}/${getNodeFolderName(id)}`],
       ]);
-      return [
-        id,
-        {
-          address,
-          values: new Map([
-            ...settingsWithoutSecurity,
-            ...(security?.buildSettings(settingsWithoutSecurity) ?? []),
-          ]),
-        },
-      ];
+
+      const securitySettings = security?.buildSettings(settingsWithoutSecurity) ?? [];
+      const values = new Map([...settingsWithoutSecurity, ...securitySettings]);
+      return [id, { address, values }];
     }),
   );
 }

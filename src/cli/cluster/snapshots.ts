@@ -42,6 +42,7 @@ export class ProcessSnapshots extends Snapshots {
       const id = await getActiveControllerId();
       const activeController = controllers.find((controller) => controller.id === id);
       if (activeController === undefined) throw new Error(`node ${id} is no controller`);
+
       const [standbys, runningBrokers] = await Promise.all([
         filterResponsiveControllers(
           controllers.filter((controller) => controller !== activeController),
@@ -54,6 +55,7 @@ export class ProcessSnapshots extends Snapshots {
         brokers: runningBrokers,
       };
     });
+
     this.#files = files;
     this.#dataDir = dataDir;
   }
@@ -66,6 +68,7 @@ export class ProcessSnapshots extends Snapshots {
     const [localFolder = ''] = resolveSnapshotFolders([this.#dataDir], basename(folder));
     await super.snapshotTo([localFolder]);
     if (localFolder === folder) return;
+
     this.#files.makeDirectory(dirname(folder));
     this.#files.rename(localFolder, folder);
   }
@@ -83,9 +86,9 @@ async function filterResponsiveControllers(
 async function filterRunningBrokers(
   brokers: readonly ControlledBroker[],
 ): Promise<readonly SnapshotNode[]> {
-  return (
-    await Promise.all(brokers.map((broker) => keepIfRunning(createRemoteSnapshotNode(broker))))
-  ).flat();
+  const probes = brokers.map((broker) => keepIfRunning(createRemoteSnapshotNode(broker)));
+  const runningBrokers = await Promise.all(probes);
+  return runningBrokers.flat();
 }
 
 async function keepIfRunning(node: SnapshotNode): Promise<readonly SnapshotNode[]> {

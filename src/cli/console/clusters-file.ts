@@ -93,9 +93,11 @@ const createLineError = (file: string, line: number, reason: string): SettingsEr
 function parseSections(text: string, file: string): readonly Section[] {
   const sections = new Map<string, Section>();
   let section: Section | undefined;
+
   for (const property of iterateProperties(text, file)) {
     const { line, text: lineText } = property;
     if (lineText.startsWith(';')) continue;
+
     if (lineText.startsWith('[')) {
       const [, bracketContent = ''] = /^\[([^\]]*)\]\s*(?:[#;].*)?$/.exec(lineText) ?? [];
       const name = stripQuotes(bracketContent.trim());
@@ -113,10 +115,12 @@ function parseSections(text: string, file: string): readonly Section[] {
           `there is another cluster ${name} in line ${sections.get(name)?.line}`,
         );
       }
+
       section = { name, line, settings: new Map() };
       sections.set(name, section);
       continue;
     }
+
     if (section === undefined) {
       throw createLineError(
         file,
@@ -124,6 +128,7 @@ function parseSections(text: string, file: string): readonly Section[] {
         `${property.name} belongs to no cluster; write a line such as [production] above it`,
       );
     }
+
     const name = resolveSettingName(property.name, file, line);
     const previousSetting = section.settings.get(name);
     if (previousSetting !== undefined) {
@@ -131,21 +136,20 @@ function parseSections(text: string, file: string): readonly Section[] {
     }
     section.settings.set(name, { ...property, name, value: stripQuotes(property.value.trim()) });
   }
+
   return [...sections.values()];
 }
 
 function resolveSettingName(rawName: string, file: string, line: number): string {
   const settingName = SETTING_BY_ALIAS[rawName.toLowerCase().replaceAll(/[-_.]/g, '')];
   if (settingName !== undefined) return settingName;
+
   const suggestion = findClosestName(rawName, CONSOLE_SETTING_NAMES);
-  if ((rawName.includes('.') && suggestion === undefined) || DOTLESS_CONFIG_PATTERN.test(rawName)) {
-    return rawName;
-  }
-  throw createLineError(
-    file,
-    line,
-    `there is no setting ${rawName}${suggestion === undefined ? '' : `; did you mean ${suggestion}?`}`,
-  );
+  const mayBeClientConfig = rawName.includes('.') && suggestion === undefined;
+  if (mayBeClientConfig || DOTLESS_CONFIG_PATTERN.test(rawName)) return rawName;
+
+  const hint = suggestion === undefined ? '' : `; did you mean ${suggestion}?`;
+  throw createLineError(file, line, `there is no setting ${rawName}${hint}`);
 }
 
 /** People put values in quotation marks, which Java would keep. */
@@ -159,6 +163,7 @@ function createNamedCluster(
   const { name, line, settings } = section;
   const getSetting = (settingName: ConsoleSettingName): string | undefined =>
     settings.get(settingName)?.value;
+
   /** Adds the line of the setting with which the sentence begins, or else of `settingName`. */
   const createSettingError = (settingName: ConsoleSettingName, reason: string): SettingsError => {
     const mentionedSetting = [...settings.values()].find((setting) =>
@@ -171,6 +176,7 @@ function createNamedCluster(
       mentionedSetting === undefined ? reason : reason.replace(/ \([^)]*\)/, ''),
     );
   };
+
   const withSettingLocation = <T>(settingName: ConsoleSettingName, action: () => T): T => {
     try {
       return action();
@@ -178,14 +184,17 @@ function createNamedCluster(
       throw createSettingError(settingName, getErrorMessage(error));
     }
   };
+
   const warn = (warning: string): void =>
     void process.stderr.write(
       `Warning: ${createSettingError('command.config', warning).message}\n`,
     );
+
   const servers = getSetting('bootstrap.servers');
   if (servers !== undefined) {
     withSettingLocation('bootstrap.servers', () => parseBootstrapServers(servers));
   }
+
   const commandConfigPath = getSetting('command.config');
   const sources = {
     servers,
@@ -198,6 +207,7 @@ function createNamedCluster(
   if (!config.properties.has('bootstrap.servers')) {
     throw createLineError(file, line, `${name} has no bootstrap.servers`);
   }
+
   const client = createKafkaClient(config);
   const registry = withSettingLocation('schema.registry.url', () =>
     createSectionRegistry(getSetting('schema.registry.url'), getSetting('schema.registry.ca')),
@@ -228,11 +238,14 @@ function createSectionRegistry(
 function parseColour({ settings }: Section, file: string): string | undefined {
   const { value, line } = settings.get('colour') ?? { value: undefined, line: 0 };
   if (value === undefined || HEX_COLOUR_PATTERN.test(value)) return value;
+
   const colour = HEX_COLOUR_BY_NAME[value.toLowerCase().replace('gray', 'grey')];
   if (colour !== undefined) return colour;
+
+  const colourNames = Object.keys(HEX_COLOUR_BY_NAME).join(', ');
   throw createLineError(
     file,
     line,
-    `${value} is no colour here; use ${Object.keys(HEX_COLOUR_BY_NAME).join(', ')}, or one like #cc0033`,
+    `${value} is no colour here; use ${colourNames}, or one like #cc0033`,
   );
 }

@@ -75,6 +75,7 @@ function parseListenConfig(
   // `createRegistryFromFlags` reads the address of the registry.
   const environment = { ...process.env, BLUMFELD_SCHEMA_REGISTRY: undefined };
   const { port, names: hostNames, token } = parseControlConfig(flags, environment) ?? {};
+
   const { host } = values;
   return {
     port,
@@ -93,6 +94,7 @@ export const CONSOLE_COMMAND = defineClientCommand({
     if (positionals.length > 0) {
       throw new Error(`What is ${positionals.join(' ')}? See blumfeld console --help`);
     }
+
     const {
       'allow-changes': allowsChanges,
       'consumer-byte-rate': byteRate,
@@ -101,6 +103,7 @@ export const CONSOLE_COMMAND = defineClientCommand({
     } = values;
     const { isRemotelyReachable, ...listenConfig } = parseListenConfig(values);
     const files = new NodeFiles();
+
     const conflictingFlag = SINGLE_CLUSTER_FLAGS.find(
       (flag) => file !== undefined && values[flag] !== undefined,
     );
@@ -109,15 +112,19 @@ export const CONSOLE_COMMAND = defineClientCommand({
         `--${conflictingFlag} is for a single cluster; write it into the file of --clusters`,
       );
     }
+
     const namedClusters = file === undefined ? undefined : readClustersFile(file, process.env);
     const registry = createRegistryFromFlags(values, file === undefined ? process.env : {});
+
     return async ({ client }) => {
       // Collects garbage earlier. Lists of thousands of topics would otherwise add 30 MB.
       setFlagsFromString('--heap-growing-percent=20');
+
       const clusters = namedClusters ?? [
         { name: '', client, registry: registry ?? createLazyClusterRegistry(client) },
       ];
       const stopRequested = new Promise<void>((resolve) => onShutdownSignals(resolve));
+
       // The other commands for any Kafka cluster are in the same program, and start faster without
       // this code.
       const { openControlServer } = await import('../../library/laboratory/control.ts');
@@ -125,6 +132,7 @@ export const CONSOLE_COMMAND = defineClientCommand({
       const needsLogin = clusters.some(
         ({ client: { config } }) => (config.login ?? config.tls) !== undefined,
       );
+
       const controlServer = await openControlServer(listenConfig, {
         log,
         random: new NodeRandom(),
@@ -140,6 +148,7 @@ export const CONSOLE_COMMAND = defineClientCommand({
         getAccessSettings: () => ({ isSecured: isRemotelyReachable || needsLogin, names: [] }),
       });
       if (controlServer === undefined) throw new Error('no port is free; name one with --control');
+
       try {
         const address = formatControlUrl(
           { controlUrl: controlServer.url, controlToken: controlServer.token },
@@ -149,20 +158,20 @@ export const CONSOLE_COMMAND = defineClientCommand({
           await files.replaceFile(readyFile, `${controlServer.url.replace('http://', '')}\n`);
         }
         process.stdout.write(`blumfeld console is ready on ${address}\n`);
+
         for (const { name, client: clusterClient } of clusters) {
-          clusterClient
-            .getClusterMetadata()
-            .catch((error: unknown) =>
-              log.warn(
-                `${name && `${name}: `}${getErrorMessage(error)}; the console will try again`,
-              ),
-            );
+          const prefix = name === '' ? '' : `${name}: `;
+          clusterClient.getClusterMetadata().catch((error: unknown) => {
+            log.warn(`${prefix}${getErrorMessage(error)}; the console will try again`);
+          });
         }
+
         await stopRequested;
       } finally {
         if (readyFile !== undefined) files.remove(readyFile);
         await controlServer.close();
       }
+
       // Streams of new messages would keep the process alive.
       process.exit();
     };

@@ -97,12 +97,15 @@ export const COPY_COMMAND = defineClientCommand({
     if (unexpectedArg !== undefined) {
       throw new Error(`blumfeld copy takes no ${unexpectedArg}; write --topic ${unexpectedArg}`);
     }
+
     const { from: servers, 'from-command-config': file } = values;
     if (servers === undefined) throw new Error('From which cluster? Write --from HOST:PORT');
     const config = loadClientConfig({ servers, file }, process.env);
+
     const topics = values.topic.map(parseTopicFlag);
     if (topics.length === 0) throw new Error('Which topic? Write --topic NAME');
     const start = parseCopyStart(values);
+
     const fields = (['mask', 'mask-all-except'] as const).flatMap((flag) =>
       values[flag].map((text) => parseMaskedField(flag, text)),
     );
@@ -115,10 +118,12 @@ export const COPY_COMMAND = defineClientCommand({
         );
       }
     }
+
     const registries = {
       from: createSourceRegistry(values),
       to: createRegistryFromFlags(values, process.env),
     };
+
     return async (session) => {
       const formats = await loadCopyFormats(requestedFormats);
       const source = createKafkaClient(config);
@@ -127,29 +132,36 @@ export const COPY_COMMAND = defineClientCommand({
         Buffer.from(key),
         RECORD_PARTS.some((part) => requestedFormats[part]?.name === 'short'),
       );
+
       const advice = 'name the schema registry with --from-schema-registry URL';
       const schemas = new RecordSchemas(source, registries.from, advice, openClusterRegistry);
+
       let schemaCopier: Promise<SchemaCopier | undefined> | undefined;
       const createSchemaCopier = async (): Promise<SchemaCopier | undefined> => {
         const sourceRegistry = await schemas.getRegistry();
-        return (
-          sourceRegistry &&
-          new SchemaCopier(
-            sourceRegistry,
-            registries.to ?? (await openClusterRegistry(session.client)),
-          )
-        );
+        if (sourceRegistry === undefined) return undefined;
+
+        const targetRegistry = registries.to ?? (await openClusterRegistry(session.client));
+        return new SchemaCopier(sourceRegistry, targetRegistry);
       };
+
       const copier = new RecordCopier({
         fields,
         masks,
         formats,
         schemas,
-        getTargetSchemas: () => (schemaCopier ??= createSchemaCopier()),
+        getTargetSchemas: () => {
+          schemaCopier ??= createSchemaCopier();
+          return schemaCopier;
+        },
       });
+
       try {
         const clusters = { source, target: session.client };
         await requireDistinctClusters(clusters);
+
+        // All topics are checked before the first one is written, so that a mistake leaves the
+        // target as it was.
         const readRange = createRangeReader(source);
         const ranges = await resolveCopyRanges(source, topics, start, readRange);
         const plans: TopicPlan[] = [];
@@ -157,6 +169,7 @@ export const COPY_COMMAND = defineClientCommand({
           plans.push(await planTopicCopy(range, session.client, values.append));
         }
         await requireMaskedFieldsExist(ranges.map(readRange), { fields, masks, formats, schemas });
+
         for (const plan of plans) {
           const finalizeTopic = await prepareTargetTopic(plan, clusters);
           await copyTopic(
@@ -168,7 +181,9 @@ export const COPY_COMMAND = defineClientCommand({
           );
           await finalizeTopic();
         }
-        await (await schemaCopier)?.finish();
+
+        const usedSchemaCopier = await schemaCopier;
+        await usedSchemaCopier?.finish();
         if (copier.unmappedSchemaIdCount > 0) {
           warn(
             `The schemas of ${copier.unmappedSchemaIdCount} keys and values were not copied, because ${schemas.unknownSchemaReason}; name the registry of the source with --from-schema-registry URL`,
@@ -201,11 +216,14 @@ function parseTopicFlag(text: string): TopicPartitions {
 
 function parseCopyStart(values: FlagValues<typeof FLAGS>): CopyStart {
   const { last: lastCount, since: sinceText } = values;
-  if ((lastCount === undefined) === (sinceText === undefined)) {
+  const hasLast = lastCount !== undefined;
+  const hasSince = sinceText !== undefined;
+  if (hasLast === hasSince) {
     throw new Error(
       'How many records? Write either --last 1000, or --since 1h; --since beginning copies all',
     );
   }
+
   return lastCount === undefined
     ? parseStartPosition('--since', sinceText ?? '', new NodeClock().now())
     : { lastCount };
@@ -224,6 +242,7 @@ function createRangeReader(source: KafkaClient): RangeReader {
     rateLimiter: new ByteRateLimiter(MAX_BYTES_PER_SECOND, source.clock),
     warn,
   } as const;
+
   return async function* ({
     topic: { name: topic, topicId },
     startOffsets,
@@ -231,6 +250,7 @@ function createRangeReader(source: KafkaClient): RangeReader {
     selectedOffsets,
   }) {
     if (startOffsets.size === 0) return;
+
     const reader = new PartitionReader(source, options);
     for (const [partition, offset] of startOffsets) {
       reader.assign({
@@ -241,6 +261,7 @@ function createRangeReader(source: KafkaClient): RangeReader {
         endOffset: endOffsets.get(partition) ?? 0,
       });
     }
+
     for await (const { partition, records } of reader) {
       yield selectedOffsets === undefined
         ? records
@@ -259,38 +280,43 @@ async function requireMaskedFieldsExist(
 ): Promise<void> {
   const unmatchedFields = new Set(options.fields.filter(({ staysReadable }) => !staysReadable));
   let firstMaskError = '';
+
   const identitySchemaMapping: TargetSchemas = { resolveTargetId: (id) => Promise.resolve(id) };
   const copier = new RecordCopier({
     ...options,
     getTargetSchemas: () => Promise.resolve(identitySchemaMapping),
   });
+
   let count = 0;
+  const remainingTopics = new Set(topics);
   // In turns, because the first topic may be large and have no such field.
-  for (
-    const remainingTopics = new Set(topics);
-    remainingTopics.size > 0 && unmatchedFields.size > 0;
-  ) {
+  while (remainingTopics.size > 0 && unmatchedFields.size > 0) {
     for (const topic of remainingTopics) {
       const nextBatch = await topic.next();
       if (nextBatch.done === true) {
         remainingTopics.delete(topic);
         continue;
       }
+
       count += nextBatch.value.length;
       for (const topicRecord of nextBatch.value) {
         try {
-          for (const field of (await copier.copyRecord(topicRecord)).traces.matchedFields) {
-            unmatchedFields.delete(field);
-          }
+          const { traces } = await copier.copyRecord(topicRecord);
+          for (const field of traces.matchedFields) unmatchedFields.delete(field);
         } catch (error) {
           rethrowUnlessUnmaskable(error);
-          firstMaskError ||= `at offset ${topicRecord.record.offset} of ${formatPartitionName(topicRecord.topic, topicRecord.partition)}, ${error.message}`;
+          if (firstMaskError === '') {
+            const partitionName = formatPartitionName(topicRecord.topic, topicRecord.partition);
+            firstMaskError = `at offset ${topicRecord.record.offset} of ${partitionName}, ${error.message}`;
+          }
         }
       }
     }
   }
+
   for (const topic of topics) await topic.return();
   if (count === 0 || unmatchedFields.size === 0) return;
+
   const names = [...unmatchedFields].map(({ text }) => text).join(' or ');
   if (firstMaskError === '') {
     throw new Failure(`No record has ${names}, so nothing was copied; check the name`);
@@ -315,6 +341,7 @@ async function copyTopic(
   let copiedCount = 0;
   let skippedCount = 0;
   let firstMaskError = '';
+
   try {
     for await (const batch of records) {
       const copiedRecords: InputRecord[] = [];
@@ -324,11 +351,13 @@ async function copyTopic(
           copiedRecords.push(copy);
           report.add(traces);
         } catch (error) {
+          // A record that cannot be masked is left out, because its copy would reveal the data.
           rethrowUnlessUnmaskable(error);
           skippedCount++;
           firstMaskError ||= `at offset ${topicRecord.record.offset} of partition ${topicRecord.partition}, ${error.message}`;
         }
       }
+
       await sender.send(copiedRecords);
       copiedCount += copiedRecords.length;
     }
@@ -336,6 +365,7 @@ async function copyTopic(
   } finally {
     await sender.close();
   }
+
   if (isJson) {
     await output.writeJson({
       topic,
@@ -344,13 +374,10 @@ async function copyTopic(
       ...report.toJsonCounts(),
     });
   } else {
-    for (const line of [
-      `Copied ${formatCountWithNoun(copiedCount, 'record')} of topic ${topic}`,
-      ...report.formatLines(),
-    ]) {
-      await output.writeLine(line);
-    }
+    const summary = `Copied ${formatCountWithNoun(copiedCount, 'record')} of topic ${topic}`;
+    for (const line of [summary, ...report.formatLines()]) await output.writeLine(line);
   }
+
   for (const warning of report.formatWarnings()) warn(warning);
   if (skippedCount > 0) {
     warn(

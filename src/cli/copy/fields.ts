@@ -36,6 +36,7 @@ export function parseMaskedField(flag: 'mask' | 'mask-all-except', text: string)
       `--${flag} ${text} names no field; write value.FIELD, key.FIELD, header.NAME, or value or key for all of it`,
     );
   }
+
   return { text, part, names, staysReadable: flag === 'mask-all-except' };
 }
 
@@ -43,10 +44,9 @@ export function parseMaskedField(flag: 'mask' | 'mask-all-except', text: string)
 export function hasMasks(fields: readonly MaskedField[], part: MaskablePart): boolean {
   const partFields = fields.filter((field) => field.part === part);
   if (partFields.some(({ staysReadable }) => !staysReadable)) return true;
-  return (
-    fields.some(({ staysReadable }) => staysReadable) &&
-    !partFields.some(({ names }) => names.length === 0)
-  );
+
+  const masksByDefault = fields.some(({ staysReadable }) => staysReadable);
+  return masksByDefault && !partFields.some(({ names }) => names.length === 0);
 }
 
 /**
@@ -86,7 +86,11 @@ export class Unmaskable extends Error {}
 /** Texts in lower case, by their path. */
 class TextsByPath extends Map<string, Set<string>> {
   add(path: string, text: string): void {
-    if (text !== '') this.set(path, (this.get(path) ?? new Set<string>()).add(text.toLowerCase()));
+    if (text === '') return;
+
+    const texts = this.get(path) ?? new Set<string>();
+    texts.add(text.toLowerCase());
+    this.set(path, texts);
   }
 }
 
@@ -142,13 +146,10 @@ export class RecordMasker {
   }
 
   maskHeader(name: string, value: Buffer | null): Buffer | null {
-    if (
-      this.#fields.length === 0 ||
-      name === schemaHeaderName('key') ||
-      name === schemaHeaderName('value')
-    ) {
-      return value;
-    }
+    if (this.#fields.length === 0) return value;
+    // With a masked schema id, nobody could decode the record.
+    if (name === schemaHeaderName('key') || name === schemaHeaderName('value')) return value;
+
     this.traces.readableNames.add('the names of headers', name);
     const location = this.#descendToMember(this.#createRootLocation('header'), name, name);
     return value === null ? null : this.#maskBytes(value, location);
@@ -157,12 +158,14 @@ export class RecordMasker {
   /** Masks data without a schema. Throws Unmaskable. */
   maskSchemalessPart(part: RecordPart, bytes: Buffer): Buffer {
     if (this.#fields.length === 0) return bytes;
+
     const location = this.#createRootLocation(part);
     if (this.lacksFields(part, () => tryDecodeUtf8(bytes))) {
       throw new Unmaskable(
         `the ${part} has no fields, because it is neither JSON nor data with a schema; name its format with --${part}-format`,
       );
     }
+
     return this.#trackKeyMasking(part, () => this.#maskBytes(bytes, location));
   }
 
@@ -177,11 +180,10 @@ export class RecordMasker {
 
   /** Masks the JSON of data with a schema or a format. Throws Unmaskable. */
   maskJsonPart(part: RecordPart, json: string, shape: ValueShape): string {
-    return printJson(
-      this.#trackKeyMasking(part, () =>
-        this.#maskJson(parseJson(json), this.#createRootLocation(part), shape),
-      ),
+    const maskedJson = this.#trackKeyMasking(part, () =>
+      this.#maskJson(parseJson(json), this.#createRootLocation(part), shape),
     );
+    return printJson(maskedJson);
   }
 
   #trackKeyMasking<T>(part: RecordPart, applyMask: () => T): T {
@@ -195,6 +197,7 @@ export class RecordMasker {
     const searches = this.#fields
       .filter((field) => field.part === part)
       .map((field) => ({ field, names: field.names }));
+
     return this.#applyMatchedFields({
       path: part,
       searches,
@@ -203,7 +206,7 @@ export class RecordMasker {
     });
   }
 
-  /** A name in the data may contain dots. `shown`: the name for messages. */
+  /** A name in the data may contain dots. `displayName`: the name for messages. */
   #descendToMember(location: ValueLocation, name: string, displayName: string): ValueLocation {
     const searches = location.searches.flatMap(({ field, names }) =>
       names.flatMap((_name, i) =>
@@ -212,6 +215,7 @@ export class RecordMasker {
           : [],
       ),
     );
+
     return this.#applyMatchedFields({
       ...location,
       path: `${location.path}.${displayName}`,
@@ -224,6 +228,7 @@ export class RecordMasker {
       .filter(({ names }) => names.length === 0)
       .map(({ field }) => field);
     if (matchedFields.length === 0) return location;
+
     for (const field of matchedFields) this.traces.matchedFields.add(field);
     return {
       path: location.path,
@@ -241,6 +246,7 @@ export class RecordMasker {
       for (const text of texts) readableTexts.add(location.path, text);
       return false;
     }
+
     this.#maskedCount++;
     for (const text of texts) maskedTexts.add(location.mask?.text ?? location.path, text);
     return true;
@@ -249,40 +255,39 @@ export class RecordMasker {
   #maskBytes(bytes: Buffer, location: ValueLocation): Buffer {
     const text = tryDecodeUtf8(bytes);
     // Numbers in binary contain control characters, even if they are valid UTF-8.
-    if (
-      text === undefined ||
-      (/(?![\t\n\r])\p{Cc}/u.test(text) && !hasFields(tryParseJson(text)))
-    ) {
+    const isBinary =
+      text === undefined || (/(?![\t\n\r])\p{Cc}/u.test(text) && !hasFields(tryParseJson(text)));
+    if (isBinary) {
       return this.#traceAndShouldMask(location, ...listPossibleDecodings(bytes))
         ? this.#masks.maskBytes(bytes)
         : bytes;
     }
+
     const json = tryParseJson(text);
     const maskedCountBefore = this.#maskedCount;
     const isJson = typeof json === 'string' || hasFields(json);
     const maskedValue = isJson
       ? printJson(this.#maskJson(json ?? null, location, ANY_SHAPE))
       : this.#maskText(text, location);
+
     // The JSON may have had a name twice, and only the last one was read.
-    return this.#maskedCount > maskedCountBefore || (isJson && location.searches.length > 0)
-      ? Buffer.from(maskedValue)
-      : bytes;
+    const mayHaveUnreadDuplicate = isJson && location.searches.length > 0;
+    const hasChanged = this.#maskedCount > maskedCountBefore;
+    return hasChanged || mayHaveUnreadDuplicate ? Buffer.from(maskedValue) : bytes;
   }
 
   #maskJson(json: Json, location: ValueLocation, shape: ValueShape): Json {
-    if (
-      json === null ||
-      (shape.isFixed === true && !isSameFieldName(location.mask?.text ?? '', location.path))
-    ) {
+    if (json === null) return json;
+    if (shape.isFixed === true && !isSameFieldName(location.mask?.text ?? '', location.path)) {
       return json;
     }
-    if (
+
+    const mayHideMaskedField =
       shape.opaqueDescription !== undefined &&
       !isMasked(location) &&
-      location.searches.some(({ field }) => !field.staysReadable)
-    ) {
-      throw new Unmaskable(`${location.path} is ${shape.opaqueDescription}`);
-    }
+      location.searches.some(({ field }) => !field.staysReadable);
+    if (mayHideMaskedField) throw new Unmaskable(`${location.path} is ${shape.opaqueDescription}`);
+
     if (isArray(json)) {
       const itemShape = shape.getItemShape?.() ?? ANY_SHAPE;
       const { tupleShapes } = shape;
@@ -293,6 +298,7 @@ export class RecordMasker {
       );
     }
     if (isObject(json)) return this.#maskObject(json, location, shape);
+
     const traceAndShouldMask = (text: string): boolean =>
       this.#traceAndShouldMask(location, text === shape.unsetText ? '' : text);
     if (json instanceof JsonNumber) {
@@ -300,15 +306,18 @@ export class RecordMasker {
     }
     // Either value would reveal the other one.
     if (typeof json === 'boolean') return this.#traceAndShouldMask(location) ? false : json;
+
     const { encoding } = shape;
     if (encoding !== undefined) {
       const bytes = Buffer.from(json, encoding);
       if (!isMasked(location) || location.searches.length > 0) {
         return this.#maskBytes(bytes, location).toString(encoding);
       }
+
       this.#traceAndShouldMask(location, ...listPossibleDecodings(bytes));
       return this.#masks.maskBytes(bytes).toString(encoding);
     }
+
     if (shape.mask === undefined || JSON_START_PATTERN.test(json)) {
       return this.#maskText(json, location);
     }
@@ -320,15 +329,15 @@ export class RecordMasker {
     const nestedJson = tryParseJson(text);
     if (nestedJson === undefined) {
       // JSON that is cut off may contain the field.
-      const mask =
-        location.mask ??
-        (JSON_START_PATTERN.test(text)
-          ? location.searches.find(({ field }) => !field.staysReadable)?.field
-          : undefined);
+      let { mask } = location;
+      if (mask === undefined && JSON_START_PATTERN.test(text)) {
+        mask = location.searches.find(({ field }) => !field.staysReadable)?.field;
+      }
       return this.#traceAndShouldMask({ ...location, mask }, text)
         ? this.#masks.maskText(text)
         : text;
     }
+
     const maskedCountBefore = this.#maskedCount;
     const maskedValue = this.#maskJson(nestedJson, location, ANY_SHAPE);
     return this.#maskedCount > maskedCountBefore ? printJson(maskedValue) : text;
@@ -339,10 +348,10 @@ export class RecordMasker {
     for (const [name, value] of object) {
       const [kind, memberShape] = shape.describeMember?.(name, object) ?? ['unknown', ANY_SHAPE];
       const isKey = kind === 'key' || (kind === 'unknown' && !FIELD_NAME_PATTERN.test(name));
+      const displayName = isKey && !this.#isNamedByUser(name) ? '*' : name;
       const childLocation =
-        kind === 'branch'
-          ? location
-          : this.#descendToMember(location, name, isKey && !this.#isNamedByUser(name) ? '*' : name);
+        kind === 'branch' ? location : this.#descendToMember(location, name, displayName);
+
       const isOnKeptPath =
         location.mask === undefined &&
         (childLocation.staysReadable ||
@@ -356,11 +365,13 @@ export class RecordMasker {
           );
         }
       }
+
       let outputName = isNameMasked ? this.#masks.maskText(name) : name;
       // Short keys with letters beyond ASCII can have the same mask.
       while (maskedObject.has(outputName)) outputName += '_';
       maskedObject.set(outputName, this.#maskJson(value, childLocation, memberShape));
     }
+
     return maskedObject;
   }
 
@@ -381,9 +392,8 @@ const normalizeFieldName = (name: string): string => name.replaceAll('_', '').to
 /** Binary data can contain text, or be a number of Java's serializers. */
 function listPossibleDecodings(bytes: Buffer): readonly string[] {
   if (bytes.length === 4) return [bytes.toString(), String(bytes.readInt32BE())];
-  return bytes.length === 8
-    ? [bytes.toString(), String(bytes.readBigInt64BE())]
-    : [bytes.toString()];
+  if (bytes.length === 8) return [bytes.toString(), String(bytes.readBigInt64BE())];
+  return [bytes.toString()];
 }
 
 const hasFields = (json: Json | undefined): boolean =>

@@ -43,7 +43,7 @@ const DATE_TIME_PATTERN =
   /^(\d{4}-\d\d-\d\d(?:[T ]\d\d:\d\d(?::\d\d)?)?)(\.\d+)?(Z|[+-]\d\d(?::?\d\d)?)?$/;
 
 /** The lowest number and the count of numbers for year, month, day, hour, minute and second. */
-const DATE_TIME_PART_RANGES: readonly (readonly [least: number, count: number])[] = [
+const DATE_TIME_PART_RANGES: readonly (readonly [min: number, count: number])[] = [
   [1950, 100],
   [1, 12],
   [1, 28],
@@ -66,35 +66,18 @@ export class ValueMasker {
   }
 
   maskText(text: string): string {
-    const [numberMatch, sign = '', integerDigits = '', fraction, exponent = ''] =
-      NUMBER_PATTERN.exec(text) ?? [];
-    if (numberMatch !== undefined) {
-      // The lowest integer of a type has no positive counterpart.
-      const isTypeMinimum =
-        sign === '-' &&
-        integerDigits.length <= MAX_DIGITS &&
-        this.#limits.includes(BigInt(integerDigits) - 1n);
-      if (fraction === undefined) {
-        const maskedDigits = this.#maskInteger(
-          isTypeMinimum ? String(BigInt(integerDigits) - 1n) : integerDigits,
-        );
-        // -0 would be the same integer as the mask of another number.
-        return `${sign}${sign === '-' && maskedDigits === '0' ? this.#maskInteger(maskedDigits) : maskedDigits}${exponent}`;
-      }
-      // Shares and probabilities remain below 1.
-      return `${sign}${integerDigits === '0' ? integerDigits : this.#maskInteger(integerDigits)}.${this.#replaceCharacters(fraction, () => DIGITS)}${exponent}`;
-    }
-    // Nobody receives mail at example.com.
-    if (EMAIL_PATTERN.test(text)) {
-      return `${[...this.#computeKeyedHash(0, text, EMAIL_LOCAL_PART_LENGTH)].map((byte) => LOWERCASE_LETTERS[byte % LOWERCASE_LETTERS.length]).join('')}@example.com`;
-    }
+    const numberMatch = NUMBER_PATTERN.exec(text);
+    if (numberMatch !== null) return this.#maskNumber(numberMatch);
+    if (EMAIL_PATTERN.test(text)) return this.#maskEmailAddress(text);
     if (UUID_PATTERN.test(text)) {
       return this.#replaceCharacters(text.toLowerCase(), selectUuidAlphabet);
     }
     if (DATE_TIME_PATTERN.test(text)) return this.#maskDateTime(text);
+
+    const hasLetterOrDigit = /[\p{L}\p{N}]/u.test(text);
     return this.#replaceCharacters(
       text,
-      /[\p{L}\p{N}]/u.test(text) ? selectTextAlphabet : () => LOWERCASE_LETTERS,
+      hasLetterOrDigit ? selectTextAlphabet : () => LOWERCASE_LETTERS,
     );
   }
 
@@ -105,15 +88,20 @@ export class ValueMasker {
   maskBytes(bytes: Uint8Array): Buffer {
     const maskedBytes = Buffer.from(bytes);
     if (maskedBytes.length === 4) {
-      maskedBytes.writeInt32BE(Number(this.maskText(String(maskedBytes.readInt32BE()))));
+      const maskedDigits = this.maskText(String(maskedBytes.readInt32BE()));
+      maskedBytes.writeInt32BE(Number(maskedDigits));
     }
     if (maskedBytes.length === 8) {
-      maskedBytes.writeBigInt64BE(BigInt(this.maskText(String(maskedBytes.readBigInt64BE()))));
+      const maskedDigits = this.maskText(String(maskedBytes.readBigInt64BE()));
+      maskedBytes.writeBigInt64BE(BigInt(maskedDigits));
     }
     if ([0, 4, 8].includes(maskedBytes.length)) return maskedBytes;
+
     const sign = maskedBytes[0] === 0xff ? 0xff : 0;
     const firstSignificantIndex = maskedBytes.findIndex((byte) => byte !== sign);
     const start = firstSignificantIndex < 0 ? maskedBytes.length - 1 : firstSignificantIndex;
+
+    // The top bit of the first significant byte stays, because it may be the sign.
     const [firstByte = 0, ...remainingBytes] = maskedBytes.subarray(start);
     const sizes = [0x80, ...remainingBytes.map(() => 0x100)];
     maskedBytes.set(this.#permuteSymbols([firstByte & 0x7f, ...remainingBytes], sizes), start);
@@ -127,6 +115,37 @@ export class ValueMasker {
     return items[index] ?? item;
   }
 
+  #maskNumber(numberMatch: RegExpExecArray): string {
+    const [, sign = '', integerDigits = '', fraction, exponent = ''] = numberMatch;
+    if (fraction !== undefined) {
+      // Shares and probabilities remain below 1.
+      const maskedInteger =
+        integerDigits === '0' ? integerDigits : this.#maskInteger(integerDigits);
+      const maskedFraction = this.#replaceCharacters(fraction, () => DIGITS);
+      return `${sign}${maskedInteger}.${maskedFraction}${exponent}`;
+    }
+
+    // The lowest integer of a type has no positive counterpart.
+    const isTypeMinimum =
+      sign === '-' &&
+      integerDigits.length <= MAX_DIGITS &&
+      this.#limits.includes(BigInt(integerDigits) - 1n);
+    const digits = isTypeMinimum ? String(BigInt(integerDigits) - 1n) : integerDigits;
+
+    let maskedDigits = this.#maskInteger(digits);
+    // -0 would be the same integer as the mask of another number.
+    if (sign === '-' && maskedDigits === '0') maskedDigits = this.#maskInteger(maskedDigits);
+    return `${sign}${maskedDigits}${exponent}`;
+  }
+
+  #maskEmailAddress(address: string): string {
+    const hash = this.#computeKeyedHash(0, address, EMAIL_LOCAL_PART_LENGTH);
+    const letters = [...hash].map((byte) => LOWERCASE_LETTERS[byte % LOWERCASE_LETTERS.length]);
+    // Nobody receives mail at example.com.
+    return `${letters.join('')}@example.com`;
+  }
+
+  /** Permutes until the result is in the same range. Unlike clamping, this keeps masks distinct. */
   #maskInteger(digits: string): string {
     const limitIndex = findLimitIndex(digits, this.#limits);
     let maskedDigits = digits;
@@ -139,6 +158,7 @@ export class ValueMasker {
     const [, time = '', fraction = '', zone = ''] = DATE_TIME_PATTERN.exec(text) ?? [];
     const numbers = time.match(/\d+/g) ?? [];
     const parts = DATE_TIME_PART_RANGES.slice(0, numbers.length);
+
     const symbols = parts.map(
       ([min, count], i) => (((Number(numbers[i]) - min) % count) + count) % count,
     );
@@ -146,6 +166,7 @@ export class ValueMasker {
       symbols,
       parts.map(([, count]) => count),
     );
+
     let index = 0;
     const maskedTime = time.replaceAll(/\d+/g, () => {
       const number = (parts[index]?.[0] ?? 0) + (permutedSymbols[index] ?? 0);
@@ -161,16 +182,21 @@ export class ValueMasker {
     const replaceableIndexes = characters.flatMap((_character, i) =>
       alphabets[i] === '' ? [] : [i],
     );
+
     const symbols = replaceableIndexes.map((i) => {
-      const [character = '', alphabet = ''] = [characters[i], alphabets[i]];
+      const character = characters[i] ?? '';
+      const alphabet = alphabets[i] ?? '';
       const index = alphabet.indexOf(character);
       return index < 0 ? character.charCodeAt(0) % alphabet.length : index;
     });
     const sizes = replaceableIndexes.map((i) => alphabets[i]?.length ?? 1);
-    for (const [symbolIndex, symbol] of this.#permuteSymbols(symbols, sizes).entries()) {
-      const i = replaceableIndexes[symbolIndex] ?? 0;
-      characters[i] = alphabets[i]?.[symbol] ?? '';
+
+    const permutedSymbols = this.#permuteSymbols(symbols, sizes);
+    for (const [symbolIndex, symbol] of permutedSymbols.entries()) {
+      const characterIndex = replaceableIndexes[symbolIndex] ?? 0;
+      characters[characterIndex] = alphabets[characterIndex]?.[symbol] ?? '';
     }
+
     return characters.join('');
   }
 
@@ -180,22 +206,28 @@ export class ValueMasker {
    */
   #permuteSymbols(symbols: readonly number[], sizes: readonly number[]): number[] {
     if (symbols.length === 1) return [this.#permuteSingleSymbol(symbols[0] ?? 0, sizes[0] ?? 1)];
+
     const permutedSymbols = [...symbols];
     const middle = permutedSymbols.length >> 1;
     for (let round = 0; round < FEISTEL_ROUNDS; round++) {
-      const [halfStart, halfEnd] = round % 2 === 0 ? [middle, permutedSymbols.length] : [0, middle];
-      const otherHalf =
-        round % 2 === 0 ? permutedSymbols.slice(0, middle) : permutedSymbols.slice(middle);
+      const shiftsSecondHalf = round % 2 === 0;
+      const halfStart = shiftsSecondHalf ? middle : 0;
+      const halfEnd = shiftsSecondHalf ? permutedSymbols.length : middle;
+      const otherHalf = shiftsSecondHalf
+        ? permutedSymbols.slice(0, middle)
+        : permutedSymbols.slice(middle);
       const roundHash = this.#computeKeyedHash(
         round + 1,
         Uint8Array.from(otherHalf),
         halfEnd - halfStart,
       );
+
       for (let i = halfStart; i < halfEnd; i++) {
-        permutedSymbols[i] =
-          ((permutedSymbols[i] ?? 0) + (roundHash[i - halfStart] ?? 0)) % (sizes[i] ?? 1);
+        const shiftedSymbol = (permutedSymbols[i] ?? 0) + (roundHash[i - halfStart] ?? 0);
+        permutedSymbols[i] = shiftedSymbol % (sizes[i] ?? 1);
       }
     }
+
     return permutedSymbols;
   }
 
@@ -238,5 +270,7 @@ function selectUuidAlphabet(character: string, index: number): string {
 function selectTextAlphabet(character: string): string {
   if (/\d/.test(character)) return DIGITS;
   if (/[A-Z]/.test(character)) return UPPERCASE_LETTERS;
-  return /[\t\n\r -~]/.test(character) && !/[a-z]/.test(character) ? '' : LOWERCASE_LETTERS;
+
+  const isSpaceOrPunctuation = /[\t\n\r -~]/.test(character) && !/[a-z]/.test(character);
+  return isSpaceOrPunctuation ? '' : LOWERCASE_LETTERS;
 }

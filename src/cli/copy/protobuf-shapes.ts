@@ -53,6 +53,7 @@ export function createProtobufShapeResolver({
   const anyMessageShape: ValueShape = {
     describeMember(name, object) {
       if (name === '@type') return ['field', { isFixed: true }];
+
       const url = object.get('@type');
       const type = typeof url === 'string' ? url.slice(url.lastIndexOf('/') + 1) : '';
       const shape = resolveTypeShape(type, '');
@@ -68,11 +69,13 @@ export function createProtobufShapeResolver({
     const specialShape = SPECIAL_SHAPE_BY_TYPE.get(type?.name ?? name);
     if (type === undefined || specialShape !== undefined) return specialShape ?? ANY_SHAPE;
     if (type.name === 'google.protobuf.Any') return anyMessageShape;
+
     const { message, enum: enumType } = type;
     if (message === undefined) {
       const symbols = enumType?.constants.map((constant) => constant.name) ?? [];
       return { mask: (text, masks) => masks.maskEnumSymbol(text, symbols), unsetText: symbols[0] };
     }
+
     const fields = [...message.fields, ...message.oneofs.flatMap((oneof) => oneof.fields)];
     return {
       describeMember(member) {
@@ -94,8 +97,12 @@ export function createProtobufShapeResolver({
   return (message) => resolveTypeShape(message, '');
 }
 
-const matchesJsonName = ({ name, options }: ProtoField, member: string): boolean =>
-  member === name ||
-  member ===
-    (findOptionText(options, 'json_name') ??
-      name.replaceAll(/_+(.?)/g, (_match, nextCharacter: string) => nextCharacter.toUpperCase()));
+const toCamelCase = (name: string): string =>
+  name.replaceAll(/_+(.?)/g, (_match, nextCharacter: string) => nextCharacter.toUpperCase());
+
+function matchesJsonName({ name, options }: ProtoField, member: string): boolean {
+  if (member === name) return true;
+
+  const jsonName = findOptionText(options, 'json_name') ?? toCamelCase(name);
+  return member === jsonName;
+}

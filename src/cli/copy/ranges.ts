@@ -38,24 +38,23 @@ export async function resolveCopyRanges(
       'latest',
       READ_COMMITTED,
     );
+
     if (typeof start === 'object' && 'lastCount' in start) {
       ranges.push(
         await findNewestRecordsRange(source, topic, endOffsets, start.lastCount, readRange),
       );
     } else {
-      ranges.push({
+      const startOffsets = await resolvePositionOffsets(
+        source,
         topic,
-        startOffsets: await resolvePositionOffsets(
-          source,
-          topic,
-          partitions,
-          start,
-          READ_COMMITTED,
-        ),
-        endOffsets,
-      });
+        partitions,
+        start,
+        READ_COMMITTED,
+      );
+      ranges.push({ topic, startOffsets, endOffsets });
     }
   }
+
   return ranges;
 }
 
@@ -70,6 +69,7 @@ async function resolveTopicPartitions(
     string,
     { readonly topic: Topic; readonly partitions: Set<number> }
   >();
+
   for (const selector of selectors) {
     const topics = isPattern(selector)
       ? allTopics.filter((topic) => isSelected(topic, selector.topic))
@@ -77,6 +77,7 @@ async function resolveTopicPartitions(
     if (topics.length === 0) {
       throw new Failure(`No topic of the source matches ${selector.topic}`, EXIT_CODE.missing);
     }
+
     for (const topic of topics) {
       const { partitions } = selectionByTopic.get(topic.name) ?? { partitions: new Set<number>() };
       for (const partition of selectPartitions(topic, selector.partitions)) {
@@ -85,6 +86,7 @@ async function resolveTopicPartitions(
       selectionByTopic.set(topic.name, { topic, partitions });
     }
   }
+
   return new Map(
     [...selectionByTopic.values()].map(({ topic, partitions }) => [
       topic,
@@ -113,6 +115,7 @@ function selectPartitions(
   if (missingPartition !== undefined) {
     throw new Failure(`Topic ${name} has no partition ${missingPartition}`, EXIT_CODE.missing);
   }
+
   return requestedPartitions ?? allPartitions;
 }
 
@@ -134,10 +137,11 @@ async function findNewestRecordsRange(
   readRange: RangeReader,
 ): Promise<CopyRange> {
   const newestRecords: TimestampedOffset[] = [];
-  const keepNewest = (): void =>
-    void newestRecords
-      .sort((a, b) => b.timestamp - a.timestamp || b.offset - a.offset)
-      .splice(count);
+  const keepNewest = (): void => {
+    newestRecords.sort((a, b) => b.timestamp - a.timestamp || b.offset - a.offset);
+    newestRecords.splice(count);
+  };
+
   let unreadEndOffsets = endOffsets;
   for (let step = Math.ceil(count / endOffsets.size); step > 0; step *= 2) {
     const oldestKeptRecord = newestRecords[count - 1];
@@ -150,17 +154,18 @@ async function findNewestRecordsRange(
       searchPosition,
       READ_COMMITTED,
     );
+
     const startOffsets = new Map(
-      [...unreadEndOffsets].map(([partition, end]) => [
-        partition,
-        Math.max(Math.min(firstNewerOffsets.get(partition) ?? end, end), end - step),
-      ]),
+      [...unreadEndOffsets].map(([partition, end]) => {
+        const firstCandidateOffset = Math.min(firstNewerOffsets.get(partition) ?? end, end);
+        return [partition, Math.max(firstCandidateOffset, end - step)];
+      }),
     );
-    if (
-      [...startOffsets].every(([partition, offset]) => offset === unreadEndOffsets.get(partition))
-    ) {
-      break;
-    }
+    const hasNothingToRead = [...startOffsets].every(
+      ([partition, offset]) => offset === unreadEndOffsets.get(partition),
+    );
+    if (hasNothingToRead) break;
+
     for await (const records of readRange({ topic, startOffsets, endOffsets: unreadEndOffsets })) {
       for (const { partition, record } of records) {
         newestRecords.push({ partition, offset: record.offset, timestamp: record.timestamp });
@@ -170,6 +175,7 @@ async function findNewestRecordsRange(
     keepNewest();
     unreadEndOffsets = startOffsets;
   }
+
   const startOffsets = new Map(endOffsets);
   const selectedOffsets = new Map(
     [...endOffsets.keys()].map((partition) => [partition, new Set<number>()]),
@@ -178,5 +184,6 @@ async function findNewestRecordsRange(
     startOffsets.set(partition, Math.min(offset, startOffsets.get(partition) ?? offset));
     selectedOffsets.get(partition)?.add(offset);
   }
+
   return { topic, startOffsets, endOffsets, selectedOffsets };
 }

@@ -66,6 +66,7 @@ export class RecordCopier {
     ]);
     const key = await this.#copyPart('key', topicRecord, headers, masker);
     const value = await this.#copyPart('value', topicRecord, headers, masker);
+
     const { traces } = masker;
     // Joins and compaction need all records of a key in the partition where producers put it.
     return {
@@ -89,10 +90,12 @@ export class RecordCopier {
     const { fields, formats, schemas, getTargetSchemas } = this.#options;
     const bytes = record[part];
     if (bytes === null) return null;
+
     const format = formats?.[part];
     if (format !== undefined) {
       return fields.length > 0 ? maskWithFormat(format, part, bytes, masker) : bytes;
     }
+
     const schemaReference = findRecordSchemaId(record, part);
     if (schemaReference === undefined) return masker.maskSchemalessPart(part, bytes);
     const resolvedSchema = await schemas.findSchema(schemaReference.id, `${topic}-${part}`);
@@ -104,6 +107,7 @@ export class RecordCopier {
         `names schema ${schemaReference.id}, but ${schemas.unknownSchemaReason}`,
       );
     }
+
     const json = tryDecode(resolvedSchema, schemaReference.data);
     // Other binary data can look like the id of a schema.
     if (json === undefined) {
@@ -114,15 +118,15 @@ export class RecordCopier {
         `does not match schema ${schemaReference.id}`,
       );
     }
+
     const data =
       fields.length > 0
         ? await this.#maskWithSchema(part, json, schemaReference, resolvedSchema, masker)
         : schemaReference.data;
-    const id = await (await getTargetSchemas())?.resolveTargetId(
-      schemaReference.id,
-      `${topic}-${part}`,
-    );
+    const targetSchemas = await getTargetSchemas();
+    const id = await targetSchemas?.resolveTargetId(schemaReference.id, `${topic}-${part}`);
     if (id === undefined) this.unmappedSchemaIdCount++;
+
     const copy = replaceSchemaIdAndData(record, part, schemaReference, id, data);
     const index = record.headers.findLastIndex(({ key }) => key === schemaHeaderName(part));
     if (index >= 0) headers[index] = [Buffer.from(schemaHeaderName(part)), copy.header];
@@ -138,6 +142,7 @@ export class RecordCopier {
     if (masker.hasMasksForPart(part)) {
       throw new Unmaskable(`the ${part} ${reason}; if it has no schema, use --${part}-format`);
     }
+
     this.unmappedSchemaIdCount++;
     return masker.maskSchemalessPart(part, bytes);
   }
@@ -150,8 +155,10 @@ export class RecordCopier {
     masker: RecordMasker,
   ): Promise<Uint8Array> {
     const message = codec.messages?.readName(data);
+    // This also runs for a part without masks, so that the report sees what stays readable in it.
     const maskedJson = masker.maskJsonPart(part, json, await getSchemaShape(schema, message));
     if (!masker.hasMasksForPart(part)) return data;
+
     try {
       return codec.encode(maskedJson, message);
     } catch (error) {
@@ -177,9 +184,11 @@ function maskWithFormat(
   if (masker.lacksFields(part, () => json)) {
     throw new Unmaskable(`the ${part} has no fields with ${flag}`);
   }
+
   const maskedJson = masker.maskJsonPart(part, json, shape);
   // Other bytes for the same key would belong in another partition.
   if (!masker.hasMasksForPart(part) || maskedJson === json) return bytes;
+
   try {
     return Buffer.from(codec.encode(maskedJson));
   } catch (error) {
@@ -204,9 +213,11 @@ export function replaceSchemaIdAndData(
   const header =
     record.headers.findLast(({ key }) => key === schemaHeaderName(part))?.value ?? Buffer.alloc(0);
   const framedBytes = Buffer.concat([header, record[part] ?? Buffer.alloc(0)]);
+
   const prefix = framedBytes.subarray(0, framedBytes.length - schemaReference.data.length);
   if (typeof id === 'number') prefix.writeInt32BE(id, 1);
   else if (id !== undefined) prefix.write(id.replaceAll('-', ''), 1, 'hex');
+
   const copy = Buffer.concat([prefix, data]);
   return { header: copy.subarray(0, header.length), bytes: copy.subarray(header.length) };
 }

@@ -37,11 +37,13 @@ export class MaskReport {
     for (const field of traces.matchedFields) {
       this.#recordCountByField.set(field, (this.#recordCountByField.get(field) ?? 0) + 1);
     }
-    for (const finding of new Set([
+
+    const findings = new Set([
       ...findLeakedValues(traces),
       ...this.#findSameNamedReadablePaths(traces),
       ...describeUnmaskedNames(traces),
-    ])) {
+    ]);
+    for (const finding of findings) {
       const count = this.#recordCountByFinding.get(finding);
       if (count === undefined && this.#recordCountByFinding.size >= MAX_FINDINGS) {
         this.#hasMoreFindings = true;
@@ -57,6 +59,7 @@ export class MaskReport {
       [...this.#recordCountByField]
         .filter(([field]) => field.staysReadable === isKept)
         .map(([{ text }, count]) => [text, count] as const);
+
     const maskedCounts = listCounts(false);
     const keptCounts = listCounts(true);
     return {
@@ -66,20 +69,23 @@ export class MaskReport {
   }
 
   formatLines(): readonly string[] {
-    const countLines = [...this.#recordCountByField].map(
-      ([{ text, staysReadable }, count]) =>
-        `  ${text}: ${staysReadable ? 'kept' : 'masked'} in ${count} of ${formatCountWithNoun(this.#recordCount, 'record')}`,
-    );
+    const totalText = formatCountWithNoun(this.#recordCount, 'record');
+    const countLines = [...this.#recordCountByField].map(([{ text, staysReadable }, count]) => {
+      const verb = staysReadable ? 'kept' : 'masked';
+      return `  ${text}: ${verb} in ${count} of ${totalText}`;
+    });
+
     return this.#hasMaskedKeys
       ? [...countLines, '  masked keys are in the partitions that a Java producer chooses for them']
       : countLines;
   }
 
-  /** They name places, and never values. */
+  /** The warnings name only paths, because a value in a warning would leak it. */
   formatWarnings(): readonly string[] {
     const unmatchedFields = [...this.#recordCountByField].filter(
       ([{ staysReadable }, count]) => !staysReadable && count === 0 && this.#recordCount > 0,
     );
+
     return [
       ...unmatchedFields.map(
         ([{ text }]) =>
@@ -99,8 +105,10 @@ export class MaskReport {
     for (const { text, names, staysReadable } of this.#recordCountByField.keys()) {
       const name = names.at(-1);
       if (staysReadable || name === undefined) continue;
+
       for (const path of readableTexts.keys()) {
-        if (isSameFieldName(path.slice(path.lastIndexOf('.') + 1), name)) {
+        const lastSegment = path.slice(path.lastIndexOf('.') + 1);
+        if (isSameFieldName(lastSegment, name)) {
           yield `${path} is readable, and has the same name as ${text}; add --mask ${path}`;
         }
       }
@@ -114,10 +122,12 @@ function* findLeakedValues({
   readableNames,
 }: MaskingTrace): Generator<string> {
   if (maskedTexts.size === 0) return;
+
   const readableLocations = [...readableTexts, ...readableNames].map(([path, texts]) => ({
     path,
     contains: createValueMatcher(texts),
   }));
+
   for (const [source, values] of maskedTexts) {
     for (const { path, contains } of readableLocations) {
       if ([...values].some(contains)) {
@@ -133,10 +143,14 @@ function createValueMatcher(texts: ReadonlySet<string>): (value: string) => bool
     joinedText.includes('%') ? unescape(joinedText) : joinedText,
   );
   let words: ReadonlySet<string> | undefined;
+
   return (value) => {
     if (Buffer.byteLength(value) < MIN_SUBSTRING_MATCH_BYTES) {
-      return texts.has(value) || (words ??= new Set(joinedText.match(/\p{L}{2,}/gu))).has(value);
+      if (texts.has(value)) return true;
+      words ??= new Set(joinedText.match(/\p{L}{2,}/gu));
+      return words.has(value);
     }
+
     const normalizedValue = normalizeSpelling(value);
     return (
       joinedText.includes(value) ||

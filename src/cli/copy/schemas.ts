@@ -50,8 +50,9 @@ export class SchemaCopier implements TargetSchemas {
 
   /** Copies all versions of the schema's subject, because producers use the latest one. */
   resolveTargetId(id: number | string, subject: string): Promise<number | string | undefined> {
-    const targetId = this.#targetIdBySourceKey.get(`${id} ${subject}`) ?? this.#copy(id, subject);
-    this.#targetIdBySourceKey.set(`${id} ${subject}`, targetId);
+    const sourceKey = `${id} ${subject}`;
+    const targetId = this.#targetIdBySourceKey.get(sourceKey) ?? this.#copy(id, subject);
+    this.#targetIdBySourceKey.set(sourceKey, targetId);
     return targetId;
   }
 
@@ -61,16 +62,16 @@ export class SchemaCopier implements TargetSchemas {
    */
   async finish(): Promise<void> {
     for (const [versionKey, version] of this.#softDeletedVersions) {
+      // Equal schemas share one version in the target, so this copy may also be a version that is
+      // still needed.
       if (!this.#retainedVersionKeys.has(versionKey)) {
         await this.#targetRegistry.delete(version, false, signal);
       }
     }
+
     for (const subject of this.#createdSubjects) {
-      await this.#targetRegistry.setLevel(
-        subject,
-        (await this.#sourceRegistry.getLevel(subject, signal)).level,
-        signal,
-      );
+      const { level } = await this.#sourceRegistry.getLevel(subject, signal);
+      await this.#targetRegistry.setLevel(subject, level, signal);
     }
   }
 
@@ -84,17 +85,18 @@ export class SchemaCopier implements TargetSchemas {
       subjectVersions.find(({ subject }) => parseSubject(subject).name === preferredSubject) ??
       subjectVersions[0];
     if (chosenVersion === undefined) return undefined;
-    const latestVersion = (await this.#getLiveVersions(chosenVersion.subject)).at(-1);
+
+    const liveVersions = await this.#getLiveVersions(chosenVersion.subject);
+    const latestVersion = liveVersions.at(-1);
     if (latestVersion !== undefined) {
       await this.#ensureRegistered(chosenVersion.subject, latestVersion);
     }
+
     const copy = await this.#ensureRegistered(chosenVersion.subject, chosenVersion.version);
-    return typeof id === 'number'
-      ? copy.id
-      : this.#targetRegistry.getGuid(
-          { subject: chosenVersion.subject, version: copy.version },
-          signal,
-        );
+    if (typeof id === 'number') return copy.id;
+
+    const targetVersion = { subject: chosenVersion.subject, version: copy.version };
+    return this.#targetRegistry.getGuid(targetVersion, signal);
   }
 
   #ensureRegistered(subject: string, version: number): Promise<RegisteredVersion> {
@@ -106,10 +108,10 @@ export class SchemaCopier implements TargetSchemas {
 
   /** Registers the earlier versions and the references first. */
   async #register(subject: string, version: number): Promise<RegisteredVersion> {
-    const previousVersion = (await this.#getLiveVersions(subject)).findLast(
-      (candidate) => candidate < version,
-    );
+    const liveVersions = await this.#getLiveVersions(subject);
+    const previousVersion = liveVersions.findLast((candidate) => candidate < version);
     if (previousVersion !== undefined) await this.#ensureRegistered(subject, previousVersion);
+
     const content = await this.#sourceRegistry.getContent({ subject, version }, signal);
     const references = [];
     for (const reference of content.references) {
@@ -118,19 +120,17 @@ export class SchemaCopier implements TargetSchemas {
       this.#retainedVersionKeys.add(toVersionKey(referencedSubject, referencedCopy.version));
       references.push({ ...reference, version: referencedCopy.version });
     }
+
     const copy = await this.#targetRegistry.registerCopy(
       subject,
       { ...content, references },
       signal,
     );
-    if ((await this.#getLiveVersions(subject)).includes(version)) {
-      this.#retainedVersionKeys.add(toVersionKey(subject, copy.version));
-    } else {
-      this.#softDeletedVersions.set(toVersionKey(subject, copy.version), {
-        subject,
-        version: copy.version,
-      });
-    }
+    const isLiveInSource = (await this.#getLiveVersions(subject)).includes(version);
+    const copyKey = toVersionKey(subject, copy.version);
+    if (isLiveInSource) this.#retainedVersionKeys.add(copyKey);
+    else this.#softDeletedVersions.set(copyKey, { subject, version: copy.version });
+
     return copy;
   }
 
@@ -152,10 +152,12 @@ export class SchemaCopier implements TargetSchemas {
     for (const { version } of targetVersions ?? []) {
       this.#retainedVersionKeys.add(toVersionKey(subject, version));
     }
+
     if (targetVersions === undefined) {
       await this.#targetRegistry.setLevel(subject, 'NONE', signal);
       this.#createdSubjects.push(subject);
     }
+
     return versions.filter(({ isDeleted }) => !isDeleted).map(({ version }) => version);
   }
 }

@@ -61,19 +61,20 @@ export async function getFormatShape(format: DataFormat): Promise<ValueShape> {
       ? innerShape
       : { describeMember: (name) => ['field', name === 'key' ? innerShape : FIXED_SHAPE] };
   }
+
   const { name, schema, references = [], message = '' } = format;
   if (name === 'msgpack') return MSGPACK_SHAPE;
   if (schema === undefined) return name === 'float' || name === 'double' ? FLOAT_SHAPE : ANY_SHAPE;
   if (name === 'avro') return getSchemaShape({ schemaType: 'AVRO', schema, references });
+
   const { loadProtoOutline } = await import('../../registry/records/plain/codecs.ts');
+  const { messages } = await loadProtoOutline(schema);
   // The name may lack the package. Nested messages with the same name have longer ones.
-  const names = (await loadProtoOutline(schema)).messages.filter(
-    (messageName) => message === '' || `.${messageName}`.endsWith(`.${message}`),
+  const matchingNames = messages.filter(
+    (fullName) => message === '' || `.${fullName}`.endsWith(`.${message}`),
   );
-  return getSchemaShape(
-    { schemaType: 'PROTOBUF', schema, references },
-    names.toSorted((a, b) => a.length - b.length)[0],
-  );
+  const [shortestName] = matchingNames.toSorted((a, b) => a.length - b.length);
+  return getSchemaShape({ schemaType: 'PROTOBUF', schema, references }, shortestName);
 }
 
 async function createShapeResolver(
@@ -81,8 +82,10 @@ async function createShapeResolver(
 ): Promise<(message: string) => ValueShape> {
   const { schemaType, schema } = schemaWithReferences;
   if (schemaType === 'PROTOBUF') {
-    return (await import('./protobuf-shapes.ts')).createProtobufShapeResolver(schemaWithReferences);
+    const { createProtobufShapeResolver } = await import('./protobuf-shapes.ts');
+    return createProtobufShapeResolver(schemaWithReferences);
   }
+
   const references = new Map(
     schemaWithReferences.references.map((reference) => [reference.name, reference.schema]),
   );
@@ -92,6 +95,7 @@ async function createShapeResolver(
     const shape = buildJsonSchemaShape([{ json: root, root }], documents);
     return () => shape;
   }
+
   const { parseAvroSchema } = await import('../../registry/formats/avro/parse.ts');
   const shape = buildAvroShape(parseAvroSchema(schema, references, false).type);
   return () => shape;
@@ -136,24 +140,21 @@ function buildDecimalShape(props: JsonObject): ValueShape | undefined {
     Number(printJson(props.get(name) ?? new JsonNumber('0')));
   const precision = readNumberProp('precision');
   const scale = readNumberProp('scale');
-  if (
-    props.get('logicalType') !== 'decimal' ||
-    !(precision > 0 && scale >= 0 && scale <= precision)
-  ) {
-    return undefined;
-  }
+  const hasValidScale = precision > 0 && scale >= 0 && scale <= precision;
+  if (props.get('logicalType') !== 'decimal' || !hasValidScale) return undefined;
+
   return {
     mask(text, masks) {
-      const value = BigInt.asIntN(
-        text.length * 8,
-        BigInt(`0x0${Buffer.from(text, 'latin1').toString('hex')}`),
-      );
-      const unscaled = String((value < 0n ? -value : value) % 10n ** BigInt(precision));
-      const digits = masks.maskText(unscaled).padStart(scale + 1, '0');
+      const hexDigits = Buffer.from(text, 'latin1').toString('hex');
+      const value = BigInt.asIntN(text.length * 8, BigInt(`0x0${hexDigits}`));
+      const magnitude = value < 0n ? -value : value;
+      const unscaledDigits = String(magnitude % 10n ** BigInt(precision));
+
+      const digits = masks.maskText(unscaledDigits).padStart(scale + 1, '0');
+      const sign = value < 0n ? '-' : '';
+      const integerPart = digits.slice(0, digits.length - scale);
       const fraction = scale === 0 ? '' : `.${digits.slice(-scale)}`;
-      return new JsonNumber(
-        `${value < 0n ? '-' : ''}${digits.slice(0, digits.length - scale)}${fraction}`,
-      );
+      return new JsonNumber(`${sign}${integerPart}${fraction}`);
     },
   };
 }
@@ -173,9 +174,11 @@ function buildJsonSchemaShape(
   const collectSubschema = ({ json, root }: Subschema): void => {
     if (!isObject(json) || rootBySubschema.has(json)) return;
     rootBySubschema.set(json, root);
+
     for (const subschema of ['allOf', 'anyOf', 'oneOf'].flatMap((name) => json.get(name) ?? [])) {
       collectSubschema({ json: subschema, root });
     }
+
     const reference = json.get('$ref');
     if (typeof reference !== 'string') return;
     const [name = '', pointer = ''] = reference.split('#');
@@ -186,22 +189,24 @@ function buildJsonSchemaShape(
     });
   };
   for (const subschema of subschemas) collectSubschema(subschema);
+
   const findSubschemas = (...path: string[]): Subschema[] =>
     [...rootBySubschema]
       .map(([json, root]) => ({ json: path.reduce<Json | undefined>(getJsonMember, json), root }))
       .filter(({ json }) => json !== undefined);
+
   return {
     describeMember(name) {
       const propertySchemas = findSubschemas('properties', name);
       if (propertySchemas.length > 0) {
         return ['field', buildJsonSchemaShape(propertySchemas, documents)];
       }
+
       const additionalPropertySchemas = findSubschemas('additionalProperties');
       const isDescribed =
-        additionalPropertySchemas.length +
-          findSubschemas('properties').length +
-          findSubschemas('patternProperties').length >
-        0;
+        additionalPropertySchemas.length > 0 ||
+        findSubschemas('properties').length > 0 ||
+        findSubschemas('patternProperties').length > 0;
       return [
         isDescribed ? 'key' : 'unknown',
         buildJsonSchemaShape(additionalPropertySchemas, documents),
@@ -210,6 +215,7 @@ function buildJsonSchemaShape(
     getItemShape: () => buildJsonSchemaShape(findSubschemas('items'), documents),
     mask(text, masks) {
       if (findSubschemas('const').some(({ json }) => json === text)) return text;
+
       const symbols = findSubschemas('enum').flatMap(({ json }) =>
         isArray(json) ? json.filter((symbol) => typeof symbol === 'string') : [],
       );

@@ -34,11 +34,12 @@ export async function requireDistinctClusters({ source, target }: CopyClusters):
     fetchClusterIdentity(source),
     fetchClusterIdentity(target),
   ]);
-  if (
+
+  const isSameCluster =
     sourceIdentity.clusterId !== null &&
     sourceIdentity.clusterId === targetIdentity.clusterId &&
-    sourceIdentity.brokers === targetIdentity.brokers
-  ) {
+    sourceIdentity.brokers === targetIdentity.brokers;
+  if (isSameCluster) {
     throw new Failure(
       `The source and the target are the same cluster, ${targetIdentity.brokers}; name the target with --bootstrap-server HOST:PORT`,
     );
@@ -79,6 +80,7 @@ export async function planTopicCopy(
   if (targetTopic?.errorCode === ErrorCode.UNKNOWN_TOPIC_OR_PARTITION) {
     return { ...range, partitionCount: 0, hasRecords: false };
   }
+
   const existingPartitions = targetTopic?.partitions ?? [];
   const partitionCount = existingPartitions.length;
   const hasRecords = await topicHasRecords(name, existingPartitions, target);
@@ -87,12 +89,16 @@ export async function planTopicCopy(
       `Topic ${name} has records in the target already; add --append, or delete the topic in the target`,
     );
   }
+
   // More partitions would change which partition the keys of existing records belong to.
   if (hasRecords && Math.max(...startOffsets.keys()) >= partitionCount) {
+    const targetPartitionsText = formatCountWithNoun(partitionCount, 'partition');
+    const sourcePartitionsText = formatCountWithNoun(topic.partitions.length, 'partition');
     throw new Failure(
-      `Topic ${name} has records and ${formatCountWithNoun(partitionCount, 'partition')} in the target, but ${formatCountWithNoun(topic.partitions.length, 'partition')} in the source; add partitions, or delete the topic in the target`,
+      `Topic ${name} has records and ${targetPartitionsText} in the target, but ${sourcePartitionsText} in the source; add partitions, or delete the topic in the target`,
     );
   }
+
   return { ...range, partitionCount, hasRecords };
 }
 
@@ -106,6 +112,7 @@ export async function prepareTargetTopic(
 ): Promise<() => Promise<void>> {
   const { topic, partitionCount, hasRecords } = plan;
   const { name, partitions } = topic;
+
   const throwOnError = ({
     errorCode,
     errorMessage,
@@ -115,26 +122,25 @@ export async function prepareTargetTopic(
   }): void => {
     throwOnErrorCode(`topic ${name} in the target`, 'was not changed', errorCode, errorMessage);
   };
+
   const isNew = partitionCount === 0;
   const targetConfigs = isNew ? {} : await fetchTargetTopicConfigs(name, target);
-  // Old records would be deleted at once.
+  // The copies keep their timestamps. Without unlimited retention, old ones would be deleted at
+  // once.
   const finalConfigs: Configs = hasRecords
     ? targetConfigs
     : { [RETENTION_CONFIG]: '-1', ...(await fetchConfigsToCopy(name, source)), ...targetConfigs };
+
   const applyConfigChanges = async (currentConfigs: Configs, configs: Configs): Promise<void> => {
     const changedEntries = Object.entries(configs).filter(
       ([config, value]) => value !== currentConfigs[config],
     );
-    if (changedEntries.length > 0) {
-      throwOnError(
-        await alterConfigs(
-          { type: ConfigResourceType.TOPIC, name },
-          { added: changedEntries },
-          target,
-        ),
-      );
-    }
+    if (changedEntries.length === 0) return;
+
+    const resource = { type: ConfigResourceType.TOPIC, name };
+    throwOnError(await alterConfigs(resource, { added: changedEntries }, target));
   };
+
   const configsDuringCopy = { ...finalConfigs, [TIMESTAMP_TYPE_CONFIG]: 'CreateTime' };
   if (isNew) {
     const topics = [{ name, partitions: partitions.length, configs: configsDuringCopy }];
@@ -150,6 +156,7 @@ export async function prepareTargetTopic(
       configsDuringCopy,
     );
   }
+
   return () => applyConfigChanges(configsDuringCopy, finalConfigs);
 }
 
@@ -163,11 +170,10 @@ async function topicHasRecords(
     listOffsetsAtTimestamp(target, topicPartitions, EARLIEST_TIMESTAMP),
     listOffsetsAtTimestamp(target, topicPartitions, LATEST_TIMESTAMP),
   ]);
-  return topicPartitions.some(
-    (topicPartition) =>
-      startOffsets.get(toPartitionKey(topicPartition)) !==
-      endOffsets.get(toPartitionKey(topicPartition)),
-  );
+
+  return topicPartitions
+    .map(toPartitionKey)
+    .some((key) => startOffsets.get(key) !== endOffsets.get(key));
 }
 
 /** Users who may only read the topic may not be allowed to read its configs. */
@@ -184,6 +190,7 @@ async function fetchConfigsToCopy(name: string, source: Kafka): Promise<Configs>
     ).message;
     warn(`${reason}; the copy has the defaults of the target`);
   }
+
   return toConfigValues(
     configs.filter(({ configSource }) => configSource !== ConfigSource.DEFAULT_CONFIG),
   );
@@ -198,6 +205,7 @@ async function fetchTargetTopicConfigs(name: string, target: Kafka): Promise<Con
     ...COPIED_CONFIG_NAMES,
     RETENTION_CONFIG,
   ]);
+
   return toConfigValues(
     configs.filter(
       ({ configSource, value }) =>

@@ -83,6 +83,7 @@ export function* dumpItems(files: Files, path: string): Generator<DumpItem> {
     ].join(', ');
     throw new Error(`${path} cannot be dumped; supported files: ${supportedFiles}`);
   }
+
   const topic = parseDirectoryName(basename(dirname(path)))?.topic;
   yield* dumpFile(files, path, offset ?? 0, topic);
 }
@@ -98,15 +99,20 @@ export const DUMP_COMMAND = defineCommand({
     if (path === undefined || extraArgs.length > 0) {
       throw new Error('blumfeld dump FILE [--json] takes one file');
     }
+
     // A reader such as `head` may close the pipe early.
     let isClosed = false;
     process.stdout.on('error', () => {
       isClosed = true;
     });
+
     for (const { text, json } of dumpItems(new NodeFiles(), resolve(path))) {
       if (isClosed) return 0;
-      const outputLine = `${asJson ? escapeJsonControlCharacters(JSON.stringify(json)) : escapeMultilineText(text)}\n`;
-      if (!process.stdout.write(outputLine)) {
+
+      const line = asJson
+        ? escapeJsonControlCharacters(JSON.stringify(json))
+        : escapeMultilineText(text);
+      if (!process.stdout.write(`${line}\n`)) {
         await once(process.stdout, 'drain').catch(() => undefined);
       }
     }

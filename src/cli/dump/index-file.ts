@@ -17,10 +17,12 @@ const createIndexDumper = (entrySize: number, IndexClass: typeof OffsetIndex | t
         `${path} does not exist (ENOENT); a broker writes the indexes of the newest segment when it stops`,
       );
     }
+
     const entries = readIndexEntries(files, path, entrySize);
     if (entries === undefined) {
       throw createDamagedFileError(path, `its size is not a multiple of ${entrySize}`);
     }
+
     const index = new IndexClass(baseOffset, entries);
     for (let i = 0; i < index.count; i++) yield createDumpItem({ ...index.getEntry(i) });
   };
@@ -37,6 +39,7 @@ export function* dumpTransactionIndex(
   if (bytes.length % TRANSACTION_ENTRY_SIZE !== 0) {
     throw createDamagedFileError(path, `its size is not a multiple of ${TRANSACTION_ENTRY_SIZE}`);
   }
+
   const entries = parseTransactionIndex(bytes, baseOffset);
   if (entries === undefined) {
     throw createDamagedFileError(
@@ -44,6 +47,7 @@ export function* dumpTransactionIndex(
       'an entry has an unknown version, or ends before the segment starts',
     );
   }
+
   for (const entry of entries) yield createDumpItem({ ...entry });
 }
 
@@ -52,6 +56,7 @@ export function* dumpSnapshot(files: Files, path: string): Generator<DumpItem> {
   if (producers === undefined) {
     throw createDamagedFileError(path, 'its version is unknown or its checksum does not match');
   }
+
   for (const entry of producers) {
     const {
       producerId,
@@ -62,6 +67,7 @@ export function* dumpSnapshot(files: Files, path: string): Generator<DumpItem> {
       lastSequence,
     } = entry;
     const { lastOffset = -1, offsetDelta = 0 } = entry.lastBatch ?? {};
+
     yield createDumpItem({
       producerId,
       producerEpoch,

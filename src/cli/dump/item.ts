@@ -10,6 +10,7 @@ export function toPlainJson(value: unknown): unknown {
   if (Buffer.isBuffer(value)) return value.toString('hex');
   if (Array.isArray(value)) return value.map(toPlainJson);
   if (value === null || typeof value !== 'object') return value;
+
   return Object.fromEntries(
     Object.entries(value).flatMap(([name, fieldValue]) =>
       fieldValue === undefined ? [] : [[name, toPlainJson(fieldValue)]],
@@ -23,6 +24,7 @@ export function formatFields(fields: { readonly [name: string]: unknown }): stri
     typeof value === 'object' && value !== null
       ? JSON.stringify(toPlainJson(value))
       : String(value);
+
   return Object.entries(fields)
     .flatMap(([name, value]) => (value === undefined ? [] : [`${name}: ${formatValue(value)}`]))
     .join(' ');

@@ -29,6 +29,7 @@ function* dumpBatches(file: OpenFile, topic: string | undefined): Generator<Dump
       yield dumpBatch(batch, position, topic);
       continue;
     }
+
     const size = file.size() - position;
     yield {
       text: `${size} bytes at position ${position} are not a complete batch`,
@@ -60,10 +61,12 @@ function dumpBatch(batch: RecordBatch, position: number, topic: string | undefin
     crc: batch.crc,
     isValid,
   };
+
   const records = isValid ? readRecords(batch) : [];
   if (typeof records === 'string') {
     return { text: `${formatFields(fields)}\n| ${records}`, json: { ...fields, problem: records } };
   }
+
   const decodedRecords = records.map((record) => decodeRecord(topic, batch.isControl, record));
   const lines = records.map((record, i) => formatRecord(record, decodedRecords[i]));
   return {

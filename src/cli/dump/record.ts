@@ -11,6 +11,7 @@ const decoder = new TextDecoder('utf-8', { fatal: true });
 /** Returns UTF-8 text unchanged, and other bytes as `0x` with hexadecimal digits. */
 function formatBytes(bytes: Buffer | null): string {
   if (bytes === null) return 'null';
+
   try {
     const text = decoder.decode(bytes);
     // Control characters would garble the terminal.
@@ -47,7 +48,10 @@ export function formatRecord(
   if (decodedRecord === undefined) {
     return `${prefix} key: ${formatBytes(record.key)} value: ${formatBytes(record.value)}${headersSuffix}`;
   }
+
   const { kind, key, value } = decodedRecord;
-  const parts = [kind, ...(key === undefined ? [] : [JSON.stringify(toPlainJson(key))])];
-  return `${prefix} ${parts.join(' ')} ${value === undefined || value === null ? 'tombstone' : JSON.stringify(toPlainJson(value))}${headersSuffix}`;
+  const keyText = key === undefined ? '' : ` ${JSON.stringify(toPlainJson(key))}`;
+  const isTombstone = value === undefined || value === null;
+  const valueText = isTombstone ? 'tombstone' : JSON.stringify(toPlainJson(value));
+  return `${prefix} ${kind}${keyText} ${valueText}${headersSuffix}`;
 }

@@ -31,13 +31,15 @@ export function parseScramUserRecord(argument: string, random: Random): Metadata
   if (fieldList === undefined) {
     throw new Error('--add-scram takes SCRAM-SHA-256=[name=<user>,password=<password>]');
   }
-  const mechanism = new Map<string, Mechanism>(Object.entries(SCRAM_PARAMETERS_BY_MECHANISM)).get(
-    name,
-  );
+
+  const mechanismByName = new Map<string, Mechanism>(Object.entries(SCRAM_PARAMETERS_BY_MECHANISM));
+  const mechanism = mechanismByName.get(name);
   if (mechanism === undefined) throw new Error(`The add-scram mechanism ${name} is not supported.`);
+
   const fields = parseScramFields(fieldList);
   const user = fields.get('name');
   if (user === undefined) throw new Error("You must supply 'name' to add-scram");
+
   const iterations = parseIterations(fields.get('iterations'), name);
   const salt = parseBase64Field('salt', fields.get('salt')) ?? random.bytes(SALT_BYTES);
   const keys = deriveScramKeys(
@@ -70,6 +72,7 @@ function resolveSaltedPassword(
 ): Buffer {
   const password = fields.get('password');
   if (password !== undefined) return pbkdf2Sync(password, salt, iterations, bytes, hash);
+
   const givenSaltedPassword = parseBase64Field('saltedpassword', fields.get('saltedpassword'));
   if (givenSaltedPassword === undefined) {
     throw new Error("You must supply one of 'password' or 'saltedpassword' to add-scram");
@@ -83,18 +86,16 @@ function resolveSaltedPassword(
 function parseIterations(text: string | undefined, mechanism: string): number {
   if (text === undefined) return MIN_ITERATIONS;
   if (!/^[+-]?\d+$/.test(text)) throw new Error(`Failed to parse iterations count: ${text}`);
+
   const iterations = Number(text);
-  const [operator, limit] =
-    iterations < MIN_ITERATIONS ? ['>=', MIN_ITERATIONS] : ['<=', MAX_ITERATIONS];
   if (iterations >= MIN_ITERATIONS && iterations <= MAX_ITERATIONS) return iterations;
-  throw new Error(
-    `The 'iterations' value must be ${operator} ${limit} for add-scram using ${mechanism}`,
-  );
+
+  const requirement = iterations < MIN_ITERATIONS ? `>= ${MIN_ITERATIONS}` : `<= ${MAX_ITERATIONS}`;
+  throw new Error(`The 'iterations' value must be ${requirement} for add-scram using ${mechanism}`);
 }
 
 function parseBase64Field(name: string, text: string | undefined): Buffer | undefined {
-  if (text !== undefined && !BASE64_PATTERN.test(text)) {
-    throw new Error(`the ${name} of --add-scram is not in base64`);
-  }
-  return text === undefined ? undefined : Buffer.from(text, 'base64');
+  if (text === undefined) return undefined;
+  if (!BASE64_PATTERN.test(text)) throw new Error(`the ${name} of --add-scram is not in base64`);
+  return Buffer.from(text, 'base64');
 }

@@ -47,24 +47,23 @@ export function computeInitialFeatureLevels({
       'Use --release-version instead of --feature metadata.version=X to avoid ambiguity.',
     );
   }
+
   const baseLevels =
     release === undefined && !requestedLevels.has(METADATA_VERSION) ? imitatedLevels : undefined;
   const metadataVersionInfo = findMetadataVersion(
     release,
     (baseLevels ?? requestedLevels).get(METADATA_VERSION),
   );
-  const levels = new Map([[METADATA_VERSION, metadataVersionInfo.level]]);
+
+  const supportedNames: readonly string[] = NON_METADATA_FEATURES.map(({ name }) => name);
   for (const name of requestedLevels.keys()) {
-    if (
-      name === METADATA_VERSION ||
-      NON_METADATA_FEATURES.some((feature) => feature.name === name)
-    ) {
-      continue;
-    }
+    if (name === METADATA_VERSION || supportedNames.includes(name)) continue;
     throw new Error(
-      `Unsupported feature: ${name}. Supported features are: ${NON_METADATA_FEATURES.map((feature) => feature.name).join(', ')}`,
+      `Unsupported feature: ${name}. Supported features are: ${supportedNames.join(', ')}`,
     );
   }
+
+  const levels = new Map([[METADATA_VERSION, metadataVersionInfo.level]]);
   for (const { name, levels: knownLevels } of NON_METADATA_FEATURES) {
     const level =
       requestedLevels.get(name) ??
@@ -74,10 +73,13 @@ export function computeInitialFeatureLevels({
     if (matchingLevel === undefined) {
       throw new Error(`No feature:${name} with feature level ${level}`);
     }
+
+    // The quorum stores kraft.version in a control record, not among the feature levels.
     if (name === KRAFT_VERSION) {
       if (requestedLevels.has(name)) checkKraftVersion(level, hasListedVoters);
       continue;
     }
+
     const requiredMetadataLevel = getRequiredMetadataLevel(name, level);
     if (requiredMetadataLevel > metadataVersionInfo.level) {
       throw new Error(
@@ -86,6 +88,7 @@ export function computeInitialFeatureLevels({
     }
     if (level > 0) levels.set(name, level);
   }
+
   return { levels, version: String(metadataVersionInfo['version']) };
 }
 
@@ -107,13 +110,16 @@ export const getMetadataVersionName = (level: number): string | undefined =>
     | string
     | undefined;
 
+/** `release`: the name to show for a metadata.version, instead of that of its level. */
+function formatFeatureLevel(name: string, level: number, release?: string): string {
+  if (name !== METADATA_VERSION) return `${name}=${level}`;
+  return `${name}=${level} (${release ?? getMetadataVersionName(level)})`;
+}
+
 /** The output of the command `version-mapping`. */
 export const formatVersionMapping = (release: string | undefined): string =>
   [...getReleaseFeatureLevels(release)]
-    .map(
-      ([name, level]) =>
-        `${name}=${level}${name === METADATA_VERSION ? ` (${release ?? getMetadataVersionName(level)})` : ''}\n`,
-    )
+    .map(([name, level]) => `${formatFeatureLevel(name, level, release)}\n`)
     .join('');
 
 /**
@@ -121,13 +127,13 @@ export const formatVersionMapping = (release: string | undefined): string =>
  */
 export function formatFeatureDependencies(features: readonly string[]): string {
   if (features.length === 0) throw new Error('argument --feature is required');
-  const formatFeatureLevel = ([name, level]: readonly [string, number]): string =>
-    `${name}=${level}${name === METADATA_VERSION ? ` (${getMetadataVersionName(level)})` : ''}`;
+
   return features
     .map(parseFeatureLevel)
     .map(([name, level]) => {
       const knownLevels = FEATURES.find((feature) => feature.name === name)?.levels;
       if (knownLevels === undefined) throw new Error(`Unknown feature: ${name}`);
+
       const matchingLevel = knownLevels.find((levelInfo) => levelInfo.level === level);
       if (matchingLevel === undefined) {
         throw new Error(
@@ -136,10 +142,12 @@ export function formatFeatureDependencies(features: readonly string[]): string {
             : `No feature:${name} with feature level ${level}`,
         );
       }
+
       const dependencyLines = Object.entries(dependenciesOf(matchingLevel)).map(
-        (dependency) => `    ${formatFeatureLevel(dependency)}\n`,
+        (dependency) => `    ${formatFeatureLevel(...dependency)}\n`,
       );
-      return `${formatFeatureLevel([name, level])} ${dependencyLines.length === 0 ? 'has no dependencies.' : 'requires:'}\n${dependencyLines.join('')}`;
+      const summary = dependencyLines.length === 0 ? 'has no dependencies.' : 'requires:';
+      return `${formatFeatureLevel(name, level)} ${summary}\n${dependencyLines.join('')}`;
     })
     .join('');
 }
@@ -159,14 +167,15 @@ function findMetadataVersion(
   versions: FeatureLevelList = PRODUCTION_METADATA_VERSIONS,
 ): FeatureLevelList[number] {
   const key = release?.split('.').slice(0, 2).join('.');
-  const matchingLevel = versions.findLast(
-    (levelInfo) =>
-      (key === undefined ||
-        levelInfo['version'] === key ||
-        (levelInfo['release'] === key && levelInfo['production'] === true)) &&
-      (level === undefined || levelInfo.level === level),
-  );
+  const matchingLevel = versions.findLast((levelInfo) => {
+    const matchesRelease =
+      key === undefined ||
+      levelInfo['version'] === key ||
+      (levelInfo['release'] === key && levelInfo['production'] === true);
+    return matchesRelease && (level === undefined || levelInfo.level === level);
+  });
   if (matchingLevel !== undefined) return matchingLevel;
+
   const supportedVersions = versions.map((levelInfo) => levelInfo['version']).join(', ');
   throw new Error(
     `Unknown metadata.version '${release ?? level}'. Supported metadata.version are: ${supportedVersions}`,
@@ -174,9 +183,11 @@ function findMetadataVersion(
 }
 
 function checkKraftVersion(level: number, hasListedVoters: boolean): void {
-  if (level > 0 === !hasListedVoters) return;
-  const [condition, remedy] = hasListedVoters
-    ? ['unless controller.quorum.voters is empty', 'remove controller.quorum.voters']
-    : ['if controller.quorum.voters is empty', 'leave out the --feature flag for kraft.version'];
-  throw new Error(`Cannot set kraft.version to ${level} ${condition}: ${remedy}`);
+  const isDynamic = level > 0;
+  if (isDynamic !== hasListedVoters) return;
+
+  const explanation = hasListedVoters
+    ? 'unless controller.quorum.voters is empty: remove controller.quorum.voters'
+    : 'if controller.quorum.voters is empty: leave out the --feature flag for kraft.version';
+  throw new Error(`Cannot set kraft.version to ${level} ${explanation}`);
 }

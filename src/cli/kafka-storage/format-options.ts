@@ -51,6 +51,7 @@ export function buildFormatPlan(
     features: options.values('feature'),
     hasListedVoters: parseQuorumVoters(settings).length > 0,
   });
+
   const random = new NodeRandom();
   const users = options
     .values('add-scram')
@@ -58,12 +59,14 @@ export function buildFormatPlan(
   if (users.length > 0 && (levels.get(METADATA_VERSION) ?? 0) < MIN_SCRAM_METADATA_VERSION) {
     throw new Error('SCRAM is only supported in metadata.version 3.5-IV2 or later.');
   }
+
   const voters = resolveInitialVoters(options, settings, warn);
   const isDefault =
     users.length === 0 &&
     voters === undefined &&
     !options.has('release-version') &&
     !options.has('feature');
+
   const [listenerName = 'CONTROLLER'] = settings.list('controller.listener.names');
   const records = isDefault ? [] : [...buildFeatureRecords(levels), ...users];
   return { version, records, voters, listenerName: listenerName.toUpperCase() };
@@ -77,6 +80,7 @@ function resolveInitialVoters(
   options.forbidTogether('initial-controllers', 'standalone', 'no-initial-controllers');
   options.forbidTogether('standalone', 'no-initial-controllers');
   if (!settings.list('process.roles').includes('controller')) return undefined;
+
   const text = options.value('initial-controllers');
   if (parseQuorumVoters(settings).length > 0) {
     if (text !== undefined) {
@@ -87,11 +91,13 @@ function resolveInitialVoters(
     return undefined;
   }
   if (text !== undefined) return parseInitialVoters(text);
+
   // With fewer bootstrap servers, a node without voters in its log makes itself the only voter
   // anyway.
   if (options.has('standalone') && hasMultipleControllers(settings)) {
     return [createLocalVoter(settings)];
   }
+
   const canJoin = settings.list('controller.quorum.bootstrap.servers').length > 0;
   return options.has('no-initial-controllers') && canJoin ? [] : undefined;
 }
@@ -104,6 +110,7 @@ function createLocalVoter(settings: BrokerConfigs): InitialVoter {
       '--standalone needs a controller listener; add one to listeners, such as CONTROLLER://:9093',
     );
   }
+
   const advertisedListener = advertisedByListener.get(listener.name);
   const host = advertisedListener?.host || listener.host;
   const address = {
@@ -122,6 +129,7 @@ function parseInitialVoters(text: string): readonly InitialVoter[] {
       'The list of initial controllers is empty; write ID@HOST:PORT:DIRECTORY_ID,...',
     );
   }
+
   const duplicateVoter = voters.find(({ id }, index) => id === voters[index + 1]?.id);
   if (duplicateVoter === undefined) return voters;
   throw new Error(
@@ -138,6 +146,7 @@ function parseInitialVoter(entry: string): InitialVoter {
   if (address !== undefined && directoryId !== ZERO_UUID) {
     return { id: Number(id), ...address, directoryId };
   }
+
   throw new Error(
     `'${entry}' is not an initial controller; write ID@HOST:PORT:DIRECTORY_ID, with an id from kafka-storage random-uuid`,
   );

@@ -23,6 +23,7 @@ export function findFormerDirectoryId(
   const metadataLogDir = `${nodeDirectories[0]}/${METADATA_DIRECTORY}`;
   const folders = files.list(path).flatMap(({ name }) => parseDirectoryName(name) ?? []);
   if (folders.length === 0 || !hasRecords(files, metadataLogDir)) return undefined;
+
   const { state } = readMetadataCopy(files, metadataLogDir);
   const image = state.committedImage;
   const registeredDirectoryIds = image.brokers.get(nodeId)?.logDirs ?? [];
@@ -32,12 +33,14 @@ export function findFormerDirectoryId(
     return partition === undefined ? [] : [directoryOf(partition, nodeId)];
   });
   const candidateIds = registeredDirectoryIds.filter((id) => replicaDirectoryIds.includes(id));
+
   // Among several voters, this disk may have replaced the voter's. The node's warning then says
   // when it may take that id.
   const [voter, ...otherVoters] = state.voters ?? [];
   if (path === nodeDirectories[0] && voter?.voterId === nodeId && otherVoters.length === 0) {
     return voter.voterDirectoryId;
   }
+
   const takenIds = nodeDirectories.map(
     (directory) => readMetaProperties(files, directory)?.directoryId,
   );
@@ -45,11 +48,9 @@ export function findFormerDirectoryId(
   return freeIds.length === 1 ? freeIds[0] : undefined;
 }
 
-const hasRecords = (files: Files, metadataLogDir: string): boolean =>
-  files.stat(metadataLogDir) !== undefined &&
-  files
-    .list(metadataLogDir)
-    .some(
-      ({ name }) =>
-        name.endsWith(LOG_SUFFIX) && files.stat(`${metadataLogDir}/${name}`)?.size !== 0,
-    );
+function hasRecords(files: Files, metadataLogDir: string): boolean {
+  if (files.stat(metadataLogDir) === undefined) return false;
+
+  const segments = files.list(metadataLogDir).filter(({ name }) => name.endsWith(LOG_SUFFIX));
+  return segments.some(({ name }) => files.stat(`${metadataLogDir}/${name}`)?.size !== 0);
+}

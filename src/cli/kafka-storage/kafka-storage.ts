@@ -33,6 +33,7 @@ export async function runKafkaStorage([command, ...args]: readonly string[]): Pr
   try {
     if (command === 'random-uuid') return printAndSucceed(randomUuid(new NodeRandom()));
     if (command === '--version') return printAndSucceed(`${RELEASE}.0`);
+
     const options = parseStorageOptions(args);
     if (command === 'version-mapping') {
       return printAndSucceed(formatVersionMapping(options.value('release-version')).trimEnd());
@@ -40,11 +41,13 @@ export async function runKafkaStorage([command, ...args]: readonly string[]): Pr
     if (command === 'feature-dependencies') {
       return printAndSucceed(formatFeatureDependencies(options.values('feature')).trimEnd());
     }
+
     if ((command !== 'format' && command !== 'info') || options.has('help')) throw new Error(USAGE);
     const config = options.value('config');
     if (config === undefined) {
       throw new Error(`kafka-storage: error: argument --config/-c is required\n${USAGE}`);
     }
+
     const settings = new Settings([readSettingsFile(new NodeFiles(), config)]);
     return command === 'info'
       ? printStorageInfo(settings)
@@ -63,26 +66,26 @@ function printAndSucceed(text: string): number {
 function listLogDirectories(settings: Settings): string[] {
   const dirs = settings.list('log.dirs');
   const metadataDir = settings.optional('metadata.log.dir');
-  return [
-    ...new Set([
-      ...(metadataDir === null ? [] : [metadataDir]),
-      ...(dirs.length > 0 ? dirs : settings.list('log.dir')),
-    ]),
-  ];
+  const metadataDirs = metadataDir === null ? [] : [metadataDir];
+  const dataDirs = dirs.length > 0 ? dirs : settings.list('log.dir');
+  return [...new Set([...metadataDirs, ...dataDirs])];
 }
 
 function printStorageInfo(settings: Settings): number {
   const files = new NodeFiles();
   const directories = listLogDirectories(settings);
   const isFormatted = directories.map((path) => readMetaProperties(files, path) !== undefined);
-  printAndSucceed(
-    `Found log ${pluralize(directories.length, 'directory', 'directories')}:\n${directories.map((path) => `  ${path}`).join('\n')}\n`,
-  );
+
+  const directoryNoun = pluralize(directories.length, 'directory', 'directories');
+  const directoryLines = directories.map((path) => `  ${path}`);
+  printAndSucceed(`Found log ${directoryNoun}:\n${directoryLines.join('\n')}\n`);
+
   const unformattedDirectories = directories.filter((_path, i) => isFormatted[i] === false);
   if (unformattedDirectories.length === 0) return 0;
-  printAndSucceed(
-    `Found ${pluralize(unformattedDirectories.length, 'problem')}:\n${unformattedDirectories.map((path) => `  ${path} is not formatted.`).join('\n')}\n`,
-  );
+
+  const problemNoun = pluralize(unformattedDirectories.length, 'problem');
+  const problemLines = unformattedDirectories.map((path) => `  ${path} is not formatted.`);
+  printAndSucceed(`Found ${problemNoun}:\n${problemLines.join('\n')}\n`);
   return 1;
 }
 
@@ -94,6 +97,7 @@ async function formatDirectories(settings: Settings, options: ToolOptions): Prom
   if (clusterId.trim() === '') {
     throw new Error('The cluster ID is empty; create one with kafka-storage random-uuid');
   }
+
   const formatPlan = buildFormatPlan(
     options,
     settings,
@@ -102,6 +106,7 @@ async function formatDirectories(settings: Settings, options: ToolOptions): Prom
   const world = { files: new NodeFiles(), clock: new NodeClock() };
   const { files, clock } = world;
   const nodeId = settings.int('node.id');
+
   const directories = listLogDirectories(settings);
   const formattedDirectories = directories.filter(
     (path) => readMetaProperties(files, path) !== undefined,
@@ -114,25 +119,32 @@ async function formatDirectories(settings: Settings, options: ToolOptions): Prom
   if (formattedDirectories.length === directories.length) {
     return printAndSucceed('All of the log directories are already formatted.');
   }
+
   for (const path of directories.filter((directory) => !formattedDirectories.includes(directory))) {
     files.makeDirectory(path);
     const hasMetadata = path === directories[0];
     if (hasMetadata) await formatIfNew(world, path, formatPlan);
+
     const voter = hasMetadata ? formatPlan.voters?.find(({ id }) => id === nodeId) : undefined;
     const directoryId =
       findFormerDirectoryId(files, path, directories, nodeId) ??
       voter?.directoryId ??
       randomUuid(new NodeRandom());
     const identity = { clusterId, nodeId, directoryId };
+
+    // This file marks the directory as formatted. It comes last, so that a crash leaves no
+    // formatted directory without its metadata.
     await files.replaceFile(
       `${path}/${META_PROPERTIES_FILE}`,
       formatMetaProperties(identity, clock.now()),
     );
     await files.syncDirectory(dirname(path));
+
     const kind = voter === undefined ? 'metadata' : 'dynamic metadata voter';
     printAndSucceed(
       `Formatting ${hasMetadata ? kind : 'data'} directory ${path} with metadata.version ${formatPlan.version}.`,
     );
   }
+
   return 0;
 }

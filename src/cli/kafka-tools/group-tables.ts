@@ -27,7 +27,11 @@ export function formatGroupTable(
       ? width
       : Math.max(width, ...textRows.map((row) => row[i]?.length ?? 0)),
   );
-  return `${textRows.map((row) => `\n${row.map((cell, i) => padColumn(cell, columnWidths[i] ?? 0)).join(' ')}`).join('')}\n`;
+
+  const lines = textRows.map((row) =>
+    row.map((cell, i) => padColumn(cell, columnWidths[i] ?? 0)).join(' '),
+  );
+  return `${['', ...lines].join('\n')}\n`;
 }
 
 /**
@@ -43,24 +47,29 @@ export async function printGroupState(
     key: groupId,
     keyType: 0,
   });
+
   const isConsumer = strategy !== undefined;
-  const columns: readonly (readonly [name: string, width: number, cell: Cell])[] = [
+  const columns: (readonly [name: string, width: number, cell: Cell])[] = [
     ['GROUP', 15, groupId],
     ['COORDINATOR (ID)', 25, `${host}:${port}  (${nodeId})`],
-    ...(isConsumer ? [['ASSIGNMENT-STRATEGY', 20, strategy || MISSING_CELL] as const] : []),
-    ['STATE', isConsumer ? 20 : 15, state],
-    ...(options.has('verbose')
-      ? ([
-          ['GROUP-EPOCH', isConsumer ? 15 : 12, groupEpoch],
-          [
-            isConsumer ? 'TARGET-ASSIGNMENT-EPOCH' : 'ASSIGNMENT-EPOCH',
-            isConsumer ? 25 : 17,
-            assignmentEpoch,
-          ],
-        ] as const)
-      : []),
-    ['#MEMBERS', 0, members.length],
   ];
+  const isVerbose = options.has('verbose');
+  if (isConsumer) {
+    columns.push(['ASSIGNMENT-STRATEGY', 20, strategy || MISSING_CELL], ['STATE', 20, state]);
+    if (isVerbose) {
+      columns.push(
+        ['GROUP-EPOCH', 15, groupEpoch],
+        ['TARGET-ASSIGNMENT-EPOCH', 25, assignmentEpoch],
+      );
+    }
+  } else {
+    columns.push(['STATE', 15, state]);
+    if (isVerbose) {
+      columns.push(['GROUP-EPOCH', 12, groupEpoch], ['ASSIGNMENT-EPOCH', 17, assignmentEpoch]);
+    }
+  }
+  columns.push(['#MEMBERS', 0, members.length]);
+
   const names = columns.map(([name]) => name);
   const widths = columns.map(([, width]) => width);
   const cells = columns.map(([, , cell]) => cell);
@@ -74,7 +83,8 @@ export async function deleteGroupsAndReport(
   { output }: ToolInvocation,
   remove: (groupId: string) => Promise<void>,
 ): Promise<void> {
-  const [deletedGroups, failureLines]: [string[], string[]] = [[], []];
+  const deletedGroups: string[] = [];
+  const failureLines: string[] = [];
   for (const groupId of groups) {
     await remove(groupId).then(
       () => deletedGroups.push(`'${groupId}'`),
@@ -84,6 +94,7 @@ export async function deleteGroupsAndReport(
         ),
     );
   }
+
   const names = deletedGroups.join(', ');
   if (failureLines.length === 0) {
     await output.write(`Deletion of requested ${groupType} groups (${names}) was successful.\n`);
@@ -170,14 +181,10 @@ export const parseToDatetimeOption = (options: ToolOptions): number | undefined 
 /** Returns whether a group passes the filter `--state` or `--type`. */
 export function matchesListFilter(options: ToolOptions, option: string, value: string): boolean {
   const filterText = options.value(option);
-  return (
-    filterText === undefined ||
-    filterText
-      .toLowerCase()
-      .split(',')
-      .map((filterValue) => filterValue.trim())
-      .includes(value.toLowerCase())
-  );
+  if (filterText === undefined) return true;
+
+  const acceptedValues = filterText.toLowerCase().split(',');
+  return acceptedValues.some((acceptedValue) => acceptedValue.trim() === value.toLowerCase());
 }
 
 /** The actions that accept these options. */
@@ -193,13 +200,14 @@ const ACTIONS_BY_OPTION: Readonly<Record<string, readonly string[]>> = {
 export function checkGroupOptions(options: ToolOptions): void {
   const requireOneOf = (action: string, ...requiredOptions: readonly string[]): void => {
     if (options.has(action) && !requiredOptions.some((name) => options.has(name))) {
-      throw new UsageError(
-        `Option [${action}] takes one of these options: ${requiredOptions.map((name) => `[${name}]`).join(', ')}`,
-      );
+      const optionList = requiredOptions.map((name) => `[${name}]`).join(', ');
+      throw new UsageError(`Option [${action}] takes one of these options: ${optionList}`);
     }
   };
+
   const scopeOptions = ['all-groups', 'group'];
   for (const action of ['describe', 'delete']) requireOneOf(action, ...scopeOptions);
+
   const viewOptions = ['members', 'offsets', 'state'].filter((name) => options.has(name));
   if (options.has('describe') && viewOptions.length > 1) {
     throw new UsageError(
@@ -209,6 +217,7 @@ export function checkGroupOptions(options: ToolOptions): void {
   if (options.has('describe') && options.value('state') !== undefined) {
     throw new UsageError('Option [describe] does not take a value for [state]');
   }
+
   if (options.has('delete-offsets') && !(options.has('group') && options.has('topic'))) {
     throw new UsageError('Option [delete-offsets] takes the following options: [group], [topic]');
   }
@@ -216,15 +225,18 @@ export function checkGroupOptions(options: ToolOptions): void {
   if (!isReadOnly && options.has('execute') && options.has('dry-run')) {
     throw new UsageError('Option [reset-offsets] only accepts one of [execute] and [dry-run]');
   }
+
   const unavailableOptions = Object.entries(ACTIONS_BY_OPTION).filter(
     ([name, allowedActions]) =>
       options.has(name) && !allowedActions.some((action) => options.has(action)),
   );
   if (unavailableOptions.length > 0) {
+    const optionList = unavailableOptions.map(([name]) => name).join(', ');
     throw new UsageError(
-      `Option(s) [${unavailableOptions.map(([name]) => name).join(', ')}] are unavailable given other options on the command line`,
+      `Option(s) [${optionList}] are unavailable given other options on the command line`,
     );
   }
+
   options.values('topic').forEach(parseTopicOption);
   options.forbidTogether('group', 'all-groups', 'list');
   options.forbidTogether('topic', 'list', 'describe');
@@ -237,9 +249,8 @@ export function requireSingleAction(
 ): string {
   const [action, ...otherActions] = actions.filter((name) => options.has(name));
   if (action === undefined || otherActions.length > 0) {
-    throw new UsageError(
-      `Command must include exactly one action: ${actions.map((name) => `--${name}`).join(', ')}${messageSuffix}`,
-    );
+    const actionList = actions.map((name) => `--${name}`).join(', ');
+    throw new UsageError(`Command must include exactly one action: ${actionList}${messageSuffix}`);
   }
   return action;
 }

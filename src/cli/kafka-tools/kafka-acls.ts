@@ -59,6 +59,7 @@ export const KAFKA_ACLS: KafkaTool = {
   async run(call) {
     const { options } = call;
     checkOptions(options);
+
     if (options.has('list')) await runList(call);
     else if (options.has('add')) await runAdd(call);
     else await runRemove(call);
@@ -74,6 +75,7 @@ function checkOptions(options: ToolOptions): void {
   if (ACTIONS.filter((action) => options.has(action)).length !== 1) {
     throw new UsageError('Command must include exactly one action: --list, --add, --remove. ');
   }
+
   options.forbidTogether(
     'list',
     'producer',
@@ -86,6 +88,7 @@ function checkOptions(options: ToolOptions): void {
   for (const role of Object.keys(OPERATIONS_BY_ROLE)) {
     options.forbidTogether(role, 'operation', 'deny-principal', 'deny-host');
   }
+
   if (options.has('principal') && !options.has('list')) {
     throw new UsageError('The --principal option is only available if --list is set');
   }
@@ -95,12 +98,11 @@ function checkOptions(options: ToolOptions): void {
   if (options.has('idempotent') && !options.has('producer')) {
     throw new UsageError('The --idempotent option is only available if --producer is set');
   }
+
   const hasProducerOnlyResource =
     !options.has('producer') && (options.has('cluster') || options.has('transactional-id'));
-  if (
-    options.has('consumer') &&
-    (!options.has('topic') || !options.has('group') || hasProducerOnlyResource)
-  ) {
+  const hasTopicAndGroup = options.has('topic') && options.has('group');
+  if (options.has('consumer') && (!hasTopicAndGroup || hasProducerOnlyResource)) {
     throw new UsageError(
       'With --consumer you must specify a --topic and a --group and no --cluster or --transactional-id option should be specified.',
     );
@@ -121,14 +123,15 @@ function parseResources(options: ToolOptions): readonly Resource[] {
   const namedResources = Object.entries(RESOURCE_TYPE_BY_FLAG).flatMap(([flag, resourceType]) =>
     options.values(flag).map((name) => ({ resourceType, resourceName: name.trim(), patternType })),
   );
+
   const hasCluster =
     patternType === PatternType.LITERAL && (options.has('cluster') || options.has('idempotent'));
-  return hasCluster
-    ? [
-        ...namedResources,
-        { resourceType: ResourceType.CLUSTER, resourceName: CLUSTER_RESOURCE_NAME, patternType },
-      ]
-    : namedResources;
+  if (!hasCluster) return namedResources;
+
+  return [
+    ...namedResources,
+    { resourceType: ResourceType.CLUSTER, resourceName: CLUSTER_RESOURCE_NAME, patternType },
+  ];
 }
 
 function parseOperation(text: string): number {
@@ -164,6 +167,7 @@ function buildAclEntries(options: ToolOptions, operations: readonly number[]): r
         })),
       );
     });
+
   return [
     ...buildEntries('allow', PermissionType.ALLOW),
     ...buildEntries('deny', PermissionType.DENY),
@@ -180,10 +184,11 @@ function parseRequestedAcls(
       'You must provide at least one resource: --topic <topic> or --cluster or --group <group> or --delegation-token <Delegation Token ID>',
     );
   }
+
   const roles = Object.keys(OPERATIONS_BY_ROLE).filter((role) => options.has(role));
-  const explicitOperations = (options.has('operation') ? options.values('operation') : ['All']).map(
-    parseOperation,
-  );
+  const operationNames = options.has('operation') ? options.values('operation') : ['All'];
+  const explicitOperations = operationNames.map(parseOperation);
+
   return resources.flatMap((resource) => {
     const needsIdempotentWrite =
       options.has('idempotent') && resource.resourceType === ResourceType.CLUSTER;
@@ -192,21 +197,33 @@ function parseRequestedAcls(
       : roles.flatMap((role) => OPERATIONS_BY_ROLE[role]?.[resource.resourceType] ?? []);
     const operations = [...new Set(roles.length === 0 ? explicitOperations : roleOperations)];
     if (operations.length === 0) return [];
+
     const supportedOperations = [...getSupportedOperations(resource.resourceType), ALL_OPERATIONS];
     if (operations.some((operation) => !supportedOperations.includes(operation))) {
+      const typeName = findEnumName(ResourceType, resource.resourceType);
+      const supportedNames = supportedOperations.map((operation) =>
+        findEnumName(OPERATIONS, operation),
+      );
       throw new UsageError(
-        `ResourceType ${findEnumName(ResourceType, resource.resourceType)} only supports operations [${supportedOperations.map((operation) => findEnumName(OPERATIONS, operation)).join(', ')}]`,
+        `ResourceType ${typeName} only supports operations [${supportedNames.join(', ')}]`,
       );
     }
+
     return [[resource, buildAclEntries(options, operations)] as const];
   });
 }
 
-const formatResource = ({ resourceType, resourceName, patternType }: Resource): string =>
-  `ResourcePattern(resourceType=${findEnumName(ResourceType, resourceType)}, name=${resourceName}, patternType=${findEnumName(PATTERN_TYPES, patternType)})`;
+function formatResource({ resourceType, resourceName, patternType }: Resource): string {
+  const typeName = findEnumName(ResourceType, resourceType);
+  const patternName = findEnumName(PATTERN_TYPES, patternType);
+  return `ResourcePattern(resourceType=${typeName}, name=${resourceName}, patternType=${patternName})`;
+}
 
-const formatEntry = ({ principal, host, operation, permissionType }: AclEntry): string =>
-  `(principal=${principal}, host=${host}, operation=${findEnumName(OPERATIONS, operation)}, permissionType=${findEnumName(PermissionType, permissionType)})`;
+function formatEntry({ principal, host, operation, permissionType }: AclEntry): string {
+  const operationName = findEnumName(OPERATIONS, operation);
+  const permissionName = findEnumName(PermissionType, permissionType);
+  return `(principal=${principal}, host=${host}, operation=${operationName}, permissionType=${permissionName})`;
+}
 
 const formatEntries = (entries: readonly AclEntry[]): string =>
   entries.map((entry) => `\t${formatEntry(entry)}`).join('\n');
@@ -214,11 +231,10 @@ const formatEntries = (entries: readonly AclEntry[]): string =>
 async function runList({ client, options, output }: ToolInvocation): Promise<void> {
   const resources = parseResources(options);
   const filters: readonly AclFilter[] = resources.length === 0 ? [{}] : resources;
-  const aclsByKey = new Map(
-    (await Promise.all(filters.map((filter) => listMatchingAcls(filter, client))))
-      .flat()
-      .map((acl) => [JSON.stringify(acl), acl]),
-  );
+  const aclLists = await Promise.all(filters.map((filter) => listMatchingAcls(filter, client)));
+  // Several filters can match the same ACL, which is printed only once.
+  const aclsByKey = new Map(aclLists.flat().map((acl) => [JSON.stringify(acl), acl]));
+
   const print = async (acls: readonly Acl[]): Promise<void> => {
     for (const resource of new Set(acls.map(formatResource))) {
       const entries = acls.filter((acl) => formatResource(acl) === resource);
@@ -227,6 +243,7 @@ async function runList({ client, options, output }: ToolInvocation): Promise<voi
       );
     }
   };
+
   const principals = options.values('principal').map(parsePrincipal);
   if (principals.length === 0) await print([...aclsByKey.values()]);
   for (const principal of new Set(principals)) {
@@ -242,25 +259,29 @@ async function runAdd({ client, options, output }: ToolInvocation): Promise<void
       `A '--resource-pattern-type' value of '${findEnumName(PATTERN_TYPES, patternType)}' is not valid when adding acls.`,
     );
   }
+
   const requestedAcls = parseRequestedAcls(options);
   if (requestedAcls.some(([, entries]) => entries.length === 0)) {
     throw new UsageError(
       'You must specify one of: --allow-principal, --deny-principal when trying to add ACLs.',
     );
   }
+
   for (const [resource, entries] of requestedAcls) {
-    const existingEntries = new Set((await listMatchingAcls(resource, client)).map(formatEntry));
-    for (const entry of entries.filter((candidate) =>
-      existingEntries.has(formatEntry(candidate)),
-    )) {
+    const existingAcls = await listMatchingAcls(resource, client);
+    const existingEntries = new Set(existingAcls.map(formatEntry));
+    const duplicateEntries = entries.filter((entry) => existingEntries.has(formatEntry(entry)));
+    for (const entry of duplicateEntries) {
       await output.write(
         `Acl (pattern=${formatResource(resource)}, entry=${formatEntry(entry)}) already exists.\n`,
       );
     }
+
     const missingEntries = entries.filter(
       (candidate) => !existingEntries.has(formatEntry(candidate)),
     );
     if (missingEntries.length === 0) continue;
+
     await output.write(
       `Adding ACLs for resource \`${formatResource(resource)}\`: \n ${formatEntries(missingEntries)}\n\n`,
     );
@@ -279,6 +300,8 @@ async function runRemove(call: ToolInvocation): Promise<void> {
         ? `Are you sure you want to delete all ACLs for ${filter}`
         : `Are you sure you want to remove ACLs: \n ${formatEntries(entries)}\n from ${filter}`;
     if (!(await promptForConfirmation(question, call))) continue;
+
+    // The resource alone is a filter that matches all of its ACLs, as the question has warned.
     await deleteMatchingAcls(
       entries.length === 0 ? [resource] : entries.map((entry) => ({ ...resource, ...entry })),
       call.client,
@@ -291,6 +314,7 @@ async function promptForConfirmation(
   { options, output }: ToolInvocation,
 ): Promise<boolean> {
   if (options.has('force')) return true;
+
   await output.write(`${question}\n`);
   const input = createInterface({ input: process.stdin });
   for await (const line of input) return line.trim().toLowerCase() === 'y';

@@ -21,11 +21,13 @@ export const KAFKA_BROKER_API_VERSIONS: KafkaTool = {
       const apiKeys = [...new Set([...versionRanges.keys(), ...CLIENT_API_KEYS])].toSorted(
         (a, b) => a - b,
       );
+
       const lines = apiKeys.map((key) => {
         const api = API_BY_KEY.get(key);
         const range = versionRanges.get(key);
         const name = `${api?.name ?? 'UNKNOWN'}(${key})`;
         if (range === undefined) return `${name}: UNSUPPORTED`;
+
         const { minVersion: min, maxVersion: max } = range;
         const versions = min === max ? `${min}` : `${min} to ${max}`;
         if (api === undefined) return `${name}: ${versions}`;
@@ -33,10 +35,12 @@ export const KAFKA_BROKER_API_VERSIONS: KafkaTool = {
         if (max < api.minVersion) return `${name}: ${versions} [unusable: node too old]`;
         return `${name}: ${versions} [usable: ${Math.min(api.maxVersion, max)}]`;
       });
+
       await output.write(
         `${host}:${port} (id: ${nodeId} rack: ${rack} isFenced: false) -> (\n\t${lines.join(',\n\t')}\n)\n`,
       );
     }
+
     return 0;
   },
 };

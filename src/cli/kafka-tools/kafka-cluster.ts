@@ -12,9 +12,11 @@ export const KAFKA_CLUSTER: KafkaTool = {
         'Option --config has been deprecated and will be removed in a future version. Use --command-config instead.\n',
       );
     }
+
     const [command] = options.positionals;
     if (command === 'cluster-id') {
-      await output.write(`Cluster ID: ${(await describeCluster(client)).clusterId}\n`);
+      const { clusterId } = await describeCluster(client);
+      await output.write(`Cluster ID: ${clusterId}\n`);
     } else if (command === 'unregister') {
       const id = options.int('id');
       if (id === undefined) throw new UsageError('argument --id/-i is required');
@@ -27,16 +29,17 @@ export const KAFKA_CLUSTER: KafkaTool = {
       const hosts = brokers.map(({ host }) => host);
       const racks = brokers.map(({ rack }) => rack);
       const widths = [10, getMaxWidth(hosts, 100), 10, getMaxWidth(racks, 10), 10, 15];
+
       const rows = brokers.map(({ brokerId, host, port, rack, isFenced }) =>
         [brokerId, host, port, rack, isFenced ? 'fenced' : 'unfenced', 'broker'].map(String),
       );
       const headerRow = ['ID', 'HOST', 'PORT', 'RACK', 'STATE', 'ENDPOINT_TYPE'];
-      await output.write(
-        [headerRow, ...rows]
-          .map((row) => `${row.map((cell, i) => padColumn(cell, widths[i] ?? 0)).join(' ')}\n`)
-          .join(''),
+      const lines = [headerRow, ...rows].map((row) =>
+        row.map((cell, i) => padColumn(cell, widths[i] ?? 0)).join(' '),
       );
+      await output.write(`${lines.join('\n')}\n`);
     }
+
     return 0;
   },
 };

@@ -60,13 +60,16 @@ export async function describeQuotas(
       if (name === undefined) return [];
       return [name === null ? `the default ${title}` : `${title} '${name}'`];
     });
+
     const quotas = Object.entries(values).map(
       ([name, value]) => `${name}=${formatJavaDouble(value)}`,
     );
     await output.write(`Quota configs for ${entityLabels.join(', ')} are ${quotas.join(', ')}\n`);
   }
+
   const [{ type, name } = { type: '', name: undefined }] = entities;
   if (entities.length > 1 || type !== 'users' || name === '') return;
+
   for (const user of await listScramUsers(client, name === undefined ? undefined : [name])) {
     const credentials = user.mechanisms.map(
       ({ mechanism, iterations }) => `${mechanism}=iterations=${iterations}`,
@@ -77,6 +80,11 @@ export async function describeQuotas(
   }
 }
 
+function describeAllowedConfigs(entityType: string, isUser: boolean): string {
+  if (entityType === 'ips') return 'connection quota';
+  return isUser ? 'quota and SCRAM credential' : 'quota';
+}
+
 export async function alterQuotas(
   { client }: ToolInvocation,
   entities: readonly ConfigEntity[],
@@ -85,14 +93,14 @@ export async function alterQuotas(
   const { added, deleted } = changes;
   const [{ type, name = '' } = { type: '', name: '' }] = entities;
   const isUser = entities.length === 1 && type === 'users';
+
   const validQuotaNames = type === 'ips' ? IP_QUOTAS : CLIENT_QUOTAS;
   const names = [...added.map(([key]) => key), ...deleted];
   const unknownNames = names.filter(
     (key) => !validQuotaNames.includes(key) && !(isUser && isMechanism(key)),
   );
   if (unknownNames.length > 0) {
-    const configKind =
-      type === 'ips' ? 'connection quota' : isUser ? 'quota and SCRAM credential' : 'quota';
+    const configKind = describeAllowedConfigs(type, isUser);
     const verb =
       type === 'ips' || added.some(([key]) => unknownNames.includes(key)) ? 'added' : 'deleted';
     const entityType = type === 'ips' || isUser ? type : 'clients';
@@ -100,7 +108,9 @@ export async function alterQuotas(
       `Only ${configKind} configs can be ${verb} for '${entityType}' using --bootstrap-server. Unexpected config names: ${unknownNames.join(',')}`,
     );
   }
+
   if (!names.some(isMechanism)) return alterQuotaValues(entities, changes, client);
+
   if (name === '') {
     throw new Error(
       'The use of --entity-default or --user-defaults is not allowed with User SCRAM Credentials using --bootstrap-server.',
@@ -111,6 +121,7 @@ export async function alterQuotas(
       "Cannot alter both quota and SCRAM credential configs simultaneously for 'users' using --bootstrap-server.",
     );
   }
+
   const passwords = added.map(([key, text]) => ({
     mechanism: key as Mechanism,
     ...parseScramCredential(key, text),
@@ -126,6 +137,7 @@ function parseScramCredential(mechanism: string, text: string) {
       `Invalid credential property ${mechanism}; write ${mechanism}=[iterations=8192,password=...]`,
     );
   }
+
   const iterationCount = iterations === '-1' ? MIN_SCRAM_ITERATIONS : Number(iterations);
   if (iterationCount < MIN_SCRAM_ITERATIONS) {
     throw new Error(
@@ -144,11 +156,13 @@ async function alterQuotaValues(
   const [currentQuota] = await listMatchingQuotas(entity, client);
   const invalidNames = deleted.filter((key) => currentQuota?.values[key] === undefined);
   if (invalidNames.length > 0) throw new Error(`Invalid config(s): ${invalidNames.join(',')}`);
+
   const entriesToSet = added.map(([key, text]): [string, number] => {
     if (text.trim() === '' || Number.isNaN(Number(text))) {
       throw new Error(`Cannot parse quota configuration value for ${key}: ${text}`);
     }
     return [key, Number(text)];
   });
+
   await changeQuota({ entity, set: Object.fromEntries(entriesToSet), remove: deleted }, client);
 }

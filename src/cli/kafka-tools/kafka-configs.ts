@@ -58,6 +58,9 @@ function toJavaSourceName(name: string): string {
   return name === 'CLIENT_METRICS_CONFIG' || name === 'GROUP_CONFIG' ? `DYNAMIC_${name}` : name;
 }
 
+/** The names of entity types are plurals, such as `topics`. */
+const toSingular = (type: string): string => type.slice(0, -1);
+
 export const KAFKA_CONFIGS: KafkaTool = {
   async run(call) {
     const { options, output } = call;
@@ -68,21 +71,25 @@ export const KAFKA_CONFIGS: KafkaTool = {
     if (!options.has('bootstrap-server')) {
       throw new Error('Either --bootstrap-server or --bootstrap-controller must be specified.');
     }
+
     const entities = parseEntities(options);
     const [entity] = entities;
     const isQuota = QUOTA_ENTITY_TYPES.includes(entity.type);
     if (options.has('describe')) {
-      await (isQuota ? describeQuotas(call, entities) : runDescribe(call, entity));
+      if (isQuota) await describeQuotas(call, entities);
+      else await runDescribe(call, entity);
       return 0;
     }
+
     const { type, name = '' } = entity;
-    await (isQuota
-      ? alterQuotas(call, entities, parseConfigChanges(options))
-      : runAlter(call, entity, parseConfigChanges(options)));
+    const changes = parseConfigChanges(options);
+    if (isQuota) await alterQuotas(call, entities, changes);
+    else await runAlter(call, entity, changes);
+
     await output.write(
       name === ''
         ? `Completed updating default config for ${type} in the cluster.\n`
-        : `Completed updating config for ${type.slice(0, -1)} ${name}.\n`,
+        : `Completed updating config for ${toSingular(type)} ${name}.\n`,
     );
     return 0;
   },
@@ -92,6 +99,7 @@ export const KAFKA_CONFIGS: KafkaTool = {
     const redactedArgs = args.map((arg) =>
       configs !== '' && arg.endsWith(configs) ? `${arg.slice(0, -configs.length)}[hidden]` : arg,
     );
+
     const context = isRefusal
       ? `Error while executing config command with args '${redactedArgs.join(' ')}'\n`
       : '';
@@ -102,30 +110,31 @@ export const KAFKA_CONFIGS: KafkaTool = {
 
 /** Returns the entities that the options name. Only a user and a client can be combined. */
 function parseEntities(options: ToolOptions): readonly [ConfigEntity, ...ConfigEntity[]] {
-  const namedEntities = ALL_ENTITY_TYPES.flatMap((type) =>
-    options
-      .values(type === 'client-metrics' ? type : type.slice(0, -1))
-      .map((name) => ({ type, name })),
+  const namedEntities = ALL_ENTITY_TYPES.flatMap((type) => {
+    const option = type === 'client-metrics' ? type : toSingular(type);
+    return options.values(option).map((name) => ({ type, name }));
+  });
+  const defaultTypes = TYPES_WITH_DEFAULTS.filter((type) =>
+    options.has<string>(`${toSingular(type)}-defaults`),
   );
-  const defaultEntities = TYPES_WITH_DEFAULTS.filter((type) =>
-    options.has<string>(`${type.slice(0, -1)}-defaults`),
-  ).map((type) => ({
-    type,
-    name: '',
-  }));
+  const defaultEntities = defaultTypes.map((type) => ({ type, name: '' }));
   const shorthandEntities = [...namedEntities, ...defaultEntities];
+
   const names = options.getValuesInOrder('entity-name', 'entity-default');
   const explicitTypeEntities = options
     .values('entity-type')
     .map((type, index) => ({ type, name: names[index] }));
+
   const [firstEntity, ...otherEntities] = [...explicitTypeEntities, ...shorthandEntities];
   if (firstEntity === undefined) throw new Error('At least one entity type must be specified');
   const entities = [firstEntity, ...otherEntities] as const;
+
   const types = entities.map(({ type }) => type);
   const duplicateTypes = types.filter((type, index) => types.indexOf(type) !== index);
   if (duplicateTypes.length > 0) {
     throw new Error(`Duplicate entity type(s) specified: ${duplicateTypes.join(',')}`);
   }
+
   const unknownType = types.find((type) => !ALL_ENTITY_TYPES.includes(type));
   if (unknownType !== undefined) {
     throw new Error(
@@ -135,14 +144,14 @@ function parseEntities(options: ToolOptions): readonly [ConfigEntity, ...ConfigE
   if (otherEntities.length > 0 && types.toSorted().join() !== 'clients,users') {
     throw new Error("Only 'users' and 'clients' entity types may be specified together");
   }
-  if (
-    shorthandEntities.length > 0 &&
-    ['entity-type', 'entity-name', 'entity-default'].some((name) => options.has(name))
-  ) {
+
+  const genericOptions = ['entity-type', 'entity-name', 'entity-default'];
+  if (shorthandEntities.length > 0 && genericOptions.some((name) => options.has(name))) {
     throw new Error(
       '--entity-{type,name,default} should not be used in conjunction with specific entity flags',
     );
   }
+
   for (const entity of entities) checkEntity(entity, options);
   return entities;
 }
@@ -156,6 +165,7 @@ function checkEntity({ type, name }: ConfigEntity, options: ToolOptions): void {
       `The entity name for ${type} must be a valid integer broker id, but it is: ${name}`,
     );
   }
+
   if (options.has('describe')) {
     if (name === '' && !hasDefaults) {
       throw new Error(`--entity-default must not be specified with --describe of ${type}`);
@@ -176,12 +186,14 @@ function parseConfigChanges(options: ToolOptions): EntityConfigChanges {
   if (options.has('add-config') && options.has('add-config-file')) {
     throw new Error('Only one of --add-config or --add-config-file must be specified');
   }
-  const added = [
-    ...new Map([...readAddConfigFile(options), ...parseInlineConfigs(options.value('add-config'))]),
-  ];
+
+  const fileConfigs = readAddConfigFile(options);
+  const inlineConfigs = parseInlineConfigs(options.value('add-config'));
+  const added = [...new Map([...fileConfigs, ...inlineConfigs])];
   const deleted = options
     .values('delete-config')
     .flatMap((text) => text.split(',').map((configName) => configName.trim()));
+
   if (added.length === 0 && deleted.length === 0) {
     throw new Error(
       'At least one of --add-config, --add-config-file, or --delete-config must be specified with --alter',
@@ -201,6 +213,7 @@ async function fetchEntityConfigs(
   if (result.errorCode !== 0) {
     throw failureFromErrorCode(name, result.errorCode, result.errorMessage);
   }
+
   const dynamicSource =
     type === 'brokers' && name === '' ? ConfigSource.DYNAMIC_DEFAULT_BROKER_CONFIG : source;
   return result.configs
@@ -220,6 +233,7 @@ async function listEntityNames(client: KafkaClient, type: string): Promise<strin
     });
     return configResources.map(({ resourceName }) => resourceName);
   }
+
   const { brokers } = await client.getClusterMetadata();
   return [...brokers.map(({ nodeId }) => String(nodeId)), ''];
 }
@@ -229,10 +243,12 @@ async function listEntityNames(client: KafkaClient, type: string): Promise<strin
  * have configs before it has members.
  */
 async function entityExists(client: KafkaClient, type: string, name: string): Promise<boolean> {
-  return (
-    (await listEntityNames(client, type)).includes(name) ||
-    (type !== 'topics' && (await fetchEntityConfigs(client, type, name, false)).length > 0)
-  );
+  const existingNames = await listEntityNames(client, type);
+  if (existingNames.includes(name)) return true;
+  if (type === 'topics') return false;
+
+  const dynamicConfigs = await fetchEntityConfigs(client, type, name, false);
+  return dynamicConfigs.length > 0;
 }
 
 async function runDescribe(
@@ -240,32 +256,31 @@ async function runDescribe(
   { type, name }: ConfigEntity,
 ): Promise<void> {
   const includesAllSources = options.has('all');
-  for (const entity of name === undefined ? await listEntityNames(client, type) : [name]) {
-    if (
-      name !== undefined &&
-      !type.startsWith('broker') &&
-      !(await entityExists(client, type, name))
-    ) {
+  const entityNames = name === undefined ? await listEntityNames(client, type) : [name];
+  const shouldCheckExistence = name !== undefined && !type.startsWith('broker');
+
+  for (const entity of entityNames) {
+    if (shouldCheckExistence && !(await entityExists(client, type, entity))) {
       await output.write(
-        `The ${type.slice(0, -1)} '${name}' doesn't exist and doesn't have dynamic config.\n`,
+        `The ${toSingular(type)} '${name}' doesn't exist and doesn't have dynamic config.\n`,
       );
       continue;
     }
+
+    const scope = includesAllSources ? 'All' : 'Dynamic';
     const title =
       entity === ''
         ? `Default configs for ${type} in the cluster`
-        : `${includesAllSources ? 'All' : 'Dynamic'} configs for ${type.slice(0, -1)} ${entity}`;
-    const lines = (await fetchEntityConfigs(client, type, entity, includesAllSources)).map(
-      (config) => {
-        const synonyms = config.synonyms
-          .map(
-            (synonym) =>
-              `${SOURCE_NAMES.get(synonym.source) ?? 'UNKNOWN'}:${synonym.name}=${synonym.value}`,
-          )
-          .join(', ');
-        return `  ${config.name}=${config.value} sensitive=${config.isSensitive} synonyms={${synonyms}}\n`;
-      },
-    );
+        : `${scope} configs for ${toSingular(type)} ${entity}`;
+
+    const configs = await fetchEntityConfigs(client, type, entity, includesAllSources);
+    const lines = configs.map((config) => {
+      const synonyms = config.synonyms.map((synonym) => {
+        const sourceName = SOURCE_NAMES.get(synonym.source) ?? 'UNKNOWN';
+        return `${sourceName}:${synonym.name}=${synonym.value}`;
+      });
+      return `  ${config.name}=${config.value} sensitive=${config.isSensitive} synonyms={${synonyms.join(', ')}}\n`;
+    });
     await output.write(`${title} are:\n${lines.join('')}`);
   }
 }
@@ -299,16 +314,13 @@ function parseInlineConfigs(text = ''): [string, string][] {
         'Invalid entity config: all configs to be added must be in the format "key=val".',
       );
     }
+
     const name = part.slice(0, equalsIndex).trim();
     if (!/^[\w.$-]*$/.test(name)) {
       throw new Error(`Invalid character found for config key: ${name}`);
     }
-    return [
-      name,
-      part
-        .slice(equalsIndex + 1)
-        .replaceAll(/[[\]]/g, '')
-        .trim(),
-    ];
+
+    const value = part.slice(equalsIndex + 1).replaceAll(/[[\]]/g, '');
+    return [name, value.trim()];
   });
 }

@@ -39,7 +39,8 @@ export const KAFKA_CONSOLE_CONSUMER: KafkaTool = {
   async run(call) {
     const { options, client, output } = call;
     const includePattern = options.value('include') ?? options.value('whitelist');
-    if ((includePattern === undefined) === !options.has('topic')) {
+    const hasIncludePattern = includePattern !== undefined;
+    if (hasIncludePattern === options.has('topic')) {
       throw new UsageError('Exactly one of --include/--topic is required. ');
     }
     if (!options.has('bootstrap-server')) {
@@ -48,16 +49,15 @@ export const KAFKA_CONSOLE_CONSUMER: KafkaTool = {
     if (options.has('offset') && !options.has('partition')) {
       throw new UsageError('The partition is required when offset is specified.');
     }
+
     const offsetResetPolicy = client.config.properties.get('auto.offset.reset');
-    if (
-      options.has('from-beginning') &&
-      offsetResetPolicy !== undefined &&
-      offsetResetPolicy !== 'earliest'
-    ) {
+    const hasOtherResetPolicy = offsetResetPolicy !== undefined && offsetResetPolicy !== 'earliest';
+    if (options.has('from-beginning') && hasOtherResetPolicy) {
       throw new Error(
         `Can't simultaneously specify --from-beginning and 'auto.offset.reset=${offsetResetPolicy}', please remove one option`,
       );
     }
+
     const fromBeginning = options.has('from-beginning')
       ? [['auto.offset.reset', 'earliest'] as const]
       : [];
@@ -66,6 +66,7 @@ export const KAFKA_CONSOLE_CONSUMER: KafkaTool = {
     if (group !== undefined && options.has('partition')) {
       throw new UsageError('Options group and partition cannot be specified together.');
     }
+
     warnAboutIgnoredConfigs(client.config.properties, IGNORED_CONSUMER_CONFIGS, warn);
     const printer = new Printer(call, createFormatter(options));
     try {
@@ -74,6 +75,7 @@ export const KAFKA_CONSOLE_CONSUMER: KafkaTool = {
       } else if (group !== undefined) {
         await readAsMember(call, printer, group, configs, includePattern);
       } else {
+        // A pattern needs a group. It commits nothing, so that it leaves no offsets behind.
         await readAsMember(
           call,
           printer,
@@ -87,6 +89,7 @@ export const KAFKA_CONSOLE_CONSUMER: KafkaTool = {
       printToStderr(`Processed a total of ${printer.count} messages\n`);
       if (options.has('enable-systest-events')) await output.write('shutdown_complete\n');
     }
+
     return printer.exitCode;
   },
 };
@@ -97,11 +100,13 @@ function createFormatter(options: ToolOptions): (record: TopicRecord) => Buffer 
   if (!/(?:Default|Logging)MessageFormatter$/.test(formatter)) {
     throw new Error(`The formatter ${formatter} is not supported`);
   }
+
   const config = options.value('formatter-config');
   const deserializerEntries = (['key', 'value'] as const).flatMap((part) => {
     const name = options.value(`${part}-deserializer`);
     return name === undefined ? [] : [[`${part}.deserializer`, name] as const];
   });
+
   const fileProperties = readPropertiesFile(config);
   return createRecordFormatter(
     new Map([
@@ -130,10 +135,12 @@ class Printer {
   constructor(call: ToolInvocation, format: (record: TopicRecord) => Buffer) {
     this.#call = call;
     this.#format = format;
+
     const maxMessages = call.options.int('max-messages') ?? -1;
     this.#maxMessages = maxMessages < 0 ? Infinity : maxMessages;
     const timeout = call.options.long('timeout-ms') ?? -1;
     this.timeoutMs = timeout < 0 ? Infinity : timeout;
+
     for (const signal of STOP_SIGNALS) {
       process.once(signal, () => {
         this.exitCode = signalToExitStatus(signal);
@@ -153,7 +160,7 @@ class Printer {
     );
   }
 
-  /** A blocked output is no silence of the topic. */
+  /** Time spent waiting for a blocked output does not count towards the timeout. */
   get #idleMs(): number {
     return this.#isWriting ? 0 : this.#clock.monotonic() - this.#lastPrintedAtMs;
   }
@@ -161,6 +168,7 @@ class Printer {
   /** Calls `stop` as soon as the command should stop, even if no record arrives. */
   onStop(stop: () => void): void {
     this.#requestStop = stop;
+
     const checkShouldStop = (): void => {
       if (this.shouldStop) {
         stop();
@@ -168,6 +176,7 @@ class Printer {
         this.#timer = this.#clock.after(this.timeoutMs - this.#idleMs + 1, checkShouldStop);
       }
     };
+
     checkShouldStop();
   }
 
@@ -182,6 +191,7 @@ class Printer {
    */
   async print(records: readonly TopicRecord[], onPrinted?: (count: number) => void): Promise<void> {
     if (records.length === 0) return;
+
     const { options, output } = this.#call;
     const parts: Buffer[] = [];
     const countBefore = this.count;
@@ -199,11 +209,16 @@ class Printer {
         formatError = undefined;
       }
     }
+
     const bytes = Buffer.concat(parts);
     this.#isWriting = true;
     await output.write(output.isTerminal ? escapeBytesForTerminal(bytes) : bytes);
     this.#isWriting = false;
-    onPrinted?.(this.count - countBefore - (formatError === undefined ? 0 : 1));
+
+    // The failed record is not reported. Otherwise, the group would commit past it and never read
+    // it again.
+    const failedCount = formatError === undefined ? 0 : 1;
+    onPrinted?.(this.count - countBefore - failedCount);
     if (formatError !== undefined) throw formatError as Error;
     this.#lastPrintedAtMs = this.#clock.monotonic();
   }
@@ -217,17 +232,20 @@ async function readPartitions(
   if (printer.shouldStop) return;
   const topic = await awaitTopic(client, options.value('topic') ?? '', printer, configs);
   if (topic === undefined) return;
+
   const partition = options.int('partition');
   const partitions =
     partition === undefined
       ? topic.partitions.map(({ partitionIndex }) => partitionIndex)
       : [partition];
   const start = parseStartOffset(options, configs);
+
   const reader = new PartitionReader(client, { ...configs.reader, warn });
   for (const partitionIndex of partitions) {
     reader.assign({ topic: topic.name, partition: partitionIndex, start });
   }
   if (partition === undefined) reader.watchForNewPartitions(topic.name, partitions.length);
+
   printer.onStop(() => reader.close());
   for await (const { records } of reader) {
     await printer.print(records);
@@ -252,12 +270,11 @@ async function awaitTopic(
     });
     const error = topics[0]?.errorCode ?? 0;
     if (error === 0) return (await fetchTopics(client, [name]))[0];
-    if (
-      error !== ErrorCode.UNKNOWN_TOPIC_OR_PARTITION &&
-      error !== ErrorCode.LEADER_NOT_AVAILABLE
-    ) {
-      throw failureFromErrorCode(`Topic ${name}`, error);
-    }
+
+    const mayAppearLater =
+      error === ErrorCode.UNKNOWN_TOPIC_OR_PARTITION || error === ErrorCode.LEADER_NOT_AVAILABLE;
+    if (!mayAppearLater) throw failureFromErrorCode(`Topic ${name}`, error);
+
     if (isFirstAttempt) printToStderr(`Topic ${name} does not exist yet\n`);
     if (printer.shouldStop) return undefined;
     await startDelay(client.clock, TOPIC_POLL_INTERVAL_MS).promise;
@@ -275,6 +292,7 @@ function parseStartOffset(
       `The provided offset value '${offset}' is incorrect. Valid values are 'earliest', 'latest', or a non-negative long.`,
     );
   }
+
   if (offset === undefined && autoOffsetReset === 'none' && !options.has('partition')) {
     throw new Error('Undefined offset with no reset policy: auto.offset.reset is none');
   }
@@ -292,9 +310,15 @@ async function readAsMember(
     includePattern === undefined
       ? options.values('topic')
       : new RegExp(`^(?:${includePattern.replaceAll(',', '|')})$`);
+
   // The member waits for a cluster without a limit, so a wrong address has to fail here.
-  if (topics instanceof RegExp) await fetchTopics(client, []);
-  else if ((await awaitTopic(client, topics[0] ?? '', printer, configs)) === undefined) return;
+  if (topics instanceof RegExp) {
+    await fetchTopics(client, []);
+  } else {
+    const topic = await awaitTopic(client, topics[0] ?? '', printer, configs);
+    if (topic === undefined) return;
+  }
+
   const reader = { ...configs.reader, warn };
   const member = new GroupMember(client, {
     ...configs,
@@ -304,6 +328,7 @@ async function readAsMember(
     timeoutMs: client.config.timeoutMs,
     warn,
   });
+
   printer.onStop(() => member.stop());
   await member.read(async (records, onWritten) => {
     await printer.print(records, onWritten);

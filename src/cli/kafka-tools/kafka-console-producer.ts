@@ -36,12 +36,14 @@ export const KAFKA_CONSOLE_PRODUCER: KafkaTool = {
     if (readerClass !== undefined && !readerClass.endsWith('LineMessageReader')) {
       throw new Error(`The line reader ${readerClass} is not supported`);
     }
+
     const config = options.value('reader-config');
     const properties = new Map([
       ...readPropertiesFile(config),
       ...options.getKeyValuePairs('property', 'reader-property'),
     ]);
     const parseLine = createLineParser(properties);
+
     const topic = options.value('topic') ?? '';
     // As in Apache Kafka, only the option selects a codec, and not the config.
     const codec = options.has('compression-codec')
@@ -55,6 +57,7 @@ export const KAFKA_CONSOLE_PRODUCER: KafkaTool = {
         ? { isSync: true }
         : { onRejected: (record, reason) => logRejectedRecord(topic, record, reason) }),
     });
+
     try {
       await sender.sendAll(readInputLines(call), (line) => parseLine(line.toString()));
     } finally {
@@ -73,9 +76,9 @@ async function* readInputLines({
 }: ToolInvocation): AsyncGenerator<readonly Buffer[]> {
   const hasPrompt = process.stdin.isTTY && output.isTerminal;
   if (hasPrompt) await output.write('>');
-  for await (const lines of splitLinesLikeJava(
-    withEncodingWarning(process.stdin, 'Standard input', '\r\n'),
-  )) {
+
+  const input = withEncodingWarning(process.stdin, 'Standard input', '\r\n');
+  for await (const lines of splitLinesLikeJava(input)) {
     if (options.has('sync')) {
       for (const line of lines) yield [line];
     } else {
@@ -100,6 +103,7 @@ function createLineParser(properties: ReadonlyMap<string, string>): (line: strin
     properties.get(name)?.trim().toLowerCase() === 'true';
   const getProperty = (name: string, defaultValue: string): string =>
     properties.get(name) ?? defaultValue;
+
   const parsesKey = isEnabled('parse.key');
   const parsesHeaders = isEnabled('parse.headers');
   const ignoresErrors = isEnabled('ignore.error');
@@ -108,6 +112,7 @@ function createLineParser(properties: ReadonlyMap<string, string>): (line: strin
   const headersSeparator = getProperty('headers.separator', ',');
   const headerKeySeparator = getProperty('headers.key.separator', ':');
   const nullMarker = properties.get('null.marker');
+
   const toNullableBytes = (text: string): Buffer | null =>
     text === nullMarker ? null : Buffer.from(text);
   let lineNumber = 0;
@@ -125,6 +130,7 @@ function createLineParser(properties: ReadonlyMap<string, string>): (line: strin
     if (ignoresErrors) return [undefined, line];
     throw new Error(`No ${separatorName} found on line number ${lineNumber}: '${line}'`);
   };
+
   const parseHeader = (pair: string): [Buffer, Buffer | null] => {
     const separatorIndex = pair.indexOf(headerKeySeparator);
     if (separatorIndex < 0 && !ignoresErrors) {
@@ -133,6 +139,7 @@ function createLineParser(properties: ReadonlyMap<string, string>): (line: strin
       );
     }
     if (separatorIndex < 0) return [Buffer.from(pair), null];
+
     const key = toNullableBytes(pair.slice(0, separatorIndex));
     if (key === null) {
       throw new Error(
@@ -141,6 +148,7 @@ function createLineParser(properties: ReadonlyMap<string, string>): (line: strin
     }
     return [key, toNullableBytes(pair.slice(separatorIndex + headerKeySeparator.length))];
   };
+
   return (line) => {
     lineNumber++;
     const [headers, rest] = parsesHeaders
@@ -149,6 +157,7 @@ function createLineParser(properties: ReadonlyMap<string, string>): (line: strin
     const [key, value] = parsesKey
       ? splitOnce(rest, keySeparator, 'key separator')
       : [undefined, rest];
+
     return {
       key: key === undefined ? null : toNullableBytes(key),
       value: toNullableBytes(value),

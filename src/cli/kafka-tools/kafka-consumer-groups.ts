@@ -77,6 +77,7 @@ export const KAFKA_CONSUMER_GROUPS: KafkaTool = {
     if (pattern === undefined && !options.has('bootstrap-server')) {
       throw new UsageError('Missing required argument "[bootstrap-server]"');
     }
+
     checkGroupOptions(options);
     if (options.has('delete') && options.has('topic')) {
       throw new UsageError(
@@ -84,6 +85,7 @@ export const KAFKA_CONSUMER_GROUPS: KafkaTool = {
       );
     }
     if (options.has('reset-offsets')) checkResetOptions(options);
+
     const action = requireSingleAction(options, ACTIONS);
     if (pattern !== undefined) {
       const problem = findPatternError(pattern);
@@ -102,6 +104,7 @@ export const KAFKA_CONSUMER_GROUPS: KafkaTool = {
     } else {
       await runResetOffsets(call);
     }
+
     return 0;
   },
   errorFormat: { prefix: '\nError: Executing consumer group command failed due to', exitCode: 0 },
@@ -116,6 +119,7 @@ function checkResetOptions(options: ToolOptions): void {
   if (!options.has('execute') && !options.has('dry-run')) {
     printToStderr(`WARN: ${MISSING_EXECUTE_WARNING}\n`);
   }
+
   for (const scenario of RESET_SCENARIOS) {
     options.forbidTogether(scenario, ...RESET_SCENARIOS.filter((other) => other !== scenario));
   }
@@ -141,14 +145,19 @@ async function runList({ client, options, output }: ToolInvocation): Promise<voi
     await output.write(groups.map(({ groupId }) => `${groupId}\n`).join(''));
     return;
   }
+
   const width = Math.max(15, ...groups.map(({ groupId }) => groupId.length)) + 10;
   const capitalize = (type: string): string => `${type.slice(0, 1).toUpperCase()}${type.slice(1)}`;
-  const formatRow = (group: string, type: string, state: string): string =>
-    `${padColumn(group, width)}${options.has('type') ? ` ${padColumn(type, 20)}` : ''}${options.has('state') ? ` ${padColumn(state, 20)}` : ''}\n`;
-  await output.write(
-    formatRow('GROUP', 'TYPE', 'STATE') +
-      groups.map((group) => formatRow(group.groupId, capitalize(group.type), group.state)).join(''),
-  );
+
+  const formatRow = (group: string, type: string, state: string): string => {
+    const cells = [padColumn(group, width)];
+    if (options.has('type')) cells.push(padColumn(type, 20));
+    if (options.has('state')) cells.push(padColumn(state, 20));
+    return `${cells.join(' ')}\n`;
+  };
+
+  const rows = groups.map((group) => formatRow(group.groupId, capitalize(group.type), group.state));
+  await output.write(formatRow('GROUP', 'TYPE', 'STATE') + rows.join(''));
 }
 
 /**
@@ -168,11 +177,13 @@ async function runDescribe(call: ToolInvocation): Promise<void> {
     if (group === undefined) {
       throw new Error(formatJavaError(ErrorCode.GROUP_ID_NOT_FOUND, `Group ${name} not found.`));
     }
+
     if (group.state === 'Empty') {
       printToStderr(`\nConsumer group '${name}' has no active members.\n`);
     } else if (group.state !== 'Stable') {
       printToStderr(`\nWarning: Consumer group '${name}' is rebalancing.\n`);
     }
+
     if (call.options.has('members')) await describeMembers(call, group);
     else if (call.options.has('state')) await printGroupState(call, group, group.protocol);
     else await describeOffsets(call, group);
@@ -184,10 +195,11 @@ async function describeOffsets(
   group: GroupDescription,
 ): Promise<void> {
   const isVerbose = options.has('verbose');
-  const progress = (await fetchGroupProgress(group, client)).filter(
-    (partitionProgress) =>
-      partitionProgress.memberId !== null || partitionProgress.committedOffset >= 0,
+  const allProgress = await fetchGroupProgress(group, client);
+  const progress = allProgress.filter(
+    ({ memberId, committedOffset }) => memberId !== null || committedOffset >= 0,
   );
+
   const buildRows = (ownerMemberId: string | null, ownerCells: readonly string[]) =>
     progress
       .filter(({ memberId }) => memberId === ownerMemberId)
@@ -206,6 +218,7 @@ async function describeOffsets(
           ...ownerCells,
         ];
       });
+
   const sortedMembers = group.members.toSorted(
     (a, b) => countAssignedPartitions(b.assignment) - countAssignedPartitions(a.assignment),
   );
@@ -216,6 +229,7 @@ async function describeOffsets(
     ...buildRows(null, [MISSING_CELL, MISSING_CELL, MISSING_CELL]),
   ];
   if (rows.length === 0) return;
+
   const headerRow = [
     'GROUP',
     'TOPIC',
@@ -230,6 +244,7 @@ async function describeOffsets(
   ];
   const widths = [15, 15, 10, ...(isVerbose ? [15] : []), 15, 15, 15, 15, 15, 0];
   const growableColumns = ['GROUP', 'TOPIC', 'CONSUMER-ID', 'HOST'];
+
   await output.write(
     formatGroupTable(widths, [headerRow, ...rows], (index) =>
       growableColumns.includes(headerRow[index] ?? ''),
@@ -247,6 +262,7 @@ async function describeMembers(
     members.some(({ isClassic }) => isClassic === true) &&
     members.some(({ isClassic }) => isClassic === false);
   const isVerbose = options.has('verbose');
+
   const toInstanceIdCells = <T>(cell: T): readonly T[] => (hasStaticMembers ? [cell] : []);
   const buildRow = ({
     memberId,
@@ -262,20 +278,20 @@ async function describeMembers(
     clientId,
     countAssignedPartitions(assignment),
   ];
+
   const buildVerboseCells = ({
     memberEpoch,
     assignment,
     targetAssignment = [],
     isClassic,
   }: GroupMemberDescription) => [
-    ...[
-      memberEpoch,
-      formatAssignment(assignment) || MISSING_CELL,
-      assignmentEpoch,
-      formatAssignment(targetAssignment) || MISSING_CELL,
-    ],
+    memberEpoch,
+    formatAssignment(assignment) || MISSING_CELL,
+    assignmentEpoch,
+    formatAssignment(targetAssignment) || MISSING_CELL,
     ...(hasMixedProtocols ? [String(isClassic === false)] : []),
   ];
+
   const headerRow = [
     'GROUP',
     'CONSUMER-ID',
@@ -291,6 +307,7 @@ async function describeMembers(
     'TARGET-ASSIGNMENT',
     ...(hasMixedProtocols ? ['UPGRADED'] : []),
   ];
+
   const rows = [
     [...headerRow, ...(isVerbose ? verboseHeaders : [''])],
     ...members.map((member) => [
@@ -298,6 +315,8 @@ async function describeMembers(
       ...(isVerbose ? buildVerboseCells(member) : ['']),
     ]),
   ];
+
+  const verboseWidths = [15, 20, 15, 20, ...(hasMixedProtocols ? [0] : [])];
   const widths = [
     15,
     15,
@@ -305,7 +324,7 @@ async function describeMembers(
     15,
     15,
     15,
-    ...(isVerbose ? [15, 20, 15, 20, ...(hasMixedProtocols ? [0] : [])] : [0]),
+    ...(isVerbose ? verboseWidths : [0]),
   ];
   await output.write(formatGroupTable(widths, rows));
 }
@@ -315,19 +334,19 @@ async function removeOffsets({ client, options, output }: ToolInvocation): Promi
   const requestedPartitions: TopicPartition[] = [];
   const errorCodeByPartition = new Map<string, number>();
   const unknownTopics: TopicPartition[] = [];
+
   for (const text of options.values('topic')) {
     const { topic, partitions } = parseTopicOption(text);
     if (partitions !== undefined) {
       requestedPartitions.push(...partitions.map((partition) => ({ topic, partition })));
       continue;
     }
+
     try {
-      requestedPartitions.push(
-        ...(await fetchTopic(client, text)).partitions.map(({ partitionIndex }) => ({
-          topic: text,
-          partition: partitionIndex,
-        })),
-      );
+      const topicMetadata = await fetchTopic(client, text);
+      for (const { partitionIndex } of topicMetadata.partitions) {
+        requestedPartitions.push({ topic: text, partition: partitionIndex });
+      }
     } catch (error) {
       if (!(error instanceof Refusal) || error.kind !== 'missing') throw error;
       unknownTopics.push({ topic: text, partition: -1 });
@@ -337,14 +356,14 @@ async function removeOffsets({ client, options, output }: ToolInvocation): Promi
       );
     }
   }
+
   const response = await deletePartitionOffsets(group, requestedPartitions, client);
   for (const topicPartition of requestedPartitions) {
-    errorCodeByPartition.set(
-      toPartitionKey(topicPartition),
-      response.errorCode ||
-        (response.partitions.get(toPartitionKey(topicPartition)) ?? ErrorCode.NONE),
-    );
+    const partitionKey = toPartitionKey(topicPartition);
+    const errorCode = response.errorCode || response.partitions.get(partitionKey);
+    errorCodeByPartition.set(partitionKey, errorCode ?? ErrorCode.NONE);
   }
+
   const firstErrorCode =
     response.errorCode ||
     ([...response.partitions.values()].find((code) => code !== ErrorCode.NONE) ?? ErrorCode.NONE);
@@ -357,6 +376,7 @@ async function removeOffsets({ client, options, output }: ToolInvocation): Promi
       '\nError: Encountered some partition-level error, see the follow-up details.\n',
     );
   }
+
   const rows = [...requestedPartitions, ...unknownTopics]
     .sort(compareTopicPartitions)
     .map(({ topic, partition }) => {
@@ -381,20 +401,24 @@ async function runResetOffsets(call: ToolInvocation): Promise<void> {
   if (!options.has('all-topics') && !options.has('topic') && !options.has('from-file')) {
     throw new UsageError('One of the reset scopes should be defined: --all-topics, --topic.');
   }
+
   const rows: (readonly [string, NewOffset])[] = [];
   const groups = await resolveGroupIds(call);
   for (const group of groups) {
     const { state = 'Dead', type } = (await findConsumerGroup(group, client)) ?? {};
+    // The members of an active group would overwrite the new offsets with their next commit.
     if (state !== 'Empty' && state !== 'Dead') {
       await output.write(
         `\nError: Assignments can only be reset if the group '${group}' is inactive, but the current state is ${state}.\n`,
       );
       continue;
     }
+
     const offsets = await offsetsToReset(call, group);
     if (options.has('execute')) await alterGroupOffsets({ groupId: group, type }, offsets, client);
     rows.push(...offsets.map((partitionOffset) => [group, partitionOffset] as const));
   }
+
   if (options.has('export')) {
     const isSingleGroup = options.values('group').length === 1;
     const lines = rows.map(([group, { topic, partition, newOffset }]) =>
@@ -423,6 +447,7 @@ async function offsetsToReset(
     }
     return computeResetOffsets(plannedOffsets ?? [], { shiftBy: 0 }, client);
   }
+
   const position = parseResetPosition(options);
   const currentOffsets = await fetchGroupOffsets({ groupId }, client);
   const requestedPartitions = options.has('all-topics')
@@ -432,6 +457,7 @@ async function offsetsToReset(
         currentOffsets,
         client,
       );
+
   const lacksCommittedOffset = ({ committedOffset }: Committed): boolean => committedOffset < 0;
   const uncommittedPartition = requestedPartitions.find(lacksCommittedOffset);
   if (options.has('shift-by') && uncommittedPartition !== undefined) {
@@ -440,40 +466,39 @@ async function offsetsToReset(
     );
   }
   if (!options.has('to-current')) return computeResetOffsets(requestedPartitions, position, client);
+
+  // A partition without a committed offset has no current position, so it is reset to its end.
   const unchangedOffsets = await computeResetOffsets(
     requestedPartitions.filter((partitionOffset) => !lacksCommittedOffset(partitionOffset)),
     position,
     client,
   );
-  return [
-    ...unchangedOffsets,
-    ...(await computeResetOffsets(
-      requestedPartitions.filter(lacksCommittedOffset),
-      'latest',
-      client,
-    )),
-  ];
+  const uncommittedPartitions = requestedPartitions.filter(lacksCommittedOffset);
+  const endOffsets = await computeResetOffsets(uncommittedPartitions, 'latest', client);
+  return [...unchangedOffsets, ...endOffsets];
 }
 
 function parseResetPosition(options: ToolOptions): OffsetResetTarget {
   if (options.has('to-earliest')) return 'earliest';
   if (options.has('to-latest')) return 'latest';
+
   const offset = options.long('to-offset');
   if (offset !== undefined) return { offset: Math.max(0, offset) };
+
   const dateMs = parseToDatetimeOption(options);
   if (dateMs !== undefined) return { timeMs: dateMs };
+
   const duration = options.value('by-duration');
   if (duration !== undefined) {
-    return {
-      timeMs: Math.floor(
-        new NodeClock().now() - parseTimeWithHint(parseIsoDurationMs, duration, 'PT1H30M or P7D'),
-      ),
-    };
+    const nowMs = new NodeClock().now();
+    const durationMs = parseTimeWithHint(parseIsoDurationMs, duration, 'PT1H30M or P7D');
+    return { timeMs: Math.floor(nowMs - durationMs) };
   }
+
   if (options.has('shift-by') || options.has('to-current')) {
     return { shiftBy: options.long('shift-by') ?? 0 };
   }
-  throw new UsageError(
-    `Option [reset-offsets] requires one of: ${RESET_SCENARIOS.map((name) => `--${name}`).join(', ')}`,
-  );
+
+  const scenarioList = RESET_SCENARIOS.map((name) => `--${name}`).join(', ');
+  throw new UsageError(`Option [reset-offsets] requires one of: ${scenarioList}`);
 }

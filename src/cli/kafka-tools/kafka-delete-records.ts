@@ -10,7 +10,10 @@ export const KAFKA_DELETE_RECORDS: KafkaTool = {
   async run({ client, options, output }) {
     const partitions = readOffsetsFile(options.value('offset-json-file') ?? '', 'Offset json file');
     await output.write('Executing records delete operation\n');
+
     const lines: string[] = [];
+    // One request for each partition, so that each one gets its own result, and an error does not
+    // stop the others.
     for (const [topic, partitionOffsets] of groupByTopic(partitions)) {
       for (const { partition, offset } of partitionOffsets) {
         const partitionLabel = toPartitionKey({ topic, partition });
@@ -26,6 +29,7 @@ export const KAFKA_DELETE_RECORDS: KafkaTool = {
         }
       }
     }
+
     await output.write(`Records delete operation completed:\n${lines.join('')}`);
     return 0;
   },

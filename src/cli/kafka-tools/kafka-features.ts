@@ -22,6 +22,7 @@ export const KAFKA_FEATURES: KafkaTool = {
   async run(call) {
     const { options, output } = call;
     const [command = ''] = options.positionals;
+
     if (command === 'describe') {
       await describeFeatures(call);
     } else if (command === 'version-mapping') {
@@ -35,28 +36,35 @@ export const KAFKA_FEATURES: KafkaTool = {
   },
 };
 
+function formatLevelCell(feature: string, level: number): string {
+  if (feature !== METADATA_VERSION) return padColumn(level, 16);
+  return padColumn(getMetadataVersionName(level) ?? `UNKNOWN ${level}`, 16);
+}
+
 async function describeFeatures({ client, options, output }: ToolInvocation): Promise<void> {
   const node = options.int('node-id');
-  const { supportedFeatures, finalizedFeatures, finalizedFeaturesEpoch } = await (node === undefined
-    ? client.sendToAnyBroker('apiVersions', CLIENT_SOFTWARE)
-    : client.sendToBroker(node, 'apiVersions', CLIENT_SOFTWARE));
-  for (const { name, minVersion, maxVersion } of supportedFeatures.toSorted((a, b) =>
-    a.name < b.name ? -1 : 1,
-  )) {
+  const pendingResponse =
+    node === undefined
+      ? client.sendToAnyBroker('apiVersions', CLIENT_SOFTWARE)
+      : client.sendToBroker(node, 'apiVersions', CLIENT_SOFTWARE);
+  const { supportedFeatures, finalizedFeatures, finalizedFeaturesEpoch } = await pendingResponse;
+
+  const sortedFeatures = supportedFeatures.toSorted((a, b) => (a.name < b.name ? -1 : 1));
+  for (const { name, minVersion, maxVersion } of sortedFeatures) {
     const level = finalizedFeatures.find((feature) => feature.name === name)?.maxVersionLevel ?? 0;
-    const [min, max, finalizedCell] = [minVersion, maxVersion, level].map((versionLevel) =>
-      padColumn(
-        name === METADATA_VERSION
-          ? (getMetadataVersionName(versionLevel) ?? `UNKNOWN ${versionLevel}`)
-          : versionLevel,
-        16,
-      ),
-    );
+    const min = formatLevelCell(name, minVersion);
+    const max = formatLevelCell(name, maxVersion);
+    const finalizedCell = formatLevelCell(name, level);
     const epoch = finalizedFeaturesEpoch < 0n ? '-' : finalizedFeaturesEpoch;
     await output.write(
       `Feature: ${padColumn(name, 41)} SupportedMinVersion: ${min} SupportedMaxVersion: ${max} FinalizedVersionLevel: ${finalizedCell} Epoch: ${epoch}\n`,
     );
   }
+}
+
+function chooseUpgradeType(command: string, options: ToolOptions): number {
+  if (command === 'upgrade') return UPGRADE;
+  return options.has('unsafe') ? UNSAFE_DOWNGRADE : SAFE_DOWNGRADE;
 }
 
 async function updateFeatures(
@@ -66,21 +74,24 @@ async function updateFeatures(
   if (options.has('metadata')) {
     await output.write(' `metadata` flag is deprecated and may be removed in a future release.\n');
   }
+
   const levels = parseRequestedLevels(command, options);
   if (levels.size === 0) throw new Error(`You must specify at least one feature to ${command}`);
-  const upgradeType =
-    command === 'upgrade' ? UPGRADE : options.has('unsafe') ? UNSAFE_DOWNGRADE : SAFE_DOWNGRADE;
+
+  const upgradeType = chooseUpgradeType(command, options);
   const featureUpdates = [...levels].map(([feature, maxVersionLevel]) => ({
     feature,
     maxVersionLevel,
     upgradeType,
   }));
+
   const isDryRun = options.has('dry-run');
   const response = await client.sendToController('updateFeatures', {
     timeoutMs: TIMEOUT_MS,
     featureUpdates,
     validateOnly: isDryRun,
   });
+
   let failures = 0;
   for (const [name, level] of [...levels].toSorted(([a], [b]) => (a < b ? -1 : 1))) {
     const featureResult =
@@ -98,6 +109,7 @@ async function updateFeatures(
       );
     }
   }
+
   if (failures > 0) throw new Error(`${failures} out of ${levels.size} operation(s) failed.`);
 }
 
@@ -105,6 +117,7 @@ function parseRequestedLevels(command: string, options: ToolOptions): ReadonlyMa
   const release = options.value('release-version');
   const metadata = options.value('metadata');
   const features = options.values('feature');
+
   if (release !== undefined) {
     if (metadata !== undefined || features.length > 0) {
       throw new Error('Can not specify `release-version` with other feature flags.');
@@ -115,13 +128,16 @@ function parseRequestedLevels(command: string, options: ToolOptions): ReadonlyMa
       ),
     );
   }
+
   const levels = new Map<string, number>();
   if (metadata !== undefined) {
     levels.set(METADATA_VERSION, getReleaseFeatureLevels(metadata).get(METADATA_VERSION) ?? 0);
   }
-  for (const [name, level] of features.map((feature): [string, number] =>
+
+  const featureLevels = features.map((feature): [string, number] =>
     command === 'disable' ? [feature, 0] : parseFeatureLevel(feature),
-  )) {
+  );
+  for (const [name, level] of featureLevels) {
     if (levels.has(name)) throw new Error(`Feature ${name} was specified more than once.`);
     levels.set(name, level);
   }

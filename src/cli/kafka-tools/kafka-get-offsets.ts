@@ -25,9 +25,11 @@ export const KAFKA_GET_OFFSETS: KafkaTool = {
     if (options.has('topic-partitions') && (options.has('topic') || options.has('partitions'))) {
       throw new Error('--topic-partitions cannot be used with --topic or --partitions');
     }
+
     const time = parseTimeOption(options.value('time') ?? 'latest');
     const matchesFilter = createPartitionFilter(options);
-    const selectedPartitions = (await fetchTopics(client))
+    const topics = await fetchTopics(client);
+    const selectedPartitions = topics
       .filter(({ isInternal }) => !(isInternal && options.has('exclude-internal-topics')))
       .flatMap(({ name, partitions }) =>
         partitions.map(({ partitionIndex }) => ({ topic: name, partition: partitionIndex })),
@@ -36,10 +38,12 @@ export const KAFKA_GET_OFFSETS: KafkaTool = {
     if (selectedPartitions.length === 0) {
       throw new Error('Could not match any topic-partitions with the specified filters');
     }
+
     const offsets = await listOffsetsAtTimestamp(client, selectedPartitions, time);
-    for (const topicPartition of selectedPartitions.toSorted((a, b) =>
+    const sortedPartitions = selectedPartitions.toSorted((a, b) =>
       toPartitionKey(a) < toPartitionKey(b) ? -1 : 1,
-    )) {
+    );
+    for (const topicPartition of sortedPartitions) {
       const offset = offsets.get(toPartitionKey(topicPartition));
       if (offset === undefined) {
         printToStderr(
@@ -49,6 +53,7 @@ export const KAFKA_GET_OFFSETS: KafkaTool = {
         await output.write(`${topicPartition.topic}:${topicPartition.partition}:${offset}\n`);
       }
     }
+
     return 0;
   },
   reportError(message: string, _call: ToolInvocation) {
@@ -60,26 +65,27 @@ export const KAFKA_GET_OFFSETS: KafkaTool = {
 function parseTimeOption(text: string): number {
   const time = TIMESTAMP_BY_NAME[text] ?? (/^[+-]?\d+$/.test(text) ? Number(text) : undefined);
   if (time === undefined) {
+    const namedTimes = Object.entries(TIMESTAMP_BY_NAME).map(
+      ([name, value]) => `${value} or ${name}`,
+    );
     throw new Error(
-      `Malformed time argument ${text}. Please use ${Object.entries(TIMESTAMP_BY_NAME)
-        .map(([name, value]) => `${value} or ${name}`)
-        .join(' / ')}, or a specified long format timestamp`,
+      `Malformed time argument ${text}. Please use ${namedTimes.join(' / ')}, or a specified long format timestamp`,
     );
   }
   return time;
 }
 
 /** Parses a comma-separated list of names and regular expressions. */
-const compileTopicPattern = (text: string): RegExp =>
-  new RegExp(
-    `^(?:${
-      text
-        .trim()
-        .replaceAll(',', '|')
-        .replaceAll(' ', '')
-        .replaceAll(/^["']+|["']+$/g, '') || '.*'
-    })$`,
-  );
+function compileTopicPattern(text: string): RegExp {
+  const alternatives = text
+    .trim()
+    .replaceAll(',', '|')
+    .replaceAll(' ', '')
+    .replaceAll(/^["']+|["']+$/g, '');
+  return new RegExp(`^(?:${alternatives || '.*'})$`);
+}
+
+const parsePartitionId = (text: string): number => (/^\d+$/.test(text) ? Number(text) : Number.NaN);
 
 function createPartitionFilter(options: ToolOptions): PartitionFilter {
   const rules = options.value('topic-partitions');
@@ -87,20 +93,15 @@ function createPartitionFilter(options: ToolOptions): PartitionFilter {
     const filters = rules.split(',').map(parseFilterRule);
     return (partition) => filters.some((filter) => filter(partition));
   }
+
   const text = options.value('partitions') ?? '';
-  const partitionIds =
-    text === ''
-      ? undefined
-      : text
-          .split(',')
-          .map((partitionText) =>
-            /^\d+$/.test(partitionText) ? Number(partitionText) : Number.NaN,
-          );
+  const partitionIds = text === '' ? undefined : text.split(',').map(parsePartitionId);
   if (partitionIds?.some(Number.isNaN) === true) {
     throw new Error(
       `--partitions expects a comma separated list of numeric partition ids, but received: ${text}`,
     );
   }
+
   const topicPattern = compileTopicPattern(options.value('topic') ?? '.*');
   return ({ topic, partition }) =>
     topicPattern.test(topic) && (partitionIds?.includes(partition) ?? true);
@@ -111,6 +112,7 @@ function parseFilterRule(rule: string): PartitionFilter {
   const [fullMatch, topic = '', singlePartition = '', rangeStart = '', rangeEnd = ''] =
     /^([^:,]*)(?::(?:(\d*)|(\d*)-(\d*)))?$/.exec(rule) ?? [];
   if (fullMatch === undefined) throw new Error(`Invalid rule specification: ${rule}`);
+
   const topicPattern = compileTopicPattern(topic || '.*');
   const matchesPartition = (partition: number): boolean =>
     singlePartition === ''

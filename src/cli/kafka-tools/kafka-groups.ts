@@ -12,20 +12,23 @@ export const KAFKA_GROUPS: KafkaTool = {
     }
     options.forbidTogether('consumer', 'group-type', 'protocol', 'share', 'streams');
     options.forbidTogether('share', 'consumer', 'group-type', 'protocol', 'streams');
-    const rows = (await listGroups(client))
+
+    const groups = await listGroups(client);
+    const rows = groups
       .filter((group) => matchesFilters(group, options))
       .map(({ groupId, type, protocolType }) => [
         groupId,
         type.slice(0, 1).toUpperCase() + type.slice(1),
         protocolType,
       ]);
+
     const width = Math.max(20, ...rows.flat().map(({ length }) => length));
-    await output.write(
-      `${['GROUP', 'TYPE', 'PROTOCOL'].map((name) => padColumn(name, width)).join(' ')}\n`,
-    );
-    await output.write(
-      rows.map((row) => `${row.map((cell) => `${padColumn(cell, width)} `).join('')}\n`).join(''),
-    );
+    const headerCells = ['GROUP', 'TYPE', 'PROTOCOL'].map((name) => padColumn(name, width));
+    await output.write(`${headerCells.join(' ')}\n`);
+
+    const formatCell = (cell: string): string => `${padColumn(cell, width)} `;
+    const lines = rows.map((row) => `${row.map(formatCell).join('')}\n`);
+    await output.write(lines.join(''));
     return 0;
   },
   errorFormat: { prefix: 'Error while executing groups command :', exitCode: 1 },
@@ -40,6 +43,7 @@ function matchesFilters({ type, protocolType }: ListedGroup, options: ToolOption
       (protocol === undefined || protocolType === protocol)
     );
   }
+
   const filter = GROUP_TYPE_FLAGS.find((name) => options.has(name));
   if (filter === 'consumer') {
     return protocolType === 'consumer' || protocolType === '' || type === 'consumer';

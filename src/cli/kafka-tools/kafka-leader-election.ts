@@ -19,20 +19,20 @@ export const KAFKA_LEADER_ELECTION: KafkaTool = {
     if (missingOptions.length > 0) {
       throw new Error(`Missing required option(s): ${missingOptions.join(', ')}`);
     }
-    const type = (
-      options.value('election-type') ?? ''
-    ).toUpperCase() as keyof typeof ELECTION_TYPES;
+
+    const typeText = options.value('election-type');
+    const type = (typeText ?? '').toUpperCase() as keyof typeof ELECTION_TYPES;
     if (!Object.hasOwn(ELECTION_TYPES, type)) {
-      throw new Error(
-        `Cannot parse argument '${options.value('election-type')}' of option election-type`,
-      );
+      throw new Error(`Cannot parse argument '${typeText}' of option election-type`);
     }
+
     const partitions = parseSelectedPartitions(options);
     if (options.has('admin.config')) {
       await output.write(
         'Option --admin.config has been deprecated and will be removed in a future version. Use --command-config instead.\n',
       );
     }
+
     const results = await electLeaders(ELECTION_TYPES[type], partitions, client);
     const filterByErrorCode = (...codes: readonly number[]): readonly LeaderElectionResult[] =>
       results.filter(({ errorCode }) => codes.includes(errorCode));
@@ -41,21 +41,24 @@ export const KAFKA_LEADER_ELECTION: KafkaTool = {
     const failedElections = results.filter(
       (result) => !successfulElections.includes(result) && !unneededElections.includes(result),
     );
+
     if (successfulElections.length > 0) {
+      const partitionList = successfulElections.map(toPartitionKey).join(', ');
       await output.write(
-        `Successfully completed leader election (${type}) for partitions ${successfulElections.map(toPartitionKey).join(', ')}\n`,
+        `Successfully completed leader election (${type}) for partitions ${partitionList}\n`,
       );
     }
     if (unneededElections.length > 0) {
-      await output.write(
-        `Valid replica already elected for partitions ${unneededElections.map(toPartitionKey).join(', ')}\n`,
-      );
+      const partitionList = unneededElections.map(toPartitionKey).join(', ');
+      await output.write(`Valid replica already elected for partitions ${partitionList}\n`);
     }
     for (const result of failedElections) {
+      const reason = formatJavaError(result.errorCode, result.errorMessage);
       await output.write(
-        `Error completing leader election (${type}) for partition: ${toPartitionKey(result)}: ${formatJavaError(result.errorCode, result.errorMessage)}\n`,
+        `Error completing leader election (${type}) for partition: ${toPartitionKey(result)}: ${reason}\n`,
       );
     }
+
     if (failedElections.length > 0) {
       throw new Error(`${failedElections.length} replica(s) could not be elected`);
     }
@@ -70,6 +73,7 @@ function parseSelectedPartitions(options: ToolOptions): readonly TopicPartition[
       `One and only one of the following options is required: ${SCOPE_OPTIONS.join(', ')}`,
     );
   }
+
   const topic = options.value('topic');
   const partition = options.int('partition');
   const path = options.value('path-to-json-file');
@@ -79,6 +83,7 @@ function parseSelectedPartitions(options: ToolOptions): readonly TopicPartition[
   if (topic === undefined && partition !== undefined) {
     throw new Error('Option partition is only allowed if topic is used');
   }
+
   if (topic !== undefined && partition !== undefined) return [{ topic, partition }];
   return path === undefined ? undefined : readPartitionsFile(path, 'Replica election data');
 }

@@ -17,9 +17,11 @@ export const KAFKA_LOG_DIRS: KafkaTool = {
         `ERROR: The given brokers do not exist from --broker-list: ${missingBrokerIds.join(',')}. Current existent brokers: ${allBrokerIds.join(',')}`,
       );
     }
+
     const topics = parseCommaList(options.value('topic-list'));
     const queriedBrokerIds = requestedBrokerIds.length === 0 ? allBrokerIds : requestedBrokerIds;
     await output.write('Querying brokers for log directories information\n');
+
     const brokers = await Promise.all(
       queriedBrokerIds.map(async (broker) => {
         const { results } = await client.sendToBroker(broker, 'describeLogDirs', { topics: null });
@@ -44,6 +46,7 @@ export const KAFKA_LOG_DIRS: KafkaTool = {
         return { broker, logDirs };
       }),
     );
+
     await output.write(
       `Received log directory information from brokers ${queriedBrokerIds.join(',')}\n`,
     );

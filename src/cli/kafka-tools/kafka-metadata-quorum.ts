@@ -20,6 +20,7 @@ export const KAFKA_METADATA_QUORUM: KafkaTool = {
   async run(call) {
     const { options } = call;
     if (options.positionals[0] === 'remove-controller') return removeController(call);
+
     const hasStatus = options.has('status');
     const hasReplication = options.has('replication');
     if (hasStatus && hasReplication) {
@@ -35,12 +36,13 @@ export const KAFKA_METADATA_QUORUM: KafkaTool = {
     if (hasStatus && options.has('human-readable')) {
       throw new Error('The option --human-readable is only supported along with --replication');
     }
+
     const quorum = await describeQuorum(call.client);
     const leader = quorum.currentVoters.find(({ replicaId }) => replicaId === quorum.leaderId);
     if (leader === undefined) throw new Error('No value present');
-    await (hasStatus
-      ? describeStatus(call, quorum, leader)
-      : describeReplication(call, quorum, leader));
+
+    if (hasStatus) await describeStatus(call, quorum, leader);
+    else await describeReplication(call, quorum, leader);
     return 0;
   },
 };
@@ -58,17 +60,26 @@ async function removeController({ client, options, output }: ToolInvocation): Pr
       `Failed to parse --controller-directory-id: ${directoryId} is not 22 characters of base64url`,
     );
   }
+
   const isDryRun = options.has('dry-run');
   if (!isDryRun) await removeVoter(id, directoryId, client);
   await output.writeLine(
     `${isDryRun ? 'DRY RUN of removing' : 'Removed'} KRaft controller ${id} with directory id ${directoryId}`,
   );
   if (!options.has('unregister')) return 0;
+
   if (!isDryRun) await unregisterController(id, client);
   await output.writeLine(
     `${isDryRun ? 'DRY RUN of unregistering' : 'Unregistered'} KRaft controller ${id}`,
   );
   return 0;
+}
+
+/** Returns -1 if it is unknown when one of the two was last caught up. */
+function computeLagMs(leader: Replica, voter: Replica): bigint {
+  if (voter === leader) return 0n;
+  if (leader.lastCaughtUpTimestamp < 0n || voter.lastCaughtUpTimestamp < 0n) return -1n;
+  return leader.lastCaughtUpTimestamp - voter.lastCaughtUpTimestamp;
 }
 
 async function describeStatus(
@@ -80,14 +91,8 @@ async function describeStatus(
   const slowestVoter = quorum.currentVoters.reduce((a, b) =>
     b.logEndOffset < a.logEndOffset ? b : a,
   );
-  const hasCaughtUpTimestamps =
-    leader.lastCaughtUpTimestamp >= 0n && slowestVoter.lastCaughtUpTimestamp >= 0n;
-  const lagMs =
-    slowestVoter === leader
-      ? 0n
-      : hasCaughtUpTimestamps
-        ? leader.lastCaughtUpTimestamp - slowestVoter.lastCaughtUpTimestamp
-        : -1n;
+  const lagMs = computeLagMs(leader, slowestVoter);
+
   const formatReplicas = (replicas: readonly Replica[]): string =>
     `[${replicas.map((replica) => formatReplica(replica, quorum.nodes)).join(', ')}]`;
   const lines = Object.entries({
@@ -100,6 +105,7 @@ async function describeStatus(
     CurrentVoters: formatReplicas(quorum.currentVoters),
     CurrentObservers: formatReplicas(quorum.observers),
   });
+
   await output.write(
     lines.map(([name, value]) => `${padColumn(`${name}:`, 24)}${value}\n`).join(''),
   );
@@ -110,11 +116,10 @@ function formatReplica({ replicaId, replicaDirectoryId }: Replica, nodes: Nodes)
   const endpoints = listeners.map(
     ({ name, host, port }) => `"${name}://${formatHostAndPort({ host, port })}"`,
   );
-  const parts = [
-    `"id": ${replicaId}`,
-    ...(replicaDirectoryId === ZERO_UUID ? [] : [`"directoryId": "${replicaDirectoryId}"`]),
-    ...(endpoints.length === 0 ? [] : [`"endpoints": [${endpoints.join(', ')}]`]),
-  ];
+
+  const parts = [`"id": ${replicaId}`];
+  if (replicaDirectoryId !== ZERO_UUID) parts.push(`"directoryId": "${replicaDirectoryId}"`);
+  if (endpoints.length > 0) parts.push(`"endpoints": [${endpoints.join(', ')}]`);
   return `{${parts.join(', ')}}`;
 }
 
@@ -129,6 +134,7 @@ async function describeReplication(
       ? `${client.clock.now() - Number(timestamp)} ms ago`
       : String(timestamp);
   };
+
   const buildRows = (replicas: readonly Replica[], status: string): string[][] =>
     replicas.map(
       ({
@@ -147,6 +153,7 @@ async function describeReplication(
         status,
       ],
     );
+
   const rows = [
     [
       'NodeId',
@@ -164,12 +171,12 @@ async function describeReplication(
     ),
     ...buildRows(quorum.observers, 'Observer'),
   ];
+
   const widths = (rows[0] ?? []).map((_name, i) =>
     Math.max(...rows.map((row) => row[i]?.length ?? 0)),
   );
-  await output.write(
-    rows
-      .map((row) => `${row.map((cell, i) => `${padColumn(cell, widths[i] ?? 0)}\t`).join('')}\n`)
-      .join(''),
-  );
+  const formatCell = (cell: string, column: number): string =>
+    `${padColumn(cell, widths[column] ?? 0)}\t`;
+  const lines = rows.map((row) => `${row.map(formatCell).join('')}\n`);
+  await output.write(lines.join(''));
 }

@@ -40,15 +40,16 @@ export const KAFKA_PRODUCER_PERF_TEST: KafkaTool = {
     const { client, options, output } = call;
     const configs = parseProducerConfigs(client.config.properties);
     const plan = await buildTestPlan(call, configs);
-    for (const [deprecatedOption, replacementOption] of Object.entries(
-      REPLACEMENT_BY_DEPRECATED_OPTION,
-    )) {
+
+    const deprecations = Object.entries(REPLACEMENT_BY_DEPRECATED_OPTION);
+    for (const [deprecatedOption, replacementOption] of deprecations) {
       if (options.has(deprecatedOption)) {
         await output.write(
           `Option --${deprecatedOption} has been deprecated and will be removed in a future version. Use --${replacementOption} instead.\n`,
         );
       }
     }
+
     const topic = options.value('topic') ?? '';
     const sender = await RecordSender.open(client, {
       ...configs,
@@ -57,6 +58,7 @@ export const KAFKA_PRODUCER_PERF_TEST: KafkaTool = {
       topic,
       partition: undefined,
     });
+
     try {
       await runPerfTest(call, sender, plan);
     } finally {
@@ -84,11 +86,11 @@ async function buildTestPlan(
   configs: ProducerConfigs,
 ): Promise<PerfTestPlan> {
   const { options } = call;
-  if (
-    !['bootstrap-server', ...Object.entries(REPLACEMENT_BY_DEPRECATED_OPTION).flat()].some((name) =>
-      options.has(name),
-    )
-  ) {
+  const connectionOptions = [
+    'bootstrap-server',
+    ...Object.entries(REPLACEMENT_BY_DEPRECATED_OPTION).flat(),
+  ];
+  if (!connectionOptions.some((name) => options.has(name))) {
     throw new UsageError(
       'At least one of --bootstrap-server, --command-property, --producer-props, --producer.config or --command-config must be specified.',
     );
@@ -98,6 +100,7 @@ async function buildTestPlan(
       'Note that you must provide exactly one of --record-size, --payload-file or --payload-monotonic.',
     );
   }
+
   const count = readNumberOption(options, 'num-records', 1);
   const warmupCount = Math.max(0, options.long('warmup-records') ?? 0);
   if (warmupCount >= count) {
@@ -105,12 +108,14 @@ async function buildTestPlan(
       'The value for --warmup-records must be strictly fewer than the number of records in the test, --num-records.',
     );
   }
+
   const throughput = Number(options.value('throughput'));
   if (Number.isNaN(throughput)) {
     throw new UsageError(
       `argument --throughput: could not convert '${options.value('throughput')}'`,
     );
   }
+
   return {
     count,
     warmupCount,
@@ -126,26 +131,25 @@ async function createPayloadGenerator({
   output,
 }: ToolInvocation): Promise<(index: number) => Buffer> {
   if (options.has('payload-monotonic')) return (index) => Buffer.from(String(index));
+
   const file = options.value('payload-file');
   if (file === undefined) {
     const size = readNumberOption(options, 'record-size', 1);
     return () =>
       client.random.bytes(size).map((byte) => CHAR_CODE_A + (byte % ALPHABET_SIZE)) as Buffer;
   }
+
   await output.write(`Reading payloads from: ${resolve(file)}\n`);
   const delimiter = options.value('payload-delimiter') ?? '\\n';
+  const chunks = withEncodingWarning([new NodeFiles().readFile(file)], file, delimiter);
   let text = '';
-  for await (const bytes of withEncodingWarning(
-    [new NodeFiles().readFile(file)],
-    file,
-    delimiter,
-  )) {
-    text += bytes.toString();
-  }
+  for await (const bytes of chunks) text += bytes.toString();
+
   const parts = text.split(delimiter === '\\n' ? '\n' : delimiter);
   if (parts.at(-1) === '') parts.pop();
   if (parts.length === 0) throw new Error('File does not exist or empty file provided.');
   await output.write(`Number of records read: ${parts.length}\n`);
+
   const values = parts.map((part) => Buffer.from(part));
   return () => values[client.random.bytes(4).readUInt32BE() % values.length] as Buffer;
 }
@@ -161,47 +165,53 @@ async function runPerfTest(
       `Warmup first ${warmupCount} records. Steady state results will print after the complete test summary.\n`,
     );
   }
+
   const now = (): number => client.clock.monotonic();
   const intervalMs = readNumberOption(options, 'reporting-interval', 1, 5000);
   const startMs = now();
   const totalStats = createLatencyStats(now);
   let windowStats = createLatencyStats(now);
   let steadyStateStats: LatencyStats | undefined;
+
   const reportWindowIfDue = async (): Promise<void> => {
     if (now() - windowStats.startMs < intervalMs) return;
     const finishedWindow = windowStats;
     windowStats = createLatencyStats(now);
     await output.write(finishedWindow.formatWindowReport());
   };
+
   for (let index = 0; index < count; ) {
     if (index >= warmupCount && warmupCount > 0) steadyStateStats ??= createLatencyStats(now);
     const phaseEndIndex = index < warmupCount ? warmupCount : count;
-    const records: InputRecord[] = [];
     const allowedRecordCount =
       throughput > 0 ? ((now() - startMs) * throughput) / 1000 + 1 : Infinity;
-    for (
-      let bytes = 0;
-      index < Math.min(phaseEndIndex, allowedRecordCount) && bytes < batchBytes;
-      index++
-    ) {
+    const endIndex = Math.min(phaseEndIndex, allowedRecordCount);
+
+    const records: InputRecord[] = [];
+    for (let bytes = 0; index < endIndex && bytes < batchBytes; index++) {
       const value = createPayload(index);
       records.push({ key: null, value, headers: [], timestamp: undefined });
       bytes += value.length;
     }
+
     if (records.length === 0) {
-      await startDelay(client.clock, Math.max(1, Math.min(1000 / throughput, 100))).promise;
+      const throttleMs = Math.max(1, Math.min(1000 / throughput, 100));
+      await startDelay(client.clock, throttleMs).promise;
       continue;
     }
+
     const sentMs = now();
     const counters = [totalStats, ...(steadyStateStats === undefined ? [] : [steadyStateStats])];
     await sender.send(records, ({ value }) => {
       for (const counter of counters) counter.recordLatency(now() - sentMs, value?.length ?? 0);
       windowStats.recordLatency(now() - sentMs, value?.length ?? 0);
     });
-    // The writer sends, and receives its answers, only between turns.
+
+    // The writer sends requests and receives responses only between turns of the event loop.
     await waitForEndOfTurn(client.clock);
     await reportWindowIfDue();
   }
+
   await sender.flush();
   await output.write(
     totalStats.formatTotalReport('') + (steadyStateStats?.formatTotalReport(' steady state') ?? ''),
