@@ -42,15 +42,16 @@ export interface NamedAcl {
 
 /** Returns undefined if the cluster has no authorizer. */
 export async function listAcls(kafka: Kafka) {
-  const patternType = (await kafka.supportsApi('describeAcls', FIRST_VERSION_WITH_PATTERNS))
-    ? ACL_FILTER_ANY
-    : PatternType.LITERAL;
+  const supportsPatterns = await kafka.supportsApi('describeAcls', FIRST_VERSION_WITH_PATTERNS);
+  const patternType = supportsPatterns ? ACL_FILTER_ANY : PatternType.LITERAL;
+
   const { errorCode, errorMessage, resources } = await kafka.sendToAnyBroker(
     'describeAcls',
     toRequestFilter({ patternType }),
   );
   if (errorCode === ErrorCode.SECURITY_DISABLED) return undefined;
   throwOnErrorCode('ACLs', 'cannot be listed', errorCode, errorMessage);
+
   const allAcls = resources.flatMap(({ acls, ...resource }) =>
     acls.map((acl): Acl => ({ ...resource, ...acl })),
   );
@@ -85,7 +86,9 @@ export const createAcl = (acl: NamedAcl, kafka: Kafka): Promise<void> =>
 export async function deleteAcl(acl: NamedAcl, kafka: Kafka): Promise<void> {
   const subject = `the ACL for ${acl.principal}`;
   const failureText = 'was not deleted';
-  if ((await deleteMatchingAcls([toNumericAcl(acl)], kafka, subject, failureText)) === 0) {
+
+  const deletedCount = await deleteMatchingAcls([toNumericAcl(acl)], kafka, subject, failureText);
+  if (deletedCount === 0) {
     throw new Refusal(
       'missing',
       `${subject} ${failureText}: it does not exist; the list of ACLs has all`,
@@ -123,6 +126,7 @@ export async function listMatchingAcls(
     toRequestFilter(filter),
   );
   throwOnErrorCode('ACLs', 'cannot be listed', errorCode, errorMessage);
+
   return resources
     .flatMap(({ acls, ...resource }) => acls.map((acl): Acl => ({ ...resource, ...acl })))
     .sort(compareAcls);
@@ -133,6 +137,7 @@ export async function createAcls(acls: readonly Acl[], kafka: Kafka): Promise<vo
     ...acl,
     resourcePatternType: patternType,
   }));
+
   const { results } = await kafka.sendToController('createAcls', { creations });
   for (const [index, { errorCode, errorMessage }] of results.entries()) {
     throwOnErrorCode(
@@ -154,11 +159,13 @@ export async function deleteMatchingAcls(
   const { filterResults } = await kafka.sendToController('deleteAcls', {
     filters: filters.map(toRequestFilter),
   });
+
   for (const { errorCode, errorMessage, matchingAcls } of filterResults) {
     for (const result of [{ errorCode, errorMessage }, ...matchingAcls]) {
       throwOnErrorCode(subject, failureText, result.errorCode, result.errorMessage);
     }
   }
+
   return filterResults.flatMap(({ matchingAcls }) => matchingAcls).length;
 }
 
@@ -177,15 +184,13 @@ const OPERATIONS_BY_RESOURCE_TYPE: Readonly<
   ],
   [ResourceType.GROUP]: ['READ', 'DESCRIBE', 'DELETE', 'DESCRIBE_CONFIGS', 'ALTER_CONFIGS'],
   [ResourceType.CLUSTER]: [
-    ...([
-      'CREATE',
-      'CLUSTER_ACTION',
-      'DESCRIBE_CONFIGS',
-      'ALTER_CONFIGS',
-      'IDEMPOTENT_WRITE',
-      'ALTER',
-      'DESCRIBE',
-    ] as const),
+    'CREATE',
+    'CLUSTER_ACTION',
+    'DESCRIBE_CONFIGS',
+    'ALTER_CONFIGS',
+    'IDEMPOTENT_WRITE',
+    'ALTER',
+    'DESCRIBE',
   ],
   [ResourceType.TRANSACTIONAL_ID]: ['DESCRIBE', 'WRITE', 'TWO_PHASE_COMMIT'],
   [ResourceType.DELEGATION_TOKEN]: ['DESCRIBE'],

@@ -10,6 +10,7 @@ import { fetchReplicaSizes } from './replica-sizes.ts';
  */
 export async function summarizeCluster(kafka: Kafka) {
   const { clusterId, controllerId, brokers } = await fetchClusterInfo(kafka);
+
   const leaderCounts = new Map<number, number>();
   const replicaCounts = new Map<number, number>();
   const increment = (counts: Map<number, number>, id: number): void =>
@@ -20,13 +21,14 @@ export async function summarizeCluster(kafka: Kafka) {
       for (const id of replicaNodes) increment(replicaCounts, id);
     }
   }
+
   const sizesByBroker = await fetchReplicaSizes(kafka);
   const sumReplicaBytes = (nodeId: number): number | null => {
     const sizeByPartition = sizesByBroker.get(nodeId);
-    return sizeByPartition === undefined
-      ? null
-      : [...sizeByPartition.values()].reduce((sum, bytes) => sum + bytes, 0);
+    if (sizeByPartition === undefined) return null;
+    return [...sizeByPartition.values()].reduce((sum, bytes) => sum + bytes, 0);
   };
+
   const summaries = brokers.map(({ nodeId, host, port, rack, isFenced }) => ({
     nodeId,
     host,
@@ -58,12 +60,14 @@ async function fetchClusterInfo(kafka: Kafka) {
       brokers: brokers.map((broker) => ({ ...broker, isFenced: false })),
     };
   }
+
   const request = { includeClusterAuthorizedOperations: false };
   const response = await kafka.sendToAnyBroker('describeCluster', request);
   const brokers = response.brokers.map(({ brokerId, ...broker }) => ({
     ...broker,
     nodeId: brokerId,
   }));
+
   return {
     clusterId: response.clusterId,
     controllerId: (await findQuorumLeader(kafka)) ?? response.controllerId,
@@ -77,7 +81,8 @@ async function fetchClusterInfo(kafka: Kafka) {
  */
 async function findQuorumLeader(kafka: Kafka): Promise<number | undefined> {
   if (!(await kafka.supportsApi('describeQuorum'))) return undefined;
+
   const topics = [{ topicName: CLUSTER_METADATA_TOPIC, partitions: [{ partitionIndex: 0 }] }];
-  return (await kafka.sendToAnyBroker('describeQuorum', { topics })).topics[0]?.partitions[0]
-    ?.leaderId;
+  const response = await kafka.sendToAnyBroker('describeQuorum', { topics });
+  return response.topics[0]?.partitions[0]?.leaderId;
 }

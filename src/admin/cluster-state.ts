@@ -20,7 +20,9 @@ interface ClusterNode {
   readonly state: NodeState;
   readonly address: string | null;
   readonly rack: string | null;
+  /** The number of partitions that the node leads. */
   readonly leaders: number;
+  /** The number of replicas on the node. */
   readonly replicas: number;
 }
 
@@ -53,12 +55,14 @@ export async function fetchClusterState(kafka: Kafka) {
     probeBrokers(kafka),
     fetchQuorumState(kafka),
   ]);
+
   // With ZooKeeper, one of the brokers is the controller.
   const controllerId = quorum === undefined ? metadata.controllerId : quorum.leaderId;
   const nodes = new Map(brokers.map((broker) => [broker.nodeId, broker]));
   const voters = quorum?.voters ?? [];
   const controllers =
     quorum === undefined ? brokers.filter(({ nodeId }) => nodeId === controllerId) : voters;
+
   for (const { nodeId, state, address } of controllers) {
     const broker = nodes.get(nodeId);
     nodes.set(
@@ -68,16 +72,17 @@ export async function fetchClusterState(kafka: Kafka) {
         : { ...createPlaceholderNode(nodeId), roles: ['controller'], state, address },
     );
   }
+
+  const runningIds = new Set(
+    brokers.flatMap(({ nodeId, state }) => (state === 'running' ? [nodeId] : [])),
+  );
   return {
     clusterId: metadata.clusterId ?? '',
     controllerId,
     controllerProblem: quorum?.problem,
     nodes: [...nodes.values()].sort((a, b) => a.nodeId - b.nodeId),
     voters: voters.map(({ nodeId, endOffset, lag }) => ({ nodeId, endOffset, lag })),
-    ...summarizePartitionHealth(
-      metadata,
-      new Set(brokers.flatMap(({ nodeId, state }) => (state === 'running' ? [nodeId] : []))),
-    ),
+    ...summarizePartitionHealth(metadata, runningIds),
   };
 }
 
@@ -102,6 +107,7 @@ async function probeBrokers(kafka: Kafka) {
     listFencedBrokers(kafka),
     Promise.all(metadata.brokers.map(({ nodeId }) => pingBroker(nodeId, kafka))),
   ]);
+
   const brokers = new Map<number, ClusterNode>();
   for (const broker of fencedBrokers) {
     brokers.set(broker.brokerId, {
@@ -120,16 +126,18 @@ async function probeBrokers(kafka: Kafka) {
       rack: broker.rack,
     });
   }
+
   const leaderCounts = new Map<number, number>();
   const replicaCounts = new Map<number, number>();
-  for (const { leaderId, replicaNodes } of metadata.topics.flatMap(
-    ({ partitions }) => partitions,
-  )) {
+  const allPartitions = metadata.topics.flatMap(({ partitions }) => partitions);
+  for (const { leaderId, replicaNodes } of allPartitions) {
     leaderCounts.set(leaderId, (leaderCounts.get(leaderId) ?? 0) + 1);
     for (const id of replicaNodes) replicaCounts.set(id, (replicaCounts.get(id) ?? 0) + 1);
   }
+
   // Releases before 4.0 name a missing broker only as a replica.
-  const allBrokers = [...new Set([...brokers.keys(), ...replicaCounts.keys()])].map(
+  const brokerIds = new Set([...brokers.keys(), ...replicaCounts.keys()]);
+  const allBrokers = [...brokerIds].map(
     (id): ClusterNode => ({
       ...(brokers.get(id) ?? createPlaceholderNode(id)),
       leaders: leaderCounts.get(id) ?? 0,
@@ -168,20 +176,19 @@ const NO_LEADER_MESSAGE_BY_ERROR_CODE: ReadonlyMap<number, string> = new Map([
 /** Undefined for a cluster with ZooKeeper. */
 async function fetchQuorumState(kafka: Kafka): Promise<QuorumState | undefined> {
   if (!(await kafka.supportsApi('describeQuorum'))) return undefined;
+
   try {
     return toQuorumState(await describeQuorum(kafka));
   } catch (error) {
     if (!(error instanceof Refusal)) throw error;
+
     const problem = NO_LEADER_MESSAGE_BY_ERROR_CODE.get(errorCodeOf(error));
     if (problem === undefined) return { leaderId: null, voters: [], problem: error.message };
+
     // Blumfeld names the missing controllers.
     const brokerMessage = error.error?.errorMessage;
-    return {
-      leaderId: NO_LEADER,
-      voters: [],
-      problem:
-        brokerMessage?.startsWith(NO_ACTIVE_CONTROLLER_MESSAGE) === true ? brokerMessage : problem,
-    };
+    const namesControllers = brokerMessage?.startsWith(NO_ACTIVE_CONTROLLER_MESSAGE) === true;
+    return { leaderId: NO_LEADER, voters: [], problem: namesControllers ? brokerMessage : problem };
   }
 }
 
@@ -193,17 +200,23 @@ function toQuorumState({
   const leader = currentVoters.find(({ replicaId }) => replicaId === leaderId);
   // The leader's own time is the present by its clock. Version 0 has no times.
   const nowMs = Number(leader?.lastCaughtUpTimestamp ?? -1);
+
+  const inferState = (nodeId: number, lastFetchMs: number): NodeState => {
+    if (nodeId === leaderId) return 'running';
+    if (nowMs < 0) return 'unknown';
+    return nowMs - lastFetchMs < VOTER_FETCH_TIMEOUT_MS ? 'running' : 'down';
+  };
+
   const voters = currentVoters.map(({ replicaId: nodeId, logEndOffset, lastFetchTimestamp }) => {
     const [listener] = nodes.find((node) => node.nodeId === nodeId)?.listeners ?? [];
-    const hasFetchedRecently = nowMs - Number(lastFetchTimestamp) < VOTER_FETCH_TIMEOUT_MS;
-    const stateIfNotFetching: NodeState = nowMs < 0 ? 'unknown' : 'down';
-    const state: NodeState =
-      nodeId === leaderId || (nowMs >= 0 && hasFetchedRecently) ? 'running' : stateIfNotFetching;
+    const state = inferState(nodeId, Number(lastFetchTimestamp));
+
     const endOffset = logEndOffset < 0 ? null : Number(logEndOffset);
     const lag =
       endOffset === null || leader === undefined
         ? null
         : Math.max(0, Number(leader.logEndOffset) - endOffset);
+
     return {
       nodeId,
       state,
@@ -212,6 +225,7 @@ function toQuorumState({
       lag,
     };
   });
+
   return { leaderId, voters: voters.sort((a, b) => a.nodeId - b.nodeId) };
 }
 
@@ -235,6 +249,7 @@ function summarizePartitionHealth(
       underReplicated: underReplicatedPartitions.length,
     };
   });
+
   return {
     partitions: metadata.topics.reduce((sum, { partitions }) => sum + partitions.length, 0),
     leaderless: topics.reduce((sum, { leaderless }) => sum + leaderless, 0),

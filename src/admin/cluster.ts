@@ -67,11 +67,13 @@ export async function describeQuorum(kafka: Kafka) {
     nodes,
   } = await kafka.sendToAnyBroker('describeQuorum', { topics });
   throwOnErrorCode('the quorum', 'cannot be described', errorCode, errorMessage);
+
   const [quorum] = topicResponses[0]?.partitions ?? [];
   if (quorum === undefined) {
     throw new Refusal('unavailable', 'the broker did not describe the quorum');
   }
   throwOnErrorCode('the quorum', 'cannot be described', quorum.errorCode, quorum.errorMessage);
+
   return { ...quorum, nodes };
 }
 
@@ -96,6 +98,7 @@ export async function electLeaders(
       topic,
       partitions: requestedPartitions.map(({ partition }) => partition),
     })) ?? null;
+
   const response = await kafka.sendToController('electLeaders', {
     electionType,
     topicPartitions,
@@ -104,6 +107,7 @@ export async function electLeaders(
   if (response.errorCode !== ErrorCode.NONE) {
     throwOnErrorCode('leaders', 'were not elected', response.errorCode);
   }
+
   return response.replicaElectionResults.flatMap(({ topic, partitionResult }) =>
     partitionResult.map(({ partitionId, errorCode, errorMessage }) => ({
       topic,
@@ -135,15 +139,15 @@ export async function moveCoordinator(
       'a coordinator belongs to either a group or a transactionalId; give one of them',
     );
   }
+
   // Creates the topic if this is its first use.
-  await kafka.sendToAnyBroker('findCoordinator', { key, keyType: group === undefined ? 1 : 0 });
+  const keyType = group === undefined ? 1 : 0;
+  await kafka.sendToAnyBroker('findCoordinator', { key, keyType });
+
   const topic = group === undefined ? TRANSACTION_TOPIC : OFFSETS_TOPIC;
   const { partitions } = await fetchTopic(kafka, topic);
-  await moveLeader(
-    { topic, partition: computeCoordinatorPartition(key, partitions.length) },
-    brokerId,
-    kafka,
-  );
+  const partition = computeCoordinatorPartition(key, partitions.length);
+  await moveLeader({ topic, partition }, brokerId, kafka);
   return topic;
 }
 
@@ -164,6 +168,7 @@ export async function moveLeader(
   if (partitionMetadata === undefined) {
     throw new Refusal('missing', `there is no partition ${partitionLabel}`);
   }
+
   const { replicaNodes, isrNodes } = partitionMetadata;
   if (!replicaNodes.includes(brokerId)) {
     throw new Refusal(
@@ -171,26 +176,31 @@ export async function moveLeader(
       `broker ${brokerId} has no replica of ${partitionLabel}; brokers ${replicaNodes.join(', ')} have one`,
     );
   }
+
   const reassignReplicas = (replicas: readonly number[]) =>
     kafka.sendToController('alterPartitionReassignments', {
       timeoutMs: TIMEOUT_MS,
       allowReplicationFactorChange: false,
       topics: [{ name: topic, partitions: [{ partitionIndex: partition, replicas }] }],
     });
-  const { responses } = await reassignReplicas([
-    brokerId,
-    ...replicaNodes.filter((id) => id !== brokerId),
-  ]);
+
+  // The protocol cannot elect a chosen broker. It can elect the preferred leader, which is the
+  // first replica.
+  const otherReplicas = replicaNodes.filter((id) => id !== brokerId);
+  const { responses } = await reassignReplicas([brokerId, ...otherReplicas]);
   const electionResults = await electLeaders(
     ELECTION_TYPES.PREFERRED,
     [{ topic, partition }],
     kafka,
   );
-  const failedResult = [...(responses[0]?.partitions ?? []), ...electionResults].find(
+
+  const reassignmentResults = responses[0]?.partitions ?? [];
+  const failedResult = [...reassignmentResults, ...electionResults].find(
     ({ errorCode }) => errorCode !== ErrorCode.NONE && errorCode !== ErrorCode.ELECTION_NOT_NEEDED,
   );
   if (failedResult === undefined) return;
-  // Otherwise, the broker would become the leader at some later time.
+
+  // Restores the order. Otherwise, a later election would make the broker the leader after all.
   await reassignReplicas(replicaNodes);
   const message = `broker ${brokerId} cannot lead ${partitionLabel}: ${failedResult.errorMessage} In sync: ${isrNodes.join(', ')}`;
   throw new Refusal('conflict', message, { what: partitionLabel, ...failedResult });

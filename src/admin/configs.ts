@@ -40,11 +40,14 @@ export async function describeConfigs(
     FIRST_VERSION_WITH_DOCUMENTATION,
   );
   const documentation = supportsDocumentation ? { includeDocumentation: true } : {};
-  const { results } = await selectRequestSender(resource, kafka)('describeConfigs', {
+
+  const sendRequest = selectRequestSender(resource, kafka);
+  const { results } = await sendRequest('describeConfigs', {
     resources,
     includeSynonyms: true,
     ...documentation,
   });
+
   const [result] = results;
   if (result === undefined) {
     throw new Error(`no broker has answered for the configs of ${resource.name}`);
@@ -66,11 +69,10 @@ export async function describeConfigsOfResources(
     resourceName,
     configurationKeys: null,
   }));
-  return (
-    await selectRequestSender({ type, name: names[0] ?? '' }, kafka)('describeConfigs', {
-      resources,
-    })
-  ).results;
+
+  const sendRequest = selectRequestSender({ type, name: names[0] ?? '' }, kafka);
+  const { results } = await sendRequest('describeConfigs', { resources });
+  return results;
 }
 
 export interface ConfigChanges {
@@ -91,9 +93,9 @@ export async function alterConfigs(
   kafka: Kafka,
   validateOnly = false,
 ): Promise<AlterConfigsResult> {
-  const alter = (await kafka.supportsApi('incrementalAlterConfigs'))
-    ? alterIncrementally
-    : replaceAllConfigs;
+  const supportsIncremental = await kafka.supportsApi('incrementalAlterConfigs');
+  const alter = supportsIncremental ? alterIncrementally : replaceAllConfigs;
+
   const [result] = await alter(resource, changes, kafka, validateOnly);
   if (result === undefined) {
     throw new Error(`no broker has answered for the configs of ${resource.name}`);
@@ -119,12 +121,10 @@ const alterIncrementally: AlterConfigsStrategy = async (
     ...deleted.map((name) => ({ name, value: null, configOperation: ConfigOperation.DELETE })),
   ];
   const resources = [{ resourceType: resource.type, resourceName: resource.name, configs }];
-  return (
-    await selectRequestSender(resource, kafka)('incrementalAlterConfigs', {
-      resources,
-      validateOnly,
-    })
-  ).responses;
+
+  const sendRequest = selectRequestSender(resource, kafka);
+  const { responses } = await sendRequest('incrementalAlterConfigs', { resources, validateOnly });
+  return responses;
 };
 
 /**
@@ -139,11 +139,14 @@ const replaceAllConfigs: AlterConfigsStrategy = async (
 ) => {
   const currentDescription = await describeConfigs(resource, kafka);
   if (currentDescription.errorCode !== ErrorCode.NONE) return [currentDescription];
+
   const changedNames = new Set([...deleted, ...added.map(([name]) => name)]);
   const unchangedConfigs = currentDescription.configs.filter(
     ({ name, configSource }) =>
       configSource === getDynamicConfigSource(resource) && !changedNames.has(name),
   );
+
+  // The broker hides the value of a secret, so the request could not repeat it, and would erase it.
   const sensitiveNames = unchangedConfigs
     .filter(({ isSensitive }) => isSensitive)
     .map(({ name }) => name);
@@ -151,13 +154,16 @@ const replaceAllConfigs: AlterConfigsStrategy = async (
     const errorMessage = `This release replaces all configs, and does not reveal secrets; set or remove ${sensitiveNames.join(', ')} in the same change`;
     return [{ errorCode: ErrorCode.INVALID_REQUEST, errorMessage }];
   }
+
   const configs = [
     ...unchangedConfigs.map(({ name, value }) => ({ name, value })),
     ...added.map(([name, value]) => ({ name, value })),
   ];
   const resources = [{ resourceType: resource.type, resourceName: resource.name, configs }];
-  return (await selectRequestSender(resource, kafka)('alterConfigs', { resources, validateOnly }))
-    .responses;
+
+  const sendRequest = selectRequestSender(resource, kafka);
+  const { responses } = await sendRequest('alterConfigs', { resources, validateOnly });
+  return responses;
 };
 
 /** The source of the configs that are set for the resource itself. */

@@ -54,19 +54,24 @@ export async function resetOffsets(
   kafka: Kafka,
 ): Promise<readonly NewOffset[]> {
   const { topic, partitions, to: target, validateOnly } = options;
+
   // The first FindCoordinator request creates the topic __consumer_offsets.
   await kafka.sendToAnyBroker('findCoordinator', { key: groupId, keyType: 0 });
   const group = await findGroup(groupId, kafka);
   if (group === undefined && topic === undefined) throw createMissingGroupError(groupId);
+
+  // Active members would keep their positions, and overwrite the reset with their next commit.
   if (group !== undefined && group.members.length > 0) {
+    const membersText = group.members.length === 1 ? 'member' : `${group.members.length} members`;
     throw new Refusal(
       'conflict',
-      `offsets of group ${groupId} can only be reset while it is inactive, and it is ${group.state}: stop its ${group.members.length === 1 ? 'member' : `${group.members.length} members`} first`,
+      `offsets of group ${groupId} can only be reset while it is inactive, and it is ${group.state}: stop its ${membersText} first`,
     );
   }
   if (topic === undefined && partitions !== undefined) {
     throw new Refusal('invalid', 'partitions need a topic; name the topic, too');
   }
+
   const isShift = typeof target === 'object' && 'shiftBy' in target;
   const committedOffsets = await fetchGroupOffsets({ groupId, type: group?.type }, kafka);
   const consumedPartitions =
@@ -75,6 +80,7 @@ export async function resetOffsets(
     topic === undefined
       ? consumedPartitions
       : await selectCommittedOffsets([{ topic, partitions }], committedOffsets, kafka);
+
   const offsets = await computeResetOffsets(partitionsToReset, target, kafka);
   if (!validateOnly) await alterGroupOffsets({ groupId, type: group?.type }, offsets, kafka);
   return offsets;
@@ -93,19 +99,21 @@ export async function selectCommittedOffsets(
   kafka: Kafka,
 ): Promise<readonly Committed[]> {
   const offsetsPerTopic = requestedTopics.map(async ({ topic, partitions }) => {
-    const existingPartitions = (await fetchTopic(kafka, topic)).partitions.map(
-      ({ partitionIndex }) => partitionIndex,
-    );
+    const topicMetadata = await fetchTopic(kafka, topic);
+    const existingPartitions = topicMetadata.partitions.map(({ partitionIndex }) => partitionIndex);
+
     return [...new Set(partitions ?? existingPartitions)].map((partition) => {
       if (!existingPartitions.includes(partition)) {
         throw createMissingPartitionError(topic, partition, existingPartitions.length);
       }
+
       const currentOffset = committedOffsets.find(
         (entry) => entry.topic === topic && entry.partition === partition,
       );
       return currentOffset ?? { topic, partition, committedOffset: -1, metadata: '' };
     });
   });
+
   return (await Promise.all(offsetsPerTopic)).flat();
 }
 
@@ -125,15 +133,15 @@ export async function computeResetOffsets(
     listOffsetsAtTimestamp(kafka, partitionsToReset, LATEST_TIMESTAMP, endOffsetKind),
     isTime ? listOffsetsAtTimestamp(kafka, partitionsToReset, target.timeMs) : undefined,
   ]);
+
   return [...partitionsToReset]
     .sort(compareTopicPartitions)
     .map(({ topic, partition, committedOffset }) => {
       const key = toPartitionKey({ topic, partition });
-      const [start, endOffset, offsetAtTime] = [
-        startOffsets,
-        endOffsets,
-        offsetsAtTime ?? endOffsets,
-      ].map((offsets) => offsets.get(key));
+      const start = startOffsets.get(key);
+      const endOffset = endOffsets.get(key);
+      const offsetAtTime = (offsetsAtTime ?? endOffsets).get(key);
+
       if (start === undefined || endOffset === undefined || offsetAtTime === undefined) {
         throw new Refusal(
           'conflict',
@@ -146,6 +154,7 @@ export async function computeResetOffsets(
           `${key} has no committed offset to shift; name an offset, or earliest or latest`,
         );
       }
+
       const offset = resolveTargetOffset(
         { start, end: endOffset, offsetAtTime, committedOffset },
         target,
@@ -188,8 +197,10 @@ export async function alterGroupOffsets(
   kafka: Kafka,
 ): Promise<void> {
   if (offsets.length === 0) return;
+
   const checkErrorCode = (errorCode: number): void =>
     throwOnErrorCode(`offsets of group ${groupId}`, 'were not reset', errorCode);
+
   if (type === 'share') {
     const topics = groupByTopic(offsets).map(([topicName, partitions]) => ({
       topicName,
@@ -198,6 +209,7 @@ export async function alterGroupOffsets(
         startOffset: newOffset,
       })),
     }));
+
     const { errorCode, responses } = await kafka.sendToCoordinator(
       groupId,
       'alterShareGroupOffsets',
@@ -209,6 +221,7 @@ export async function alterGroupOffsets(
     }
     return;
   }
+
   const topics = groupByTopic(offsets).map(([name, partitions]) => ({
     name,
     partitions: partitions.map(({ partition, newOffset }) => ({
@@ -217,6 +230,7 @@ export async function alterGroupOffsets(
       committedMetadata: '',
     })),
   }));
+
   const response = await kafka.sendToCoordinator(groupId, 'offsetCommit', {
     groupId,
     ...NON_MEMBER_IDENTITY,
@@ -232,12 +246,12 @@ export async function alterGroupOffsets(
  * group.
  */
 export async function deleteOffsets(groupId: string, topic: string, kafka: Kafka): Promise<void> {
-  const partitionsToDelete = (await fetchTopic(kafka, topic)).partitions.map(
-    ({ partitionIndex }) => ({
-      topic,
-      partition: partitionIndex,
-    }),
-  );
+  const topicMetadata = await fetchTopic(kafka, topic);
+  const partitionsToDelete = topicMetadata.partitions.map(({ partitionIndex }) => ({
+    topic,
+    partition: partitionIndex,
+  }));
+
   const { errorCode, partitions } = await deletePartitionOffsets(
     groupId,
     partitionsToDelete,
@@ -262,6 +276,7 @@ export async function deletePartitionOffsets(
     partitions: topicPartitions.map(({ partition }) => ({ partitionIndex: partition })),
   }));
   const response = await kafka.sendToCoordinator(groupId, 'offsetDelete', { groupId, topics });
+
   const errorCodeEntries = response.topics.flatMap(({ name, partitions }) =>
     partitions.map(
       ({ partitionIndex, errorCode }) =>

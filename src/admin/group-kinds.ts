@@ -149,19 +149,17 @@ const GROUP_DESCRIBERS: readonly GroupDescriber[] = [
         ({ memberId, groupInstanceId, clientId, clientHost, memberMetadata, memberAssignment }) => {
           // Members choose the format of these bytes, so they may be invalid.
           const isConsumer = protocolType === 'consumer';
-          const subscribedTopics = (isConsumer && decodeSubscribedTopics(memberMetadata)) || [];
-          const assignment =
-            (isConsumer && decodeAssignment(memberAssignment)?.assignedPartitions) || [];
+          const subscribedTopics = isConsumer ? decodeSubscribedTopics(memberMetadata) : undefined;
+          const assignment = isConsumer ? decodeAssignment(memberAssignment) : undefined;
+          const assignedPartitions = assignment?.assignedPartitions ?? [];
+
           return {
             memberId,
             groupInstanceId,
             clientId,
             clientHost,
-            subscribed: subscribedTopics,
-            assignment: assignment.map(({ topic, partitions }) => ({
-              topic,
-              partitions,
-            })),
+            subscribed: subscribedTopics ?? [],
+            assignment: assignedPartitions.map(({ topic, partitions }) => ({ topic, partitions })),
           };
         },
       ),
@@ -264,10 +262,9 @@ function convertTasksToPartitions(
       (candidate) => candidate.subtopologyId === subtopologyId,
     );
     const repartitionTopics = (subtopology?.repartitionSourceTopics ?? []).map(({ name }) => name);
-    return [...(subtopology?.sourceTopics ?? []), ...repartitionTopics].map((topic) => ({
-      topic,
-      partitions,
-    }));
+    const sourceTopics = subtopology?.sourceTopics ?? [];
+
+    return [...sourceTopics, ...repartitionTopics].map((topic) => ({ topic, partitions }));
   });
 }
 
@@ -283,13 +280,15 @@ export async function describeGroups(
   const groupsById = new Map<string, GroupDescription>();
   for (const { type, api, describe } of GROUP_DESCRIBERS) {
     const remainingGroupIds = requestedGroups
-      .filter((group) => !groupsById.has(group.groupId) && (group.type || type) === type)
+      .filter((group) => !groupsById.has(group.groupId) && (!group.type || group.type === type))
       .map(({ groupId }) => groupId);
     if (remainingGroupIds.length === 0 || !(await kafka.supportsApi(api))) continue;
+
     for (const group of await describe(remainingGroupIds, sendRequest, onGroupError)) {
       groupsById.set(group.groupId, group);
     }
   }
+
   return [...groupsById.values()];
 }
 
@@ -307,6 +306,7 @@ export async function fetchCommittedOffsets(
     for (const { errorCode, errorMessage } of groups) {
       if (isFailure(errorCode)) onGroupError(groupId, errorCode, errorMessage);
     }
+
     return groups.flatMap(({ topics }) =>
       topics.flatMap(({ topicName, partitions }) =>
         partitions
@@ -323,8 +323,10 @@ export async function fetchCommittedOffsets(
       ),
     );
   }
+
   const { errorCode, topics } = await sendRequest('offsetFetch', { groupId, topics: null });
   if (isFailure(errorCode)) onGroupError(groupId, errorCode, null);
+
   return topics.flatMap(({ name, partitions }) =>
     partitions
       .filter(({ committedOffset }) => committedOffset >= 0n)

@@ -68,9 +68,8 @@ async function listGroupsOnBroker(nodeId: number, kafka: Kafka): Promise<readonl
  * Combines the lists of all brokers, because each broker lists only the groups that it coordinates.
  */
 export async function listGroups(kafka: Kafka): Promise<readonly ListedGroup[]> {
-  const lists = await Promise.all(
-    (await kafka.listBrokerIds()).map((nodeId) => listGroupsOnBroker(nodeId, kafka)),
-  );
+  const brokerIds = await kafka.listBrokerIds();
+  const lists = await Promise.all(brokerIds.map((nodeId) => listGroupsOnBroker(nodeId, kafka)));
   return lists.flat().sort(compareByGroupId);
 }
 
@@ -79,45 +78,48 @@ export async function listGroups(kafka: Kafka): Promise<readonly ListedGroup[]> 
  * a request for a coordinator, this creates no topic.
  */
 export async function hasGroups(kafka: Kafka): Promise<boolean> {
-  const { answers, refusals } = await requestFromEachBroker(await kafka.listBrokerIds(), (nodeId) =>
+  const brokerIds = await kafka.listBrokerIds();
+  const { answers, refusals } = await requestFromEachBroker(brokerIds, (nodeId) =>
     listGroupsOnBroker(nodeId, kafka),
   );
   if (answers.some((groups) => groups.length > 0)) return true;
+
   const [refusal] = refusals.values();
   if (refusal !== undefined) throw refusal;
   return false;
 }
 
 /**
- * With `topic`, returns only the groups that read this topic, with their lag in it. `omissionNotes`
+ * With `topic`, returns only the groups that read this topic, with their lag in it. `omitted`
  * names what the list lacks.
  */
 export async function listGroupSummaries(kafka: Kafka, topic?: string) {
   // The right to describe the cluster is enough to list all groups, but not to describe them.
   const deniedGroupIds = new Set<string>();
-  const { answers, refusals } = await requestFromEachBroker(
-    await kafka.listBrokerIds(),
-    async (nodeId) => {
-      const sendRequest: SendRequest = (name, request) => kafka.sendToBroker(nodeId, name, request);
-      const listedGroups = await listGroupsOnBroker(nodeId, kafka);
-      const summaries: Awaited<ReturnType<typeof summarizeGroups>> = [];
-      for (let batchStart = 0; batchStart < listedGroups.length; batchStart += GROUP_BATCH_SIZE) {
-        summaries.push(
-          ...(await summarizeGroups(
-            listedGroups.slice(batchStart, batchStart + GROUP_BATCH_SIZE),
-            kafka,
-            sendRequest,
-            topic,
-            deniedGroupIds,
-          )),
-        );
-        await yieldFairly(kafka.clock);
-      }
-      return summaries;
-    },
-  );
+  const brokerIds = await kafka.listBrokerIds();
+  const { answers, refusals } = await requestFromEachBroker(brokerIds, async (nodeId) => {
+    const sendRequest: SendRequest = (name, request) => kafka.sendToBroker(nodeId, name, request);
+    const listedGroups = await listGroupsOnBroker(nodeId, kafka);
+
+    const summaries: Awaited<ReturnType<typeof summarizeGroups>> = [];
+    for (let batchStart = 0; batchStart < listedGroups.length; batchStart += GROUP_BATCH_SIZE) {
+      const batch = listedGroups.slice(batchStart, batchStart + GROUP_BATCH_SIZE);
+      const batchSummaries = await summarizeGroups(
+        batch,
+        kafka,
+        sendRequest,
+        topic,
+        deniedGroupIds,
+      );
+      summaries.push(...batchSummaries);
+      await yieldFairly(kafka.clock);
+    }
+    return summaries;
+  });
+
   const [firstRefusal] = refusals.values();
   if (answers.length === 0 && firstRefusal !== undefined) throw firstRefusal;
+
   const omissionNotes = [...refusals]
     .sort(([a], [b]) => a - b)
     .map(([nodeId, refusal]) => {
@@ -127,12 +129,12 @@ export async function listGroupSummaries(kafka: Kafka, topic?: string) {
         ? `${subject}: ${refusal.message}`
         : createProtocolRefusal(subject, error).message;
     });
-  const { size } = deniedGroupIds;
-  if (size > 0) {
-    omissionNotes.push(
-      `${formatCountWithNoun(size, 'group')} that the user of this connection may not describe`,
-    );
+
+  if (deniedGroupIds.size > 0) {
+    const deniedGroupsText = formatCountWithNoun(deniedGroupIds.size, 'group');
+    omissionNotes.push(`${deniedGroupsText} that the user of this connection may not describe`);
   }
+
   return {
     groups: answers.flat().sort(compareByGroupId),
     ...(omissionNotes.length === 0 ? {} : { omitted: omissionNotes }),
@@ -156,6 +158,7 @@ async function summarizeGroups(
     },
   );
   const descriptionsById = new Map(descriptions.map((group) => [group.groupId, group]));
+
   const allowedGroups = listedGroups.filter(({ groupId }) => !deniedGroupIds.has(groupId));
   const groupsWithOffsets = await Promise.all(
     allowedGroups.map(async (group) => {
@@ -172,6 +175,7 @@ async function summarizeGroups(
       };
     }),
   );
+
   const progress = await fetchProgressOfGroups(groupsWithOffsets, kafka);
   return groupsWithOffsets.flatMap(({ group }, index) => {
     const groupProgress = progress[index] ?? [];
@@ -180,6 +184,7 @@ async function summarizeGroups(
         ? groupProgress
         : groupProgress.filter((partitionProgress) => partitionProgress.topic === topic);
     if (topic !== undefined && selectedProgress.length === 0) return [];
+
     const topics = [...new Set(groupProgress.map((partitionProgress) => partitionProgress.topic))];
     return [
       {
@@ -199,8 +204,10 @@ export async function findGroup(
 ): Promise<GroupDescription | undefined> {
   const sendRequest: SendRequest = (name, request) =>
     kafka.sendToCoordinator(groupId, name, request);
+
   try {
-    return (await describeGroups([{ groupId }], kafka, sendRequest, throwOnDescribeError))[0];
+    const [group] = await describeGroups([{ groupId }], kafka, sendRequest, throwOnDescribeError);
+    return group;
   } catch (error) {
     if (error instanceof Refusal && error.kind === 'missing') return undefined;
     throw error;
@@ -226,6 +233,7 @@ export function fetchGroupOffsets(
 export async function describeGroupWithOffsets(groupId: string, kafka: Kafka) {
   const group = await findGroup(groupId, kafka);
   if (group === undefined) throw createMissingGroupError(groupId);
+
   const { nodeId: coordinator } = await kafka.sendToAnyBroker('findCoordinator', {
     key: groupId,
     keyType: GROUP_KEY_TYPE,
@@ -253,8 +261,9 @@ export async function fetchGroupProgress(
   kafka: Kafka,
   endOffsetKind?: EndOffsetKind,
 ): Promise<readonly Progress[]> {
+  const committedOffsets = await fetchGroupOffsets(group, kafka);
   const [progress = []] = await fetchProgressOfGroups(
-    [{ group, committedOffsets: await fetchGroupOffsets(group, kafka) }],
+    [{ group, committedOffsets }],
     kafka,
     endOffsetKind,
   );
@@ -280,17 +289,20 @@ async function fetchProgressOfGroups(
 ): Promise<readonly (readonly Progress[])[]> {
   const topicNames = new Set(groups.flatMap(listConsumedTopics));
   if (topicNames.size === 0) return groups.map(() => []);
+
   const requestedTopics = [...topicNames].map((name) => ({ name }));
   const { topics } = await kafka.sendToAnyBroker('metadata', {
     topics: requestedTopics,
     allowAutoTopicCreation: false,
   });
+
   const partitionsByTopic = new Map(topics.map(({ name, partitions }) => [name, partitions]));
   const partitionsPerGroup = groups.map((groupWithOffsets) =>
     listConsumedPartitions(groupWithOffsets, (topic) =>
       partitionsByTopic.get(topic)?.map(({ partitionIndex }) => partitionIndex),
     ),
   );
+
   const leaderByPartition = new Map(
     topics.flatMap(({ name, partitions }) =>
       partitions.map(({ partitionIndex, leaderId }) => [
@@ -301,6 +313,7 @@ async function fetchProgressOfGroups(
   );
   const leaderOf = (topicPartition: TopicPartition): number =>
     leaderByPartition.get(toPartitionKey(topicPartition)) ?? -1;
+
   const allPartitions = partitionsPerGroup.flat();
   const [startOffsets, endOffsets] = await Promise.all([
     listOffsetsFromLeaders(kafka, allPartitions, leaderOf, EARLIEST_TIMESTAMP, 'read_uncommitted'),
@@ -312,12 +325,13 @@ async function fetchProgressOfGroups(
       endOffsetKind ?? 'read_uncommitted',
     ),
   ]);
+
   return partitionsPerGroup.map((partitions) =>
     partitions.map((partitionOffset) => {
-      const [startOffset = null, endOffset = null] = [
-        startOffsets.get(toPartitionKey(partitionOffset)),
-        endOffsets.get(toPartitionKey(partitionOffset)),
-      ];
+      const key = toPartitionKey(partitionOffset);
+      const startOffset = startOffsets.get(key) ?? null;
+      const endOffset = endOffsets.get(key) ?? null;
+
       const nextOffset =
         partitionOffset.committedOffset < 0 ? startOffset : partitionOffset.committedOffset;
       const lag =
@@ -329,10 +343,9 @@ async function fetchProgressOfGroups(
 
 const listConsumedTopics = ({ group, committedOffsets }: GroupWithOffsets): readonly string[] => {
   const assignments = group.members.flatMap(({ assignment }) => assignment);
-  return [
-    ...[...committedOffsets, ...assignments].map(({ topic }) => topic),
-    ...group.members.flatMap(({ subscribed }) => subscribed),
-  ];
+  const readTopics = [...committedOffsets, ...assignments].map(({ topic }) => topic);
+  const subscribedTopics = group.members.flatMap(({ subscribed }) => subscribed);
+  return [...readTopics, ...subscribedTopics];
 };
 
 /**
@@ -346,8 +359,10 @@ function listConsumedPartitions(
 ) {
   const { group, committedOffsets } = groupWithOffsets;
   const offsetsByPartition = new Map<string, Committed>();
+
   const isSubscribed = group.protocolType !== '' && group.type !== 'share';
-  for (const topic of isSubscribed ? new Set(listConsumedTopics(groupWithOffsets)) : []) {
+  const subscribedTopics = isSubscribed ? new Set(listConsumedTopics(groupWithOffsets)) : [];
+  for (const topic of subscribedTopics) {
     for (const partition of partitionsOf(topic) ?? []) {
       offsetsByPartition.set(toPartitionKey({ topic, partition }), {
         topic,
@@ -357,9 +372,11 @@ function listConsumedPartitions(
       });
     }
   }
+
   for (const partitionOffset of committedOffsets) {
     offsetsByPartition.set(toPartitionKey(partitionOffset), partitionOffset);
   }
+
   const memberIdByPartition = new Map<string, string>();
   for (const { memberId, assignment } of group.members) {
     for (const { topic, partitions } of assignment) {
@@ -379,6 +396,7 @@ function listConsumedPartitions(
       }
     }
   }
+
   return [...offsetsByPartition.values()].sort(compareTopicPartitions).map((partitionOffset) => ({
     ...partitionOffset,
     memberId: memberIdByPartition.get(toPartitionKey(partitionOffset)) ?? null,

@@ -21,25 +21,22 @@ export async function findLostReplicas(
     ({ leaderId, replicaNodes }) => leaderId < 0 && replicaNodes.length > 1,
   );
   if (leaderlessPartitions.length === 0) return undefined;
+
   const { brokers } = await kafka.sendToAnyBroker('metadata', {
     topics: [],
     allowAutoTopicCreation: false,
   });
   const lostReplicas = diagnoseLostReplicas(name, leaderlessPartitions, brokers, '');
   if (lostReplicas === undefined) return undefined;
+
   const partitionsAwaitingElection = leaderlessPartitions.filter(({ partitionIndex }) =>
     lostReplicas.partitionIndexes.includes(partitionIndex),
   );
-  return diagnoseLostReplicas(
-    name,
-    partitionsAwaitingElection,
-    brokers,
-    buildDataLossWarning(
-      name,
-      partitionsAwaitingElection,
-      await fetchReplicaSizes(kafka, [{ name, partitions: partitionsAwaitingElection }]),
-    ),
-  );
+  const sizesByBroker = await fetchReplicaSizes(kafka, [
+    { name, partitions: partitionsAwaitingElection },
+  ]);
+  const warning = buildDataLossWarning(name, partitionsAwaitingElection, sizesByBroker);
+  return diagnoseLostReplicas(name, partitionsAwaitingElection, brokers, warning);
 }
 
 /** An unclean election takes the first intact replica, even if another one has more records. */
@@ -49,11 +46,8 @@ function buildDataLossWarning(
   sizesByBroker: ReadonlyMap<number, ReadonlyMap<string, number>>,
 ): string {
   const laggingCandidateByPartition = new Map<string, number>();
-  for (const {
-    partitionIndex: partition,
-    replicaNodes,
-    offlineReplicas,
-  } of partitionsAwaitingElection) {
+  for (const partitionMetadata of partitionsAwaitingElection) {
+    const { partitionIndex: partition, replicaNodes, offlineReplicas } = partitionMetadata;
     const intactReplicas = replicaNodes.filter((id) => !offlineReplicas.includes(id));
     const replicaSizesBytes = intactReplicas.map(
       (id) => sizesByBroker.get(id)?.get(toPartitionKey({ topic, partition })) ?? Number.NaN,
@@ -61,7 +55,9 @@ function buildDataLossWarning(
     if (replicaSizesBytes.some(Number.isNaN)) {
       return 'The sizes of the replicas cannot be read: stop the brokers that were out of sync first';
     }
-    if (Math.max(...replicaSizesBytes) > (replicaSizesBytes[0] ?? 0)) {
+
+    const candidateSizeBytes = replicaSizesBytes[0] ?? 0;
+    if (Math.max(...replicaSizesBytes) > candidateSizeBytes) {
       laggingCandidateByPartition.set(
         formatPartitionName(topic, partition),
         intactReplicas[0] ?? -1,
@@ -69,9 +65,15 @@ function buildDataLossWarning(
     }
   }
   if (laggingCandidateByPartition.size === 0) return '';
+
   const brokerIds = [...new Set(laggingCandidateByPartition.values())].sort((a, b) => a - b);
+  const brokerList = formatBrokerList('broker', brokerIds);
+  const partitionList = formatTruncatedList(
+    [...laggingCandidateByPartition.keys()],
+    MAX_LISTED_PARTITIONS,
+  );
   return (
-    `First stop ${formatBrokerList('broker', brokerIds)} until the election is over, or records are lost: it would lead ` +
-    `${formatTruncatedList([...laggingCandidateByPartition.keys()], MAX_LISTED_PARTITIONS)} with a shorter log than another replica has`
+    `First stop ${brokerList} until the election is over, or records are lost: it would lead ` +
+    `${partitionList} with a shorter log than another replica has`
   );
 }

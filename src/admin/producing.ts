@@ -26,6 +26,8 @@ export async function produce(
   if (leader === undefined) {
     throw createMissingPartitionError(topicName, targetPartition, partitions.length);
   }
+
   const target = { topic: topicName, partition: targetPartition, leader, awaitsLeader: true };
-  return { partition: targetPartition, offset: await produceBatch(target, [record], kafka) };
+  const offset = await produceBatch(target, [record], kafka);
+  return { partition: targetPartition, offset };
 }

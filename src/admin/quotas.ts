@@ -16,6 +16,12 @@ export const QUOTA_MATCH_TYPE = { exactly: 0, default: 1, any: 2 } as const;
 
 export const listQuotas = (kafka: Kafka) => describeQuotas([], false, kafka);
 
+function selectMatchType(name: string | null | undefined): number {
+  if (name === undefined) return QUOTA_MATCH_TYPE.any;
+  if (name === null) return QUOTA_MATCH_TYPE.default;
+  return QUOTA_MATCH_TYPE.exactly;
+}
+
 /**
  * Returns the quotas of entities that consist of the same parts, such as a user and a client id. If
  * a part is present but undefined, any name matches.
@@ -24,12 +30,7 @@ export const listMatchingQuotas = (entity: QuotaEntity, kafka: Kafka) =>
   describeQuotas(
     ENTITY_FIELDS.filter((field) => field in entity).map((field) => {
       const name = entity[field];
-      const matchType =
-        name === undefined
-          ? QUOTA_MATCH_TYPE.any
-          : name === null
-            ? QUOTA_MATCH_TYPE.default
-            : QUOTA_MATCH_TYPE.exactly;
+      const matchType = selectMatchType(name);
       return { entityType: ENTITY_TYPE_BY_FIELD[field], matchType, match: name ?? null };
     }),
     true,
@@ -46,17 +47,23 @@ async function describeQuotas(
     strict,
   });
   throwOnErrorCode('quotas', 'cannot be listed', errorCode, errorMessage);
+
   return (entries ?? []).map(({ entity, values }) => ({
-    entity: Object.fromEntries(
-      ENTITY_FIELDS.flatMap((field) => {
-        const component = entity.find(
-          ({ entityType }) => entityType === ENTITY_TYPE_BY_FIELD[field],
-        );
-        return component === undefined ? [] : [[field, component.entityName]];
-      }),
-    ) as QuotaEntity,
+    entity: fromQuotaEntityComponents(entity),
     values: Object.fromEntries(values.map(({ key, value }) => [key, value])),
   }));
+}
+
+function fromQuotaEntityComponents(
+  components: readonly { readonly entityType: string; readonly entityName: string | null }[],
+): QuotaEntity {
+  const entries = ENTITY_FIELDS.flatMap((field) => {
+    const component = components.find(
+      ({ entityType }) => entityType === ENTITY_TYPE_BY_FIELD[field],
+    );
+    return component === undefined ? [] : [[field, component.entityName]];
+  });
+  return Object.fromEntries(entries) as QuotaEntity;
 }
 
 export interface QuotaChange {
@@ -83,10 +90,12 @@ export async function changeQuota(
     ...Object.entries(set).map(([key, value]) => ({ key, value, remove: false })),
     ...remove.map((key) => ({ key, value: 0, remove: true })),
   ];
+
   const { entries } = await kafka.sendToController('alterClientQuotas', {
     entries: [{ entity: components, ops }],
     validateOnly: false,
   });
+
   const entityLabel = components
     .map(({ entityType, entityName }) => `${entityType} ${entityName ?? '(default)'}`)
     .join(', ');

@@ -18,11 +18,13 @@ export async function fetchReplicaSizes(
       topic: name,
       partitions: partitions.map(({ partitionIndex }) => partitionIndex),
     })) ?? null;
+
   const sizesByBroker = new Map<number, ReadonlyMap<string, number>>();
   await requestFromEachBroker(await kafka.listBrokerIds(), async (nodeId) => {
     const { results } = await kafka.sendToBroker(nodeId, 'describeLogDirs', { topics });
     // Before version 3, a refused request has no error code, and only no log directories.
     if (results.length === 0) return;
+
     const sizeEntries = results.flatMap(({ topics: logDirTopics }) =>
       logDirTopics.flatMap(({ name, partitions }) =>
         partitions
@@ -35,5 +37,6 @@ export async function fetchReplicaSizes(
     );
     sizesByBroker.set(nodeId, new Map(sizeEntries));
   });
+
   return sizesByBroker;
 }

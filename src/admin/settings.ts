@@ -47,6 +47,7 @@ export async function listSettings(kind: SettingsKind, name: string, kafka: Kafk
     errorCode,
     errorMessage,
   );
+
   const sortedConfigs = configs.toSorted((a, b) => (a.name < b.name ? -1 : 1));
   return sortedConfigs.map((config) => {
     const definition = definitions.get(config.name);
@@ -89,6 +90,7 @@ export async function changeSettings(
     kafka,
     validateOnly,
   );
+
   throwOnErrorCode(
     `the settings of ${formatResourceName(kind, name)}`,
     'were not changed',
@@ -99,6 +101,7 @@ export async function changeSettings(
 
 function formatResourceName(kind: SettingsKind, name: string): string {
   if (kind === 'brokers' && name === '') return 'all brokers';
+
   const labelByKind = {
     topics: 'topic',
     brokers: 'broker',

@@ -45,7 +45,7 @@ const CHECK_FACTORIES_BY_API: {
     createTopicChecks(results, (topic) => topics.find(({ name }) => name === topic)?.count ?? 1),
   incrementalAlterConfigs: ({ resources }, { responses }) =>
     responses.every(isSuccess) ? resources.map(createConfigsCheck) : [],
-  // Brokers apply the changes of a request in their order.
+  // Brokers apply the changes of a request in their order, so it is enough to check the last one.
   createAcls: ({ creations }, { results }) =>
     creations
       .filter((_acl, index) => isSuccess(results[index]))
@@ -67,21 +67,22 @@ const CHECK_FACTORIES_BY_API: {
 };
 
 export const waitForPropagation: ResponseHook = async (kafka, name, request, response) => {
-  const checks =
-    'validateOnly' in request && request.validateOnly
-      ? []
-      : (CHECK_FACTORIES_BY_API[name]?.(request, response) ?? []);
+  if ('validateOnly' in request && request.validateOnly) return;
+  const checks = CHECK_FACTORIES_BY_API[name]?.(request, response) ?? [];
   if (checks.length === 0) return;
+
   const waitForBroker = async (nodeId: number): Promise<void> => {
     const retries = new RetryBackoff(kafka, TIMEOUT_MS, INITIAL_BACKOFF_MS);
     const sendRequest: SendRequest = (api, checkRequest) =>
       kafka.sendToBroker(nodeId, api, checkRequest);
+
     for (const isChangeVisible of checks) {
       while (!(await isChangeVisible(sendRequest, nodeId, kafka)) && !retries.isExpired) {
         await retries.pause();
       }
     }
   };
+
   const propagation = kafka.listBrokerIds().then(
     (nodeIds) => requestFromEachBroker(nodeIds, waitForBroker),
     () => undefined,
@@ -95,21 +96,25 @@ function createTopicChecks(
   getExpectedPartitionCount: (topic: string | null) => number,
 ): readonly PropagationCheck[] {
   const names = results.filter(isSuccess).map(({ name }) => ({ name }));
+
   const isTopicUpToDate = ({
     name,
     errorCode,
     partitions,
-  }: ApiResponse<'metadata'>['topics'][number]): boolean =>
-    getExpectedPartitionCount(name) === 0
-      ? partitions.length === 0
-      : partitions.length >= getExpectedPartitionCount(name) ||
-        errorCode === ErrorCode.TOPIC_AUTHORIZATION_FAILED;
+  }: ApiResponse<'metadata'>['topics'][number]): boolean => {
+    const expectedCount = getExpectedPartitionCount(name);
+    if (expectedCount === 0) return partitions.length === 0;
+    // A user who may not describe the topic would never see it.
+    return partitions.length >= expectedCount || errorCode === ErrorCode.TOPIC_AUTHORIZATION_FAILED;
+  };
+
   const check: PropagationCheck = async (sendRequest, nodeId, kafka) => {
     const { topics } = await sendRequest('metadata', {
       topics: names,
       allowAutoTopicCreation: false,
     });
     if (!topics.every(isTopicUpToDate)) return false;
+
     const leaderPartitions = topics.flatMap(({ name, partitions }) =>
       partitions.flatMap((partition) =>
         partition.leaderId === nodeId
@@ -127,6 +132,7 @@ function createTopicChecks(
     );
     return true;
   };
+
   return names.length === 0 ? [] : [check];
 }
 
@@ -142,25 +148,27 @@ const createConfigsCheck =
     const isForOtherBroker =
       resourceType === ConfigResourceType.BROKER && !['', String(nodeId)].includes(resourceName);
     if (isForOtherBroker || resourceType === ConfigResourceType.BROKER_LOGGER) return true;
+
     const resources = [
       { resourceType, resourceName, configurationKeys: configs.map(({ name }) => name) },
     ];
     const [result] = (await sendRequest('describeConfigs', { resources })).results;
     if (result?.errorCode !== ErrorCode.NONE) return true;
+
     const source = getDynamicConfigSource({ type: resourceType, name: resourceName });
     return configs.every(({ name, value, configOperation }) => {
       const describedConfig = result.configs.find((config) => config.name === name);
       if (configOperation === ConfigOperation.DELETE) {
         return describedConfig?.configSource !== source;
       }
+
       // Brokers describe no internal configs, and of the defaults for all brokers only those that
       // are set.
       if (describedConfig === undefined) return resourceName !== '';
-      return (
-        describedConfig.configSource === source &&
-        (describedConfig.value === null ||
-          normalizeConfigValue(describedConfig.value) === normalizeConfigValue(value ?? ''))
-      );
+      if (describedConfig.configSource !== source) return false;
+      // The value of a secret is hidden.
+      if (describedConfig.value === null) return true;
+      return normalizeConfigValue(describedConfig.value) === normalizeConfigValue(value ?? '');
     });
   };
 
@@ -172,8 +180,11 @@ function normalizeConfigValue(text: string): string | number {
 
 const createAclCheck =
   (acl: AclFilter, shouldExist: boolean): PropagationCheck =>
-  async (sendRequest) =>
-    (await listMatchingAcls(acl, { sendToAnyBroker: sendRequest })).length > 0 === shouldExist;
+  async (sendRequest) => {
+    const matchingAcls = await listMatchingAcls(acl, { sendToAnyBroker: sendRequest });
+    const isListed = matchingAcls.length > 0;
+    return isListed === shouldExist;
+  };
 
 const createQuotaCheck =
   ({ entity, ops }: ElementOf<ApiRequest<'alterClientQuotas'>['entries']>): PropagationCheck =>
@@ -183,16 +194,17 @@ const createQuotaCheck =
       match,
       matchType: match === null ? QUOTA_MATCH_TYPE.default : QUOTA_MATCH_TYPE.exactly,
     }));
+
     const response = await sendRequest('describeClientQuotas', { components, strict: true });
     const quotaValueByKey = new Map(
       response.entries?.[0]?.values.map(({ key, value }) => [key, value]),
     );
-    return (
-      !isSuccess(response) ||
-      ops.every(
-        ({ key, value, remove }) => quotaValueByKey.get(key) === (remove ? undefined : value),
-      )
-    );
+
+    if (!isSuccess(response)) return true;
+    return ops.every(({ key, value, remove }) => {
+      const expectedValue = remove ? undefined : value;
+      return quotaValueByKey.get(key) === expectedValue;
+    });
   };
 
 /**
@@ -220,8 +232,7 @@ const createFeatureCheck =
   }: ElementOf<ApiRequest<'updateFeatures'>['featureUpdates']>): PropagationCheck =>
   async (sendRequest) => {
     const { finalizedFeatures } = await sendRequest('apiVersions', CLIENT_SOFTWARE);
-    return (
-      (finalizedFeatures.find(({ name }) => name === feature)?.maxVersionLevel ?? 0) ===
-      maxVersionLevel
-    );
+    const finalizedFeature = finalizedFeatures.find(({ name }) => name === feature);
+    const finalizedLevel = finalizedFeature?.maxVersionLevel ?? 0;
+    return finalizedLevel === maxVersionLevel;
   };

@@ -37,9 +37,12 @@ export async function createTopics(newTopics: readonly NewTopic[], kafka: Kafka)
   if (await kafka.supportsApi('createTopics', FIRST_VERSION_WITH_DEFAULTS)) {
     return sendCreateTopics(newTopics, kafka);
   }
+
   const topicsWithDefaults = await withDefaults(newTopics, kafka);
   const topicsByName = new Map(topicsWithDefaults.map((topic) => [topic.name, topic]));
-  return (await sendCreateTopics(topicsWithDefaults, kafka)).map((result) => {
+  const results = await sendCreateTopics(topicsWithDefaults, kafka);
+
+  return results.map((result) => {
     const {
       assignments = [],
       partitions = assignments.length,
@@ -61,12 +64,14 @@ async function withDefaults(
   const isComplete = ({ partitions, replicationFactor, assignments = [] }: NewTopic): boolean =>
     assignments.length > 0 || (partitions !== undefined && replicationFactor !== undefined);
   if (newTopics.every(isComplete)) return newTopics;
+
   if (!(await kafka.supportsApi('describeConfigs', MIN_DESCRIBE_CONFIGS_VERSION))) {
     throw new Refusal(
       'invalid',
       'This release of Kafka has no defaults for new topics; give the numbers of partitions and replicas',
     );
   }
+
   const names = ['num.partitions', 'default.replication.factor'];
   const [nodeId] = await kafka.listBrokerIds();
   const { errorCode, configs } = await describeConfigs(
@@ -79,6 +84,7 @@ async function withDefaults(
     'cannot be read',
     errorCode,
   );
+
   const [partitions, replicas] = names.map((name) =>
     Number(configs.find((config) => config.name === name)?.value ?? 1),
   );
@@ -112,18 +118,19 @@ async function sendCreateTopics(newTopics: readonly NewTopic[], kafka: Kafka) {
       })),
     }),
   );
-  return (
-    await kafka.sendToController('createTopics', {
-      topics,
-      timeoutMs: TIMEOUT_MS,
-      validateOnly: false,
-    })
-  ).topics;
+
+  const response = await kafka.sendToController('createTopics', {
+    topics,
+    timeoutMs: TIMEOUT_MS,
+    validateOnly: false,
+  });
+  return response.topics;
 }
 
 export async function createTopic(topic: NewTopic, kafka: Kafka) {
   const [result] = await createTopics([topic], kafka);
   if (result === undefined) throw new Error(`the broker did not answer for topic ${topic.name}`);
+
   const {
     name,
     topicId,
@@ -138,9 +145,11 @@ export async function createTopic(topic: NewTopic, kafka: Kafka) {
 
 /** Deletes all topics with one request. The response contains an error code for each topic. */
 export async function deleteTopics(names: readonly string[], kafka: Kafka) {
-  return (
-    await kafka.sendToController('deleteTopics', { topicNames: names, timeoutMs: TIMEOUT_MS })
-  ).responses;
+  const { responses } = await kafka.sendToController('deleteTopics', {
+    topicNames: names,
+    timeoutMs: TIMEOUT_MS,
+  });
+  return responses;
 }
 
 export async function deleteTopic(name: string, kafka: Kafka): Promise<void> {
@@ -164,13 +173,13 @@ export async function createPartitions(
     count,
     assignments: assignments.length > 0 ? assignments : null,
   }));
-  return (
-    await kafka.sendToController('createPartitions', {
-      topics,
-      timeoutMs: TIMEOUT_MS,
-      validateOnly: false,
-    })
-  ).results;
+
+  const { results } = await kafka.sendToController('createPartitions', {
+    topics,
+    timeoutMs: TIMEOUT_MS,
+    validateOnly: false,
+  });
+  return results;
 }
 
 export async function addPartitions(name: string, count: number, kafka: Kafka): Promise<void> {
@@ -195,15 +204,20 @@ export async function deleteRecords(
   const leaderByPartition = new Map(
     partitions.map(({ partitionIndex, leaderId }) => [partitionIndex, leaderId]),
   );
+
+  // A deletion cannot be undone, so a wrong partition must fail before any leader gets a request.
   const unknownPartition = offsets.find(({ partition }) => !leaderByPartition.has(partition));
   if (unknownPartition !== undefined) {
     throw createMissingPartitionError(name, unknownPartition.partition, leaderByPartition.size);
   }
-  const deletions = (await kafka.listBrokerIds()).map(async (leader) => {
+
+  const brokerIds = await kafka.listBrokerIds();
+  const deletions = brokerIds.map(async (leader) => {
     const offsetsOnLeader = offsets.filter(
       ({ partition }) => leaderByPartition.get(partition) === leader,
     );
     if (offsetsOnLeader.length === 0) return [];
+
     const partitionRequests = offsetsOnLeader.map(({ partition, offset }) => ({
       partitionIndex: partition,
       offset,
@@ -212,6 +226,7 @@ export async function deleteRecords(
     const { topics } = await kafka.sendToBroker(leader, 'deleteRecords', request, {
       awaitsLeader: true,
     });
+
     return topics.flatMap((topic) =>
       topic.partitions.map(({ partitionIndex: partition, errorCode, lowWatermark }) => {
         throwOnErrorCode(
@@ -223,5 +238,6 @@ export async function deleteRecords(
       }),
     );
   });
+
   return (await Promise.all(deletions)).flat();
 }

@@ -25,6 +25,7 @@ const TOPIC_BATCH_SIZE = 100;
 export async function listTopicSummaries(kafka: Kafka) {
   const topics = await fetchTopics(kafka);
   const leaderLookup = await createLeaderLookup(kafka);
+
   const pendingBatches: Promise<ReturnType<typeof summarizeTopics>>[] = [];
   for (let batchStart = 0; batchStart < topics.length; batchStart += TOPIC_BATCH_SIZE) {
     const topicBatch = topics.slice(batchStart, batchStart + TOPIC_BATCH_SIZE);
@@ -38,6 +39,7 @@ export async function listTopicSummaries(kafka: Kafka) {
     pendingBatches.push(summaries);
     await yieldFairly(kafka.clock);
   }
+
   return (await Promise.all(pendingBatches)).flat();
 }
 
@@ -46,6 +48,7 @@ export async function describeTopicWithOffsets(name: string, kafka: Kafka) {
   const topic = await fetchTopic(kafka, name);
   const leaderLookup = await createLeaderLookup(kafka, [topic]);
   const partitionsWithLeader = leaderLookup.partitionsOf([topic]);
+
   const fetchOffsetsAt = (timestamp: number, endOffsetKind?: EndOffsetKind) =>
     fetchOffsets(partitionsWithLeader, timestamp, kafka, endOffsetKind);
   const [startOffsetByPartition, highWatermarks, lastStableOffsets, endOffsetByPartition] =
@@ -55,12 +58,14 @@ export async function describeTopicWithOffsets(name: string, kafka: Kafka) {
       fetchOffsetsAt(LATEST_TIMESTAMP, 'read_committed'),
       fetchOffsetsAt(LATEST_TIMESTAMP),
     ]);
+
   const [summary] = summarizeTopics([topic], leaderLookup, {
     startOffsetByPartition,
     endOffsetByPartition,
     retentionConfigsByTopic: await fetchRetentionConfigs([topic], kafka),
   });
   if (summary === undefined) throw new Error(`topic ${name} has no summary`);
+
   const partitions = topic.partitions.map(
     ({ partitionIndex: partition, leaderId, leaderEpoch, replicaNodes, isrNodes }) => {
       const key = toPartitionKey({ topic: name, partition });
@@ -78,6 +83,7 @@ export async function describeTopicWithOffsets(name: string, kafka: Kafka) {
       };
     },
   );
+
   return { topic: summary, partitions };
 }
 
@@ -93,6 +99,7 @@ export async function fetchReplicaOffsets(topic: string, kafka: Kafka) {
     ({ partitionIndex: partition, leaderId, replicaNodes }) =>
       replicaNodes.filter((id) => id !== leaderId).map((nodeId) => ({ topic, partition, nodeId })),
   );
+
   // In this order, neither the high watermark nor a follower seems to be ahead of the leader while
   // records arrive.
   const highWatermarks = await fetchOffsets(
@@ -101,31 +108,32 @@ export async function fetchReplicaOffsets(topic: string, kafka: Kafka) {
     kafka,
     'read_uncommitted',
   );
-  const followerRequests = [...groupBy(followerReplicas, ({ nodeId }) => nodeId)].map(
-    async ([nodeId, brokerReplicas]) =>
-      [
-        nodeId,
-        await listOffsetsFromLeaders(
-          kafka,
-          brokerReplicas,
-          () => nodeId,
-          LATEST_TIMESTAMP,
-          'log_end',
-        ),
-      ] as const,
-  );
+  const replicasByFollower = groupBy(followerReplicas, ({ nodeId }) => nodeId);
+  const followerRequests = [...replicasByFollower].map(async ([nodeId, brokerReplicas]) => {
+    const endOffsets = await listOffsetsFromLeaders(
+      kafka,
+      brokerReplicas,
+      () => nodeId,
+      LATEST_TIMESTAMP,
+      'log_end',
+    );
+    return [nodeId, endOffsets] as const;
+  });
   const endOffsetsByFollower = new Map(await Promise.all(followerRequests));
   const leaderEndOffsets = await fetchOffsets(partitionsWithLeader, LATEST_TIMESTAMP, kafka);
+
   return partitions.map(
     ({ partitionIndex: partition, leaderId: leader, leaderEpoch, replicaNodes, isrNodes }) => {
       const key = toPartitionKey({ topic, partition });
-      const replicas = replicaNodes.map((nodeId) => ({
-        nodeId,
-        isInSync: isrNodes.includes(nodeId),
-        endOffset:
-          (nodeId === leader ? leaderEndOffsets : endOffsetsByFollower.get(nodeId))?.get(key) ??
-          null,
-      }));
+      const replicas = replicaNodes.map((nodeId) => {
+        const endOffsets = nodeId === leader ? leaderEndOffsets : endOffsetsByFollower.get(nodeId);
+        return {
+          nodeId,
+          isInSync: isrNodes.includes(nodeId),
+          endOffset: endOffsets?.get(key) ?? null,
+        };
+      });
+
       return {
         partition,
         leader,
@@ -147,6 +155,7 @@ type LeaderLookup = Awaited<ReturnType<typeof createLeaderLookup>>;
 async function createLeaderLookup(kafka: Kafka, topics?: readonly Topic[]) {
   const sizes = await fetchReplicaSizes(kafka, topics);
   const availableBrokerIds = new Set(await kafka.listBrokerIds());
+
   return {
     /** The partitions with an available leader. */
     partitionsOf: (topics: readonly Topic[]): readonly PartitionWithLeader[] =>
@@ -194,16 +203,19 @@ async function fetchTopicStats(
     fetchOffsets(partitionsWithLeader, LATEST_TIMESTAMP, kafka),
     fetchRetentionConfigs(topics, kafka),
   ]);
+
   // Skips partitions that end at offset 0, because they also start there. This saves requests,
   // since the console lists all topics every two seconds.
   const partitionsWithWrites = partitionsWithLeader.filter(
     (partition) => endOffsetByPartition.get(toPartitionKey(partition)) !== 0,
   );
-  return {
-    endOffsetByPartition,
-    retentionConfigsByTopic,
-    startOffsetByPartition: await fetchOffsets(partitionsWithWrites, EARLIEST_TIMESTAMP, kafka),
-  };
+  const startOffsetByPartition = await fetchOffsets(
+    partitionsWithWrites,
+    EARLIEST_TIMESTAMP,
+    kafka,
+  );
+
+  return { endOffsetByPartition, retentionConfigsByTopic, startOffsetByPartition };
 }
 
 function summarizeTopics(
@@ -217,25 +229,27 @@ function summarizeTopics(
     let bytes = 0;
     let leaderless = 0;
     let underReplicated = 0;
+
     for (const { partitionIndex, leaderId, isrNodes, replicaNodes } of partitions) {
       if (leaderId < 0) leaderless++;
       if (isrNodes.length < replicaNodes.length) underReplicated++;
+
       const key = toPartitionKey({ topic: name, partition: partitionIndex });
       const endOffset = endOffsetByPartition.get(key) ?? 0;
       records += endOffset - (startOffsetByPartition.get(key) ?? endOffset);
       endOffsetSum += endOffset;
       bytes += leaderLookup.bytesOf(leaderId, key) ?? 0;
     }
+
     const partitionsWithoutEndOffset = partitions.filter(
       ({ partitionIndex }) =>
         !endOffsetByPartition.has(toPartitionKey({ topic: name, partition: partitionIndex })),
     ).length;
     const configs = retentionConfigsByTopic.get(name);
     const replicationFactor = partitions[0]?.replicaNodes.length ?? 0;
-    const [cleanupPolicy = '', retentionMs] = [
-      configs?.get('cleanup.policy'),
-      configs?.get('retention.ms'),
-    ];
+    const cleanupPolicy = configs?.get('cleanup.policy') ?? '';
+    const retentionMs = configs?.get('retention.ms');
+
     return {
       name,
       topicId,
@@ -264,6 +278,7 @@ async function fetchRetentionConfigs(
     resourceName: name,
     configurationKeys,
   }));
+
   const { results } = await kafka.sendToAnyBroker('describeConfigs', { resources });
   return new Map(
     results.map(({ resourceName, configs }) => [

@@ -45,6 +45,7 @@ export async function findTransaction(
     );
     if (transaction !== undefined) return { ...transaction, coordinator: nodeId };
   }
+
   return undefined;
 }
 
@@ -66,6 +67,7 @@ export async function findBlockedPartitions(
     listOffsetsAtTimestamp(kafka, partitions, LATEST_TIMESTAMP, 'read_committed'),
     listOffsetsAtTimestamp(kafka, partitions, LATEST_TIMESTAMP),
   ]);
+
   return partitions.flatMap(({ topic, partition }) => {
     const key = toPartitionKey({ topic, partition });
     const stableOffset = lastStableOffsets.get(key);
@@ -93,10 +95,12 @@ export async function findBlockingTransactions(
   kafka: Kafka,
 ): Promise<readonly OpenTransaction[]> {
   if (blockedPartitions.length === 0) return [];
+
   const producerIdByPartition = await findBlockingProducers(blockedPartitions, kafka);
   const partitionsByProducer = groupBy(blockedPartitions, (blockedPartition) =>
     producerIdByPartition.get(toPartitionKey(blockedPartition)),
   );
+
   return Promise.all(
     [...partitionsByProducer].map(async ([producerId, producerPartitions]) => {
       const transaction =
@@ -114,13 +118,14 @@ async function findBlockingProducers(
   blockedPartitions: readonly BlockedPartition[],
   kafka: Kafka,
 ): Promise<ReadonlyMap<string, bigint>> {
-  const topics = await fetchTopics(kafka, [
-    ...new Set(blockedPartitions.map(({ topic }) => topic)),
-  ]);
-  const leaderOf = ({ topic, partition }: BlockedPartition): number =>
-    topics
-      .find(({ name }) => name === topic)
-      ?.partitions.find((candidate) => candidate.partitionIndex === partition)?.leaderId ?? -1;
+  const topicNames = new Set(blockedPartitions.map(({ topic }) => topic));
+  const topics = await fetchTopics(kafka, [...topicNames]);
+
+  const leaderOf = ({ topic, partition }: BlockedPartition): number => {
+    const partitions = topics.find(({ name }) => name === topic)?.partitions;
+    return partitions?.find(({ partitionIndex }) => partitionIndex === partition)?.leaderId ?? -1;
+  };
+
   const producerIdByPartition = new Map<string, bigint>();
   const partitionsByLeader = groupBy(blockedPartitions, leaderOf);
   await requestFromEachBroker(partitionsByLeader.keys(), async (leader) => {
@@ -132,12 +137,15 @@ async function findBlockingProducers(
     const response = await kafka.sendToBroker(leader, 'describeProducers', {
       topics: requestedTopics,
     });
+
     for (const { name, partitions } of response.topics) {
       for (const { partitionIndex, activeProducers } of partitions) {
         const key = toPartitionKey({ topic: name, partition: partitionIndex });
-        const lastStableOffset =
-          leaderPartitions.find((blockedPartition) => toPartitionKey(blockedPartition) === key)
-            ?.stableOffset ?? -1;
+        const blockedPartition = leaderPartitions.find(
+          (candidate) => toPartitionKey(candidate) === key,
+        );
+        const lastStableOffset = blockedPartition?.stableOffset ?? -1;
+
         // If the first records of a transaction were deleted, it starts before the last stable
         // offset.
         const blockingProducer = activeProducers.find(
@@ -149,6 +157,7 @@ async function findBlockingProducers(
       }
     }
   });
+
   return producerIdByPartition;
 }
 
@@ -159,6 +168,7 @@ async function findBlockingProducers(
 async function findTransactionOfProducer(producerId: bigint, kafka: Kafka) {
   const { brokers } = await kafka.sendToAnyBroker('metadata', { topics: [] });
   const filters = { stateFilters: [], producerIdFilters: [producerId] };
+
   for (const { nodeId } of brokers) {
     const response = await kafka
       .sendToBroker(nodeId, 'listTransactions', filters)
@@ -168,6 +178,7 @@ async function findTransactionOfProducer(producerId: bigint, kafka: Kafka) {
       return findTransaction(listedTransaction.transactionalId, kafka, [nodeId]);
     }
   }
+
   return undefined;
 }
 
@@ -179,13 +190,16 @@ async function findTransactionOfProducer(producerId: bigint, kafka: Kafka) {
 export async function abortTransaction(transactionalId: string, kafka: Kafka): Promise<boolean> {
   const transaction = await findTransaction(transactionalId, kafka);
   if (transaction === undefined || !isTransactionOpen(transaction)) return false;
+
   const request = { transactionalId, transactionTimeoutMs: 1, producerId: -1n, producerEpoch: -1 };
   const { errorCode } = await kafka.sendToBroker(
     transaction.coordinator,
     'initProducerId',
     request,
   );
-  // The coordinator writes the abort markers after this response.
+
+  // CONCURRENT_TRANSACTIONS is no failure here: the coordinator writes the abort markers after this
+  // response.
   if (errorCode !== ErrorCode.CONCURRENT_TRANSACTIONS) {
     throwOnErrorCode(`the transaction of ${transactionalId}`, 'was not aborted', errorCode);
   }

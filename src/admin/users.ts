@@ -35,6 +35,7 @@ export async function listScramUsers(kafka: Kafka, names?: readonly string[]) {
     },
   );
   throwOnErrorCode('users', 'cannot be listed', errorCode, errorMessage);
+
   const existingUsers = results.filter(
     (result) => result.errorCode !== ErrorCode.RESOURCE_NOT_FOUND,
   );
@@ -47,6 +48,7 @@ export async function listScramUsers(kafka: Kafka, names?: readonly string[]) {
       return mechanism === undefined ? [] : [{ mechanism, iterations }];
     }),
   }));
+
   return users.sort((a, b) => (a.name < b.name ? -1 : 1));
 }
 
@@ -85,6 +87,7 @@ export async function alterPasswords(
       },
     ),
   );
+
   const { results } = await kafka.sendToController('alterUserScramCredentials', {
     deletions,
     upsertions,
