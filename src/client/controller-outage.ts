@@ -32,7 +32,7 @@ const CONTROLLER_DEPENDENT_APIS: readonly ApiName[] = ['initProducerId', 'findCo
 
 /**
  * Settles like `pendingResponse`, or rejects as soon as the broker reports an outage.
- * `getProbeChannel` must not be the one that `pendingResponse` uses.
+ * `getProbeChannel` must return another channel than the one that `pendingResponse` uses.
  */
 export function rejectOnControllerOutage<T>(
   name: ApiName,
@@ -42,26 +42,26 @@ export function rejectOnControllerOutage<T>(
 ): Promise<T> {
   const isForwarded = name !== 'describeQuorum' && FORWARDABLE.has(APIS[name].key);
   if (!isForwarded && !CONTROLLER_DEPENDENT_APIS.includes(name)) return pendingResponse;
+
   const caveat = isForwarded ? `; ${MAY_TAKE_EFFECT_MESSAGE}` : '';
   let isSettled = false;
+
   return new Promise<T>((resolve, reject) => {
     const probeQuorum = async (): Promise<void> => {
       const response = await getProbeChannel().request('describeQuorum', DESCRIBE_QUORUM_REQUEST);
       // Without an error code, the refusal is not retried.
       if (response.errorMessage?.startsWith(NO_ACTIVE_CONTROLLER_MESSAGE)) {
-        reject(
-          new Refusal(
-            'unavailable',
-            `The broker on ${getProbeChannel().name} has ${response.errorMessage}${caveat}`,
-          ),
-        );
+        const message = `The broker on ${getProbeChannel().name} has ${response.errorMessage}${caveat}`;
+        reject(new Refusal('unavailable', message));
       } else if (response.errorCode === ErrorCode.NONE && !isSettled) {
         timer = scheduleProbe();
       }
     };
-    // If the question fails, the request waits for its own timeout.
+
+    // If the probe fails, the request waits for its own timeout.
     const scheduleProbe = () =>
       clock.after(QUORUM_PROBE_INTERVAL_MS, () => void probeQuorum().catch(() => undefined));
+
     let timer = scheduleProbe();
     void pendingResponse.then(resolve, reject).finally(() => {
       isSettled = true;
@@ -79,14 +79,11 @@ export async function explainConnectionRefused(
   { name, address }: Channel<ApiName>,
   notices: PortNotices | undefined,
 ): Promise<ConnectionFailure> {
-  const notice = failure.reason.includes(CONNECTION_REFUSED_REASON)
-    ? await notices?.read(address.host, address.port)
-    : undefined;
+  if (!failure.reason.includes(CONNECTION_REFUSED_REASON)) return failure;
+
+  const notice = await notices?.read(address.host, address.port);
   if (notice === undefined) return failure;
-  return new ConnectionFailure(
-    name,
-    notice === ''
-      ? 'it is still starting'
-      : `it is still starting: ${escapeControlCharacters(notice)}`,
-  );
+
+  const detail = notice === '' ? '' : `: ${escapeControlCharacters(notice)}`;
+  return new ConnectionFailure(name, `it is still starting${detail}`);
 }

@@ -1,6 +1,6 @@
 /**
  * A client for any Kafka cluster over TCP. It finds the broker for each request, and has a channel
- * for each lane.
+ * for each address and connection key.
  */
 import { type ApiName, APIS } from '../wire/generated/apis.ts';
 import { ErrorCode } from '../wire/generated/errors.ts';
@@ -51,11 +51,11 @@ export interface ClientConfig
 
 export interface ClientWorld extends Pick<ChannelOptions, 'network' | 'clock'> {
   readonly random: Random;
-  /** Gets a sentence about each address that stays unreachable for some seconds. */
+  /** Gets a message about each address that stays unreachable for some seconds. */
   readonly warn?: (message: string) => void;
 }
 
-/** The caller of a request gets the answer when this function has resolved. */
+/** The caller of a request gets the response when this function has resolved. */
 export type ResponseHook = <N extends ApiName>(
   kafka: Kafka,
   name: N,
@@ -111,13 +111,13 @@ export class KafkaClient implements Kafka {
   readonly #network: ClientWorld['network'];
   readonly #onResponse: ResponseHook | undefined;
   readonly #outageReporter: OutageReporter | undefined;
-  /** By address and lane. */
+  /** By address and connection key. */
   readonly #channels = new Map<string, ClientChannel>();
-  /** The searches for brokers that are in progress, by node id and lane. */
+  /** The searches for brokers that are in progress, by node id and connection key. */
   readonly #pendingBrokerLookups = new Map<string, Promise<ClientChannel>>();
   readonly #coordinatorByGroupId = new Map<string, Address>();
   /**
-   * Requests for any broker go to the address that has been without doubts for the longest time.
+   * Oldest suspicion first. Requests for any broker prefer other addresses, and then the first.
    */
   readonly #suspectAddresses = new Set<string>();
   readonly #closeController = new AbortController();
@@ -170,6 +170,7 @@ export class KafkaClient implements Kafka {
         >;
       return retryUntilLeaderReady(this, nodeId, sendOnce);
     }
+
     let isSent = false;
     const send = async (channel: ClientChannel): Promise<ApiResponse<N>> => {
       isSent = true;
@@ -182,11 +183,13 @@ export class KafkaClient implements Kafka {
         throw error;
       }
     };
+
     const findAndSend = (): Promise<ApiResponse<N>> =>
       withAbortSignal(
         this.#findBrokerChannel(nodeId, options.connectionKey).then(send),
         options.signal,
       );
+
     try {
       return await findAndSend().catch((error: unknown) => {
         if (isSent && isConnectionLost(error) && READ_ONLY_API_PATTERN.test(name)) {
@@ -196,9 +199,8 @@ export class KafkaClient implements Kafka {
       });
     } catch (error) {
       const clientError = toClientError(error);
-      throw clientError instanceof Refusal && !isSent
-        ? new NotSent(clientError.kind, clientError.message, clientError.error)
-        : clientError;
+      if (isSent || !(clientError instanceof Refusal)) throw clientError;
+      throw new NotSent(clientError.kind, clientError.message, clientError.error);
     }
   }
 
@@ -210,16 +212,17 @@ export class KafkaClient implements Kafka {
       cluster.controllerId < 0
         ? this.sendToAnyBroker(name, request)
         : this.sendToBroker(cluster.controllerId, name, request);
-    const response = await sendWithMetadata(await this.getClusterMetadata()).catch(
-      (error: unknown) => {
-        // The next request has to look for the controller again.
-        this.#metadataExpiresAtMs = Number.NEGATIVE_INFINITY;
-        throw error;
-      },
-    );
-    return collectErrorCodes(response).includes(ErrorCode.NOT_CONTROLLER)
-      ? sendWithMetadata(await this.#refreshMetadata())
-      : response;
+
+    const metadata = await this.getClusterMetadata();
+    const response = await sendWithMetadata(metadata).catch((error: unknown) => {
+      // The next request has to look for the controller again.
+      this.#metadataExpiresAtMs = Number.NEGATIVE_INFINITY;
+      throw error;
+    });
+
+    const hasControllerMoved = collectErrorCodes(response).includes(ErrorCode.NOT_CONTROLLER);
+    if (!hasControllerMoved) return response;
+    return sendWithMetadata(await this.#refreshMetadata());
   };
 
   async listBrokerIds(): Promise<readonly number[]> {
@@ -243,24 +246,27 @@ export class KafkaClient implements Kafka {
         this.#coordinatorByGroupId.get(groupId) ??
         (await withAbortSignal(this.#findCoordinator(groupId, retries), options.signal));
       if (address === undefined) continue;
+
       const channel = this.#getChannel(address, options.connectionKey);
       let isRepeatable = true;
       try {
         await withAbortSignal(channel.getApiVersions(), options.signal);
+        // From here on, a failure leaves it unknown whether the coordinator has applied the
+        // request.
         isRepeatable = READ_ONLY_API_PATTERN.test(name);
         const response = await this.#request(channel, name, request, options);
+
         const errors = collectErrorCodes(response);
         const hasMoved = errors.some((errorCode) => COORDINATOR_MOVED_ERRORS.includes(errorCode));
         if (hasMoved) this.#coordinatorByGroupId.delete(groupId);
         if (errors.some(isSignOfStaleMetadata)) this.markMetadataSuspect();
-        if (
-          retries.isExpired ||
-          !(hasMoved || errors.includes(ErrorCode.COORDINATOR_LOAD_IN_PROGRESS))
-        ) {
-          return response;
-        }
+
+        if (retries.isExpired) return response;
+        const shouldRetry = hasMoved || errors.includes(ErrorCode.COORDINATOR_LOAD_IN_PROGRESS);
+        if (!shouldRetry) return response;
       } catch (error) {
         if (!(error instanceof ConnectionFailure)) throw error;
+
         this.#coordinatorByGroupId.delete(groupId);
         this.markMetadataSuspect(channel);
         if (!isRepeatable || !isRetriable(error.errorCode) || retries.isExpired) {
@@ -278,6 +284,7 @@ export class KafkaClient implements Kafka {
     });
     if (isRetriable(errorCode) && !retries.isExpired) return undefined;
     throwOnErrorCode(`coordinator of group ${groupId}`, 'cannot be found', errorCode, errorMessage);
+
     this.#coordinatorByGroupId.set(groupId, { host, port });
     this.#hasFoundCoordinator = true;
     return { host, port };
@@ -288,9 +295,10 @@ export class KafkaClient implements Kafka {
    * because brokers are added, removed and moved.
    */
   async getClusterMetadata(): Promise<ClusterMetadata> {
-    return this.#cluster === undefined || this.clock.monotonic() > this.#metadataExpiresAtMs
-      ? this.#refreshMetadata()
-      : this.#cluster;
+    if (this.#cluster === undefined || this.clock.monotonic() > this.#metadataExpiresAtMs) {
+      return this.#refreshMetadata();
+    }
+    return this.#cluster;
   }
 
   async #refreshMetadata(): Promise<ClusterMetadata> {
@@ -317,6 +325,7 @@ export class KafkaClient implements Kafka {
     if (broker === undefined) {
       return this.#withAnyBroker(true, (channel) => channel.getApiVersions());
     }
+
     try {
       return await this.#getChannel(broker).getApiVersions();
     } catch (error) {
@@ -341,6 +350,7 @@ export class KafkaClient implements Kafka {
     const key = `${host}:${port} ${connectionKey}`;
     const cachedChannel = this.#channels.get(key);
     if (cachedChannel !== undefined) return cachedChannel;
+
     const { reconnectBackoffMs: backoffMs = RECONNECT_BACKOFF_MS, apis = CLIENT_ROLE.apis } =
       this.config;
     const options = {
@@ -354,6 +364,7 @@ export class KafkaClient implements Kafka {
       { ...options, address: { host, port } },
       { ...CLIENT_ROLE, apis },
     );
+
     if (this.#closeController.signal.aborted) channel.close();
     this.#channels.set(key, channel);
     return channel;
@@ -367,12 +378,14 @@ export class KafkaClient implements Kafka {
     const { brokers, unreachableTimeoutMs = 0, timeoutMs } = this.config;
     const connectRetries = new RetryBackoff(this, unreachableTimeoutMs);
     const requestRetries = new RetryBackoff(this, timeoutMs);
+
     for (; ; await this.#pause(connectRetries)) {
       const failures = new Map<ClientChannel, ConnectionFailure>();
       for (const channel of this.#listCandidateChannels()) {
         // Only a lost connection gets a second attempt, because the broker may have closed it while
         // it was idle.
         if (failures.has(channel) && !isConnectionLost(failures.get(channel))) continue;
+
         let isSent = false;
         try {
           await channel.getApiVersions();
@@ -381,18 +394,19 @@ export class KafkaClient implements Kafka {
         } catch (error) {
           if (!(error instanceof ConnectionFailure)) throw error;
           this.#markSuspect(channel);
+
           const isFinal =
             isSent && (!isRepeatable || !isRetriable(error.errorCode) || requestRetries.isExpired);
           if (isFinal || error.errorCode === AUTH_REJECTED_ERROR_CODE) throw toClientError(error);
           failures.set(channel, error);
         }
       }
-      if (
+
+      const shouldRetry =
         !connectRetries.isExpired &&
-        [...failures.values()].some(({ errorCode }) => isRetriable(errorCode))
-      ) {
-        continue;
-      }
+        [...failures.values()].some(({ errorCode }) => isRetriable(errorCode));
+      if (shouldRetry) continue;
+
       const causes = brokers.map(async (address) => {
         const channel = this.#getChannel(address);
         const failure = failures.get(channel);
@@ -415,6 +429,7 @@ export class KafkaClient implements Kafka {
 
   #markSuspect(channel: ClientChannel | undefined): void {
     if (channel === undefined) return;
+    // Moves the address to the end of the set.
     this.#suspectAddresses.delete(channel.name);
     this.#suspectAddresses.add(channel.name);
   }
@@ -427,11 +442,10 @@ export class KafkaClient implements Kafka {
   /** Ends early when the client is closed. */
   async #pause(retries: RetryBackoff, signal?: AbortSignal): Promise<void> {
     const { promise: pauseEnded, end: endPause } = startDelay(this.clock, retries.nextPauseMs());
-    await withAbortSignal(
-      withAbortSignal(pauseEnded, signal, endPause),
-      this.#closeController.signal,
-      endPause,
-    ).catch(() => undefined);
+    const abortablePause = withAbortSignal(pauseEnded, signal, endPause);
+    await withAbortSignal(abortablePause, this.#closeController.signal, endPause).catch(
+      () => undefined,
+    );
   }
 
   /** Concurrent requests share one search, which keeps them in order. */
@@ -439,6 +453,7 @@ export class KafkaClient implements Kafka {
     const key = `${nodeId} ${connectionKey}`;
     const pendingLookup = this.#pendingBrokerLookups.get(key);
     if (pendingLookup !== undefined) return pendingLookup;
+
     const lookup = this.#connectToBroker(nodeId, connectionKey);
     const removeLookup = (): void => void this.#pendingBrokerLookups.delete(key);
     this.#pendingBrokerLookups.set(key, lookup);
@@ -455,6 +470,7 @@ export class KafkaClient implements Kafka {
       const address = cluster?.brokers.find((broker) => broker.nodeId === nodeId);
       return address && this.#getChannel(address, connectionKey);
     };
+
     const cachedChannel = findChannel(this.#cluster);
     let failure: ConnectionFailure | undefined;
     try {
@@ -467,15 +483,15 @@ export class KafkaClient implements Kafka {
       failure = error;
       this.markMetadataSuspect(cachedChannel);
     }
+
     const refreshedChannel = findChannel(await this.#refreshMetadata());
     if (refreshedChannel === undefined) {
+      if (failure !== undefined) throw failure;
       const error = { what: `broker ${nodeId}`, errorCode: ErrorCode.NETWORK_EXCEPTION };
-      throw (
-        failure ??
-        new Refusal('missing', `Broker ${nodeId} does not exist, or is not running`, error)
-      );
+      throw new Refusal('missing', `Broker ${nodeId} does not exist, or is not running`, error);
     }
     if (refreshedChannel === cachedChannel && failure !== undefined) throw failure;
+
     await refreshedChannel.getApiVersions();
     return refreshedChannel;
   }
@@ -493,22 +509,27 @@ export class KafkaClient implements Kafka {
     } = options;
     const timeout =
       brokerWaitMs > 0 ? { timeoutMs: this.config.requestTimeoutMs + brokerWaitMs } : {};
+
     try {
-      const pendingResponse = channel.request(name, request, {
+      let pendingResponse = channel.request(name, request, {
         highestVersion,
         signal,
         ...timeout,
       });
+
       // Only the first group of a cluster needs the controller. A running member must not end
       // because its request is slow.
-      const response = await (name === 'findCoordinator' && this.#hasFoundCoordinator
-        ? pendingResponse
-        : rejectOnControllerOutage(
-            name,
-            pendingResponse,
-            () => this.#getChannel(channel.address, 'quorum'),
-            this.clock,
-          ));
+      if (name !== 'findCoordinator' || !this.#hasFoundCoordinator) {
+        const getProbeChannel = () => this.#getChannel(channel.address, 'quorum');
+        pendingResponse = rejectOnControllerOutage(
+          name,
+          pendingResponse,
+          getProbeChannel,
+          this.clock,
+        );
+      }
+      const response = await pendingResponse;
+
       if (name !== 'apiVersions') this.#isLoginRequirementMet = true;
       if (this.#onResponse !== undefined) await this.#onResponse(this, name, request, response);
       return response;
@@ -519,6 +540,7 @@ export class KafkaClient implements Kafka {
           `This release of Kafka does not support ${APIS[name].name} requests`,
         );
       }
+
       if (!this.#isLoginRequirementMet && isConnectionLost(error)) {
         await this.#assertLoginNotRequired(channel.address);
       }
@@ -537,6 +559,7 @@ export class KafkaClient implements Kafka {
       .catch(() => undefined);
     channel.disconnect();
     if (response?.errorCode !== ErrorCode.UNSUPPORTED_SASL_MECHANISM) return;
+
     const protocol = this.config.tls === undefined ? 'SASL_PLAINTEXT' : 'SASL_SSL';
     const remedy = `set security.protocol=${protocol}, sasl.mechanism and sasl.jaas.config`;
     throw new ConnectionFailure(
@@ -573,6 +596,7 @@ function createUnavailableError(failures: readonly ConnectionFailure[]): Refusal
   const reasons = [...new Set(failures.map(({ reason }) => reason))].join('; ');
   const errorCodes = failures.map(({ errorCode }) => errorCode);
   const errorCode = errorCodes.find(isRetriable) ?? errorCodes[0] ?? ErrorCode.NETWORK_EXCEPTION;
+
   const message =
     errorCode === AUTH_REJECTED_ERROR_CODE
       ? `${addresses} rejected this client`

@@ -24,8 +24,8 @@ export type SendRequest = <N extends ApiName>(
 ) => Promise<ApiResponse<N>>;
 
 /**
- * `Kafka.broker` rejects with this if it could not connect, so that the broker has certainly not
- * got the request.
+ * `Kafka.sendToBroker` rejects with this if it could not connect, so that the broker has certainly
+ * not got the request.
  */
 export class NotSent extends Refusal {}
 
@@ -36,8 +36,8 @@ export interface RequestOptions {
    */
   readonly brokerWaitMs?: number;
   /**
-   * Requests with a lane have their own connection to the broker. Brokers respond in order, so a
-   * request that waits would delay all others on its connection.
+   * Each key has its own connection to the broker. Brokers respond in order, so a request that
+   * waits would delay all others on its connection.
    */
   readonly connectionKey?: string;
   /** Rejects the request at once. The broker may still process it. */
@@ -59,9 +59,9 @@ export interface Kafka {
   /** Sends a request to the controller. */
   readonly sendToController: SendRequest;
   /**
-   * Sends a request once to one broker, such as the leader of a partition. Each lane sends in the
-   * order of the calls. Rejects with a Refusal if the broker is unavailable; `isTransient` tells
-   * whether another attempt can succeed.
+   * Sends a request once to one broker, such as the leader of a partition. Each connection sends in
+   * the order of the calls. Rejects with a Refusal if the broker is unavailable; `isTransient`
+   * tells whether another attempt can succeed.
    */
   sendToBroker<N extends ApiName>(
     nodeId: number,

@@ -31,8 +31,8 @@ export type KnownLeader = Omit<PartitionLeader, 'nodeId'>;
 const seenLeadersByClient = new WeakMap<Kafka, Map<string, KnownLeader>>();
 
 /**
- * The last leaders that this client has read from, by `placeOf`. They outlast a seek and a reader,
- * because an offset from one leader may be out of range at a former one. Source:
+ * The last leaders that this client has read from, by `toPartitionKey`. They outlast a seek and a
+ * reader, because an offset from one leader may be out of range at a former one. Source:
  * `lastSeenLeaderEpochs` in Java's Metadata.
  */
 export function getLastSeenLeaders(kafka: Kafka): Map<string, KnownLeader> {
@@ -49,10 +49,13 @@ export async function extractPartitionLeaders(
   const hasEpochs =
     (await kafka.supportsApi('metadata', RELIABLE_EPOCHS_VERSION)) &&
     (await kafka.supportsApi('offsetForLeaderEpoch', MIN_OFFSET_FOR_LEADER_EPOCH_VERSION));
+
   const leaders: PartitionLeader[] = [];
   for (const { partitionIndex, leaderId: nodeId, leaderEpoch } of partitions) {
     leaders[partitionIndex] = { nodeId, epoch: hasEpochs ? leaderEpoch : -1, topicId };
   }
+
+  // Fills the gaps of partitions that the metadata omits.
   return Array.from(
     leaders,
     (leader?: PartitionLeader) => leader ?? { nodeId: -1, epoch: -1, topicId },
@@ -96,11 +99,15 @@ export async function confirmWithAllBrokers(
   kafka: Kafka,
   checkBroker: (sendRequest: SendRequest) => Promise<boolean>,
 ): Promise<boolean> {
-  const confirmations = (await kafka.listBrokerIds()).map(async (nodeId) => {
-    if (!(await checkBroker((name, request) => kafka.sendToBroker(nodeId, name, request)))) {
-      throw new Error('the brokers disagree');
-    }
+  const brokerIds = await kafka.listBrokerIds();
+  const confirmations = brokerIds.map(async (nodeId) => {
+    const isConfirmed = await checkBroker((name, request) =>
+      kafka.sendToBroker(nodeId, name, request),
+    );
+    // A rejection ends the wait for the other brokers.
+    if (!isConfirmed) throw new Error('the brokers disagree');
   });
+
   return Promise.all(confirmations).then(
     () => true,
     () => false,

@@ -5,11 +5,9 @@ import { Refusal } from '../wire/refusal.ts';
 import type { Kafka } from './kafka.ts';
 import { createNotFoundError, throwOnErrorCode } from './refused.ts';
 
-/**
- * The default of `metadata.max.age.ms`. A lower value than the least one would keep a consumer
- * busy.
- */
+/** The default of `metadata.max.age.ms`. */
 export const METADATA_MAX_AGE_MS = 300_000;
+/** A lower value would keep a consumer busy. */
 export const MIN_METADATA_AGE_MS = 100;
 /**
  * How often a consumer looks for new partitions, unless `metadata.max.age.ms` is set. People wait
@@ -46,6 +44,7 @@ export async function fetchTopics(kafka: Kafka, names?: readonly string[]): Prom
     topics: requestedTopics,
     allowAutoTopicCreation: false,
   });
+
   return topics
     .map((topic) => {
       const name = topic.name ?? '';
@@ -55,6 +54,7 @@ export async function fetchTopics(kafka: Kafka, names?: readonly string[]): Prom
       if (topic.errorCode !== ErrorCode.LEADER_NOT_AVAILABLE) {
         throwOnErrorCode(`topic ${name}`, 'cannot be described', topic.errorCode);
       }
+
       return {
         ...topic,
         name,

@@ -25,40 +25,36 @@ export async function retryUntilLeaderReady<A extends LeaderResponse>(
       ({ errorCode }) => errorCode === ErrorCode.NOT_LEADER_OR_FOLLOWER,
     );
     if (notLeaderResults.length === 0 || retries.isExpired) return response;
+
     const rejectedKeys = new Set(notLeaderResults.map(toPartitionKey));
-    const names = Array.from(new Set(notLeaderResults.map(({ topic }) => topic)), (name) => ({
-      name,
-    }));
+    const topicNames = new Set(notLeaderResults.map(({ topic }) => topic));
     const { topics } = await kafka.sendToBroker(nodeId, 'metadata', {
-      topics: names,
+      topics: Array.from(topicNames, (name) => ({ name })),
       allowAutoTopicCreation: false,
     });
+
     const leadsRejectedPartition = topics.some(({ name, partitions }) =>
-      partitions.some(
-        (partitionMetadata) =>
-          partitionMetadata.leaderId === nodeId &&
-          rejectedKeys.has(
-            toPartitionKey({ topic: name ?? '', partition: partitionMetadata.partitionIndex }),
-          ),
-      ),
+      partitions.some(({ leaderId, partitionIndex: partition }) => {
+        if (leaderId !== nodeId) return false;
+        return rejectedKeys.has(toPartitionKey({ topic: name ?? '', partition }));
+      }),
     );
     if (!leadsRejectedPartition) return response;
   }
 }
 
-const listPartitionResults = (response: LeaderResponse) =>
-  'responses' in response
-    ? response.responses.flatMap(({ name: topic, partitionResponses }) =>
-        partitionResponses.map(({ index: partition, errorCode }) => ({
-          topic,
-          partition,
-          errorCode,
-        })),
-      )
-    : response.topics.flatMap(({ name: topic, partitions }) =>
-        partitions.map(({ partitionIndex: partition, errorCode }) => ({
-          topic,
-          partition,
-          errorCode,
-        })),
-      );
+const listPartitionResults = (response: LeaderResponse) => {
+  if ('responses' in response) {
+    return response.responses.flatMap(({ name: topic, partitionResponses }) =>
+      partitionResponses.map(({ index: partition, errorCode }) => ({
+        topic,
+        partition,
+        errorCode,
+      })),
+    );
+  }
+
+  return response.topics.flatMap(({ name: topic, partitions }) =>
+    partitions.map(({ partitionIndex: partition, errorCode }) => ({ topic, partition, errorCode })),
+  );
+};

@@ -42,11 +42,13 @@ export async function listOffsetsAtTimestamp(
   endOffsetKind: EndOffsetKind = 'read_uncommitted',
 ): Promise<ReadonlyMap<string, number>> {
   if (partitions.length === 0) return new Map();
+
   const names = groupByTopic(partitions).map(([name]) => ({ name }));
   const { topics } = await kafka.sendToAnyBroker('metadata', {
     topics: names,
     allowAutoTopicCreation: false,
   });
+
   const leaderByPartition = new Map(
     topics.flatMap(({ name, partitions: topicPartitions }) =>
       topicPartitions.map(({ partitionIndex, leaderId }) => [
@@ -55,6 +57,7 @@ export async function listOffsetsAtTimestamp(
       ]),
     ),
   );
+
   return listOffsetsFromLeaders(
     kafka,
     partitions,
@@ -73,13 +76,12 @@ export async function listOffsetsFromLeaders<P extends TopicPartition>(
   endOffsetKind: EndOffsetKind,
 ): Promise<ReadonlyMap<string, number>> {
   // Brokers reject duplicate partitions in a request.
-  const partitionsByLeader = groupBy(
-    new Map(
-      partitions.map((topicPartition) => [toPartitionKey(topicPartition), topicPartition]),
-    ).values(),
-    leaderOf,
+  const partitionsByKey = new Map(
+    partitions.map((topicPartition) => [toPartitionKey(topicPartition), topicPartition]),
   );
+  const partitionsByLeader = groupBy(partitionsByKey.values(), leaderOf);
   partitionsByLeader.delete(NO_LEADER);
+
   const offsetByPartition = new Map<string, number>();
   await requestFromEachBroker(partitionsByLeader.keys(), async (leader) => {
     const request = {
@@ -96,16 +98,15 @@ export async function listOffsetsFromLeaders<P extends TopicPartition>(
     const { topics } = await kafka.sendToBroker(leader, 'listOffsets', request, {
       awaitsLeader: true,
     });
+
     for (const { name, partitions: partitionResponses } of topics) {
       for (const { partitionIndex, offset, errorCode } of partitionResponses) {
-        if (errorCode === ErrorCode.NONE) {
-          offsetByPartition.set(
-            toPartitionKey({ topic: name, partition: partitionIndex }),
-            Number(offset),
-          );
-        }
+        if (errorCode !== ErrorCode.NONE) continue;
+        const key = toPartitionKey({ topic: name, partition: partitionIndex });
+        offsetByPartition.set(key, Number(offset));
       }
     }
   });
+
   return offsetByPartition;
 }

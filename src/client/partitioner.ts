@@ -36,6 +36,7 @@ export class Partitioner {
   setLeaders(leaders: readonly number[]): void {
     const allPartitions = [...leaders.keys()];
     const partitionsWithLeader = allPartitions.filter((partition) => leaders[partition] !== -1);
+
     this.#partitionCount = leaders.length;
     this.#availablePartitions =
       partitionsWithLeader.length > 0 ? partitionsWithLeader : allPartitions;
@@ -46,13 +47,16 @@ export class Partitioner {
     const { ignoresKeys, isRoundRobin, batchBytes = JAVA_DEFAULT_BATCH_BYTES } = this.#options;
     const availablePartitions = this.#availablePartitions;
     if (key !== null && ignoresKeys !== true) return hashKeyToPartition(key, this.#partitionCount);
+
     if (isRoundRobin === true) {
-      return availablePartitions[this.#roundRobinCounter++ % availablePartitions.length] as number;
+      const index = this.#roundRobinCounter % availablePartitions.length;
+      this.#roundRobinCounter++;
+      return availablePartitions[index] as number;
     }
+
     if (this.#remainingStickyBytes <= 0) {
-      this.#stickyPartition = availablePartitions[
-        this.#random.below(availablePartitions.length)
-      ] as number;
+      const index = this.#random.below(availablePartitions.length);
+      this.#stickyPartition = availablePartitions[index] as number;
       this.#remainingStickyBytes = batchBytes;
     }
     this.#remainingStickyBytes -= bytes;
@@ -63,17 +67,20 @@ export class Partitioner {
 function murmur2(bytes: Buffer): number {
   let hash = MURMUR2_SEED ^ bytes.length;
   const alignedLength = bytes.length - (bytes.length % 4);
+
   for (let position = 0; position < alignedLength; position += 4) {
     let word = Math.imul(bytes.readInt32LE(position), MURMUR2_MULTIPLIER);
     word = Math.imul(word ^ (word >>> 24), MURMUR2_MULTIPLIER);
     hash = Math.imul(hash, MURMUR2_MULTIPLIER) ^ word;
   }
+
   if (bytes.length > alignedLength) {
     for (let position = bytes.length - 1; position >= alignedLength; position--) {
       hash ^= (bytes[position] ?? 0) << ((position - alignedLength) * 8);
     }
     hash = Math.imul(hash, MURMUR2_MULTIPLIER);
   }
+
   hash = Math.imul(hash ^ (hash >>> 13), MURMUR2_MULTIPLIER);
   return hash ^ (hash >>> 15);
 }

@@ -175,14 +175,12 @@ export function createProtocolRefusal(failureText: string, error: ProtocolError)
     defaultReason,
     remedy,
   } = EXPLANATION_BY_ERROR_CODE.get(errorCode) ?? {};
+
   const reason =
     extractErrorReason(errorMessage) ||
     (defaultReason ?? ERROR_NAMES.get(errorCode) ?? `error ${errorCode}`);
-  return new Refusal(
-    kind,
-    `${failureText}: ${reason}${remedy === undefined ? '' : `; ${remedy}`}`,
-    error,
-  );
+  const remedySuffix = remedy === undefined ? '' : `; ${remedy}`;
+  return new Refusal(kind, `${failureText}: ${reason}${remedySuffix}`, error);
 }
 
 /**
@@ -195,6 +193,7 @@ export async function requestFromEachBroker<T>(
 ) {
   const responses: T[] = [];
   const refusals = new Map<number, Refusal>();
+
   const pendingRequests = [...nodeIds].map(async (nodeId) => {
     try {
       responses.push(await sendRequest(nodeId));
@@ -203,18 +202,13 @@ export async function requestFromEachBroker<T>(
       refusals.set(nodeId, error);
     }
   });
+
   await Promise.all(pendingRequests);
   return { answers: responses, refusals };
 }
 
 /** `listName` is the name of the list in which users find all existing names, such as `topics`. */
 export function createNotFoundError(subject: string, listName: string, errorCode: number): Refusal {
-  return new Refusal(
-    'missing',
-    `there is no ${subject}; check the name in the list of ${listName}`,
-    {
-      what: subject,
-      errorCode,
-    },
-  );
+  const message = `there is no ${subject}; check the name in the list of ${listName}`;
+  return new Refusal('missing', message, { what: subject, errorCode });
 }

@@ -65,8 +65,10 @@ export class RetryBackoff {
       this.#initialBackoffMs,
       this.#timing.backoff?.maxMs ?? MAX_BACKOFF_MS,
     );
-    const pauseMs =
-      (computeBackoffMs(this.#initialBackoffMs, this.#pauseCount++, maxBackoffMs) * percent) / 100;
+    const backoffMs = computeBackoffMs(this.#initialBackoffMs, this.#pauseCount, maxBackoffMs);
+    this.#pauseCount++;
+
+    const pauseMs = (backoffMs * percent) / 100;
     return Math.min(Math.ceil(pauseMs), this.remainingMs);
   }
 

@@ -4,6 +4,7 @@ const abortHandlersBySignal = new WeakMap<AbortSignal, Set<() => void>>();
 function getAbortHandlers(signal: AbortSignal): Set<() => void> {
   const existingHandlers = abortHandlersBySignal.get(signal);
   if (existingHandlers !== undefined) return existingHandlers;
+
   const handlers = new Set<() => void>();
   abortHandlersBySignal.set(signal, handlers);
   signal.addEventListener('abort', () => {
@@ -14,7 +15,7 @@ function getAbortHandlers(signal: AbortSignal): Set<() => void> {
 
 /**
  * Rejects with the reason of the signal if it aborts before `promise` settles, and then calls
- * `aborted`.
+ * `onAbort`.
  */
 export function withAbortSignal<T>(
   promise: Promise<T>,
@@ -22,12 +23,14 @@ export function withAbortSignal<T>(
   onAbort?: () => void,
 ): Promise<T> {
   if (signal === undefined) return promise;
+
   return new Promise((resolve, reject) => {
     const handlers = getAbortHandlers(signal);
     const handleAbort = (): void => {
       reject(signal.reason as Error);
       onAbort?.();
     };
+
     if (signal.aborted) handleAbort();
     else handlers.add(handleAbort);
     void promise.then(resolve, reject).then(() => handlers.delete(handleAbort));

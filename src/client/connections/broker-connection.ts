@@ -84,6 +84,7 @@ export class BrokerConnection {
   constructor(connection: Connection, options: BrokerConnectionOptions) {
     this.#connection = connection;
     this.#options = options;
+
     connection.start({
       data: (chunk) => this.#handleData(chunk),
       target: () => this.#reader.getReadBuffer(),
@@ -128,8 +129,12 @@ export class BrokerConnection {
       timeoutMs,
       isApiVersions ? MAX_API_VERSIONS_BYTES : undefined,
     );
+
     const reader = new Reader(frame);
-    readResponseHeader(reader, version >= api.flexibleFrom && !isApiVersions ? 1 : 0);
+    // An ApiVersions response never has a flexible header, so that clients of any age can read it.
+    const hasFlexibleHeader = version >= api.flexibleFrom && !isApiVersions;
+    readResponseHeader(reader, hasFlexibleHeader ? 1 : 0);
+
     // Brokers respond in version 0 if they do not support the version of an ApiVersions request.
     const isVersionUnsupported =
       isApiVersions && frame.readInt16BE(SIZE_PREFIX_BYTES) === ErrorCode.UNSUPPORTED_VERSION;
@@ -145,6 +150,7 @@ export class BrokerConnection {
   ): Promise<void> {
     return new Promise((resolve, reject) => {
       if (this.#failure !== undefined) throw this.#failure;
+
       const chunks = this.#encodeRequest(api, version, request, this.#nextCorrelationId());
       const unwrittenRequest = {
         correlationId: undefined,
@@ -153,6 +159,7 @@ export class BrokerConnection {
         reject,
         ...this.#startTimeout(timeoutMs),
       };
+
       this.#unwrittenRequests.add(unwrittenRequest);
       this.#connection.write(chunks, () => {
         this.#unwrittenRequests.delete(unwrittenRequest);
@@ -163,16 +170,17 @@ export class BrokerConnection {
   }
 
   /**
-   * See `Channel.pass`. Sends the request with a correlation id of this connection. The returned
-   * response has the original correlation id.
+   * Sends an encoded request with a correlation id of this connection. The returned response has
+   * the original correlation id.
    */
   async forwardRawRequest(requestData: Buffer, timeoutMs: number): Promise<Buffer> {
     const correlationId = this.#nextCorrelationId();
     const outgoingRequest = Buffer.from(requestData);
     outgoingRequest.writeInt32BE(correlationId, CORRELATION_ID_POSITION);
-    const response = Buffer.from(
-      await this.#send(withSizePrefix(outgoingRequest), correlationId, timeoutMs),
-    );
+
+    const frame = await this.#send(withSizePrefix(outgoingRequest), correlationId, timeoutMs);
+
+    const response = Buffer.from(frame);
     requestData.copy(response, 0, CORRELATION_ID_POSITION, CORRELATION_ID_POSITION + 4);
     return response;
   }
@@ -184,9 +192,10 @@ export class BrokerConnection {
 
   /** Resolves when no request waits for a response. For one caller at a time. */
   waitUntilIdle(): Promise<void> {
-    return this.inFlightCount === 0
-      ? Promise.resolve()
-      : new Promise((resolve) => (this.#onIdle = resolve));
+    if (this.inFlightCount === 0) return Promise.resolve();
+    return new Promise((resolve) => {
+      this.#onIdle = resolve;
+    });
   }
 
   /**
@@ -196,12 +205,8 @@ export class BrokerConnection {
   extendTimeouts(extensionMs: number): void {
     for (const pendingRequest of this.#pendingRequests) {
       pendingRequest.timer.cancel();
-      Object.assign(
-        pendingRequest,
-        this.#startTimeout(
-          pendingRequest.deadlineMs + extensionMs - this.#options.clock.monotonic(),
-        ),
-      );
+      const remainingMs = pendingRequest.deadlineMs + extensionMs - this.#options.clock.monotonic();
+      Object.assign(pendingRequest, this.#startTimeout(remainingMs));
     }
   }
 
@@ -222,7 +227,9 @@ export class BrokerConnection {
     correlationId: number,
   ): Buffer[] {
     const writer = new Writer();
+    // Reserves the size prefix.
     writer.int32(0);
+
     const header = {
       requestApiKey: api.key,
       requestApiVersion: version,
@@ -231,6 +238,7 @@ export class BrokerConnection {
     };
     writeRequestHeader(writer, header, version >= api.flexibleFrom ? 2 : 1);
     api.writeRequest(writer, request, version);
+
     const chunks = writer.chunks() as Buffer[];
     (chunks[0] as Buffer).writeInt32BE(writer.size - SIZE_PREFIX_BYTES, 0);
     return chunks;
@@ -256,6 +264,7 @@ export class BrokerConnection {
   ): Promise<Buffer> {
     return new Promise((resolve, reject) => {
       if (this.#failure !== undefined) throw this.#failure;
+
       this.#pendingRequests.push({
         correlationId,
         maxBytes,
@@ -269,6 +278,7 @@ export class BrokerConnection {
 
   #checkResponseSize(bytes: number): boolean {
     if (bytes <= (this.#pendingRequests[0]?.maxBytes ?? 0)) return true;
+
     if (bytes >>> 16 === TLS_ALERT_MAGIC) {
       this.close(
         'it requires TLS; set security.protocol to SSL or SASL_SSL',
@@ -286,6 +296,7 @@ export class BrokerConnection {
 
   #handleData(chunk: Buffer): void {
     if (this.isClosed) return;
+
     this.#reader.push(chunk);
     try {
       for (let frame = this.#reader.next(); frame !== undefined; frame = this.#reader.next()) {
@@ -295,6 +306,7 @@ export class BrokerConnection {
       if (!(error instanceof ImpossibleSize)) throw error;
       this.#closeForWrongProtocol();
     }
+
     this.#reader.copyBorrowedChunks();
   }
 
@@ -302,13 +314,13 @@ export class BrokerConnection {
   #handleFrame(frame: Buffer): boolean {
     const [oldestRequest] = this.#pendingRequests;
     const correlationId = frame.length < 4 ? undefined : frame.readInt32BE(0);
-    if (
-      oldestRequest === undefined ||
-      (oldestRequest.correlationId ?? correlationId) !== correlationId
-    ) {
+    const expectedId = oldestRequest?.correlationId;
+    const hasWrongId = expectedId !== undefined && expectedId !== correlationId;
+    if (oldestRequest === undefined || hasWrongId) {
       this.close('it sent a response without a matching request');
       return false;
     }
+
     this.#pendingRequests.shift();
     oldestRequest.timer.cancel();
     oldestRequest.resolve(frame);
@@ -319,10 +331,9 @@ export class BrokerConnection {
   #failPendingRequests(reason: string, errorCode?: number): void {
     if (this.#failure !== undefined) return;
     this.#failure = new ConnectionFailure(this.name, reason, errorCode);
-    for (const { timer, reject } of [
-      ...this.#pendingRequests.splice(0),
-      ...this.#unwrittenRequests,
-    ]) {
+
+    const failedRequests = [...this.#pendingRequests.splice(0), ...this.#unwrittenRequests];
+    for (const { timer, reject } of failedRequests) {
       timer.cancel();
       reject(this.#failure);
     }

@@ -141,9 +141,8 @@ export class Channel<Names extends ApiName> {
    */
   getApiVersions(): Promise<ApiVersionRanges> {
     const cachedVersions = this.isOpen ? this.#session?.versions : undefined;
-    return cachedVersions === undefined
-      ? this.#sendInOrder(true, async ({ versions }) => versions ?? new Map())
-      : Promise.resolve(cachedVersions);
+    if (cachedVersions !== undefined) return Promise.resolve(cachedVersions);
+    return this.#sendInOrder(true, async ({ versions }) => versions ?? new Map());
   }
 
   /**
@@ -158,10 +157,12 @@ export class Channel<Names extends ApiName> {
     const { [name]: api } = this.#role.apis;
     const { signal, timeoutMs = this.#options.requestTimeoutMs } = options;
     let activeConnection: BrokerConnection | undefined;
+
     const responsePromise = this.#sendInOrder(
       options.version === undefined,
       async (session): Promise<ApiResponse<N>> => {
         signal?.throwIfAborted();
+
         const version =
           options.version ??
           findCommonVersion(api, session.versions ?? new Map(), options.highestVersion);
@@ -172,6 +173,7 @@ export class Channel<Names extends ApiName> {
             ErrorCode.UNSUPPORTED_VERSION,
           );
         }
+
         if (name === 'produce' && (request as ApiRequest<'produce'>).acks === 0) {
           await session.connection.sendWithoutResponse(api, version, request, timeoutMs);
           return {
@@ -180,6 +182,7 @@ export class Channel<Names extends ApiName> {
             nodeEndpoints: [],
           } satisfies ApiResponse<'produce'> as ApiResponse<N>;
         }
+
         activeConnection = session.connection;
         const response = await activeConnection.request(api, version, request, timeoutMs);
         activeConnection = undefined;
@@ -187,7 +190,10 @@ export class Channel<Names extends ApiName> {
         return response;
       },
     );
+
     return withAbortSignal(responsePromise, signal, () => {
+      // The protocol cannot cancel a request. One that waits in the broker, such as a long fetch,
+      // would delay all later responses on its connection.
       if (options.timeoutMs !== undefined && activeConnection?.inFlightCount === 1) {
         activeConnection.close();
       }
@@ -217,40 +223,36 @@ export class Channel<Names extends ApiName> {
 
   #sendInOrder<T>(needsVersions: boolean, send: (session: Session) => Promise<T>): Promise<T> {
     const session = this.#session;
-    if (
-      this.#queue.length === 0 &&
-      session !== undefined &&
-      this.#isReady(session, needsVersions)
-    ) {
+    const hasQueuedRequests = this.#queue.length > 0;
+    if (!hasQueuedRequests && session !== undefined && this.#isReady(session, needsVersions)) {
       return send(session);
     }
+
     return new Promise((resolve, reject) => {
-      if (
-        this.#queue.push({
-          needsVersions,
-          send: (readySession) => resolve(send(readySession)),
-          reject,
-        }) === 1
-      ) {
-        void this.#sendQueued();
-      }
+      this.#queue.push({
+        needsVersions,
+        send: (readySession) => resolve(send(readySession)),
+        reject,
+      });
+      // Later requests share the session that is being prepared for the first.
+      if (this.#queue.length === 1) void this.#sendQueued();
     });
   }
 
+  /** Also closes a client's connection that has been idle for too long. */
   #isReady(session: Session, needsVersions: boolean): boolean {
     const { connection, versions, renewsAtMs, throttledUntilMs, usedAtMs } = session;
     const { clock, maxIdleMs = MAX_IDLE_MS } = this.#options;
     const nowMs = clock.monotonic();
+
     if (this.#role.isClient && connection.inFlightCount === 0 && nowMs - usedAtMs > maxIdleMs) {
       connection.close();
     }
     session.usedAtMs = nowMs;
-    return (
-      !connection.isClosed &&
-      nowMs < renewsAtMs &&
-      nowMs >= throttledUntilMs &&
-      !(needsVersions && versions === undefined)
-    );
+
+    if (connection.isClosed) return false;
+    if (needsVersions && versions === undefined) return false;
+    return nowMs < renewsAtMs && nowMs >= throttledUntilMs;
   }
 
   async #sendQueued(): Promise<void> {
@@ -259,6 +261,7 @@ export class Channel<Names extends ApiName> {
       if (this.#queue.some(({ needsVersions }) => needsVersions)) {
         session.versions ??= await this.#fetchApiVersions(session);
       }
+
       for (const { send } of this.#queue.splice(0)) send(session);
     } catch (error) {
       for (const { reject } of this.#queue.splice(0)) reject(error);
@@ -268,16 +271,19 @@ export class Channel<Names extends ApiName> {
   async #prepareSession(): Promise<Session> {
     const session = this.#session;
     if (session === undefined || session.connection.isClosed) return this.#connect();
+
     const { clock } = this.#options;
     while (!session.connection.isClosed && clock.monotonic() < session.throttledUntilMs) {
       await this.#pause(session.throttledUntilMs - clock.monotonic());
     }
+
     if (clock.monotonic() >= session.renewsAtMs) {
       await session.connection.waitUntilIdle();
       // Apache Kafka refuses to renew a session twice in a second. A new connection shows whether
       // the login is wrong.
       await this.#logIn(session).catch(() => session.connection.close());
     }
+
     return session.connection.isClosed ? this.#connect() : session;
   }
 
@@ -285,12 +291,12 @@ export class Channel<Names extends ApiName> {
     const { clock, backoffMs, outageReporter } = this.#options;
     const waitMs = this.#failedAtMs + backoffMs - clock.monotonic();
     if (waitMs > 0 && !this.#isStopped) await this.#pause(waitMs);
+
     try {
       const pendingHandshake = this.#openSession();
-      const { session, versions } = await (outageReporter?.trackAttempt(
-        this.name,
-        pendingHandshake,
-      ) ?? pendingHandshake);
+      const trackedHandshake = outageReporter?.trackAttempt(this.name, pendingHandshake);
+      const { session, versions } = await (trackedHandshake ?? pendingHandshake);
+
       await this.#logIn(session, versions);
       if (versions !== undefined) session.versions = versions;
       return session;
@@ -314,6 +320,8 @@ export class Channel<Names extends ApiName> {
       usedAtMs: clock.monotonic(),
     };
     this.#session = session;
+
+    // `close` could not reach this connection while it was being opened.
     if (this.#isStopped) connection.close(CHANNEL_CLOSED_REASON, CHANNEL_CLOSED_ERROR_CODE);
     const versions = this.#role.isClient ? await this.#fetchApiVersions(session) : undefined;
     return { session, versions };
@@ -325,11 +333,13 @@ export class Channel<Names extends ApiName> {
     if (this.#isStopped) {
       throw new ConnectionFailure(name, CHANNEL_CLOSED_REASON, CHANNEL_CLOSED_ERROR_CODE);
     }
+
     let tlsFailure: string | undefined;
     const onTlsFailure: TlsCaller['failed'] = (peerAddress, reason, isRejection) => {
       if (isRejection) tlsFailure = reason;
       tls?.failed(peerAddress, reason, isRejection);
     };
+
     const attemptController = new AbortController();
     const connect = (addresses?: readonly string[]): Promise<Connection> => {
       attemptController.signal.throwIfAborted();
@@ -341,6 +351,7 @@ export class Channel<Names extends ApiName> {
         addresses,
       );
     };
+
     try {
       const connection = await this.#withConnectTimeout(
         resolveHostAddresses(network, clock, address.host).then(connect),
@@ -356,6 +367,7 @@ export class Channel<Names extends ApiName> {
       if (this.#isStopped) {
         throw new ConnectionFailure(name, CHANNEL_CLOSED_REASON, CHANNEL_CLOSED_ERROR_CODE);
       }
+
       // The network has no such function, so no later attempt can succeed.
       if ((error as { readonly code?: string }).code === 'ENOSYS') throw error;
       throw new ConnectionFailure(
@@ -379,9 +391,11 @@ export class Channel<Names extends ApiName> {
       attemptController.abort(new Error(`no connection within ${connectTimeoutMs} ms`));
     const timer = clock.after(connectTimeoutMs, abortAttempt);
     this.#interrupt = abortAttempt;
+
     try {
       return await withAbortSignal(pendingConnection, attemptController.signal);
     } catch (error) {
+      // A connection that succeeds after all would stay open without an owner.
       pendingConnection.then((lateConnection) => lateConnection.destroy()).catch(() => undefined);
       throw error;
     } finally {
@@ -402,6 +416,7 @@ export class Channel<Names extends ApiName> {
   async #logIn(session: Session, versions = session.versions): Promise<void> {
     const { login, address, requestTimeoutMs: timeoutMs, clock } = this.#options;
     if (login === undefined) return;
+
     const { connection } = session;
     const lifetimeMs = await logIn(login, {
       connection,
@@ -416,12 +431,10 @@ export class Channel<Names extends ApiName> {
   #throttle(session: Session, response: object): void {
     const { throttleTimeMs = 0 } = response as { readonly throttleTimeMs?: number };
     if (throttleTimeMs <= 0) return;
-    if (
-      (session.versions?.get(this.#role.apis.apiVersions.key)?.maxVersion ?? 0) <
-      MIN_VERSION_FOR_CLIENT_THROTTLING
-    ) {
-      return;
-    }
+
+    const apiVersionsRange = session.versions?.get(this.#role.apis.apiVersions.key);
+    if ((apiVersionsRange?.maxVersion ?? 0) < MIN_VERSION_FOR_CLIENT_THROTTLING) return;
+
     session.throttledUntilMs = this.#options.clock.monotonic() + throttleTimeMs;
     session.connection.extendTimeouts(throttleTimeMs);
   }
@@ -438,7 +451,7 @@ function describeConnectError(error: unknown): string {
   if (error instanceof AggregateError) {
     return [...new Set(error.errors.map(describeConnectError))].join('; ');
   }
-  return (error as { readonly code?: string }).code === 'ECONNREFUSED'
-    ? CONNECTION_REFUSED_REASON
-    : getErrorMessage(error);
+
+  const { code } = error as { readonly code?: string };
+  return code === 'ECONNREFUSED' ? CONNECTION_REFUSED_REASON : getErrorMessage(error);
 }

@@ -45,6 +45,7 @@ class HostLookupCache {
       expiresAtMs: -Infinity,
       hasFailedSlowly: false,
     }));
+
     if (this.#clock.monotonic() >= entry.expiresAtMs) {
       entry.currentLookup = this.#renew(host, entry);
     }
@@ -57,17 +58,19 @@ class HostLookupCache {
     const result = hasFailedSlowly
       ? this.#lastSlowLookup.then(() => this.#lookUp(host, entry))
       : this.#lookUp(host, entry);
-    const { promise: pauseEnded, end: endPause } = startDelay(
-      this.#clock,
-      lastSettledLookup === undefined ? Infinity : STALE_FALLBACK_AFTER_MS,
-    );
+
+    const maxWaitMs = lastSettledLookup === undefined ? Infinity : STALE_FALLBACK_AFTER_MS;
+    const { promise: pauseEnded, end: endPause } = startDelay(this.#clock, maxWaitMs);
+
     const finish = (): void => {
-      entry.lastSettledLookup = entry.currentLookup = result;
+      entry.currentLookup = result;
+      entry.lastSettledLookup = result;
       entry.expiresAtMs = this.#clock.monotonic() + CACHE_TTL_MS;
       endPause();
     };
     const lookupSettled = result.then(finish, finish);
     if (hasFailedSlowly) this.#lastSlowLookup = lookupSettled;
+
     await pauseEnded;
     return entry.lastSettledLookup;
   }
@@ -75,6 +78,7 @@ class HostLookupCache {
   async #lookUp(host: string, entry: HostCacheEntry): Promise<Addresses> {
     const startMs = this.#clock.monotonic();
     entry.hasFailedSlowly = false;
+
     try {
       const addresses = await this.#resolver.lookUp(host);
       return addresses.length === 0 ? undefined : addresses;
@@ -95,7 +99,6 @@ export function resolveHostAddresses(
   host: string,
 ): Promise<Addresses> {
   const cacheByClock = getOrAdd(cachesByResolver, network, () => new WeakMap());
-  return getOrAdd(cacheByClock, clock, () => new HostLookupCache(network, clock)).resolveAddresses(
-    host,
-  );
+  const cache = getOrAdd(cacheByClock, clock, () => new HostLookupCache(network, clock));
+  return cache.resolveAddresses(host);
 }

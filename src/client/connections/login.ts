@@ -51,6 +51,7 @@ export async function logIn(login: SaslLogin, context: SaslExchangeContext): Pro
     return await authenticate(login, context);
   } catch (error) {
     if (error instanceof ConnectionFailure) throw error;
+
     const message = getErrorMessage(error);
     const failure = new ConnectionFailure(
       context.connection.name,
@@ -70,9 +71,12 @@ async function authenticate(
   const api = apis.saslAuthenticate;
   const version = versions === undefined ? api.maxVersion : findCommonVersion(api, versions);
   const respondToChallenge = await login.createResponder(host);
+
+  // Version 0 of the handshake announces bare tokens, without SaslAuthenticate requests.
+  const handshakeVersion = version === undefined ? 0 : 1;
   const handshake = await connection.request(
     apis.saslHandshake,
-    version === undefined ? 0 : 1,
+    handshakeVersion,
     { mechanism },
     timeoutMs,
   );
@@ -81,34 +85,31 @@ async function authenticate(
   }
   if (handshake.errorCode !== ErrorCode.NONE) {
     const error = ERROR_NAMES.get(handshake.errorCode) ?? handshake.errorCode;
-    throw new Error(
-      `it refuses ${mechanism} (${error}): it accepts ${handshake.mechanisms.join(', ') || 'no mechanism'}`,
-    );
+    const acceptedMechanisms = handshake.mechanisms.join(', ') || 'no mechanism';
+    throw new Error(`it refuses ${mechanism} (${error}): it accepts ${acceptedMechanisms}`);
   }
+
   let lifetimeMs = 0;
-  let challenge: Buffer = Buffer.alloc(0);
-  for (
-    let authBytes = respondToChallenge(challenge);
-    authBytes !== undefined;
-    authBytes = respondToChallenge(challenge)
-  ) {
+  let authBytes = respondToChallenge(Buffer.alloc(0));
+  while (authBytes !== undefined) {
     if (version === undefined) {
-      challenge = await connection
+      const challenge = await connection
         .exchangeSaslToken(authBytes, timeoutMs)
         .catch(rethrowAsRejection);
+      authBytes = respondToChallenge(challenge);
       continue;
     }
+
     const response = await connection.request(api, version, { authBytes }, timeoutMs);
-    if (response.errorCode !== ErrorCode.NONE) {
-      throw new Error(
-        response.errorMessage ??
-          ERROR_NAMES.get(response.errorCode) ??
-          `error ${response.errorCode}`,
-      );
+    const { errorCode, errorMessage } = response;
+    if (errorCode !== ErrorCode.NONE) {
+      throw new Error(errorMessage ?? ERROR_NAMES.get(errorCode) ?? `error ${errorCode}`);
     }
+
     lifetimeMs = Number(response.sessionLifetimeMs);
-    challenge = response.authBytes;
+    authBytes = respondToChallenge(response.authBytes);
   }
+
   return lifetimeMs > 0 ? lifetimeMs : Number.POSITIVE_INFINITY;
 }
 
@@ -116,9 +117,9 @@ async function authenticate(
 function rethrowAsRejection(error: unknown): never {
   const isClosed =
     error instanceof ConnectionFailure && error.errorCode === ErrorCode.NETWORK_EXCEPTION;
-  throw isClosed
-    ? new Error(
-        'it closed the connection during the authentication; check the user name and the password',
-      )
-    : error;
+  if (!isClosed) throw error;
+
+  throw new Error(
+    'it closed the connection during the authentication; check the user name and the password',
+  );
 }

@@ -33,6 +33,7 @@ export class OutageReporter {
     const timer = this.#clock.after(REPORT_AFTER_NO_RESPONSE_MS, () =>
       this.#reportIfDue(address, `no answer within ${REPORT_AFTER_NO_RESPONSE_MS / 1000} s`),
     );
+
     try {
       const result = await attempt;
       this.#reportDueAtMsByAddress.delete(address);
@@ -52,6 +53,7 @@ export class OutageReporter {
   reportNow(address: string): void {
     const reason = this.#failureReasonByAddress.get(address);
     if (reason === undefined) return;
+
     this.#failureReasonByAddress.delete(address);
     this.#reportDueAtMsByAddress.set(address, Infinity);
     this.#report(address, reason);

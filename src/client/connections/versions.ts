@@ -29,8 +29,10 @@ export async function requestApiVersions(
   if (response.errorCode === ErrorCode.UNSUPPORTED_VERSION) {
     response = await connection.request(api, 0, {}, timeoutMs);
   }
+
   const { errorCode, apiKeys } = response;
   if (errorCode === ErrorCode.NONE) return new Map(apiKeys.map((range) => [range.apiKey, range]));
+
   const reason = `it does not report its API versions (${ERROR_NAMES.get(errorCode) ?? errorCode})`;
   throw new ConnectionFailure(connection.name, reason, errorCode);
 }
@@ -43,6 +45,7 @@ export function findCommonVersion<N extends ApiName>(
 ): number | undefined {
   const remoteRange = versions.get(api.key);
   if (remoteRange === undefined) return undefined;
+
   const version = Math.min(maxVersion, remoteRange.maxVersion);
   return version < Math.max(api.minVersion, remoteRange.minVersion) ? undefined : version;
 }

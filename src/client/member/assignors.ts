@@ -38,7 +38,10 @@ const createEmptyAssignments = (members: readonly Subscriber[]): PartitionsByMem
  * member ids change.
  */
 function compareMembers(a: Subscriber, b: Subscriber): number {
-  if ((a.instanceId === null) !== (b.instanceId === null)) return a.instanceId === null ? 1 : -1;
+  const isAStatic = a.instanceId !== null;
+  const isBStatic = b.instanceId !== null;
+  if (isAStatic !== isBStatic) return isAStatic ? -1 : 1;
+
   return (a.instanceId ?? a.memberId) < (b.instanceId ?? b.memberId) ? -1 : 1;
 }
 
@@ -50,17 +53,15 @@ function assignRanges(
   for (const [topic, count] of partitionCounts) {
     const unassignedPartitions = listTopicPartitions(topic, count);
     const subscribers = members.filter(({ topics }) => topics.has(topic));
+
     for (const [index, member] of subscribers.entries()) {
-      assignments
-        .get(member)
-        ?.push(
-          ...unassignedPartitions.splice(
-            0,
-            Math.ceil(unassignedPartitions.length / (subscribers.length - index)),
-          ),
-        );
+      const remainingMemberCount = subscribers.length - index;
+      const rangeLength = Math.ceil(unassignedPartitions.length / remainingMemberCount);
+      const range = unassignedPartitions.splice(0, rangeLength);
+      assignments.get(member)?.push(...range);
     }
   }
+
   return assignments;
 }
 
@@ -70,20 +71,24 @@ function assignRoundRobin(
 ): PartitionsByMember {
   const assignments = createEmptyAssignments(members);
   let nextMemberIndex = 0;
+
   for (const topicPartition of listAllPartitions(partitionCounts)) {
     for (let attemptCount = 0; attemptCount < members.length; attemptCount++) {
-      const member = members[nextMemberIndex++ % members.length] as Subscriber;
+      const member = members[nextMemberIndex % members.length] as Subscriber;
+      nextMemberIndex++;
       if (!member.topics.has(topicPartition.topic)) continue;
+
       assignments.get(member)?.push(topicPartition);
       break;
     }
   }
+
   return assignments;
 }
 
 /**
- * Maps each place to its owner. Of several members that claim a partition, the one with the latest
- * generation owns it.
+ * Maps each partition key to its owner. Of several members that claim a partition, the one with the
+ * latest generation owns it.
  */
 function findOwnersByPartition(members: readonly Subscriber[]): Map<string, Subscriber> {
   const claimants = members.toSorted((a, b) => a.generationId - b.generationId);
@@ -104,6 +109,7 @@ function assignSticky(
 ): PartitionsByMember {
   const assignments = createEmptyAssignments(members);
   const getAssignment = (member: Subscriber): TopicPartition[] => assignments.get(member) ?? [];
+
   const findSmallestAssignment = (topic: string): TopicPartition[] | undefined => {
     let smallestAssignment: TopicPartition[] | undefined;
     for (const [{ topics }, assignment] of assignments) {
@@ -113,31 +119,37 @@ function assignSticky(
     }
     return smallestAssignment;
   };
+
   const owners = findOwnersByPartition(members);
   const unassignedPartitions: TopicPartition[] = [];
   for (const topicPartition of listAllPartitions(partitionCounts)) {
     const owner = owners.get(toPartitionKey(topicPartition));
-    (owner?.topics.has(topicPartition.topic) ? getAssignment(owner) : unassignedPartitions).push(
-      topicPartition,
-    );
+    if (owner?.topics.has(topicPartition.topic)) getAssignment(owner).push(topicPartition);
+    else unassignedPartitions.push(topicPartition);
   }
+
   for (const topicPartition of unassignedPartitions) {
     findSmallestAssignment(topicPartition.topic)?.push(topicPartition);
   }
-  // The last partitions of a share move first, because the member does not own them yet.
+
+  // The last partitions of an assignment move first, because the member does not own them yet.
   const tryMoveOnePartition = (assignment: TopicPartition[]): boolean => {
     const index = assignment.findLastIndex(
       ({ topic }) => (findSmallestAssignment(topic)?.length ?? Infinity) < assignment.length - 1,
     );
     if (index < 0) return false;
+
     const [movedPartition] = assignment.splice(index, 1) as [TopicPartition];
     findSmallestAssignment(movedPartition.topic)?.push(movedPartition);
     return true;
   };
-  for (let hasMoved = true; hasMoved; ) {
-    hasMoved = [...assignments.values()]
-      .toSorted((a, b) => b.length - a.length)
-      .some(tryMoveOnePartition);
+
+  let hasMoved = true;
+  while (hasMoved) {
+    const assignmentsLargestFirst = [...assignments.values()].toSorted(
+      (a, b) => b.length - a.length,
+    );
+    hasMoved = assignmentsLargestFirst.some(tryMoveOnePartition);
   }
   return assignments;
 }
@@ -151,14 +163,16 @@ function assignCooperatively(
   partitionCounts: PartitionCounts,
 ): PartitionsByMember {
   const owners = findOwnersByPartition(members);
-  return new Map(
-    [...assignSticky(members, partitionCounts)].map(([member, assignment]) => [
-      member,
-      assignment.filter(
-        (topicPartition) => (owners.get(toPartitionKey(topicPartition)) ?? member) === member,
-      ),
-    ]),
-  );
+
+  const assignments: PartitionsByMember = new Map();
+  for (const [member, targetAssignment] of assignSticky(members, partitionCounts)) {
+    const availablePartitions = targetAssignment.filter((topicPartition) => {
+      const owner = owners.get(toPartitionKey(topicPartition));
+      return owner === undefined || owner === member;
+    });
+    assignments.set(member, availablePartitions);
+  }
+  return assignments;
 }
 
 /** In the order of preference. The first two are the default of Java's consumer. */

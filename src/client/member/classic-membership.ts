@@ -92,26 +92,31 @@ export class ClassicMembership implements Membership {
     const { kafka, instanceId, signal } = this.#group;
     const retryForever = <T>(attempt: () => Promise<T>): Promise<T> =>
       new RetryBackoff(kafka, Infinity).run(attempt, signal);
-    if (
-      instanceId !== null &&
-      !(await retryForever(() => kafka.supportsApi('joinGroup', STATIC_JOIN_VERSION)))
-    ) {
-      throw new Refusal(
-        'conflict',
-        'group.instance.id needs Apache Kafka 2.3 or later; remove this config',
+
+    if (instanceId !== null) {
+      const supportsStaticMembers = await retryForever(() =>
+        kafka.supportsApi('joinGroup', STATIC_JOIN_VERSION),
       );
+      if (!supportsStaticMembers) {
+        throw new Refusal(
+          'conflict',
+          'group.instance.id needs Apache Kafka 2.3 or later; remove this config',
+        );
+      }
     }
-    for (let rejoinRetries = new RetryBackoff(kafka, Infinity); !signal.aborted; ) {
+
+    let rejoinRetries = new RetryBackoff(kafka, Infinity);
+    while (!signal.aborted) {
       const partitions = await retryForever(() => this.#join());
       if (partitions === undefined) {
         await rejoinRetries.pause(signal);
         continue;
       }
       rejoinRetries = new RetryBackoff(kafka, Infinity);
-      this.#ownedPartitions.add(
-        partitions,
-        this.epoch === this.#previousAssignment.generationId + 1,
-      );
+
+      // In a generation that this member has missed, another one may have read its partitions.
+      const isNextGeneration = this.epoch === this.#previousAssignment.generationId + 1;
+      this.#ownedPartitions.add(partitions, isNextGeneration);
       this.#previousAssignment = { owned: partitions, generationId: this.epoch };
       await this.#heartbeatUntilRebalance();
     }
@@ -132,6 +137,7 @@ export class ClassicMembership implements Membership {
     const { kafka, groupId, instanceId } = this.#group;
     const { memberId } = this;
     if (memberId === '' || instanceId !== null) return;
+
     const isBatched = await kafka.supportsApi('leaveGroup', BATCHED_LEAVE_VERSION);
     const request = isBatched ? { groupId, members: [{ memberId }] } : { groupId, memberId };
     await kafka.sendToCoordinator(groupId, 'leaveGroup', request, {
@@ -162,9 +168,11 @@ export class ClassicMembership implements Membership {
       joinResponse = await this.#requestJoin();
     }
     if (!this.#handleErrorCode(joinResponse.errorCode)) return undefined;
+
     const { memberId, generationId, protocolName } = joinResponse;
     this.memberId = memberId;
     this.epoch = generationId;
+
     const assignments = await this.#computeAssignments(joinResponse);
     const protocolType = CONSUMER_PROTOCOL_TYPE;
     const request = {
@@ -176,6 +184,7 @@ export class ClassicMembership implements Membership {
       protocolName,
       assignments,
     };
+
     const syncResponse = await kafka.sendToCoordinator(
       groupId,
       'syncGroup',
@@ -183,6 +192,7 @@ export class ClassicMembership implements Membership {
       this.#rebalanceRequestOptions,
     );
     if (!this.#handleErrorCode(syncResponse.errorCode)) return undefined;
+
     // The leaders of some clients assume that all members subscribe to the same topics.
     const topics = new Set(this.#joinedTopics);
     return decodeAssignedPartitions(syncResponse.assignment).filter(({ topic }) =>
@@ -195,6 +205,7 @@ export class ClassicMembership implements Membership {
     const { assignors = ASSIGNOR_NAMES, heartbeatIntervalMs = HEARTBEAT_INTERVAL_MS } =
       this.#options;
     this.#joinedTopics = this.#subscription.topics;
+
     const request = {
       groupId,
       sessionTimeoutMs:
@@ -222,6 +233,7 @@ export class ClassicMembership implements Membership {
     await this.#subscription.watchGroup(subscribers.flatMap(({ topics }) => [...topics]));
     this.#assignedCountsFingerprint = this.#partitionCountsFingerprint;
     if (skipAssignment || subscribers.length === 0) return [];
+
     const partitionsByMember = runAssignor(
       assignor,
       subscribers,
@@ -239,8 +251,10 @@ export class ClassicMembership implements Membership {
     const generationController = new AbortController();
     const rejoinTrigger = new WakeableSleeper(kafka.clock);
     this.#rejoinTrigger = rejoinTrigger;
+
     this.onMetadata();
     spawn(this.#sendHeartbeats(rejoinTrigger, generationController.signal));
+
     try {
       await rejoinTrigger.sleep(Infinity, signal);
       if (!signal.aborted) {
@@ -256,6 +270,7 @@ export class ClassicMembership implements Membership {
     const request = { groupId, generationId: this.epoch, memberId: this.memberId, groupInstanceId };
     const sleeper = new WakeableSleeper(kafka.clock);
     const isAborted = (): boolean => signal.aborted || this.#group.signal.aborted;
+
     const send = async (): Promise<void> => {
       const { errorCode } = await kafka.sendToCoordinator(groupId, 'heartbeat', request, {
         connectionKey: HEARTBEAT_CONNECTION_KEY,
@@ -263,9 +278,11 @@ export class ClassicMembership implements Membership {
       });
       if (!isAborted() && !this.#handleErrorCode(errorCode)) rejoinTrigger.wake();
     };
+
     for (;;) {
       await sleeper.sleep(this.#options.heartbeatIntervalMs ?? HEARTBEAT_INTERVAL_MS, signal);
       if (isAborted()) return;
+
       try {
         await new RetryBackoff(kafka, Infinity).run(send, signal);
       } catch (error) {
@@ -285,7 +302,9 @@ export class ClassicMembership implements Membership {
       );
       return true;
     }
+
     if (errorCode === ErrorCode.UNKNOWN_MEMBER_ID) this.memberId = '';
+    // The group has moved on without this member, so other members may already own its partitions.
     if (errorCode !== ErrorCode.REBALANCE_IN_PROGRESS) this.#ownedPartitions.handlePartitionsLost();
     return false;
   }

@@ -52,6 +52,7 @@ export const encodeJoinMetadata = (
 
 function encodeStickyUserData({ owned, generationId }: PreviousAssignment): Buffer {
   const topics = groupPartitions(owned);
+
   const writer = new Writer();
   writer.arrayLength(topics.length);
   for (const topic of topics) writeConsumerProtocolAssignmentTopicPartition(writer, topic, 0);
@@ -62,6 +63,7 @@ function encodeStickyUserData({ owned, generationId }: PreviousAssignment): Buff
 /** As in Java, a member whose user data cannot be decoded had no partitions. */
 function decodeStickyUserData(userData: Buffer | null): PreviousAssignment {
   if (userData === null) return NO_PREVIOUS_ASSIGNMENT;
+
   try {
     const reader = new Reader(userData);
     const topics = Array.from({ length: reader.arrayLength() }, () =>
@@ -85,6 +87,7 @@ export function decodeSubscriber(
   if (subscription === null) {
     throw new Refusal('invalid', `the subscription of member ${memberId} cannot be decoded`);
   }
+
   const { topics, userData, ownedPartitions } = subscription;
   const { owned, generationId } =
     assignor === 'sticky'
@@ -100,6 +103,7 @@ export const encodeMemberAssignment = (partitions: readonly TopicPartition[]): B
 /** The coordinator sends no bytes to a member that the leader has left out. */
 export function decodeAssignedPartitions(assignment: Buffer): TopicPartition[] {
   if (assignment.length === 0) return [];
+
   const decodedAssignment = decodeAssignment(assignment);
   if (decodedAssignment === null) {
     throw new Refusal('invalid', "the assignment from the group's leader cannot be decoded");

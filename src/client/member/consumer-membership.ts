@@ -69,17 +69,17 @@ export class ConsumerMembership implements Membership {
 
   async run(): Promise<void> {
     const { kafka, signal, spawn } = this.#group;
-    if (
-      !(await new RetryBackoff(kafka, Infinity).run(
-        () => kafka.supportsApi('consumerGroupHeartbeat'),
-        signal,
-      ))
-    ) {
+    const isSupported = await new RetryBackoff(kafka, Infinity).run(
+      () => kafka.supportsApi('consumerGroupHeartbeat'),
+      signal,
+    );
+    if (!isSupported) {
       throw new Refusal(
         'conflict',
         'This cluster does not support group.protocol=consumer; use group.protocol=classic',
       );
     }
+
     spawn(this.#reconcile());
     while (!signal.aborted) {
       const intervalMs = await new RetryBackoff(kafka, Infinity).run(
@@ -96,6 +96,7 @@ export class ConsumerMembership implements Membership {
 
   async leave(signal: AbortSignal): Promise<void> {
     if (!this.#hasSentHeartbeat) return;
+
     const { kafka, groupId, instanceId } = this.#group;
     const memberEpoch =
       instanceId === null ? LEAVE_GROUP_MEMBER_EPOCH : LEAVE_GROUP_STATIC_MEMBER_EPOCH;
@@ -112,12 +113,11 @@ export class ConsumerMembership implements Membership {
    */
   async #sendHeartbeat(): Promise<number> {
     const { kafka, groupId, instanceId, rebalanceTimeoutMs, signal } = this.#group;
+
     // The target counts as owned, because the member may begin to read it while the request is in
     // flight.
-    const ownedByTopicId = groupBy(
-      new Map([...this.#targetAssignment, ...this.#currentAssignment]).values(),
-      ({ topicId }) => topicId,
-    );
+    const ownedByKey = new Map([...this.#targetAssignment, ...this.#currentAssignment]);
+    const ownedByTopicId = groupBy(ownedByKey.values(), ({ topicId }) => topicId);
     const request = {
       groupId,
       memberId: this.memberId,
@@ -131,11 +131,15 @@ export class ConsumerMembership implements Membership {
         partitions: topicPartitions.map(({ partition }) => partition),
       })),
     };
+
     this.#hasSentHeartbeat = true;
     const response = await kafka.sendToCoordinator(groupId, 'consumerGroupHeartbeat', request, {
       connectionKey: HEARTBEAT_CONNECTION_KEY,
       signal,
     });
+
+    // The partitions of a fenced member may have new owners, so it joins again without any. If the
+    // join itself gets such an error, joining again at once would only loop.
     if (FENCED_ERROR_CODES.has(response.errorCode) && this.epoch !== JOIN_GROUP_MEMBER_EPOCH) {
       this.epoch = JOIN_GROUP_MEMBER_EPOCH;
       this.#targetAssignment = new Map();
@@ -143,12 +147,14 @@ export class ConsumerMembership implements Membership {
       this.#ownedPartitions.handlePartitionsLost();
       return 0;
     }
+
     throwOnErrorCode(
       `group ${groupId}`,
       'does not accept this member',
       response.errorCode,
       response.errorMessage,
     );
+
     this.memberId = response.memberId ?? this.memberId;
     this.epoch = response.memberEpoch;
     if (response.assignment !== null) {
@@ -160,6 +166,7 @@ export class ConsumerMembership implements Membership {
       this.#targetAssignment = new Map(targetEntries);
       this.#reconcileSleeper.wake();
     }
+
     return response.heartbeatIntervalMs;
   }
 
@@ -168,15 +175,20 @@ export class ConsumerMembership implements Membership {
    */
   async #reconcile(): Promise<void> {
     const { kafka, signal } = this.#group;
-    for (let retries = new RetryBackoff(kafka, Infinity); !signal.aborted; ) {
+    let retries = new RetryBackoff(kafka, Infinity);
+
+    while (!signal.aborted) {
       const currentAssignment = this.#currentAssignment;
       const revokedEntries = [...currentAssignment].filter(
         ([key]) => !this.#targetAssignment.has(key),
       );
+
       if (revokedEntries.length > 0) {
         await this.#ownedPartitions.revoke(
           revokedEntries.map(([, topicPartition]) => topicPartition),
         );
+        // The next heartbeat frees the partitions for other members. If it did so before the commit
+        // in `revoke`, they would read the last records again.
         for (const [key] of revokedEntries) currentAssignment.delete(key);
         this.#heartbeatSleeper.wake();
       } else if (this.#acquireTargetPartitions()) {
@@ -193,13 +205,14 @@ export class ConsumerMembership implements Membership {
   #acquireTargetPartitions(): boolean {
     const addedPartitions: (TopicIdPartition & TopicPartition)[] = [];
     for (const [key, { topicId, partition }] of this.#targetAssignment) {
-      const topic = this.#currentAssignment.has(key)
-        ? undefined
-        : this.#subscription.getTopicName(topicId);
+      if (this.#currentAssignment.has(key)) continue;
+      const topic = this.#subscription.getTopicName(topicId);
       if (topic === undefined) continue;
+
       this.#currentAssignment.set(key, { topicId, topic, partition });
       addedPartitions.push({ topicId, topic, partition });
     }
+
     if (addedPartitions.length > 0) this.#ownedPartitions.add(addedPartitions);
     return this.#currentAssignment.size === this.#targetAssignment.size;
   }

@@ -75,6 +75,7 @@ export class GroupMember {
       warn: options.warn ?? (() => undefined),
     };
     this.#group = group;
+
     this.#reader = new PartitionReader(kafka, {
       ...options.reader,
       keepsTopicIds: options.protocol === 'consumer',
@@ -87,6 +88,7 @@ export class GroupMember {
       getMembership: () => this.#membership,
       onAssignment: options.onAssignment,
     });
+
     const MembershipClass =
       options.protocol === 'consumer' ? ConsumerMembership : ClassicMembership;
     this.#membership = new MembershipClass(
@@ -111,33 +113,38 @@ export class GroupMember {
     const { kafka, groupId, spawn, warn } = this.#group;
     const { signal } = this.#stopController;
     if (signal.aborted) return;
+
     spawn(this.#runMembership());
     spawn(this.#commitPeriodically());
     const readTask = this.#ownedPartitions
       .read(write, signal)
       .catch((error: unknown) => this.#fail(error));
     void readTask.then(() => this.stop());
+
+    // Waits for `stop`.
     await new WakeableSleeper(kafka.clock).sleep(Infinity, signal);
-    if (!(await this.#settlesWithin(FINAL_WRITE_TIMEOUT_MS, readTask))) {
+    const hasFinishedWriting = await this.#settlesWithin(FINAL_WRITE_TIMEOUT_MS, readTask);
+    if (!hasFinishedWriting) {
       warn(`The output is blocked, so group ${groupId} will read the last records again`);
     }
     this.#reader.close();
+
+    // The commit comes first, because the coordinator rejects that of a member that has left.
     const { timeoutMs = CLOSE_TIMEOUT_MS } = this.#options;
     const commitTask = this.#ownedPartitions
       .commit(timeoutMs)
       .catch((error: unknown) => this.#fail(error));
-    if (!(await this.#settlesWithin(timeoutMs, commitTask))) {
-      this.#fail(
-        new Refusal(
-          'unavailable',
-          `The coordinator of group ${groupId} did not answer the last commit`,
-        ),
-      );
+    const hasCommitSettled = await this.#settlesWithin(timeoutMs, commitTask);
+    if (!hasCommitSettled) {
+      const message = `The coordinator of group ${groupId} did not answer the last commit`;
+      this.#fail(new Refusal('unavailable', message));
     }
+
     this.#shutdownController.abort();
     const leaveController = new AbortController();
     await this.#settlesWithin(LEAVE_TIMEOUT_MS, this.#membership.leave(leaveController.signal));
     leaveController.abort();
+
     if (this.#failures.length > 0) throw this.#failures[0];
   }
 
@@ -150,6 +157,7 @@ export class GroupMember {
   async #runMembership(): Promise<void> {
     await this.#subscription.refresh();
     if (this.#stopController.signal.aborted) return;
+
     this.#group.spawn(this.#subscription.watch(() => this.#membership.onMetadata()));
     await this.#membership.run();
   }
@@ -161,6 +169,7 @@ export class GroupMember {
       MIN_COMMIT_INTERVAL_MS,
     );
     const sleeper = new WakeableSleeper(this.#group.kafka.clock);
+
     for (;;) {
       await sleeper.sleep(intervalMs, signal);
       if (signal.aborted) return;
@@ -176,6 +185,7 @@ export class GroupMember {
       hasEnded = true;
       sleeper.wake();
     };
+
     task.then(onEnd, onEnd);
     await sleeper.sleep(ms);
     return hasEnded;

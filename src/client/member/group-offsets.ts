@@ -49,25 +49,24 @@ export async function fetchMemberOffsets(
     { groupId, topics, requireStable },
     { signal },
   );
+
   const failureText = 'does not report the committed offsets';
   throwOnErrorCode(`group ${groupId}`, failureText, response.errorCode);
+
   const offsetsByPartition = new Map<string, OffsetAndEpoch>();
   for (const { name: topic, partitions: partitionResponses } of response.topics) {
-    for (const {
-      partitionIndex: partition,
-      committedOffset,
-      committedLeaderEpoch: leaderEpoch,
-      errorCode,
-    } of partitionResponses) {
+    for (const partitionResponse of partitionResponses) {
+      const { partitionIndex: partition, committedOffset, errorCode } = partitionResponse;
       throwOnPartitionError(group, topic, failureText, errorCode);
       if (committedOffset >= 0) {
         offsetsByPartition.set(toPartitionKey({ topic, partition }), {
           offset: Number(committedOffset),
-          leaderEpoch,
+          leaderEpoch: partitionResponse.committedLeaderEpoch,
         });
       }
     }
   }
+
   return offsetsByPartition;
 }
 
@@ -93,24 +92,23 @@ export async function commitOffsets(
   };
   const metadata = await kafka.sendToCoordinator(groupId, 'metadata', metadataRequest, { signal });
   const metadataByTopic = new Map(metadata.topics.map((topic) => [topic.name, topic]));
+
   const isDeleted = ({ topic, topicId }: TopicPartition & CommitPosition): boolean => {
     const topicMetadata = metadataByTopic.get(topic);
-    return (
-      topicMetadata?.errorCode === ErrorCode.UNKNOWN_TOPIC_OR_PARTITION ||
-      !mayBeSameTopic(topicId, topicMetadata?.topicId ?? topicId)
-    );
+    if (topicMetadata?.errorCode === ErrorCode.UNKNOWN_TOPIC_OR_PARTITION) return true;
+    return !mayBeSameTopic(topicId, topicMetadata?.topicId ?? topicId);
   };
-  const topics = groupByTopic(offsets.filter((partitionOffset) => !isDeleted(partitionOffset))).map(
-    ([name, topicPartitions]) => ({
-      name,
-      partitions: topicPartitions.map(({ partition, offset, leaderEpoch }) => ({
-        partitionIndex: partition,
-        committedOffset: offset,
-        committedLeaderEpoch: leaderEpoch,
-        committedMetadata: '',
-      })),
-    }),
-  );
+
+  const committableOffsets = offsets.filter((partitionOffset) => !isDeleted(partitionOffset));
+  const topics = groupByTopic(committableOffsets).map(([name, topicPartitions]) => ({
+    name,
+    partitions: topicPartitions.map(({ partition, offset, leaderEpoch }) => ({
+      partitionIndex: partition,
+      committedOffset: offset,
+      committedLeaderEpoch: leaderEpoch,
+      committedMetadata: '',
+    })),
+  }));
   const request = {
     groupId,
     generationIdOrMemberEpoch: epoch,
@@ -122,6 +120,7 @@ export async function commitOffsets(
     topics.length === 0
       ? undefined
       : await kafka.sendToCoordinator(groupId, 'offsetCommit', request, { signal });
+
   const failureText = 'did not accept the offsets';
   for (const { name, partitions } of response?.topics ?? []) {
     for (const { errorCode } of partitions) {

@@ -71,8 +71,8 @@ const needsCommit = (ownedPartition: OwnedPartition): boolean =>
   ownedPartition.hasLostCommit === true || isUncommitted(ownedPartition);
 
 /**
- * Writes the records from `index` up to `endIndex`. Resolves with false if `write` has left some of
- * them.
+ * Writes the records from `startIndex` up to `endIndex`. Resolves with false if `write` has left
+ * some of them.
  */
 async function writeRecordSlice(
   write: RecordSink,
@@ -83,6 +83,7 @@ async function writeRecordSlice(
 ): Promise<boolean> {
   const slice = records.slice(startIndex, endIndex);
   let writtenCount: number | undefined;
+
   const onWritten = (count: number): void => {
     const firstUnwrittenRecord = records[startIndex + count];
     writtenCount = count;
@@ -95,6 +96,7 @@ async function writeRecordSlice(
           };
     ownedPartition.writtenPosition = { ...position, topicId };
   };
+
   await write(slice, onWritten);
   if (writtenCount === undefined) onWritten(slice.length);
   return writtenCount === slice.length;
@@ -132,6 +134,7 @@ export class OwnedPartitions {
     for (const ownedPartition of addedPartitions) {
       this.#ownedByKey.set(toPartitionKey(ownedPartition), ownedPartition);
     }
+
     this.#group.spawn(this.#startReading(addedPartitions));
     this.#lastRevokedByKey = new Map();
     this.#options.onAssignment?.(this.topicPartitions);
@@ -143,9 +146,13 @@ export class OwnedPartitions {
       (topicPartition) => this.#ownedByKey.get(toPartitionKey(topicPartition)) ?? [],
     );
     if (revokedPartitions.length === 0) return;
+
     for (const ownedPartition of revokedPartitions) this.#stopReading(ownedPartition);
     await Promise.allSettled(revokedPartitions.flatMap(({ pendingWrite }) => pendingWrite ?? []));
     await this.tryToCommit(this.#group.rebalanceTimeoutMs);
+
+    // The member may have lost the partitions during the wait. Their positions must not be resumed
+    // then.
     const stillOwnedPartitions = revokedPartitions.filter(
       (ownedPartition) => this.#ownedByKey.get(toPartitionKey(ownedPartition)) === ownedPartition,
     );
@@ -173,21 +180,24 @@ export class OwnedPartitions {
       if (pollResult === undefined) return;
       const ownedPartition = this.#ownedByKey.get(toPartitionKey(pollResult));
       if (ownedPartition === undefined) continue;
+
       const { records, nextPosition, topicId } = pollResult;
+      // The position has moved without records, as it does past transaction markers. Unless that is
+      // committed, the group keeps a lag with nothing to read.
       if (records.length === 0 && ownedPartition.isBeingRead) {
         ownedPartition.writtenPosition = { ...nextPosition, topicId };
       }
-      for (
-        let index = 0;
-        index < records.length && ownedPartition.isBeingRead && !signal.aborted;
-        index += maxPollRecords
-      ) {
+
+      for (let index = 0; index < records.length; index += maxPollRecords) {
+        if (!ownedPartition.isBeingRead || signal.aborted) break;
+
+        const endIndex = index + maxPollRecords;
         ownedPartition.pendingWrite = writeRecordSlice(
           write,
           ownedPartition,
           pollResult,
           index,
-          index + maxPollRecords,
+          endIndex,
         );
         if (!(await ownedPartition.pendingWrite)) return;
       }
@@ -198,10 +208,12 @@ export class OwnedPartitions {
   async commit(timeoutMs: number): Promise<void> {
     const { kafka, signal } = this.#group;
     const retries = new RetryBackoff(kafka, timeoutMs);
+
     for (;;) {
       // One commit runs at a time, so that an earlier offset cannot overtake a later one.
       const attempt = this.#commitQueue.then(() => this.#commitOnce());
       this.#commitQueue = attempt.catch(() => undefined);
+
       try {
         return await attempt;
       } catch (error) {
@@ -210,6 +222,7 @@ export class OwnedPartitions {
           throw error;
         }
       }
+
       await retries.pause(signal);
     }
   }
@@ -226,16 +239,18 @@ export class OwnedPartitions {
   }
 
   async #commitOnce(): Promise<void> {
-    const partitionsToCommit = this.#options.shouldCommit
-      ? [...this.#ownedByKey.values()].filter(needsCommit)
-      : [];
+    if (!this.#options.shouldCommit) return;
+    const partitionsToCommit = [...this.#ownedByKey.values()].filter(needsCommit);
     if (partitionsToCommit.length === 0) return;
+
+    // Writing goes on during the request, and only what was sent may count as committed.
     const positions = partitionsToCommit.map(({ writtenPosition }) => writtenPosition);
     const offsets = partitionsToCommit.map(({ topic, partition, writtenPosition }) => ({
       topic,
       partition,
       ...(writtenPosition as CommitPosition),
     }));
+
     try {
       await commitOffsets(this.#group, this.#options.getMembership(), offsets);
     } catch (error) {
@@ -244,6 +259,7 @@ export class OwnedPartitions {
       }
       throw error;
     }
+
     for (const [index, ownedPartition] of partitionsToCommit.entries()) {
       ownedPartition.committedPosition = positions[index];
     }
@@ -253,19 +269,21 @@ export class OwnedPartitions {
     const { kafka, signal } = this.#group;
     const listActivePartitions = (): OwnedPartition[] =>
       addedPartitions.filter(({ isBeingRead }) => isBeingRead);
-    const committedOffsetsByKey = await new RetryBackoff(kafka, Infinity).run(
-      async () =>
-        listActivePartitions().length === 0
-          ? undefined
-          : fetchMemberOffsets(this.#group, listActivePartitions()),
-      signal,
-    );
+
+    const retries = new RetryBackoff(kafka, Infinity);
+    const committedOffsetsByKey = await retries.run(async () => {
+      const activePartitions = listActivePartitions();
+      if (activePartitions.length === 0) return undefined;
+      return fetchMemberOffsets(this.#group, activePartitions);
+    }, signal);
+
     for (const ownedPartition of listActivePartitions()) {
       const { topic, topicId, partition, writtenPosition } = ownedPartition;
       const committedOffset = committedOffsetsByKey?.get(toPartitionKey(ownedPartition));
       if (writtenPosition?.offset === committedOffset?.offset) {
         ownedPartition.committedPosition = writtenPosition;
       }
+
       this.#options.reader.assign({
         topic,
         topicId: writtenPosition?.topicId ?? topicId,
@@ -282,6 +300,7 @@ export class OwnedPartitions {
 
   #drop(partitions: readonly OwnedPartition[]): void {
     if (partitions.length === 0) return;
+
     const { groupId, signal, warn } = this.#group;
     const uncommittedKeys = partitions.filter(isUncommitted).map(toPartitionKey);
     if (this.#options.shouldCommit && uncommittedKeys.length > 0 && !signal.aborted) {
@@ -289,6 +308,7 @@ export class OwnedPartitions {
         `Group ${groupId} has taken back ${uncommittedKeys.join(', ')} before a commit; the last records may be read again`,
       );
     }
+
     for (const ownedPartition of partitions) {
       this.#ownedByKey.delete(toPartitionKey(ownedPartition));
     }

@@ -47,6 +47,7 @@ export class Subscription {
   get topics(): readonly string[] {
     const { topics, includesInternalTopics } = this.#options;
     if (!(topics instanceof RegExp)) return topics;
+
     const matchingTopics = this.#knownTopics.filter(
       ({ name, isInternal }) => topics.test(name) && (includesInternalTopics || !isInternal),
     );
@@ -95,12 +96,12 @@ export class Subscription {
       this.#options.metadataMaxAgeMs ?? defaultMaxAgeMs,
       MIN_METADATA_AGE_MS,
     );
+
     for (;;) {
-      await this.#refreshSleeper.sleep(
-        this.#lacksTopic ? Math.min(MISSING_TOPIC_REFRESH_MS, maxAgeMs) : maxAgeMs,
-        signal,
-      );
+      const intervalMs = this.#lacksTopic ? Math.min(MISSING_TOPIC_REFRESH_MS, maxAgeMs) : maxAgeMs;
+      await this.#refreshSleeper.sleep(intervalMs, signal);
       if (signal.aborted) return;
+
       await this.refresh();
       onMetadata();
     }
@@ -122,9 +123,11 @@ export class Subscription {
       topics: requestedTopics,
       allowAutoTopicCreation: false,
     });
+
     for (const { name, errorCode } of topics) {
       if (!isRetriable(errorCode)) throwOnErrorCode(`topic ${name}`, 'cannot be read', errorCode);
     }
+
     this.#knownTopics = topics
       .filter(({ errorCode }) => errorCode === ErrorCode.NONE)
       .map(({ name, topicId, isInternal, partitions }) => ({

@@ -108,6 +108,7 @@ export class AssignedPartition implements TopicPartition {
     this.topicId = topicId ?? ZERO_UUID;
     this.partition = partition;
     this.endOffset = endOffset ?? Infinity;
+
     if (start === undefined) {
       this.#isResetDue = true;
     } else if (typeof start === 'string') {
@@ -130,7 +131,8 @@ export class AssignedPartition implements TopicPartition {
   /** A new leader may lack the records before the position, after an unclean election. */
   get needsValidation(): boolean {
     const epoch = this.currentLeaderEpoch;
-    return epoch >= 0 && epoch !== this.#validEpoch && (this.position?.leaderEpoch ?? -1) >= 0;
+    const positionEpoch = this.position?.leaderEpoch ?? -1;
+    return epoch >= 0 && epoch !== this.#validEpoch && positionEpoch >= 0;
   }
 
   /** Sets a position that the current leader has confirmed. */
@@ -163,6 +165,7 @@ export class AssignedPartition implements TopicPartition {
         `${toPartitionKey(this)} continues at another offset, because its log no longer has offset ${offset}`,
       );
     }
+
     // The topic may have been replaced. Finding that out later would cause a second reset.
     this.fail(
       createReadError(this, ErrorCode.OFFSET_NOT_AVAILABLE, `offset ${offset} is out of range`),
@@ -179,12 +182,13 @@ export class AssignedPartition implements TopicPartition {
         reportedLeader === ErrorCode.UNKNOWN_TOPIC_OR_PARTITION && this.#lastEpoch !== undefined
       );
     }
+
     const isUnexpected =
       !isSameTopic(reportedLeader.topicId, this.topicId) &&
       contradictsKnownLeader(reportedLeader, this.#lastLeaderSeenByClient);
+    if (this.#isStale(reportedLeader)) return false;
     return (
-      !this.#isStale(reportedLeader) &&
-      (isUnexpected || this.#isNewTopic(reportedLeader) || this.#isBeforePosition(reportedLeader))
+      isUnexpected || this.#isNewTopic(reportedLeader) || this.#isBeforePosition(reportedLeader)
     );
   }
 
@@ -204,13 +208,16 @@ export class AssignedPartition implements TopicPartition {
         'the metadata names a former leader',
       );
     }
+
     if (this.#isResetDue) this.#resetOffset('it has no committed offset');
     this.#isResetDue = false;
+
     if (this.#isNewTopic(reportedLeader)) {
       if (this.#options.keepsTopicIds === true) {
         throw createReadError(this, ErrorCode.UNKNOWN_TOPIC_ID, TOPIC_RECREATED_REASON);
       }
       if (this.endOffset !== Infinity) throw this.#createPositionLostError(TOPIC_RECREATED_REASON);
+
       this.#resetOffset(TOPIC_RECREATED_REASON);
       // All its records were written after the reader had started.
       this.resetTimestamp = EARLIEST_TIMESTAMP;
@@ -222,6 +229,7 @@ export class AssignedPartition implements TopicPartition {
       // The commit comes from another cluster, or this cluster was restored.
       this.position &&= { offset: this.position.offset, leaderEpoch: -1 };
     }
+
     if (reportedLeader.topicId !== ZERO_UUID) this.topicId = reportedLeader.topicId;
     this.leader = reportedLeader;
     this.#lastEpoch = reportedLeader.epoch;
@@ -263,6 +271,7 @@ export class AssignedPartition implements TopicPartition {
     if (policy === 'none') {
       throw this.#createPositionLostError(`${reason}, and auto.offset.reset is none`);
     }
+
     this.position = undefined;
     if (typeof policy === 'object') {
       this.resetTimestamp = Math.max(0, this.#kafka.clock.now() - policy.agoMs);
@@ -284,10 +293,14 @@ export class AssignedPartition implements TopicPartition {
       this.moveTo(position);
       return false;
     }
+
     const reason = `the log was truncated from offset ${position.offset} to ${epochEndOffset.offset}`;
     if (this.#options.autoOffsetReset === 'none') {
       throw this.#createPositionLostError(`${reason}, and auto.offset.reset is none`);
     }
+
+    // The new leader writes other records at the truncated offsets. Staying at the old position
+    // would skip them.
     this.#options.warn?.(`${toPartitionKey(this)} has lost records: ${reason}`);
     this.moveTo({ offset: epochEndOffset.offset, leaderEpoch: epochEndOffset.leaderEpoch });
     return true;
@@ -301,22 +314,26 @@ export class AssignedPartition implements TopicPartition {
       errorCode === ErrorCode.UNKNOWN_SERVER_ERROR ||
       (errorCode !== ErrorCode.CORRUPT_MESSAGE && isTransient(error));
     if (!canRetry) throw error;
+
     const nowMs = this.#kafka.clock.monotonic();
-    const outage = (this.outage ??= {
+    this.outage ??= {
       sinceMs: nowMs,
       retries: new RetryBackoff(this.#kafka, this.#options.timeoutMs ?? Infinity),
       errorSinceMs: nowMs,
       errorCode,
       retryAtMs: nowMs,
-    });
+    };
+    const { outage } = this;
     if (outage.errorCode !== errorCode) outage.errorSinceMs = nowMs;
     outage.errorCode = errorCode;
+
     const isMissing =
       errorCode === ErrorCode.UNKNOWN_TOPIC_OR_PARTITION && this.leader === undefined;
     const isDeleted = isMissing && nowMs - outage.errorSinceMs >= MISSING_TOPIC_GRACE_MS;
     if (outage.retries.isExpired || (isDeleted && this.#options.requiresTopics === true)) {
       throw error;
     }
+
     outage.retryAtMs = nowMs + outage.retries.nextPauseMs();
     this.leader = undefined;
   }

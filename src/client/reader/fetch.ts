@@ -107,9 +107,9 @@ export async function fetchFromLeader(
     partitionMaxBytes = PARTITION_MAX_BYTES,
   } = options;
   const { isolationLevel = READ_UNCOMMITTED, rateLimiter } = options;
-  const topics = [
-    ...groupBy(positions, ({ topic, topicId }) => `${topic} ${topicId}`).values(),
-  ].map((topicPositions) => ({
+
+  const positionsByTopic = groupBy(positions, ({ topic, topicId }) => `${topic} ${topicId}`);
+  const topics = [...positionsByTopic.values()].map((topicPositions) => ({
     topic: topicPositions[0]?.topic ?? '',
     topicId: topicPositions[0]?.topicId ?? ZERO_UUID,
     partitions: topicPositions.map(({ partition, fetchOffset, currentLeaderEpoch = -1 }) => ({
@@ -119,30 +119,31 @@ export async function fetchFromLeader(
       partitionMaxBytes,
     })),
   }));
+
   if (rateLimiter !== undefined) await rateLimiter.waitForTurn();
   if (signal?.aborted) throw new Refusal('unavailable', 'the reader was closed');
+
   const request = { maxWaitMs, minBytes, maxBytes, isolationLevel, topics };
+  const hasTopicIds = topics.every(({ topicId }) => topicId !== ZERO_UUID);
   const { errorCode, responses } = await kafka.sendToBroker(leader, 'fetch', request, {
     brokerWaitMs: maxWaitMs,
     ...(maxWaitMs > 0 && { connectionKey: 'fetch' }),
     ...(signal && { signal }),
-    ...(topics.every(({ topicId }) => topicId !== ZERO_UUID) && {
-      highestVersion: TOPIC_IDS_VERSION,
-    }),
+    ...(hasTopicIds && { highestVersion: TOPIC_IDS_VERSION }),
   });
   throwOnErrorCode(`topic ${topics[0]?.topic}`, 'cannot be read', errorCode);
+
   const resultsByPartition = new Map<string, FetchedPartition>();
   const topicNameById = new Map(topics.map(({ topic, topicId }) => [topicId, topic]));
   for (const { topic, topicId, partitions } of responses) {
     for (const data of partitions) {
       rateLimiter?.add(data.records?.length ?? 0);
-      const fetchedPartition = parsePartitionData(
-        topic || (topicNameById.get(topicId) ?? ''),
-        data,
-      );
+      const topicName = topic || (topicNameById.get(topicId) ?? '');
+      const fetchedPartition = parsePartitionData(topicName, data);
       resultsByPartition.set(toPartitionKey(fetchedPartition), fetchedPartition);
     }
   }
+
   return resultsByPartition;
 }
 
@@ -158,11 +159,11 @@ export async function fetchOnce(
   signal?: AbortSignal,
 ): Promise<FetchedPartition> {
   for (;;) {
-    const fetchedPartition = (
-      await fetchFromLeader(kafka, leader, [position], options, signal)
-    ).get(toPartitionKey(position));
+    const resultsByPartition = await fetchFromLeader(kafka, leader, [position], options, signal);
+    const fetchedPartition = resultsByPartition.get(toPartitionKey(position));
     // After a throttled response, the connection delays the next request.
     if (fetchedPartition === undefined) continue;
+
     const { errorCode, batches } = fetchedPartition;
     if (errorCode !== ErrorCode.NONE && errorCode !== ErrorCode.OFFSET_OUT_OF_RANGE) {
       throw createReadError(position, errorCode);
@@ -187,6 +188,7 @@ function parsePartitionData(topic: string, data: FetchResponsePartitionData): Fe
       `a batch is corrupt: ${error.message}`,
     );
   }
+
   return {
     topic,
     partition,
@@ -204,6 +206,8 @@ function findAbortedBatches(
 ): ReadonlySet<RecordBatch> {
   const abortedBatches = new Set<RecordBatch>();
   if (transactions.length === 0) return abortedBatches;
+
+  // In reverse order, so that the next transaction to begin is the last element.
   const upcomingTransactions = transactions.toSorted((a, b) =>
     Number(b.firstOffset - a.firstOffset),
   );
@@ -212,9 +216,11 @@ function findAbortedBatches(
     while (Number(upcomingTransactions.at(-1)?.firstOffset ?? Infinity) <= batch.lastOffset) {
       producerIds.add(Number(upcomingTransactions.pop()?.producerId));
     }
+
     // Any marker ends the producer's transaction, even if compaction has left only its empty batch.
     if (batch.isControl) producerIds.delete(batch.producerId);
     else if (batch.isTransactional && producerIds.has(batch.producerId)) abortedBatches.add(batch);
   }
+
   return abortedBatches;
 }

@@ -51,12 +51,15 @@ export function* decodeRecordChunks(
   const { topic, partition, batches, abortedBatches } = fetchedPartition;
   let records: ConsumerRecord[] = [];
   let bytes = 0;
+
   for (const batch of batches) {
     const leaderEpoch = batch.partitionLeaderEpoch;
     const isAppendTime = batch.timestampType === 'LogAppendTime';
+
     try {
       if (checksCrcs) checkCrc(fetchedPartition, batch);
       if (batch.isControl || abortedBatches.has(batch)) continue;
+
       for (const record of iterateBatchRecords(batch)) {
         if (record.offset < startOffset || record.offset >= endPosition.offset) continue;
         if (records.length >= MAX_CHUNK_RECORDS || bytes >= MAX_CHUNK_BYTES) {
@@ -64,18 +67,20 @@ export function* decodeRecordChunks(
           records = [];
           bytes = 0;
         }
+
         records.push({ topic, partition, record, isAppendTime, leaderEpoch });
         bytes += (record.key?.length ?? 0) + (record.value?.length ?? 0);
         for (const { value } of record.headers) bytes += value?.length ?? 0;
       }
     } catch (error) {
       yield* flushChunk(records);
-      throw error instanceof DecodeError
-        ? createCorruptBatchError(fetchedPartition, batch.baseOffset, error.message)
-        : error;
+      if (!(error instanceof DecodeError)) throw error;
+      throw createCorruptBatchError(fetchedPartition, batch.baseOffset, error.message);
     }
+
     if (batch.lastOffset + 1 >= endPosition.offset) break;
   }
+
   yield { topic, partition, records, nextPosition: endPosition };
 }
 

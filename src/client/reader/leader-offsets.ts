@@ -30,6 +30,7 @@ export async function fetchLeaderLookup(
   });
   // A broker that has just started knows neither brokers nor topics.
   if (brokers.length === 0) return () => ErrorCode.LEADER_NOT_AVAILABLE;
+
   const leadersByTopic = new Map<
     string | null,
     { readonly errorCode: number; readonly leaders: readonly PartitionLeader[] }
@@ -40,6 +41,7 @@ export async function fetchLeaderLookup(
       leaders: await extractPartitionLeaders(kafka, topic),
     });
   }
+
   return ({ topic, partition }) => {
     const leader = leadersByTopic.get(topic)?.leaders[partition];
     if (leader === undefined) {
@@ -84,6 +86,7 @@ export async function listOffsets(
 ): Promise<OffsetLookup> {
   const requestOffsets = async (partitions: typeof requestedPartitions): Promise<OffsetLookup> => {
     if (partitions.length === 0) return createOffsetLookup([]);
+
     const { topics } = await kafka.sendToBroker(leader, 'listOffsets', {
       replicaId: CONSUMER_REPLICA_ID,
       isolationLevel,
@@ -95,6 +98,7 @@ export async function listOffsets(
         })),
       })),
     });
+
     return createOffsetLookup(
       topics.flatMap(({ name: topic, partitions: partitionResponses }) =>
         partitionResponses.map(({ partitionIndex: partition, errorCode, offset, leaderEpoch }) => [
@@ -104,6 +108,7 @@ export async function listOffsets(
       ),
     );
   };
+
   // The ends come first: otherwise a record that arrives between the two requests would be skipped.
   const lookUpEndOffset = await requestOffsets(
     requestedPartitions.flatMap((topicPartition) =>
@@ -111,11 +116,11 @@ export async function listOffsets(
     ),
   );
   const lookUpOffset = await requestOffsets(requestedPartitions);
+
   return (partition) => {
     const result = lookUpOffset(partition);
-    return result.errorCode === ErrorCode.NONE && result.offset < 0
-      ? lookUpEndOffset(partition)
-      : result;
+    const isAfterLastRecord = result.errorCode === ErrorCode.NONE && result.offset < 0;
+    return isAfterLastRecord ? lookUpEndOffset(partition) : result;
   };
 }
 
@@ -132,6 +137,7 @@ export async function fetchEpochEndOffsets(
     replicaId: CONSUMER_REPLICA_ID,
     topics: groupByTopic(requestedPartitions).map(([topic, partitions]) => ({ topic, partitions })),
   });
+
   return createOffsetLookup(
     topics.flatMap(({ topic, partitions }) =>
       partitions.map(({ partition, errorCode, endOffset, leaderEpoch }) => [
@@ -154,14 +160,18 @@ export async function fetchOffsetsForTime(
 ): Promise<Map<number, number>> {
   const topicPartitions = [...new Set(partitions)].map((partition) => ({ topic, partition }));
   const lastSeenLeaders = getLastSeenLeaders(kafka);
+
   return new RetryBackoff(kafka, timeoutMs).run(async () => {
     const leaderOf = await fetchLeaderLookup(kafka, topicPartitions);
     const requestedPartitions = topicPartitions.map((topicPartition) => {
       const leader = leaderOf(topicPartition);
       if (typeof leader === 'number') throw createReadError(topicPartition, leader);
-      if (!contradictsKnownLeader(leader, lastSeenLeaders.get(toPartitionKey(topicPartition)))) {
-        lastSeenLeaders.set(toPartitionKey(topicPartition), leader);
+
+      const key = toPartitionKey(topicPartition);
+      if (!contradictsKnownLeader(leader, lastSeenLeaders.get(key))) {
+        lastSeenLeaders.set(key, leader);
       }
+
       return {
         ...topicPartition,
         nodeId: leader.nodeId,
@@ -169,17 +179,18 @@ export async function fetchOffsetsForTime(
         timestamp,
       };
     });
+
     const offsets = new Map(partitions.map((partition) => [partition, -1]));
-    const leaderRequests = [...groupBy(requestedPartitions, ({ nodeId }) => nodeId)].map(
-      async ([nodeId, leaderPartitions]) => {
-        const lookUpOffset = await listOffsets(kafka, nodeId, leaderPartitions, isolationLevel);
-        for (const topicPartition of leaderPartitions) {
-          const { errorCode, offset } = lookUpOffset(topicPartition);
-          if (errorCode !== ErrorCode.NONE) throw createReadError(topicPartition, errorCode);
-          offsets.set(topicPartition.partition, offset);
-        }
-      },
-    );
+    const partitionsByLeader = groupBy(requestedPartitions, ({ nodeId }) => nodeId);
+    const leaderRequests = [...partitionsByLeader].map(async ([nodeId, leaderPartitions]) => {
+      const lookUpOffset = await listOffsets(kafka, nodeId, leaderPartitions, isolationLevel);
+      for (const topicPartition of leaderPartitions) {
+        const { errorCode, offset } = lookUpOffset(topicPartition);
+        if (errorCode !== ErrorCode.NONE) throw createReadError(topicPartition, errorCode);
+        offsets.set(topicPartition.partition, offset);
+      }
+    });
+
     await Promise.all(leaderRequests);
     return offsets;
   });

@@ -55,6 +55,10 @@ const hasPosition = (
   assignedPartition: AssignedPartition,
 ): assignedPartition is PositionedPartition => assignedPartition.position !== undefined;
 
+function getRetryAtMs({ leader, outage }: AssignedPartition): number {
+  return leader === undefined ? (outage?.retryAtMs ?? 0) : 0;
+}
+
 export class PartitionReader {
   readonly #kafka: Kafka;
   readonly #options: ReaderOptions;
@@ -98,14 +102,16 @@ export class PartitionReader {
   watchForNewPartitions(topic: string, knownCount: number): void {
     const checkPartitionCount = async (): Promise<void> => {
       // The requests for the other partitions report what is wrong.
-      const currentCount =
-        (await fetchTopic(this.#kafka, topic).catch(() => undefined))?.partitions.length ?? 0;
+      const topicMetadata = await fetchTopic(this.#kafka, topic).catch(() => undefined);
+      const currentCount = topicMetadata?.partitions.length ?? 0;
       if (this.#closeController.signal.aborted) return;
+
       for (let partition = knownCount; partition < currentCount; partition++) {
         this.assign({ topic, partition, start: 'earliest' });
       }
       this.watchForNewPartitions(topic, Math.max(knownCount, currentCount));
     };
+
     this.#partitionDiscoveryTimer = this.#kafka.clock.after(
       this.#getMetadataMaxAgeMs(PARTITION_DISCOVERY_INTERVAL_MS),
       () => void checkPartitionCount(),
@@ -124,6 +130,7 @@ export class PartitionReader {
       (completedFetch) => completedFetch.assignedPartition !== assignedPartition,
     );
     if (this.#currentFetch?.assignedPartition === assignedPartition) this.#currentFetch = undefined;
+
     this.#hasAssignmentChanged = true;
     this.#wake();
   }
@@ -136,19 +143,22 @@ export class PartitionReader {
   async poll(signal?: AbortSignal): Promise<PollResult | undefined> {
     const wake = (): void => this.#wake();
     signal?.addEventListener('abort', wake);
+
     try {
       while (signal?.aborted !== true && !this.#closeController.signal.aborted) {
         if (this.#hasAssignmentChanged) this.#sendRequests();
         const pollResult = this.#takeNextChunk();
         if (pollResult !== undefined) return pollResult;
+
         if (this.#failure !== undefined) throw this.#failure.error;
-        if (
+        const hasReadEverything =
           this.#assignedPartitions.size > 0 &&
-          [...this.#assignedPartitions.values()].every(({ isAtEnd }) => isAtEnd)
-        ) {
-          break;
-        }
-        await new Promise<void>((resolve) => (this.#wake = resolve));
+          [...this.#assignedPartitions.values()].every(({ isAtEnd }) => isAtEnd);
+        if (hasReadEverything) break;
+
+        await new Promise<void>((resolve) => {
+          this.#wake = resolve;
+        });
       }
       return undefined;
     } finally {
@@ -159,12 +169,10 @@ export class PartitionReader {
   /** Polls until the end, and closes the reader when the loop ends. */
   async *[Symbol.asyncIterator](): AsyncGenerator<PollResult, void> {
     try {
-      for (
-        let pollResult = await this.poll();
-        pollResult !== undefined;
-        pollResult = await this.poll()
-      ) {
+      let pollResult = await this.poll();
+      while (pollResult !== undefined) {
         yield pollResult;
+        pollResult = await this.poll();
       }
     } finally {
       this.close();
@@ -191,6 +199,7 @@ export class PartitionReader {
         this.#failure = { error };
         this.#completedFetches = [];
       }
+
       this.#currentFetch = this.#completedFetches.shift();
       if (this.#currentFetch === undefined) return undefined;
       const { nodeId } = this.#currentFetch;
@@ -207,6 +216,7 @@ export class PartitionReader {
     this.#hasAssignmentChanged = false;
     this.#retryTimer?.cancel();
     if (this.#closeController.signal.aborted || this.#failure !== undefined) return;
+
     const { clock } = this.#kafka;
     const nowMs = clock.monotonic();
     const idlePartitions = [...this.#assignedPartitions.values()].filter(
@@ -214,48 +224,52 @@ export class PartitionReader {
     );
     // An isolated leader never reports that it was replaced.
     if (nowMs >= this.#metadataExpiresAtMs) this.#invalidateLeaders();
-    const getRetryAtMs = ({ leader, outage }: AssignedPartition): number =>
-      leader === undefined ? (outage?.retryAtMs ?? 0) : 0;
-    const nextRetryAtMs = idlePartitions.reduce(
-      (earliestMs, assignedPartition) =>
-        getRetryAtMs(assignedPartition) > nowMs
-          ? Math.min(earliestMs, getRetryAtMs(assignedPartition))
-          : earliestMs,
-      Infinity,
-    );
+
+    let nextRetryAtMs = Infinity;
+    for (const assignedPartition of idlePartitions) {
+      const retryAtMs = getRetryAtMs(assignedPartition);
+      if (retryAtMs > nowMs) nextRetryAtMs = Math.min(nextRetryAtMs, retryAtMs);
+    }
     if (nextRetryAtMs !== Infinity) {
       this.#retryTimer = clock.after(Math.ceil(nextRetryAtMs - nowMs), () => this.#sendRequests());
     }
-    for (const [nodeId, partitions] of groupBy(
+
+    const partitionsByLeader = groupBy(
       idlePartitions,
       ({ leader }) => leader?.nodeId ?? ANY_BROKER,
-    )) {
-      if (this.#busyNodeIds.has(nodeId)) continue;
-      const partitionsWithoutPosition = partitions.filter(
-        (assignedPartition) => !hasPosition(assignedPartition),
-      );
-      const positionedPartitions = partitions.filter(hasPosition);
-      const partitionsToValidate = positionedPartitions.filter(
-        ({ needsValidation }) => needsValidation,
-      );
-      if (nodeId === ANY_BROKER) {
-        // One response serves all partitions without a leader, as soon as the first of them is due.
-        if (partitions.some((assignedPartition) => getRetryAtMs(assignedPartition) <= nowMs)) {
-          void this.#send(nodeId, partitions, () => this.#findLeaders(partitions));
-        }
-      } else if (partitionsWithoutPosition.length > 0) {
-        void this.#send(nodeId, partitionsWithoutPosition, () =>
-          this.#findPositions(nodeId, partitionsWithoutPosition),
-        );
-      } else if (partitionsToValidate.length > 0) {
-        void this.#send(nodeId, partitionsToValidate, () =>
-          this.#validate(nodeId, partitionsToValidate),
-        );
-      } else if (!this.#hasCompletedFetchFrom(nodeId)) {
-        void this.#send(nodeId, positionedPartitions, () =>
-          this.#fetch(nodeId, positionedPartitions),
-        );
+    );
+    for (const [nodeId, partitions] of partitionsByLeader) {
+      if (!this.#busyNodeIds.has(nodeId)) this.#sendNextRequest(nodeId, partitions, nowMs);
+    }
+  }
+
+  /** A partition is fetched only when it has a leader and a position that is valid there. */
+  #sendNextRequest(nodeId: number, partitions: readonly AssignedPartition[], nowMs: number): void {
+    const partitionsWithoutPosition = partitions.filter(
+      (assignedPartition) => !hasPosition(assignedPartition),
+    );
+    const positionedPartitions = partitions.filter(hasPosition);
+    const partitionsToValidate = positionedPartitions.filter(
+      ({ needsValidation }) => needsValidation,
+    );
+
+    if (nodeId === ANY_BROKER) {
+      // One response serves all partitions without a leader, as soon as the first of them is due.
+      if (partitions.some((assignedPartition) => getRetryAtMs(assignedPartition) <= nowMs)) {
+        void this.#send(nodeId, partitions, () => this.#findLeaders(partitions));
       }
+    } else if (partitionsWithoutPosition.length > 0) {
+      void this.#send(nodeId, partitionsWithoutPosition, () =>
+        this.#findPositions(nodeId, partitionsWithoutPosition),
+      );
+    } else if (partitionsToValidate.length > 0) {
+      void this.#send(nodeId, partitionsToValidate, () =>
+        this.#validate(nodeId, partitionsToValidate),
+      );
+    } else if (!this.#hasCompletedFetchFrom(nodeId)) {
+      void this.#send(nodeId, positionedPartitions, () =>
+        this.#fetch(nodeId, positionedPartitions),
+      );
     }
   }
 
@@ -268,8 +282,8 @@ export class PartitionReader {
   }
 
   /**
-   * `request` resolves with a function that applies its response to one partition, or throws that
-   * partition's error.
+   * `sendRequest` resolves with a function that applies its response to one partition, or throws
+   * that partition's error.
    */
   async #send<P extends AssignedPartition>(
     nodeId: number,
@@ -278,15 +292,20 @@ export class PartitionReader {
   ): Promise<void> {
     this.#busyNodeIds.add(nodeId);
     for (const assignedPartition of partitions) assignedPartition.hasRequestInFlight = true;
+    // A failure of the whole request becomes the error of each partition.
     const applyResponse = await request().catch((error: unknown) => () => {
       throw error;
     });
+
     this.#busyNodeIds.delete(nodeId);
     if (this.#closeController.signal.aborted || this.#failure !== undefined) return;
+
     for (const assignedPartition of partitions) {
+      // The partition was unassigned or moved meanwhile, so the response is for a former position.
       if (this.#assignedPartitions.get(toPartitionKey(assignedPartition)) !== assignedPartition) {
         continue;
       }
+
       try {
         applyResponse(assignedPartition);
       } catch (error) {
@@ -294,6 +313,8 @@ export class PartitionReader {
       }
       assignedPartition.finishRequest();
     }
+
+    // Allows another warning when all outages are over.
     this.#hasWarned &&= [...this.#assignedPartitions.values()].some(
       ({ outage, isAtEnd }) => outage !== undefined && !isAtEnd,
     );
@@ -308,13 +329,11 @@ export class PartitionReader {
       this.#failure ??= { error };
       return;
     }
-    if (
-      this.#hasWarned ||
-      this.#kafka.clock.monotonic() - (assignedPartition.outage?.sinceMs ?? Infinity) <
-        WARN_AFTER_MS
-    ) {
-      return;
-    }
+
+    if (this.#hasWarned) return;
+    const outageSinceMs = assignedPartition.outage?.sinceMs ?? Infinity;
+    if (this.#kafka.clock.monotonic() - outageSinceMs < WARN_AFTER_MS) return;
+
     this.#hasWarned = true;
     this.#options.warn?.(`${getErrorMessage(error)} (still trying)`);
   }
@@ -327,6 +346,7 @@ export class PartitionReader {
         assignedPartition.needsConfirmation(leaderOf(assignedPartition)),
       ),
     );
+
     const checkBroker = async (sendRequest: SendRequest): Promise<boolean> => {
       const getReportedLeader = await fetchLeaderLookup(
         kafka,
@@ -340,10 +360,12 @@ export class PartitionReader {
     if (unconfirmedPartitions.size > 0 && (await confirmWithAllBrokers(kafka, checkBroker))) {
       unconfirmedPartitions.clear();
     }
+
     this.#metadataExpiresAtMs = Math.min(
       this.#metadataExpiresAtMs,
       kafka.clock.monotonic() + this.#getMetadataMaxAgeMs(METADATA_MAX_AGE_MS),
     );
+
     let isMetadataMarkedSuspect = false;
     return (assignedPartition: AssignedPartition): void => {
       try {
@@ -374,9 +396,11 @@ export class PartitionReader {
       requestedPartitions,
       this.#options.isolationLevel ?? READ_UNCOMMITTED,
     );
+
     return (assignedPartition: AssignedPartition): void => {
       const { errorCode, offset } = lookUpOffset(assignedPartition);
       if (errorCode !== ErrorCode.NONE) throw createReadError(assignedPartition, errorCode);
+
       const nextPosition = { offset, leaderEpoch: -1 };
       assignedPartition.moveTo(nextPosition);
       this.#reportPositionChange(assignedPartition, nextPosition);
@@ -389,11 +413,13 @@ export class PartitionReader {
       leaderEpoch: assignedPartition.position.leaderEpoch,
     }));
     const lookUpOffset = await fetchEpochEndOffsets(this.#kafka, nodeId, requestedPartitions);
+
     return (assignedPartition: PositionedPartition): void => {
       const epochEndOffset = lookUpOffset(assignedPartition);
       if (epochEndOffset.errorCode !== ErrorCode.NONE) {
         throw createReadError(assignedPartition, epochEndOffset.errorCode);
       }
+
       if (assignedPartition.validate(assignedPartition.position, epochEndOffset)) {
         this.#reportPositionChange(assignedPartition, assignedPartition.position);
       }
@@ -424,21 +450,25 @@ export class PartitionReader {
       this.#closeController.signal,
     );
     const isEmpty = [...response.values()].every(({ batches }) => batches.length === 0);
+
     return (assignedPartition: PositionedPartition): void => {
       const fetchedPartition = response.get(toPartitionKey(assignedPartition));
       if (fetchedPartition === undefined) return;
+
       if (fetchedPartition.errorCode === ErrorCode.OFFSET_OUT_OF_RANGE) {
         return assignedPartition.handleOffsetOutOfRange(assignedPartition.position.offset);
       }
       if (fetchedPartition.errorCode !== ErrorCode.NONE) {
         throw createReadError(assignedPartition, fetchedPartition.errorCode);
       }
+
       // A new leader may not know yet that the records are committed. After a truncation, they may
       // never come.
       if (isEmpty && assignedPartition.endOffset !== Infinity) {
         const reason = `its leader has no records from offset ${assignedPartition.position.offset} to ${assignedPartition.endOffset}`;
         throw createReadError(assignedPartition, ErrorCode.OFFSET_NOT_AVAILABLE, reason);
       }
+
       assignedPartition.outage = undefined;
       this.#receive(nodeId, assignedPartition, fetchedPartition);
     };
@@ -452,12 +482,14 @@ export class PartitionReader {
     const lastBatch = fetchedPartition.batches.at(-1);
     const fetchOffset = assignedPartition.position.offset;
     if (lastBatch === undefined || lastBatch.lastOffset < fetchOffset) return;
+
     // A batch keeps its last offset when compaction removes its last records.
     const nextPosition = {
       offset: Math.min(lastBatch.lastOffset + 1, assignedPartition.endOffset),
       leaderEpoch: lastBatch.partitionLeaderEpoch,
     };
     assignedPartition.moveTo(nextPosition);
+
     const chunks = decodeRecordChunks(
       fetchedPartition,
       fetchOffset,
@@ -470,6 +502,7 @@ export class PartitionReader {
       topicId: assignedPartition.topicId,
       chunks,
     });
+
     // Brokers fill a response in the order of the request, so the other partitions come first next
     // time.
     this.#assignedPartitions.delete(toPartitionKey(assignedPartition));

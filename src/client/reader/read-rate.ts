@@ -34,8 +34,7 @@ export class ByteRateLimiter implements ReadRateLimiter {
   }
 
   add(bytes: number): void {
-    this.#nextAllowedAtMs =
-      Math.max(this.#nextAllowedAtMs, this.#clock.monotonic() - BURST_MS) +
-      bytes / this.#bytesPerMs;
+    const startMs = Math.max(this.#nextAllowedAtMs, this.#clock.monotonic() - BURST_MS);
+    this.#nextAllowedAtMs = startMs + bytes / this.#bytesPerMs;
   }
 }

@@ -68,7 +68,8 @@ export const isRecordLevelError = (refusal: Refusal): boolean =>
  */
 export function mayHaveStored(refusal: Refusal, acks = ACKS_ALL): boolean {
   if (refusal instanceof NotSent) return false;
-  return getRefusalErrorCode(refusal) === ErrorCode.NOT_LEADER_OR_FOLLOWER
-    ? acks === ACKS_ALL
-    : !PRE_APPEND_ERROR_CODES.has(getRefusalErrorCode(refusal));
+
+  const errorCode = getRefusalErrorCode(refusal);
+  if (errorCode === ErrorCode.NOT_LEADER_OR_FOLLOWER) return acks === ACKS_ALL;
+  return !PRE_APPEND_ERROR_CODES.has(errorCode);
 }

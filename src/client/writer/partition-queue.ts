@@ -90,7 +90,7 @@ export class PartitionQueue {
    * epoch.
    */
   #hasSequenceGap = false;
-  /** The last answer was a success, and came in order. */
+  /** The last response was a success, and came in order. */
   #wasLastAckInOrder = false;
   /** Includes batches that have expired in flight. */
   #inFlightCount = 0;
@@ -106,6 +106,7 @@ export class PartitionQueue {
       maxRequestBytes = Infinity,
       deliveryTimeoutMs = DEFAULT_DELIVERY_TIMEOUT_MS,
     } = owner.options;
+
     this.#owner = owner;
     this.partition = partition;
     this.#producer = producer;
@@ -130,19 +131,16 @@ export class PartitionQueue {
   add(record: QueuedRecord): void {
     const lastBatch = this.#batches.at(-1);
     if (lastBatch !== undefined && !lastBatch.wasSent) {
-      const bytes =
-        lastBatch.bytes +
-        sizeOfRecord(
-          record,
-          lastBatch.records.length,
-          record.timestamp - (lastBatch.records[0]?.timestamp ?? 0),
-        );
+      const timestampDelta = record.timestamp - (lastBatch.records[0]?.timestamp ?? 0);
+      const recordBytes = sizeOfRecord(record, lastBatch.records.length, timestampDelta);
+      const bytes = lastBatch.bytes + recordBytes;
       if (bytes <= this.#batchBytes) {
         lastBatch.records.push(record);
         lastBatch.bytes = bytes;
         return;
       }
     }
+
     const batch = createBatch([record], this.#owner.timing.clock.monotonic());
     batch.bytes += sizeOfRecord(record, 0, 0);
     this.#batches.push(batch);
@@ -150,17 +148,18 @@ export class PartitionQueue {
 
   /**
    * When the next batch can be sent to this leader. Infinite if there is none, or if it has to wait
-   * for an answer.
+   * for a response.
    */
   getReadyAtMs(leader: number, lingerMs: number): number {
     const batch = this.#batches[this.#inFlightCount];
     if (batch === undefined || this.needsProducerId) return Infinity;
-    if (
-      this.#inFlightCount > 0 &&
-      (leader !== this.#inFlightLeaderId || batch.wasSent || !this.#canSendAnotherBatch())
-    ) {
-      return Infinity;
+
+    if (this.#inFlightCount > 0) {
+      const canPipeline =
+        leader === this.#inFlightLeaderId && !batch.wasSent && this.#canSendAnotherBatch();
+      if (!canPipeline) return Infinity;
     }
+
     const isFull =
       batch.wasSent || batch !== this.#batches.at(-1) || batch.bytes >= this.#batchBytes;
     return Math.max(this.#retryAtMs, batch.createdMs + (isFull ? 0 : lingerMs));
@@ -174,13 +173,17 @@ export class PartitionQueue {
   /** Returns the next batch, which has to be ready, and its bytes. */
   takeNextBatch(leader: number): { readonly batch: ProducerBatch; readonly encodedBatch: Buffer } {
     const batch = this.#batches[this.#inFlightCount] as ProducerBatch;
+
+    // After a gap, the broker would reject every later sequence number. A new epoch begins at 0.
     if (this.#producer !== undefined && this.#mustResetSequences()) {
       this.resetSequences({ ...this.#producer, producerEpoch: this.#producer.producerEpoch + 1 });
     }
+
     if (this.#producer !== undefined && batch.producerState === undefined) {
       batch.producerState = { ...this.#producer, baseSequence: this.#nextSequence };
       this.#nextSequence = (this.#nextSequence + batch.records.length) % SEQUENCE_MODULUS;
     }
+
     const { codec = 0, compressionLevel } = this.#owner.options;
     const compression =
       compressionLevel === undefined ? { codec } : { codec, level: compressionLevel };
@@ -191,6 +194,7 @@ export class PartitionQueue {
       ...compression,
       ...batch.producerState,
     });
+
     batch.wasSent = true;
     batch.isInFlight = true;
     this.#inFlightCount++;
@@ -204,6 +208,7 @@ export class PartitionQueue {
     this.#nextSequence = 0;
     this.#hasSequenceGap = false;
     this.#wasLastAckInOrder = false;
+
     for (const batch of this.#batches) {
       if (!batch.wasSent) break;
       batch.producerState = undefined;
@@ -212,27 +217,30 @@ export class PartitionQueue {
   }
 
   /**
-   * Takes the broker's answer, or the reason why there is none. Returns true if the partition may
+   * Takes the broker's response, or the reason why there is none. Returns true if the partition may
    * have another leader.
    */
   handleResponse(batch: ProducerBatch, response: PartitionProduceResult | Refusal): boolean {
     this.#inFlightCount--;
     batch.isInFlight = false;
+
+    // A batch that has expired or was failed in flight already has its outcome.
     const index = this.#batches.indexOf(batch);
     if (index < 0) return true;
+
     if (response instanceof Refusal) {
       this.#handleBatchError(batch, response, true);
     } else if (response.errorCode === ErrorCode.NONE) {
       this.#completeBatch(index, Number(response.baseOffset));
     } else if (response.errorCode === ErrorCode.DUPLICATE_SEQUENCE_NUMBER) {
+      // An earlier attempt has stored the batch, at an offset that the broker does not report.
       this.#completeBatch(index, -1);
     } else {
-      this.#handleBatchError(
-        batch,
-        this.#createRefusal(response.errorCode, response.errorMessage),
-        Number(response.logStartOffset) >= 0,
-      );
+      const refusal = this.#createRefusal(response.errorCode, response.errorMessage);
+      const knowsLogStart = Number(response.logStartOffset) >= 0;
+      this.#handleBatchError(batch, refusal, knowsLogStart);
     }
+
     if (this.#stopReason !== undefined) this.failWaiting(this.#stopReason);
     return !this.#wasLastAckInOrder && isTransient(this.#lastRefusal);
   }
@@ -264,11 +272,12 @@ export class PartitionQueue {
     }
   }
 
-  /** Fails all batches. The answers to those in flight are ignored. */
+  /** Fails all batches. The responses to those in flight are ignored. */
   failAll(refusal: Refusal): void {
     for (const batch of this.#batches.splice(0)) this.#fail(batch, refusal);
   }
 
+  /** Not while a batch may be stored: with a new sequence number, it could be stored twice. */
   #mustResetSequences(): boolean {
     return (
       this.#hasSequenceGap &&
@@ -279,23 +288,19 @@ export class PartitionQueue {
 
   #canSendAnotherBatch(): boolean {
     const { maxInFlightRequests = 1 } = this.#owner.options;
-    if (
-      !this.#wasLastAckInOrder ||
-      this.#hasSequenceGap ||
-      this.#batches[0]?.mayBeStored === true
-    ) {
-      return false;
-    }
-    return (
-      this.#inFlightCount <
-      (this.#producer === undefined ? maxInFlightRequests : MAX_IDEMPOTENT_IN_FLIGHT_BATCHES)
-    );
+    if (!this.#wasLastAckInOrder || this.#hasSequenceGap) return false;
+    if (this.#batches[0]?.mayBeStored === true) return false;
+
+    const maxInFlightCount =
+      this.#producer === undefined ? maxInFlightRequests : MAX_IDEMPOTENT_IN_FLIGHT_BATCHES;
+    return this.#inFlightCount < maxInFlightCount;
   }
 
   #createRefusal(errorCode: number, brokerMessage?: string | null): Refusal {
     const errorMessage = brokerMessage || (ERROR_TEXTS.get(errorCode) ?? 'Unknown error.');
     const name = ERROR_NAMES.get(errorCode) ?? `error ${errorCode}`;
     const message = `${name} in partition ${this.partition}: ${errorMessage.replace(/\.$/, '')}`;
+
     return new Refusal('conflict', message, {
       what: `topic ${this.#owner.topic}`,
       errorCode,
@@ -304,28 +309,27 @@ export class PartitionQueue {
   }
 
   #completeBatch(index: number, baseOffset: number): void {
-    const [{ records, producerState, mayBeStored, mayBeStoredWithOldSequence }] =
-      this.#batches.splice(index, 1) as [ProducerBatch];
-    // After a failure, later batches of the same flight may be waiting for their retry.
-    this.#wasLastAckInOrder =
-      index === 0 &&
-      this.#batches.slice(0, this.#inFlightCount).filter((queuedBatch) => queuedBatch.isInFlight)
-        .length === this.#inFlightCount;
+    const [batch] = this.#batches.splice(index, 1) as [ProducerBatch];
+    const { records, producerState, mayBeStored, mayBeStoredWithOldSequence } = batch;
+
     if (index === 0) {
+      // After a failure, later batches of the same flight may be waiting for their retry.
+      const nextBatches = this.#batches.slice(0, this.#inFlightCount);
+      const nextInFlightCount = nextBatches.filter(({ isInFlight }) => isInFlight).length;
+      this.#wasLastAckInOrder = nextInFlightCount === this.#inFlightCount;
       this.#backoff = undefined;
       this.#lastRefusal = undefined;
+    } else {
+      this.#wasLastAckInOrder = false;
     }
+
     const { partition } = this;
     const mayBeDuplicated =
       mayBeStoredWithOldSequence || (mayBeStored && producerState === undefined);
-    let offset = baseOffset;
+    let offset = baseOffset < 0 ? -1 : baseOffset;
     for (const { onOutcome } of records) {
-      onOutcome({
-        status: 'stored',
-        partition,
-        offset: baseOffset < 0 ? -1 : offset++,
-        mayBeDuplicated,
-      });
+      onOutcome({ status: 'stored', partition, offset, mayBeDuplicated });
+      if (baseOffset >= 0) offset++;
     }
     this.#owner.onBatchFinished(records);
   }
@@ -335,32 +339,41 @@ export class PartitionQueue {
     const code = getRefusalErrorCode(refusal);
     this.#wasLastAckInOrder = false;
     batch.mayBeStored ||= mayHaveStored(refusal, acks);
+
+    // A later batch may have failed only because an earlier one has. It waits for its retry.
     if (batch !== this.#batches[0]) return;
+
     const hasSequence = batch.producerState !== undefined;
-    if (
+    const canSplit =
       batch.records.length > 1 &&
-      (isTooLarge(refusal) || (skipsInvalidRecords === true && isRecordLevelError(refusal)))
-    ) {
+      (isTooLarge(refusal) || (skipsInvalidRecords === true && isRecordLevelError(refusal)));
+    if (canSplit) {
       this.#batches.splice(0, 1, ...splitBatch(batch));
-    } else if (
+      return;
+    }
+
+    const shouldDisableIdempotence =
       hasSequence &&
       isIdempotent === undefined &&
       IDEMPOTENCE_UNAVAILABLE_ERRORS.includes(code) &&
-      this.#inFlightCount === 0
-    ) {
+      this.#inFlightCount === 0;
+    const isSequenceError =
+      code === ErrorCode.OUT_OF_ORDER_SEQUENCE_NUMBER || code === ErrorCode.UNKNOWN_PRODUCER_ID;
+
+    if (shouldDisableIdempotence) {
       this.resetSequences(undefined);
     } else if (hasSequence && code === ErrorCode.UNKNOWN_PRODUCER_ID && !knowsLogStart) {
+      // The partition may have just moved. Its next leader may know the producer, so the batch
+      // keeps its sequence number.
       this.#retry(batch, refusal);
-    } else if (
-      hasSequence &&
-      (code === ErrorCode.OUT_OF_ORDER_SEQUENCE_NUMBER || code === ErrorCode.UNKNOWN_PRODUCER_ID)
-    ) {
+    } else if (hasSequence && isSequenceError) {
       // The error does not prove that no attempt was stored. A restarted leader remembers only the
       // last batch of a producer, and a former leader lacks the latest ones.
       for (const queuedBatch of this.#batches) {
         queuedBatch.mayBeStoredWithOldSequence ||= queuedBatch.mayBeStored;
         queuedBatch.mayBeStored = false;
       }
+
       const isExpected = this.#hasSequenceGap;
       this.#hasSequenceGap = true;
       if (!isExpected) this.#retry(batch, refusal);
@@ -376,7 +389,9 @@ export class PartitionQueue {
     this.#lastRefusal = refusal;
     this.#backoff ??= new RetryBackoff(timing, Infinity);
     this.#retryAtMs = timing.clock.monotonic() + this.#backoff.nextPauseMs();
-    if (++batch.failureCount > (options.retries ?? Infinity)) this.#failFirst(refusal);
+
+    batch.failureCount++;
+    if (batch.failureCount > (options.retries ?? Infinity)) this.#failFirst(refusal);
   }
 
   #failFirst(refusal: Refusal): void {
@@ -390,14 +405,14 @@ export class PartitionQueue {
   ): void {
     this.#wasLastAckInOrder = false;
     this.#hasSequenceGap ||= producerState !== undefined;
+
     if (shouldStopWriter(refusal, this.#owner.options)) {
       this.#stopReason ??= refusal;
       this.#owner.onStopped(refusal);
     }
-    const outcome: FailedOutcome = {
-      status: isInFlight || mayBeStored || mayBeStoredWithOldSequence ? 'unknown' : 'not stored',
-      refusal,
-    };
+
+    const isOutcomeUnknown = isInFlight || mayBeStored || mayBeStoredWithOldSequence;
+    const outcome: FailedOutcome = { status: isOutcomeUnknown ? 'unknown' : 'not stored', refusal };
     for (const { onOutcome } of records) onOutcome(outcome);
     this.#owner.onBatchFinished(records);
   }
@@ -413,6 +428,7 @@ export const shouldStopWriter = (
 function splitBatch(batch: ProducerBatch): ProducerBatch[] {
   const { records, producerState } = batch;
   const middleIndex = Math.ceil(records.length / 2);
+
   const sliceBatch = (start: number, end: number): ProducerBatch => ({
     ...batch,
     records: records.slice(start, end),
@@ -423,5 +439,6 @@ function splitBatch(batch: ProducerBatch): ProducerBatch[] {
     },
     encodedBatch: undefined,
   });
+
   return [sliceBatch(0, middleIndex), sliceBatch(middleIndex, records.length)];
 }

@@ -56,7 +56,7 @@ const MISSING_PARTITION_RESULT: PartitionProduceResult = {
   baseOffset: -1,
 };
 
-/** Sends one batch for each partition. The result returns the answer for a partition. */
+/** Sends one batch for each partition. Returns a function that gives the result of a partition. */
 export async function sendBatches(
   kafka: Kafka,
   {
@@ -75,13 +75,16 @@ export async function sendBatches(
     timeoutMs: requestTimeoutMs,
     topicData: [{ name: topic, partitionData }],
   };
+
   // A response that arrives after the close resets the connection, and the broker loses the
   // requests that it has not read yet.
   const connectionKey = acks === 0 ? 'unacknowledged' : '';
-  const response = await (leader < 0
-    ? kafka.sendToAnyBroker('produce', request)
-    : kafka.sendToBroker(leader, 'produce', request, { awaitsLeader, connectionKey }));
+  const response =
+    leader < 0
+      ? await kafka.sendToAnyBroker('produce', request)
+      : await kafka.sendToBroker(leader, 'produce', request, { awaitsLeader, connectionKey });
   if (acks === 0) return () => UNACKNOWLEDGED_RESULT;
+
   const resultByPartition = new Map(
     response.responses[0]?.partitionResponses.map((result) => [result.index, result]),
   );
@@ -108,6 +111,7 @@ export async function produceBatch(
     ...content,
     timestamp,
   }));
+
   const transactionalId = state?.transactionalId;
   const transactional = transactionalId !== undefined;
   const batch = buildBatch({
@@ -117,11 +121,13 @@ export async function produceBatch(
     ...state,
     transactional,
   });
+
   const getPartitionResult = await sendBatches(
     kafka,
     { topic, leader, transactionalId, awaitsLeader },
     [{ index: partition, records: batch }],
   );
+
   const { errorCode, errorMessage, baseOffset } = getPartitionResult(partition);
   if (records.length === 1) {
     throwOnErrorCode('the record', 'was not written', errorCode, errorMessage);

@@ -27,13 +27,17 @@ export async function requestProducerId(
   options: WriterOptions,
 ): Promise<ProducerId | undefined> {
   const { acks = ACKS_ALL, retries, isIdempotent } = options;
-  if (!(isIdempotent ?? (acks === ACKS_ALL && retries !== 0))) return undefined;
-  const { errorCode, producerId, producerEpoch } = (await kafka.supportsApi('initProducerId'))
+  const wantsIdempotence = isIdempotent ?? (acks === ACKS_ALL && retries !== 0);
+  if (!wantsIdempotence) return undefined;
+
+  const isSupported = await kafka.supportsApi('initProducerId');
+  const { errorCode, producerId, producerEpoch } = isSupported
     ? await kafka.sendToAnyBroker('initProducerId', {
         transactionalId: null,
         transactionTimeoutMs: NO_TIMEOUT_MS,
       })
     : { errorCode: ErrorCode.UNSUPPORTED_VERSION, producerId: -1, producerEpoch: -1 };
+
   if (isIdempotent === undefined && IDEMPOTENCE_UNAVAILABLE_ERRORS.includes(errorCode)) {
     return undefined;
   }

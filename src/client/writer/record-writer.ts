@@ -36,7 +36,7 @@ import type { WriterOptions } from './writer-options.ts';
 /** The defaults of `buffer.memory` and `max.request.size`. */
 const DEFAULT_BUFFER_BYTES = 32 * 1024 * 1024;
 const DEFAULT_MAX_REQUEST_BYTES = 1024 * 1024;
-/** With acks=0, no answer tells that a partition has another leader. */
+/** With acks=0, no response tells that a partition has another leader. */
 const ACKS_ZERO_METADATA_MAX_AGE_MS = 1000;
 /** The approximate memory for the objects of a waiting record. */
 const RECORD_OBJECT_BYTES = 256;
@@ -92,12 +92,15 @@ export class RecordWriter {
     this.#producer = producer;
     this.#maxBatchBytes = maxBatchBytes;
     this.#partitioner = new Partitioner(kafka.random, options);
+
     this.#queueOwner = {
       timing: kafka,
       topic,
       options,
       onBatchFinished: (records) => this.#release(records),
-      onStopped: (refusal) => void (this.#stopReason ??= refusal),
+      onStopped: (refusal) => {
+        this.#stopReason ??= refusal;
+      },
     };
     this.#setLeaders(leaders);
   }
@@ -112,6 +115,7 @@ export class RecordWriter {
     const leaders = await waitForInitialLeaders(kafka, topic, options);
     const producer = await retries.run(() => requestProducerId(kafka, options));
     await prepareToCompress(options.codec ?? 0);
+
     if (options.acks !== 0) {
       return new RecordWriter(kafka, topic, options, {
         leaders,
@@ -119,6 +123,7 @@ export class RecordWriter {
         maxBatchBytes: Infinity,
       });
     }
+
     // No response would tell that a batch is too large. The broker would drop it, and the next
     // requests with the connection.
     const { maxBatchBytes, isUncompressed } = await fetchTopicLimits(kafka, topic);
@@ -149,6 +154,7 @@ export class RecordWriter {
     const queuedRecord = { key, value, headers, timestamp, onOutcome };
     const bytes = sizeOfRecord(queuedRecord, 0, 0);
     const partition = record.partition ?? this.#partitioner.choosePartition(key, bytes);
+
     const refusal =
       this.#stopReason ?? this.#findRecordProblem(partition, RECORDS_POSITION + bytes);
     if (refusal !== undefined) {
@@ -156,6 +162,7 @@ export class RecordWriter {
       onOutcome({ status: 'not stored', refusal });
       return;
     }
+
     const queue = this.#getOrCreateQueue(partition);
     if (queue.isEmpty) this.#nonEmptyQueues.add(queue);
     queue.add(queuedRecord);
@@ -190,9 +197,11 @@ export class RecordWriter {
     if (this.#leaders[partition] === undefined) {
       return createMissingPartitionError(this.#topic, partition, this.partitionCount);
     }
+
     const { maxRequestBytes = Infinity, bufferBytes = Infinity } = this.#options;
     const limit = Math.min(maxRequestBytes, bufferBytes);
     if (bytes <= limit) return undefined;
+
     const errorMessage = `The message is ${bytes} bytes when serialized which is larger than ${limit}, the limit of max.request.size and buffer.memory.`;
     return new Refusal('invalid', errorMessage, {
       what: `topic ${this.#topic}`,
@@ -222,6 +231,7 @@ export class RecordWriter {
     for (const record of records) {
       this.#usedBytes -= RECORD_OBJECT_BYTES + sizeOfRecord(record, 0, 0);
     }
+
     for (const { thresholdBytes, resolve } of this.#bufferWaiters) {
       if (this.#usedBytes < thresholdBytes) resolve();
     }
@@ -247,10 +257,14 @@ export class RecordWriter {
       if (queue.isEmpty) this.#nonEmptyQueues.delete(queue);
       else if (this.#leaderOf(queue) < 0 || queue.needsProducerId) this.#leadersExpireAtMs = 0;
     }
+
     const wantsRefresh =
       this.#nonEmptyQueues.size > 0 && !this.#isRefreshing && this.#leadersExpireAtMs <= nowMs;
     if (wantsRefresh && this.#refreshAtMs <= nowMs) void this.#refresh();
-    while (this.#sendReady(nowMs));
+
+    let hasSent = true;
+    while (hasSent) hasSent = this.#sendReady(nowMs);
+
     let wakeMs = wantsRefresh && this.#refreshAtMs > nowMs ? this.#refreshAtMs : Infinity;
     for (const queue of this.#nonEmptyQueues) {
       wakeMs = Math.min(wakeMs, queue.expiryMs, this.#getReadyAtMs(queue));
@@ -268,7 +282,10 @@ export class RecordWriter {
     if (leader < 0 || (this.#inFlightCountByBroker.get(leader) ?? 0) >= maxInFlightRequests) {
       return Infinity;
     }
-    return queue.getReadyAtMs(leader, this.#bufferWaiters.length > 0 ? 0 : lingerMs);
+
+    // A caller that waits for the buffer adds no records, so lingering would only delay it.
+    const effectiveLingerMs = this.#bufferWaiters.length > 0 ? 0 : lingerMs;
+    return queue.getReadyAtMs(leader, effectiveLingerMs);
   }
 
   /**
@@ -278,16 +295,21 @@ export class RecordWriter {
   #sendReady(nowMs: number): boolean {
     const { maxRequestBytes = DEFAULT_MAX_REQUEST_BYTES } = this.#options;
     const requests = new Map<number, { readonly queues: PartitionQueue[]; bytes: number }>();
+
     for (const queue of this.#nonEmptyQueues) {
       if (this.#getReadyAtMs(queue) > nowMs) continue;
-      const request = requests.get(this.#leaderOf(queue)) ?? { queues: [], bytes: 0 };
-      if (request.queues.length > 0 && request.bytes + queue.nextBatchBytes > maxRequestBytes) {
-        continue;
-      }
+
+      const leader = this.#leaderOf(queue);
+      const request = requests.get(leader) ?? { queues: [], bytes: 0 };
+      const isRequestFull =
+        request.queues.length > 0 && request.bytes + queue.nextBatchBytes > maxRequestBytes;
+      if (isRequestFull) continue;
+
       request.queues.push(queue);
       request.bytes += queue.nextBatchBytes;
-      requests.set(this.#leaderOf(queue), request);
+      requests.set(leader, request);
     }
+
     for (const [leader, { queues }] of requests) void this.#send(leader, queues);
     return requests.size > 0;
   }
@@ -302,9 +324,12 @@ export class RecordWriter {
         return false;
       });
     if (takenBatches.length === 0) return this.#schedule();
+
+    // Moves these queues to the end, so that those that did not fit come first next time.
     for (const queue of queues) {
       if (this.#nonEmptyQueues.delete(queue)) this.#nonEmptyQueues.add(queue);
     }
+
     this.#inFlightCountByBroker.set(leader, (this.#inFlightCountByBroker.get(leader) ?? 0) + 1);
     const batches = takenBatches.map(({ queue, encodedBatch }) => ({
       index: queue.partition,
@@ -314,11 +339,11 @@ export class RecordWriter {
     const getPartitionResult = await sendBatches(this.#kafka, target, batches).catch(
       (error: unknown) => () => toRefusal(error),
     );
+
     this.#inFlightCountByBroker.set(leader, (this.#inFlightCountByBroker.get(leader) ?? 0) - 1);
     for (const { queue, batch } of takenBatches) {
-      if (queue.handleResponse(batch, getPartitionResult(queue.partition))) {
-        this.#leadersExpireAtMs = 0;
-      }
+      const mayHaveNewLeader = queue.handleResponse(batch, getPartitionResult(queue.partition));
+      if (mayHaveNewLeader) this.#leadersExpireAtMs = 0;
     }
     this.#schedule();
   }
@@ -328,6 +353,7 @@ export class RecordWriter {
     const kafka = this.#kafka;
     const previousLeaders = this.#leaders;
     this.#isRefreshing = true;
+
     try {
       this.#setLeaders(await fetchCurrentLeaders(kafka, this.#topic, previousLeaders));
       for (const queue of this.#nonEmptyQueues) {
@@ -342,11 +368,13 @@ export class RecordWriter {
         for (const queue of this.#nonEmptyQueues) queue.failWaiting(this.#metadataError);
       }
     }
+
     if (this.#leaders === previousLeaders || this.#leaders.some(({ nodeId }) => nodeId < 0)) {
       kafka.markMetadataSuspect?.();
     } else if (this.#metadataError === undefined) {
       this.#refreshBackoff = undefined;
     }
+
     this.#refreshBackoff ??= new RetryBackoff(kafka, Infinity);
     this.#refreshAtMs = kafka.clock.monotonic() + this.#refreshBackoff.nextPauseMs();
     this.#isRefreshing = false;
@@ -358,6 +386,7 @@ export class RecordWriter {
       acks,
       metadataMaxAgeMs = acks === 0 ? ACKS_ZERO_METADATA_MAX_AGE_MS : METADATA_MAX_AGE_MS,
     } = this.#options;
+
     this.#leaders = leaders;
     this.#leadersExpireAtMs = this.#kafka.clock.monotonic() + metadataMaxAgeMs;
     this.#partitioner.setLeaders(leaders.map(({ nodeId }) => nodeId));
@@ -366,11 +395,14 @@ export class RecordWriter {
   /** Keeps an earlier timer, because most steps only postpone the next expiry. */
   #wakeAt(timeMs: number): void {
     if (timeMs >= this.#timerAtMs && timeMs !== Infinity) return;
+
     const { clock } = this.#kafka;
     this.#timer?.cancel();
     this.#timerAtMs = timeMs;
     if (timeMs === Infinity) return;
-    this.#timer = clock.after(Math.max(1, Math.ceil(timeMs - clock.monotonic())), () => {
+
+    const delayMs = Math.max(1, Math.ceil(timeMs - clock.monotonic()));
+    this.#timer = clock.after(delayMs, () => {
       this.#timerAtMs = Infinity;
       this.#processQueues();
     });

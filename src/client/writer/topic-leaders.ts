@@ -56,6 +56,7 @@ async function requireLeaders(
   const [topicMetadata] = metadata.topics;
   const leaders =
     topicMetadata === undefined ? [] : await extractPartitionLeaders(kafka, topicMetadata);
+
   const errorCode =
     getTopicErrorCode(metadata) ||
     (leaders.length === 0 ? ErrorCode.LEADER_NOT_AVAILABLE : ErrorCode.NONE);
@@ -64,8 +65,8 @@ async function requireLeaders(
 }
 
 /**
- * Asks once, and returns `knownLeaders` if the answer is stale. As with Java's producer, the broker
- * may create a deleted topic again. Throws a Refusal.
+ * Asks once, and returns `knownLeaders` if the response is stale. As with Java's producer, the
+ * broker may create a deleted topic again. Throws a Refusal.
  */
 export async function fetchCurrentLeaders(
   kafka: Kafka,
@@ -74,21 +75,27 @@ export async function fetchCurrentLeaders(
 ): Promise<PartitionLeaders> {
   const fetchLeaders = async (sendRequest: SendRequest, allowsAutoCreation: boolean) =>
     requireLeaders(kafka, await fetchTopicMetadata(sendRequest, topic, allowsAutoCreation), topic);
+
   const contradictsKnownLeaders = (leaders: PartitionLeaders): boolean =>
     knownLeaders.some(
       (knownLeader, partition) =>
         leaders[partition] === undefined || contradictsKnownLeader(leaders[partition], knownLeader),
     );
+
   const reportedLeaders = await fetchLeaders(kafka.sendToAnyBroker, true);
   if (!contradictsKnownLeaders(reportedLeaders)) return reportedLeaders;
+
+  // Within one topic, neither epochs nor the number of partitions go down, so the response is
+  // stale.
   if (isSameTopic(reportedLeaders[0]?.topicId ?? '', knownLeaders[0]?.topicId ?? '')) {
     return knownLeaders;
   }
-  return (await confirmWithAllBrokers(kafka, async (sendRequest) =>
+
+  // The topic seems to have been created again, but an isolated broker may report a former one.
+  const isConfirmed = await confirmWithAllBrokers(kafka, async (sendRequest) =>
     contradictsKnownLeaders(await fetchLeaders(sendRequest, false)),
-  ))
-    ? reportedLeaders
-    : knownLeaders;
+  );
+  return isConfirmed ? reportedLeaders : knownLeaders;
 }
 
 const SIZE_LIMIT_CONFIGS = ['max.message.bytes', 'segment.bytes', 'internal.segment.bytes'];
@@ -105,6 +112,7 @@ export async function fetchTopicLimits(
     topic,
     names,
   ).catch(() => undefined);
+
   const maxBatchBytes = Math.min(
     ...SIZE_LIMIT_CONFIGS.map((name) => Number(configs?.get(name) ?? Infinity)),
   );
@@ -137,30 +145,32 @@ export async function waitForInitialLeaders(
     options.maxBlockMs ?? DEFAULT_MAX_BLOCK_MS,
     NEW_TOPIC_BACKOFF_MS,
   );
+
   // A cluster that cannot be reached at all is reported at once.
   const initialMetadata = await fetchTopicMetadata(kafka.sendToAnyBroker, topic, false);
-  const isMissing = getTopicErrorCode(initialMetadata) === ErrorCode.UNKNOWN_TOPIC_OR_PARTITION;
-  if (getTopicErrorCode(initialMetadata) === ErrorCode.INVALID_TOPIC_EXCEPTION) {
-    throw createTopicCreationError(topic, getTopicErrorCode(initialMetadata));
+  const initialErrorCode = getTopicErrorCode(initialMetadata);
+  const isMissing = initialErrorCode === ErrorCode.UNKNOWN_TOPIC_OR_PARTITION;
+  if (initialErrorCode === ErrorCode.INVALID_TOPIC_EXCEPTION) {
+    throw createTopicCreationError(topic, initialErrorCode);
   }
-  if (
-    getTopicErrorCode(initialMetadata) === ErrorCode.NONE ||
-    !isRetriable(getTopicErrorCode(initialMetadata))
-  ) {
+  if (initialErrorCode === ErrorCode.NONE || !isRetriable(initialErrorCode)) {
     return requireLeaders(kafka, initialMetadata, topic);
   }
+
   if (isMissing) await options.onMissingTopic?.();
   const startMs = kafka.clock.monotonic();
   return retries.run(async () => {
     const waitedMs = kafka.clock.monotonic() - startMs;
     const metadata = await fetchTopicMetadata(kafka.sendToAnyBroker, topic, true);
     const errorCode = getTopicErrorCode(metadata);
+
     if (isMissing && errorCode !== ErrorCode.NONE && !isRetriable(errorCode)) {
       throw createTopicCreationError(topic, errorCode);
     }
     if (errorCode === ErrorCode.UNKNOWN_TOPIC_OR_PARTITION && waitedMs >= TYPICAL_CREATION_MS) {
       await assertTopicWillBeCreated(kafka, topic, metadata, waitedMs);
     }
+
     return requireLeaders(kafka, metadata, topic);
   });
 }
@@ -175,6 +185,7 @@ function createTopicCreationError(
     `Topic ${topic} does not exist and cannot be created`,
     error,
   );
+
   return new Refusal(
     errorCode === ErrorCode.INVALID_REPLICATION_FACTOR ? 'missing' : kind,
     message,
@@ -190,11 +201,13 @@ async function assertTopicWillBeCreated(
 ): Promise<void> {
   const createAbsentTopicError = (reason: string): Refusal =>
     new Refusal('missing', `Topic ${topic} does not exist, and ${reason}; create it first`);
-  // The trial comes first: without a controller, the list of brokers may begin with a dead one.
+
+  // The dry run comes first: without a controller, the list of brokers may begin with a dead one.
   const dryRunResult = await dryRunCreateTopic(kafka, topic).catch(ignorePermanentRefusal);
   const isAutoCreateEnabled = await fetchAutoCreateSetting(kafka, brokers[0]?.nodeId).catch(
     ignorePermanentRefusal,
   );
+
   // Somebody has just created the topic, and this broker does not know it yet.
   if (dryRunResult?.errorCode === ErrorCode.TOPIC_ALREADY_EXISTS) return;
   if (isAutoCreateEnabled === false) {
@@ -223,10 +236,12 @@ async function fetchAutoCreateSetting(
   nodeId: number | undefined,
 ): Promise<boolean | undefined> {
   if (nodeId === undefined || !(await kafka.supportsApi('describeConfigs'))) return undefined;
+
   const sendRequest: SendRequest = (name, request) => kafka.sendToBroker(nodeId, name, request);
-  const value = (
-    await fetchConfigs(sendRequest, ConfigResourceType.BROKER, String(nodeId), [AUTO_CREATE_CONFIG])
-  ).get(AUTO_CREATE_CONFIG);
+  const configs = await fetchConfigs(sendRequest, ConfigResourceType.BROKER, String(nodeId), [
+    AUTO_CREATE_CONFIG,
+  ]);
+  const value = configs.get(AUTO_CREATE_CONFIG);
   return value === undefined ? undefined : value === 'true';
 }
 
@@ -236,12 +251,12 @@ async function dryRunCreateTopic(
   name: string,
 ): Promise<ApiResponse<'createTopics'>['topics'][number] | undefined> {
   if (!(await kafka.supportsApi('createTopics', CREATE_TOPICS_DEFAULTS_VERSION))) return undefined;
+
   const topics = [{ name, numPartitions: -1, replicationFactor: -1, assignments: [], configs: [] }];
-  return (
-    await kafka.sendToController('createTopics', {
-      topics,
-      timeoutMs: MAX_CREATION_MS,
-      validateOnly: true,
-    })
-  ).topics[0];
+  const response = await kafka.sendToController('createTopics', {
+    topics,
+    timeoutMs: MAX_CREATION_MS,
+    validateOnly: true,
+  });
+  return response.topics[0];
 }

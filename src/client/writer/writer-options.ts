@@ -23,7 +23,7 @@ export interface WriterOptions {
   readonly lingerMs?: number | undefined;
   /** `max.request.size`. Default: only the broker limits the size of a record. */
   readonly maxRequestBytes?: number | undefined;
-  /** `buffer.memory`: `room` waits while the records without an outcome need more. */
+  /** `buffer.memory`: `waitForBufferSpace` waits while the records without an outcome need more. */
   readonly bufferBytes?: number | undefined;
   /** `max.block.ms`: how long `open` waits for the topic and the producer id. */
   readonly maxBlockMs?: number | undefined;
