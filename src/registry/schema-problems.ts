@@ -15,6 +15,9 @@ export interface SchemaProblemReport {
 
 /** Messages about the comparison itself, which are not about a difference. */
 const COMPARISON_INFO_PATTERN = /^\{(?:oldSchemaVersion|oldSchema|validateFields|compatibility):/;
+const DESCRIPTION_PATTERN = /description:\s*(['"])(.*?)\1(?:,\s*additionalInfo:.*)?\}$/s;
+/** A string, a punctuation mark, or a bare value such as a number. */
+const JSON_TOKEN_PATTERN = /"(?:[^"\\]|\\.)*"|[{}[\],:]|[^\s{}[\],:"]+/g;
 
 export function parseSchemaProblems(
   messages: readonly string[],
@@ -23,78 +26,91 @@ export function parseSchemaProblems(
   const version = messages
     .map((message) => /^\{oldSchemaVersion:\s*(\d+)/.exec(message)?.[1])
     .find((match) => match !== undefined);
+
   const problems = messages
     .filter((message) => !COMPARISON_INFO_PATTERN.test(message))
     .map((message) => {
-      const text =
-        /description:\s*(['"])(.*?)\1(?:,\s*additionalInfo:.*)?\}$/s.exec(message)?.[2] ?? message;
+      const text = DESCRIPTION_PATTERN.exec(message)?.[2] ?? message;
       const range = findProblemRange(text, schema);
       return range === undefined ? { text } : { text, range };
     });
+
   return version === undefined ? { problems } : { version, problems };
 }
 
 function findProblemRange(text: string, schema: string): SchemaProblem['range'] {
   const [, line, column] = /line:? (\d+),? column:? (\d+)/.exec(text) ?? [];
   if (line !== undefined) return findLineRange(schema, Number(line), Number(column));
+
   // The path is a place in the schema that the message names first.
-  if (/\b(new|old) (?:schema|has)\b/.exec(text)?.[1] === 'old') return undefined;
+  const firstNamedSchema = /\b(new|old) (?:schema|has)\b/.exec(text)?.[1];
+  if (firstNamedSchema === 'old') return undefined;
+
   const path = /path:? '#?\/([^']*)'/.exec(text)?.[1];
-  return path === undefined
-    ? undefined
-    : findValueRange(
-        schema,
-        path.split('/').filter((name) => name !== ''),
-      );
+  if (path === undefined) return undefined;
+  const pathSegments = path.split('/').filter((name) => name !== '');
+  return findValueRange(schema, pathSegments);
 }
 
 function findLineRange(schema: string, line: number, column: number): SchemaProblem['range'] {
   const lines = schema.split('\n');
   const start = lines.slice(0, line - 1).reduce((sum, lineText) => sum + lineText.length + 1, 0);
-  const { length = 0 } = lines[line - 1] ?? {};
-  return [
-    Math.min(start + Math.max(0, column - 1), schema.length),
-    Math.min(start + length, schema.length),
-  ];
+  const lineLength = lines[line - 1]?.length ?? 0;
+
+  const rangeStart = start + Math.max(0, column - 1);
+  return [Math.min(rangeStart, schema.length), Math.min(start + lineLength, schema.length)];
+}
+
+/** A JSON object or array whose closing bracket has not been read yet. */
+interface OpenContainer {
+  readonly start: number;
+  /** The name or the index of the member that is being read. */
+  currentKey: string | number;
+  readonly isOnPath: boolean;
 }
 
 /** Returns the range of the JSON value at the path, or of the innermost value that contains it. */
 function findValueRange(json: string, path: readonly string[]): SchemaProblem['range'] {
-  const openContainers: { start: number; name: string | number; readonly isMatching: boolean }[] =
-    [];
+  const openContainers: OpenContainer[] = [];
   let deepestMatch:
     | { readonly depth: number; readonly range: readonly [number, number] }
     | undefined;
+
   const recordMatch = (depth: number, start: number, end: number): void => {
     if (deepestMatch === undefined || depth > deepestMatch.depth) {
       deepestMatch = { depth, range: [start, end] };
     }
   };
+
   const isOnPath = (): boolean => {
     const parent = openContainers.at(-1);
-    return (
-      parent === undefined ||
-      (parent.isMatching && String(parent.name) === path[openContainers.length - 1])
-    );
+    if (parent === undefined) return true;
+    return parent.isOnPath && String(parent.currentKey) === path[openContainers.length - 1];
   };
-  const tokens = [...json.matchAll(/"(?:[^"\\]|\\.)*"|[{}[\],:]|[^\s{}[\],:"]+/g)];
+
+  const tokens = [...json.matchAll(JSON_TOKEN_PATTERN)];
   for (const [tokenIndex, { 0: token, index }] of tokens.entries()) {
     const parent = openContainers.at(-1);
     if (token === '{' || token === '[') {
-      openContainers.push({ start: index, name: token === '[' ? 0 : '', isMatching: isOnPath() });
+      openContainers.push({
+        start: index,
+        currentKey: token === '[' ? 0 : '',
+        isOnPath: isOnPath(),
+      });
     } else if (token === '}' || token === ']') {
       const closedContainer = openContainers.pop();
-      if (closedContainer?.isMatching === true) {
+      if (closedContainer?.isOnPath === true) {
         recordMatch(openContainers.length, closedContainer.start, index + 1);
       }
-    } else if (token === ',' && typeof parent?.name === 'number') {
-      parent.name++;
+    } else if (token === ',' && typeof parent?.currentKey === 'number') {
+      parent.currentKey++;
     } else if (parent !== undefined && tokens[tokenIndex + 1]?.[0] === ':') {
-      parent.name = token.startsWith('"') ? unquote(token) : token;
+      parent.currentKey = token.startsWith('"') ? unquote(token) : token;
     } else if (token !== ',' && token !== ':' && isOnPath()) {
       recordMatch(openContainers.length, index, index + token.length);
     }
   }
+
   return deepestMatch?.range;
 }
 

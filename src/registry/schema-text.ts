@@ -24,11 +24,11 @@ export function prettyPrintSchema(
   comparedSchema?: string,
 ): string {
   if (schemaType === 'PROTOBUF') return schema.trimEnd();
+
   try {
-    const [json, template] = [schema, comparedSchema ?? 'null'].map((text) =>
-      parseJson(text, { allowsComments: true }),
-    );
-    return layOutJson(reorderToMatch(json ?? null, template), '', 0);
+    const json = parseJson(schema, { allowsComments: true });
+    const template = parseJson(comparedSchema ?? 'null', { allowsComments: true });
+    return layOutJson(reorderToMatch(json, template), '', 0);
   } catch {
     // Other registries may accept more.
     return schema;
@@ -41,38 +41,48 @@ function reorderToMatch(json: Json, template: Json | undefined): Json {
     const nameOf = (item: Json): Json | undefined =>
       isObject(item) ? item.get('name') : undefined;
     const templateItemsByName = new Map(template.map((item) => [nameOf(item), item]));
-    return json.map((item, index) =>
-      reorderToMatch(
-        item,
-        nameOf(item) === undefined ? template[index] : templateItemsByName.get(nameOf(item)),
-      ),
-    );
+
+    return json.map((item, index) => {
+      const name = nameOf(item);
+      const templateItem = name === undefined ? template[index] : templateItemsByName.get(name);
+      return reorderToMatch(item, templateItem);
+    });
   }
+
   if (!isObject(json) || !isObject(template)) return json;
-  const names = new Set([...[...template.keys()].filter((name) => json.has(name)), ...json.keys()]);
+  const sharedNames = [...template.keys()].filter((name) => json.has(name));
+  const names = new Set([...sharedNames, ...json.keys()]);
   return new Map(
     [...names].map((name) => [name, reorderToMatch(json.get(name) ?? null, template.get(name))]),
   );
 }
 
+/** The members of an object or an array, each with the text that precedes its value. */
+function listEntries(json: Json): readonly (readonly [label: string, value: Json])[] {
+  if (isObject(json)) return [...json].map(([name, value]) => [`${printString(name)}: `, value]);
+  if (isArray(json)) return json.map((value) => ['', value]);
+  return [];
+}
+
 /** `usedColumns`: the number of characters before the value on its line. */
 function layOutJson(json: Json, indent: string, usedColumns: number): string {
-  const [entries, openBracket, closeBracket] = isObject(json)
-    ? [[...json].map(([name, value]) => [`${printString(name)}: `, value] as const), '{', '}']
-    : isArray(json)
-      ? [json.map((value) => ['', value] as const), '[', ']']
-      : [[], '', ''];
+  const entries = listEntries(json);
   if (entries.length === 0) return printJson(json);
+
   const innerIndent = indent + INDENT;
-  const parts = entries.map(
-    ([name, value]) => name + layOutJson(value, innerIndent, innerIndent.length + name.length),
+  const entryTexts = entries.map(
+    ([label, value]) => label + layOutJson(value, innerIndent, innerIndent.length + label.length),
   );
-  const space = openBracket === '{' ? ' ' : '';
+
+  const line = isObject(json) ? `{ ${entryTexts.join(', ')} }` : `[${entryTexts.join(', ')}]`;
   // Otherwise, a new field of a small record would change the line of all its fields.
-  const isList = openBracket === '[' && entries.some(([, value]) => isObject(value));
-  const line = `${openBracket}${space}${parts.join(', ')}${space}${closeBracket}`;
-  if (!isList && usedColumns + line.length <= MAX_LINE_LENGTH && !line.includes('\n')) return line;
-  return `${openBracket}\n${parts.map((part) => innerIndent + part).join(',\n')}\n${indent}${closeBracket}`;
+  const isListOfObjects = isArray(json) && entries.some(([, value]) => isObject(value));
+  const fitsOnOneLine =
+    !isListOfObjects && usedColumns + line.length <= MAX_LINE_LENGTH && !line.includes('\n');
+  if (fitsOnOneLine) return line;
+
+  const body = entryTexts.map((entryText) => innerIndent + entryText).join(',\n');
+  return isObject(json) ? `{\n${body}\n${indent}}` : `[\n${body}\n${indent}]`;
 }
 
 export interface DiffLine {
@@ -97,12 +107,15 @@ export function diffLines(oldText: string, newText: string): readonly DiffLine[]
   const newKeys = newLines.map(withoutComma);
   const isSameLine = (oldIndex: number, newIndex: number): boolean =>
     oldKeys[oldIndex] === newKeys[newIndex];
+
+  // Equal lines at both ends need no place in the table below.
   let start = 0;
   while (start < Math.min(oldLines.length, newLines.length) && isSameLine(start, start)) start++;
   let oldEnd = oldLines.length;
   let newEnd = newLines.length;
   while (oldEnd > start && newEnd > start && isSameLine(oldEnd - 1, newEnd - 1)) {
-    [oldEnd, newEnd] = [oldEnd - 1, newEnd - 1];
+    oldEnd--;
+    newEnd--;
   }
 
   // The length of the longest common sequence of lines after each pair of lines.
@@ -112,6 +125,7 @@ export function diffLines(oldText: string, newText: string): readonly DiffLine[]
   const commonLengths = new Uint32Array(isTooLarge ? 0 : rows * columns);
   const getCommonLength = (oldIndex: number, newIndex: number): number =>
     commonLengths[(oldIndex - start) * columns + newIndex - start] ?? 0;
+
   if (!isTooLarge) {
     for (let i = oldEnd - 1; i >= start; i--) {
       for (let j = newEnd - 1; j >= start; j--) {
@@ -128,17 +142,24 @@ export function diffLines(oldText: string, newText: string): readonly DiffLine[]
   while (oldIndex < oldEnd || newIndex < newEnd) {
     if (oldIndex < oldEnd && newIndex < newEnd && isSameLine(oldIndex, newIndex)) {
       lines.push({ text: newLines[newIndex] ?? '' });
-      [oldIndex, newIndex] = [oldIndex + 1, newIndex + 1];
-    } else if (
+      oldIndex++;
+      newIndex++;
+      continue;
+    }
+
+    const isRemoved =
       oldIndex < oldEnd &&
       (newIndex === newEnd ||
-        getCommonLength(oldIndex + 1, newIndex) >= getCommonLength(oldIndex, newIndex + 1))
-    ) {
-      lines.push({ text: oldLines[oldIndex++] ?? '', change: 'removed' });
+        getCommonLength(oldIndex + 1, newIndex) >= getCommonLength(oldIndex, newIndex + 1));
+    if (isRemoved) {
+      lines.push({ text: oldLines[oldIndex] ?? '', change: 'removed' });
+      oldIndex++;
     } else {
-      lines.push({ text: newLines[newIndex++] ?? '', change: 'added' });
+      lines.push({ text: newLines[newIndex] ?? '', change: 'added' });
+      newIndex++;
     }
   }
+
   return [...lines, ...newLines.slice(newEnd).map((text) => ({ text }))];
 }
 

@@ -40,10 +40,9 @@ export const getSubjectContext = (subject: string): string => parseSubject(subje
  * References and aliases without a context refer to the context of the subject that contains them.
  */
 export function resolveRelativeSubject(parent: string, subject: string): string {
-  const parts = parseSubject(subject);
-  return formatSubject(
-    parts.context === DEFAULT_CONTEXT ? { ...parts, context: getSubjectContext(parent) } : parts,
-  );
+  const { context, name } = parseSubject(subject);
+  const resolvedContext = context === DEFAULT_CONTEXT ? getSubjectContext(parent) : context;
+  return formatSubject({ context: resolvedContext, name });
 }
 
 /** Whether the name identifies a whole context. */

@@ -30,6 +30,7 @@ export const SERVER_ROUTES: readonly RegistryRoute[] = [
         topics: [],
         allowAutoTopicCreation: false,
       });
+
       return {
         scope: {
           path: [],
@@ -73,6 +74,7 @@ export const SERVER_ROUTES: readonly RegistryRoute[] = [
         if (hasVersions(state, toContextPrefix(context), true)) {
           throw contextNotEmptyError(toContextPrefix(context));
         }
+
         return {
           records: buildKeyTombstones(state, { keytype: 'CONTEXT', context }),
           result: undefined,

@@ -41,6 +41,7 @@ const CONFIG_ROUTES: readonly Omit<RegistryRoute, 'path'>[] = [
     handle(request) {
       const { state, query } = request;
       const scope = requireReadableScope(request);
+
       const isGlobal = scope === GLOBAL_PREFIX;
       const config =
         query.getBoolean('defaultToGlobal') || isGlobal
@@ -67,9 +68,10 @@ const CONFIG_ROUTES: readonly Omit<RegistryRoute, 'path'>[] = [
     requiredPermission: 'configure',
     async handle(request) {
       const scope = parseScope(request);
-      return parseConfig(
-        (await request.registry.applyChange((state) => deleteConfig(state, scope))) as JsonRecord,
+      const deletedConfig = await request.registry.applyChange((state) =>
+        deleteConfig(state, scope),
       );
+      return parseConfig(deletedConfig as JsonRecord);
     },
   },
 ];
@@ -80,9 +82,9 @@ const MODE_ROUTES: readonly Omit<RegistryRoute, 'path'>[] = [
     handle(request) {
       const { state, query } = request;
       const scope = requireReadableScope(request);
-      const scopeMode =
-        state.getMode(scope) ??
-        (scope === undefined || scope === GLOBAL_PREFIX ? DEFAULT_MODE : undefined);
+
+      const hasDefaultMode = scope === undefined || scope === GLOBAL_PREFIX;
+      const scopeMode = state.getMode(scope) ?? (hasDefaultMode ? DEFAULT_MODE : undefined);
       const mode = query.getBoolean('defaultToGlobal') ? getEffectiveMode(state, scope) : scopeMode;
       if (mode === undefined) throw subjectModeNotConfiguredError(request.subject);
       return { mode };
@@ -94,11 +96,11 @@ const MODE_ROUTES: readonly Omit<RegistryRoute, 'path'>[] = [
     async handle(request) {
       const { registry, query, body } = request;
       const scope = parseScope(request);
-      return {
-        mode: await registry.applyChange((state) =>
-          changeMode(state, scope, body['mode'], query.getBoolean('force')),
-        ),
-      };
+
+      const mode = await registry.applyChange((state) =>
+        changeMode(state, scope, body['mode'], query.getBoolean('force')),
+      );
+      return { mode };
     },
   },
   {
@@ -107,11 +109,11 @@ const MODE_ROUTES: readonly Omit<RegistryRoute, 'path'>[] = [
     async handle(request) {
       const { registry, query } = request;
       const scope = parseScope(request);
-      return omitUndefined({
-        mode: await registry.applyChange((state) =>
-          deleteMode(state, scope, query.getBoolean('recursive')),
-        ),
-      });
+
+      const mode = await registry.applyChange((state) =>
+        deleteMode(state, scope, query.getBoolean('recursive')),
+      );
+      return omitUndefined({ mode });
     },
   },
 ];

@@ -54,11 +54,13 @@ export function parseSchemaRequest({ body, subject, canRead }: RouteRequest): Sc
   if (isObject(body['references'])) {
     throw new RegistryError(400, 'The field references has to be an array');
   }
+
   const references = parseReferences(body['references']);
   const unreadableSubject = references
     .map((reference) => resolveRelativeSubject(subject, reference.subject))
     .find((referencedSubject) => !canRead(referencedSubject));
   if (unreadableSubject !== undefined) throw forbiddenError(unreadableSubject);
+
   return {
     schemaType: (asString(body['schemaType']) ?? 'AVRO') as SchemaType,
     references,
@@ -90,10 +92,10 @@ export const SUBJECT_ROUTES: readonly RegistryRoute[] = [
     handle({ state, query, canRead }) {
       const isIncluded = (subject: string): boolean => {
         const isDeleted = state.getVersions(subject).every((version) => version.isDeleted);
-        return query.getBoolean('deletedOnly')
-          ? isDeleted
-          : query.getBoolean('deleted') || !isDeleted;
+        if (query.getBoolean('deletedOnly')) return isDeleted;
+        return query.getBoolean('deleted') || !isDeleted;
       };
+
       const subjects = listSubjectsWithPrefix(
         state,
         query.getString('subjectPrefix') ?? ALL_CONTEXTS_PREFIX,
@@ -112,6 +114,7 @@ export const SUBJECT_ROUTES: readonly RegistryRoute[] = [
       if (content.schema.trim() === '') {
         throw schemaOrSubjectNotFoundError(request, includesDeleted);
       }
+
       for (const subject of listCandidateSubjects(state, request.subject)) {
         const lookup = {
           subject,
@@ -120,6 +123,7 @@ export const SUBJECT_ROUTES: readonly RegistryRoute[] = [
           includesDeleted,
           config: getEffectiveConfig(state, subject),
         };
+
         try {
           const schemaVersion = await lookUpSchema(registry.parser, state, lookup);
           if (schemaVersion !== undefined) {
@@ -130,6 +134,7 @@ export const SUBJECT_ROUTES: readonly RegistryRoute[] = [
           if (subject === request.subject || !isInvalidSchema(error)) throw error;
         }
       }
+
       throw schemaOrSubjectNotFoundError(request, includesDeleted);
     },
   },
@@ -149,12 +154,14 @@ export const SUBJECT_ROUTES: readonly RegistryRoute[] = [
       if (!hasVersions(state, subject, requestsDeleted(request))) {
         throw subjectNotFoundError(subject);
       }
+
       const versions = state.getVersions(subject);
       if (query.getBoolean('deletedAsNegative')) {
         return query.paginate(
           versions.map(({ version, isDeleted }) => (isDeleted ? -version : version)),
         );
       }
+
       const selectedVersions = versions.filter(({ isDeleted }) =>
         query.getBoolean('deletedOnly') ? isDeleted : query.getBoolean('deleted') || !isDeleted,
       );
@@ -169,6 +176,7 @@ export const SUBJECT_ROUTES: readonly RegistryRoute[] = [
       const { registry, subject, query } = request;
       const content = parseSchemaRequest(request);
       if (!isValidSubject(subject)) throw invalidSubjectError(subject);
+
       const id = readInt32Field(request, 'id');
       const registeredVersion = await registry.register({
         subject,
@@ -178,16 +186,16 @@ export const SUBJECT_ROUTES: readonly RegistryRoute[] = [
         id: id === undefined || id < 0 ? undefined : id,
         version: readInt32Field(request, 'version') ?? 0,
       });
+
+      const state = await registry.readState();
+      const schemaText = await formatSchemaText(
+        { ...request, state },
+        { ...registeredVersion, timestamp: 0 },
+      );
       return {
         id: registeredVersion.id,
         version: registeredVersion.version,
-        ...toSchemaResponse(
-          registeredVersion,
-          await formatSchemaText(
-            { ...request, state: await registry.readState() },
-            { ...registeredVersion, timestamp: 0 },
-          ),
-        ),
+        ...toSchemaResponse(registeredVersion, schemaText),
       };
     },
   },
@@ -202,6 +210,7 @@ export const SUBJECT_ROUTES: readonly RegistryRoute[] = [
         parseVersionParameter(request),
         request.query.getBoolean('deleted'),
       );
+
       return toVersionResponse(
         withReferenceFormat(request, schemaVersion),
         await formatSchemaText(request, schemaVersion),
@@ -245,9 +254,12 @@ export const SUBJECT_ROUTES: readonly RegistryRoute[] = [
         parseVersionParameter(request),
         true,
       );
+
       const referrers = state
         .listReferrers(subject, version)
         .filter(({ isDeleted }) => query.getBoolean('deleted') || !isDeleted);
+
+      // An id is listed once for each context, because contexts number their schemas separately.
       const ids = new Map(
         referrers.map((referrer) => [
           `${getSubjectContext(referrer.subject)} ${referrer.id}`,
@@ -266,6 +278,7 @@ export const SUBJECT_ROUTES: readonly RegistryRoute[] = [
       const names = query.getAll('key');
       const values = query.getAll('value');
       const includesDeleted = query.getBoolean('deleted');
+
       const requiredProperties = names
         .slice(0, values.length)
         .map((name, index) => [name, values[index]] as const);
@@ -273,6 +286,7 @@ export const SUBJECT_ROUTES: readonly RegistryRoute[] = [
         if (metadata === undefined || (isDeleted && !includesDeleted)) return false;
         return requiredProperties.every(([name, value]) => metadata.properties?.[name] === value);
       });
+
       if (schemaVersion === undefined) throw schemaOrSubjectNotFoundError(request, includesDeleted);
       return toVersionResponse(schemaVersion, await formatSchemaText(request, schemaVersion));
     },

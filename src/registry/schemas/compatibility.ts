@@ -38,16 +38,24 @@ export async function findSubjectIncompatibilities(
     compatibilityGroup: group,
     validateFields = false,
   } = config;
+
   const groupOf = ({ metadata }: Pick<SchemaVersion, 'metadata'>): string | undefined =>
     group === undefined ? undefined : metadata?.properties?.[group];
   const comparableVersions = versions.filter(
     (version) => groupOf(version) === groupOf(candidate.content),
   );
-  const messages = [
-    ...(validateFields ? findReservedFieldProblems(candidate.content, versions.at(-1)) : []),
-    ...(await compareWithVersions(comparison, compatibilityLevel, comparableVersions.toReversed())),
-  ];
+
+  const fieldProblems = validateFields
+    ? findReservedFieldProblems(candidate.content, versions.at(-1))
+    : [];
+  const incompatibilities = await compareWithVersions(
+    comparison,
+    compatibilityLevel,
+    comparableVersions.toReversed(),
+  );
+  const messages = [...fieldProblems, ...incompatibilities];
   if (messages.length === 0) return messages;
+
   return [
     ...messages,
     `{validateFields: '${validateFields}', compatibility: '${compatibilityLevel}'}`,
@@ -61,9 +69,10 @@ async function compareWithVersions(
 ): Promise<readonly string[]> {
   const directions = DIRECTIONS_BY_LEVEL[level.replace('_TRANSITIVE', '')] ?? [];
   if (directions.length === 0) return [];
-  for (const version of level.endsWith('_TRANSITIVE')
-    ? versionsNewestFirst
-    : versionsNewestFirst.slice(0, 1)) {
+
+  const isTransitive = level.endsWith('_TRANSITIVE');
+  const versionsToCompare = isTransitive ? versionsNewestFirst : versionsNewestFirst.slice(0, 1);
+  for (const version of versionsToCompare) {
     const messages = await compareWithVersion(version, directions, comparison);
     if (messages.length > 0) return messages;
   }
@@ -76,8 +85,10 @@ async function compareWithVersion(
   { candidate, config, parser, state }: CompatibilityCheck,
 ): Promise<readonly string[]> {
   if (version.schemaType !== candidate.content.schemaType) return [DIFFERENT_TYPE_MESSAGE];
+
   const storedSchema = parser.toStoredSource(state, version);
   const policy = config.compatibilityPolicy === 'LENIENT' ? 'LENIENT' : 'STRICT';
+
   const allMessages: string[] = [];
   for (const direction of directions) {
     const messages =
@@ -93,11 +104,13 @@ async function compareWithVersion(
             policy,
           });
     for (const message of messages) allMessages.push(message);
+
     // With both directions, the older schema is shown once, at the end.
     if (messages.length > 0 && direction === directions.at(-1)) {
       allMessages.push(`{oldSchemaVersion: ${version.version}}`, formatOldSchema(version.schema));
     }
   }
+
   return allMessages;
 }
 

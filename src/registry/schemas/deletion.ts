@@ -32,6 +32,7 @@ export function deleteVersion(
     version === LATEST_VERSION
       ? liveVersions.at(-1)
       : versions.find((schemaVersion) => schemaVersion.version === version);
+
   if (versions.length === 0) throw subjectNotFoundError(subject);
   if (targetVersion === undefined) throw versionNotFoundError(version);
   if (!isPermanent && targetVersion.isDeleted) {
@@ -39,12 +40,16 @@ export function deleteVersion(
   }
   requireWritable(state, subject);
   requireUnreferenced(state, targetVersion, isPermanent);
+
   if (!isPermanent) {
     return {
       records: [buildSchemaRecord({ ...targetVersion, isDeleted: true })],
       result: targetVersion.version,
     };
   }
+
+  // Records that were written with the schema may become unreadable, so it takes two requests to
+  // remove it for good.
   if (!targetVersion.isDeleted) throw versionNotSoftDeletedError(subject, targetVersion.version);
   const isLast = versions.length === 1;
   return {
@@ -63,11 +68,13 @@ export function deleteSubject(
   if (versions.length === 0) throw subjectNotFoundError(subject);
   if (!isPermanent && liveVersions.length === 0) throw subjectSoftDeletedError(subject);
   requireWritable(state, subject);
+
   const versionsToDelete = isPermanent ? versions : liveVersions;
   for (const schemaVersion of versionsToDelete) {
     requireUnreferenced(state, schemaVersion, isPermanent, subject);
     if (isPermanent && !schemaVersion.isDeleted) throw subjectNotSoftDeletedError(subject);
   }
+
   const versionNumbers = versionsToDelete.map(({ version }) => version);
   if (isPermanent) {
     return {
@@ -75,6 +82,7 @@ export function deleteSubject(
       result: versionNumbers,
     };
   }
+
   const value = JSON.stringify({ subject, version: versionNumbers.at(-1) });
   return {
     records: [{ key: serializeRecordKey({ keytype: 'DELETE_SUBJECT', subject }), value }],
@@ -82,7 +90,11 @@ export function deleteSubject(
   };
 }
 
-/** `deleted`: a subject that is deleted as a whole. Its versions may refer to each other. */
+/**
+ * A schema cannot be parsed without those to which it refers. A soft-deleted one is still served by
+ * its id, so it prevents a permanent deletion, too. `deletedSubject` is deleted as a whole, so its
+ * versions may refer to each other.
+ */
 function requireUnreferenced(
   state: RegistryState,
   schemaVersion: SchemaVersion,
@@ -93,6 +105,7 @@ function requireUnreferenced(
   const referrers = state
     .listReferrers(subject, version)
     .filter(({ isDeleted }) => isPermanent || !isDeleted);
+
   if (referrers.some((referrer) => referrer.subject !== deletedSubject)) {
     throw referenceExistsError(subject, version);
   }
@@ -112,6 +125,7 @@ export function buildRemovalRecords(
     ...(state.getMode(subject) === undefined ? [] : [{ keytype: 'MODE', subject } as const]),
     ...(state.getConfig(subject) === undefined ? [] : [{ keytype: 'CONFIG', subject } as const]),
   ];
+
   return [
     { key: HIGHEST_IDS_KEY, value: state.serializeHighestIds() },
     ...versions.flatMap((version) => buildVersionTombstones(state, version)),

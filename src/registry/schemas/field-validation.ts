@@ -21,16 +21,19 @@ export function findReservedFieldProblems(
       'Invalid schema of type JSON, details: Field names cannot start with $$ prefix',
     );
   }
+
+  const removedNames = listReservedNames(previousContent).filter(
+    (name) => !reservedNames.includes(name),
+  );
+  const conflictingNames = reservedNames.filter((name) => fields.includes(name));
   return [
-    ...listReservedNames(previousContent)
-      .filter((name) => !reservedNames.includes(name))
-      .map(
-        (name) =>
-          `The new schema has reserved field ${name} removed from its metadata which is present in the old schema's metadata.`,
-      ),
-    ...reservedNames
-      .filter((name) => fields.includes(name))
-      .map((name) => `The new schema has field that conflicts with the reserved field ${name}.`),
+    ...removedNames.map(
+      (name) =>
+        `The new schema has reserved field ${name} removed from its metadata which is present in the old schema's metadata.`,
+    ),
+    ...conflictingNames.map(
+      (name) => `The new schema has field that conflicts with the reserved field ${name}.`,
+    ),
   ];
 }
 
@@ -48,6 +51,7 @@ function listTopLevelFields({ schemaType, schema }: SchemaContent): readonly str
       ])
       .map(({ name }) => name);
   }
+
   const json: unknown = JSON.parse(schema);
   if (!isObject(json)) return [];
   if (schemaType === 'JSON') {

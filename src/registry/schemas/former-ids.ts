@@ -22,6 +22,7 @@ export function toIdReferences(
       reference.version,
     );
     if (target === undefined) return reference;
+
     return {
       name: reference.name,
       subject: toIdSubject(getSubjectContext(target.subject), target.id),
@@ -33,6 +34,7 @@ export function toIdReferences(
 /** Records for all ids that this state has assigned. */
 export function buildPreResetRecords(state: RegistryState): readonly NewRecord[] {
   if (!state.hasAssignedIds) return [];
+
   const currentVersions = state
     .listSubjects()
     .flatMap((subject) => state.getVersions(subject))
@@ -42,12 +44,14 @@ export function buildPreResetRecords(state: RegistryState): readonly NewRecord[]
         references: toIdReferences(state, version.subject, version.references),
       }),
     );
+
   const valueByKey = new Map(
     [...state.listPreResetVersions(), ...currentVersions].map((version) => [
       serializePreResetKey(version),
       serializePreResetValue(version),
     ]),
   );
+
   return [
     { key: HIGHEST_IDS_KEY, value: state.serializeHighestIds() },
     ...Array.from(valueByKey, ([key, value]) => ({ key, value })),
@@ -67,19 +71,18 @@ export function filterMissingRecords(
     const preResetVersion = parsePreResetValue(value, 0);
     if (preResetVersion === undefined) {
       const highestIdsJson = state.serializeHighestIds(value);
-      return highestIdsJson === state.serializeHighestIds()
-        ? []
-        : [{ ...record, value: highestIdsJson }];
+      const raisesHighestIds = highestIdsJson !== state.serializeHighestIds();
+      return raisesHighestIds ? [{ ...record, value: highestIdsJson }] : [];
     }
+
     const ids = state.getIds(getSubjectContext(preResetVersion.subject));
     const knownVersions = [
       ...ids.getVersions(preResetVersion.id),
       ...ids.getPreResetVersions(preResetVersion.id),
     ];
-    return knownVersions.some(
+    const isKnownOrTaken = knownVersions.some(
       ({ subject, guid }) => subject === preResetVersion.subject || guid !== preResetVersion.guid,
-    )
-      ? []
-      : [record];
+    );
+    return isKnownOrTaken ? [] : [record];
   });
 }

@@ -51,6 +51,7 @@ export function requireVersion(
         : state.getVersion(candidate, version);
     if (match !== undefined && (includesDeleted || !match.isDeleted)) return match;
   }
+
   throw hasVersions(state, subject, includesDeleted)
     ? versionNotFoundError(version)
     : subjectNotFoundError(subject);
@@ -69,26 +70,28 @@ export function findSchemaById(
   subject: string,
 ): SchemaVersion | undefined {
   const { context, name } = parseSubject(subject);
-  if (name !== '') {
-    for (const candidate of listCandidateSubjects(state, subject)) {
-      const match = state
-        .getIds(getSubjectContext(candidate))
-        .getVersions(id)
-        .findLast((schemaVersion) => schemaVersion.subject === candidate);
-      if (match !== undefined) return match;
-    }
-    const preResetVersions = state
-      .listPreResetVersions()
-      .filter(
-        (schemaVersion) =>
-          schemaVersion.id === id && parseSubject(schemaVersion.subject).name === name,
-      );
-    const match =
-      preResetVersions.find((schemaVersion) => schemaVersion.subject === subject) ??
-      (context === DEFAULT_CONTEXT ? preResetVersions[0] : undefined);
-    if (match !== undefined || context !== DEFAULT_CONTEXT) return match;
+  if (name === '') return state.getIds(context).resolve(id);
+
+  for (const candidate of listCandidateSubjects(state, subject)) {
+    const match = state
+      .getIds(getSubjectContext(candidate))
+      .getVersions(id)
+      .findLast((schemaVersion) => schemaVersion.subject === candidate);
+    if (match !== undefined) return match;
   }
-  return state.getIds(context).resolve(id);
+
+  const preResetVersions = state
+    .listPreResetVersions()
+    .filter(
+      (schemaVersion) =>
+        schemaVersion.id === id && parseSubject(schemaVersion.subject).name === name,
+    );
+  const exactMatch = preResetVersions.find((schemaVersion) => schemaVersion.subject === subject);
+  if (exactMatch !== undefined) return exactMatch;
+
+  // Only a subject without a context may mean one in another context.
+  if (context !== DEFAULT_CONTEXT) return undefined;
+  return preResetVersions[0] ?? state.getIds(context).resolve(id);
 }
 
 /** The newest version of each subject that has the same id as the given one. */
@@ -116,6 +119,7 @@ export function findIdsByGuid(
     const id = state.getIds(context).findIdByGuid(normalizedGuid);
     return id === undefined ? [] : [{ context, id }];
   });
+
   const preResetVersions = state
     .listPreResetVersions()
     .filter((schemaVersion) => schemaVersion.guid === normalizedGuid);
@@ -123,6 +127,7 @@ export function findIdsByGuid(
     preResetVersions.map(({ subject, id }) => [getSubjectContext(subject), id]),
   );
   for (const { context } of currentIds) preResetIdByContext.delete(context);
+
   return [...currentIds, ...Array.from(preResetIdByContext, ([context, id]) => ({ context, id }))];
 }
 

@@ -73,6 +73,7 @@ async function isSameSchema(
   if (!areEqual(content.ruleSet, version.ruleSet) || !hasSameMetadata(content, version)) {
     return false;
   }
+
   return parser.areSame(schema, parser.toStoredSource(state, version));
 }
 
@@ -84,12 +85,13 @@ const hasSameReferences = (
 function hasSameMetadata({ metadata }: SchemaContent, storedVersion: SchemaVersion): boolean {
   const requestVersionNumber = getConfluentVersion(metadata);
   const storedVersionNumber = getConfluentVersion(storedVersion.metadata);
-  if ((requestVersionNumber === undefined) === (storedVersionNumber === undefined)) {
+  const isRequestNumbered = requestVersionNumber !== undefined;
+  const isStoredNumbered = storedVersionNumber !== undefined;
+  if (isRequestNumbered === isStoredNumbered) {
     return areEqual(metadata, storedVersion.metadata);
   }
-  if (requestVersionNumber !== undefined && requestVersionNumber !== storedVersion.version) {
-    return false;
-  }
+
+  if (isRequestNumbered && requestVersionNumber !== storedVersion.version) return false;
   return areEqual(
     withConfluentVersion(metadata, undefined),
     withConfluentVersion(storedVersion.metadata, undefined),
@@ -112,6 +114,7 @@ export async function findMatchingVersion(
 ): Promise<SchemaVersion | undefined> {
   const exactMatch = versions.find(({ guid }) => guid === candidate.guid);
   if (exactMatch !== undefined) return exactMatch;
+
   for (const version of versions) {
     if (mismatchCache.get(version) === candidate.guid) continue;
     if (await isSameSchema(candidate, version, parser, state)) return version;
@@ -142,21 +145,19 @@ export async function lookUpSchema(
     .getVersions(subject)
     .filter(({ isDeleted }) => includesDeleted || !isDeleted)
     .toReversed();
+
   const findByContent = async (
     searchedContent: SchemaContent,
   ): Promise<SchemaVersion | undefined> => {
-    const candidate = await buildCandidate(
-      parser,
-      state,
-      subject,
-      await parser.parse(state, subject, searchedContent),
-      shouldNormalize,
-    );
+    const parsedSchema = await parser.parse(state, subject, searchedContent);
+    const candidate = await buildCandidate(parser, state, subject, parsedSchema, shouldNormalize);
     return findMatchingVersion(candidate, versions, parser, state);
   };
+
   const match = await findByContent(content);
   const latestVersion = versions.find(({ isDeleted }) => !isDeleted);
   if (match !== undefined || latestVersion === undefined) return match;
+
   const fullContract = completeContract(content, latestVersion, config);
   const hasContractChanged = !areEqual(
     [fullContract.metadata, fullContract.ruleSet],

@@ -23,7 +23,7 @@ import { SCHEMA_WORK } from './thread.ts';
 
 /** Kafka's default limit for a record is 1 MiB, so a larger schema could not be stored. */
 const MAX_SCHEMA_LENGTH = 1024 * 1024;
-/** The total length of these schemas. */
+/** The total length of the schemas to which one schema refers. */
 const MAX_REFERENCED_LENGTH = 4 * MAX_SCHEMA_LENGTH;
 /** Work on schemas of this total length takes some milliseconds, so a thread does it. */
 const WORKER_THRESHOLD_LENGTH = 20_000;
@@ -74,16 +74,15 @@ export class SchemaParser {
         `The schema has ${text.length} characters; at most ${MAX_SCHEMA_LENGTH} are allowed`,
       );
     }
+
     const references = content.references.map((reference) => {
       const { version } = resolveReference(state, subject, reference, options.isNew === true);
       return { ...reference, version };
     });
     const schema = buildSource(state, subject, { ...content, references }, options);
-    return {
-      content: { ...content, references },
-      schema,
-      text: await this.#run({ kind: 'text', schema }),
-    };
+
+    const canonicalText = await this.#run({ kind: 'text', schema });
+    return { content: { ...content, references }, schema, text: canonicalText };
   }
 
   /** A registered schema, which is parsed when it is used. */
@@ -128,6 +127,7 @@ export class SchemaParser {
         `the thread that processes large schemas has ended: ${this.#thread?.endReason}`,
       );
     }
+
     if ('invalid' in outcome) throw invalidSchemaError(outcome.invalid);
     if ('failure' in outcome) throw outcome.failure as Error;
     return outcome.result as SchemaWorkResults[K];
@@ -136,9 +136,8 @@ export class SchemaParser {
   /** Undefined if the thread has to do the work. */
   #tryRunInline(work: SchemaWork): SchemaOutcome | undefined {
     if (this.#thread === undefined) return this.#inlineWorker.run(work);
-    return measureWork(work) < WORKER_THRESHOLD_LENGTH
-      ? this.#inlineWorker.runWithWorkLimit(work)
-      : undefined;
+    if (measureWork(work) >= WORKER_THRESHOLD_LENGTH) return undefined;
+    return this.#inlineWorker.runWithWorkLimit(work);
   }
 
   /**
@@ -168,11 +167,13 @@ function buildSource(
   const hash = createHash('md5').update(text);
   const referencedSchemas = new Map<string, string>();
   let { length } = text;
+
   for (const [name, { schema, guid }] of collectTransitiveReferences(state, subject, references)) {
     hash.update(`\n${name} ${guid}`);
     referencedSchemas.set(name, schema);
     length += schema.length;
   }
+
   const key = `${type} ${options.isNew === true} ${text.length} ${hash.digest('base64')}`;
   return { type, text, referenced: referencedSchemas, options, length, key };
 }
@@ -191,6 +192,7 @@ function resolveReference(
       `Invalid reference: {name='${name}', subject='${reference.subject}', version=${version}}`,
     );
   }
+
   const target = resolveRelativeSubject(subject, reference.subject);
   const referencedVersion =
     version < 0
@@ -199,6 +201,7 @@ function resolveReference(
   if (referencedVersion !== undefined && !(isNew && referencedVersion.isDeleted)) {
     return referencedVersion;
   }
+
   throw invalidSchemaError(
     `No schema reference found for subject "${target}" and version ${version}`,
   );
@@ -213,24 +216,30 @@ export function collectTransitiveReferences(
   const versionsByName = new Map<string, SchemaVersion>();
   const seenNames = new Set<string>();
   let length = 0;
+
   const addReference = (parent: string, reference: Reference): void => {
     if (seenNames.has(reference.name)) return;
-    if (seenNames.add(reference.name).size > MAX_REFERENCES) {
+    seenNames.add(reference.name);
+    if (seenNames.size > MAX_REFERENCES) {
       throw invalidSchemaError(
         `The schema refers to more than ${MAX_REFERENCES} schemas, directly or indirectly`,
       );
     }
+
     const version = resolveReference(state, parent, reference, false);
-    if ((length += version.schema.length) > MAX_REFERENCED_LENGTH) {
+    length += version.schema.length;
+    if (length > MAX_REFERENCED_LENGTH) {
       throw invalidSchemaError(
         `The schema refers to schemas with more than ${MAX_REFERENCED_LENGTH} characters in total`,
       );
     }
+
     for (const nestedReference of version.references) {
       addReference(version.subject, nestedReference);
     }
     versionsByName.set(reference.name, version);
   };
+
   for (const reference of references) addReference(subject, reference);
   return versionsByName;
 }

@@ -68,16 +68,13 @@ export async function findExistingRegistration(
   if (content.schema.trim() === '' || hasDefaults(getEffectiveConfig(state, subject))) {
     return undefined;
   }
+
   const liveVersions = state.getVersions(subject).filter(({ isDeleted }) => !isDeleted);
   const versionsToSearch = version === -1 ? liveVersions.slice(-1) : liveVersions.toReversed();
   if (versionsToSearch.length === 0) return undefined;
-  const candidate = await buildCandidate(
-    parser,
-    state,
-    subject,
-    await parser.parse(state, subject, content),
-    normalize,
-  );
+
+  const parsedSchema = await parser.parse(state, subject, content);
+  const candidate = await buildCandidate(parser, state, subject, parsedSchema, normalize);
   const match = await findMatchingVersion(
     candidate,
     versionsToSearch,
@@ -86,6 +83,7 @@ export async function findExistingRegistration(
     mismatchCache,
   );
   if (match === undefined || (id !== undefined && id !== match.id)) return undefined;
+
   if (version <= 0 || version === match.version) return match;
   return liveVersions.find(
     (existingVersion) =>
@@ -107,10 +105,12 @@ export async function planRegistration(
   const allVersions = state.getVersions(subject);
   const liveVersions = allVersions.filter(({ isDeleted }) => !isDeleted);
   const nextVersion = (allVersions.at(-1)?.version ?? 0) + 1;
+
   const content = isImporting(mode)
     ? registration.content
     : completeContent(registration, liveVersions.at(-1), config, nextVersion);
   if (content.schema.trim() === '') throw invalidSchemaError('Empty schema');
+
   const isNew = registration.id === undefined && shouldValidateNewSchemas(config);
   const parsedSchema = await parser.parse(state, subject, content, {
     isNew,
@@ -123,6 +123,7 @@ export async function planRegistration(
     parsedSchema,
     normalize && !isImporting(mode),
   );
+
   const existingId = findExistingId(state, subject, candidate);
   if (registration.version === 0) {
     const match = await findMatchingVersion(
@@ -136,6 +137,7 @@ export async function planRegistration(
       return { records: [], result: match };
     }
   }
+
   if (!isImporting(mode) && !registration.force) {
     const messages = await findSubjectIncompatibilities({
       candidate,
@@ -146,10 +148,12 @@ export async function planRegistration(
     });
     if (messages.length > 0) throw incompatibleSchemaError(subject, messages);
   }
+
   const version = registration.version <= 0 ? nextVersion : registration.version;
   if (version !== nextVersion && !isImporting(mode)) {
     throw invalidSchemaError('Version is not one more than previous version');
   }
+
   const id =
     registration.id ?? existingId ?? state.getIds(getSubjectContext(subject)).highestId + 1;
   requireSameContent(state, subject, id, candidate);
@@ -161,6 +165,9 @@ export async function planRegistration(
     ...candidate.content,
     isDeleted: false,
   };
+
+  // The new version keeps the id readable, so soft-deleted versions with that id can go. One that a
+  // schema refers to has to stay, because a reference names the version number.
   const replacedVersions = allVersions.filter(
     (existingVersion) =>
       existingVersion.isDeleted &&
@@ -168,6 +175,7 @@ export async function planRegistration(
       existingVersion.version < version &&
       state.listReferrers(subject, existingVersion.version).length === 0,
   );
+
   return {
     records: [
       ...buildContextRecords(state, subject),
@@ -191,6 +199,7 @@ function completeContent(
     content.schema.trim() === '' && previousVersion !== undefined ? previousVersion : content;
   const { metadata, ruleSet } = completeContract(content, previousVersion, config);
   const isNumbered = version !== 0 || getConfluentVersion(metadata) !== undefined;
+
   return {
     schema,
     schemaType,
@@ -219,11 +228,10 @@ function requireSameContent(
 /** The first subject of a context adds the context to the list of contexts. */
 export function buildContextRecords(state: RegistryState, subject: string): readonly NewRecord[] {
   const context = getSubjectContext(subject);
-  if (state.hasContext(context)) return [];
+  if (state.hasContext(context) || context === DEFAULT_CONTEXT) return [];
+
   const value = JSON.stringify({ tenant: 'default', context });
-  return context === DEFAULT_CONTEXT
-    ? []
-    : [{ key: serializeRecordKey({ keytype: 'CONTEXT', context }), value }];
+  return [{ key: serializeRecordKey({ keytype: 'CONTEXT', context }), value }];
 }
 
 export const buildSchemaRecord = (

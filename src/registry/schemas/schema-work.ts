@@ -126,6 +126,8 @@ export class SchemaWorker {
     const { isRegistered = false } = options;
     const cachedEntry = this.#cache.get(key);
     if (cachedEntry !== undefined) this.#evict(key, cachedEntry);
+
+    // A new schema must not skip the stricter checks because the same text is registered.
     const canReuse = cachedEntry !== undefined && (isRegistered || !cachedEntry.isRegistered);
     const entry = canReuse ? cachedEntry : { schema: this.#parse(source), length, isRegistered };
     this.#addToCache(key, entry);
@@ -140,12 +142,14 @@ export class SchemaWorker {
 
   #parse({ type, text, referenced, options }: SchemaSource): ParsedSchema {
     const format = this.#requireFormat(type);
+
     try {
       return format.parse(text, referenced, options);
     } catch (error) {
       // Node.js throws a RangeError if the stack is exhausted.
       const isTooDeep = (error as Error).name === 'RangeError';
       if (!(error instanceof InvalidSchema) && !isTooDeep) throw error;
+
       const reason = isTooDeep ? 'it is nested too deeply' : getErrorMessage(error);
       throw new InvalidSchema(`Invalid schema of type ${type}, details: ${reason}`);
     }
@@ -154,6 +158,7 @@ export class SchemaWorker {
   #addToCache(key: string, entry: CacheEntry): void {
     this.#cache.set(key, entry);
     this.#cachedLength += entry.length;
+
     for (const [oldestKey, oldestEntry] of this.#cache) {
       if (this.#cachedLength <= MAX_CACHED_LENGTH) return;
       this.#evict(oldestKey, oldestEntry);

@@ -42,6 +42,7 @@ export function changeConfig(
     throw invalidCompatibilityLevelError();
   }
   requireWritable(state, subject ?? '');
+
   const requestedFields: JsonRecord = { ...request, compatibilityLevel: level };
   const changedNames = Object.keys(CONFIG_FIELD_PARSERS).filter(
     (name) => requestedFields[name] !== undefined,
@@ -49,10 +50,12 @@ export function changeConfig(
   const requestedConfig = parseConfig(requestedFields);
   validateRuleSet(requestedConfig.defaultRuleSet);
   validateRuleSet(requestedConfig.overrideRuleSet);
+
   const unchangedEntries = Object.entries(state.getConfig(subject) ?? {}).filter(
     ([name]) => !changedNames.includes(name),
   );
   const config = parseConfig({ ...Object.fromEntries(unchangedEntries), ...requestedConfig });
+
   const value = JSON.stringify(omitUndefined({ subject, ...config }));
   return {
     records: [{ key: serializeRecordKey({ keytype: 'CONFIG', subject }), value }],
@@ -81,14 +84,13 @@ export function changeMode(
   if (mode === 'FORWARD' && subject !== GLOBAL_PREFIX) {
     throw invalidModeError('Forward mode only supported on global level');
   }
+
   const mustClearScope =
     mode === 'IMPORT' && getEffectiveMode(state, subject) !== 'IMPORT' && !isForced;
   const value = mode === null ? null : JSON.stringify(omitUndefined({ subject, mode }));
   const change = { key: serializeRecordKey({ keytype: 'MODE', subject }), value };
-  return {
-    records: [...(mustClearScope ? buildClearRecords(state, subject ?? '') : []), change],
-    result: mode,
-  };
+  const clearRecords = mustClearScope ? buildClearRecords(state, subject ?? '') : [];
+  return { records: [...clearRecords, change], result: mode };
 }
 
 /**
@@ -101,13 +103,13 @@ function buildClearRecords(state: RegistryState, scope: string): readonly NewRec
   if (versions.some(({ isDeleted }) => !isDeleted)) {
     throw operationNotPermittedError('Cannot import since found existing subjects');
   }
+
   for (const { subject, version } of versions) {
-    if (
-      state.listReferrers(subject, version).some((referrer) => !subjects.includes(referrer.subject))
-    ) {
-      throw referenceExistsError(subject, version);
-    }
+    const referrers = state.listReferrers(subject, version);
+    const hasOutsideReferrer = referrers.some((referrer) => !subjects.includes(referrer.subject));
+    if (hasOutsideReferrer) throw referenceExistsError(subject, version);
   }
+
   return versions.length === 0 ? [] : buildRemovalRecords(state, scope, versions, false);
 }
 
@@ -119,15 +121,13 @@ export function deleteMode(
 ): RegistryChange<RegistryMode | undefined> {
   const mode = state.getMode(subject) ?? (subject === undefined ? DEFAULT_MODE : undefined);
   if (mode === undefined && !isRecursive) throw subjectNotFoundError(subject ?? '');
+
   const scope = subject ?? '';
-  const nestedSubjects =
-    isRecursive && isContext(scope)
-      ? state
-          .listSubjectsWithMode()
-          .filter(
-            (targetSubject) => targetSubject !== scope && isSubjectInScope(scope, targetSubject),
-          )
-      : [];
+  const candidateSubjects = isRecursive && isContext(scope) ? state.listSubjectsWithMode() : [];
+  const nestedSubjects = candidateSubjects.filter(
+    (targetSubject) => targetSubject !== scope && isSubjectInScope(scope, targetSubject),
+  );
+
   const records = [subject, ...nestedSubjects].flatMap((targetSubject) =>
     buildKeyTombstones(state, { keytype: 'MODE', subject: targetSubject }),
   );

@@ -31,6 +31,7 @@ export function getEffectiveConfig(
     );
     return { ...Object.fromEntries(inheritedEntries), ...state.defaults, ...subjectConfig };
   }
+
   for (const scope of listSettingScopes(subject)) {
     const config = state.getConfig(scope);
     if (config !== undefined) return { ...state.defaults, ...config };
@@ -44,9 +45,8 @@ export function getExplicitConfig(
   subject: string | undefined,
 ): RegistryConfig | undefined {
   const config = state.getConfig(subject);
-  return config === undefined && subject !== undefined
-    ? undefined
-    : { ...state.defaults, ...config };
+  if (config === undefined && subject !== undefined) return undefined;
+  return { ...state.defaults, ...config };
 }
 
 /** Whether new schemas need valid defaults, and references to schemas that are not deleted. */

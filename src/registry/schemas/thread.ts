@@ -13,7 +13,9 @@ export const SCHEMA_WORK = 'schemaWork';
 export function serveSchemaWork(port: Port): void {
   let worker: Promise<SchemaWorker> | undefined;
   serveWork(port, SCHEMA_WORK, async (work: SchemaWork): Promise<SchemaOutcome> => {
-    const loadedWorker = await (worker ??= loadWorker());
+    worker ??= loadWorker();
+    const loadedWorker = await worker;
+
     try {
       return loadedWorker.run(work);
     } catch (failure) {

@@ -54,6 +54,7 @@ export class SchemaIdIndex {
     if (versions === undefined) return;
     versions.delete(version);
     if (versions.size > 0) return;
+
     this.#versionsById.delete(version.id);
     const idsWithSameGuid = this.#idsByGuid.get(version.guid);
     idsWithSameGuid?.delete(version.id);

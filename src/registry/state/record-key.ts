@@ -64,12 +64,12 @@ export function parseRecordKey(value: unknown): RecordKey | undefined {
   if (!isObject(value)) return undefined;
   const { keytype } = value;
   const subject = asString(value['subject']);
+
   switch (keytype) {
     case 'SCHEMA': {
       const version = asInteger(value['version']);
-      return subject === undefined || version === undefined
-        ? undefined
-        : { keytype, subject, version };
+      if (subject === undefined || version === undefined) return undefined;
+      return { keytype, subject, version };
     }
     case 'CONFIG':
     case 'MODE':

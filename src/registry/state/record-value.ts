@@ -31,6 +31,7 @@ export function serializeSchemaValue(
 ): string {
   const { subject, version, id, schemaType, references, metadata, ruleSet, schema, isDeleted } =
     schemaVersion;
+
   return JSON.stringify({
     subject,
     version,
@@ -66,6 +67,7 @@ export function parseSchemaValue(
   const id = asInteger(value['id']);
   const schema = asString(value['schema']);
   if (id === undefined || schema === undefined) return undefined;
+
   const content = {
     schemaType: (asString(value['schemaType']) ?? 'AVRO') as SchemaType,
     references: parseReferences(value['references']),
@@ -74,9 +76,9 @@ export function parseSchemaValue(
     schema,
   };
   const storedHash = Buffer.from(asString(value['md5']) ?? '', 'base64');
-  const guid = formatGuid(
-    storedHash.length === HASH_BYTES ? storedHash : hashSchemaContent(content),
-  );
+  const hash = storedHash.length === HASH_BYTES ? storedHash : hashSchemaContent(content);
+  const guid = formatGuid(hash);
+
   const { subject, version } = key;
   return {
     subject,
@@ -102,17 +104,13 @@ export function serializePreResetValue({
 export function parsePreResetValue(value: unknown, timestamp: number): SchemaVersion | undefined {
   const rawVersion = isObject(value) ? value['former'] : undefined;
   if (!isObject(rawVersion)) return undefined;
-  const schemaVersion = parseSchemaValue(
-    {
-      subject: asString(rawVersion['subject']) ?? '',
-      version: asInteger(rawVersion['version']) ?? 1,
-    },
-    rawVersion,
-    timestamp,
-  );
-  return (
-    schemaVersion && { ...schemaVersion, guid: asString(rawVersion['guid']) ?? schemaVersion.guid }
-  );
+
+  const subject = asString(rawVersion['subject']) ?? '';
+  const version = asInteger(rawVersion['version']) ?? 1;
+  const schemaVersion = parseSchemaValue({ subject, version }, rawVersion, timestamp);
+  if (schemaVersion === undefined) return undefined;
+
+  return { ...schemaVersion, guid: asString(rawVersion['guid']) ?? schemaVersion.guid };
 }
 
 const parseEnum = <T extends string>(values: readonly T[], value: unknown): T | undefined => {
@@ -146,12 +144,9 @@ export const CONFIG_FIELD_PARSERS: {
 };
 
 export function parseConfig(value: JsonRecord): RegistryConfig {
-  return omitUndefined(
-    Object.fromEntries(
-      Object.entries(CONFIG_FIELD_PARSERS).map(([name, parseField]) => [
-        name,
-        parseField(value[name]),
-      ]),
-    ),
-  ) as RegistryConfig;
+  const entries = Object.entries(CONFIG_FIELD_PARSERS).map(([name, parseField]) => [
+    name,
+    parseField(value[name]),
+  ]);
+  return omitUndefined(Object.fromEntries(entries)) as RegistryConfig;
 }

@@ -70,8 +70,11 @@ export class RegistryState {
     const key = parseRecordKey(tryParseJson(keyText));
     if (key === undefined) return;
     this.#recordKeySpelling(key, keyText);
+
     const value = valueText === null ? undefined : tryParseJson(valueText);
+    // A value that cannot be parsed must not act like a tombstone.
     if (valueText !== null && value === undefined) return;
+
     switch (key.keytype) {
       case 'SCHEMA':
         return this.#applySchema(key, value, timestamp);
@@ -103,20 +106,22 @@ export class RegistryState {
         if (isObject(value)) this.#contexts.add(key.context);
         else this.#contexts.delete(key.context);
         return;
-      case 'NOOP': {
-        const preResetVersion = parsePreResetValue(value, timestamp);
-        if (preResetVersion !== undefined) {
-          this.#getOrCreateIds(getSubjectContext(preResetVersion.subject)).addPreResetVersion(
-            preResetVersion,
-          );
-        }
-        for (const [context, id] of parseHighestIds(value)) {
-          this.#getOrCreateIds(context).highestId = Math.max(
-            this.#getOrCreateIds(context).highestId,
-            id,
-          );
-        }
-      }
+      case 'NOOP':
+        return this.#applyNoop(value, timestamp);
+    }
+  }
+
+  /** The values of NOOPs carry the schemas from before a reset, and the highest ids. */
+  #applyNoop(value: unknown, timestamp: number): void {
+    const preResetVersion = parsePreResetValue(value, timestamp);
+    if (preResetVersion !== undefined) {
+      const ids = this.#getOrCreateIds(getSubjectContext(preResetVersion.subject));
+      ids.addPreResetVersion(preResetVersion);
+    }
+
+    for (const [context, id] of parseHighestIds(value)) {
+      const ids = this.#getOrCreateIds(context);
+      ids.highestId = Math.max(ids.highestId, id);
     }
   }
 
@@ -134,11 +139,14 @@ export class RegistryState {
     const ids = this.#getOrCreateIds(getSubjectContext(key.subject));
     const version = parseSchemaValue(key, value, timestamp);
     if (version === undefined && value !== undefined) return;
+
     if (version !== undefined) {
       const firstWithId = ids.getFirstVersion(version.id);
       ids.highestId = Math.max(ids.highestId, version.id);
+      // Clients may have written records with the first schema, so the id must keep its meaning.
       if (firstWithId !== undefined && firstWithId.schema !== version.schema) return;
     }
+
     const previousVersion = this.#versionsBySubject.get(key.subject)?.get(key.version);
     if (version !== undefined) this.#put(version);
     if (previousVersion !== undefined) this.#remove(previousVersion, version === undefined);
@@ -150,15 +158,17 @@ export class RegistryState {
     const isInOrder = versions.has(number) || number > versions.highestVersion;
     versions.set(number, version);
     versions.highestVersion = Math.max(versions.highestVersion, number);
-    this.#versionsBySubject.set(
-      subject,
-      isInOrder
-        ? versions
-        : new SubjectVersions(
-            [...versions].sort(([a], [b]) => a - b),
-            versions.highestVersion,
-          ),
-    );
+
+    if (isInOrder) {
+      this.#versionsBySubject.set(subject, versions);
+    } else {
+      const sortedEntries = [...versions].sort(([a], [b]) => a - b);
+      this.#versionsBySubject.set(
+        subject,
+        new SubjectVersions(sortedEntries, versions.highestVersion),
+      );
+    }
+
     this.#getOrCreateIds(getSubjectContext(subject)).add(version);
     for (const reference of version.references) {
       const versionKey = toVersionKey(subject, reference);
@@ -176,6 +186,7 @@ export class RegistryState {
       referrers?.delete(version);
       if (referrers?.size === 0) this.#referrersByVersionKey.delete(versionKey);
     }
+
     if (!isRemovedForGood) return;
     const versions = this.#versionsBySubject.get(subject);
     versions?.delete(number);
@@ -210,11 +221,10 @@ export class RegistryState {
   getVersion(subject: string, version: number): SchemaVersion | undefined {
     const versions = this.#versionsBySubject.get(subject);
     if (versions !== undefined) return versions.get(version);
+
     const id = parseIdSubject(subject);
-    const schemaVersion =
-      id === undefined || version !== 1
-        ? undefined
-        : this.getIds(getSubjectContext(subject)).resolve(id);
+    if (id === undefined || version !== 1) return undefined;
+    const schemaVersion = this.getIds(getSubjectContext(subject)).resolve(id);
     return schemaVersion && { ...schemaVersion, subject, version, isDeleted: false };
   }
 
@@ -253,6 +263,7 @@ export class RegistryState {
     for (const [context, id] of parseHighestIds(otherValue)) {
       highestIdByContext.set(context, Math.max(highestIdByContext.get(context) ?? 0, id));
     }
+
     return JSON.stringify({ highestIds: Object.fromEntries(highestIdByContext) });
   }
 
@@ -296,9 +307,8 @@ export class RegistryState {
 
 function parseHighestIds(value: unknown): readonly (readonly [context: string, id: number])[] {
   const ids = isObject(value) ? value['highestIds'] : undefined;
-  return isObject(ids)
-    ? Object.entries(ids).map(([context, id]) => [context, asInteger(id) ?? 0])
-    : [];
+  if (!isObject(ids)) return [];
+  return Object.entries(ids).map(([context, id]) => [context, asInteger(id) ?? 0]);
 }
 
 const toVersionKey = (subject: string, reference: SchemaReference): string =>

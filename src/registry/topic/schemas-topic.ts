@@ -101,6 +101,7 @@ export class SchemasTopic {
   /** Resolves when all records are applied that were in the topic at the time of the call. */
   async catchUp(): Promise<void> {
     if (this.isCurrent) return;
+
     this.#nextRead ??= this.#currentRead
       .catch(() => undefined)
       .then(() => {
@@ -147,9 +148,11 @@ export class SchemasTopic {
         `another registry writes to topic ${name}; name it with --schema-registry URL`,
       );
     }
-    await this.#withTimeout(
-      this.#topicId === undefined ? createSchemasTopic(kafka, name) : this.#checkCleanupPolicy(),
-    );
+
+    const topicPreparation =
+      this.#topicId === undefined ? createSchemasTopic(kafka, name) : this.#checkCleanupPolicy();
+    await this.#withTimeout(topicPreparation);
+
     for (let attempt = 1; ; attempt++) {
       const { record, state } = this.#writer.takeOver();
       await this.#produce([record], state);
@@ -166,9 +169,10 @@ export class SchemasTopic {
     if (attempt > MAX_ATTEMPTS) {
       throw storeFailedError(`Too many registries write to topic ${this.#options.name}; try again`);
     }
+
     const { clock, random } = this.#options.kafka;
-    const delayMs =
-      (random.bytes(1).readUInt8() / 255) * computeBackoffMs(FIRST_DELAY_MS, attempt, MAX_DELAY_MS);
+    const randomFraction = random.bytes(1).readUInt8() / 255;
+    const delayMs = randomFraction * computeBackoffMs(FIRST_DELAY_MS, attempt, MAX_DELAY_MS);
     await sleep(clock, delayMs);
   }
 
@@ -178,9 +182,12 @@ export class SchemasTopic {
    */
   async write(records: readonly NewRecord[]): Promise<boolean> {
     await this.catchUp();
+    // The records were planned for an older state, so they could assign an id or a version twice.
     if (this.#nextOffset !== this.#endOffsetAtOpen) return false;
+
     const state = this.#writer.reserveSequences(records.length);
-    return state !== undefined && this.#produce(records, state);
+    if (state === undefined) return false;
+    return this.#produce(records, state);
   }
 
   async #produce(records: readonly NewRecord[], state: ProducerState): Promise<boolean> {
@@ -189,6 +196,7 @@ export class SchemasTopic {
       key: Buffer.from(key),
       value: value === null ? null : Buffer.from(value),
     }));
+
     try {
       await this.#withRetries(async () => {
         if (this.#leader < 0) this.#leader = (await this.#findTopic())?.leader ?? -1;
@@ -197,11 +205,13 @@ export class SchemasTopic {
         );
       });
     } catch (error) {
+      // It may be unknown which sequence number the leader expects now. A takeover begins at 0.
       this.#writer.resign();
       if (!FENCED_ERROR_CODES.includes(errorCodeOf(error))) throw error;
       await this.catchUp();
       return false;
     }
+
     await this.catchUp();
     return true;
   }
@@ -212,6 +222,7 @@ export class SchemasTopic {
     const { configs } = await describeConfigs({ type: ConfigResourceType.TOPIC, name }, kafka, [
       'cleanup.policy',
     ]);
+
     const policy = configs.find((config) => config.name === 'cleanup.policy')?.value;
     if (policy !== undefined && policy !== 'compact') {
       throw storeFailedError(
@@ -226,17 +237,20 @@ export class SchemasTopic {
     const { topics } = await this.#withTimeout(
       kafka.sendToAnyBroker('metadata', { topics: [{ name }], allowAutoTopicCreation: false }),
     );
+
     const [topic] = topics;
     if (topic === undefined || topic.errorCode === ErrorCode.UNKNOWN_TOPIC_OR_PARTITION) {
       return undefined;
     }
     throwOnErrorCode(`topic ${name}`, 'cannot be read', topic.errorCode);
+
     const [partition, ...otherPartitions] = topic.partitions;
     if (otherPartitions.length > 0) {
       throw storeFailedError(
         `Topic ${name} has ${topic.partitions.length} partitions, but a registry needs exactly one`,
       );
     }
+
     return { topicId: topic.topicId, leader: partition?.leaderId ?? -1 };
   }
 
@@ -245,14 +259,17 @@ export class SchemasTopic {
     const location = await this.#findTopic();
     const log = getTopicEnd?.(name)?.log;
     if (location?.topicId !== this.#topicId || log !== this.#log) this.#restart(0);
+
     this.#topicId = location?.topicId;
     this.#leader = location?.leader ?? -1;
     this.#log = log;
     if (location === undefined) return;
+
     // The log of another broker may have been restored. Then it no longer has the last batch that
     // was read.
     let expectedBatch = log === undefined ? this.#lastBatch : undefined;
-    for (let isAtEnd = false; !isAtEnd; expectedBatch = undefined) {
+    let isAtEnd = false;
+    while (!isAtEnd) {
       const data = await this.#fetch(expectedBatch?.baseOffset ?? this.#nextOffset);
       if (data.errorCode === ErrorCode.OFFSET_OUT_OF_RANGE) {
         this.#restart(await this.#fetchStartOffset());
@@ -261,8 +278,10 @@ export class SchemasTopic {
       } else if (expectedBatch !== undefined && !beginsWith(data, expectedBatch)) {
         this.#restart(this.#startOffset);
       } else {
-        isAtEnd = (await this.#apply(data)) === 0 || this.#nextOffset >= data.highWatermark;
+        const batchCount = await this.#apply(data);
+        isAtEnd = batchCount === 0 || this.#nextOffset >= data.highWatermark;
       }
+      expectedBatch = undefined;
     }
   }
 
@@ -277,19 +296,17 @@ export class SchemasTopic {
   async #fetchStartOffset(): Promise<number> {
     const { kafka, name: topic } = this.#options;
     const options = { isolationLevel: READ_UNCOMMITTED, timeoutMs: 0 };
-    return (
-      (
-        await this.#withTimeout(
-          fetchOffsetsForTime(kafka, { topic, partitions: [0] }, EARLIEST_TIMESTAMP, options),
-        )
-      ).get(0) ?? 0
+    const offsetByPartition = await this.#withTimeout(
+      fetchOffsetsForTime(kafka, { topic, partitions: [0] }, EARLIEST_TIMESTAMP, options),
     );
+    return offsetByPartition.get(0) ?? 0;
   }
 
   async #fetch(fetchOffset: number): Promise<FetchedPartition> {
     const { kafka, name: topic } = this.#options;
     const position = { topic, partition: 0, fetchOffset };
     if (this.#leader < 0) throw createReadError(position, ErrorCode.LEADER_NOT_AVAILABLE);
+
     return this.#withTimeout(
       fetchOnce(kafka, this.#leader, position, {
         maxBytes: FETCH_MAX_BYTES,
@@ -302,19 +319,21 @@ export class SchemasTopic {
   async #apply({ batches }: FetchedPartition): Promise<number> {
     const { clock } = this.#options.kafka;
     const pacer = new ClockTimeSlicer(clock, { areItemsLarge: true });
+
     for (const batch of batches) {
-      for (const { offset, key, value, timestamp } of batch.isControl
-        ? []
-        : decodeBatchRecords(batch)) {
+      const records = batch.isControl ? [] : decodeBatchRecords(batch);
+      for (const { offset, key, value, timestamp } of records) {
         if (key === null || offset < this.#nextOffset) continue;
         const record = { key: key.toString(), value: value?.toString() ?? null, timestamp };
         this.#writer.observe(record.key, record.value);
         this.#listener.apply(record);
       }
+
       this.#nextOffset = Math.max(this.#nextOffset, batch.lastOffset + 1);
       this.#lastBatch = { baseOffset: batch.baseOffset, crc: batch.crc };
       if (pacer.shouldYield()) await pacer.yieldToEventLoop();
     }
+
     return batches.length;
   }
 
@@ -348,6 +367,7 @@ export async function createSchemasTopic(kafka: Kafka, name: string): Promise<vo
     allowAutoTopicCreation: false,
   });
   const replicationFactor = Math.max(1, Math.min(MAX_REPLICATION_FACTOR, brokers.length));
+
   try {
     await createTopic(
       { name, partitions: 1, replicationFactor, configs: { 'cleanup.policy': 'compact' } },

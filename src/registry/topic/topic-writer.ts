@@ -46,8 +46,10 @@ export class TopicWriter {
 
   /** Receives all records of the topic. */
   observe(key: string, value: string | null): void {
-    const writer = key === WRITER_RECORD_KEY && value !== null ? tryParseJson(value) : undefined;
+    if (key !== WRITER_RECORD_KEY || value === null) return;
+    const writer = tryParseJson(value);
     if (!isObject(writer)) return;
+
     const name = asString(writer['writer']);
     const producerId = asInteger(writer['producerId']);
     const producerEpoch = asInteger(writer['producerEpoch']);
@@ -85,6 +87,7 @@ export class TopicWriter {
     readonly state: ProducerState;
   } {
     const { producerId = FIRST_PRODUCER_ID, producerEpoch = -1 } = this.#currentWriter ?? {};
+
     // If no other registry has taken over, the epoch was too low: the topic may have lost a record
     // with a higher epoch.
     const wasEpochTooLow =
@@ -94,9 +97,11 @@ export class TopicWriter {
       epoch > MAX_PRODUCER_EPOCH
         ? { producerId: producerId + 1, producerEpoch: 0 }
         : { producerId, producerEpoch: epoch };
+
     this.#lastAttempt = { epoch: nextProducer.producerEpoch, previousWriter: this.#currentWriter };
     this.#nextSequence = 1;
     this.#name = this.#generateName();
+
     const value = JSON.stringify({ writer: this.#name, ...nextProducer });
     return {
       record: { key: WRITER_RECORD_KEY, value },
@@ -109,6 +114,7 @@ export class TopicWriter {
    */
   reserveSequences(recordCount: number): ProducerState | undefined {
     if (!this.isCurrent || this.#currentWriter === undefined) return undefined;
+
     const { producerId, producerEpoch } = this.#currentWriter;
     const baseSequence = this.#nextSequence;
     this.#nextSequence += recordCount;
