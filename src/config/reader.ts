@@ -47,7 +47,7 @@ export interface ImitatedBrokers {
 
 /** A broker's static configs: from its properties, environment and command line. */
 export interface BrokerConfigs extends ConfigReader {
-  /** The configs that were set, as text by name. Contains no defaults. */
+  /** The configs that were set, as text by name, with Blumfeld's own defaults but not Kafka's. */
   explicit(): ReadonlyMap<string, string>;
   /** True if the broker imitates a release before Apache Kafka 4. */
   readonly isBeforeKafka4?: boolean;

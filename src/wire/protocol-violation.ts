@@ -1,6 +1,6 @@
 /**
- * Thrown when a client violates the protocol. Only server/connection catches this error, and closes
- * the connection.
+ * Thrown when a client violates the protocol. server/connection catches this error, and closes the
+ * connection. A forwarded request gets an error in its Envelope response instead.
  */
 export class ProtocolViolation extends Error {
   override readonly name = 'ProtocolViolation';
