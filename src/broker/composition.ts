@@ -116,7 +116,7 @@ export async function composeBroker(options: CompositionOptions): Promise<Runnin
     hasZooKeeper,
   );
 
-  const hasPeers = isBrokerOnly(settings) || configuredListeners.controller.length > 0;
+  const hasPeers = isBrokerOnly(settings) || configuredListeners.controllerListeners.length > 0;
   const olderClusterModule =
     olderRelease !== undefined && hasPeers
       ? await import('./cluster-node/older-cluster.ts')
@@ -145,7 +145,7 @@ export async function composeBroker(options: CompositionOptions): Promise<Runnin
     }
 
     const clientListeners: Listener[] = [];
-    for (const listener of configuredListeners.client) {
+    for (const listener of configuredListeners.clientListeners) {
       clientListeners.push(await listeners.bind(listener, securityByListener.get(listener.name)));
     }
 
@@ -159,7 +159,7 @@ export async function composeBroker(options: CompositionOptions): Promise<Runnin
     const addresses =
       controllerListener === undefined
         ? configuredListeners
-        : { ...configuredListeners, controller: [controllerListener.boundListener] };
+        : { ...configuredListeners, controllerListeners: [controllerListener.boundListener] };
     const nodeListeners: NodeListeners = {
       addresses,
       clientListeners,
@@ -308,10 +308,10 @@ export async function composeBroker(options: CompositionOptions): Promise<Runnin
 type SecurityByListener = RunningBroker['securities'];
 
 async function openSecurity(
-  { client, controller }: ListenerConfigs,
+  { clientListeners, controllerListeners }: ListenerConfigs,
   settings: Settings,
 ): Promise<SecurityByListener> {
-  const securedListeners = [...client, ...controller].filter(
+  const securedListeners = [...clientListeners, ...controllerListeners].filter(
     ({ securityProtocol }) => securityProtocol !== SecurityProtocol.PLAINTEXT,
   );
   if (securedListeners.length === 0) return new Map();
@@ -327,7 +327,7 @@ async function openSecurity(
  */
 async function openControllerListener(
   options: CompositionOptions,
-  { controller: [listener] }: ListenerConfigs,
+  { controllerListeners: [listener] }: ListenerConfigs,
   securityByListener: SecurityByListener,
   cleanups: Cleanup[],
 ): Promise<ControllerListener | undefined> {
@@ -371,7 +371,7 @@ function watchListenerConfigs(
 
   const limitRates = (): void => {
     listeners
-      .limitRates(image.clientQuotas.values())
+      .configureRateQuotas(image.clientQuotas.values())
       .catch((error: unknown) => log.error('connection rates are not limited', { error }));
   };
 

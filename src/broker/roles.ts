@@ -74,11 +74,11 @@ export function checkRoles(settings: BrokerConfigs): void {
 /** Apache Kafka refuses to start a node that has a listener of a role that it lacks. */
 export function findUnusedListenerWarnings(
   settings: BrokerConfigs,
-  { client, controller }: ListenerConfigs,
+  { clientListeners, controllerListeners }: ListenerConfigs,
 ): readonly string[] {
   const unusedListeners = [
-    ...(isBroker(settings) ? [] : client),
-    ...(isBrokerOnly(settings) ? controller : []),
+    ...(isBroker(settings) ? [] : clientListeners),
+    ...(isBrokerOnly(settings) ? controllerListeners : []),
   ];
 
   const role = isBroker(settings) ? 'broker' : 'controller';

@@ -77,5 +77,5 @@ export interface ClientConnection extends MutableConnection {
   /** By the monotonic clock. */
   readonly openedAtMs: number;
   /** The remaining time for which a quota mutes the connection. */
-  readonly throttledMs: number;
+  readonly remainingThrottleMs: number;
 }

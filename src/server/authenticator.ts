@@ -71,11 +71,11 @@ export class Authenticator {
   #handleHandshakeRequest(
     frame: Buffer,
   ): AuthenticationStepResult | Promise<AuthenticationStepResult> {
-    const head = parseRequestHeader(frame, this.#options.apis);
-    this.#options.connection.clientId = head.clientId;
+    const header = parseRequestHeader(frame, this.#options.apis);
+    this.#options.connection.clientId = header.clientId;
 
-    const { name, api } = head.servedApi;
-    if (name === 'saslHandshake') return this.#dispatchSaslRequest(head);
+    const { name, api } = header.servedApi;
+    if (name === 'saslHandshake') return this.#dispatchSaslRequest(header);
     if (name !== 'apiVersions') {
       throw new ProtocolViolation(
         `${api.name} arrived before SaslHandshake; does the client's security.protocol match the listener?`,
@@ -91,16 +91,16 @@ export class Authenticator {
       return { response };
     };
 
-    const response = this.#options.dispatch(head, this.#options.connection);
+    const response = this.#options.dispatch(header, this.#options.connection);
     return response instanceof Promise ? response.then(onResponse) : onResponse(response);
   }
 
   #handleTokenRequest(frame: Buffer): AuthenticationStepResult | Promise<AuthenticationStepResult> {
-    const head = parseRequestHeader(frame, this.#options.apis);
-    if (head.servedApi.name === 'saslAuthenticate') return this.#dispatchSaslRequest(head);
+    const header = parseRequestHeader(frame, this.#options.apis);
+    if (header.servedApi.name === 'saslAuthenticate') return this.#dispatchSaslRequest(header);
     return buildDelayedFailure(
-      `it sent ${head.servedApi.api.name} before it was authenticated`,
-      buildIllegalStateResponse(head),
+      `it sent ${header.servedApi.api.name} before it was authenticated`,
+      buildIllegalStateResponse(header),
     );
   }
 
@@ -128,12 +128,12 @@ export class Authenticator {
   }
 
   #dispatchSaslRequest(
-    head: ParsedRequestHeader,
+    header: ParsedRequestHeader,
   ): AuthenticationStepResult | Promise<AuthenticationStepResult> {
-    const response = this.#options.dispatch(head, this.#options.connection);
+    const response = this.#options.dispatch(header, this.#options.connection);
     return response instanceof Promise
-      ? response.then((delayedResponse) => this.#buildStepResult(head, delayedResponse))
-      : this.#buildStepResult(head, response);
+      ? response.then((delayedResponse) => this.#buildStepResult(header, delayedResponse))
+      : this.#buildStepResult(header, response);
   }
 
   #buildStepResult(

@@ -88,18 +88,20 @@ export class ClosedConnectionLogger {
    */
   log(
     error: unknown,
-    head: ParsedRequestHeader | undefined,
+    header: ParsedRequestHeader | undefined,
     remoteHost: string,
     logFields: Facts & { readonly clientId: string },
   ): void {
-    const request =
-      head === undefined ? 'a request' : `${head.servedApi.api.name} version ${head.apiVersion}`;
+    const requestLabel =
+      header === undefined
+        ? 'a request'
+        : `${header.servedApi.api.name} version ${header.apiVersion}`;
     const reason = isError(error) ? error.name : '';
 
     // Only the message names an unknown API. Random bytes contain thousands of API keys, but rarely
     // a client id.
     const apiLabel =
-      head?.servedApi.api.name ?? (logFields.clientId === '' ? '' : getErrorMessage(error));
+      header?.servedApi.api.name ?? (logFields.clientId === '' ? '' : getErrorMessage(error));
     const keyParts = [remoteHost, logFields.clientId, apiLabel, reason].map((part) =>
       part.slice(0, MAX_KEY_PART_LENGTH),
     );
@@ -109,12 +111,12 @@ export class ClosedConnectionLogger {
       const explanation =
         error instanceof ProtocolViolation
           ? error.message
-          : `${request} cannot be read: ${error.message}`;
+          : `${requestLabel} cannot be read: ${error.message}`;
       const level = isFirstWarning ? 'warn' : 'info';
       this.#log[level](`closing a connection: ${explanation}`, logFields);
     } else {
       const level = isFirstWarning ? 'error' : 'info';
-      this.#log[level](`closing a connection: ${request} failed`, { ...logFields, error });
+      this.#log[level](`closing a connection: ${requestLabel} failed`, { ...logFields, error });
     }
   }
 
@@ -141,13 +143,13 @@ export class ClosedConnectionLogger {
   }
 
   #shouldWarn(warningKey: string): boolean {
-    const now = this.#clock.monotonic();
+    const nowMs = this.#clock.monotonic();
     const lastWarningMs = this.#lastWarningMsByKey.get(warningKey);
-    if (lastWarningMs !== undefined && now - lastWarningMs < WARNING_INTERVAL_MS) return false;
+    if (lastWarningMs !== undefined && nowMs - lastWarningMs < WARNING_INTERVAL_MS) return false;
 
     // Deleting first moves the key to the end of the map, which keeps the oldest key in front.
     this.#lastWarningMsByKey.delete(warningKey);
-    this.#lastWarningMsByKey.set(warningKey, now);
+    this.#lastWarningMsByKey.set(warningKey, nowMs);
 
     if (this.#lastWarningMsByKey.size > MAX_TRACKED_WARNINGS) {
       const [oldestKey] = this.#lastWarningMsByKey.keys();

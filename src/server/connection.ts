@@ -54,7 +54,7 @@ import type { ConnectionCloseReason, Interceptor } from './interceptor.ts';
 export interface ListenerSecurity {
   readonly tls: ListenerTls | undefined;
   readonly sasl: ListenerSasl | undefined;
-  readonly authenticate: ((options: Omit<SessionOptions, 'sasl'>) => SaslSession) | undefined;
+  readonly createSaslSession: ((options: Omit<SessionOptions, 'sasl'>) => SaslSession) | undefined;
 }
 
 /** This is enough to notice a closed connection, and to have the next small requests ready. */
@@ -87,7 +87,7 @@ const ANONYMOUS = { type: 'User', name: 'ANONYMOUS' } as const;
 const MUTED_UNTIL_AUTHENTICATED: Timer = { cancel: () => undefined };
 
 interface ReceivedRequest {
-  readonly head: ParsedRequestHeader;
+  readonly header: ParsedRequestHeader;
   readonly frameBytes: number;
   /** The request arrived during shutdown. */
   readonly isDuringShutdown: boolean;
@@ -98,7 +98,7 @@ interface ReceivedRequest {
 }
 
 const isProduce = (request: ReceivedRequest | undefined): boolean =>
-  request?.head.servedApi.name === 'produce';
+  request?.header.servedApi.name === 'produce';
 
 /** What remains to do for a client that has closed its side of the connection. */
 interface ClientCloseState {
@@ -228,7 +228,7 @@ export class ClientConnection implements SessionClient {
 
     const { dispatch, apis, clock, security } = options;
     this.#dispatch = dispatch;
-    this.#saslSession = security?.authenticate?.({ client: this, dispatch, apis, clock });
+    this.#saslSession = security?.createSaslSession?.({ client: this, dispatch, apis, clock });
   }
 
   get authentication(): Authentication | undefined {
@@ -245,7 +245,7 @@ export class ClientConnection implements SessionClient {
   }
 
   get isFetching(): boolean {
-    return this.#inFlightRequests[0]?.head.servedApi.name === 'fetch';
+    return this.#inFlightRequests[0]?.header.servedApi.name === 'fetch';
   }
 
   /** The API of the latest request, if it waits for its response or got it within this time. */
@@ -274,7 +274,7 @@ export class ClientConnection implements SessionClient {
   start(): void {
     const { connection, security } = this.#options;
     // With SASL, the login determines the principal, and the certificate does not.
-    const tls = security?.authenticate === undefined ? security?.tls : undefined;
+    const tls = security?.createSaslSession === undefined ? security?.tls : undefined;
     const onData = (chunk: Buffer): void => this.#handleData(chunk);
 
     connection.start({
@@ -303,7 +303,7 @@ export class ClientConnection implements SessionClient {
 
   withholdResponse(correlationId: number): void {
     const request = this.#inFlightRequests.findLast(
-      ({ head }) => head.correlationId === correlationId,
+      ({ header }) => header.correlationId === correlationId,
     );
     if (request !== undefined) request.isResponseWithheld = true;
   }
@@ -317,7 +317,7 @@ export class ClientConnection implements SessionClient {
     this.#scheduleProcessing();
   }
 
-  authenticate(reader: FrameReader): void {
+  beginAuthentication(reader: FrameReader): void {
     this.#muteTimer = MUTED_UNTIL_AUTHENTICATED;
     this.#switchReader(reader);
   }
@@ -335,7 +335,7 @@ export class ClientConnection implements SessionClient {
     this.#activeReader = reader;
   }
 
-  nextFrame(): Buffer | undefined {
+  readNextFrame(): Buffer | undefined {
     if (this.closed || this.#isPeerSlow) return undefined;
     const frame = this.#activeReader.next();
     if (frame === undefined) return undefined;
@@ -360,7 +360,7 @@ export class ClientConnection implements SessionClient {
     this.end();
   }
 
-  expire(): void {
+  closeExpiredSession(): void {
     this.#reportRejection(
       'login',
       'its session has expired, and it did not log in again (connections.max.reauth.ms)',
@@ -374,7 +374,7 @@ export class ClientConnection implements SessionClient {
   }
 
   /** The remaining time for which a quota mutes the client. */
-  get throttledMs(): number {
+  get remainingThrottleMs(): number {
     const isThrottled =
       this.#muteTimer !== undefined && this.#muteTimer !== MUTED_UNTIL_AUTHENTICATED;
     return isThrottled ? Math.max(0, this.#mutedUntilMs - this.#options.clock.monotonic()) : 0;
@@ -428,17 +428,17 @@ export class ClientConnection implements SessionClient {
    * response: if the first request of a connection gets none, clients assume a mismatch of SASL,
    * and fail their sends.
    */
-  timeOut(): void {
+  timeOutShutdown(): void {
     if (this.closed) return;
 
-    for (const { head, state, responseChunks, isResponseWithheld } of this.#inFlightRequests) {
+    for (const { header, state, responseChunks, isResponseWithheld } of this.#inFlightRequests) {
       // Responses leave in order, so none can follow a request that gets no response.
       if (state === 'running' || isResponseWithheld === true) break;
 
       const response =
         state === 'done'
           ? responseChunks
-          : buildProduceTimeoutResponse(parseRequestHeader(head.body.buffer, this.#options.apis));
+          : buildProduceTimeoutResponse(parseRequestHeader(header.body.buffer, this.#options.apis));
       if (response !== undefined) this.#enqueueResponse(response);
     }
 
@@ -566,7 +566,7 @@ export class ClientConnection implements SessionClient {
     try {
       let hasProgressed = true;
       while (hasProgressed) {
-        hasProgressed = this.#startNext() || this.#saslSession?.processNextFrame() === true;
+        hasProgressed = this.#startNextRequest() || this.#saslSession?.processNextFrame() === true;
       }
     } catch (error) {
       this.#fail(error, undefined);
@@ -590,13 +590,13 @@ export class ClientConnection implements SessionClient {
     }
   }
 
-  #startNext(): boolean {
+  #startNextRequest(): boolean {
     if (this.closed || this.#isPeerSlow) return false;
     if (this.#muteTimer !== undefined || this.#lastRequestBeforeClose !== undefined) return false;
 
     const shutdown = this.#shutdown;
     if (this.#nextRequest === undefined) {
-      const frame = this.nextFrame();
+      const frame = this.readNextFrame();
       if (frame === undefined) return false;
 
       // If fewer bytes follow this frame than have arrived since the shutdown began, some of those
@@ -605,9 +605,9 @@ export class ClientConnection implements SessionClient {
         shutdown !== undefined &&
         (shutdown.onDrained === undefined ||
           this.#activeReader.bufferedBytes < shutdown.bytesSinceShutdown);
-      const head = parseRequestHeader(frame, this.#options.apis);
+      const header = parseRequestHeader(frame, this.#options.apis);
       this.#nextRequest = {
-        head,
+        header,
         frameBytes: frame.length,
         isDuringShutdown,
         state: 'running',
@@ -616,7 +616,7 @@ export class ClientConnection implements SessionClient {
     }
 
     const request = this.#nextRequest;
-    if (!this.#canStart(request.head)) return false;
+    if (!this.#canStart(request.header)) return false;
     if (shutdown !== undefined && !this.#canStartWhileStopping(request, shutdown)) return false;
 
     this.#nextRequest = undefined;
@@ -626,15 +626,15 @@ export class ClientConnection implements SessionClient {
     return true;
   }
 
-  #canStart(head: ParsedRequestHeader): boolean {
+  #canStart(header: ParsedRequestHeader): boolean {
     const latestRequest = this.#inFlightRequests.at(-1);
     if (latestRequest === undefined) return true;
 
-    if (latestRequest.head.servedApi.name !== 'produce') return false;
+    if (latestRequest.header.servedApi.name !== 'produce') return false;
     // Until the previous request has appended its batches, the next one could overtake it in the
     // log.
     if (latestRequest.state === 'running') return false;
-    if (head.servedApi.name !== 'produce' || this.#options.quotas.hasAnyQuota) return false;
+    if (header.servedApi.name !== 'produce' || this.#options.quotas.hasAnyQuota) return false;
 
     return (
       this.#inFlightRequests.length < this.#maxPipelinedRequests &&
@@ -643,31 +643,31 @@ export class ClientConnection implements SessionClient {
   }
 
   #canStartWhileStopping(
-    { head, isDuringShutdown }: ReceivedRequest,
+    { header, isDuringShutdown }: ReceivedRequest,
     { isQuiet }: ShutdownState,
   ): boolean {
-    const { name } = head.servedApi;
+    const { name } = header.servedApi;
     return isDuringShutdown
       ? !isQuiet && APIS_SERVED_DURING_SHUTDOWN.has(name)
       : !LONG_POLLING_APIS.has(name);
   }
 
   #dispatchRequest(request: ReceivedRequest): void {
-    this.clientId = request.head.clientId;
-    this.api = request.head.servedApi.name;
+    this.clientId = request.header.clientId;
+    this.api = request.header.servedApi.name;
 
     let responseChunks: ResponseChunks | Promise<ResponseChunks>;
     try {
-      responseChunks = this.#dispatch(request.head, this, request.isDuringShutdown);
+      responseChunks = this.#dispatch(request.header, this, request.isDuringShutdown);
     } catch (error) {
-      this.#fail(error, request.head);
+      this.#fail(error, request.header);
       return;
     }
 
     if (responseChunks instanceof Promise) {
       responseChunks.then(
         (delayedResponse) => this.#completeRequest(request, delayedResponse),
-        (error: unknown) => this.#fail(error, request.head),
+        (error: unknown) => this.#fail(error, request.header),
       );
     } else {
       this.#completeRequest(request, responseChunks);
@@ -680,7 +680,8 @@ export class ClientConnection implements SessionClient {
     request.state = 'done';
     request.responseChunks = responseChunks;
     const errorResponse = responseChunks && failedResponseOf(responseChunks);
-    if (errorResponse !== undefined) this.#reportErrorResponse(request.head, errorResponse, false);
+    if (errorResponse !== undefined)
+      this.#reportErrorResponse(request.header, errorResponse, false);
 
     // Clients expect responses in the order of their requests, so a finished request waits for all
     // earlier ones.
@@ -692,8 +693,8 @@ export class ClientConnection implements SessionClient {
 
       // Only the Produce handler is known to copy all data that it keeps, so only its request
       // buffer is recycled.
-      if (oldestRequest.head.servedApi.name === 'produce') {
-        releaseFrame(oldestRequest.head.body.buffer);
+      if (oldestRequest.header.servedApi.name === 'produce') {
+        releaseFrame(oldestRequest.header.body.buffer);
       }
       if (oldestRequest.responseChunks !== undefined) {
         this.#enqueueResponse(oldestRequest.responseChunks);
@@ -739,13 +740,15 @@ export class ClientConnection implements SessionClient {
       }
     }
 
-    this.#closeIfDone();
+    this.#closeIfDrained();
   }
 
-  #closeIfDone(): void {
+  #closeIfDrained(): void {
     const shutdown = this.#shutdown;
     if (shutdown === undefined || this.closed || this.#outgoingChunks.length > 0) return;
-    if (this.#inFlightRequests.some(({ head }) => !LONG_POLLING_APIS.has(head.servedApi.name))) {
+    if (
+      this.#inFlightRequests.some(({ header }) => !LONG_POLLING_APIS.has(header.servedApi.name))
+    ) {
       return;
     }
 
@@ -761,7 +764,7 @@ export class ClientConnection implements SessionClient {
     shutdown.onDrained = undefined;
     this.#options.connection.whenQuiet?.(() => {
       shutdown.isQuiet = true;
-      this.#closeIfDone();
+      this.#closeIfDrained();
     });
   }
 
@@ -774,13 +777,13 @@ export class ClientConnection implements SessionClient {
     else this.#options.connection.resume();
   }
 
-  #fail(error: unknown, head: ParsedRequestHeader | undefined): void {
+  #fail(error: unknown, header: ParsedRequestHeader | undefined): void {
     if (this.closed) return;
 
     const logFields = {
       client: `${this.remoteHost}:${this.remotePort}`,
       listener: this.listenerName,
-      clientId: head?.clientId ?? (error instanceof ProtocolViolation ? error.clientId : ''),
+      clientId: header?.clientId ?? (error instanceof ProtocolViolation ? error.clientId : ''),
     };
 
     if (error instanceof ImpossibleSize) {
@@ -791,14 +794,14 @@ export class ClientConnection implements SessionClient {
         logFields,
       );
     } else {
-      this.#options.closedConnectionLogger.log(error, head, this.remoteHost, logFields);
+      this.#options.closedConnectionLogger.log(error, header, this.remoteHost, logFields);
     }
 
     this.clientId = logFields.clientId || this.clientId;
-    this.#reportFailure(error, head);
+    this.#reportFailure(error, header);
 
     // A request that failed before its dispatch comes after all requests in flight.
-    const inFlightIndex = this.#inFlightRequests.findIndex((request) => request.head === head);
+    const inFlightIndex = this.#inFlightRequests.findIndex((request) => request.header === header);
     const failedIndex = inFlightIndex < 0 ? this.#inFlightRequests.length : inFlightIndex;
     this.#closeAfter(this.#inFlightRequests[failedIndex - 1]);
   }
@@ -817,9 +820,9 @@ export class ClientConnection implements SessionClient {
     this.destroy();
   }
 
-  #reportFailure(error: unknown, head: ParsedRequestHeader | undefined): void {
-    if (error instanceof UnreportedError && head !== undefined) {
-      return this.#reportErrorResponse(head, error.response, true);
+  #reportFailure(error: unknown, header: ParsedRequestHeader | undefined): void {
+    if (error instanceof UnreportedError && header !== undefined) {
+      return this.#reportErrorResponse(header, error.response, true);
     }
 
     const peer =
@@ -832,10 +835,10 @@ export class ClientConnection implements SessionClient {
     }
 
     const isTooLarge = error instanceof ImpossibleSize && error.sizeInBytes > 0;
-    const isMessageComplete = head === undefined || error instanceof ProtocolViolation;
+    const isMessageComplete = header === undefined || error instanceof ProtocolViolation;
     const messagePrefix = isMessageComplete
       ? ''
-      : `${head.servedApi.api.name} version ${head.apiVersion} failed: `;
+      : `${header.servedApi.api.name} version ${header.apiVersion} failed: `;
     this.#reportRejection(
       isTooLarge ? 'size' : 'request',
       `${messagePrefix}${getErrorMessage(error)}`,
@@ -848,12 +851,12 @@ export class ClientConnection implements SessionClient {
 
   /** The handler has advanced the reader of the request's body, so the header is parsed again. */
   #reportErrorResponse(
-    head: ParsedRequestHeader,
+    header: ParsedRequestHeader,
     response: object,
     isResponseUnsent: boolean,
   ): void {
     this.#options.interceptor?.onErrorResponse(
-      parseRequestHeader(head.body.buffer, this.#options.apis),
+      parseRequestHeader(header.body.buffer, this.#options.apis),
       this,
       response,
       isResponseUnsent,

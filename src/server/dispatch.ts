@@ -35,7 +35,7 @@ export type { ResponseChunks, Dispatch, MutableConnection } from '../api/dispatc
 type HandlerReply = Awaited<ReturnType<Handler<ApiName>>>;
 
 export type ForwardToController = (
-  head: ParsedRequestHeader,
+  header: ParsedRequestHeader,
   connection: MutableConnection,
 ) => Promise<ResponseChunks>;
 
@@ -49,29 +49,29 @@ export function createDispatch(
   const { quotas, clock } = services;
 
   const dispatchWithQuota = (
-    head: ParsedRequestHeader,
+    header: ParsedRequestHeader,
     connection: MutableConnection,
     handler: Handler<ApiName>,
   ): ResponseChunks | Promise<ResponseChunks> => {
-    const client = { user: connection.requester.principal.name, clientId: head.clientId };
+    const client = { user: connection.requester.principal.name, clientId: header.clientId };
     const quotaCharge = new RequestQuotaUsage(quotas, client, () => clock.monotonic());
 
-    const request = head.servedApi.api.readRequest(head.body, head.apiVersion);
-    const reply = handler(request, createContext(head, connection, quotaCharge));
+    const request = header.servedApi.api.readRequest(header.body, header.apiVersion);
+    const reply = handler(request, createContext(header, connection, quotaCharge));
     quotaCharge.pause();
 
     const respond = (resolvedReply: HandlerReply): ResponseChunks =>
-      throttleAndEncodeReply(head, resolvedReply, quotaCharge, connection);
+      throttleAndEncodeReply(header, resolvedReply, quotaCharge, connection);
     if (!(reply instanceof Promise)) return respond(reply);
     return reply.then(respond, (error: unknown) =>
-      respond(toControllerErrorResponse(error, head, request)),
+      respond(toControllerErrorResponse(error, header, request)),
     );
   };
 
-  return (head, connection, isDuringShutdown = false) => {
-    const { servedApi, apiVersion } = head;
+  return (header, connection, isDuringShutdown = false) => {
+    const { servedApi, apiVersion } = header;
     if (apiVersion < servedApi.minVersion || apiVersion > servedApi.maxVersion) {
-      return respondToUnsupportedVersion(head, services.olderRelease);
+      return respondToUnsupportedVersion(header, services.olderRelease);
     }
 
     const activeHandlers = isDuringShutdown ? createShutdownHandlers(handlers) : handlers;
@@ -79,19 +79,19 @@ export function createDispatch(
     if (handler === null) throw new ProtocolViolation(`${servedApi.api.name} is not served`);
 
     if (forward !== undefined && FORWARDABLE.has(servedApi.api.key)) {
-      return services.partitions.track(forward(head, connection));
+      return services.partitions.track(forward(header, connection));
     }
     // Clients that are not authenticated yet are not charged.
     if (quotas.hasAnyQuota && connection.authentication === undefined) {
-      return dispatchWithQuota(head, connection, handler);
+      return dispatchWithQuota(header, connection, handler);
     }
 
-    const request = servedApi.api.readRequest(head.body, apiVersion);
-    const reply = handler(request, createContext(head, connection, undefined));
-    if (!(reply instanceof Promise)) return encodeReply(head, reply);
+    const request = servedApi.api.readRequest(header.body, apiVersion);
+    const reply = handler(request, createContext(header, connection, undefined));
+    if (!(reply instanceof Promise)) return encodeReply(header, reply);
     return reply.then(
-      (resolvedReply) => encodeReply(head, resolvedReply),
-      (error: unknown) => encodeReply(head, toControllerErrorResponse(error, head, request)),
+      (resolvedReply) => encodeReply(header, resolvedReply),
+      (error: unknown) => encodeReply(header, toControllerErrorResponse(error, header, request)),
     );
   };
 }
@@ -118,7 +118,7 @@ function toControllerErrorResponse(
 function createContextFactory(
   services: BrokerServices,
 ): (
-  head: ParsedRequestHeader,
+  header: ParsedRequestHeader,
   connection: MutableConnection,
   quotaCharge: RequestQuotaUsage | undefined,
 ) => RequestContext {
@@ -131,13 +131,13 @@ function createContextFactory(
     readonly quotaCharge: RequestQuotaUsage | undefined;
 
     constructor(
-      head: ParsedRequestHeader,
+      header: ParsedRequestHeader,
       connection: MutableConnection,
       quotaCharge: RequestQuotaUsage | undefined,
     ) {
-      this.apiVersion = head.apiVersion;
-      this.correlationId = head.correlationId;
-      this.clientId = head.clientId;
+      this.apiVersion = header.apiVersion;
+      this.correlationId = header.correlationId;
+      this.clientId = header.clientId;
       this.connection = connection;
       this.requester = connection.requester;
       this.quotaCharge = quotaCharge;
@@ -149,14 +149,14 @@ function createContextFactory(
   }
 
   Object.setPrototypeOf(PerRequestContext.prototype, services);
-  return (head, connection, quotaCharge) =>
-    new PerRequestContext(head, connection, quotaCharge) as unknown as RequestContext;
+  return (header, connection, quotaCharge) =>
+    new PerRequestContext(header, connection, quotaCharge) as unknown as RequestContext;
 }
 
-function encodeReply(head: ParsedRequestHeader, reply: HandlerReply): ResponseChunks {
+function encodeReply(header: ParsedRequestHeader, reply: HandlerReply): ResponseChunks {
   return reply === NO_REPLY
     ? undefined
-    : encodeResponseFrame(head.servedApi.api, head.apiVersion, head.correlationId, reply);
+    : encodeResponseFrame(header.servedApi.api, header.apiVersion, header.correlationId, reply);
 }
 
 /**
@@ -164,14 +164,14 @@ function encodeReply(head: ParsedRequestHeader, reply: HandlerReply): ResponseCh
  * Apache Kafka.
  */
 function throttleAndEncodeReply(
-  head: ParsedRequestHeader,
+  header: ParsedRequestHeader,
   reply: HandlerReply,
   quotaCharge: RequestQuotaUsage,
   connection: MutableConnection,
 ): ResponseChunks {
   const produceThrottleMs =
-    head.servedApi.name === 'produce'
-      ? quotaCharge.chargeProducedBytes(head.body.buffer.length)
+    header.servedApi.name === 'produce'
+      ? quotaCharge.chargeProducedBytes(header.body.buffer.length)
       : 0;
   if (reply === NO_REPLY) {
     connection.mute(produceThrottleMs);
@@ -182,7 +182,7 @@ function throttleAndEncodeReply(
   const throttleTimeMs = Math.max(handlerThrottleMs, produceThrottleMs, quotaCharge.chargeTime());
   connection.mute(throttleTimeMs);
 
-  const responseChunks = encodeReply(head, { ...reply, throttleTimeMs });
+  const responseChunks = encodeReply(header, { ...reply, throttleTimeMs });
   quotaCharge.chargeSendTime();
   return responseChunks;
 }

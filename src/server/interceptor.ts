@@ -24,7 +24,7 @@ export interface Interceptor {
   wrapHandlers(handlers: HandlerTable): HandlerTable;
   /** Only for responses with an error. The reader in `header` is at the start of the body. */
   onErrorResponse(
-    head: ParsedRequestHeader,
+    header: ParsedRequestHeader,
     connection: ConnectionInfo,
     response: object,
     isResponseUnsent: boolean,

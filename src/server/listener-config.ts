@@ -24,9 +24,9 @@ export interface Listener extends ListenerAddress {
 
 export interface ListenerConfigs {
   /** Client listeners; empty for a dedicated controller. */
-  readonly client: readonly Listener[];
+  readonly clientListeners: readonly Listener[];
   /** Controller listeners (`controller.listener.names`), where other brokers join. */
-  readonly controller: readonly Listener[];
+  readonly controllerListeners: readonly Listener[];
   /**
    * Advertised addresses by listener name. A listener without an entry advertises the address to
    * which each client connected.
@@ -73,8 +73,8 @@ export function parseListenerConfigs(settings: BrokerConfigs): ListenerConfigs {
 
   requireKnownNames(allListeners, advertisedByListener, settings);
   return {
-    client: clientListeners,
-    controller: allListeners.filter(({ name }) => controllerNames.has(name)),
+    clientListeners,
+    controllerListeners: allListeners.filter(({ name }) => controllerNames.has(name)),
     advertisedByListener: allAdvertisedByListener,
   };
 }

@@ -156,7 +156,7 @@ export class Listeners {
 
     this.#limits.configure(limits);
     this.#rates.maxPerSecond = limits.maxPerSecond;
-    this.#admitWaiting();
+    this.#admitPendingConnections();
   }
 
   /** Binds a listener and returns it with its actual port. Throws SettingsError with the remedy. */
@@ -239,7 +239,7 @@ export class Listeners {
     };
   }
 
-  async limitRates(quotas: Iterable<ClientQuotaImage>): Promise<void> {
+  async configureRateQuotas(quotas: Iterable<ClientQuotaImage>): Promise<void> {
     const unresolvedHosts = await this.#rates.configure(quotas);
     for (const host of unresolvedHosts) {
       this.#options.log.error(
@@ -272,7 +272,7 @@ export class Listeners {
   serve(dispatch: Dispatch, quotas = NO_QUOTAS): void {
     this.#dispatch = dispatch;
     this.#quotas = quotas;
-    this.#admitWaiting();
+    this.#admitPendingConnections();
   }
 
   /**
@@ -321,7 +321,7 @@ export class Listeners {
       }
     });
 
-    for (const connection of undrainedConnections) connection.timeOut();
+    for (const connection of undrainedConnections) connection.timeOutShutdown();
   }
 
   #accept(pendingConnection: PendingConnection): void {
@@ -344,7 +344,7 @@ export class Listeners {
     }
 
     this.#pendingConnections.push(pendingConnection);
-    this.#admitWaiting();
+    this.#admitPendingConnections();
   }
 
   #admitConnection(
@@ -398,24 +398,24 @@ export class Listeners {
    * Closes the connection after a delay, since a client whose connection closes at once also
    * reconnects at once.
    */
-  #closeAfterDelay(connection: Connection, afterMs: number): void {
+  #closeAfterDelay(connection: Connection, delayMs: number): void {
     const close = (): void => {
       timer.cancel();
       this.#throttledCloseCallbacks.delete(close);
       connection.destroy();
     };
 
-    const timer = this.#options.clock.after(afterMs, close);
+    const timer = this.#options.clock.after(delayMs, close);
     this.#throttledCloseCallbacks.add(close);
   }
 
   #handleConnectionClosed(client: ClientConnection): void {
     this.#connections.delete(client);
     this.#limits.release(client.remoteHost);
-    this.#admitWaiting();
+    this.#admitPendingConnections();
   }
 
-  #admitWaiting(): void {
+  #admitPendingConnections(): void {
     while (
       this.#dispatch !== undefined &&
       this.#admissionDelayTimer === undefined &&
@@ -439,7 +439,7 @@ export class Listeners {
 
     this.#admissionDelayTimer = clock.after(delayMs, () => {
       this.#admissionDelayTimer = undefined;
-      this.#admitWaiting();
+      this.#admitPendingConnections();
     });
     return true;
   }
@@ -468,10 +468,12 @@ export class Listeners {
     const delayMs = this.#isCheckingSlowReaders
       ? Math.min(dueInMs, this.#maxIdleMs / SLOW_READER_CHECKS_PER_IDLE_PERIOD)
       : dueInMs;
-    this.#idleCheckTimer = this.#options.clock.after(Math.max(1, delayMs), () => this.#closeIdle());
+    this.#idleCheckTimer = this.#options.clock.after(Math.max(1, delayMs), () =>
+      this.#closeIdleConnections(),
+    );
   }
 
-  #closeIdle(): void {
+  #closeIdleConnections(): void {
     const idleCutoffMs = this.#options.clock.monotonic() - this.#maxIdleMs;
     for (const connection of this.#connections) {
       if (connection.isSlow) connection.recordWriteProgress();

@@ -17,17 +17,17 @@ export interface SessionClient extends MutableConnection {
   /** The client id in the most recent request. */
   clientId: string;
   /** Passes frames to the session, and starts no request until `serve` is called. */
-  authenticate(reader: FrameReader): void;
+  beginAuthentication(reader: FrameReader): void;
   /** Starts to serve requests on behalf of the principal. */
   serve(principal: Principal, dispatch: Dispatch): void;
-  nextFrame(): Buffer | undefined;
+  readNextFrame(): Buffer | undefined;
   send(response: ResponseChunks): void;
   /** Closes the connection immediately, and logs the error. */
   fail(error: unknown): void;
   /** Closes the connection after the pending responses are sent, and logs the reason. */
   refuse(reason: string): void;
   /** Closes the connection, because its session has ended. */
-  expire(): void;
+  closeExpiredSession(): void;
 }
 
 export interface SessionOptions {
@@ -64,17 +64,17 @@ export class SaslSession {
   processNextFrame(): boolean {
     if (this.#authenticator === undefined || this.#isBusy) return false;
 
-    const frame = this.#nextFrame();
+    const frame = this.#readNextFrame();
     if (frame === undefined) return false;
 
     this.#processFrame(this.#authenticator, frame);
     return true;
   }
 
-  #nextFrame(): Buffer | undefined {
+  #readNextFrame(): Buffer | undefined {
     const { client } = this.#options;
     try {
-      return client.nextFrame();
+      return client.readNextFrame();
     } catch (error) {
       this.#closeAfterFailureDelay(() => client.fail(error));
       return undefined;
@@ -94,7 +94,7 @@ export class SaslSession {
     const authenticator = new Authenticator({ sasl, connection, dispatch, apis, previousIdentity });
     this.#authenticator = authenticator;
 
-    connection.authenticate(
+    connection.beginAuthentication(
       new FrameReader(sasl.maxReceiveBytes, undefined, MAX_PREALLOCATED_TOKEN_BYTES),
     );
     return authenticator;
@@ -150,21 +150,21 @@ export class SaslSession {
   #createExpiringDispatch(endsAtMs: number): Dispatch {
     const { client, clock, dispatch } = this.#options;
 
-    return (head, connection, isDuringShutdown) => {
+    return (header, connection, isDuringShutdown) => {
       const nowMs = clock.monotonic();
       const isReauthentication =
-        head.servedApi.name === 'saslHandshake' &&
+        header.servedApi.name === 'saslHandshake' &&
         nowMs - this.#renewedAtMs >= MIN_REAUTH_INTERVAL_MS;
       if (isReauthentication) {
         this.#renewedAtMs = nowMs;
         const authenticator = this.#beginAuthentication(this.#identity);
-        this.#processFrame(authenticator, head.body.buffer);
+        this.#processFrame(authenticator, header.body.buffer);
         // The session sends the response itself.
         return undefined;
       }
 
-      if (nowMs <= endsAtMs) return dispatch(head, connection, isDuringShutdown);
-      client.expire();
+      if (nowMs <= endsAtMs) return dispatch(header, connection, isDuringShutdown);
+      client.closeExpiredSession();
       return undefined;
     };
   }

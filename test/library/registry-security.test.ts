@@ -129,7 +129,10 @@ describe('the schema registry of a secured broker', () => {
       { ...topic, host: '10.0.0.1', permissionType: 2 },
     ];
     await broker.services.controller.submit('createAcls', { creations });
-    const access = createRegistryAccess(parseListenerConfigs(broker.settings).client[0] as Listener, () => broker.registryHost);
+    const access = createRegistryAccess(
+      parseListenerConfigs(broker.settings).clientListeners[0] as Listener,
+      () => broker.registryHost,
+    );
     // Node.js does not know the address of a closed connection.
     let address = '10.0.0.1';
     const request = {

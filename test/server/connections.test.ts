@@ -646,7 +646,7 @@ describe('Connections', () => {
       entity: [{ entityType: 'ip', entityName }],
       values: new Map([['connection_creation_rate', rate]]),
     });
-    await listeners.limitRates([limit('localhost', 1), limit(null, 2)]);
+    await listeners.configureRateQuotas([limit('localhost', 1), limit(null, 2)]);
     const connect = async (from: string, count: number) => {
       const clients = Array.from({ length: count }, () => network.connect(port, { from }));
       await turns();
@@ -660,7 +660,7 @@ describe('Connections', () => {
     await clock.advance(1000);
     await turns();
     expect(local.filter(({ closed }) => closed)).to.have.length(2);
-    await listeners.limitRates([]);
+    await listeners.configureRateQuotas([]);
     await connect('127.0.0.1', 20);
     expect(listeners.connections.size).to.equal(50);
   });

@@ -20,7 +20,7 @@ describe('Listeners', () => {
       listeners: 'CONTROLLER://:9093',
       'inter.broker.listener.name': 'PLAINTEXT',
     };
-    expect(configsOf(settings).controller.map(({ name }) => name)).to.deep.equal(['CONTROLLER']);
+    expect(configsOf(settings).controllerListeners.map(({ name }) => name)).to.deep.equal(['CONTROLLER']);
     const ofBroker = { ...settings, 'process.roles': 'broker,controller', listeners: 'CLIENTS://:9092,CONTROLLER://:9093' };
     expect(() => configsOf({ ...ofBroker, 'listener.security.protocol.map': 'CLIENTS:PLAINTEXT,CONTROLLER:PLAINTEXT' })).to.throw(
       'must be a listener name defined in advertised.listeners',
@@ -28,29 +28,29 @@ describe('Listeners', () => {
   });
 
   it('have the same defaults as in Apache Kafka', () => {
-    const { client, controller, advertisedByListener } = configsOf({});
-    expect(client).to.deep.equal([{ name: 'PLAINTEXT', host: '', port: 9092, securityProtocol: 0 }]);
-    expect([controller.length, advertisedByListener.size]).to.deep.equal([0, 0]);
+    const { clientListeners, controllerListeners, advertisedByListener } = configsOf({});
+    expect(clientListeners).to.deep.equal([{ name: 'PLAINTEXT', host: '', port: 9092, securityProtocol: 0 }]);
+    expect([controllerListeners.length, advertisedByListener.size]).to.deep.equal([0, 0]);
   });
 
   it('can be several, can use IPv6, and are separated into client and controller listeners', () => {
-    const { client, controller } = configsOf({
+    const { clientListeners, controllerListeners } = configsOf({
       listeners: 'PLAINTEXT://[::1]:9092,inside://10.0.0.1:9093,CONTROLLER://:9094',
       'listener.security.protocol.map': 'INSIDE:PLAINTEXT,PLAINTEXT:PLAINTEXT,CONTROLLER:PLAINTEXT',
     });
-    expect(client).to.deep.equal([
+    expect(clientListeners).to.deep.equal([
       { name: 'PLAINTEXT', host: '::1', port: 9092, securityProtocol: 0 },
       { name: 'INSIDE', host: '10.0.0.1', port: 9093, securityProtocol: 0 },
     ]);
-    expect(controller).to.deep.equal([{ name: 'CONTROLLER', host: '', port: 9094, securityProtocol: 0 }]);
+    expect(controllerListeners).to.deep.equal([{ name: 'CONTROLLER', host: '', port: 9094, securityProtocol: 0 }]);
   });
 
   it('can share a port if their addresses differ', () => {
-    const { client } = configsOf({
+    const { clientListeners } = configsOf({
       listeners: 'PLAINTEXT://127.0.0.1:1,B://[::1]:1',
       'listener.security.protocol.map': 'PLAINTEXT:PLAINTEXT,B:PLAINTEXT',
     });
-    expect(client.length).to.equal(2);
+    expect(clientListeners.length).to.equal(2);
   });
 
   it('recognise every notation of a wildcard address', () => {

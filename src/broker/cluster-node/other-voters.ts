@@ -159,7 +159,7 @@ export async function warnWhileWaiting<T>(
  */
 function describePortMismatch({ settings }: StorageOptions): readonly string[] {
   const listedVoter = parseQuorumVoters(settings).find(({ id }) => id === settings.int('node.id'));
-  const [listener] = parseListenerConfigs(settings).controller;
+  const [listener] = parseListenerConfigs(settings).controllerListeners;
   if (listedVoter === undefined || listener === undefined || listedVoter.port === listener.port) {
     return [];
   }

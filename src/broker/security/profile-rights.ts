@@ -71,7 +71,7 @@ function* generateHostWarnings(
  * them.
  */
 function listClientUsers(settings: BrokerConfigs): readonly string[] {
-  const [listener] = parseListenerConfigs(settings).client;
+  const [listener] = parseListenerConfigs(settings).clientListeners;
   if (listener === undefined) return [];
 
   const getListenerSetting = (name: string) =>

@@ -33,6 +33,6 @@ export function createListenerSecurity(
   return {
     tls: usesTls(securityProtocol) ? new ListenerTls(name, settings, files) : undefined,
     sasl,
-    authenticate: sasl && ((options) => new SaslSession({ ...options, sasl })),
+    createSaslSession: sasl && ((options) => new SaslSession({ ...options, sasl })),
   };
 }

@@ -241,7 +241,7 @@ async function openNode(
       if (hasBrokerRole) await controller.submit('unfenceBroker', { brokerId: controller.nodeId });
     },
   };
-  if (!hasBrokerRole || nodeListeners.addresses.controller.length === 0) return node;
+  if (!hasBrokerRole || nodeListeners.addresses.controllerListeners.length === 0) return node;
 
   const { createCombinedNodeServices } = await import('../cluster-node/combined.ts');
   const combinedServices = await createCombinedNodeServices(options, controller);
@@ -338,7 +338,7 @@ function openMetadata(
   const { world, settings } = options;
   const { files, clock, random } = world;
 
-  const controllerListener = addresses.controller[0];
+  const controllerListener = addresses.controllerListeners[0];
   const controllerName =
     controllerListener?.name ?? settings.list('controller.listener.names')[0] ?? 'CONTROLLER';
   const advertisedAddress =

@@ -103,8 +103,8 @@ function resolveInitialVoters(
 }
 
 function createLocalVoter(settings: BrokerConfigs): InitialVoter {
-  const { controller, advertisedByListener } = parseListenerConfigs(settings);
-  const [listener] = controller;
+  const { controllerListeners, advertisedByListener } = parseListenerConfigs(settings);
+  const [listener] = controllerListeners;
   if (listener === undefined) {
     throw new Error(
       '--standalone needs a controller listener; add one to listeners, such as CONTROLLER://:9093',

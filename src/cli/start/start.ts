@@ -118,7 +118,7 @@ async function reportReady(broker: Broker, options: StartOptions): Promise<void>
 
   if (tls === undefined && users === undefined) return;
   const { formatClientSettings } = await import('./client-settings.ts');
-  const [listener] = parseListenerConfigs(broker.settings).client;
+  const [listener] = parseListenerConfigs(broker.settings).clientListeners;
   const { bootstrapServers, caFile } = broker;
   const securityProtocol = listener?.securityProtocol ?? SecurityProtocol.PLAINTEXT;
   const userNames = Object.keys(users ?? {});
@@ -132,7 +132,7 @@ async function reportReady(broker: Broker, options: StartOptions): Promise<void>
 }
 
 function collectReadyInfo(broker: Broker, options: StartOptions): ReadyMessageInfo {
-  const { client: clientListeners } = parseListenerConfigs(broker.settings);
+  const { clientListeners } = parseListenerConfigs(broker.settings);
   return {
     bootstrapServers: broker.bootstrapServers,
     dataDirs: broker.dataDirs,

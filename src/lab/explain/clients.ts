@@ -645,11 +645,11 @@ export function findThrottlingCauses(
     members.some((member) => member.clientId === clientId && getMemberHost(member) === host);
   const throttledConnection = [...connections()].find(
     (connection) =>
-      connection.throttledMs > 0 && isMember(connection.clientId, connection.remoteHost),
+      connection.remainingThrottleMs > 0 && isMember(connection.clientId, connection.remoteHost),
   );
   if (throttledConnection === undefined) return [];
 
-  const { clientId, requester, throttledMs } = throttledConnection;
+  const { clientId, requester, remainingThrottleMs } = throttledConnection;
   const client = { user: requester.principal.name, clientId };
   const limits = Object.entries({
     consumer_byte_rate: quotas.fetch,
@@ -664,7 +664,7 @@ export function findThrottlingCauses(
     {
       basis: 'seen',
       cause: `A quota slows ${clientId || client.user} down`,
-      evidence: `Its connection is throttled for another ${Math.ceil(throttledMs)} ms because of ${limitsText}`,
+      evidence: `Its connection is throttled for another ${Math.ceil(remainingThrottleMs)} ms because of ${limitsText}`,
       remedy: 'Raise the quota with kafka-configs --alter --add-config, for its user or client id',
       ...(limits[0] && { action: buildRemoveQuotaAction(limits[0]) }),
     },

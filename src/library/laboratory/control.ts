@@ -87,9 +87,10 @@ export async function createInProcessActors(
 export function readControlAccessSettings(
   settings: Settings,
 ): ReturnType<BrokerControlTarget['getAccessSettings']> {
-  const { client, controller, advertisedByListener } = parseListenerConfigs(settings);
+  const { clientListeners, controllerListeners, advertisedByListener } =
+    parseListenerConfigs(settings);
   // The clients of a dedicated controller are the brokers.
-  const listeners = client.length > 0 ? client : controller;
+  const listeners = clientListeners.length > 0 ? clientListeners : controllerListeners;
   const hasSecuredListener = listeners.some(
     ({ securityProtocol }) => securityProtocol !== SecurityProtocol.PLAINTEXT,
   );

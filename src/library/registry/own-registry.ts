@@ -55,7 +55,7 @@ export async function openEmbeddedRegistry(
 ): Promise<EmbeddedRegistry | undefined> {
   context.hostReady.catch(() => undefined);
 
-  const [listener] = parseListenerConfigs(context.settings).client;
+  const [listener] = parseListenerConfigs(context.settings).clientListeners;
   if (!isBroker(context.settings) || listener === undefined) return undefined;
 
   const address = host ?? (isLoopback(listener.host) ? 'localhost' : listener.host);
