@@ -69,7 +69,7 @@ export function authorizationUs({ acl, name }: Rules): number {
   const ask = (): number => {
     let allowed = 0;
     for (let index = 0; index < ASKED; index++) {
-      allowed += authorizer.filterAllowed(alice, AclOperation.READ, ResourceType.TOPIC, names[index % NAMES] as string[]).size;
+      allowed += authorizer.allowed(alice, AclOperation.READ, ResourceType.TOPIC, names[index % NAMES] as string[]).size;
     }
     return allowed;
   };

@@ -133,11 +133,11 @@ async function addPartitions(
   { apiVersion, transactions }: RequestContext,
   responseTopics: readonly Topic[],
 ): Promise<TopicResults> {
-  const clientVersion = apiVersion >= BATCHED_FROM_VERSION ? 2 : 0;
+  const clientTransactionVersion = apiVersion >= BATCHED_FROM_VERSION ? 2 : 0;
   const error = await transactions.addPartitions(
     toTransactionalProducer(transaction),
     groupPartitionsByTopic(transaction.topics),
-    clientVersion,
+    clientTransactionVersion,
   );
 
   const errorCode = adaptFencingErrorToVersion(error, apiVersion, FENCED_FROM_VERSION);

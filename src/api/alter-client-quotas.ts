@@ -30,7 +30,7 @@ async function findUnresolvableHosts(
   }
 
   const isUnresolvable = (host: string): Promise<boolean> =>
-    context.resolveHost(host).then(
+    context.addressOf(host).then(
       () => false,
       () => true,
     );

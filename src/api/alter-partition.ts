@@ -7,13 +7,13 @@ import type { Handler, Request } from './context.ts';
 export const alterPartition: Handler<'alterPartition'> = (request, { apiVersion, controller }) =>
   controller.submit(
     'alterPartition',
-    apiVersion >= 3 ? request : { ...request, topics: request.topics.map(withEpochs) },
+    apiVersion >= 3 ? request : { ...request, topics: request.topics.map(withUnknownBrokerEpochs) },
   );
 
 type Topic = Request<'alterPartition'>['topics'][number];
 
 /** Before version 3, requests contain no broker epochs. */
-function withEpochs(topic: Topic): Topic {
+function withUnknownBrokerEpochs(topic: Topic): Topic {
   const partitions = topic.partitions.map((partition) => ({
     ...partition,
     newIsrWithEpochs: partition.newIsr.map((brokerId) => ({ brokerId, brokerEpoch: -1n })),

@@ -14,12 +14,12 @@ export interface Authorizer {
    * Returns the `names` on which the operation is allowed. The audit log shows how often a name is
    * repeated.
    */
-  filterAllowed(
+  allowed(
     requester: Requester,
     operation: AclOperation,
     resourceType: ResourceType,
     names: readonly string[],
-    auditInfo?: AuthorizationLogContext,
+    logContext?: AuthorizationLogContext,
   ): ReadonlySet<string>;
   /**
    * Whether the requester may perform the operation on at least one resource of the type (KIP-679).
@@ -28,7 +28,7 @@ export interface Authorizer {
     requester: Requester,
     operation: AclOperation,
     resourceType: ResourceType,
-    auditInfo?: AuthorizationLogContext,
+    logContext?: AuthorizationLogContext,
   ): boolean;
   /** Sets the listener for denials, except those of filters and questions. */
   onDenial?(listener: (denial: AuthorizationDenial) => void): void;

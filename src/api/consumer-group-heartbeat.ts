@@ -89,13 +89,7 @@ function createDescribableTopicsFilter({
 }: RequestContext): ((topics: readonly string[]) => ReadonlySet<string>) | undefined {
   if (authorizer === undefined || authorizer.allowsAll) return undefined;
 
-  const auditInfo = { apiName: 'ConsumerGroupHeartbeat', kind: 'filter' } as const;
+  const logContext = { apiName: 'ConsumerGroupHeartbeat', kind: 'filter' } as const;
   return (topics) =>
-    authorizer.filterAllowed(
-      requester,
-      AclOperation.DESCRIBE,
-      ResourceType.TOPIC,
-      topics,
-      auditInfo,
-    );
+    authorizer.allowed(requester, AclOperation.DESCRIBE, ResourceType.TOPIC, topics, logContext);
 }

@@ -123,7 +123,7 @@ export interface Endpoint {
 /** The levels of the broker's loggers. Changes are lost when the process ends (KIP-412). */
 export interface LoggerLevels {
   getLogger(name: LoggerName): { warn(message: string): void };
-  getLevels(): ReadonlyMap<string, string>;
+  levels(): ReadonlyMap<string, string>;
   /**
    * Changes a level. Null restores the level of the parent logger. The controller has already
    * validated names and levels.
@@ -223,7 +223,7 @@ export interface BrokerServices {
    * Handles a request from an Envelope. Resolves with the response, or the Envelope's error. Only
    * for a controller listener.
    */
-  handleForwardedRequest?(
+  answerForwarded?(
     requestData: Buffer,
     forwardedBy: ForwardedCaller,
     connection: ConnectionInfo,
@@ -232,7 +232,7 @@ export interface BrokerServices {
    * The endpoints of the controllers, as the client of this connection can reach them. This node
    * comes first.
    */
-  getControllerEndpoints(connection: ConnectionInfo): readonly Endpoint[];
+  controllers(connection: ConnectionInfo): readonly Endpoint[];
   readonly quotas: ClientQuotas;
   /** `validation` is undefined unless a topic validates schema ids. */
   readonly schemas: { validation?: SchemaValidation | undefined };
@@ -253,26 +253,26 @@ export interface BrokerServices {
    * The coordinator for the partitions of `__share_group_state` that this broker leads. Its code is
    * loaded on first use.
    */
-  loadShareCoordinator(): Promise<ShareCoordinator>;
+  shareCoordinator(): Promise<ShareCoordinator>;
   /** Settings for creating `__share_group_state`, without the coordinator's code. */
-  shareStateTopic(): InternalTopic;
+  getShareStateTopic(): InternalTopic;
   /**
    * Reads and writes the state of share groups, on this broker or another broker. Its code is
    * loaded on first use.
    */
-  loadSharePersister(): Promise<SharePersister>;
+  shareState(): Promise<SharePersister>;
   /** Delivers records to share groups. Its code is loaded on first use. */
-  loadSharePartitions(): Promise<SharePartitions>;
+  sharePartitions(): Promise<SharePartitions>;
   /** Returns a new producer id (KIP-98), from a block that the controller allocated. */
   nextProducerId(): Promise<number>;
   /** Returns undefined if the broker is unknown, or if it lacks the connection's listener. */
   endpointOf(nodeId: number, connection: ConnectionInfo): Endpoint | undefined;
   /** Resolves a host name. Rejects if the name is unknown. */
-  resolveHost(host: string): Promise<string>;
+  addressOf(host: string): Promise<string>;
   /** The worker thread for one kind of work. It ends with the broker. */
   getWorkerThread<Work, Result>(kind: string): WorkThread<Work, Result>;
   /** The code for client metrics is loaded on first use. */
-  loadClientMetrics(): Promise<ClientMetrics>;
+  clientMetrics(): Promise<ClientMetrics>;
   /** Undefined unless the broker imitates an older release. */
   readonly olderRelease?: OlderRelease | undefined;
   /** The APIs that ApiVersions returns. They are computed from the handler table. */

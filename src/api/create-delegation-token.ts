@@ -9,12 +9,7 @@ import type { Handler } from './context.ts';
 import { parseTokenCreation } from './shared/token-creation.ts';
 
 export const createDelegationToken: Handler<'createDelegationToken'> = (request, context) => {
-  const {
-    refusal: errorResponse,
-    owner,
-    renewers,
-    about: commonFields,
-  } = parseTokenCreation(request, context);
+  const { errorResponse, owner, renewers, commonFields } = parseTokenCreation(request, context);
   if (errorResponse !== undefined) return errorResponse;
 
   const creation = {

@@ -5,6 +5,6 @@
 import type { Handler } from './context.ts';
 
 export const deleteShareGroupState: Handler<'deleteShareGroupState'> = async (request, context) => {
-  const coordinator = await context.loadShareCoordinator();
+  const coordinator = await context.shareCoordinator();
   return coordinator.delete(request);
 };

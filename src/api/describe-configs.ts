@@ -79,7 +79,7 @@ function describeResource(
   }
 
   if (resourceType === ConfigResourceType.BROKER_LOGGER) {
-    for (const [name, value] of context.loggers.getLevels()) {
+    for (const [name, value] of context.loggers.levels()) {
       if (requestedKeys?.has(name) !== false) configs.push(describeLoggerLevel(name, value));
     }
   }

@@ -11,6 +11,6 @@ export const describeControllers: Handler<'describeCluster'> = (request, context
   describeNodes(request, context, 'CONTROLLER', () => ({
     controllerId: context.controller.leaderId,
     brokers: context
-      .getControllerEndpoints(context.connection)
+      .controllers(context.connection)
       .map(({ nodeId: brokerId, host, port, rack }) => ({ brokerId, host, port, rack })),
   }));

@@ -9,7 +9,7 @@ export type ResponseChunks = readonly Chunk[] | undefined;
 
 /** `isDuringShutdown`: the request arrived during shutdown. */
 export type Dispatch = (
-  head: ParsedRequestHeader,
+  header: ParsedRequestHeader,
   connection: MutableConnection,
   isDuringShutdown?: boolean,
 ) => ResponseChunks | Promise<ResponseChunks>;

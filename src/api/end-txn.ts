@@ -14,15 +14,15 @@ const EPOCH_BUMP_FROM_VERSION = 5;
 
 export const endTxn: Handler<'endTxn'> = async (request, context) => {
   const { apiVersion, transactions } = context;
-  const clientVersion = apiVersion >= EPOCH_BUMP_FROM_VERSION ? 2 : 0;
+  const clientTransactionVersion = apiVersion >= EPOCH_BUMP_FROM_VERSION ? 2 : 0;
   const { error, producerId, producerEpoch } = await transactions.endTransaction(
     toTransactionalProducer(request),
     request.committed,
-    clientVersion,
+    clientTransactionVersion,
   );
 
   const errorCode = adaptFencingErrorToVersion(error, apiVersion, FENCED_FROM_VERSION);
-  return clientVersion === 0
+  return clientTransactionVersion === 0
     ? { throttleTimeMs: 0, errorCode }
     : { throttleTimeMs: 0, errorCode, producerId, producerEpoch };
 };

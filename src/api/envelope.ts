@@ -10,9 +10,9 @@ const IPV6_ADDRESS_BYTES = 16;
 
 export const envelope: Handler<'envelope'> = async (
   { requestData, requestPrincipal, clientHostAddress },
-  { handleForwardedRequest, connection, controller },
+  { answerForwarded, connection, controller },
 ) => {
-  if (handleForwardedRequest === undefined) {
+  if (answerForwarded === undefined) {
     return { responseData: null, errorCode: ErrorCode.UNSUPPORTED_VERSION };
   }
 
@@ -26,7 +26,7 @@ export const envelope: Handler<'envelope'> = async (
   // The broker sends the request to another controller only if the Envelope itself has this error.
   if (!controller.isActive) return { responseData: null, errorCode: ErrorCode.NOT_CONTROLLER };
 
-  const responseOrError = await handleForwardedRequest(
+  const responseOrError = await answerForwarded(
     requestData,
     { principal: requestPrincipal, address: clientHostAddress },
     connection,

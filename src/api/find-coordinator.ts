@@ -69,7 +69,7 @@ async function findCoordinatorForKey(
       const isValid = context.apiVersion >= SHARE_FROM_VERSION && isShareKey(key);
       if (!isValid) return { errorCode: ErrorCode.INVALID_REQUEST, ...NO_NODE };
 
-      const shareCoordinator = await context.loadShareCoordinator();
+      const shareCoordinator = await context.shareCoordinator();
       return resolveCoordinator(shareCoordinator.topic, key, context);
     }
     default:

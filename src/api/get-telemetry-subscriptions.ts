@@ -8,6 +8,6 @@ export const getTelemetrySubscriptions: Handler<'getTelemetrySubscriptions'> = a
   request,
   context,
 ) => {
-  const clientMetrics = await context.loadClientMetrics();
+  const clientMetrics = await context.clientMetrics();
   return clientMetrics.subscribe(request, context);
 };

@@ -47,8 +47,8 @@ async function initTransactionalProducer(
   { apiVersion, transactions }: RequestContext,
 ): Promise<Response<'initProducerId'>> {
   const { producerEpoch, transactionTimeoutMs: timeoutMs } = request;
-  const isNew = request.producerId === NO_PRODUCER_ID;
-  const expectedProducer = isNew
+  const isNewProducer = request.producerId === NO_PRODUCER_ID;
+  const expectedProducer = isNewProducer
     ? undefined
     : { producerId: Number(request.producerId), producerEpoch };
 

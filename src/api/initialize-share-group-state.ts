@@ -8,6 +8,6 @@ export const initializeShareGroupState: Handler<'initializeShareGroupState'> = a
   request,
   context,
 ) => {
-  const coordinator = await context.loadShareCoordinator();
+  const coordinator = await context.shareCoordinator();
   return coordinator.initialize(request);
 };

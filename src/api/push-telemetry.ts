@@ -5,6 +5,6 @@
 import type { Handler } from './context.ts';
 
 export const pushTelemetry: Handler<'pushTelemetry'> = async (request, context) => {
-  const clientMetrics = await context.loadClientMetrics();
+  const clientMetrics = await context.clientMetrics();
   return clientMetrics.push(request, context);
 };

@@ -8,6 +8,6 @@ export const readShareGroupStateSummary: Handler<'readShareGroupStateSummary'> =
   request,
   context,
 ) => {
-  const coordinator = await context.loadShareCoordinator();
+  const coordinator = await context.shareCoordinator();
   return coordinator.readSummary(request);
 };

@@ -24,7 +24,7 @@ export const shareAcknowledge: Handler<'shareAcknowledge'> = async (request, con
   if (typeof member === 'number') return respondWithError(member);
 
   const { groupId, memberId } = member;
-  const sharePartitions = await context.loadSharePartitions();
+  const sharePartitions = await context.sharePartitions();
   const error = sharePartitions.sessions.advanceEpoch(groupId, memberId, shareSessionEpoch);
   if (error !== ErrorCode.NONE) return respondWithError(error);
 

@@ -48,7 +48,7 @@ export const shareFetch: Handler<'shareFetch'> = async (request, context) => {
     return respondWithError(ErrorCode.INVALID_REQUEST);
   }
 
-  const sharePartitions = await context.loadSharePartitions();
+  const sharePartitions = await context.sharePartitions();
   const partitions = toTopicIdPartitions(
     request.topics,
     ({ partitionIndex }) => partitionIndex,

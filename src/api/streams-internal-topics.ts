@@ -58,20 +58,20 @@ function findDeniedTopics(
 ): readonly string[] {
   if (authorizer === undefined || authorizer.allowsAll) return [];
 
-  const auditInfo = { apiName: 'StreamsGroupHeartbeat', kind: 'filter' } as const;
+  const logContext = { apiName: 'StreamsGroupHeartbeat', kind: 'filter' } as const;
   const { CREATE } = AclOperation;
-  const allowedClusterNames = authorizer.filterAllowed(
+  const allowedClusterNames = authorizer.allowed(
     requester,
     CREATE,
     ResourceType.CLUSTER,
     [CLUSTER_RESOURCE_NAME],
-    auditInfo,
+    logContext,
   );
   if (allowedClusterNames.size > 0) return [];
 
   const names = topics.map(({ name }) => name);
-  const allowedNames = authorizer.filterAllowed(requester, CREATE, ResourceType.TOPIC, names, {
-    ...auditInfo,
+  const allowedNames = authorizer.allowed(requester, CREATE, ResourceType.TOPIC, names, {
+    ...logContext,
     kind: 'unlogged',
   });
   return names.filter((name) => !allowedNames.has(name));

@@ -5,6 +5,6 @@
 import type { Handler } from './context.ts';
 
 export const writeShareGroupState: Handler<'writeShareGroupState'> = async (request, context) => {
-  const shareCoordinator = await context.loadShareCoordinator();
+  const shareCoordinator = await context.shareCoordinator();
   return shareCoordinator.write(request);
 };

@@ -491,16 +491,16 @@ async function openServices(
   const services: BrokerServices = {
     ...baseServices,
     configs,
-    getControllerEndpoints: () => [],
+    controllers: () => [],
     schemas: {},
     partitions,
     logDirectories: directories.logDirs,
     fetchSessions,
     ...coordinators,
-    loadShareCoordinator: shareGroups.getCoordinator,
-    shareStateTopic: () => readShareSettings(settings).topic,
-    loadSharePersister: shareGroups.getPersister,
-    loadSharePartitions: shareGroups.getPartitions,
+    shareCoordinator: shareGroups.getCoordinator,
+    getShareStateTopic: () => readShareSettings(settings).topic,
+    shareState: shareGroups.getPersister,
+    sharePartitions: shareGroups.getPartitions,
     nextProducerId,
     endpointOf: createEndpointLookup({
       nodeId,
@@ -512,7 +512,7 @@ async function openServices(
       const thread = getOrAdd(threads, kind, () => new WorkThread(kind, world.threads, clock));
       return thread as WorkThread<Work, Result>;
     },
-    loadClientMetrics: () => telemetry.load(),
+    clientMetrics: () => telemetry.load(),
     advertisedApis: telemetry.createAdvertisedApisGetter(
       olderRelease?.advertisedApis ?? listAdvertisedApis(HANDLERS),
     ),

@@ -80,7 +80,7 @@ export class Loggers implements LoggerLevels {
     return this.#rankByComponent[name] >= rankOf(level);
   }
 
-  getLevels(): ReadonlyMap<string, string> {
+  levels(): ReadonlyMap<string, string> {
     return new Map(listLoggerNames().map((name) => [name, this.#resolveLevel(name)]));
   }
 

@@ -38,7 +38,7 @@ export function createNodeServices(
       const storedFeatures = listSupportedFinalizedFeatures(image, controller.kraftVersion);
       return olderRelease?.finalizedFeatures(storedFeatures) ?? storedFeatures;
     },
-    resolveHost: (host: string) => world.network.addressOf(host),
+    addressOf: (host: string) => world.network.addressOf(host),
     olderRelease,
   } satisfies Partial<BrokerServices>;
 }

@@ -53,7 +53,7 @@ interface DispatchFactories {
 
 const ALLOW_ALL_AUTHORIZER: Authorizer = {
   allowsAll: true,
-  filterAllowed: (_requester, _operation, _type, names) => new Set(names),
+  allowed: (_requester, _operation, _type, names) => new Set(names),
   allowsAny: () => true,
 };
 

@@ -246,7 +246,7 @@ const createDeadLetterCheck: CheckFactory = (services) => {
   return async () => {
     if (!services.image.topicsByName.has(SHARE_STATE_TOPIC)) return [];
 
-    const { pendingDeadLetterWrites: activeWrites } = await services.loadSharePartitions();
+    const { pendingDeadLetterWrites: activeWrites } = await services.sharePartitions();
     pendingWrites = (pendingWrites ?? [...activeWrites]).filter((write) => activeWrites.has(write));
     if (pendingWrites.length === 0) return [];
 

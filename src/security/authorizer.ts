@@ -115,7 +115,7 @@ export class StandardAuthorizer {
     index.add(indexedAcl);
   }
 
-  filterAllowed(
+  allowed(
     requester: Requester,
     operation: AclOperation,
     resourceType: ResourceType,
@@ -194,7 +194,7 @@ export class StandardAuthorizer {
     auditContext?: AuthorizationLogContext,
   ): boolean {
     const filterContext = { apiName: auditContext?.apiName ?? 'unknown', kind: 'filter' } as const;
-    const allowedNames = this.filterAllowed(
+    const allowedNames = this.allowed(
       requester,
       operation,
       resourceType,

@@ -382,7 +382,7 @@ describe('Fetch', () => {
   });
 
   it('refuses a topic that the client may not read', () => {
-    const authorizer = { allowsAll: false, filterAllowed: () => new Set() } as unknown as RequestContext['authorizer'];
+    const authorizer = { allowsAll: false, allowed: () => new Set() } as unknown as RequestContext['authorizer'];
     const { answer } = broker.ask('fetch', fetch, LATEST, requestFor('orders', [{}]), { authorizer });
     expect(only(answer).errorCode).to.equal(ErrorCode.TOPIC_AUTHORIZATION_FAILED);
   });

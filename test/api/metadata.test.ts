@@ -119,7 +119,7 @@ describe('Metadata', () => {
 
     it('creates internal topics with the configs that their coordinators use, without loading a coordinator', async () => {
       const shareCoordinator = () => Promise.reject(new Error('the share coordinator was loaded'));
-      const asked = handlersOf({ services: { ...broker.services, loadShareCoordinator: shareCoordinator } });
+      const asked = handlersOf({ services: { ...broker.services, shareCoordinator } });
       for (const [name, policy] of [
         ['__consumer_offsets', 'compact'],
         ['__share_group_state', 'delete'],

@@ -51,7 +51,7 @@ describe('a deleted topic', function () {
   });
 
   it('leaves no share partition, although a member of the group is still connected', async () => {
-    const shares = await broker.services.loadSharePartitions();
+    const shares = await broker.services.sharePartitions();
     const topics = [{ topicId: idOf('deleted'), partitions: [{ partitionIndex: 0, acknowledgementBatches: [] }] }];
     const member = { groupId: 'workers', memberId: 'anna' };
     const limits = { maxWaitMs: 0, minBytes: 0, maxBytes: 1000, maxRecords: 1, batchSize: 1 };

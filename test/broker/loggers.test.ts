@@ -53,7 +53,7 @@ describe('Loggers', () => {
     loggers.setLevel('org.apache.kafka', 'INFO');
     expect([said(loggers, lines, CLEANER), said(loggers, lines, SOCKETS)]).to.deep.equal(['error warn info', 'error warn']);
     loggers.setLevel(CLEANER, 'ERROR');
-    expect([said(loggers, lines, CLEANER), loggers.getLevels().get(CLEANER)]).to.deep.equal(['error', 'ERROR']);
+    expect([said(loggers, lines, CLEANER), loggers.levels().get(CLEANER)]).to.deep.equal(['error', 'ERROR']);
     loggers.setLevel(CLEANER, null);
     expect(said(loggers, lines, CLEANER)).to.equal('error warn info');
   });
@@ -70,11 +70,11 @@ describe('Loggers', () => {
       ['org.apache.kafka.controller', 'org.apache.kafka.server.DefaultAutoTopicCreationManager'],
     ] as const) {
       loggers.setLevel(name, 'DEBUG');
-      expect([loggers.getLevels().get(name), said(loggers, lines, part)]).to.deep.equal(['DEBUG', 'error warn info debug']);
+      expect([loggers.levels().get(name), said(loggers, lines, part)]).to.deep.equal(['DEBUG', 'error warn info debug']);
       loggers.setLevel(name, 'ERROR');
       expect(said(loggers, lines, part)).to.equal('error');
       loggers.setLevel(name, null);
-      expect([loggers.getLevels().get(name), said(loggers, lines, part)]).to.deep.equal(['WARN', 'error warn']);
+      expect([loggers.levels().get(name), said(loggers, lines, part)]).to.deep.equal(['WARN', 'error warn']);
     }
   });
 
@@ -82,11 +82,8 @@ describe('Loggers', () => {
     const loggers = new Loggers(collected().log, 'warn');
     const name = 'org.apache.kafka.timeline.SnapshotRegistry';
     loggers.setLevel(name, 'TRACE');
-    expect([loggers.getLevels().get(name), loggers.getLevels().get('org.apache.kafka.timeline')]).to.deep.equal([
-      'TRACE',
-      undefined,
-    ]);
-    expect([...loggers.getLevels().values()].filter((level) => level !== 'WARN')).to.deep.equal(['TRACE']);
+    expect([loggers.levels().get(name), loggers.levels().get('org.apache.kafka.timeline')]).to.deep.equal(['TRACE', undefined]);
+    expect([...loggers.levels().values()].filter((level) => level !== 'WARN')).to.deep.equal(['TRACE']);
   });
 
   it('log each answered request if kafka.request.logger is at DEBUG', async () => {

@@ -44,7 +44,7 @@ const from = (name: string, host = '127.0.0.1'): Requester => {
 const alice = from('alice');
 
 function may(authorizer: Authorizer, operation: AclOperation, name = 'orders', requester = alice): boolean {
-  return authorizer.filterAllowed(requester, operation, TOPIC, [name]).has(name);
+  return authorizer.allowed(requester, operation, TOPIC, [name]).has(name);
 }
 
 describe('StandardAuthorizer', () => {
@@ -115,9 +115,9 @@ describe('StandardAuthorizer', () => {
   it("logs denied operations in Apache Kafka's format", () => {
     lines.length = 0;
     const authorizer = authorizerWith([{ permissionType: DENY }]);
-    authorizer.filterAllowed(alice, READ, TOPIC, ['orders', 'orders'], { apiName: 'Fetch' });
-    authorizer.filterAllowed(alice, READ, GROUP, ['g'], { apiName: 'JoinGroup' });
-    authorizer.filterAllowed(alice, READ, GROUP, ['g'], { apiName: 'ListGroups', kind: 'filter' });
+    authorizer.allowed(alice, READ, TOPIC, ['orders', 'orders'], { apiName: 'Fetch' });
+    authorizer.allowed(alice, READ, GROUP, ['g'], { apiName: 'JoinGroup' });
+    authorizer.allowed(alice, READ, GROUP, ['g'], { apiName: 'ListGroups', kind: 'filter' });
     expect(lines).to.deep.equal([
       'Principal = User:alice is Denied operation = READ from host = 127.0.0.1 on resource = Topic:LITERAL:orders for request = Fetch ' +
         'with resourceRefCount = 2 based on rule MatchingAcl(acl=StandardAcl[resourceType=TOPIC, resourceName=orders, ' +

@@ -154,7 +154,7 @@ export class ShareBroker extends SmallBroker {
     over: Partial<RequestContext> = {},
   ): Asked<N> {
     const handler = (name === 'shareFetch' ? shareFetch : shareAcknowledge) as unknown as Handler<N>;
-    return this.ask(name, handler, version, request, { loadSharePartitions: () => Promise.resolve(this.shares), ...over });
+    return this.ask(name, handler, version, request, { sharePartitions: () => Promise.resolve(this.shares), ...over });
   }
 }
 

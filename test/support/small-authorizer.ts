@@ -12,7 +12,7 @@ export function allowingOnly(...rules: readonly Rule[]): Authorizer {
     });
   return {
     allowsAll: false,
-    filterAllowed: (_requester, operation, type, names) => new Set(names.filter((name) => may(operation, type, name))),
+    allowed: (_requester, operation, type, names) => new Set(names.filter((name) => may(operation, type, name))),
     allowsAny: (_requester, operation, type) => may(operation, type),
   };
 }

@@ -70,7 +70,7 @@ export class TokenBroker extends Cluster {
 export function allowing(...allowed: readonly string[]): Authorizer {
   return {
     allowsAll: false,
-    filterAllowed: (_requester, operation, type, names) =>
+    allowed: (_requester, operation, type, names) =>
       new Set(names.filter((name) => allowed.includes(`${operation} ${type} ${name}`))),
     allowsAny: () => false,
   };

@@ -82,7 +82,7 @@ export class RequestAccess<N extends ApiName> {
       this.context.requester,
       operation,
       resourceType,
-      this.#buildAuditInfo(),
+      this.#buildLogContext(),
     );
   }
 
@@ -96,12 +96,12 @@ export class RequestAccess<N extends ApiName> {
     if (items.length === 0) return { allowed: [], denied: [] };
 
     const names = items.map(getResourceName);
-    const allowedNames = this.#authorizer.filterAllowed(
+    const allowedNames = this.#authorizer.allowed(
       this.context.requester,
       operation,
       resourceType,
       names,
-      this.#buildAuditInfo(checkKind),
+      this.#buildLogContext(checkKind),
     );
 
     return {
@@ -143,7 +143,7 @@ export class RequestAccess<N extends ApiName> {
     return { allowed: topics.filter((topic) => !denied.includes(topic)), denied };
   }
 
-  #buildAuditInfo(checkKind?: AuthorizationLogContext['kind']): AuthorizationLogContext {
+  #buildLogContext(checkKind?: AuthorizationLogContext['kind']): AuthorizationLogContext {
     const requestName = SERVER_APIS[this.#apiName].name;
     return checkKind === undefined
       ? { apiName: requestName }

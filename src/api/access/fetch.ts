@@ -18,7 +18,7 @@ export function findUnreadableFetchTopics(
     return findUnreadableTopics(partitions, context);
   }
 
-  const allowedNames = authorizer.filterAllowed(
+  const allowedNames = authorizer.allowed(
     requester,
     AclOperation.CLUSTER_ACTION,
     ResourceType.CLUSTER,
@@ -40,11 +40,6 @@ export function findUnreadableTopics(
   }
 
   const names = [...topics];
-  const allowedNames = authorizer.filterAllowed(
-    requester,
-    AclOperation.READ,
-    ResourceType.TOPIC,
-    names,
-  );
+  const allowedNames = authorizer.allowed(requester, AclOperation.READ, ResourceType.TOPIC, names);
   return new Set(names.filter((name) => !allowedNames.has(name)));
 }

@@ -232,11 +232,11 @@ export function repeatAuthorizationChecks<N extends ApiName>(
 ): void {
   const nonLoggingAuthorizer: Authorizer = {
     allowsAll: false,
-    filterAllowed: (requester, operation, type, names, auditInfo) =>
-      authorizer.filterAllowed(requester, operation, type, names, {
+    allowed: (requester, operation, type, names, logContext) =>
+      authorizer.allowed(requester, operation, type, names, {
         apiName: name,
         kind: 'unlogged',
-        ...auditInfo,
+        ...logContext,
       }),
     allowsAny: (...args) => authorizer.allowsAny(...args),
   };

@@ -106,8 +106,10 @@ export function buildFixedReleaseFeatures(
   isKraft: boolean,
   requestedLevels: FeatureLevels,
 ): ReleaseFeatures {
-  const max = isKraft ? listMetadataLevels(isReleaseAtLeast).at(-1) : undefined;
-  const features = new Map(max === undefined ? [] : [[METADATA_VERSION, { min: 1, max }]]);
+  const maxMetadataLevel = isKraft ? listMetadataLevels(isReleaseAtLeast).at(-1) : undefined;
+  const features = new Map(
+    maxMetadataLevel === undefined ? [] : [[METADATA_VERSION, { min: 1, max: maxMetadataLevel }]],
+  );
   const reportedLevels = [...features].map(([name, range]) => {
     const level = requestedLevels[name] ?? range.max;
     return { name, level: isInRange(level, range) ? level : range.max };

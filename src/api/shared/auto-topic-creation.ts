@@ -32,7 +32,7 @@ async function createTopics(names: readonly string[], context: RequestContext): 
 
 function buildAutoCreatedTopic(
   name: string,
-  { groups, transactions, shareStateTopic }: RequestContext,
+  { groups, transactions, getShareStateTopic }: RequestContext,
 ): CreatableTopic {
   switch (name) {
     case OFFSETS_TOPIC:
@@ -40,7 +40,7 @@ function buildAutoCreatedTopic(
     case TRANSACTION_TOPIC:
       return toCreatableTopic(transactions.topic.definition);
     case SHARE_STATE_TOPIC:
-      return toCreatableTopic(shareStateTopic());
+      return toCreatableTopic(getShareStateTopic());
     default:
       return toCreatableTopic({ name, partitions: -1, replicationFactor: -1, configs: {} });
   }

@@ -40,7 +40,7 @@ export function createReadableTopicsFilter(
 ): ReadableTopicsFilter | undefined {
   if (authorizer === undefined || authorizer.allowsAll) return undefined;
   return (names) =>
-    authorizer.filterAllowed(requester, AclOperation.READ, ResourceType.TOPIC, names, {
+    authorizer.allowed(requester, AclOperation.READ, ResourceType.TOPIC, names, {
       apiName: requestName,
     });
 }

@@ -12,8 +12,8 @@ type QuorumHandlers = {
 };
 
 export function createQuorumHandler<N extends QuorumApi>(name: N): Handler<N> {
-  return (request, { quorum, apiVersion, getControllerEndpoints, connection }) => {
-    const [localEndpoint] = getControllerEndpoints(connection);
+  return (request, { quorum, apiVersion, controllers, connection }) => {
+    const [localEndpoint] = controllers(connection);
     if (quorum === undefined || localEndpoint === undefined) {
       throw new Error(`only a controller listener serves ${name}`);
     }

@@ -29,7 +29,7 @@ function isAllowed(
   return (
     authorizer === undefined ||
     authorizer.allowsAll ||
-    authorizer.filterAllowed(requester, operation, type, [name]).has(name)
+    authorizer.allowed(requester, operation, type, [name]).has(name)
   );
 }
 

@@ -49,15 +49,15 @@ export function parseTokenCreation(
       ErrorCode.UNKNOWN_SERVER_ERROR,
       context.apiVersion,
     );
-    return { owner, renewers, about: commonFields, refusal: errorResponse };
+    return { owner, renewers, commonFields, errorResponse };
   }
 
   const errorCode = findTokenCreationError(owner, renewers, context);
   return {
     owner,
     renewers,
-    about: commonFields,
-    refusal:
+    commonFields,
+    errorResponse:
       errorCode === undefined ? undefined : { ...commonFields, ...EMPTY_TOKEN_FIELDS, errorCode },
   };
 }

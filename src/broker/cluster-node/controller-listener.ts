@@ -170,7 +170,7 @@ export class ControllerListener {
       ...services,
       isControllerListener: true,
       quorum: createQuorumService(metadata.quorum),
-      getControllerEndpoints: this.#createControllerLister(metadata, endpoint),
+      controllers: this.#createControllerLister(metadata, endpoint),
       advertisedApis: () => API_VERSION_RANGES,
     } satisfies Partial<BrokerServices> as BrokerServices;
 
@@ -189,7 +189,7 @@ export class ControllerListener {
       olderRelease && createDispatch(olderRelease.extendHandlers(handlers), listenerServices);
     const dispatch: Dispatch = createDispatch(handlers, {
       ...listenerServices,
-      handleForwardedRequest: (data, caller, connection) =>
+      answerForwarded: (data, caller, connection) =>
         handleForwardedRequest(
           olderReleaseDispatch ?? dispatch,
           data,
@@ -214,7 +214,7 @@ export class ControllerListener {
   #createControllerLister(
     { image, nodeId, isOnlyVoter }: MetadataLog,
     endpoint: ListenerEndpoint,
-  ): BrokerServices['getControllerEndpoints'] {
+  ): BrokerServices['controllers'] {
     const { name, port } = endpoint;
     const advertisedHost = isOnlyVoter
       ? parseListenerConfigs(this.#options.settings).advertisedByListener.get(name)?.host

@@ -67,7 +67,7 @@ export async function forwardConfigs(
   const isAllowed = (): boolean =>
     authorizer === undefined ||
     requester.isInternalRequest === true ||
-    authorizer.filterAllowed(
+    authorizer.allowed(
       requester,
       AclOperation.ALTER_CONFIGS,
       ResourceType.CLUSTER,

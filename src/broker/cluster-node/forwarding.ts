@@ -176,7 +176,7 @@ function describeOutage(
 
   const auditContext = { apiName: 'DescribeQuorum', kind: 'filter' } as const;
   const isAllowed =
-    authorizer.filterAllowed(
+    authorizer.allowed(
       requester,
       AclOperation.DESCRIBE,
       ResourceType.CLUSTER,

@@ -18,7 +18,7 @@ export function rejectTokenRequestIfNotAllowed(
 ): readonly Chunk[] | undefined {
   if (servedApi.name === 'createDelegationToken') {
     const request = readCreateDelegationTokenRequest(body, apiVersion);
-    const { refusal: errorResponse } = parseTokenCreation(request, {
+    const { errorResponse } = parseTokenCreation(request, {
       apiVersion,
       requester,
       authorizer,

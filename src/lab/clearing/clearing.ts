@@ -187,7 +187,7 @@ async function advanceStartOffset(
   partitionEnd: PartitionEnd,
 ): Promise<number> {
   const { topicId, partition, offset: startOffset } = partitionEnd;
-  const persister = await services.loadSharePersister();
+  const persister = await services.shareState();
   const { results } = await persister.readSummary({
     groupId,
     topics: [{ topicId, partitions: [{ partition, leaderEpoch: 0 }] }],

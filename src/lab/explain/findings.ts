@@ -203,7 +203,7 @@ function diagnoseAuthorizationFailure(
   );
   if (denial === undefined) return {};
 
-  const allowedNames = authorizer.filterAllowed(requester, denial.operation, type, [name], {
+  const allowedNames = authorizer.allowed(requester, denial.operation, type, [name], {
     apiName: 'explain',
     kind: 'question',
   });

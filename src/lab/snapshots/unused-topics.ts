@@ -33,7 +33,7 @@ export function findUnusedTopics(
 ): readonly string[] {
   const { topicsByName } = services.image;
   // Only the deletion of a topic removes its share partitions.
-  if (topicsByName.has(services.shareStateTopic().name)) return [];
+  if (topicsByName.has(services.getShareStateTopic().name)) return [];
 
   const unusedPartitionSet = new Set(unusedPartitionNames);
   return topicNames.filter((name) =>

@@ -94,7 +94,7 @@ function isAllowed(
   const name = topic ?? CLUSTER_RESOURCE_NAME;
   const operation = ACL_OPERATION_BY_PERMISSION[permission];
 
-  const allowedNames = authorizer.filterAllowed(requester, operation, resourceType, [name], {
+  const allowedNames = authorizer.allowed(requester, operation, resourceType, [name], {
     apiName: 'SchemaRegistry',
   });
   return allowedNames.has(name);

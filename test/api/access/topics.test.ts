@@ -133,7 +133,7 @@ describe('Topic authorization', () => {
     const refuse = (): never => {
       throw new Error('was asked');
     };
-    const everybody: Authorizer = { allowsAll: true, filterAllowed: refuse, allowsAny: refuse };
+    const everybody: Authorizer = { allowsAll: true, allowed: refuse, allowsAny: refuse };
     const { topics } = await askWith(everybody)('metadata', 9, { topics: [{ name: 'hidden' }] });
     expect(topics[0]?.errorCode).to.equal(NONE);
   });

@@ -102,7 +102,7 @@ describe('The share coordinator', () => {
   });
 
   it('creates its topic on the first request from its own broker', async () => {
-    const state = await broker.services.loadSharePersister();
+    const state = await broker.services.shareState();
     expect((await state.initialize(start())).results[0]?.partitions[0]?.errorCode).to.equal(ErrorCode.NONE);
     await state.write(acknowledged(5, 6));
     await state.write(acknowledged(7, 7));
@@ -131,7 +131,7 @@ describe('The share coordinator', () => {
   });
 
   it('removes outdated records, and the state of deleted topics', async () => {
-    const state = await broker.services.loadSharePersister();
+    const state = await broker.services.shareState();
     await state.initialize(start());
     await state.write(acknowledged(5, 6));
     const led = [0, 1, 2].map((index) => broker.services.partitions.find(TOPIC, index));

@@ -26,7 +26,7 @@ describe('The state of share groups in a cluster', () => {
     const broker = cluster.brokers.get(brokerId);
     if (broker === undefined) throw new Error(`there is no broker ${brokerId}`);
     await cluster.until(() => broker.services.image.topicsById.has(topicId));
-    return broker.services.loadSharePersister();
+    return broker.services.shareState();
   };
   const all = <P extends object>(more: P) =>
     [{ topicId, partitions: Array.from({ length: PARTITIONS }, (_unused, partition) => ({ partition, ...more })) }] as const;
