@@ -114,6 +114,6 @@ function waitForLowWatermark(
     const deadline = context.partitions.deadlines.after(timeoutMs, () =>
       finish(ErrorCode.REQUEST_TIMED_OUT),
     );
-    partition.onLowWatermarkReached(startOffset, finish);
+    partition.onTrimmed(startOffset, finish);
   });
 }

@@ -192,13 +192,13 @@ function buildFetchResponse(
 
   if (apiVersion < DIVERGENCE_FROM_VERSION && results.some(hasDiverged)) {
     // This version has no field for the diverging epoch. The session advances nevertheless.
-    fetchSessions.buildResponse(session, results);
+    fetchSessions.answer(session, results);
     return buildErrorResponse('fetch', request, ErrorCode.UNSUPPORTED_VERSION, apiVersion);
   }
 
   let throttleTimeMs = 0;
   if (quotaCharge !== undefined) {
-    const previewedResults = fetchSessions.previewResults(session, results);
+    const previewedResults = fetchSessions.preview(session, results);
     throttleTimeMs = quotaCharge.chargeFetchedBytes(
       measureResponseSize(previewedResults, apiVersion),
     );
@@ -208,8 +208,8 @@ function buildFetchResponse(
   // incremental responses would omit changes that the client has never seen.
   const sessionResponse =
     throttleTimeMs > 0
-      ? fetchSessions.buildEmptyResponse(session)
-      : fetchSessions.buildResponse(session, results);
+      ? fetchSessions.answerNothing(session)
+      : fetchSessions.answer(session, results);
 
   const response = {
     throttleTimeMs,

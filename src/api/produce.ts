@@ -327,8 +327,8 @@ function appendBatch(
     origin: 'client',
     verificationGuard: verification?.guard,
     recordCheck: context.schemas.validation?.getRecordCheck(partition.topic),
-    eventLoopWork: context.connection.eventLoopWork,
-    prevalidated: batch.prevalidated,
+    eventLoopBudget: context.connection.eventLoopWork,
+    prevalidation: batch.prevalidated,
   });
   if (attempt.kind !== 'done') return attempt;
 

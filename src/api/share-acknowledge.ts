@@ -46,7 +46,7 @@ export const shareAcknowledge: Handler<'shareAcknowledge'> = async (request, con
   return {
     throttleTimeMs: 0,
     errorCode: ErrorCode.NONE,
-    acquisitionLockTimeoutMs: sharePartitions.lockDurationMs(groupId),
+    acquisitionLockTimeoutMs: sharePartitions.getLockDurationMs(groupId),
     ...groupShareResultsByTopic(
       acknowledgeResults,
       ({ error: errorCode, message: errorMessage }) => ({ errorCode, errorMessage }),

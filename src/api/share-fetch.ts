@@ -119,7 +119,7 @@ export const shareFetch: Handler<'shareFetch'> = async (request, context) => {
   return buildShareFetchResponse(
     includedResults,
     acknowledgeResults,
-    sharePartitions.lockDurationMs(groupId),
+    sharePartitions.getLockDurationMs(groupId),
     context,
   );
 };

@@ -168,7 +168,7 @@ export class FetchSessions {
   /**
    * Selects the results to return, and the session id. Must be called once for each opened context.
    */
-  buildResponse(context: FetchContext, results: readonly FetchedData[]): FetchSessionResponse {
+  answer(context: FetchContext, results: readonly FetchedData[]): FetchSessionResponse {
     switch (context.kind) {
       case 'refused':
         return { error: context.error, sessionId: NO_SESSION, results: [] };
@@ -181,7 +181,7 @@ export class FetchSessions {
           results,
         };
       case 'incremental':
-        if (isSuperseded(context)) return this.buildEmptyResponse(context);
+        if (isSuperseded(context)) return this.answerNothing(context);
         return {
           error: ErrorCode.NONE,
           sessionId: context.session.id,
@@ -190,17 +190,17 @@ export class FetchSessions {
     }
   }
 
-  /** Returns the same results as `buildResponse`, but does not change the session. */
-  previewResults(context: FetchContext, results: readonly FetchedData[]): readonly FetchedData[] {
+  /** Returns the same results as `answer`, but does not change the session. */
+  preview(context: FetchContext, results: readonly FetchedData[]): readonly FetchedData[] {
     if (context.kind === 'refused' || isSuperseded(context)) return [];
     return context.kind === 'incremental' ? results.filter(mustRespond) : results;
   }
 
   /**
-   * Replaces `buildResponse` for a throttled client, which will receive the results in response to
+   * Replaces `answer` for a throttled client, which will receive the results in response to
    * its next request.
    */
-  buildEmptyResponse(context: FetchContext): FetchSessionResponse {
+  answerNothing(context: FetchContext): FetchSessionResponse {
     const error = isSuperseded(context) ? ErrorCode.INVALID_FETCH_SESSION_EPOCH : ErrorCode.NONE;
     return {
       error,

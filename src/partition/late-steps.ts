@@ -38,5 +38,5 @@ export interface WorstCaseDelays {
    * Returns how far the high watermark may advance towards `offset` now. `isAwaited`: a write with
    * acks=all waits for it.
    */
-  highWatermark(partition: DelayablePartition, offset: number, isAwaited: boolean): number;
+  limitHighWatermark(partition: DelayablePartition, offset: number, isAwaited: boolean): number;
 }

@@ -59,8 +59,8 @@ export interface PartitionAppendOptions {
   /** The transaction.version whose rules apply to an end marker. */
   readonly transactionVersion?: number;
   readonly recordCheck?: RecordCheck | undefined;
-  readonly eventLoopWork?: EventLoopBudget | undefined;
-  readonly prevalidated?: PrevalidationResult | undefined;
+  readonly eventLoopBudget?: EventLoopBudget | undefined;
+  readonly prevalidation?: PrevalidationResult | undefined;
 }
 
 export interface WaitingFetch {
@@ -279,8 +279,8 @@ export class Partition {
       verificationGuard: options.verificationGuard,
       transactionVersion: options.transactionVersion,
       recordCheck: options.recordCheck,
-      eventLoopBudget: options.eventLoopWork,
-      prevalidation: options.prevalidated,
+      eventLoopBudget: options.eventLoopBudget,
+      prevalidation: options.prevalidation,
     });
   }
 
@@ -361,7 +361,7 @@ export class Partition {
 
     this.log.advanceLogStartOffset(newStartOffset);
     // Waiting fetches must return now, because they tell followers the new log start offset.
-    // `onLowWatermarkReached` waits for the followers.
+    // `onTrimmed` waits for the followers.
     if (this.#isrTracker !== undefined) this.wakeWaitingFetches();
     return ErrorCode.NONE;
   }
@@ -370,7 +370,7 @@ export class Partition {
    * Calls `callback` once the log start offset of all live replicas has reached `offset`;
    * immediately if it already has.
    */
-  onLowWatermarkReached(offset: number, callback: OffsetReachedCallback): void {
+  onTrimmed(offset: number, callback: OffsetReachedCallback): void {
     if (this.#failure !== ErrorCode.NONE) callback(this.#failure);
     else if (!this.isLeader) callback(ErrorCode.NOT_LEADER_OR_FOLLOWER);
     else if (this.lowWatermark >= offset) callback(ErrorCode.NONE);
@@ -560,7 +560,7 @@ export class Partition {
    * Set while the log is being truncated. The broker must not become leader until the promise has
    * settled.
    */
-  get pendingTruncation(): Promise<void> | undefined {
+  get truncating(): Promise<void> | undefined {
     return this.#pendingTruncation;
   }
 
@@ -605,7 +605,8 @@ export class Partition {
     if (offset === undefined || offset <= log.highWatermark) return;
 
     const allowedOffset =
-      this.worstCaseDelays?.highWatermark(this, offset, this.#commitWaiters.size > 0) ?? offset;
+      this.worstCaseDelays?.limitHighWatermark(this, offset, this.#commitWaiters.size > 0) ??
+      offset;
     if (allowedOffset <= log.highWatermark) return;
 
     log.setHighWatermark(allowedOffset);

@@ -64,7 +64,7 @@ export interface PartitionsOptions {
   /** See ReplicaMovesOptions. Default: one. */
   readonly maxConcurrentMoves?: number;
   /** See ReplicaMovesOptions. Default: no limit. */
-  maxMoveBytesPerSecond?(): number;
+  getMaxMoveBytesPerSecond?(): number;
 }
 
 /**
@@ -111,7 +111,7 @@ export class Partitions {
       replicaDirectories: this.#replicaDirectories,
       assignReplicaToDirectory: this.#assignReplicaToDirectory,
       maxConcurrentMoves: options.maxConcurrentMoves ?? 1,
-      maxBytesPerSecond: options.maxMoveBytesPerSecond ?? (() => Number.MAX_SAFE_INTEGER),
+      getMaxBytesPerSecond: options.getMaxMoveBytesPerSecond ?? (() => Number.MAX_SAFE_INTEGER),
     });
 
     this.#replication = options.replication;
@@ -236,7 +236,7 @@ export class Partitions {
     this.deadlines.stop();
   }
 
-  waitForMoves(): Promise<void> {
+  movesSettled(): Promise<void> {
     return this.#moves.waitUntilIdle();
   }
 
@@ -476,7 +476,7 @@ export class Partitions {
     // A new leader epoch begins at the log end offset, which a running truncation may still lower.
     const listPendingTruncations = (): readonly Promise<void>[] =>
       localImages
-        .map(({ index }) => this.findById(topic.id, index)?.pendingTruncation)
+        .map(({ index }) => this.findById(topic.id, index)?.truncating)
         .filter((truncation) => truncation !== undefined);
     while (listPendingTruncations().length > 0) await Promise.allSettled(listPendingTruncations());
 

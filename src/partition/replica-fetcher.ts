@@ -53,7 +53,7 @@ export interface ReplicaFetcherOptions {
    * This broker's epoch. It changes with every restart, so that the leader can recognize a restart
    * (KIP-903).
    */
-  brokerEpoch(): number;
+  getBrokerEpoch(): number;
   readonly maxWaitMs: number;
   readonly minBytes: number;
   readonly maxBytes: number;
@@ -274,7 +274,7 @@ export class ReplicaFetcher {
       maxWaitMs: Math.min(maxWaitMs, Math.ceil(nextFetchDelayMs)),
       minBytes,
       maxBytes,
-      replicaState: { replicaId: nodeId, replicaEpoch: this.#options.brokerEpoch() },
+      replicaState: { replicaId: nodeId, replicaEpoch: this.#options.getBrokerEpoch() },
       sessionId: this.#sessionId,
       sessionEpoch: this.#sessionEpoch,
       topics: [...partitionsByTopicId].map(([topicId, partitions]) => ({

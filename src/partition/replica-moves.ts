@@ -50,7 +50,7 @@ export interface ReplicaMovesOptions {
   /** num.replica.alter.log.dirs.threads: the number of concurrent moves. Further moves wait. */
   readonly maxConcurrentMoves: number;
   /** The current value of replica.alter.log.dirs.io.max.bytes.per.second, which all moves share. */
-  maxBytesPerSecond(): number;
+  getMaxBytesPerSecond(): number;
 }
 
 interface Move {
@@ -187,7 +187,7 @@ export class ReplicaMoves {
 
   async #run(move: Move, compactionPaused: Promise<void>): Promise<void> {
     await compactionPaused;
-    await move.partition.pendingTruncation;
+    await move.partition.truncating;
 
     if (this.#activeMoveCount < this.#options.maxConcurrentMoves) this.#activeMoveCount++;
     else await new Promise<void>((resolve) => this.#queuedMoveStarters.push(resolve));
@@ -252,13 +252,13 @@ export class ReplicaMoves {
 
   async #repeatTruncation(move: Move, offset: number): Promise<void> {
     move.truncationOffset = undefined;
-    await Promise.all([move.futureLog.truncateTo(offset), move.partition.pendingTruncation]);
+    await Promise.all([move.futureLog.truncateTo(offset), move.partition.truncating]);
   }
 
   async #copyStep(move: Move): Promise<void> {
     const { futureLog } = move;
     const { log } = move.partition;
-    const bytesPerSecond = this.#options.maxBytesPerSecond();
+    const bytesPerSecond = this.#options.getMaxBytesPerSecond();
     const maxBytes = Math.min(COPY_STEP_BYTES, Math.max(1, bytesPerSecond));
 
     const readResult =
@@ -313,7 +313,7 @@ export class ReplicaMoves {
         const pauseMs =
           copiedBytes === 0
             ? RETRY_MS
-            : (copiedBytes * 1000 * this.#activeMoveCount) / this.#options.maxBytesPerSecond();
+            : (copiedBytes * 1000 * this.#activeMoveCount) / this.#options.getMaxBytesPerSecond();
         const remainingMs = this.#isEndedOrStopped(move)
           ? 0
           : startMs + pauseMs - clock.monotonic();

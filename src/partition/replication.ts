@@ -328,7 +328,7 @@ export class Replication implements ReplicaControl {
   #buildAlterPartitionRequest(
     batch: readonly PartitionIsrProposal[],
   ): ApiTypes['alterPartition']['requestDraft'] {
-    const brokerEpoch = this.#options.brokerEpoch();
+    const brokerEpoch = this.#options.getBrokerEpoch();
     const proposalsByTopicId = groupBy(batch, ({ partition }) => partition.topicId);
     const topics = [...proposalsByTopicId].map(([topicId, topicProposals]) => ({
       topicId,

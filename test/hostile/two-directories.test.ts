@@ -28,7 +28,7 @@ async function move(world: SmallWorld, topic: string, path: string, ...partition
   await world.ask('alterReplicaLogDirs', 2, { dirs: [{ path, topics: [{ name: topic, partitions }] }] });
 }
 
-const settled = (world: SmallWorld): Promise<void> => within(world.broker.services.partitions.waitForMoves(), 'a move');
+const settled = (world: SmallWorld): Promise<void> => within(world.broker.services.partitions.movesSettled(), 'a move');
 
 /**
  * Moves partitions between the directories: during writes, after DeleteRecords, with cancelled moves, and while topics are

@@ -230,7 +230,7 @@ describe('The worst case', () => {
     const steps = new DelayedSteps(new PendingSteps(new VirtualClock(0), 1), false);
     const offsets = { highWatermark: 2, epochStartOffset: 5, advanceHighWatermark: () => undefined };
     const partition = { name: 'orders-0', isInternal: false, hasWaitingConsumer: false, ...offsets };
-    expect([4, 7].map((offset) => steps.highWatermark(partition, offset, false))).to.deep.equal([4, 5]);
+    expect([4, 7].map((offset) => steps.limitHighWatermark(partition, offset, false))).to.deep.equal([4, 5]);
   });
 
   const settings = {

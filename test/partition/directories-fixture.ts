@@ -55,7 +55,7 @@ export class DirectoriesFixture {
       clock: this.broker.clock,
       directories: this.directories,
       logConfigOf: () => this.config,
-      maxMoveBytesPerSecond: () => this.bytesPerSecond,
+      getMaxMoveBytesPerSecond: () => this.bytesPerSecond,
       assignReplicaToDirectory: ({ directoryId }) => {
         this.assigned.push(directoryId === DIRECTORY_LOST ? 'lost' : directoryId.charAt(0));
         return this.respondToAssignment();

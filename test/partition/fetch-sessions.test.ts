@@ -53,7 +53,7 @@ const dataFor = (
 
 const indexesOf = (context: FetchContext): number[] => context.partitions.map(({ index }) => index);
 const answerAll = (sessions: FetchSessions, context: FetchContext, highWatermark = 0) =>
-  sessions.buildResponse(
+  sessions.answer(
     context,
     context.partitions.map((partition) => dataFor(partition, highWatermark)),
   );
@@ -104,7 +104,7 @@ describe('Fetch sessions', () => {
       sessions = new FetchSessions({ clock, random, image, slots: 2, rotatesEmptyPartitions: movesEmpty });
       const id = open([0, 1, 2]);
       const context = sessions.open(requestOf(id, 1));
-      sessions.buildResponse(
+      sessions.answer(
         context,
         context.partitions.map((partition) => dataFor(partition, partition.index === 0 ? 5 : 0)),
       );
@@ -139,7 +139,7 @@ describe('Fetch sessions', () => {
     const id = open([0]);
     const context = sessions.open(requestOf(id, 1, { forgottenPartitions: [forget(0)] }));
     expect(context.kind).to.equal('sessionless');
-    expect(sessions.buildResponse(context, []).sessionId).to.equal(0);
+    expect(sessions.answer(context, []).sessionId).to.equal(0);
     expect(sessions.size).to.equal(0);
   });
 
@@ -156,15 +156,15 @@ describe('Fetch sessions', () => {
     const id = open([0, 1]);
     const changes = (context: FetchContext) => context.partitions.map((partition) => dataFor(partition, partition.index * 5));
     const waiting = sessions.open(requestOf(id, 1));
-    expect(sessions.previewResults(waiting, changes(waiting)).map(({ partition }) => partition.index)).to.deep.equal([1]);
-    expect(sessions.buildEmptyResponse(waiting)).to.deep.equal({ error: ErrorCode.NONE, sessionId: id, results: [] });
+    expect(sessions.preview(waiting, changes(waiting)).map(({ partition }) => partition.index)).to.deep.equal([1]);
+    expect(sessions.answerNothing(waiting)).to.deep.equal({ error: ErrorCode.NONE, sessionId: id, results: [] });
     const next = sessions.open(requestOf(id, 2));
-    expect(sessions.previewResults(waiting, changes(waiting)), 'overtaken').to.deep.equal([]);
-    expect(sessions.buildEmptyResponse(waiting).error).to.equal(ErrorCode.INVALID_FETCH_SESSION_EPOCH);
-    expect(sessions.buildResponse(next, changes(next)).results.map(({ partition }) => partition.index)).to.deep.equal([1]);
+    expect(sessions.preview(waiting, changes(waiting)), 'overtaken').to.deep.equal([]);
+    expect(sessions.answerNothing(waiting).error).to.equal(ErrorCode.INVALID_FETCH_SESSION_EPOCH);
+    expect(sessions.answer(next, changes(next)).results.map(({ partition }) => partition.index)).to.deep.equal([1]);
     const full = sessions.open(requestOf(0, 0, { partitions: [wanted(0)] }));
-    expect(sessions.previewResults(full, changes(full))).to.have.length(1);
-    expect(sessions.buildEmptyResponse(full)).to.deep.equal({ error: ErrorCode.NONE, sessionId: 0, results: [] });
+    expect(sessions.preview(full, changes(full))).to.have.length(1);
+    expect(sessions.answerNothing(full)).to.deep.equal({ error: ErrorCode.NONE, sessionId: 0, results: [] });
     expect(sessions.size, 'a session is opened by an answer alone').to.equal(1);
   });
 
@@ -172,7 +172,7 @@ describe('Fetch sessions', () => {
     const id = open([0, 1, 2, 3]);
     const respond = (epoch: number, data: (partition: FetchedPartition) => FetchedData): number[] => {
       const context = sessions.open(requestOf(id, epoch));
-      return sessions.buildResponse(context, context.partitions.map(data)).results.map(({ partition }) => partition.index);
+      return sessions.answer(context, context.partitions.map(data)).results.map(({ partition }) => partition.index);
     };
     expect(respond(1, (p) => dataFor(p))).to.deep.equal([]);
     expect(respond(2, (p) => (p.index === 1 ? dataFor(p, 0, 5) : dataFor(p)))).to.deep.equal([1]);
@@ -259,8 +259,8 @@ describe('Fetch sessions', () => {
     sessions.open(requestOf(id, 1));
     for (const epoch of [1, -2]) {
       const context = sessions.open(requestOf(id, epoch));
-      expect(sessions.buildResponse(context, []).error).to.equal(ErrorCode.INVALID_FETCH_SESSION_EPOCH);
-      expect(sessions.previewResults(context, [dataFor(wanted(0))])).to.deep.equal([]);
+      expect(sessions.answer(context, []).error).to.equal(ErrorCode.INVALID_FETCH_SESSION_EPOCH);
+      expect(sessions.preview(context, [dataFor(wanted(0))])).to.deep.equal([]);
     }
   });
 
@@ -282,7 +282,7 @@ describe('Fetch sessions', () => {
   it('move a partition with records to the end', () => {
     const id = open([0, 1]);
     const context = sessions.open(requestOf(id, 1));
-    sessions.buildResponse(
+    sessions.answer(
       context,
       context.partitions.map((partition) => dataFor(partition, 0, 1 - partition.index)),
     );
@@ -317,7 +317,7 @@ describe('Fetch sessions', () => {
           ...dataFor(partition),
           data: { ...dataFor(partition).data, ...fields },
         }));
-        return sessions.buildResponse(context, results).results.length;
+        return sessions.answer(context, results).results.length;
       });
       expect(returned).to.deep.equal(counts);
     });
@@ -409,7 +409,7 @@ describe('Fetch sessions', () => {
       for (const [index, highWatermark] of highWatermarks.entries())
         highWatermarks[index] = highWatermark + (below(4) === 0 ? 1 : 0);
       const results = context.partitions.map((one) => dataFor(one, highWatermarks[one.index] ?? 0, below(5) === 0 ? 1 : 0));
-      const answer = sessions.buildResponse(context, results);
+      const answer = sessions.answer(context, results);
       expect(answer.error, what).to.equal(ErrorCode.NONE);
       for (const { partition, data } of answer.results) known.set(partition.index, Number(data.highWatermark));
       for (const index of fetched.keys())

@@ -240,11 +240,14 @@ describe('A partition', () => {
 
     it('the worst case can hold back until a write waits for it', async () => {
       const offered: number[] = [];
-      const highWatermark: WorstCaseDelays['highWatermark'] = (late, offset, isAwaited) => {
+      const highWatermark: WorstCaseDelays['limitHighWatermark'] = (late, offset, isAwaited) => {
         offered.push(offset);
         return isAwaited ? offset : late.highWatermark;
       };
-      const partition = await fixture.createReplica({ replicas: [1], worstCaseDelays: { highWatermark } as WorstCaseDelays });
+      const partition = await fixture.createReplica({
+        replicas: [1],
+        worstCaseDelays: { limitHighWatermark: highWatermark } as WorstCaseDelays,
+      });
       const wakes = countWakes(partition);
       await fixture.produce(partition);
       assert.deepEqual([partition.highWatermark, wakes.count, offered], [0, 0, [1]]);

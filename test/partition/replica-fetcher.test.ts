@@ -101,7 +101,7 @@ describe('ReplicaFetcher', () => {
         clock: new NodeClock(),
         nodeId: SELF,
         leader: { fetch, fetchOffsetRange: () => Promise.resolve(undefined) },
-        brokerEpoch: () => 1,
+        getBrokerEpoch: () => 1,
         maxWaitMs: 1,
         minBytes: 1,
         maxBytes: 1000,

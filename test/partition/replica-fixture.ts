@@ -60,7 +60,7 @@ export class ReplicaFixture {
     this.replication = new Replication({
       clock: this.broker.clock,
       nodeId: NODE_ID,
-      brokerEpoch: () => 7,
+      getBrokerEpoch: () => 7,
       maxWaitMs: 500,
       minBytes: 1,
       maxBytes: 10_000,

@@ -154,7 +154,7 @@ describe('A move to another directory', () => {
   ] as const) {
     it(`leaves ${folders} if ${what} comes just before the replacement`, async () => {
       await moveWithLateChange(interrupt);
-      await fixture.complete(fixture.partitions.waitForMoves());
+      await fixture.complete(fixture.partitions.movesSettled());
       assert.deepEqual([fixture.folders, fixture.assigned], [folders, assigned]);
     });
   }
@@ -182,7 +182,7 @@ describe('A move to another directory', () => {
   it('hides no defect', async () => {
     const respond = await moveUntilAssignment();
     fixture.directory('b').promoteFutureLog = () => assert.fail('a defect');
-    await Promise.all([assert.rejects(fixture.partitions.waitForMoves(), /a defect/), respond(NONE)]);
+    await Promise.all([assert.rejects(fixture.partitions.movesSettled(), /a defect/), respond(NONE)]);
   });
 
   it('appends nothing after it has ended during a read', async () => {
@@ -226,7 +226,7 @@ describe('A move to another directory', () => {
     assert.equal(futureEndOffset(), 2);
 
     await fixture.move('a');
-    const settled = observe(fixture.partitions.waitForMoves());
+    const settled = observe(fixture.partitions.movesSettled());
     await fixture.broker.advance(100);
     assert.deepEqual([settled.isDone, fixture.assigned], [true, []]);
   });

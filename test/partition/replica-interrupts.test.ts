@@ -26,7 +26,7 @@ describe("A follower's fetch that waits for records", () => {
     replication = new Replication({
       clock: broker.clock,
       nodeId: SELF,
-      brokerEpoch: () => 1,
+      getBrokerEpoch: () => 1,
       maxLagMs: 30_000,
       maxWaitMs: 500,
       minBytes: 1,

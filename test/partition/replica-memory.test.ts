@@ -54,7 +54,7 @@ describe('The memory of replicated batches', () => {
           },
           fetchOffsetRange: () => Promise.resolve(undefined),
         },
-        brokerEpoch: () => 1,
+        getBrokerEpoch: () => 1,
         maxWaitMs: 1,
         minBytes: 1,
         maxBytes: 1_000_000,

@@ -66,7 +66,7 @@ function partition(world: SmallWorld, topic: string, index = 0): Partition {
   return found;
 }
 
-const settled = (world: SmallWorld): Promise<void> => within(world.broker.services.partitions.waitForMoves(), 'a move');
+const settled = (world: SmallWorld): Promise<void> => within(world.broker.services.partitions.movesSettled(), 'a move');
 
 /** The response of DescribeLogDirs for the topic. Each line is `directory index size lag`, followed by F for a future log. */
 async function described(world: SmallWorld, topic: string): Promise<string[]> {

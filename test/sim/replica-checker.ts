@@ -90,8 +90,7 @@ export class ReplicaChecker extends Observer implements Checker {
     const isOrdered = logStartOffset <= lastStableOffset && lastStableOffset <= highWatermark && highWatermark <= writtenOffset;
     const offsets = () => ({ logStartOffset, lastStableOffset, highWatermark, writtenOffset, logEndOffset, recoveryPoint });
     demand(
-      (isOrdered && writtenOffset <= logEndOffset && recoveryPoint <= logEndOffset) ||
-        replica.partition.pendingTruncation !== undefined,
+      (isOrdered && writtenOffset <= logEndOffset && recoveryPoint <= logEndOffset) || replica.partition.truncating !== undefined,
       () => `${placeOf(replica)}: the offsets are not in order: ${JSON.stringify(offsets())}`,
     );
     const before = this.seen.get(replica.partition)?.highWatermark ?? highWatermark;

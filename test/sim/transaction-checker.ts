@@ -163,8 +163,8 @@ export class TransactionChecker implements Checker {
   /** Compares the files of each replica with its state in memory. */
   thoroughly(): void {
     for (const { node, partition } of this.world.replicas()) {
-      const { log, name, highWatermark, pendingTruncation } = partition;
-      if (node.state !== 'up' || pendingTruncation !== undefined) continue;
+      const { log, name, highWatermark, truncating } = partition;
+      if (node.state !== 'up' || truncating !== undefined) continue;
       const spans = spansOf(log, highWatermark);
       const unstable = Math.min(highWatermark, firstUnstable(spans));
       const where = `${name} on node ${node.id}`;

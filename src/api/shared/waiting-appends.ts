@@ -75,7 +75,7 @@ export function tryAppend(
   try {
     return toCompletedAttempt(partition.append(records, options));
   } catch (error) {
-    if (options.eventLoopWork?.isLargeBatchError(error) !== true) throw error;
+    if (options.eventLoopBudget?.isLargeBatchError(error) !== true) throw error;
     return { kind: 'thread', partition, records, recordCheck: options.recordCheck };
   }
 }

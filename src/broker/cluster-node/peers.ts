@@ -63,7 +63,7 @@ export async function createPeerServices(
   const replication = new Replication({
     clock,
     nodeId,
-    brokerEpoch: () => controller.brokerEpoch,
+    getBrokerEpoch: () => controller.brokerEpoch,
     maxLagMs: settings.long('replica.lag.time.max.ms'),
     maxWaitMs: settings.int('replica.fetch.wait.max.ms'),
     minBytes: settings.int('replica.fetch.min.bytes'),

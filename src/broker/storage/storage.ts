@@ -303,7 +303,7 @@ function createPartitions(
     maxConcurrentMoves: Number(
       settings.optional('num.replica.alter.log.dirs.threads') ?? logDirs.length,
     ),
-    maxMoveBytesPerSecond: () => configs.long('replica.alter.log.dirs.io.max.bytes.per.second'),
+    getMaxMoveBytesPerSecond: () => configs.long('replica.alter.log.dirs.io.max.bytes.per.second'),
   });
 }
 

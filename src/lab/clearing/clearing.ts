@@ -125,9 +125,7 @@ async function deleteRecords(
   // become the leader and serve the deleted records again.
   partition.log.advanceLogStartOffset(offset);
   if (partition.followers !== undefined) partition.wakeWaitingFetches();
-  await waitForReplication(broker, partition, (done) =>
-    partition.onLowWatermarkReached(offset, done),
-  );
+  await waitForReplication(broker, partition, (done) => partition.onTrimmed(offset, done));
 }
 
 /** Returns false if the topic was deleted meanwhile, which leaves nothing to clear. */

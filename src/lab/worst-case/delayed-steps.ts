@@ -103,7 +103,7 @@ export class DelayedSteps implements WorstCaseDelays {
     ]);
   }
 
-  highWatermark(partition: DelayablePartition, offset: number, isAwaited: boolean): number {
+  limitHighWatermark(partition: DelayablePartition, offset: number, isAwaited: boolean): number {
     const replicatedOffset = this.#replicatedOffsetByPartition.get(partition);
     if (replicatedOffset === undefined) {
       this.#writeCount++;

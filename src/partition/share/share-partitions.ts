@@ -60,7 +60,7 @@ export class SharePartitions {
   /** By group id, and then by topic id and partition index. */
   readonly #partitionsByGroupId = new Map<string, Map<string, SharePartition>>();
   /** Removed share partitions whose writes are still pending. */
-  readonly #pendingWritesOfRemoved = new Map<string, Promise<void>>();
+  readonly #predecessorWritesByKey = new Map<string, Promise<void>>();
 
   constructor(options: SharePartitionsOptions) {
     this.#options = { ...options, pendingDeadLetterWrites: this.pendingDeadLetterWrites };
@@ -76,7 +76,7 @@ export class SharePartitions {
     return size;
   }
 
-  lockDurationMs(groupId: string): number {
+  getLockDurationMs(groupId: string): number {
     return this.#options.configs.limitsOf(groupId).lockDurationMs;
   }
 
@@ -223,7 +223,7 @@ export class SharePartitions {
     groupPartitions.set(partitionKey(topicPartition), sharePartition);
 
     // A state that is loaded before these writes would deliver acknowledged records again.
-    const predecessorWrites = this.#pendingWritesOfRemoved.get(toGroupPartitionKey(sharePartition));
+    const predecessorWrites = this.#predecessorWritesByKey.get(toGroupPartitionKey(sharePartition));
     void sharePartition.load(predecessorWrites).then((failure) => {
       if (failure !== undefined) this.#remove(sharePartition);
     });
@@ -242,13 +242,13 @@ export class SharePartitions {
     // A share partition that is removed before it has loaded passes on the pending writes of its
     // predecessor.
     const groupPartitionKey = toGroupPartitionKey(partition);
-    const predecessorWrites = this.#pendingWritesOfRemoved.get(groupPartitionKey);
+    const predecessorWrites = this.#predecessorWritesByKey.get(groupPartitionKey);
     const pendingWrites = Promise.all([predecessorWrites, partition.fence()]).then(() => {
-      if (this.#pendingWritesOfRemoved.get(groupPartitionKey) === pendingWrites) {
-        this.#pendingWritesOfRemoved.delete(groupPartitionKey);
+      if (this.#predecessorWritesByKey.get(groupPartitionKey) === pendingWrites) {
+        this.#predecessorWritesByKey.delete(groupPartitionKey);
       }
     });
-    this.#pendingWritesOfRemoved.set(groupPartitionKey, pendingWrites);
+    this.#predecessorWritesByKey.set(groupPartitionKey, pendingWrites);
   }
 }
 

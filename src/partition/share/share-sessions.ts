@@ -85,7 +85,7 @@ export class ShareSessions {
     for (const topicPartition of forgottenPartitions) {
       session.partitions.delete(partitionKey(topicPartition));
     }
-    session.epoch = nextEpoch(epoch);
+    session.epoch = getNextEpoch(epoch);
     return { session, isNew: false };
   }
 
@@ -98,7 +98,7 @@ export class ShareSessions {
     if (epoch === FINAL_EPOCH) return ErrorCode.NONE;
     if (session.epoch !== epoch) return ErrorCode.INVALID_SHARE_SESSION_EPOCH;
 
-    session.epoch = nextEpoch(epoch);
+    session.epoch = getNextEpoch(epoch);
     return ErrorCode.NONE;
   }
 
@@ -181,6 +181,6 @@ function toSessionKey(groupId: string, memberId: string): string {
   return JSON.stringify([groupId, memberId]);
 }
 
-function nextEpoch(epoch: number): number {
+function getNextEpoch(epoch: number): number {
   return epoch === MAX_INT32 ? 1 : epoch + 1;
 }
