@@ -51,12 +51,12 @@ export function loadEarlierProducerBatches(
   const entry = log.producerState.getDeduplicationEntry(retriedBatch.producerId);
   if (entry?.mayBeMissingBatch(retriedBatch) !== true) return undefined;
 
-  log.producerState.earlierBatchSearches ??= { ranges: [], queue: Promise.resolve() };
+  log.producerState.earlierBatchSearches ??= { ranges: [], lastQueuedSearch: Promise.resolve() };
   const searches = log.producerState.earlierBatchSearches;
-  const searchPromise = searches.queue.then(() =>
+  const searchPromise = searches.lastQueuedSearch.then(() =>
     searchEarlierBatches(log, searches.ranges, entry, retriedBatch),
   );
-  searches.queue = searchPromise.catch(() => undefined);
+  searches.lastQueuedSearch = searchPromise.catch(() => undefined);
 
   return searchPromise.catch((error: unknown) => {
     // Otherwise every retry of the producer would search up to the same damaged batch again.

@@ -18,7 +18,7 @@ import { listFileNames, type RecoveredLog, recoverLog, type RecoveryOptions } fr
 import { Segment } from './segment.ts';
 import { randomizeRollJitter, scheduleFileRemoval } from './segment-keeper.ts';
 import { isDeletedFileName } from './segment-names.ts';
-import { Segments } from './segments.ts';
+import { LogSegments } from './segments.ts';
 import { LogTailCache, TailCacheMemory } from './tail-memory.ts';
 import { formatPartitionName } from '../wire/topic-name.ts';
 
@@ -105,7 +105,7 @@ function createEmptyLog({
   handles.create(segment.path);
   segment.indexes.initializeEmpty();
 
-  const segments = new Segments();
+  const segments = new LogSegments();
   segments.add(segment);
   const producerState = new ProducerState({
     snapshots: new ProducerSnapshots(files, directory, []),

@@ -17,7 +17,7 @@ export interface OpenLogRequest {
   readonly config: LogConfig;
   readonly cleanShutdown: boolean;
   /** The files in the partition's directory; undefined if the directory was not listed yet. */
-  readonly names?: readonly string[];
+  readonly fileNames?: readonly string[];
   /** Set for a new partition whose log begins with the files of another folder. */
   readonly receivedLog?: ReceivedLog | undefined;
 }
@@ -52,15 +52,7 @@ export type LogOpener = (
 
 export function createLogOpener(options: LogOpenerOptions): LogOpener {
   return async (folderName, request, tailMemory) => {
-    const {
-      topic,
-      partition,
-      topicId,
-      config,
-      cleanShutdown,
-      names: fileNames,
-      receivedLog,
-    } = request;
+    const { topic, partition, topicId, config, cleanShutdown, fileNames, receivedLog } = request;
     const { folders, handles, checkpoints, getDynamicSettings, onFailure, onTruncated } = options;
     const { files, clock, random, path, batchThread, onRemovalRefused } = options.directoryOptions;
     const { producerIdExpirationMs, verifiesTransactions } = getDynamicSettings();

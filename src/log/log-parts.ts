@@ -9,14 +9,14 @@ import type { LogOptions } from './log-contract.ts';
 import type { LogReader } from './log-reader.ts';
 import type { LogWriter } from './log-writer.ts';
 import type { ProducerState } from './producer-state.ts';
-import type { Segments } from './segments.ts';
+import type { LogSegments } from './segments.ts';
 import type { LogTailCache } from './tail-memory.ts';
 
 export interface LogState {
   readonly options: LogOptions;
   readonly topicId: string | null;
   readonly handles: FileHandleCache;
-  readonly segments: Segments;
+  readonly segments: LogSegments;
   readonly leaderEpochs: LeaderEpochs;
   readonly producerState: ProducerState;
   readonly writer: LogWriter;

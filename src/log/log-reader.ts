@@ -28,7 +28,7 @@ import {
   computeReadSize,
   type SegmentReadRequest,
 } from './segment-read.ts';
-import type { Segments } from './segments.ts';
+import type { LogSegments } from './segments.ts';
 import type { BatchReadResult } from './tail-memory.ts';
 import type { TimeIndexEntry } from './time-index.ts';
 import {
@@ -73,7 +73,7 @@ const createEmptyRead = (offset: number): BatchReadResult => ({
 });
 
 export class LogReader {
-  readonly #segments: Segments;
+  readonly #segments: LogSegments;
   readonly #writer: WriterProgress;
   readonly #batchThread: BatchThread | undefined;
   /**
@@ -93,7 +93,7 @@ export class LogReader {
 
   /** `recentBytes` is limited to MAX_RECENT_BYTES; 0 makes all reads asynchronous. */
   constructor(
-    segments: Segments,
+    segments: LogSegments,
     writer: WriterProgress,
     recentBytes: number,
     batchThread?: BatchThread,

@@ -38,7 +38,7 @@ const folderOf = (path: string): string => path.slice(0, path.lastIndexOf('/'));
 
 export class LazyPartitionFolders implements Files {
   readonly #files: Files;
-  readonly #path: string;
+  readonly #logDirectoryPath: string;
   /**
    * New directories before their first sync, each with the replacements of small files that are
    * held back.
@@ -67,7 +67,7 @@ export class LazyPartitionFolders implements Files {
     runUnlessClosed: (run: () => void) => boolean,
   ) {
     this.#files = files;
-    this.#path = path;
+    this.#logDirectoryPath = path;
     this.#clock = clock;
     this.#runUnlessClosed = runUnlessClosed;
   }
@@ -214,7 +214,7 @@ export class LazyPartitionFolders implements Files {
     await Promise.all([
       ...fileSyncs,
       this.#files.syncDirectory(folder),
-      shouldSyncParent ? this.#files.syncDirectory(this.#path) : undefined,
+      shouldSyncParent ? this.#files.syncDirectory(this.#logDirectoryPath) : undefined,
     ]);
   }
 
@@ -233,7 +233,10 @@ export class LazyPartitionFolders implements Files {
     await Promise.all(pathsToSync.map((path) => this.#syncFile(path)));
 
     for (const { path } of deferredReplacements) this.#files.rename(`${path}.tmp`, path);
-    await Promise.all([this.#files.syncDirectory(folder), this.#files.syncDirectory(this.#path)]);
+    await Promise.all([
+      this.#files.syncDirectory(folder),
+      this.#files.syncDirectory(this.#logDirectoryPath),
+    ]);
   }
 
   async #syncFile(path: string): Promise<void> {

@@ -135,7 +135,7 @@ async function startOpeningPartition(
   topicId ??= await ensureTopicId(files, directory, getTopicId(topic) ?? null);
   if (!cleanShutdown) folders.markUnsyncedAfterCrash(directory);
 
-  const openRequest = { topic, partition, topicId, config, cleanShutdown, names: fileNames };
+  const openRequest = { topic, partition, topicId, config, cleanShutdown, fileNames };
   const pendingLog =
     state === 'future' ? logs.openFutureLog(openRequest, name) : logs.open(openRequest);
   // The caller awaits `pendingLog`, but may stop at the failure of another log. This handler avoids

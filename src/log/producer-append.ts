@@ -58,7 +58,7 @@ function parseEndMarker(batch: RecordBatch) {
   if (record === undefined || record.key === null || record.value === null) return undefined;
 
   return {
-    aborted: record.key.readInt16BE(2) === ABORT_MARKER,
+    isAborted: record.key.readInt16BE(2) === ABORT_MARKER,
     coordinatorEpoch: record.value.readInt32BE(2),
     timestamp: record.timestamp,
   };
@@ -162,7 +162,7 @@ export class ProducerAppendInfo {
 
     // A repeated marker, or that of a transaction without records here, completes nothing.
     if (firstOffset < 0) return undefined;
-    return { producerId, firstOffset, lastOffset: baseOffset, isAborted: marker.aborted };
+    return { producerId, firstOffset, lastOffset: baseOffset, isAborted: marker.isAborted };
   }
 
   #checkEpoch(

@@ -55,7 +55,7 @@ export interface SearchedRange {
 export interface EarlierBatchSearches {
   /** They do not overlap. */
   readonly ranges: SearchedRange[];
-  queue: Promise<void>;
+  lastQueuedSearch: Promise<void>;
 }
 
 export class ProducerEntry {

@@ -431,7 +431,7 @@ export class ProducerState {
     }
 
     this.#clear();
-    this.#load(logStartOffset, nowMs);
+    this.#loadLatestSnapshot(logStartOffset, nowMs);
   }
 
   #clear(): void {
@@ -441,7 +441,7 @@ export class ProducerState {
     this.#transactions = undefined;
   }
 
-  #load(logStartOffset: number, nowMs: number): void {
+  #loadLatestSnapshot(logStartOffset: number, nowMs: number): void {
     const snapshot = this.snapshots.readLatest();
     this.#lastSnapshotOffset = snapshot?.offset ?? logStartOffset;
     this.endOffset = this.#lastSnapshotOffset;

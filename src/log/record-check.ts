@@ -41,11 +41,11 @@ const readHeaderInt64 = (batch: RecordBatch, fieldPosition: number): bigint =>
 export interface CheckedRecords {
   readonly maxTimestamp: number;
   /** Whether the records' offsets are 0, 1, 2 and so on. */
-  readonly contiguous: boolean;
+  readonly hasContiguousOffsets: boolean;
   readonly errorCount: number;
   readonly recordErrors: RecordError[];
-  readonly invalidTimestamp: boolean;
-  readonly plain: Buffer;
+  readonly hasInvalidTimestamp: boolean;
+  readonly uncompressedBytes: Buffer;
 }
 
 /**
@@ -133,11 +133,11 @@ function tryFastValidation(
 
   return {
     maxTimestamp,
-    contiguous: true,
+    hasContiguousOffsets: true,
     errorCount: 0,
     recordErrors: [],
-    invalidTimestamp: false,
-    plain: uncompressedBytes,
+    hasInvalidTimestamp: false,
+    uncompressedBytes,
   };
 }
 
@@ -262,11 +262,11 @@ function validateEachRecord(
 
   return {
     maxTimestamp,
-    contiguous: hasContiguousOffsets,
+    hasContiguousOffsets,
     errorCount,
     recordErrors,
-    invalidTimestamp: hasInvalidTimestamp,
-    plain: uncompressedBytes,
+    hasInvalidTimestamp,
+    uncompressedBytes,
   };
 }
 
@@ -325,7 +325,7 @@ function formatRecord(
 export function buildRecordsRejection({
   errorCount,
   recordErrors,
-  invalidTimestamp: hasInvalidTimestamp,
+  hasInvalidTimestamp,
 }: CheckedRecords): Rejected {
   if (hasInvalidTimestamp) {
     return new Rejected(

@@ -63,7 +63,7 @@ export function readRecordSet(records: Buffer, options: ValidationOptions) {
     maxTimestamp = Math.max(maxTimestamp, batch.maxTimestamp);
   }
 
-  return { first: firstBatch, batchCount, validBytes, lastOffset, maxTimestamp, sourceCodec };
+  return { firstBatch, batchCount, validBytes, lastOffset, maxTimestamp, sourceCodec };
 }
 
 function readBatchSizeOrReject(records: Buffer, position: number): number | undefined {

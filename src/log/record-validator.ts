@@ -42,12 +42,12 @@ export function validateRecords(
 ): ValidatedRecords | RecordValidationFailure {
   try {
     const recordSet = readRecordSet(records, options);
-    if (recordSet.first === undefined) return buildEmptyResult(options);
+    if (recordSet.firstBatch === undefined) return buildEmptyResult(options);
 
     if (options.origin === 'raft' || options.origin === 'replication') {
       return validateWithExistingOffsets(records, recordSet, options);
     }
-    return validateAndAssignOffsets(records, recordSet, recordSet.first, options);
+    return validateAndAssignOffsets(records, recordSet, recordSet.firstBatch, options);
   } catch (error) {
     return toValidationFailure(error);
   }
@@ -128,7 +128,7 @@ function validateWithExistingOffsets(
   recordSet: RecordSet,
   options: ValidationOptions,
 ): ValidatedRecords {
-  const firstBatch = recordSet.first as RecordBatch;
+  const firstBatch = recordSet.firstBatch as RecordBatch;
   const firstOffset = firstBatch.magic >= 2 ? firstBatch.baseOffset : firstBatch.lastOffset;
   if (firstOffset < options.firstOffset) {
     throw new Rejected(
@@ -187,7 +187,7 @@ function validateAndAssignOffsets(
   const checkResult = checkRecords(batch, isInPlace, options);
   if (checkResult.errorCount > 0) throw buildRecordsRejection(checkResult);
 
-  if (isInPlace && recordSet.sourceCodec !== 0 && !checkResult.contiguous) {
+  if (isInPlace && recordSet.sourceCodec !== 0 && !checkResult.hasContiguousOffsets) {
     throw new Rejected(
       ErrorCode.UNKNOWN_SERVER_ERROR,
       `Offsets of the compressed records for ${options.topicPartition} are not 0, 1, 2 and so on`,
@@ -299,7 +299,7 @@ function recompressBatch(
   options: ValidationOptions,
 ): RecordBatch {
   const { messageTimestampType, maxMessageBytes } = options.config;
-  const { plain: uncompressedBytes, contiguous: hasContiguousOffsets } = checkResult;
+  const { uncompressedBytes, hasContiguousOffsets } = checkResult;
   const level = compressionLevelOf(options.config);
   const appendTime = messageTimestampType === 'LogAppendTime' ? options.nowMs : undefined;
 

@@ -41,7 +41,7 @@ import {
   SWAP_SUFFIX,
 } from './segment-names.ts';
 import { splitOverflowedSegments } from './segment-split.ts';
-import { Segments } from './segments.ts';
+import { LogSegments } from './segments.ts';
 
 export interface RecoveryOptions {
   readonly files: Files;
@@ -59,7 +59,7 @@ export interface RecoveryOptions {
 
 /** The options, and the parts of the log that are already recovered. */
 interface RecoveryContext extends RecoveryOptions {
-  readonly segments: Segments;
+  readonly segments: LogSegments;
   readonly snapshots: ProducerSnapshots;
   /**
    * True if all later segments are scanned, too. Only then can the records correct
@@ -69,7 +69,7 @@ interface RecoveryContext extends RecoveryOptions {
 }
 
 export interface RecoveredLog {
-  readonly segments: Segments;
+  readonly segments: LogSegments;
   readonly producerState: ProducerState;
   readonly logStartOffset: number;
   readonly recoveryPoint: number;
@@ -92,7 +92,7 @@ export async function recoverLog(options: RecoveryOptions): Promise<RecoveredLog
   const fileNames = finishReplacements(options)
     ? listFileNames(options.files, options.directory)
     : options.fileNames;
-  const segments = new Segments();
+  const segments = new LogSegments();
   const segmentsWithInvalidIndexes = loadSegments(options, fileNames, segmentContext, segments);
 
   const isCompacted = options.config.cleanupPolicy.includes('compact');
@@ -196,7 +196,7 @@ export async function recoverLog(options: RecoveryOptions): Promise<RecoveredLog
 }
 
 /** The first missing offset between two segments, at or above `fromOffset`. */
-function findFirstGapOffset(segments: Segments, fromOffset: number): number | undefined {
+function findFirstGapOffset(segments: LogSegments, fromOffset: number): number | undefined {
   const laterSegments = segments.listFromOffset(fromOffset);
   const getEndOffset = (segment: Segment): number => Math.max(fromOffset, segment.readNextOffset());
   const segmentBeforeGap = laterSegments.find(
@@ -307,7 +307,7 @@ function loadSegments(
   options: RecoveryOptions,
   fileNames: readonly string[],
   segmentContext: SegmentContext,
-  segments: Segments,
+  segments: LogSegments,
 ): Segment[] {
   const logFileNames = fileNames.filter((name) => name.endsWith(LOG_SUFFIX));
   const baseOffsets = new Set(logFileNames.flatMap((name) => parseOffsetFromFileName(name) ?? []));
@@ -372,7 +372,7 @@ async function recoverUnflushedSegments(context: RecoveryContext): Promise<boole
  */
 async function rebuildInvalidIndexes(
   options: RecoveryOptions,
-  segments: Segments,
+  segments: LogSegments,
   segment: Segment,
 ): Promise<void> {
   const { baseOffset, indexes } = segment;
@@ -503,7 +503,7 @@ function removeSegments(context: RecoveryContext, segmentsToRemove: readonly Seg
  */
 export async function rebuildProducerState(
   state: ProducerState,
-  segments: Segments,
+  segments: LogSegments,
   options: {
     readonly logStartOffset: number;
     readonly logEndOffset: number;

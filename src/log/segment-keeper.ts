@@ -25,7 +25,7 @@ export function shouldRoll(
   }
   if (segment.size === 0) return false;
 
-  const waitedMs = segment.timeWaitedForRoll(maxTimestamp);
+  const waitedMs = segment.computeAgeForRollMs(maxTimestamp);
   const isTooOld = waitedMs > computeMaxSegmentMs(log.config) - segment.rollJitterMs;
   return isTooOld || segment.indexes.areFull(segmentIndexBytes);
 }
@@ -87,14 +87,14 @@ export function discardSegments(log: LogState, segmentsToDelete: readonly Segmen
     deletedFileNames.push(...segment.renameToDeleted());
 
     const snapshotPath = producerState.snapshots.detachSnapshotFile(segment.baseOffset);
-    deletedFileNames.push(...renameToDeleted(log, snapshotPath));
+    deletedFileNames.push(...renameSnapshotToDeleted(log, snapshotPath));
   }
 
   scheduleFileRemoval(log, segmentsToDelete, deletedFileNames);
 }
 
 /** Marks the snapshot as deleted; returns its new name, if it exists. */
-function renameToDeleted(
+function renameSnapshotToDeleted(
   { handles, options: { files } }: LogState,
   path: string | undefined,
 ): string[] {
@@ -197,7 +197,10 @@ export async function replaceSegments(
       oldSegment === firstOldSegment
         ? undefined
         : producerState.snapshots.detachSnapshotFile(oldSegment.baseOffset);
-    deletedFileNames.push(...oldSegment.renameToDeleted(), ...renameToDeleted(log, snapshotPath));
+    deletedFileNames.push(
+      ...oldSegment.renameToDeleted(),
+      ...renameSnapshotToDeleted(log, snapshotPath),
+    );
   }
 
   segments.add(segment);

@@ -55,11 +55,11 @@ export function readSegmentSync(
     const buffer = allocatePooledBuffer(size);
     const bytesRead = file.read(buffer, position);
     const bytes = buffer.subarray(0, bytesRead);
-    const readOrRequiredSize = sliceBatches(bytes, size, request, file, onRangeVerified);
+    const resultOrRequiredSize = sliceBatches(bytes, size, request, file, onRangeVerified);
     releaseBuffer(buffer);
 
-    if (typeof readOrRequiredSize !== 'number') return readOrRequiredSize;
-    size = readOrRequiredSize;
+    if (typeof resultOrRequiredSize !== 'number') return resultOrRequiredSize;
+    size = resultOrRequiredSize;
   }
 }
 
@@ -80,12 +80,12 @@ export function readSegmentAsync(
       const buffer = allocatePooledBuffer(size);
       const bytesRead = await file.readLater(buffer, position);
       const bytes = buffer.subarray(0, bytesRead);
-      const readOrRequiredSize = sliceBatches(bytes, size, request, file, onRangeVerified);
+      const resultOrRequiredSize = sliceBatches(bytes, size, request, file, onRangeVerified);
       releaseBuffer(buffer);
 
-      if (typeof readOrRequiredSize !== 'number') return readOrRequiredSize;
-      if (readOrRequiredSize >= request.minFileRangeBytes) return undefined;
-      size = readOrRequiredSize;
+      if (typeof resultOrRequiredSize !== 'number') return resultOrRequiredSize;
+      if (resultOrRequiredSize >= request.minFileRangeBytes) return undefined;
+      size = resultOrRequiredSize;
     }
   });
 }

@@ -289,7 +289,7 @@ export class Segment {
    * What segment.ms limits: the time since the first timestamp, or if there is none, the age of the
    * segment.
    */
-  timeWaitedForRoll(timestamp: number): number {
+  computeAgeForRollMs(timestamp: number): number {
     const firstTimestamp = this.getFirstBatchTimestamp();
     return firstTimestamp >= 0 ? timestamp - firstTimestamp : this.clock.now() - this.#createdMs;
   }

@@ -4,7 +4,7 @@
  */
 import type { Segment } from './segment.ts';
 
-export class Segments {
+export class LogSegments {
   #sortedSegments: Segment[] = [];
 
   get count(): number {

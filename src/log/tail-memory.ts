@@ -36,7 +36,7 @@ const MIN_POOLED_BLOCK_BYTES = 8 * 1024;
 const INDEX_INTERVAL_BYTES = 1024;
 
 interface CacheBlock {
-  readonly tail: LogTailCache;
+  readonly tailCache: LogTailCache;
   readonly bytes: Buffer;
   /** In ascending order. All offsets before `position` are less than `offset`. */
   readonly sparseIndex: { readonly offset: number; readonly position: number }[];
@@ -70,7 +70,7 @@ export class TailCacheMemory {
     if (this.usedBytes <= this.budgetBytes) return;
 
     for (const oldestBlock of this.#blocks) {
-      oldestBlock.tail.evictOldestBlock();
+      oldestBlock.tailCache.evictOldestBlock();
       if (this.usedBytes <= this.budgetBytes) return;
     }
   }
@@ -120,7 +120,7 @@ export class LogTailCache {
         size < MIN_POOLED_BLOCK_BYTES ? Buffer.allocUnsafeSlow(size) : allocatePooledBuffer(size);
       this.#nextBlockBytes = Math.min(MAX_BLOCK_BYTES, this.#nextBlockBytes * 2);
 
-      block = { tail: this, bytes, sparseIndex: [], usedBytes: 0, firstOffset, endOffset };
+      block = { tailCache: this, bytes, sparseIndex: [], usedBytes: 0, firstOffset, endOffset };
       retainBuffer(bytes);
       this.#blocks.push(block);
       // If the budget is small, this may drop the new block immediately.

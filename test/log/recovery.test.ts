@@ -7,7 +7,7 @@ import { ProducerEntry } from '../../src/log/producer-entry.ts';
 import { formatProducerSnapshot } from '../../src/log/producer-snapshot.ts';
 import { ProducerState } from '../../src/log/producer-state.ts';
 import { listFileNames, rebuildProducerState } from '../../src/log/recovery.ts';
-import { Segments } from '../../src/log/segments.ts';
+import { LogSegments } from '../../src/log/segments.ts';
 import { TimeIndex } from '../../src/log/time-index.ts';
 import { formatTransactionIndex } from '../../src/log/transaction-index.ts';
 import { parseBatches, MAGIC_POSITION, MAX_TIMESTAMP_POSITION, RecordBatch } from '../../src/wire/record-batch.ts';
@@ -761,7 +761,7 @@ describe('Recovery of single files', () => {
 
   it('replays no producer at or above the requested end', async () => {
     for (const logEndOffset of [1, 2]) {
-      const segments = new Segments();
+      const segments = new LogSegments();
       segments.add(
         segmentWith(
           Buffer.concat(

@@ -31,7 +31,7 @@ describe('A segment', () => {
       segmentWith(bytes, 0, clock),
     );
     clock.advanceNow(3);
-    expect(segments.map((segment) => segment.timeWaitedForRoll(100))).to.deep.equal([100, 70, 3, 3, 60]);
+    expect(segments.map((segment) => segment.computeAgeForRollMs(100))).to.deep.equal([100, 70, 3, 3, 60]);
   });
 
   it('counts as new only after a truncation that empties it', () => {
@@ -39,9 +39,9 @@ describe('A segment', () => {
     const segment = segmentWith(stamped(-1, -1), 0, clock);
     clock.advanceNow(3);
     segment.truncateTo(1);
-    expect(segment.timeWaitedForRoll(-1)).to.equal(3);
+    expect(segment.computeAgeForRollMs(-1)).to.equal(3);
     segment.truncateTo(0);
-    expect(segment.timeWaitedForRoll(-1)).to.equal(0);
+    expect(segment.computeAgeForRollMs(-1)).to.equal(0);
   });
 
   it('finds the first batch with the greatest remaining timestamp after a truncation', () => {

@@ -1,11 +1,11 @@
 import { expect } from 'chai';
 import type { Segment } from '../../src/log/segment.ts';
-import { Segments } from '../../src/log/segments.ts';
+import { LogSegments } from '../../src/log/segments.ts';
 
 const segment = (baseOffset: number, size = 1): Segment => ({ baseOffset, size }) as unknown as Segment;
 
-function of(...baseOffsets: number[]): Segments {
-  const segments = new Segments();
+function of(...baseOffsets: number[]): LogSegments {
+  const segments = new LogSegments();
   for (const baseOffset of baseOffsets) segments.add(segment(baseOffset));
   return segments;
 }

@@ -66,7 +66,7 @@ export function computeCleanableRange(log: Log, cleanerOffset: number | undefine
     firstDirtyOffset,
     firstUncleanableOffset,
     /** The cleaner offset is outside the log and has to be reset. */
-    isReset: needsOffsetReset,
+    needsOffsetReset,
     cleanableBytes,
     dirtyRatio: totalBytes === 0 ? 0 : cleanableBytes / totalBytes,
     /** A record has not been compacted for longer than max.compaction.lag.ms. */

@@ -173,7 +173,7 @@ export class LogCleaner {
 
         // The caller need not wait for this write, since a disk failure takes the directory offline
         // anyway.
-        if (range.isReset) {
+        if (range.needsOffsetReset) {
           directory
             .setCleanedOffset(log, range.firstDirtyOffset)
             .catch((error: unknown) => this.#handleError(log, error));

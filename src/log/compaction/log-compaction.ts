@@ -107,10 +107,10 @@ function buildMappingJob(
     })),
     firstDirtyOffset,
     endOffset: firstUncleanableOffset,
-    aborted: log.abortedTransactions(firstDirtyOffset, firstUncleanableOffset),
+    abortedTransactions: log.abortedTransactions(firstDirtyOffset, firstUncleanableOffset),
     maxKeys: options.maxKeys,
     loadFactor: options.loadFactor,
-    readBytes: options.readBufferBytes,
+    readBufferBytes: options.readBufferBytes,
     maxRecordBytes: log.config.maxDecompressedMessageBytes,
   };
 }
@@ -127,7 +127,7 @@ function buildCompactionJob(
     segments: segmentGroup.map((segment, index) => ({
       baseOffset: segment.baseOffset,
       size: segment.size,
-      aborted: log.abortedTransactions(
+      abortedTransactions: log.abortedTransactions(
         segment.baseOffset,
         segmentGroup[index + 1]?.baseOffset ?? segment.readNextOffset(),
       ),
@@ -142,7 +142,7 @@ function buildCompactionJob(
       (entry) =>
         [entry.producerId, entry.lastBatch?.lastOffset ?? -1, entry.producerEpoch] as const,
     ),
-    readBytes: options.readBufferBytes,
+    readBufferBytes: options.readBufferBytes,
     maxRecordBytes: config.maxDecompressedMessageBytes,
   };
 }

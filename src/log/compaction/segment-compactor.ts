@@ -105,7 +105,7 @@ export class SegmentCompactor {
     const requiredSlots = keyCount > 0 ? Math.ceil(keyCount / job.loadFactor) : 0;
     const offsetMap = new OffsetMap(requiredSlots + 2);
     const transactions = new CompactedTransactions();
-    transactions.addAbortedTransactions(job.aborted);
+    transactions.addAbortedTransactions(job.abortedTransactions);
 
     this.#offsetMap = offsetMap;
     // The second step reads the log again from its start, so it tracks the transactions separately.
@@ -113,7 +113,12 @@ export class SegmentCompactor {
 
     let bytesRead = 0;
     segments: for (const segment of job.segments) {
-      const chunks = this.#readBatchChunks(job.directory, segment, segment.position, job.readBytes);
+      const chunks = this.#readBatchChunks(
+        job.directory,
+        segment,
+        segment.position,
+        job.readBufferBytes,
+      );
       for (const { batches, chunkBytes } of chunks) {
         for (const batch of batches) {
           if (!addBatchToOffsetMap(batch, offsetMap, transactions, job)) break segments;
@@ -178,9 +183,9 @@ export class SegmentCompactor {
     context: CleaningContext,
   ): Promise<void> {
     const { job, counts } = context;
-    this.#transactions.addAbortedTransactions(segment.aborted);
+    this.#transactions.addAbortedTransactions(segment.abortedTransactions);
 
-    const chunks = this.#readBatchChunks(job.directory, segment, 0, job.readBytes);
+    const chunks = this.#readBatchChunks(job.directory, segment, 0, job.readBufferBytes);
     for (const { batches, chunkBytes } of chunks) {
       const retainedBatches: Buffer[] = [];
       for (const batch of batches) {

@@ -13,7 +13,7 @@ export interface OffsetMapJob {
   }[];
   readonly firstDirtyOffset: number;
   readonly endOffset: number;
-  readonly aborted: readonly AbortedTransaction[];
+  readonly abortedTransactions: readonly AbortedTransaction[];
   /**
    * Maximum number of keys in the map; if there are more, only the beginning of the dirty part is
    * cleaned.
@@ -21,7 +21,7 @@ export interface OffsetMapJob {
   readonly maxKeys: number;
   /** Ratio of keys to slots in the map. */
   readonly loadFactor: number;
-  readonly readBytes: number;
+  readonly readBufferBytes: number;
   readonly maxRecordBytes: number;
 }
 
@@ -36,7 +36,7 @@ export interface CompactionJob {
     readonly baseOffset: number;
     readonly size: number;
     /** Aborted transactions with batches in the segment. */
-    readonly aborted: readonly AbortedTransaction[];
+    readonly abortedTransactions: readonly AbortedTransaction[];
     /**
      * Whether tombstones in message sets of magic 0 and 1, which have no delete horizon, are kept.
      */
@@ -58,7 +58,7 @@ export interface CompactionJob {
     lastDataOffset: number,
     producerEpoch: number,
   ])[];
-  readonly readBytes: number;
+  readonly readBufferBytes: number;
   readonly maxRecordBytes: number;
 }
 

@@ -20,8 +20,8 @@ async function fourSegments(config = {}): Promise<CompactedFixture> {
 }
 
 const bounds = ({ log }: CompactedFixture, noted?: number, nowMs = NOW + 8000): (number | boolean)[] => {
-  const { firstDirtyOffset, firstUncleanableOffset, isReset } = computeCleanableRange(log, noted, nowMs);
-  return [firstDirtyOffset, firstUncleanableOffset, isReset];
+  const { firstDirtyOffset, firstUncleanableOffset, needsOffsetReset } = computeCleanableRange(log, noted, nowMs);
+  return [firstDirtyOffset, firstUncleanableOffset, needsOffsetReset];
 };
 
 describe('The cleanable range', () => {

@@ -10,10 +10,10 @@ const JOB = {
   segments: [],
   firstDirtyOffset: 0,
   endOffset: 0,
-  aborted: [],
+  abortedTransactions: [],
   maxKeys: 1,
   loadFactor: 0.9,
-  readBytes: 100,
+  readBufferBytes: 100,
   maxRecordBytes: 100,
 };
 

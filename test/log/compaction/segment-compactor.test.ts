@@ -28,13 +28,13 @@ async function compact(
 ) {
   const { files, size } = segmentWith(Buffer.concat(batches));
   const compactor = new SegmentCompactor(files, async () => undefined);
-  const { aborted = [] } = job;
-  const segments = [{ baseOffset: 0, size, position: 0, endOffset: 10, aborted, retainsLegacyTombstones }];
-  const common = { directory: DIRECTORY, segments, readBytes: 1000, maxRecordBytes: 1000, ...job };
+  const { abortedTransactions = [] } = job;
+  const segments = [{ baseOffset: 0, size, position: 0, endOffset: 10, aborted: abortedTransactions, retainsLegacyTombstones }];
+  const common = { directory: DIRECTORY, segments, readBufferBytes: 1000, maxRecordBytes: 1000, ...job };
   const { latestOffset } = await compactor.buildOffsetMap({
     firstDirtyOffset: 0,
     endOffset: 10,
-    aborted,
+    abortedTransactions,
     maxKeys: 10,
     loadFactor: 0.9,
     ...common,
@@ -131,7 +131,7 @@ describe('The compaction of a segment', () => {
       storedAt(2 * index + 1, marker(0, 0, kind)),
     ]);
     const aborted = [{ producerId: 0, firstOffset: 2, lastOffset: 3, lastStableOffset: 4 }];
-    expect((await compact(batches, { aborted })).left).to.equal('0 1 3 4 5');
+    expect((await compact(batches, { abortedTransactions: aborted })).left).to.equal('0 1 3 4 5');
   });
 
   it('keeps the key of a marker apart from the same key of a record', async () => {

@@ -20,10 +20,10 @@ describe('The worker of a compaction thread', () => {
       segments,
       firstDirtyOffset: 0,
       endOffset: 30,
-      aborted: [],
+      abortedTransactions: [],
       maxKeys: 9,
       loadFactor: 0.9,
-      readBytes: BATCH_BYTES,
+      readBufferBytes: BATCH_BYTES,
       maxRecordBytes: 100,
     };
 
