@@ -213,7 +213,7 @@ export function listAdvertisedApis(
     .map((name) => {
       const { key } = SERVER_APIS[name];
       const servedApi = servedApisByKey?.get(key) ?? getServedApi(key);
-      return servedApi?.advertised;
+      return servedApi?.advertisedRange;
     })
     .filter((range) => range !== undefined)
     .map(({ key, minVersion, maxVersion }) => ({ apiKey: key, minVersion, maxVersion }))

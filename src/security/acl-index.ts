@@ -31,7 +31,7 @@ export function toIndexedAcl(acl: Acl): IndexedAcl {
 /** An invalid range matches no address. */
 function parseHostRange({ host }: Acl): AddressRangeMatcher {
   const result = parseAddressRange(host);
-  return 'range' in result ? result.range : () => false;
+  return 'isInRange' in result ? result.isInRange : () => false;
 }
 
 export function toAclKey(principal: string, host: string): string {

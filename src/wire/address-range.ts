@@ -7,7 +7,7 @@ import { formatJavaAddress } from '../basics/java-address.ts';
 export type AddressRangeMatcher = (address: string) => boolean;
 
 export type AddressRangeParseResult =
-  | { readonly range: AddressRangeMatcher }
+  | { readonly isInRange: AddressRangeMatcher }
   | { readonly problem: string };
 
 const IPV4_PATTERN = /^(\d{1,3})\.(\d{1,3})\.(\d{1,3})\.(\d{1,3})$/;
@@ -40,7 +40,7 @@ function parseIpv4Range(text: string): AddressRangeParseResult {
   const networkNumber = Math.floor(octetsToNumber(bytes) / addressCount);
 
   return {
-    range: (host) => {
+    isInRange: (host) => {
       const hostOctets = parseIpv4Octets(host);
       if (hostOctets === undefined) return false;
 
@@ -81,7 +81,7 @@ function parseIpv6Range(text: string): AddressRangeParseResult {
   }
 
   return {
-    range: (host) => {
+    isInRange: (host) => {
       const hostGroups = parseIpv6Groups(host);
       if (hostGroups === undefined) return false;
 

@@ -196,12 +196,12 @@ export class FrameReader {
       this.#isAdmitted = true;
     }
 
-    if (this.#frameBytes === 0) return this.#finish(EMPTY_BUFFER);
-    this.#fill();
-    return this.#filledBytes === this.#frameBytes ? this.#finish(this.#frame) : undefined;
+    if (this.#frameBytes === 0) return this.#finishFrame(EMPTY_BUFFER);
+    this.#fillFrame();
+    return this.#filledBytes === this.#frameBytes ? this.#finishFrame(this.#frame) : undefined;
   }
 
-  #finish(frame: Buffer): Buffer {
+  #finishFrame(frame: Buffer): Buffer {
     this.#followsLargeFrame = frame.length >= LARGE_FRAME_BYTES;
     this.#frameBytes = -1;
     this.#isAdmitted = false;
@@ -247,7 +247,7 @@ export class FrameReader {
     return end;
   }
 
-  #fill(): void {
+  #fillFrame(): void {
     while (this.#filledBytes < this.#frameBytes) {
       const chunk = this.#chunks[0];
       if (chunk === undefined) return;

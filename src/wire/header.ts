@@ -23,7 +23,7 @@ export interface ServedApi {
    * The range in ApiVersions. For Produce it is wider than the served range, because some clients
    * need a lower minimum.
    */
-  readonly advertised: AdvertisedRange;
+  readonly advertisedRange: AdvertisedRange;
 }
 
 export interface ParsedRequestHeader {
@@ -63,7 +63,7 @@ export function buildServedApis(
       api,
       minVersion,
       maxVersion,
-      advertised: advertisedRange,
+      advertisedRange,
     });
   }
 

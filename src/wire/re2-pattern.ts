@@ -17,7 +17,7 @@ let re2Module: Re2Module | undefined;
 
 /** Undefined when the pattern is invalid. */
 export function compileRe2Pattern(pattern: string): Re2Pattern | undefined {
-  const compileResult = compile(pattern);
+  const compileResult = compileOrDescribeError(pattern);
   return typeof compileResult === 'string' ? undefined : compileResult;
 }
 
@@ -44,7 +44,7 @@ const UNICODE_CLASS_COST = 50;
 
 /** The error message for an invalid pattern; undefined if the pattern is valid. */
 export function findPatternError(pattern: string): string | undefined {
-  const compileResult = compile(pattern);
+  const compileResult = compileOrDescribeError(pattern);
   return typeof compileResult === 'string' ? compileResult : undefined;
 }
 
@@ -80,7 +80,7 @@ function hasRepeatedBrace(pattern: string): boolean {
   );
 }
 
-function compile(pattern: string): Re2Pattern | string {
+function compileOrDescribeError(pattern: string): Re2Pattern | string {
   re2Module ??= createRequire(import.meta.url)('re2js') as Re2Module;
 
   try {

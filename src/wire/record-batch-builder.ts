@@ -52,7 +52,7 @@ interface DerivedHeaderFields {
   /**
    * Whether `baseTimestamp` is the delete horizon of the batch's tombstones and markers (KIP-534).
    */
-  readonly deleteHorizon?: boolean;
+  readonly hasDeleteHorizon?: boolean;
 }
 
 export interface BatchHeader extends CallerHeaderFields, DerivedHeaderFields {}
@@ -135,7 +135,7 @@ function encodeAttributes(header: CallerHeaderFields, derivedFields: DerivedHead
     (header.timestampType === 'LogAppendTime' ? layout.TIMESTAMP_TYPE_BIT : 0) |
     (header.transactional ? layout.TRANSACTIONAL_BIT : 0) |
     (header.control ? layout.CONTROL_BIT : 0) |
-    (derivedFields.deleteHorizon ? layout.DELETE_HORIZON_BIT : 0)
+    (derivedFields.hasDeleteHorizon ? layout.DELETE_HORIZON_BIT : 0)
   );
 }
 

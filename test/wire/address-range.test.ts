@@ -5,7 +5,7 @@ import { parseAddressRange } from '../../src/wire/address-range.ts';
 function isIn(range: string, address: string): boolean {
   const parsed = parseAddressRange(range);
   if ('problem' in parsed) throw new Error(parsed.problem);
-  return parsed.range(address);
+  return parsed.isInRange(address);
 }
 
 describe('ranges of addresses', () => {

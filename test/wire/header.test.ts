@@ -44,7 +44,7 @@ describe('headers', () => {
   it('are served for a range of versions, with a wider advertised range for Produce', () => {
     const produce = getServedApi(APIS.produce.key);
     expect(produce?.minVersion).to.equal(3);
-    expect(produce?.advertised.minVersion).to.equal(0);
+    expect(produce?.advertisedRange.minVersion).to.equal(0);
     expect(getServedApi(4)).to.equal(undefined);
   });
 

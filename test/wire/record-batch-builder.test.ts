@@ -48,7 +48,7 @@ describe('building a batch', () => {
       { timestampType: 'LogAppendTime' },
       { transactional: true },
       { control: true },
-      { deleteHorizon: true },
+      { hasDeleteHorizon: true },
     ] as const;
     const attributes = changes.map(
       (change) => new RecordBatch(assembleBatch(Buffer.alloc(0), { ...header, ...change })).attributes,

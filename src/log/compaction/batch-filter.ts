@@ -150,7 +150,7 @@ const assembleFilteredBatch = (
     ...copyUnchangedHeaderFields(batch),
     ...header,
     codec,
-    deleteHorizon: deleteHorizonMs !== undefined,
+    hasDeleteHorizon: deleteHorizonMs !== undefined,
   });
 };
 
@@ -291,6 +291,6 @@ function convertLegacyBatch(batch: RecordBatch, filter: BatchFilter): Buffer | u
     baseTimestamp,
     // With LogAppendTime, all records have the timestamp of the set.
     maxTimestamp: findMaxTimestamp(records.map(({ exactTimestamp }) => exactTimestamp)),
-    deleteHorizon: deleteHorizonMs !== undefined,
+    hasDeleteHorizon: deleteHorizonMs !== undefined,
   });
 }

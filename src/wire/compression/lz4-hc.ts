@@ -48,12 +48,12 @@ const HASH_FACTOR = 0x9e37_79b1;
 
 const createWorkspace = () => ({
   /** For each hash of four bytes, the last position with this hash; -1 if there is none. */
-  latest: new Int32Array(1 << HASH_BITS),
+  lastPositionByHash: new Int32Array(1 << HASH_BITS),
   /**
    * For each position, the distance to the previous position with the same hash; 0 if there is
    * none.
    */
-  back: new Uint16Array(HC_BLOCK_BYTES),
+  chainDistances: new Uint16Array(HC_BLOCK_BYTES),
   /**
    * For each position, the length of the longest match, later of the chosen match; 0 for a literal.
    */
@@ -64,7 +64,7 @@ const createWorkspace = () => ({
   /** Large enough for a block that does not compress. */
   compressed: Buffer.alloc(HC_BLOCK_BYTES + Math.ceil(HC_BLOCK_BYTES / 255) + 16),
   /** Remaining budget, see WORK_BUDGET_PER_POSITION. */
-  workLeft: 0,
+  remainingWork: 0,
 });
 
 type Workspace = ReturnType<typeof createWorkspace>;
@@ -86,10 +86,7 @@ export function compressBlockHc(data: Buffer, level: number): Buffer {
   return Buffer.from(sharedWorkspace.compressed.subarray(0, compressedSize));
 }
 
-function buildHashChains(
-  data: Buffer,
-  { latest: lastPositionByHash, back: chainDistances }: Workspace,
-): void {
+function buildHashChains(data: Buffer, { lastPositionByHash, chainDistances }: Workspace): void {
   lastPositionByHash.fill(-1);
   for (let position = 0; position <= data.length - MIN_MATCH; position++) {
     const hash = Math.imul(data.readInt32LE(position), HASH_FACTOR) >>> (32 - HASH_BITS);
@@ -107,15 +104,18 @@ function findMatches(data: Buffer, workspace: Workspace, maxCandidates: number):
   let distance = 0;
 
   lengths.fill(0, 0, data.length);
-  workspace.workLeft = 0;
+  workspace.remainingWork = 0;
 
   for (let position = 0; position <= lastStart; position++) {
-    workspace.workLeft += WORK_BUDGET_PER_POSITION;
+    workspace.remainingWork += WORK_BUDGET_PER_POSITION;
 
     // The match of the previous position continues here.
     if (length > 0) length--;
     if (length < SUFFICIENT_MATCH_LENGTH) {
-      const candidateBudget = Math.max(MIN_CANDIDATES, Math.min(maxCandidates, workspace.workLeft));
+      const candidateBudget = Math.max(
+        MIN_CANDIDATES,
+        Math.min(maxCandidates, workspace.remainingWork),
+      );
       const matchPosition = findLongestMatch(
         data,
         workspace,
@@ -163,7 +163,7 @@ function findLongestMatch(
   lengthToBeat: number,
   maxCandidates: number,
 ): number {
-  const { back: chainDistances } = workspace;
+  const { chainDistances } = workspace;
   const sufficientLength = Math.min(end - position, SUFFICIENT_MATCH_LENGTH);
   let bestLength = lengthToBeat;
   let bestPosition = -1;
@@ -189,7 +189,7 @@ function findLongestMatch(
     chainOffset = findRarestSequenceOffset(chainDistances, candidate, length - MIN_MATCH);
   }
 
-  workspace.workLeft -= maxCandidates - remainingBudget;
+  workspace.remainingWork -= maxCandidates - remainingBudget;
   return bestPosition;
 }
 

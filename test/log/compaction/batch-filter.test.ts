@@ -240,7 +240,7 @@ describe('The batch filter', () => {
         greatest: LAST,
         records: [LAST],
       });
-      const farHorizon = distant([FAR, FAR + 1n, FAR + 2n], { deleteHorizon: true });
+      const farHorizon = distant([FAR, FAR + 1n, FAR + 2n], { hasDeleteHorizon: true });
       const less = filtered(farHorizon, { shouldRetainRecord: (offset) => offset !== 1000 });
       expect(timesOf(less)).to.deep.equal({ base: FAR, greatest: FAR + 2n, records: [FAR + 1n, FAR + 2n] });
     });
