@@ -19,5 +19,5 @@ export const createPartitions: Handler<'createPartitions'> = async (request, con
     requester: context.requester,
     mayChangePartitions: mutationQuota?.tryConsume,
   });
-  return { throttleTimeMs: mutationQuota?.throttleTimeMs() ?? 0, results };
+  return { throttleTimeMs: mutationQuota?.getThrottleTimeMs() ?? 0, results };
 };

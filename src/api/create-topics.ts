@@ -22,5 +22,5 @@ export const createTopics: Handler<'createTopics'> = async (request, context) =>
     requester: context.requester,
     mayChangePartitions: mutationQuota?.tryConsume,
   });
-  return { throttleTimeMs: mutationQuota?.throttleTimeMs() ?? 0, topics };
+  return { throttleTimeMs: mutationQuota?.getThrottleTimeMs() ?? 0, topics };
 };

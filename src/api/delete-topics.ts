@@ -27,7 +27,7 @@ export const deleteTopics: Handler<'deleteTopics'> = async (request, context) =>
     requester: context.requester,
     mayChangePartitions: mutationQuota?.tryConsume,
   });
-  return { throttleTimeMs: mutationQuota?.throttleTimeMs() ?? 0, responses };
+  return { throttleTimeMs: mutationQuota?.getThrottleTimeMs() ?? 0, responses };
 };
 
 function buildDeletionDisabledResponse(

@@ -44,7 +44,7 @@ function listResourceNames(type: number, { image }: RequestContext): string[] {
     return [...image.brokers.keys()].map(String);
   }
 
-  return [...image.configuredResources()]
+  return [...image.listConfiguredResources()]
     .filter(({ resource }) => resource.type === type)
     .map(({ resource }) => resource.name);
 }

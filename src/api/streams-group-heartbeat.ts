@@ -32,10 +32,7 @@ async function processHeartbeat(
   context: RequestContext,
 ): Promise<HeartbeatResponse> {
   const groups = await context.groups.streams();
-  const { response, toCreate: topicsToCreate } = await groups.heartbeat(
-    request,
-    toGroupClientInfo(context),
-  );
+  const { response, topicsToCreate } = await groups.heartbeat(request, toGroupClientInfo(context));
 
   return topicsToCreate.length === 0
     ? response

@@ -14,13 +14,13 @@ export class ClusterChangeCounters {
   recordChanges(changes: readonly MetadataChange[], nodeId: number): void {
     for (const change of changes) {
       if (change.kind !== 'partitionChanged') continue;
-      const { partition, previous } = change;
-      if (isUncleanElection(partition, previous)) this.#uncleanElections++;
+      const { partition, previousPartition } = change;
+      if (isUncleanElection(partition, previousPartition)) this.#uncleanElections++;
 
       // Every node sees the change. Only the leader counts it, so that the cluster's sum is right.
       if (partition.leader !== nodeId) continue;
-      if (partition.isr.length < previous.isr.length) this.#isrShrinks++;
-      if (partition.isr.length > previous.isr.length) this.#isrExpands++;
+      if (partition.isr.length < previousPartition.isr.length) this.#isrShrinks++;
+      if (partition.isr.length > previousPartition.isr.length) this.#isrExpands++;
     }
   }
 

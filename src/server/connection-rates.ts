@@ -69,7 +69,10 @@ export class ConnectionRates {
    */
   recordAndGetAcceptDelayMs(nowMs: number): number {
     this.#totalRate.record(1, nowMs);
-    return Math.min(this.#totalRate.throttleTimeMs(this.maxPerSecond, nowMs), this.#windows.sizeMs);
+    return Math.min(
+      this.#totalRate.computeThrottleTimeMs(this.maxPerSecond, nowMs),
+      this.#windows.sizeMs,
+    );
   }
 
   /**

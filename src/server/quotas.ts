@@ -46,5 +46,6 @@ export function createBrokerMutationQuota(
   clock: Clock,
 ): () => PartitionChangeQuota {
   const brokerAsClient = { user: 'ANONYMOUS', clientId: String(nodeId) };
-  return () => quotas.mutation.forRequest(brokerAsClient, true, () => clock.monotonic()).tryConsume;
+  return () =>
+    quotas.mutation.createRequestQuota(brokerAsClient, true, () => clock.monotonic()).tryConsume;
 }

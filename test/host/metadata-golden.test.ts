@@ -30,7 +30,7 @@ function contents(image: MetadataImage) {
   const sorted = <V>(map: ReadonlyMap<string | number, V>) => [...map].sort(([a], [b]) => (a < b ? -1 : 1));
   return {
     topics: sorted(image.topicsByName).map(([name, topic]) => [name, topic.id, sorted(topic.partitions)]),
-    configs: [...image.configuredResources()]
+    configs: [...image.listConfiguredResources()]
       .map(({ resource, configs }) => [`${resource.type} ${resource.name}`, sorted(configs)])
       .sort((a, b) => (String(a[0]) < String(b[0]) ? -1 : 1)),
     brokers: sorted(image.brokers).map(([id, broker]) => [id, { ...broker, features: sorted(broker.features) }]),

@@ -34,7 +34,10 @@ class ChangingGroup {
     const count = 1 + this.#below(4);
     const most = this.#below(5) === 0 ? 60 : 8;
     this.#subtopologies = new Map(
-      Array.from({ length: count }, (_, id) => [String(id), { tasks: 1 + this.#below(most), isStateful: this.#below(2) === 0 }]),
+      Array.from({ length: count }, (_, id) => [
+        String(id),
+        { taskCount: 1 + this.#below(most), isStateful: this.#below(2) === 0 },
+      ]),
     );
     this.#standbyReplicas = this.#below(3);
     for (let at = 0; at <= this.#below(8); at++) this.#join();
@@ -54,8 +57,8 @@ class ChangingGroup {
   #offsets(): StreamsAssignorMember['offsets'] {
     const offsets = new Map<string, Map<number, bigint>>();
     if (this.#below(3) > 0) return offsets;
-    for (const [id, { tasks }] of this.#subtopologies) {
-      const own = Array.from({ length: tasks }, (_, number) => [number, BigInt(this.#below(4))] as const);
+    for (const [id, { taskCount }] of this.#subtopologies) {
+      const own = Array.from({ length: taskCount }, (_, number) => [number, BigInt(this.#below(4))] as const);
       offsets.set(id, new Map(own.filter(() => this.#below(3) === 0)));
     }
     return offsets;

@@ -58,14 +58,22 @@ const plainOwned = ({ active, standby, warmup }: OwnedTasks) => ({
   standby: listed(standby),
   warmup: listed(warmup),
 });
-const plainMember = ({ memberId, processId, state, epoch, previousEpoch, assigned, revoking }: StreamsMember) => ({
+const plainMember = ({
+  memberId,
+  processId,
+  state,
+  epoch,
+  previousEpoch,
+  assignedTasks,
+  tasksPendingRevocation,
+}: StreamsMember) => ({
   memberId,
   processId,
   state: encodeMemberState(state),
   epoch,
   previousEpoch,
-  assigned: plainOwned(assigned),
-  revoking: plainOwned(revoking),
+  assigned: plainOwned(assignedTasks),
+  revoking: plainOwned(tasksPendingRevocation),
 });
 
 function question(): Question {
@@ -94,7 +102,15 @@ function question(): Question {
     const others = [MemberState.STABLE, MemberState.UNRELEASED, ...(below(9) === 0 ? [MemberState.UNKNOWN] : [])];
     const state = givesUp ? MemberState.UNREVOKED : pick(others);
     const epoch = EPOCH - below(3);
-    return { ...newStreamsMember(`member-${at}`), processId, state, epoch, previousEpoch: epoch - 1, assigned, revoking };
+    return {
+      ...newStreamsMember(`member-${at}`),
+      processId,
+      state,
+      epoch,
+      previousEpoch: epoch - 1,
+      assignedTasks: assigned,
+      tasksPendingRevocation: revoking,
+    };
   });
   const [member = newStreamsMember('')] = members;
   const drawOwnedTasks = () => (below(4) === 0 ? new Heap().withoutEpochs : said.withoutEpochs);

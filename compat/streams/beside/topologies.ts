@@ -75,10 +75,13 @@ function question(): Question {
   });
   const asked = { topics: Object.fromEntries(topics), subtopologies: own };
   if (isGroupRequestError(found)) return { asked, ours: found };
-  const { problem } = found;
-  const tasks = Object.fromEntries([...(found.subtopologies ?? [])].map(([id, one]) => [id, one.tasks]));
-  const toCreate = found.toCreate.map(({ name, partitions }) => `${name} ${partitions}`);
-  return { asked, ours: { tasks, toCreate, ...(problem && { status: problem.statusCode, detail: problem.statusDetail }) } };
+  const { notReadyStatus } = found;
+  const tasks = Object.fromEntries([...(found.subtopologies ?? [])].map(([id, one]) => [id, one.taskCount]));
+  const toCreate = found.topicsToCreate.map(({ name, partitions }) => `${name} ${partitions}`);
+  return {
+    asked,
+    ours: { tasks, toCreate, ...(notReadyStatus && { status: notReadyStatus.statusCode, detail: notReadyStatus.statusDetail }) },
+  };
 }
 
 const questions = Array.from({ length: Number(count) }, question);

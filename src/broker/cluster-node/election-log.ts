@@ -52,7 +52,10 @@ function describeEmptyRestarts(
   shouldReport: BrokerFilter,
 ): readonly string[] {
   const emptiedPartitions = changes.flatMap((change) => {
-    if (change.kind !== 'partitionChanged' || !hasLostAllDirectories(image, change.previous)) {
+    if (
+      change.kind !== 'partitionChanged' ||
+      !hasLostAllDirectories(image, change.previousPartition)
+    ) {
       return [];
     }
 
@@ -86,10 +89,12 @@ function describeUncleanElections(
   const elections = changes.flatMap((change) => {
     if (change.kind !== 'partitionChanged') return [];
 
-    const { topic, partition, previous } = change;
+    const { topic, partition, previousPartition } = change;
     const { leader, replicas, recovering, index } = partition;
     const wasEligible =
-      leader === NO_LEADER || previous.isr.includes(leader) || previous.elr.includes(leader);
+      leader === NO_LEADER ||
+      previousPartition.isr.includes(leader) ||
+      previousPartition.elr.includes(leader);
     if (!recovering || wasEligible || replicas.length < 2 || !shouldReport(leader)) return [];
 
     return [
@@ -97,7 +102,7 @@ function describeUncleanElections(
         leader,
         topic: topic.name,
         name: formatPartitionName(topic.name, index),
-        wasLastLeader: previous.lastKnownElr.includes(leader),
+        wasLastLeader: previousPartition.lastKnownElr.includes(leader),
       },
     ];
   });

@@ -40,7 +40,7 @@ export function watchSchemaValidationConfigs(broker: LocalBroker): void {
     schemas.validation = topics.size > 0 ? validation : undefined;
   };
 
-  for (const { resource } of image.configuredResources()) {
+  for (const { resource } of image.listConfiguredResources()) {
     if (resource.type === ConfigResourceType.TOPIC) configure(resource.name);
   }
 

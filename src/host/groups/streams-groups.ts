@@ -20,7 +20,7 @@ import { type GroupServices, describeGroupsOfType } from './group-services.ts';
 export interface StreamsHeartbeatResult {
   readonly response: ApiTypes['streamsGroupHeartbeat']['responseDraft'];
   /** Topics that the application needs but that do not exist yet. */
-  readonly toCreate: readonly InternalTopic[];
+  readonly topicsToCreate: readonly InternalTopic[];
 }
 
 export class StreamsGroups {
@@ -42,7 +42,10 @@ export class StreamsGroups {
     const input: GroupInput = { kind: 'streams', input: { kind: 'heartbeat', request, client } };
     const result = await this.#services.submit('streamsHeartbeat', request.groupId, input);
     if (result.reply !== undefined) return result.reply;
-    return { response: { ...EMPTY_HEARTBEAT_RESPONSE, errorCode: result.error }, toCreate: [] };
+    return {
+      response: { ...EMPTY_HEARTBEAT_RESPONSE, errorCode: result.error },
+      topicsToCreate: [],
+    };
   }
 
   describe(

@@ -56,7 +56,7 @@ export class ShareGroups {
       kind: 'initialized',
       groupId,
       partitions: toPartitionsByTopic(request),
-      isDone: findFirstError(results) === ErrorCode.NONE,
+      hasSucceeded: findFirstError(results) === ErrorCode.NONE,
     });
     return results;
   }
@@ -117,7 +117,7 @@ export class ShareGroups {
       return buildEmptyOffsetsResponse(outcome.error, outcome.message);
     }
 
-    const { response, initialize: initializeRequest } = outcome;
+    const { response, initializeRequest } = outcome;
     if (initializeRequest.topics.length === 0) return response;
 
     const errors = collectPartitionErrors(await this.#initialize(initializeRequest, submit));
@@ -153,13 +153,13 @@ export class ShareGroups {
       return buildEmptyOffsetsResponse(outcome.error, outcome.message);
     }
 
-    const { refused: rejectedTopics, deletion } = outcome;
-    if (deletion.topics.length === 0) {
+    const { failedTopics: rejectedTopics, deleteStateRequest } = outcome;
+    if (deleteStateRequest.topics.length === 0) {
       return { ...buildEmptyOffsetsResponse(ErrorCode.NONE), responses: rejectedTopics };
     }
 
     const persister = await this.#services.shareState();
-    const { results } = await persister.delete(deletion);
+    const { results } = await persister.delete(deleteStateRequest);
 
     const { image } = this.#services;
     const topicResults = results.map(({ topicId, partitions }) => {

@@ -50,10 +50,10 @@ export interface EpochGroup<Member extends EpochMember = EpochMember, Target = u
    * The largest number of members so far. It determines the order in which Apache Kafka lists the
    * members.
    */
-  mostMembers: number;
+  peakMemberCount: number;
   /** Member id by instance id. */
   readonly staticMembers: Map<string, string>;
-  readonly targets: Map<string, Target>;
+  readonly targetAssignments: Map<string, Target>;
   /** The group epoch for which `targets` was computed. */
   assignmentEpoch: number;
   /** Time of the last assignment; 0 if the next assignment need not wait for the interval. */
@@ -76,9 +76,9 @@ export function newEpochGroup<Type extends EpochGroupType>(type: Type, groupId: 
     epoch: FIRST_EPOCH,
     metadataHash: 0n,
     members: new Map<string, never>(),
-    mostMembers: 0,
+    peakMemberCount: 0,
     staticMembers: new Map<string, string>(),
-    targets: new Map<string, never>(),
+    targetAssignments: new Map<string, never>(),
     assignmentEpoch: FIRST_EPOCH,
     assignmentTimestampMs: 0,
   };
@@ -143,7 +143,7 @@ export function computeEpochGroupState(
 /** The members, in Apache Kafka's order. */
 export function listMembersInKafkaOrder<Member extends EpochMember>({
   members,
-  mostMembers: peakMemberCount,
+  peakMemberCount,
 }: EpochGroup<Member>): readonly Member[] {
   return sortLikeTimelineHashMap(
     [...members.values()],

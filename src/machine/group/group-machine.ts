@@ -228,8 +228,8 @@ export class GroupMachine
 
   /** Handles every deadline that has passed. */
   onDeadline(now: Instant): GroupStep {
-    let isExpiry = false;
-    const isAtomic = (): boolean => !isExpiry;
+    let hasRunExpiry = false;
+    const isAtomic = (): boolean => !hasRunExpiry;
 
     return this.#runStep(now, isAtomic, (context) => {
       const expiredAlarmsByType: MemberAlarmsByGroupType = {
@@ -244,7 +244,7 @@ export class GroupMachine
         alarm !== undefined;
         alarm = context.volatile.alarms.takeDue(now.monotonicMs)
       ) {
-        if (alarm.kind === 'expiry') isExpiry = true;
+        if (alarm.kind === 'expiry') hasRunExpiry = true;
         const type = 'memberId' in alarm ? this.durable.groups.get(alarm.groupId)?.type : undefined;
         if (alarm.kind === 'firstAssignment') {
           firstAssignmentGroupIds.push(alarm.groupId);
@@ -303,7 +303,7 @@ export class GroupMachine
 
   #runStep(
     now: Instant,
-    atomic: boolean | (() => boolean),
+    atomicity: boolean | (() => boolean),
     run: (context: GroupStepContext) => void,
   ): GroupStep {
     const { config, durable, volatile, topics } = this;
@@ -321,7 +321,7 @@ export class GroupMachine
     run(context);
 
     const { records, replies, followUps, effects } = context;
-    const isAtomic = typeof atomic === 'boolean' ? atomic : atomic();
+    const isAtomic = typeof atomicity === 'boolean' ? atomicity : atomicity();
     return {
       records,
       isAtomic,

@@ -22,7 +22,7 @@ export type ShareInput =
       readonly kind: 'initialized';
       readonly groupId: string;
       readonly partitions: PartitionsByTopicId;
-      readonly isDone: boolean;
+      readonly hasSucceeded: boolean;
     }
   /** Asks which partitions have offsets. */
   | { readonly kind: 'findOffsets'; readonly groupId: string }
@@ -46,12 +46,12 @@ export type DeleteOffsetsTopicResponse = Response<'deleteShareGroupOffsets'>['re
 /** `response` may be sent only after the share coordinator has also initialized the state. */
 export interface AlterShareOffsetsResult {
   readonly response: Response<'alterShareGroupOffsets'>;
-  readonly initialize: RequestDraft<'initializeShareGroupState'>;
+  readonly initializeRequest: RequestDraft<'initializeShareGroupState'>;
 }
 
 export interface DeleteShareOffsetsResult {
-  readonly refused: readonly DeleteOffsetsTopicResponse[];
-  readonly deletion: RequestDraft<'deleteShareGroupState'>;
+  readonly failedTopics: readonly DeleteOffsetsTopicResponse[];
+  readonly deleteStateRequest: RequestDraft<'deleteShareGroupState'>;
 }
 
 export type ShareReply =

@@ -22,7 +22,7 @@ export type StreamsReply =
       readonly kind: 'streamsHeartbeat';
       readonly response: Response<'streamsGroupHeartbeat'>;
       /** Internal topics of the application that do not exist yet. */
-      readonly toCreate: readonly InternalTopic[];
+      readonly topicsToCreate: readonly InternalTopic[];
     }
   | {
       readonly kind: 'describeStreams';

@@ -28,16 +28,16 @@ type AclCreationResult = Response<'createAcls'>['results'][number];
 type AclFilterResult = Response<'deleteAcls'>['filterResults'][number];
 
 const CREATION_SUCCESS: AclCreationResult = { errorCode: ErrorCode.NONE, errorMessage: '' };
-const OK = { errorCode: ErrorCode.NONE, errorMessage: null };
+const NO_ERROR_FIELDS = { errorCode: ErrorCode.NONE, errorMessage: null };
 
 export function createAcls(
   { creations }: Request<'createAcls'>,
   { image, generateUuid }: ControllerContext,
 ): ControllerResult<readonly AclCreationResult[]> {
-  const names = new Set(creations.map(({ resourceName }) => resourceName));
+  const resourceNames = new Set(creations.map(({ resourceName }) => resourceName));
   const existingAclKeys = new Set<string>();
   for (const acl of image.acls.values()) {
-    if (names.has(acl.resourceName)) existingAclKeys.add(buildAclKey(acl));
+    if (resourceNames.has(acl.resourceName)) existingAclKeys.add(buildAclKey(acl));
   }
 
   const records: MetadataRecordDraft[] = [];
@@ -134,7 +134,7 @@ export function deleteAcls(
   { filters }: Request<'deleteAcls'>,
   { image }: ControllerContext,
 ): ControllerResult<readonly AclFilterResult[]> {
-  const ids = new Set<string>();
+  const deletedAclIds = new Set<string>();
   const reply = filters.map((filter): AclFilterResult => {
     const problem = validateAclFilter(filter);
     if (problem !== undefined) {
@@ -142,11 +142,14 @@ export function deleteAcls(
     }
 
     const matchingAcls = [...image.acls.values()].filter((acl) => matchesFilter(acl, filter));
-    for (const { id } of matchingAcls) ids.add(id);
-    return { ...OK, matchingAcls: matchingAcls.map((acl) => ({ ...OK, ...withoutId(acl) })) };
+    for (const { id } of matchingAcls) deletedAclIds.add(id);
+    return {
+      ...NO_ERROR_FIELDS,
+      matchingAcls: matchingAcls.map((acl) => ({ ...NO_ERROR_FIELDS, ...withoutId(acl) })),
+    };
   });
 
-  if (ids.size > MAX_RECORDS_PER_OPERATION) {
+  if (deletedAclIds.size > MAX_RECORDS_PER_OPERATION) {
     const errorResult = {
       errorCode: TOO_MANY_ACLS_ERROR.error,
       errorMessage: TOO_MANY_ACLS_ERROR.message,
@@ -155,7 +158,7 @@ export function deleteAcls(
     return { records: [], reply: filters.map(() => errorResult) };
   }
 
-  const records = [...ids].map(
+  const records = [...deletedAclIds].map(
     (id) => ({ kind: 'RemoveAccessControlEntryRecord', value: { id } }) as const,
   );
   return { records, reply };

@@ -112,9 +112,9 @@ function validatePartitionRequest(
   if (partitionEpoch < partition.partitionEpoch) return ErrorCode.INVALID_UPDATE_VERSION;
 
   const isr = newIsrWithEpochs.map((member) => member.brokerId);
-  const isValid =
+  const hasOnlyDistinctReplicas =
     new Set(isr).size === isr.length && isr.every((broker) => partition.replicas.includes(broker));
-  if (!isValid || !isr.includes(partition.leader)) return ErrorCode.INVALID_REQUEST;
+  if (!hasOnlyDistinctReplicas || !isr.includes(partition.leader)) return ErrorCode.INVALID_REQUEST;
 
   const isRecovering = partitionRequest.leaderRecoveryState === 1;
   if (isRecovering && (isr.length > 1 || !partition.recovering)) return ErrorCode.INVALID_REQUEST;

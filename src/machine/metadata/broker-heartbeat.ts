@@ -35,7 +35,7 @@ export function handleBrokerHeartbeat(
   // A broker stays fenced until it has read its own registration. Before that, it would act on the
   // metadata of its previous process.
   const offset = Number(request.currentMetadataOffset);
-  const isCaughtUp = offset >= Math.max(broker.epoch, sessions.registeredOffset(brokerId));
+  const isCaughtUp = offset >= Math.max(broker.epoch, sessions.getRegisteredOffset(brokerId));
   const currentState = getCurrentState(broker, sessions);
   const nextState = computeNextState(currentState, request, isCaughtUp, context);
   const records =
@@ -73,7 +73,7 @@ function getCurrentState(
   { id, fenced }: BrokerImage,
   sessions: BrokerSessions,
 ): BrokerControlState {
-  if (sessions.shutdownOffset(id) >= 0) return 'shuttingDown';
+  if (sessions.getShutdownOffset(id) >= 0) return 'shuttingDown';
   return fenced ? 'fenced' : 'unfenced';
 }
 
@@ -105,7 +105,8 @@ function computeNextState(
 
   // The broker may stop once all other active brokers have read who the new leaders are.
   const isLeadershipHandedOver =
-    !hasLeaderships() && sessions.shutdownOffset(brokerId) <= sessions.getLowestActiveOffset(image);
+    !hasLeaderships() &&
+    sessions.getShutdownOffset(brokerId) <= sessions.getLowestActiveOffset(image);
   return isLeadershipHandedOver ? 'shutDownNow' : 'shuttingDown';
 }
 

@@ -56,7 +56,7 @@ function validateRegistration(
   const isIdInUse =
     isOtherIncarnation &&
     !existingBroker.fenced &&
-    (isSoleVoterBroker || sessions.isValid(request.brokerId, monotonicMs));
+    (isSoleVoterBroker || sessions.hasValidSession(request.brokerId, monotonicMs));
   if (isIdInUse) {
     return {
       error: ErrorCode.DUPLICATE_BROKER_REGISTRATION,

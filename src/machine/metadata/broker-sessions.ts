@@ -82,16 +82,16 @@ export class BrokerSessions {
     }
   }
 
-  registeredOffset(brokerId: number): number {
+  getRegisteredOffset(brokerId: number): number {
     return this.#sessions.get(brokerId)?.registeredOffset ?? -1;
   }
 
-  isValid(brokerId: number, nowMs: number): boolean {
+  hasValidSession(brokerId: number, nowMs: number): boolean {
     const session = this.#sessions.get(brokerId);
     return session !== undefined && session.lastContactMs + this.timeoutMs >= nowMs;
   }
 
-  shutdownOffset(brokerId: number): number {
+  getShutdownOffset(brokerId: number): number {
     return this.#sessions.get(brokerId)?.shutdownOffset ?? -1;
   }
 

@@ -98,24 +98,24 @@ function alterEachResource<R extends Resource>(
   resources: readonly R[],
   validateOnly: boolean,
   context: ConfigValidationContext,
-  alter: (resource: R) => readonly ConfigRecordDraft[] | ApiError,
+  alterResource: (resource: R) => readonly ConfigRecordDraft[] | ApiError,
 ): ControllerResult<Response<'incrementalAlterConfigs'>['responses'][number][]> {
-  const counts = new Map<string, number>();
+  const countByResourceKey = new Map<string, number>();
   const toResourceKey = ({ resourceType, resourceName }: R): string =>
     `${resourceType}:${resourceName}`;
   for (const resource of resources) {
     const key = toResourceKey(resource);
-    counts.set(key, (counts.get(key) ?? 0) + 1);
+    countByResourceKey.set(key, (countByResourceKey.get(key) ?? 0) + 1);
   }
 
   const records: ConfigRecordDraft[] = [];
   const reply = resources.map((resource) => {
     const { resourceType, resourceName } = resource;
-    const isDuplicate = (counts.get(toResourceKey(resource)) ?? 0) > 1;
+    const isDuplicate = (countByResourceKey.get(toResourceKey(resource)) ?? 0) > 1;
     const recordsOrError = isDuplicate
       ? createInvalidRequestError('Each resource must appear at most once.')
       : (validateConfigList(resource) ??
-        alter({ ...resource, configs: toStoredConfigs(resource, context) }));
+        alterResource({ ...resource, configs: toStoredConfigs(resource, context) }));
     if ('error' in recordsOrError) {
       return {
         resourceType,

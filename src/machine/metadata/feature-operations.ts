@@ -262,9 +262,9 @@ function buildClusterMinIsrRecords({
     value: { resourceType: ConfigResourceType.BROKER, resourceName, name, value },
   });
 
-  const isSet = image.configsOf(ConfigResourceType.BROKER, '').has(name);
-  const records = isSet ? [] : [buildConfigRecord('', String(brokerConfigs.int(name)))];
-  for (const { resource, configs } of image.configuredResources()) {
+  const hasClusterDefault = image.configsOf(ConfigResourceType.BROKER, '').has(name);
+  const records = hasClusterDefault ? [] : [buildConfigRecord('', String(brokerConfigs.int(name)))];
+  for (const { resource, configs } of image.listConfiguredResources()) {
     const isPerBrokerConfig = resource.type === ConfigResourceType.BROKER && resource.name !== '';
     if (isPerBrokerConfig && configs.has(name)) {
       records.push(buildConfigRecord(resource.name, null));

@@ -72,14 +72,14 @@ const KEY_FIELDS_BY_RECORD_KIND: {
  * recreated topic has none of the old configs.
  */
 function indexByKey(records: Iterable<MetadataRecordDraft>): Map<string, MetadataRecordDraft> {
-  const topicIds = new Map<string, string>();
+  const topicIdByName = new Map<string, string>();
   const recordsByKey = new Map<string, MetadataRecordDraft>();
   for (const record of records) {
     const { kind, value } = record;
-    if (kind === 'TopicRecord') topicIds.set(value.name, value.topicId);
+    if (kind === 'TopicRecord') topicIdByName.set(value.name, value.topicId);
     const topicId =
       kind === 'ConfigRecord' && value.resourceType === ConfigResourceType.TOPIC
-        ? topicIds.get(value.resourceName)
+        ? topicIdByName.get(value.resourceName)
         : undefined;
 
     const fields = value as unknown as Readonly<Record<string, unknown>>;

@@ -67,7 +67,7 @@ export function collectConfigAndAccessRecords(
 }
 
 function* generateConfigRecords(image: MetadataImage): Generator<MetadataRecordDraft> {
-  for (const { resource, configs } of image.configuredResources()) {
+  for (const { resource, configs } of image.listConfiguredResources()) {
     for (const [name, value] of configs) {
       const config = { resourceType: resource.type, resourceName: resource.name, name, value };
       yield { kind: 'ConfigRecord', value: config };

@@ -105,7 +105,7 @@ export class MetadataImage {
     return this.#configs.get(`${type}:${name}`) ?? NO_CONFIGS;
   }
 
-  *configuredResources(): Iterable<{
+  *listConfiguredResources(): Iterable<{
     readonly resource: ConfigResource;
     readonly configs: ReadonlyMap<string, string>;
   }> {
@@ -124,7 +124,7 @@ export class MetadataImage {
   }
 
   /** Existing topics whose name equals `name` when '.' and '_' count as the same character. */
-  findCollidingTopics(name: string): ReadonlySet<string> | undefined {
+  collidingTopics(name: string): ReadonlySet<string> | undefined {
     return this.#topicsByNormalizedName.get(unifyCollisionChars(name));
   }
 

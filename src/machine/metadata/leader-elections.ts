@@ -97,8 +97,8 @@ function rejectUnknownElectionType({
 }
 
 function electLeader(
-  name: string,
-  index: number,
+  topicName: string,
+  partitionIndex: number,
   isUnclean: boolean,
   records: MetadataRecordDraft[],
   context: ControllerContext,
@@ -108,18 +108,20 @@ function electLeader(
     message,
   });
 
-  const topic = context.image.topicsByName.get(name);
-  if (topic === undefined) return buildUnknownPartitionError(`No such topic as ${name}`);
-  const partition = topic.partitions.get(index);
+  const topic = context.image.topicsByName.get(topicName);
+  if (topic === undefined) return buildUnknownPartitionError(`No such topic as ${topicName}`);
+  const partition = topic.partitions.get(partitionIndex);
   if (partition === undefined) {
-    return buildUnknownPartitionError(`No such partition as ${formatPartitionName(name, index)}`);
+    return buildUnknownPartitionError(
+      `No such partition as ${formatPartitionName(topicName, partitionIndex)}`,
+    );
   }
 
   // An unclean election can lose committed records, so it never replaces a leader.
-  const hasLeader = isUnclean
+  const hasAcceptableLeader = isUnclean
     ? partition.leader !== NO_LEADER
     : partition.leader === partition.replicas[0];
-  if (hasLeader) return ELECTION_NOT_NEEDED_ERROR;
+  if (hasAcceptableLeader) return ELECTION_NOT_NEEDED_ERROR;
 
   const record = buildPartitionChangeRecord(context, topic, partition, {
     election: isUnclean ? 'unclean' : 'preferred',

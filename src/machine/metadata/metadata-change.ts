@@ -21,7 +21,7 @@ export type MetadataChange =
       readonly kind: 'partitionChanged';
       readonly topic: TopicImage;
       readonly partition: PartitionImage;
-      readonly previous: PartitionImage;
+      readonly previousPartition: PartitionImage;
     }
   | {
       readonly kind: 'configsChanged';
@@ -56,7 +56,7 @@ export function summarizeTopicChanges(
       createdOrExpandedTopics.push({ name, id, partitions: partitions.size });
     } else if (change.kind === 'partitionChanged') {
       const haveReplicasChanged =
-        change.partition.replicas.join() !== change.previous.replicas.join();
+        change.partition.replicas.join() !== change.previousPartition.replicas.join();
       if (haveReplicasChanged) reassignedTopics.add(change.topic);
     }
   }
@@ -126,9 +126,13 @@ export class MetadataChanges {
     this.add({ kind: 'partitionsAdded', topic, partitions });
   }
 
-  onPartitionChanged(topic: TopicImage, partition: PartitionImage, previous: PartitionImage): void {
+  onPartitionChanged(
+    topic: TopicImage,
+    partition: PartitionImage,
+    previousPartition: PartitionImage,
+  ): void {
     if (this.#createdTopics.has(topic)) return;
-    this.add({ kind: 'partitionChanged', topic, partition, previous });
+    this.add({ kind: 'partitionChanged', topic, partition, previousPartition });
   }
 
   onConfigChanged(resource: ConfigResource, name: string, topic: TopicImage | undefined): void {

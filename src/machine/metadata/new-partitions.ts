@@ -54,13 +54,13 @@ export function* createAutoPlacedPartitions(
   const count =
     topic.numPartitions === -1 ? context.brokerConfigs.int('num.partitions') : topic.numPartitions;
   const replicationFactor = resolveReplicationFactor(topic, context);
-  const placement = createReplicaPlacer(replicationFactor, context);
-  if ('error' in placement) {
-    const message = `Unable to replicate the partition ${replicationFactor} time(s): ${placement.message}`;
+  const placerOrError = createReplicaPlacer(replicationFactor, context);
+  if ('error' in placerOrError) {
+    const message = `Unable to replicate the partition ${replicationFactor} time(s): ${placerOrError.message}`;
     return toApiError(ErrorCode.INVALID_REPLICATION_FACTOR, message);
   }
 
-  return yield* createPartitionsWithPlacer(placement, 0, count, context);
+  return yield* createPartitionsWithPlacer(placerOrError, 0, count, context);
 }
 
 function* createPartitionsWithPlacer(
@@ -189,10 +189,10 @@ export function findAssignmentProblem(
 
 export function* createAdditionalPartitions(
   topic: Request<'createPartitions'>['topics'][number],
-  image: TopicImage,
+  existingTopic: TopicImage,
   context: ControllerContext,
 ): NewPartitions {
-  const existingCount = image.partitions.size;
+  const existingCount = existingTopic.partitions.size;
   if (topic.count === existingCount) {
     return toApiError(
       ErrorCode.INVALID_PARTITIONS,
@@ -213,7 +213,7 @@ export function* createAdditionalPartitions(
   }
   if (!context.mayChangePartitions(additionalCount)) return MUTATION_QUOTA_EXCEEDED_ERROR;
 
-  const replicationFactor = image.partitions.get(0)?.replicas.length ?? 1;
+  const replicationFactor = existingTopic.partitions.get(0)?.replicas.length ?? 1;
   if (topic.assignments !== null) {
     return yield* createPartitionsFromAssignments(
       topic.assignments,
@@ -223,9 +223,9 @@ export function* createAdditionalPartitions(
     );
   }
 
-  const placement = createReplicaPlacer(replicationFactor, context);
-  if ('error' in placement) return placement;
-  return yield* createPartitionsWithPlacer(placement, existingCount, additionalCount, context);
+  const placerOrError = createReplicaPlacer(replicationFactor, context);
+  if ('error' in placerOrError) return placerOrError;
+  return yield* createPartitionsWithPlacer(placerOrError, existingCount, additionalCount, context);
 }
 
 function* createPartitionsFromAssignments(

@@ -30,15 +30,15 @@ type Operations = Request<'alterClientQuotas'>['entries'][number]['ops'];
 
 interface QuotaValueBounds {
   readonly max: number;
-  readonly type: string;
+  readonly typeDescription: string;
   readonly isInteger: boolean;
 }
 
-const LONG_BOUNDS: QuotaValueBounds = { max: 2 ** 63, type: 'a LONG', isInteger: true };
+const LONG_BOUNDS: QuotaValueBounds = { max: 2 ** 63, typeDescription: 'a LONG', isInteger: true };
 
 const DOUBLE_BOUNDS: QuotaValueBounds = {
   max: Number.POSITIVE_INFINITY,
-  type: 'a DOUBLE',
+  typeDescription: 'a DOUBLE',
   isInteger: false,
 };
 
@@ -50,7 +50,7 @@ const CLIENT_QUOTAS: ReadonlyMap<string, QuotaValueBounds> = new Map([
 ]);
 
 const IP_QUOTAS: ReadonlyMap<string, QuotaValueBounds> = new Map([
-  ['connection_creation_rate', { max: 2 ** 31 - 1, type: 'an INT', isInteger: true }],
+  ['connection_creation_rate', { max: 2 ** 31 - 1, typeDescription: 'an INT', isInteger: true }],
 ]);
 
 /** Largest fraction that still counts as an integer. */
@@ -213,7 +213,8 @@ function findValueProblem(
   if (bounds === undefined) return `Invalid configuration key ${key}`;
   if (!Number.isFinite(value)) return `Quota ${key} must be a finite number`;
   if (value <= 0) return `Quota ${key} must be greater than 0`;
-  if (value > bounds.max) return `Proposed value for ${key} is too large for ${bounds.type}.`;
+  if (value > bounds.max)
+    return `Proposed value for ${key} is too large for ${bounds.typeDescription}.`;
   return bounds.isInteger && value % 1 > MAX_FRACTION
     ? `${key} cannot be a fractional value.`
     : undefined;

@@ -19,7 +19,7 @@ export class StripedReplicaPlacer {
   /** The order in which the racks take turns. */
   readonly #rackOrder: Rack[];
   readonly #unfencedBrokerCount: number;
-  #partition = 0;
+  #placedSinceShuffleCount = 0;
   #firstRackIndex: number;
 
   /** All `brokers` may get replicas, and at least one of them must be unfenced. */
@@ -44,12 +44,15 @@ export class StripedReplicaPlacer {
    */
   next(replicationFactor: number): readonly number[] {
     // Every unfenced broker has led a partition. Another order avoids the same sets of replicas.
-    if (this.#partition === this.#unfencedBrokerCount && this.#unfencedBrokerCount > 1) {
+    if (
+      this.#placedSinceShuffleCount === this.#unfencedBrokerCount &&
+      this.#unfencedBrokerCount > 1
+    ) {
       this.#shuffle();
     }
 
     const rackOrder = this.#rackOrder;
-    const partition = this.#partition++;
+    const partition = this.#placedSinceShuffleCount++;
     const firstRackIndex = this.#firstRackIndex;
     this.#firstRackIndex = (firstRackIndex + 1) % rackOrder.length;
 
@@ -87,7 +90,7 @@ export class StripedReplicaPlacer {
         rotation.shuffle(this.#randomIntBelow);
       }
     }
-    this.#partition = 0;
+    this.#placedSinceShuffleCount = 0;
   }
 }
 
@@ -113,7 +116,7 @@ class BrokerRotation {
   readonly #brokerIds: number[];
   #startIndex = 0;
   #usedBrokerCount = 0;
-  #partition = 0;
+  #currentPartition = 0;
 
   constructor(ids: number[]) {
     this.#brokerIds = ids.sort((a, b) => a - b);
@@ -132,8 +135,8 @@ class BrokerRotation {
     const { length } = this.#brokerIds;
     if (length === 0) return undefined;
 
-    if (this.#partition !== partition) {
-      this.#partition = partition;
+    if (this.#currentPartition !== partition) {
+      this.#currentPartition = partition;
       this.#usedBrokerCount = 0;
       this.#startIndex = (this.#startIndex + 1) % length;
     }

@@ -43,8 +43,8 @@ export function alterUserScramCredentials(
   request: Request<'alterUserScramCredentials'>,
   context: ControllerContext,
 ): ControllerResult<readonly UserResult[]> {
-  const errors = new Map<string, ApiError>();
-  const records = new Map<string, MetadataRecordDraft>();
+  const errorByUser = new Map<string, ApiError>();
+  const recordByUser = new Map<string, MetadataRecordDraft>();
 
   const addAlteration = (
     name: string,
@@ -52,14 +52,14 @@ export function alterUserScramCredentials(
     problem: ApiError | undefined,
     buildRecord: () => MetadataRecordDraft,
   ): void => {
-    if (errors.has(name)) return;
+    if (errorByUser.has(name)) return;
 
-    const isDuplicate = records.delete(name);
+    const isDuplicate = recordByUser.delete(name);
     const error = isDuplicate
       ? DUPLICATE_USER
       : (validateUserAndMechanism(name, mechanism, context) ?? problem);
-    if (error === undefined) records.set(name, buildRecord());
-    else errors.set(name, error);
+    if (error === undefined) recordByUser.set(name, buildRecord());
+    else errorByUser.set(name, error);
   };
 
   for (const { name, mechanism } of request.deletions) {
@@ -79,17 +79,17 @@ export function alterUserScramCredentials(
     );
   }
 
-  const successResults = [...records.keys()].map(
+  const successResults = [...recordByUser.keys()].map(
     (user): UserResult => ({ user, errorCode: ErrorCode.NONE, errorMessage: null }),
   );
-  const errorResults = [...errors].map(
+  const errorResults = [...errorByUser].map(
     ([user, apiError]): UserResult => ({
       user,
       errorCode: apiError.error,
       errorMessage: apiError.message,
     }),
   );
-  return { records: [...records.values()], reply: [...successResults, ...errorResults] };
+  return { records: [...recordByUser.values()], reply: [...successResults, ...errorResults] };
 }
 
 function validateUserAndMechanism(

@@ -133,8 +133,8 @@ function* createTopic(
     validateNameForFileSystem(name, context, namesByLowerCase);
   if (nameError !== null) return buildTopicErrorResult(name, nameError);
 
-  const configs = validateNewTopicConfigs(topic, context);
-  if ('error' in configs) return buildTopicErrorResult(name, configs);
+  const validatedConfigs = validateNewTopicConfigs(topic, context);
+  if ('error' in validatedConfigs) return buildTopicErrorResult(name, validatedConfigs);
 
   const partitionCreation =
     topic.assignments.length > 0
@@ -155,13 +155,13 @@ function* createTopic(
   );
 
   const version = getRecordVersions(context.image).partitionRecord;
-  records.push({ kind: 'TopicRecord', value: { name, topicId } }, ...configs.records);
+  records.push({ kind: 'TopicRecord', value: { name, topicId } }, ...validatedConfigs.records);
   yield* forEachStepwise(partitions, (partition) =>
     records.push(buildPartitionRecord(topicId, partition, version)),
   );
 
   const layers = buildConfigLayers(context.image, context.nodeId, context.brokerConfigs);
-  const effectiveConfigs = describeCreatedTopicConfigs(configs.configs, layers);
+  const effectiveConfigs = describeCreatedTopicConfigs(validatedConfigs.configs, layers);
   return {
     name,
     topicId,
@@ -189,7 +189,7 @@ function validateNewTopicName(name: string, context: ControllerContext): ApiErro
     return { error: ErrorCode.TOPIC_ALREADY_EXISTS, message: `Topic '${name}' already exists.` };
   }
 
-  const [collidingName] = context.image.findCollidingTopics(name) ?? [];
+  const [collidingName] = context.image.collidingTopics(name) ?? [];
   if (collidingName !== undefined) {
     return {
       error: ErrorCode.INVALID_TOPIC_EXCEPTION,
@@ -373,17 +373,17 @@ export function* createPartitions(
 
   for (const topic of request.topics) {
     if (duplicates.has(topic.name)) continue;
-    const image = context.image.topicsByName.get(topic.name);
+    const existingTopic = context.image.topicsByName.get(topic.name);
     const newPartitions =
-      image === undefined
+      existingTopic === undefined
         ? { ...UNKNOWN_TOPIC, message: null }
-        : yield* createAdditionalPartitions(topic, image, context);
+        : yield* createAdditionalPartitions(topic, existingTopic, context);
 
     const { error, message } =
       'error' in newPartitions ? newPartitions : { error: ErrorCode.NONE, message: null };
-    if (image !== undefined && !('error' in newPartitions)) {
+    if (existingTopic !== undefined && !('error' in newPartitions)) {
       yield* forEachStepwise(newPartitions, (partition) =>
-        records.push(buildPartitionRecord(image.id, partition, version)),
+        records.push(buildPartitionRecord(existingTopic.id, partition, version)),
       );
     }
 

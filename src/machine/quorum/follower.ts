@@ -41,21 +41,21 @@ export function pollFollower(quorum: Quorum): void {
   // The leader takes the fetch offset as a promise that everything before it is on disk.
   if (!isLogSynced(quorum)) return;
 
-  const leader = getLeaderAddress(quorum);
+  const leaderAddress = getLeaderAddress(quorum);
   const isFollowing =
-    quorum.role === 'follower' && quorum.leaderContact !== 'lost' && leader !== undefined;
+    quorum.role === 'follower' && quorum.leaderContact !== 'lost' && leaderAddress !== undefined;
   if (isFollowing) {
     const maxWaitMs = Math.min(
       MAX_FETCH_WAIT_MS,
       Math.ceil(quorum.options.timeouts.fetchTimeoutMs / 4),
     );
-    maybeSendRequest(quorum, leader, buildNextFetchRequest(quorum, maxWaitMs));
-    return maybeSendUpdateVoter(quorum, leader);
+    maybeSendRequest(quorum, leaderAddress, buildNextFetchRequest(quorum, maxWaitMs));
+    return maybeSendUpdateVoter(quorum, leaderAddress);
   }
 
   // All known nodes are asked at once, so that one that does not answer delays nothing.
   const request = buildNextFetchRequest(quorum, 0);
-  maybeSendRequest(quorum, leader, request);
+  maybeSendRequest(quorum, leaderAddress, request);
   for (const server of quorum.options.bootstrapServers) maybeSendRequest(quorum, server, request);
   for (const { endpoints } of listOtherVoters(quorum)) {
     maybeSendRequest(quorum, selectListenerAddress(quorum, endpoints), request);
@@ -84,7 +84,7 @@ function buildNextFetchRequest(
 }
 
 /** A static voter reports to each leader, which needs its directory id to raise kraft.version. */
-function maybeSendUpdateVoter(quorum: Quorum, leader: Address): void {
+function maybeSendUpdateVoter(quorum: Quorum, leaderAddress: Address): void {
   const loggedVoters = quorum.log.voters;
   const isNeeded =
     loggedVoters === undefined
@@ -92,7 +92,7 @@ function maybeSendUpdateVoter(quorum: Quorum, leader: Address): void {
       : isVoterEntryOutdated(loggedVoters.voters, quorum.options.self);
   if (!isNeeded || quorum.leaderContact !== 'alive' || !isVoter(quorum)) return;
 
-  maybeSendRequest(quorum, leader, {
+  maybeSendRequest(quorum, leaderAddress, {
     kind: 'updateRaftVoter',
     epoch: quorum.epoch,
     voter: getLocalVoter(quorum),

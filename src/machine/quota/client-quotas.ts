@@ -127,6 +127,6 @@ export class RequestQuotaUsage {
   }
 
   createMutationQuota(isStrict: boolean): RequestMutationQuota {
-    return this.#quotas.mutation.forRequest(this.#client, isStrict, this.#now);
+    return this.#quotas.mutation.createRequestQuota(this.#client, isStrict, this.#now);
   }
 }

@@ -19,7 +19,11 @@ export class MutationQuota {
   }
 
   /** The quota for one request. `now` is called on every change. */
-  forRequest(client: QuotaClient, isStrict: boolean, now: () => number): RequestMutationQuota {
+  createRequestQuota(
+    client: QuotaClient,
+    isStrict: boolean,
+    now: () => number,
+  ): RequestMutationQuota {
     if (this.limits.isEmpty) return UNLIMITED;
 
     const quotaEntity = this.limits.resolveQuotaEntity(client);
@@ -29,7 +33,7 @@ export class MutationQuota {
     let throttle = { durationMs: 0, startedAtMs: 0 };
     /** Returns whether the quota is exceeded. */
     const updateThrottle = (nowMs: number): boolean => {
-      const throttleTimeMs = bucket.throttleTimeMs(limitPerSecond, nowMs);
+      const throttleTimeMs = bucket.computeThrottleTimeMs(limitPerSecond, nowMs);
       if (throttleTimeMs > 0) throttle = { durationMs: throttleTimeMs, startedAtMs: nowMs };
       return throttleTimeMs > 0;
     };
@@ -43,7 +47,7 @@ export class MutationQuota {
         if (!isStrict) updateThrottle(nowMs);
         return true;
       },
-      throttleTimeMs: () =>
+      getThrottleTimeMs: () =>
         Math.max(0, Math.trunc(throttle.durationMs - (now() - throttle.startedAtMs))),
     };
   }
@@ -52,7 +56,7 @@ export class MutationQuota {
 export interface RequestMutationQuota {
   /** Whether this many partitions may be created or deleted now. */
   readonly tryConsume: (partitionCount: number) => boolean;
-  throttleTimeMs(): number;
+  getThrottleTimeMs(): number;
 }
 
-const UNLIMITED: RequestMutationQuota = { tryConsume: () => true, throttleTimeMs: () => 0 };
+const UNLIMITED: RequestMutationQuota = { tryConsume: () => true, getThrottleTimeMs: () => 0 };

@@ -81,10 +81,13 @@ export class QuotaLimits {
     if (!this.#hasClientIdQuotas && !this.#hasUserClientIdQuotas) return { user, clientId: '' };
 
     for (const name of [user, null]) {
-      if (this.#find(name, clientId) !== undefined || this.#find(name, null) !== undefined) {
+      if (
+        this.#findQuota(name, clientId) !== undefined ||
+        this.#findQuota(name, null) !== undefined
+      ) {
         return { user, clientId };
       }
-      if (this.#find(name, undefined) !== undefined) return { user, clientId: '' };
+      if (this.#findQuota(name, undefined) !== undefined) return { user, clientId: '' };
     }
 
     return { user: '', clientId };
@@ -106,7 +109,7 @@ export class QuotaLimits {
     const clientIds = clientId === '' ? [undefined] : [clientId, null];
     for (const name of users) {
       for (const id of clientIds) {
-        const quota = this.#find(name, id);
+        const quota = this.#findQuota(name, id);
         if (quota !== undefined) return quota;
       }
     }
@@ -114,7 +117,7 @@ export class QuotaLimits {
     return undefined;
   }
 
-  #find(user: EntityName, clientId: EntityName): Quota | undefined {
+  #findQuota(user: EntityName, clientId: EntityName): Quota | undefined {
     return this.#quotasByUser.get(user)?.get(clientId);
   }
 }

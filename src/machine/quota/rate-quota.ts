@@ -34,7 +34,7 @@ export class RateQuota {
     const rate = this.#meters.getOrCreate(quotaEntity, nowMs);
     rate.record(value, nowMs);
 
-    const throttleTimeMs = rate.throttleTimeMs(this.limits.getLimit(quotaEntity), nowMs);
+    const throttleTimeMs = rate.computeThrottleTimeMs(this.limits.getLimit(quotaEntity), nowMs);
     return Math.min(throttleTimeMs, this.#maxThrottleTimeMs);
   }
 

@@ -25,7 +25,7 @@ export class TokenBucket {
   }
 
   /** Time until the balance is no longer negative; 0 if it is not negative now. */
-  throttleTimeMs(tokensPerSecond: number, nowMs: number): number {
+  computeThrottleTimeMs(tokensPerSecond: number, nowMs: number): number {
     this.#refill(tokensPerSecond, nowMs);
     return this.#tokens >= 0 ? 0 : Math.round((-this.#tokens / tokensPerSecond) * MS_PER_SECOND);
   }

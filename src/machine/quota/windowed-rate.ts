@@ -52,7 +52,7 @@ export class WindowedRate {
    * How long the client must stay idle until the rate is back at `limit`; 0 if the rate is not
    * above `limit`.
    */
-  throttleTimeMs(limit: number, nowMs: number): number {
+  computeThrottleTimeMs(limit: number, nowMs: number): number {
     const rate = this.measureRatePerSecond(nowMs);
     if (rate <= limit) return 0;
 

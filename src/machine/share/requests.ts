@@ -18,9 +18,9 @@ import {
 
 const NOT_INITIALIZED = -1;
 
-const NEGATIVE_PARTITION = { invalid: 'The partition id cannot be a negative number.' };
-const NEGATIVE_LEADER_EPOCH = { invalid: 'The leader epoch cannot be a negative number.' };
-const NEGATIVE_STATE_EPOCH = { invalid: 'The state epoch cannot be a negative number.' };
+const NEGATIVE_PARTITION = { invalidReason: 'The partition id cannot be a negative number.' };
+const NEGATIVE_LEADER_EPOCH = { invalidReason: 'The leader epoch cannot be a negative number.' };
+const NEGATIVE_STATE_EPOCH = { invalidReason: 'The state epoch cannot be a negative number.' };
 
 /** Resets the state to a new start offset, at the request of the group coordinator. */
 export function handleInitializeState(
@@ -69,7 +69,7 @@ export function handleReadState(
   if (validationError !== undefined) return replyWithError(context, requestId, validationError);
   if (storedPartition === undefined) {
     return replyWithError(context, requestId, {
-      invalid: 'Read operation on uninitialized share partition not allowed.',
+      invalidReason: 'Read operation on uninitialized share partition not allowed.',
     });
   }
 
@@ -100,7 +100,7 @@ export function handleWriteState(
   if (validationError !== undefined) return replyWithError(context, requestId, validationError);
   if (storedPartition === undefined) {
     return replyWithError(context, requestId, {
-      invalid: 'Write operation on uninitialized share partition not allowed.',
+      invalidReason: 'Write operation on uninitialized share partition not allowed.',
     });
   }
 

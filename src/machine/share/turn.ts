@@ -56,7 +56,9 @@ const MESSAGE_BY_ERROR_CODE = {
   [ErrorCode.FENCED_STATE_EPOCH]: RESPONSE_TEXTS.FENCED_STATE_EPOCH,
 } as const;
 
-export type ShareRequestError = keyof typeof MESSAGE_BY_ERROR_CODE | { readonly invalid: string };
+export type ShareRequestError =
+  | keyof typeof MESSAGE_BY_ERROR_CODE
+  | { readonly invalidReason: string };
 
 export function replyWithError(
   context: ShareStepContext,
@@ -66,7 +68,7 @@ export function replyWithError(
   const { error, message } =
     typeof requestError === 'number'
       ? { error: requestError, message: MESSAGE_BY_ERROR_CODE[requestError] }
-      : { error: ErrorCode.INVALID_REQUEST, message: requestError.invalid };
+      : { error: ErrorCode.INVALID_REQUEST, message: requestError.invalidReason };
   queueReply(context, requestId, { kind: 'refused', error, message });
 }
 

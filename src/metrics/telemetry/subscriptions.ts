@@ -30,7 +30,7 @@ export function computeSubscription(
   const requestedMetrics = new Set<string>();
   let pushIntervalMs = DEFAULT_INTERVAL_MS;
 
-  for (const { resource, configs } of image.configuredResources()) {
+  for (const { resource, configs } of image.listConfiguredResources()) {
     if (resource.type !== ConfigResourceType.CLIENT_METRICS) continue;
     if (!matchesSelectors(configs.get('match') ?? '', matchAttributes)) continue;
 

@@ -14,7 +14,7 @@ describe('the sessions of brokers', () => {
     const { sessions } = takenOver();
     sessions.beginShutdown(4, 7);
     sessions.endShutdown(4);
-    expect([3, 4].map((id) => sessions.isValid(id, 0))).to.deep.equal([true, false]);
+    expect([3, 4].map((id) => sessions.hasValidSession(id, 0))).to.deep.equal([true, false]);
   });
 
   it('expire in the order of their last heartbeats', () => {
@@ -38,9 +38,9 @@ describe('the sessions of brokers', () => {
   it('keep the offset of the first request to shut down', () => {
     const { sessions } = takenOver();
     for (const offset of [0, 7]) sessions.beginShutdown(1, offset);
-    expect(sessions.shutdownOffset(1)).to.equal(0);
+    expect(sessions.getShutdownOffset(1)).to.equal(0);
     sessions.endShutdown(1);
-    expect(sessions.shutdownOffset(1)).to.equal(-1);
+    expect(sessions.getShutdownOffset(1)).to.equal(-1);
   });
 
   it('delay a shutdown only for active brokers', () => {

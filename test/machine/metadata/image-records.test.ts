@@ -124,7 +124,7 @@ describe('a metadata image as records', () => {
       image.scramCredentials,
     ]);
     expect([again.delegationTokens, again.nextProducerId]).to.deep.equal([image.delegationTokens, 2000]);
-    expect([...again.configuredResources()]).to.deep.equal([...image.configuredResources()]);
+    expect([...again.listConfiguredResources()]).to.deep.equal([...image.listConfiguredResources()]);
   });
 
   it('leaves out ELRs if the feature is disabled, and writes DIRECTORY_MIGRATING for unknown directories', () => {

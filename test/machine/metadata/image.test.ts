@@ -43,7 +43,7 @@ describe('the metadata image', () => {
     cluster.apply(['a.b', 'a_b', 'c'].map((name) => ({ kind: 'TopicRecord', value: { name, topicId: cluster.uuid() } })));
     const collisionsWithout = (name: string) => {
       cluster.perform('deleteTopics', { timeoutMs: 0, topics: [], topicNames: [name] });
-      return cluster.image.findCollidingTopics(name)?.size;
+      return cluster.image.collidingTopics(name)?.size;
     };
     expect(['a.b', 'a_b', 'c'].map(collisionsWithout)).to.deep.equal([1, undefined, undefined]);
   });

@@ -17,17 +17,18 @@ export function violations(image: MetadataImage, changes: readonly MetadataChang
       broken.push(...found.map((what) => `${what} in ${topic.name}-${index}`));
     }
   }
-  for (const { resource, configs } of image.configuredResources()) {
+  for (const { resource, configs } of image.listConfiguredResources()) {
     const isMissing = resource.type === ConfigResourceType.TOPIC && !image.topicsByName.has(resource.name);
     if (isMissing || configs.size === 0) broken.push(`M2 ${resource.name} has an entry with ${configs.size} configs`);
   }
   for (const change of changes) {
     if (change.kind !== 'partitionChanged') continue;
-    const { topic, partition, previous } = change;
+    const { topic, partition, previousPartition } = change;
     const name = `${topic.name}-${partition.index}`;
-    const lowestLeaderEpoch = previous.leaderEpoch + (partition.leader === previous.leader ? 0 : 1);
+    const lowestLeaderEpoch = previousPartition.leaderEpoch + (partition.leader === previousPartition.leader ? 0 : 1);
     if (partition.leaderEpoch < lowestLeaderEpoch) broken.push(`M5 ${name} has leader epoch ${partition.leaderEpoch}`);
-    if (partition.partitionEpoch <= previous.partitionEpoch) broken.push(`M5 ${name} has changed within a partition epoch`);
+    if (partition.partitionEpoch <= previousPartition.partitionEpoch)
+      broken.push(`M5 ${name} has changed within a partition epoch`);
   }
   return broken;
 }

@@ -52,12 +52,12 @@ describe('the charge for a request', () => {
   it('refuses strict requests while the mutation quota is exceeded, and throttles older clients afterwards', () => {
     const { clock, charge } = charged({ controller_mutation_rate: 2 });
     const strict = charge().createMutationQuota(true);
-    expect([strict.tryConsume(30), strict.throttleTimeMs()]).to.deep.equal([true, 0]);
-    expect([strict.tryConsume(1), strict.throttleTimeMs()]).to.deep.equal([false, 4000]);
+    expect([strict.tryConsume(30), strict.getThrottleTimeMs()]).to.deep.equal([true, 0]);
+    expect([strict.tryConsume(1), strict.getThrottleTimeMs()]).to.deep.equal([false, 4000]);
     clock.ms = 1000;
-    expect(strict.throttleTimeMs(), 'time has passed since').to.equal(3000);
+    expect(strict.getThrottleTimeMs(), 'time has passed since').to.equal(3000);
     const permissive = charge().createMutationQuota(false);
-    expect([permissive.tryConsume(1), permissive.throttleTimeMs()]).to.deep.equal([true, 3500]);
+    expect([permissive.tryConsume(1), permissive.getThrottleTimeMs()]).to.deep.equal([true, 3500]);
     clock.ms = 4500;
     expect(charge().createMutationQuota(true).tryConsume(1)).to.equal(true);
   });

@@ -23,9 +23,9 @@ describe('the rate over windows', () => {
   it('returns the time until it is back at the limit', () => {
     const rate = new WindowedRate(TEN_SECONDS);
     rate.record(1500, 0);
-    expect(rate.throttleTimeMs(150, 0)).to.equal(0);
-    expect(rate.throttleTimeMs(100, 0)).to.equal(5000);
-    expect(rate.throttleTimeMs(75, 0)).to.equal(10_000);
+    expect(rate.computeThrottleTimeMs(150, 0)).to.equal(0);
+    expect(rate.computeThrottleTimeMs(100, 0)).to.equal(5000);
+    expect(rate.computeThrottleTimeMs(75, 0)).to.equal(10_000);
   });
 
   it('drops samples older than all windows', () => {

@@ -36,7 +36,7 @@ export interface AssignorGroup {
   readonly members: ReadonlyMap<string, AssignorMember>;
   /** All members subscribe to the same topics. */
   readonly isHomogeneous: boolean;
-  getPartitionCount(topicId: string): number;
+  getAssignablePartitions(topicId: string): number;
 }
 
 /**

@@ -16,7 +16,7 @@ export interface AssignmentJob {
   /** Topic ids, one per line: one long string is copied faster than many short strings. */
   readonly topicIds: string;
   /** Number of partitions of each topic. */
-  readonly partitions: Int32Array;
+  readonly partitionCounts: Int32Array;
   /**
    * For each member: the number of topics, then the index of each topic. A homogeneous group has
    * one entry for all members.
@@ -100,7 +100,7 @@ export function* encodeAssignmentJob(
     memberIds: [...members.keys()],
     instanceIds: Array.from(members.values(), ({ instanceId }) => instanceId),
     topicIds: topicIndexer.topicIds.join('\n'),
-    partitions: Int32Array.from(topicIndexer.partitions),
+    partitionCounts: Int32Array.from(topicIndexer.partitionCounts),
     subscriptions: Int32Array.from(subscriptions),
     assignments: Int32Array.from(assignments),
   };
@@ -114,7 +114,7 @@ class TopicIndexer {
   readonly #indexByName = new Map<string, number | undefined>();
   readonly #indexById = new Map<string, number>();
   readonly topicIds: string[] = [];
-  readonly partitions: number[] = [];
+  readonly partitionCounts: number[] = [];
 
   constructor(topics: TopicLookup) {
     this.#topics = topics;
@@ -137,7 +137,7 @@ class TopicIndexer {
     topicIndex = this.topicIds.length;
     this.topicIds.push(topicId);
     this.#indexById.set(topicId, topicIndex);
-    this.partitions.push(this.#topics.getById(topicId)?.partitions ?? 0);
+    this.partitionCounts.push(this.#topics.getById(topicId)?.partitions ?? 0);
     return topicIndex;
   }
 }
@@ -164,7 +164,8 @@ export function runAssignmentJob(job: AssignmentJob): ChangedAssignments {
   const assignments = assign({
     members,
     isHomogeneous: job.isHomogeneous,
-    getPartitionCount: (topicId) => job.partitions[topicIndexById.get(topicId) ?? -1] ?? 0,
+    getAssignablePartitions: (topicId) =>
+      job.partitionCounts[topicIndexById.get(topicId) ?? -1] ?? 0,
   });
 
   const changes: number[] = [];

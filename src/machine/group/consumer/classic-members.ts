@@ -158,7 +158,8 @@ function joinClassicMember(
   );
   if (isGroupRequestError(subscriptionChange)) return subscriptionChange;
 
-  const bumpsEpoch = subscriptionChange.names || subscriptionChange.expression !== 'none';
+  const bumpsEpoch =
+    subscriptionChange.haveTopicNamesChanged || subscriptionChange.regexChange !== 'none';
   const pendingGroupState = updateSubscriptionMetadata(
     context,
     group,
@@ -172,7 +173,7 @@ function joinClassicMember(
     const shouldRebalance = group.assignmentEpoch < pendingGroupState.epoch;
     const inheritedTarget = {
       epoch: group.assignmentEpoch,
-      assignment: group.targets.get(existingStaticMember.memberId) ?? NO_PARTITIONS,
+      assignment: group.targetAssignments.get(existingStaticMember.memberId) ?? NO_PARTITIONS,
     };
 
     const member = shouldRebalance
@@ -283,7 +284,7 @@ export function handleClassicMemberSync(
   cancelDeadline(context, 'resync', groupId, memberId);
   renewSession(context, groupId, memberId, classic?.sessionTimeoutMs ?? 0);
 
-  const topics = [...member.assigned].flatMap(([topicId, partitions]) => {
+  const topics = [...member.assignedPartitions].flatMap(([topicId, partitions]) => {
     const topic = context.topics.getById(topicId)?.name;
     return topic === undefined ? [] : [{ topic, partitions: [...partitions.keys()] }];
   });
@@ -323,9 +324,9 @@ function canAdvanceReconciliation(group: ConsumerGroup, member: ConsumerMember):
   if (member.state === MemberState.UNREVOKED) return true;
   if (member.state !== MemberState.UNRELEASED) return false;
 
-  for (const [topicId, partitions] of group.targets.get(member.memberId) ?? []) {
+  for (const [topicId, partitions] of group.targetAssignments.get(member.memberId) ?? []) {
     for (const partition of partitions) {
-      if (member.assigned.get(topicId)?.has(partition)) continue;
+      if (member.assignedPartitions.get(topicId)?.has(partition)) continue;
 
       const isStillOwned = group.partitionEpochsByTopicId.get(topicId)?.has(partition);
       if (isStillOwned) return false;

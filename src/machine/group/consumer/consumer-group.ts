@@ -61,7 +61,7 @@ export function getTargetAssignment(
 ): Assignment {
   const targetMemberId = instanceId === null ? memberId : group.staticMembers.get(instanceId);
   if (targetMemberId === undefined) return NO_PARTITIONS;
-  return group.targets.get(targetMemberId) ?? NO_PARTITIONS;
+  return group.targetAssignments.get(targetMemberId) ?? NO_PARTITIONS;
 }
 
 /** Applies a record that only consumer groups have. */
@@ -110,8 +110,8 @@ export function updateConsumerMemberCounts(
     if (member.classic !== null) group.classicMemberCount += delta;
 
     const updatePartitionEpochs = delta > 0 ? addPartitionEpochs : removePartitionEpochs;
-    updatePartitionEpochs(group, member.assigned, member.epoch);
-    updatePartitionEpochs(group, member.revoking, member.epoch);
+    updatePartitionEpochs(group, member.assignedPartitions, member.epoch);
+    updatePartitionEpochs(group, member.partitionsPendingRevocation, member.epoch);
   }
 }
 

@@ -30,11 +30,14 @@ export class ConsumerGroupAdapter extends EpochGroupAdapter<ConsumerGroup, Consu
   }
 
   protected getAssignmentEpoch(
-    { assigned, revoking }: ConsumerMember,
+    { assignedPartitions, partitionsPendingRevocation }: ConsumerMember,
     topicId: string,
     partition: number,
   ): number | undefined {
-    return assigned.get(topicId)?.get(partition) ?? revoking.get(topicId)?.get(partition);
+    return (
+      assignedPartitions.get(topicId)?.get(partition) ??
+      partitionsPendingRevocation.get(topicId)?.get(partition)
+    );
   }
 
   buildTombstones(): readonly GroupRecord[] {
@@ -59,12 +62,16 @@ export function describeConsumerGroup(
       subscribedTopicNames: [...member.topicNames],
       subscribedTopicRegex: member.topicRegex,
       assignment: {
-        topicPartitions: toNamedTopicPartitions(context, member.assigned, member.revoking),
+        topicPartitions: toNamedTopicPartitions(
+          context,
+          member.assignedPartitions,
+          member.partitionsPendingRevocation,
+        ),
       },
       targetAssignment: {
         topicPartitions: toNamedTopicPartitions(
           context,
-          group.targets.get(member.memberId) ?? NO_PARTITIONS,
+          group.targetAssignments.get(member.memberId) ?? NO_PARTITIONS,
         ),
       },
       memberType: member.classic === null ? MEMBER_TYPE_CONSUMER : MEMBER_TYPE_CLASSIC,

@@ -85,7 +85,7 @@ export function downgradeToClassicGroup(
   classicGroup.phase = { state: 'Stable', pendingSyncMembers: new Set() };
   classicGroup.generation = group.epoch;
 
-  const targetAssignments = new Map(group.targets);
+  const targetAssignments = new Map(group.targetAssignments);
   const memberIds = new Set(group.members.keys());
   for (const member of group.members.values()) {
     cancelMemberDeadlines(context, groupId, member.memberId);
@@ -99,7 +99,7 @@ export function downgradeToClassicGroup(
     addMember(classicGroup, toClassicMember(member));
     targetAssignments.set(
       member.memberId,
-      group.targets.get(replacedMember.memberId) ?? NO_PARTITIONS,
+      group.targetAssignments.get(replacedMember.memberId) ?? NO_PARTITIONS,
     );
     memberIds.delete(replacedMember.memberId);
     memberIds.add(member.memberId);

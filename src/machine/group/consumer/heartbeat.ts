@@ -134,8 +134,8 @@ function processHeartbeat(
   if (isGroupRequestError(subscriptionChange)) return subscriptionChange;
 
   const bumpsEpoch =
-    subscriptionChange.names ||
-    subscriptionChange.expression === 'resolved' ||
+    subscriptionChange.haveTopicNamesChanged ||
+    subscriptionChange.regexChange === 'resolved' ||
     changesPreferredAssignor(context, group, oldMember, updatedMember);
   const pendingGroupState = updateSubscriptionMetadata(
     context,
@@ -155,7 +155,7 @@ function processHeartbeat(
     updatedMember,
   );
   const hasSubscriptionChanged =
-    subscriptionChange.names || subscriptionChange.expression !== 'none';
+    subscriptionChange.haveTopicNamesChanged || subscriptionChange.regexChange !== 'none';
   const reconciledMember = reconcileConsumerMember(
     context,
     group,
@@ -180,7 +180,7 @@ function processHeartbeat(
   const shouldSendAssignment =
     isJoining ||
     isFullRequest(request) ||
-    !isDeepStrictEqual(oldMember.assigned, reconciledMember.assigned);
+    !isDeepStrictEqual(oldMember.assignedPartitions, reconciledMember.assignedPartitions);
   return shouldSendAssignment
     ? { ...response, assignment: buildResponseAssignment(reconciledMember) }
     : response;
@@ -209,9 +209,9 @@ function isFullRequest(request: Request<'consumerGroupHeartbeat'>): boolean {
   return request.rebalanceTimeoutMs !== -1 && hasSubscription && request.topicPartitions !== null;
 }
 
-function buildResponseAssignment({ assigned }: ConsumerMember) {
+function buildResponseAssignment({ assignedPartitions }: ConsumerMember) {
   return {
-    topicPartitions: [...assigned].map(([topicId, partitions]) => ({
+    topicPartitions: [...assignedPartitions].map(([topicId, partitions]) => ({
       topicId,
       partitions: [...partitions.keys()],
     })),
@@ -232,8 +232,8 @@ function processLeave(
     // causes no rebalance.
     const staticLeaveFields = {
       epoch: LEAVE_GROUP_STATIC_MEMBER_EPOCH,
-      revoking: NO_OWNED_PARTITIONS,
-      assigned: resetAssignmentEpochs(member.assigned),
+      partitionsPendingRevocation: NO_OWNED_PARTITIONS,
+      assignedPartitions: resetAssignmentEpochs(member.assignedPartitions),
     };
     context.records.push(
       buildCurrentAssignmentRecord(groupId, { ...member, ...staticLeaveFields }),

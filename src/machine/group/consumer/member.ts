@@ -6,16 +6,19 @@ import type { Subscriber } from '../subscriptions.ts';
 
 export interface ConsumerMember extends EpochMember, Subscriber {
   readonly assignor: string | null;
-  readonly assigned: OwnedPartitionEpochs;
+  readonly assignedPartitions: OwnedPartitionEpochs;
   /** Partitions that the member still has to revoke. No other member gets them before that. */
-  readonly revoking: OwnedPartitionEpochs;
+  readonly partitionsPendingRevocation: OwnedPartitionEpochs;
   readonly classic: ConsumerGroupMemberMetadataValueClassicMemberMetadata | null;
 }
 
 const NO_TOPICS: ReadonlySet<string> = new Set();
 
 export function newConsumerMember(memberId: string): ConsumerMember {
-  const emptyAssignmentFields = { assigned: NO_OWNED_PARTITIONS, revoking: NO_OWNED_PARTITIONS };
+  const emptyAssignmentFields = {
+    assignedPartitions: NO_OWNED_PARTITIONS,
+    partitionsPendingRevocation: NO_OWNED_PARTITIONS,
+  };
   return {
     ...newEpochMember(memberId),
     topicNames: NO_TOPICS,

@@ -62,7 +62,7 @@ function computeNextMemberState(
       return input.hasSubscriptionChanged ? revokeUnsubscribedTopics(member, input) : member;
 
     case MemberState.UNREVOKED:
-      if (!mayOwnAnyPartition(input.ownedPartitions, member.revoking)) {
+      if (!mayOwnAnyPartition(input.ownedPartitions, member.partitionsPendingRevocation)) {
         return computeNextAssignment(member, member.epoch, input);
       }
       return input.hasSubscriptionChanged ? revokeUnsubscribedTopics(member, input) : member;
@@ -104,13 +104,13 @@ function mayOwnAnyPartition(
 }
 
 export function ownsOnlyAssignedPartitions(
-  { assigned }: ConsumerMember,
+  { assignedPartitions }: ConsumerMember,
   ownedPartitions: ReportedOwnedPartitions,
 ): boolean {
   if (ownedPartitions === null) return false;
 
   return ownedPartitions.every(({ topicId, partitions }) => {
-    const epochByPartition = assigned.get(topicId);
+    const epochByPartition = assignedPartitions.get(topicId);
     return (
       epochByPartition !== undefined &&
       partitions.every((partition) => epochByPartition.has(partition))
@@ -126,14 +126,17 @@ function revokeUnsubscribedTopics(
   input: ReconciliationInput,
 ): ConsumerMember {
   const { topicIds } = input;
-  const unsubscribedTopics = [...member.assigned].filter(([topicId]) => !topicIds.has(topicId));
-  const subscribesToNothing = topicIds.size === 0 && member.revoking.size === 0;
+  const unsubscribedTopics = [...member.assignedPartitions].filter(
+    ([topicId]) => !topicIds.has(topicId),
+  );
+  const subscribesToNothing =
+    topicIds.sizeCappedAtOne === 0 && member.partitionsPendingRevocation.size === 0;
   if (unsubscribedTopics.length === 0 && !subscribesToNothing) return member;
 
   const assignedPartitions = new Map(
-    [...member.assigned].filter(([topicId]) => topicIds.has(topicId)),
+    [...member.assignedPartitions].filter(([topicId]) => topicIds.has(topicId)),
   );
-  const partitionsPendingRevocation = new Map(member.revoking);
+  const partitionsPendingRevocation = new Map(member.partitionsPendingRevocation);
   for (const [topicId, partitions] of unsubscribedTopics) {
     const alreadyRevoking = partitionsPendingRevocation.get(topicId) ?? [];
     partitionsPendingRevocation.set(topicId, new Map([...alreadyRevoking, ...partitions]));
@@ -142,7 +145,7 @@ function revokeUnsubscribedTopics(
   const changes = {
     epoch: member.epoch,
     previousEpoch: member.epoch,
-    assigned: assignedPartitions,
+    assignedPartitions,
   };
   const mustRevoke =
     partitionsPendingRevocation.size > 0 &&
@@ -152,7 +155,7 @@ function revokeUnsubscribedTopics(
   return withChanges(member, {
     ...changes,
     state: MemberState.UNREVOKED,
-    revoking: partitionsPendingRevocation,
+    partitionsPendingRevocation,
   });
 }
 
@@ -164,7 +167,7 @@ function computeNextAssignment(
   const { topicIds } = input;
   const assignedPartitions = new Map<string, Map<number, number>>();
   const partitionsPendingRevocation = new Map<string, Map<number, number>>();
-  for (const [topicId, partitions] of member.assigned) {
+  for (const [topicId, partitions] of member.assignedPartitions) {
     const targetPartitions = topicIds.has(topicId)
       ? input.target.assignment.get(topicId)
       : undefined;
@@ -185,8 +188,8 @@ function computeNextAssignment(
       state: MemberState.UNREVOKED,
       epoch,
       previousEpoch: member.epoch,
-      assigned: assignedPartitions,
-      revoking: partitionsPendingRevocation,
+      assignedPartitions,
+      partitionsPendingRevocation,
     });
   }
 
@@ -194,7 +197,7 @@ function computeNextAssignment(
   for (const [topicId, targetPartitions] of input.target.assignment) {
     if (!topicIds.has(topicId)) continue;
 
-    const epochByPartition = member.assigned.get(topicId);
+    const epochByPartition = member.assignedPartitions.get(topicId);
     for (const partition of targetPartitions) {
       if (epochByPartition?.has(partition) === true) continue;
 
@@ -202,7 +205,7 @@ function computeNextAssignment(
       // member.
       const isFree =
         input.group.partitionEpochsByTopicId.get(topicId)?.has(partition) !== true ||
-        member.revoking.get(topicId)?.has(partition) === true;
+        member.partitionsPendingRevocation.get(topicId)?.has(partition) === true;
       if (isFree) setPartitionEpoch(assignedPartitions, topicId, partition, input.target.epoch);
       else hasUnreleasedPartitions = true;
     }
@@ -212,8 +215,8 @@ function computeNextAssignment(
     state: hasUnreleasedPartitions ? MemberState.UNRELEASED : MemberState.STABLE,
     epoch: input.target.epoch,
     previousEpoch: member.epoch,
-    assigned: assignedPartitions,
-    revoking: NO_OWNED_PARTITIONS,
+    assignedPartitions,
+    partitionsPendingRevocation: NO_OWNED_PARTITIONS,
   });
 }
 

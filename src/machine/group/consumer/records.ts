@@ -49,12 +49,12 @@ export const CONSUMER_RECORD_CODEC = createGroupRecordCodec({
   withCurrentAssignment: (member, value) => ({
     ...member,
     state: MEMBER_STATES.find((state) => state === value.state) ?? MemberState.UNKNOWN,
-    assigned: toOwnedPartitionEpochs(
+    assignedPartitions: toOwnedPartitionEpochs(
       value.assignedPartitions,
       ({ topicId }) => topicId,
       Math.max(value.memberEpoch, 0),
     ),
-    revoking: toOwnedPartitionEpochs(
+    partitionsPendingRevocation: toOwnedPartitionEpochs(
       value.partitionsPendingRevocation,
       ({ topicId }) => topicId,
       Math.max(value.memberEpoch, 0),
@@ -62,13 +62,13 @@ export const CONSUMER_RECORD_CODEC = createGroupRecordCodec({
   }),
   withoutCurrentAssignment: (member) => ({
     ...member,
-    assigned: NO_OWNED_PARTITIONS,
-    revoking: NO_OWNED_PARTITIONS,
+    assignedPartitions: NO_OWNED_PARTITIONS,
+    partitionsPendingRevocation: NO_OWNED_PARTITIONS,
   }),
-  toCurrentAssignmentValue: ({ state, assigned, revoking }) => ({
+  toCurrentAssignmentValue: ({ state, assignedPartitions, partitionsPendingRevocation }) => ({
     state,
-    assignedPartitions: toTopicPartitionsWithEpochs(assigned),
-    partitionsPendingRevocation: toTopicPartitionsWithEpochs(revoking),
+    assignedPartitions: toTopicPartitionsWithEpochs(assignedPartitions),
+    partitionsPendingRevocation: toTopicPartitionsWithEpochs(partitionsPendingRevocation),
   }),
   fromTargetValue: ({ topicPartitions }) => fromTopicPartitionList(topicPartitions),
   toTargetValue: (target) => ({ topicPartitions: toTopicPartitionList(target) }),
@@ -77,9 +77,9 @@ export const CONSUMER_RECORD_CODEC = createGroupRecordCodec({
 });
 
 export const {
-  subscriptionRecord: buildSubscriptionRecord,
-  targetRecord: buildTargetAssignmentRecord,
-  currentAssignmentRecord: buildCurrentAssignmentRecord,
+  buildSubscriptionRecord,
+  buildTargetAssignmentRecord,
+  buildCurrentAssignmentRecord,
 } = CONSUMER_RECORD_CODEC;
 
 function toTopicPartitionsWithEpochs(ownedPartitions: OwnedPartitionEpochs) {
@@ -151,7 +151,7 @@ export function buildConsumerGroupRecords(group: ConsumerGroup): GroupRecord[] {
   return [
     ...members.map((member) => buildSubscriptionRecord(groupId, member)),
     buildGroupEpochRecord('consumer', groupId, group.epoch, { metadataHash: group.metadataHash }),
-    ...[...group.targets].map(([memberId, target]) =>
+    ...[...group.targetAssignments].map(([memberId, target]) =>
       buildTargetAssignmentRecord(groupId, memberId, target),
     ),
     buildAssignmentEpochRecord(

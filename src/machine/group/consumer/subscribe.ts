@@ -30,7 +30,9 @@ export function updateMemberSubscription(
   oldMember: ConsumerMember,
   updatedMember: ConsumerMember,
   client: GroupClient,
-): { readonly names: boolean; readonly expression: RegexSubscriptionChange } | GroupRequestError {
+):
+  | { readonly haveTopicNamesChanged: boolean; readonly regexChange: RegexSubscriptionChange }
+  | GroupRequestError {
   if (updatedMember !== oldMember) {
     context.records.push(buildSubscriptionRecord(group.groupId, updatedMember));
   }
@@ -39,8 +41,8 @@ export function updateMemberSubscription(
   if (typeof regexChange !== 'string') return regexChange;
 
   return {
-    names: !areTopicNamesEqual(oldMember.topicNames, updatedMember.topicNames),
-    expression: regexChange,
+    haveTopicNamesChanged: !areTopicNamesEqual(oldMember.topicNames, updatedMember.topicNames),
+    regexChange,
   };
 }
 

@@ -74,7 +74,7 @@ export function getOrComputeTargetAssignment(
     pendingGroupState.memberCount,
   );
   if (shouldAssignInWorker(context, groupId, pendingGroupState, isHomogeneous)) {
-    const targetAssignments = new Map(group.targets);
+    const targetAssignments = new Map(group.targetAssignments);
     targetAssignments.set(updatedMember.memberId, getTargetAssignment(group, updatedMember));
     const groupToAssign = {
       assignor: assignorName,
@@ -96,7 +96,7 @@ export function getOrComputeTargetAssignment(
   for (const [memberId, member] of members) {
     const previousMemberId =
       memberId === updatedMember.memberId ? replacedMember.memberId : memberId;
-    const assignment = group.targets.get(previousMemberId) ?? NO_TARGET;
+    const assignment = group.targetAssignments.get(previousMemberId) ?? NO_TARGET;
     const { instanceId, rackId } = member;
     memberSpecs.set(memberId, {
       instanceId,
@@ -109,7 +109,7 @@ export function getOrComputeTargetAssignment(
   const assignments = assign({
     members: memberSpecs,
     isHomogeneous,
-    getPartitionCount: (topicId) => context.topics.getById(topicId)?.partitions ?? 0,
+    getAssignablePartitions: (topicId) => context.topics.getById(topicId)?.partitions ?? 0,
   });
 
   for (const [memberId, { assignment: target }] of memberSpecs) {
@@ -157,13 +157,13 @@ function shouldAssignInWorker(
   if (maxInlineAssignmentSize === Number.POSITIVE_INFINITY) return false;
 
   const { subscriptions, memberCount } = pendingGroupState;
-  let size = memberCount;
-  if (!isHomogeneous) size += countSubscriptionsByName(subscriptions);
+  let assignmentSize = memberCount;
+  if (!isHomogeneous) assignmentSize += countSubscriptionsByName(subscriptions);
   for (const name of iterateSubscribedTopics(subscriptions)) {
-    if (size > maxInlineAssignmentSize) return true;
-    size += topics.getByName(name)?.partitions ?? 0;
+    if (assignmentSize > maxInlineAssignmentSize) return true;
+    assignmentSize += topics.getByName(name)?.partitions ?? 0;
   }
-  return size > maxInlineAssignmentSize;
+  return assignmentSize > maxInlineAssignmentSize;
 }
 
 function isAssignmentInProgress({ volatile }: GroupStepContext, groupId: string): boolean {
@@ -214,7 +214,7 @@ export function handleAssignmentComputed(
 
   const membersWithoutTarget = new Set<string>();
   for (const memberId of group.members.keys()) {
-    if (!group.targets.has(memberId)) membersWithoutTarget.add(memberId);
+    if (!group.targetAssignments.has(memberId)) membersWithoutTarget.add(memberId);
   }
 
   const changedAssignments = decodeChangedAssignments(outcome.job, outcome.changes);
@@ -304,7 +304,7 @@ export class SubscribedTopicIds {
   }
 
   /** 1 if the member subscribes to any existing topic, otherwise 0. */
-  get size(): number {
+  get sizeCappedAtOne(): number {
     for (const names of this.#topicNameSets) {
       for (const name of names) {
         if (this.#topics.getByName(name) !== undefined) return 1;

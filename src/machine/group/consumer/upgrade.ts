@@ -86,9 +86,9 @@ function convertClassicGroup(
   const group = newConsumerGroup(groupId);
   const {
     apply,
-    subscriptionRecord: buildSubscriptionRecord,
-    targetRecord: buildTargetAssignmentRecord,
-    currentAssignmentRecord: buildCurrentAssignmentRecord,
+    buildSubscriptionRecord,
+    buildTargetAssignmentRecord,
+    buildCurrentAssignmentRecord,
   } = CONSUMER_RECORD_CODEC;
 
   for (const classicMember of classicGroup.members.values()) {
@@ -167,7 +167,7 @@ function convertClassicMember(
     clientId: classicMember.clientId,
     clientHost: classicMember.clientHost,
     topicNames,
-    assigned: assignedPartitions,
+    assignedPartitions,
     classic: {
       sessionTimeoutMs: classicMember.sessionTimeoutMs,
       supportedProtocols: classicMember.protocols.map(({ name, metadata }) => ({ name, metadata })),

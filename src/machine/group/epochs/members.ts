@@ -80,9 +80,9 @@ export function getMemberOrError<Member extends EpochMember>(
 
 interface MemberRecordCodec<Member, Target> {
   newMember(memberId: string): Member;
-  subscriptionRecord(groupId: string, member: Member): GroupRecord;
-  targetRecord(groupId: string, memberId: string, target: Target): GroupRecord;
-  currentAssignmentRecord(groupId: string, member: Member): GroupRecord;
+  buildSubscriptionRecord(groupId: string, member: Member): GroupRecord;
+  buildTargetAssignmentRecord(groupId: string, memberId: string, target: Target): GroupRecord;
+  buildCurrentAssignmentRecord(groupId: string, member: Member): GroupRecord;
   readonly emptyTarget: Target;
 }
 
@@ -120,12 +120,12 @@ export function getOrCreateMember<Member extends EpochMember, Target>(
   };
 
   const { groupId, type } = group;
-  const target = group.targets.get(instanceOwner.memberId) ?? codec.emptyTarget;
+  const target = group.targetAssignments.get(instanceOwner.memberId) ?? codec.emptyTarget;
   context.records.push(
     ...buildMemberTombstones(type, groupId, instanceOwner.memberId),
-    codec.subscriptionRecord(groupId, member),
-    codec.targetRecord(groupId, memberId, target),
-    codec.currentAssignmentRecord(groupId, member),
+    codec.buildSubscriptionRecord(groupId, member),
+    codec.buildTargetAssignmentRecord(groupId, memberId, target),
+    codec.buildCurrentAssignmentRecord(groupId, member),
   );
   return member;
 }

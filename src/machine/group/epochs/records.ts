@@ -76,7 +76,7 @@ export function createGroupRecordCodec<
   function putMember(group: Group, updatedMember: Member): void {
     const { memberId, instanceId } = updatedMember;
     const oldMember = group.members.get(memberId);
-    group.mostMembers = Math.max(group.mostMembers, group.members.size + 1);
+    group.peakMemberCount = Math.max(group.peakMemberCount, group.members.size + 1);
 
     removeStaticMember(group, oldMember);
     group.members.set(memberId, updatedMember);
@@ -86,17 +86,17 @@ export function createGroupRecordCodec<
 
   return {
     ...converters,
-    subscriptionRecord: (groupId: string, member: Member) =>
+    buildSubscriptionRecord: (groupId: string, member: Member) =>
       buildRecord(
         kinds.member,
         { groupId, memberId: member.memberId },
         converters.toMetadataValue(member),
       ),
 
-    targetRecord: (groupId: string, memberId: string, target: Target) =>
+    buildTargetAssignmentRecord: (groupId: string, memberId: string, target: Target) =>
       buildRecord(kinds.target, { groupId, memberId }, converters.toTargetValue(target)),
 
-    currentAssignmentRecord: (groupId: string, member: Member) =>
+    buildCurrentAssignmentRecord: (groupId: string, member: Member) =>
       buildRecord(
         kinds.current,
         { groupId, memberId: member.memberId },
@@ -152,8 +152,8 @@ export function createGroupRecordCodec<
           return;
 
         case kinds.target:
-          if (value === null) group.targets.delete(memberId);
-          else group.targets.set(memberId, converters.fromTargetValue(value as never));
+          if (value === null) group.targetAssignments.delete(memberId);
+          else group.targetAssignments.set(memberId, converters.fromTargetValue(value as never));
           return;
 
         case kinds.assignment:

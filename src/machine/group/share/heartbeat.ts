@@ -110,7 +110,7 @@ function processHeartbeat(
     clientHost: `/${client.host}`,
   });
   if (updatedMember !== oldMember) {
-    context.records.push(SHARE_RECORD_CODEC.subscriptionRecord(groupId, updatedMember));
+    context.records.push(SHARE_RECORD_CODEC.buildSubscriptionRecord(groupId, updatedMember));
   }
 
   const settings = config.getGroupSettings(groupId);
@@ -131,7 +131,9 @@ function processHeartbeat(
 
   const reconciledMember = reconcileMember(context, updatedMember, target, bumpsEpoch);
   if (reconciledMember !== updatedMember) {
-    context.records.push(SHARE_RECORD_CODEC.currentAssignmentRecord(groupId, reconciledMember));
+    context.records.push(
+      SHARE_RECORD_CODEC.buildCurrentAssignmentRecord(groupId, reconciledMember),
+    );
   }
 
   renewSession(context, groupId, memberId, settings.sessionTimeoutMs);
@@ -149,10 +151,10 @@ function processHeartbeat(
   const shouldSendAssignment =
     isJoining ||
     topicNames !== null ||
-    !isSameAssignment(oldMember.assigned, reconciledMember.assigned);
+    !isSameAssignment(oldMember.assignedPartitions, reconciledMember.assignedPartitions);
   if (!shouldSendAssignment) return response;
 
-  const topicPartitions = toTopicPartitionList(reconciledMember.assigned);
+  const topicPartitions = toTopicPartitionList(reconciledMember.assignedPartitions);
   return { ...response, assignment: { topicPartitions } };
 }
 
@@ -209,13 +211,13 @@ function reconcileMember(
     [...target.assignment].filter(([topicId]) => topicIds.has(topicId)),
   );
 
-  if (target.epoch === member.epoch) return withChanges(member, { assigned: assignedPartitions });
+  if (target.epoch === member.epoch) return withChanges(member, { assignedPartitions });
   return {
     ...member,
     state: MemberState.STABLE,
     epoch: target.epoch,
     previousEpoch: member.epoch,
-    assigned: assignedPartitions,
+    assignedPartitions,
   };
 }
 

@@ -30,7 +30,7 @@ export function initializeMissingPartitions(
   subscriptions: Subscriptions,
   config: ShareGroupConfig,
 ): void {
-  const { groupId, states = EMPTY_PARTITION_STATES } = group;
+  const { groupId, partitionStates = EMPTY_PARTITION_STATES } = group;
   const uninitializedPartitions = findUninitializedPartitions(
     context,
     group,
@@ -40,7 +40,9 @@ export function initializeMissingPartitions(
   if (uninitializedPartitions.size === 0) return;
 
   const topics = [...uninitializedPartitions].map(([topicId, partitions]) => {
-    const isKnownTopic = states.initialized.has(topicId) || states.initializing.has(topicId);
+    const isKnownTopic =
+      partitionStates.initializedTopics.has(topicId) ||
+      partitionStates.initializingTopics.has(topicId);
     const startOffset = isKnownTopic ? FIRST_OFFSET : UNINITIALIZED_START_OFFSET;
     return {
       topicId,
@@ -56,14 +58,14 @@ export function initializeMissingPartitions(
   writePartitionStates(
     context,
     groupId,
-    withInitializingPartitions(context.topics, states, uninitializedPartitions),
+    withInitializingPartitions(context.topics, partitionStates, uninitializedPartitions),
   );
   context.effects.push({ kind: 'share', effect: { kind: 'initialize', request } });
 }
 
 function findUninitializedPartitions(
   { topics, volatile, now }: GroupStepContext,
-  { groupId, states = EMPTY_PARTITION_STATES }: ShareGroup,
+  { groupId, partitionStates = EMPTY_PARTITION_STATES }: ShareGroup,
   subscriptions: Subscriptions,
   { initializeRetryIntervalMs }: ShareGroupConfig,
 ): PartitionsByTopicId {
@@ -77,8 +79,8 @@ function findUninitializedPartitions(
     if (topic === undefined) continue;
 
     const knownTopicStates = [
-      states.initialized.get(topic.id),
-      isInitializationPending ? states.initializing.get(topic.id) : undefined,
+      partitionStates.initializedTopics.get(topic.id),
+      isInitializationPending ? partitionStates.initializingTopics.get(topic.id) : undefined,
     ];
     const partitionIndexes = new Set<number>();
     for (let index = 0; index < topic.partitions; index++) {
@@ -97,18 +99,18 @@ type StateInitializedInput = Extract<ShareInput, { kind: 'initialized' }>;
 export function handleShareStateInitialized(
   context: GroupStepContext,
   requestId: number,
-  { groupId, partitions, isDone }: StateInitializedInput,
+  { groupId, partitions, hasSucceeded }: StateInitializedInput,
 ): void {
   queueReply(context, requestId, { kind: 'shareInitialized' });
 
   const group = findGroupOfType<ShareGroup>(context, 'share', groupId);
   if (group === undefined) return;
 
-  const { states = EMPTY_PARTITION_STATES } = group;
+  const { partitionStates = EMPTY_PARTITION_STATES } = group;
   const pendingPartitionsByTopicId = new Map<string, ReadonlySet<number>>();
   for (const [topicId, partitionIndexes] of partitions) {
     // The topic, or the group's state for the topic, may have been deleted meanwhile.
-    const initializingPartitions = states.initializing.get(topicId)?.partitions;
+    const initializingPartitions = partitionStates.initializingTopics.get(topicId)?.partitions;
     const pendingPartitions = new Set(
       [...partitionIndexes].filter((index) => initializingPartitions?.has(index) === true),
     );
@@ -117,8 +119,8 @@ export function handleShareStateInitialized(
   if (pendingPartitionsByTopicId.size === 0) return;
 
   // After a failure, the partitions count as uninitialized, so the next heartbeat tries again.
-  const nextStates = isDone
-    ? withInitializedPartitions(context.topics, states, pendingPartitionsByTopicId)
-    : withoutInitializingPartitions(states, pendingPartitionsByTopicId);
+  const nextStates = hasSucceeded
+    ? withInitializedPartitions(context.topics, partitionStates, pendingPartitionsByTopicId)
+    : withoutInitializingPartitions(partitionStates, pendingPartitionsByTopicId);
   writePartitionStates(context, groupId, nextStates);
 }

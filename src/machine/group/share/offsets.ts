@@ -27,8 +27,9 @@ export function handleFindShareOffsets(
   requestId: number,
   groupId: string,
 ): void {
-  const { initialized: initializedTopics } =
-    findGroupOfType<ShareGroup>(context, 'share', groupId)?.states ?? EMPTY_PARTITION_STATES;
+  const { initializedTopics } =
+    findGroupOfType<ShareGroup>(context, 'share', groupId)?.partitionStates ??
+    EMPTY_PARTITION_STATES;
   queueReply(context, requestId, {
     kind: 'shareOffsets',
     partitions: toPartitionsByTopicId(initializedTopics),
@@ -63,7 +64,7 @@ export function handleAlterShareOffsets(
   }
 
   const responses: Response<'alterShareGroupOffsets'>['responses'][number][] = [];
-  const states: TopicStateToInitialize[] = [];
+  const topicsToInitialize: TopicStateToInitialize[] = [];
   const alteredPartitions = new Map<string, ReadonlySet<number>>();
   for (const { topicName, partitions } of topics) {
     const topic = context.topics.getByName(topicName);
@@ -101,12 +102,12 @@ export function handleAlterShareOffsets(
         stateEpoch: group.epoch,
         startOffset,
       }));
-      states.push({ topicId: topic.id, partitions: partitionStates });
+      topicsToInitialize.push({ topicId: topic.id, partitions: partitionStates });
     }
   }
 
   if (alteredPartitions.size > 0) {
-    const oldStates = group.states ?? EMPTY_PARTITION_STATES;
+    const oldStates = group.partitionStates ?? EMPTY_PARTITION_STATES;
     const nextStates = withInitializingPartitions(context.topics, oldStates, alteredPartitions);
     writePartitionStates(context, groupId, nextStates);
   }
@@ -114,7 +115,7 @@ export function handleAlterShareOffsets(
   const response = { throttleTimeMs: 0, errorCode: ErrorCode.NONE, responses };
   queueReply(context, requestId, {
     kind: 'alterShareOffsets',
-    outcome: { response, initialize: { groupId, topics: states } },
+    outcome: { response, initializeRequest: { groupId, topics: topicsToInitialize } },
   });
 }
 
@@ -131,14 +132,14 @@ export function handleDeleteShareOffsets(
 
   const failedTopics: DeleteOffsetsTopicResponse[] = [];
   const partitionsToDelete = new Map<string, ReadonlySet<number>>();
-  const { states } = group;
-  if (states !== undefined) {
+  const { partitionStates } = group;
+  if (partitionStates !== undefined) {
     for (const topicName of topicNames) {
       const topic = context.topics.getByName(topicName);
       const partitions =
         topic &&
-        (states.initialized.get(topic.id)?.partitions ??
-          listPartitionsIfDeleting(topic, states.deleting));
+        (partitionStates.initializedTopics.get(topic.id)?.partitions ??
+          listPartitionsIfDeleting(topic, partitionStates.deletingTopicIds));
       if (topic !== undefined && partitions !== undefined) {
         partitionsToDelete.set(topic.id, partitions);
       } else {
@@ -156,20 +157,25 @@ export function handleDeleteShareOffsets(
     // The topics stay listed as `deleting` until the share coordinator confirms. Otherwise, a
     // deletion that fails could not be repeated, and would leave their state behind.
     const initializedTopics = new Map(
-      [...states.initialized].filter(([topicId]) => !partitionsToDelete.has(topicId)),
+      [...partitionStates.initializedTopics].filter(
+        ([topicId]) => !partitionsToDelete.has(topicId),
+      ),
     );
     writePartitionStates(context, groupId, {
-      ...states,
-      initialized: initializedTopics,
-      deleting: new Set([...states.deleting, ...partitionsToDelete.keys()]),
+      ...partitionStates,
+      initializedTopics,
+      deletingTopicIds: new Set([
+        ...partitionStates.deletingTopicIds,
+        ...partitionsToDelete.keys(),
+      ]),
     });
   }
 
   queueReply(context, requestId, {
     kind: 'deleteShareOffsets',
     outcome: {
-      refused: failedTopics,
-      deletion: buildDeleteStateRequest(groupId, partitionsToDelete),
+      failedTopics,
+      deleteStateRequest: buildDeleteStateRequest(groupId, partitionsToDelete),
     },
   });
 }
@@ -201,12 +207,12 @@ export function handleShareOffsetsDeleted(
   groupId: string,
   topicIds: readonly string[],
 ): void {
-  const states = findGroupOfType<ShareGroup>(context, 'share', groupId)?.states;
+  const states = findGroupOfType<ShareGroup>(context, 'share', groupId)?.partitionStates;
   if (states !== undefined) {
     const deletingTopicIds = new Set(
-      [...states.deleting].filter((topicId) => !topicIds.includes(topicId)),
+      [...states.deletingTopicIds].filter((topicId) => !topicIds.includes(topicId)),
     );
-    writePartitionStates(context, groupId, { ...states, deleting: deletingTopicIds });
+    writePartitionStates(context, groupId, { ...states, deletingTopicIds });
   }
 
   queueReply(context, requestId, { kind: 'shareOffsetsDeleted' });
@@ -218,25 +224,24 @@ export function handleDeleteShareStates(
   requestId: number,
   groupIds: readonly string[],
 ): void {
-  const groups = new Map<string, GroupRequestError | RequestDraft<'deleteShareGroupState'>>();
+  const outcomeByGroupId = new Map<
+    string,
+    GroupRequestError | RequestDraft<'deleteShareGroupState'>
+  >();
   for (const groupId of groupIds) {
     const group = findGroupOfType<ShareGroup>(context, 'share', groupId);
     if (group === undefined) continue;
 
     const notEmptyError = checkGroupIsEmpty(group);
     if (notEmptyError !== undefined) {
-      groups.set(groupId, notEmptyError);
+      outcomeByGroupId.set(groupId, notEmptyError);
       continue;
     }
-    if (group.states === undefined) continue;
+    if (group.partitionStates === undefined) continue;
 
-    const {
-      initializing,
-      initialized: initializedTopics,
-      deleting: deletingTopicIds,
-    } = group.states;
+    const { initializingTopics, initializedTopics, deletingTopicIds } = group.partitionStates;
     const partitionsToDelete = new Map<string, ReadonlySet<number>>();
-    for (const [topicId, { partitions }] of [...initializedTopics, ...initializing]) {
+    for (const [topicId, { partitions }] of [...initializedTopics, ...initializingTopics]) {
       const listedPartitions = partitionsToDelete.get(topicId) ?? [];
       partitionsToDelete.set(topicId, new Set([...listedPartitions, ...partitions]));
     }
@@ -254,12 +259,12 @@ export function handleDeleteShareStates(
 
     writePartitionStates(context, groupId, {
       ...EMPTY_PARTITION_STATES,
-      deleting: new Set(partitionsToDelete.keys()),
+      deletingTopicIds: new Set(partitionsToDelete.keys()),
     });
     if (partitionsToDelete.size > 0) {
-      groups.set(groupId, buildDeleteStateRequest(groupId, partitionsToDelete));
+      outcomeByGroupId.set(groupId, buildDeleteStateRequest(groupId, partitionsToDelete));
     }
   }
 
-  queueReply(context, requestId, { kind: 'deleteShareStates', groups });
+  queueReply(context, requestId, { kind: 'deleteShareStates', groups: outcomeByGroupId });
 }

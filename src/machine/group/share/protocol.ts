@@ -29,8 +29,8 @@ export function createShareProtocol(config: ShareGroupConfig): ShareProtocol {
     create: SHARE_RECORD_CODEC.create,
     apply: SHARE_RECORD_CODEC.apply,
     createAdapter: (group) => new ShareGroupAdapter(group),
-    onLoaded(context, { groupId, states }) {
-      if (states !== undefined) markPartitionStatesChanged(context, groupId);
+    onLoaded(context, { groupId, partitionStates }) {
+      if (partitionStates !== undefined) markPartitionStatesChanged(context, groupId);
     },
     buildEpochRecord: ({ groupId, metadataHash }, epoch) =>
       buildGroupEpochRecord('share', groupId, epoch, { metadataHash }),
@@ -91,7 +91,7 @@ function removeDeletedTopics(context: GroupStepContext, { deletedTopics }: Topic
 
   const topicIds = new Set(deletedTopics.map(({ id }) => id));
   for (const groupId of context.durable.groups.keys()) {
-    const previousStates = findGroupOfType<ShareGroup>(context, 'share', groupId)?.states;
+    const previousStates = findGroupOfType<ShareGroup>(context, 'share', groupId)?.partitionStates;
     const states = previousStates && withoutTopics(previousStates, topicIds);
     if (states !== undefined && states !== previousStates) {
       writePartitionStates(context, groupId, states);

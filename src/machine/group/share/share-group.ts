@@ -26,14 +26,14 @@ import { toSortedTopicNames } from '../topic-names.ts';
 import { type SharePartitionStates, toSharePartitionStates } from './states.ts';
 
 export interface ShareMember extends EpochMember, Subscriber {
-  readonly assigned: Assignment;
+  readonly assignedPartitions: Assignment;
 }
 
 export interface ShareGroup extends EpochGroup<ShareMember, Assignment> {
   readonly type: 'share';
   readonly subscriptions: Subscriptions;
   /** Undefined until the group has had a topic. */
-  states: SharePartitionStates | undefined;
+  partitionStates: SharePartitionStates | undefined;
 }
 
 export const SHARE_RECORD_CODEC = createGroupRecordCodec({
@@ -41,14 +41,14 @@ export const SHARE_RECORD_CODEC = createGroupRecordCodec({
   create: (groupId): ShareGroup => ({
     ...newEpochGroup('share', groupId),
     subscriptions: createEmptySubscriptions(),
-    states: undefined,
+    partitionStates: undefined,
   }),
   newMember: (memberId): ShareMember => {
     return {
       ...newEpochMember(memberId),
       topicNames: new Set(),
       topicRegex: null,
-      assigned: NO_PARTITIONS,
+      assignedPartitions: NO_PARTITIONS,
     };
   },
   emptyTarget: NO_PARTITIONS,
@@ -62,12 +62,12 @@ export const SHARE_RECORD_CODEC = createGroupRecordCodec({
   withCurrentAssignment: (member, { state, assignedPartitions }) => ({
     ...member,
     state: state === MemberState.STABLE ? MemberState.STABLE : MemberState.UNKNOWN,
-    assigned: fromTopicPartitionList(assignedPartitions),
+    assignedPartitions: fromTopicPartitionList(assignedPartitions),
   }),
-  withoutCurrentAssignment: (member) => ({ ...member, assigned: NO_PARTITIONS }),
-  toCurrentAssignmentValue: ({ state, assigned }) => ({
+  withoutCurrentAssignment: (member) => ({ ...member, assignedPartitions: NO_PARTITIONS }),
+  toCurrentAssignmentValue: ({ state, assignedPartitions }) => ({
     state,
-    assignedPartitions: toTopicPartitionList(assigned),
+    assignedPartitions: toTopicPartitionList(assignedPartitions),
   }),
   fromTargetValue: ({ topicPartitions }) => fromTopicPartitionList(topicPartitions),
   toTargetValue: (target) => ({ topicPartitions: toTopicPartitionList(target) }),
@@ -78,7 +78,7 @@ export const SHARE_RECORD_CODEC = createGroupRecordCodec({
   },
   applyTypeSpecificRecord(group, { kind, value }: GroupRecord) {
     if (kind === 'ShareGroupStatePartitionMetadata') {
-      group.states = value === null ? undefined : toSharePartitionStates(value);
+      group.partitionStates = value === null ? undefined : toSharePartitionStates(value);
     }
   },
 });

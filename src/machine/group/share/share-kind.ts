@@ -105,7 +105,7 @@ function describeShareGroup(
     members: listMembersInKafkaOrder(group).map((member) => ({
       ...describeCommonMemberFields(member),
       subscribedTopicNames: [...member.topicNames],
-      assignment: { topicPartitions: toNamedTopicPartitions(context, member.assigned) },
+      assignment: { topicPartitions: toNamedTopicPartitions(context, member.assignedPartitions) },
     })),
   };
 }

@@ -9,10 +9,10 @@ import type { GroupStepContext } from '../turn.ts';
 
 export interface SharePartitionStates {
   /** Partitions whose initialization has been requested from the share coordinator. */
-  readonly initializing: TopicStatesById;
-  readonly initialized: TopicStatesById;
+  readonly initializingTopics: TopicStatesById;
+  readonly initializedTopics: TopicStatesById;
   /** Ids of topics whose offsets are being deleted. */
-  readonly deleting: ReadonlySet<string>;
+  readonly deletingTopicIds: ReadonlySet<string>;
 }
 
 /** Partitions with state, by topic id. */
@@ -24,9 +24,9 @@ interface TopicState {
 }
 
 export const EMPTY_PARTITION_STATES: SharePartitionStates = {
-  initializing: new Map(),
-  initialized: new Map(),
-  deleting: new Set(),
+  initializingTopics: new Map(),
+  initializedTopics: new Map(),
+  deletingTopicIds: new Set(),
 };
 
 /** Stands for the name of a topic that no longer exists. */
@@ -36,9 +36,9 @@ export function toSharePartitionStates(
   value: ShareGroupStatePartitionMetadataValue,
 ): SharePartitionStates {
   return {
-    initializing: indexByTopicId(value.initializingTopics),
-    initialized: indexByTopicId(value.initializedTopics),
-    deleting: new Set(value.deletingTopics.map(({ topicId }) => topicId)),
+    initializingTopics: indexByTopicId(value.initializingTopics),
+    initializedTopics: indexByTopicId(value.initializedTopics),
+    deletingTopicIds: new Set(value.deletingTopics.map(({ topicId }) => topicId)),
   };
 }
 
@@ -62,9 +62,9 @@ function toStateMetadataValue(
   states: SharePartitionStates,
 ): ShareGroupStatePartitionMetadataValue {
   return {
-    initializingTopics: toTopicList(states.initializing),
-    initializedTopics: toTopicList(states.initialized),
-    deletingTopics: [...states.deleting].map((topicId) => ({
+    initializingTopics: toTopicList(states.initializingTopics),
+    initializedTopics: toTopicList(states.initializedTopics),
+    deletingTopics: [...states.deletingTopicIds].map((topicId) => ({
       topicId,
       topicName: getTopicName(topics, topicId),
     })),
@@ -106,11 +106,13 @@ export function withInitializingPartitions(
   states: SharePartitionStates,
   partitions: PartitionsByTopicId,
 ): SharePartitionStates {
-  const initializingTopics = addPartitions(topics, states.initializing, partitions);
+  const initializingTopics = addPartitions(topics, states.initializingTopics, partitions);
   return {
     ...states,
-    initializing: initializingTopics,
-    deleting: new Set([...states.deleting].filter((topicId) => !initializingTopics.has(topicId))),
+    initializingTopics,
+    deletingTopicIds: new Set(
+      [...states.deletingTopicIds].filter((topicId) => !initializingTopics.has(topicId)),
+    ),
   };
 }
 
@@ -119,11 +121,11 @@ export function withInitializedPartitions(
   states: SharePartitionStates,
   partitions: PartitionsByTopicId,
 ): SharePartitionStates {
-  const initializedTopics = addPartitions(topics, states.initialized, partitions);
+  const initializedTopics = addPartitions(topics, states.initializedTopics, partitions);
   return {
     ...states,
-    initialized: initializedTopics,
-    initializing: removePartitions(states.initializing, partitions),
+    initializedTopics,
+    initializingTopics: removePartitions(states.initializingTopics, partitions),
   };
 }
 
@@ -132,7 +134,7 @@ export function withoutInitializingPartitions(
   states: SharePartitionStates,
   partitions: PartitionsByTopicId,
 ): SharePartitionStates {
-  return { ...states, initializing: removePartitions(states.initializing, partitions) };
+  return { ...states, initializingTopics: removePartitions(states.initializingTopics, partitions) };
 }
 
 function addPartitions(
@@ -176,20 +178,20 @@ export function withoutTopics(
   states: SharePartitionStates,
   topicIds: ReadonlySet<string>,
 ): SharePartitionStates {
-  const { initializing, initialized, deleting } = states;
+  const { initializingTopics, initializedTopics, deletingTopicIds } = states;
   const dropDeletedTopics = (topicStates: TopicStatesById): TopicStatesById =>
     new Map([...topicStates].filter(([topicId]) => !topicIds.has(topicId)));
 
   const nextStates = {
-    initializing: dropDeletedTopics(initializing),
-    initialized: dropDeletedTopics(initialized),
-    deleting: new Set([...deleting].filter((topicId) => !topicIds.has(topicId))),
+    initializingTopics: dropDeletedTopics(initializingTopics),
+    initializedTopics: dropDeletedTopics(initializedTopics),
+    deletingTopicIds: new Set([...deletingTopicIds].filter((topicId) => !topicIds.has(topicId))),
   };
 
   const isUnchanged =
-    nextStates.initializing.size === initializing.size &&
-    nextStates.initialized.size === initialized.size &&
-    nextStates.deleting.size === deleting.size;
+    nextStates.initializingTopics.size === initializingTopics.size &&
+    nextStates.initializedTopics.size === initializedTopics.size &&
+    nextStates.deletingTopicIds.size === deletingTopicIds.size;
   return isUnchanged ? states : nextStates;
 }
 

@@ -20,18 +20,22 @@ export interface ShareTargetAssignment {
 }
 
 /** Whether partitions have been initialized, or removed, since the last assignment. */
-export function isAssignmentPending({ subscriptions, targets, states }: ShareGroup): boolean {
-  if (states === undefined || states.initialized.size === 0) return false;
+export function isAssignmentPending({
+  subscriptions,
+  targetAssignments,
+  partitionStates,
+}: ShareGroup): boolean {
+  if (partitionStates === undefined || partitionStates.initializedTopics.size === 0) return false;
 
   const assignedPartitionsByTopicId = new Map<string, Set<number>>();
-  for (const target of targets.values()) {
+  for (const target of targetAssignments.values()) {
     for (const [topicId, partitions] of target) {
       const assignedPartitions = getOrAdd(assignedPartitionsByTopicId, topicId, () => new Set());
       for (const index of partitions) assignedPartitions.add(index);
     }
   }
 
-  for (const [topicId, { name, partitions }] of states.initialized) {
+  for (const [topicId, { name, partitions }] of partitionStates.initializedTopics) {
     if (!isSubscribed(subscriptions, name)) continue;
 
     const assignedPartitions = assignedPartitionsByTopicId.get(topicId);
@@ -64,32 +68,35 @@ export function getOrComputeShareTarget(
   if (keepsCurrentTarget) {
     return {
       epoch: group.assignmentEpoch,
-      assignment: group.targets.get(member.memberId) ?? NO_PARTITIONS,
+      assignment: group.targetAssignments.get(member.memberId) ?? NO_PARTITIONS,
     };
   }
 
   const updatedMembers = new Map(group.members).set(member.memberId, member);
   const members = new Map<string, ShareAssignorMember>();
   for (const { memberId, topicNames } of updatedMembers.values()) {
-    const assignment = group.targets.get(memberId) ?? NO_PARTITIONS;
+    const assignment = group.targetAssignments.get(memberId) ?? NO_PARTITIONS;
     members.set(memberId, { topicIds: resolveTopicIds(context.topics, topicNames), assignment });
   }
 
   const assignments = assignShareGroupPartitions({
     members,
     isHomogeneous: areSubscriptionsHomogeneous(subscriptions, members.size),
-    getPartitionCount: (topicId) => {
+    getAssignablePartitions: (topicId) => {
       const partitionCount = context.topics.getById(topicId)?.partitions ?? 0;
-      const initializedPartitions = group.states?.initialized.get(topicId)?.partitions ?? [];
+      const initializedPartitions =
+        group.partitionStates?.initializedTopics.get(topicId)?.partitions ?? [];
       return [...initializedPartitions].filter((index) => index < partitionCount);
     },
   });
 
   for (const memberId of members.keys()) {
-    const oldAssignment = group.targets.get(memberId);
+    const oldAssignment = group.targetAssignments.get(memberId);
     const newAssignment = assignments.get(memberId) ?? NO_PARTITIONS;
     if (oldAssignment === undefined || !isSameAssignment(oldAssignment, newAssignment)) {
-      context.records.push(SHARE_RECORD_CODEC.targetRecord(groupId, memberId, newAssignment));
+      context.records.push(
+        SHARE_RECORD_CODEC.buildTargetAssignmentRecord(groupId, memberId, newAssignment),
+      );
     }
   }
 

@@ -19,7 +19,7 @@ import {
 } from './topology.ts';
 
 export interface ConfiguredSubtopology extends Subtopology {
-  readonly tasks: number;
+  readonly taskCount: number;
 }
 
 export interface ConfiguredTopology {
@@ -29,9 +29,9 @@ export interface ConfiguredTopology {
    * do not match.
    */
   readonly subtopologies: ReadonlyMap<string, ConfiguredSubtopology> | undefined;
-  readonly toCreate: readonly InternalTopic[];
+  readonly topicsToCreate: readonly InternalTopic[];
   /** Why there are no tasks yet; undefined if there are tasks. */
-  readonly problem: MemberStatus | undefined;
+  readonly notReadyStatus: MemberStatus | undefined;
 }
 
 /** The error for topologies that Apache Kafka fails to handle. */
@@ -51,8 +51,8 @@ export function configureTopology(
   const buildNotReadyTopology = (notReadyStatus: MemberStatus): ConfiguredTopology => ({
     epoch,
     subtopologies: undefined,
-    toCreate: [],
-    problem: notReadyStatus,
+    topicsToCreate: [],
+    notReadyStatus,
   });
 
   const missingTopics = new Set(
@@ -89,7 +89,7 @@ export function configureTopology(
   const orderedTopics = sortLikeJavaHashMap([...internalTopicsByName.values()], ({ name }) => name);
   const topicsToCreate = orderedTopics.filter(({ name }) => topics.getByName(name) === undefined);
   const notReadyStatus = buildMissingInternalTopicsStatus(topicsToCreate);
-  return { epoch, subtopologies, toCreate: topicsToCreate, problem: notReadyStatus };
+  return { epoch, subtopologies, topicsToCreate, notReadyStatus };
 }
 
 /** Fills in the numbers of tasks and partitions. Sorts `allSubtopologies` in place. */
@@ -112,7 +112,7 @@ function configureSubtopologies(
     );
     subtopologies.set(subtopology.subtopologyId, {
       ...subtopology,
-      tasks: Math.max(...sourcePartitionCounts),
+      taskCount: Math.max(...sourcePartitionCounts),
       repartitionSourceTopics: subtopology.repartitionSourceTopics.map(withPartitionCount),
       stateChangelogTopics: subtopology.stateChangelogTopics.map(withPartitionCount),
     });

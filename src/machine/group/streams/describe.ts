@@ -40,11 +40,13 @@ function describeStreamsGroup(
   { volatile }: GroupStepContext,
   group: StreamsGroup,
 ): StreamsGroupDescription {
-  const { groupId, topology, targets } = group;
+  const { groupId, topology, targetAssignments } = group;
   const liveState = getStreamsLiveStates(volatile).get(groupId);
   const configuredTopology = liveState?.configuredTopology;
   const readySubtopologies =
-    configuredTopology?.problem === undefined ? configuredTopology?.subtopologies : undefined;
+    configuredTopology?.notReadyStatus === undefined
+      ? configuredTopology?.subtopologies
+      : undefined;
 
   return {
     ...describeCommonGroupFields(group),
@@ -60,7 +62,7 @@ function describeStreamsGroup(
         ...describeMember(member),
         taskOffsets: toTaskOffsetList(currentOffsets),
         taskEndOffsets: toTaskOffsetList(endOffsets),
-        targetAssignment: toTaskIdLists(targets.get(member.memberId) ?? NO_TASKS),
+        targetAssignment: toTaskIdLists(targetAssignments.get(member.memberId) ?? NO_TASKS),
       };
     }),
   };
@@ -74,7 +76,7 @@ function describeMember(member: StreamsMember) {
     processId: member.processId,
     userEndpoint: member.userEndpoint,
     clientTags: [...member.clientTags].map(([key, value]) => ({ key, value })),
-    assignment: toTaskIdLists(member.assigned),
+    assignment: toTaskIdLists(member.assignedTasks),
     isClassic: false,
   };
 }

@@ -17,10 +17,10 @@ export function listPartitionsByEndpoint(
   topology: ConfiguredTopology,
   topics: TopicLookup,
 ): Endpoints {
-  return [...members].flatMap(({ userEndpoint, assigned }) => {
+  return [...members].flatMap(({ userEndpoint, assignedTasks }) => {
     if (userEndpoint === null) return [];
 
-    const { active, standby, warmup } = assigned;
+    const { active, standby, warmup } = assignedTasks;
     return {
       userEndpoint,
       activePartitions: listSourcePartitions([active], topology, topics),

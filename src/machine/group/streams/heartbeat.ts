@@ -67,7 +67,7 @@ type HeartbeatResponse = Response<'streamsGroupHeartbeat'>;
 
 interface HeartbeatResult {
   readonly response: HeartbeatResponse;
-  readonly toCreate: readonly InternalTopic[];
+  readonly topicsToCreate: readonly InternalTopic[];
 }
 
 export function handleStreamsGroupHeartbeat(
@@ -98,7 +98,7 @@ function rollBackAndBuildErrorResult(
 
   return {
     response: { ...buildBaseResponse('', 0), errorCode: error, errorMessage: message },
-    toCreate: [],
+    topicsToCreate: [],
   };
 }
 
@@ -135,7 +135,7 @@ function processHeartbeat(
     : getMemberOrError(group, memberId, instanceId);
   if (isGroupRequestError(oldMember)) return oldMember;
   const epochError = validateMemberEpoch('streams', oldMember, memberEpoch, () =>
-    ownsOnlyAssignedTasks(request, oldMember.assigned),
+    ownsOnlyAssignedTasks(request, oldMember.assignedTasks),
   );
   if (epochError !== undefined) return epochError;
 
@@ -153,14 +153,15 @@ function processHeartbeat(
 
   const topology = refreshTopology(context, group, liveState, request);
   if (isGroupRequestError(topology)) return topology;
-  const { configured } = topology;
+  const { configuredTopology } = topology;
   const taskError =
-    validateReportedTasks(configured, request) ?? storeTaskOffsets(liveState, request);
+    validateReportedTasks(configuredTopology, request) ?? storeTaskOffsets(liveState, request);
   if (taskError !== undefined) return taskError;
 
   const settings = context.streamsConfig.getGroupSettings(groupId);
   const assignmentConfigs = buildAssignmentConfigs(settings);
-  const validatedTopologyEpoch = configured.problem === undefined ? topology.epoch : -1;
+  const validatedTopologyEpoch =
+    configuredTopology.notReadyStatus === undefined ? topology.epoch : -1;
   const bumpsEpoch =
     topology.hasChanged ||
     needsNewTasks(oldMember, updatedMember, instanceId) ||
@@ -185,7 +186,13 @@ function processHeartbeat(
     scheduleDeadline(context, delayMs, { kind: 'firstAssignment', groupId });
   }
 
-  const target = getOrComputeStreamsTarget(context, group, epoch, updatedMember, configured);
+  const target = getOrComputeStreamsTarget(
+    context,
+    group,
+    epoch,
+    updatedMember,
+    configuredTopology,
+  );
   const reportedTasks = getReportedTasks(request);
   const reconciledMember = reconcileStreamsMember(
     context,
@@ -199,16 +206,16 @@ function processHeartbeat(
   renewSession(context, groupId, memberId, settings.sessionTimeoutMs);
   if (request.shutdownApplication) liveState.shutdownRequesterId ??= memberId;
 
-  const hasNewTasks = !isDeepStrictEqual(oldMember.assigned, reconciledMember.assigned);
+  const hasNewTasks = !isDeepStrictEqual(oldMember.assignedTasks, reconciledMember.assignedTasks);
   // The member does not report its latest tasks, so it has missed a response.
   const hasMissedResponse =
-    reportedTasks !== null && !matchesOwnedTasks(reportedTasks, reconciledMember.assigned);
+    reportedTasks !== null && !matchesOwnedTasks(reportedTasks, reconciledMember.assignedTasks);
   const status = [
     getStaleTopologyStatus(group, updatedMember),
     target.delayStatus,
-    configured.problem,
+    configuredTopology.notReadyStatus,
     getShutdownStatus(liveState),
-    client.apiVersion >= TAGS_FROM_VERSION
+    client.apiVersion >= MISSING_TAGS_STATUS_MIN_VERSION
       ? getMissingTagsStatus(settings, updatedMember)
       : undefined,
   ].filter((memberStatus) => memberStatus !== undefined);
@@ -220,7 +227,7 @@ function processHeartbeat(
     taskOffsetIntervalMs: settings.taskOffsetIntervalMs,
     acceptableRecoveryLag: settings.acceptableRecoveryLag,
     status,
-    ...(shouldSendTasks ? toTaskIdLists(reconciledMember.assigned) : {}),
+    ...(shouldSendTasks ? toTaskIdLists(reconciledMember.assignedTasks) : {}),
   };
 
   const { userEndpoint } = reconciledMember;
@@ -238,7 +245,7 @@ function processHeartbeat(
       : {
           partitionsByUserEndpoint: listPartitionsByEndpoint(
             [...otherMembers, reconciledMember],
-            configured,
+            configuredTopology,
             context.topics,
           ),
         };
@@ -249,11 +256,11 @@ function processHeartbeat(
     : 0;
   return {
     response: { ...response, ...endpoints, endpointInformationEpoch },
-    toCreate: configured.toCreate,
+    topicsToCreate: configuredTopology.topicsToCreate,
   };
 }
 
-const TAGS_FROM_VERSION = 1;
+const MISSING_TAGS_STATUS_MIN_VERSION = 1;
 
 function applyHeartbeatToMember(
   oldMember: StreamsMember,
@@ -375,13 +382,13 @@ function processLeave(
   if (instanceId !== null && memberEpoch === LEAVE_GROUP_STATIC_MEMBER_EPOCH) {
     // The member keeps its tasks until its session expires.
     const assignedTasks = {
-      ...member.assigned,
-      active: resetAssignmentEpochs(member.assigned.active),
+      ...member.assignedTasks,
+      active: resetAssignmentEpochs(member.assignedTasks.active),
     };
     const staticLeaveFields = {
       epoch: LEAVE_GROUP_STATIC_MEMBER_EPOCH,
-      revoking: NO_OWNED_TASKS,
-      assigned: assignedTasks,
+      tasksPendingRevocation: NO_OWNED_TASKS,
+      assignedTasks,
     };
     context.records.push(
       buildCurrentAssignmentRecord(groupId, { ...member, ...staticLeaveFields }),
@@ -390,7 +397,7 @@ function processLeave(
     fenceStreamsMembers(context, group, new Set([member]));
   }
 
-  return { response: buildBaseResponse(memberId, memberEpoch), toCreate: [] };
+  return { response: buildBaseResponse(memberId, memberEpoch), topicsToCreate: [] };
 }
 
 /** Removes the members and bumps the group epoch, so that the others get their tasks. */

@@ -17,9 +17,9 @@ export interface StreamsMember extends EpochMember {
   readonly processId: string;
   readonly userEndpoint: UserEndpoint | null;
   readonly clientTags: ReadonlyMap<string, string>;
-  readonly assigned: OwnedTasks;
+  readonly assignedTasks: OwnedTasks;
   /** Tasks that the member still has to revoke. No other member gets them before that. */
-  readonly revoking: OwnedTasks;
+  readonly tasksPendingRevocation: OwnedTasks;
 }
 
 export function newStreamsMember(memberId: string): StreamsMember {
@@ -30,7 +30,7 @@ export function newStreamsMember(memberId: string): StreamsMember {
     processId: '',
     userEndpoint: null,
     clientTags: new Map(),
-    assigned: NO_OWNED_TASKS,
-    revoking: NO_OWNED_TASKS,
+    assignedTasks: NO_OWNED_TASKS,
+    tasksPendingRevocation: NO_OWNED_TASKS,
   };
 }

@@ -60,7 +60,7 @@ export function computeNextStreamsMemberState(
         ? member
         : computeNextAssignment(member, member.epoch, input);
     case MemberState.UNREVOKED:
-      return mayOwnAnyTask(input.reportedTasks, member.revoking)
+      return mayOwnAnyTask(input.reportedTasks, member.tasksPendingRevocation)
         ? member
         : computeNextAssignment(member, member.epoch + 1, input);
     case MemberState.UNRELEASED:
@@ -119,10 +119,10 @@ function canTakeTask(
   taskNumber: number,
 ): boolean {
   const isOwnedInRole = (ownedRole: Role, isGroupWide = false): boolean =>
-    members.some(({ assigned, revoking: tasksPendingRevocation, processId }) => {
+    members.some(({ assignedTasks, tasksPendingRevocation, processId }) => {
       if (!isGroupWide && processId !== member.processId) return false;
       return (
-        hasTask(assigned[ownedRole], subtopologyId, taskNumber) ||
+        hasTask(assignedTasks[ownedRole], subtopologyId, taskNumber) ||
         hasTask(tasksPendingRevocation[ownedRole], subtopologyId, taskNumber)
       );
     });
@@ -130,7 +130,7 @@ function canTakeTask(
   return ROLES.every((ownedRole) => {
     if (ownedRole === role) return !isOwnedInRole(ownedRole, ownedRole === 'active');
     const changesRole =
-      hasTask(member.assigned[ownedRole], subtopologyId, taskNumber) &&
+      hasTask(member.assignedTasks[ownedRole], subtopologyId, taskNumber) &&
       !(role === 'warmup' && ownedRole === 'active');
     return changesRole || !isOwnedInRole(ownedRole);
   });
@@ -169,7 +169,7 @@ function computeNextAssignment(
   epoch: number,
   input: ReconciliationInput,
 ): StreamsMember {
-  const { assigned: currentTasks } = member;
+  const { assignedTasks: currentTasks } = member;
   const { tasks: target, epoch: targetEpoch } = input.target;
   const nextTasks = createEmptyTasks();
   const tasksPendingRevocation = createEmptyTasks();
@@ -235,8 +235,8 @@ function computeNextAssignment(
       state: MemberState.UNREVOKED,
       epoch,
       previousEpoch: member.epoch,
-      assigned: nextTasks,
-      revoking: tasksPendingRevocation,
+      assignedTasks: nextTasks,
+      tasksPendingRevocation,
     };
   }
 
@@ -246,8 +246,8 @@ function computeNextAssignment(
     state: hasUnreleasedTasks ? MemberState.UNRELEASED : MemberState.STABLE,
     epoch: targetEpoch,
     previousEpoch: member.epoch,
-    assigned: nextTasks,
-    revoking: NO_OWNED_TASKS,
+    assignedTasks: nextTasks,
+    tasksPendingRevocation: NO_OWNED_TASKS,
   };
 }
 

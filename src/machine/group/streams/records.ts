@@ -46,12 +46,12 @@ export const STREAMS_RECORD_CODEC = createGroupRecordCodec({
     state:
       MEMBER_STATES.find((state) => encodeMemberState(state) === value.state) ??
       MemberState.UNKNOWN,
-    assigned: {
+    assignedTasks: {
       active: toOwnedPartitionEpochs(value.activeTasks, getSubtopologyId, value.memberEpoch),
       standby: toTaskSet(value.standbyTasks),
       warmup: toTaskSet(value.warmupTasks),
     },
-    revoking: {
+    tasksPendingRevocation: {
       active: toOwnedPartitionEpochs(
         value.activeTasksPendingRevocation,
         getSubtopologyId,
@@ -63,17 +63,17 @@ export const STREAMS_RECORD_CODEC = createGroupRecordCodec({
   }),
   withoutCurrentAssignment: (member) => ({
     ...member,
-    assigned: NO_OWNED_TASKS,
-    revoking: NO_OWNED_TASKS,
+    assignedTasks: NO_OWNED_TASKS,
+    tasksPendingRevocation: NO_OWNED_TASKS,
   }),
-  toCurrentAssignmentValue: ({ state, assigned, revoking }) => ({
+  toCurrentAssignmentValue: ({ state, assignedTasks, tasksPendingRevocation }) => ({
     state: encodeMemberState(state),
-    activeTasks: toTaskIdsWithEpochs(assigned.active),
-    standbyTasks: toTaskIdsWithoutEpochs(assigned.standby),
-    warmupTasks: toTaskIdsWithoutEpochs(assigned.warmup),
-    activeTasksPendingRevocation: toTaskIdsWithEpochs(revoking.active),
-    standbyTasksPendingRevocation: toTaskIdsWithoutEpochs(revoking.standby),
-    warmupTasksPendingRevocation: toTaskIdsWithoutEpochs(revoking.warmup),
+    activeTasks: toTaskIdsWithEpochs(assignedTasks.active),
+    standbyTasks: toTaskIdsWithoutEpochs(assignedTasks.standby),
+    warmupTasks: toTaskIdsWithoutEpochs(assignedTasks.warmup),
+    activeTasksPendingRevocation: toTaskIdsWithEpochs(tasksPendingRevocation.active),
+    standbyTasksPendingRevocation: toTaskIdsWithoutEpochs(tasksPendingRevocation.standby),
+    warmupTasksPendingRevocation: toTaskIdsWithoutEpochs(tasksPendingRevocation.warmup),
   }),
   fromTargetValue: fromTaskIdLists,
   toTargetValue: toTaskIdLists,
@@ -81,9 +81,9 @@ export const STREAMS_RECORD_CODEC = createGroupRecordCodec({
 });
 
 export const {
-  subscriptionRecord: buildSubscriptionRecord,
-  targetRecord: buildTargetAssignmentRecord,
-  currentAssignmentRecord: buildCurrentAssignmentRecord,
+  buildSubscriptionRecord,
+  buildTargetAssignmentRecord,
+  buildCurrentAssignmentRecord,
 } = STREAMS_RECORD_CODEC;
 
 const getSubtopologyId = ({ subtopologyId }: TaskIds): string => subtopologyId;
@@ -108,8 +108,8 @@ export function buildStreamsEpochRecord(
     metadataHash: details.metadataHash,
     validatedTopologyEpoch: details.validatedTopologyEpoch,
     lastAssignmentConfigs: toSortedKeyValues(details.assignmentConfigs),
-    storedDescriptionTopologyEpoch: details.descriptionEpochs.stored,
-    failedDescriptionTopologyEpoch: details.descriptionEpochs.failed,
+    storedDescriptionTopologyEpoch: details.descriptionEpochs.storedEpoch,
+    failedDescriptionTopologyEpoch: details.descriptionEpochs.failedEpoch,
   });
 }
 

@@ -25,8 +25,8 @@ export interface StreamsGroup extends EpochGroup<StreamsMember, TasksByRole> {
 }
 
 interface DescriptionEpochs {
-  readonly stored: number;
-  readonly failed: number;
+  readonly storedEpoch: number;
+  readonly failedEpoch: number;
 }
 
 export function newStreamsGroup(groupId: string): StreamsGroup {
@@ -34,7 +34,7 @@ export function newStreamsGroup(groupId: string): StreamsGroup {
     ...newEpochGroup('streams', groupId),
     topology: undefined,
     validatedTopologyEpoch: NO_EPOCH,
-    descriptionEpochs: { stored: NO_EPOCH, failed: NO_EPOCH },
+    descriptionEpochs: { storedEpoch: NO_EPOCH, failedEpoch: NO_EPOCH },
     assignmentConfigs: new Map(),
   };
 }
@@ -51,8 +51,8 @@ export function applyToStreamsGroup(group: StreamsGroup, { kind, value }: GroupR
     (value.lastAssignmentConfigs ?? []).map(({ key, value: text }) => [key, text]),
   );
   group.descriptionEpochs = {
-    stored: value.storedDescriptionTopologyEpoch,
-    failed: value.failedDescriptionTopologyEpoch,
+    storedEpoch: value.storedDescriptionTopologyEpoch,
+    failedEpoch: value.failedDescriptionTopologyEpoch,
   };
 }
 

@@ -21,7 +21,7 @@ export class StreamsGroupAdapter extends EpochGroupAdapter<StreamsGroup, Streams
 
   /** The epoch at which the member got the task that reads the partition. */
   protected getAssignmentEpoch(
-    { assigned, revoking }: StreamsMember,
+    { assignedTasks, tasksPendingRevocation }: StreamsMember,
     _topicId: string,
     partition: number,
     topic: string,
@@ -30,8 +30,8 @@ export class StreamsGroupAdapter extends EpochGroupAdapter<StreamsGroup, Streams
     const subtopologyId =
       (topology && findSubtopologyBySourceTopic(topology, topic)?.subtopologyId) ?? '';
     return (
-      assigned.active.get(subtopologyId)?.get(partition) ??
-      revoking.active.get(subtopologyId)?.get(partition)
+      assignedTasks.active.get(subtopologyId)?.get(partition) ??
+      tasksPendingRevocation.active.get(subtopologyId)?.get(partition)
     );
   }
 

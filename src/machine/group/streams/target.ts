@@ -53,7 +53,7 @@ export function getOrComputeStreamsTarget(
   const replacedMember = findStaticMember(group, updatedMember.instanceId) ?? updatedMember;
   const previousTarget = {
     epoch: assignmentEpoch,
-    tasks: group.targets.get(replacedMember.memberId) ?? NO_TASKS,
+    tasks: group.targetAssignments.get(replacedMember.memberId) ?? NO_TASKS,
   };
   if (assignmentEpoch >= epoch) return previousTarget;
 
@@ -63,7 +63,7 @@ export function getOrComputeStreamsTarget(
   }
 
   const members = new Map(group.members);
-  const targetAssignments = new Map(group.targets);
+  const targetAssignments = new Map(group.targetAssignments);
   members.set(updatedMember.memberId, updatedMember);
   if (replacedMember.memberId !== updatedMember.memberId) {
     // A static member has returned under a new id. Counted twice, it would get two shares.
@@ -85,7 +85,7 @@ export function getOrComputeStreamsTarget(
 
 /** Computes the first assignment after the initial delay, in which more members may have joined. */
 export function computeFirstAssignment(context: StreamsStepContext, group: StreamsGroup): void {
-  const { groupId, epoch, members, targets: targetAssignments } = group;
+  const { groupId, epoch, members, targetAssignments } = group;
   const topology = getStreamsLiveStates(context.volatile).get(groupId)?.configuredTopology;
   if (members.size === 0 || epoch <= group.assignmentEpoch || topology === undefined) return;
 
@@ -123,21 +123,21 @@ function runAssignor(
   { streamsConfig, volatile }: StreamsStepContext,
   groupId: string,
   members: ReadonlyMap<string, StreamsMember>,
-  { subtopologies, problem }: ConfiguredTopology,
+  { subtopologies, notReadyStatus }: ConfiguredTopology,
 ): ReadonlyMap<string, AssignedTasks> {
-  if (subtopologies === undefined || problem !== undefined) return new Map();
+  if (subtopologies === undefined || notReadyStatus !== undefined) return new Map();
 
   const liveState = getStreamsLiveStates(volatile).get(groupId);
   const memberSpecs = new Map<string, StreamsAssignorMember>();
-  for (const [memberId, { processId, assigned }] of members) {
+  for (const [memberId, { processId, assignedTasks }] of members) {
     const activeTasks = new Map(
-      [...assigned.active].map(([id, epochByTask]) => [id, new Set(epochByTask.keys())]),
+      [...assignedTasks.active].map(([id, epochByTask]) => [id, new Set(epochByTask.keys())]),
     );
     const { currentOffsets: offsets } = getMemberTaskOffsets(liveState, memberId);
     memberSpecs.set(memberId, {
       processId,
       active: activeTasks,
-      standby: assigned.standby,
+      standby: assignedTasks.standby,
       offsets,
     });
   }
@@ -145,9 +145,9 @@ function runAssignor(
   return assignTasksSticky({
     members: memberSpecs,
     subtopologies: new Map(
-      [...subtopologies].map(([id, { tasks, stateChangelogTopics }]) => [
+      [...subtopologies].map(([id, { taskCount, stateChangelogTopics }]) => [
         id,
-        { tasks, isStateful: stateChangelogTopics.length > 0 },
+        { taskCount, isStateful: stateChangelogTopics.length > 0 },
       ]),
     ),
     standbyReplicas: streamsConfig.getGroupSettings(groupId).standbyReplicas,

@@ -22,7 +22,7 @@ type HeartbeatRequest = Request<'streamsGroupHeartbeat'>;
 
 export interface CurrentTopology {
   readonly epoch: number;
-  readonly configured: ConfiguredTopology;
+  readonly configuredTopology: ConfiguredTopology;
   readonly metadataHash: bigint;
   /** Topics have been created, deleted or extended since the last assignment. */
   readonly hasChanged: boolean;
@@ -44,7 +44,7 @@ export function refreshTopology(
   if (cachedTopology !== undefined && isFresh) {
     return {
       epoch,
-      configured: cachedTopology,
+      configuredTopology: cachedTopology,
       metadataHash: group.metadataHash,
       hasChanged: false,
     };
@@ -63,7 +63,7 @@ export function refreshTopology(
   if (isGroupRequestError(configuredTopology)) return configuredTopology;
 
   liveState.configuredTopology = configuredTopology;
-  return { epoch, configured: configuredTopology, metadataHash, hasChanged };
+  return { epoch, configuredTopology, metadataHash, hasChanged };
 }
 
 /**
@@ -101,16 +101,16 @@ function resolveTopology(
 
 /** The error if the member reports tasks that the topology does not have. */
 export function validateReportedTasks(
-  { subtopologies, problem }: ConfiguredTopology,
+  { subtopologies, notReadyStatus }: ConfiguredTopology,
   { activeTasks, standbyTasks, warmupTasks }: HeartbeatRequest,
 ): GroupRequestError | undefined {
-  if (subtopologies === undefined || problem !== undefined) return undefined;
+  if (subtopologies === undefined || notReadyStatus !== undefined) return undefined;
 
   const reportedTasks: TaskIds[] = [activeTasks, standbyTasks, warmupTasks].flatMap(
     (tasks) => tasks ?? [],
   );
   for (const { subtopologyId, partitions } of reportedTasks) {
-    const taskCount = subtopologies.get(subtopologyId)?.tasks;
+    const taskCount = subtopologies.get(subtopologyId)?.taskCount;
     if (taskCount === undefined) {
       return {
         error: ErrorCode.INVALID_REQUEST,

@@ -33,11 +33,11 @@ export class ConsumerGroups extends Groups {
 
   /** The member's epoch, state and partitions, such as `2 UNREVOKED t0 -t1` while it has to revoke t1. */
   show(memberId: string): string {
-    const { epoch, state, assigned, revoking } = this.member(memberId);
+    const { epoch, state, assignedPartitions, partitionsPendingRevocation } = this.member(memberId);
     const stateName = Object.entries(MemberState).find(([, value]) => value === state)?.[0];
     const namesOf = (owned: OwnedPartitionEpochs, sign: string) =>
       [...owned].flatMap(([topicId, indexes]) => [...indexes.keys()].map((index) => `${sign}${topicId[0]}${index}`)).sort();
-    return [epoch, stateName, ...namesOf(assigned, ''), ...namesOf(revoking, '-')].join(' ');
+    return [epoch, stateName, ...namesOf(assignedPartitions, ''), ...namesOf(partitionsPendingRevocation, '-')].join(' ');
   }
 
   /** By default, the heartbeat has the member's current epoch, and reports nothing. */

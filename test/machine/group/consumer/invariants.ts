@@ -25,8 +25,8 @@ export function consumerViolations(machine: GroupMachine): string[] {
 
 function checkOwners(group: ConsumerGroup, say: Say): void {
   const owners = new Map<string, string>();
-  for (const { memberId, epoch, assigned, revoking, state } of group.members.values()) {
-    for (const [topicId, indexes] of [...assigned, ...revoking]) {
+  for (const { memberId, epoch, assignedPartitions, partitionsPendingRevocation, state } of group.members.values()) {
+    for (const [topicId, indexes] of [...assignedPartitions, ...partitionsPendingRevocation]) {
       for (const index of indexes.keys()) {
         const partition = `${topicId}-${index}`;
         const other = owners.get(partition);
@@ -34,16 +34,18 @@ function checkOwners(group: ConsumerGroup, say: Say): void {
         owners.set(partition, memberId);
       }
     }
-    if (state === MemberState.STABLE && revoking.size > 0) say(4, `${memberId} is stable and has to give up partitions`);
+    if (state === MemberState.STABLE && partitionsPendingRevocation.size > 0)
+      say(4, `${memberId} is stable and has to give up partitions`);
     // A static member that has left temporarily has already revoked its partitions.
     const isAway = epoch === LEAVE_GROUP_STATIC_MEMBER_EPOCH;
-    if (state === MemberState.UNREVOKED && revoking.size === 0 && !isAway) say(4, `${memberId} has nothing to give up`);
+    if (state === MemberState.UNREVOKED && partitionsPendingRevocation.size === 0 && !isAway)
+      say(4, `${memberId} has nothing to give up`);
   }
 }
 
 function checkTargets(group: ConsumerGroup, say: Say): void {
   const assigned = new Map<string, string>();
-  for (const [memberId, target] of group.targets) {
+  for (const [memberId, target] of group.targetAssignments) {
     if (!group.members.has(memberId)) say(2, `${memberId} has a target and is no member`);
     for (const [topicId, indexes] of target) {
       for (const index of indexes) {

@@ -10,7 +10,7 @@ function assignElsewhere(groups: ConsumerGroups): string[] {
   return groups.writtenBy(() => groups.ask(assignedElsewhere(effect, groups.topics)));
 }
 
-const targetOf = (groups: ConsumerGroups, memberId: string) => listsOf(groups.stored.targets.get(memberId));
+const targetOf = (groups: ConsumerGroups, memberId: string) => listsOf(groups.stored.targetAssignments.get(memberId));
 
 describe('The target assignment of a consumer group', () => {
   it('is computed again exactly when the assignment interval has passed', () => {

@@ -135,7 +135,7 @@ describe('The initialization of share partitions', () => {
     expect(groups.writtenBy(() => initialize(groups))).to.deep.equal([]);
     expect(
       groups.writtenBy(() =>
-        askShare(groups, { kind: 'initialized', groupId: 'gone', partitions: setsOf({ [T]: [0] }), isDone: true }),
+        askShare(groups, { kind: 'initialized', groupId: 'gone', partitions: setsOf({ [T]: [0] }), hasSucceeded: true }),
       ),
     ).to.deep.equal([]);
 

@@ -112,8 +112,8 @@ class History {
     });
     if (altered?.kind === 'alterShareOffsets' && 'response' in altered.outcome) this.seen.add('altered offsets');
     const deleted = askShare(this.groups, { kind: 'deleteOffsets', groupId: 's', topicNames: [topicName] });
-    if (deleted?.kind !== 'deleteShareOffsets' || !('deletion' in deleted.outcome)) return;
-    const topicIds = deleted.outcome.deletion.topics.map(({ topicId }) => topicId);
+    if (deleted?.kind !== 'deleteShareOffsets' || !('deleteStateRequest' in deleted.outcome)) return;
+    const topicIds = deleted.outcome.deleteStateRequest.topics.map(({ topicId }) => topicId);
     if (topicIds.length === 0) return;
     this.seen.add('deleted offsets');
     if (this.#below(2) === 0) askShare(this.groups, { kind: 'offsetsDeleted', groupId: 's', topicIds });

@@ -33,11 +33,11 @@ export function shareViolations(machine: GroupMachine): string[] {
 }
 
 function checkTargets(group: ShareGroup, say: (number: number, what: string) => void, { topics }: GroupMachine): void {
-  for (const [memberId, target] of group.targets) {
+  for (const [memberId, target] of group.targetAssignments) {
     if (!group.members.has(memberId)) say(2, `${memberId} has a target and is no member`);
     for (const [topicId, indexes] of target) {
       if (topics.getById(topicId) === undefined) continue;
-      const initialized = group.states?.initialized.get(topicId)?.partitions;
+      const initialized = group.partitionStates?.initializedTopics.get(topicId)?.partitions;
       for (const index of indexes)
         if (initialized?.has(index) !== true) say(1, `${topicId}-${index} is assigned without a state`);
     }

@@ -54,7 +54,7 @@ describe('Offsets of a share group', () => {
       partitions.map(({ errorCode }) => errorCode),
     ]);
     expect(Object.fromEntries(errors)).to.deep.equal({ t: [ErrorCode.NONE, UNKNOWN], u: [], missing: [UNKNOWN] });
-    expect(outcome.initialize.topics).to.deep.equal([
+    expect(outcome.initializeRequest.topics).to.deep.equal([
       { topicId: T, partitions: [{ partition: 1, stateEpoch: 4, startOffset: 5n }] },
     ]);
     expect(recordedStates(groups)).to.include('initializing t 1');
@@ -94,7 +94,7 @@ describe('Offsets of a share group', () => {
   it('need no deletion in a group that has never had a topic', () => {
     for (const epoch of [0, -1]) beat(groups, 'a', { groupId: 'new', topics: ['missing'], epoch });
 
-    expect(remove(['t'], 'new')).to.deep.equal({ refused: [], deletion: { groupId: 'new', topics: [] } });
+    expect(remove(['t'], 'new')).to.deep.equal({ failedTopics: [], deleteStateRequest: { groupId: 'new', topics: [] } });
     expect(removeAll('new')).to.deep.equal({});
     expect(groups.writtenBy(() => askShare(groups, { kind: 'offsetsDeleted', groupId: 'new', topicIds: [T] }))).to.deep.equal([]);
   });

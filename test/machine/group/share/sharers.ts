@@ -56,7 +56,7 @@ export function outcomeOf(groups: Groups, isDone: boolean): GroupInput | undefin
   const partitions = new Map(
     topics.map(({ topicId, partitions: all }) => [topicId, new Set(all.map(({ partition }) => partition))]),
   );
-  return { kind: 'share', input: { kind: 'initialized', groupId, partitions, isDone } };
+  return { kind: 'share', input: { kind: 'initialized', groupId, partitions, hasSucceeded: isDone } };
 }
 
 /** Lets the share coordinator carry out all requested initializations. */

@@ -39,9 +39,9 @@ export class Streams extends Groups {
   }
 
   beat(request: Partial<StreamsGroupHeartbeatRequest>, apiVersion = 1): StreamsGroupHeartbeatResponseDraft {
-    const { response, toCreate } = this.#beat(request, apiVersion);
+    const { response, topicsToCreate } = this.#beat(request, apiVersion);
     // Creates internal topics, as the broker does.
-    for (const { name, partitions } of toCreate) if (this.createsTopics) this.grow(name, partitions);
+    for (const { name, partitions } of topicsToCreate) if (this.createsTopics) this.grow(name, partitions);
     return response;
   }
 
@@ -51,7 +51,7 @@ export class Streams extends Groups {
     const client = { apiVersion, clientId: request.memberId ?? '', host: '127.0.0.1' };
     const whole = { ...NOTHING_SAID, ...request };
     const reply = this.answerOf(this.ask({ kind: 'streams', input: { kind: 'heartbeat', request: whole, client } }));
-    if (reply.kind === 'refused') return { response: { ...REFUSED, errorCode: reply.error }, toCreate: [] };
+    if (reply.kind === 'refused') return { response: { ...REFUSED, errorCode: reply.error }, topicsToCreate: [] };
     if (reply.kind !== 'streamsHeartbeat') throw new Error(`heartbeat answered with ${reply.kind}`);
     return reply;
   }

@@ -17,13 +17,15 @@ function configured(
 }
 
 const created = (found: ConfiguredTopology | GroupRequestError): Record<string, number> =>
-  'toCreate' in found ? Object.fromEntries(found.toCreate.map(({ name, partitions }) => [name, partitions])) : {};
+  'topicsToCreate' in found ? Object.fromEntries(found.topicsToCreate.map(({ name, partitions }) => [name, partitions])) : {};
 
 const tasksIn = (found: ConfiguredTopology | GroupRequestError): Record<string, number> =>
-  Object.fromEntries([...(('subtopologies' in found && found.subtopologies) || [])].map(([id, { tasks }]) => [id, tasks]));
+  Object.fromEntries(
+    [...(('subtopologies' in found && found.subtopologies) || [])].map(([id, { taskCount }]) => [id, taskCount]),
+  );
 
 const detailOf = (found: ConfiguredTopology | GroupRequestError): string | null | undefined =>
-  'problem' in found ? found.problem?.statusDetail : found.message;
+  'notReadyStatus' in found ? found.notReadyStatus?.statusDetail : found.message;
 
 describe('Streams topologies', () => {
   it('give a repartition topic as many partitions as the largest topic that its writers read', () => {
@@ -79,8 +81,11 @@ describe('Streams topologies', () => {
       const found = configured(input.topics, ...input.subtopologies);
       if ('error' in found) return found;
 
-      const toCreate = found.toCreate.map(({ name, partitions }) => `${name} ${partitions}`);
-      const status = found.problem && { status: found.problem.statusCode, detail: found.problem.statusDetail };
+      const toCreate = found.topicsToCreate.map(({ name, partitions }) => `${name} ${partitions}`);
+      const status = found.notReadyStatus && {
+        status: found.notReadyStatus.statusCode,
+        detail: found.notReadyStatus.statusDetail,
+      };
       return { tasks: tasksIn(found), toCreate, ...status };
     });
   });

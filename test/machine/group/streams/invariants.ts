@@ -43,13 +43,13 @@ class Unique {
 function checkOwners(group: StreamsGroup, say: Say): void {
   const active = new Unique();
   const copies = new Unique();
-  for (const { memberId, processId, assigned, revoking } of group.members.values()) {
-    for (const task of tasksIn(assigned.active, revoking.active)) {
+  for (const { memberId, processId, assignedTasks, tasksPendingRevocation } of group.members.values()) {
+    for (const task of tasksIn(assignedTasks.active, tasksPendingRevocation.active)) {
       const other = active.claim(task, memberId);
       if (other !== undefined) say(1, `${task} belongs to ${other} and ${memberId}`);
     }
     // `revoking` is not checked here: a member may have to revoke an active task, but keep a copy of its state.
-    const roles = [assigned.active, assigned.standby, assigned.warmup];
+    const roles = [assignedTasks.active, assignedTasks.standby, assignedTasks.warmup];
     for (const task of tasksIn(...roles)) {
       const other = copies.claim(`${processId} ${task}`, memberId);
       if (other !== undefined) say(2, `${task} is at ${other} and ${memberId} of the same process`);
@@ -59,7 +59,7 @@ function checkOwners(group: StreamsGroup, say: Say): void {
 
 function checkTargets(group: StreamsGroup, say: Say): void {
   const active = new Unique();
-  for (const [memberId, target] of group.targets) {
+  for (const [memberId, target] of group.targetAssignments) {
     if (!group.members.has(memberId)) say(3, `${memberId} has a target and is no member`);
     for (const task of tasksIn(target.active)) {
       const other = active.claim(task, memberId);
@@ -92,8 +92,8 @@ function checkMembers(machine: GroupMachine, { groupId, members, staticMembers }
   if (known.join() !== found.join()) say(7, `instances ${known.join()} are known, and members have ${found.join()}`);
 }
 
-function checkState({ memberId, epoch, state, revoking }: StreamsMember, say: Say): void {
-  const hasToGiveUp = !hasNoTasks(revoking);
+function checkState({ memberId, epoch, state, tasksPendingRevocation }: StreamsMember, say: Say): void {
+  const hasToGiveUp = !hasNoTasks(tasksPendingRevocation);
   if (state !== MemberState.UNREVOKED && hasToGiveUp) say(5, `${memberId} has to give up tasks in state ${state}`);
   if (state === MemberState.UNREVOKED && !hasToGiveUp && epoch !== LEAVE_GROUP_STATIC_MEMBER_EPOCH)
     say(5, `${memberId} has nothing to give up`);

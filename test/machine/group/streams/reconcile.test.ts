@@ -11,7 +11,7 @@ type PlainTasks = Record<keyof OwnedTasks, Lists>;
 type PlainOwned = ReturnType<typeof plainOwned>;
 
 interface Input {
-  readonly members: { memberId: string; state: number; assigned: PlainOwned; revoking: PlainOwned }[];
+  readonly members: { memberId: string; state: number; assignedTasks: PlainOwned; tasksPendingRevocation: PlainOwned }[];
   readonly target: PlainTasks;
   readonly targetEpoch: number;
   readonly saidToOwn: PlainTasks | null;
@@ -39,8 +39,8 @@ const memberOf = (plain: Input['members'][number]): StreamsMember => ({
   ...newStreamsMember(plain.memberId),
   ...plain,
   state: MEMBER_STATES.find((state) => encodeMemberState(state) === plain.state) ?? expect.fail(`unknown state ${plain.state}`),
-  assigned: ownedOf(plain.assigned),
-  revoking: ownedOf(plain.revoking),
+  assignedTasks: ownedOf(plain.assignedTasks),
+  tasksPendingRevocation: ownedOf(plain.tasksPendingRevocation),
 });
 
 describe('A member of a streams group', () => {
@@ -57,13 +57,13 @@ describe('A member of a streams group', () => {
       });
 
       if (isGroupRequestError(next)) return next;
-      const { state, epoch, previousEpoch, assigned, revoking } = next;
+      const { state, epoch, previousEpoch, assignedTasks, tasksPendingRevocation } = next;
       return {
         state: encodeMemberState(state),
         epoch,
         previousEpoch,
-        assigned: plainOwned(assigned),
-        revoking: plainOwned(revoking),
+        assigned: plainOwned(assignedTasks),
+        revoking: plainOwned(tasksPendingRevocation),
       };
     });
   });

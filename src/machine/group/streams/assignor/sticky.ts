@@ -27,7 +27,7 @@ export interface AssignorStreamsGroup {
   /** Subtopologies by id, sorted, with their numbers of tasks. */
   readonly subtopologies: ReadonlyMap<
     string,
-    { readonly tasks: number; readonly isStateful: boolean }
+    { readonly taskCount: number; readonly isStateful: boolean }
   >;
   /** Number of standby copies of each stateful task. */
   readonly standbyReplicas: number;
@@ -39,7 +39,7 @@ export type AssignedTasks = Pick<TasksByRole, 'active' | 'standby'>;
  * Limits the number of tasks per member. Once a member has reached the limit, the other members
  * share the remaining tasks equally.
  */
-class Quota {
+class TaskQuota {
   #remainingTaskCount: number;
   #remainingMemberCount: number;
   maxTasksPerMember: number;
@@ -71,7 +71,7 @@ interface PreviousAssignment {
    */
   readonly processes: readonly ProcessLoad[];
   /** The member that had the active task, by task key. */
-  readonly active: ReadonlyMap<string, MemberLoad>;
+  readonly activeOwnerByTaskKey: ReadonlyMap<string, MemberLoad>;
   /** The members that have a copy of the task's state, by task key. The best copy comes first. */
   readonly stateHoldersByTaskKey: ReadonlyMap<string, readonly MemberLoad[]>;
 }
@@ -83,7 +83,7 @@ export function assignTasksSticky(group: AssignorStreamsGroup): ReadonlyMap<stri
 
   const activeTasks: StreamsTask[] = [];
   const statefulTasks: StreamsTask[] = [];
-  for (const [subtopologyId, { tasks: taskCount, isStateful }] of subtopologies) {
+  for (const [subtopologyId, { taskCount, isStateful }] of subtopologies) {
     for (let taskNumber = 0; taskNumber < taskCount; taskNumber++) {
       const task = { key: buildTaskKey(subtopologyId, taskNumber), subtopologyId, taskNumber };
       activeTasks.push(task);
@@ -93,8 +93,8 @@ export function assignTasksSticky(group: AssignorStreamsGroup): ReadonlyMap<stri
 
   const memberCount = previousAssignment.members.length;
   const totalTaskCount = activeTasks.length + statefulTasks.length * standbyReplicas;
-  const totalQuota = new Quota(totalTaskCount, memberCount);
-  const activeQuota = new Quota(activeTasks.length, memberCount);
+  const totalQuota = new TaskQuota(totalTaskCount, memberCount);
+  const activeQuota = new TaskQuota(activeTasks.length, memberCount);
 
   assignActiveTasks(activeTasks, previousAssignment, activeQuota, totalQuota);
   if (standbyReplicas > 0) {
@@ -151,7 +151,7 @@ function buildPreviousAssignment({ members }: AssignorStreamsGroup): PreviousAss
       orderedMembers.map(([, { processId }]) => processId),
       processes,
     ),
-    active: activeOwnerByTaskKey,
+    activeOwnerByTaskKey,
     stateHoldersByTaskKey: new Map(
       [...stateCopiesByTaskKey].map(([key, stateCopies]) => [
         key,
@@ -226,8 +226,8 @@ function compareStateCopies(a: StateCopy, b: StateCopy): number {
 function assignActiveTasks(
   tasks: readonly StreamsTask[],
   previousAssignment: PreviousAssignment,
-  activeQuota: Quota,
-  totalQuota: Quota,
+  activeQuota: TaskQuota,
+  totalQuota: TaskQuota,
 ): void {
   const updateQuotas = (member: MemberLoad): void => {
     activeQuota.onTaskAssigned(member.taskCount);
@@ -249,7 +249,7 @@ function assignActiveTasks(
     });
 
   const tasksToMove = tryAssignTasks([...tasks].sort(compareByTaskNumber), ({ key }) =>
-    previousAssignment.active.get(key),
+    previousAssignment.activeOwnerByTaskKey.get(key),
   );
   const unassignedTasks = tryAssignTasks(tasksToMove, ({ key }) =>
     findLeastLoadedMember(previousAssignment.stateHoldersByTaskKey.get(key) ?? []),
@@ -268,7 +268,7 @@ function assignStandbyTasks(
   tasks: readonly StreamsTask[],
   previousAssignment: PreviousAssignment,
   replicas: number,
-  totalQuota: Quota,
+  totalQuota: TaskQuota,
 ): void {
   const assignStandbyTask = (member: MemberLoad, task: StreamsTask): void => {
     member.processLoad.assignTask(member, task, false);
@@ -280,7 +280,7 @@ function assignStandbyTasks(
   for (const task of [...tasks].sort(compareByTaskNumber).reverse()) {
     let missingReplicaCount = replicas;
     for (; missingReplicaCount > 0; missingReplicaCount--) {
-      const previousActiveOwner = previousAssignment.active.get(task.key);
+      const previousActiveOwner = previousAssignment.activeOwnerByTaskKey.get(task.key);
       const canPreviousOwnerTakeTask =
         previousActiveOwner !== undefined &&
         !previousActiveOwner.processLoad.hasTask(task) &&
