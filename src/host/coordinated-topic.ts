@@ -146,17 +146,17 @@ export class CoordinatedTopic<H extends ClosableHost> implements LeadershipListe
   }
 
   get exists(): boolean {
-    return this.#partitionCount() !== undefined;
+    return this.#getPartitionCount() !== undefined;
   }
 
-  #partitionCount(): number | undefined {
+  #getPartitionCount(): number | undefined {
     return this.#options.image.topicsByName.get(this.#options.topic.name)?.partitions.size;
   }
 
   partitionOf(key: string): number {
     return computeCoordinatorPartition(
       key,
-      this.#partitionCount() ?? this.#options.topic.partitions,
+      this.#getPartitionCount() ?? this.#options.topic.partitions,
     );
   }
 

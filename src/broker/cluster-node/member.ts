@@ -62,12 +62,12 @@ export function createBrokerLifecycle(
       localHost,
     ),
     rack: settings.optional('broker.rack'),
-    logDirIds: () => listOnlineDirectoryIds(directories),
-    offlineLogDirIds: () =>
+    getLogDirIds: () => listOnlineDirectoryIds(directories),
+    getOfflineLogDirIds: () =>
       directories.logDirs
         .filter(({ failure }) => failure !== undefined)
         .map(({ directoryId }) => directoryId),
-    cordonedLogDirIds: () =>
+    getCordonedLogDirIds: () =>
       supportsCordonedLogDirs(metadata.image) ? listCordonedDirectoryIds(directories) : null,
     isStalled: () => metadata.quorum.state.isStalled,
     getRestoreHint: () => formatClusterIdMismatchHint(metadata.quorum, directories.clusterId),

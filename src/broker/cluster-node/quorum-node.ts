@@ -81,10 +81,10 @@ export async function openQuorumNode(
       metadata,
       channel,
       clock: world.clock,
-      brokerEpoch: () => brokerLifecycle?.brokerEpoch ?? -1,
+      getBrokerEpoch: () => brokerLifecycle?.brokerEpoch ?? -1,
       timeoutMs: settings.int('request.timeout.ms'),
-      outageReason: getOutageReason,
-      awaitsTopics: (confirmedTopics) =>
+      getOutageReason,
+      shouldWaitForTopics: (confirmedTopics) =>
         options.worstCase?.shouldAwaitTopics(confirmedTopics) ?? true,
     });
     cleanups.push(async () => {

@@ -352,7 +352,7 @@ function openMetadata(
     clock,
     random,
     directory: directories.metadata,
-    logDirIds: () =>
+    getLogDirIds: () =>
       directories.logDirs
         .filter(({ failure }) => failure === undefined)
         .map(({ directoryId }) => directoryId),
@@ -363,7 +363,7 @@ function openMetadata(
     isBroker: isBroker(settings),
     initialFeatures: options.olderRelease?.initialFeatures,
     previousBrokerEpoch: directories.previousBrokerEpoch,
-    diskNames: directories.namingRules,
+    fileSystemNameRules: directories.namingRules,
     onLoaded: (image) => warnOfMissingDirectories(options, directories, image),
     controllerEndpoint: {
       name: controllerName,
@@ -382,7 +382,7 @@ function openMetadata(
     endpoints: buildRegistrationEndpoints(clientListeners, addresses.advertisedByListener),
     rack: settings.optional('broker.rack'),
     brokerConfigs: settings,
-    lateSteps: options.worstCase?.steps,
+    worstCaseDelays: options.worstCase?.steps,
     snapshotRules: {
       maxBytesBetweenSnapshots: settings.long('metadata.log.max.record.bytes.between.snapshots'),
       maxIntervalMs: settings.long('metadata.log.max.snapshot.interval.ms'),

@@ -46,11 +46,11 @@ export interface ActiveControllerOptions {
   readonly clock: Clock;
   readonly random: Random;
   readonly brokerConfigs: BrokerConfigs;
-  readonly diskNames: FileSystemNameRules | undefined;
+  readonly fileSystemNameRules: FileSystemNameRules | undefined;
   readonly quorum: QuorumDriver;
   readonly state: MetadataState;
   readonly publisher: MetadataPublisher;
-  firstLeaderEpoch(): number;
+  getFirstLeaderEpoch(): number;
 }
 
 const ABORT_TRANSACTION_RECORD: MetadataRecordDraft = {
@@ -190,12 +190,12 @@ export class ActiveController {
   }
 
   #buildContext(): CreateTopicsContext {
-    const { state, quorum, diskNames, brokerConfigs, clock, random } = this.#options;
+    const { state, quorum, fileSystemNameRules, brokerConfigs, clock, random } = this.#options;
     const nodeId = quorum.options.self.id;
 
     return {
       image: state.latestImage,
-      diskNames,
+      diskNames: fileSystemNameRules,
       brokerConfigs,
       nodeId,
       otherVoterIds: votersOf(quorum.state).flatMap(({ id }) => (id === nodeId ? [] : [id])),
@@ -204,7 +204,7 @@ export class ActiveController {
       nowMs: clock.now(),
       monotonicMs: quorum.steadyClock.monotonic(),
       sessions: this.#sessions,
-      firstLeaderEpoch: this.#options.firstLeaderEpoch(),
+      firstLeaderEpoch: this.#options.getFirstLeaderEpoch(),
       nextOffset: quorum.log.endOffset,
       generateUuid: () => randomUuid(random),
       randomIntBelow: (bound) => random.below(bound),

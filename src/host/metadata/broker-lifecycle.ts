@@ -22,10 +22,10 @@ export interface BrokerLifecycleOptions {
   readonly endpoints: readonly ListenerEndpoint[];
   readonly rack: string | null;
   /** Ids of the online log directories, and of those that have failed since startup. */
-  logDirIds(): readonly string[];
-  offlineLogDirIds(): readonly string[];
+  getLogDirIds(): readonly string[];
+  getOfflineLogDirIds(): readonly string[];
   /** Null if the cluster's metadata.version does not support cordoned directories. */
-  cordonedLogDirIds(): readonly string[] | null;
+  getCordonedLogDirIds(): readonly string[] | null;
   readonly previousBrokerEpoch: number;
   /** The last offset of the metadata log that this broker has applied. */
   metadataOffset(): number;
@@ -174,7 +174,7 @@ export class BrokerLifecycle {
       listeners: options.endpoints,
       features,
       rack: options.rack,
-      logDirs: [...options.logDirIds()].sort(),
+      logDirs: [...options.getLogDirIds()].sort(),
       previousBrokerEpoch: options.previousBrokerEpoch,
     };
 
@@ -265,9 +265,9 @@ export class BrokerLifecycle {
       // An unfenced broker can be elected leader, so it stays fenced until it can serve clients.
       wantFence: !this.#wantsToServe,
       wantShutDown: this.#phase === 'leaving',
-      offlineLogDirs: this.#options.offlineLogDirIds(),
+      offlineLogDirs: this.#options.getOfflineLogDirIds(),
       // The broker does not know these until it has read its dynamic configs.
-      cordonedLogDirs: this.#wantsToServe ? this.#options.cordonedLogDirIds() : null,
+      cordonedLogDirs: this.#wantsToServe ? this.#options.getCordonedLogDirIds() : null,
     };
 
     const response = await channel.requestFromLeader((peer) =>

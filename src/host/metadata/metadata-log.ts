@@ -78,12 +78,12 @@ export interface MetadataLogOptions extends MetadataLoadOptions {
    * Default: true.
    */
   readonly isBroker?: boolean;
-  logDirIds(): readonly string[];
+  getLogDirIds(): readonly string[];
   /** Broker epoch of the last clean shutdown; -1 if there was none. */
   readonly previousBrokerEpoch: number;
   readonly endpoints: readonly ListenerEndpoint[];
   readonly rack: string | null;
-  readonly lateSteps?: WorstCaseDelays | undefined;
+  readonly worstCaseDelays?: WorstCaseDelays | undefined;
   /**
    * The only voter calls it with the metadata that the log already contains, before anything is
    * written to it.
@@ -92,7 +92,7 @@ export interface MetadataLogOptions extends MetadataLoadOptions {
   /** The feature levels of a new cluster, unless it was formatted. Default: the highest. */
   readonly initialFeatures?: ReadonlyMap<string, number> | undefined;
   /** How the file systems treat the names of partition directories. Default: no restrictions. */
-  readonly diskNames?: FileSystemNameRules;
+  readonly fileSystemNameRules?: FileSystemNameRules;
   /** Snapshot and retention rules. Default: as in Apache Kafka. */
   readonly snapshotRules?: SnapshotRules;
   /**
@@ -161,7 +161,7 @@ export class MetadataLog implements Controller, Metadata {
       state,
       snapshotRules: options.snapshotRules ?? DEFAULT_SNAPSHOT_RULES,
       bytesSinceSnapshot,
-      lateSteps: options.lateSteps,
+      worstCaseDelays: options.worstCaseDelays,
       onCommittedRecordsRead: () => this.#onChange(),
     });
   }
@@ -425,17 +425,17 @@ export class MetadataLog implements Controller, Metadata {
   }
 
   #activate(): void {
-    const { clock, random, brokerConfigs, diskNames, isBroker } = this.#options;
+    const { clock, random, brokerConfigs, fileSystemNameRules, isBroker } = this.#options;
     const { quorum } = this;
     const controller = new ActiveController({
       clock,
       random,
       brokerConfigs,
-      diskNames,
+      fileSystemNameRules,
       quorum,
       state: this.#state,
       publisher: this.#publisher,
-      firstLeaderEpoch: () => this.firstLeaderEpoch,
+      getFirstLeaderEpoch: () => this.firstLeaderEpoch,
     });
 
     this.#controller = controller;
@@ -490,8 +490,8 @@ export class MetadataLog implements Controller, Metadata {
   }
 
   #buildRegistration(incarnationId: string): BrokerRegistration {
-    const { nodeId, endpoints, rack, logDirIds, previousBrokerEpoch } = this.#options;
-    const logDirs = [...logDirIds()].sort();
+    const { nodeId, endpoints, rack, getLogDirIds, previousBrokerEpoch } = this.#options;
+    const logDirs = [...getLogDirIds()].sort();
     return {
       brokerId: nodeId,
       incarnationId,

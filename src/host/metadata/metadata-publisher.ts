@@ -48,7 +48,7 @@ export interface MetadataPublisherOptions {
   readonly quorum: QuorumDriver;
   readonly state: MetadataState;
   readonly snapshotRules: SnapshotRules;
-  readonly lateSteps: WorstCaseDelays | undefined;
+  readonly worstCaseDelays: WorstCaseDelays | undefined;
   /** Bytes in the log between the newest snapshot and the end of `state`. */
   readonly bytesSinceSnapshot: number;
   /** Called when `latestImage` has received committed records. */
@@ -327,7 +327,7 @@ export class MetadataPublisher {
       await this.#prepare(group, upcomingChanges);
     }
 
-    const delay = this.#options.lateSteps?.delayMetadataPublication(upcomingChanges);
+    const delay = this.#options.worstCaseDelays?.delayMetadataPublication(upcomingChanges);
     if (delay !== undefined) await this.#settleThenDelay(delay, group);
 
     while (this.#freezeCount > 0 && !quorum.isStopped) {

@@ -48,14 +48,14 @@ export interface RemoteControllerOptions {
   readonly metadata: MetadataLog;
   readonly channel: ControllerChannel;
   readonly clock: Clock;
-  brokerEpoch(): number;
+  getBrokerEpoch(): number;
   readonly timeoutMs: number;
-  outageReason(): string | undefined;
+  getOutageReason(): string | undefined;
   /**
    * Whether the creation of a topic waits until this broker knows the topic. Apache Kafka does not
    * wait. Default: true.
    */
-  awaitsTopics?(confirmedTopics: readonly string[]): boolean;
+  shouldWaitForTopics?(confirmedTopics: readonly string[]): boolean;
 }
 
 /**
@@ -245,7 +245,7 @@ export class RemoteController implements Controller, Metadata {
   }
 
   get brokerEpoch(): number {
-    return this.#options.brokerEpoch();
+    return this.#options.getBrokerEpoch();
   }
 
   get isClosed(): boolean {
@@ -269,7 +269,7 @@ export class RemoteController implements Controller, Metadata {
   }
 
   get outageReason(): string | undefined {
-    return this.#options.outageReason();
+    return this.#options.getOutageReason();
   }
 
   getQuorumProgress(): QuorumProgress | undefined {
@@ -353,7 +353,7 @@ export class RemoteController implements Controller, Metadata {
     const topicExists = ({ errorCode }: { readonly errorCode: number }): boolean =>
       errorCode === ErrorCode.NONE || errorCode === ErrorCode.TOPIC_ALREADY_EXISTS;
     const confirmedTopics = topics.filter(topicExists).map(({ name }) => name);
-    if (this.#options.awaitsTopics?.(confirmedTopics) !== false) {
+    if (this.#options.shouldWaitForTopics?.(confirmedTopics) !== false) {
       await this.#waitForTopics(confirmedTopics);
     }
     return topics;
@@ -391,16 +391,16 @@ export class RemoteController implements Controller, Metadata {
     assignments: ControllerOperations['assignReplicasToDirs']['request']['assignments'],
   ) {
     const { nodeId: brokerId, brokerEpoch } = this;
-    const directories = new Map<string, Map<string, number[]>>();
+    const topicsByDirectoryId = new Map<string, Map<string, number[]>>();
     for (const { directoryId, topicId, partitionIndex } of assignments) {
-      const topics = getOrAdd(directories, directoryId, () => new Map());
+      const topics = getOrAdd(topicsByDirectoryId, directoryId, () => new Map());
       appendToMultiMap(topics, topicId, partitionIndex);
     }
 
     const draft = {
       brokerId,
       brokerEpoch,
-      directories: [...directories].map(([id, topics]) => ({
+      directories: [...topicsByDirectoryId].map(([id, topics]) => ({
         id,
         topics: [...topics].map(([topicId, indexes]) => ({
           topicId,

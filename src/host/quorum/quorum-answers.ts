@@ -175,15 +175,15 @@ const handleFetch: QuorumHandler<'fetch'> = async (request, context) => {
 
   const topic = getOnlyItem(request.topics);
   const requestedPartition = getOnlyItem(topic?.partitions);
-  const isMetadata =
+  const isMetadataTopic =
     apiVersion >= MIN_FETCH_VERSION_WITH_TOPIC_IDS
       ? topic?.topicId === METADATA_TOPIC_ID
       : topic?.topic === CLUSTER_METADATA_TOPIC;
-  if (topic === undefined || !isMetadata || requestedPartition?.partition !== 0) {
+  if (topic === undefined || !isMetadataTopic || requestedPartition?.partition !== 0) {
     return buildErrorResponse(ErrorCode.INVALID_REQUEST);
   }
 
-  const id =
+  const replicaId =
     apiVersion >= MIN_FETCH_VERSION_WITH_REPLICA_STATE
       ? request.replicaState.replicaId
       : request.replicaId;
@@ -191,7 +191,7 @@ const handleFetch: QuorumHandler<'fetch'> = async (request, context) => {
   const response = await submitToQuorum(context, {
     kind: 'fetch',
     epoch: requestedPartition.currentLeaderEpoch,
-    replica: { id, directoryId: requestedPartition.replicaDirectoryId },
+    replica: { id: replicaId, directoryId: requestedPartition.replicaDirectoryId },
     logEnd: { epoch: requestedPartition.lastFetchedEpoch, endOffset: fetchOffset },
     highWatermark: Number(requestedPartition.highWatermark),
     maxWaitMs: request.maxWaitMs,

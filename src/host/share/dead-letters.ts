@@ -90,10 +90,10 @@ export class DeadLetterWriter {
       await this.#write({ groupId, partition, change }, topic);
     } catch (reason) {
       const { firstOffset, lastOffset } = change;
-      const records = `records ${firstOffset} to ${lastOffset} of ${partition.name}`;
+      const rangeText = `records ${firstOffset} to ${lastOffset} of ${partition.name}`;
       this.#options.onDeadLetterFailure?.(
         groupId,
-        `${records} are not in the dead-letter queue of ${groupId}: ${getErrorMessage(reason)}`,
+        `${rangeText} are not in the dead-letter queue of ${groupId}: ${getErrorMessage(reason)}`,
       );
     }
   };
@@ -115,14 +115,14 @@ export class DeadLetterWriter {
     const { configs, controller, image } = this.#options;
     const name = this.#getGroupConfig(groupId, 'errors.deadletterqueue.topic.name');
     const prefix = configs.string('errors.deadletterqueue.topic.name.prefix');
-    const exists = image.topicsByName.has(name);
+    const topicExists = image.topicsByName.has(name);
 
     // The order of the checks is Apache Kafka's, because only the first failure is logged.
     if (name === '') throw new Error('errors.deadletterqueue.topic.name of the group is not set');
-    if (exists && !this.#isEnabledAsQueue(name)) {
+    if (topicExists && !this.#isEnabledAsQueue(name)) {
       throw new Error(`topic ${name} needs ${DLQ_ENABLE_CONFIG}=true`);
     }
-    if (!exists && !configs.boolean('errors.deadletterqueue.auto.create.topics.enable')) {
+    if (!topicExists && !configs.boolean('errors.deadletterqueue.auto.create.topics.enable')) {
       throw new Error(
         `there is no topic ${name}, and errors.deadletterqueue.auto.create.topics.enable is false`,
       );
@@ -130,7 +130,7 @@ export class DeadLetterWriter {
     if (!name.startsWith(prefix)) {
       throw new Error(`the name of topic ${name} has to begin with ${prefix}`);
     }
-    if (exists) return name;
+    if (topicExists) return name;
 
     const topicConfigs = [
       { name: DLQ_ENABLE_CONFIG, value: 'true' },

@@ -26,8 +26,8 @@ const FAILURE_STREAK_EXPIRY_MS = 120_000;
 
 /** An unbroken series of failed requests to one broker. */
 interface FailureStreak {
-  readonly firstMs: number;
-  lastMs: number;
+  readonly firstFailureMs: number;
+  lastFailureMs: number;
   isLogged: boolean;
 }
 
@@ -75,11 +75,11 @@ export class RemoteMarkerWriter {
     // The response identifies a marker by its producer id, and a producer has only one marker at a
     // time.
     const markersByProducer = groupBy(markers, ({ transactionEnd }) => transactionEnd.producerId);
-    const errors = await this.#request(brokerId, [...markersByProducer.values()]);
+    const errorByMarkerKey = await this.#request(brokerId, [...markersByProducer.values()]);
 
     for (const { transactionEnd, topic, index, resolve } of markers) {
       // A marker without a result may not be stored, so it gets an error that causes a retry.
-      const error = errors.get(`${transactionEnd.producerId} ${topic} ${index}`);
+      const error = errorByMarkerKey.get(`${transactionEnd.producerId} ${topic} ${index}`);
       resolve(error ?? ErrorCode.NOT_LEADER_OR_FOLLOWER);
     }
   }
@@ -88,7 +88,7 @@ export class RemoteMarkerWriter {
     brokerId: number,
     markersByProducer: readonly (readonly PendingMarker[])[],
   ): Promise<ReadonlyMap<string, ErrorCode>> {
-    const errors = new Map<string, ErrorCode>();
+    const errorByMarkerKey = new Map<string, ErrorCode>();
     const request = {
       markers: markersByProducer.flatMap((markers) => {
         const [firstMarker] = markers;
@@ -119,12 +119,12 @@ export class RemoteMarkerWriter {
       for (const { producerId, topics } of response?.markers ?? []) {
         for (const { name, partitions } of topics) {
           for (const { partitionIndex, errorCode } of partitions) {
-            errors.set(`${producerId} ${name} ${partitionIndex}`, errorCode as ErrorCode);
+            errorByMarkerKey.set(`${producerId} ${name} ${partitionIndex}`, errorCode as ErrorCode);
           }
         }
       }
 
-      const firstError = [...errors.values()].find((error) => error !== ErrorCode.NONE);
+      const firstError = [...errorByMarkerKey.values()].find((error) => error !== ErrorCode.NONE);
       if (response === undefined) {
         this.#recordFailure(brokerId, 'it has no address for the listener between brokers');
       } else if (firstError === undefined) {
@@ -138,22 +138,26 @@ export class RemoteMarkerWriter {
       this.#recordFailure(brokerId, error.message);
     }
 
-    return errors;
+    return errorByMarkerKey;
   }
 
   #recordFailure(brokerId: number, reason: string): void {
     const nowMs = this.#clock.monotonic();
     const streak = this.#failureStreakByBroker.get(brokerId);
-    if (streak === undefined || nowMs - streak.lastMs > FAILURE_STREAK_EXPIRY_MS) {
-      this.#failureStreakByBroker.set(brokerId, { firstMs: nowMs, lastMs: nowMs, isLogged: false });
+    if (streak === undefined || nowMs - streak.lastFailureMs > FAILURE_STREAK_EXPIRY_MS) {
+      this.#failureStreakByBroker.set(brokerId, {
+        firstFailureMs: nowMs,
+        lastFailureMs: nowMs,
+        isLogged: false,
+      });
       return;
     }
 
-    streak.lastMs = nowMs;
-    if (streak.isLogged || nowMs - streak.firstMs < WARN_AFTER_MS) return;
+    streak.lastFailureMs = nowMs;
+    if (streak.isLogged || nowMs - streak.firstFailureMs < WARN_AFTER_MS) return;
 
     streak.isLogged = true;
-    const seconds = Math.round((nowMs - streak.firstMs) / 1000);
+    const seconds = Math.round((nowMs - streak.firstFailureMs) / 1000);
     this.#warn(
       `transactions cannot end, because broker ${brokerId} has not stored their markers for ${seconds} s: ${reason}`,
     );

@@ -82,7 +82,7 @@ export interface ProducerIdentity {
 
 type ProducerIdentityResult = { readonly error: ErrorCode } & ProducerIdentity;
 
-export interface InitRequest {
+export interface InitProducerRequest {
   readonly transactionalId: string;
   readonly timeoutMs: number;
   readonly expectedProducer: ProducerIdentity | undefined;
@@ -252,13 +252,13 @@ export class TransactionCoordinator {
     transactionalId,
     timeoutMs,
     expectedProducer,
-  }: InitRequest): Promise<ProducerIdentityResult> {
+  }: InitProducerRequest): Promise<ProducerIdentityResult> {
     if (transactionalId === '') {
       return toProducerIdentityResult(toErrorResult(ErrorCode.INVALID_REQUEST));
     }
 
-    const isValid = timeoutMs > 0 && timeoutMs <= this.#settings.maxTimeoutMs;
-    if (!isValid) {
+    const isTimeoutValid = timeoutMs > 0 && timeoutMs <= this.#settings.maxTimeoutMs;
+    if (!isTimeoutValid) {
       return toProducerIdentityResult(toErrorResult(ErrorCode.INVALID_TRANSACTION_TIMEOUT));
     }
 

@@ -49,7 +49,7 @@ describe('the metadata log', () => {
         clock,
         random,
         directory,
-        logDirIds: () => [directory.directoryId],
+        getLogDirIds: () => [directory.directoryId],
         nodeId,
         previousBrokerEpoch: directory.previousBrokerEpoch,
         controllerEndpoint: { name: 'CONTROLLER', host: 'localhost', port: 9093 },

@@ -50,7 +50,7 @@ describe('RemoteController', () => {
       directory,
       nodeId: 1,
       isController: false,
-      logDirIds: () => [],
+      getLogDirIds: () => [],
       previousBrokerEpoch: -1,
       controllerEndpoint: { name: 'CONTROLLER', host: 'localhost', port: 9093 },
       endpoints: [],
@@ -64,7 +64,7 @@ describe('RemoteController', () => {
   });
 
   function controllerOf(o: Pick<RemoteControllerOptions, 'clock' | 'channel' | 'timeoutMs'>): RemoteController {
-    return new RemoteController({ ...o, metadata, outageReason: () => undefined, brokerEpoch: () => 1 });
+    return new RemoteController({ ...o, metadata, getOutageReason: () => undefined, getBrokerEpoch: () => 1 });
   }
 
   it('fails requests immediately while the broker shuts down, so that they do not block the shutdown', async () => {
