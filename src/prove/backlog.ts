@@ -32,7 +32,7 @@ export async function measureBacklog(
   const topics = (await fetchTopics(kafka)).filter(({ isInternal }) => !isInternal);
   const topicNames = topics.map(({ name }) => name);
   const lag = await measureLag(topicNames, kafka);
-  const { partitions, ends: endOffsets } = await fetchEndOffsets(topics, kafka);
+  const { partitions, endOffsets } = await fetchEndOffsets(topics, kafka);
 
   const lagByPartition = new Map(lag.lagByPartition);
   const getLag = (partition: TopicPartition): number =>

@@ -102,50 +102,50 @@ function assertBaselineRunSucceeded(run: RunResult, setup: ProofSetup): void {
     [
       `without any event, ${reason}`,
       ...(setup.schemas?.notes ?? []),
-      ...extractFailureLines(run.printed),
+      ...extractFailureLines(run.outputTail),
     ].join('\n'),
   );
 }
 
 export function findTestRunProblem({
-  exits: [status],
-  printed,
+  exitCodes: [exitCode],
+  outputTail,
   requests,
 }: RunResult): string | undefined {
   const isConnected = requests.length > 0;
-  if (status === undefined && hasTestResults(printed)) {
+  if (exitCode === undefined && hasTestResults(outputTail)) {
     return 'the process stays after its tests have ended: a client is probably still open';
   }
-  if (status === undefined) {
+  if (exitCode === undefined) {
     return 'the command does not end. Is it a service? Then pass records for it with --input TOPIC=FILE';
   }
 
-  if (status !== 0) {
-    const reason = `${describeCommandFailure(printed)} with exit code ${status}`;
+  if (exitCode !== 0) {
+    const reason = `${describeCommandFailure(outputTail)} with exit code ${exitCode}`;
     return isConnected ? reason : `${reason}. ${NOT_CONNECTED_MESSAGE}`;
   }
   if (!isConnected) {
     return `the command succeeds, but no event can strike it. ${NOT_CONNECTED_MESSAGE}`;
   }
 
-  const counts = countRequestsByApi(requests);
-  const canBeStruck = ['Produce', ...COMMIT_APIS].some((api) => counts.has(api));
+  const requestCountByApi = countRequestsByApi(requests);
+  const canBeStruck = ['Produce', ...COMMIT_APIS].some((api) => requestCountByApi.has(api));
   if (canBeStruck) return undefined;
   return 'the command neither writes records nor commits offsets, so that no event can strike it';
 }
 
 export function findServiceRunProblem(run: RunResult): string | undefined {
-  const { stuckAt, hasGivenUp, exits } = run;
-  if (stuckAt === undefined) return undefined;
+  const { remainingLag, hasExhaustedRestarts, exitCodes } = run;
+  if (remainingLag === undefined) return undefined;
 
-  const problem = hasGivenUp
-    ? `ends with exit code ${exits.at(-1)} each time it is started`
+  const problem = hasExhaustedRestarts
+    ? `ends with exit code ${exitCodes.at(-1)} each time it is started`
     : 'has not committed all records';
-  const remainingLagText = formatLaggingPartitions(stuckAt);
+  const remainingLagText = formatLaggingPartitions(remainingLag);
   const lagSuffix = remainingLagText === '' ? '' : `: ${remainingLagText} are left`;
   const advice = [
     ...describePersistentErrors(run),
-    ...(hasGivenUp ? [] : adviseOnOffByOneCommit(run)),
+    ...(hasExhaustedRestarts ? [] : adviseOnOffByOneCommit(run)),
   ];
 
   return [`the application ${problem}${lagSuffix}`, ...advice].join('\n');

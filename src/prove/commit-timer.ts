@@ -90,24 +90,24 @@ export class CommitTimer {
     while (index < leadTimesMs.length) {
       const leadTimeMs = leadTimesMs[index] ?? 0;
       const topics = await fetchTopics(trial.kafka);
-      const { ends: endOffsets } = await fetchEndOffsets(topics, trial.kafka);
+      const { endOffsets } = await fetchEndOffsets(topics, trial.kafka);
 
       // A batch then begins halfway between the records and the commit.
       const suspensionLeadMs = 2 * SUSPENSION_MS + leadTimeMs / 2;
       const shouldSuspend = index > 0 && suspensionLeadMs < this.#intervalMs;
-      const neededMs = shouldSuspend ? suspensionLeadMs : leadTimeMs;
-      const dueMs = this.#predictCommitTimeMs(neededMs);
-      await this.#waitUntil(dueMs - neededMs, fault);
+      const preparationMs = shouldSuspend ? suspensionLeadMs : leadTimeMs;
+      const commitDueMs = this.#predictCommitTimeMs(preparationMs);
+      await this.#waitUntil(commitDueMs - preparationMs, fault);
       if (fault.hits.length > 0) break;
 
       const records = chunkStartOffsets.size === 0 ? inputChunk : takeNextChunk();
       if (records.length === 0) return INPUT_TOO_SHORT_REASON;
 
-      const resumeMs = dueMs - suspensionLeadMs + SUSPENSION_MS;
-      if (shouldSuspend) await trial.suspendWhile(() => this.#waitUntil(resumeMs, fault));
-      const resumedLateMs = shouldSuspend ? this.#clock.now() - resumeMs : 0;
+      const resumeAtMs = commitDueMs - suspensionLeadMs + SUSPENSION_MS;
+      if (shouldSuspend) await trial.suspendWhile(() => this.#waitUntil(resumeAtMs, fault));
+      const resumedLateMs = shouldSuspend ? this.#clock.now() - resumeAtMs : 0;
 
-      const produceAtMs = dueMs - leadTimeMs;
+      const produceAtMs = commitDueMs - leadTimeMs;
       await this.#waitUntil(produceAtMs, fault);
       chunkStartOffsets = endOffsets;
       this.#firstLeadTimeIndex = Math.max(0, index - 1);

@@ -89,12 +89,13 @@ export function subtractRecords(
   records: readonly OutputRecord[],
   recordsToRemove: readonly OutputRecord[],
 ): OutputRecord[] {
-  const counts = new Map<string | null, number>();
-  for (const { value } of recordsToRemove) counts.set(value, (counts.get(value) ?? 0) + 1);
+  const countByValue = new Map<string | null, number>();
+  for (const { value } of recordsToRemove)
+    countByValue.set(value, (countByValue.get(value) ?? 0) + 1);
 
   return records.filter(({ value }) => {
-    const count = counts.get(value) ?? 0;
-    counts.set(value, count - 1);
+    const count = countByValue.get(value) ?? 0;
+    countByValue.set(value, count - 1);
     return count <= 0;
   });
 }

@@ -12,7 +12,10 @@ const withHarmlessFault = (strikePoint: StrikePoint): StrikePoint => ({
   configureFault: (point) => point.delay(1),
 });
 
-export function buildControlPlan({ event, strikes }: StrikePlan, { tried }: RunResult): StrikePlan {
+export function buildControlPlan(
+  { event, strikes }: StrikePlan,
+  { attemptedStrikeCount }: RunResult,
+): StrikePlan {
   const { name, description, defaultStrikeCount, strikePoints, forbidsExit } = event;
 
   return {
@@ -25,7 +28,7 @@ export function buildControlPlan({ event, strikes }: StrikePlan, { tried }: RunR
       ...(forbidsExit && { forbidsExit }),
     },
     strikes: strikes
-      .slice(0, tried)
-      .map((strike) => ({ ...strike, place: withHarmlessFault(strike.place) })),
+      .slice(0, attemptedStrikeCount)
+      .map((strike) => ({ ...strike, strikePoint: withHarmlessFault(strike.strikePoint) })),
   };
 }

@@ -89,17 +89,17 @@ export interface ProofEvent {
   readonly forbidsExit?: true;
 }
 
-const verifyRequestHit: ProofEvent['verifyOccurred'] = ({ struck }) =>
-  struck.some(({ hit }) => hit !== undefined) || 'no request was hit';
+const verifyRequestHit: ProofEvent['verifyOccurred'] = ({ strikeHits }) =>
+  strikeHits.some(({ hit }) => hit !== undefined) || 'no request was hit';
 
-const verifyExtraRecord: ProofEvent['verifyOccurred'] = ({ observed }) =>
-  observed.extraRecords > 0 || INPUT_TOO_SHORT_REASON;
+const verifyExtraRecord: ProofEvent['verifyOccurred'] = ({ observations }) =>
+  observations.extraRecords > 0 || INPUT_TOO_SHORT_REASON;
 
 const INPUT_TOO_SHORT_REASON = 'no input record was left for the event. Give it more input';
 
 function verifySignalReceived(
   signal: NodeJS.Signals,
-  { observed: { signals } }: RunResult,
+  { observations: { signals } }: RunResult,
 ): true | string {
   if (signals.length === 0) return `the process had ended before it could get ${signal}`;
 
@@ -164,9 +164,9 @@ const listAllStrikePoints = (sinkFallback: StrikePoint): readonly StrikePoint[] 
   BETWEEN_REQUESTS_POINT,
 ];
 
-const createWriteStrikePoints = (fault: StrikePoint['configureFault']): readonly StrikePoint[] => [
-  { apis: ['Produce'], configureFault: fault },
-];
+const createWriteStrikePoints = (
+  configureFault: StrikePoint['configureFault'],
+): readonly StrikePoint[] => [{ apis: ['Produce'], configureFault }];
 
 export const PROOF_EVENTS: readonly ProofEvent[] = [
   {
@@ -191,8 +191,8 @@ export const PROOF_EVENTS: readonly ProofEvent[] = [
   {
     name: 'session-ends',
     description: 'the group removed its members, as after a long pause',
-    verifyOccurred: ({ observed }) =>
-      observed.expelledMembers > 0 || 'no group had a member to remove',
+    verifyOccurred: ({ observations }) =>
+      observations.expelledMembers > 0 || 'no group had a member to remove',
     defaultStrikeCount: 2,
     strikePoints: [DURING_WRITE_POINT, DURING_COMMIT_POINT],
     needsInput: true,
@@ -222,7 +222,7 @@ export const PROOF_EVENTS: readonly ProofEvent[] = [
   {
     name: 'aborted-input',
     description: 'input records arrived in an aborted transaction, and then again',
-    verifyOccurred: ({ observed }) => observed.abortedRecords > 0 || INPUT_TOO_SHORT_REASON,
+    verifyOccurred: ({ observations }) => observations.abortedRecords > 0 || INPUT_TOO_SHORT_REASON,
     defaultStrikeCount: 2,
     strikePoints: WRITE_OR_COMMIT_POINTS,
     needsInput: true,
@@ -279,7 +279,8 @@ export const PROOF_EVENTS: readonly ProofEvent[] = [
   {
     name: 'more-partitions',
     description: 'the input topic got one more partition, with records in it',
-    verifyOccurred: ({ observed }) => observed.recordsInNewPartitions > 0 || INPUT_TOO_SHORT_REASON,
+    verifyOccurred: ({ observations }) =>
+      observations.recordsInNewPartitions > 0 || INPUT_TOO_SHORT_REASON,
     defaultStrikeCount: 1,
     strikePoints: WRITE_OR_COMMIT_POINTS,
     needsInput: true,
@@ -304,7 +305,8 @@ export const PROOF_EVENTS: readonly ProofEvent[] = [
   {
     name: 'broker-restarts',
     description: 'the connection of a write broke, and the broker was away for half a second',
-    verifyOccurred: ({ observed }) => observed.brokerRestarts > 0 || 'the broker has not restarted',
+    verifyOccurred: ({ observations }) =>
+      observations.brokerRestarts > 0 || 'the broker has not restarted',
     defaultStrikeCount: 2,
     strikePoints: [
       { apis: ['Produce', ...COMMIT_APIS], configureFault: (point) => point.disconnect() },
@@ -323,9 +325,10 @@ export const PROOF_EVENTS: readonly ProofEvent[] = [
   {
     name: 'idle-week',
     description: 'nothing arrived for eight days, so that transactional ids expired',
-    verifyOccurred: ({ requests, struck }) =>
-      struck.some(({ timeMs }) => requests.some((request) => request.timeMs > timeMs + WEEK_MS)) ||
-      'the application sent no request after the eight days',
+    verifyOccurred: ({ requests, strikeHits }) =>
+      strikeHits.some(({ timeMs }) =>
+        requests.some((request) => request.timeMs > timeMs + WEEK_MS),
+      ) || 'the application sent no request after the eight days',
     defaultStrikeCount: 1,
     strikePoints: WRITE_OR_COMMIT_POINTS,
     needsInput: true,
@@ -370,8 +373,8 @@ export const PROOF_EVENTS: readonly ProofEvent[] = [
   {
     name: 'worst-case',
     description: 'nothing failed, but the broker took each step as late as a healthy cluster may',
-    verifyOccurred: ({ observed, requests }) =>
-      (observed.races !== undefined && requests.length > 0) ||
+    verifyOccurred: ({ observations, requests }) =>
+      (observations.races !== undefined && requests.length > 0) ||
       'no request has reached a broker with delays',
     defaultStrikeCount: 1,
     strikePoints: [],
@@ -415,14 +418,14 @@ async function addInputPartitions(
   recordsAfter: readonly InputRecord[],
 ): Promise<readonly InputRecord[]> {
   const partitionCountByTopic = new Map<string, number>();
-  const { groups } = await trial.measureLag();
+  const { groupIds } = await trial.measureLag();
   const topicNames = [...new Set(recordsAfter.map(({ topic }) => topic))];
 
   for (const { name, partitions } of await fetchTopics(trial.kafka, topicNames)) {
     partitionCountByTopic.set(name, partitions.length);
     await addPartitions(name, partitions.length + 1, trial.kafka);
     // Clients that wait for records get the error after the next ones. The run may end before.
-    void forceMetadataRefresh(trial, name, groups).catch(() => undefined);
+    void forceMetadataRefresh(trial, name, groupIds).catch(() => undefined);
   }
 
   const lastRecordByTopic = new Map(recordsAfter.map((record) => [record.topic, record]));
@@ -453,8 +456,8 @@ async function addInputPartitions(
 /** Returns the API whose request is struck; undefined if the application uses none of them. */
 export const selectStrikeApi = (
   { apis }: StrikePoint,
-  counts: BaselineStats['requestCountByApi'],
-): string | undefined => apis.find((api) => counts.has(api));
+  requestCountByApi: BaselineStats['requestCountByApi'],
+): string | undefined => apis.find((api) => requestCountByApi.has(api));
 
 /**
  * The places that the application reaches. Only the input of a service shows that work is under way

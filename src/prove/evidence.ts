@@ -28,7 +28,7 @@ const SCORE_BY_SUSPICION = { likely: 4, possible: 1, unlikely: 0 };
  * The latest race of each delay, the likeliest cause first. A retried error may still have reached
  * the application.
  */
-export function findSuspectRaces({ observed: { races = [] } }: RunResult): Race[] {
+export function findSuspectRaces({ observations: { races = [] } }: RunResult): Race[] {
   const scoreRace = ({ outcome: { suspicion }, error }: Race): number =>
     SCORE_BY_SUSPICION[suspicion] + (error === undefined ? 0 : 1);
 
@@ -43,14 +43,14 @@ export function findSuspectRaces({ observed: { races = [] } }: RunResult): Race[
 
 /** Shows the last strike of a run, or its races if it has no strike. */
 export function formatEvidence(run: RunResult): string[] {
-  const { requests, struck } = run;
-  if (struck.length === 0) {
+  const { requests, strikeHits } = run;
+  if (strikeHits.length === 0) {
     return findSuspectRaces(run).map(
       ({ timeMs, delay, cause }) => `${formatTimeOfDay(timeMs)}  race "${delay}": ${cause}`,
     );
   }
 
-  const { hit, timeMs = 0, strike } = struck.at(-1) ?? {};
+  const { hit, timeMs = 0, strike } = strikeHits.at(-1) ?? {};
   const reportedRequests = requests.filter(({ api }) => REPORTED_APIS.has(api));
   const hitRequest = findHitRequest(reportedRequests, hit);
   const strikeIndex =
@@ -68,7 +68,7 @@ export function formatEvidence(run: RunResult): string[] {
 
   const formatLine = (request: RecordedRequest): string => {
     const isHit = request === hitRequest;
-    const isStored = isHit && strike?.place.isAfterProcessing === true;
+    const isStored = isHit && strike?.strikePoint.isAfterProcessing === true;
     const line = `${formatTimeOfDay(request.timeMs)}  ${describeRequest(request, isStored)}`;
     return isHit ? `${line}   <- here` : line;
   };

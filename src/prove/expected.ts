@@ -92,7 +92,7 @@ export function deriveExpectedResults(
   const firstResults = collectNormalizedResults(firstRun, normalizeTopicName);
   const secondResults = collectNormalizedResults(secondRun, normalizeTopicName);
   const comparisons = chooseTopicComparisons(firstResults, secondResults, {
-    compactedTopics: normalizeNames(firstRun.compacted),
+    compactedTopics: normalizeNames(firstRun.compactedTopics),
     readBackTopics: normalizeNames(findReadBackTopics(firstRun)),
     retryTopics: intermediateTopics.retryTopics,
     inputCount: options.input.length,
@@ -122,7 +122,7 @@ export function deriveExpectedResults(
     unorderedTopics: usesShareGroup ? new Set(comparisons.keys()) : options.unorderedTopics,
     intermediateTopics,
     comparisons,
-    hasTests: firstRun.isTest && hasTestResults(firstRun.printed),
+    hasTests: firstRun.isTest && hasTestResults(firstRun.outputTail),
     isExactlyOnce: isExactlyOnce ?? firstRun.requests.some(({ api }) => api === 'EndTxn'),
   };
 }

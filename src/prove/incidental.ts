@@ -95,13 +95,13 @@ function findSerialIdColumns(
 
   const serialColumns = [...groupBy(expected, toTableKey)].flatMap(([table, rows]) => {
     const actualRows = actualByTable.get(table) ?? [];
-    const values = collectValuesByPath(actualRows);
+    const actualValuesByPath = collectValuesByPath(actualRows);
     return [...collectValuesByPath(rows)]
       .filter(
         ([path, columnValues]) =>
           columnValues.size === rows.length &&
-          values.get(path)?.size === actualRows.length &&
-          isSerial(path, [...columnValues]),
+          actualValuesByPath.get(path)?.size === actualRows.length &&
+          isSerialIdColumn(path, [...columnValues]),
       )
       .map(([path]) => path);
   });
@@ -112,7 +112,7 @@ function findSerialIdColumns(
   ];
 }
 
-function isSerial(path: string, values: readonly unknown[]): boolean {
+function isSerialIdColumn(path: string, values: readonly unknown[]): boolean {
   if (!values.every((value) => /^\d+$/.test(String(value)))) return false;
 
   const numbers = values.map(Number).sort((a, b) => a - b);

@@ -18,7 +18,7 @@ export function formatJunitReport(
     outcome.verdict === 'missed' || (outcome.verdict === 'failed' && isKnownFailure(outcome));
   const totalDurationMs = outcomes.reduce((sum, { durationMs }) => sum + durationMs, 0);
 
-  const cases = outcomes.map((outcome) => {
+  const testCases = outcomes.map((outcome) => {
     const openingTag = `  <testcase classname="${escapeXml(name)}" name="${outcome.event}" time="${formatSeconds(outcome.durationMs)}"`;
     const result = formatResultElement(outcome, isKnownFailure(outcome));
     return result === '' ? `${openingTag}/>` : `${openingTag}>${result}</testcase>`;
@@ -26,13 +26,13 @@ export function formatJunitReport(
 
   const failureCount = outcomes.filter(isFailure).length;
   const skippedCount = outcomes.filter(isSkipped).length;
-  const counts = `tests="${outcomes.length}" failures="${failureCount}" skipped="${skippedCount}"`;
-  const errors = outcomes.filter(({ verdict }) => verdict === 'not-judged').length;
+  const countAttributes = `tests="${outcomes.length}" failures="${failureCount}" skipped="${skippedCount}"`;
+  const errorCount = outcomes.filter(({ verdict }) => verdict === 'not-judged').length;
 
   return [
     '<?xml version="1.0" encoding="UTF-8"?>',
-    `<testsuite name="blumfeld prove" ${counts} time="${formatSeconds(totalDurationMs)}" errors="${errors}">`,
-    ...cases,
+    `<testsuite name="blumfeld prove" ${countAttributes} time="${formatSeconds(totalDurationMs)}" errors="${errorCount}">`,
+    ...testCases,
     ...(baseline.notes.length === 0 ? [] : [`  ${formatSystemOut(baseline.notes)}`]),
     '</testsuite>\n',
   ].join('\n');

@@ -18,7 +18,7 @@ export interface ConsumerLag {
   readonly lagByPartition: ReadonlyMap<string, number>;
   /** Whether a group is between two generations, so that its members wait. */
   readonly isRebalancing: boolean;
-  readonly groups: readonly string[];
+  readonly groupIds: readonly string[];
   /** The groups that have committed offsets of an input topic. */
   readonly subscriptions: readonly GroupSubscription[];
 }
@@ -31,7 +31,10 @@ export async function fetchEndOffsets(
   const partitions = topics.flatMap(({ name, partitions: topicPartitions }) =>
     topicPartitions.map(({ partitionIndex }) => ({ topic: name, partition: partitionIndex })),
   );
-  return { partitions, ends: await listOffsetsAtTimestamp(kafka, partitions, LATEST_TIMESTAMP) };
+  return {
+    partitions,
+    endOffsets: await listOffsetsAtTimestamp(kafka, partitions, LATEST_TIMESTAMP),
+  };
 }
 
 /**
@@ -40,7 +43,7 @@ export async function fetchEndOffsets(
 export async function measureLag(topics: readonly string[], kafka: Kafka): Promise<ConsumerLag> {
   const groups = await listGroups(kafka);
   const topicMetadata = topics.length === 0 ? [] : await fetchTopics(kafka, topics);
-  const { partitions, ends: endOffsets } = await fetchEndOffsets(topicMetadata, kafka);
+  const { partitions, endOffsets } = await fetchEndOffsets(topicMetadata, kafka);
 
   const lagByPartition = new Map<string, number>();
   const subscriptions: GroupSubscription[] = [];
@@ -68,7 +71,7 @@ export async function measureLag(topics: readonly string[], kafka: Kafka): Promi
   return {
     lagByPartition,
     isRebalancing,
-    groups: groups.map(({ groupId }) => groupId),
+    groupIds: groups.map(({ groupId }) => groupId),
     subscriptions,
   };
 }

@@ -34,7 +34,7 @@ export function buildComparisonNotes(
   run: RunResult,
   options: ComparisonOptions,
 ): string[] {
-  const singlePartitionTopics = [...run.partitions]
+  const singlePartitionTopics = [...run.inputPartitionCountByTopic]
     .filter(([, count]) => count === 1)
     .map(([topic]) => topic);
 
@@ -127,11 +127,11 @@ function explainFullyIgnoredParts(
         .flatMap((record) => record[part] ?? []);
       if (texts.every((text) => tryParseJsonObjectOrArray(text) !== undefined)) return [];
 
-      const formatDescription = texts.some((text) => text.startsWith(BASE64_PREFIX))
+      const dataDescription = texts.some((text) => text.startsWith(BASE64_PREFIX))
         ? 'binary data that no schema in the registry of the run decodes'
         : 'text without fields';
       return [
-        `${topic}: the ${part}s vary between runs, and are ${formatDescription}. So each ${part} is ignored as a whole`,
+        `${topic}: the ${part}s vary between runs, and are ${dataDescription}. So each ${part} is ignored as a whole`,
       ];
     }),
   );

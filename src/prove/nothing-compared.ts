@@ -31,7 +31,7 @@ export function explainNothingToCompare(
     inputCount === 0 ? '' : ` for its ${formatCountWithNoun(inputCount, 'input record')}`;
   const skippedInputHint =
     inputCount === 0 ? '' : '. If it skips them, its output may say why: pass --keep DIR';
-  if (firstRun.outputs.length <= firstRun.outputsBefore) {
+  if (firstRun.outputs.length <= firstRun.initialOutputCount) {
     return `the application wrote no record${inputCountText}, so that nothing can be compared. ${CHECK_FLAG_ADVICE}${skippedInputHint}`;
   }
 
@@ -39,7 +39,7 @@ export function explainNothingToCompare(
   const results = firstRun.outputs.filter(
     ({ topic }) => !isDeadLetterOrRetryTopic(topic, expected),
   );
-  if (inputCount > 0 && results.length <= firstRun.outputsBefore) {
+  if (inputCount > 0 && results.length <= firstRun.initialOutputCount) {
     const sideTopicsText = topics
       .filter((topic) => isDeadLetterOrRetryTopic(topic, expected))
       .join(', ');
@@ -63,14 +63,14 @@ export function explainNothingToCompare(
   );
 }
 
-function findRowsProblem({ rows }: RunResult, index: number): string | undefined {
+function findRowsProblem({ rows }: RunResult, runIndex: number): string | undefined {
   if (rows === undefined || findChangedRows(rows).length > 0) return undefined;
   if (parseRows(rows.after).length === 0) {
     return '--check printed no row after a run without an event. It has to print what the application has stored or sent';
   }
 
   const advice =
-    index === 0
+    runIndex === 0
       ? 'Either the application skips its input, or rows of an earlier run are left'
       : 'The rows of the first run are left';
   return `--check printed no row after a run that it had not printed before. ${advice}: empty the state with --between`;

@@ -5,9 +5,9 @@ import type { Race } from '../lab/worst-case/races.ts';
 export interface SecondInstanceState {
   step: 'started' | 'joined' | 'sharing';
   /** Its exit code, if it has ended by itself. */
-  status?: number;
+  exitCode?: number;
   /** Its last lines, if it has ended or does not share the work. */
-  printed?: string;
+  outputTail?: string;
 }
 
 export interface RunObservations {
@@ -19,7 +19,7 @@ export interface RunObservations {
   extraRecords: number;
   abortedRecords: number;
   recordsInNewPartitions: number;
-  second?: SecondInstanceState;
+  secondInstance?: SecondInstanceState;
   /**
    * The races up to the application's first exit, the latest first. Undefined if the broker delayed
    * nothing.

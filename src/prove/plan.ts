@@ -119,10 +119,10 @@ function buildPlan(
     startFraction + ((endFraction - startFraction) * index) / strikePoints.length;
 
   const strikes = strikePoints.map((strikePoint, index) => ({
-    place: strikePoint,
-    from: getBoundaryFraction(index),
-    to: getBoundaryFraction(index + 1),
-    chance: getRandomFraction(index),
+    strikePoint,
+    startFraction: getBoundaryFraction(index),
+    endFraction: getBoundaryFraction(index + 1),
+    randomFraction: getRandomFraction(index),
   }));
   return { event, strikes };
 }
@@ -132,7 +132,13 @@ export const buildTopicStrikePlan = (topic: string, event: ProofEvent): StrikePl
   event,
   strikes: event.strikePoints
     .slice(0, 1)
-    .map((strikePoint) => ({ place: strikePoint, topic, from: 0, to: 1, chance: 0 })),
+    .map((strikePoint) => ({
+      strikePoint,
+      topic,
+      startFraction: 0,
+      endFraction: 1,
+      randomFraction: 0,
+    })),
 });
 
 /** An event that happens before the input, or when the application has caught up, hits no write. */
@@ -147,7 +153,7 @@ export const countWritesHit = (event: ProofEvent, strikeHits: readonly StrikeHit
 export function installStrikeFault(
   trial: Trial,
   { stopSignal }: ProofEvent,
-  { place: strikePoint, topic, from: startFraction, to: endFraction, chance }: Strike,
+  { strikePoint, topic, startFraction, endFraction, randomFraction }: Strike,
   baselineStats: BaselineStats,
   skippedFraction = 0,
 ): Fault | undefined {
@@ -158,7 +164,8 @@ export function installStrikeFault(
   // Clients batch differently in each run, so only the first half of the usual requests is likely
   // to come.
   const usualRequestCount = baselineStats.requestCountByApi.get(api) ?? 0;
-  const fractionBeforeStrike = skippedFraction + (chance * (endFraction - startFraction)) / 2;
+  const fractionBeforeStrike =
+    skippedFraction + (randomFraction * (endFraction - startFraction)) / 2;
   const callNumber = 1 + Math.floor(usualRequestCount * fractionBeforeStrike);
 
   const requestPoint = broker.faults.on(api, topic === undefined ? {} : { topic });

@@ -44,7 +44,7 @@ export interface EventOutcome extends Judgement {
    * The input records that were never committed, by partition. Undefined if the application has
    * finished.
    */
-  readonly stuck: RunResult['stuckAt'];
+  readonly stuck: RunResult['remainingLag'];
   /** The exit codes with which the application has ended by itself. */
   readonly exits: readonly number[];
   /** The requests around the event, one on a line. */
@@ -138,7 +138,7 @@ async function runStrikePlans(
   };
 
   for (const plan of buildStrikePlans(event, stats, setup)) await runAttempt(plan);
-  const plannedStrikeCount = sumOverRuns(attempts, (run) => run.tried);
+  const plannedStrikeCount = sumOverRuns(attempts, (run) => run.attemptedStrikeCount);
 
   const strikesEachTopic =
     event.strikesEachTopic === true || (stats.kind === 'tests' && plannedStrikeCount > 0);
@@ -164,7 +164,7 @@ async function runStrikePlans(
     return { ...outcome, verdict: 'not-judged', note };
   }
 
-  const mistimingReason = explainMistimedStrikes(attempts.flatMap(({ run }) => run.struck));
+  const mistimingReason = explainMistimedStrikes(attempts.flatMap(({ run }) => run.strikeHits));
   if (mistimingReason !== undefined) {
     return { ...outcome, verdict: 'not-judged', note: mistimingReason };
   }
@@ -181,7 +181,7 @@ const appendNote = (existingNote: string | undefined, note: string): string =>
   existingNote === undefined ? note : `${existingNote}; ${note}`;
 
 const wasTopicHit = (topic: string, attempts: readonly Attempt[]): boolean =>
-  attempts.some(({ run }) => run.struck.some((strikeHit) => isWriteTo(topic, strikeHit)));
+  attempts.some(({ run }) => run.strikeHits.some((strikeHit) => isWriteTo(topic, strikeHit)));
 
 function findWorstAttempt(attempts: readonly Attempt[]): Attempt {
   const getRank = ({ judgement }: Attempt): number =>
@@ -197,22 +197,23 @@ function buildOutcome(
   { run, judgement }: Attempt,
   attempts: readonly Attempt[],
 ): Omit<EventOutcome, 'event' | 'durationMs'> {
-  const lastHit = run.struck.at(-1);
+  const lastHit = run.strikeHits.at(-1);
   const hasDamage = judgement.verdict === 'failed' || judgement.verdict === 'twice';
-  const strikePointText = run.struck.length === 1 ? lastHit?.strike.place.description : undefined;
+  const strikePointText =
+    run.strikeHits.length === 1 ? lastHit?.strike.strikePoint.description : undefined;
   const strikeSuffix = strikePointText === undefined ? '' : `; this strike hit ${strikePointText}`;
 
   return {
     ...judgement,
     about: `${event.description}${strikeSuffix}`,
     strikes: {
-      tried: sumOverRuns(attempts, ({ tried }) => tried),
-      hit: sumOverRuns(attempts, ({ struck }) => struck.length),
+      tried: sumOverRuns(attempts, ({ attemptedStrikeCount }) => attemptedStrikeCount),
+      hit: sumOverRuns(attempts, ({ strikeHits }) => strikeHits.length),
     },
-    writesHit: sumOverRuns(attempts, ({ struck }) => countWritesHit(event, struck)),
+    writesHit: sumOverRuns(attempts, ({ strikeHits }) => countWritesHit(event, strikeHits)),
     struck: lastHit?.hit,
-    stuck: run.stuckAt,
-    exits: run.exits,
+    stuck: run.remainingLag,
+    exits: run.exitCodes,
     evidence: hasDamage ? formatEvidence(run) : [],
     remedy: hasDamage ? suggestRemedy(event, judgement, run) : undefined,
     outputLines: selectOutputLines(run, event, judgement),
@@ -220,19 +221,19 @@ function buildOutcome(
 }
 
 export function selectOutputLines(
-  { exits, endings, printed }: RunResult,
+  { exitCodes, exitDetails, outputTail }: RunResult,
   { forbidsExit }: ProofEvent,
   { halt: haltReason }: Judgement,
 ): string[] {
-  if (haltReason === 'stuck') return extractFailureLines(printed);
-  if (exits.length === 0) return [];
+  if (haltReason === 'stuck') return extractFailureLines(outputTail);
+  if (exitCodes.length === 0) return [];
 
   // If the event allows no exit, the first one is already the failure.
-  const decisiveExit = forbidsExit === true ? endings[0] : endings.at(-1);
-  return extractFailureLines(decisiveExit?.printed ?? printed);
+  const decisiveExit = forbidsExit === true ? exitDetails[0] : exitDetails.at(-1);
+  return extractFailureLines(decisiveExit?.outputTail ?? outputTail);
 }
 
-const isWriteTo = (name: string, { hit, strike: { place: strikePoint } }: StrikeHit): boolean =>
+const isWriteTo = (name: string, { hit, strike: { strikePoint } }: StrikeHit): boolean =>
   strikePoint.isAfterProcessing !== true &&
   hit?.api === 'Produce' &&
   hit.partitions.some(({ topic }) => matchesNormalizedName(topic, name));
@@ -260,7 +261,7 @@ async function confirmFailure(
   const controlProblem = await findControlRunProblem(setup, failure, baseline);
   if (controlProblem !== undefined) return markInconclusive(controlProblem);
 
-  if (run.struck.length > 1) {
+  if (run.strikeHits.length > 1) {
     const singleStrikeAttempt = await isolateFailingStrike(setup, failure, baseline);
     if (singleStrikeAttempt !== undefined) return singleStrikeAttempt;
   }
@@ -279,9 +280,9 @@ async function confirmFailure(
       `not in ${CONFIRMATION_RUNS} more runs with the event at the same request`,
     );
   }
-  if (run.struck.length <= 1) return failure;
+  if (run.strikeHits.length <= 1) return failure;
 
-  const note = `none of the ${run.struck.length} strikes had this effect when it was repeated alone; the last one is shown`;
+  const note = `none of the ${run.strikeHits.length} strikes had this effect when it was repeated alone; the last one is shown`;
   return { ...failure, judgement: { ...judgement, note: appendNote(judgement.note, note) } };
 }
 
@@ -326,7 +327,7 @@ async function isolateFailingStrike(
   baseline: Baseline,
 ): Promise<Attempt | undefined> {
   // No further strike hits a service that has stopped, so the last one is the likeliest cause.
-  const strikeHits = judgement.halt === undefined ? run.struck : run.struck.toReversed();
+  const strikeHits = judgement.halt === undefined ? run.strikeHits : run.strikeHits.toReversed();
   const runName = `${event.name}-alone`;
 
   for (const { strike } of strikeHits) {
@@ -351,7 +352,7 @@ async function runAndJudge(
   const run = await runApplicationOnce(setup, name, stats, plan);
   const judgement = judgeRun(run, event, expected);
 
-  if (run.struck.length > 0 || strikes.length === 0) {
+  if (run.strikeHits.length > 0 || strikes.length === 0) {
     const verification = event.verifyOccurred(run);
     if (verification === true) return { plan, run, judgement };
     return { plan, run, judgement: withoutVerdict(judgement, verification) };
@@ -362,12 +363,14 @@ async function runAndJudge(
     return { plan, run, judgement: withoutVerdict(judgement, note) };
   }
 
-  if (stats.kind === 'service' || strikes.every((strike) => strike.from === 0)) {
+  if (stats.kind === 'service' || strikes.every((strike) => strike.startFraction === 0)) {
     return { plan, run, judgement: MISSED_JUDGEMENT };
   }
 
   // The command sent fewer, larger requests than before. Its first one is certain to come.
-  const earliestStrikes = strikes.map((strike): Strike => ({ ...strike, from: 0, chance: 0 }));
+  const earliestStrikes = strikes.map(
+    (strike): Strike => ({ ...strike, startFraction: 0, randomFraction: 0 }),
+  );
   return runAndJudge(setup, { event, strikes: earliestStrikes }, baseline, name);
 }
 

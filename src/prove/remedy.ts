@@ -31,7 +31,7 @@ export function suggestRemedy(event: ProofEvent, judgement: Judgement, run: RunR
   const [race] = event.isWorstCase === true ? findSuspectRaces(run) : [];
   if (race !== undefined) return `${race.remedy}.`;
 
-  const hitTopics = run.struck.flatMap(
+  const hitTopics = run.strikeHits.flatMap(
     ({ hit }) => findHitRequest(run.requests, hit)?.topics ?? [],
   );
   const isResent =
@@ -41,7 +41,7 @@ export function suggestRemedy(event: ProofEvent, judgement: Judgement, run: RunR
     );
 
   // Tests that end early write fewer records, which proves nothing about them.
-  if (run.isTest && run.exits.at(-1) !== 0) {
+  if (run.isTest && run.exitCodes.at(-1) !== 0) {
     return isResent
       ? adviseOnResentWrite(run)
       : 'Probably a client gives up after one error: let it try again.';
@@ -96,7 +96,8 @@ function adviseOnAbortedInput({ wrong: wrongRecords }: Judgement, run: RunResult
   }
 
   const fetches = run.requests.filter(
-    ({ api, topics }) => api === 'Fetch' && topics.some((topic) => run.partitions.has(topic)),
+    ({ api, topics }) =>
+      api === 'Fetch' && topics.some((topic) => run.inputPartitionCountByTopic.has(topic)),
   );
   return fetches.length > 0 && fetches.every(isReadCommitted)
     ? `The consumer already asks for read_committed. Probably its client delivers aborted records or markers all the same, or the application expects offsets without gaps. ${SWITCH_CLIENT_ADVICE}`
@@ -115,9 +116,15 @@ export function describePersistentErrors({ requests }: RunResult): string[] {
 }
 
 /** A partition without input cannot be behind. */
-export function adviseOnOffByOneCommit({ stuckAt, partitions }: RunResult): string[] {
-  const lags = [...(stuckAt?.values() ?? [])].filter((lag) => lag > 0);
-  const inputPartitionCount = [...partitions.values()].reduce((sum, count) => sum + count, 0);
+export function adviseOnOffByOneCommit({
+  remainingLag,
+  inputPartitionCountByTopic,
+}: RunResult): string[] {
+  const lags = [...(remainingLag?.values() ?? [])].filter((lag) => lag > 0);
+  const inputPartitionCount = [...inputPartitionCountByTopic.values()].reduce(
+    (sum, count) => sum + count,
+    0,
+  );
   const isEachPartitionBehind = lags.length >= Math.max(1, inputPartitionCount);
   if (!isEachPartitionBehind || lags.some((lag) => lag !== 1)) return [];
 
@@ -145,14 +152,14 @@ function adviseOnHalt(
   if (hasUnreadableRecord === true) {
     return 'Catch the error of the decoder, write such a record to a dead-letter topic, and go on.';
   }
-  if (run.hasGivenUp) {
+  if (run.hasExhaustedRestarts) {
     return 'Each new process ends, too. What it printed probably names the cause.';
   }
   if (name === 'more-partitions') return adviseOnNewPartition(run);
 
-  const hits = run.struck.flatMap(({ hit }) => findHitRequest(run.requests, hit) ?? []);
+  const hitRequests = run.strikeHits.flatMap(({ hit }) => findHitRequest(run.requests, hit) ?? []);
   const isDisconnected =
-    stopSignal === undefined && hits.some(({ durationMs }) => durationMs === undefined);
+    stopSignal === undefined && hitRequests.some(({ durationMs }) => durationMs === undefined);
   if (!isDisconnected || findPersistentlyFailingRequests(run.requests).length > 0) {
     return STALLED_PROCESS_ADVICE;
   }
@@ -169,7 +176,7 @@ const adviseOnNewPartition = (run: RunResult): string =>
     : SUBSCRIBE_ADVICE;
 
 function adviseOnLostRecords({ name, hasUnreadableRecord }: ProofEvent, run: RunResult): string {
-  const hasProcessEnded = name === 'killed' || name === 'deployed' || run.exits.length > 0;
+  const hasProcessEnded = name === 'killed' || name === 'deployed' || run.exitCodes.length > 0;
   const hasCommits = run.requests.some(({ api }) => COMMIT_APIS.includes(api));
   const hasFetches = hasSent(run, 'Fetch') || hasSent(run, 'ShareFetch');
   const isProducer = !hasFetches && !hasCommits && !hasMembers(run);
@@ -227,7 +234,7 @@ function adviseOnWrongRecords(
   }
 
   const keepsStateInTopic = [...findReadBackTopics(run)].some((readBackTopic) =>
-    run.compacted.has(readBackTopic),
+    run.compactedTopics.has(readBackTopic),
   );
   if (keepsStateInTopic && !hasSent(run, 'EndTxn')) {
     return 'Probably a record was counted twice. Write state, results and offsets in one transaction (processing.guarantee=exactly_once_v2 in Kafka Streams).';
@@ -239,8 +246,8 @@ function adviseOnWrongRecords(
   );
 }
 
-const hasSent = ({ requests }: RunResult, name: string): boolean =>
-  requests.some(({ api }) => api === name);
+const hasSent = ({ requests }: RunResult, apiName: string): boolean =>
+  requests.some(({ api }) => api === apiName);
 
 const hasWriteWithoutAcksAll = ({ requests }: RunResult): boolean =>
   requests.some((request) => (getProduceFields(request).acks ?? ACKS_ALL) !== ACKS_ALL);

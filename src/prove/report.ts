@@ -12,7 +12,7 @@ import { CHECK_ROWS_TOPIC } from './rows.ts';
 import { formatDefectCounts } from './verdict.ts';
 
 const MAX_LISTED_TOPICS = 5;
-const NAME_WIDTH = 17;
+const EVENT_NAME_WIDTH = 17;
 const ROW_LABEL_WIDTH = 11;
 const MS_PER_SECOND = 1000;
 
@@ -159,19 +159,19 @@ function summarizeStrikes(outcomes: readonly EventOutcome[], seed: number): stri
 
 function summarizeRecordCounts({ inputCountByTopic, outputCountByTopic }: ExpectedResults): string {
   const topics = [...outputCountByTopic].filter(([topic]) => topic !== CHECK_ROWS_TOPIC);
-  const records = topics.reduce((sum, [, count]) => sum + count, 0);
+  const recordCount = topics.reduce((sum, [, count]) => sum + count, 0);
   const names = topics.map(([topic]) => topic);
 
   const inputTexts = [...inputCountByTopic].map(
     ([topic, count]) => `${formatCountWithNoun(count, 'record')} from ${topic}`,
   );
-  const rows = outputCountByTopic.get(CHECK_ROWS_TOPIC);
+  const rowCount = outputCountByTopic.get(CHECK_ROWS_TOPIC);
   return [
     ...inputTexts,
-    records === 0
+    recordCount === 0
       ? '0 records written'
-      : `${formatCountWithNoun(records, 'record')} to ${formatTruncatedList(names, MAX_LISTED_TOPICS, 'more topics')}`,
-    ...(rows === undefined ? [] : [`${formatCountWithNoun(rows, 'row')} of --check`]),
+      : `${formatCountWithNoun(recordCount, 'record')} to ${formatTruncatedList(names, MAX_LISTED_TOPICS, 'more topics')}`,
+    ...(rowCount === undefined ? [] : [`${formatCountWithNoun(rowCount, 'row')} of --check`]),
   ].join(', ');
 }
 
@@ -184,7 +184,7 @@ export function formatProgressLine(outcome: EventOutcome): string {
 
 /** The event and what it has cost. */
 const summarizeOutcome = (outcome: EventOutcome): string =>
-  `${outcome.event.padEnd(NAME_WIDTH)}${describeOutcomeImpact(outcome)}`;
+  `${outcome.event.padEnd(EVENT_NAME_WIDTH)}${describeOutcomeImpact(outcome)}`;
 
 export function describeOutcomeImpact({
   verdict,

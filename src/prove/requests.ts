@@ -62,12 +62,12 @@ export const isReadCommitted = ({ request }: Pick<ObservedRequest, 'request'>): 
 
 export function parseCommitRequest({
   request,
-  topics: names,
+  topics: topicNames,
 }: Pick<ObservedRequest, 'request' | 'topics'>): Commit {
   const { groupId = '', memberId = '', topics = [] } = (request ?? {}) as CommitRequest;
   const offsets = topics.flatMap(({ name, partitions = [] }, index) =>
     partitions.map(({ partitionIndex: partition, committedOffset, acknowledgementBatches }) => {
-      const topic = name || (names[index] ?? '');
+      const topic = name || (topicNames[index] ?? '');
       const lastAcknowledgedOffset = acknowledgementBatches?.at(-1)?.lastOffset ?? -1;
       const offset = committedOffset ?? lastAcknowledgedOffset + 1;
       return [toPartitionKey({ topic, partition }), offset] as const;

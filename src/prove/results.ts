@@ -12,7 +12,7 @@ import type { Trial } from './trial.ts';
  */
 const MAX_RESULT_COUNT_FACTOR = 2;
 
-export class Results {
+export class ResultsMonitor {
   readonly #trial: Trial;
   readonly #setup: ProofSetup;
   readonly #baselineStats: BaselineStats | undefined;
@@ -52,10 +52,10 @@ export class Results {
     this.#lastFingerprint = fingerprint;
 
     this.isComplete = this.#baselineStats?.isComplete(outputs, rows) === true;
-    const count = outputs.length + (rows?.after.length ?? 0);
+    const resultCount = outputs.length + (rows?.after.length ?? 0);
     this.isExcessive =
       this.#baselineStats !== undefined &&
-      count > MAX_RESULT_COUNT_FACTOR * this.#baselineStats.resultCount;
+      resultCount > MAX_RESULT_COUNT_FACTOR * this.#baselineStats.resultCount;
     return true;
   }
 }

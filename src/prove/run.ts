@@ -59,31 +59,31 @@ export interface BaselineStats {
 export interface RunResult {
   readonly outputs: readonly OutputRecord[];
   /** The number of outputs that the application wrote before it got any input. */
-  readonly outputsBefore: number;
+  readonly initialOutputCount: number;
   /** Undefined without `--check`. */
   readonly rows?: CheckRows | undefined;
   /** For each input topic, the number of partitions that got records. */
-  readonly partitions: ReadonlyMap<string, number>;
+  readonly inputPartitionCountByTopic: ReadonlyMap<string, number>;
   readonly requests: readonly RecordedRequest[];
   readonly longestPauseMs: number;
   readonly durationMs: number;
-  readonly readers: readonly GroupSubscription[];
-  readonly compacted: ReadonlySet<string>;
-  readonly portions: Trial['inputChunks'];
-  readonly struck: readonly StrikeHit[];
-  readonly observed: RunObservations;
+  readonly subscriptions: readonly GroupSubscription[];
+  readonly compactedTopics: ReadonlySet<string>;
+  readonly inputChunks: Trial['inputChunks'];
+  readonly strikeHits: readonly StrikeHit[];
+  readonly observations: RunObservations;
   /** The number of strikes that were tried. */
-  readonly tried: number;
+  readonly attemptedStrikeCount: number;
   /** The exit codes of the application when it ended by itself. */
-  readonly exits: readonly number[];
+  readonly exitCodes: readonly number[];
   /** When and why it ended, for each of these exit codes. */
-  readonly endings: readonly ProcessExit[];
+  readonly exitDetails: readonly ProcessExit[];
   /** Whether a service has ended so often that it was not started again. */
-  readonly hasGivenUp: boolean;
+  readonly hasExhaustedRestarts: boolean;
   /** Input records that the application never read, or undefined if it has finished. */
-  readonly stuckAt: ReadonlyMap<string, number> | undefined;
+  readonly remainingLag: ReadonlyMap<string, number> | undefined;
   /** The last lines that the application printed. */
-  readonly printed: string;
+  readonly outputTail: string;
   /** Whether the command ends by itself, so that its exit code counts. */
   readonly isTest: boolean;
   /** Whether the command writes without input, and is no test. */
@@ -93,32 +93,32 @@ export interface RunResult {
 export async function collectRunResult(
   trial: Trial,
   durationMs: number,
-  remainingLag: RunResult['stuckAt'],
+  remainingLag: RunResult['remainingLag'],
 ): Promise<RunResult> {
-  const { traffic, exits, output } = trial;
+  const { traffic, exits, outputTail } = trial;
   trial.captureRaces();
   const outputs = await trial.readOutputs();
   const requests = traffic.requests;
 
   return {
     outputs,
-    outputsBefore: trial.initialOutputCount,
+    initialOutputCount: trial.initialOutputCount,
     rows: await trial.readFinalRows(),
-    partitions: trial.inputPartitionCountByTopic,
+    inputPartitionCountByTopic: trial.inputPartitionCountByTopic,
     requests,
-    readers: (await trial.measureBacklog()).subscriptions,
+    subscriptions: (await trial.measureBacklog()).subscriptions,
     longestPauseMs: traffic.longestPauseMs,
     durationMs,
-    compacted: await trial.listCompactedTopics(),
-    portions: trial.inputChunks,
-    struck: trial.strikeHits,
-    observed: trial.observations,
-    tried: trial.attemptedStrikeCount,
-    exits: exits.map(({ status }) => status),
-    endings: [...exits],
-    hasGivenUp: trial.hasExhaustedRestarts,
-    stuckAt: remainingLag,
-    printed: output,
+    compactedTopics: await trial.listCompactedTopics(),
+    inputChunks: trial.inputChunks,
+    strikeHits: trial.strikeHits,
+    observations: trial.observations,
+    attemptedStrikeCount: trial.attemptedStrikeCount,
+    exitCodes: exits.map(({ exitCode }) => exitCode),
+    exitDetails: [...exits],
+    hasExhaustedRestarts: trial.hasExhaustedRestarts,
+    remainingLag,
+    outputTail,
     isTest: trial.isExpectedToExit,
   };
 }
@@ -149,7 +149,7 @@ export function computeBaselineStats(
     hasMembers: allRequests.some(({ api }) => GROUP_MEMBERSHIP_APIS.includes(api)),
     hasState: runs.some(keepsStateInTopics),
     compactedInputs: runs[0] === undefined ? [] : listCompactedInputs(runs[0]),
-    subscriptions: runs[0]?.readers ?? [],
+    subscriptions: runs[0]?.subscriptions ?? [],
     hasInitialRows: runs.some(({ rows }) => (rows?.before.length ?? 0) > 0),
     resultCount: maxOverRuns(({ outputs, rows }) => outputs.length + (rows?.after.length ?? 0)),
     ...measureCommitTiming(runs[0]),
@@ -161,11 +161,11 @@ export function computeBaselineStats(
 
 const keepsStateInTopics = (run: RunResult): boolean =>
   [...findReadBackTopics(run)].some(
-    (topic) => run.compacted.has(topic) || topic.endsWith('-repartition'),
+    (topic) => run.compactedTopics.has(topic) || topic.endsWith('-repartition'),
   );
 
 const listCompactedInputs = (run: RunResult): string[] =>
-  [...run.partitions.keys()].filter((topic) => run.compacted.has(topic));
+  [...run.inputPartitionCountByTopic.keys()].filter((topic) => run.compactedTopics.has(topic));
 
 function classifyApplication(runs: readonly RunResult[]): ApplicationKind {
   const isTest = runs.some((run) => run.isTest);
@@ -199,7 +199,7 @@ function mergeMinCounts(
 function measureCommitTiming(
   run: RunResult | undefined,
 ): Pick<BaselineStats, 'commitIntervalMs' | 'timePerRecordMs'> {
-  const [firstChunk, secondChunk, thirdChunk] = run?.portions ?? [];
+  const [firstChunk, secondChunk, thirdChunk] = run?.inputChunks ?? [];
   const chunk = secondChunk ?? firstChunk;
   if (run === undefined || chunk === undefined) return { commitIntervalMs: 0, timePerRecordMs: 0 };
 

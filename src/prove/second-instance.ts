@@ -18,13 +18,16 @@ const JOIN_TIMEOUT_FACTOR = 2;
 /** Even a correct process may exit because of the rebalance. */
 const MAX_STARTS = 2;
 
-export async function startSecondInstance(trial: Trial, release: () => void): Promise<void> {
+export async function startSecondInstance(
+  trial: Trial,
+  releaseHeldRequest: () => void,
+): Promise<void> {
   const initialMembers = await trial.listGroupMembers();
-  for (let starts = 0; starts < MAX_STARTS; starts++) {
+  for (let startCount = 0; startCount < MAX_STARTS; startCount++) {
     const secondInstance = trial.launchSecondInstance();
-    await waitForSecondInstance(trial, secondInstance, initialMembers, release);
-    release();
-    if (secondInstance.status === undefined) break;
+    await waitForSecondInstance(trial, secondInstance, initialMembers, releaseHeldRequest);
+    releaseHeldRequest();
+    if (secondInstance.exitCode === undefined) break;
 
     // The group would wait for the session of a member that has gone.
     const members = await trial.listGroupMembers();
@@ -38,30 +41,30 @@ async function waitForSecondInstance(
   trial: Trial,
   secondInstance: SecondInstanceState,
   initialMembers: readonly GroupMemberDescription[],
-  release: () => void,
+  releaseHeldRequest: () => void,
 ): Promise<void> {
   const { clock, reportProgress, stuckTimeoutMs } = trial.setup;
-  const fetchersBefore = countFetchingConnections(trial);
+  const initialFetcherCount = countFetchingConnections(trial);
   const startedMs = clock.monotonic();
   reportProgress('waiting until the second process gets partitions');
 
   const joinTimeoutMs = JOIN_TIMEOUT_FACTOR * stuckTimeoutMs;
-  while (secondInstance.status === undefined && clock.monotonic() - startedMs < joinTimeoutMs) {
+  while (secondInstance.exitCode === undefined && clock.monotonic() - startedMs < joinTimeoutMs) {
     await trial.pause(POLL_INTERVAL_MS);
     const members = await trial.listGroupMembers();
     const hasJoined =
       initialMembers.length === 0
-        ? countFetchingConnections(trial) > fetchersBefore
+        ? countFetchingConnections(trial) > initialFetcherCount
         : members.length > initialMembers.length;
 
-    if (hasJoined || clock.monotonic() - startedMs > MAX_WRITE_HOLD_MS) release();
+    if (hasJoined || clock.monotonic() - startedMs > MAX_WRITE_HOLD_MS) releaseHeldRequest();
     if (!hasJoined) continue;
 
     secondInstance.step = isWorkShared(initialMembers, members) ? 'sharing' : 'joined';
     if (secondInstance.step === 'sharing') return trial.pause(LIVENESS_WAIT_MS);
   }
 
-  secondInstance.printed = trial.secondInstanceOutput;
+  secondInstance.outputTail = trial.secondInstanceOutput;
 }
 
 /** A process without a group shows only by its connection. */
@@ -91,15 +94,15 @@ function isWorkShared(
 }
 
 export function verifySecondInstanceSharedWork({
-  observed: { second: secondInstance },
+  observations: { secondInstance },
 }: RunResult): true | string {
   if (secondInstance === undefined) return 'no second process was started';
 
-  const { step, status, printed: outputTail = '' } = secondInstance;
-  if (step === 'sharing' && status === undefined) return true;
+  const { step, exitCode, outputTail = '' } = secondInstance;
+  if (step === 'sharing' && exitCode === undefined) return true;
 
   const missingStepText = step === 'joined' ? 'has got no partition' : 'has not joined the group';
-  const problem = status === undefined ? missingStepText : `ended with exit code ${status}`;
+  const problem = exitCode === undefined ? missingStepText : `ended with exit code ${exitCode}`;
   const lines = extractFailureLines(outputTail);
   const advice =
     'If each process needs its own port or directory, take them from BLUMFELD_INSTANCE_PORT and BLUMFELD_INSTANCE_DIR, ' +

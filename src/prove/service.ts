@@ -50,7 +50,7 @@ const FIRST_CHUNK_FRACTION = 0.53;
 
 export async function runService(
   setup: ProofSetup,
-  name: string,
+  runName: string,
   baselineStats?: BaselineStats,
   plan?: StrikePlan,
 ): Promise<RunResult> {
@@ -60,7 +60,7 @@ export async function runService(
     record.key === null ? { ...record, partition: record.partition ?? index } : record,
   );
 
-  const trial = await Trial.open(setup, name);
+  const trial = await Trial.open(setup, runName);
   try {
     await allowAnyTimestamps((topic) => trial.isInput(topic), trial.kafka);
     if (baselineStats !== undefined) {
@@ -158,7 +158,7 @@ async function produceInputWithStrikes(
       clock.monotonic() - startedMs > STRIKE_TIME_BUDGET_FACTOR * stuckTimeoutMs;
     if (isOverTimeBudget && index >= listReachableStrikePoints(event, baselineStats).length) break;
 
-    if (event.onBeforeInput === undefined) await trial.produceInput(takeUpTo(strike.from));
+    if (event.onBeforeInput === undefined) await trial.produceInput(takeUpTo(strike.startFraction));
     if (trial.inputChunks.length > 0) {
       // If the first process ended before any commit, the next one would read all input again. That
       // would hide the loss of state that was only in memory.
@@ -173,11 +173,11 @@ async function produceInputWithStrikes(
     // of this one.
     const remainingStrikeCount = strikes.length - index;
     const computeChunkSize = (): number => {
-      const plannedSize = input.length * (strike.to - strike.from);
+      const plannedSize = input.length * (strike.endFraction - strike.startFraction);
       const availableSize = remainingInput.length / (remainingStrikeCount + 1);
       return Math.max(1, Math.floor(Math.min(plannedSize, availableSize)));
     };
-    const recordsBefore = takeUpTo(strike.to, computeChunkSize());
+    const recordsBefore = takeUpTo(strike.endFraction, computeChunkSize());
 
     // Each further chunk takes a commit interval, and only a kill is sure to end the work at once.
     const isKill = event.stopSignal === 'SIGKILL';
@@ -202,7 +202,7 @@ async function produceInputWithStrikes(
     const strikeContext = {
       trial,
       baselineStats,
-      strikePoint: strike.place,
+      strikePoint: strike.strikePoint,
       recordsBefore,
       recordsAfter: remainingInput,
       release,
@@ -214,7 +214,7 @@ async function produceInputWithStrikes(
         strike,
         timeMs: clock.now(),
         hit: fault?.hits[0],
-        misplaced: isKill ? mistimingReason : undefined,
+        mistimingReason: isKill ? mistimingReason : undefined,
       });
     }
 
@@ -245,7 +245,7 @@ async function produceUntilHit(
   trial: Trial,
   setup: ProofSetup,
   baselineStats: BaselineStats,
-  { place: strikePoint, chance: randomFraction }: Strike,
+  { strikePoint, randomFraction }: Strike,
   { chunk, takeNextChunk, timer }: StrikeInput,
   installFault: () => Fault | undefined,
 ): Promise<{
@@ -274,12 +274,12 @@ async function produceUntilHit(
 
   const remainingRecords = [...chunk];
   // The broker cannot hold a write to a database, so the input has to arrive just before a commit.
-  const isTimed =
+  const needsCommitTimer =
     strikePoint.apis === COMMIT_APIS &&
     strikePoint.isAfterProcessing === true &&
-    setup.check !== undefined &&
+    setup.runCheckCommand !== undefined &&
     commitIntervalMs > 0;
-  if (isTimed && !timer.canPredictNextCommit && remainingRecords.length > 1) {
+  if (needsCommitTimer && !timer.canPredictNextCommit && remainingRecords.length > 1) {
     // One record causes a commit, which shows when the next one is due.
     await trial.produceInput(remainingRecords.splice(0, 1));
     await waitUntilCaughtUp(trial, setup, baselineStats, UNTIL_COMMITTED);
@@ -288,7 +288,7 @@ async function produceUntilHit(
   const fault = installFault();
   const isHit = (): boolean => fault?.hits[0] !== undefined;
   let mistimingReason: string | undefined;
-  if (isTimed && fault !== undefined) {
+  if (needsCommitTimer && fault !== undefined) {
     mistimingReason = await timer.produceBeforeCommit(
       remainingRecords,
       takeNextChunk,
@@ -357,7 +357,7 @@ async function waitUntilReadingInput(
       idleMs > (trial.isReadingInput ? PARTIAL_READ_IDLE_TIMEOUT_MS : STARTUP_IDLE_TIMEOUT_MS);
     if (hasTimedOut || trial.hasExhaustedRestarts) {
       const problem = explainUnreadInput(trial, unreadPartitions[0]);
-      throw new Error([problem, ...extractFailureLines(trial.output)].join('\n'));
+      throw new Error([problem, ...extractFailureLines(trial.outputTail)].join('\n'));
     }
 
     await trial.pause(POLL_INTERVAL_MS);
@@ -369,7 +369,7 @@ function explainUnreadInput(
   partitionName = '',
 ): string {
   const problem = hasExhaustedRestarts
-    ? `ended with exit code ${exits.at(-1)?.status} before it read`
+    ? `ended with exit code ${exits.at(-1)?.exitCode} before it read`
     : 'does not read';
   const readPartitionsText =
     fetchedPartitions.size === 0

@@ -103,14 +103,14 @@ export interface ProofSetup {
   reportProgress(text: string): void;
   startBroker(isWorstCase?: boolean): Promise<Broker>;
   /** Makes the folder for the files of a run, and runs the command of `--between`. */
-  prepare(runName: string): Promise<string>;
+  prepareRun(runName: string): Promise<string>;
   /** Starts the application. Its output goes to a file in the folder. */
   launch(broker: Broker, folder: string, instance?: InstanceNumber): LaunchedProcess;
   /**
    * Runs the command of `--check`, and returns the rows that it prints. Returns an Error if the
    * command fails, and throws one if another try is of no use. Absent without the flag.
    */
-  readonly check?:
+  readonly runCheckCommand?:
     | ((broker: Broker, folder: string) => Promise<readonly string[] | Error>)
     | undefined;
   /** The last lines that the application printed in this folder. */

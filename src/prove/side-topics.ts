@@ -44,7 +44,7 @@ export interface IntermediateTopics {
 interface RunActivity {
   readonly outputs: readonly OutputRecord[];
   readonly requests: readonly ObservedRequest[];
-  readonly compacted: ReadonlySet<string>;
+  readonly compactedTopics: ReadonlySet<string>;
   readonly isTest: boolean;
 }
 
@@ -77,19 +77,19 @@ export function findIntermediateTopics(
   inputCountByTopic: ReadonlyMap<string, number>,
 ): IntermediateTopics {
   const readBackTopics = [...findReadBackTopics(run, ['Fetch', 'ShareFetch'])].filter(
-    (topic) => !run.compacted.has(topic) || inputCountByTopic.has(topic),
+    (topic) => !run.compactedTopics.has(topic) || inputCountByTopic.has(topic),
   );
   const retryTopics = readBackTopics.filter(
     (topic) => RETRY_TOPIC_PATTERN.test(toKebabCase(topic)) || inputCountByTopic.has(topic),
   );
 
-  const isPartial = (name: string): boolean =>
+  const getsOnlySomeRecords = (name: string): boolean =>
     run.outputs.filter(({ topic }) => topic === name).length <
     Math.min(...inputCountByTopic.values());
   return {
     retryTopics,
     reorderingTopics: readBackTopics.filter(
-      (topic) => retryTopics.includes(topic) || isPartial(topic),
+      (topic) => retryTopics.includes(topic) || getsOnlySomeRecords(topic),
     ),
   };
 }

@@ -21,14 +21,14 @@ export interface StrikePoint {
 }
 
 export interface Strike {
-  readonly place: StrikePoint;
+  readonly strikePoint: StrikePoint;
   /** Only writes to this topic count. */
   readonly topic?: string | undefined;
   /** The portion of the work in which it strikes, as shares of all work. */
-  readonly from: number;
-  readonly to: number;
+  readonly startFraction: number;
+  readonly endFraction: number;
   /** From 0 to 1. Selects the request or the time within the portion. */
-  readonly chance: number;
+  readonly randomFraction: number;
 }
 
 /** A strike that has hit its place. */
@@ -38,7 +38,7 @@ export interface StrikeHit {
   /** Undefined between requests. */
   readonly hit: FaultHit | undefined;
   /** Why it has not come at the planned moment of the work, and what to do. */
-  readonly misplaced?: string | undefined;
+  readonly mistimingReason?: string | undefined;
 }
 
 /**
@@ -47,11 +47,13 @@ export interface StrikeHit {
  */
 export function explainMistimedStrikes(strikeHits: readonly StrikeHit[]): string | undefined {
   const coveredPoints = new Set(
-    strikeHits.filter(({ misplaced }) => misplaced === undefined).map(({ strike }) => strike.place),
+    strikeHits
+      .filter(({ mistimingReason }) => mistimingReason === undefined)
+      .map(({ strike }) => strike.strikePoint),
   );
-  const mistimedHit = strikeHits.find(({ strike }) => !coveredPoints.has(strike.place));
+  const mistimedHit = strikeHits.find(({ strike }) => !coveredPoints.has(strike.strikePoint));
   if (mistimedHit === undefined) return undefined;
 
-  const strikePointText = mistimedHit.strike.place.description ?? 'at its place';
-  return `no strike came as planned ${strikePointText}, because ${mistimedHit.misplaced}`;
+  const strikePointText = mistimedHit.strike.strikePoint.description ?? 'at its place';
+  return `no strike came as planned ${strikePointText}, because ${mistimedHit.mistimingReason}`;
 }

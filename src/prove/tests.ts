@@ -4,7 +4,7 @@
  */
 import { installStrikeFault, type StrikePlan } from './plan.ts';
 import { GROUP_MEMBERSHIP_APIS } from './requests.ts';
-import { Results } from './results.ts';
+import { ResultsMonitor } from './results.ts';
 import { type BaselineStats, type RunResult, collectRunResult } from './run.ts';
 import type { ProofSetup } from './setup.ts';
 import { haveTestsPassed, hasTestResults } from './test-output.ts';
@@ -33,12 +33,12 @@ type EndReason = 'exited' | 'done' | 'stuck';
 
 export async function runTests(
   setup: ProofSetup,
-  name: string,
+  runName: string,
   baselineStats?: BaselineStats,
   plan?: StrikePlan,
 ): Promise<RunResult> {
   const { clock } = setup;
-  const trial = await Trial.open(setup, name);
+  const trial = await Trial.open(setup, runName);
 
   try {
     trial.isExpectedToExit = baselineStats?.kind !== 'relay';
@@ -48,7 +48,7 @@ export async function runTests(
         ? undefined
         : installStrikes(trial, setup, baselineStats, plan);
 
-    const results = new Results(trial, setup, baselineStats);
+    const results = new ResultsMonitor(trial, setup, baselineStats);
     let startedMs = clock.monotonic();
 
     const detectEnd = async (): Promise<EndReason | undefined> => {
@@ -78,7 +78,7 @@ export async function runTests(
       // Whatever runs a job starts it again after an error. Only then does it show whether records
       // are lost.
       const hasJobFailed =
-        baselineStats?.kind === 'job' && !trial.isRunning && trial.exits.at(-1)?.status !== 0;
+        baselineStats?.kind === 'job' && !trial.isRunning && trial.exits.at(-1)?.exitCode !== 0;
       if (hasJobFailed && !trial.hasExhaustedRestarts) {
         await trial.startAgain();
         startedMs = clock.monotonic();
@@ -114,13 +114,13 @@ function installStrikes(
   const pendingFaultByStrike = new Map(
     strikes.map((strike) => [
       strike,
-      installStrikeFault(trial, event, strike, baselineStats, strike.from),
+      installStrikeFault(trial, event, strike, baselineStats, strike.startFraction),
     ]),
   );
   trial.attemptedStrikeCount = strikes.length;
 
   return async () => {
-    const count = pendingFaultByStrike.size;
+    const previousPendingCount = pendingFaultByStrike.size;
     for (const [strike, fault] of pendingFaultByStrike) {
       const hit = fault?.hits[0];
       if (fault === undefined || hit === undefined) continue;
@@ -130,7 +130,7 @@ function installStrikes(
       await event.onStrike?.({
         trial,
         baselineStats,
-        strikePoint: strike.place,
+        strikePoint: strike.strikePoint,
         recordsBefore: [],
         recordsAfter: [],
         release: () => fault.release(),
@@ -138,16 +138,16 @@ function installStrikes(
       fault.remove();
     }
 
-    return pendingFaultByStrike.size < count;
+    return pendingFaultByStrike.size < previousPendingCount;
   };
 }
 
 /** Whether the command writes records, and nothing shows that it is a test or a consumer. */
-function mayBeProducer({ traffic, output }: Trial, { isTestCommand }: ProofSetup): boolean {
+function mayBeProducer({ traffic, outputTail }: Trial, { isTestCommand }: ProofSetup): boolean {
   if (isTestCommand || traffic.writeCount === 0) return false;
 
   const isGroupMember = traffic.requests.some(({ api }) => GROUP_MEMBERSHIP_APIS.includes(api));
-  return !isGroupMember && !hasTestResults(output);
+  return !isGroupMember && !hasTestResults(outputTail);
 }
 
 /** A command that reads what it wrote, and then ends, checks something. */
@@ -179,7 +179,7 @@ function detectFirstRunEnd(
   const timeoutFactor = hasFetched ? RUN_TIMEOUT_FACTOR : SILENT_STARTUP_TIMEOUT_FACTOR;
   if (silentMs > timeoutFactor * stuckTimeoutMs) return 'stuck';
 
-  return idleMs > stuckTimeoutMs && hasTestResults(trial.output) ? 'stuck' : undefined;
+  return idleMs > stuckTimeoutMs && hasTestResults(trial.outputTail) ? 'stuck' : undefined;
 }
 
 function detectTestRunEnd(
@@ -194,8 +194,8 @@ function detectTestRunEnd(
 
   const hangsAfterFailure =
     idleMs > IDLE_TIMEOUT_AFTER_FAILURE_MS &&
-    hasTestResults(trial.output) &&
-    !haveTestsPassed(trial.output);
+    hasTestResults(trial.outputTail) &&
+    !haveTestsPassed(trial.outputTail);
   if (hangsAfterFailure) return 'stuck';
 
   const runTimeoutMs = (RUN_TIMEOUT_FACTOR + 1) * computeStuckTimeoutMs(setup, baselineStats);
@@ -209,7 +209,7 @@ async function detectRelayEnd(
   trial: Trial,
   setup: ProofSetup,
   baselineStats: BaselineStats,
-  results: Results,
+  results: ResultsMonitor,
   elapsedMs: number,
 ): Promise<EndReason | undefined> {
   if (trial.hasExhaustedRestarts) return 'stuck';

@@ -28,11 +28,13 @@ const getExplicitTimestamp = ({ timestamp = -1 }: InputRecord): number | undefin
  */
 export function withTimestamps(input: readonly InputRecord[], nowMs: number): InputRecord[] {
   const explicitTimestamps = input.map(getExplicitTimestamp);
-  const index = explicitTimestamps.findIndex((timestamp) => timestamp !== undefined);
-  const firstMs = explicitTimestamps[index];
+  const firstExplicitIndex = explicitTimestamps.findIndex((timestamp) => timestamp !== undefined);
+  const firstExplicitMs = explicitTimestamps[firstExplicitIndex];
 
   let nextMs =
-    firstMs === undefined ? nowMs - (nowMs % MS_PER_MINUTE) : Math.max(0, firstMs - index);
+    firstExplicitMs === undefined
+      ? nowMs - (nowMs % MS_PER_MINUTE)
+      : Math.max(0, firstExplicitMs - firstExplicitIndex);
   return input.map((record) => {
     const timestamp = getExplicitTimestamp(record) ?? nextMs;
     nextMs = timestamp + 1;

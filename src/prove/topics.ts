@@ -50,7 +50,7 @@ export function chooseTopicComparisons(
 
     const firstTopicRecords = firstByTopic.get(topic) ?? [];
     const secondTopicRecords = secondByTopic.get(topic) ?? [];
-    if (hasUpdates(firstTopicRecords, secondTopicRecords, context.inputCount, hasState)) {
+    if (holdsUpdatesByKey(firstTopicRecords, secondTopicRecords, context.inputCount, hasState)) {
       return {
         mode: 'last',
         reason: 'the earlier values differ between two runs without an event',
@@ -72,7 +72,7 @@ export function chooseTopicComparisons(
  * Whether the runs have the same keys, and agree on more in the last records of these keys than in
  * all records.
  */
-function hasUpdates(
+function holdsUpdatesByKey(
   firstRecords: readonly OutputRecord[],
   secondRecords: readonly OutputRecord[],
   inputCount: number,

@@ -56,7 +56,7 @@ export class TrafficMonitor {
   readonly #recorder: RequestRecorder;
   readonly #clock: Clock;
   readonly #resolveTopicName: (topicId: string) => string | undefined;
-  #lastId = 0;
+  #lastRequestId = 0;
   #lastActivityMs: number;
   /** The longest time without work between two requests that show work. */
   longestPauseMs = 0;
@@ -74,7 +74,7 @@ export class TrafficMonitor {
   #firstWriteMs: number | undefined;
   /** Whether the application has sent anything since it started. */
   isConnected = false;
-  #isAdvancing = createAdvancingCommitFilter();
+  #isAdvancingCommit = createAdvancingCommitFilter();
   /** The last fetch offset for each connection and partition. */
   readonly #fetchOffsets = new Map<string, number | undefined>();
 
@@ -105,7 +105,7 @@ export class TrafficMonitor {
     this.isConnected = false;
     this.lastCommitMs = 0;
     this.#commitCountAtRestart = this.commits.length;
-    this.#isAdvancing = createAdvancingCommitFilter();
+    this.#isAdvancingCommit = createAdvancingCommitFilter();
     this.markActivity();
   }
 
@@ -155,12 +155,12 @@ export class TrafficMonitor {
     const requests = this.#recorder.list();
 
     let firstNewIndex = requests.length;
-    while (firstNewIndex > 0 && (requests[firstNewIndex - 1]?.id ?? 0) > this.#lastId) {
+    while (firstNewIndex > 0 && (requests[firstNewIndex - 1]?.id ?? 0) > this.#lastRequestId) {
       firstNewIndex--;
     }
 
     for (const request of requests.slice(firstNewIndex)) this.#trackRequest(request, now);
-    this.#lastId = requests.at(-1)?.id ?? this.#lastId;
+    this.#lastRequestId = requests.at(-1)?.id ?? this.#lastRequestId;
   }
 
   #trackRequest(request: RecordedRequest, now: number): void {
@@ -175,7 +175,7 @@ export class TrafficMonitor {
       this.longestPauseMs = Math.max(this.longestPauseMs, now - this.#lastActivityMs);
     }
 
-    const isAdvancing = this.#isAdvancing(request);
+    const isAdvancing = this.#isAdvancingCommit(request);
     if (isAdvancing) {
       this.commits.push(request);
       this.lastCommitMs = request.timeMs;

@@ -51,9 +51,9 @@ const MAX_CHECK_ATTEMPTS = 20;
 const TRANSACTION_EXPIRY_DURATION = '16m';
 
 export interface ProcessExit {
-  readonly status: number;
+  readonly exitCode: number;
   /** The last lines that the application had printed by then. */
-  readonly printed: string;
+  readonly outputTail: string;
 }
 
 const toRecordId = (partitionLabel: string, offset: number): string =>
@@ -88,7 +88,7 @@ export class Trial {
   /** The last change to the broker or the process. Such changes run one after the other. */
   #lastChange: Promise<void> = Promise.resolve();
   /** Why the application could not be started again. */
-  #failure: { readonly cause: unknown } | undefined;
+  #restartFailure: { readonly cause: unknown } | undefined;
   #writesBeforeInput = 0;
   #isClosed = false;
   #lastOutputChange = { bytes: 0, atMs: 0 };
@@ -108,9 +108,9 @@ export class Trial {
     this.isExpectedToExit = setup.input.length === 0;
   }
 
-  static async open(setup: ProofSetup, name: string): Promise<Trial> {
+  static async open(setup: ProofSetup, runName: string): Promise<Trial> {
     setup.reportProgress('preparing the run');
-    const folder = await setup.prepare(name);
+    const folder = await setup.prepareRun(runName);
     const broker = await setup.startBroker();
 
     const laboratory = await broker.laboratory;
@@ -124,7 +124,7 @@ export class Trial {
     // ordinary timing.
     if (broker.timed.worstCase !== undefined) {
       for (const keyType of [GROUP_KEY_TYPE, TRANSACTION_KEY_TYPE]) {
-        await laboratory.kafka.sendToAnyBroker('findCoordinator', { key: name, keyType });
+        await laboratory.kafka.sendToAnyBroker('findCoordinator', { key: runName, keyType });
       }
     }
 
@@ -190,7 +190,7 @@ export class Trial {
    */
   async commitInitialOffsets(subscriptions: readonly GroupSubscription[]): Promise<void> {
     for (const { groupId, topic } of subscriptions) {
-      await this.#findCoordinator(groupId);
+      await this.#waitForCoordinator(groupId);
 
       const topicMetadata = await fetchTopics(this.kafka, [topic]);
       const partitions = topicMetadata.flatMap((metadata) => metadata.partitions);
@@ -205,7 +205,7 @@ export class Trial {
   }
 
   /** The first request for a coordinator creates the topic for offsets, which takes a moment. */
-  async #findCoordinator(groupId: string): Promise<void> {
+  async #waitForCoordinator(groupId: string): Promise<void> {
     const isReady = async (): Promise<boolean> => {
       await this.kafka.sendToAnyBroker('findCoordinator', {
         key: groupId,
@@ -229,7 +229,7 @@ export class Trial {
     this.#exitPromise = program.status
       .then((status) => this.#onExit(program, status))
       .catch((cause: unknown) => {
-        this.#failure = { cause };
+        this.#restartFailure = { cause };
       });
   }
 
@@ -239,7 +239,7 @@ export class Trial {
 
     this.#program = undefined;
     this.captureRaces();
-    this.exits.push({ status, printed: this.output });
+    this.exits.push({ exitCode: status, outputTail: this.outputTail });
 
     if (this.isExpectedToExit || this.hasExhaustedRestarts) return;
     await sleep(this.setup.clock, RESTART_DELAY_MS);
@@ -303,13 +303,13 @@ export class Trial {
 
   launchSecondInstance(): SecondInstanceState {
     const secondInstance: SecondInstanceState = { step: 'started' };
-    this.observations.second = secondInstance;
+    this.observations.secondInstance = secondInstance;
     this.#secondProgram = this.setup.launch(this.broker, this.#folder, 2);
 
     void this.#secondProgram.status.then((status) => {
       if (this.#isClosed) return;
-      secondInstance.status = status;
-      secondInstance.printed = this.secondInstanceOutput;
+      secondInstance.exitCode = status;
+      secondInstance.outputTail = this.secondInstanceOutput;
     });
     return secondInstance;
   }
@@ -344,7 +344,7 @@ export class Trial {
     this.observations.expelledMembers += (await this.listGroupMembers()).length;
 
     const lag = await this.measureLag();
-    for (const groupId of lag.groups) await this.broker.expel(groupId);
+    for (const groupId of lag.groupIds) await this.broker.expel(groupId);
   }
 
   /**
@@ -494,26 +494,26 @@ export class Trial {
 
   /** Runs the command of `--check`. Returns undefined if there is none, or if it fails. */
   async tryReadRows(): Promise<CheckRows | undefined> {
-    const currentRows = await this.setup.check?.(this.broker, this.#folder);
+    const currentRows = await this.setup.runCheckCommand?.(this.broker, this.#folder);
     if (currentRows === undefined || currentRows instanceof Error) return undefined;
     return { before: this.#initialRows, after: currentRows };
   }
 
   /** The same at the end of the run. Throws an Error if the command fails. */
   async readFinalRows(): Promise<CheckRows | undefined> {
-    const { check } = this.setup;
+    const { runCheckCommand } = this.setup;
     const rows = await this.tryReadRows();
-    if (check === undefined || rows !== undefined) return rows;
+    if (runCheckCommand === undefined || rows !== undefined) return rows;
 
     // The application may hold a lock on its database.
     await this.#stopAll();
-    const currentRows = await check(this.broker, this.#folder);
+    const currentRows = await runCheckCommand(this.broker, this.#folder);
     if (currentRows instanceof Error) throw currentRows;
     return { before: this.#initialRows, after: currentRows };
   }
 
   /** The last lines that the application printed. */
-  get output(): string {
+  get outputTail(): string {
     return this.setup.readOutputTail(this.#folder);
   }
 
@@ -530,7 +530,7 @@ export class Trial {
   async pause(ms: number): Promise<void> {
     await sleep(this.setup.clock, ms);
     this.setup.signal.throwIfAborted();
-    if (this.#failure !== undefined) throw this.#failure.cause;
+    if (this.#restartFailure !== undefined) throw this.#restartFailure.cause;
   }
 
   async #stopAll(): Promise<void> {

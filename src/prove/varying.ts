@@ -35,12 +35,13 @@ export function detectVaryingFields(
   const varyingFields = new Map<string, Set<string>>(
     [...ignoredFields].map(([topic, paths]) => [topic, new Set(paths)]),
   );
-  const add = (topic: string, path: string): void => {
+  const markVarying = (topic: string, path: string): void => {
     getOrAdd(varyingFields, topic, () => new Set()).add(path);
   };
 
   for (const [topic, records] of firstByTopic) {
-    for (const path of findVaryingPaths(records, secondByTopic.get(topic) ?? [])) add(topic, path);
+    for (const path of findVaryingPaths(records, secondByTopic.get(topic) ?? []))
+      markVarying(topic, path);
   }
 
   const compareRuns = (): RecordDifference =>
@@ -57,7 +58,7 @@ export function detectVaryingFields(
 
     for (const { expected, found: actual } of remainingDifference.wrong) {
       for (const path of findDifferingPaths(expected.value, actual.value)) {
-        add(expected.topic, path);
+        markVarying(expected.topic, path);
       }
     }
     remainingDifference = compareRuns();
@@ -69,7 +70,7 @@ export function detectVaryingFields(
       maskRecords(firstByTopic.get(topic) ?? [], varyingFields),
       maskRecords(secondByTopic.get(topic) ?? [], varyingFields),
     );
-    if (path !== undefined) add(topic, path);
+    if (path !== undefined) markVarying(topic, path);
   }
 
   return { varyingFields, remainingDifference: compareRuns() };
@@ -135,15 +136,15 @@ function findVaryingPaths(
 export function collectValuesByPath(
   records: readonly OutputRecord[],
 ): ReadonlyMap<string, ReadonlySet<unknown>> {
-  const values = new Map<string, Set<unknown>>();
-  const add = (path: string, value: unknown): void => {
-    getOrAdd(values, path, () => new Set()).add(value);
+  const valuesByPath = new Map<string, Set<unknown>>();
+  const addValue = (path: string, value: unknown): void => {
+    getOrAdd(valuesByPath, path, () => new Set()).add(value);
   };
 
   for (const record of records) {
-    for (const [path, leaf] of listRecordLeaves(record)) add(path, leaf);
+    for (const [path, leaf] of listRecordLeaves(record)) addValue(path, leaf);
   }
-  return values;
+  return valuesByPath;
 }
 
 function findDifferingPaths(expected: string | null, actual: string | null): string[] {
@@ -167,12 +168,16 @@ export function maskRecords(
   });
 }
 
-function maskText(text: string | null, name: string, paths: ReadonlySet<string>): string | null {
+function maskText(
+  text: string | null,
+  rootPath: string,
+  paths: ReadonlySet<string>,
+): string | null {
   if (text === null) return null;
-  if (paths.has(name)) return MASK;
+  if (paths.has(rootPath)) return MASK;
 
   const content = tryParseJsonObjectOrArray(text);
-  return content === undefined ? text : JSON.stringify(maskJson(content, name, paths));
+  return content === undefined ? text : JSON.stringify(maskJson(content, rootPath, paths));
 }
 
 function maskJson(content: unknown, path: string, paths: ReadonlySet<string>): unknown {
@@ -206,9 +211,9 @@ export const listRecordLeaves = ({ key, value }: OutputRecord): Leaf[] => [
   ...listTextLeaves(value, 'value'),
 ];
 
-function listTextLeaves(text: string | null, name: string): Leaf[] {
-  if (text === null) return listJsonLeaves(null, name);
-  return listJsonLeaves(tryParseJsonObjectOrArray(text) ?? text, name);
+function listTextLeaves(text: string | null, rootPath: string): Leaf[] {
+  if (text === null) return listJsonLeaves(null, rootPath);
+  return listJsonLeaves(tryParseJsonObjectOrArray(text) ?? text, rootPath);
 }
 
 function listJsonLeaves(content: unknown, path: string): Leaf[] {

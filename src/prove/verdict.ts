@@ -88,14 +88,14 @@ export function judgeRun(run: RunResult, event: ProofEvent, expected: ExpectedRe
     notes.push(`also ignored, because an event may change them: ${fieldNames}`);
   }
 
-  const strikeCount = run.struck.length;
+  const strikeCount = run.strikeHits.length;
   let defects = findDefects(checkedDifference, event, expected, strikeCount, notes);
   if (event.hasUnreadableRecord === true) {
     defects = withoutIncreasedCounts(defects, expected, strikeCount, notes);
   }
 
   const haltReason = getHaltReason(run, event);
-  if (haltReason !== undefined) defects = withoutUnprocessed(defects, run, expected, notes);
+  if (haltReason !== undefined) defects = withoutPendingResults(defects, run, expected, notes);
   else if (listRestartExitCodes(run).length > 0) notes.push(describeExits(run, event));
 
   if (isHangingAfterTestsPassed(run)) {
@@ -114,12 +114,13 @@ export function judgeRun(run: RunResult, event: ProofEvent, expected: ExpectedRe
   if (exitJudgement !== undefined) return { ...commonFields, ...exitJudgement };
 
   const hasCrashed =
-    event.forbidsExit === true && listRestartExitCodes(run).some((status) => status !== 0);
+    event.forbidsExit === true && listRestartExitCodes(run).some((exitCode) => exitCode !== 0);
   const verdict =
     haltReason === undefined && !hasCrashed ? decideVerdict(defects, expected) : 'failed';
 
-  const reason = verdict === 'failed' ? undefined : explainUncomparedValues(expected);
-  if (reason !== undefined) return { ...commonFields, verdict: 'not-judged', note: reason };
+  const inconclusiveReason = verdict === 'failed' ? undefined : explainUncomparedValues(expected);
+  if (inconclusiveReason !== undefined)
+    return { ...commonFields, verdict: 'not-judged', note: inconclusiveReason };
   return { ...commonFields, verdict, note: notes.length === 0 ? undefined : notes.join('; ') };
 }
 
@@ -259,11 +260,11 @@ const toReadableDefects = ({
 });
 
 function getHaltReason(
-  { isTest, stuckAt, hasGivenUp }: RunResult,
+  { isTest, remainingLag, hasExhaustedRestarts }: RunResult,
   { hasUnreadableRecord }: ProofEvent,
 ): Judgement['halt'] {
-  if (isTest || stuckAt === undefined) return undefined;
-  if (!hasGivenUp) return 'stuck';
+  if (isTest || remainingLag === undefined) return undefined;
+  if (!hasExhaustedRestarts) return 'stuck';
   return hasUnreadableRecord === true ? 'exits at a bad record' : 'exits again and again';
 }
 
@@ -271,13 +272,14 @@ function getHaltReason(
  * Input that is not committed is read again later. So its results are late, and rows or last values
  * that sum it up are not final. Only the earliest missing results beyond its share are lost.
  */
-function withoutUnprocessed(
+function withoutPendingResults(
   defects: Defects,
-  { stuckAt = new Map() }: RunResult,
+  { remainingLag = new Map() }: RunResult,
   expected: ExpectedResults,
   notes: string[],
 ): Defects {
-  const uncommittedCount = stuckAt.size === 0 ? Infinity : sumLag({ lagByPartition: stuckAt });
+  const uncommittedCount =
+    remainingLag.size === 0 ? Infinity : sumLag({ lagByPartition: remainingLag });
   if (uncommittedCount === 0) return defects;
 
   const wrongRecords = defects.wrong.filter(
@@ -332,11 +334,11 @@ function withoutIncreasedCounts(
 }
 
 /** The exit codes after which the application was started again. */
-const listRestartExitCodes = ({ isTest, exits }: RunResult): readonly number[] =>
-  isTest ? exits.slice(0, -1) : exits;
+const listRestartExitCodes = ({ isTest, exitCodes }: RunResult): readonly number[] =>
+  isTest ? exitCodes.slice(0, -1) : exitCodes;
 
-const isHangingAfterTestsPassed = ({ isTest, exits, printed }: RunResult): boolean =>
-  isTest && exits.length === 0 && haveTestsPassed(printed);
+const isHangingAfterTestsPassed = ({ isTest, exitCodes, outputTail }: RunResult): boolean =>
+  isTest && exitCodes.length === 0 && haveTestsPassed(outputTail);
 
 function describeExits(run: RunResult, { hasUnreadableRecord }: ProofEvent): string {
   const locationText = hasUnreadableRecord === true ? ' at the bad record' : '';
@@ -349,12 +351,12 @@ function judgeTestExit(
   run: RunResult,
   event: ProofEvent,
 ): Pick<Judgement, 'verdict' | 'note' | 'compared'> | undefined {
-  const { exits, printed, stuckAt, isProducer } = run;
-  const status = stuckAt === undefined ? exits.at(-1) : undefined;
-  if (status === 0) return undefined;
+  const { exitCodes, outputTail, remainingLag, isProducer } = run;
+  const exitCode = remainingLag === undefined ? exitCodes.at(-1) : undefined;
+  if (exitCode === 0) return undefined;
 
-  const isHanging = status === undefined && !hasTestResults(printed);
-  const problem = isHanging ? 'the command did not end' : describeCommandFailure(printed);
+  const isHanging = exitCode === undefined && !hasTestResults(outputTail);
+  const problem = isHanging ? 'the command did not end' : describeCommandFailure(outputTail);
   // A producer has been started again, and should have finished its work then.
   if (event.mustBeReported !== true || isProducer === true) {
     return { verdict: 'failed', note: problem };

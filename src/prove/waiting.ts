@@ -4,7 +4,7 @@
  */
 import { type Backlog, includesSubscription } from './backlog.ts';
 import { sumLag } from './lag.ts';
-import { Results } from './results.ts';
+import { ResultsMonitor } from './results.ts';
 import type { BaselineStats, RunResult } from './run.ts';
 import type { ProofSetup } from './setup.ts';
 import type { Trial } from './trial.ts';
@@ -166,7 +166,9 @@ export async function waitUntilCaughtUp(
   // Rows do not show at the broker, a state store may keep results until a commit, and a fault may
   // wait for a commit.
   const needsCommit =
-    setup.check !== undefined || shouldStop !== undefined || baselineStats?.hasState === true;
+    setup.runCheckCommand !== undefined ||
+    shouldStop !== undefined ||
+    baselineStats?.hasState === true;
 
   for await (const status of pollServiceStatus(trial, setup, baselineStats, shouldStop)) {
     const { backlog, idleMs, stalledMs, isDrained, isOnlyCommitPending } = status;
@@ -197,14 +199,14 @@ export async function waitUntilFinished(
   trial: Trial,
   setup: ProofSetup,
   baselineStats: BaselineStats | undefined,
-): Promise<RunResult['stuckAt']> {
+): Promise<RunResult['remainingLag']> {
   const { settleTimeMs } = setup;
   const stuckTimeoutMs = computeStuckTimeoutMs(setup, baselineStats);
   const minIdleMs = 2 * (baselineStats?.longestPauseMs ?? 0);
   const idleTimeoutMs = IDLE_TIMEOUT_FACTOR * setup.stuckTimeoutMs;
   const lateResultsWaitMs = Math.max(LATE_RESULTS_WAIT_FACTOR * settleTimeMs, minIdleMs);
   const waitWithoutCommitsMs = Math.max(idleTimeoutMs, minIdleMs);
-  const results = new Results(trial, setup, baselineStats);
+  const results = new ResultsMonitor(trial, setup, baselineStats);
 
   for await (const status of pollServiceStatus(trial, setup, baselineStats)) {
     const { backlog, idleMs, stalledMs, isDrained, isOnlyCommitPending } = status;
@@ -217,7 +219,7 @@ export async function waitUntilFinished(
 
     // A service that commits rarely need not be waited for. But its rows may still double, which
     // the broker does not see.
-    const areRowsStable = setup.check === undefined || unchangedForMs > 0;
+    const areRowsStable = setup.runCheckCommand === undefined || unchangedForMs > 0;
     const isInactive = isOnlyCommitPending && idleMs >= minIdleMs && areRowsStable;
     if (isComplete && (isDrained || isInactive || isStalled)) return undefined;
 
@@ -243,6 +245,6 @@ export async function waitUntilFinished(
   const isDone =
     backlog.hasCommittedInput &&
     sumLag(backlog) === 0 &&
-    trial.exits.every(({ status }) => status === 0);
+    trial.exits.every(({ exitCode }) => exitCode === 0);
   return isDone ? undefined : backlog.lagByPartition;
 }

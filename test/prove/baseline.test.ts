@@ -8,8 +8,8 @@ const COMMIT = { topics: [{ name: 'orders', partitions: [{ partitionIndex: 0, co
 
 const reasonFor = (status: number | undefined, printed: string, ...apis: readonly string[]): string | undefined =>
   findTestRunProblem({
-    exits: status === undefined ? [] : [status],
-    printed,
+    exitCodes: status === undefined ? [] : [status],
+    outputTail: printed,
     requests: apis.map((api) => ({ api, topics: [], request: COMMIT })),
   } as unknown as RunResult);
 

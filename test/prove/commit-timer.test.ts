@@ -92,9 +92,9 @@ describe('A commit on a timer', () => {
   });
 
   it('leaves its event without a verdict only if all its strikes are misplaced', () => {
-    const late = { strike: { place: { description: 'after a commit' } }, misplaced: 'it was late' } as StrikeHit;
-    const elsewhere = { strike: { place: {} } } as StrikeHit;
+    const late = { strike: { strikePoint: { description: 'after a commit' } }, mistimingReason: 'it was late' } as StrikeHit;
+    const elsewhere = { strike: { strikePoint: {} } } as StrikeHit;
     expect(explainMistimedStrikes([elsewhere, late])).to.equal('no strike came as planned after a commit, because it was late');
-    expect(explainMistimedStrikes([late, { ...late, misplaced: undefined }])).to.equal(undefined);
+    expect(explainMistimedStrikes([late, { ...late, mistimingReason: undefined }])).to.equal(undefined);
   });
 });

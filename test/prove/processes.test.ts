@@ -31,7 +31,7 @@ function setupWith(...args: string[]): ProofSetup {
   const machine = { clock: new NodeClock(), files, abortController: new AbortController(), reportProgress: () => undefined };
   const setup = createProofSetup(options, machine, (sources) => Broker.startFrom(sources));
   const number = proofs++;
-  return { ...setup, settleTimeMs: 200, prepare: (run) => setup.prepare(`${number}-${run}`) };
+  return { ...setup, settleTimeMs: 200, prepareRun: (run) => setup.prepareRun(`${number}-${run}`) };
 }
 
 function sink(mistake: string, check = 'cat "$BLUMFELD_RUN_DIR/rows"'): ProofSetup {
@@ -92,7 +92,7 @@ describe('Proving a process', () => {
       name: 'errors',
       description: 'four commits failed',
       defaultStrikeCount: 4,
-      verifyOccurred: ({ struck }) => struck.length === 4 || 'too few',
+      verifyOccurred: ({ strikeHits }) => strikeHits.length === 4 || 'too few',
       strikePoints: [commit],
     };
     const setup = sink('exits-at-errors');
@@ -133,7 +133,7 @@ describe('Proving a process', () => {
   it('leaves an event not judged if the proof itself fails', async () => {
     const setup = job();
     const baseline = await recordBaseline(setup, undefined);
-    const broken = { ...setup, prepare: () => Promise.reject(new Error('the disk is full')) };
+    const broken = { ...setup, prepareRun: () => Promise.reject(new Error('the disk is full')) };
     const outcomes = await Promise.all(PROOF_EVENTS.slice(0, 1).map((event) => proveEvent(broken, event, baseline)));
     expect(costsOf(outcomes)).to.deep.equal(['not judged: the disk is full']);
   });

@@ -50,7 +50,7 @@ function setupFor(
     signal: new AbortController().signal,
     startBroker: (worstCase = false) =>
       Broker.start({ port: 0, worstCase, topics: { orders: 2, invoices: 2 }, settings: BROKER_SETTINGS }),
-    prepare: async () => '',
+    prepareRun: async () => '',
     removeRunFolder: async () => undefined,
     readOutputTail: () => '',
     getOutputSizeBytes: () => 0,
@@ -352,10 +352,13 @@ describe('Proving an application', () => {
 
   it('does not take earlier rows for new ones if the check fails at the start of a run', async () => {
     const setup = setupForTests({ idempotent: true });
-    const baseline = await recordBaseline({ ...setup, check: rowsOf }, false);
+    const baseline = await recordBaseline({ ...setup, runCheckCommand: rowsOf }, false);
     let checks = 0;
-    const check: ProofSetup['check'] = async (broker) => (checks++ === 0 ? new Error('the database is locked') : rowsOf(broker));
-    expect((await proveEvent({ ...setup, check }, eventNamed('lost-answer'), baseline)).verdict).to.equal('survived');
+    const check: ProofSetup['runCheckCommand'] = async (broker) =>
+      checks++ === 0 ? new Error('the database is locked') : rowsOf(broker);
+    expect((await proveEvent({ ...setup, runCheckCommand: check }, eventNamed('lost-answer'), baseline)).verdict).to.equal(
+      'survived',
+    );
   });
 
   it('runs tests in the worst case', async () => {

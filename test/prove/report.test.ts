@@ -34,7 +34,7 @@ const LOST: EventOutcome = { ...SURVIVED, verdict: 'failed', lost: [INVOICE] };
 /** The advice for an application that loses a record and sends these requests. */
 function adviceFor(event: string, ...apis: readonly string[]): string {
   const requests = apis.map((api, timeMs) => ({ api, timeMs, correlationId: timeMs, durationMs: 0 }));
-  const run = { requests, struck: [], exits: [], isTest: false } as unknown as RunResult;
+  const run = { requests, strikeHits: [], exitCodes: [], isTest: false } as unknown as RunResult;
   return suggestRemedy(PROOF_EVENTS.find(({ name }) => name === event) as ProofEvent, LOST, run);
 }
 
@@ -56,7 +56,10 @@ describe('The report of a proof', () => {
     const apis = ['OffsetCommit', 'OffsetCommit', 'Heartbeat', 'Produce', 'Produce', 'Produce', 'JoinGroup'];
     const answered = { clientId: 'a', error: 'NONE', durationMs: 1 };
     const requests = apis.map((api, n) => ({ ...answered, api, correlationId: n, timeMs: n, topics: [`t${n}`] }));
-    const lines = formatEvidence({ requests, struck: [{ hit: requests[5], strike: { place: {} } }] } as unknown as RunResult);
+    const lines = formatEvidence({
+      requests,
+      strikeHits: [{ hit: requests[5], strike: { strikePoint: {} } }],
+    } as unknown as RunResult);
     expect(lines.map((line) => line.slice(line.indexOf('  ')).trim())).to.deep.equal([
       'OffsetCommit',
       'Produce t3',

@@ -25,16 +25,16 @@ const CHOICES: ComparisonOptions = {
 const runOf = (parts: Partial<RunResult>): RunResult =>
   ({
     outputs: [],
-    outputsBefore: 0,
-    partitions: new Map([['orders', 3]]),
+    initialOutputCount: 0,
+    inputPartitionCountByTopic: new Map([['orders', 3]]),
     requests: [],
-    compacted: new Set(),
-    struck: [{ hit: { api: 'Produce' } }],
-    exits: [],
-    endings: [],
-    hasGivenUp: false,
-    stuckAt: undefined,
-    printed: '',
+    compactedTopics: new Set(),
+    strikeHits: [{ hit: { api: 'Produce' } }],
+    exitCodes: [],
+    exitDetails: [],
+    hasExhaustedRestarts: false,
+    remainingLag: undefined,
+    outputTail: '',
     isTest: false,
     ...parts,
   }) as RunResult;
@@ -65,8 +65,8 @@ function proofOf(first: Partial<RunResult>, second = first, choices: Partial<Com
     return {
       ...judged,
       event: name,
-      stuck: run.stuckAt,
-      exits: run.exits,
+      stuck: run.remainingLag,
+      exits: run.exitCodes,
       strikes: { tried: 1, hit: 1 },
       evidence: [],
       outputLines: selectOutputLines(run, event, judged),
@@ -81,7 +81,9 @@ function proofOf(first: Partial<RunResult>, second = first, choices: Partial<Com
 describe('An application with nothing to compare', () => {
   it('is not judged if it writes nothing, or only what it writes at its start', () => {
     expect(proofOf({}).inconclusiveReason).to.match(/^the application wrote no record for its 12 input records.*--check COMMAND/);
-    expect(proofOf({ ...written(records([1], 'status')), outputsBefore: 1 }).inconclusiveReason).to.include('wrote no record');
+    expect(proofOf({ ...written(records([1], 'status')), initialOutputCount: 1 }).inconclusiveReason).to.include(
+      'wrote no record',
+    );
     expect(proofOf(written(records([1], 'status'))).inconclusiveReason).to.equal(undefined);
   });
 
@@ -123,8 +125,10 @@ describe('An application with nothing to compare', () => {
   });
 
   it('is judged by its tests, if it has any', () => {
-    expect(proofOf({ isTest: true, printed: '3 passing' }, undefined, { input: [] }).inconclusiveReason).to.equal(undefined);
-    expect(proofOf({ isTest: true, printed: 'done' }, undefined, { input: [] }).inconclusiveReason).to.include('wrote no record');
+    expect(proofOf({ isTest: true, outputTail: '3 passing' }, undefined, { input: [] }).inconclusiveReason).to.equal(undefined);
+    expect(proofOf({ isTest: true, outputTail: 'done' }, undefined, { input: [] }).inconclusiveReason).to.include(
+      'wrote no record',
+    );
   });
 });
 
@@ -204,9 +208,14 @@ describe('The order of records', () => {
 });
 
 describe('A command that ends by itself', () => {
-  const passed = (topic: string) => ({ ...written(records(ORDERS, topic)), isTest: true, exits: [0], printed: '3 passing' });
+  const passed = (topic: string) => ({
+    ...written(records(ORDERS, topic)),
+    isTest: true,
+    exitCodes: [0],
+    outputTail: '3 passing',
+  });
   const { after } = proofOf(passed('signups-a1'), passed('signups-b2'), { input: [] });
-  const staying = { ...passed('signups-c3'), exits: [], stuckAt: new Map() };
+  const staying = { ...passed('signups-c3'), exitCodes: [], remainingLag: new Map() };
 
   it('is judged by its records if its tests pass, but the process stays', () => {
     expect(after('lost-answer', staying).verdict).to.equal('survived');
@@ -216,12 +225,12 @@ describe('A command that ends by itself', () => {
   });
 
   it('is not judged if it hangs after a refused write', () => {
-    expect(after('refused-write', { ...staying, printed: '' }).verdict).to.equal('not-judged');
+    expect(after('refused-write', { ...staying, outputTail: '' }).verdict).to.equal('not-judged');
   });
 
   it('is advised to use idempotence if a write to a topic with a random name is there twice', () => {
     const requests = [{ api: 'Produce', topics: ['signups-c3'] }] as unknown as RunResult['requests'];
-    const failed = { ...written(records([1, ...ORDERS], 'signups-c3')), isTest: true, exits: [1], requests };
+    const failed = { ...written(records([1, ...ORDERS], 'signups-c3')), isTest: true, exitCodes: [1], requests };
     expect(after('lost-answer', failed).remedy).to.include('enable.idempotence');
   });
 });
@@ -232,7 +241,7 @@ describe('A verdict', () => {
     written(records(ORDERS, 'invoices', { at: 2 })),
   );
   const some = (orders: readonly number[]) => records(orders, 'invoices', { at: 3 });
-  const stopped = { ...written(some([1, 2, 3])), stuckAt: new Map([['orders-0', 9]]) };
+  const stopped = { ...written(some([1, 2, 3])), remainingLag: new Map([['orders-0', 9]]) };
 
   it('names the input, what was compared, and the ignored fields', () => {
     expect(report(after('killed', written(some(ORDERS)))))
@@ -268,8 +277,8 @@ describe('A verdict', () => {
   });
 
   it('shows the last lines of a stuck service, even after an earlier exit', () => {
-    for (const earlier of [{}, { exits: [1], endings: [{ status: 1, printed: 'crashed' }] }])
-      expect(report(after('killed', { ...stopped, ...earlier, printed: 'waiting for a lock' }))).to.include(
+    for (const earlier of [{}, { exitCodes: [1], exitDetails: [{ exitCode: 1, outputTail: 'crashed' }] }])
+      expect(report(after('killed', { ...stopped, ...earlier, outputTail: 'waiting for a lock' }))).to.include(
         'The last lines of the stuck application:\n    waiting for a lock',
       );
   });
@@ -283,7 +292,7 @@ describe('A verdict', () => {
 
   it('hints at offset + 1 only if each partition with input stays one record behind', () => {
     const reasonFor = (...lags: readonly number[]) =>
-      findServiceRunProblem(runOf({ stuckAt: new Map(lags.map((lag, index) => [`orders-${index}`, lag])) }));
+      findServiceRunProblem(runOf({ remainingLag: new Map(lags.map((lag, index) => [`orders-${index}`, lag])) }));
     expect(reasonFor(1, 1, 1, 0))
       .to.include('has not committed all records')
       .and.to.include('offset + 1');
@@ -319,9 +328,9 @@ describe('A verdict', () => {
   });
 
   it('says that an application exits at a bad record', () => {
-    const ended = { ...stopped, exits: [1, 1, 1, 1], hasGivenUp: true };
+    const ended = { ...stopped, exitCodes: [1, 1, 1, 1], hasExhaustedRestarts: true };
     expect(describeOutcomeImpact(after('bad-record', ended))).to.equal('exits at a bad record, 9 input records not committed');
-    expect(after('bad-record', { ...written(some(ORDERS)), exits: [1] }).note).to.include(
+    expect(after('bad-record', { ...written(some(ORDERS)), exitCodes: [1] }).note).to.include(
       'exited at the bad record with exit code 1',
     );
   });
@@ -345,14 +354,14 @@ describe('A verdict', () => {
   });
 
   it('has no evidence for any event in a run that shows nothing', () => {
-    const run = runOf({ struck: [], observed: createEmptyObservations() });
+    const run = runOf({ strikeHits: [], observations: createEmptyObservations() });
     expect(PROOF_EVENTS.filter((event) => event.verifyOccurred(run) === true)).to.deep.equal([]);
   });
 
   it('rests on the last values if updates are combined', () => {
     const counts = (...all: readonly number[]) =>
       written(all.map((count) => ({ topic: 'counts', key: 'a', value: String(count) })));
-    const compacted = { ...counts(8, 12), compacted: new Set(['counts']) };
+    const compacted = { ...counts(8, 12), compactedTopics: new Set(['counts']) };
     const chosen = new Map([['counts', 'last' as const]]);
     for (const proof of [
       proofOf(compacted),
@@ -366,7 +375,7 @@ describe('A verdict', () => {
   });
 
   it('rests on the last values of a state store, even if it writes more records than it reads', () => {
-    const state = { compacted: new Set(['state']), ...reading('state') };
+    const state = { compactedTopics: new Set(['state']), ...reading('state') };
     const counts = (...all: readonly number[]) =>
       all.flatMap((count) => ORDERS.map((word) => ({ topic: 'counts', key: `word-${word}`, value: String(count) })));
     const run = (...all: readonly number[]) => ({ ...state, ...written(counts(...all), records([1], 'state')) });
@@ -386,7 +395,7 @@ describe('A verdict', () => {
   it('lets one count include a bad record, and nothing else', () => {
     const counts = (...all: readonly number[]) =>
       written(all.map((count, index) => ({ topic: 'counts', key: keyOf(index), value: String(count) })));
-    const proof = proofOf({ ...counts(6, 6), compacted: new Set(['counts']) });
+    const proof = proofOf({ ...counts(6, 6), compactedTopics: new Set(['counts']) });
     expect(proof.after('bad-record', counts(7, 6)).verdict).to.equal('survived');
     expect(describeOutcomeImpact(proof.after('bad-record', counts(7, 7)))).to.equal('2 wrong');
     expect(describeOutcomeImpact(proof.after('bad-record', counts(7, 5)))).to.equal('1 wrong');
@@ -424,7 +433,7 @@ describe('A verdict', () => {
 
   it('leaves out a topic that the application reads back, whatever its name, unless it is the only result', () => {
     const state = {
-      compacted: new Set(['state']),
+      compactedTopics: new Set(['state']),
       requests: [{ api: 'ListOffsets', topics: ['state'] }],
     } as unknown as RunResult;
     const proof = proofOf({ ...state, ...written(records(ORDERS), records([1, 2], 'state')) });
@@ -456,7 +465,7 @@ describe('A verdict', () => {
   });
 
   it('comes with a note if the input has one partition, or if --ignore names no field', () => {
-    const run = { ...written(records(ORDERS)), partitions: new Map([['orders', 1]]) };
+    const run = { ...written(records(ORDERS)), inputPartitionCountByTopic: new Map([['orders', 1]]) };
     const { notes } = proofOf(run, run, { ignoredFields: new Map([['invoices', new Set(['value.odrer'])]]) });
     expect(notes.join('\n'))
       .to.match(/^orders: all input is in one partition\. This weakens second-instance/m)

@@ -108,7 +108,7 @@ export function createProofSetup(
       return broker;
     },
 
-    async prepare(runName) {
+    async prepareRun(runName) {
       const folder =
         keepDir === undefined
           ? reserveTemporaryPath(`blumfeld-prove-${process.pid}-${runName}`)
@@ -140,7 +140,7 @@ export function createProofSetup(
         },
       ),
 
-    check:
+    runCheckCommand:
       checkCommand === undefined
         ? undefined
         : (broker, folder) =>
