@@ -279,7 +279,7 @@ export async function composeBroker(options: CompositionOptions): Promise<Runnin
       listeners: isBroker(settings)
         ? clientListeners
         : [controllerListener?.boundListener ?? UNBOUND_LISTENER],
-      connections: () => listeners.connections,
+      listConnections: () => listeners.connections,
       clientErrors: interception.clientErrors,
       intercept: interception.add.bind(interception),
       services,

@@ -66,7 +66,7 @@ export function createExternalKafkaControlHandler(
     if (!worksWithAnyKafka(operation)) throw createUnsupportedError(operation);
 
     await cluster.waitForPropagation();
-    const kafka = operation.isMutating ? cluster.kafka : cluster.reader;
+    const kafka = operation.isMutating ? cluster.kafka : cluster.readOnlyKafka;
     if (operation.runsOn === 'source') {
       return operation.run(createExternalKafkaSource(kafka), input);
     }

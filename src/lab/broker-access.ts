@@ -44,7 +44,7 @@ export interface BrokerAccess extends MetricsSource {
   fork(): Promise<Fork>;
   /** `host:port` of each listener, separated by commas. */
   readonly bootstrapServers: string;
-  version(): Promise<string>;
+  getVersion(): Promise<string>;
 }
 
 export interface RunningBroker extends MonitoredBroker {
@@ -53,7 +53,7 @@ export interface RunningBroker extends MonitoredBroker {
    * clients.
    */
   intercept(layer: DispatchMiddleware, isOutermost?: boolean): () => void;
-  connections(): Iterable<ClientConnection>;
+  listConnections(): Iterable<ClientConnection>;
   readonly clientErrors: ClientErrors;
   /** Set only with `--like FILE`. */
   readonly profile?: Profile | undefined;

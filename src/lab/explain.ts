@@ -61,7 +61,7 @@ export async function explain(
   const kafka = createInProcessClient(runningBroker);
   const explanation = await runDiagnosis(
     question,
-    new DiagnosisContext(kafka, createBrokerInsight(runningBroker, kafka, sleep, requests)),
+    new DiagnosisContext(kafka, createBrokerDiagnostics(runningBroker, kafka, sleep, requests)),
     {
       listClientErrors: () => findClientErrorCauses(question, runningBroker, kafka),
       reviseCauses: (causes) => withEffectsOfReset(question, causes, runningBroker),
@@ -84,7 +84,7 @@ export async function explainErrors(
   return withRaceCauses(buildExplanation(errorCauses), question, runningBroker);
 }
 
-function createBrokerInsight(
+function createBrokerDiagnostics(
   runningBroker: RunningBroker,
   kafka: Kafka,
   sleep: SleepFunction,

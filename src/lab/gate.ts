@@ -3,24 +3,24 @@ import type { DispatchMiddleware } from '../api/dispatching.ts';
 import type { ParsedRequestHeader } from '../wire/header.ts';
 
 export interface RequestGate {
-  readonly layer: DispatchMiddleware;
+  readonly middleware: DispatchMiddleware;
   /** Lets the held requests continue, in their order. Remove the layer first. */
   open(): void;
 }
 
 /** Requests that `shouldBypass` selects are not held. */
 export function createRequestGate(
-  shouldBypass: (head: ParsedRequestHeader) => boolean,
+  shouldBypass: (header: ParsedRequestHeader) => boolean,
 ): RequestGate {
   let open = (): void => undefined;
   const openPromise = new Promise<void>((resolve) => {
     open = resolve;
   });
 
-  const layer: DispatchMiddleware = (next) => async (head, connection, isLate) => {
-    if (!shouldBypass(head)) await openPromise;
-    return next(head, connection, isLate);
+  const middleware: DispatchMiddleware = (next) => async (header, connection, isLate) => {
+    if (!shouldBypass(header)) await openPromise;
+    return next(header, connection, isLate);
   };
 
-  return { layer, open };
+  return { middleware, open };
 }

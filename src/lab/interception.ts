@@ -54,9 +54,9 @@ export class Interception implements Interceptor {
         .reduce((next, { layer }) => layer(next), dispatch);
     };
 
-    return (head, connection, isLate) => {
-      trackAdvertisedAddressUse(connection, head.servedApi.name);
-      return outermostDispatch(head, connection, isLate);
+    return (header, connection, isLate) => {
+      trackAdvertisedAddressUse(connection, header.servedApi.name);
+      return outermostDispatch(header, connection, isLate);
     };
   }
 
@@ -65,12 +65,12 @@ export class Interception implements Interceptor {
   }
 
   onErrorResponse(
-    head: ParsedRequestHeader,
+    header: ParsedRequestHeader,
     connection: ConnectionInfo,
     response: object,
     isResponseSuppressed: boolean,
   ): void {
-    this.clientErrors.recordResponse(head, connection, response as Struct, isResponseSuppressed);
+    this.clientErrors.recordResponse(header, connection, response as Struct, isResponseSuppressed);
   }
 
   onConnectionRejected(

@@ -115,7 +115,7 @@ export class Laboratory {
       nodeId,
       clusterId,
       bootstrapServers: this.#broker.bootstrapServers,
-      version: await this.#broker.version(),
+      version: await this.#broker.getVersion(),
     };
   }
 

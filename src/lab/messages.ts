@@ -108,14 +108,14 @@ export async function readPartitionMessages(
     to: endOffset = Number.POSITIVE_INFINITY,
   } = options;
   const timeSlicer = new ClockTimeSlicer(source.clock, { areItemsLarge: true });
-  const memory = new MessageListMemoryTracker(topic);
+  const memoryTracker = new MessageListMemoryTracker(topic);
 
   const toEntry = (locatedRecord: RecordEntry): MessageEntry => {
-    const bytes = estimateMessageMemory(locatedRecord.record, options.decoded);
-    memory.add(bytes);
+    const memoryBytes = estimateMessageMemory(locatedRecord.record, options.decoded);
+    memoryTracker.add(memoryBytes);
     return {
       message: toMessage(locatedRecord),
-      memoryBytes: bytes,
+      memoryBytes,
       timeMs: locatedRecord.record.timestamp,
     };
   };
@@ -142,7 +142,7 @@ export async function readPartitionMessages(
       from === undefined
         ? entries.slice(Math.max(0, entries.length - limit))
         : entries.slice(0, limit);
-    memory.shrinkTo(entries.reduce((sum, { memoryBytes }) => sum + memoryBytes, 0));
+    memoryTracker.shrinkTo(entries.reduce((sum, { memoryBytes }) => sum + memoryBytes, 0));
   };
 
   try {
@@ -160,7 +160,7 @@ export async function readPartitionMessages(
     if (options.decoded === true) await decodeMessages(messages, topic, source);
     return messages;
   } finally {
-    memory.shrinkTo(0);
+    memoryTracker.shrinkTo(0);
   }
 }
 

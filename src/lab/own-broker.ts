@@ -38,9 +38,9 @@ export interface LocalBroker {
 }
 
 const CLIENT_ID = 'blumfeld-control';
-const HOST = '127.0.0.1';
+const LOOPBACK_HOST = '127.0.0.1';
 /** Length of the size and the correlation id at the beginning of a response. */
-const HEADER_BYTES = 8;
+const RESPONSE_PREFIX_BYTES = 8;
 
 export function createInProcessClient(localBroker: LocalBroker): Kafka {
   const { services, remoteBrokers } = localBroker;
@@ -52,15 +52,15 @@ export function createInProcessClient(localBroker: LocalBroker): Kafka {
     random,
     sendToAnyBroker: sendRequest,
     sendToController: sendRequest,
-    async sendToBroker<N extends ApiName>(id: number, name: N, request: ApiRequest<N>) {
+    async sendToBroker<N extends ApiName>(brokerId: number, name: N, request: ApiRequest<N>) {
       // For an unknown broker id, this broker returns the protocol error.
-      if (id === nodeId || !image.brokers.has(id)) return sendRequest(name, request);
+      if (brokerId === nodeId || !image.brokers.has(brokerId)) return sendRequest(name, request);
 
-      const response = await sendToRemoteBroker(remoteBrokers, id, name, request);
+      const response = await sendToRemoteBroker(remoteBrokers, brokerId, name, request);
       if (response !== undefined) return response;
 
-      const error = { what: `broker ${id}`, errorCode: ErrorCode.NETWORK_EXCEPTION };
-      throw createRedirectError(id, `only broker ${id} can answer this`, error);
+      const error = { what: `broker ${brokerId}`, errorCode: ErrorCode.NETWORK_EXCEPTION };
+      throw createRedirectError(brokerId, `only broker ${brokerId} can answer this`, error);
     },
     async sendToCoordinator(groupId, name, request) {
       assertIsGroupCoordinator(groupId, services);
@@ -88,9 +88,12 @@ export function assertIsGroupCoordinator(
     throw createNotFoundError(`group ${groupId}`, 'groups', ErrorCode.GROUP_ID_NOT_FOUND);
   }
 
-  const id = image.partition(OFFSETS_TOPIC, topic.partitionOf(groupId))?.leader ?? -1;
-  if (id !== nodeId && id >= 0) {
-    throw createRedirectError(id, `broker ${id} coordinates group ${groupId}`);
+  const coordinatorId = image.partition(OFFSETS_TOPIC, topic.partitionOf(groupId))?.leader ?? -1;
+  if (coordinatorId !== nodeId && coordinatorId >= 0) {
+    throw createRedirectError(
+      coordinatorId,
+      `broker ${coordinatorId} coordinates group ${groupId}`,
+    );
   }
 }
 
@@ -144,17 +147,17 @@ const isForwardableApi = <N extends ApiName>(name: N): name is N & RemoteBrokerA
  */
 function sendToRemoteBroker<N extends ApiName>(
   remoteBrokers: LocalBroker['remoteBrokers'],
-  id: number,
+  brokerId: number,
   name: N,
   request: ApiRequest<N>,
 ): Promise<ApiResponse<N> | undefined> | undefined {
   if (name === 'listOffsets') {
-    return remoteBrokers?.listOffsets(id, request as ApiRequest<'listOffsets'>);
+    return remoteBrokers?.listOffsets(brokerId, request as ApiRequest<'listOffsets'>);
   }
   if (!isForwardableApi(name)) return undefined;
 
   return remoteBrokers?.request(
-    id,
+    brokerId,
     name,
     request as never,
     capApiVersion(name, APIS[name].maxVersion),
@@ -175,9 +178,9 @@ export function createFrameSender({ services, getInternalDispatch }: LocalBroker
   const connection = createInternalConnection(services);
 
   return async (request) => {
-    const head = parseRequestHeader(request);
-    const chunks = await dispatch(head, connection);
-    if (chunks === undefined) throw new Error(`${head.servedApi.name} has no answer`);
+    const header = parseRequestHeader(request);
+    const chunks = await dispatch(header, connection);
+    if (chunks === undefined) throw new Error(`${header.servedApi.name} has no answer`);
 
     if (chunks.every((chunk) => Buffer.isBuffer(chunk))) return Buffer.concat(chunks);
     return Buffer.concat(await Promise.all(chunks.map(readChunkBytes)));
@@ -206,7 +209,7 @@ export function createRequestSender(
     api.writeRequest(writer, request, apiVersion);
 
     const responseFrame = await sendFrame(writer.concat());
-    const reader = new Reader(responseFrame.subarray(HEADER_BYTES));
+    const reader = new Reader(responseFrame.subarray(RESPONSE_PREFIX_BYTES));
     // Skip the number of tagged fields in the response header.
     if (isFlexible) reader.uvarint();
     return api.readResponse(reader, apiVersion);
@@ -236,12 +239,12 @@ function createInternalConnection({ image, nodeId }: BrokerServices): MutableCon
     name: listenerName,
     host: localHost,
     port: localPort,
-  } = endpoint ?? { name: 'PLAINTEXT', host: HOST, port: 0 };
+  } = endpoint ?? { name: 'PLAINTEXT', host: LOOPBACK_HOST, port: 0 };
 
   const securityProtocol = SecurityProtocol.PLAINTEXT;
   const requester = {
     principal: ANONYMOUS_PRINCIPAL,
-    host: HOST,
+    host: LOOPBACK_HOST,
     listenerName,
     securityProtocol,
     isInternalRequest: true,
@@ -252,7 +255,7 @@ function createInternalConnection({ image, nodeId }: BrokerServices): MutableCon
     listenerName,
     localHost,
     localPort,
-    remoteHost: HOST,
+    remoteHost: LOOPBACK_HOST,
     remotePort: 0,
     requester,
     clientSoftwareName: '',

@@ -62,13 +62,13 @@ export async function buildBrokersReport(
  */
 export async function buildExternalClusterReport(
   externalCluster: Pick<Explainer, 'explain'> & {
-    readonly reader: Kafka;
+    readonly readOnlyKafka: Kafka;
     readonly interruptedClientsWarning: string;
   },
   { explainMs }: ReportOptions = {},
 ): Promise<TestFailureReport> {
   const recordedParts = { reset: externalCluster.interruptedClientsWarning };
-  const kafka = externalCluster.reader;
+  const kafka = externalCluster.readOnlyKafka;
   const explainer: Explainer = {
     kafka,
     clock: kafka.clock,

@@ -446,7 +446,7 @@ export class BrokerNode implements BrokerTarget, InProcessTarget {
         return collector.collect();
       },
       bootstrapServers: this.addresses.bootstrapServers,
-      version: async () => (await import('./version.ts')).readPackageVersion(),
+      getVersion: async () => (await import('./version.ts')).readPackageVersion(),
       machineClock: new NodeClock(),
       startupAdminRecords: this.#initialAdminRecords,
       startupMetadataOffset: this.#initialMetadataOffset,

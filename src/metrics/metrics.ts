@@ -48,7 +48,7 @@ export interface MonitoredBroker {
   readonly telemetry: Telemetry;
   /** Passes all client requests through a layer, until the returned function is called. */
   intercept(middleware: DispatchMiddleware): () => void;
-  connections(): Iterable<ConnectionInfo>;
+  listConnections(): Iterable<ConnectionInfo>;
 }
 
 /** The metrics that clients push about themselves. */
@@ -166,7 +166,7 @@ function writeConnectionMetrics(
   const countsBySoftwareLabels = new Map<string, number>();
   const countsByListener = new Map(runningBroker.listeners.map(({ name }) => [name, 0]));
 
-  for (const connection of runningBroker.connections()) {
+  for (const connection of runningBroker.listConnections()) {
     const { listenerName: listener, clientSoftwareName, clientSoftwareVersion } = connection;
     countsByListener.set(listener, (countsByListener.get(listener) ?? 0) + 1);
 

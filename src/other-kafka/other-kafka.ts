@@ -149,7 +149,7 @@ export class OtherKafka {
   }
 
   /** Sends no request that would create a topic. */
-  get reader(): Kafka {
+  get readOnlyKafka(): Kafka {
     const { client: readOnlyKafka } = createLowImpactClient(
       this.kafka,
       new ByteRateLimiter(Number.MAX_SAFE_INTEGER, this.kafka.clock),
@@ -189,7 +189,7 @@ export class OtherKafka {
 
   async explain(question: Question): Promise<Explanation> {
     await this.waitForPropagation();
-    return explainWithKafka(question, this.reader, {
+    return explainWithKafka(question, this.readOnlyKafka, {
       sinceMs: this.#lastResetAtMs,
       getClearedOffsetSum: (topic) => this.#clearedRecordCountByTopic.get(topic) ?? 0,
     });

@@ -36,7 +36,7 @@ describe('the link between a cause and the question', () => {
   async function disconnect(): Promise<void> {
     for (const one of clients.splice(0)) one.close();
     const { running } = await broker.laboratory;
-    await broker.waitFor(() => [...running.connections()].length === 0);
+    await broker.waitFor(() => [...running.listConnections()].length === 0);
   }
   const lookUp = (name: string, clientId: string, to = connect()) =>
     to.call('metadata', { topics: [{ name }], allowAutoTopicCreation: false }, 12, clientId);

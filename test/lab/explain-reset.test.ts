@@ -120,7 +120,7 @@ describe('explain after a reset', function () {
     await broker.reset();
     plain.close();
     const { running } = await broker.laboratory;
-    await broker.waitFor(() => [...running.connections()].length === 0);
+    await broker.waitFor(() => [...running.listConnections()].length === 0);
     const said = /^Clients that outlived the reset: till \(shop 1.2\)\. .* Use clear\(\)/;
     expect((await ofReset()).text).to.match(said);
     expect(await broker.waitFor(() => false, { timeoutMs: 1 }).catch(({ message }: Error) => message)).to.match(said);

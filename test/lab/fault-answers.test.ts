@@ -98,7 +98,9 @@ describe('injected errors', () => {
             const hit = parts.filter((part) => isWithinScope(scope, part));
             const fault = { scope, isAfter } as Fault;
             const answer = await Promise.resolve()
-              .then(() => respondWithError({ head, request, matchedResources: hit, forward: succeed }, fault, ERROR, services))
+              .then(() =>
+                respondWithError({ header: head, request, matchedResources: hit, forward: succeed }, fault, ERROR, services),
+              )
               .catch((error: unknown) => error);
             if (request['acks'] === 0) {
               expect(answer, what).to.be.instanceOf(ProtocolViolation);

@@ -146,7 +146,7 @@ describe('members of groups', () => {
     expect(await idsOf('halved')).to.have.members(['alive', 'dead']);
     clients[1]?.to.close();
     const { running } = await broker.laboratory;
-    await broker.waitFor(() => [...running.connections()].every(({ clientId }) => clientId !== 'dead'));
+    await broker.waitFor(() => [...running.listConnections()].every(({ clientId }) => clientId !== 'dead'));
     await broker.time.advance('8d', { keepMembers: true });
     expect(await idsOf('halved')).to.deep.equal(['alive']);
     clients[0]?.to.close();

@@ -81,7 +81,7 @@ describe('A producer that closes its side of the connection', () => {
     const { running } = await broker.laboratory;
     await limit(broker, 1);
     const leaving = sendAndLeave(socketTo(broker), requests(5, 0, 1000));
-    await broker.waitFor(() => [...running.connections()].some(({ isClosedByClient }) => isClosedByClient));
+    await broker.waitFor(() => [...running.listConnections()].some(({ isClosedByClient }) => isClosedByClient));
     await broker.reset();
     await leaving;
     expect(await stored(broker)).to.deep.equal([]);

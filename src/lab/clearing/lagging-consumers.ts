@@ -95,7 +95,7 @@ class LaggingConsumers {
     this.#endOffsets = endOffsets;
     this.clearedAtMs = this.#runningBroker.services.clock.now();
     this.#clientIds = new Set(
-      Array.from(this.#runningBroker.connections(), ({ clientId }) => clientId),
+      Array.from(this.#runningBroker.listConnections(), ({ clientId }) => clientId),
     );
   }
 

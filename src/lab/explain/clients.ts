@@ -225,7 +225,7 @@ async function resolveSubject(
   kafka: Kafka,
 ): Promise<QuestionSubject> {
   const { image, groups } = runningBroker.services;
-  const coordinator =
+  const coordinatorId =
     group === undefined
       ? -1
       : (image.partition(OFFSETS_TOPIC, groups.topic.partitionOf(group))?.leader ?? -1);
@@ -233,9 +233,10 @@ async function resolveSubject(
   // Members also get errors from brokers that do not coordinate their group.
   const coordinatorClient: Kafka = {
     ...kafka,
-    sendToCoordinator: (_groupId, name, request) => kafka.sendToBroker(coordinator, name, request),
+    sendToCoordinator: (_groupId, name, request) =>
+      kafka.sendToBroker(coordinatorId, name, request),
   };
-  const hasCoordinator = group !== undefined && coordinator >= 0;
+  const hasCoordinator = group !== undefined && coordinatorId >= 0;
   const describedGroup = hasCoordinator
     ? await findGroup(group, coordinatorClient).catch(ignoreRefusal)
     : undefined;
@@ -324,7 +325,7 @@ function createClientRelevanceRater(
   errors: readonly ClientError[],
   runningBroker: RunningBroker,
 ) {
-  const connectedClients = Array.from(runningBroker.connections(), (connection) =>
+  const connectedClients = Array.from(runningBroker.listConnections(), (connection) =>
     describeClient(connection, connection.clientId),
   );
   const knownClients = [
@@ -418,7 +419,7 @@ const isTopicMissing = ({ errorCode, api }: ClientError): boolean =>
 function mayBeClientInQuestion(
   error: ClientError,
   { topics }: QuestionSubject,
-  { services: { image }, connections }: RunningBroker,
+  { services: { image }, listConnections }: RunningBroker,
 ): boolean {
   const { topic = '', connectionId } = error;
   const isMisspelt = (names: Iterable<string>): boolean =>
@@ -427,7 +428,7 @@ function mayBeClientInQuestion(
   if (topics.length > 0) return topics.includes(topic) || isMisspelt(topics);
   if (!isTopicMissing(error)) return getSeverityRank(error) === 0;
 
-  const openConnection = [...connections()].find(({ id }) => id === connectionId);
+  const openConnection = [...listConnections()].find(({ id }) => id === connectionId);
   return openConnection === undefined
     ? isMisspelt(image.topicsByName.keys())
     : !getConnectionActivity(openConnection).hasUsedAdvertisedAddress;
@@ -547,11 +548,11 @@ const FENCING_ERRORS: ReadonlySet<number | undefined> = new Set([
 
 function isStillRefused(
   { errorCode, connectionId }: ClientError,
-  { connections }: RunningBroker,
+  { listConnections }: RunningBroker,
 ): boolean {
   return (
     FENCING_ERRORS.has(errorCode) ||
-    [...connections()].some(
+    [...listConnections()].some(
       (connection) =>
         connection.id === connectionId && getConnectionActivity(connection).memberIds === undefined,
     )
@@ -569,21 +570,21 @@ function buildErrorCause(
     error.closeReason === undefined
       ? getErrorAdvice(errorName)
       : getRefusedConnectionAdvice(error.closeReason, error);
-  const finding = diagnoseClientError(error, inferClientRole(error, subject), runningBroker);
+  const diagnosis = diagnoseClientError(error, inferClientRole(error, subject), runningBroker);
 
   // A member that has given up gets no more errors, although their reason remains.
   const isLasting =
-    finding.wouldFailAgain === true &&
+    diagnosis.wouldFailAgain === true &&
     relevance === 'known' &&
     subject.subscribedTopics.includes(error.topic ?? '');
-  const recency = isLasting ? 'present' : classifyErrorRecency(error, finding, runningBroker);
+  const recency = isLasting ? 'present' : classifyErrorRecency(error, diagnosis, runningBroker);
   if (advice === undefined || recency === undefined) return undefined;
   if (recency === 'past' && relevance !== 'known') return undefined;
 
-  const { cause, remedy, action } = { ...advice, ...finding };
+  const { cause, remedy, action } = { ...advice, ...diagnosis };
   const evidence = [
     describeErrorOccurrence(error, errorName, runningBroker.services.clock.monotonic()),
-    finding.evidence,
+    diagnosis.evidence,
     recency === 'past' ? 'The error has not come again, so it may be overcome' : undefined,
     relevance === 'known' ? undefined : UNCERTAIN_CLIENT_MESSAGE,
   ];
@@ -637,13 +638,13 @@ function formatErrorLocation(topic: string | undefined, partition: number | unde
 
 export function findThrottlingCauses(
   { members }: GroupDescription,
-  { services: { quotas }, connections }: RunningBroker,
+  { services: { quotas }, listConnections }: RunningBroker,
 ): readonly Cause[] {
   if (!quotas.hasAnyQuota) return [];
 
   const isMember = (clientId: string, host: string): boolean =>
     members.some((member) => member.clientId === clientId && getMemberHost(member) === host);
-  const throttledConnection = [...connections()].find(
+  const throttledConnection = [...listConnections()].find(
     (connection) =>
       connection.remainingThrottleMs > 0 && isMember(connection.clientId, connection.remoteHost),
   );

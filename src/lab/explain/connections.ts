@@ -59,9 +59,9 @@ export function getRefusedConnectionAdvice(
 /** Whether the client has connected again since the error, and has got further. */
 export function hasReconnected(
   { clientId, host, lastSeenMs }: ClientError,
-  { connections }: RunningBroker,
+  { listConnections }: RunningBroker,
 ): boolean {
-  return [...connections()].some(
+  return [...listConnections()].some(
     (connection) =>
       getConnectionActivity(connection).hasUsedAdvertisedAddress &&
       connection.openedAtMs > lastSeenMs &&
@@ -75,11 +75,11 @@ export function hasReconnected(
  * requests for metadata.
  */
 export function findUnreachableAddressCauses(
-  { services, connections, clientErrors }: RunningBroker,
+  { services, listConnections, clientErrors }: RunningBroker,
   sinceMs: number,
   isRelevantClient: (client: ClientDescription) => boolean,
 ): readonly Cause[] {
-  const connectedClients = [...connections()]
+  const connectedClients = [...listConnections()]
     .filter(({ api }) => api !== undefined)
     .map((connection) => ({
       ...describeClient(connection, connection.clientId),

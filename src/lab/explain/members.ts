@@ -41,7 +41,7 @@ export const getMemberHost = ({ clientHost }: GroupMemberDescription): string =>
  */
 export async function watchMembers(
   { members, type }: GroupDescription,
-  { services, intercept, connections }: RunningBroker,
+  { services, intercept, listConnections }: RunningBroker,
   kafka: Kafka,
   sleep: (ms: number) => Promise<void>,
   minDurationMs: number,
@@ -93,9 +93,9 @@ export async function watchMembers(
   const listUnfetchedPartitions = (): readonly string[] =>
     leaderPartitionKeys.filter((key) => !positionsByPartition.has(key));
   const isOpen = (connectionId: number): boolean =>
-    [...connections()].some(({ id }) => id === connectionId);
+    [...listConnections()].some(({ id }) => id === connectionId);
   const isConnected = (member: GroupMemberDescription): boolean =>
-    [...connections()].some(
+    [...listConnections()].some(
       ({ clientId, remoteHost }) =>
         clientId === member.clientId && remoteHost === getMemberHost(member),
     );
@@ -113,7 +113,7 @@ export async function watchMembers(
   const unfetchedPartitions = new Set(listUnfetchedPartitions());
   const connectedMemberIds = new Set([
     ...heartbeatingMemberIds,
-    ...[...connections()].flatMap((connection) => [
+    ...[...listConnections()].flatMap((connection) => [
       ...(getConnectionActivity(connection).memberIds ?? []),
     ]),
   ]);
@@ -132,7 +132,7 @@ export async function watchMembers(
     positionsByPartition.delete(key);
   }
 
-  const listOffsetsConnections = [...connections()].filter(
+  const listOffsetsConnections = [...listConnections()].filter(
     (connection) =>
       getConnectionActivity(connection).listOffsetsTimestamp !== undefined &&
       isMember(connection.clientId, connection.remoteHost),
@@ -147,7 +147,7 @@ export async function watchMembers(
     lookupConnections.map((connection) => getConnectionActivity(connection).listOffsetsTimestamp),
   );
 
-  const isFetchWaiting = [...connections()].some(
+  const isFetchWaiting = [...listConnections()].some(
     (connection) =>
       connection.isFetching &&
       !fetchingConnectionIds.has(connection.id) &&

@@ -33,7 +33,8 @@ export function withRaceCauses(
 
   const likelyRace = races.find(({ outcome }) => outcome.suspicion === 'likely');
   if (likelyRace !== undefined) {
-    const basis = likelyRace.error === undefined || likelyRace.isUnanswered ? 'seen' : 'told';
+    const basis =
+      likelyRace.error === undefined || likelyRace.isResponseSuppressed ? 'seen' : 'told';
     return buildExplanation(
       [toRaceCause(likelyRace, basis), ...certainCauses],
       {},

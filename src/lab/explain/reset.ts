@@ -120,7 +120,7 @@ async function assessResetImpact(runningBroker: RunningBroker): Promise<ResetImp
   if (reset === undefined) return undefined;
 
   const kafka = createInProcessClient(runningBroker);
-  const connections = [...runningBroker.connections()].filter(({ id }) =>
+  const connections = [...runningBroker.listConnections()].filter(({ id }) =>
     reset.connectionIds.has(id),
   );
 
@@ -139,7 +139,7 @@ async function assessResetImpact(runningBroker: RunningBroker): Promise<ResetImp
   }
 
   // A client may open further connections after the reset.
-  const survivingClientConnections = [...runningBroker.connections()].filter(({ clientId }) =>
+  const survivingClientConnections = [...runningBroker.listConnections()].filter(({ clientId }) =>
     connections.some((connection) => connection.clientId === clientId),
   );
   const losses = [
@@ -164,7 +164,7 @@ async function assessResetImpact(runningBroker: RunningBroker): Promise<ResetImp
 }
 
 function findLostStateStores(client: Member): readonly UnrecoverableLoss[] {
-  const { changelogs: topics, groupId } = client;
+  const { changelogTopics: topics, groupId } = client;
   if (topics.length === 0) return [];
 
   const cause: Cause = {
@@ -302,7 +302,7 @@ export function findPreResetMemberClientIds(
   runningBroker: RunningBroker,
   groupId?: string,
 ): ReadonlySet<string> {
-  const openConnectionIds = new Set(Array.from(runningBroker.connections(), ({ id }) => id));
+  const openConnectionIds = new Set(Array.from(runningBroker.listConnections(), ({ id }) => id));
   const members = (getLastReset(runningBroker)?.members ?? []).filter(({ connectionIds }) =>
     connectionIds.some((id) => openConnectionIds.has(id)),
   );

@@ -59,14 +59,14 @@ export function respondWithError(
   errorCode: number,
   services: BrokerServices,
 ): ResponseChunks | Promise<ResponseChunks> {
-  const { head, request } = call;
-  const messageContext = { version: head.apiVersion, topicLookup: services.image };
+  const { header, request } = call;
+  const messageContext = { version: header.apiVersion, topicLookup: services.image };
   const resources = selectResourcesToFail(call, fault, errorCode, messageContext);
 
   if (resources === undefined) {
-    if (!fault.isAfter) return encodeErrorResponse(head, request, errorCode);
-    return Promise.resolve(call.forward(head)).then(() =>
-      encodeErrorResponse(head, request, errorCode),
+    if (!fault.isAfter) return encodeErrorResponse(header, request, errorCode);
+    return Promise.resolve(call.forward(header)).then(() =>
+      encodeErrorResponse(header, request, errorCode),
     );
   }
 
@@ -75,21 +75,23 @@ export function respondWithError(
 
 /** Returns a successful response for the parts that were hit, and processes only the others. */
 export async function respondWithFakeSuccess(
-  { head, request, matchedResources, forward }: InterceptedCall,
+  { header, request, matchedResources, forward }: InterceptedCall,
   services: BrokerServices,
 ): Promise<ResponseChunks> {
-  const { name, api } = head.servedApi;
-  const messageContext = { version: head.apiVersion, topicLookup: services.image };
+  const { name, api } = header.servedApi;
+  const messageContext = { version: header.apiVersion, topicLookup: services.image };
 
   const remainingRequest = removeResources(matchedResources, request, name, messageContext);
   const encodedResponse =
-    remainingRequest === undefined ? undefined : await forward(withRequest(head, remainingRequest));
+    remainingRequest === undefined
+      ? undefined
+      : await forward(withRequest(header, remainingRequest));
   if (request['acks'] === 0) return undefined;
 
   const baseResponse =
     encodedResponse === undefined
-      ? buildErrorResponseBody(head, request, ErrorCode.NONE)
-      : await decodeResponseBody(head, encodedResponse);
+      ? buildErrorResponseBody(header, request, ErrorCode.NONE)
+      : await decodeResponseBody(header, encodedResponse);
   const response = matchedResources.reduce((updatedResponse, resource) => {
     const successResponse =
       withResourceError(
@@ -102,7 +104,7 @@ export async function respondWithFakeSuccess(
     return name === 'produce' ? withOffsets(successResponse, resource, services) : successResponse;
   }, baseResponse);
 
-  return encodeResponseFrame(api, messageContext.version, head.correlationId, response as never);
+  return encodeResponseFrame(api, messageContext.version, header.correlationId, response as never);
 }
 
 /** Adds the offset that the records would have got. */
@@ -141,12 +143,12 @@ interface PartialError {
 
 /** Returns undefined if the whole request fails, or if the response has only one error code. */
 function selectResourcesToFail(
-  { head, request, matchedResources }: InterceptedCall,
+  { header, request, matchedResources }: InterceptedCall,
   { scope }: Fault,
   errorCode: number,
   messageContext: MessageContext,
 ): readonly MessageResource[] | undefined {
-  const { name } = head.servedApi;
+  const { name } = header.servedApi;
   const isTopicScoped = scope.topic !== undefined || scope.partition !== undefined;
   const isPerResourceError =
     APIS_WITH_PER_RESOURCE_ERRORS.has(name) && !TOP_LEVEL_ERROR_CODES.has(errorCode);
@@ -175,12 +177,12 @@ function selectResourcesToFail(
 }
 
 async function respondWithPartialError(
-  { head, request, matchedResources, forward }: InterceptedCall,
+  { header, request, matchedResources, forward }: InterceptedCall,
   { isAfter, scope }: Fault,
   { errorCode, resources, messageContext }: PartialError,
   { fetchSessions }: BrokerServices,
 ): Promise<ResponseChunks> {
-  const { name, api } = head.servedApi;
+  const { name, api } = header.servedApi;
   const isForAllTopics = isAllTopicsRequest(request);
 
   const remainingRequest = isAfter
@@ -189,15 +191,16 @@ async function respondWithPartialError(
       removeResources(matchedResources, request, name, messageContext));
   let encodedResponse: ResponseChunks;
   if (remainingRequest !== undefined) {
-    const remainingHead = remainingRequest === request ? head : withRequest(head, remainingRequest);
+    const remainingHead =
+      remainingRequest === request ? header : withRequest(header, remainingRequest);
     encodedResponse = await forward(remainingHead);
   }
-  if (request['acks'] === 0) return encodeErrorResponse(head, request, errorCode);
+  if (request['acks'] === 0) return encodeErrorResponse(header, request, errorCode);
 
   const baseResponse =
     encodedResponse === undefined
-      ? buildErrorResponseBody(head, request, ErrorCode.NONE)
-      : await decodeResponseBody(head, encodedResponse);
+      ? buildErrorResponseBody(header, request, ErrorCode.NONE)
+      : await decodeResponseBody(header, encodedResponse);
   const failedResources = isForAllTopics
     ? collectResourcesInScope(baseResponse, PLACES[name].response, messageContext, scope)
     : resources;
@@ -227,7 +230,7 @@ async function respondWithPartialError(
     }
   }
 
-  return encodeResponseFrame(api, messageContext.version, head.correlationId, response as never);
+  return encodeResponseFrame(api, messageContext.version, header.correlationId, response as never);
 }
 
 const withoutTopic = ({ groupId, transactionalId }: MessageResource): MessageResource => ({

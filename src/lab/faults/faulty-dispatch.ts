@@ -48,69 +48,69 @@ export class FaultyDispatch {
 
   dispatch(
     next: Dispatch,
-    head: ParsedRequestHeader,
+    header: ParsedRequestHeader,
     connection: MutableConnection,
     isLate?: boolean,
   ): ResponseChunks | Promise<ResponseChunks> {
-    const { servedApi, apiVersion } = head;
-    const forward: ForwardRequest = (forwardedHead) => next(forwardedHead, connection, isLate);
+    const { servedApi, apiVersion } = header;
+    const forward: ForwardRequest = (forwardedHeader) => next(forwardedHeader, connection, isLate);
     if (apiVersion < servedApi.minVersion || apiVersion > servedApi.maxVersion) {
-      return forward(head);
+      return forward(header);
     }
 
     const faults = [...this.#source.faults].filter(({ name }) => name === servedApi.name);
-    return this.#applyFaults(faults, head, connection, forward);
+    return this.#applyFaults(faults, header, connection, forward);
   }
 
   #applyFaults(
     [fault, ...remainingFaults]: readonly ActiveFault[],
-    head: ParsedRequestHeader,
+    header: ParsedRequestHeader,
     connection: MutableConnection,
     next: ForwardRequest,
   ): ResponseChunks | Promise<ResponseChunks> {
-    if (fault === undefined) return next(head);
+    if (fault === undefined) return next(header);
 
-    const forward: ForwardRequest = (forwardedHead) =>
-      this.#applyFaults(remainingFaults, forwardedHead, connection, next);
-    if (fault.isOver || !matchesClientAndVersion(fault, head)) return forward(head);
+    const forward: ForwardRequest = (forwardedHeader) =>
+      this.#applyFaults(remainingFaults, forwardedHeader, connection, next);
+    if (fault.isOver || !matchesClientAndVersion(fault, header)) return forward(header);
 
-    const request = decodeRequestBody(head);
+    const request = decodeRequestBody(header);
     // A fault is meant for clients. It breaks replication only if its scope asks for a client id.
-    if (fault.scope.clientId === undefined && isInterBrokerRequest(head, request)) {
-      return forward(head);
+    if (fault.scope.clientId === undefined && isInterBrokerRequest(header, request)) {
+      return forward(header);
     }
 
     const { effect } = fault;
     const isImpossibleError =
-      effect.kind === 'error' && !canRequestFailWith(effect.code, request, head.servedApi.name);
-    if (isImpossibleError) return forward(head);
+      effect.kind === 'error' && !canRequestFailWith(effect.code, request, header.servedApi.name);
+    if (isImpossibleError) return forward(header);
 
-    const matchedResources = this.#findMatchingResources(request, head, fault.scope);
-    if (matchedResources.length === 0 || fault.matches?.(head) === false) return forward(head);
+    const matchedResources = this.#findMatchingResources(request, header, fault.scope);
+    if (matchedResources.length === 0 || fault.matches?.(header) === false) return forward(header);
     // Counting comes last, or requests that do not match would use up `once()` and `times()`.
-    if (!countCallAndCheckHit(fault)) return forward(head);
+    if (!countCallAndCheckHit(fault)) return forward(header);
 
-    const annotations = getRequestAnnotations(connection, head);
+    const annotations = getRequestAnnotations(connection, header);
     annotations.faults = [...(annotations.faults ?? []), fault];
-    this.#recordHit(fault, head, matchedResources);
+    this.#recordHit(fault, header, matchedResources);
     this.#source.onHit();
 
-    return this.#applyEffect(fault, { head, request, matchedResources, forward }, connection);
+    return this.#applyEffect(fault, { header, request, matchedResources, forward }, connection);
   }
 
   #findMatchingResources(
     request: Struct,
-    head: ParsedRequestHeader,
+    header: ParsedRequestHeader,
     scope: FaultScope,
   ): readonly MessageResource[] {
-    const { name } = head.servedApi;
+    const { name } = header.servedApi;
     const fullRequest =
       name === 'fetch' ? expandIncrementalFetch(request, this.#services) : request;
     const isForAllTopics = isAllTopicsRequest(fullRequest);
     const scopeWithoutTopic = { ...scope, topic: undefined, partition: undefined };
 
     const resources: MessageResource[] = [];
-    const messageContext = { version: head.apiVersion, topicLookup: this.#services.image };
+    const messageContext = { version: header.apiVersion, topicLookup: this.#services.image };
     filterMessageResources(fullRequest, PLACES[name].request, messageContext, (resource) => {
       const isMatch =
         isWithinScope(scope, resource) ||
@@ -157,18 +157,18 @@ export class FaultyDispatch {
     connection: MutableConnection,
   ): ResponseChunks | Promise<ResponseChunks> {
     const { isAfter, effect } = fault;
-    const { head } = call;
-    const forward = (): ResponseChunks | Promise<ResponseChunks> => call.forward(head);
+    const { header } = call;
+    const forward = (): ResponseChunks | Promise<ResponseChunks> => call.forward(header);
 
     if (effect.kind === 'error') {
-      annotateErrorSource(connection, head, 'fault');
+      annotateErrorSource(connection, header, 'fault');
       return respondWithError(call, fault, effect.code, this.#services);
     }
     if (effect.kind === 'pretend') return respondWithFakeSuccess(call, this.#services);
 
     if (effect.kind === 'delay' || effect.kind === 'hold') {
-      if (!isAfter) return this.#holdRequest(fault, head, connection, forward);
-      connection.withholdResponse?.(head.correlationId);
+      if (!isAfter) return this.#holdRequest(fault, header, connection, forward);
+      connection.withholdResponse?.(header.correlationId);
       return Promise.resolve(forward()).then(
         (response) =>
           new Promise((resolve) =>
@@ -183,7 +183,7 @@ export class FaultyDispatch {
       return neverRespond();
     };
 
-    connection.withholdResponse?.(head.correlationId);
+    connection.withholdResponse?.(header.correlationId);
     if (isAfter) return Promise.resolve(forward()).then(drop);
     // Only this request is lost.
     connection.startNextProduce?.();
@@ -192,7 +192,7 @@ export class FaultyDispatch {
 
   #holdRequest(
     fault: ActiveFault,
-    head: ParsedRequestHeader,
+    header: ParsedRequestHeader,
     connection: MutableConnection,
     forward: () => ResponseChunks | Promise<ResponseChunks>,
   ): Promise<ResponseChunks> {
@@ -203,7 +203,7 @@ export class FaultyDispatch {
       // The request arrived before a reset or restore could hold it. Followers have to go on
       // meanwhile.
       const pendingReset = getPendingTopicReplacement(this.#services);
-      return pendingReset === undefined || isInterBrokerRequest(head, decodeRequestBody(head))
+      return pendingReset === undefined || isInterBrokerRequest(header, decodeRequestBody(header))
         ? forward()
         : pendingReset.then(forward);
     };
@@ -243,12 +243,12 @@ export class FaultyDispatch {
 
 function matchesClientAndVersion(
   { scope, effect }: ActiveFault,
-  head: ParsedRequestHeader,
+  header: ParsedRequestHeader,
 ): boolean {
-  if (effect.kind === 'error' && head.apiVersion < effect.fromVersion) return false;
+  if (effect.kind === 'error' && header.apiVersion < effect.fromVersion) return false;
 
-  const matchesVersion = (scope.apiVersion ?? head.apiVersion) === head.apiVersion;
-  return matchesClientScope(scope, head.clientId) && matchesVersion;
+  const matchesVersion = (scope.apiVersion ?? header.apiVersion) === header.apiVersion;
+  return matchesClientScope(scope, header.clientId) && matchesVersion;
 }
 
 /** Counts the request, and returns whether the fault hits it. */

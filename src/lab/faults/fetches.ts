@@ -26,8 +26,8 @@ export function isInterBrokerRequest(
  * their client id.
  */
 export function isOtherBroker(clientId: string, { nodeId, image }: BrokerServices): boolean {
-  const id = /^\d+$/.test(clientId) ? Number(clientId) : nodeId;
-  return id !== nodeId && image.brokers.has(id);
+  const senderNodeId = /^\d+$/.test(clientId) ? Number(clientId) : nodeId;
+  return senderNodeId !== nodeId && image.brokers.has(senderNodeId);
 }
 
 /**

@@ -21,12 +21,12 @@ export interface MessageResource {
 
 /** A request that a fault has hit. */
 export interface InterceptedCall {
-  readonly head: ParsedRequestHeader;
+  readonly header: ParsedRequestHeader;
   readonly request: Struct;
   /** The parts of the request that the fault applies to. */
   readonly matchedResources: readonly MessageResource[];
   /** Passes the request to the next fault, or to the broker. */
-  forward(head: ParsedRequestHeader): ResponseChunks | Promise<ResponseChunks>;
+  forward(header: ParsedRequestHeader): ResponseChunks | Promise<ResponseChunks>;
 }
 
 export interface TopicLookup {
@@ -45,12 +45,12 @@ export interface MessageContext {
  */
 export function filterMessageResources(
   message: Struct,
-  descriptors: readonly Place[],
+  fieldDescriptors: readonly Place[],
   messageContext: MessageContext,
   shouldKeep: (resource: MessageResource) => boolean,
   parentResource: MessageResource = {},
 ): Struct | undefined {
-  const fieldsInVersion = descriptors.filter(
+  const fieldsInVersion = fieldDescriptors.filter(
     ({ from: minVersion, to: maxVersion }) =>
       messageContext.version >= minVersion && messageContext.version <= maxVersion,
   );
@@ -134,12 +134,12 @@ function resolveTopicNameAndId(
 /** Sets the error in the innermost struct with an error field; undefined if there is none. */
 export function withResourceError(
   response: Struct,
-  descriptors: readonly Place[],
+  fieldDescriptors: readonly Place[],
   version: number,
   resource: MessageResource,
   errorCode: number,
 ): Struct | undefined {
-  for (const { name, fields, from: minVersion, to: maxVersion } of descriptors) {
+  for (const { name, fields, from: minVersion, to: maxVersion } of fieldDescriptors) {
     if (fields === undefined || version < minVersion || version > maxVersion) continue;
     const fieldsInVersion = fields.filter((field) => version >= field.from && version <= field.to);
     const identity = buildIdentityFields(fieldsInVersion, resource);
@@ -175,9 +175,9 @@ export function withResourceError(
   return undefined;
 }
 
-const createEmptyLists = (descriptors: readonly Place[]): Struct =>
+const createEmptyLists = (fieldDescriptors: readonly Place[]): Struct =>
   Object.fromEntries(
-    descriptors.flatMap(({ name, fields }) => (fields === undefined ? [] : [[name, []]])),
+    fieldDescriptors.flatMap(({ name, fields }) => (fields === undefined ? [] : [[name, []]])),
   );
 
 /**
@@ -185,10 +185,12 @@ const createEmptyLists = (descriptors: readonly Place[]): Struct =>
  * there are none.
  */
 function buildIdentityFields(
-  descriptors: readonly Place[],
+  fieldDescriptors: readonly Place[],
   resource: MessageResource,
 ): Struct | undefined {
-  const identityFields = descriptors.filter(({ role }) => role !== undefined && role !== 'error');
+  const identityFields = fieldDescriptors.filter(
+    ({ role }) => role !== undefined && role !== 'error',
+  );
   const identityEntries = identityFields.flatMap(({ name, role }) => {
     const value = getValueByRole(resource, role);
     return value === undefined ? [] : [[name, value] as const];
@@ -207,10 +209,12 @@ const isTopicRole = (role: Place['role']): boolean => role === 'topic' || role =
 
 function isEntryOfResource(
   entry: Struct,
-  descriptors: readonly Place[],
+  fieldDescriptors: readonly Place[],
   resource: MessageResource,
 ): boolean {
-  const identityFields = descriptors.filter(({ role }) => role !== undefined && role !== 'error');
+  const identityFields = fieldDescriptors.filter(
+    ({ role }) => role !== undefined && role !== 'error',
+  );
   const hasSameValue = ({ name, role }: Place): boolean =>
     entry[name] !== undefined && entry[name] === getValueByRole(resource, role);
 

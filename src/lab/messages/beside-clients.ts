@@ -20,15 +20,15 @@ const BUSY_REQUEST_THRESHOLD = 3;
  */
 export async function runAtLowPriority<T>(
   source: InspectionSource,
-  work: (pacer: TimeSlicer) => Promise<T>,
+  work: (timeSlicer: TimeSlicer) => Promise<T>,
 ): Promise<T> {
   let requestCount = 0;
   let lastSeenRequestCount = 0;
   let isBusy = false;
   const interceptorRemovers = source.getBrokers().map((broker) =>
-    broker.intercept((next) => (head, connection, isLate) => {
+    broker.intercept((next) => (header, connection, isLate) => {
       requestCount++;
-      return next(head, connection, isLate);
+      return next(header, connection, isLate);
     }),
   );
 

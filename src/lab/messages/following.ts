@@ -114,7 +114,7 @@ export async function* tailRecords(
     const position: ReadPosition = {
       offset,
       leaderEpoch: topicPartition.leaderEpoch,
-      leastOffset: fromOffset ?? 0,
+      minOffset: fromOffset ?? 0,
     };
     return [index, position] as const;
   });
@@ -125,13 +125,13 @@ export async function* tailRecords(
     positionsByPartition: new Map(startPositions),
   };
 
-  const changes = new ChangeSignal(signal);
+  const changeSignal = new ChangeSignal(signal);
   yield EMPTY_BATCH;
 
   while (signal?.aborted !== true) {
     // Watch before reading, so that a record that arrives during the read ends the wait.
-    changes.reset();
-    const unwatch = source.watch?.({ topic }, changes);
+    changeSignal.reset();
+    const unwatch = source.watch?.({ topic }, changeSignal);
     let batch = EMPTY_BATCH;
 
     try {
@@ -159,7 +159,7 @@ export async function* tailRecords(
         await withTimeoutFallback(
           source.clock,
           source.pollIntervalMs,
-          changes.waitForChange(),
+          changeSignal.waitForChange(),
           undefined,
         );
       }
@@ -178,7 +178,7 @@ interface ReadPosition {
   /** The latest epoch whose log is known to have the records that were read. */
   readonly leaderEpoch: number;
   /** The caller's `from`. A truncation does not move the position below it. */
-  readonly leastOffset: number;
+  readonly minOffset: number;
 }
 
 interface Cursor {
@@ -242,14 +242,14 @@ async function resolveInitialPosition(
   const { index, leaderEpoch, epochStartOffset } = partition;
   const { from: fromOffset, isolation = 'read_committed' } = options;
   if (initialTopic === undefined || index >= initialTopic.partitionCount) {
-    return { offset: topic.getEndOffsetAtReset?.(index) ?? 0, leaderEpoch, leastOffset: 0 };
+    return { offset: topic.getEndOffsetAtReset?.(index) ?? 0, leaderEpoch, minOffset: 0 };
   }
 
   const offset = fromOffset ?? epochStartOffset ?? getReadableEndOffset(partition, isolation);
   const position: ReadPosition = {
     offset,
     leaderEpoch: initialTopic.leaderEpochs?.[index] ?? leaderEpoch,
-    leastOffset: fromOffset ?? 0,
+    minOffset: fromOffset ?? 0,
   };
   return validatePosition(position, partition, leaderEpoch);
 }
@@ -268,7 +268,7 @@ async function validatePosition(
   const epochEndOffset = await partition.fetchEpochEndOffset(position.leaderEpoch);
   if (epochEndOffset < 0) return { ...position, leaderEpoch };
 
-  const truncationOffset = Math.max(epochEndOffset, position.leastOffset);
+  const truncationOffset = Math.max(epochEndOffset, position.minOffset);
   return { ...position, leaderEpoch, offset: Math.min(position.offset, truncationOffset) };
 }
 
@@ -310,14 +310,14 @@ async function readNextBatch(
   } = options;
   const timeSlicer = new ClockTimeSlicer(clock, { areItemsLarge: true });
   const startedMs = clock.monotonic();
-  let bytes = 0;
+  let batchBytes = 0;
 
   const readRange = async (
     { partition, position, endOffset }: UnreadRange,
-    share: number,
+    maxRecords: number,
     part: TailBatchPart,
   ): Promise<ReadPosition> => {
-    let offset = endOffset - share;
+    let offset = endOffset - maxRecords;
     part.skippedCount += offset - position.offset;
 
     const records = readRecords(partition, { from: offset, to: endOffset }, isolation, timeSlicer);
@@ -330,8 +330,8 @@ async function readNextBatch(
 
       part.records.push(locatedRecord);
       offset = locatedRecord.record.offset + 1;
-      bytes += estimateMessageMemory(locatedRecord.record);
-      if (bytes >= MAX_BATCH_BYTES) return { ...position, offset };
+      batchBytes += estimateMessageMemory(locatedRecord.record);
+      if (batchBytes >= MAX_BATCH_BYTES) return { ...position, offset };
     }
 
     // After a loss of leadership the read may have ended early, so the rest is still unread.
@@ -350,10 +350,10 @@ async function readNextBatch(
     );
 
     for (const [index, range] of unreadRanges.entries()) {
-      if (bytes >= MAX_BATCH_BYTES) break;
+      if (batchBytes >= MAX_BATCH_BYTES) break;
       const position = await readRange(range, shares[index] ?? 0, part);
       // Moves the partition to the end, so that it does not starve the others.
-      if (bytes >= MAX_BATCH_BYTES) cursor.positionsByPartition.delete(range.partition.index);
+      if (batchBytes >= MAX_BATCH_BYTES) cursor.positionsByPartition.delete(range.partition.index);
       cursor.positionsByPartition.set(range.partition.index, position);
     }
     if (part.records.length > 0 || part.skippedCount > 0) parts.push(part);

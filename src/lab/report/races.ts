@@ -2,7 +2,7 @@
  * The races of a report. An explanation takes seconds, in which clients go on and meet further
  * delays.
  */
-import type { Race, Races } from '../worst-case/races.ts';
+import type { Race, RaceRegistry } from '../worst-case/races.ts';
 import { type ReportParts, SUSPICION_LEVELS } from './text.ts';
 
 const LATE_RECOVERY_EVIDENCE = 'It got past the delay only while this report was written';
@@ -12,7 +12,7 @@ const LATE_RECOVERY_EVIDENCE = 'It got past the delay only while this report was
  * failed lowers no suspicion.
  */
 export function createRaceLister(
-  races: Races | undefined,
+  races: RaceRegistry | undefined,
   sinceMs: number,
 ): () => ReportParts['races'] {
   if (races === undefined) return () => [];

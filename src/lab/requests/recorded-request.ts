@@ -71,29 +71,29 @@ export class RecordedRequest {
       readonly nodeId: number;
       readonly topics: readonly string[];
     },
-    head: ParsedRequestHeader,
+    header: ParsedRequestHeader,
     connection: MutableConnection,
     request: Struct,
   ) {
-    const { servedApi, body } = head;
+    const { servedApi, body } = header;
     this.id = identity.id;
     this.timeMs = identity.timeMs;
     this.nodeId = identity.nodeId;
 
     this.connectionId = connection.id;
-    this.clientId = head.clientId;
+    this.clientId = header.clientId;
     this.clientAddress = `${connection.remoteHost}:${connection.remotePort}`;
     const software = `${connection.clientSoftwareName} ${connection.clientSoftwareVersion}`;
     this.clientSoftware = software === 'unknown unknown' ? 'unknown' : software;
     this.listener = connection.listenerName;
 
     this.api = servedApi.api.name;
-    this.apiVersion = head.apiVersion;
-    this.correlationId = head.correlationId;
+    this.apiVersion = header.apiVersion;
+    this.correlationId = header.correlationId;
     this.topics = identity.topics;
     this.requestBytes = SIZE_PREFIX_BYTES + body.end;
     this.#apiName = servedApi.name;
-    this.#annotations = createRequestAnnotations(connection, head.correlationId);
+    this.#annotations = createRequestAnnotations(connection, header.correlationId);
 
     // The frames of requests with records are too large to keep.
     if (servedApi.name === 'produce' || hasSecrets(servedApi.name)) {

@@ -10,24 +10,24 @@ import { RecordedRequest } from './recorded-request.ts';
 
 /** Returns undefined for requests between brokers, and for unsupported versions. */
 export function createRecordedRequest(
-  head: ParsedRequestHeader,
+  header: ParsedRequestHeader,
   connection: MutableConnection,
   services: BrokerServices,
   allocateId: () => number,
 ): RecordedRequest | undefined {
-  const { servedApi, apiVersion } = head;
+  const { servedApi, apiVersion } = header;
   const isVersionSupported =
     apiVersion >= servedApi.minVersion && apiVersion <= servedApi.maxVersion;
   if (!isVersionSupported || servedApi.name === 'writeTxnMarkers') return undefined;
 
-  const request = decodeRequestBody(head);
-  if (isInterBrokerRequest(head, request)) return undefined;
+  const request = decodeRequestBody(header);
+  if (isInterBrokerRequest(header, request)) return undefined;
 
   const { clock, nodeId } = services;
-  const topics = extractTopics(request, head, services);
+  const topics = extractTopics(request, header, services);
   return new RecordedRequest(
     { id: allocateId(), timeMs: clock.now(), nodeId, topics },
-    head,
+    header,
     connection,
     request,
   );

@@ -45,9 +45,9 @@ export const getRequestAnnotations = (
 /** A fault takes precedence, whichever layer sees the request first. */
 export function annotateErrorSource(
   connection: MutableConnection,
-  head: ParsedRequestHeader,
+  header: ParsedRequestHeader,
   source: ErrorSource,
 ): void {
-  const annotations = getRequestAnnotations(connection, head);
+  const annotations = getRequestAnnotations(connection, header);
   if (annotations.errorSource !== 'fault') annotations.errorSource = source;
 }

@@ -39,7 +39,7 @@ export interface RequestBatch {
 interface Subscriber {
   readonly filter: RequestFilter;
   queuedRequests: RecordedRequest[];
-  skipped: number;
+  skippedCount: number;
   wake(): void;
 }
 
@@ -51,8 +51,8 @@ export class RequestRecorder {
   /** Records the requests of this broker, in addition to those already recorded. */
   record({ services, intercept }: RunningBroker): void {
     intercept(
-      (next) => (head, connection, isLate) =>
-        this.#record(services, () => next(head, connection, isLate), head, connection),
+      (next) => (header, connection, isLate) =>
+        this.#record(services, () => next(header, connection, isLate), header, connection),
       true,
     );
   }
@@ -75,7 +75,7 @@ export class RequestRecorder {
     const subscriber: Subscriber = {
       filter,
       queuedRequests: [],
-      skipped: 0,
+      skippedCount: 0,
       wake: () => undefined,
     };
 
@@ -92,9 +92,9 @@ export class RequestRecorder {
         }
         if (subscriber.queuedRequests.length === 0) continue;
 
-        const { queuedRequests: requests, skipped: skippedCount } = subscriber;
+        const { queuedRequests: requests, skippedCount } = subscriber;
         subscriber.queuedRequests = [];
-        subscriber.skipped = 0;
+        subscriber.skippedCount = 0;
         yield { requests, skipped: skippedCount };
       }
     } finally {
@@ -106,10 +106,10 @@ export class RequestRecorder {
   #record(
     services: BrokerServices,
     forward: () => ReturnType<Dispatch>,
-    head: ParsedRequestHeader,
+    header: ParsedRequestHeader,
     connection: MutableConnection,
   ): ReturnType<Dispatch> {
-    const request = createRecordedRequest(head, connection, services, () => this.#nextId++);
+    const request = createRecordedRequest(header, connection, services, () => this.#nextId++);
     if (request === undefined) return forward();
 
     this.#recentRequests.add(request);
@@ -141,7 +141,7 @@ function deliver(subscriber: Subscriber, request: RecordedRequest): void {
   if (subscriber.queuedRequests.length < MAX_QUEUED_REQUESTS) {
     subscriber.queuedRequests.push(request);
   } else {
-    subscriber.skipped++;
+    subscriber.skippedCount++;
   }
   subscriber.wake();
 }

@@ -34,7 +34,7 @@ export interface SampledRequestBatch {
 }
 
 interface Watcher {
-  readonly changes: ChangeSignal;
+  readonly changeSignal: ChangeSignal;
   requests: RecordedRequest[];
   unsampledCounts: Map<string, UnsampledRequestCount>;
 }
@@ -62,7 +62,7 @@ export class RequestSampler {
   /** Yields the requests since the previous batch, until `signal` is aborted. */
   async *follow(signal: AbortSignal): AsyncGenerator<SampledRequestBatch> {
     const watcher: Watcher = {
-      changes: new ChangeSignal(signal),
+      changeSignal: new ChangeSignal(signal),
       requests: [],
       unsampledCounts: new Map(),
     };
@@ -71,13 +71,13 @@ export class RequestSampler {
 
     try {
       while (!signal.aborted) {
-        watcher.changes.reset();
+        watcher.changeSignal.reset();
         this.#sampleCountByKey.clear();
         this.#totalSampleCount = 0;
 
         const { requests, unsampledCounts } = watcher;
         if (requests.length === 0 && unsampledCounts.size === 0) {
-          await watcher.changes.waitForChange();
+          await watcher.changeSignal.waitForChange();
           continue;
         }
 
@@ -94,41 +94,42 @@ export class RequestSampler {
   #startSampling(): void {
     this.#recentRequests.clear();
     this.#removeInterceptor = this.#getBroker().intercept(
-      (next) => (head, connection, isLate) => this.#sampleRequest(next, head, connection, isLate),
+      (next) => (header, connection, isLate) =>
+        this.#sampleRequest(next, header, connection, isLate),
       true,
     );
   }
 
   #sampleRequest(
     next: Dispatch,
-    head: ParsedRequestHeader,
+    header: ParsedRequestHeader,
     connection: MutableConnection,
     isLate?: boolean,
   ): ResponseChunks | Promise<ResponseChunks> {
-    const key = `${connection.id} ${head.servedApi.name}`;
+    const key = `${connection.id} ${header.servedApi.name}`;
     const sampleCount = this.#sampleCountByKey.get(key) ?? 0;
     if (sampleCount >= MAX_SAMPLES_PER_API || this.#totalSampleCount >= MAX_SAMPLES_PER_BATCH) {
-      this.#countUnsampledRequest(key, head, connection);
-      return next(head, connection, isLate);
+      this.#countUnsampledRequest(key, header, connection);
+      return next(header, connection, isLate);
     }
 
     const { services } = this.#getBroker();
-    const request = createRecordedRequest(head, connection, services, () => this.#nextId++);
-    if (request === undefined) return next(head, connection, isLate);
+    const request = createRecordedRequest(header, connection, services, () => this.#nextId++);
+    if (request === undefined) return next(header, connection, isLate);
     this.#sampleCountByKey.set(key, sampleCount + 1);
     this.#totalSampleCount++;
 
     const startedMs = services.clock.monotonic();
-    return tapResponse(next(head, connection, isLate), (response) => {
+    return tapResponse(next(header, connection, isLate), (response) => {
       request.answered(response, services.clock.monotonic() - startedMs);
       deleteRequestAnnotations(connection, request.correlationId);
       this.#recentRequests.add(request);
 
-      for (const { requests, changes } of this.#watchers) {
+      for (const { requests, changeSignal } of this.#watchers) {
         requests.push(request);
         // Other watchers go on while one of them does not read its stream.
         if (requests.length > MAX_STORED_REQUESTS) requests.shift();
-        changes.wake();
+        changeSignal.wake();
       }
     });
   }
@@ -138,7 +139,7 @@ export class RequestSampler {
     { servedApi }: ParsedRequestHeader,
     { id: connectionId }: MutableConnection,
   ): void {
-    for (const { unsampledCounts, changes } of this.#watchers) {
+    for (const { unsampledCounts, changeSignal } of this.#watchers) {
       const existingCount = unsampledCounts.get(key);
       if (existingCount !== undefined) {
         existingCount.requests++;
@@ -149,7 +150,7 @@ export class RequestSampler {
           api: servedApi.api.name,
           requests: 1,
         });
-        changes.wake();
+        changeSignal.wake();
       }
     }
   }

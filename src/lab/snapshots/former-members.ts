@@ -20,7 +20,7 @@ import { JOIN_GROUP_MEMBER_EPOCH } from '../../wire/special-values.ts';
  */
 const HEARTBEAT_INTERVAL_MS = 500;
 /** Clients that send older versions of JoinGroup give up all partitions before they join. */
-const COOPERATIVE_FROM_VERSION = 4;
+const MIN_COOPERATIVE_JOIN_GROUP_VERSION = 4;
 
 interface GroupMemberRequest {
   readonly groupId: string;
@@ -37,7 +37,7 @@ export function createFormerMembersLayer(survivors: SurvivingClients): DispatchM
   /** Connections and groups on which a former member has not got a new assignment yet. */
   const unassignedKeys = new Set<string>();
   /** The member id that the coordinator has assigned, by connection and group. */
-  const assignedIds = new Map<string, string>();
+  const assignedMemberIds = new Map<string, string>();
 
   /**
    * kafkajs joins once for each broker that reports the deleted topics. If each join got its own
@@ -46,40 +46,40 @@ export function createFormerMembersLayer(survivors: SurvivingClients): DispatchM
    */
   async function handleJoinGroup(
     connectionGroupKey: string,
-    head: ParsedRequestHeader,
+    header: ParsedRequestHeader,
     request: GroupMemberRequest,
     forward: () => ReturnType<Dispatch>,
   ) {
-    const memberId = assignedIds.get(connectionGroupKey);
+    const memberId = assignedMemberIds.get(connectionGroupKey);
     if (request.memberId === '' && memberId !== undefined) {
       const errorResponse = buildErrorResponse(
         'joinGroup',
         request as never,
         ErrorCode.MEMBER_ID_REQUIRED,
-        head.apiVersion,
+        header.apiVersion,
       );
-      return encodeResponseToRequest(head, { ...errorResponse, memberId });
+      return encodeResponseToRequest(header, { ...errorResponse, memberId });
     }
 
     const encodedResponse = await forward();
     if (encodedResponse === undefined) return encodedResponse;
 
     const response = (await decodeResponseBody(
-      head,
+      header,
       encodedResponse,
     )) as unknown as JoinGroupResponse;
     if (response.errorCode === ErrorCode.MEMBER_ID_REQUIRED) {
-      assignedIds.set(connectionGroupKey, response.memberId);
+      assignedMemberIds.set(connectionGroupKey, response.memberId);
     }
     if (response.errorCode === ErrorCode.UNKNOWN_MEMBER_ID && request.memberId === memberId) {
-      assignedIds.delete(connectionGroupKey);
+      assignedMemberIds.delete(connectionGroupKey);
     }
-    return encodeResponseToRequest(head, response);
+    return encodeResponseToRequest(header, response);
   }
 
   /** In groups with member epochs, a member keeps its id when it joins again. */
   async function handleHeartbeat(
-    head: ParsedRequestHeader,
+    header: ParsedRequestHeader,
     request: GroupMemberRequest,
     membership: Membership,
     forward: () => ReturnType<Dispatch>,
@@ -98,8 +98,13 @@ export function createFormerMembersLayer(survivors: SurvivingClients): DispatchM
           ? ErrorCode.UNKNOWN_MEMBER_ID
           : ErrorCode.NONE;
       const { memberId, memberEpoch } = request;
-      return encodeResponseToRequest(head, {
-        ...buildErrorResponse(head.servedApi.name, request as never, errorCode, head.apiVersion),
+      return encodeResponseToRequest(header, {
+        ...buildErrorResponse(
+          header.servedApi.name,
+          request as never,
+          errorCode,
+          header.apiVersion,
+        ),
         memberId,
         memberEpoch,
       });
@@ -108,19 +113,19 @@ export function createFormerMembersLayer(survivors: SurvivingClients): DispatchM
     const encodedResponse = await forward();
     if (encodedResponse === undefined) return encodedResponse;
 
-    const response = await decodeResponseBody(head, encodedResponse);
-    return encodeResponseToRequest(head, {
+    const response = await decodeResponseBody(header, encodedResponse);
+    return encodeResponseToRequest(header, {
       ...response,
       heartbeatIntervalMs: Math.min(Number(response['heartbeatIntervalMs']), HEARTBEAT_INTERVAL_MS),
     });
   }
 
-  return (next) => (head, connection, isLate) => {
-    const forward = (): ReturnType<Dispatch> => next(head, connection, isLate);
-    if (!GROUP_MEMBER_APIS.has(head.servedApi.name)) return forward();
+  return (next) => (header, connection, isLate) => {
+    const forward = (): ReturnType<Dispatch> => next(header, connection, isLate);
+    if (!GROUP_MEMBER_APIS.has(header.servedApi.name)) return forward();
 
-    const request = decodeRequestBody(head) as unknown as GroupMemberRequest;
-    const survivor = findSurvivingClient(survivors, head.clientId, connection);
+    const request = decodeRequestBody(header) as unknown as GroupMemberRequest;
+    const survivor = findSurvivingClient(survivors, header.clientId, connection);
     const membership = survivor?.memberships.find(({ groupId }) => groupId === request.groupId);
     if (membership === undefined) return forward();
 
@@ -128,13 +133,13 @@ export function createFormerMembersLayer(survivors: SurvivingClients): DispatchM
     const isFormerMember = formerMemberIds.has(request.memberId);
     if (isFormerMember && membership.type === 'classic') unassignedKeys.add(connectionGroupKey);
 
-    const leavingMemberIds = getLeavingMemberIds(head, request);
+    const leavingMemberIds = getLeavingMemberIds(header, request);
     membership.memberIds = membership.memberIds.filter((id) => !leavingMemberIds.includes(id));
-    if (leavingMemberIds.some((id) => id === assignedIds.get(connectionGroupKey))) {
-      assignedIds.delete(connectionGroupKey);
+    if (leavingMemberIds.some((id) => id === assignedMemberIds.get(connectionGroupKey))) {
+      assignedMemberIds.delete(connectionGroupKey);
     }
 
-    switch (head.servedApi.name) {
+    switch (header.servedApi.name) {
       case 'heartbeat':
       case 'leaveGroup':
         return forward();
@@ -143,20 +148,20 @@ export function createFormerMembersLayer(survivors: SurvivingClients): DispatchM
         return forward();
       case 'joinGroup':
         // kafka-go would wait five seconds after an error.
-        if (isFormerMember && head.apiVersion < COOPERATIVE_FROM_VERSION) {
+        if (isFormerMember && header.apiVersion < MIN_COOPERATIVE_JOIN_GROUP_VERSION) {
           const newMemberRequest = { ...(request as unknown as JoinGroupRequest), memberId: '' };
-          return next(withRequest(head, newMemberRequest), connection, isLate);
+          return next(withRequest(header, newMemberRequest), connection, isLate);
         }
         return isFormerMember
           ? forward()
-          : handleJoinGroup(connectionGroupKey, head, request, forward);
+          : handleJoinGroup(connectionGroupKey, header, request, forward);
       case 'offsetCommit':
         // aiokafka forgets its member id, and then commits its positions as a consumer without a
         // group does.
         if (!isFormerMember && !unassignedKeys.has(connectionGroupKey)) return forward();
-        return acknowledgeWithoutStoring(head, request as unknown as OffsetCommitRequest);
+        return acknowledgeWithoutStoring(header, request as unknown as OffsetCommitRequest);
       default:
-        return handleHeartbeat(head, request, membership, forward);
+        return handleHeartbeat(header, request, membership, forward);
     }
   };
 }

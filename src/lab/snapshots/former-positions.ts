@@ -46,7 +46,7 @@ import { NO_EPOCH } from '../../wire/special-values.ts';
 import { formatPartitionName } from '../../wire/topic-name.ts';
 
 /** Clients that send topic ids also check their positions by leader epochs. */
-const TOPIC_IDS_FROM_VERSION = 13;
+const MIN_TOPIC_ID_FETCH_VERSION = 13;
 const JAVA_CLIENT_SOFTWARE_NAME = 'apache-kafka-java';
 /** How long an empty response is delayed, so that the consumer does not spin. */
 const EMPTY_RESPONSE_DELAY_MS = 25;
@@ -84,7 +84,7 @@ interface ConnectionProgress {
 
 /** A request of a survivor. */
 interface InterceptedCall {
-  readonly head: ParsedRequestHeader;
+  readonly header: ParsedRequestHeader;
   readonly connection: MutableConnection;
   readonly survivor: SurvivingClient;
   readonly progress: ConnectionProgress;
@@ -96,8 +96,8 @@ const toPartitionName = ({ topic, partition }: TopicPartition): string =>
 
 export function createFormerPositionsLayer(survivors: SurvivingClients): DispatchMiddleware {
   const positions = new FormerPositions(survivors);
-  return (next) => (head, connection, isLate) =>
-    positions.handleRequest(head, connection, () => next(head, connection, isLate));
+  return (next) => (header, connection, isLate) =>
+    positions.handleRequest(header, connection, () => next(header, connection, isLate));
 }
 
 class FormerPositions {
@@ -124,16 +124,16 @@ class FormerPositions {
   }
 
   handleRequest(
-    head: ParsedRequestHeader,
+    header: ParsedRequestHeader,
     connection: MutableConnection,
     forward: InterceptedCall['forward'],
   ): ReturnType<Dispatch> {
-    const { name } = head.servedApi;
-    const survivor = findSurvivingClient(this.#survivors, head.clientId, connection);
+    const { name } = header.servedApi;
+    const survivor = findSurvivingClient(this.#survivors, header.clientId, connection);
     if (survivor === undefined) return forward();
 
     if (name === 'offsetFetch') {
-      const offsetFetchRequest = decodeRequestBody(head) as unknown as OffsetFetchRequest;
+      const offsetFetchRequest = decodeRequestBody(header) as unknown as OffsetFetchRequest;
       return this.#countOffsetFetch(survivor, offsetFetchRequest).then(forward);
     }
 
@@ -146,11 +146,11 @@ class FormerPositions {
       survivor.connections.get(connection.id)?.wasFetching === true;
     if (!wasConsumer) return forward();
 
-    const request = decodeRequestBody(head);
-    if (isInterBrokerRequest(head, request)) return forward();
+    const request = decodeRequestBody(header);
+    if (isInterBrokerRequest(header, request)) return forward();
 
     const call = {
-      head,
+      header,
       connection,
       survivor,
       progress: this.#getOrCreateProgress(connection),
@@ -200,9 +200,9 @@ class FormerPositions {
     return (this.#offsetFetchCounts.get(membership) ?? 0) >= membership.memberIds.length;
   }
 
-  #countReader(survivor: SurvivingClient, name: string): void {
+  #countReader(survivor: SurvivingClient, partitionName: string): void {
     const readerCounts = this.#readerCountsByClient.get(survivor) ?? new Map<string, number>();
-    readerCounts.set(name, (readerCounts.get(name) ?? 0) + 1);
+    readerCounts.set(partitionName, (readerCounts.get(partitionName) ?? 0) + 1);
     this.#readerCountsByClient.set(survivor, readerCounts);
   }
 
@@ -216,17 +216,17 @@ class FormerPositions {
     { topic, topicId }: FetchRequest['topics'][number],
   ): string | undefined {
     const { topicsById, topicsByName } = this.#survivors.runningBroker.services.image;
-    if (apiVersion >= TOPIC_IDS_FROM_VERSION) return topicsById.get(topicId)?.name;
+    if (apiVersion >= MIN_TOPIC_ID_FETCH_VERSION) return topicsById.get(topicId)?.name;
     return topicsByName.get(topic)?.name;
   }
 
   #handleFetch(call: InterceptedCall, request: FetchRequest): ReturnType<Dispatch> {
-    const { head, survivor, connection, progress } = call;
+    const { header, survivor, connection, progress } = call;
     const isIncremental = request.sessionEpoch > 0;
 
     // A request in a session does not show all positions.
     if (isIncremental && !progress.hasSession && survivor.connections.has(connection.id)) {
-      return encodeResponseToRequest(head, {
+      return encodeResponseToRequest(header, {
         errorCode: ErrorCode.FETCH_SESSION_ID_NOT_FOUND,
         sessionId: 0,
         responses: [],
@@ -234,7 +234,7 @@ class FormerPositions {
     }
 
     const positions = request.topics.flatMap((fetchTopic) => {
-      const topic = this.#resolveTopicName(head, fetchTopic);
+      const topic = this.#resolveTopicName(header, fetchTopic);
       if (topic === undefined) return [];
       return fetchTopic.partitions.map(({ partition, fetchOffset }) => ({
         topic,
@@ -309,7 +309,7 @@ class FormerPositions {
   }
 
   async #handleOffsetForLeaderEpoch(
-    { head, survivor, forward }: InterceptedCall,
+    { header, survivor, forward }: InterceptedCall,
     request: OffsetForLeaderEpochRequest,
   ): Promise<ResponseChunks> {
     const memberships = survivor.memberships.filter((membership) =>
@@ -322,9 +322,9 @@ class FormerPositions {
       'offsetForLeaderEpoch',
       request,
       ErrorCode.NOT_LEADER_OR_FOLLOWER,
-      head.apiVersion,
+      header.apiVersion,
     );
-    return encodeResponseToRequest(head, response);
+    return encodeResponseToRequest(header, response);
   }
 
   async #haveAllRejoined(
@@ -361,10 +361,14 @@ class FormerPositions {
     memberships: readonly Membership[],
   ): Promise<ResponseChunks> {
     const { survivor, connection, progress } = call;
-    const hasEpochs = request.topics.every(({ partitions }) =>
+    const hasLeaderEpochs = request.topics.every(({ partitions }) =>
       partitions.every((fetchPartition) => fetchPartition.currentLeaderEpoch !== NO_EPOCH),
     );
-    if (!progress.isNotifiedOfDeletion && !hasEpochs && survivor.connections.has(connection.id)) {
+    if (
+      !progress.isNotifiedOfDeletion &&
+      !hasLeaderEpochs &&
+      survivor.connections.has(connection.id)
+    ) {
       progress.isNotifiedOfDeletion = true;
       return this.#buildEmptyFetchResponse(
         call,
@@ -389,12 +393,12 @@ class FormerPositions {
 
   /** Ends the fetch session, so that the next request shows all positions again. */
   #buildEmptyFetchResponse(
-    { head }: InterceptedCall,
+    { header }: InterceptedCall,
     request: FetchRequest,
     getErrorCode: (topicPartition: TopicPartition) => ErrorCode,
   ): ResponseChunks {
     if (request.sessionEpoch > 0) {
-      return encodeResponseToRequest(head, {
+      return encodeResponseToRequest(header, {
         errorCode: ErrorCode.FETCH_SESSION_ID_NOT_FOUND,
         sessionId: 0,
         responses: [],
@@ -402,11 +406,11 @@ class FormerPositions {
     }
 
     const unknownTopicError =
-      head.apiVersion >= TOPIC_IDS_FROM_VERSION
+      header.apiVersion >= MIN_TOPIC_ID_FETCH_VERSION
         ? ErrorCode.UNKNOWN_TOPIC_ID
         : ErrorCode.UNKNOWN_TOPIC_OR_PARTITION;
     const responses = request.topics.map((fetchTopic) => {
-      const topic = this.#resolveTopicName(head, fetchTopic);
+      const topic = this.#resolveTopicName(header, fetchTopic);
       const partitions = fetchTopic.partitions.map(({ partition, fetchOffset }) => {
         const errorCode =
           topic === undefined ? unknownTopicError : getErrorCode({ topic, partition });
@@ -422,7 +426,7 @@ class FormerPositions {
       return { topic: fetchTopic.topic, topicId: fetchTopic.topicId, partitions };
     });
 
-    return encodeResponseToRequest(head, { errorCode: ErrorCode.NONE, sessionId: 0, responses });
+    return encodeResponseToRequest(header, { errorCode: ErrorCode.NONE, sessionId: 0, responses });
   }
 
   /** Returns the partitions in which the consumer still has its position in the former log. */
@@ -431,7 +435,7 @@ class FormerPositions {
     memberships: readonly Membership[],
     positions: readonly FetchPosition[],
   ): Promise<ReadonlySet<string>> {
-    const { head, survivor, connection, progress } = call;
+    const { header, survivor, connection, progress } = call;
     const { runningBroker } = this.#survivors;
     const formerConnection = survivor.connections.get(connection.id);
     if (formerConnection === undefined) return new Set();
@@ -445,7 +449,7 @@ class FormerPositions {
       (position) =>
         position.offset > this.#getEndOffsetAtReset(position) &&
         !progress.listOffsetsPartitions.has(toPartitionName(position)) &&
-        (head.apiVersion < TOPIC_IDS_FROM_VERSION || isBeyondLogEnd(position)),
+        (header.apiVersion < MIN_TOPIC_ID_FETCH_VERSION || isBeyondLogEnd(position)),
     );
     if (positionsBeyondResetEnd.length === 0) return new Set();
 
@@ -470,7 +474,7 @@ class FormerPositions {
     call: InterceptedCall,
     request: ListOffsetsRequest,
   ): Promise<ResponseChunks> {
-    const { head, progress } = call;
+    const { header, progress } = call;
     const partitionsNeedingResetEnd = new Set<string>();
     for (const { name: topic, partitions } of request.topics) {
       for (const { partitionIndex: partition, timestamp } of partitions) {
@@ -489,7 +493,7 @@ class FormerPositions {
     }
 
     const response = (await decodeResponseBody(
-      head,
+      header,
       encodedResponse,
     )) as unknown as ListOffsetsResponse;
     const topics = response.topics.map(({ name: topic, partitions }) => ({
@@ -516,7 +520,7 @@ class FormerPositions {
       }),
     }));
 
-    return encodeResponseToRequest(head, { ...response, topics });
+    return encodeResponseToRequest(header, { ...response, topics });
   }
 
   /**
@@ -527,16 +531,21 @@ class FormerPositions {
     { survivor, progress }: InterceptedCall,
     topicPartition: TopicPartition,
   ): Promise<boolean> {
-    const name = toPartitionName(topicPartition);
-    if (progress.fetchedPartitions.has(name) && !progress.unconfirmedPartitions.has(name)) {
+    const partitionName = toPartitionName(topicPartition);
+    if (
+      progress.fetchedPartitions.has(partitionName) &&
+      !progress.unconfirmedPartitions.has(partitionName)
+    ) {
       return false;
     }
 
     const memberships = survivor.memberships.filter((membership) =>
       isConsumingTopic(membership, topicPartition.topic),
     );
-    const readerCount = this.#readerCountsByClient.get(survivor)?.get(name) ?? 0;
-    const offsetFetches = memberships.map((membership) => this.#offsetFetchCounts.get(membership));
+    const readerCount = this.#readerCountsByClient.get(survivor)?.get(partitionName) ?? 0;
+    const offsetFetchCounts = memberships.map((membership) =>
+      this.#offsetFetchCounts.get(membership),
+    );
 
     const pendingMemberships = readerCount < memberships.length ? memberships : [];
     const groups = await Promise.all(
@@ -547,7 +556,7 @@ class FormerPositions {
     const owningGroups = groups.filter((group) =>
       isPartitionOwner(survivor, group, topicPartition),
     );
-    if (owningGroups.length <= readerCount && !progress.outOfRangePartitions.has(name)) {
+    if (owningGroups.length <= readerCount && !progress.outOfRangePartitions.has(partitionName)) {
       return false;
     }
 
@@ -555,9 +564,10 @@ class FormerPositions {
     const members = owningGroups.flatMap((group) =>
       group?.members.map(({ memberId, memberEpoch }) => [memberId, memberEpoch]),
     );
-    const state = JSON.stringify([members, offsetFetches]);
-    if (progress.memberStateAtEndLookup.get(name) === state) return false;
-    if (!owningGroups.some(isRebalancing)) progress.memberStateAtEndLookup.set(name, state);
+    const memberState = JSON.stringify([members, offsetFetchCounts]);
+    if (progress.memberStateAtEndLookup.get(partitionName) === memberState) return false;
+    if (!owningGroups.some(isRebalancing))
+      progress.memberStateAtEndLookup.set(partitionName, memberState);
     return true;
   }
 }

@@ -59,8 +59,8 @@ export function captureTopicIds({ services }: RunningBroker): () => void {
   };
 }
 
-const hasTopicIdFields = (descriptors: readonly Place[], version: number): boolean =>
-  descriptors.some(
+const hasTopicIdFields = (fieldDescriptors: readonly Place[], version: number): boolean =>
+  fieldDescriptors.some(
     ({ role, from: minVersion, to: maxVersion, fields = [] }) =>
       version >= minVersion &&
       version <= maxVersion &&
@@ -69,11 +69,11 @@ const hasTopicIdFields = (descriptors: readonly Place[], version: number): boole
 
 function mapTopicIds(
   message: Struct,
-  descriptors: readonly Place[],
+  fieldDescriptors: readonly Place[],
   mapId: (topicId: string) => string,
 ): Struct {
   const mappedMessage = { ...message };
-  for (const { name, role, fields } of descriptors) {
+  for (const { name, role, fields } of fieldDescriptors) {
     const value = message[name];
     if (role === 'topicId' && typeof value === 'string') mappedMessage[name] = mapId(value);
     if (fields !== undefined && Array.isArray(value)) {
@@ -87,50 +87,50 @@ function mapTopicIds(
 export const createTopicIdTranslationLayer =
   ({ services }: RunningBroker): DispatchMiddleware =>
   (next) => {
-    const dispatchTranslated: Dispatch = (head, connection, isLate) => {
-      const { name } = head.servedApi;
-      const formerIds = new Map<string, string>();
-      const request = mapTopicIds(decodeRequestBody(head), PLACES[name].request, (topicId) => {
+    const dispatchTranslated: Dispatch = (header, connection, isLate) => {
+      const { name } = header.servedApi;
+      const formerIdByNewId = new Map<string, string>();
+      const request = mapTopicIds(decodeRequestBody(header), PLACES[name].request, (topicId) => {
         const isKnown = services.image.topicsById.has(topicId);
         const newId = isKnown ? undefined : idMappingsByBroker.get(services)?.get(topicId);
-        if (newId !== undefined) formerIds.set(newId, topicId);
+        if (newId !== undefined) formerIdByNewId.set(newId, topicId);
         return newId ?? topicId;
       });
 
       const isFetch = name === 'fetch';
-      if (formerIds.size === 0 || (isFetch && Number(request['sessionEpoch']) > 0)) {
-        return next(head, connection, isLate);
+      if (formerIdByNewId.size === 0 || (isFetch && Number(request['sessionEpoch']) > 0)) {
+        return next(header, connection, isLate);
       }
 
       // Responses in a session contain topics that the request does not name.
       const translatedRequest = isFetch ? { ...request, ...NO_SESSION } : request;
-      const pendingResponse = next(withRequest(head, translatedRequest), connection, isLate);
+      const pendingResponse = next(withRequest(header, translatedRequest), connection, isLate);
 
       return Promise.resolve(pendingResponse).then(async (encodedResponse) => {
         if (encodedResponse === undefined) return encodedResponse;
-        const response = await decodeResponseBody(head, encodedResponse);
+        const response = await decodeResponseBody(header, encodedResponse);
         const translatedResponse = mapTopicIds(
           response,
           PLACES[name].response,
-          (topicId) => formerIds.get(topicId) ?? topicId,
+          (topicId) => formerIdByNewId.get(topicId) ?? topicId,
         );
-        return encodeResponseToRequest(head, translatedResponse);
+        return encodeResponseToRequest(header, translatedResponse);
       });
     };
 
-    return (head, connection, isLate) => {
-      const { name } = head.servedApi;
+    return (header, connection, isLate) => {
+      const { name } = header.servedApi;
       // franz-go never changes the id that it knows for a topic name.
       const shouldTranslate =
         !UNTRANSLATED_APIS.has(name) ||
         (name === 'fetch' && connection.clientSoftwareName === FRANZ_GO_SOFTWARE_NAME);
-      if (!shouldTranslate || !hasTopicIdFields(PLACES[name].request, head.apiVersion)) {
-        return next(head, connection, isLate);
+      if (!shouldTranslate || !hasTopicIdFields(PLACES[name].request, header.apiVersion)) {
+        return next(header, connection, isLate);
       }
 
       // The new ids are known only when the replacement has ended.
       const pendingReplacement = getPendingTopicReplacement(services);
-      if (pendingReplacement === undefined) return dispatchTranslated(head, connection, isLate);
-      return pendingReplacement.then(() => dispatchTranslated(head, connection, isLate));
+      if (pendingReplacement === undefined) return dispatchTranslated(header, connection, isLate);
+      return pendingReplacement.then(() => dispatchTranslated(header, connection, isLate));
     };
   };

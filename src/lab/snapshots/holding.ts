@@ -32,14 +32,14 @@ export function holdRequests(
   runningBroker: RunningBroker,
   willReplaceTopics: boolean,
 ): RequestHold {
-  const { layer, open } = createRequestGate(
-    (head) => isFollowerRequest(head) || isConnectingBroker(head, runningBroker),
+  const { middleware, open: openGate } = createRequestGate(
+    (header) => isFollowerRequest(header) || isConnectingBroker(header, runningBroker),
   );
-  const removeLayer = runningBroker.intercept(layer);
-  const cleanups = [open, removeLayer];
+  const removeLayer = runningBroker.intercept(middleware);
+  const cleanups = [openGate, removeLayer];
   if (runningBroker.worstCase !== undefined) cleanups.push(runningBroker.worstCase.suspend());
 
-  const existingConnections = [...runningBroker.connections()];
+  const existingConnections = [...runningBroker.listConnections()];
   const ready = waitForPendingWrites(runningBroker).then(() => {
     if (!willReplaceTopics) return;
     cleanups.push(captureTopicIds(runningBroker));
@@ -61,9 +61,9 @@ export function holdRequests(
  * Requests of followers are not held, because records that coordinators write during the change
  * have to be replicated.
  */
-const isFollowerRequest = (head: ParsedRequestHeader): boolean =>
-  (head.servedApi.name === 'fetch' || head.servedApi.name === 'offsetForLeaderEpoch') &&
-  isInterBrokerRequest(head, decodeRequestBody(head));
+const isFollowerRequest = (header: ParsedRequestHeader): boolean =>
+  (header.servedApi.name === 'fetch' || header.servedApi.name === 'offsetForLeaderEpoch') &&
+  isInterBrokerRequest(header, decodeRequestBody(header));
 
 /**
  * A follower needs a new connection if the leader of a new partition led none of its partitions

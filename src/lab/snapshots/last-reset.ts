@@ -16,7 +16,7 @@ export interface FormerMember {
   readonly connectionIds: readonly number[];
   readonly subscribedTopics: readonly string[];
   /** The topics of its state stores, if it belongs to Kafka Streams. */
-  readonly changelogs: readonly string[];
+  readonly changelogTopics: readonly string[];
 }
 
 export interface FormerClient {
@@ -81,7 +81,7 @@ export function beginRecordingReset(
   const { services } = runningBroker;
   const { clock } = services;
   const startMs = clock.now();
-  const connections = [...runningBroker.connections()];
+  const connections = [...runningBroker.listConnections()];
   const connectionIds = new Set(connections.map(({ id }) => id));
 
   const previousReset = getLastReset(runningBroker);
@@ -156,7 +156,7 @@ function findChangelogTopics(
 
 function toFormerMembers(
   { groupId, members }: GroupDescription,
-  changelogs: readonly string[],
+  changelogTopics: readonly string[],
   connections: readonly ClientConnection[],
   earlierMembers: readonly FormerMember[],
 ): readonly FormerMember[] {
@@ -190,7 +190,9 @@ function toFormerMembers(
         groupId,
         ...client,
         subscribedTopics: topics,
-        changelogs: [...new Set([...(earlierMember?.changelogs ?? []), ...changelogs])],
+        changelogTopics: [
+          ...new Set([...(earlierMember?.changelogTopics ?? []), ...changelogTopics]),
+        ],
       },
     ];
   });

@@ -172,7 +172,7 @@ export interface SnapshotNode {
 }
 
 const POLL_INTERVAL_MS = 5;
-const TIMEOUT_MS = 30_000;
+const WAIT_TIMEOUT_MS = 30_000;
 /**
  * Maximum time to hold client requests. It releases clients if the process that requested the hold
  * has died.
@@ -230,11 +230,11 @@ export class NodeSnapshots implements SnapshotNode {
       );
     }
 
-    const recover = willReplaceTopics
+    const recoverClients = willReplaceTopics
       ? prepareRecovery(this.#broker.getRunningBroker(), this.#broker.machineClock)
       : undefined;
     const { ready, release } = holdRequests(this.#broker.getRunningBroker(), willReplaceTopics);
-    const endReplacing = willReplaceTopics
+    const endTopicReplacement = willReplaceTopics
       ? beginTopicReplacement(this.#broker.getRunningBroker())
       : undefined;
 
@@ -242,9 +242,9 @@ export class NodeSnapshots implements SnapshotNode {
     this.#releaseHold = () => {
       this.#releaseHold = () => undefined;
       timer.cancel();
-      recover?.(this.#formerGroups);
+      recoverClients?.(this.#formerGroups);
       this.#formerGroups = [];
-      endReplacing?.();
+      endTopicReplacement?.();
       release();
     };
 
@@ -590,13 +590,13 @@ export class NodeSnapshots implements SnapshotNode {
 
   readonly #waitUntil: WaitUntil = async (description, isDone) => {
     const { machineClock } = this.#broker;
-    const deadline = machineClock.monotonic() + TIMEOUT_MS;
+    const deadlineMs = machineClock.monotonic() + WAIT_TIMEOUT_MS;
 
     while (!(await isDone())) {
-      if (machineClock.monotonic() > deadline) {
+      if (machineClock.monotonic() > deadlineMs) {
         throw new Refusal(
           'conflict',
-          `node ${this.id} has not ${description} within ${TIMEOUT_MS} ms`,
+          `node ${this.id} has not ${description} within ${WAIT_TIMEOUT_MS} ms`,
         );
       }
       await sleep(machineClock, POLL_INTERVAL_MS);

@@ -43,11 +43,13 @@ export function prepareRecovery(
     recoveryByBroker.get(runningBroker.services) ?? startRecovery(runningBroker, clock);
   recovery.survivors.isSuperseded = true;
   // The deletion of the topics completes these requests.
-  const fetchingConnections = new Set(Array.from(runningBroker.connections()).filter(isFetching));
+  const fetchingConnections = new Set(
+    Array.from(runningBroker.listConnections()).filter(isFetching),
+  );
 
   return (groups) => {
     const clientsByKey = new Map<string, SurvivingClient>();
-    for (const connection of runningBroker.connections()) {
+    for (const connection of runningBroker.listConnections()) {
       const { clientId, id, requester } = connection;
       if (connection.api === undefined) continue;
 
@@ -105,12 +107,12 @@ function startShareGroupsAtReset(
     ...groups.filter(({ members }) => members.length > 0),
     ...pendingMemberships,
   ];
-  const groupIds = new Set(
+  const shareGroupIds = new Set(
     survivingGroups.filter(({ type }) => type === 'share').map(({ groupId }) => groupId),
   );
 
   services.partitions.getEndOffsetAtReset = (groupId, partition) => {
-    if (!groupIds.has(groupId)) return undefined;
+    if (!shareGroupIds.has(groupId)) return undefined;
 
     const endOffset = getEndOffsetsAtReset(services)?.get(partition) ?? 0;
     return Math.max(partition.log.logStartOffset, endOffset);
@@ -128,13 +130,13 @@ function startRecovery(runningBroker: RunningBroker, clock: Clock): Recovery {
   };
   recoveryByBroker.set(runningBroker.services, recovery);
 
-  runningBroker.intercept((next) => (head, connection, isLate) => {
-    if (findSurvivingClient(recovery.survivors, head.clientId, connection) === undefined) {
-      return next(head, connection, isLate);
+  runningBroker.intercept((next) => (header, connection, isLate) => {
+    if (findSurvivingClient(recovery.survivors, header.clientId, connection) === undefined) {
+      return next(header, connection, isLate);
     }
 
     const dispatch = recovery.layers.reduce((innerDispatch, layer) => layer(innerDispatch), next);
-    return dispatch(head, connection, isLate);
+    return dispatch(header, connection, isLate);
   });
 
   runningBroker.intercept(createTopicIdTranslationLayer(runningBroker), true);

@@ -44,12 +44,12 @@ export async function copyLogFromSnapshot(
   { topic, index, place: folderIndex, ...offsets }: CopiedPartition,
   topicId: string,
 ): Promise<string> {
-  const source = `${folders[folderIndex]}/${formatDirectoryName(topic, index)}`;
-  const storedId = readPartitionMetadata(files, source) ?? topicId;
-  if (storedId !== topicId) {
+  const sourceFolder = `${folders[folderIndex]}/${formatDirectoryName(topic, index)}`;
+  const storedTopicId = readPartitionMetadata(files, sourceFolder) ?? topicId;
+  if (storedTopicId !== topicId) {
     throw new Refusal(
       'conflict',
-      `${source} belongs to topic id ${storedId}, not ${topicId}; take the snapshot again`,
+      `${sourceFolder} belongs to topic id ${storedTopicId}, not ${topicId}; take the snapshot again`,
     );
   }
 
@@ -61,7 +61,7 @@ export async function copyLogFromSnapshot(
   const restoredLogs = getOrAdd(partitions.restoredLogsByTopicId, topicId, () => new Map());
   restoredLogs.set(index, { ...offsets, folder, logDirectory });
 
-  await cloneLogCopy(files, source, folder);
+  await cloneLogCopy(files, sourceFolder, folder);
   return logDirectory.directoryId;
 }
 
@@ -112,9 +112,9 @@ function* generateTopicRecords(
       };
     }
 
-    for (const image of partitions.values()) {
-      const { index, partitionEpoch } = image;
-      const replicas = selectReplicas(image);
+    for (const partitionImage of partitions.values()) {
+      const { index, partitionEpoch } = partitionImage;
+      const replicas = selectReplicas(partitionImage);
       const partition = newPartition(index, replicas, context);
       if (partition === undefined) {
         throw new Error(
@@ -123,9 +123,9 @@ function* generateTopicRecords(
       }
 
       const directories = replicas.map(
-        (broker) =>
-          directoryIds[`${broker}/${formatDirectoryName(name, index)}`] ??
-          chooseDefaultDirectory(broker, context),
+        (brokerId) =>
+          directoryIds[`${brokerId}/${formatDirectoryName(name, index)}`] ??
+          chooseDefaultDirectory(brokerId, context),
       );
       yield buildPartitionRecord(
         id,

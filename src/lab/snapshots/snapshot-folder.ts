@@ -223,15 +223,15 @@ export function createMissingSnapshotError(
 }
 
 function* measureLogBytes(files: Files, folder: string): StepwiseTask<number> {
-  let size = 0;
+  let sizeBytes = 0;
   for (const { name } of files.list(folder)) {
     if (parseDirectoryName(name) === undefined) continue;
     for (const file of files.list(`${folder}/${name}`)) {
       if (file.name.endsWith('.log')) {
-        size += files.stat(`${folder}/${name}/${file.name}`)?.size ?? 0;
+        sizeBytes += files.stat(`${folder}/${name}/${file.name}`)?.size ?? 0;
       }
     }
     yield;
   }
-  return size;
+  return sizeBytes;
 }

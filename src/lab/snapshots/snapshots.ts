@@ -180,7 +180,7 @@ export class Snapshots implements SnapshotStore {
       if (contents === undefined) throw await createMissingError();
 
       const nodes = await this.#getNodes();
-      await this.#runTimeSliced(checkReplicas(contents, nodes));
+      await this.#runTimeSliced(assertReplicasAreRunning(contents, nodes));
 
       await runAndReleaseBrokers(nodes, async () => {
         // A broker that has yet to create the same topics for a failed restore would give the logs
@@ -339,7 +339,7 @@ async function runOnAllNodes(
 }
 
 /** A broker that is its own controller gets all partitions. */
-function* checkReplicas(
+function* assertReplicasAreRunning(
   contents: SnapshotContents,
   { controller, brokers }: SnapshotClusterNodes,
 ): StepwiseTask {

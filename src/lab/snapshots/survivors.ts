@@ -87,12 +87,12 @@ export function collectMemberships(
   previousState: SurvivingClient | undefined,
 ): readonly Membership[] {
   const membershipsByGroup = new Map<string, Membership>();
-  const isWaiting =
+  const isAwaitingRecords =
     previousState !== undefined && findConnectionsAwaitingRecords(previousState).length > 0;
   const previousMemberships = previousState?.memberships ?? [];
   for (const { groupId, type, memberIds, topics, hasRejoined } of previousMemberships) {
     const hasShareMembers = type === 'share' && memberIds.length > 0;
-    if (!hasRejoined && (isWaiting || hasShareMembers)) {
+    if (!hasRejoined && (isAwaitingRecords || hasShareMembers)) {
       membershipsByGroup.set(groupId, { groupId, type, memberIds, topics, hasRejoined });
     }
   }

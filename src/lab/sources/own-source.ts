@@ -144,14 +144,14 @@ function findReadableTopic(
   };
 }
 
-function createNotLeaderError(name: string, brokerId: number, nodeId: number): Refusal {
-  if (brokerId < 0 || brokerId === nodeId) {
-    return new Refusal('conflict', `${name} has no leader; check that all brokers run`);
+function createNotLeaderError(partitionName: string, leaderId: number, nodeId: number): Refusal {
+  if (leaderId < 0 || leaderId === nodeId) {
+    return new Refusal('conflict', `${partitionName} has no leader; check that all brokers run`);
   }
 
-  const reason = `broker ${nodeId} does not lead ${name}`;
-  return new Refusal('conflict', `${reason}; send the request to broker ${brokerId}`, undefined, {
-    referral: { brokerId, reason },
+  const reason = `broker ${nodeId} does not lead ${partitionName}`;
+  return new Refusal('conflict', `${reason}; send the request to broker ${leaderId}`, undefined, {
+    referral: { brokerId: leaderId, reason },
   });
 }
 

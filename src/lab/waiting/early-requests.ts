@@ -9,7 +9,7 @@ import { Reader } from '../../wire/reader.ts';
 import type { FaultyBroker } from '../faults/fault.ts';
 
 export interface EarlyRequest {
-  readonly head: ParsedRequestHeader;
+  readonly header: ParsedRequestHeader;
   readonly response: ReturnType<Dispatch>;
 }
 
@@ -37,13 +37,13 @@ export async function withEarlyRequests<T>(
 
 function startBufferingRequests(broker: FaultyBroker): () => readonly EarlyRequest[] {
   const requests: EarlyRequest[] = [];
-  const removeInterceptor = broker.intercept((next) => (head, connection, isLate) => {
+  const removeInterceptor = broker.intercept((next) => (header, connection, isLate) => {
     // The handler moves the reader, and the memory of a request is reused.
-    const { buffer, position, end } = head.body;
+    const { buffer, position, end } = header.body;
     const body = new Reader(Buffer.from(buffer.subarray(position, end)));
 
-    const response = next(head, connection, isLate);
-    requests.push({ head: { ...head, body }, response });
+    const response = next(header, connection, isLate);
+    requests.push({ header: { ...header, body }, response });
     return response;
   });
 

@@ -12,13 +12,13 @@ export function createGroupWatcher(
   condition: GroupCondition,
 ): ConditionWatcher {
   const { kafka } = source;
-  const { group: groupId, members, lag } = condition;
-  const state = condition.state ?? (lag === undefined ? 'Stable' : undefined);
+  const { group: groupId, members: memberCount, lag: maxLag } = condition;
+  const state = condition.state ?? (maxLag === undefined ? 'Stable' : undefined);
   let topics: readonly string[] = [];
   const expectations = [
     ...(state === undefined ? [] : [`to be ${state}`]),
-    ...(members === undefined ? [] : [`to have ${members} members`]),
-    ...(lag === undefined ? [] : [`to have a lag of at most ${lag}`]),
+    ...(memberCount === undefined ? [] : [`to have ${memberCount} members`]),
+    ...(maxLag === undefined ? [] : [`to have a lag of at most ${maxLag}`]),
   ];
 
   const check = async (): Promise<CheckResult> => {
@@ -27,19 +27,19 @@ export function createGroupWatcher(
 
     const progress = await fetchGroupProgress(group, kafka, 'read_committed');
     topics = progress.map(({ topic }) => topic);
-    const offsets = progress.filter(hasOffset);
+    const offsets = progress.filter(hasCommittedOffset);
     const relevantProgress = condition.autoOffsetReset === 'latest' ? offsets : progress;
     const adjustedProgress =
-      lag === undefined
+      maxLag === undefined
         ? relevantProgress
         : await correctLagExcludingDeleted(group, relevantProgress, kafka);
     const totalLag = sumLag(adjustedProgress);
 
     const isMet =
       (state === undefined || group.state.toLowerCase() === state.toLowerCase()) &&
-      (members === undefined || group.members.length === members) &&
+      (memberCount === undefined || group.members.length === memberCount) &&
       // A group without a committed offset may not have started to read.
-      (lag === undefined || (offsets.length > 0 && totalLag !== null && totalLag <= lag));
+      (maxLag === undefined || (offsets.length > 0 && totalLag !== null && totalLag <= maxLag));
     return isMet
       ? { value: toGroupView(group, offsets) }
       : { actualState: `it is ${formatGroupState(group, adjustedProgress)}` };
@@ -48,12 +48,12 @@ export function createGroupWatcher(
   return {
     description: `group ${groupId} ${expectations.join(' and ')}`,
     check,
-    dependsOn: (topic) => lag !== undefined && topics.includes(topic),
+    dependsOn: (topic) => maxLag !== undefined && topics.includes(topic),
     watch: (changeSignal) => source.watch?.({ group: groupId }, changeSignal),
   };
 }
 
-const hasOffset = ({ committedOffset }: Progress): boolean => committedOffset >= 0;
+const hasCommittedOffset = ({ committedOffset }: Progress): boolean => committedOffset >= 0;
 
 function toGroupView(
   { groupId, type, state, members }: GroupDescription,
@@ -72,7 +72,7 @@ function formatGroupState(
   progress: readonly Progress[],
 ): string {
   const memberCountText = formatCountWithNoun(members.length, 'member');
-  if (!progress.some(hasOffset)) {
+  if (!progress.some(hasCommittedOffset)) {
     return `${state} with ${memberCountText}, and has committed nothing`;
   }
 
@@ -85,7 +85,8 @@ function formatGroupState(
   }
 
   const summary = `${state} with ${memberCountText}, and its lag is ${lag}`;
-  const uncommittedLag = sumLag(progress.filter((partition) => !hasOffset(partition))) ?? 0;
+  const uncommittedLag =
+    sumLag(progress.filter((partition) => !hasCommittedOffset(partition))) ?? 0;
   if (uncommittedLag === 0) return summary;
   const portionText = uncommittedLag === lag ? 'of' : `including ${uncommittedLag} of`;
   return `${summary}, ${portionText} partitions without a committed offset (autoOffsetReset: 'latest' in the condition leaves them out)`;

@@ -18,18 +18,24 @@ export function createMessagesWatcher(
   source: InspectionSource,
   condition: MessagesCondition,
 ): ConditionWatcher {
-  const { topic, messages: count, partition, isolation = 'read_committed', decoded } = condition;
+  const {
+    topic,
+    messages: expectedCount,
+    partition,
+    isolation = 'read_committed',
+    decoded,
+  } = condition;
   validateMessagesOptions({ isolation });
 
   const partitionSuffix = partition === undefined ? '' : `-${partition}`;
   return {
-    description: `${formatCountWithNoun(count, 'message')} in ${topic}${partitionSuffix}`,
+    description: `${formatCountWithNoun(expectedCount, 'message')} in ${topic}${partitionSuffix}`,
     check: async (isLastCheck) => {
       const { partitions, refusal } = (await findTopic(source, topic, partition)) ?? {};
       if (partitions === undefined) return { actualState: 'there is no such topic' };
       if (refusal?.fields?.referral !== undefined && !source.shouldRetryDuringOutage) throw refusal;
 
-      const read = (options: MessagesOptions) =>
+      const readMessages = (options: MessagesOptions) =>
         readPartitionMessages(partitions, source, topic, { isolation, ...options });
 
       // The offsets show whether there can be enough messages. If not, the messages are counted
@@ -41,36 +47,36 @@ export function createMessagesWatcher(
           readablePartition.log.logStartOffset,
         0,
       );
-      if (maxMessageCount >= count) {
-        const messages = await read({ decoded });
-        return messages.length >= count
+      if (maxMessageCount >= expectedCount) {
+        const messages = await readMessages({ decoded });
+        return messages.length >= expectedCount
           ? { value: messages }
           : { actualState: `there ${formatMessageCount(messages.length, messages)}` };
       }
       if (!isLastCheck) return { actualState: '' };
 
-      let total = 0;
+      let messageCount = 0;
       const timeSlicer = new ClockTimeSlicer(source.clock, { areItemsLarge: true });
       const wholeLog = { from: 0, to: Number.POSITIVE_INFINITY };
       for (const readablePartition of partitions) {
         const records = readRecords(readablePartition, wholeLog, isolation, timeSlicer);
-        for await (const _record of records) total++;
+        for await (const _record of records) messageCount++;
       }
 
-      const newestMessages = await read({ limit: MAX_PREVIEW_MESSAGES });
-      return { actualState: `there ${formatMessageCount(total, newestMessages)}` };
+      const newestMessages = await readMessages({ limit: MAX_PREVIEW_MESSAGES });
+      return { actualState: `there ${formatMessageCount(messageCount, newestMessages)}` };
     },
     dependsOn: (name) => name === topic && isolation === 'read_committed',
     watch: (changeSignal) => source.watch?.({ topic }, changeSignal),
   };
 }
 
-function formatMessageCount(total: number, newestMessages: readonly Message[]): string {
-  if (total === 0) return 'is none';
+function formatMessageCount(messageCount: number, newestMessages: readonly Message[]): string {
+  if (messageCount === 0) return 'is none';
 
   const values = newestMessages
     .slice(-MAX_PREVIEW_MESSAGES)
     .map(({ value }) => JSON.stringify(value?.slice(0, MAX_PREVIEW_LENGTH) ?? null));
-  const countText = total === 1 ? 'is 1' : `are ${total}`;
+  const countText = messageCount === 1 ? 'is 1' : `are ${messageCount}`;
   return `${countText}, the newest: ${values.join(', ')}`;
 }

@@ -17,24 +17,25 @@ export function createRequestWatcher(
 ): ConditionWatcher {
   const { request, ...scope } = condition;
   const api = getCanonicalApiName(request);
-  const name = parseApiName(api);
-  validateFaultScope(name, scope);
+  const handlerName = parseApiName(api);
+  validateFaultScope(handlerName, scope);
 
-  const matchesCondition = (head: ParsedRequestHeader, { services }: RunningBroker): boolean => {
-    if (head.servedApi.name !== name || !matchesClientScope(scope, head.clientId)) return false;
-    if ((scope.apiVersion ?? head.apiVersion) !== head.apiVersion) return false;
+  const matchesCondition = (header: ParsedRequestHeader, { services }: RunningBroker): boolean => {
+    if (header.servedApi.name !== handlerName || !matchesClientScope(scope, header.clientId))
+      return false;
+    if ((scope.apiVersion ?? header.apiVersion) !== header.apiVersion) return false;
 
-    let isFound = false;
+    let hasResourceInScope = false;
     filterMessageResources(
-      decodeRequestBody(head),
-      PLACES[name].request,
-      { version: head.apiVersion, topicLookup: services.image },
+      decodeRequestBody(header),
+      PLACES[handlerName].request,
+      { version: header.apiVersion, topicLookup: services.image },
       (resource) => {
-        isFound ||= isWithinScope(scope, resource);
+        hasResourceInScope ||= isWithinScope(scope, resource);
         return true;
       },
     );
-    return isFound;
+    return hasResourceInScope;
   };
 
   let matchedRequest: SeenRequest | undefined;
@@ -42,14 +43,14 @@ export function createRequestWatcher(
   let apiRequestCount = 0;
 
   const observeRequest = (
-    head: ParsedRequestHeader,
+    header: ParsedRequestHeader,
     broker: RunningBroker,
     forward: () => EarlyRequest['response'],
   ): EarlyRequest['response'] => {
-    if (head.servedApi.name === name) apiRequestCount++;
-    if (matchedRequest !== undefined || !matchesCondition(head, broker)) return forward();
+    if (header.servedApi.name === handlerName) apiRequestCount++;
+    if (matchedRequest !== undefined || !matchesCondition(header, broker)) return forward();
 
-    const { apiVersion, clientId } = head;
+    const { apiVersion, clientId } = header;
     const response = forward();
     void Promise.resolve(response).then(
       () => {
@@ -62,12 +63,12 @@ export function createRequestWatcher(
   };
 
   const interceptorRemovers = brokers.map((broker) => {
-    for (const { head, response } of takeEarlyRequests?.(broker.services) ?? []) {
-      void observeRequest(head, broker, () => response);
+    for (const { header, response } of takeEarlyRequests?.(broker.services) ?? []) {
+      void observeRequest(header, broker, () => response);
     }
     return broker.intercept(
-      (next) => (head, connection, isLate) =>
-        observeRequest(head, broker, () => next(head, connection, isLate)),
+      (next) => (header, connection, isLate) =>
+        observeRequest(header, broker, () => next(header, connection, isLate)),
     );
   });
 

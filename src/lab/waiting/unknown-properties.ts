@@ -89,10 +89,10 @@ export function findOptionWarnings(
   if (options === undefined || options === null) return [];
 
   const knownProperties = OPTION_RULES_BY_FUNCTION[functionName];
-  const names = Object.keys(knownProperties).join(', ');
+  const optionNamesText = Object.keys(knownProperties).join(', ');
   if (typeof options !== 'object') {
     return [
-      `${functionName} ignores ${formatArgument(options)}. Its second argument is an object with the options ${names}`,
+      `${functionName} ignores ${formatArgument(options)}. Its second argument is an object with the options ${optionNamesText}`,
     ];
   }
 
@@ -110,7 +110,7 @@ export function findOptionWarnings(
   );
 
   const unknownOptionWarnings = findUnknownKeys(options, knownProperties).map(
-    (name) => `${functionName} ignores ${name}. Its options are ${names}`,
+    (name) => `${functionName} ignores ${name}. Its options are ${optionNamesText}`,
   );
   return [...unknownOptionWarnings, ...invalidValueWarnings];
 }

@@ -17,7 +17,7 @@ import type { DelayedSteps } from './delayed-steps.ts';
 import { WILDCARD_SUBJECT, type RequestedResource, DELAYS, toMemberSubject } from './delays.ts';
 import type { PendingStep, PendingSteps } from './pending-steps.ts';
 import { type ClientRequest, RaceDetector } from './race-watch.ts';
-import type { Races } from './races.ts';
+import type { RaceRegistry } from './races.ts';
 import { splitFetchResults } from './separate-partitions.ts';
 
 interface Fetcher {
@@ -28,16 +28,21 @@ interface Fetcher {
   postponedPartitions: readonly string[];
 }
 
-export class ClientRequests {
+export class ClientRequestDelayer {
   readonly #clock: Clock;
   readonly #pendingSteps: PendingSteps;
   readonly #delayedSteps: DelayedSteps;
-  readonly #races: Races;
+  readonly #races: RaceRegistry;
   /** By connection. */
-  readonly #fetchers = new WeakMap<object, Fetcher>();
-  #hasProducerIds = false;
+  readonly #fetchersByConnection = new WeakMap<object, Fetcher>();
+  #hasRequestedProducerIds = false;
 
-  constructor(clock: Clock, pendingSteps: PendingSteps, delayedSteps: DelayedSteps, races: Races) {
+  constructor(
+    clock: Clock,
+    pendingSteps: PendingSteps,
+    delayedSteps: DelayedSteps,
+    races: RaceRegistry,
+  ) {
     this.#clock = clock;
     this.#pendingSteps = pendingSteps;
     this.#delayedSteps = delayedSteps;
@@ -66,19 +71,19 @@ export class ClientRequests {
     });
 
     const raceDetector = new RaceDetector(services, this.#clock, this.#pendingSteps, this.#races);
-    return (head, connection, isLate) => {
-      const resources = extractRequestedResources(head, services);
+    return (header, connection, isLate) => {
+      const resources = extractRequestedResources(header, services);
       const [firstResource] = resources;
-      if (firstResource === undefined || isInterBrokerRequest(head, firstResource.request)) {
-        return plainDispatch(head, connection, isLate);
+      if (firstResource === undefined || isInterBrokerRequest(header, firstResource.request)) {
+        return plainDispatch(header, connection, isLate);
       }
 
-      const request = { head, connection, resources };
+      const request = { header, connection, resources };
       this.#beginRequestDelays(firstResource, services);
       if (firstResource.api === 'fetch') {
-        this.#fetchers.set(connection, {
+        this.#fetchersByConnection.set(connection, {
           postponedPartitions: [],
-          ...this.#fetchers.get(connection),
+          ...this.#fetchersByConnection.get(connection),
           raceDetector,
           request,
         });
@@ -96,7 +101,7 @@ export class ClientRequests {
       }
 
       const forward = (): ResponseChunks | Promise<ResponseChunks> =>
-        delayedDispatch(head, connection, isLate);
+        delayedDispatch(header, connection, isLate);
       return raceDetector.observeRequest(request, () => holdPromise?.then(forward) ?? forward());
     };
   }
@@ -110,11 +115,11 @@ export class ClientRequests {
   #beginRequestDelays(resource: RequestedResource, { olderRelease }: BrokerServices): void {
     const { api, request, groupId = '' } = resource;
     const needsFirstProducerIds =
-      !this.#hasProducerIds &&
+      !this.#hasRequestedProducerIds &&
       !olderRelease?.behaviour.waitsForProducerIds &&
       DELAYS['producer-ids'].getSubject(resource) === WILDCARD_SUBJECT;
     if (needsFirstProducerIds) {
-      this.#hasProducerIds = true;
+      this.#hasRequestedProducerIds = true;
       this.#pendingSteps.begin('producer-ids', 'the broker asked for its first producer ids', [
         WILDCARD_SUBJECT,
       ]);
@@ -149,7 +154,7 @@ export class ClientRequests {
     options: FetchOptions,
     read: ReadPartitions,
   ): Promise<readonly FetchedData[]> {
-    const fetcher = this.#fetchers.get(options.connection);
+    const fetcher = this.#fetchersByConnection.get(options.connection);
     // A response with fewer than minBytes has to wait.
     if (fetcher === undefined || options.partitions.length < 2 || options.minBytes > 1) {
       return read(options);
@@ -197,17 +202,17 @@ const hasRecords = ({ sizeInBytes }: FetchedData): boolean => sizeInBytes > 0;
 
 /** Empty for a version that the broker does not serve. */
 export function extractRequestedResources(
-  head: ParsedRequestHeader,
+  header: ParsedRequestHeader,
   services: BrokerServices,
 ): readonly RequestedResource[] {
-  const { servedApi, apiVersion: version, clientId } = head;
+  const { servedApi, apiVersion: version, clientId } = header;
   if (version < servedApi.minVersion || version > servedApi.maxVersion) return [];
 
   const api = servedApi.name;
   const request =
     api === 'fetch'
-      ? expandIncrementalFetch(decodeRequestBody(head), services)
-      : decodeRequestBody(head);
+      ? expandIncrementalFetch(decodeRequestBody(header), services)
+      : decodeRequestBody(header);
 
   const resources: RequestedResource[] = [];
   filterMessageResources(

@@ -72,8 +72,10 @@ export class DelayedSteps implements WorstCaseDelays {
       } else if (!INTERNAL_TOPICS.has(name)) {
         const addedPartitions =
           change.kind === 'topicCreated' ? change.topic.partitions.values() : change.partitions;
-        const names = Array.from(addedPartitions, ({ index }) => formatPartitionName(name, index));
-        this.#pendingSteps.begin('leader', [change], names);
+        const partitionNames = Array.from(addedPartitions, ({ index }) =>
+          formatPartitionName(name, index),
+        );
+        this.#pendingSteps.begin('leader', [change], partitionNames);
       }
     }
   }
@@ -90,7 +92,7 @@ export class DelayedSteps implements WorstCaseDelays {
     transactionalId: string,
     partitions: TopicPartitions,
   ): StepDelay | undefined {
-    const names = [...partitions].flatMap(([topic, indexes]) =>
+    const partitionSubjects = [...partitions].flatMap(([topic, indexes]) =>
       topic === OFFSETS_TOPIC
         ? [topic]
         : Array.from(indexes, (index) => formatPartitionName(topic, index)),
@@ -99,7 +101,7 @@ export class DelayedSteps implements WorstCaseDelays {
     const event = `the transaction of ${transactionalId} ended`;
     return this.#pendingSteps.begin('markers', event, [
       toTransactionSubject(transactionalId),
-      ...names,
+      ...partitionSubjects,
     ]);
   }
 

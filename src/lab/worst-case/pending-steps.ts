@@ -64,13 +64,13 @@ export class PendingSteps {
     const timing = getDelayTiming(delay, event);
     const { durationMs } = timing;
     const maxWaitMs = timing.maxWaitMs * this.#timeScale;
-    const steps = getOrAdd(
+    const stepsBySubject = getOrAdd(
       this.#stepsByDelayAndSubject,
       delay,
       () => new Map<string, PendingStep>(),
     );
 
-    const connections = new WeakSet<object>();
+    const seenConnections = new WeakSet<object>();
     let resolveCompletion = (): void => undefined;
     const step: PendingStep = {
       delay,
@@ -81,11 +81,11 @@ export class PendingSteps {
       }),
       hasElapsed: () => !this.#activeSteps.has(step),
       startCountdown: (connection) => {
-        if (durationMs === undefined || connections.has(connection)) return;
+        if (durationMs === undefined || seenConnections.has(connection)) return;
         // New connections could otherwise prolong the delay for ever.
         if (clock.monotonic() - step.beganAtMs >= maxWaitMs) return;
 
-        connections.add(connection);
+        seenConnections.add(connection);
         timer.cancel();
         timer = clock.after(durationMs * this.#timeScale, step.end);
       },
@@ -95,7 +95,7 @@ export class PendingSteps {
 
         timer.cancel();
         for (const subject of subjects) {
-          if (steps.get(subject) === step) steps.delete(subject);
+          if (stepsBySubject.get(subject) === step) stepsBySubject.delete(subject);
         }
         onEnd?.();
         resolveCompletion();
@@ -104,7 +104,7 @@ export class PendingSteps {
 
     let timer = clock.after(maxWaitMs, step.end);
     this.#activeSteps.add(step);
-    for (const subject of subjects) steps.set(subject, step);
+    for (const subject of subjects) stepsBySubject.set(subject, step);
     return step;
   }
 
@@ -117,12 +117,12 @@ export class PendingSteps {
     resources: readonly RequestedResource[],
   ): ReadonlyMap<PendingStep, RequestedResource> {
     const resourceByStep = new Map<PendingStep, RequestedResource>();
-    for (const [delay, steps] of this.#stepsByDelayAndSubject) {
-      if (steps.size === 0) continue;
+    for (const [delay, stepsBySubject] of this.#stepsByDelayAndSubject) {
+      if (stepsBySubject.size === 0) continue;
 
       for (const resource of resources) {
         const subject = DELAYS[delay].getSubject(resource);
-        const step = subject === undefined ? undefined : steps.get(subject);
+        const step = subject === undefined ? undefined : stepsBySubject.get(subject);
         if (step !== undefined && !resourceByStep.has(step)) resourceByStep.set(step, resource);
       }
     }

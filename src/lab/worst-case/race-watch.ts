@@ -36,10 +36,10 @@ import {
   isStaleRead,
   SYMPTOMS_BY_DELAY,
 } from './race-signs.ts';
-import type { RaceOutcome, Races } from './races.ts';
+import type { RaceOutcome, RaceRegistry } from './races.ts';
 
 export interface ClientRequest {
-  readonly head: ParsedRequestHeader;
+  readonly header: ParsedRequestHeader;
   readonly connection: MutableConnection;
   readonly resources: readonly RequestedResource[];
 }
@@ -70,16 +70,21 @@ const VERB_BY_API: Partial<Record<ApiName, string>> = {
   offsetFetch: 'asked for the committed offsets of',
 };
 
-const MAX_TOPICS = 100;
+const MAX_TOPICS_PER_MEMBER = 100;
 
 export class RaceDetector {
   readonly #services: BrokerServices;
   readonly #clock: Clock;
   readonly #pendingSteps: PendingSteps;
-  readonly #races: Races;
+  readonly #races: RaceRegistry;
 
   /** `clock` measures the delays. */
-  constructor(services: BrokerServices, clock: Clock, pendingSteps: PendingSteps, races: Races) {
+  constructor(
+    services: BrokerServices,
+    clock: Clock,
+    pendingSteps: PendingSteps,
+    races: RaceRegistry,
+  ) {
     this.#services = services;
     this.#clock = clock;
     this.#pendingSteps = pendingSteps;
@@ -91,11 +96,11 @@ export class RaceDetector {
     request: ClientRequest,
     forward: () => ResponseChunks | Promise<ResponseChunks>,
   ): ResponseChunks | Promise<ResponseChunks> {
-    const { head, resources } = request;
+    const { header, resources } = request;
     // The controller has all changes.
-    if (FORWARDABLE.has(head.servedApi.api.key)) return forward();
+    if (FORWARDABLE.has(header.servedApi.api.key)) return forward();
 
-    this.#races.updateOutcomes(truncateForStorage(head.clientId), resources);
+    this.#races.updateOutcomes(truncateForStorage(header.clientId), resources);
     const arrivedAtMs = this.#clock.monotonic();
     this.#recordMemberStart(resources, arrivedAtMs);
 
@@ -119,7 +124,9 @@ export class RaceDetector {
 
     try {
       const response =
-        head.servedApi.name === 'joinGroup' ? this.#observeJoinGroup(request, forward) : forward();
+        header.servedApi.name === 'joinGroup'
+          ? this.#observeJoinGroup(request, forward)
+          : forward();
       return response instanceof Promise
         ? response.then(onResponse, onError)
         : onResponse(response);
@@ -319,10 +326,10 @@ export class RaceDetector {
     const timingText =
       arrivedAtMs < beganAtMs ? 'while' : `${Math.round(arrivedAtMs - beganAtMs)} ms after`;
     const result = hasFailed ? `which failed with ${error}` : 'and met the former state';
-    const action = describeAction(request.head, resource);
+    const action = describeAction(request.header, resource);
     const actionText = `${action} ${timingText} ${truncateForStorage(event)}, ${result}`;
 
-    if (hasFailed) annotateErrorSource(request.connection, request.head, 'race');
+    if (hasFailed) annotateErrorSource(request.connection, request.header, 'race');
     this.#recordRace(request, { delay, resource, actionText, outcome, error });
   }
 
@@ -330,7 +337,7 @@ export class RaceDetector {
     const requestedTopics = new Set(
       request.resources.map((requestedResource) => truncateResourceNames(requestedResource).topic),
     );
-    const topics = new Set([...requestedTopics].slice(0, MAX_TOPICS));
+    const topics = new Set([...requestedTopics].slice(0, MAX_TOPICS_PER_MEMBER));
 
     const memberKey = truncateForStorage(toMemberSubject(resource));
     const startedAtMs = this.#races.startMsByMember.get(memberKey) ?? step.beganAtMs;
@@ -358,13 +365,13 @@ export class RaceDetector {
     request: ClientRequest,
     forward: () => ResponseChunks | Promise<ResponseChunks>,
   ): ResponseChunks | Promise<ResponseChunks> {
-    const { head, connection, resources } = request;
+    const { header, connection, resources } = request;
     const { groups, settings } = this.#services;
     const delayMs = settings.int('group.initial.rebalance.delay.ms');
     const groupId = resources[0]?.groupId;
     if (delayMs === 0 || groupId === undefined) return forward();
 
-    const client = { clientId: head.clientId, apiVersion: 0, host: connection.remoteHost };
+    const client = { clientId: header.clientId, apiVersion: 0, host: connection.remoteHost };
     const describeGroup = () => groups.describeGroups([groupId], client);
     const descriptionBeforeJoin = describeGroup();
     const response = forward();
@@ -388,14 +395,14 @@ export class RaceDetector {
   }
 
   #recordRace(
-    { head, connection }: ClientRequest,
+    { header, connection }: ClientRequest,
     { delay, resource, actionText, outcome, error }: DetectedRace,
   ): void {
-    const clientId = truncateForStorage(head.clientId);
+    const clientId = truncateForStorage(header.clientId);
     const cause = `${clientId || 'A client without client.id'} ${actionText}`;
     const remedy = outcome === RECORDS_LOST_OUTCOME ? RECORDS_LOST_REMEDY : DELAYS[delay].advice;
     const timeMs = this.#services.clock.now();
-    const api = head.servedApi.api.name;
+    const api = header.servedApi.api.name;
 
     this.#races.add({
       ...truncateResourceNames(resource),
@@ -404,13 +411,13 @@ export class RaceDetector {
       clientId,
       api,
       error,
-      isUnanswered: outcome === RECORDS_LOST_OUTCOME,
+      isResponseSuppressed: outcome === RECORDS_LOST_OUTCOME,
       cause,
       remedy,
       outcome,
     });
 
-    getRequestAnnotations(connection, head).race ??= { delay, text: `${cause}. ${remedy}.` };
+    getRequestAnnotations(connection, header).race ??= { delay, text: `${cause}. ${remedy}.` };
   }
 }
 
@@ -431,13 +438,13 @@ const truncateResourceNames = ({
 });
 
 function isErrorOfResource(error: MessageResource, resource: MessageResource): boolean {
-  const names = [
+  const identityFields = [
     error.topic === undefined ? 'topicId' : 'topic',
     'partition',
     'groupId',
     'transactionalId',
   ] as const;
-  return names.every(
+  return identityFields.every(
     (name) =>
       error[name] === undefined || resource[name] === undefined || error[name] === resource[name],
   );

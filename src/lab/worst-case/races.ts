@@ -26,16 +26,16 @@ export interface Race extends Pick<MessageResource, 'topic' | 'groupId' | 'trans
   /** The name of the error that the delay has caused. */
   readonly error: string | undefined;
   /** With acks=0, the client does not get the error. */
-  readonly isUnanswered: boolean;
+  readonly isResponseSuppressed: boolean;
   readonly cause: string;
   readonly remedy: string;
   outcome: RaceOutcome;
 }
 
 /** For each delay, so that frequent ones do not displace the others. */
-const MAX_RACES = 50;
+const MAX_RACES_PER_DELAY = 50;
 
-export class Races {
+export class RaceRegistry {
   /** The time of the latest write, by partition. */
   readonly lastWriteMsByPartition = new Map<string, number>();
   /**
@@ -48,8 +48,24 @@ export class Races {
   readonly creationMsByTopic = new Map<string, number>();
   readonly #racesByDelay = new Map<DelayName, Map<string, Race>>();
 
-  buildKey({ delay, clientId, api, topic, groupId, transactionalId, isUnanswered }: Race): string {
-    return JSON.stringify([delay, clientId, api, topic, groupId, transactionalId, isUnanswered]);
+  buildKey({
+    delay,
+    clientId,
+    api,
+    topic,
+    groupId,
+    transactionalId,
+    isResponseSuppressed,
+  }: Race): string {
+    return JSON.stringify([
+      delay,
+      clientId,
+      api,
+      topic,
+      groupId,
+      transactionalId,
+      isResponseSuppressed,
+    ]);
   }
 
   /** Replaces an earlier race of the same client with the same request. */
@@ -58,7 +74,7 @@ export class Races {
     const key = this.buildKey(race);
     races.delete(key);
     races.set(key, race);
-    if (races.size <= MAX_RACES) return;
+    if (races.size <= MAX_RACES_PER_DELAY) return;
 
     // A race that the client has got past is the least useful for a report, so it goes first.
     const [oldestKey = key] = races.keys();

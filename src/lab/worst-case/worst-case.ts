@@ -15,11 +15,11 @@ import { setAndEvictOldest, truncateForStorage } from '../client-errors.ts';
 import { decodeRequestBody } from '../decoding.ts';
 import { isInterBrokerRequest, isOtherBroker } from '../faults/fetches.ts';
 import type { MessageResource } from '../faults/parts.ts';
-import { ClientRequests, extractRequestedResources } from './client-requests.ts';
+import { ClientRequestDelayer, extractRequestedResources } from './client-requests.ts';
 import { DelayedSteps } from './delayed-steps.ts';
 import { DELAYS, type DelayName } from './delays.ts';
 import { type PendingStep, PendingSteps } from './pending-steps.ts';
-import { Races } from './races.ts';
+import { RaceRegistry } from './races.ts';
 
 export interface WorstCaseOptions {
   /** Measures the delays. */
@@ -57,19 +57,19 @@ export function buildWorstCaseSettings(scale: number): ReadonlyMap<string, strin
 
 export class WorstCase {
   readonly steps: DelayedSteps;
-  readonly races = new Races();
+  readonly races = new RaceRegistry();
   /** Call it once, when the broker has started. Nothing is delayed before. */
   readonly start: () => void;
   readonly #clock: Clock;
   readonly #pendingSteps: PendingSteps;
-  readonly #clientRequestDelayer: ClientRequests;
+  readonly #clientRequestDelayer: ClientRequestDelayer;
   #suspensionCount = 0;
 
   constructor({ clock, scale, hasZooKeeper }: WorstCaseOptions) {
     this.#clock = clock;
     this.#pendingSteps = new PendingSteps(clock, scale);
     this.steps = new DelayedSteps(this.#pendingSteps, hasZooKeeper);
-    this.#clientRequestDelayer = new ClientRequests(
+    this.#clientRequestDelayer = new ClientRequestDelayer(
       clock,
       this.#pendingSteps,
       this.steps,
@@ -156,20 +156,24 @@ export class WorstCase {
     const plainDispatch = buildDispatch(services);
     const internalDispatch = this.createInternalDispatch(services, plainDispatch);
 
-    return (head, connection, isLate) => {
-      if (!isOtherBroker(head.clientId, services)) return delayedDispatch(head, connection, isLate);
-      if (head.servedApi.name !== 'fetch' || !isInterBrokerRequest(head, decodeRequestBody(head))) {
-        return internalDispatch(head, connection, isLate);
+    return (header, connection, isLate) => {
+      if (!isOtherBroker(header.clientId, services))
+        return delayedDispatch(header, connection, isLate);
+      if (
+        header.servedApi.name !== 'fetch' ||
+        !isInterBrokerRequest(header, decodeRequestBody(header))
+      ) {
+        return internalDispatch(header, connection, isLate);
       }
 
       // A follower that knows a partition before its leader would back off, which never ends on a
       // virtual clock.
       const steps = [...this.#pendingSteps.activeSteps].filter(({ delay }) => delay === 'topics');
-      const isUnknown = ({ topic = '', partition }: MessageResource): boolean =>
+      const isUnknownPartition = ({ topic = '', partition }: MessageResource): boolean =>
         partition !== undefined && services.image.partition(topic, partition) === undefined;
-      const forward = () => plainDispatch(head, connection, isLate);
+      const forward = () => plainDispatch(header, connection, isLate);
       const mustWait =
-        steps.length > 0 && extractRequestedResources(head, services).some(isUnknown);
+        steps.length > 0 && extractRequestedResources(header, services).some(isUnknownPartition);
       return mustWait ? this.#waitForSteps(steps).then(forward) : forward();
     };
   }
@@ -179,10 +183,12 @@ export class WorstCase {
    * once.
    */
   createInternalDispatch(services: BrokerServices, dispatch: Dispatch): Dispatch {
-    return async (head, connection, isLate) => {
-      const { api, name } = head.servedApi;
+    return async (header, connection, isLate) => {
+      const { api, name } = header.servedApi;
       const resources =
-        this.#pendingSteps.activeSteps.size === 0 ? [] : extractRequestedResources(head, services);
+        this.#pendingSteps.activeSteps.size === 0
+          ? []
+          : extractRequestedResources(header, services);
 
       // The end of one delay may begin the next one.
       for (const delay of BROKER_WIDE_DELAYS) {
@@ -193,12 +199,12 @@ export class WorstCase {
         await this.#waitForSteps([...affectingSteps].filter((step) => step.delay === delay));
       }
 
-      const isChange =
+      const mayChangeMetadata =
         (FORWARDABLE.has(api.key) && !/^(?:describe|list)/.test(name)) ||
         name === 'findCoordinator';
-      const resume = isChange ? this.#suspendNewDelays() : undefined;
+      const resume = mayChangeMetadata ? this.#suspendNewDelays() : undefined;
       try {
-        return await dispatch(head, connection, isLate);
+        return await dispatch(header, connection, isLate);
       } finally {
         resume?.();
       }

@@ -54,8 +54,10 @@ function toAdvanceableClock(
   return new MachineTime(clock, {
     isBusy: () => getBrokers().some(({ services }) => isDiskBusy(services.partitions)),
     pauseRequests: () => {
-      const { layer, open } = createRequestGate(({ servedApi }) => exemptApis.has(servedApi.name));
-      const removeCallbacks = getBrokers().map((broker) => broker.intercept(layer));
+      const { middleware, open } = createRequestGate(({ servedApi }) =>
+        exemptApis.has(servedApi.name),
+      );
+      const removeCallbacks = getBrokers().map((broker) => broker.intercept(middleware));
       return () => {
         for (const remove of removeCallbacks) remove();
         open();

@@ -70,7 +70,7 @@ export async function createExternalKafkaTarget(
     requireInProcess: throwNeedsBlumfeld,
     listRunningBrokers: () => [],
     getDataSource: async () => ({
-      ...createExternalKafkaSource(requireCluster().reader),
+      ...createExternalKafkaSource(requireCluster().readOnlyKafka),
       shutdownSignal: stopController.signal,
     }),
     settle: () => requireCluster().waitForPropagation(),

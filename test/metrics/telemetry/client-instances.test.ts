@@ -143,7 +143,7 @@ describe('client telemetry', () => {
     expect(await push({ terminating: true, metrics: last })).to.equal(ErrorCode.NONE);
     client.close();
     const { running } = await broker.laboratory;
-    while ([...running.connections()].length > 0) await new Promise((resolve) => setImmediate(resolve));
+    while ([...running.listConnections()].length > 0) await new Promise((resolve) => setImmediate(resolve));
     expect(valueOf(await scrape(broker), 'org_apache_kafka_producer_queue_size', labels)).to.equal(8);
     await broker.time.advance('2m');
     expect((await scrape(broker)).filter((sample) => sample.labels['client_instance_id'] === ID)).to.deep.equal([]);
