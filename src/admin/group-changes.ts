@@ -138,11 +138,11 @@ export async function computeResetOffsets(
     .sort(compareTopicPartitions)
     .map(({ topic, partition, committedOffset }) => {
       const key = toPartitionKey({ topic, partition });
-      const start = startOffsets.get(key);
+      const startOffset = startOffsets.get(key);
       const endOffset = endOffsets.get(key);
       const offsetAtTime = (offsetsAtTime ?? endOffsets).get(key);
 
-      if (start === undefined || endOffset === undefined || offsetAtTime === undefined) {
+      if (startOffset === undefined || endOffset === undefined || offsetAtTime === undefined) {
         throw new Refusal(
           'conflict',
           `the leader of ${key} does not respond; check that all brokers are running, and try again`,
@@ -156,35 +156,35 @@ export async function computeResetOffsets(
       }
 
       const offset = resolveTargetOffset(
-        { start, end: endOffset, offsetAtTime, committedOffset },
+        { startOffset, endOffset, offsetAtTime, committedOffset },
         target,
       );
       return {
         topic,
         partition,
         committedOffset,
-        newOffset: Math.min(endOffset, Math.max(start, offset)),
+        newOffset: Math.min(endOffset, Math.max(startOffset, offset)),
       };
     });
 }
 
 interface PartitionOffsets {
-  readonly start: number;
-  readonly end: number;
+  readonly startOffset: number;
+  readonly endOffset: number;
   /** The offset for the requested time; -1 if there is no such record. */
   readonly offsetAtTime: number;
   readonly committedOffset: number;
 }
 
 function resolveTargetOffset(
-  { start, end, offsetAtTime, committedOffset }: PartitionOffsets,
+  { startOffset, endOffset, offsetAtTime, committedOffset }: PartitionOffsets,
   target: OffsetResetTarget,
 ): number {
-  if (target === 'earliest') return start;
-  if (target === 'latest') return end;
-  if ('offset' in target) return target.offset < 0 ? end + target.offset : target.offset;
+  if (target === 'earliest') return startOffset;
+  if (target === 'latest') return endOffset;
+  if ('offset' in target) return target.offset < 0 ? endOffset + target.offset : target.offset;
   if ('shiftBy' in target) return committedOffset + target.shiftBy;
-  return offsetAtTime < 0 ? end : offsetAtTime;
+  return offsetAtTime < 0 ? endOffset : offsetAtTime;
 }
 
 /**

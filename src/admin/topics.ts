@@ -47,7 +47,7 @@ export async function listTopicSummaries(kafka: Kafka) {
 export async function describeTopicWithOffsets(name: string, kafka: Kafka) {
   const topic = await fetchTopic(kafka, name);
   const leaderLookup = await createLeaderLookup(kafka, [topic]);
-  const partitionsWithLeader = leaderLookup.partitionsOf([topic]);
+  const partitionsWithLeader = leaderLookup.listPartitionsWithLeader([topic]);
 
   const fetchOffsetsAt = (timestamp: number, endOffsetKind?: EndOffsetKind) =>
     fetchOffsets(partitionsWithLeader, timestamp, kafka, endOffsetKind);
@@ -79,7 +79,7 @@ export async function describeTopicWithOffsets(name: string, kafka: Kafka) {
         highWatermark: highWatermarks?.get(key) ?? null,
         lastStableOffset: lastStableOffsets?.get(key) ?? null,
         endOffset: endOffsetByPartition?.get(key) ?? null,
-        bytes: leaderLookup.bytesOf(leaderId, key) ?? null,
+        bytes: leaderLookup.getReplicaSizeBytes(leaderId, key) ?? null,
       };
     },
   );
@@ -158,7 +158,7 @@ async function createLeaderLookup(kafka: Kafka, topics?: readonly Topic[]) {
 
   return {
     /** The partitions with an available leader. */
-    partitionsOf: (topics: readonly Topic[]): readonly PartitionWithLeader[] =>
+    listPartitionsWithLeader: (topics: readonly Topic[]): readonly PartitionWithLeader[] =>
       topics.flatMap(({ name, partitions }) =>
         partitions
           .filter(({ leaderId }) => availableBrokerIds.has(leaderId))
@@ -169,7 +169,7 @@ async function createLeaderLookup(kafka: Kafka, topics?: readonly Topic[]) {
           })),
       ),
     hasSizes: sizes.size > 0,
-    bytesOf: (leader: number, key: string) => sizes.get(leader)?.get(key),
+    getReplicaSizeBytes: (leader: number, key: string) => sizes.get(leader)?.get(key),
   };
 }
 
@@ -198,7 +198,7 @@ async function fetchTopicStats(
   leaderLookup: LeaderLookup,
   kafka: Kafka,
 ): Promise<TopicStats> {
-  const partitionsWithLeader = leaderLookup.partitionsOf(topics);
+  const partitionsWithLeader = leaderLookup.listPartitionsWithLeader(topics);
   const [endOffsetByPartition, retentionConfigsByTopic] = await Promise.all([
     fetchOffsets(partitionsWithLeader, LATEST_TIMESTAMP, kafka),
     fetchRetentionConfigs(topics, kafka),
@@ -238,7 +238,7 @@ function summarizeTopics(
       const endOffset = endOffsetByPartition.get(key) ?? 0;
       records += endOffset - (startOffsetByPartition.get(key) ?? endOffset);
       endOffsetSum += endOffset;
-      bytes += leaderLookup.bytesOf(leaderId, key) ?? 0;
+      bytes += leaderLookup.getReplicaSizeBytes(leaderId, key) ?? 0;
     }
 
     const partitionsWithoutEndOffset = partitions.filter(

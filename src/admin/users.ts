@@ -9,17 +9,17 @@ import type { Kafka } from '../client/kafka.ts';
 import { throwOnErrorCode } from '../client/refused.ts';
 
 export const SCRAM_MECHANISM_NAMES = ['SCRAM-SHA-256', 'SCRAM-SHA-512'] as const;
-type Mechanism = (typeof SCRAM_MECHANISM_NAMES)[number];
+type ScramMechanismName = (typeof SCRAM_MECHANISM_NAMES)[number];
 
 /** `id` is Kafka's id of the mechanism. */
 export const SCRAM_PARAMETERS_BY_MECHANISM = {
-  'SCRAM-SHA-256': { id: 1, hash: 'sha256', bytes: 32 },
-  'SCRAM-SHA-512': { id: 2, hash: 'sha512', bytes: 64 },
+  'SCRAM-SHA-256': { id: 1, hash: 'sha256', keyLengthBytes: 32 },
+  'SCRAM-SHA-512': { id: 2, hash: 'sha512', keyLengthBytes: 64 },
 } as const;
 
 export const SALT_BYTES = 26;
 export const DEFAULT_ITERATIONS = 4096;
-export const DEFAULT_MECHANISM: Mechanism = 'SCRAM-SHA-256';
+export const DEFAULT_MECHANISM: ScramMechanismName = 'SCRAM-SHA-256';
 
 const deriveKey = promisify(pbkdf2);
 
@@ -54,12 +54,12 @@ export async function listScramUsers(kafka: Kafka, names?: readonly string[]) {
 
 interface NewPassword {
   readonly password: string;
-  readonly mechanism?: Mechanism | undefined;
+  readonly mechanism?: ScramMechanismName | undefined;
   readonly iterations?: number | undefined;
 }
 
 interface PasswordChanges {
-  readonly deletedMechanisms?: readonly Mechanism[];
+  readonly deletedMechanisms?: readonly ScramMechanismName[];
   readonly passwords?: readonly NewPassword[];
 }
 
@@ -80,9 +80,9 @@ export async function alterPasswords(
   const upsertions = await Promise.all(
     passwords.map(
       async ({ password, mechanism = DEFAULT_MECHANISM, iterations = DEFAULT_ITERATIONS }) => {
-        const { id, hash, bytes } = SCRAM_PARAMETERS_BY_MECHANISM[mechanism];
+        const { id, hash, keyLengthBytes } = SCRAM_PARAMETERS_BY_MECHANISM[mechanism];
         const salt = kafka.random.bytes(SALT_BYTES);
-        const saltedPassword = await deriveKey(password, salt, iterations, bytes, hash);
+        const saltedPassword = await deriveKey(password, salt, iterations, keyLengthBytes, hash);
         return { name, mechanism: id, iterations, salt, saltedPassword };
       },
     ),
@@ -103,7 +103,11 @@ export const setPassword = (
 ): Promise<void> =>
   alterPasswords(name, { passwords: [password] }, kafka, 'did not get the password');
 
-export const deletePassword = (name: string, mechanism: Mechanism, kafka: Kafka): Promise<void> =>
+export const deletePassword = (
+  name: string,
+  mechanism: ScramMechanismName,
+  kafka: Kafka,
+): Promise<void> =>
   alterPasswords(
     name,
     { deletedMechanisms: [mechanism] },

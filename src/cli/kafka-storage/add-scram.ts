@@ -68,10 +68,10 @@ function resolveSaltedPassword(
   fields: ReadonlyMap<string, string>,
   salt: Buffer,
   iterations: number,
-  { hash, bytes }: Mechanism,
+  { hash, keyLengthBytes }: Mechanism,
 ): Buffer {
   const password = fields.get('password');
-  if (password !== undefined) return pbkdf2Sync(password, salt, iterations, bytes, hash);
+  if (password !== undefined) return pbkdf2Sync(password, salt, iterations, keyLengthBytes, hash);
 
   const givenSaltedPassword = parseBase64Field('saltedpassword', fields.get('saltedpassword'));
   if (givenSaltedPassword === undefined) {
