@@ -109,7 +109,7 @@ export async function composeBroker(options: CompositionOptions): Promise<Runnin
   const authorizationModule = hasAuthorizer
     ? await import('./security/authorization.ts')
     : undefined;
-  const authorizers = authorizationModule?.createAuthorizerFactory(
+  const authorizerFactory = authorizationModule?.createAuthorizerFactory(
     settings,
     loggers,
     world.files,
@@ -139,7 +139,7 @@ export async function composeBroker(options: CompositionOptions): Promise<Runnin
     cleanups.push(() => listeners.stop());
     await listeners.configure(settings);
 
-    const securityByListener = await openSecurity(configuredListeners, settings);
+    const securityByListener = await loadListenerSecurity(configuredListeners, settings);
     if (isBrokerOnly(settings) || hasMultipleControllers(settings)) {
       await listeners.refuseConnections();
     }
@@ -156,21 +156,21 @@ export async function composeBroker(options: CompositionOptions): Promise<Runnin
       cleanups,
     );
 
-    const addresses =
+    const listenerConfigs =
       controllerListener === undefined
         ? configuredListeners
         : { ...configuredListeners, controllerListeners: [controllerListener.boundListener] };
     const nodeListeners: NodeListeners = {
-      addresses,
+      listenerConfigs,
       clientListeners,
       controllerListener,
-      authorizers,
+      authorizerFactory,
       refuseClients: () => listeners.refuseConnections(),
     };
 
     // Until the node has its metadata, it knows no users and no ACLs.
     const canRevealWaitReason =
-      authorizers === undefined &&
+      authorizerFactory === undefined &&
       clientListeners.every(({ name }) => !securityByListener.has(name));
     const onWaiting = (reason: string | undefined): void => {
       options.onWaiting?.(reason);
@@ -307,7 +307,7 @@ export async function composeBroker(options: CompositionOptions): Promise<Runnin
 
 type SecurityByListener = RunningBroker['securities'];
 
-async function openSecurity(
+async function loadListenerSecurity(
   { clientListeners, controllerListeners }: ListenerConfigs,
   settings: Settings,
 ): Promise<SecurityByListener> {
@@ -404,7 +404,7 @@ async function openServices(
   const { directories, metadata, controller, partitions, configs } = storage;
   const { image, nodeId, brokerEpoch } = controller;
 
-  const authorizer = nodeListeners.authorizers?.getLiveAuthorizer(metadata, directories);
+  const authorizer = nodeListeners.authorizerFactory?.getLiveAuthorizer(metadata, directories);
   const baseServices = createNodeServices(options, {
     clusterId: directories.clusterId,
     controller,
@@ -485,8 +485,8 @@ async function openServices(
 
   const rack = settings.optional('broker.rack');
   const telemetry = new ClientTelemetry(clock, () => services);
-  const threads = new Map<string, WorkThread<unknown, unknown>>();
-  cleanups.push(() => threads.forEach((thread) => thread.end()));
+  const threadsByKind = new Map<string, WorkThread<unknown, unknown>>();
+  cleanups.push(() => threadsByKind.forEach((thread) => thread.end()));
 
   const services: BrokerServices = {
     ...baseServices,
@@ -506,10 +506,14 @@ async function openServices(
       nodeId,
       rack,
       image,
-      advertisedByListener: nodeListeners.addresses.advertisedByListener,
+      advertisedByListener: nodeListeners.listenerConfigs.advertisedByListener,
     }),
     getWorkerThread: <Work, Result>(kind: string) => {
-      const thread = getOrAdd(threads, kind, () => new WorkThread(kind, world.threads, clock));
+      const thread = getOrAdd(
+        threadsByKind,
+        kind,
+        () => new WorkThread(kind, world.threads, clock),
+      );
       return thread as WorkThread<Work, Result>;
     },
     clientMetrics: () => telemetry.load(),

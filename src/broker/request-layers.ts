@@ -68,7 +68,7 @@ export async function createLayeredDispatches(
     olderRelease !== undefined && hasPeers
       ? await import('./cluster-node/older-cluster.ts')
       : undefined;
-  const keyStores = await createKeyStoreLayer(dependencies);
+  const keyStoreLayer = await createKeyStoreLayer(dependencies);
 
   // A request passes the layers from top to bottom, and its response from bottom to top.
   const layers: RequestLayers = [
@@ -93,10 +93,10 @@ export async function createLayeredDispatches(
       wrapHandlers: (next) => olderClusterModule.withPeerApiVersionsHandler(next, HANDLERS),
     },
     olderRelease && { wrapHandlers: (next) => olderRelease.extendHandlers(next) },
-    keyStores,
+    keyStoreLayer,
   ];
 
-  const forward = createForwarder(services, settings, keyStores?.validator);
+  const forward = createForwarder(services, settings, keyStoreLayer?.validator);
   const dispatch = createInnerDispatch(layers, services, forward);
 
   return {
@@ -112,7 +112,7 @@ export async function createLayeredDispatches(
         olderRelease: undefined,
         authorizer: services.authorizer && ALLOW_ALL_AUTHORIZER,
       };
-      const internalDispatch = createInnerDispatch([keyStores], internalServices, forward);
+      const internalDispatch = createInnerDispatch([keyStoreLayer], internalServices, forward);
       return worstCase?.createInternalDispatch(services, internalDispatch) ?? internalDispatch;
     },
   };

@@ -108,10 +108,10 @@ export class LazyShareServices {
     });
 
     controller.onChange((changes) => {
-      const isChanged = changes.some(
+      const hasShareVersionChanged = changes.some(
         (change) => change.kind === 'featureChanged' && change.name === SHARE_VERSION,
       );
-      if (isChanged && image.featureLevel(SHARE_VERSION) === 0) delivery.clear();
+      if (hasShareVersionChanged && image.featureLevel(SHARE_VERSION) === 0) delivery.clear();
       if (changes.some(({ kind }) => kind === 'topicDeleted' || kind === 'partitionChanged')) {
         delivery.removeStalePartitions();
       }

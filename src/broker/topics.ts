@@ -130,7 +130,7 @@ export function createInternalTopicCreator(
   getMutationQuota: () => PartitionChangeQuota,
 ): (topic: InternalTopic) => Promise<void> {
   // Each request retries, since brokers may be missing only temporarily.
-  const lastWarnings = new Map<string, string | undefined>();
+  const lastWarningByTopic = new Map<string, string | undefined>();
 
   return async (topic) => {
     if (controller.image.topicsByName.has(topic.name)) return;
@@ -138,8 +138,9 @@ export function createInternalTopicCreator(
     try {
       const [failure] = await tryCreateTopics(controller, [topic], getMutationQuota());
       const warning = failure && formatCreationWarning(failure);
-      if (warning !== undefined && warning !== lastWarnings.get(topic.name)) log.warn(warning);
-      lastWarnings.set(topic.name, warning);
+      if (warning !== undefined && warning !== lastWarningByTopic.get(topic.name))
+        log.warn(warning);
+      lastWarningByTopic.set(topic.name, warning);
     } catch (error) {
       log.warn(`internal topic ${topic.name} cannot be created`, { error });
     }

@@ -24,7 +24,7 @@ import { createLogger } from '../server/logger.ts';
 import { Loggers } from '../broker/loggers.ts';
 import type { BrokerSources } from './options.ts';
 import type { Settings, SettingsSource } from '../broker/settings/settings.ts';
-import { workerThreads } from '../broker/storage/worker-threads.ts';
+import { createWorkerThreads } from '../broker/storage/worker-threads.ts';
 import { serveThread } from '../broker/storage/thread.ts';
 import { SettingsError } from '../config/settings-error.ts';
 import { bracketIpv6Host } from '../basics/host-and-port.ts';
@@ -81,7 +81,7 @@ export function createWorld(options: BrokerSources): Omit<World, 'network'> {
   // Other threads cannot access files that exist only in this thread.
   const threads =
     files === undefined
-      ? workerThreads()
+      ? createWorkerThreads()
       : createInlineThreads(clock, (parent) => serveThread(parent, files));
   const disk = files ?? (isEphemeral(options) ? new NodeUnsyncedFiles() : new NodeFiles());
 

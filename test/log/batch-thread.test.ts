@@ -1,6 +1,6 @@
 /** A worker thread has the same results as the event loop, for any batch. */
 import { expect } from 'chai';
-import { workerThreads } from '../../src/broker/storage/worker-threads.ts';
+import { createWorkerThreads } from '../../src/broker/storage/worker-threads.ts';
 import { BatchThread } from '../../src/log/batch-thread.ts';
 import { DEFAULT_LOG_CONFIG } from '../../src/log/log-config.ts';
 import { finalizePrevalidatedBatch, validateRecords } from '../../src/log/record-validator.ts';
@@ -71,7 +71,7 @@ describe('the thread for large batches', () => {
   let thread: BatchThread;
   before(async () => {
     await prepareToCompress(ZSTD);
-    thread = new BatchThread(workerThreads(), new VirtualClock());
+    thread = new BatchThread(createWorkerThreads(), new VirtualClock());
   });
   after(() => thread.end());
 

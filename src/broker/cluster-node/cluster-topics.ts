@@ -73,8 +73,8 @@ async function createWithEnoughBrokers(
     );
     if (fatalFailure !== undefined) throw fatalFailure.toError();
 
-    const names = new Set(failures.map(({ name }) => name));
-    missingTopics = missingTopics.filter(({ name }) => names.has(name));
+    const failedTopicNames = new Set(failures.map(({ name }) => name));
+    missingTopics = missingTopics.filter(({ name }) => failedTopicNames.has(name));
     if (missingTopics.length === 0 || isStopped()) return;
     await sleep(clock, RETRY_BACKOFF_MS);
   }

@@ -4,11 +4,11 @@ import type { AuthorizerFactory } from '../security/authorization.ts';
 import type { ControllerListener } from './controller-listener.ts';
 
 export interface NodeListeners {
-  readonly addresses: ListenerConfigs;
+  readonly listenerConfigs: ListenerConfigs;
   /** The client listeners, with their actual ports. */
   readonly clientListeners: readonly Listener[];
   readonly controllerListener: ControllerListener | undefined;
-  readonly authorizers: AuthorizerFactory | undefined;
+  readonly authorizerFactory: AuthorizerFactory | undefined;
   /** Refuses the connections of clients until the node is ready. */
   refuseClients(): Promise<void>;
 }

@@ -45,7 +45,7 @@ interface JoinContext {
 
 export function createBrokerLifecycle(
   { settings, world: { clock, random }, loggers }: StorageOptions,
-  { addresses: configs, clientListeners }: NodeListeners,
+  { listenerConfigs: configs, clientListeners }: NodeListeners,
   { metadata, channel, directories, localHost }: JoinContext,
 ): BrokerLifecycle {
   const log = loggers.getLogger('kafka.server.BrokerServer');

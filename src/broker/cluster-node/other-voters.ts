@@ -188,11 +188,11 @@ export function waitForLeader(options: StorageOptions, metadata: MetadataLog): P
       return `waiting for a majority of the ${voters.length} controllers: no answer from ${names}; start them, or correct their addresses`;
     }
 
-    const unresponsiveBootstrapVoters = unresponsiveVoters.filter(
+    const unresponsiveLegacyLeaders = unresponsiveVoters.filter(
       ({ id }) => id === metadata.quorum.state.legacyLeaderId,
     );
-    if (unresponsiveBootstrapVoters.length > 0) {
-      return `waiting for the controller ${formatVoters(unresponsiveBootstrapVoters)}: a new or upgraded cluster elects its first leader only with this node, which may have data of an earlier release; start it`;
+    if (unresponsiveLegacyLeaders.length > 0) {
+      return `waiting for the controller ${formatVoters(unresponsiveLegacyLeaders)}: a new or upgraded cluster elects its first leader only with this node, which may have data of an earlier release; start it`;
     }
 
     const reachabilityText =

@@ -233,9 +233,9 @@ async function joinAsController(
   metadata: MetadataLog,
   channel: ControllerChannel,
 ): Promise<Cleanup> {
-  const { authorizers, addresses } = nodeListeners;
+  const { authorizerFactory, listenerConfigs } = nodeListeners;
   const listener = requireControllerListener(options, nodeListeners);
-  const endpoint = resolveControllerEndpoint(listener, addresses, metadata);
+  const endpoint = resolveControllerEndpoint(listener, listenerConfigs, metadata);
   const services = createNodeServices(options, {
     clusterId: directories.clusterId,
     controller: metadata,
@@ -243,10 +243,11 @@ async function joinAsController(
 
   // The voters have to talk before they know what is committed, so the users and ACLs of the whole
   // local log apply until then.
-  const isSecured = authorizers !== undefined || usesSasl(listener.boundListener.securityProtocol);
+  const isSecured =
+    authorizerFactory !== undefined || usesSasl(listener.boundListener.securityProtocol);
   const image = isSecured ? loadStoredImage(options, directories, metadata) : metadata.image;
   listener.serve(
-    { ...services, image, authorizer: authorizers?.createFromImage(image) },
+    { ...services, image, authorizer: authorizerFactory?.createFromImage(image) },
     metadata,
     endpoint,
   );
@@ -255,7 +256,7 @@ async function joinAsController(
   if (metadata.failure !== undefined) throw metadata.failure;
 
   listener.serve(
-    { ...services, authorizer: authorizers?.getLiveAuthorizer(metadata, directories) },
+    { ...services, authorizer: authorizerFactory?.getLiveAuthorizer(metadata, directories) },
     metadata,
     endpoint,
   );

@@ -131,16 +131,16 @@ function resolveKnownVoters(
 
   const { controllers } = metadata.image;
   const loggedIds = metadata.quorum.log.leaderChangeVoterIds;
-  const ids = loggedIds.length > 0 ? loggedIds : [...controllers.keys()];
-  const registeredVoters = ids.flatMap((id) =>
+  const voterIds = loggedIds.length > 0 ? loggedIds : [...controllers.keys()];
+  const registeredVoters = voterIds.flatMap((id) =>
     (controllers.get(id)?.endpoints ?? []).slice(0, 1).map((endpoint) => ({ ...endpoint, id })),
   );
 
   const servers = listConfiguredVoters(settings);
   // This node may reach the controllers only at the bootstrap addresses, so these are preferred if
   // they are as many.
-  const areAllRegistered = ids.length > 0 && ids.length === registeredVoters.length;
-  if (areAllRegistered && ids.length !== servers.length) return registeredVoters;
+  const areAllRegistered = voterIds.length > 0 && voterIds.length === registeredVoters.length;
+  if (areAllRegistered && voterIds.length !== servers.length) return registeredVoters;
 
   return servers.map(
     (server) =>
@@ -162,18 +162,18 @@ async function watchVote(
   const log = loggers.getLogger('kafka.server.BrokerServer');
   const findLocalVoter = () => metadata.voters().find(({ voterId }) => voterId === nodeId);
   // `checkListedVoters` warns of a node that only `controller.quorum.voters` names.
-  const isListed = parseQuorumVoters(settings).length > 1;
+  const hasStaticVoters = parseQuorumVoters(settings).length > 1;
   const lacksVote = (): boolean =>
     quorum.kraftVersion > 0 &&
     !isVoter(quorum.state) &&
-    (!isListed || findLocalVoter() !== undefined);
-  const hasVote = (): boolean => quorum.isStopped || !lacksVote();
+    (!hasStaticVoters || findLocalVoter() !== undefined);
+  const hasVoteOrIsStopped = (): boolean => quorum.isStopped || !lacksVote();
 
   for (;;) {
     await quorum.conditions.waitUntil(() => quorum.isStopped || lacksVote());
-    while (!hasVote()) {
+    while (!hasVoteOrIsStopped()) {
       log.warn(formatNoVoteWarning(metadata, findLocalVoter()?.voterDirectoryId));
-      await quorum.conditions.waitUntil(hasVote, NO_VOTE_WARNING_INTERVAL_MS);
+      await quorum.conditions.waitUntil(hasVoteOrIsStopped, NO_VOTE_WARNING_INTERVAL_MS);
     }
 
     if (quorum.isStopped) return;

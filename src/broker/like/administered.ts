@@ -54,11 +54,11 @@ export function buildProfileAdminRecords(
   const settingNames = new Set([...profile.settings.keys()].flatMap(listSynonymNames));
 
   const differences: string[] = [];
-  const principals: string[] = [];
+  const extraAclPrincipals: string[] = [];
   const records = collectConfigAndAccessRecords(image).flatMap((record): MetadataRecordDraft[] => {
     const { kind, value } = record;
     if (kind === 'AccessControlEntryRecord' && profileAclKeys?.has(buildAclKey(value)) === false) {
-      principals.push(value.principal);
+      extraAclPrincipals.push(value.principal);
       return [];
     }
 
@@ -90,9 +90,12 @@ export function buildProfileAdminRecords(
     return expectedValue === undefined ? [] : [{ kind, value: { ...value, value: expectedValue } }];
   });
 
-  if (principals.length > 0) {
-    const aclCountText = formatCountWithNoun(principals.length, 'more ACL');
-    const principalList = formatTruncatedList([...new Set(principals)], MAX_LISTED_PRINCIPALS);
+  if (extraAclPrincipals.length > 0) {
+    const aclCountText = formatCountWithNoun(extraAclPrincipals.length, 'more ACL');
+    const principalList = formatTruncatedList(
+      [...new Set(extraAclPrincipals)],
+      MAX_LISTED_PRINCIPALS,
+    );
     differences.push(`it has ${aclCountText} for ${principalList}`);
   }
   return { records, differences };

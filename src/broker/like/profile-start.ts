@@ -325,9 +325,12 @@ function* findTopicDifferences(
       yield `topic ${name} has ${formatCountWithNoun(partitionCount, 'partition')}, not ${partitions}`;
     }
 
-    const replicas = image.partition(name, 0)?.replicas.length ?? 0;
-    if (replicationFactor !== -1 && replicas !== Math.min(replicationFactor, image.brokers.size)) {
-      yield `topic ${name} has ${formatCountWithNoun(replicas, 'replica')}, not ${replicationFactor}`;
+    const replicaCount = image.partition(name, 0)?.replicas.length ?? 0;
+    if (
+      replicationFactor !== -1 &&
+      replicaCount !== Math.min(replicationFactor, image.brokers.size)
+    ) {
+      yield `topic ${name} has ${formatCountWithNoun(replicaCount, 'replica')}, not ${replicationFactor}`;
     }
 
     const storedConfigs = image.configsOf(ConfigResourceType.TOPIC, name);

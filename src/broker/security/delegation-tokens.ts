@@ -28,7 +28,7 @@ export function scheduleExpiredTokenRemoval({
   let timer: Timer | undefined;
   let isStopped = false;
 
-  const remove = async (): Promise<void> => {
+  const removeExpiredTokens = async (): Promise<void> => {
     for (const { tokenId, owner } of await controller.submit('removeExpiredTokens', null)) {
       log.info(`Delegation token expired for token: ${tokenId} for owner: ${owner}`);
     }
@@ -38,7 +38,7 @@ export function scheduleExpiredTokenRemoval({
   const scheduleNext = (): void => {
     if (isStopped) return;
     // This fails only if the controller is no longer active.
-    timer = clock.after(intervalMs, () => void remove().catch(() => undefined));
+    timer = clock.after(intervalMs, () => void removeExpiredTokens().catch(() => undefined));
   };
 
   scheduleNext();

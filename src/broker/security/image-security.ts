@@ -74,17 +74,17 @@ export function withContainerImageSecurity(
     if (!hasKeystore) addBitnamiCertificates(values, variables);
   }
 
-  const listeners = [...protocols]
+  const saslListeners = [...protocols]
     .filter(([, protocol]) => protocol.startsWith('SASL'))
     .map(([name]) => name.toLowerCase());
-  if (listeners.length > 0) {
-    addUsers(values, variables, listeners, explicitSettings);
+  if (saslListeners.length > 0) {
+    addUsers(values, variables, saslListeners, explicitSettings);
     const file = systemProperties.get(JAAS_FILE_PROPERTY);
-    if (file !== undefined) addJaasFile(values, files, file, listeners, explicitSettings);
+    if (file !== undefined) addJaasFile(values, files, file, saslListeners, explicitSettings);
   }
 
   const unusedVariables =
-    listeners.length > 0
+    saslListeners.length > 0
       ? []
       : USER_VARIABLES.filter((name) => environment[name] || environment[`${name}_FILE`]);
   const warnings =

@@ -18,19 +18,19 @@ type ConfigChange = ApiTypes['alterConfigs']['request']['resources'][number]['co
 type IncrementalChange =
   ApiTypes['incrementalAlterConfigs']['request']['resources'][number]['configs'][number];
 
-interface Resource {
+interface ConfigResource {
   readonly resourceType: number;
   readonly resourceName: string;
   readonly configs: readonly ConfigChange[];
 }
 
-interface Request<R extends Resource> {
+interface AlterRequest<R extends ConfigResource> {
   readonly resources: R[];
   readonly validateOnly: boolean;
 }
 
-type AlterConfigsHandler<R extends Resource> = (
-  request: Request<R>,
+type AlterConfigsHandler<R extends ConfigResource> = (
+  request: AlterRequest<R>,
   context: RequestContext,
 ) => AlterConfigsResult | Promise<AlterConfigsResult>;
 
@@ -102,7 +102,7 @@ export function withKeyStoreValidation(
   };
 }
 
-function wrapAlterHandler<R extends Resource>(
+function wrapAlterHandler<R extends ConfigResource>(
   alter: AlterConfigsHandler<R>,
   nodeId: number,
   findProblem: (resource: R) => string | undefined,

@@ -13,8 +13,8 @@ import { parseProperties } from './properties.ts';
 import type { SettingsSource } from './settings.ts';
 
 /** Returns the value of a key; undefined if the key has no value. Throws SettingsError. */
-type Provider = (path: string, key: string) => string | undefined;
-type Parameters = ReadonlyMap<string, string>;
+type ConfigProvider = (path: string, key: string) => string | undefined;
+type ProviderParameters = ReadonlyMap<string, string>;
 
 const PROVIDERS_SETTING = 'config.providers';
 const PROVIDER_PACKAGE_PREFIX = 'org.apache.kafka.common.config.provider.';
@@ -103,10 +103,10 @@ export function resolveConfigProviders(
 /** Undefined for a third-party class, which releases without config providers ignored. */
 function createProvider(
   className: string,
-  parameters: Parameters,
+  parameters: ProviderParameters,
   environment: Environment,
   files: GivenFiles,
-): Provider | undefined {
+): ConfigProvider | undefined {
   switch (className.trim()) {
     case `${PROVIDER_PACKAGE_PREFIX}FileConfigProvider`:
       return createFileProvider(files, createPathFilter(parameters, files));
@@ -119,7 +119,10 @@ function createProvider(
   }
 }
 
-function createFileProvider(files: GivenFiles, isAllowed: (path: string) => boolean): Provider {
+function createFileProvider(
+  files: GivenFiles,
+  isAllowed: (path: string) => boolean,
+): ConfigProvider {
   const propertiesByPath = new Map<string, ReadonlyMap<string, string>>();
   return (path, key) => {
     if (path === '' || !isAllowed(path)) return undefined;
@@ -141,7 +144,7 @@ function createFileProvider(files: GivenFiles, isAllowed: (path: string) => bool
 function createDirectoryProvider(
   files: GivenFiles,
   isAllowed: (path: string) => boolean,
-): Provider {
+): ConfigProvider {
   return (path, key) => {
     if (path === '' || key.includes('/') || !isAllowed(path)) return undefined;
 
@@ -151,7 +154,7 @@ function createDirectoryProvider(
   };
 }
 
-function createEnvVarProvider(environment: Environment, pattern = '.*'): Provider {
+function createEnvVarProvider(environment: Environment, pattern = '.*'): ConfigProvider {
   const allowlistPattern = new RegExp(`^(?:${pattern})$`);
   return (path, key) => {
     if (path !== '') {
@@ -172,7 +175,10 @@ function readTextFile(files: GivenFiles, path: string, failureMessage: string): 
   }
 }
 
-function createPathFilter(parameters: Parameters, files: GivenFiles): (path: string) => boolean {
+function createPathFilter(
+  parameters: ProviderParameters,
+  files: GivenFiles,
+): (path: string) => boolean {
   const text = parameters.get('allowed.paths');
   if (text === undefined || text === '') return () => true;
 

@@ -51,7 +51,7 @@ function* iterateLogicalLines(
       startLineNumber = index + 1;
     }
 
-    const isContinued = endsInOpenBackslash(line);
+    const isContinued = endsWithUnescapedBackslash(line);
     joinedLine = (joinedLine ?? '') + (isContinued ? line.slice(0, -1) : line);
     if (isContinued && index < lines.length - 1) {
       // A line with only a backslash continues nothing, since the next line may be a comment.
@@ -64,7 +64,7 @@ function* iterateLogicalLines(
   }
 }
 
-function endsInOpenBackslash(line: string): boolean {
+function endsWithUnescapedBackslash(line: string): boolean {
   let backslashes = 0;
   while (line[line.length - 1 - backslashes] === '\\') backslashes++;
   return backslashes % 2 === 1;

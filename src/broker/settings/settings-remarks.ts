@@ -75,7 +75,7 @@ export function findIneffectiveSecuritySettings(
 
 export class SettingsWarnings {
   readonly #warnings: string[] = [];
-  readonly #groups = new Map<
+  readonly #groupsByOriginAndProblem = new Map<
     string,
     { readonly origin: string; readonly problem: string; readonly names: Set<string> }
   >();
@@ -91,7 +91,7 @@ export class SettingsWarnings {
    */
   addForSetting(name: string, origin: string, problem: string): void {
     const key = `${origin}\n${problem}`;
-    const group = getOrAdd(this.#groups, key, () => ({
+    const group = getOrAdd(this.#groupsByOriginAndProblem, key, () => ({
       origin,
       problem,
       names: new Set<string>(),
@@ -113,7 +113,7 @@ export class SettingsWarnings {
     resolveSettingName: (originalName: string) => string,
   ): string[] {
     const messages = [...this.#warnings];
-    for (const { origin, problem, names } of this.#groups.values()) {
+    for (const { origin, problem, names } of this.#groupsByOriginAndProblem.values()) {
       const problemText =
         names.size === 1 ? problem : problem.replace(/^is /, 'are ').replace(/^has /, 'have ');
       messages.push(`${[...names].join(', ')} (${origin}) ${problemText}`);

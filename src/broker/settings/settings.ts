@@ -154,13 +154,13 @@ export class Settings extends ConfigValues {
       options.likeProduction === true ? [] : selectDevelopmentDefaults(explicitSettings);
     this.developmentDefaults = new Map(developmentEntries);
 
-    const id =
+    const nodeId =
       explicitSettings.get('node.id') ?? explicitSettings.get('broker.id') ?? STANDALONE_NODE_ID;
     const defaultEntries = [
       ...developmentEntries,
       ...STANDALONE_DEFAULTS,
-      ['node.id', id] as const,
-      ['broker.id', id] as const,
+      ['node.id', nodeId] as const,
+      ['broker.id', nodeId] as const,
     ];
     for (const [name, value] of defaultEntries) {
       if (!explicitSettings.has(name)) explicitSettings.set(name, value);

@@ -64,7 +64,7 @@ interface DirectoryInspection {
   readonly meta: MetaProperties | undefined;
   readonly holdsMetadataLog: boolean;
   /** The name of any partition directory in this directory. */
-  readonly partition: string | undefined;
+  readonly anyPartitionName: string | undefined;
   readonly failure: StorageFailure | undefined;
 }
 
@@ -153,7 +153,7 @@ export async function openDirectories(
   };
 
   const logDirs = paths.map(getDirectory);
-  const newlyFormatted =
+  const newDirectories =
     existingMeta === undefined
       ? []
       : inspections.filter(({ meta, failure }) => meta === undefined && failure === undefined);
@@ -163,7 +163,7 @@ export async function openDirectories(
     metadata: getDirectory(metadataPath),
     clusterId: resolvedClusterId,
     areNew: existingMeta === undefined,
-    newlyFormattedPaths: newlyFormatted.map(({ path }) => path),
+    newlyFormattedPaths: newDirectories.map(({ path }) => path),
     previousBrokerEpoch: findCommonBrokerEpoch(logDirs),
     namingRules: {
       isCaseInsensitive: logDirs.some(
@@ -189,7 +189,7 @@ function inspectDirectory(
       realPath: files.realPath(path),
       meta,
       holdsMetadataLog: files.stat(`${path}/${METADATA_DIRECTORY}`) !== undefined,
-      partition: files.list(path).find(isPartition)?.name,
+      anyPartitionName: files.list(path).find(isPartition)?.name,
       failure: undefined,
     };
   } catch (error) {
@@ -204,7 +204,7 @@ function inspectDirectory(
       realPath: path,
       meta: undefined,
       holdsMetadataLog: false,
-      partition: undefined,
+      anyPartitionName: undefined,
       failure,
     };
   }
@@ -238,12 +238,14 @@ function checkNoOrphanedPartitions(
   inspections: readonly DirectoryInspection[],
   metadataPath: string,
 ): void {
-  const orphanedDirectory = inspections.find(({ partition }) => partition !== undefined);
+  const orphanedDirectory = inspections.find(
+    ({ anyPartitionName }) => anyPartitionName !== undefined,
+  );
   if (orphanedDirectory === undefined) return;
   if (inspections.some(({ holdsMetadataLog }) => holdsMetadataLog)) return;
 
   throw new SettingsError(
-    `${orphanedDirectory.path} holds ${orphanedDirectory.partition}, but ${metadataPath} has no ${METADATA_DIRECTORY}, which maps partitions to topics: ` +
+    `${orphanedDirectory.path} holds ${orphanedDirectory.anyPartitionName}, but ${metadataPath} has no ${METADATA_DIRECTORY}, which maps partitions to topics: ` +
       'restore that directory, set metadata.log.dir to its location, or name an empty data directory',
   );
 }

@@ -66,7 +66,7 @@ function findMissingInDirectory(
   { image, nodeId }: NodeMetadata,
 ) {
   const missingReplicas = [];
-  let folders: ReadonlyMap<string, string> | undefined;
+  let folderByPartition: ReadonlyMap<string, string> | undefined;
 
   for (const topic of image.topicsByName.values()) {
     for (const partition of topic.partitions.values()) {
@@ -74,10 +74,10 @@ function findMissingInDirectory(
       if (!partition.replicas.includes(nodeId) || !directory.mayHaveHadRecords(name)) continue;
       if (!isDirectoryOnline(directoryOf(partition, nodeId), [directory.directoryId])) continue;
 
-      folders ??= mapLogFolders(files, directory, onlineDirectories);
-      if (folders === undefined) return [];
+      folderByPartition ??= mapLogFolders(files, directory, onlineDirectories);
+      if (folderByPartition === undefined) return [];
 
-      const folder = folders.get(name);
+      const folder = folderByPartition.get(name);
       const isReplicated = partition.replicas.length > 1;
       // A look into each folder would delay the startup of a single broker.
       const isMissing =
@@ -105,7 +105,7 @@ function mapLogFolders(
   assignedDirectory: LogDirectory,
   onlineDirectories: readonly LogDirectory[],
 ): Map<string, string> | undefined {
-  const paths = new Map<string, string>();
+  const folderByPartition = new Map<string, string>();
   const otherDirectories = onlineDirectories.filter((candidate) => candidate !== assignedDirectory);
 
   for (const directory of [assignedDirectory, ...otherDirectories]) {
@@ -115,11 +115,12 @@ function mapLogFolders(
     for (const { topic, partition, state, name } of folders ?? []) {
       const key = formatDirectoryName(topic, partition);
       const isLog = state === 'live' || (state === 'future' && directory === assignedDirectory);
-      if (isLog && !paths.has(key)) paths.set(key, `${directory.path}/${name}`);
+      if (isLog && !folderByPartition.has(key))
+        folderByPartition.set(key, `${directory.path}/${name}`);
     }
   }
 
-  return paths;
+  return folderByPartition;
 }
 
 /**

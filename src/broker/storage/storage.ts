@@ -85,11 +85,11 @@ export async function openStorage(
     ),
   );
 
-  const shutdown = { brokerEpoch: -1, clean: false, isOnlyBroker: false };
+  const stopOptions = { brokerEpoch: -1, clean: false, isOnlyBroker: false };
   cleanups.push(() =>
     stopDirectories(
       [...new Set([...directories.logDirs, directories.metadata])],
-      shutdown,
+      stopOptions,
       options,
     ),
   );
@@ -108,13 +108,13 @@ export async function openStorage(
     directory.hasOtherBrokers = () => isBroker(settings) && !isOnlyBroker();
   }
 
-  shutdown.brokerEpoch = controller.brokerEpoch;
+  stopOptions.brokerEpoch = controller.brokerEpoch;
   cleanups.push(async () => {
     await node.close?.();
     await controller.stop();
     // Set only now: the next start trusts the mark of a clean shutdown, and skips recovery.
-    shutdown.clean = true;
-    shutdown.isOnlyBroker = isOnlyBroker();
+    stopOptions.clean = true;
+    stopOptions.isOnlyBroker = isOnlyBroker();
   });
 
   if (!isBrokerOnly(settings) && parseQuorumVoters(settings).length > 1) {
@@ -138,12 +138,12 @@ export async function openStorage(
   onFailure = (path, failure) => handleDirectoryFailure(options, components, path, failure);
   for (const [path, failure] of earlyFailures) onFailure(path, failure);
 
-  const removedTopics = await removeTopicsWithoutDirectories(
+  const removalWarnings = await removeTopicsWithoutDirectories(
     world.files,
     directories.logDirs,
     controller,
   );
-  for (const message of removedTopics) getLogManagerLogger(options).warn(message);
+  for (const message of removalWarnings) getLogManagerLogger(options).warn(message);
 
   // Lost replicas are reported before the partitions are opened. Once the empty logs exist, nothing
   // shows that they replace others, and an empty replica could be elected.
@@ -241,7 +241,7 @@ async function openNode(
       if (hasBrokerRole) await controller.submit('unfenceBroker', { brokerId: controller.nodeId });
     },
   };
-  if (!hasBrokerRole || nodeListeners.addresses.controllerListeners.length === 0) return node;
+  if (!hasBrokerRole || nodeListeners.listenerConfigs.controllerListeners.length === 0) return node;
 
   const { createCombinedNodeServices } = await import('../cluster-node/combined.ts');
   const combinedServices = await createCombinedNodeServices(options, controller);
@@ -332,17 +332,17 @@ async function subscribeToMetadata(
 
 function openMetadata(
   options: StorageOptions,
-  { addresses, clientListeners }: NodeListeners,
+  { listenerConfigs, clientListeners }: NodeListeners,
   directories: DataDirectories,
 ): Promise<MetadataLog> {
   const { world, settings } = options;
   const { files, clock, random } = world;
 
-  const controllerListener = addresses.controllerListeners[0];
+  const controllerListener = listenerConfigs.controllerListeners[0];
   const controllerName =
     controllerListener?.name ?? settings.list('controller.listener.names')[0] ?? 'CONTROLLER';
   const advertisedAddress =
-    controllerListener && addresses.advertisedByListener.get(controllerName);
+    controllerListener && listenerConfigs.advertisedByListener.get(controllerName);
   const host = advertisedAddress?.host || (controllerListener?.host ?? '');
   const clientPort = clientListeners[0]?.port ?? 0;
 
@@ -379,7 +379,7 @@ function openMetadata(
       options.onFatal(error);
     },
     report: (level, message) => log[level](message),
-    endpoints: buildRegistrationEndpoints(clientListeners, addresses.advertisedByListener),
+    endpoints: buildRegistrationEndpoints(clientListeners, listenerConfigs.advertisedByListener),
     rack: settings.optional('broker.rack'),
     brokerConfigs: settings,
     worstCaseDelays: options.worstCase?.steps,
@@ -453,10 +453,10 @@ function handleDirectoryFailure(
   );
   if (directory !== undefined) partitions.handleDirectoryFailure(directory);
 
-  const allFailed = directories.logDirs.every(
+  const haveAllFailed = directories.logDirs.every(
     (candidate) => candidate === directory || candidate.failure !== undefined,
   );
-  if (allFailed || path === directories.metadata.path) return options.onFatal(failure);
+  if (haveAllFailed || path === directories.metadata.path) return options.onFatal(failure);
 
   const directoryIds = directory === undefined ? [] : [directory.directoryId];
   // Pending assignments go first. Otherwise the controller would not know all replicas in the

@@ -5,5 +5,5 @@
 import { createNodeThreads } from '../../world/node-threads.ts';
 import type { Threads } from '../../world/threads.ts';
 
-export const workerThreads = (): Threads =>
+export const createWorkerThreads = (): Threads =>
   createNodeThreads(() => new URL('./cleaner-main.js', import.meta.url));

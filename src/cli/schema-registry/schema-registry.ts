@@ -6,7 +6,7 @@
 import { createHandshakeFailureLogger } from '../../server/failed-handshakes.ts';
 import { openRegistryServer } from '../../library/registry/registry-server.ts';
 import { createLogger } from '../../server/logger.ts';
-import { workerThreads } from '../../broker/storage/worker-threads.ts';
+import { createWorkerThreads } from '../../broker/storage/worker-threads.ts';
 import { getErrorMessage } from '../../basics/thrown.ts';
 import { NodeClock } from '../../world/node-clock.ts';
 import { NodeFiles } from '../../world/node-files.ts';
@@ -90,7 +90,7 @@ export const SCHEMA_REGISTRY_COMMAND = defineClientCommand({
         access,
         log,
         defaultLevel,
-        threads: workerThreads(),
+        threads: createWorkerThreads(),
       });
       const server = await openRegistryServer({ ...listenAddress, tls }, () =>
         Promise.resolve(registry.handle),

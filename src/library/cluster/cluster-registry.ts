@@ -5,7 +5,7 @@ import { createLogger } from '../../server/logger.ts';
 import type { BrokerSources } from '../options.ts';
 import { openEmbeddedRegistry, type EmbeddedRegistry } from '../registry/own-registry.ts';
 import type { RegistryHost } from '../registry/registry-access.ts';
-import { workerThreads } from '../../broker/storage/worker-threads.ts';
+import { createWorkerThreads } from '../../broker/storage/worker-threads.ts';
 import type { ClusterBroker } from './cluster-broker.ts';
 
 /** Returns undefined unless the options enable the registry. */
@@ -31,7 +31,7 @@ export async function openClusterRegistry(
     clock,
     settings: getRegistryHost().services.settings,
     hostReady: Promise.resolve(getRegistryHost),
-    threads: workerThreads(),
+    threads: createWorkerThreads(),
     log: log ?? createLogger(clock, (line) => void process.stderr.write(line)),
   });
 }

@@ -67,7 +67,7 @@ import type { ClusterForkOptions } from '../laboratory/fork.ts';
 import { resolveClockOption } from '../laboratory/clock-option.ts';
 import { createLogger } from '../../server/logger.ts';
 import type { BrokerSources } from '../options.ts';
-import { workerThreads } from '../../broker/storage/worker-threads.ts';
+import { createWorkerThreads } from '../../broker/storage/worker-threads.ts';
 import type { SettingsSource } from '../../broker/settings/settings.ts';
 import { createClusterTestClock } from '../laboratory/time.ts';
 import { createTopics } from '../../broker/topics.ts';
@@ -152,7 +152,7 @@ async function startClusterFromSources(sources: ClusterSources): Promise<Running
     files,
     network: new NodeNetwork(),
     random,
-    threads: workerThreads(),
+    threads: createWorkerThreads(),
   };
 
   const sessionTimeoutMs = sharedSources.likeProduction === true ? undefined : SESSION_TIMEOUT_MS;

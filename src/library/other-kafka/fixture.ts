@@ -26,7 +26,7 @@ import { createInProcessHttpCaller } from '../registry/own-caller.ts';
 import { openRegistryServer } from '../registry/registry-server.ts';
 import { Settings } from '../../broker/settings/settings.ts';
 import { createLoggers } from '../setup.ts';
-import { workerThreads } from '../../broker/storage/worker-threads.ts';
+import { createWorkerThreads } from '../../broker/storage/worker-threads.ts';
 
 export interface ExternalKafkaFixture {
   readonly cluster: OtherKafka;
@@ -101,7 +101,7 @@ export async function openFixture(
     registryPromise ??= import('../../registry/open-registry.ts').then(({ openRegistry }) =>
       openRegistry({
         kafka,
-        threads: workerThreads(),
+        threads: createWorkerThreads(),
         log: (message, fields) => log.error(message, fields),
       }),
     );
