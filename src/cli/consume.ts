@@ -201,7 +201,7 @@ async function consume(
     (partition) => !existingPartitions.includes(partition),
   );
   if (missingPartition !== undefined) {
-    throw new Failure(`Topic ${name} has no partition ${missingPartition}`, EXIT_CODE.missing);
+    throw new Failure(`Topic ${name} has no partition ${missingPartition}`, EXIT_CODE.notFound);
   }
 
   const partitions = options.partitions.length > 0 ? options.partitions : existingPartitions;

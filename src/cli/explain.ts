@@ -61,14 +61,14 @@ export const EXPLAIN_COMMAND = defineCommand({
   describeError: (error) => ({ line: getErrorMessage(toCommandFailure(error)), exitCode: 1 }),
   async run({ values, positionals }) {
     const [kind = '', name, ...extraArgs] = positionals;
-    const parameter = Object.hasOwn(QUESTION_FIELD_BY_KIND, kind)
+    const questionField = Object.hasOwn(QUESTION_FIELD_BY_KIND, kind)
       ? QUESTION_FIELD_BY_KIND[kind]
       : undefined;
-    if (parameter === undefined || name === undefined || extraArgs.length > 0) {
+    if (questionField === undefined || name === undefined || extraArgs.length > 0) {
       throw new Error(USAGE);
     }
 
-    const explanation = await fetchExplanation({ [parameter]: name }, values);
+    const explanation = await fetchExplanation({ [questionField]: name }, values);
     const paragraphs = formatExplanationParagraphs(explanation);
     const isOneLine = !paragraphs.join('\n').includes('\n');
     const text = escapeMultilineText(

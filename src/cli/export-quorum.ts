@@ -110,7 +110,7 @@ function parseControllers(text: string): readonly NewController[] {
 async function readMetadataDirectory(
   files: Files,
   path: string,
-): Promise<{ readonly identity: MetaProperties; readonly copy: MetadataCopy }> {
+): Promise<{ readonly identity: MetaProperties; readonly metadataCopy: MetadataCopy }> {
   if (files.stat(path)?.directory !== true) {
     throw new Error(`${path} is not a directory; name a data directory`);
   }
@@ -123,7 +123,7 @@ async function readMetadataDirectory(
     );
   }
 
-  return { identity, copy: readMetadataCopy(files, `${path}/${METADATA_DIRECTORY}`) };
+  return { identity, metadataCopy: readMetadataCopy(files, `${path}/${METADATA_DIRECTORY}`) };
 }
 
 async function exportToControllers(
@@ -133,8 +133,8 @@ async function exportToControllers(
   folder: string,
   listener: string,
 ): Promise<readonly string[]> {
-  const { identity, copy } = await readMetadataDirectory(files, source);
-  const { brokers } = copy.state.committedImage;
+  const { identity, metadataCopy } = await readMetadataDirectory(files, source);
+  const { brokers } = metadataCopy.state.committedImage;
   const conflictingController = controllers.find(
     ({ nodeId }) => brokers.has(nodeId) || nodeId === identity.nodeId,
   );
@@ -168,18 +168,18 @@ async function exportToControllers(
       files,
       path,
       { clusterId: identity.clusterId, nodeId, directoryId },
-      copy,
+      metadataCopy,
       voters,
       nowMs,
     );
   }
 
   // This is the last step, so that the old controller stays usable if an earlier step fails.
-  await replaceMetadata(files, source, copy, voters, nowMs);
+  await replaceMetadata(files, source, metadataCopy, voters, nowMs);
 
   const servers = controllers.map(formatHostAndPort).join(',');
   return [
-    `The metadata up to offset ${copy.id.endOffset} is that of ${pluralize(controllers.length, 'a new controller', 'new controllers')}. ${source} no longer decides.`,
+    `The metadata up to offset ${metadataCopy.id.endOffset} is that of ${pluralize(controllers.length, 'a new controller', 'new controllers')}. ${source} no longer decides.`,
     ...newControllers.map(
       ({ nodeId, path, port }) =>
         `  node ${nodeId}: ${path}, with listeners=${listener}://:${port}`,
@@ -196,7 +196,7 @@ async function exportToBroker(
   target: string,
   listener: string,
 ): Promise<readonly string[]> {
-  const { identity, copy } = await readMetadataDirectory(files, source);
+  const { identity, metadataCopy } = await readMetadataDirectory(files, source);
   const brokerIdentity = source === target ? identity : readMetaProperties(files, target);
   if (brokerIdentity === undefined) {
     throw new Error(`${target} is not the data directory of a broker: it has no meta.properties`);
@@ -208,14 +208,14 @@ async function exportToBroker(
       `${target} belongs to cluster ${brokerIdentity.clusterId}, and ${source} to ${identity.clusterId}; name directories of one`,
     );
   }
-  if (!copy.state.committedImage.brokers.has(brokerIdentity.nodeId)) {
+  if (!metadataCopy.state.committedImage.brokers.has(brokerIdentity.nodeId)) {
     throw new Error(
       `the metadata in ${source} does not know node ${brokerIdentity.nodeId}, whose data is in ${target}; name a broker's directory`,
     );
   }
 
   const partitionsByDirectoryId = groupPartitionsByDirectory(
-    copy.state.committedImage,
+    metadataCopy.state.committedImage,
     brokerIdentity.nodeId,
   );
   const otherDirectories = findSiblingFolders(
@@ -240,8 +240,10 @@ async function exportToBroker(
   }
 
   // If several folders have the same id, nothing shows which of them is the copy.
-  const paths = otherDirectories.flatMap(({ folders }) => (folders.length === 1 ? folders : []));
-  for (const path of paths) await assertDirectoryNotInUse(files, path);
+  const otherDataDirs = otherDirectories.flatMap(({ folders }) =>
+    folders.length === 1 ? folders : [],
+  );
+  for (const path of otherDataDirs) await assertDirectoryNotInUse(files, path);
 
   const voters = [
     createSoleVoterRecord(brokerIdentity.nodeId, brokerIdentity.directoryId, {
@@ -250,12 +252,12 @@ async function exportToBroker(
       port: DEFAULT_CONTROLLER_PORT,
     }),
   ];
-  await replaceMetadata(files, target, copy, voters, new NodeClock().now());
+  await replaceMetadata(files, target, metadataCopy, voters, new NodeClock().now());
 
   // metadata.log.dir may lie outside log.dirs.
   const isDataDirectory =
     partitionsByDirectoryId.size === 0 || partitionsByDirectoryId.has(brokerIdentity.directoryId);
-  const dataDirs = isDataDirectory ? [target, ...paths] : paths;
+  const dataDirs = isDataDirectory ? [target, ...otherDataDirs] : otherDataDirs;
   const command = ['blumfeld start'];
   if (dataDirs.length > 0) command.push('--data-dir', formatShellCommand(dataDirs.join(',')));
   command.push(`--override node.id=${brokerIdentity.nodeId}`);
@@ -264,12 +266,12 @@ async function exportToBroker(
   }
 
   const lines = [
-    `Node ${brokerIdentity.nodeId} is the only controller now, with the metadata up to offset ${copy.id.endOffset}. Start it with`,
+    `Node ${brokerIdentity.nodeId} is the only controller now, with the metadata up to offset ${metadataCopy.id.endOffset}. Start it with`,
     `${command.join(' ')}, and never start the other controllers again.`,
   ];
-  if (paths.length > 0) {
+  if (otherDataDirs.length > 0) {
     lines.push(
-      `First make sure that ${paths.join(', ')} is not a backup, which has the same directory.id.`,
+      `First make sure that ${otherDataDirs.join(', ')} is not a backup, which has the same directory.id.`,
     );
   }
 

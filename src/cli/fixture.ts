@@ -13,10 +13,11 @@ import { parseArguments } from './arguments.ts';
 import { onEndOfInput, onShutdownSignals } from './signals.ts';
 import { START_FLAGS, parseStartOptions } from './start/options.ts';
 
-const print = (line: object): void => void process.stdout.write(`${JSON.stringify(line)}\n`);
+const printJsonLine = (line: object): void =>
+  void process.stdout.write(`${JSON.stringify(line)}\n`);
 
 export async function runFixtureCommand([
-  thread = '',
+  threadId = '',
   command = '',
   ...args
 ]: readonly string[]): Promise<number> {
@@ -37,15 +38,15 @@ export async function runFixtureCommand([
     if (!parsedArgs.values.temporary) throw new NeedsBlumfeld('the option dataDir');
 
     const waiter = {
-      threadId: thread,
+      threadId,
       label: formatProcessName(process.ppid),
-      log: (notice: string) => print({ notice }),
+      log: (notice: string) => printJsonLine({ notice }),
       signal,
     };
     const kafkaFixture = await openFixture(process.env['BLUMFELD_KAFKA'] ?? '', options, waiter);
 
     const { bootstrapServers, control, schemaRegistryUrl, announcement } = kafkaFixture;
-    print({
+    printJsonLine({
       bootstrapServers,
       controlUrl: control?.url,
       controlToken: control?.token,
@@ -57,13 +58,13 @@ export async function runFixtureCommand([
     await kafkaFixture
       .stop()
       .catch((error: unknown) =>
-        print({ notice: `the Kafka was not emptied: ${getErrorMessage(error)}` }),
+        printJsonLine({ notice: `the Kafka was not emptied: ${getErrorMessage(error)}` }),
       );
     return 0;
   } catch (error) {
     const { code = 'unavailable', need: requiredFeature } =
       error instanceof NeedsBlumfeld ? error : {};
-    print({
+    printJsonLine({
       error: getErrorMessage(error),
       code,
       need: requiredFeature,

@@ -164,7 +164,7 @@ function createResetAction(
     if (offsets.length === 0) {
       throw new Failure(
         `Group ${group} has no offsets; name a topic with --topic`,
-        EXIT_CODE.missing,
+        EXIT_CODE.notFound,
       );
     }
 
@@ -207,7 +207,7 @@ const NON_EMPTY_GROUP_ERROR_CODES: readonly (number | undefined)[] = [
 
 async function withNonEmptyGroupError(
   group: string,
-  purpose: string,
+  changeDescription: string,
   change: Promise<void>,
 ): Promise<void> {
   try {
@@ -216,7 +216,7 @@ async function withNonEmptyGroupError(
     const hasMembers =
       error instanceof Refusal && NON_EMPTY_GROUP_ERROR_CODES.includes(error.error?.errorCode);
     if (!hasMembers) throw error;
-    throw new Failure(`Group ${group} has members; stop them before ${purpose}`);
+    throw new Failure(`Group ${group} has members; stop them before ${changeDescription}`);
   }
 }
 

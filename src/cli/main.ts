@@ -15,8 +15,8 @@ async function main([command, ...args]: readonly string[]): Promise<number> {
     return 1;
   }
 
-  const load = COMMAND_LOADERS.get(command);
-  if (load !== undefined) return (await load()).main(command, args);
+  const loadCommand = COMMAND_LOADERS.get(command);
+  if (loadCommand !== undefined) return (await loadCommand()).main(command, args);
   if (KAFKA_TOOL_NAMES.includes(command)) {
     return (await import('./client.ts')).runKafkaTool(command, args);
   }
@@ -64,6 +64,6 @@ async function main([command, ...args]: readonly string[]): Promise<number> {
 // output is full.
 for (const stream of [process.stdout, process.stderr]) stream.on('error', () => undefined);
 
-void main(process.argv.slice(2)).then((code) => {
-  process.exitCode = code;
+void main(process.argv.slice(2)).then((exitCode) => {
+  process.exitCode = exitCode;
 });

@@ -107,7 +107,7 @@ export const PRODUCE_COMMAND = defineClientCommand({
   description:
     'writes records to a topic of any Kafka cluster: each line of standard input, or each VALUE',
   flags: FLAGS,
-  createAction(values, [topic, ...records]) {
+  createAction(values, [topic, ...valueArgs]) {
     if (topic === undefined) throw new Error('Which topic? Write blumfeld produce TOPIC');
 
     const codec = CODEC_NAMES.indexOf(values.compression) as CompressionCodec;
@@ -139,14 +139,14 @@ export const PRODUCE_COMMAND = defineClientCommand({
       const schemas = createRecordSchemas(session.client);
       const encoders = await loadEncoders(schemas);
       const [input, lineSplitter] =
-        records.length > 0
-          ? [[records.map((text) => Buffer.from(text))]]
+        valueArgs.length > 0
+          ? [[valueArgs.map((text) => Buffer.from(text))]]
           : openStdinInput(values, encoders);
 
       if (createPlainParser !== undefined) {
         const parseRecord = createPlainParser(encoders);
         const parseInput =
-          records.length > 0 ? parseRecord : withInputWarnings(values, encoders, parseRecord);
+          valueArgs.length > 0 ? parseRecord : withInputWarnings(values, encoders, parseRecord);
         return produce(session, options, parseInput, input, lineSplitter);
       }
 
@@ -208,7 +208,7 @@ function withInputWarnings(
   parseRecord: RecordParser,
 ): RecordParser {
   // Only this format stores the white space around JSON.
-  let shouldWarnAboutCr =
+  let shouldWarnAboutCarriageReturn =
     !values.raw && values['value-format']?.name === 'json' && values.delimiter !== '';
   const storesLinesVerbatim = !values.raw && encoders.value === undefined;
   let shouldWarnAboutEmptyLine = storesLinesVerbatim;
@@ -216,8 +216,8 @@ function withInputWarnings(
   return (rawRecord, lineNumber) => {
     if (values.text) withErrorPrefix(`Line ${lineNumber}`, () => requireTextLine(rawRecord));
 
-    if (shouldWarnAboutCr && rawRecord.at(-1) === 0x0d) {
-      shouldWarnAboutCr = false;
+    if (shouldWarnAboutCarriageReturn && rawRecord.at(-1) === 0x0d) {
+      shouldWarnAboutCarriageReturn = false;
       warnAboutEncoding({ problem: CARRIAGE_RETURN_PROBLEM, isUnicode: true });
     }
     if (shouldWarnAboutEmptyLine && rawRecord.length === 0) {
@@ -297,7 +297,7 @@ function createEncoderLoader(
         part === 'value' ? values.message : undefined,
       );
       if (encoder === undefined && requestedSchema !== undefined) {
-        throw new Failure(`There is no schema ${requestedSchema}`, EXIT_CODE.missing);
+        throw new Failure(`There is no schema ${requestedSchema}`, EXIT_CODE.notFound);
       }
       return encoder;
     };

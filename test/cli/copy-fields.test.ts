@@ -23,7 +23,7 @@ async function copyOf({ value, key = 'k', header = 'h', schema }: Given, flag: '
   const fields = names.map((name) => parseMaskedField(flag, name));
   const copier = new RecordCopier({
     fields,
-    masks: new ValueMasker(Buffer.from(String(SEED))),
+    valueMasker: new ValueMasker(Buffer.from(String(SEED))),
     schemas: { findSchema: () => Promise.resolve({ schema, codec }) } as unknown as RecordSchemas,
     getTargetSchemas: () => Promise.resolve({ resolveTargetId: (id) => Promise.resolve(id) }),
   });

@@ -21,7 +21,7 @@ describe('kafka-storage format', () => {
   ];
   for (const [release, features, version, levels] of LEVELS) {
     it(`sets the feature levels of ${release ?? ''} ${features.join(' ')}`, () => {
-      const found = computeInitialFeatureLevels({ release, features, hasListedVoters: false });
+      const found = computeInitialFeatureLevels({ release, features, hasStaticVoters: false });
       expect([found.version, Object.fromEntries(found.levels)]).to.deep.equal([version, levels]);
     });
   }
@@ -30,7 +30,7 @@ describe('kafka-storage format', () => {
     const refusal =
       (release: string | undefined, ...features: string[]) =>
       () =>
-        computeInitialFeatureLevels({ release, features, hasListedVoters: false });
+        computeInitialFeatureLevels({ release, features, hasStaticVoters: false });
     expect(refusal('9.9')).to.throw("Unknown metadata.version '9.9'. Supported metadata.version are: 3.3-IV3, 3.4-IV0");
     expect(refusal('3.9', 'metadata.version=20')).to.throw('Use --release-version instead');
     expect(refusal(undefined, 'nosuch=1')).to.throw('Unsupported feature: nosuch. Supported features are: eligible.leader');

@@ -3,7 +3,7 @@ import { expect } from 'chai';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { createBasicAuthAccess } from '../../src/cli/schema-registry/login.ts';
+import { createBasicAuthenticator } from '../../src/cli/schema-registry/login.ts';
 import {
   extractKafkaSettings,
   parseCompatibilityLevel,
@@ -76,7 +76,7 @@ describe('the settings of a schema registry', () => {
       users,
       `# users\nann: secret,admin\nbob: ${hashed},admin\ncat: OBF:1v2j1uum1xtv1zej1zer1xtn1uvk1v1v,admin\ndan: x,guest\n`,
     );
-    const login = createBasicAuthAccess(
+    const login = createBasicAuthenticator(
       settingsOf({
         AUTHENTICATION_METHOD: 'BASIC',
         AUTHENTICATION_REALM: 'Props',
@@ -96,8 +96,8 @@ describe('the settings of a schema registry', () => {
     for (const user of ['ann:secret', 'bob:password', 'cat:password']) expect(await statusOf(user), user).to.equal(200);
     for (const user of [undefined, 'ann:', 'ann:password', 'eve:', ':', 'dan:x', `bob:${hashed}`])
       expect(await statusOf(user), user).to.equal(401);
-    expect(createBasicAuthAccess(settingsOf({}), new NodeFiles())).to.equal(undefined);
-    expect(() => createBasicAuthAccess(settingsOf({ AUTHENTICATION_METHOD: 'BASIC' }), new NodeFiles())).to.throw(
+    expect(createBasicAuthenticator(settingsOf({}), new NodeFiles())).to.equal(undefined);
+    expect(() => createBasicAuthenticator(settingsOf({ AUTHENTICATION_METHOD: 'BASIC' }), new NodeFiles())).to.throw(
       'SCHEMA_REGISTRY_OPTS',
     );
   });

@@ -94,7 +94,7 @@ export function loadClientConfig(
   const fileProperties = readPropertiesFile(options.file, warn);
   const sourceName = options.file ?? 'property';
   const systemProperties = parseSystemProperties(environment);
-  const properties = provided(
+  const properties = resolveAndTrimProperties(
     new Map([...fileProperties, ...(options.properties ?? [])]),
     sourceName,
     environment,
@@ -118,7 +118,7 @@ export function loadClientConfig(
     properties.get('bootstrap.servers') ??
     (environment['KAFKA_BOOTSTRAP_SERVERS'] || DEFAULT_SERVERS);
 
-  const { count: readMsLeniently } = createLenientConfigReader(properties, warn);
+  const { readInteger: readMsLeniently } = createLenientConfigReader(properties, warn);
   const readTimeoutMs = (name: string): number | undefined =>
     options.rejectsInvalidTimeouts === true
       ? readMsProperty(properties, name, sourceName)
@@ -180,7 +180,7 @@ function parseSystemProperties(environment: Environment): Properties {
  * Resolves the references to `config.providers`, as Java clients do. Also trims all values like
  * Java, because a blank after a password is easily overlooked.
  */
-function provided(
+function resolveAndTrimProperties(
   properties: Properties,
   sourceName: string,
   environment: Environment,
@@ -194,7 +194,7 @@ function provided(
     (setting, warning) => {
       // An unresolved reference would be sent as the password.
       if (SECURITY_CONFIG_PATTERN.test(setting)) {
-        throw new Failure(`${sourceName}: ${warning}`, EXIT_CODE.misused);
+        throw new Failure(`${sourceName}: ${warning}`, EXIT_CODE.usageError);
       }
     },
   );
@@ -205,20 +205,23 @@ function provided(
 }
 
 export function parseBootstrapServers(servers: string): Address[] {
-  const parts = servers
+  const addresses = servers
     .split(',')
-    .map((part) => part.trim())
-    .filter((part) => part !== '');
-  if (parts.length === 0) {
-    throw new Failure('The list of brokers is empty; write HOST:PORT', EXIT_CODE.misused);
+    .map((address) => address.trim())
+    .filter((address) => address !== '');
+  if (addresses.length === 0) {
+    throw new Failure('The list of brokers is empty; write HOST:PORT', EXIT_CODE.usageError);
   }
 
-  return parts.map((part) => {
-    const [, ipv6Host, host = ipv6Host, portText] = BROKER_ADDRESS_PATTERN.exec(part) ?? [];
+  return addresses.map((address) => {
+    const [, ipv6Host, host = ipv6Host, portText] = BROKER_ADDRESS_PATTERN.exec(address) ?? [];
     const port = Number(portText ?? DEFAULT_PORT);
     const isValidPort = port >= 1 && port <= 65535;
     if (host === undefined || !isValidPort) {
-      throw new Failure(`${part} is not a broker address; write HOST:PORT`, EXIT_CODE.misused);
+      throw new Failure(
+        `${address} is not a broker address; write HOST:PORT`,
+        EXIT_CODE.usageError,
+      );
     }
 
     return { host, port };

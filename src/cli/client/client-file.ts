@@ -9,7 +9,7 @@ const BUILT_IN_CLASS_PATTERN = /^(?:org\.apache\.kafka\.common\.security\..*)?$/
 
 /** `sourceName`: the name of the file. */
 export const createConfigFailure = (name: string, sourceName: string, reason: string): Failure =>
-  new Failure(`${name} (${sourceName}) ${reason}`, EXIT_CODE.misused);
+  new Failure(`${name} (${sourceName}) ${reason}`, EXIT_CODE.usageError);
 
 /** Rejects configs that name any other Java class, because this client cannot run it. */
 export function requireBuiltInClasses(
@@ -33,6 +33,6 @@ export function readConfiguredFile(path: string, setting: string): Buffer {
   try {
     return new NodeFiles().readFile(path);
   } catch {
-    throw new Failure(`${setting} ${path} cannot be read`, EXIT_CODE.misused);
+    throw new Failure(`${setting} ${path} cannot be read`, EXIT_CODE.usageError);
   }
 }

@@ -114,7 +114,7 @@ export function defineClientCommand<F extends Flags>(
     suggestForShortFlag: suggestForKcatFlag,
     describeError: (error) => ({
       line: `blumfeld: ${escapeMultilineText(getErrorMessage(error))}`,
-      exitCode: EXIT_CODE.misused,
+      exitCode: EXIT_CODE.usageError,
     }),
     run(args, name) {
       checkSubcommand(name, declaration, args);
@@ -146,11 +146,11 @@ async function runAction(
   try {
     await action(session);
     if (mayBePartial) session.client.warnAboutUnreachableBrokers();
-    return EXIT_CODE.done;
+    return EXIT_CODE.success;
   } catch (caughtError) {
     const error = toCommandFailure(caughtError);
     const exitCode = error instanceof Failure ? error.exitCode : EXIT_CODE.failed;
-    if (exitCode !== EXIT_CODE.done) {
+    if (exitCode !== EXIT_CODE.success) {
       process.stderr.write(`blumfeld: ${escapeMultilineText(getErrorMessage(error))}\n`);
     }
     return exitCode;

@@ -75,7 +75,7 @@ async function loadFormat(part: RecordPart, format: DataFormat): Promise<LoadedF
     const formatWithSchema = { ...format, schema, references };
     return { format: formatWithSchema, flag, codec: await loadFormatCodec(formatWithSchema) };
   } catch (error) {
-    throw new Failure(`${flag}: ${getErrorMessage(error)}`, EXIT_CODE.misused);
+    throw new Failure(`${flag}: ${getErrorMessage(error)}`, EXIT_CODE.usageError);
   }
 }
 

@@ -9,19 +9,19 @@ import {
 } from '../../wire/refusal.ts';
 
 export const EXIT_CODE = {
-  done: 0,
+  success: 0,
   /** A broker rejected the request, or another error occurred. */
   failed: 1,
   /** The arguments are invalid; no request was sent. */
-  misused: 2,
+  usageError: 2,
   /** The connection or the authentication failed. */
   unreachable: 3,
   /** A topic, partition or group does not exist. */
-  missing: 4,
+  notFound: 4,
 } as const;
 
 const EXIT_CODE_BY_REFUSAL_KIND: { readonly [K in RefusalKind]?: number } = {
-  missing: EXIT_CODE.missing,
+  missing: EXIT_CODE.notFound,
   unavailable: EXIT_CODE.unreachable,
 };
 
@@ -54,7 +54,7 @@ export function failureFromErrorCode(
   message?: string | null,
 ): Failure {
   if (NOT_FOUND_ERROR_CODES.includes(code)) {
-    return new Failure(`${subject} does not exist`, EXIT_CODE.missing);
+    return new Failure(`${subject} does not exist`, EXIT_CODE.notFound);
   }
   return new Failure(`${subject}: ${extractErrorReason(message) || getErrorName(code)}`);
 }

@@ -50,10 +50,10 @@ export function createConfigReader(configs: JavaClientConfigs) {
   };
 
   return {
-    invalid: createInvalidValueError,
-    oneOf: readChoice,
-    flag: readBoolean,
-    count: readInteger,
+    createInvalidValueError,
+    readChoice,
+    readBoolean,
+    readInteger,
   };
 }
 
@@ -65,7 +65,7 @@ const warnedNamesByConfigs = new WeakMap<JavaClientConfigs, Set<string>>();
  * application's file often has empty values and placeholders, which its framework fills in.
  */
 export function createLenientConfigReader(configs: JavaClientConfigs, warn = warnOnStandardError) {
-  const { flag: readBoolean, count: readInteger } = createConfigReader(configs);
+  const { readBoolean, readInteger } = createConfigReader(configs);
   const warnedConfigNames = warnedNamesByConfigs.get(configs) ?? new Set();
   warnedNamesByConfigs.set(configs, warnedConfigNames);
 
@@ -84,8 +84,8 @@ export function createLenientConfigReader(configs: JavaClientConfigs, warn = war
   }
 
   return {
-    flag: (name: string) => readOrWarn(name, 'true or false', () => readBoolean(name)),
-    count(this: void, name: string, min = 0, max = Infinity) {
+    readBoolean: (name: string) => readOrWarn(name, 'true or false', () => readBoolean(name)),
+    readInteger(this: void, name: string, min = 0, max = Infinity) {
       const range = max === Infinity ? `of at least ${min}` : `from ${min} to ${max}`;
       return readOrWarn(name, `a whole number ${range}`, () => readInteger(name, min, max));
     },
@@ -103,7 +103,7 @@ export const IGNORED_CONSUMER_CONFIGS: NoOpConfigValues = {
 /** The sizes and times that apply to every command that reads records. */
 export function parseFetchLimits(
   configs: JavaClientConfigs,
-  { flag: readBoolean, count: readInteger } = createLenientConfigReader(configs),
+  { readBoolean, readInteger } = createLenientConfigReader(configs),
 ) {
   return {
     minBytes: readInteger('fetch.min.bytes', 0, MAX_INT32),
@@ -118,14 +118,14 @@ export function parseFetchLimits(
 /** The same for every member of a group. */
 export function parseGroupMemberLimits(
   configs: JavaClientConfigs,
-  { count: readInteger } = createLenientConfigReader(configs),
+  { readInteger } = createLenientConfigReader(configs),
 ) {
   return {
     heartbeatIntervalMs: readInteger('heartbeat.interval.ms'),
     sessionTimeoutMs: readInteger('session.timeout.ms', 0, MAX_INT32),
     rebalanceTimeoutMs: readInteger('max.poll.interval.ms', 1, MAX_INT32),
     // Always lenient, because earlier releases of these tools accepted any value.
-    maxPollRecords: createLenientConfigReader(configs).count('max.poll.records', 1),
+    maxPollRecords: createLenientConfigReader(configs).readInteger('max.poll.records', 1),
     commitIntervalMs: readInteger('auto.commit.interval.ms'),
     metadataMaxAgeMs: readInteger('metadata.max.age.ms'),
   };
@@ -137,7 +137,7 @@ export type ConsumerConfigs = ReturnType<typeof parseConsumerConfigs>;
 
 /** Returns the options of a member, and those of its reader in `reader`. Throws an Error. */
 export function parseConsumerConfigs(configs: JavaClientConfigs) {
-  const { oneOf: readChoice, flag: readBoolean } = createConfigReader(configs);
+  const { readChoice, readBoolean } = createConfigReader(configs);
   const isolationLevel = readChoice(
     'isolation.level',
     ['read_committed', 'read_uncommitted'],

@@ -14,7 +14,7 @@ import { EXIT_CODE, Failure } from './failure.ts';
 /** The reader, such as `head`, has closed the pipe. The command ends successfully. */
 export class ReaderGone extends Failure {
   constructor() {
-    super('the reader is gone', EXIT_CODE.done);
+    super('the reader is gone', EXIT_CODE.success);
   }
 }
 

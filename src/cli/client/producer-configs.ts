@@ -24,12 +24,8 @@ const BUILT_IN_PARTITIONER_PATTERN =
 
 /** Returns the options of a writer. Throws an Error. */
 export function parseProducerConfigs(configs: JavaClientConfigs) {
-  const {
-    invalid: createInvalidValueError,
-    oneOf: readChoice,
-    flag: readBoolean,
-    count: readInteger,
-  } = createConfigReader(configs);
+  const { createInvalidValueError, readChoice, readBoolean, readInteger } =
+    createConfigReader(configs);
 
   const partitioner = configs.get('partitioner.class') ?? '';
   const builtInMatch = BUILT_IN_PARTITIONER_PATTERN.exec(partitioner);
@@ -72,11 +68,11 @@ export function parseProducerConfigs(configs: JavaClientConfigs) {
 /** The sizes, times and counts, which apply to every command that writes records. */
 export function parseProducerLimits(
   configs: JavaClientConfigs,
-  { count: readInteger } = createLenientConfigReader(configs),
+  { readInteger } = createLenientConfigReader(configs),
 ) {
   // Java evicts the metadata of an idle topic, so this time limits its age, too. It is always read
   // leniently, because earlier releases of these tools accepted any value.
-  const idleMs = createLenientConfigReader(configs).count('metadata.max.idle.ms');
+  const idleMs = createLenientConfigReader(configs).readInteger('metadata.max.idle.ms');
   const agesMs = [readInteger('metadata.max.age.ms'), idleMs].filter((ms) => ms !== undefined);
 
   return {

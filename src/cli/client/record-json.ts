@@ -155,9 +155,9 @@ export function parseJsonRecord(
     const hasFormat = toJsonObject(members['formats'])[part] !== undefined;
     // The bytes of a format name no schema, so they are valid in any cluster.
     const shouldReencode = prefersDecoded && (encoder !== undefined || !hasFormat);
-    const isReplaced = members[part] === undefined || shouldReencode;
-    const isDecoded = isReplaced && decodedMembers[part] !== undefined;
-    const bytes = isDecoded ? undefined : parseJsonBytes(part, members[part], warn);
+    const mayUseDecoded = members[part] === undefined || shouldReencode;
+    const usesDecoded = mayUseDecoded && decodedMembers[part] !== undefined;
+    const bytes = usesDecoded ? undefined : parseJsonBytes(part, members[part], warn);
 
     if (bytes !== undefined) {
       // Otherwise, the key "198" would be stored as text among Longs. A copy keeps the records that
@@ -169,9 +169,9 @@ export function parseJsonRecord(
       return bytes;
     }
 
-    const json = line.extractJson(isDecoded ? ['decoded', part] : [part]);
+    const json = line.extractJson(usesDecoded ? ['decoded', part] : [part]);
     sourceJsonByPart[part] = json;
-    if (encoder === undefined && isDecoded) {
+    if (encoder === undefined && usesDecoded) {
       throw new Error(
         `has a decoded ${part}, for which there is no schema; name one with --${part}-schema, or use --${part}-format`,
       );
@@ -179,7 +179,7 @@ export function parseJsonRecord(
     if (encoder === undefined) return Buffer.from(json);
 
     if (encoder.encodeText !== undefined) {
-      return isDecoded ? encoder.encodeJson(json) : encoder.encodeText(json);
+      return usesDecoded ? encoder.encodeJson(json) : encoder.encodeText(json);
     }
     // Readers would take the former id from the header, and the new one for data.
     headers = headers.filter(([name]) => name.toString() !== schemaHeaderName(part));

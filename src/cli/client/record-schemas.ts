@@ -110,7 +110,7 @@ export class RecordSchemas {
    * Returns undefined if there is no such schema.
    */
   async createEncoder(
-    schema: string,
+    idOrSubject: string,
     subject: string,
     protobufMessageName: string | undefined,
   ): Promise<RecordPartEncoder | undefined> {
@@ -118,14 +118,15 @@ export class RecordSchemas {
     const { signal } = new AbortController();
     const registeredSchema = await ignoreNotFound(async () => {
       if (registry === undefined) return undefined;
-      if (/^\d+$/.test(schema)) return registry.getSchemaById(Number(schema), signal, subject);
+      if (/^\d+$/.test(idOrSubject))
+        return registry.getSchemaById(Number(idOrSubject), signal, subject);
 
-      const latestVersion = await registry.getVersion(schema, 'latest', signal);
-      return registry.getSchemaById(latestVersion.id, signal, schema);
+      const latestVersion = await registry.getVersion(idOrSubject, 'latest', signal);
+      return registry.getSchemaById(latestVersion.id, signal, idOrSubject);
     });
     if (registeredSchema === undefined) return undefined;
 
-    const codec = await loadSchemaCodec(registeredSchema);
+    const codec = await loadSchemaCodecLazily(registeredSchema);
     // The magic byte 0, followed by the id.
     const prefix = Buffer.alloc(5);
     prefix.writeInt32BE(registeredSchema.id, 1);
@@ -140,13 +141,13 @@ export class RecordSchemas {
             suggestJsonFix(json) ??
             (/^\s*["[{]/.test(json) ? error.message : '--raw writes it as it is');
           throw new Error(
-            `is not the JSON that schema ${registeredSchema.id} (${schema}) needs; ${advice}`,
+            `is not the JSON that schema ${registeredSchema.id} (${idOrSubject}) needs; ${advice}`,
             { cause: error },
           );
         }
 
         throw new Error(
-          `does not match schema ${registeredSchema.id} (${schema}): ${getErrorMessage(error)}`,
+          `does not match schema ${registeredSchema.id} (${idOrSubject}): ${getErrorMessage(error)}`,
           { cause: error },
         );
       }
@@ -189,10 +190,10 @@ export class RecordSchemas {
 
   async #decodePart(
     part: RecordPart,
-    schema: SchemaIdAndData | undefined,
+    schemaReference: SchemaIdAndData | undefined,
     topicRecord: TopicRecord,
   ): Promise<string | undefined> {
-    if (schema === undefined) return undefined;
+    if (schemaReference === undefined) return undefined;
 
     const warnOnce = (warningKey: number | string, problem: string): undefined => {
       if (this.#reportedSchemaIds.has(warningKey)) return undefined;
@@ -208,15 +209,15 @@ export class RecordSchemas {
 
     let resolvedSchema: ResolvedSchema | undefined;
     try {
-      resolvedSchema = await this.findSchema(schema.id, `${topicRecord.topic}-${part}`);
+      resolvedSchema = await this.findSchema(schemaReference.id, `${topicRecord.topic}-${part}`);
     } catch (error) {
       const isRegistryUnavailable =
         error instanceof RegistryRefusal && error.kind === 'unavailable';
       if (error instanceof RejectedLogin || isRegistryUnavailable) throw error;
 
       return warnOnce(
-        schema.id,
-        `has schema ${schema.id}, which cannot be used, so its bytes are printed: ${getErrorMessage(error)}`,
+        schemaReference.id,
+        `has schema ${schemaReference.id}, which cannot be used, so its bytes are printed: ${getErrorMessage(error)}`,
       );
     }
 
@@ -226,16 +227,16 @@ export class RecordSchemas {
     if (hasUnknownValueSchema && (await this.getRegistry()) !== undefined) {
       return warnOnce(
         'unknown',
-        `names schema ${schema.id}, which the registry does not have, so its bytes are printed`,
+        `names schema ${schemaReference.id}, which the registry does not have, so its bytes are printed`,
       );
     }
 
     try {
-      return resolvedSchema?.codec.decode(schema.data);
+      return resolvedSchema?.codec.decode(schemaReference.data);
     } catch (error) {
       return warnOnce(
-        schema.id,
-        `does not match schema ${schema.id}, so its bytes are printed: ${getErrorMessage(error)}`,
+        schemaReference.id,
+        `does not match schema ${schemaReference.id}, so its bytes are printed: ${getErrorMessage(error)}`,
       );
     }
   }
@@ -269,7 +270,7 @@ export class RecordSchemas {
         ? registry?.getSchemaById(id, signal, subject)
         : registry?.getSchemaByGuid(id, signal),
     );
-    return schema && { schema, codec: await loadSchemaCodec(schema) };
+    return schema && { schema, codec: await loadSchemaCodecLazily(schema) };
   }
 
   /** Returns undefined if the cluster has no schemas. */
@@ -304,7 +305,7 @@ export class RecordSchemas {
 }
 
 /** Most commands read and write no records with schemas, and start faster without this code. */
-async function loadSchemaCodec(schema: WholeSchema): Promise<RecordCodec> {
+async function loadSchemaCodecLazily(schema: WholeSchema): Promise<RecordCodec> {
   const { loadSchemaCodec } = await import('../../registry/records/codecs.ts');
   return loadSchemaCodec(schema);
 }

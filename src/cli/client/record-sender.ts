@@ -86,7 +86,7 @@ export class RecordSender {
     const { properties: configs, timeoutMs, requestTimeoutMs } = client.config;
     const writerOptions = {
       ...parseProducerLimits(configs),
-      maxBlockMs: createLenientConfigReader(configs).count('max.block.ms') ?? timeoutMs,
+      maxBlockMs: createLenientConfigReader(configs).readInteger('max.block.ms') ?? timeoutMs,
       requestTimeoutMs,
       stopsAtFailure: true,
       skipsInvalidRecords: onRejected !== undefined,
@@ -100,7 +100,7 @@ export class RecordSender {
 
     const writer = await RecordWriter.open(client, topic, writerOptions);
     if (partition !== undefined && partition >= writer.partitionCount) {
-      throw new Failure(`Topic ${topic} has no partition ${partition}`, EXIT_CODE.missing);
+      throw new Failure(`Topic ${topic} has no partition ${partition}`, EXIT_CODE.notFound);
     }
     return new RecordSender(client, writer, options);
   }
@@ -140,7 +140,7 @@ export class RecordSender {
         else await this.#writer.waitForBufferSpace();
       }
     } finally {
-      await this.#finish(() =>
+      await this.#flushAndThrowIfFailed(() =>
         formatUnconfirmedLines(
           this.#unconfirmedNumbers,
           this.#storedCount,
@@ -166,7 +166,7 @@ export class RecordSender {
 
   /** Resolves when the brokers have acknowledged all records. Throws Failure. */
   flush(): Promise<void> {
-    return this.#finish(() =>
+    return this.#flushAndThrowIfFailed(() =>
       formatUnconfirmedRecords(this.#unconfirmedNumbers, this.#storedCount),
     );
   }
@@ -221,13 +221,13 @@ export class RecordSender {
     this.#interruptInputWait();
   }
 
-  async #finish(formatReport: () => string): Promise<void> {
+  async #flushAndThrowIfFailed(formatReport: () => string): Promise<void> {
     await this.#writer.flush();
     if (this.#firstFailure === undefined) return;
 
     const { kind, error } = this.#firstFailure.refusal;
-    const isDeleted = error?.errorCode === ErrorCode.UNKNOWN_TOPIC_OR_PARTITION;
-    const exitCode = exitCodeOf(isDeleted ? 'missing' : kind);
+    const isTopicDeleted = error?.errorCode === ErrorCode.UNKNOWN_TOPIC_OR_PARTITION;
+    const exitCode = exitCodeOf(isTopicDeleted ? 'missing' : kind);
     throw new Failure(
       `Topic ${this.#options.topic}: ${this.#firstFailure.refusal.message}\n${formatReport()}`,
       exitCode,

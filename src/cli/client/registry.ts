@@ -100,17 +100,17 @@ export const openClusterRegistry = async (client: KafkaClient): Promise<SchemaRe
 
 /** The same, but connects only with the first request, so that the cluster may start later. */
 export function createLazyClusterRegistry(client: KafkaClient): SchemaRegistry {
-  let callerPromise: Promise<HttpClient> | undefined;
+  let httpClientPromise: Promise<HttpClient> | undefined;
   return new SchemaRegistry(formatKafkaUrl(client), async (request) => {
-    callerPromise ??= openEmbeddedRegistry(client).then(
-      (embeddedRegistry) => embeddedRegistry.call,
+    httpClientPromise ??= openEmbeddedRegistry(client).then(
+      (embeddedRegistry) => embeddedRegistry.httpClient,
     );
     // A failure is not cached, so that the next request connects again.
-    callerPromise.catch(() => {
-      callerPromise = undefined;
+    httpClientPromise.catch(() => {
+      httpClientPromise = undefined;
     });
 
-    const sendRequest = await callerPromise;
+    const sendRequest = await httpClientPromise;
     return sendRequest(request);
   });
 }
@@ -122,8 +122,8 @@ export function createLazyClusterRegistry(client: KafkaClient): SchemaRegistry {
 export async function openBuiltInRegistry(
   client: KafkaClient,
 ): Promise<SchemaRegistry | undefined> {
-  const { registry, isOfOther: isWrittenByOtherVendor } = await openEmbeddedRegistry(client);
-  return (await isWrittenByOtherVendor()) ? undefined : registry;
+  const { registry, hasForeignWriter } = await openEmbeddedRegistry(client);
+  return (await hasForeignWriter()) ? undefined : registry;
 }
 
 async function openEmbeddedRegistry(client: KafkaClient) {
@@ -140,17 +140,17 @@ async function openEmbeddedRegistry(client: KafkaClient) {
     process.stderr.write(`blumfeld: ${text}\n`);
   };
 
-  const { handleInternal, hasForeignWriter: isWrittenByOtherVendor } = openRegistry({
+  const { handleInternal, hasForeignWriter } = openRegistry({
     kafka: client,
     yieldsToForeignWriter: true,
     log,
   });
 
-  const httpCall = createInProcessHttpCaller(handleInternal);
+  const httpClient = createInProcessHttpCaller(handleInternal);
   return {
-    registry: new SchemaRegistry(formatKafkaUrl(client), httpCall),
-    call: httpCall,
-    isOfOther: isWrittenByOtherVendor,
+    registry: new SchemaRegistry(formatKafkaUrl(client), httpClient),
+    httpClient,
+    hasForeignWriter,
   };
 }
 

@@ -106,14 +106,14 @@ export function createSaslLogin(context: SaslLoginContext): SaslLogin {
     return { mechanism, createResponder: () => createPlainResponder(user) };
   }
 
-  const isToken = options.get('tokenauth')?.toLowerCase() === 'true';
+  const isDelegationToken = options.get('tokenauth')?.toLowerCase() === 'true';
   const generateNonce = (): string => new NodeRandom().bytes(NONCE_BYTES).toString('base64url');
   return {
     mechanism,
     createResponder: () =>
       createScramResponder(
         HASH_BY_SCRAM_MECHANISM[mechanism],
-        { ...user, isToken },
+        { ...user, isToken: isDelegationToken },
         generateNonce(),
       ),
   };
@@ -148,7 +148,7 @@ function readLoginModule({
   if (module === undefined) {
     throw new Failure(
       `${jaasFile} has no login module in a section ${JAAS_SECTION}`,
-      EXIT_CODE.misused,
+      EXIT_CODE.usageError,
     );
   }
   return module;

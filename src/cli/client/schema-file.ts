@@ -36,7 +36,7 @@ export async function readSchemaFile(
       requestedType === undefined
         ? `${file} does not end with .avsc, .proto or .json; name its type with --type avro, protobuf or json`
         : `--type ${values.type} is not one of avro, protobuf, json`,
-      EXIT_CODE.misused,
+      EXIT_CODE.usageError,
     );
   }
 
@@ -46,7 +46,7 @@ export async function readSchemaFile(
       if (name === undefined || subject === undefined) {
         throw new Failure(
           `--reference ${text} is not valid; write NAME=SUBJECT or NAME=SUBJECT:VERSION`,
-          EXIT_CODE.misused,
+          EXIT_CODE.usageError,
         );
       }
 
@@ -69,7 +69,7 @@ export async function readInputText(file: string): Promise<string> {
     return decodeTextFileStrictly(bytes);
   } catch (error) {
     const sourceName = file === '-' ? 'Standard input' : file;
-    throw new Failure(`${sourceName}: ${getErrorMessage(error)}`, EXIT_CODE.misused);
+    throw new Failure(`${sourceName}: ${getErrorMessage(error)}`, EXIT_CODE.usageError);
   }
 }
 
@@ -79,6 +79,6 @@ async function readInputBytes(file: string): Promise<Buffer> {
   try {
     return new NodeFiles().readFile(file);
   } catch {
-    throw new Failure(`${file} cannot be read`, EXIT_CODE.misused);
+    throw new Failure(`${file} cannot be read`, EXIT_CODE.usageError);
   }
 }

@@ -129,12 +129,12 @@ async function findOffsetsOfLastRecords(
   isolationLevel: number,
 ): Promise<Map<number, number>> {
   const startOffsetByPartition = new Map(ranges.map(({ partition, start }) => [partition, start]));
-  let pendingRanges = ranges.map((range) => ({ ...range, missing: count }));
+  let pendingRanges = ranges.map((range) => ({ ...range, missingRecordCount: count }));
 
   for (let step = count; ; step *= 2) {
     // A range that has no more offsets than records are missing is read from its start anyway.
     pendingRanges = pendingRanges.filter(
-      (range) => range.missing > 0 && range.end - range.start > range.missing,
+      (range) => range.missingRecordCount > 0 && range.end - range.start > range.missingRecordCount,
     );
     if (pendingRanges.length === 0) break;
 
@@ -160,9 +160,9 @@ async function findOffsetsOfLastRecords(
 
     for (const range of pendingRanges) {
       const recordOffsets = offsetsByPartition.get(range.partition) ?? [];
-      const firstOffset = recordOffsets.at(-range.missing);
+      const firstOffset = recordOffsets.at(-range.missingRecordCount);
       if (firstOffset !== undefined) startOffsetByPartition.set(range.partition, firstOffset);
-      range.missing -= recordOffsets.length;
+      range.missingRecordCount -= recordOffsets.length;
     }
   }
 

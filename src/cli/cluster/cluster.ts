@@ -20,24 +20,24 @@ export const CLUSTER_COMMAND = defineCommand({
   run: async (args) => runCluster(await parseClusterOptions(args)),
 });
 
-async function runCluster(command: ClusterCommandOptions): Promise<number> {
+async function runCluster(options: ClusterCommandOptions): Promise<number> {
   let processes: ClusterProcesses | undefined;
   const stopRequested = new Promise<'stopped'>((resolve) => {
     onShutdownSignals(
       () => resolve('stopped'),
       () => processes?.kill(),
     );
-    if (command.stopAtEof) onEndOfInput(() => resolve('stopped'));
+    if (options.stopAtEof) onEndOfInput(() => resolve('stopped'));
   });
 
   try {
-    processes = await ClusterProcesses.start(command);
+    processes = await ClusterProcesses.start(options);
     const { ready, ended, control } = processes;
     const startupOutcome = await Promise.race([ready, stopRequested]);
     if (startupOutcome !== 'stopped') {
-      process.stdout.write(formatReadyMessage(command, processes, control, process.stdout.isTTY));
-      if (command.tls !== undefined || command.users !== undefined) {
-        process.stdout.write(`\n${await formatClusterClientSettings(command, processes)}`);
+      process.stdout.write(formatReadyMessage(options, processes, control, process.stdout.isTTY));
+      if (options.tls !== undefined || options.users !== undefined) {
+        process.stdout.write(`\n${await formatClusterClientSettings(options, processes)}`);
       }
     }
 

@@ -61,7 +61,7 @@ export class ClusterControl implements Restorable {
    */
   readonly #token = new NodeRandom().bytes(16).toString('base64url');
   readonly #controlUrlByNodeId = new Map<number, string>();
-  readonly #command: ClusterCommandOptions;
+  readonly #options: ClusterCommandOptions;
   readonly #processes: NodeProcessManager;
   /** URL of the schema registry of the cluster. */
   registryUrl: string | undefined;
@@ -72,8 +72,8 @@ export class ClusterControl implements Restorable {
   /** The certificate of the brokers, as PEM text. */
   #ca: string | undefined;
 
-  constructor(command: ClusterCommandOptions, processes: NodeProcessManager) {
-    this.#command = command;
+  constructor(options: ClusterCommandOptions, processes: NodeProcessManager) {
+    this.#options = options;
     this.#processes = processes;
   }
 
@@ -87,7 +87,7 @@ export class ClusterControl implements Restorable {
 
   /** The control flags for the process of a node. */
   get flags(): readonly string[] {
-    return this.#command.control === undefined ? ['--no-control'] : ['--control', '0'];
+    return this.#options.control === undefined ? ['--no-control'] : ['--control', '0'];
   }
 
   get environment(): Readonly<Record<string, string>> {
@@ -100,7 +100,7 @@ export class ClusterControl implements Restorable {
    */
   async writeNodeFiles(id: number, properties: string): Promise<string> {
     const files = new NodeFiles();
-    const file = getPropertiesPath(this.#command, id);
+    const file = getPropertiesPath(this.#options, id);
     // The settings may contain passwords.
     await files.replaceFile(file, properties, 'owner');
     await writeNodeControl(files, file, { token: this.#token });
@@ -120,7 +120,7 @@ export class ClusterControl implements Restorable {
 
   /** `ca`: the certificate of the brokers, as PEM text. */
   async open(isSecured: boolean, ca: string | undefined): Promise<void> {
-    const { control } = this.#command;
+    const { control } = this.#options;
     this.#ca = ca;
     if (control === undefined) return;
 
@@ -128,7 +128,7 @@ export class ClusterControl implements Restorable {
       log: createLogger(new NodeClock(), (line) => void process.stderr.write(line)),
       random: new NodeRandom(),
       isCluster: true,
-      getActors: () => this.#createNodeActors(listBrokerIds(this.#command)),
+      getActors: () => this.#createNodeClients(listBrokerIds(this.#options)),
       cluster: this,
       getEmbeddedRegistryClient: () => this.#createRegistryClient(),
       getAccessSettings: () => ({ isSecured, names: [] }),
@@ -137,10 +137,13 @@ export class ClusterControl implements Restorable {
 
   async getDataSource(
     input: ValidatedInput,
-    actors: readonly ControlledBroker[],
+    nodeClients: readonly ControlledBroker[],
   ): Promise<InspectionSource> {
     const { createRemoteSource } = await import('../../control/remote-source.ts');
-    return createRemoteSource(actors, input, { clock: new NodeClock(), random: new NodeRandom() });
+    return createRemoteSource(nodeClients, input, {
+      clock: new NodeClock(),
+      random: new NodeRandom(),
+    });
   }
 
   async #createRegistryClient(): Promise<SchemaRegistry | undefined> {
@@ -151,7 +154,7 @@ export class ClusterControl implements Restorable {
     return createRegistryClient(url.href, this.#ca);
   }
 
-  async #createNodeActors(ids: readonly number[]): Promise<readonly ControlledBroker[]> {
+  async #createNodeClients(ids: readonly number[]): Promise<readonly ControlledBroker[]> {
     const [{ createRemoteControlledBroker }, { createHttpClient }] = await Promise.all([
       import('../../control/remote.ts'),
       import('../../world/node-http-caller.ts'),
@@ -161,7 +164,7 @@ export class ClusterControl implements Restorable {
     const findControlEndpoint = (id: number): { url: string; token: string } | undefined => {
       const url =
         this.#controlUrlByNodeId.get(id) ??
-        readNodeControl(files, getPropertiesPath(this.#command, id))?.url;
+        readNodeControl(files, getPropertiesPath(this.#options, id))?.url;
       return url === undefined ? undefined : { url, token: this.#token };
     };
 
@@ -178,12 +181,12 @@ export class ClusterControl implements Restorable {
 
   async #openSnapshots(): Promise<Snapshots> {
     const { ProcessSnapshots } = await import('./snapshots.ts');
-    const controllers = await this.#createNodeActors(listControllerIds(this.#command));
-    const brokers = await this.#createNodeActors(listBrokerIds(this.#command));
+    const controllers = await this.#createNodeClients(listControllerIds(this.#options));
+    const brokers = await this.#createNodeClients(listBrokerIds(this.#options));
     const getActiveControllerId = async (): Promise<number> =>
       controllers.length === 1 ? FIRST_CONTROLLER_ID : (await this.activeController()).nodeId;
 
-    return new ProcessSnapshots(new NodeFiles(), this.#command.dataDir, {
+    return new ProcessSnapshots(new NodeFiles(), this.#options.dataDir, {
       controllers,
       brokers,
       getActiveControllerId,
@@ -192,14 +195,14 @@ export class ClusterControl implements Restorable {
 
   async controllers(): Promise<readonly ControllerState[]> {
     const { fetchActiveEpoch } = await import('./snapshots.ts');
-    const actors = await this.#createNodeActors(listControllerIds(this.#command));
+    const nodeClients = await this.#createNodeClients(listControllerIds(this.#options));
 
-    const reports = actors.map(async (actor) => {
-      const epoch = await fetchActiveEpoch(actor);
-      const { address, isAlive } = this.#processes.getNode(actor.id);
+    const reports = nodeClients.map(async (nodeClient) => {
+      const epoch = await fetchActiveEpoch(nodeClient);
+      const { address, isAlive } = this.#processes.getNode(nodeClient.id);
       // A controller that was restarted manually is known only by its response.
       return {
-        nodeId: actor.id,
+        nodeId: nodeClient.id,
         address,
         isRunning: isAlive || epoch !== undefined,
         activeEpoch: epoch ?? -1,
@@ -221,7 +224,7 @@ export class ClusterControl implements Restorable {
   async #openForks(): Promise<Forks> {
     const { Forks: ForksClass } = await import('../../lab/snapshots/forks.ts');
     // Removes forks that an earlier, killed process has left.
-    await removeUnlessInUse(new NodeFiles(), getForksDirectory(this.#command));
+    await removeUnlessInUse(new NodeFiles(), getForksDirectory(this.#options));
     return new ForksClass(async () =>
       this.#processes.fork(await this.snapshotStore, this.#controlServer?.token),
     );
@@ -237,7 +240,7 @@ export class ClusterControl implements Restorable {
 
   /** Registers the schemas of the command, at the start and after each reset. */
   async registerSchemas(): Promise<void> {
-    const { schemas } = this.#command.schemaRegistry ?? {};
+    const { schemas } = this.#options.schemaRegistry ?? {};
     const registry = schemas && (await this.#createRegistryClient());
     if (schemas === undefined || registry === undefined) return;
 
@@ -269,7 +272,7 @@ export class ClusterControl implements Restorable {
     if (this.#forks !== undefined) {
       const forks = await this.#forks;
       await forks.close();
-      await removeUnlessInUse(new NodeFiles(), getForksDirectory(this.#command));
+      await removeUnlessInUse(new NodeFiles(), getForksDirectory(this.#options));
     }
     await this.#controlServer?.close();
   }
@@ -278,7 +281,7 @@ export class ClusterControl implements Restorable {
   get address(): string | undefined {
     return formatControlUrl(
       { controlUrl: this.#controlServer?.url, controlToken: this.#controlServer?.token },
-      this.#command.control,
+      this.#options.control,
     );
   }
 }

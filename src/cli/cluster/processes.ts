@@ -86,17 +86,17 @@ export class ClusterProcesses {
   readonly ready: Promise<void>;
   /** Resolves when all processes have ended. */
   readonly ended: Promise<void>;
-  readonly #command: ClusterCommandOptions;
+  readonly #options: ClusterCommandOptions;
   readonly #unlock: () => void;
   #isStopping = false;
 
   private constructor(
-    command: ClusterCommandOptions,
+    options: ClusterCommandOptions,
     nodes: readonly NodeProcess[],
     { control, security }: Pick<ClusterProcesses, 'control' | 'security'>,
     unlock: () => void,
   ) {
-    this.#command = command;
+    this.#options = options;
     this.#unlock = unlock;
     this.nodes = nodes;
     this.control = control;
@@ -122,7 +122,7 @@ export class ClusterProcesses {
 
     node.hasExitedUnexpectedly = true;
     if (!this.#isStopping && (await child.readyLine) !== undefined) {
-      process.stderr.write(formatNodeExitMessage(node, exitStatus, this.#command));
+      process.stderr.write(formatNodeExitMessage(node, exitStatus, this.#options));
     }
   }
 
@@ -135,12 +135,12 @@ export class ClusterProcesses {
     node.endPause?.();
     await this.#replaceProcess(node, restartOptions);
 
-    if (this.#isVoter(node)) await this.#waitForReadyWhileQuorumRuns(node);
+    if (this.#isOneOfSeveralControllers(node)) await this.#waitForReadyWhileQuorumRuns(node);
     else await waitUntilReady(node);
   }
 
-  #isVoter({ id }: NodeProcess): boolean {
-    return isController(id) && this.#command.controllers > 1;
+  #isOneOfSeveralControllers({ id }: NodeProcess): boolean {
+    return isController(id) && this.#options.controllers > 1;
   }
 
   /**
@@ -180,7 +180,7 @@ export class ClusterProcesses {
   #getNode(nodeId: number): NodeProcess {
     const node = this.nodes.find(({ id }) => id === nodeId);
     if (node === undefined) {
-      throw new Refusal('missing', `there is no node ${nodeId}; ${describeNodeIds(this.#command)}`);
+      throw new Refusal('missing', `there is no node ${nodeId}; ${describeNodeIds(this.#options)}`);
     }
     return node;
   }
@@ -213,15 +213,15 @@ export class ClusterProcesses {
     return node.pendingRestart;
   }
 
-  static async start(command: ClusterCommandOptions): Promise<ClusterProcesses> {
-    const { dataDir } = command;
+  static async start(options: ClusterCommandOptions): Promise<ClusterProcesses> {
+    const { dataDir } = options;
     const files = new NodeFiles();
     const log = createLogger(new NodeClock(), (line) => void process.stderr.write(line));
-    for (const warning of command.warnings) log.warn(warning);
+    for (const warning of options.warnings) log.warn(warning);
 
     const clusterId =
-      (await inspectClusterDirectory(files, dataDir, command)) ?? randomUuid(new NodeRandom());
-    const { addresses, registryPort } = await findFreeAddresses(command);
+      (await inspectClusterDirectory(files, dataDir, options)) ?? randomUuid(new NodeRandom());
+    const { addresses, registryPort } = await findFreeAddresses(options);
     const unlock = await lockClusterDirectory(files, dataDir);
 
     let processes: ClusterProcesses | undefined;
@@ -232,8 +232,8 @@ export class ClusterProcesses {
       return processes;
     };
 
-    const control = new ClusterControl(command, {
-      fork: (store, token) => forkCluster(command, store, token),
+    const control = new ClusterControl(options, {
+      fork: (store, token) => forkCluster(options, store, token),
       restart: async (nodeId, restartOptions) => requireStarted().restart(nodeId, restartOptions),
       getNode: (nodeId) => requireStarted().#getNode(nodeId),
       stopNode: async (nodeId, restartOptions) => processes?.stopNode(nodeId, restartOptions),
@@ -250,15 +250,15 @@ export class ClusterProcesses {
 
     const nodes: NodeProcess[] = [];
     try {
-      const security = await setUpSecurity(command, files);
+      const security = await setUpSecurity(options, files);
       await control.open(security !== undefined, security?.certificates?.ca);
 
-      for (const [id, { address, values }] of buildSettingsByNodeId(command, addresses, security)) {
+      for (const [id, { address, values }] of buildSettingsByNodeId(options, addresses, security)) {
         // A path with a comma in a properties file counts as one directory only if it exists.
         files.makeDirectory(`${dataDir}/${getNodeFolderName(id)}`);
         const file = await control.writeNodeFiles(id, formatProperties(values));
 
-        const flags = Object.entries(command.nodeOptions).flatMap(optionToFlagArgs);
+        const flags = Object.entries(options.nodeOptions).flatMap(optionToFlagArgs);
         if (id === FIRST_BROKER_ID && registryPort !== undefined) {
           flags.push('--schema-registry', `${registryPort}`);
         }
@@ -266,10 +266,10 @@ export class ClusterProcesses {
           CLUSTER_NODE_COMMAND,
           file,
           '--log-level',
-          command.logLevel,
+          options.logLevel,
           ...control.flags,
           ...flags,
-          ...buildTopicArgs(id, command),
+          ...buildTopicArgs(id, options),
         ];
 
         const printNodeLine = (line: string): void =>
@@ -278,11 +278,11 @@ export class ClusterProcesses {
         // sees the data.
         const shouldForwardLine = (line: string): boolean =>
           line.includes(`${dataDir}/${getNodeFolderName(id)}`) ||
-          line.includes(` profile ${command.nodeOptions.like}: `);
-        const start = (brokers = 0): ChildHandle =>
+          line.includes(` profile ${options.nodeOptions.like}: `);
+        const start = (brokerCount = 0): ChildHandle =>
           startChild(
             args,
-            { ...environment, [BROKER_COUNT_ENV_VARIABLE]: String(brokers) },
+            { ...environment, [BROKER_COUNT_ENV_VARIABLE]: String(brokerCount) },
             printNodeLine,
             shouldForwardLine,
           );
@@ -293,12 +293,12 @@ export class ClusterProcesses {
           file,
           flags,
           start,
-          child: start(command.brokers),
+          child: start(options.brokers),
           isAlive: true,
         });
       }
 
-      processes = new ClusterProcesses(command, nodes, { control, security }, unlock);
+      processes = new ClusterProcesses(options, nodes, { control, security }, unlock);
       return processes;
     } catch (error) {
       await control.close();
@@ -346,12 +346,12 @@ function buildTopicArgs(nodeId: number, { nodeOptions, topics }: ClusterCommandO
  * both can share files.
  */
 async function forkCluster(
-  command: ClusterCommandOptions,
+  options: ClusterCommandOptions,
   store: Snapshots,
   token: string | undefined,
 ): Promise<Fork> {
   const files = new NodeFiles();
-  const dataDir = `${getForksDirectory(command)}/fork-${new NodeRandom().bytes(4).toString('hex')}`;
+  const dataDir = `${getForksDirectory(options)}/fork-${new NodeRandom().bytes(4).toString('hex')}`;
   let processes: ClusterProcesses | undefined;
 
   const stop = async (): Promise<void> => {
@@ -360,9 +360,9 @@ async function forkCluster(
   };
 
   try {
-    const { schemaRegistry } = command;
+    const { schemaRegistry } = options;
     processes = await ClusterProcesses.start({
-      ...command,
+      ...options,
       port: 0,
       dataDir,
       topics: [],
@@ -410,13 +410,13 @@ async function waitUntilReady({ id, child }: NodeProcess): Promise<void> {
 
 /** Returns undefined for a cluster without TLS and users. */
 async function setUpSecurity(
-  command: ClusterCommandOptions,
+  options: ClusterCommandOptions,
   files: NodeFiles,
 ): Promise<ClusterSecurity | undefined> {
-  const { dataDir: folder, host, overrides } = command;
-  if (!isSecured(command, overrides)) return undefined;
+  const { dataDir: folder, host, overrides } = options;
+  if (!isSecured(options, overrides)) return undefined;
   const { createClusterSecurity } = await import('../../library/cluster/cluster-security.ts');
-  return createClusterSecurity(command, { files, random: new NodeRandom(), folder, host });
+  return createClusterSecurity(options, { files, random: new NodeRandom(), folder, host });
 }
 
 function formatNodeExitMessage(
@@ -440,18 +440,18 @@ interface NodeSettings {
 
 /** Returns the settings of each node, by its id. */
 function buildSettingsByNodeId(
-  command: ClusterCommandOptions,
+  options: ClusterCommandOptions,
   addresses: readonly NodeAddress[],
   security: ClusterSecurity | undefined,
 ): ReadonlyMap<number, NodeSettings> {
-  const { brokers, dataDir, overrides, nodeOptions } = command;
+  const { brokers, dataDir, overrides, nodeOptions } = options;
   const defaults = buildClusterDefaults({
     brokers,
     sessionTimeoutMs: nodeOptions.likeProduction ? undefined : BROKER_SESSION_TIMEOUT_MS,
   });
 
   const controllers = addresses.slice(brokers).map(({ address }) => address);
-  const ids = [...listBrokerIds(command), ...listControllerIds(command)];
+  const ids = [...listBrokerIds(options), ...listControllerIds(options)];
   const nodes = ids.map((id, i) => ({ id, ...(addresses[i] ?? { listener: '', address: '' }) }));
 
   return new Map(

@@ -11,7 +11,7 @@ import { resolveSnapshotFolders } from '../../lab/snapshots/snapshot-folder.ts';
 import { Snapshots } from '../../lab/snapshots/snapshots.ts';
 import type { Files } from '../../world/files.ts';
 
-interface ClusterActors {
+interface ClusterNodeClients {
   readonly controllers: readonly ControlledBroker[];
   readonly brokers: readonly ControlledBroker[];
   getActiveControllerId(): Promise<number>;
@@ -36,7 +36,7 @@ export class ProcessSnapshots extends Snapshots {
   constructor(
     files: Files,
     dataDir: string,
-    { controllers, brokers, getActiveControllerId }: ClusterActors,
+    { controllers, brokers, getActiveControllerId }: ClusterNodeClients,
   ) {
     super(files, [dataDir], async () => {
       const id = await getActiveControllerId();

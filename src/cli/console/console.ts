@@ -98,14 +98,14 @@ export const CONSOLE_COMMAND = defineClientCommand({
     const {
       'allow-changes': allowsChanges,
       'consumer-byte-rate': byteRate,
-      clusters: file,
+      clusters: clustersFile,
       'ready-file': readyFile,
     } = values;
     const { isRemotelyReachable, ...listenConfig } = parseListenConfig(values);
     const files = new NodeFiles();
 
     const conflictingFlag = SINGLE_CLUSTER_FLAGS.find(
-      (flag) => file !== undefined && values[flag] !== undefined,
+      (flag) => clustersFile !== undefined && values[flag] !== undefined,
     );
     if (conflictingFlag !== undefined) {
       throw new Error(
@@ -113,8 +113,9 @@ export const CONSOLE_COMMAND = defineClientCommand({
       );
     }
 
-    const namedClusters = file === undefined ? undefined : readClustersFile(file, process.env);
-    const registry = createRegistryFromFlags(values, file === undefined ? process.env : {});
+    const namedClusters =
+      clustersFile === undefined ? undefined : readClustersFile(clustersFile, process.env);
+    const registry = createRegistryFromFlags(values, clustersFile === undefined ? process.env : {});
 
     return async ({ client }) => {
       // Collects garbage earlier. Lists of thousands of topics would otherwise add 30 MB.

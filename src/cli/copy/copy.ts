@@ -120,34 +120,34 @@ export const COPY_COMMAND = defineClientCommand({
     }
 
     const registries = {
-      from: createSourceRegistry(values),
-      to: createRegistryFromFlags(values, process.env),
+      source: createSourceRegistry(values),
+      target: createRegistryFromFlags(values, process.env),
     };
 
     return async (session) => {
       const formats = await loadCopyFormats(requestedFormats);
       const source = createKafkaClient(config);
-      const key = process.env[MASK_KEY_ENV_VARIABLE] || source.random.bytes(MASK_KEY_BYTES);
-      const masks = new ValueMasker(
-        Buffer.from(key),
+      const maskKey = process.env[MASK_KEY_ENV_VARIABLE] || source.random.bytes(MASK_KEY_BYTES);
+      const valueMasker = new ValueMasker(
+        Buffer.from(maskKey),
         RECORD_PARTS.some((part) => requestedFormats[part]?.name === 'short'),
       );
 
       const advice = 'name the schema registry with --from-schema-registry URL';
-      const schemas = new RecordSchemas(source, registries.from, advice, openClusterRegistry);
+      const schemas = new RecordSchemas(source, registries.source, advice, openClusterRegistry);
 
       let schemaCopier: Promise<SchemaCopier | undefined> | undefined;
       const createSchemaCopier = async (): Promise<SchemaCopier | undefined> => {
         const sourceRegistry = await schemas.getRegistry();
         if (sourceRegistry === undefined) return undefined;
 
-        const targetRegistry = registries.to ?? (await openClusterRegistry(session.client));
+        const targetRegistry = registries.target ?? (await openClusterRegistry(session.client));
         return new SchemaCopier(sourceRegistry, targetRegistry);
       };
 
       const copier = new RecordCopier({
         fields,
-        masks,
+        valueMasker,
         formats,
         schemas,
         getTargetSchemas: () => {
@@ -168,7 +168,12 @@ export const COPY_COMMAND = defineClientCommand({
         for (const range of ranges) {
           plans.push(await planTopicCopy(range, session.client, values.append));
         }
-        await requireMaskedFieldsExist(ranges.map(readRange), { fields, masks, formats, schemas });
+        await requireMaskedFieldsExist(ranges.map(readRange), {
+          fields,
+          valueMasker,
+          formats,
+          schemas,
+        });
 
         for (const plan of plans) {
           const finalizeTopic = await prepareTargetTopic(plan, clusters);
@@ -275,7 +280,7 @@ function createRangeReader(source: KafkaClient): RangeReader {
  * if a mask finds none, because its name may be misspelt.
  */
 async function requireMaskedFieldsExist(
-  topics: readonly ReturnType<RangeReader>[],
+  topicReaders: readonly ReturnType<RangeReader>[],
   options: Omit<CopyOptions, 'getTargetSchemas'>,
 ): Promise<void> {
   const unmatchedFields = new Set(options.fields.filter(({ staysReadable }) => !staysReadable));
@@ -287,18 +292,18 @@ async function requireMaskedFieldsExist(
     getTargetSchemas: () => Promise.resolve(identitySchemaMapping),
   });
 
-  let count = 0;
-  const remainingTopics = new Set(topics);
+  let recordCount = 0;
+  const remainingReaders = new Set(topicReaders);
   // In turns, because the first topic may be large and have no such field.
-  while (remainingTopics.size > 0 && unmatchedFields.size > 0) {
-    for (const topic of remainingTopics) {
-      const nextBatch = await topic.next();
+  while (remainingReaders.size > 0 && unmatchedFields.size > 0) {
+    for (const topicReader of remainingReaders) {
+      const nextBatch = await topicReader.next();
       if (nextBatch.done === true) {
-        remainingTopics.delete(topic);
+        remainingReaders.delete(topicReader);
         continue;
       }
 
-      count += nextBatch.value.length;
+      recordCount += nextBatch.value.length;
       for (const topicRecord of nextBatch.value) {
         try {
           const { traces } = await copier.copyRecord(topicRecord);
@@ -314,8 +319,8 @@ async function requireMaskedFieldsExist(
     }
   }
 
-  for (const topic of topics) await topic.return();
-  if (count === 0 || unmatchedFields.size === 0) return;
+  for (const topicReader of topicReaders) await topicReader.return();
+  if (recordCount === 0 || unmatchedFields.size === 0) return;
 
   const names = [...unmatchedFields].map(({ text }) => text).join(' or ');
   if (firstMaskError === '') {

@@ -22,22 +22,26 @@ type MaskablePart = (typeof MASKABLE_PARTS)[number];
 export interface MaskedField {
   readonly text: string;
   readonly part: MaskablePart;
-  readonly names: readonly string[];
+  readonly pathSegments: readonly string[];
   /** Whether all other fields are masked instead. */
   readonly staysReadable: boolean;
 }
 
 /** Throws an Error. */
 export function parseMaskedField(flag: 'mask' | 'mask-all-except', text: string): MaskedField {
-  const [partName, ...names] = text.split('.');
+  const [partName, ...pathSegments] = text.split('.');
   const part = MASKABLE_PARTS.find((candidate) => candidate === partName);
-  if (part === undefined || names.includes('') || (part === 'header' && names.length === 0)) {
+  if (
+    part === undefined ||
+    pathSegments.includes('') ||
+    (part === 'header' && pathSegments.length === 0)
+  ) {
     throw new Error(
       `--${flag} ${text} names no field; write value.FIELD, key.FIELD, header.NAME, or value or key for all of it`,
     );
   }
 
-  return { text, part, names, staysReadable: flag === 'mask-all-except' };
+  return { text, part, pathSegments, staysReadable: flag === 'mask-all-except' };
 }
 
 /** Whether anything within the part has to be masked. */
@@ -46,7 +50,7 @@ export function hasMasks(fields: readonly MaskedField[], part: MaskablePart): bo
   if (partFields.some(({ staysReadable }) => !staysReadable)) return true;
 
   const masksByDefault = fields.some(({ staysReadable }) => staysReadable);
-  return masksByDefault && !partFields.some(({ names }) => names.length === 0);
+  return masksByDefault && !partFields.some(({ pathSegments }) => pathSegments.length === 0);
 }
 
 /**
@@ -62,7 +66,7 @@ export interface ValueShape {
   /** For an array whose items have different meanings. */
   readonly tupleShapes?: readonly ValueShape[];
   /** The mask of a string, if that of any text would not match the type. */
-  mask?(text: string, masks: ValueMasker): Json;
+  mask?(text: string, valueMasker: ValueMasker): Json;
   /** For bytes: how the string encodes them. */
   readonly encoding?: 'latin1' | 'base64';
   /** The value says how to read other values, so only a mask with its own path changes it. */
@@ -110,20 +114,20 @@ export class MaskingTrace {
 /** The names that are left to find within a value. */
 interface FieldSearch {
   readonly field: MaskedField;
-  readonly names: readonly string[];
+  readonly pathSegments: readonly string[];
 }
 
 interface ValueLocation {
   readonly path: string;
   readonly searches: readonly FieldSearch[];
   /** The `--mask` that covers this place. */
-  readonly mask: MaskedField | undefined;
+  readonly coveringMask: MaskedField | undefined;
   /** Whether the place stays readable unless a `--mask` covers it. */
   readonly staysReadable: boolean;
 }
 
-const isMasked = ({ mask, staysReadable }: ValueLocation): boolean =>
-  mask !== undefined || !staysReadable;
+const isMasked = ({ coveringMask, staysReadable }: ValueLocation): boolean =>
+  coveringMask !== undefined || !staysReadable;
 
 /** Addresses, ids, numbers and names with spaces are data. */
 const FIELD_NAME_PATTERN = /^[$@]?[A-Za-z_]+(?:[-_][A-Za-z]+)*\d?$/;
@@ -133,12 +137,12 @@ const JSON_START_PATTERN = /^\s*(?:\{\s*"|\[\s*[[{"]|"\s*[[{])/;
 export class RecordMasker {
   readonly traces = new MaskingTrace();
   readonly #fields: readonly MaskedField[];
-  readonly #masks: ValueMasker;
+  readonly #valueMasker: ValueMasker;
   #maskedCount = 0;
 
-  constructor(fields: readonly MaskedField[], masks: ValueMasker) {
+  constructor(fields: readonly MaskedField[], valueMasker: ValueMasker) {
     this.#fields = fields;
-    this.#masks = masks;
+    this.#valueMasker = valueMasker;
   }
 
   hasMasksForPart(part: MaskablePart): boolean {
@@ -196,22 +200,22 @@ export class RecordMasker {
   #createRootLocation(part: MaskablePart): ValueLocation {
     const searches = this.#fields
       .filter((field) => field.part === part)
-      .map((field) => ({ field, names: field.names }));
+      .map((field) => ({ field, pathSegments: field.pathSegments }));
 
     return this.#applyMatchedFields({
       path: part,
       searches,
-      mask: undefined,
+      coveringMask: undefined,
       staysReadable: !this.#fields.some(({ staysReadable }) => staysReadable),
     });
   }
 
   /** A name in the data may contain dots. `displayName`: the name for messages. */
   #descendToMember(location: ValueLocation, name: string, displayName: string): ValueLocation {
-    const searches = location.searches.flatMap(({ field, names }) =>
-      names.flatMap((_name, i) =>
-        isSameFieldName(names.slice(0, i + 1).join('.'), name)
-          ? [{ field, names: names.slice(i + 1) }]
+    const searches = location.searches.flatMap(({ field, pathSegments }) =>
+      pathSegments.flatMap((_name, i) =>
+        isSameFieldName(pathSegments.slice(0, i + 1).join('.'), name)
+          ? [{ field, pathSegments: pathSegments.slice(i + 1) }]
           : [],
       ),
     );
@@ -225,15 +229,16 @@ export class RecordMasker {
 
   #applyMatchedFields(location: ValueLocation): ValueLocation {
     const matchedFields = location.searches
-      .filter(({ names }) => names.length === 0)
+      .filter(({ pathSegments }) => pathSegments.length === 0)
       .map(({ field }) => field);
     if (matchedFields.length === 0) return location;
 
     for (const field of matchedFields) this.traces.matchedFields.add(field);
     return {
       path: location.path,
-      searches: location.searches.filter(({ names }) => names.length > 0),
-      mask: location.mask ?? matchedFields.find(({ staysReadable }) => !staysReadable),
+      searches: location.searches.filter(({ pathSegments }) => pathSegments.length > 0),
+      coveringMask:
+        location.coveringMask ?? matchedFields.find(({ staysReadable }) => !staysReadable),
       staysReadable:
         location.staysReadable || matchedFields.some(({ staysReadable }) => staysReadable),
     };
@@ -248,7 +253,7 @@ export class RecordMasker {
     }
 
     this.#maskedCount++;
-    for (const text of texts) maskedTexts.add(location.mask?.text ?? location.path, text);
+    for (const text of texts) maskedTexts.add(location.coveringMask?.text ?? location.path, text);
     return true;
   }
 
@@ -259,7 +264,7 @@ export class RecordMasker {
       text === undefined || (/(?![\t\n\r])\p{Cc}/u.test(text) && !hasFields(tryParseJson(text)));
     if (isBinary) {
       return this.#traceAndShouldMask(location, ...listPossibleDecodings(bytes))
-        ? this.#masks.maskBytes(bytes)
+        ? this.#valueMasker.maskBytes(bytes)
         : bytes;
     }
 
@@ -278,7 +283,10 @@ export class RecordMasker {
 
   #maskJson(json: Json, location: ValueLocation, shape: ValueShape): Json {
     if (json === null) return json;
-    if (shape.isFixed === true && !isSameFieldName(location.mask?.text ?? '', location.path)) {
+    if (
+      shape.isFixed === true &&
+      !isSameFieldName(location.coveringMask?.text ?? '', location.path)
+    ) {
       return json;
     }
 
@@ -302,7 +310,9 @@ export class RecordMasker {
     const traceAndShouldMask = (text: string): boolean =>
       this.#traceAndShouldMask(location, text === shape.unsetText ? '' : text);
     if (json instanceof JsonNumber) {
-      return traceAndShouldMask(json.text) ? new JsonNumber(this.#masks.maskText(json.text)) : json;
+      return traceAndShouldMask(json.text)
+        ? new JsonNumber(this.#valueMasker.maskText(json.text))
+        : json;
     }
     // Either value would reveal the other one.
     if (typeof json === 'boolean') return this.#traceAndShouldMask(location) ? false : json;
@@ -315,13 +325,13 @@ export class RecordMasker {
       }
 
       this.#traceAndShouldMask(location, ...listPossibleDecodings(bytes));
-      return this.#masks.maskBytes(bytes).toString(encoding);
+      return this.#valueMasker.maskBytes(bytes).toString(encoding);
     }
 
     if (shape.mask === undefined || JSON_START_PATTERN.test(json)) {
       return this.#maskText(json, location);
     }
-    return traceAndShouldMask(json) ? shape.mask(json, this.#masks) : json;
+    return traceAndShouldMask(json) ? shape.mask(json, this.#valueMasker) : json;
   }
 
   /** Text can contain JSON with further fields. */
@@ -329,12 +339,12 @@ export class RecordMasker {
     const nestedJson = tryParseJson(text);
     if (nestedJson === undefined) {
       // JSON that is cut off may contain the field.
-      let { mask } = location;
-      if (mask === undefined && JSON_START_PATTERN.test(text)) {
-        mask = location.searches.find(({ field }) => !field.staysReadable)?.field;
+      let { coveringMask } = location;
+      if (coveringMask === undefined && JSON_START_PATTERN.test(text)) {
+        coveringMask = location.searches.find(({ field }) => !field.staysReadable)?.field;
       }
-      return this.#traceAndShouldMask({ ...location, mask }, text)
-        ? this.#masks.maskText(text)
+      return this.#traceAndShouldMask({ ...location, coveringMask }, text)
+        ? this.#valueMasker.maskText(text)
         : text;
     }
 
@@ -347,26 +357,26 @@ export class RecordMasker {
     const maskedObject = new Map<string, Json>();
     for (const [name, value] of object) {
       const [kind, memberShape] = shape.describeMember?.(name, object) ?? ['unknown', ANY_SHAPE];
-      const isKey = kind === 'key' || (kind === 'unknown' && !FIELD_NAME_PATTERN.test(name));
-      const displayName = isKey && !this.#isNamedByUser(name) ? '*' : name;
+      const isMapKey = kind === 'key' || (kind === 'unknown' && !FIELD_NAME_PATTERN.test(name));
+      const displayName = isMapKey && !this.#isNamedByUser(name) ? '*' : name;
       const childLocation =
         kind === 'branch' ? location : this.#descendToMember(location, name, displayName);
 
       const isOnKeptPath =
-        location.mask === undefined &&
+        location.coveringMask === undefined &&
         (childLocation.staysReadable ||
           childLocation.searches.some(({ field }) => field.staysReadable));
-      const isNameMasked = isKey && !isOnKeptPath && this.#traceAndShouldMask(location, name);
-      if (!isNameMasked && (isKey || kind === 'unknown')) {
+      const isNameMasked = isMapKey && !isOnKeptPath && this.#traceAndShouldMask(location, name);
+      if (!isNameMasked && (isMapKey || kind === 'unknown')) {
         this.traces.readableNames.add(`the names within ${location.path}`, name);
         if (isMasked(location) && !isOnKeptPath) {
           this.traces.pathsWithReadableNames.add(
-            location.mask?.text ?? location.path.split('.', 1).join(),
+            location.coveringMask?.text ?? location.path.split('.', 1).join(),
           );
         }
       }
 
-      let outputName = isNameMasked ? this.#masks.maskText(name) : name;
+      let outputName = isNameMasked ? this.#valueMasker.maskText(name) : name;
       // Short keys with letters beyond ASCII can have the same mask.
       while (maskedObject.has(outputName)) outputName += '_';
       maskedObject.set(outputName, this.#maskJson(value, childLocation, memberShape));
@@ -377,8 +387,8 @@ export class RecordMasker {
 
   /** The user has written this name, so messages can show it. */
   #isNamedByUser(name: string): boolean {
-    return this.#fields.some(({ names }) =>
-      names.some((candidate) => isSameFieldName(candidate, name)),
+    return this.#fields.some(({ pathSegments }) =>
+      pathSegments.some((candidate) => isSameFieldName(candidate, name)),
     );
   }
 }

@@ -57,12 +57,12 @@ type AlphabetSelector = (character: string, index: number) => string;
 
 export class ValueMasker {
   readonly #key: Buffer;
-  readonly #limits: readonly bigint[];
+  readonly #integerLimits: readonly bigint[];
 
   /** `hasShorts`: whether a number that fits into a Short needs a mask that does, too. */
   constructor(key: Buffer, hasShorts = false) {
     this.#key = key;
-    this.#limits = hasShorts ? [SHORT_LIMIT, ...INTEGER_TYPE_LIMITS] : INTEGER_TYPE_LIMITS;
+    this.#integerLimits = hasShorts ? [SHORT_LIMIT, ...INTEGER_TYPE_LIMITS] : INTEGER_TYPE_LIMITS;
   }
 
   maskText(text: string): string {
@@ -103,8 +103,11 @@ export class ValueMasker {
 
     // The top bit of the first significant byte stays, because it may be the sign.
     const [firstByte = 0, ...remainingBytes] = maskedBytes.subarray(start);
-    const sizes = [0x80, ...remainingBytes.map(() => 0x100)];
-    maskedBytes.set(this.#permuteSymbols([firstByte & 0x7f, ...remainingBytes], sizes), start);
+    const alphabetSizes = [0x80, ...remainingBytes.map(() => 0x100)];
+    maskedBytes.set(
+      this.#permuteSymbols([firstByte & 0x7f, ...remainingBytes], alphabetSizes),
+      start,
+    );
     maskedBytes[start] = (maskedBytes[start] ?? 0) | (firstByte & 0x80);
     return maskedBytes;
   }
@@ -129,7 +132,7 @@ export class ValueMasker {
     const isTypeMinimum =
       sign === '-' &&
       integerDigits.length <= MAX_DIGITS &&
-      this.#limits.includes(BigInt(integerDigits) - 1n);
+      this.#integerLimits.includes(BigInt(integerDigits) - 1n);
     const digits = isTypeMinimum ? String(BigInt(integerDigits) - 1n) : integerDigits;
 
     let maskedDigits = this.#maskInteger(digits);
@@ -147,29 +150,29 @@ export class ValueMasker {
 
   /** Permutes until the result is in the same range. Unlike clamping, this keeps masks distinct. */
   #maskInteger(digits: string): string {
-    const limitIndex = findLimitIndex(digits, this.#limits);
+    const limitIndex = findLimitIndex(digits, this.#integerLimits);
     let maskedDigits = digits;
     do maskedDigits = this.#replaceCharacters(maskedDigits, () => DIGITS);
-    while (findLimitIndex(maskedDigits, this.#limits) !== limitIndex);
+    while (findLimitIndex(maskedDigits, this.#integerLimits) !== limitIndex);
     return maskedDigits;
   }
 
   #maskDateTime(text: string): string {
     const [, time = '', fraction = '', zone = ''] = DATE_TIME_PATTERN.exec(text) ?? [];
     const numbers = time.match(/\d+/g) ?? [];
-    const parts = DATE_TIME_PART_RANGES.slice(0, numbers.length);
+    const partRanges = DATE_TIME_PART_RANGES.slice(0, numbers.length);
 
-    const symbols = parts.map(
+    const symbols = partRanges.map(
       ([min, count], i) => (((Number(numbers[i]) - min) % count) + count) % count,
     );
     const permutedSymbols = this.#permuteSymbols(
       symbols,
-      parts.map(([, count]) => count),
+      partRanges.map(([, count]) => count),
     );
 
     let index = 0;
     const maskedTime = time.replaceAll(/\d+/g, () => {
-      const number = (parts[index]?.[0] ?? 0) + (permutedSymbols[index] ?? 0);
+      const number = (partRanges[index]?.[0] ?? 0) + (permutedSymbols[index] ?? 0);
       index++;
       return String(number).padStart(2, '0');
     });
@@ -189,9 +192,9 @@ export class ValueMasker {
       const index = alphabet.indexOf(character);
       return index < 0 ? character.charCodeAt(0) % alphabet.length : index;
     });
-    const sizes = replaceableIndexes.map((i) => alphabets[i]?.length ?? 1);
+    const alphabetSizes = replaceableIndexes.map((i) => alphabets[i]?.length ?? 1);
 
-    const permutedSymbols = this.#permuteSymbols(symbols, sizes);
+    const permutedSymbols = this.#permuteSymbols(symbols, alphabetSizes);
     for (const [symbolIndex, symbol] of permutedSymbols.entries()) {
       const characterIndex = replaceableIndexes[symbolIndex] ?? 0;
       characters[characterIndex] = alphabets[characterIndex]?.[symbol] ?? '';
@@ -204,8 +207,9 @@ export class ValueMasker {
    * A Feistel network: each half is shifted by a hash of the other half, so that no two inputs have
    * the same output. Each symbol stays below its size.
    */
-  #permuteSymbols(symbols: readonly number[], sizes: readonly number[]): number[] {
-    if (symbols.length === 1) return [this.#permuteSingleSymbol(symbols[0] ?? 0, sizes[0] ?? 1)];
+  #permuteSymbols(symbols: readonly number[], alphabetSizes: readonly number[]): number[] {
+    if (symbols.length === 1)
+      return [this.#permuteSingleSymbol(symbols[0] ?? 0, alphabetSizes[0] ?? 1)];
 
     const permutedSymbols = [...symbols];
     const middle = permutedSymbols.length >> 1;
@@ -224,7 +228,7 @@ export class ValueMasker {
 
       for (let i = halfStart; i < halfEnd; i++) {
         const shiftedSymbol = (permutedSymbols[i] ?? 0) + (roundHash[i - halfStart] ?? 0);
-        permutedSymbols[i] = shiftedSymbol % (sizes[i] ?? 1);
+        permutedSymbols[i] = shiftedSymbol % (alphabetSizes[i] ?? 1);
       }
     }
 

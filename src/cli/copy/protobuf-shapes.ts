@@ -15,7 +15,10 @@ const BYTES_SHAPE: ValueShape = { encoding: 'base64' };
 /** The only strings are `NaN` and the infinities. */
 const FLOAT_SHAPE: ValueShape = { mask: (text) => text };
 /** JSON has integers of 64 bits as strings. */
-const INTEGER_SHAPE: ValueShape = { mask: (text, masks) => masks.maskText(text), unsetText: '0' };
+const INTEGER_SHAPE: ValueShape = {
+  mask: (text, valueMasker) => valueMasker.maskText(text),
+  unsetText: '0',
+};
 
 const STRUCT_SHAPE: ValueShape = {
   describeMember: () => ['key', STRUCT_SHAPE],
@@ -36,7 +39,10 @@ const SPECIAL_SHAPE_BY_TYPE = new Map<string, ValueShape>([
   ['google.protobuf.Struct', STRUCT_SHAPE],
   ['google.protobuf.Value', STRUCT_SHAPE],
   ['google.protobuf.ListValue', STRUCT_SHAPE],
-  ['google.protobuf.Duration', { mask: (text, masks) => `${masks.maskText(text.slice(0, -1))}s` }],
+  [
+    'google.protobuf.Duration',
+    { mask: (text, valueMasker) => `${valueMasker.maskText(text.slice(0, -1))}s` },
+  ],
 ]);
 
 export function createProtobufShapeResolver({
@@ -73,7 +79,10 @@ export function createProtobufShapeResolver({
     const { message, enum: enumType } = type;
     if (message === undefined) {
       const symbols = enumType?.constants.map((constant) => constant.name) ?? [];
-      return { mask: (text, masks) => masks.maskEnumSymbol(text, symbols), unsetText: symbols[0] };
+      return {
+        mask: (text, valueMasker) => valueMasker.maskEnumSymbol(text, symbols),
+        unsetText: symbols[0],
+      };
     }
 
     const fields = [...message.fields, ...message.oneofs.flatMap((oneof) => oneof.fields)];

@@ -75,7 +75,7 @@ async function resolveTopicPartitions(
       ? allTopics.filter((topic) => isSelected(topic, selector.topic))
       : [await fetchTopic(source, selector.topic)];
     if (topics.length === 0) {
-      throw new Failure(`No topic of the source matches ${selector.topic}`, EXIT_CODE.missing);
+      throw new Failure(`No topic of the source matches ${selector.topic}`, EXIT_CODE.notFound);
     }
 
     for (const topic of topics) {
@@ -113,7 +113,7 @@ function selectPartitions(
     (partition) => !allPartitions.includes(partition),
   );
   if (missingPartition !== undefined) {
-    throw new Failure(`Topic ${name} has no partition ${missingPartition}`, EXIT_CODE.missing);
+    throw new Failure(`Topic ${name} has no partition ${missingPartition}`, EXIT_CODE.notFound);
   }
 
   return requestedPartitions ?? allPartitions;

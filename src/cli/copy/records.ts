@@ -33,7 +33,7 @@ export interface MaskableFormat extends LoadedFormat {
 
 export interface CopyOptions {
   readonly fields: readonly MaskedField[];
-  readonly masks: ValueMasker;
+  readonly valueMasker: ValueMasker;
   /** For keys and values that name no schema. */
   readonly formats?: ByRecordPart<MaskableFormat>;
   /** The schemas of the source. */
@@ -59,7 +59,7 @@ export class RecordCopier {
     topicRecord: TopicRecord,
   ): Promise<{ readonly copy: InputRecord; readonly traces: MaskingTrace }> {
     const { partition, record } = topicRecord;
-    const masker = new RecordMasker(this.#options.fields, this.#options.masks);
+    const masker = new RecordMasker(this.#options.fields, this.#options.valueMasker);
     const headers: Headers = record.headers.map(({ key, value }) => [
       Buffer.from(key),
       masker.maskHeader(key, value),
@@ -124,12 +124,15 @@ export class RecordCopier {
         ? await this.#maskWithSchema(part, json, schemaReference, resolvedSchema, masker)
         : schemaReference.data;
     const targetSchemas = await getTargetSchemas();
-    const id = await targetSchemas?.resolveTargetId(schemaReference.id, `${topic}-${part}`);
-    if (id === undefined) this.unmappedSchemaIdCount++;
+    const targetId = await targetSchemas?.resolveTargetId(schemaReference.id, `${topic}-${part}`);
+    if (targetId === undefined) this.unmappedSchemaIdCount++;
 
-    const copy = replaceSchemaIdAndData(record, part, schemaReference, id, data);
-    const index = record.headers.findLastIndex(({ key }) => key === schemaHeaderName(part));
-    if (index >= 0) headers[index] = [Buffer.from(schemaHeaderName(part)), copy.header];
+    const copy = replaceSchemaIdAndData(record, part, schemaReference, targetId, data);
+    const schemaHeaderIndex = record.headers.findLastIndex(
+      ({ key }) => key === schemaHeaderName(part),
+    );
+    if (schemaHeaderIndex >= 0)
+      headers[schemaHeaderIndex] = [Buffer.from(schemaHeaderName(part)), copy.header];
     return copy.bytes;
   }
 
@@ -154,13 +157,17 @@ export class RecordCopier {
     { schema, codec }: ResolvedSchema,
     masker: RecordMasker,
   ): Promise<Uint8Array> {
-    const message = codec.messages?.readName(data);
+    const protobufMessageName = codec.messages?.readName(data);
     // This also runs for a part without masks, so that the report sees what stays readable in it.
-    const maskedJson = masker.maskJsonPart(part, json, await getSchemaShape(schema, message));
+    const maskedJson = masker.maskJsonPart(
+      part,
+      json,
+      await getSchemaShape(schema, protobufMessageName),
+    );
     if (!masker.hasMasksForPart(part)) return data;
 
     try {
-      return codec.encode(maskedJson, message);
+      return codec.encode(maskedJson, protobufMessageName);
     } catch (error) {
       throw new Unmaskable(
         `the mask of the ${part} does not match schema ${id}: ${getErrorMessage(error)}`,

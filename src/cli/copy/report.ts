@@ -102,8 +102,8 @@ export class MaskReport {
   }
 
   *#findSameNamedReadablePaths({ readableTexts }: MaskingTrace): Generator<string> {
-    for (const { text, names, staysReadable } of this.#recordCountByField.keys()) {
-      const name = names.at(-1);
+    for (const { text, pathSegments, staysReadable } of this.#recordCountByField.keys()) {
+      const name = pathSegments.at(-1);
       if (staysReadable || name === undefined) continue;
 
       for (const path of readableTexts.keys()) {
@@ -128,10 +128,10 @@ function* findLeakedValues({
     contains: createValueMatcher(texts),
   }));
 
-  for (const [source, values] of maskedTexts) {
+  for (const [maskedPath, values] of maskedTexts) {
     for (const { path, contains } of readableLocations) {
       if ([...values].some(contains)) {
-        yield `a masked value of ${source} is still readable in ${path}`;
+        yield `a masked value of ${maskedPath} is still readable in ${path}`;
       }
     }
   }

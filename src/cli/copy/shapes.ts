@@ -54,9 +54,9 @@ const SHAPE_BY_MSGPACK_TAG = new Map<string, ValueShape>([
 
 /** The times of a window stay, like the timestamp of the record. */
 export async function getFormatShape(format: DataFormat): Promise<ValueShape> {
-  const [wrapper, ...wrappers] = format.wrappers;
+  const [wrapper, ...innerWrappers] = format.wrappers;
   if (wrapper !== undefined) {
-    const innerShape = await getFormatShape({ ...format, wrappers });
+    const innerShape = await getFormatShape({ ...format, wrappers: innerWrappers });
     return wrapper === 'gzip'
       ? innerShape
       : { describeMember: (name) => ['field', name === 'key' ? innerShape : FIXED_SHAPE] };
@@ -122,7 +122,7 @@ function buildAvroShape(type: AvroType | undefined): ValueShape {
     case 'array':
       return { getItemShape: () => buildAvroShape(type.items) };
     case 'enum':
-      return { mask: (text, masks) => masks.maskEnumSymbol(text, type.symbols) };
+      return { mask: (text, valueMasker) => valueMasker.maskEnumSymbol(text, type.symbols) };
     case 'float':
     case 'double':
       return FLOAT_SHAPE;
@@ -144,13 +144,13 @@ function buildDecimalShape(props: JsonObject): ValueShape | undefined {
   if (props.get('logicalType') !== 'decimal' || !hasValidScale) return undefined;
 
   return {
-    mask(text, masks) {
+    mask(text, valueMasker) {
       const hexDigits = Buffer.from(text, 'latin1').toString('hex');
       const value = BigInt.asIntN(text.length * 8, BigInt(`0x0${hexDigits}`));
       const magnitude = value < 0n ? -value : value;
       const unscaledDigits = String(magnitude % 10n ** BigInt(precision));
 
-      const digits = masks.maskText(unscaledDigits).padStart(scale + 1, '0');
+      const digits = valueMasker.maskText(unscaledDigits).padStart(scale + 1, '0');
       const sign = value < 0n ? '-' : '';
       const integerPart = digits.slice(0, digits.length - scale);
       const fraction = scale === 0 ? '' : `.${digits.slice(-scale)}`;
@@ -213,13 +213,15 @@ function buildJsonSchemaShape(
       ];
     },
     getItemShape: () => buildJsonSchemaShape(findSubschemas('items'), documents),
-    mask(text, masks) {
+    mask(text, valueMasker) {
       if (findSubschemas('const').some(({ json }) => json === text)) return text;
 
       const symbols = findSubschemas('enum').flatMap(({ json }) =>
         isArray(json) ? json.filter((symbol) => typeof symbol === 'string') : [],
       );
-      return symbols.includes(text) ? masks.maskEnumSymbol(text, symbols) : masks.maskText(text);
+      return symbols.includes(text)
+        ? valueMasker.maskEnumSymbol(text, symbols)
+        : valueMasker.maskText(text);
     },
   };
 }

@@ -27,20 +27,21 @@ const BASE64_PATTERN = /^(?:[A-Za-z0-9+/]{4})*(?:[A-Za-z0-9+/]{2,3}={0,2})?$/;
 
 /** Throws an Error that names the problem. */
 export function parseScramUserRecord(argument: string, random: Random): MetadataRecordDraft {
-  const [, name = '', fieldList] = /^([^=]*)=\[([\s\S]*)\]$/.exec(argument.trim()) ?? [];
+  const [, mechanismName = '', fieldList] = /^([^=]*)=\[([\s\S]*)\]$/.exec(argument.trim()) ?? [];
   if (fieldList === undefined) {
     throw new Error('--add-scram takes SCRAM-SHA-256=[name=<user>,password=<password>]');
   }
 
   const mechanismByName = new Map<string, Mechanism>(Object.entries(SCRAM_PARAMETERS_BY_MECHANISM));
-  const mechanism = mechanismByName.get(name);
-  if (mechanism === undefined) throw new Error(`The add-scram mechanism ${name} is not supported.`);
+  const mechanism = mechanismByName.get(mechanismName);
+  if (mechanism === undefined)
+    throw new Error(`The add-scram mechanism ${mechanismName} is not supported.`);
 
   const fields = parseScramFields(fieldList);
   const user = fields.get('name');
   if (user === undefined) throw new Error("You must supply 'name' to add-scram");
 
-  const iterations = parseIterations(fields.get('iterations'), name);
+  const iterations = parseIterations(fields.get('iterations'), mechanismName);
   const salt = parseBase64Field('salt', fields.get('salt')) ?? random.bytes(SALT_BYTES);
   const keys = deriveScramKeys(
     mechanism.hash,

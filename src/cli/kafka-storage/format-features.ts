@@ -15,7 +15,7 @@ interface FeatureFlags {
   readonly release: string | undefined;
   /** Each entry has the form `name=level`. */
   readonly features: readonly string[];
-  readonly hasListedVoters: boolean;
+  readonly hasStaticVoters: boolean;
 }
 
 type FeatureLevelList = (typeof FEATURES)[number]['levels'];
@@ -38,7 +38,7 @@ const NON_METADATA_FEATURES = FEATURES.filter(({ name }) => name !== METADATA_VE
 export function computeInitialFeatureLevels({
   release,
   features,
-  hasListedVoters,
+  hasStaticVoters,
   imitatedLevels,
 }: FeatureFlags) {
   const requestedLevels = new Map(features.map(parseFeatureLevel));
@@ -76,7 +76,7 @@ export function computeInitialFeatureLevels({
 
     // The quorum stores kraft.version in a control record, not among the feature levels.
     if (name === KRAFT_VERSION) {
-      if (requestedLevels.has(name)) checkKraftVersion(level, hasListedVoters);
+      if (requestedLevels.has(name)) checkKraftVersion(level, hasStaticVoters);
       continue;
     }
 
@@ -166,12 +166,12 @@ function findMetadataVersion(
   level?: number,
   versions: FeatureLevelList = PRODUCTION_METADATA_VERSIONS,
 ): FeatureLevelList[number] {
-  const key = release?.split('.').slice(0, 2).join('.');
+  const releaseWithoutPatch = release?.split('.').slice(0, 2).join('.');
   const matchingLevel = versions.findLast((levelInfo) => {
     const matchesRelease =
-      key === undefined ||
-      levelInfo['version'] === key ||
-      (levelInfo['release'] === key && levelInfo['production'] === true);
+      releaseWithoutPatch === undefined ||
+      levelInfo['version'] === releaseWithoutPatch ||
+      (levelInfo['release'] === releaseWithoutPatch && levelInfo['production'] === true);
     return matchesRelease && (level === undefined || levelInfo.level === level);
   });
   if (matchingLevel !== undefined) return matchingLevel;
@@ -182,11 +182,11 @@ function findMetadataVersion(
   );
 }
 
-function checkKraftVersion(level: number, hasListedVoters: boolean): void {
+function checkKraftVersion(level: number, hasStaticVoters: boolean): void {
   const isDynamic = level > 0;
-  if (isDynamic !== hasListedVoters) return;
+  if (isDynamic !== hasStaticVoters) return;
 
-  const explanation = hasListedVoters
+  const explanation = hasStaticVoters
     ? 'unless controller.quorum.voters is empty: remove controller.quorum.voters'
     : 'if controller.quorum.voters is empty: leave out the --feature flag for kraft.version';
   throw new Error(`Cannot set kraft.version to ${level} ${explanation}`);

@@ -49,26 +49,26 @@ export function buildFormatPlan(
     imitatedLevels,
     release: options.value('release-version'),
     features: options.values('feature'),
-    hasListedVoters: parseQuorumVoters(settings).length > 0,
+    hasStaticVoters: parseQuorumVoters(settings).length > 0,
   });
 
   const random = new NodeRandom();
-  const users = options
+  const userRecords = options
     .values('add-scram')
     .map((argument) => parseScramUserRecord(argument, random));
-  if (users.length > 0 && (levels.get(METADATA_VERSION) ?? 0) < MIN_SCRAM_METADATA_VERSION) {
+  if (userRecords.length > 0 && (levels.get(METADATA_VERSION) ?? 0) < MIN_SCRAM_METADATA_VERSION) {
     throw new Error('SCRAM is only supported in metadata.version 3.5-IV2 or later.');
   }
 
   const voters = resolveInitialVoters(options, settings, warn);
   const isDefault =
-    users.length === 0 &&
+    userRecords.length === 0 &&
     voters === undefined &&
     !options.has('release-version') &&
     !options.has('feature');
 
   const [listenerName = 'CONTROLLER'] = settings.list('controller.listener.names');
-  const records = isDefault ? [] : [...buildFeatureRecords(levels), ...users];
+  const records = isDefault ? [] : [...buildFeatureRecords(levels), ...userRecords];
   return { version, records, voters, listenerName: listenerName.toUpperCase() };
 }
 
@@ -81,16 +81,16 @@ function resolveInitialVoters(
   options.forbidTogether('standalone', 'no-initial-controllers');
   if (!settings.list('process.roles').includes('controller')) return undefined;
 
-  const text = options.value('initial-controllers');
+  const initialControllersText = options.value('initial-controllers');
   if (parseQuorumVoters(settings).length > 0) {
-    if (text !== undefined) {
+    if (initialControllersText !== undefined) {
       warn(
         'the initial controllers have no effect, since controller.quorum.voters is set; remove it for a dynamic quorum',
       );
     }
     return undefined;
   }
-  if (text !== undefined) return parseInitialVoters(text);
+  if (initialControllersText !== undefined) return parseInitialVoters(initialControllersText);
 
   // With fewer bootstrap servers, a node without voters in its log makes itself the only voter
   // anyway.

@@ -43,12 +43,12 @@ export async function runKafkaStorage([command, ...args]: readonly string[]): Pr
     }
 
     if ((command !== 'format' && command !== 'info') || options.has('help')) throw new Error(USAGE);
-    const config = options.value('config');
-    if (config === undefined) {
+    const configFile = options.value('config');
+    if (configFile === undefined) {
       throw new Error(`kafka-storage: error: argument --config/-c is required\n${USAGE}`);
     }
 
-    const settings = new Settings([readSettingsFile(new NodeFiles(), config)]);
+    const settings = new Settings([readSettingsFile(new NodeFiles(), configFile)]);
     return command === 'info'
       ? printStorageInfo(settings)
       : await formatDirectories(settings, options);

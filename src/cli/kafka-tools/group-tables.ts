@@ -48,13 +48,13 @@ export async function printGroupState(
     keyType: 0,
   });
 
-  const isConsumer = strategy !== undefined;
+  const isConsumerGroup = strategy !== undefined;
   const columns: (readonly [name: string, width: number, cell: Cell])[] = [
     ['GROUP', 15, groupId],
     ['COORDINATOR (ID)', 25, `${host}:${port}  (${nodeId})`],
   ];
   const isVerbose = options.has('verbose');
-  if (isConsumer) {
+  if (isConsumerGroup) {
     columns.push(['ASSIGNMENT-STRATEGY', 20, strategy || MISSING_CELL], ['STATE', 20, state]);
     if (isVerbose) {
       columns.push(

@@ -56,13 +56,13 @@ type AclEntry = Pick<Acl, 'principal' | 'host' | 'operation' | 'permissionType'>
 
 export const KAFKA_ACLS: KafkaTool = {
   printsJavaExceptions: true,
-  async run(call) {
-    const { options } = call;
+  async run(invocation) {
+    const { options } = invocation;
     checkOptions(options);
 
-    if (options.has('list')) await runList(call);
-    else if (options.has('add')) await runAdd(call);
-    else await runRemove(call);
+    if (options.has('list')) await runList(invocation);
+    else if (options.has('add')) await runAdd(invocation);
+    else await runRemove(invocation);
     return 0;
   },
   errorFormat: { prefix: 'Error while executing ACL command:', exitCode: 1 },
@@ -292,19 +292,19 @@ async function runAdd({ client, options, output }: ToolInvocation): Promise<void
   }
 }
 
-async function runRemove(call: ToolInvocation): Promise<void> {
-  for (const [resource, entries] of parseRequestedAcls(call.options)) {
+async function runRemove(invocation: ToolInvocation): Promise<void> {
+  for (const [resource, entries] of parseRequestedAcls(invocation.options)) {
     const filter = `resource filter \`${formatResource(resource)}\`? (y/n)`;
     const question =
       entries.length === 0
         ? `Are you sure you want to delete all ACLs for ${filter}`
         : `Are you sure you want to remove ACLs: \n ${formatEntries(entries)}\n from ${filter}`;
-    if (!(await promptForConfirmation(question, call))) continue;
+    if (!(await promptForConfirmation(question, invocation))) continue;
 
     // The resource alone is a filter that matches all of its ACLs, as the question has warned.
     await deleteMatchingAcls(
       entries.length === 0 ? [resource] : entries.map((entry) => ({ ...resource, ...entry })),
-      call.client,
+      invocation.client,
     );
   }
 }

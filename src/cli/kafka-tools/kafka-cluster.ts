@@ -18,7 +18,7 @@ export const KAFKA_CLUSTER: KafkaTool = {
       const { clusterId } = await describeCluster(client);
       await output.write(`Cluster ID: ${clusterId}\n`);
     } else if (command === 'unregister') {
-      const id = options.int('id');
+      const id = options.getInt('id');
       if (id === undefined) throw new UsageError('argument --id/-i is required');
       await unregisterBroker(id, client);
       await output.write(`Broker ${id} is no longer registered.\n`);

@@ -62,8 +62,8 @@ function toJavaSourceName(name: string): string {
 const toSingular = (type: string): string => type.slice(0, -1);
 
 export const KAFKA_CONFIGS: KafkaTool = {
-  async run(call) {
-    const { options, output } = call;
+  async run(invocation) {
+    const { options, output } = invocation;
     if (options.has('alter') === options.has('describe')) {
       throw new UsageError('Command must include exactly one action: --describe, --alter');
     }
@@ -76,15 +76,15 @@ export const KAFKA_CONFIGS: KafkaTool = {
     const [entity] = entities;
     const isQuota = QUOTA_ENTITY_TYPES.includes(entity.type);
     if (options.has('describe')) {
-      if (isQuota) await describeQuotas(call, entities);
-      else await runDescribe(call, entity);
+      if (isQuota) await describeQuotas(invocation, entities);
+      else await runDescribe(invocation, entity);
       return 0;
     }
 
     const { type, name = '' } = entity;
     const changes = parseConfigChanges(options);
-    if (isQuota) await alterQuotas(call, entities, changes);
-    else await runAlter(call, entity, changes);
+    if (isQuota) await alterQuotas(invocation, entities, changes);
+    else await runAlter(invocation, entity, changes);
 
     await output.write(
       name === ''

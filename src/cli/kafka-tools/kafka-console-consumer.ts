@@ -36,8 +36,8 @@ export const KAFKA_CONSOLE_CONSUMER: KafkaTool = {
   configOptions: ['consumer.config', 'command-config'],
   propertyOptions: ['consumer-property', 'command-property'],
   configByOption: { 'isolation-level': 'isolation.level' },
-  async run(call) {
-    const { options, client, output } = call;
+  async run(invocation) {
+    const { options, client, output } = invocation;
     const includePattern = options.value('include') ?? options.value('whitelist');
     const hasIncludePattern = includePattern !== undefined;
     if (hasIncludePattern === options.has('topic')) {
@@ -58,26 +58,26 @@ export const KAFKA_CONSOLE_CONSUMER: KafkaTool = {
       );
     }
 
-    const fromBeginning = options.has('from-beginning')
+    const resetOverrides = options.has('from-beginning')
       ? [['auto.offset.reset', 'earliest'] as const]
       : [];
-    const configs = parseConsumerConfigs(new Map([...client.config.properties, ...fromBeginning]));
+    const configs = parseConsumerConfigs(new Map([...client.config.properties, ...resetOverrides]));
     const group = options.value('group') ?? client.config.properties.get('group.id');
     if (group !== undefined && options.has('partition')) {
       throw new UsageError('Options group and partition cannot be specified together.');
     }
 
     warnAboutIgnoredConfigs(client.config.properties, IGNORED_CONSUMER_CONFIGS, warn);
-    const printer = new Printer(call, createFormatter(options));
+    const printer = new Printer(invocation, createFormatter(options));
     try {
       if (group === undefined && includePattern === undefined) {
-        await readPartitions(call, printer, configs);
+        await readPartitions(invocation, printer, configs);
       } else if (group !== undefined) {
-        await readAsMember(call, printer, group, configs, includePattern);
+        await readAsMember(invocation, printer, group, configs, includePattern);
       } else {
         // A pattern needs a group. It commits nothing, so that it leaves no offsets behind.
         await readAsMember(
-          call,
+          invocation,
           printer,
           `console-consumer-${process.pid}`,
           { ...configs, commitIntervalMs: Infinity },
@@ -86,7 +86,7 @@ export const KAFKA_CONSOLE_CONSUMER: KafkaTool = {
       }
     } finally {
       printer.close();
-      printToStderr(`Processed a total of ${printer.count} messages\n`);
+      printToStderr(`Processed a total of ${printer.processedCount} messages\n`);
       if (options.has('enable-systest-events')) await output.write('shutdown_complete\n');
     }
 
@@ -101,13 +101,13 @@ function createFormatter(options: ToolOptions): (record: TopicRecord) => Buffer 
     throw new Error(`The formatter ${formatter} is not supported`);
   }
 
-  const config = options.value('formatter-config');
+  const configFile = options.value('formatter-config');
   const deserializerEntries = (['key', 'value'] as const).flatMap((part) => {
     const name = options.value(`${part}-deserializer`);
     return name === undefined ? [] : [[`${part}.deserializer`, name] as const];
   });
 
-  const fileProperties = readPropertiesFile(config);
+  const fileProperties = readPropertiesFile(configFile);
   return createRecordFormatter(
     new Map([
       ...fileProperties,
@@ -119,11 +119,11 @@ function createFormatter(options: ToolOptions): (record: TopicRecord) => Buffer 
 
 /** Prints records until the limit, the timeout or a signal. */
 class Printer {
-  count = 0;
+  processedCount = 0;
   /** The exit code: 0, or the exit code for the signal that ended the command. */
   exitCode = 0;
   readonly timeoutMs: number;
-  readonly #call: ToolInvocation;
+  readonly #invocation: ToolInvocation;
   readonly #format: (record: TopicRecord) => Buffer;
   readonly #maxMessages: number;
   readonly #clock = new NodeClock();
@@ -132,13 +132,13 @@ class Printer {
   #timer: Timer | undefined;
   #requestStop: () => void = () => undefined;
 
-  constructor(call: ToolInvocation, format: (record: TopicRecord) => Buffer) {
-    this.#call = call;
+  constructor(invocation: ToolInvocation, format: (record: TopicRecord) => Buffer) {
+    this.#invocation = invocation;
     this.#format = format;
 
-    const maxMessages = call.options.int('max-messages') ?? -1;
+    const maxMessages = invocation.options.getInt('max-messages') ?? -1;
     this.#maxMessages = maxMessages < 0 ? Infinity : maxMessages;
-    const timeout = call.options.long('timeout-ms') ?? -1;
+    const timeout = invocation.options.getLong('timeout-ms') ?? -1;
     this.timeoutMs = timeout < 0 ? Infinity : timeout;
 
     for (const signal of STOP_SIGNALS) {
@@ -147,15 +147,15 @@ class Printer {
         this.#requestStop();
       });
     }
-    call.output.onWriteFailure(() => this.#requestStop());
+    invocation.output.onWriteFailure(() => this.#requestStop());
   }
 
   get shouldStop(): boolean {
-    const isComplete = this.count >= this.#maxMessages && !this.#isWriting;
+    const isComplete = this.processedCount >= this.#maxMessages && !this.#isWriting;
     return (
       this.exitCode !== 0 ||
       isComplete ||
-      this.#call.output.hasWriteFailed ||
+      this.#invocation.output.hasWriteFailed ||
       this.#idleMs > this.timeoutMs
     );
   }
@@ -192,12 +192,12 @@ class Printer {
   async print(records: readonly TopicRecord[], onPrinted?: (count: number) => void): Promise<void> {
     if (records.length === 0) return;
 
-    const { options, output } = this.#call;
+    const { options, output } = this.#invocation;
     const parts: Buffer[] = [];
-    const countBefore = this.count;
+    const countBefore = this.processedCount;
     let formatError: unknown;
-    for (const record of records.slice(0, this.#maxMessages - this.count)) {
-      this.count++;
+    for (const record of records.slice(0, this.#maxMessages - this.processedCount)) {
+      this.processedCount++;
       try {
         parts.push(this.#format(record));
       } catch (error) {
@@ -218,7 +218,7 @@ class Printer {
     // The failed record is not reported. Otherwise, the group would commit past it and never read
     // it again.
     const failedCount = formatError === undefined ? 0 : 1;
-    onPrinted?.(this.count - countBefore - failedCount);
+    onPrinted?.(this.processedCount - countBefore - failedCount);
     if (formatError !== undefined) throw formatError as Error;
     this.#lastPrintedAtMs = this.#clock.monotonic();
   }
@@ -233,7 +233,7 @@ async function readPartitions(
   const topic = await awaitTopic(client, options.value('topic') ?? '', printer, configs);
   if (topic === undefined) return;
 
-  const partition = options.int('partition');
+  const partition = options.getInt('partition');
   const partitions =
     partition === undefined
       ? topic.partitions.map(({ partitionIndex }) => partitionIndex)
@@ -268,12 +268,13 @@ async function awaitTopic(
       topics: [{ name }],
       allowAutoTopicCreation: createsTopics,
     });
-    const error = topics[0]?.errorCode ?? 0;
-    if (error === 0) return (await fetchTopics(client, [name]))[0];
+    const errorCode = topics[0]?.errorCode ?? 0;
+    if (errorCode === 0) return (await fetchTopics(client, [name]))[0];
 
     const mayAppearLater =
-      error === ErrorCode.UNKNOWN_TOPIC_OR_PARTITION || error === ErrorCode.LEADER_NOT_AVAILABLE;
-    if (!mayAppearLater) throw failureFromErrorCode(`Topic ${name}`, error);
+      errorCode === ErrorCode.UNKNOWN_TOPIC_OR_PARTITION ||
+      errorCode === ErrorCode.LEADER_NOT_AVAILABLE;
+    if (!mayAppearLater) throw failureFromErrorCode(`Topic ${name}`, errorCode);
 
     if (isFirstAttempt) printToStderr(`Topic ${name} does not exist yet\n`);
     if (printer.shouldStop) return undefined;

@@ -27,8 +27,8 @@ export const KAFKA_CONSOLE_PRODUCER: KafkaTool = {
   configOptions: ['producer.config', 'command-config'],
   propertyOptions: ['producer-property', 'command-property'],
   configByOption: CONFIG_BY_OPTION,
-  async run(call) {
-    const { client, options } = call;
+  async run(invocation) {
+    const { client, options } = invocation;
     if (!options.has('bootstrap-server') && !options.has('broker-list')) {
       throw new UsageError('Missing required argument "[bootstrap-server]"');
     }
@@ -37,9 +37,9 @@ export const KAFKA_CONSOLE_PRODUCER: KafkaTool = {
       throw new Error(`The line reader ${readerClass} is not supported`);
     }
 
-    const config = options.value('reader-config');
+    const configFile = options.value('reader-config');
     const properties = new Map([
-      ...readPropertiesFile(config),
+      ...readPropertiesFile(configFile),
       ...options.getKeyValuePairs('property', 'reader-property'),
     ]);
     const parseLine = createLineParser(properties);
@@ -59,7 +59,7 @@ export const KAFKA_CONSOLE_PRODUCER: KafkaTool = {
     });
 
     try {
-      await sender.sendAll(readInputLines(call), (line) => parseLine(line.toString()));
+      await sender.sendAll(readInputLines(invocation), (line) => parseLine(line.toString()));
     } finally {
       // Otherwise, a pending read keeps the process running after an error.
       process.stdin.destroy();
@@ -151,12 +151,12 @@ function createLineParser(properties: ReadonlyMap<string, string>): (line: strin
 
   return (line) => {
     lineNumber++;
-    const [headers, rest] = parsesHeaders
+    const [headers, keyAndValue] = parsesHeaders
       ? splitOnce(line, headersDelimiter, 'headers delimiter')
       : [undefined, line];
     const [key, value] = parsesKey
-      ? splitOnce(rest, keySeparator, 'key separator')
-      : [undefined, rest];
+      ? splitOnce(keyAndValue, keySeparator, 'key separator')
+      : [undefined, keyAndValue];
 
     return {
       key: key === undefined ? null : toNullableBytes(key),

@@ -71,8 +71,8 @@ const MISSING_EXECUTE_WARNING =
 export const KAFKA_CONSUMER_GROUPS: KafkaTool = {
   printsJavaExceptions: true,
   configByOption: { timeout: 'default.api.timeout.ms' },
-  async run(call) {
-    const { options, output } = call;
+  async run(invocation) {
+    const { options, output } = invocation;
     const pattern = options.value('validate-regex');
     if (pattern === undefined && !options.has('bootstrap-server')) {
       throw new UsageError('Missing required argument "[bootstrap-server]"');
@@ -92,17 +92,20 @@ export const KAFKA_CONSUMER_GROUPS: KafkaTool = {
       const verdict = problem === undefined ? 'valid' : `invalid: ${problem}`;
       await output.write(`The regular expression \`${pattern}\` is ${verdict}.\n`);
     } else if (action === 'list') {
-      await runList(call);
+      await runList(invocation);
     } else if (action === 'describe') {
-      await runDescribe(call);
+      await runDescribe(invocation);
     } else if (action === 'delete') {
-      await deleteGroupsAndReport(await resolveGroupIds(call), 'consumer', call, (group) =>
-        deleteGroup(group, call.client),
+      await deleteGroupsAndReport(
+        await resolveGroupIds(invocation),
+        'consumer',
+        invocation,
+        (group) => deleteGroup(group, invocation.client),
       );
     } else if (action === 'delete-offsets') {
-      await removeOffsets(call);
+      await runDeleteOffsets(invocation);
     } else {
-      await runResetOffsets(call);
+      await runResetOffsets(invocation);
     }
 
     return 0;
@@ -171,9 +174,9 @@ async function findConsumerGroup(
   return group?.type === 'classic' || group?.type === 'consumer' ? group : undefined;
 }
 
-async function runDescribe(call: ToolInvocation): Promise<void> {
-  for (const name of await resolveGroupIds(call)) {
-    const group = await findConsumerGroup(name, call.client);
+async function runDescribe(invocation: ToolInvocation): Promise<void> {
+  for (const name of await resolveGroupIds(invocation)) {
+    const group = await findConsumerGroup(name, invocation.client);
     if (group === undefined) {
       throw new Error(formatJavaError(ErrorCode.GROUP_ID_NOT_FOUND, `Group ${name} not found.`));
     }
@@ -184,9 +187,10 @@ async function runDescribe(call: ToolInvocation): Promise<void> {
       printToStderr(`\nWarning: Consumer group '${name}' is rebalancing.\n`);
     }
 
-    if (call.options.has('members')) await describeMembers(call, group);
-    else if (call.options.has('state')) await printGroupState(call, group, group.protocol);
-    else await describeOffsets(call, group);
+    if (invocation.options.has('members')) await describeMembers(invocation, group);
+    else if (invocation.options.has('state'))
+      await printGroupState(invocation, group, group.protocol);
+    else await describeOffsets(invocation, group);
   }
 }
 
@@ -329,7 +333,7 @@ async function describeMembers(
   await output.write(formatGroupTable(widths, rows));
 }
 
-async function removeOffsets({ client, options, output }: ToolInvocation): Promise<void> {
+async function runDeleteOffsets({ client, options, output }: ToolInvocation): Promise<void> {
   const group = options.value('group') ?? '';
   const requestedPartitions: TopicPartition[] = [];
   const errorCodeByPartition = new Map<string, number>();
@@ -396,14 +400,14 @@ async function removeOffsets({ client, options, output }: ToolInvocation): Promi
   );
 }
 
-async function runResetOffsets(call: ToolInvocation): Promise<void> {
-  const { client, options, output } = call;
+async function runResetOffsets(invocation: ToolInvocation): Promise<void> {
+  const { client, options, output } = invocation;
   if (!options.has('all-topics') && !options.has('topic') && !options.has('from-file')) {
     throw new UsageError('One of the reset scopes should be defined: --all-topics, --topic.');
   }
 
   const rows: (readonly [string, NewOffset])[] = [];
-  const groups = await resolveGroupIds(call);
+  const groups = await resolveGroupIds(invocation);
   for (const group of groups) {
     const { state = 'Dead', type } = (await findConsumerGroup(group, client)) ?? {};
     // The members of an active group would overwrite the new offsets with their next commit.
@@ -414,7 +418,7 @@ async function runResetOffsets(call: ToolInvocation): Promise<void> {
       continue;
     }
 
-    const offsets = await offsetsToReset(call, group);
+    const offsets = await computeNewGroupOffsets(invocation, group);
     if (options.has('execute')) await alterGroupOffsets({ groupId: group, type }, offsets, client);
     rows.push(...offsets.map((partitionOffset) => [group, partitionOffset] as const));
   }
@@ -435,7 +439,7 @@ async function runResetOffsets(call: ToolInvocation): Promise<void> {
   }
 }
 
-async function offsetsToReset(
+async function computeNewGroupOffsets(
   { client, options, output }: ToolInvocation,
   groupId: string,
 ): Promise<readonly NewOffset[]> {
@@ -482,7 +486,7 @@ function parseResetPosition(options: ToolOptions): OffsetResetTarget {
   if (options.has('to-earliest')) return 'earliest';
   if (options.has('to-latest')) return 'latest';
 
-  const offset = options.long('to-offset');
+  const offset = options.getLong('to-offset');
   if (offset !== undefined) return { offset: Math.max(0, offset) };
 
   const dateMs = parseToDatetimeOption(options);
@@ -496,7 +500,7 @@ function parseResetPosition(options: ToolOptions): OffsetResetTarget {
   }
 
   if (options.has('shift-by') || options.has('to-current')) {
-    return { shiftBy: options.long('shift-by') ?? 0 };
+    return { shiftBy: options.getLong('shift-by') ?? 0 };
   }
 
   const scenarioList = RESET_SCENARIOS.map((name) => `--${name}`).join(', ');

@@ -19,18 +19,18 @@ const SAFE_DOWNGRADE = 2;
 const UNSAFE_DOWNGRADE = 3;
 
 export const KAFKA_FEATURES: KafkaTool = {
-  async run(call) {
-    const { options, output } = call;
+  async run(invocation) {
+    const { options, output } = invocation;
     const [command = ''] = options.positionals;
 
     if (command === 'describe') {
-      await describeFeatures(call);
+      await describeFeatures(invocation);
     } else if (command === 'version-mapping') {
       await output.write(formatVersionMapping(options.value('release-version')));
     } else if (command === 'feature-dependencies') {
       await output.write(formatFeatureDependencies(options.values('feature')));
     } else {
-      await updateFeatures(command, call);
+      await updateFeatures(command, invocation);
     }
     return 0;
   },
@@ -42,11 +42,11 @@ function formatLevelCell(feature: string, level: number): string {
 }
 
 async function describeFeatures({ client, options, output }: ToolInvocation): Promise<void> {
-  const node = options.int('node-id');
+  const nodeId = options.getInt('node-id');
   const pendingResponse =
-    node === undefined
+    nodeId === undefined
       ? client.sendToAnyBroker('apiVersions', CLIENT_SOFTWARE)
-      : client.sendToBroker(node, 'apiVersions', CLIENT_SOFTWARE);
+      : client.sendToBroker(nodeId, 'apiVersions', CLIENT_SOFTWARE);
   const { supportedFeatures, finalizedFeatures, finalizedFeaturesEpoch } = await pendingResponse;
 
   const sortedFeatures = supportedFeatures.toSorted((a, b) => (a.name < b.name ? -1 : 1));
@@ -92,7 +92,7 @@ async function updateFeatures(
     validateOnly: isDryRun,
   });
 
-  let failures = 0;
+  let failureCount = 0;
   for (const [name, level] of [...levels].toSorted(([a], [b]) => (a < b ? -1 : 1))) {
     const featureResult =
       response.errorCode === 0
@@ -102,7 +102,7 @@ async function updateFeatures(
     if (featureResult === undefined || featureResult.errorCode === 0) {
       await output.write(`${name} ${isDryRun ? 'can be' : 'was'} ${command}d${levelSuffix}.\n`);
     } else {
-      failures++;
+      failureCount++;
       const reason = getJavaErrorMessage(featureResult.errorCode, featureResult.errorMessage);
       await output.write(
         `${isDryRun ? 'Can' : 'Could'} not ${command} ${name}${levelSuffix}. ${reason}\n`,
@@ -110,16 +110,17 @@ async function updateFeatures(
     }
   }
 
-  if (failures > 0) throw new Error(`${failures} out of ${levels.size} operation(s) failed.`);
+  if (failureCount > 0)
+    throw new Error(`${failureCount} out of ${levels.size} operation(s) failed.`);
 }
 
 function parseRequestedLevels(command: string, options: ToolOptions): ReadonlyMap<string, number> {
   const release = options.value('release-version');
-  const metadata = options.value('metadata');
+  const metadataVersion = options.value('metadata');
   const features = options.values('feature');
 
   if (release !== undefined) {
-    if (metadata !== undefined || features.length > 0) {
+    if (metadataVersion !== undefined || features.length > 0) {
       throw new Error('Can not specify `release-version` with other feature flags.');
     }
     return new Map(
@@ -130,8 +131,11 @@ function parseRequestedLevels(command: string, options: ToolOptions): ReadonlyMa
   }
 
   const levels = new Map<string, number>();
-  if (metadata !== undefined) {
-    levels.set(METADATA_VERSION, getReleaseFeatureLevels(metadata).get(METADATA_VERSION) ?? 0);
+  if (metadataVersion !== undefined) {
+    levels.set(
+      METADATA_VERSION,
+      getReleaseFeatureLevels(metadataVersion).get(METADATA_VERSION) ?? 0,
+    );
   }
 
   const featureLevels = features.map((feature): [string, number] =>

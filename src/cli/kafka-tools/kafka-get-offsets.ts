@@ -56,7 +56,7 @@ export const KAFKA_GET_OFFSETS: KafkaTool = {
 
     return 0;
   },
-  reportError(message: string, _call: ToolInvocation) {
+  reportError(message: string, _invocation: ToolInvocation) {
     printToStderr(`Error occurred: ${message}\n`);
     return Promise.resolve(1);
   },

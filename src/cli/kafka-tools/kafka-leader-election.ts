@@ -75,7 +75,7 @@ function parseSelectedPartitions(options: ToolOptions): readonly TopicPartition[
   }
 
   const topic = options.value('topic');
-  const partition = options.int('partition');
+  const partition = options.getInt('partition');
   const path = options.value('path-to-json-file');
   if (topic !== undefined && partition === undefined) {
     throw new Error('Missing required option(s): partition');

@@ -17,9 +17,9 @@ type Nodes = ApiResponse<'describeQuorum'>['nodes'];
 
 export const KAFKA_METADATA_QUORUM: KafkaTool = {
   printsJavaExceptions: true,
-  async run(call) {
-    const { options } = call;
-    if (options.positionals[0] === 'remove-controller') return removeController(call);
+  async run(invocation) {
+    const { options } = invocation;
+    if (options.positionals[0] === 'remove-controller') return removeController(invocation);
 
     const hasStatus = options.has('status');
     const hasReplication = options.has('replication');
@@ -37,18 +37,18 @@ export const KAFKA_METADATA_QUORUM: KafkaTool = {
       throw new Error('The option --human-readable is only supported along with --replication');
     }
 
-    const quorum = await describeQuorum(call.client);
+    const quorum = await describeQuorum(invocation.client);
     const leader = quorum.currentVoters.find(({ replicaId }) => replicaId === quorum.leaderId);
     if (leader === undefined) throw new Error('No value present');
 
-    if (hasStatus) await describeStatus(call, quorum, leader);
-    else await describeReplication(call, quorum, leader);
+    if (hasStatus) await describeStatus(invocation, quorum, leader);
+    else await describeReplication(invocation, quorum, leader);
     return 0;
   },
 };
 
 async function removeController({ client, options, output }: ToolInvocation): Promise<number> {
-  const id = options.int('controller-id');
+  const id = options.getInt('controller-id');
   const directoryId = options.value('controller-directory-id');
   if (id === undefined) throw new UsageError('argument --controller-id/-i is required');
   if (directoryId === undefined) {

@@ -25,7 +25,7 @@ const CHAR_CODE_A = 65;
 const ALPHABET_SIZE = 26;
 
 interface PerfTestPlan {
-  readonly count: number;
+  readonly recordCount: number;
   readonly warmupCount: number;
   /** Records per second. A negative value means no limit. */
   readonly throughput: number;
@@ -36,10 +36,10 @@ interface PerfTestPlan {
 export const KAFKA_PRODUCER_PERF_TEST: KafkaTool = {
   configOptions: ['producer.config', 'command-config'],
   propertyOptions: ['producer-props', 'command-property'],
-  async run(call) {
-    const { client, options, output } = call;
+  async run(invocation) {
+    const { client, options, output } = invocation;
     const configs = parseProducerConfigs(client.config.properties);
-    const plan = await buildTestPlan(call, configs);
+    const plan = await buildTestPlan(invocation, configs);
 
     const deprecations = Object.entries(REPLACEMENT_BY_DEPRECATED_OPTION);
     for (const [deprecatedOption, replacementOption] of deprecations) {
@@ -60,7 +60,7 @@ export const KAFKA_PRODUCER_PERF_TEST: KafkaTool = {
     });
 
     try {
-      await runPerfTest(call, sender, plan);
+      await runPerfTest(invocation, sender, plan);
     } finally {
       await sender.close();
     }
@@ -74,7 +74,7 @@ function readNumberOption(
   min: number,
   defaultValue = Number.NaN,
 ): number {
-  const count = options.long(name) ?? defaultValue;
+  const count = options.getLong(name) ?? defaultValue;
   if (count < min) {
     throw new UsageError(`--${name} should be greater than ${min === 1 ? 'zero' : min - 1}.`);
   }
@@ -82,10 +82,10 @@ function readNumberOption(
 }
 
 async function buildTestPlan(
-  call: ToolInvocation,
+  invocation: ToolInvocation,
   configs: ProducerConfigs,
 ): Promise<PerfTestPlan> {
-  const { options } = call;
+  const { options } = invocation;
   const connectionOptions = [
     'bootstrap-server',
     ...Object.entries(REPLACEMENT_BY_DEPRECATED_OPTION).flat(),
@@ -101,9 +101,9 @@ async function buildTestPlan(
     );
   }
 
-  const count = readNumberOption(options, 'num-records', 1);
-  const warmupCount = Math.max(0, options.long('warmup-records') ?? 0);
-  if (warmupCount >= count) {
+  const recordCount = readNumberOption(options, 'num-records', 1);
+  const warmupCount = Math.max(0, options.getLong('warmup-records') ?? 0);
+  if (warmupCount >= recordCount) {
     throw new UsageError(
       'The value for --warmup-records must be strictly fewer than the number of records in the test, --num-records.',
     );
@@ -117,11 +117,11 @@ async function buildTestPlan(
   }
 
   return {
-    count,
+    recordCount,
     warmupCount,
     throughput,
     batchBytes: Math.max(1, configs.batchBytes ?? DEFAULT_BATCH_BYTES),
-    createPayload: await createPayloadGenerator(call),
+    createPayload: await createPayloadGenerator(invocation),
   };
 }
 
@@ -145,12 +145,12 @@ async function createPayloadGenerator({
   let text = '';
   for await (const bytes of chunks) text += bytes.toString();
 
-  const parts = text.split(delimiter === '\\n' ? '\n' : delimiter);
-  if (parts.at(-1) === '') parts.pop();
-  if (parts.length === 0) throw new Error('File does not exist or empty file provided.');
-  await output.write(`Number of records read: ${parts.length}\n`);
+  const payloadTexts = text.split(delimiter === '\\n' ? '\n' : delimiter);
+  if (payloadTexts.at(-1) === '') payloadTexts.pop();
+  if (payloadTexts.length === 0) throw new Error('File does not exist or empty file provided.');
+  await output.write(`Number of records read: ${payloadTexts.length}\n`);
 
-  const values = parts.map((part) => Buffer.from(part));
+  const values = payloadTexts.map((payloadText) => Buffer.from(payloadText));
   return () => values[client.random.bytes(4).readUInt32BE() % values.length] as Buffer;
 }
 
@@ -159,7 +159,7 @@ async function runPerfTest(
   sender: RecordSender,
   plan: PerfTestPlan,
 ): Promise<void> {
-  const { count, warmupCount, throughput, batchBytes, createPayload } = plan;
+  const { recordCount, warmupCount, throughput, batchBytes, createPayload } = plan;
   if (warmupCount > 0) {
     await output.write(
       `Warmup first ${warmupCount} records. Steady state results will print after the complete test summary.\n`,
@@ -180,9 +180,9 @@ async function runPerfTest(
     await output.write(finishedWindow.formatWindowReport());
   };
 
-  for (let index = 0; index < count; ) {
+  for (let index = 0; index < recordCount; ) {
     if (index >= warmupCount && warmupCount > 0) steadyStateStats ??= createLatencyStats(now);
-    const phaseEndIndex = index < warmupCount ? warmupCount : count;
+    const phaseEndIndex = index < warmupCount ? warmupCount : recordCount;
     const allowedRecordCount =
       throughput > 0 ? ((now() - startMs) * throughput) / 1000 + 1 : Infinity;
     const endIndex = Math.min(phaseEndIndex, allowedRecordCount);
@@ -201,9 +201,12 @@ async function runPerfTest(
     }
 
     const sentMs = now();
-    const counters = [totalStats, ...(steadyStateStats === undefined ? [] : [steadyStateStats])];
+    const cumulativeStats = [
+      totalStats,
+      ...(steadyStateStats === undefined ? [] : [steadyStateStats]),
+    ];
     await sender.send(records, ({ value }) => {
-      for (const counter of counters) counter.recordLatency(now() - sentMs, value?.length ?? 0);
+      for (const stats of cumulativeStats) stats.recordLatency(now() - sentMs, value?.length ?? 0);
       windowStats.recordLatency(now() - sentMs, value?.length ?? 0);
     });
 

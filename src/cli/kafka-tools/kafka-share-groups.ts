@@ -48,7 +48,7 @@ export const KAFKA_SHARE_GROUPS: KafkaTool = {
     else if (action === 'describe') await runDescribe(call);
     else if (action === 'delete') await runDelete(call);
     else if (action === 'reset-offsets') return runResetOffsets(call);
-    else await removeOffsets(call);
+    else await runDeleteOffsets(call);
     return 0;
   },
   errorFormat: { prefix: '\nError: Executing share group command failed due to', exitCode: 0 },
@@ -252,7 +252,7 @@ async function runResetOffsets({ client, options, output }: ToolInvocation): Pro
   return 0;
 }
 
-async function removeOffsets({ client, options, output }: ToolInvocation): Promise<void> {
+async function runDeleteOffsets({ client, options, output }: ToolInvocation): Promise<void> {
   const topics = [...new Set(options.values('topic'))].toSorted();
   const { errorCode, errorMessage, responses } = await deleteShareOffsets(
     options.value('group') ?? '',

@@ -141,8 +141,8 @@ async function runCreate({ client, options, output }: ToolInvocation): Promise<v
     return [key, value];
   });
 
-  const replicationFactor = options.int('replication-factor');
-  const partitions = options.int('partitions');
+  const replicationFactor = options.getInt('replication-factor');
+  const partitions = options.getInt('partitions');
   if (replicationFactor !== undefined && (replicationFactor < 1 || replicationFactor > 32767)) {
     throw new Error('The replication factor must be between 1 and 32767 inclusive');
   }
@@ -167,11 +167,11 @@ async function runCreate({ client, options, output }: ToolInvocation): Promise<v
 }
 
 async function runAlter(call: ToolInvocation): Promise<void> {
-  const count = call.options.int('partitions') ?? 0;
+  const partitionCount = call.options.getInt('partitions') ?? 0;
   const names = (await requireMatchingTopics(call)).map(({ name }) => name);
   const assignments = parseReplicaAssignments(call.options);
 
-  const results = await createPartitions(names, count, call.client, assignments);
+  const results = await createPartitions(names, partitionCount, call.client, assignments);
   for (const { name, errorCode, errorMessage } of results) {
     if (errorCode !== 0) {
       throw new Error(errorMessage ?? failureFromErrorCode(name, errorCode).message);
@@ -201,8 +201,9 @@ async function runDescribe(call: ToolInvocation): Promise<void> {
   const topics = await requireMatchingTopics(call);
   if (topics.length === 0) return;
 
-  const limit = options.int('partition-size-limit-per-response') ?? DEFAULT_PARTITIONS_PER_RESPONSE;
-  const partitions = await fetchPartitionsByTopic(client, topics, limit);
+  const limit =
+    options.getInt('partition-size-limit-per-response') ?? DEFAULT_PARTITIONS_PER_RESPONSE;
+  const partitionsByTopic = await fetchPartitionsByTopic(client, topics, limit);
   const { brokers } = await client.getClusterMetadata();
 
   const hasOption = (name: string): boolean => options.has(name);
@@ -218,7 +219,7 @@ async function runDescribe(call: ToolInvocation): Promise<void> {
     const overriddenConfigs = configs.filter(
       ({ configSource }) => configSource !== ConfigSource.DEFAULT_CONFIG,
     );
-    const topicPartitions = partitions.get(topic.name) ?? [];
+    const topicPartitions = partitionsByTopic.get(topic.name) ?? [];
 
     const isHidden = hasOption('topics-with-overrides') && overriddenConfigs.length === 0;
     if (isUnfiltered && !isHidden) {

@@ -13,14 +13,14 @@ const MEGABYTE = 1024 * 1024;
 export function createLatencyStats(now: () => number): LatencyStats {
   const startMs = now();
   const latenciesMs: number[] = [];
-  let bytes = 0;
+  let totalBytes = 0;
   let latencySumMs = 0;
 
   const computeRates = () => {
     const seconds = Math.max(1, now() - startMs) / 1000;
     return {
       recordsPerSecond: latenciesMs.length / seconds,
-      megabytesPerSecond: bytes / seconds / MEGABYTE,
+      megabytesPerSecond: totalBytes / seconds / MEGABYTE,
     };
   };
   const computeAverageMs = (): number =>
@@ -30,11 +30,11 @@ export function createLatencyStats(now: () => number): LatencyStats {
 
   return {
     startMs,
-    recordLatency(latencyMs, size) {
+    recordLatency(latencyMs, sizeBytes) {
       const flooredMs = Math.floor(latencyMs);
       latenciesMs.push(flooredMs);
       latencySumMs += flooredMs;
-      bytes += size;
+      totalBytes += sizeBytes;
     },
 
     formatWindowReport() {

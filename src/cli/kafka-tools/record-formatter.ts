@@ -32,8 +32,8 @@ export function createRecordFormatter(
     Buffer.from(properties.get(name) ?? defaultValue);
   const nullLiteral = getPropertyBytes('null.literal', 'null');
 
-  const createBytesFormatter = (part: string): BytesFormatter => {
-    const name = properties.get(`${part}.deserializer`)?.split('.').at(-1);
+  const createBytesFormatter = (recordField: string): BytesFormatter => {
+    const name = properties.get(`${recordField}.deserializer`)?.split('.').at(-1);
     if (name === undefined || PASS_THROUGH_DESERIALIZERS.includes(name)) {
       return (bytes) => bytes ?? nullLiteral;
     }
@@ -98,4 +98,4 @@ export function createRecordFormatter(
 }
 
 const joinBuffers = (parts: readonly Buffer[], separator: Buffer): Buffer =>
-  Buffer.concat(parts.flatMap((part, i) => (i === 0 ? [part] : [separator, part])));
+  Buffer.concat(parts.flatMap((part, index) => (index === 0 ? [part] : [separator, part])));

@@ -16,8 +16,8 @@ export type OptionKind =
   | 'latest'
   | 'optional'
   | 'values'
-  | { readonly instead: string }
-  | { readonly short: string };
+  | { readonly alternative: string }
+  | { readonly aliasOf: string };
 
 export type OptionKinds = Readonly<Record<string, OptionKind>>;
 
@@ -54,12 +54,12 @@ const CLIENT_OPTIONS = defineOptions('value', 'bootstrap-server command-config')
 
 const UNSUPPORTED_CONTROLLER_OPTION = {
   'bootstrap-controller': {
-    instead: '--bootstrap-server; brokers forward requests to the controller',
+    alternative: '--bootstrap-server; brokers forward requests to the controller',
   },
 };
 
 const UNSUPPORTED_TRANSACTION_OPTION = {
-  instead: 'a test without transactions, or the tool of Apache Kafka',
+  alternative: 'a test without transactions, or the tool of Apache Kafka',
 };
 
 const GROUP_OPTIONS = {
@@ -92,7 +92,7 @@ const TOOLS = {
       // As in Apache Kafka, only --describe reads these, and refuses several values.
       ...defineOptions('repeatable', 'topic-id partition-size-limit-per-response'),
       config: 'repeatable',
-      'delete-config': { instead: 'kafka-configs --alter --topic NAME --delete-config' },
+      'delete-config': { alternative: 'kafka-configs --alter --topic NAME --delete-config' },
     },
   },
   'kafka-console-producer': {
@@ -216,9 +216,9 @@ const TOOLS = {
       ...UNSUPPORTED_CONTROLLER_OPTION,
       ...defineOptions('flag', 'status replication human-readable dry-run unregister'),
       ...defineOptions('latest', 'controller-id controller-directory-id'),
-      h: { short: 'help' },
-      i: { short: 'controller-id' },
-      d: { short: 'controller-directory-id' },
+      h: { aliasOf: 'help' },
+      i: { aliasOf: 'controller-id' },
+      d: { aliasOf: 'controller-directory-id' },
     },
     requiredOptions: ['bootstrap-server'],
   },
@@ -233,10 +233,10 @@ const TOOLS = {
       ...LAST_WINS_CLIENT_OPTIONS,
       ...UNSUPPORTED_CONTROLLER_OPTION,
       ...defineOptions('latest', 'config id'),
-      b: { short: 'bootstrap-server' },
-      c: { short: 'command-config' },
-      C: { short: 'bootstrap-controller' },
-      i: { short: 'id' },
+      b: { aliasOf: 'bootstrap-server' },
+      c: { aliasOf: 'command-config' },
+      C: { aliasOf: 'bootstrap-controller' },
+      i: { aliasOf: 'id' },
       'include-fenced-brokers': 'flag',
     },
     requiredOptions: ['bootstrap-server'],
@@ -296,7 +296,7 @@ const TOOLS = {
       ...defineOptions('values', 'producer-props command-property'),
       'payload-monotonic': 'flag',
       'print-metrics': {
-        instead: "the metrics of the broker: curl its control interface's /metrics",
+        alternative: "the metrics of the broker: curl its control interface's /metrics",
       },
       'transactional-id': UNSUPPORTED_TRANSACTION_OPTION,
       'transaction-duration-ms': UNSUPPORTED_TRANSACTION_OPTION,

@@ -33,11 +33,11 @@ export class ToolOptions {
       const values = this.#valuesByOption.get(name) ?? [];
       this.#valuesByOption.set(name, values);
 
-      const takeNext = (): string | undefined =>
+      const takeNextValue = (): string | undefined =>
         remainingArgs[0] !== undefined && !isOption(remainingArgs[0], kinds)
           ? remainingArgs.shift()
           : undefined;
-      const optionValue = kind === 'flag' ? undefined : (inlineValue ?? takeNext());
+      const optionValue = kind === 'flag' ? undefined : (inlineValue ?? takeNextValue());
       this.#orderedOptions.push([name, optionValue ?? '']);
       if (kind === 'flag') continue;
 
@@ -47,7 +47,11 @@ export class ToolOptions {
       if (kind === 'value' && values.length > 1) throw createMultipleValuesError(name);
       if (kind === 'latest') values.splice(0, values.length - 1);
       if (kind === 'values') {
-        for (let extraValue = takeNext(); extraValue !== undefined; extraValue = takeNext()) {
+        for (
+          let extraValue = takeNextValue();
+          extraValue !== undefined;
+          extraValue = takeNextValue()
+        ) {
           values.push(extraValue);
         }
       }
@@ -97,12 +101,12 @@ export class ToolOptions {
   }
 
   /** Parses an integer of 32 bits. Throws UsageError. */
-  int<Name extends string>(name: DeclaredOptionName<Name>): number | undefined {
+  getInt<Name extends string>(name: DeclaredOptionName<Name>): number | undefined {
     return this.#parseInteger(name, (value) => value >= -(2 ** 31) && value < 2 ** 31);
   }
 
   /** Parses a longer integer. Throws UsageError. */
-  long<Name extends string>(name: DeclaredOptionName<Name>): number | undefined {
+  getLong<Name extends string>(name: DeclaredOptionName<Name>): number | undefined {
     return this.#parseInteger(name, Number.isSafeInteger);
   }
 
@@ -152,6 +156,6 @@ function resolveOption(
   }
 
   if (typeof kind === 'string') return [name, kind];
-  if ('short' in kind) return resolveOption(kind.short, kinds);
-  throw new UsageError(`--${name} is not supported here; use ${kind.instead}`);
+  if ('aliasOf' in kind) return resolveOption(kind.aliasOf, kinds);
+  throw new UsageError(`--${name} is not supported here; use ${kind.alternative}`);
 }

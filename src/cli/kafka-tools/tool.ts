@@ -49,7 +49,7 @@ export interface ToolInvocation {
 }
 
 /** The connection timeout of Java clients. Scripts that wait for a broker depend on it. */
-const TIMEOUT_MS = 60_000;
+const CONNECT_TIMEOUT_MS = 60_000;
 
 /** Returns the exit code. */
 export async function runTool(
@@ -137,7 +137,7 @@ function createToolClient(toolName: string, tool: KafkaTool, options: ToolOption
     ? readMsProperty(config.properties, 'max.block.ms', file ?? 'property')
     : undefined;
   const timeouts = {
-    unreachableTimeoutMs: maxBlockMs ?? TIMEOUT_MS,
+    unreachableTimeoutMs: maxBlockMs ?? CONNECT_TIMEOUT_MS,
     timeoutMs: maxBlockMs ?? config.timeoutMs,
   };
   return createKafkaClient({ ...config, ...timeouts });

@@ -68,7 +68,7 @@ export async function checkProfile(
   file: string,
   registry: ProfileSelection['registry'],
 ): Promise<void> {
-  const expectedProfile = await withFailureExitCode(EXIT_CODE.misused, async () =>
+  const expectedProfile = await withFailureExitCode(EXIT_CODE.usageError, async () =>
     readExpectedProfile(file),
   );
 

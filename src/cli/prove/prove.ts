@@ -74,7 +74,7 @@ export const PROVE_COMMAND = defineCommand({
 
     const clock = new NodeClock();
     const progress = new ProgressReporter(clock, (text) => process.stderr.write(text));
-    const machine = {
+    const machineContext = {
       clock,
       files,
       abortController,
@@ -84,15 +84,17 @@ export const PROVE_COMMAND = defineCommand({
     };
 
     try {
-      const setup = createProofSetup(options, machine, (sources) => Broker.startFrom(sources));
-      return await proveAll(options, setup, files, progress);
+      const setup = createProofSetup(options, machineContext, (sources) =>
+        Broker.startFrom(sources),
+      );
+      return await proveAllEvents(options, setup, files, progress);
     } finally {
       progress.end();
     }
   },
 });
 
-async function proveAll(
+async function proveAllEvents(
   options: ProveOptions,
   setup: ProofSetup,
   files: Files,

@@ -66,7 +66,7 @@ export function createProofSetup(
     checkCommand,
   } = options;
 
-  const machine = { clock, files, signal: abortController.signal };
+  const machineContext = { clock, files, signal: abortController.signal };
   const portsByFolder = new Map<string, readonly number[]>();
   const buildRunEnvironment = (folder: string, instance: InstanceNumber = 1) => ({
     ...process.env,
@@ -124,7 +124,12 @@ export function createProofSetup(
       portsByFolder.set(folder, ports);
 
       if (betweenCommand !== undefined) {
-        await runBetweenCommand(betweenCommand, buildRunEnvironment(folder), folder, machine);
+        await runBetweenCommand(
+          betweenCommand,
+          buildRunEnvironment(folder),
+          folder,
+          machineContext,
+        );
       }
       return folder;
     },
@@ -148,7 +153,7 @@ export function createProofSetup(
               checkCommand,
               buildCommandEnvironment(broker, options, buildRunEnvironment(folder)),
               folder,
-              machine,
+              machineContext,
             ),
 
     readOutputTail: (folder, instance = 1) =>

@@ -72,13 +72,13 @@ export interface RunOptions {
 
 /** Throws an Error whose message is one sentence. */
 export function parseRunOptions(
-  name: string,
+  subcommandName: string,
   values: FlagValues<typeof PROGRAM_FLAGS> & Partial<FlagValues<typeof RUN_FLAGS>>,
   command: readonly string[],
   environment: Environment,
 ): RunOptions {
   if (command.length === 0) {
-    throw new Error(`There is no command to run; write blumfeld ${name} -- npm test`);
+    throw new Error(`There is no command to run; write blumfeld ${subcommandName} -- npm test`);
   }
 
   const addressVariables = [

@@ -44,7 +44,7 @@ const startBroker = ({ broker }: RunOptions): Promise<RunningKafka> =>
 /** Returns the exit code of the command. */
 async function runWithBroker(
   options: RunOptions,
-  start: () => Promise<RunningKafka>,
+  startKafka: () => Promise<RunningKafka>,
 ): Promise<number> {
   let broker: RunningKafka | undefined;
   let program: RunningProgram | undefined;
@@ -69,7 +69,7 @@ async function runWithBroker(
         'blumfeld: run starts Blumfeld; BLUMFELD_KAFKA applies only to the libraries for tests\n',
       );
     }
-    broker = await start();
+    broker = await startKafka();
     // If a signal arrives during startup, the command does not run.
     if (signalDuringStartup !== undefined) return signalToExitStatus(signalDuringStartup);
 

@@ -25,7 +25,7 @@ interface User {
 }
 
 /** Returns undefined if clients do not have to log in. Throws SettingsError. */
-export function createBasicAuthAccess(
+export function createBasicAuthenticator(
   settings: RegistrySettings,
   files: Files,
 ): RegistryAuthenticator | undefined {
@@ -37,10 +37,12 @@ export function createBasicAuthAccess(
     );
   }
 
-  const roles = (settings.get('authentication.roles') ?? '*').split(',').map((role) => role.trim());
+  const allowedRoles = (settings.get('authentication.roles') ?? '*')
+    .split(',')
+    .map((role) => role.trim());
   const users = loadUsers(settings, files);
   const isAllowed = (user: User): boolean =>
-    roles.some((role) => role === '*' || role === '**' || user.roles.includes(role));
+    allowedRoles.some((role) => role === '*' || role === '**' || user.roles.includes(role));
 
   return {
     authenticate: ({ headers }) => {
@@ -60,26 +62,26 @@ export function createBasicAuthAccess(
 }
 
 function loadUsers(settings: RegistrySettings, files: Files): ReadonlyMap<string, User> {
-  const [, file] = JAAS_OPTION_PATTERN.exec(settings.get('opts') ?? '') ?? [];
-  if (file === undefined) {
+  const [, jaasFile] = JAAS_OPTION_PATTERN.exec(settings.get('opts') ?? '') ?? [];
+  if (jaasFile === undefined) {
     throw new SettingsError(
       `${JAVA_OPTS_VARIABLE} names no users; add -Djava.security.auth.login.config=FILE, a JAAS file`,
     );
   }
 
   const realm = settings.get('authentication.realm') ?? '';
-  const sections = parseJaasSections(readTextFile(file, JAVA_OPTS_VARIABLE, files), file);
+  const sections = parseJaasSections(readTextFile(jaasFile, JAVA_OPTS_VARIABLE, files), jaasFile);
   const loginModule = sections
     .get(realm)
     ?.find(({ className }) => LOGIN_MODULE_PATTERN.test(className));
   const usersFile = loginModule?.options.get('file');
   if (usersFile === undefined) {
     throw new SettingsError(
-      `${file} has no PropertyFileLoginModule with an option file in a section ${realm}, which SCHEMA_REGISTRY_AUTHENTICATION_REALM names`,
+      `${jaasFile} has no PropertyFileLoginModule with an option file in a section ${realm}, which SCHEMA_REGISTRY_AUTHENTICATION_REALM names`,
     );
   }
 
-  const lines = readTextFile(usersFile, file, files).split(/\r?\n/);
+  const lines = readTextFile(usersFile, jaasFile, files).split(/\r?\n/);
   return new Map(lines.flatMap((line) => parseUserLine(line, usersFile)));
 }
 

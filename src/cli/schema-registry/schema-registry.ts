@@ -12,7 +12,7 @@ import { NodeClock } from '../../world/node-clock.ts';
 import { NodeFiles } from '../../world/node-files.ts';
 import { parseHost, parsePort, valueFlag, type FlagValues } from '../flags.ts';
 import { defineClientCommand, IGNORED_JSON_FLAG } from '../client/command.ts';
-import { createBasicAuthAccess } from './login.ts';
+import { createBasicAuthenticator } from './login.ts';
 import {
   extractKafkaSettings,
   parseCompatibilityLevel,
@@ -70,29 +70,29 @@ export const SCHEMA_REGISTRY_COMMAND = defineClientCommand({
       const { openRegistry } = await import('../../registry/open-registry.ts');
 
       const logger = createLogger(new NodeClock(), (line) => void process.stderr.write(line));
-      const log = (message: string, logFields: { readonly error: unknown }): void =>
+      const logError = (message: string, logFields: { readonly error: unknown }): void =>
         logger.error(message, logFields);
       for (const warning of findUnknownSettingWarnings(settings)) logger.warn(warning);
 
       const tlsSettings = usesTls ? await loadRegistryTlsSettings(settings, files) : undefined;
-      const access = createBasicAuthAccess(settings, files);
+      const authenticator = createBasicAuthenticator(settings, files);
       // Health checks open connections without a handshake.
       const onHandshakeFailure = createHandshakeFailureLogger(
         { ...logger, debug: () => undefined },
         'schema-registry',
       );
-      const tls =
+      const loadTlsOptions =
         tlsSettings && (() => Promise.resolve({ terms: tlsSettings, failed: onHandshakeFailure }));
 
       const registry = openRegistry({
         kafka: client,
         topic,
-        access,
-        log,
+        access: authenticator,
+        log: logError,
         defaultLevel,
         threads: createWorkerThreads(),
       });
-      const server = await openRegistryServer({ ...listenAddress, tls }, () =>
+      const server = await openRegistryServer({ ...listenAddress, tls: loadTlsOptions }, () =>
         Promise.resolve(registry.handle),
       );
 

@@ -125,9 +125,10 @@ export async function loadRegistryTlsSettings(
 ): Promise<TlsServerTerms> {
   const { loadServerTlsOptions } = await import('../../security/tls-configs.ts');
 
-  const isRequired = settings.get('ssl.client.auth')?.toLowerCase() === 'true';
+  const isClientAuthRequired = settings.get('ssl.client.auth')?.toLowerCase() === 'true';
   const clientAuth =
-    settings.get('ssl.client.authentication')?.toLowerCase() ?? (isRequired ? 'required' : 'none');
+    settings.get('ssl.client.authentication')?.toLowerCase() ??
+    (isClientAuthRequired ? 'required' : 'none');
 
   const configs = new Map([...settings].filter(([name]) => name.startsWith('ssl.')));
   configs.set('ssl.client.auth', clientAuth);

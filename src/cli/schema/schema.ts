@@ -34,7 +34,7 @@ interface Subcommand {
   readonly usage: string;
   readonly minArgs: number;
   readonly maxArgs: number;
-  run(session: RegistrySession, names: readonly string[], values: SchemaFlagValues): Promise<void>;
+  run(session: RegistrySession, args: readonly string[], values: SchemaFlagValues): Promise<void>;
 }
 
 const SUBCOMMANDS: Readonly<Record<string, Subcommand>> = {
@@ -61,22 +61,22 @@ export const SCHEMA_COMMAND = defineClientCommand({
     'manages the schemas of any schema registry; `list SUBJECT` prints its versions, and `show ID` a schema',
   flags: FLAGS,
   rejectsFlag: () => true,
-  createAction(values, [name = '', ...names]) {
-    const takesFile = ['register', 'check', 'diff'].includes(name);
+  createAction(values, [subcommand = '', ...args]) {
+    const takesFile = ['register', 'check', 'diff'].includes(subcommand);
     if (!takesFile && (values.type !== undefined || values.reference.length > 0)) {
       const flag = values.type === undefined ? 'reference' : 'type';
-      throw new Error(`--${flag} describes a file, and blumfeld schema ${name} takes none`);
+      throw new Error(`--${flag} describes a file, and blumfeld schema ${subcommand} takes none`);
     }
 
-    const { usage, minArgs, maxArgs, run } = SUBCOMMANDS[name] as Subcommand;
-    if (names.length < minArgs || names.length > maxArgs) {
-      throw new Error(`Write blumfeld schema ${name} ${usage}`);
+    const { usage, minArgs, maxArgs, run } = SUBCOMMANDS[subcommand] as Subcommand;
+    if (args.length < minArgs || args.length > maxArgs) {
+      throw new Error(`Write blumfeld schema ${subcommand} ${usage}`);
     }
 
     const explicitRegistry = createRegistryFromFlags(values, process.env);
     return async (session) => {
       const registry = explicitRegistry ?? (await openClusterRegistry(session.client));
-      await run({ ...session, registry, signal: new AbortController().signal }, names, values);
+      await run({ ...session, registry, signal: new AbortController().signal }, args, values);
     };
   },
 });
@@ -144,12 +144,12 @@ const formatReferences = (references: RegisteredSchema['references']): string =>
 
 async function mapInBatches<T, R>(
   items: readonly T[],
-  request: (item: T) => Promise<R>,
+  mapItem: (item: T) => Promise<R>,
 ): Promise<readonly R[]> {
   const results: R[] = [];
   for (let batchStart = 0; batchStart < items.length; batchStart += MAX_CONCURRENT_REQUESTS) {
     const batch = items.slice(batchStart, batchStart + MAX_CONCURRENT_REQUESTS);
-    const batchResults = await Promise.all(batch.map(request));
+    const batchResults = await Promise.all(batch.map(mapItem));
     results.push(...batchResults);
   }
   return results;
@@ -185,7 +185,7 @@ async function showSchema(
 function parseVersion(text = 'latest'): number | 'latest' {
   if (text === 'latest') return text;
   if (!/^[1-9]\d*$/.test(text)) {
-    throw new Failure(`${text} is not a version; use 1 or more, or latest`, EXIT_CODE.misused);
+    throw new Failure(`${text} is not a version; use 1 or more, or latest`, EXIT_CODE.usageError);
   }
   return Number(text);
 }
@@ -219,11 +219,12 @@ async function checkSchema(
   const { registry, signal, output, isJson } = session;
   const schema = await readSchemaFile(file, values, session);
   const level = await requireCompatible(session, subject, file, schema);
-  const exists = (await ignoreNotFound(() => registry.listVersions(subject, signal))) !== undefined;
+  const subjectExists =
+    (await ignoreNotFound(() => registry.listVersions(subject, signal))) !== undefined;
 
   if (isJson) {
     await output.writeJson({ subject, isCompatible: true, level, version: null, problems: [] });
-  } else if (exists) {
+  } else if (subjectExists) {
     await output.writeLine(`${file} is compatible with ${subject} (${level})`);
   } else {
     await output.writeLine(`There is no subject ${subject} yet, so ${file} is compatible`);
@@ -248,12 +249,15 @@ async function requireCompatible(
   if (messages.length === 0) return level;
 
   const { version, problems } = parseSchemaProblems(messages, schema.schema);
-  const texts = problems.map(({ text }) => text);
-  const details = { version: version === undefined ? null : Number(version), problems: texts };
+  const problemTexts = problems.map(({ text }) => text);
+  const details = {
+    version: version === undefined ? null : Number(version),
+    problems: problemTexts,
+  };
   if (isJson) {
     await output.writeJson({ subject, isCompatible: false, level, ...details });
   } else {
-    for (const text of texts) await output.writeLine(text);
+    for (const text of problemTexts) await output.writeLine(text);
   }
 
   const comparisonTarget = version === undefined ? subject : `version ${version} of ${subject}`;
@@ -262,11 +266,11 @@ async function requireCompatible(
 
 async function deleteSchema(
   { registry, signal, output, isJson }: RegistrySession,
-  [subject = '', text]: readonly string[],
+  [subject = '', versionText]: readonly string[],
   values: SchemaFlagValues,
 ): Promise<void> {
   const isPermanent = values.permanent;
-  const requestedVersion = text === undefined ? undefined : parseVersion(text);
+  const requestedVersion = versionText === undefined ? undefined : parseVersion(versionText);
   const version =
     requestedVersion === 'latest'
       ? (await registry.getVersion(subject, requestedVersion, signal)).version

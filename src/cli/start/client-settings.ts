@@ -23,10 +23,9 @@ const PASSWORD_PLACEHOLDER = '...';
 
 export function formatClientSettings(broker: SecuredBroker): string {
   const { securityProtocol, caFile, users } = broker;
-  const [name] = Object.entries(SecurityProtocol).find(([, id]) => id === securityProtocol) as [
-    SecurityProtocolName,
-    number,
-  ];
+  const [protocolName] = Object.entries(SecurityProtocol).find(
+    ([, id]) => id === securityProtocol,
+  ) as [SecurityProtocolName, number];
 
   const trustedCaFile = usesTls(securityProtocol) ? caFile : undefined;
   const user = usesSasl(securityProtocol) ? users[0] : undefined;
@@ -36,7 +35,10 @@ export function formatClientSettings(broker: SecuredBroker): string {
     hints.push(`log in as ${users.join(' or ')} (${PASSWORD_PLACEHOLDER} is the password)`);
   }
 
-  const commonLines = [`bootstrap.servers=${broker.bootstrapServers}`, `security.protocol=${name}`];
+  const commonLines = [
+    `bootstrap.servers=${broker.bootstrapServers}`,
+    `security.protocol=${protocolName}`,
+  ];
   const sections = [
     [`Clients ${hints.join(' and ')}:`],
     [

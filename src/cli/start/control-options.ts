@@ -103,19 +103,19 @@ export const parseRegistryConfig = (
 
 /** Returns the name and the value of the flag or the variable. */
 const readRegistrySetting = (
-  flag: string | undefined,
+  flagValue: string | undefined,
   environment: Environment,
 ): readonly [name: string, value: string] =>
-  flag === undefined
+  flagValue === undefined
     ? [REGISTRY_VARIABLE, environment[REGISTRY_VARIABLE] ?? '']
-    : ['--schema-registry', flag];
+    : ['--schema-registry', flagValue];
 
 /** A URL stands for another registry. Errors do not show it, because it may contain a password. */
 function parseExternalRegistryUrl(
-  flag: string | undefined,
+  flagValue: string | undefined,
   environment: Environment,
 ): string | undefined {
-  const [name, address] = readRegistrySetting(flag, environment);
+  const [name, address] = readRegistrySetting(flagValue, environment);
   if (address === '' || /^\d+$/.test(address)) return undefined;
   if (isRegistryAddress(address)) return address;
   throw new SettingsError(
@@ -128,12 +128,15 @@ function parseExternalRegistryUrl(
  * one by default.
  */
 export function parseBuiltInRegistryConfig(
-  { 'schema-registry': flag, schema: files }: Pick<ControlFlagValues, 'schema-registry' | 'schema'>,
+  {
+    'schema-registry': flagValue,
+    schema: schemaFlagValues,
+  }: Pick<ControlFlagValues, 'schema-registry' | 'schema'>,
   environment: Environment,
   { isInContainer = false, isExposed = false }: ContainerOptions = {},
 ): { readonly schemaRegistry?: OwnRegistryConfig } {
-  const [name, port] = readRegistrySetting(flag, environment);
-  const schemas = parseSchemaFlags(files);
+  const [name, port] = readRegistrySetting(flagValue, environment);
+  const schemas = parseSchemaFlags(schemaFlagValues);
   const baseConfig = isExposed ? { host: '', schemas } : { schemas };
 
   if (/^\d+$/.test(port)) return { schemaRegistry: { ...baseConfig, port: parsePort(port, name) } };

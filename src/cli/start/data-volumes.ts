@@ -93,8 +93,8 @@ function readMounts(files: Files): Mount[] {
   const lines = files.readFile(MOUNTS_FILE).toString().trimEnd().split('\n');
   return lines.map((line) => {
     const [, path = '', type] = line.split(' ');
-    const unescapedPath = path.replaceAll(/\\([0-7]{3})/g, (_match, code: string) =>
-      String.fromCharCode(Number.parseInt(code, 8)),
+    const unescapedPath = path.replaceAll(/\\([0-7]{3})/g, (_match, octalCode: string) =>
+      String.fromCharCode(Number.parseInt(octalCode, 8)),
     );
     return { path: unescapedPath, isInMemory: type === 'tmpfs' };
   });

@@ -20,7 +20,7 @@ export function readFormatOptionsFromEnv(environment: Environment): BrokerSource
       ? apacheFormatArgs
       : ['--initial-controllers', bitnamiInitialControllers];
 
-  return async (settings, warn, imitatedLevels) => {
+  return async (settings, warn, imitatedFeatureLevels) => {
     const { buildFormatPlan, parseStorageOptions } = await import(
       '../kafka-storage/format-options.ts'
     );
@@ -35,7 +35,7 @@ export function readFormatOptionsFromEnv(environment: Environment): BrokerSource
         options,
         settings,
         (message) => warn(`${variable}: ${message}`),
-        imitatedLevels,
+        imitatedFeatureLevels,
       );
     } catch (error) {
       throw new SettingsError(`${variable}: ${getErrorMessage(error)}`);

@@ -209,8 +209,9 @@ export function parseStartOptions(
 
   const isExposed = isInContainer && !isLoopback(values.host ?? '');
   const control = parseControlConfig(values, environment, { isExposed, publishedAddress });
-  const [file] = positionals;
-  const nodeControl = file === undefined ? undefined : readNodeControl(files, file);
+  const [propertiesFile] = positionals;
+  const nodeControl =
+    propertiesFile === undefined ? undefined : readNodeControl(files, propertiesFile);
   const { schemaRegistry } = parseBuiltInRegistryConfig(values, environment, {
     isInContainer,
     isExposed,
@@ -242,7 +243,7 @@ export function parseStartOptions(
     ...(publishedAddress === undefined ? {} : { published: publishedAddress }),
     ...(port === undefined ? {} : { port }),
     ...(effectiveControl === undefined ? {} : { control: effectiveControl }),
-    clusterFile: usesClusterToken ? file : undefined,
+    clusterFile: usesClusterToken ? propertiesFile : undefined,
     ...(clusterId === undefined ? {} : { clusterId }),
   };
 }
@@ -258,21 +259,21 @@ function collectSettingsSources(
   const flagSources = parseSettingFlags(flags);
 
   const files = new NodeFiles();
-  const setting = positionals
+  const straySettingName = positionals
     .find((text) => /^[a-z.]+=/.test(text) && files.stat(text) === undefined)
     ?.split('=')[0];
-  if (setting !== undefined) {
+  if (straySettingName !== undefined) {
     throw new SettingsError(
-      `${setting} is not a properties file; write --override ${setting}=VALUE`,
+      `${straySettingName} is not a properties file; write --override ${straySettingName}=VALUE`,
     );
   }
 
-  const [file, ...extraArgs] = positionals;
+  const [propertiesFile, ...extraArgs] = positionals;
   if (extraArgs.length > 0) {
     throw new SettingsError(`One properties file is enough; what is ${extraArgs.join(' ')}?`);
   }
 
-  const fileSources = file === undefined ? [] : [readSettingsFile(files, file)];
+  const fileSources = propertiesFile === undefined ? [] : [readSettingsFile(files, propertiesFile)];
   const environmentSource = readEnvironmentSettings(environment);
   // In images of Apache Kafka the variables override the mounted file.
   return isInContainer

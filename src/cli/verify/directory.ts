@@ -59,7 +59,7 @@ export function verifyDirectory(files: Files, path: string, findings: VerifyFind
   const state = { isCleanShutdown, image, partitions, recoveryPoints };
   for (const { name, directory: isDirectory } of entries) {
     if (name === METADATA_DIRECTORY) continue;
-    if (isDirectory) verifyFolder(files, `${path}/${name}`, name, state, findings);
+    if (isDirectory) verifyPartitionDirectory(files, `${path}/${name}`, name, state, findings);
     else verifyFileName(`${path}/${name}`, name, findings);
   }
 
@@ -109,7 +109,7 @@ interface DirectoryState {
   readonly recoveryPoints: ReadonlyMap<string, number>;
 }
 
-function verifyFolder(
+function verifyPartitionDirectory(
   files: Files,
   path: string,
   name: string,
@@ -177,20 +177,20 @@ function verifyCheckpoint(
 
   for (const [index, [topic = '', partitionText = '', offsetText]] of lines.entries()) {
     // The first two lines hold the version and the number of entries.
-    const line = `line ${index + 3}`;
+    const lineLabel = `line ${index + 3}`;
     const offset = Number(offsetText);
     const log = partitions.get(`${topic} ${partitionText}`);
 
     if (offsetText === undefined || !Number.isSafeInteger(offset) || offset < 0) {
-      findings.addError(path, `${line} is not a topic, partition and offset`);
+      findings.addError(path, `${lineLabel} is not a topic, partition and offset`);
     } else if (log === undefined) {
-      const message = `${line} is for ${formatPartitionName(topic, partitionText)}, which does not exist`;
+      const message = `${lineLabel} is for ${formatPartitionName(topic, partitionText)}, which does not exist`;
       if (isCleanShutdown) findings.addError(path, message);
       else findings.addNote(path, message);
     } else if (offset > log.endOffset) {
       findings.addError(
         path,
-        `${line}: the ${offsetLabel} of ${formatPartitionName(topic, partitionText)} is ${offset}, beyond the end of its log, ${log.endOffset}`,
+        `${lineLabel}: the ${offsetLabel} of ${formatPartitionName(topic, partitionText)} is ${offset}, beyond the end of its log, ${log.endOffset}`,
       );
     }
   }

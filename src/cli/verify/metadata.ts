@@ -61,11 +61,11 @@ export function verifyMetadata(
     );
   }
 
-  const partitionMetadata = `${directory}/${PARTITION_METADATA_FILE}`;
-  const hasPartitionMetadata = files.stat(partitionMetadata) !== undefined;
+  const partitionMetadataPath = `${directory}/${PARTITION_METADATA_FILE}`;
+  const hasPartitionMetadata = files.stat(partitionMetadataPath) !== undefined;
   if (hasPartitionMetadata && readPartitionMetadata(files, directory) !== METADATA_TOPIC_ID) {
     findings.addError(
-      partitionMetadata,
+      partitionMetadataPath,
       `the topic id is not ${METADATA_TOPIC_ID}, the fixed id of the metadata topic`,
     );
   }

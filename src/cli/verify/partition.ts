@@ -26,7 +26,7 @@ const KNOWN_FILE_PATTERN =
 const METADATA_FILE_PATTERN = /^\d{20}-\d{10}\.checkpoint$|^quorum-state$/;
 const TEMPORARY_FILE_PATTERN = /\.(deleted|cleaned|swap|tmp|part)$/;
 
-export interface PartitionOptions {
+export interface VerifyPartitionOptions {
   readonly path: string;
   /** Whether the data directory was shut down cleanly. */
   readonly isCleanShutdown: boolean;
@@ -44,7 +44,7 @@ export interface VerifiedPartition {
 
 export function verifyPartition(
   files: Files,
-  options: PartitionOptions,
+  options: VerifyPartitionOptions,
   findings: VerifyFindings,
 ): VerifiedPartition {
   const { path } = options;
@@ -79,7 +79,7 @@ export function verifyPartition(
 
 function listKnownFiles(
   files: Files,
-  { path, isMetadata }: PartitionOptions,
+  { path, isMetadata }: VerifyPartitionOptions,
   findings: VerifyFindings,
 ): string[] {
   const names: string[] = [];
@@ -104,19 +104,19 @@ function listKnownFiles(
 }
 
 function listSegments(
-  { path, isCleanShutdown, recoveryPoint = 0 }: PartitionOptions,
+  { path, isCleanShutdown, recoveryPoint = 0 }: VerifyPartitionOptions,
   names: readonly string[],
 ): SegmentFile[] {
   const logFileNames = names.filter((name) => name.endsWith('.log')).toSorted();
-  const getEndOffset = (i: number): number =>
-    parseOffsetFromFileName(logFileNames[i + 1] ?? '') ?? Number.MAX_SAFE_INTEGER;
+  const getEndOffset = (index: number): number =>
+    parseOffsetFromFileName(logFileNames[index + 1] ?? '') ?? Number.MAX_SAFE_INTEGER;
 
-  return logFileNames.map((name, i) => ({
+  return logFileNames.map((name, index) => ({
     pathPrefix: `${path}/${name.slice(0, -'.log'.length)}`,
     baseOffset: parseOffsetFromFileName(name) ?? 0,
-    endOffset: getEndOffset(i),
-    mayBeTorn: !isCleanShutdown && i === logFileNames.length - 1,
-    willBeRecovered: !isCleanShutdown && getEndOffset(i) > recoveryPoint,
+    endOffset: getEndOffset(index),
+    mayBeTorn: !isCleanShutdown && index === logFileNames.length - 1,
+    willBeRecovered: !isCleanShutdown && getEndOffset(index) > recoveryPoint,
   }));
 }
 
@@ -127,8 +127,8 @@ function listSegments(
 class LogReplay {
   readonly #path: string;
   readonly #findings: VerifyFindings;
-  readonly #state: ProducerState;
-  readonly #snapshots = new Map<number, readonly ProducerEntry[]>();
+  readonly #producerState: ProducerState;
+  readonly #producersBySnapshotOffset = new Map<number, readonly ProducerEntry[]>();
   readonly #epochs: readonly { readonly epoch: number; readonly startOffset: number }[];
   #abortedTransactions: AbortedTransaction[] = [];
   /**
@@ -149,7 +149,7 @@ class LogReplay {
     this.#findings = findings;
     this.#nextOffset = segments[0]?.baseOffset ?? 0;
     this.#isComplete = this.#nextOffset === 0;
-    this.#state = new ProducerState({
+    this.#producerState = new ProducerState({
       files,
       directory: path,
       partitionName: path,
@@ -171,7 +171,7 @@ class LogReplay {
         'its version is unknown or its checksum does not match: producers are read from the log',
       );
     } else {
-      this.#snapshots.set(parseOffsetFromFileName(name) ?? 0, entries);
+      this.#producersBySnapshotOffset.set(parseOffsetFromFileName(name) ?? 0, entries);
     }
   }
 
@@ -184,7 +184,7 @@ class LogReplay {
 
     if (batch.magic < 2) return;
     this.#compareEpoch(batch, path, position);
-    this.#state.replay(batch, (transaction, lastStableOffset) => {
+    this.#producerState.replay(batch, (transaction, lastStableOffset) => {
       if (transaction.isAborted) {
         this.#abortedTransactions.push({ ...transaction, lastStableOffset });
       }
@@ -203,7 +203,7 @@ class LogReplay {
 
   end(endOffset: number): void {
     this.#compareSnapshot(endOffset);
-    for (const offset of this.#snapshots.keys()) {
+    for (const offset of this.#producersBySnapshotOffset.keys()) {
       if (offset > endOffset) {
         this.#findings.addError(
           this.#getSnapshotPath(offset),
@@ -228,11 +228,11 @@ class LogReplay {
 
   /** Ignores producers that are missing from a snapshot: they may have expired. */
   #compareSnapshot(offset: number): void {
-    const entries = this.#snapshots.get(offset);
+    const entries = this.#producersBySnapshotOffset.get(offset);
     if (entries === undefined || !this.#isComplete) return;
 
     for (const entry of entries) {
-      const replayedEntry = this.#state.get(entry.producerId);
+      const replayedEntry = this.#producerState.get(entry.producerId);
       const isMatch =
         replayedEntry !== undefined &&
         formatProducerEntry(replayedEntry) === formatProducerEntry(entry);
@@ -298,15 +298,19 @@ function readLeaderEpochs(
     epoch: Number(epoch),
     startOffset: Number(startOffset),
   }));
-  for (const [i, { epoch, startOffset }] of entries.entries()) {
-    const previous = entries[i - 1];
+  for (const [index, { epoch, startOffset }] of entries.entries()) {
+    const previousEntry = entries[index - 1];
     const isAscending =
-      previous === undefined || (epoch > previous.epoch && startOffset > previous.startOffset);
+      previousEntry === undefined ||
+      (epoch > previousEntry.epoch && startOffset > previousEntry.startOffset);
     const isEpochValid = Number.isSafeInteger(epoch) && epoch >= 0;
     const isOffsetValid = Number.isSafeInteger(startOffset) && startOffset >= 0;
     if (isEpochValid && isOffsetValid && isAscending) continue;
 
-    findings.addError(path, `line ${i + 3} is out of order or invalid: ${lines[i]?.join(' ')}`);
+    findings.addError(
+      path,
+      `line ${index + 3} is out of order or invalid: ${lines[index]?.join(' ')}`,
+    );
     return [];
   }
   return entries;

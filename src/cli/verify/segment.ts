@@ -111,18 +111,18 @@ function findBatchProblem(
 function verifyOffsetIndex(
   files: Files,
   segment: SegmentFile,
-  batches: ReadonlyMap<number, BatchSummary>,
+  batchByPosition: ReadonlyMap<number, BatchSummary>,
   findings: VerifyFindings,
 ): void {
   const path = `${segment.pathPrefix}.index`;
-  const entries = indexEntries(files, path, OFFSET_ENTRY_SIZE, findings);
+  const entries = readIndexOrReport(files, path, OFFSET_ENTRY_SIZE, findings);
   if (entries === undefined) return;
 
   const index = new OffsetIndex(segment.baseOffset, entries);
   let previousOffset = -1;
   for (let i = 0; i < index.count; i++) {
     const { offset, position } = index.getEntry(i);
-    const batch = batches.get(position);
+    const batch = batchByPosition.get(position);
     if (batch === undefined) {
       findings.addError(
         path,
@@ -149,16 +149,16 @@ function verifyOffsetIndex(
 function verifyTimeIndex(
   files: Files,
   segment: SegmentFile,
-  batches: ReadonlyMap<number, BatchSummary>,
+  batchByPosition: ReadonlyMap<number, BatchSummary>,
   nextOffset: number,
   findings: VerifyFindings,
 ): void {
   const path = `${segment.pathPrefix}.timeindex`;
-  const entries = indexEntries(files, path, TIME_ENTRY_SIZE, findings);
+  const entries = readIndexOrReport(files, path, TIME_ENTRY_SIZE, findings);
   if (entries === undefined) return;
 
   const index = new TimeIndex(segment.baseOffset, entries);
-  const batchSummaries = [...batches.values()];
+  const batchSummaries = [...batchByPosition.values()];
   let batchIndex = 0;
   let previousEntry = { timestamp: -1, offset: -1 };
 
@@ -205,7 +205,12 @@ function contradictsTimeEntry(
   return batch.maxTimestamp > entry.timestamp;
 }
 
-function indexEntries(files: Files, path: string, entrySize: number, findings: VerifyFindings) {
+function readIndexOrReport(
+  files: Files,
+  path: string,
+  entrySize: number,
+  findings: VerifyFindings,
+) {
   if (files.stat(path) === undefined) {
     findings.addNote(path, 'missing: the next start rebuilds it');
     return undefined;

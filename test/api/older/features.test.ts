@@ -101,7 +101,7 @@ describe('A broker like a release of Apache Kafka 4', () => {
   it('formats with the levels of the release, unless the flags name others', () => {
     const flags = {
       features: ['group.version=0'],
-      hasListedVoters: false,
+      hasStaticVoters: false,
       imitatedLevels: parseOlderRelease('kafka:4.0').initialFeatures,
     };
     const { levels } = computeInitialFeatureLevels({ ...flags, release: undefined });

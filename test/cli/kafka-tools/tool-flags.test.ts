@@ -25,7 +25,11 @@ describe('the flags of the Kafka tools', () => {
 
   it('can have short names and several values', () => {
     const cluster = parsed('kafka-cluster', 'unregister -b a:1 -i 7');
-    expect([cluster.positionals, cluster.value('bootstrap-server'), cluster.int('id')]).to.deep.equal([['unregister'], 'a:1', 7]);
+    expect([cluster.positionals, cluster.value('bootstrap-server'), cluster.getInt('id')]).to.deep.equal([
+      ['unregister'],
+      'a:1',
+      7,
+    ]);
     const test = parsed('kafka-producer-perf-test', '--producer-props acks=1 linger.ms=5 --topic p');
     expect([...test.getKeyValuePairs('producer-props')]).to.deep.equal([
       ['acks', '1'],
