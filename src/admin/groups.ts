@@ -79,7 +79,7 @@ export async function listGroups(kafka: Kafka): Promise<readonly ListedGroup[]> 
  */
 export async function hasGroups(kafka: Kafka): Promise<boolean> {
   const brokerIds = await kafka.listBrokerIds();
-  const { answers: responses, refusals } = await requestFromEachBroker(brokerIds, (nodeId) =>
+  const { responses, refusals } = await requestFromEachBroker(brokerIds, (nodeId) =>
     listGroupsOnBroker(nodeId, kafka),
   );
   if (responses.some((groups) => groups.length > 0)) return true;
@@ -97,28 +97,25 @@ export async function listGroupSummaries(kafka: Kafka, topic?: string) {
   // The right to describe the cluster is enough to list all groups, but not to describe them.
   const deniedGroupIds = new Set<string>();
   const brokerIds = await kafka.listBrokerIds();
-  const { answers: responses, refusals } = await requestFromEachBroker(
-    brokerIds,
-    async (nodeId) => {
-      const sendRequest: SendRequest = (name, request) => kafka.sendToBroker(nodeId, name, request);
-      const listedGroups = await listGroupsOnBroker(nodeId, kafka);
+  const { responses, refusals } = await requestFromEachBroker(brokerIds, async (nodeId) => {
+    const sendRequest: SendRequest = (name, request) => kafka.sendToBroker(nodeId, name, request);
+    const listedGroups = await listGroupsOnBroker(nodeId, kafka);
 
-      const summaries: Awaited<ReturnType<typeof summarizeGroups>> = [];
-      for (let batchStart = 0; batchStart < listedGroups.length; batchStart += GROUP_BATCH_SIZE) {
-        const batch = listedGroups.slice(batchStart, batchStart + GROUP_BATCH_SIZE);
-        const batchSummaries = await summarizeGroups(
-          batch,
-          kafka,
-          sendRequest,
-          topic,
-          deniedGroupIds,
-        );
-        summaries.push(...batchSummaries);
-        await yieldFairly(kafka.clock);
-      }
-      return summaries;
-    },
-  );
+    const summaries: Awaited<ReturnType<typeof summarizeGroups>> = [];
+    for (let batchStart = 0; batchStart < listedGroups.length; batchStart += GROUP_BATCH_SIZE) {
+      const batch = listedGroups.slice(batchStart, batchStart + GROUP_BATCH_SIZE);
+      const batchSummaries = await summarizeGroups(
+        batch,
+        kafka,
+        sendRequest,
+        topic,
+        deniedGroupIds,
+      );
+      summaries.push(...batchSummaries);
+      await yieldFairly(kafka.clock);
+    }
+    return summaries;
+  });
 
   const [firstRefusal] = refusals.values();
   if (responses.length === 0 && firstRefusal !== undefined) throw firstRefusal;

@@ -10,7 +10,7 @@ import type { Random } from '../world/random.ts';
 
 /** Each reader waits for its turn, and then adds what it has read. */
 export interface ReadRateLimiter {
-  waitForTurn(): Promise<void>;
+  turn(): Promise<void>;
   add(bytes: number): void;
 }
 

@@ -23,11 +23,11 @@ const createMissingTopicError = (name: string) =>
 export const createMissingPartitionError = (
   topic: string,
   partition: number,
-  count: number,
+  partitionCount: number,
 ): Refusal =>
   new Refusal(
     'missing',
-    `topic ${topic} has no partition ${partition}; it has ${count}, from 0 on`,
+    `topic ${topic} has no partition ${partition}; it has ${partitionCount}, from 0 on`,
     {
       what: `partition ${partition} of topic ${topic}`,
       errorCode: ErrorCode.UNKNOWN_TOPIC_OR_PARTITION,

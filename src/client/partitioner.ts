@@ -43,7 +43,7 @@ export class Partitioner {
     if (!this.#availablePartitions.includes(this.#stickyPartition)) this.#remainingStickyBytes = 0;
   }
 
-  choosePartition(key: Buffer | null, bytes: number): number {
+  choosePartition(key: Buffer | null, recordSizeBytes: number): number {
     const { ignoresKeys, isRoundRobin, batchBytes = JAVA_DEFAULT_BATCH_BYTES } = this.#options;
     const availablePartitions = this.#availablePartitions;
     if (key !== null && ignoresKeys !== true) return hashKeyToPartition(key, this.#partitionCount);
@@ -59,7 +59,7 @@ export class Partitioner {
       this.#stickyPartition = availablePartitions[index] as number;
       this.#remainingStickyBytes = batchBytes;
     }
-    this.#remainingStickyBytes -= bytes;
+    this.#remainingStickyBytes -= recordSizeBytes;
     return this.#stickyPartition;
   }
 }

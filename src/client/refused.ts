@@ -204,7 +204,7 @@ export async function requestFromEachBroker<T>(
   });
 
   await Promise.all(pendingRequests);
-  return { answers: responses, refusals };
+  return { responses, refusals };
 }
 
 /** `listName` is the name of the list in which users find all existing names, such as `topics`. */

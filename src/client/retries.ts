@@ -60,7 +60,8 @@ export class RetryBackoff {
 
   /** The length of the next pause, for callers that wait in another way. */
   nextPauseMs(): number {
-    const percent = 100 - JITTER_PERCENT + this.#timing.random.below(2 * JITTER_PERCENT + 1);
+    const jitterFactorPercent =
+      100 - JITTER_PERCENT + this.#timing.random.below(2 * JITTER_PERCENT + 1);
     const maxBackoffMs = Math.max(
       this.#initialBackoffMs,
       this.#timing.backoff?.maxMs ?? MAX_BACKOFF_MS,
@@ -68,7 +69,7 @@ export class RetryBackoff {
     const backoffMs = computeBackoffMs(this.#initialBackoffMs, this.#pauseCount, maxBackoffMs);
     this.#pauseCount++;
 
-    const pauseMs = (backoffMs * percent) / 100;
+    const pauseMs = (backoffMs * jitterFactorPercent) / 100;
     return Math.min(Math.ceil(pauseMs), this.remainingMs);
   }
 

@@ -224,7 +224,7 @@ export class Channel<Names extends ApiName> {
   #sendInOrder<T>(needsVersions: boolean, send: (session: Session) => Promise<T>): Promise<T> {
     const session = this.#session;
     const hasQueuedRequests = this.#queue.length > 0;
-    if (!hasQueuedRequests && session !== undefined && this.#isReady(session, needsVersions)) {
+    if (!hasQueuedRequests && session !== undefined && this.#checkReady(session, needsVersions)) {
       return send(session);
     }
 
@@ -240,7 +240,7 @@ export class Channel<Names extends ApiName> {
   }
 
   /** Also closes a client's connection that has been idle for too long. */
-  #isReady(session: Session, needsVersions: boolean): boolean {
+  #checkReady(session: Session, needsVersions: boolean): boolean {
     const { connection, versions, renewsAtMs, throttledUntilMs, usedAtMs } = session;
     const { clock, maxIdleMs = MAX_IDLE_MS } = this.#options;
     const nowMs = clock.monotonic();
@@ -439,8 +439,8 @@ export class Channel<Names extends ApiName> {
     session.connection.extendTimeouts(throttleTimeMs);
   }
 
-  async #pause(ms: number): Promise<void> {
-    const { promise: pauseEnded, end: endPause } = startDelay(this.#options.clock, ms);
+  async #pause(delayMs: number): Promise<void> {
+    const { promise: pauseEnded, end: endPause } = startDelay(this.#options.clock, delayMs);
     this.#interrupt = endPause;
     await pauseEnded;
   }

@@ -55,7 +55,7 @@ class HostLookupCache {
   async #renew(host: string, entry: HostCacheEntry): Promise<Addresses> {
     const { lastSettledLookup, hasFailedSlowly } = entry;
     entry.expiresAtMs = Infinity;
-    const result = hasFailedSlowly
+    const lookup = hasFailedSlowly
       ? this.#lastSlowLookup.then(() => this.#lookUp(host, entry))
       : this.#lookUp(host, entry);
 
@@ -63,12 +63,12 @@ class HostLookupCache {
     const { promise: pauseEnded, end: endPause } = startDelay(this.#clock, maxWaitMs);
 
     const finish = (): void => {
-      entry.currentLookup = result;
-      entry.lastSettledLookup = result;
+      entry.currentLookup = lookup;
+      entry.lastSettledLookup = lookup;
       entry.expiresAtMs = this.#clock.monotonic() + CACHE_TTL_MS;
       endPause();
     };
-    const lookupSettled = result.then(finish, finish);
+    const lookupSettled = lookup.then(finish, finish);
     if (hasFailedSlowly) this.#lastSlowLookup = lookupSettled;
 
     await pauseEnded;

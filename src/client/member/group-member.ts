@@ -178,7 +178,7 @@ export class GroupMember {
   }
 
   /** Ignores a failure of the task. */
-  async #settlesWithin(ms: number, task: Promise<void>): Promise<boolean> {
+  async #settlesWithin(timeoutMs: number, task: Promise<void>): Promise<boolean> {
     const sleeper = new WakeableSleeper(this.#group.kafka.clock);
     let hasEnded = false;
     const onEnd = (): void => {
@@ -187,7 +187,7 @@ export class GroupMember {
     };
 
     task.then(onEnd, onEnd);
-    await sleeper.sleep(ms);
+    await sleeper.sleep(timeoutMs);
     return hasEnded;
   }
 }

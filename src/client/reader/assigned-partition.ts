@@ -93,7 +93,7 @@ export class AssignedPartition implements TopicPartition {
   /** All brokers have lacked the partition since the last leader. */
   #wasMissing = false;
   /** The leader epoch in which the position was known to be part of the log. */
-  #validEpoch: number | undefined;
+  #validatedLeaderEpoch: number | undefined;
   #isResetDue = false;
   #isLeaderOutdated = false;
 
@@ -132,13 +132,13 @@ export class AssignedPartition implements TopicPartition {
   get needsValidation(): boolean {
     const epoch = this.currentLeaderEpoch;
     const positionEpoch = this.position?.leaderEpoch ?? -1;
-    return epoch >= 0 && epoch !== this.#validEpoch && positionEpoch >= 0;
+    return epoch >= 0 && epoch !== this.#validatedLeaderEpoch && positionEpoch >= 0;
   }
 
   /** Sets a position that the current leader has confirmed. */
   moveTo(position: OffsetAndEpoch): void {
     this.position = position;
-    this.#validEpoch = this.currentLeaderEpoch;
+    this.#validatedLeaderEpoch = this.currentLeaderEpoch;
   }
 
   /**
@@ -160,7 +160,7 @@ export class AssignedPartition implements TopicPartition {
   /** Handles OFFSET_OUT_OF_RANGE. Throws a Refusal if `auto.offset.reset` is `none`. */
   handleOffsetOutOfRange(offset: number): void {
     this.#resetOffset(`offset ${offset} is out of range`);
-    if (this.#validEpoch !== undefined) {
+    if (this.#validatedLeaderEpoch !== undefined) {
       this.#options.warn?.(
         `${toPartitionKey(this)} continues at another offset, because its log no longer has offset ${offset}`,
       );
@@ -188,7 +188,9 @@ export class AssignedPartition implements TopicPartition {
       contradictsKnownLeader(reportedLeader, this.#lastLeaderSeenByClient);
     if (this.#isStale(reportedLeader)) return false;
     return (
-      isUnexpected || this.#isNewTopic(reportedLeader) || this.#isBeforePosition(reportedLeader)
+      isUnexpected ||
+      this.#isNewTopic(reportedLeader) ||
+      this.#hasOlderEpochThanPosition(reportedLeader)
     );
   }
 
@@ -225,7 +227,7 @@ export class AssignedPartition implements TopicPartition {
         `${toPartitionKey(this)} is read anew, because ${TOPIC_RECREATED_REASON}`,
       );
       this.topicId = ZERO_UUID;
-    } else if (this.#isBeforePosition(reportedLeader)) {
+    } else if (this.#hasOlderEpochThanPosition(reportedLeader)) {
       // The commit comes from another cluster, or this cluster was restored.
       this.position &&= { offset: this.position.offset, leaderEpoch: -1 };
     }
@@ -261,7 +263,7 @@ export class AssignedPartition implements TopicPartition {
     return this.#wasMissing || contradictsKnownLeader(reportedLeader, this.#knownLeader);
   }
 
-  #isBeforePosition(reportedLeader: PartitionLeader): boolean {
+  #hasOlderEpochThanPosition(reportedLeader: PartitionLeader): boolean {
     return hasOlderEpoch(reportedLeader, this.position?.leaderEpoch ?? -1);
   }
 

@@ -120,7 +120,7 @@ export async function fetchFromLeader(
     })),
   }));
 
-  if (rateLimiter !== undefined) await rateLimiter.waitForTurn();
+  if (rateLimiter !== undefined) await rateLimiter.turn();
   if (signal?.aborted) throw new Refusal('unavailable', 'the reader was closed');
 
   const request = { maxWaitMs, minBytes, maxBytes, isolationLevel, topics };
@@ -211,15 +211,16 @@ function findAbortedBatches(
   const upcomingTransactions = transactions.toSorted((a, b) =>
     Number(b.firstOffset - a.firstOffset),
   );
-  const producerIds = new Set<number>();
+  const abortedProducerIds = new Set<number>();
   for (const batch of batches) {
     while (Number(upcomingTransactions.at(-1)?.firstOffset ?? Infinity) <= batch.lastOffset) {
-      producerIds.add(Number(upcomingTransactions.pop()?.producerId));
+      abortedProducerIds.add(Number(upcomingTransactions.pop()?.producerId));
     }
 
     // Any marker ends the producer's transaction, even if compaction has left only its empty batch.
-    if (batch.isControl) producerIds.delete(batch.producerId);
-    else if (batch.isTransactional && producerIds.has(batch.producerId)) abortedBatches.add(batch);
+    if (batch.isControl) abortedProducerIds.delete(batch.producerId);
+    else if (batch.isTransactional && abortedProducerIds.has(batch.producerId))
+      abortedBatches.add(batch);
   }
 
   return abortedBatches;

@@ -50,7 +50,7 @@ export function* decodeRecordChunks(
 ): Generator<RecordChunk, void> {
   const { topic, partition, batches, abortedBatches } = fetchedPartition;
   let records: ConsumerRecord[] = [];
-  let bytes = 0;
+  let chunkSizeBytes = 0;
 
   for (const batch of batches) {
     const leaderEpoch = batch.partitionLeaderEpoch;
@@ -62,15 +62,15 @@ export function* decodeRecordChunks(
 
       for (const record of iterateBatchRecords(batch)) {
         if (record.offset < startOffset || record.offset >= endPosition.offset) continue;
-        if (records.length >= MAX_CHUNK_RECORDS || bytes >= MAX_CHUNK_BYTES) {
+        if (records.length >= MAX_CHUNK_RECORDS || chunkSizeBytes >= MAX_CHUNK_BYTES) {
           yield* flushChunk(records);
           records = [];
-          bytes = 0;
+          chunkSizeBytes = 0;
         }
 
         records.push({ topic, partition, record, isAppendTime, leaderEpoch });
-        bytes += (record.key?.length ?? 0) + (record.value?.length ?? 0);
-        for (const { value } of record.headers) bytes += value?.length ?? 0;
+        chunkSizeBytes += (record.key?.length ?? 0) + (record.value?.length ?? 0);
+        for (const { value } of record.headers) chunkSizeBytes += value?.length ?? 0;
       }
     } catch (error) {
       yield* flushChunk(records);

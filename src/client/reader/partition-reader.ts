@@ -264,7 +264,7 @@ export class PartitionReader {
       );
     } else if (partitionsToValidate.length > 0) {
       void this.#send(nodeId, partitionsToValidate, () =>
-        this.#validate(nodeId, partitionsToValidate),
+        this.#validatePositions(nodeId, partitionsToValidate),
       );
     } else if (!this.#hasCompletedFetchFrom(nodeId)) {
       void this.#send(nodeId, positionedPartitions, () =>
@@ -288,12 +288,12 @@ export class PartitionReader {
   async #send<P extends AssignedPartition>(
     nodeId: number,
     partitions: readonly P[],
-    request: () => Promise<(assignedPartition: P) => void>,
+    sendRequest: () => Promise<(assignedPartition: P) => void>,
   ): Promise<void> {
     this.#busyNodeIds.add(nodeId);
     for (const assignedPartition of partitions) assignedPartition.hasRequestInFlight = true;
     // A failure of the whole request becomes the error of each partition.
-    const applyResponse = await request().catch((error: unknown) => () => {
+    const applyResponse = await sendRequest().catch((error: unknown) => () => {
       throw error;
     });
 
@@ -407,7 +407,7 @@ export class PartitionReader {
     };
   }
 
-  async #validate(nodeId: number, partitions: readonly PositionedPartition[]) {
+  async #validatePositions(nodeId: number, partitions: readonly PositionedPartition[]) {
     const requestedPartitions = partitions.map((assignedPartition) => ({
       ...toRequestPartition(assignedPartition),
       leaderEpoch: assignedPartition.position.leaderEpoch,
@@ -470,11 +470,11 @@ export class PartitionReader {
       }
 
       assignedPartition.outage = undefined;
-      this.#receive(nodeId, assignedPartition, fetchedPartition);
+      this.#enqueueFetchedRecords(nodeId, assignedPartition, fetchedPartition);
     };
   }
 
-  #receive(
+  #enqueueFetchedRecords(
     nodeId: number,
     assignedPartition: PositionedPartition,
     fetchedPartition: FetchedPartition,

@@ -23,7 +23,7 @@ export class ByteRateLimiter implements ReadRateLimiter {
   }
 
   /** Waits until the limit allows another request. */
-  async waitForTurn(): Promise<void> {
+  async turn(): Promise<void> {
     for (let waitMs = this.#computeWaitMs(); waitMs > 0; waitMs = this.#computeWaitMs()) {
       await new Promise<void>((resolve) => void this.#clock.after(waitMs, resolve));
     }

@@ -33,9 +33,9 @@ export interface QueuedRecord extends RecordDraft {
 
 export interface ProducerBatch {
   readonly records: QueuedRecord[];
-  readonly createdMs: number;
+  readonly createdAtMs: number;
   /** The size without compression. */
-  bytes: number;
+  sizeBytes: number;
   /** No record is added after the first attempt. */
   wasSent: boolean;
   isInFlight: boolean;
@@ -63,10 +63,10 @@ const DEFAULT_DELIVERY_TIMEOUT_MS = 120_000;
 export const MAX_IDEMPOTENT_IN_FLIGHT_BATCHES = 5;
 const SEQUENCE_MODULUS = 2 ** 31;
 
-const createBatch = (records: QueuedRecord[], createdMs: number): ProducerBatch => ({
+const createBatch = (records: QueuedRecord[], createdAtMs: number): ProducerBatch => ({
   records,
-  createdMs,
-  bytes: RECORDS_POSITION,
+  createdAtMs,
+  sizeBytes: RECORDS_POSITION,
   wasSent: false,
   isInFlight: false,
   mayBeStored: false,
@@ -80,7 +80,7 @@ export class PartitionQueue {
   readonly partition: number;
   readonly #owner: QueueOwner;
   readonly #batches: ProducerBatch[] = [];
-  readonly #batchBytes: number;
+  readonly #maxBatchBytes: number;
   readonly #deliveryTimeoutMs: number;
   /** Brokers keep the epoch for each partition, so each queue raises its own. */
   #producer: ProducerId | undefined;
@@ -110,7 +110,7 @@ export class PartitionQueue {
     this.#owner = owner;
     this.partition = partition;
     this.#producer = producer;
-    this.#batchBytes = Math.min(batchBytes, maxRequestBytes);
+    this.#maxBatchBytes = Math.min(batchBytes, maxRequestBytes);
     this.#deliveryTimeoutMs = deliveryTimeoutMs;
   }
 
@@ -120,7 +120,7 @@ export class PartitionQueue {
 
   /** When the first batch expires. */
   get expiryMs(): number {
-    return (this.#batches[0]?.createdMs ?? Infinity) + this.#deliveryTimeoutMs;
+    return (this.#batches[0]?.createdAtMs ?? Infinity) + this.#deliveryTimeoutMs;
   }
 
   /** The epochs of the producer id are used up. */
@@ -133,16 +133,16 @@ export class PartitionQueue {
     if (lastBatch !== undefined && !lastBatch.wasSent) {
       const timestampDelta = record.timestamp - (lastBatch.records[0]?.timestamp ?? 0);
       const recordBytes = sizeOfRecord(record, lastBatch.records.length, timestampDelta);
-      const bytes = lastBatch.bytes + recordBytes;
-      if (bytes <= this.#batchBytes) {
+      const bytes = lastBatch.sizeBytes + recordBytes;
+      if (bytes <= this.#maxBatchBytes) {
         lastBatch.records.push(record);
-        lastBatch.bytes = bytes;
+        lastBatch.sizeBytes = bytes;
         return;
       }
     }
 
     const batch = createBatch([record], this.#owner.timing.clock.monotonic());
-    batch.bytes += sizeOfRecord(record, 0, 0);
+    batch.sizeBytes += sizeOfRecord(record, 0, 0);
     this.#batches.push(batch);
   }
 
@@ -161,13 +161,13 @@ export class PartitionQueue {
     }
 
     const isFull =
-      batch.wasSent || batch !== this.#batches.at(-1) || batch.bytes >= this.#batchBytes;
-    return Math.max(this.#retryAtMs, batch.createdMs + (isFull ? 0 : lingerMs));
+      batch.wasSent || batch !== this.#batches.at(-1) || batch.sizeBytes >= this.#maxBatchBytes;
+    return Math.max(this.#retryAtMs, batch.createdAtMs + (isFull ? 0 : lingerMs));
   }
 
   /** The size of the next batch. */
   get nextBatchBytes(): number {
-    return this.#batches[this.#inFlightCount]?.bytes ?? 0;
+    return this.#batches[this.#inFlightCount]?.sizeBytes ?? 0;
   }
 
   /** Returns the next batch, which has to be ready, and its bytes. */
@@ -237,8 +237,8 @@ export class PartitionQueue {
       this.#completeBatch(index, -1);
     } else {
       const refusal = this.#createRefusal(response.errorCode, response.errorMessage);
-      const knowsLogStart = Number(response.logStartOffset) >= 0;
-      this.#handleBatchError(batch, refusal, knowsLogStart);
+      const hasLogStartOffset = Number(response.logStartOffset) >= 0;
+      this.#handleBatchError(batch, refusal, hasLogStartOffset);
     }
 
     if (this.#stopReason !== undefined) this.failWaiting(this.#stopReason);
@@ -334,9 +334,9 @@ export class PartitionQueue {
     this.#owner.onBatchFinished(records);
   }
 
-  #handleBatchError(batch: ProducerBatch, refusal: Refusal, knowsLogStart: boolean): void {
+  #handleBatchError(batch: ProducerBatch, refusal: Refusal, hasLogStartOffset: boolean): void {
     const { acks, isIdempotent, skipsInvalidRecords } = this.#owner.options;
-    const code = getRefusalErrorCode(refusal);
+    const errorCode = getRefusalErrorCode(refusal);
     this.#wasLastAckInOrder = false;
     batch.mayBeStored ||= mayHaveStored(refusal, acks);
 
@@ -355,14 +355,15 @@ export class PartitionQueue {
     const shouldDisableIdempotence =
       hasSequence &&
       isIdempotent === undefined &&
-      IDEMPOTENCE_UNAVAILABLE_ERRORS.includes(code) &&
+      IDEMPOTENCE_UNAVAILABLE_ERRORS.includes(errorCode) &&
       this.#inFlightCount === 0;
     const isSequenceError =
-      code === ErrorCode.OUT_OF_ORDER_SEQUENCE_NUMBER || code === ErrorCode.UNKNOWN_PRODUCER_ID;
+      errorCode === ErrorCode.OUT_OF_ORDER_SEQUENCE_NUMBER ||
+      errorCode === ErrorCode.UNKNOWN_PRODUCER_ID;
 
     if (shouldDisableIdempotence) {
       this.resetSequences(undefined);
-    } else if (hasSequence && code === ErrorCode.UNKNOWN_PRODUCER_ID && !knowsLogStart) {
+    } else if (hasSequence && errorCode === ErrorCode.UNKNOWN_PRODUCER_ID && !hasLogStartOffset) {
       // The partition may have just moved. Its next leader may know the producer, so the batch
       // keeps its sequence number.
       this.#retry(batch, refusal);
@@ -374,9 +375,9 @@ export class PartitionQueue {
         queuedBatch.mayBeStored = false;
       }
 
-      const isExpected = this.#hasSequenceGap;
+      const wasGapKnown = this.#hasSequenceGap;
       this.#hasSequenceGap = true;
-      if (!isExpected) this.#retry(batch, refusal);
+      if (!wasGapKnown) this.#retry(batch, refusal);
     } else if (isTransient(refusal)) {
       this.#retry(batch, refusal);
     } else {
@@ -432,7 +433,7 @@ function splitBatch(batch: ProducerBatch): ProducerBatch[] {
   const sliceBatch = (start: number, end: number): ProducerBatch => ({
     ...batch,
     records: records.slice(start, end),
-    bytes: Math.ceil(batch.bytes / 2),
+    sizeBytes: Math.ceil(batch.sizeBytes / 2),
     producerState: producerState && {
       ...producerState,
       baseSequence: (producerState.baseSequence + start) % SEQUENCE_MODULUS,

@@ -97,7 +97,7 @@ export class RecordWriter {
       timing: kafka,
       topic,
       options,
-      onBatchFinished: (records) => this.#release(records),
+      onBatchFinished: (records) => this.#releaseBufferSpace(records),
       onStopped: (refusal) => {
         this.#stopReason ??= refusal;
       },
@@ -167,7 +167,7 @@ export class RecordWriter {
     if (queue.isEmpty) this.#nonEmptyQueues.add(queue);
     queue.add(queuedRecord);
     this.#usedBytes += RECORD_OBJECT_BYTES + bytes;
-    this.#schedule();
+    this.#scheduleProcessing();
   }
 
   /**
@@ -221,13 +221,13 @@ export class RecordWriter {
 
   async #waitUntilUsageBelow(thresholdBytes: number): Promise<void> {
     if (this.#usedBytes < thresholdBytes) return;
-    this.#schedule();
+    this.#scheduleProcessing();
     await new Promise<void>(
       (resolve) => void this.#bufferWaiters.push({ thresholdBytes, resolve }),
     );
   }
 
-  #release(records: readonly QueuedRecord[]): void {
+  #releaseBufferSpace(records: readonly QueuedRecord[]): void {
     for (const record of records) {
       this.#usedBytes -= RECORD_OBJECT_BYTES + sizeOfRecord(record, 0, 0);
     }
@@ -240,7 +240,7 @@ export class RecordWriter {
     );
   }
 
-  #schedule(): void {
+  #scheduleProcessing(): void {
     if (this.#isScheduled) return;
     this.#isScheduled = true;
     this.#kafka.clock.endOfTurn(() => {
@@ -260,10 +260,10 @@ export class RecordWriter {
 
     const wantsRefresh =
       this.#nonEmptyQueues.size > 0 && !this.#isRefreshing && this.#leadersExpireAtMs <= nowMs;
-    if (wantsRefresh && this.#refreshAtMs <= nowMs) void this.#refresh();
+    if (wantsRefresh && this.#refreshAtMs <= nowMs) void this.#refreshLeaders();
 
     let hasSent = true;
-    while (hasSent) hasSent = this.#sendReady(nowMs);
+    while (hasSent) hasSent = this.#sendReadyBatches(nowMs);
 
     let wakeMs = wantsRefresh && this.#refreshAtMs > nowMs ? this.#refreshAtMs : Infinity;
     for (const queue of this.#nonEmptyQueues) {
@@ -292,26 +292,26 @@ export class RecordWriter {
    * Sends one request to each leader that has batches that are ready. Returns false if there is
    * none.
    */
-  #sendReady(nowMs: number): boolean {
+  #sendReadyBatches(nowMs: number): boolean {
     const { maxRequestBytes = DEFAULT_MAX_REQUEST_BYTES } = this.#options;
-    const requests = new Map<number, { readonly queues: PartitionQueue[]; bytes: number }>();
+    const requestByLeader = new Map<number, { readonly queues: PartitionQueue[]; bytes: number }>();
 
     for (const queue of this.#nonEmptyQueues) {
       if (this.#getReadyAtMs(queue) > nowMs) continue;
 
       const leader = this.#leaderOf(queue);
-      const request = requests.get(leader) ?? { queues: [], bytes: 0 };
+      const request = requestByLeader.get(leader) ?? { queues: [], bytes: 0 };
       const isRequestFull =
         request.queues.length > 0 && request.bytes + queue.nextBatchBytes > maxRequestBytes;
       if (isRequestFull) continue;
 
       request.queues.push(queue);
       request.bytes += queue.nextBatchBytes;
-      requests.set(leader, request);
+      requestByLeader.set(leader, request);
     }
 
-    for (const [leader, { queues }] of requests) void this.#send(leader, queues);
-    return requests.size > 0;
+    for (const [leader, { queues }] of requestByLeader) void this.#send(leader, queues);
+    return requestByLeader.size > 0;
   }
 
   async #send(leader: number, queues: readonly PartitionQueue[]): Promise<void> {
@@ -323,7 +323,7 @@ export class RecordWriter {
         queue.handleResponse(batch, { errorCode: ErrorCode.MESSAGE_TOO_LARGE, baseOffset: -1 });
         return false;
       });
-    if (takenBatches.length === 0) return this.#schedule();
+    if (takenBatches.length === 0) return this.#scheduleProcessing();
 
     // Moves these queues to the end, so that those that did not fit come first next time.
     for (const queue of queues) {
@@ -345,11 +345,11 @@ export class RecordWriter {
       const mayHaveNewLeader = queue.handleResponse(batch, getPartitionResult(queue.partition));
       if (mayHaveNewLeader) this.#leadersExpireAtMs = 0;
     }
-    this.#schedule();
+    this.#scheduleProcessing();
   }
 
   /** Finds the leaders again, and replaces producer ids whose epochs are used up. */
-  async #refresh(): Promise<void> {
+  async #refreshLeaders(): Promise<void> {
     const kafka = this.#kafka;
     const previousLeaders = this.#leaders;
     this.#isRefreshing = true;
@@ -378,7 +378,7 @@ export class RecordWriter {
     this.#refreshBackoff ??= new RetryBackoff(kafka, Infinity);
     this.#refreshAtMs = kafka.clock.monotonic() + this.#refreshBackoff.nextPauseMs();
     this.#isRefreshing = false;
-    this.#schedule();
+    this.#scheduleProcessing();
   }
 
   #setLeaders(leaders: PartitionLeaders): void {

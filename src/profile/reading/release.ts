@@ -46,7 +46,7 @@ export async function readRelease(
   };
 
   const brokerIds = await kafka.listBrokerIds();
-  const { answers: responses } = await requestFromEachBroker(brokerIds, (id) =>
+  const { responses } = await requestFromEachBroker(brokerIds, (id) =>
     kafka.sendToBroker(id, 'apiVersions', CLIENT_SOFTWARE).then(throwOnError),
   );
   if (responses.length === 0) {

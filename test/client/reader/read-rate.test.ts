@@ -15,7 +15,7 @@ describe('a bounded rate', () => {
     const rate = new ByteRateLimiter(1000, clock);
     const timesMs: number[] = [];
     const read = async (bytes: number): Promise<void> => {
-      await rate.waitForTurn();
+      await rate.turn();
       timesMs.push(nowMs);
       rate.add(bytes);
     };
