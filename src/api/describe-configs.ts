@@ -106,7 +106,7 @@ function describeConfig(
   { includeSynonyms, includeDocumentation }: Request<'describeConfigs'>,
   isBroker: boolean,
 ): DescribedConfig {
-  const { update: updateMode, type, sensitive } = config.fact;
+  const { update: updateMode, type, sensitive } = config.definition;
   return {
     name: config.name,
     value: config.value,
@@ -117,7 +117,7 @@ function describeConfig(
     configType: config.isUnknown === true ? ConfigType.UNKNOWN : ConfigType[type],
     documentation:
       includeDocumentation && config.isUnknown !== true
-        ? buildConfigDocumentation(config.fact)
+        ? buildConfigDocumentation(config.definition)
         : null,
   };
 }

@@ -115,7 +115,7 @@ function resolveUndefinedConfig(name: string, layers: ConfigLayers): EffectiveCo
   const value = isSensitive ? null : (getExplicitBrokerConfig(layers, name) ?? null);
 
   return {
-    fact: definition,
+    definition,
     isUnknown,
     name,
     value,
@@ -134,7 +134,7 @@ function resolveEffectiveConfig(
   const source = synonyms[0]?.source ?? ConfigSource.DEFAULT_CONFIG;
 
   return {
-    fact: definition,
+    definition,
     name: definition.name,
     value: isSensitive ? null : toConfigDisplayValue(definition, explicitValue),
     source,
@@ -146,11 +146,11 @@ function resolveEffectiveConfig(
 export function resolveClusterDefaultConfigs(layers: ConfigLayers): readonly EffectiveConfig[] {
   return [...layers.clusterDefault].map(([name, text]) => {
     const knownDefinition = BROKER_CONFIGS_BY_NAME.get(name);
-    const resolvedConfig: Pick<EffectiveConfig, 'fact' | 'isUnknown'> =
+    const resolvedConfig: Pick<EffectiveConfig, 'definition' | 'isUnknown'> =
       knownDefinition === undefined
         ? resolveUndefinedConfig(name, layers)
-        : { fact: knownDefinition, isUnknown: false };
-    const { fact: definition, isUnknown } = resolvedConfig;
+        : { definition: knownDefinition, isUnknown: false };
+    const { definition, isUnknown } = resolvedConfig;
 
     const isSensitive = definition.type === 'PASSWORD' || definition.sensitive === true;
     const synonyms = listBrokerConfigSynonyms(layers, name, isSensitive).filter(
@@ -159,7 +159,7 @@ export function resolveClusterDefaultConfigs(layers: ConfigLayers): readonly Eff
     const source = ConfigSource.DYNAMIC_DEFAULT_BROKER_CONFIG;
 
     return {
-      fact: definition,
+      definition,
       isUnknown: isUnknown === true,
       name,
       value: isSensitive ? null : text,

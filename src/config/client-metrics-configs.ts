@@ -87,9 +87,9 @@ export function resolveEffectiveClientMetricsConfigs(
       parseResult?.ok === true ? parseResult.displayValue : (definition.default ?? null);
 
     if (explicitValue === undefined) {
-      return { fact: definition, name, value, source: ConfigSource.DEFAULT_CONFIG, synonyms: [] };
+      return { definition, name, value, source: ConfigSource.DEFAULT_CONFIG, synonyms: [] };
     }
     const source = ConfigSource.CLIENT_METRICS_CONFIG;
-    return { fact: definition, name, value, source, synonyms: [{ name, value, source }] };
+    return { definition, name, value, source, synonyms: [{ name, value, source }] };
   });
 }

@@ -233,7 +233,7 @@ export function resolveEffectiveGroupConfigs(
       : inheritedSynonyms;
 
     return {
-      fact: definition,
+      definition,
       name,
       value,
       source: synonyms[0]?.source ?? ConfigSource.DEFAULT_CONFIG,

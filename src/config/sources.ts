@@ -16,7 +16,7 @@ export interface ConfigSynonym {
 
 export interface EffectiveConfig {
   /** The config's definition: its type, default and valid values. */
-  readonly fact: ConfigFact;
+  readonly definition: ConfigFact;
   /**
    * True if Apache Kafka does not define the config, but stores it because a plug-in may use it.
    * The type of such a config is UNKNOWN, and its value is never shown.

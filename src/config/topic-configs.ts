@@ -73,7 +73,7 @@ function resolveEffectiveTopicConfig(
     : inheritedSynonyms;
 
   return {
-    fact: definition,
+    definition,
     name,
     value,
     source: synonyms[0]?.source ?? ConfigSource.DEFAULT_CONFIG,
@@ -121,7 +121,7 @@ export function describeCreatedTopicConfigs(
   for (const definition of TOPIC_CONFIGS) {
     if (definition.internal === true && !overrides.has(definition.name)) continue;
     const { value, source } = resolveValueAndSource(definition, overrides, layers);
-    configs.push({ fact: definition, name: definition.name, value, source, synonyms: [] });
+    configs.push({ definition, name: definition.name, value, source, synonyms: [] });
   }
   return configs;
 }
