@@ -41,13 +41,13 @@ export function encodeApiPath(literals: TemplateStringsArray, ...names: readonly
 }
 
 export async function requestApi<T>(path: string, options: RequestOptions = {}): Promise<T> {
-  const response = await send(path, options);
+  const response = await sendRequest(path, options);
   const unresponsiveBrokerIds = response.headers.get('blumfeld-silent');
   if (unresponsiveBrokerIds !== null) options.onUnresponsiveBrokers?.(unresponsiveBrokerIds);
   return (await response.json()) as T;
 }
 
-async function send(
+async function sendRequest(
   path: string,
   { method, query = {}, body, signal: abortSignal }: RequestOptions,
 ): Promise<Response> {
@@ -146,7 +146,7 @@ async function parseErrorResponse(response: Response): Promise<ControlError> {
  * stream.
  */
 export async function* streamLines<T>(path: string, options: RequestOptions): AsyncGenerator<T> {
-  const response = await send(path, options);
+  const response = await sendRequest(path, options);
   if (response.body === null) return;
 
   const reader = response.body.pipeThrough(new TextDecoderStream()).getReader();

@@ -85,14 +85,14 @@ export class RowBuffer<T> {
     for (const row of orderedRows) this.#upperRows.push(row);
     this.prependedCount += rows.length;
 
-    const surplus = this.length - this.#maxRows;
-    if (surplus <= 0) return;
+    const excessRowCount = this.length - this.#maxRows;
+    if (excessRowCount <= 0) return;
 
-    const droppedLowerRows = Math.min(surplus, this.#lowerRows.length);
+    const droppedLowerRows = Math.min(excessRowCount, this.#lowerRows.length);
     this.#lowerRows.length -= droppedLowerRows;
     // Drops a tenth more than necessary, because each splice moves all remaining rows.
-    if (surplus > droppedLowerRows) {
-      this.#upperRows.splice(0, surplus - droppedLowerRows + Math.floor(this.#maxRows / 10));
+    if (excessRowCount > droppedLowerRows) {
+      this.#upperRows.splice(0, excessRowCount - droppedLowerRows + Math.floor(this.#maxRows / 10));
     }
   }
 

@@ -48,7 +48,7 @@ export function usePolledResource<T>(
   idleMs = 0,
 ): PolledResource<T> {
   const [lastResult, setLastResult] = useState<PollResult<T>>({ path: undefined });
-  const poll = useRef<() => void>(() => {});
+  const pollNowRef = useRef<() => void>(() => {});
 
   useEffect(() => {
     if (path === undefined) return;
@@ -57,7 +57,7 @@ export function usePolledResource<T>(
     let timer: ReturnType<typeof setTimeout> | undefined;
     let previousWorkMs = 0;
 
-    const request = async (): Promise<void> => {
+    const fetchAndReschedule = async (): Promise<void> => {
       clearTimeout(timer);
       if (document.hidden) return;
 
@@ -79,13 +79,14 @@ export function usePolledResource<T>(
       const sustainedWorkMs = Math.min(workMs, previousWorkMs);
       const pauseMs = Math.max(intervalMs, sustainedWorkMs / MAX_SERVER_LOAD_RATIO);
       previousWorkMs = workMs;
-      if (!abortController.signal.aborted) timer = setTimeout(() => void request(), pauseMs);
+      if (!abortController.signal.aborted)
+        timer = setTimeout(() => void fetchAndReschedule(), pauseMs);
     };
 
-    poll.current = () => void request();
-    const onVisibilityChange = (): void => poll.current();
+    pollNowRef.current = () => void fetchAndReschedule();
+    const onVisibilityChange = (): void => pollNowRef.current();
     document.addEventListener('visibilitychange', onVisibilityChange);
-    void request();
+    void fetchAndReschedule();
 
     return () => {
       abortController.abort();
@@ -101,6 +102,6 @@ export function usePolledResource<T>(
     value: freshValue ?? (path === undefined ? undefined : (cache.get(path) as T | undefined)),
     freshValue,
     error: isCurrent ? lastResult.error : undefined,
-    refresh: () => poll.current(),
+    refresh: () => pollNowRef.current(),
   };
 }

@@ -8,7 +8,7 @@ import {
 } from '../../src/console/messages/field-columns.ts';
 
 const textOf = (json: unknown, column: string): string | undefined => {
-  const path = parseFieldColumns(column)[0]?.path;
+  const path = parseFieldColumns(column)[0]?.parsedPath;
   return path === undefined ? expect.fail(`${column} is no column`) : formatFieldValue(JSON.stringify(json), path);
 };
 
@@ -16,7 +16,7 @@ describe('a column for a field', () => {
   it('survives an address, whatever the name of the field is', () => {
     for (const name of ['total', 'ship to', 'a,b', 'say "hi", \\n', 'line\nbreak', '17', '', '__proto__', 'a.b']) {
       const column = buildColumnPath('value', ['outer', name]);
-      expect(parseFieldColumns(`key.id,${column},value.last`).map(({ text }) => text)).to.deep.equal([
+      expect(parseFieldColumns(`key.id,${column},value.last`).map(({ columnPath }) => columnPath)).to.deep.equal([
         'key.id',
         column,
         'value.last',
@@ -42,9 +42,9 @@ describe('a column for a field', () => {
   });
 
   it('has no path if an address names something else', () => {
-    expect(parseFieldColumns('total,offset,value.a == 1,value.,headers,headers.a.b').map(({ path }) => path)).to.deep.equal(
-      Array<undefined>(6).fill(undefined),
-    );
+    expect(
+      parseFieldColumns('total,offset,value.a == 1,value.,headers,headers.a.b').map(({ parsedPath }) => parsedPath),
+    ).to.deep.equal(Array<undefined>(6).fill(undefined));
   });
 
   it('has the shortest end of its path as its title that is not ambiguous', () => {

@@ -86,11 +86,11 @@ const RESOURCE_TYPE_LABELS = Object.fromEntries(
 );
 
 type Permission = 'ALLOW' | 'DENY';
-type Pattern = 'LITERAL' | 'PREFIXED';
+type PatternType = 'LITERAL' | 'PREFIXED';
 
 const PERMISSION_LABELS: Readonly<Record<Permission, string>> = { ALLOW: 'allow', DENY: 'deny' };
 
-const PATTERN_LABELS: Readonly<Record<Pattern, string>> = {
+const PATTERN_LABELS: Readonly<Record<PatternType, string>> = {
   LITERAL: 'exact name',
   PREFIXED: 'name prefix',
 };
@@ -106,7 +106,7 @@ function CreateAcl({ acls, isEnabled, onClose, onChanged }: CreateAclProps): JSX
   const [selectedOperation, setOperation] = useState('READ');
   const [resourceType, setResourceType] = useState('TOPIC');
   const [name, setName] = useState('');
-  const [patternType, setPatternType] = useState<Pattern>('LITERAL');
+  const [patternType, setPatternType] = useState<PatternType>('LITERAL');
   const [host, setHost] = useState('');
 
   const operations = OPERATIONS_BY_RESOURCE_TYPE[resourceType] ?? [];
@@ -130,7 +130,7 @@ function CreateAcl({ acls, isEnabled, onClose, onChanged }: CreateAclProps): JSX
       existingAcl.resourceType === resourceType && existingAcl.resourceName === acl.resourceName,
   );
 
-  const create = async (): Promise<void> => {
+  const createAcl = async (): Promise<void> => {
     await requestApi('acls', { method: 'POST', body: acl });
     notify(formatAclRule(acl));
     onChanged();
@@ -138,7 +138,7 @@ function CreateAcl({ acls, isEnabled, onClose, onChanged }: CreateAclProps): JSX
 
   return (
     <Dialog title="Create an ACL" class="wide" onClose={onClose}>
-      <ChangeForm label="Create" onSubmit={create} onClose={onClose} isDisabled={!isComplete}>
+      <ChangeForm label="Create" onSubmit={createAcl} onClose={onClose} isDisabled={!isComplete}>
         <div class="fields wraps">
           <TextField
             label="User"
@@ -214,9 +214,9 @@ interface AclDetailProps {
 
 function AclDetail({ acl, isEnabled, onChanged }: AclDetailProps): JSX.Element {
   const [isDeleting, setDeleting] = useState(false);
-  const close = (): void => setDeleting(false);
+  const closeDialog = (): void => setDeleting(false);
 
-  const remove = async (): Promise<void> => {
+  const deleteAcl = async (): Promise<void> => {
     await requestApi('acls', { method: 'DELETE', query: acl });
     notify(`Deleted: ${formatAclRule(acl)}`);
     updateQueryParams({ open: undefined });
@@ -234,8 +234,8 @@ function AclDetail({ acl, isEnabled, onChanged }: AclDetailProps): JSX.Element {
         {!isEnabled && <p class="dim">{ACLS_DISABLED_MESSAGE}.</p>}
       </div>
       {isDeleting && (
-        <Dialog title="Delete the ACL" onClose={close}>
-          <ChangeForm label="Delete" isDangerous onSubmit={remove} onClose={close}>
+        <Dialog title="Delete the ACL" onClose={closeDialog}>
+          <ChangeForm label="Delete" isDangerous onSubmit={deleteAcl} onClose={closeDialog}>
             <p>
               This deletes the rule “<strong>{formatAclRule(acl)}</strong>”, from the next request
               on. Another ACL can still have the same effect.

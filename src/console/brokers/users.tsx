@@ -161,7 +161,7 @@ function UserDetail({
   const [mechanismToDelete, setMechanismToDelete] = useState<Mechanism | undefined>();
   const remainingMechanisms = mechanisms.filter(({ mechanism }) => mechanism !== mechanismToDelete);
 
-  const remove = async (): Promise<void> => {
+  const deletePassword = async (): Promise<void> => {
     await requestApi('users', { method: 'DELETE', query: { name, mechanism: mechanismToDelete } });
     notify(`Deleted the ${mechanismToDelete} password of ${sanitizeLine(name)}`);
     if (remainingMechanisms.length === 0) updateQueryParams({ open: undefined });
@@ -208,7 +208,7 @@ function UserDetail({
           <ChangeForm
             label="Delete"
             isDangerous
-            onSubmit={remove}
+            onSubmit={deletePassword}
             onClose={() => setMechanismToDelete(undefined)}
           >
             <p>

@@ -32,25 +32,26 @@ export function WritePath({
     'topic-names',
     TOPIC_NAMES_POLL_INTERVAL_MS,
   );
-  const names = topicList?.topics
+  const topicNames = topicList?.topics
     .map(({ name }) => name)
     .toSorted((a, b) => Number(isSystemTopic(a)) - Number(isSystemTopic(b)));
 
   const selectedTopic = currentLocation.value.query['topic'];
   const busiestTopic = useBusiestTopic(selectedTopic === undefined);
-  const topic = selectedTopic ?? names?.find((name) => name === busiestTopic) ?? names?.[0];
+  const topic =
+    selectedTopic ?? topicNames?.find((name) => name === busiestTopic) ?? topicNames?.[0];
 
-  const { value, error } = usePolledResource<TopicReplicas>(
+  const { value: topicReplicas, error } = usePolledResource<TopicReplicas>(
     topic && encodeApiPath`topics/${topic}/replicas`,
     REPLICAS_POLL_INTERVAL_MS,
   );
   const [partitionLimit, setPartitionLimit] = useState(INITIAL_PARTITION_LIMIT);
-  if (names === undefined || cluster === undefined) return null;
+  if (topicNames === undefined || cluster === undefined) return null;
 
   // After an error, old offsets would look like current ones.
   const hasCurrentOffsets =
     error === undefined && cluster.nodes.some(({ state }) => state === 'running');
-  const partitions = hasCurrentOffsets ? (value?.partitions ?? []) : [];
+  const partitions = hasCurrentOffsets ? (topicReplicas?.partitions ?? []) : [];
 
   return (
     <section class="write-path" aria-label="Write path">
@@ -60,7 +61,7 @@ export function WritePath({
           <Select
             aria-label="Topic"
             value={topic}
-            options={[...new Set([...names, topic])].map((name) => [name, name] as const)}
+            options={[...new Set([...topicNames, topic])].map((name) => [name, name] as const)}
             onChange={(name) => updateQueryParams({ topic: name })}
           />
         )}

@@ -68,14 +68,14 @@ export function LikelyCauses({ groupId }: { readonly groupId: string }): JSX.Ele
         cause={topCause}
         otherCauseCount={otherCauses.length}
         age={<ExplanationAge explanation={explanation} />}
-        onChoose={setSelectedAction}
+        onSelectAction={setSelectedAction}
       >
         {otherCauses.map((cause) => (
           <CauseLine
             key={cause.cause}
             cause={cause}
             otherCauseCount={0}
-            onChoose={setSelectedAction}
+            onSelectAction={setSelectedAction}
           />
         ))}
         {explanation.doubt !== undefined && <p class="dim">{sanitizeText(explanation.doubt)}</p>}
@@ -122,7 +122,7 @@ interface CauseLineProps {
   /** Number of further causes among the children. */
   readonly otherCauseCount: number;
   readonly age?: JSX.Element;
-  onChoose(action: Action): void;
+  onSelectAction(action: Action): void;
   readonly children?: ComponentChildren;
 }
 
@@ -130,7 +130,7 @@ function CauseLine({
   cause: { basis, cause, evidence, possibilities, remedy, action },
   otherCauseCount,
   age,
-  onChoose,
+  onSelectAction,
   children,
 }: CauseLineProps): JSX.Element {
   return (
@@ -150,7 +150,7 @@ function CauseLine({
         ))}
         <p class="remedy">{toSentence(remedy)}</p>
         {action !== undefined && !isReadOnly && (
-          <button onClick={() => onChoose(action)}>{sanitizeLine(action.label)}</button>
+          <button onClick={() => onSelectAction(action)}>{sanitizeLine(action.label)}</button>
         )}
         {children}
       </div>

@@ -31,7 +31,7 @@ export function GroupProgressCharts({
         <Chart
           label="Lag of each partition since the page was opened"
           timesMs={timesMs}
-          lines={buildLagSeries(history)}
+          seriesByName={buildLagSeries(history)}
         />
       </section>
       <section class="rates" aria-label="Rates">
@@ -47,7 +47,7 @@ export function GroupProgressCharts({
         <Chart
           label="Records written and read per second since the page was opened"
           timesMs={timesMs}
-          lines={rates}
+          seriesByName={rates}
         />
       </section>
     </div>

@@ -14,12 +14,12 @@ const DURATION_PRESETS = ['1m', '1h', '1d', '7d'];
 export function ClockPanel(): JSX.Element {
   const { value: brokerTime, refresh } = usePolledResource<{ readonly now: number }>('time');
   const [duration, setDuration] = useState('1h');
-  const { records, note } = useExpiringRecords(
+  const { recordCount, note } = useExpiringRecords(
     duration === '' ? undefined : encodeApiPath`expiring?after=${duration}`,
   );
   const address = getFirstBootstrapAddress(useIdentity().value);
 
-  const advance = async (): Promise<void> => {
+  const advanceClock = async (): Promise<void> => {
     const { advancedMs } = await requestApi<{ readonly advancedMs: number }>('time/advance', {
       method: 'POST',
       body: { by: duration },
@@ -28,7 +28,7 @@ export function ClockPanel(): JSX.Element {
     refresh();
   };
 
-  const reset = async (): Promise<void> => {
+  const resetClock = async (): Promise<void> => {
     await requestApi('time/reset', { method: 'POST' });
     notify("The broker uses the machine's time again");
     refresh();
@@ -46,10 +46,10 @@ export function ClockPanel(): JSX.Element {
       )}
       <DestructiveChangeForm
         label="Advance"
-        lostRecordCount={records}
+        lostRecordCount={recordCount}
         isDangerous={note !== null}
         confirmationName={address}
-        onSubmit={advance}
+        onSubmit={advanceClock}
         isDisabled={duration === ''}
       >
         <div class="fields wraps">
@@ -74,7 +74,7 @@ export function ClockPanel(): JSX.Element {
         </div>
         {note}
       </DestructiveChangeForm>
-      <ChangeForm label="Use the machine's time" onSubmit={reset} isSecondary />
+      <ChangeForm label="Use the machine's time" onSubmit={resetClock} isSecondary />
     </section>
   );
 }

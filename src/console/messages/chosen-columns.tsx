@@ -25,7 +25,7 @@ export function useChosenColumns(topic: string): readonly FieldColumn[] {
 
 const getSelectedColumnPaths = (): readonly string[] =>
   parseFieldColumns(currentLocation.value.query['columns'] ?? '').map(
-    ({ text: columnPath }) => columnPath,
+    ({ columnPath }) => columnPath,
   );
 
 export const isColumnSelected = (columnPath: string): boolean =>
@@ -53,14 +53,14 @@ export function ChosenColumns({ topic, columns }: ChosenColumnsProps): JSX.Eleme
   return (
     <div class="notice chips" role="group" aria-label="Columns">
       <span class="dim">Columns</span>
-      {columns.map(({ text: columnPath, path }) => (
+      {columns.map(({ columnPath, parsedPath }) => (
         <button
           key={columnPath}
           aria-label={`Hide the column ${sanitizeLine(columnPath)}`}
           onClick={() => toggleColumn(topic, columnPath)}
         >
           <bdi class="mono name">{sanitizeLine(columnPath)}</bdi>
-          {path === undefined && <span class="bad">is neither a field nor a header</span>}
+          {parsedPath === undefined && <span class="bad">is neither a field nor a header</span>}
           <span class="dim">✕</span>
         </button>
       ))}

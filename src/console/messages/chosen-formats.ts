@@ -34,26 +34,29 @@ const loadStoredFormats = (topic: string): ReadonlyMap<string, DataFormat> =>
 const selectionVersion = signal(0);
 
 export function useChosenFormat(topic: string, part: RecordPart): ChosenFormat {
-  const parameter = `${part}Format`;
-  const formatFromUrl = currentLocation.value.query[parameter];
+  const queryParamName = `${part}Format`;
+  const formatFromUrl = currentLocation.value.query[queryParamName];
   const formatFromStorage = useMemo(() => {
     const format = loadStoredFormats(topic).get(part);
     return format?.wrappers === undefined ? undefined : stringifyDataFormat(format);
   }, [topic, selectionVersion.value]);
-  const text = formatFromUrl ?? formatFromStorage;
+  const formatText = formatFromUrl ?? formatFromStorage;
 
   useLayoutEffect(() => {
-    if (formatFromUrl !== text) updateQueryParams({ [parameter]: text });
-  }, [formatFromUrl, text]);
+    if (formatFromUrl !== formatText) updateQueryParams({ [queryParamName]: formatText });
+  }, [formatFromUrl, formatText]);
 
-  return useMemo(() => resolveChosenFormat(topic, text), [topic, text, selectionVersion.value]);
+  return useMemo(
+    () => resolveChosenFormat(topic, formatText),
+    [topic, formatText, selectionVersion.value],
+  );
 }
 
-function resolveChosenFormat(topic: string, text: string | undefined): ChosenFormat {
-  if (text === undefined) return {};
+function resolveChosenFormat(topic: string, formatText: string | undefined): ChosenFormat {
+  if (formatText === undefined) return {};
 
   try {
-    const format = parseDataFormat(text);
+    const format = parseDataFormat(formatText);
     if (format.file === undefined) return { format };
 
     const { schema, references } = loadStoredFormats(topic).get(format.file) ?? {};

@@ -19,9 +19,9 @@ type View = 'tree' | 'text' | 'hex';
 
 interface RecordContentProps {
   readonly title: string;
-  readonly encoded: EncodedContent;
+  readonly encodedContent: EncodedContent;
   /** The name of the header, for the value of a header. */
-  readonly header?: string;
+  readonly headerName?: string;
   /** File name for saving, without its extension. */
   readonly fileName: string;
   readonly fieldSelection: FieldSelection;
@@ -35,31 +35,32 @@ const UTF8_DECODER = new TextDecoder();
 
 export function RecordContent({
   title,
-  encoded,
-  header,
+  encodedContent,
+  headerName,
   fileName,
   fieldSelection,
 }: RecordContentProps): JSX.Element {
-  const section = useRef<HTMLElement>(null);
-  const isWide = useIsWide(section, WIDE_HEX_DUMP_MIN_WIDTH_PX);
+  const sectionRef = useRef<HTMLElement>(null);
+  const isWide = useIsWide(sectionRef, WIDE_HEX_DUMP_MIN_WIDTH_PX);
 
-  const { base64, schemaHeader, format } = encoded;
+  const { base64, schemaHeader, format } = encodedContent;
   const content = useMemo(() => detectFormat(base64, schemaHeader), [base64, schemaHeader]);
   const { bytes, schema } = content;
-  const numericHeaderText = header === undefined ? undefined : decodeNumericHeader(header, bytes);
-  const decoded = useDecodedContent(
-    numericHeaderText === undefined ? encoded : { base64: null },
+  const numericHeaderText =
+    headerName === undefined ? undefined : decodeNumericHeader(headerName, bytes);
+  const decodedContent = useDecodedContent(
+    numericHeaderText === undefined ? encodedContent : { base64: null },
     content,
   );
-  const readableText = numericHeaderText ?? decoded.text ?? (content.text || undefined);
+  const readableText = numericHeaderText ?? decodedContent.text ?? (content.text || undefined);
   const isTree = useMemo(() => readableText !== undefined && isJson(readableText), [readableText]);
   const [selectedView, setSelectedView] = useState<View | undefined>();
 
   // Many binary numbers begin like the id of a schema.
-  const mayHaveSchema = header === undefined || header.endsWith('_schema_id');
+  const mayHaveSchema = headerName === undefined || headerName.endsWith('_schema_id');
   const hasSchema =
     format === undefined &&
-    (decoded.json !== undefined || (mayHaveSchema && content.format === 'schema'));
+    (decodedContent.json !== undefined || (mayHaveSchema && content.format === 'schema'));
 
   const views: readonly View[] = isTree ? ['tree', 'text', 'hex'] : ['text', 'hex'];
   const defaultView = readableText === undefined ? 'hex' : views[0];
@@ -70,7 +71,7 @@ export function RecordContent({
     if (view === 'hex') return formatHexDump(bytes, isWide ? 16 : 8);
     return readableText ?? UTF8_DECODER.decode(bytes);
   }, [view, bytes, readableText, isWide]);
-  const isTime = header !== undefined && isTimeHeader(header) && /^\d{1,15}$/.test(text);
+  const isTime = headerName !== undefined && isTimeHeader(headerName) && /^\d{1,15}$/.test(text);
 
   const saveAsFile = (): void => {
     const extension = FILE_EXTENSION_BY_FORMAT[content.format] ?? 'bin';
@@ -78,12 +79,12 @@ export function RecordContent({
   };
 
   return (
-    <section ref={section} class={`content${header === undefined ? '' : ' is-small'}`}>
+    <section ref={sectionRef} class={`content${headerName === undefined ? '' : ' is-small'}`}>
       <header>
         <h3>
           <bdi>
-            {header ? (
-              <FieldButton pathSegments={[header]} fieldSelection={fieldSelection} />
+            {headerName ? (
+              <FieldButton pathSegments={[headerName]} fieldSelection={fieldSelection} />
             ) : (
               title
             )}
@@ -91,7 +92,7 @@ export function RecordContent({
         </h3>
         <span class="dim">{isEmpty ? content.format : formatBytes(bytes.length)}</span>
         {hasSchema && <SchemaTag id={schema?.id} />}
-        {format !== undefined && decoded.json !== undefined && (
+        {format !== undefined && decodedContent.json !== undefined && (
           <bdi class="dim">{sanitizeLine(stringifyDataFormat(format))}</bdi>
         )}
         {!isEmpty && (
@@ -116,19 +117,19 @@ export function RecordContent({
           </>
         )}
       </header>
-      {decoded.problem !== undefined && (hasSchema || format !== undefined) && (
+      {decodedContent.problem !== undefined && (hasSchema || format !== undefined) && (
         <p class="dim">
           {sanitizeText(
             format === undefined
-              ? decoded.problem
-              : `Does not fit ${stringifyDataFormat(format)}: ${decoded.problem}`,
+              ? decodedContent.problem
+              : `Does not fit ${stringifyDataFormat(format)}: ${decodedContent.problem}`,
           )}
         </p>
       )}
       {!isEmpty && view === 'tree' && (
         <JsonTree
           value={parseExactJson(text)}
-          fieldSelection={header === undefined ? fieldSelection : undefined}
+          fieldSelection={headerName === undefined ? fieldSelection : undefined}
         />
       )}
       {!isEmpty && view !== 'tree' && (

@@ -13,16 +13,16 @@ interface DeadLetterConvention {
   /** Headers that the framework has added to the record. */
   readonly addedHeaderPattern: RegExp;
   /** Name of the header that contains the original topic. */
-  readonly topic: string;
-  readonly partition: string;
-  readonly offset: string;
+  readonly topicHeader: string;
+  readonly partitionHeader: string;
+  readonly offsetHeader: string;
 }
 
 const createConvention = (prefix: string, addedHeaderPattern: RegExp): DeadLetterConvention => ({
   addedHeaderPattern,
-  topic: `${prefix}topic`,
-  partition: `${prefix}partition`,
-  offset: `${prefix}offset`,
+  topicHeader: `${prefix}topic`,
+  partitionHeader: `${prefix}partition`,
+  offsetHeader: `${prefix}offset`,
 });
 
 const DEAD_LETTER_CONVENTIONS: readonly DeadLetterConvention[] = [
@@ -53,15 +53,15 @@ export function findDeadLetterOrigin({
       return (header && decodeHeaderValue(header)) ?? '';
     };
 
-    const topic = readTextHeader(convention.topic);
+    const topic = readTextHeader(convention.topicHeader);
     if (topic === '') continue;
 
     const readNumberHeader = (name: string): number | undefined =>
       /^\d{1,15}$/.test(readTextHeader(name)) ? Number(readTextHeader(name)) : undefined;
     return {
       topic,
-      partition: readNumberHeader(convention.partition),
-      offset: readNumberHeader(convention.offset),
+      partition: readNumberHeader(convention.partitionHeader),
+      offset: readNumberHeader(convention.offsetHeader),
     };
   }
 

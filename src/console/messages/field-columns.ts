@@ -18,20 +18,20 @@ type ColumnRoot = RecordPart | 'headers';
 
 export interface FieldColumn {
   /** As in an expression. */
-  readonly text: string;
+  readonly columnPath: string;
   /** Undefined if the text is neither a header nor a field of a key or value. */
-  readonly path: (FieldPath & { readonly root: ColumnRoot }) | undefined;
+  readonly parsedPath: (FieldPath & { readonly root: ColumnRoot }) | undefined;
 }
 
 const COLUMN_ENTRY_PATTERN = /(?:"(?:[^"\\]|\\.)*"|[^,])+/gs;
 
 export const parseFieldColumns = (list: string): readonly FieldColumn[] =>
   [...new Set(list.match(COLUMN_ENTRY_PATTERN))].map((text) => ({
-    text,
-    path: parseColumnPath(text),
+    columnPath: text,
+    parsedPath: parseColumnPath(text),
   }));
 
-function parseColumnPath(text: string): FieldColumn['path'] {
+function parseColumnPath(text: string): FieldColumn['parsedPath'] {
   try {
     const [firstPath] = extractFieldPaths(text);
     if (firstPath === undefined) return undefined;
@@ -75,19 +75,21 @@ export function buildColumnTitle(
   allColumns: readonly FieldColumn[],
   reservedTitles: readonly string[],
 ): string {
-  const otherColumns = allColumns.filter(({ text }) => text !== column.text);
+  const otherColumns = allColumns.filter(({ columnPath }) => columnPath !== column.columnPath);
   const unavailableTitles = new Set([
     '',
     ...reservedTitles,
     ...otherColumns.flatMap(listPathSuffixes),
   ]);
 
-  return listPathSuffixes(column).find((suffix) => !unavailableTitles.has(suffix)) ?? column.text;
+  return (
+    listPathSuffixes(column).find((suffix) => !unavailableTitles.has(suffix)) ?? column.columnPath
+  );
 }
 
-function listPathSuffixes({ text, path }: FieldColumn): readonly string[] {
-  const names = path?.names ?? [];
-  return [...names.map((_, index) => names.slice(-1 - index).join('.')), text];
+function listPathSuffixes({ columnPath, parsedPath }: FieldColumn): readonly string[] {
+  const names = parsedPath?.names ?? [];
+  return [...names.map((_, index) => names.slice(-1 - index).join('.')), columnPath];
 }
 
 /** If a header occurs several times, the last one counts, as in an expression. */

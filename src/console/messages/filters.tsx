@@ -138,16 +138,16 @@ interface FilterProps {
  * searches the topic again.
  */
 function Filter({ name, label, hint = label, isShortcutTarget }: FilterProps): JSX.Element {
-  const field = useRef<HTMLInputElement>(null);
+  const inputRef = useRef<HTMLInputElement>(null);
   const value = currentLocation.value.query[name] ?? '';
 
   useLayoutEffect(() => {
-    if (field.current !== null) field.current.value = value;
+    if (inputRef.current !== null) inputRef.current.value = value;
   }, [value]);
 
   return (
     <input
-      ref={field}
+      ref={inputRef}
       type="search"
       class={`filter is-${name}${value === '' ? '' : ' is-active'}`}
       data-filter={isShortcutTarget}

@@ -26,7 +26,7 @@ const FormatDialog = createLazyComponent(
 /** The part whose dialog is open. */
 const partBeingEdited = signal<RecordPart | undefined>(undefined);
 
-const LABELS = { key: 'Key', value: 'Value' };
+const LABEL_BY_PART = { key: 'Key', value: 'Value' };
 
 const COMMON_WRAPPED_FORMATS = {
   key: ['time-window:text', 'session-window:text'],
@@ -55,14 +55,14 @@ export function FormatChoice({
   ]);
   const formatOptions = [...formatTexts].map((text) => {
     const title = text ? buildFormatTitle(parseDataFormat(text)) : 'automatic';
-    return [text, `${LABELS[part]}: ${title}`] as const;
+    return [text, `${LABEL_BY_PART[part]}: ${title}`] as const;
   });
 
   const isOpen = partBeingEdited.value === part;
-  const close = (): void => {
+  const closeDialog = (): void => {
     partBeingEdited.value = undefined;
   };
-  useEffect(() => close, []);
+  useEffect(() => closeDialog, []);
 
   const handleChange = (text: string): void => {
     if (text === OTHER_FORMAT_OPTION) {
@@ -85,7 +85,7 @@ export function FormatChoice({
           topic={topic}
           part={part}
           initialFormat={format ?? formatMissingSchema}
-          onClose={close}
+          onClose={closeDialog}
         />
       )}
     </>

@@ -46,7 +46,7 @@ const MAX_VERDICT_CHARS = 300;
 interface FormatTestResult {
   /** Undefined if the format cannot be used. */
   readonly format?: DataFormat;
-  readonly messages?: readonly string[];
+  readonly messageNames?: readonly string[];
   readonly verdict: string;
   readonly isError: boolean;
 }
@@ -111,9 +111,11 @@ export function FormatDialog({
   };
 
   const format = testResult?.testedFormat === candidateFormat ? testResult.format : undefined;
-  const messages = testResult?.messages ?? [];
+  const messageNames = testResult?.messageNames ?? [];
   const shownMessage =
-    messages.find((messageName) => messageName === message) ?? testResult?.format?.message ?? '';
+    messageNames.find((messageName) => messageName === message) ??
+    testResult?.format?.message ??
+    '';
 
   return (
     <Dialog title={`Format of the ${part}s of ${topic}`} class="wide" onClose={onClose}>
@@ -138,12 +140,12 @@ export function FormatDialog({
             onChange={(wrapper) => setWrappers(wrapper === '' ? [] : [wrapper])}
           />
         </div>
-        {messages.length > 1 && (
+        {messageNames.length > 1 && (
           <SelectField
             label="Message"
             hint={sanitizeLine(shownMessage)}
             value={shownMessage}
-            options={messages.map(
+            options={messageNames.map(
               (messageName) => [messageName, formatMessageName(messageName)] as const,
             )}
             onChange={setMessage}
@@ -177,7 +179,7 @@ export function FormatDialog({
                     key={schemaFile.name}
                     type="button"
                     aria-label={`Remove ${sanitizeLine(schemaFile.name || file)}`}
-                    onClick={() => setFiles(files.filter((other) => other !== schemaFile))}
+                    onClick={() => setFiles(files.filter((otherFile) => otherFile !== schemaFile))}
                   >
                     <bdi class="mono name">{sanitizeLine(schemaFile.name || file)}</bdi>
                     <span class="dim">✕</span>
@@ -244,13 +246,13 @@ async function testFormat(
 ): Promise<FormatTestResult> {
   if (candidateFormat.schema?.trim() === '') return { verdict: '', isError: false };
 
-  let messages: readonly string[] = [];
+  let messageNames: readonly string[] = [];
   try {
-    messages = await listProtobufMessages(candidateFormat);
-    const matchingMessage = messages.find((messageName) =>
+    messageNames = await listProtobufMessages(candidateFormat);
+    const matchingMessage = messageNames.find((messageName) =>
       `.${messageName}`.endsWith(`.${candidateFormat.message}`),
     );
-    const message = matchingMessage ?? (messages.length > 1 ? messages[0] : undefined);
+    const message = matchingMessage ?? (messageNames.length > 1 ? messageNames[0] : undefined);
 
     const format = {
       ...candidateFormat,
@@ -259,7 +261,7 @@ async function testFormat(
     };
     // Only the error matters: this finds a broken schema even if the topic has no records.
     await createRecordDraft(format);
-    if (samples.length === 0) return { format, messages, verdict: '', isError: false };
+    if (samples.length === 0) return { format, messageNames, verdict: '', isError: false };
 
     const decodedSamples = await Promise.all(
       samples.map((sample) => decodeContent({ ...sample, format })),
@@ -273,11 +275,11 @@ async function testFormat(
 
     return {
       format,
-      messages,
+      messageNames,
       verdict: verdict.slice(0, MAX_VERDICT_CHARS),
       isError: failedSamples.length > 0,
     };
   } catch (error) {
-    return { messages, verdict: getErrorMessage(error), isError: true };
+    return { messageNames, verdict: getErrorMessage(error), isError: true };
   }
 }

@@ -61,13 +61,13 @@ async function guessPartFormat(
   const binaryContents = contents.filter(
     ({ format }) => format === 'binary' || format === 'schema',
   );
-  const registrationFlags = await Promise.all(
+  const mayBeRegisteredResults = await Promise.all(
     binaryContents.map((content) => mayBeRegistered(content, samples[0]?.subject)),
   );
-  if (registrationFlags.every(Boolean)) return undefined;
+  if (mayBeRegisteredResults.every(Boolean)) return undefined;
 
   const bytes = contents.map((content) => content.bytes);
-  const format = registrationFlags.includes(true) ? undefined : guessDataFormat(bytes, part);
+  const format = mayBeRegisteredResults.includes(true) ? undefined : guessDataFormat(bytes, part);
   if (format === undefined) return {};
 
   const decodedSamples = await Promise.all(

@@ -90,13 +90,13 @@ export function MessageDetail({
           )}
           <RecordContent
             title="Key"
-            encoded={toEncodedContent(message, 'key', { topic, formats })}
+            encodedContent={toEncodedContent(message, 'key', { topic, formats })}
             fileName={`${topic}-${id}-key`}
             fieldSelection={createFieldSelection('key')}
           />
           <RecordContent
             title="Value"
-            encoded={toEncodedContent(message, 'value', { topic, formats })}
+            encodedContent={toEncodedContent(message, 'value', { topic, formats })}
             fileName={`${topic}-${id}`}
             fieldSelection={createFieldSelection('value')}
           />
@@ -110,8 +110,8 @@ export function MessageDetail({
               <RecordContent
                 key={index}
                 title={sanitizeText(header.key)}
-                header={header.key}
-                encoded={{ base64: header.value }}
+                headerName={header.key}
+                encodedContent={{ base64: header.value }}
                 fileName={`${topic}-${id}-header-${index}`}
                 fieldSelection={createFieldSelection('headers')}
               />

@@ -57,7 +57,7 @@ export class MessageReader {
   isAtEnd = false;
   /** Whether the list ends although the topic has further records. */
   isFull = false;
-  isBusy = false;
+  isLoading = false;
   /** True after the user has stopped a search. */
   isStopped = false;
   error: Error | undefined;
@@ -94,7 +94,7 @@ export class MessageReader {
   }
 
   /** Applies to the pages and streams that are requested from now on. */
-  setColumns(hasColumns: boolean): void {
+  setHasColumns(hasColumns: boolean): void {
     this.#query = { ...this.#query, hasColumns };
   }
 
@@ -106,7 +106,7 @@ export class MessageReader {
    * Whether a row was truncated at a lower limit than the current one. The limits differ by more
    * than base64 adds.
    */
-  get hasOverTruncatedValues(): boolean {
+  get hasValuesCutAtLowerLimit(): boolean {
     return this.#shortestTruncatedLength < this.maxValueBytes;
   }
 
@@ -119,9 +119,9 @@ export class MessageReader {
   }
 
   async loadMore(): Promise<void> {
-    if (this.isBusy || this.isAtEnd || this.isStopped || this.error !== undefined) return;
+    if (this.isLoading || this.isAtEnd || this.isStopped || this.error !== undefined) return;
 
-    this.isBusy = true;
+    this.isLoading = true;
     this.#onChange();
 
     const targetRowCount = this.rows.length + MIN_NEW_ROWS_PER_LOAD;
@@ -134,7 +134,7 @@ export class MessageReader {
       } while (needsMoreRows());
     });
 
-    this.isBusy = false;
+    this.isLoading = false;
     if (!this.#closeController.signal.aborted) this.#onChange();
   }
 
@@ -198,7 +198,7 @@ export class MessageReader {
   }
 
   /** Reads pages only after the live stream is open, so that no message is missed between them. */
-  async watch(signal: AbortSignal): Promise<void> {
+  async watchLiveMessages(signal: AbortSignal): Promise<void> {
     await this.#runCatchingErrors(() =>
       streamLiveMessages(
         this.#query,

@@ -34,7 +34,7 @@ export interface EncodedContent {
   /** Selects the context of the schema's id. */
   readonly subject?: string | undefined;
   /** Only if the bytes are truncated. */
-  readonly wholeSize?: number | undefined;
+  readonly fullSizeBytes?: number | undefined;
 }
 
 export interface TopicWithFormats {
@@ -51,7 +51,7 @@ export const toEncodedContent = (
   format: formats?.[part],
   schemaHeader: findSchemaHeader(message, part),
   subject: `${topic}-${part}`,
-  wholeSize: part === 'value' ? message.valueSize : undefined,
+  fullSizeBytes: part === 'value' ? message.valueSize : undefined,
 });
 
 export const toMessageId = ({ partition, offset }: Pick<Message, 'partition' | 'offset'>): string =>

@@ -47,10 +47,10 @@ export function MessagesView({ topic }: { readonly topic: TopicDescription }): J
     [chosenFormats.key.format, chosenFormats.value.format],
   );
 
-  const fields = useChosenColumns(topic.name);
+  const fieldColumns = useChosenColumns(topic.name);
   const columns = useMemo(
-    () => buildColumns({ topic: topic.name, formats }, fields),
-    [topic.name, formats, fields],
+    () => buildColumns({ topic: topic.name, formats }, fieldColumns),
+    [topic.name, formats, fieldColumns],
   );
 
   const {
@@ -106,11 +106,11 @@ export function MessagesView({ topic }: { readonly topic: TopicDescription }): J
     () => new MessageReader(messageQuery, isLive, () => forceRender(undefined)),
     [messageQuery, reloadCount],
   );
-  reader.setColumns(fields.some(({ path }) => path?.root === 'value'));
+  reader.setHasColumns(fieldColumns.some(({ parsedPath }) => parsedPath?.root === 'value'));
 
   useEffect(() => {
-    if (reader.hasOverTruncatedValues) reload(undefined);
-  }, [reader, reader.hasOverTruncatedValues]);
+    if (reader.hasValuesCutAtLowerLimit) reload(undefined);
+  }, [reader, reader.hasValuesCutAtLowerLimit]);
   useEffect(() => setPaused(false), [isLive]);
   useEffect(() => {
     if (!isLive) void reader.loadMore();
@@ -123,19 +123,20 @@ export function MessagesView({ topic }: { readonly topic: TopicDescription }): J
     .join();
   useEffect(() => {
     const abortController = new AbortController();
-    if (isLive) void reader.watch(abortController.signal);
+    if (isLive) void reader.watchLiveMessages(abortController.signal);
     return () => abortController.abort();
   }, [reader, leadersKey, reader.maxValueBytes]);
 
-  const missedPartitions = useMemo(() => new Set<number>(), [reader]);
+  const partitionsSeenWithoutLeader = useMemo(() => new Set<number>(), [reader]);
   for (const partitionInfo of topic.partitions) {
-    if (partitionInfo.endOffset === null) missedPartitions.add(partitionInfo.partition);
+    if (partitionInfo.endOffset === null) partitionsSeenWithoutLeader.add(partitionInfo.partition);
   }
   const isLeaderBack =
     !isLive &&
     topic.partitions.some(
       (partitionInfo) =>
-        partitionInfo.endOffset !== null && missedPartitions.has(partitionInfo.partition),
+        partitionInfo.endOffset !== null &&
+        partitionsSeenWithoutLeader.has(partitionInfo.partition),
     );
   const mayLackRecords =
     isLeaderBack || (reader.unresponsiveBrokerIds !== undefined && topic.uncounted === undefined);
@@ -164,7 +165,7 @@ export function MessagesView({ topic }: { readonly topic: TopicDescription }): J
         isPaused={isPaused}
         onPause={setPaused}
         messageQuery={messageQuery}
-        columns={fields}
+        columns={fieldColumns}
       >
         {!topic.isInternal &&
           RECORD_PARTS.map((part) => (
@@ -179,8 +180,8 @@ export function MessagesView({ topic }: { readonly topic: TopicDescription }): J
       {!topic.isInternal && (
         <FormatNotices messageQuery={messageQuery} chosenFormats={chosenFormats} reader={reader} />
       )}
-      <UncommittedRecordsNotice topic={topic} isShown={isUncommitted} />
-      <SearchProgress reader={reader} total={countRecords(topic, partition)} />
+      <UncommittedRecordsNotice topic={topic} includesUncommitted={isUncommitted} />
+      <SearchProgress reader={reader} totalRecords={countRecords(topic, partition)} />
       <UndecodableNotice
         undecodableCount={reader.undecodableCount}
         firstUndecodable={reader.firstUndecodable}
@@ -218,7 +219,7 @@ export function MessagesView({ topic }: { readonly topic: TopicDescription }): J
               reader={reader}
               topic={topic}
               isLive={isLive}
-              isPartial={missedPartitions.size > 0}
+              isPartial={partitionsSeenWithoutLeader.size > 0}
             />
           }
         />
@@ -243,7 +244,7 @@ export function MessagesView({ topic }: { readonly topic: TopicDescription }): J
           {reader.isFull && '. The list is full: narrow the filters, or save the messages'}
         </span>
         <PendingRowsNotice rows={rows} rowNoun="message" pauseReason={pauseReason} />
-        {reader.isBusy && <span class="dim">reading …</span>}
+        {reader.isLoading && <span class="dim">reading …</span>}
       </footer>
       {isProducing && (
         <LazyProduceDialog
@@ -284,7 +285,7 @@ function EmptyMessageList({
   isLive,
   isPartial,
 }: EmptyMessageListProps): JSX.Element | null {
-  if (!reader.hasLoadedFirstPage || reader.isBusy || reader.error !== undefined) return null;
+  if (!reader.hasLoadedFirstPage || reader.isLoading || reader.error !== undefined) return null;
   if (isLive) return <EmptyState title="Waiting for new messages" />;
   if (isPartial && reader.searchedCount === 0) return <EmptyState title="No records were read" />;
   if (topic.records === 0) return <EmptyState title={`${topic.name} is empty`} />;
@@ -312,7 +313,7 @@ const BUILT_IN_COLUMN_TITLES = ['Time', 'Partition', 'Offset', 'Key', 'Value'];
 
 const buildColumns = (
   topic: TopicWithFormats,
-  fields: readonly FieldColumn[],
+  fieldColumns: readonly FieldColumn[],
 ): readonly Column<Message>[] => [
   {
     title: 'Time',
@@ -336,27 +337,32 @@ const buildColumns = (
     renderCell: (message) => (
       <Preview
         encoded={toEncodedContent(message, 'key', topic)}
-        decoded={getDecodedPart(message.decoded, 'key')}
+        decodedByBroker={getDecodedPart(message.decoded, 'key')}
       />
     ),
   },
-  ...fields.flatMap((field): Column<Message>[] => {
-    const { path } = field;
-    if (path === undefined) return [];
+  ...fieldColumns.flatMap((field): Column<Message>[] => {
+    const { parsedPath } = field;
+    if (parsedPath === undefined) return [];
 
     const renderCell = (message: Message): JSX.Element => {
-      if (path.root !== 'headers') {
-        return <FieldPreview encoded={toEncodedContent(message, path.root, topic)} path={path} />;
+      if (parsedPath.root !== 'headers') {
+        return (
+          <FieldPreview
+            encoded={toEncodedContent(message, parsedPath.root, topic)}
+            path={parsedPath}
+          />
+        );
       }
 
-      const header = findHeaderByPath(message.headers, path);
+      const header = findHeaderByPath(message.headers, parsedPath);
       return header === undefined ? <span class="dim">–</span> : <HeaderPreview header={header} />;
     };
 
     return [
       {
-        title: sanitizeLine(buildColumnTitle(field, fields, BUILT_IN_COLUMN_TITLES)),
-        hint: sanitizeLine(field.text),
+        title: sanitizeLine(buildColumnTitle(field, fieldColumns, BUILT_IN_COLUMN_TITLES)),
+        hint: sanitizeLine(field.columnPath),
         growFactor: 1,
         renderCell,
       },
@@ -365,14 +371,14 @@ const buildColumns = (
   {
     title: 'Value',
     growFactor: 4,
-    isLowPriority: fields.length > 0,
+    isLowPriority: fieldColumns.length > 0,
     renderCell: (message) => (
       <>
         {message.transaction !== undefined && <span class="tag before">{message.transaction}</span>}
         <Preview
           encoded={toEncodedContent(message, 'value', topic)}
-          decoded={getDecodedPart(message.decoded, 'value')}
-          isWide={fields.length === 0}
+          decodedByBroker={getDecodedPart(message.decoded, 'value')}
+          isWide={fieldColumns.length === 0}
         />
       </>
     ),

@@ -15,12 +15,12 @@ import { usePolledResource } from '../watching.ts';
 interface UncommittedRecordsNoticeProps {
   readonly topic: TopicDescription;
   /** Whether the list contains uncommitted records. */
-  readonly isShown: boolean;
+  readonly includesUncommitted: boolean;
 }
 
 export function UncommittedRecordsNotice({
   topic,
-  isShown,
+  includesUncommitted,
 }: UncommittedRecordsNoticeProps): JSX.Element | null {
   const blockedRecordCount = topic.partitions.reduce(
     (sum, { highWatermark, lastStableOffset }) =>
@@ -31,7 +31,7 @@ export function UncommittedRecordsNotice({
   const path =
     blockedRecordCount > 0 ? encodeApiPath`topics/${topic.name}/transactions` : undefined;
   const { transactions = [] } = usePolledResource<OpenTransactions>(path).value ?? {};
-  if (blockedRecordCount === 0 && !isShown) return null;
+  if (blockedRecordCount === 0 && !includesUncommitted) return null;
 
   const describeBlockedRecords = (): string => {
     const recordsText = formatCountWithNoun(blockedRecordCount, 'record');
@@ -46,8 +46,10 @@ export function UncommittedRecordsNotice({
           ? 'The list includes the records of aborted transactions'
           : describeBlockedRecords()}
       </span>
-      <button onClick={() => updateQueryParams({ uncommitted: isShown ? undefined : 'yes' })}>
-        {isShown
+      <button
+        onClick={() => updateQueryParams({ uncommitted: includesUncommitted ? undefined : 'yes' })}
+      >
+        {includesUncommitted
           ? 'Show only committed records'
           : pluralize(blockedRecordCount, 'Show it', 'Show them')}
       </button>

@@ -17,20 +17,20 @@ const MAX_PREVIEW_CHARS = 400;
 interface PreviewProps {
   readonly encoded: EncodedContent;
   /** The decoded contents of a record in an internal topic, which the broker decodes. */
-  readonly decoded?: unknown;
+  readonly decodedByBroker?: unknown;
   /** Whether the column is wide enough for a label before the payload of an envelope. */
   readonly isWide?: boolean;
 }
 
-export function Preview({ encoded, decoded, isWide = false }: PreviewProps): JSX.Element {
+export function Preview({ encoded, decodedByBroker, isWide = false }: PreviewProps): JSX.Element {
   const { base64, schemaHeader, format } = encoded;
   const content = useMemo(() => detectFormat(base64, schemaHeader), [base64, schemaHeader]);
   const payload = useMemo(
-    () => extractConnectPayload(content.text, encoded.wholeSize === undefined),
+    () => extractConnectPayload(content.text, encoded.fullSizeBytes === undefined),
     [content],
   );
 
-  if (decoded !== undefined) return <Text text={JSON.stringify(decoded)} />;
+  if (decodedByBroker !== undefined) return <Text text={JSON.stringify(decodedByBroker)} />;
   if (payload !== undefined && format === undefined) {
     return (
       <span title="The schema of the Kafka Connect envelope is left out">
@@ -53,13 +53,13 @@ export function FieldPreview({
   readonly encoded: EncodedContent;
   readonly path: FieldPath;
 }): JSX.Element | null {
-  const { base64, schemaHeader, format, wholeSize } = encoded;
+  const { base64, schemaHeader, format, fullSizeBytes } = encoded;
   const content = useMemo(() => detectFormat(base64, schemaHeader), [base64, schemaHeader]);
   const { text: json = content.text, jsonNames, problem } = useDecodedContent(encoded, content);
   const text = useMemo(() => formatFieldValue(json, path, jsonNames), [json, path]);
 
   if (text !== undefined) return <Text text={text} />;
-  if (wholeSize !== undefined) {
+  if (fullSizeBytes !== undefined) {
     return (
       <span class="dim" title="Open the record to see this field">
         too long
@@ -110,7 +110,7 @@ function DecodedPreview({
   readonly content: DetectedContent;
 }): JSX.Element {
   const { text, problem } = useDecodedContent(encoded, content);
-  const { format, wholeSize } = encoded;
+  const { format, fullSizeBytes } = encoded;
 
   if (text) return <Text text={text} />;
   if (text === '') return <span class="mono dim">empty</span>;
@@ -132,6 +132,6 @@ function DecodedPreview({
 
   const isReadable =
     content.text !== '' && format !== undefined && (isText(format) || format.name === 'json');
-  if (wholeSize === undefined || isReadable) return <DetectedPreview content={content} />;
-  return <span class="dim">{formatBytes(wholeSize)}: open the record to decode it</span>;
+  if (fullSizeBytes === undefined || isReadable) return <DetectedPreview content={content} />;
+  return <span class="dim">{formatBytes(fullSizeBytes)}: open the record to decode it</span>;
 }

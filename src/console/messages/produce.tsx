@@ -78,7 +78,7 @@ export function Produce(props: ProduceProps): JSX.Element {
         onClose={onClose}
         isDisabled={key === undefined || value === undefined}
       >
-        <PartField
+        <KeyOrValueField
           label="Key"
           subject={`${topic.name}-key`}
           format={formats.key}
@@ -87,7 +87,7 @@ export function Produce(props: ProduceProps): JSX.Element {
           rows={1}
           onChange={setKey}
         />
-        <PartField
+        <KeyOrValueField
           label="Value"
           subject={`${topic.name}-value`}
           format={formats.value}
@@ -138,7 +138,7 @@ const RecordEditor = createLazyComponent(
 const NO_SUBJECTS: readonly string[] = [];
 const MAX_SUBJECTS = 500;
 
-interface PartFieldProps extends Omit<BytesFieldProps, 'base64' | 'onChange'> {
+interface KeyOrValueFieldProps extends Omit<BytesFieldProps, 'base64' | 'onChange'> {
   /** The subject that serializers use for this part of the topic's records. */
   readonly subject: string;
   readonly format: DataFormat | undefined;
@@ -149,14 +149,14 @@ interface PartFieldProps extends Omit<BytesFieldProps, 'base64' | 'onChange'> {
 }
 
 /** A key or value: text, or JSON that is written with a schema or in the chosen format. */
-function PartField({
+function KeyOrValueField({
   subject,
   format,
   base64,
   originalBase64,
   onChange,
-  ...field
-}: PartFieldProps): JSX.Element {
+  ...fieldProps
+}: KeyOrValueFieldProps): JSX.Element {
   const subjects = useSubjects();
   const originalContent = useMemo(() => detectFormat(originalBase64), [originalBase64]);
   const hasOriginalSchema =
@@ -164,11 +164,11 @@ function PartField({
     originalContent.format === 'schema' &&
     typeof originalContent.schema?.id === 'number';
   const [selectedSchema, setSelectedSchema] = useState<string | undefined>();
-  const hasFormat = format !== undefined && canEncode(format);
+  const hasEncodableFormat = format !== undefined && canEncode(format);
 
   const getDefaultSchema = (): string => {
     if (format !== undefined) {
-      return hasFormat && originalBase64 !== null ? CHOSEN_FORMAT_OPTION : '';
+      return hasEncodableFormat && originalBase64 !== null ? CHOSEN_FORMAT_OPTION : '';
     }
     if (hasOriginalSchema) return ORIGINAL_SCHEMA_OPTION;
     return originalBase64 === undefined && subjects.includes(subject) ? subject : '';
@@ -176,7 +176,7 @@ function PartField({
 
   const schema = selectedSchema ?? getDefaultSchema();
   const getSortPriority = (name: string): number => Number(name === subject);
-  const names = subjects
+  const listedSubjects = subjects
     .toSorted((a, b) => getSortPriority(b) - getSortPriority(a))
     .slice(0, MAX_SUBJECTS);
 
@@ -188,17 +188,18 @@ function PartField({
   };
 
   const schemaOptions: (readonly [string, string])[] = [
-    ['', hasFormat ? 'As plain text' : 'Without a schema'],
+    ['', hasEncodableFormat ? 'As plain text' : 'Without a schema'],
   ];
-  if (hasFormat) schemaOptions.push([CHOSEN_FORMAT_OPTION, `As ${buildFormatTitle(format)}`]);
+  if (hasEncodableFormat)
+    schemaOptions.push([CHOSEN_FORMAT_OPTION, `As ${buildFormatTitle(format)}`]);
   if (hasOriginalSchema) {
     schemaOptions.push([ORIGINAL_SCHEMA_OPTION, `Schema ${originalContent.schema?.id}`]);
   }
-  for (const name of names) schemaOptions.push([name, sanitizeLine(name)]);
+  for (const name of listedSubjects) schemaOptions.push([name, sanitizeLine(name)]);
 
-  const schemaSelect = (names.length > 0 || hasOriginalSchema || hasFormat) && (
+  const schemaSelect = (listedSubjects.length > 0 || hasOriginalSchema || hasEncodableFormat) && (
     <Select
-      aria-label={`Schema of the ${field.label.toLowerCase()}`}
+      aria-label={`Schema of the ${fieldProps.label.toLowerCase()}`}
       value={schema}
       options={schemaOptions}
       onChange={selectSchema}
@@ -214,12 +215,12 @@ function PartField({
     const editsOriginal = schema === ORIGINAL_SCHEMA_OPTION || schema === CHOSEN_FORMAT_OPTION;
     return (
       <RecordEditor
-        {...field}
+        {...fieldProps}
         key={schema}
         source={schema === CHOSEN_FORMAT_OPTION && format !== undefined ? format : schema}
         base64={editsOriginal ? (originalBase64 ?? null) : null}
         onChange={onChange}
-        onNull={() => setRawValue(null)}
+        onSetNull={() => setRawValue(null)}
       >
         {schemaSelect}
       </RecordEditor>
@@ -227,12 +228,12 @@ function PartField({
   }
 
   const hint =
-    format === undefined || hasFormat
+    format === undefined || hasEncodableFormat
       ? undefined
       : 'Writes plain text. To write Protobuf, choose its .proto file as the format';
   return (
     <>
-      <BytesField {...field} hint={hint} base64={base64 ?? null} onChange={setRawValue} />
+      <BytesField {...fieldProps} hint={hint} base64={base64 ?? null} onChange={setRawValue} />
       {schemaSelect && <div class="fields">{schemaSelect}</div>}
     </>
   );

@@ -74,10 +74,10 @@ function IncompleteSaveDialog({
   readonly result: SaveMessagesResult;
   onClose(): void;
 }): JSX.Element {
-  const { messages, omittedCount, undecodedCount } = result;
+  const { savedCount, omittedCount, undecodedCount } = result;
 
   return (
-    <Dialog title={`Saved ${formatCountWithNoun(messages, 'message')}`} onClose={onClose}>
+    <Dialog title={`Saved ${formatCountWithNoun(savedCount, 'message')}`} onClose={onClose}>
       <div class="form">
         {omittedCount > 0 && (
           <p>

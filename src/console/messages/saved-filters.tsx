@@ -23,7 +23,7 @@ const areFiltersEqual = (a: Filters, b: Filters): boolean =>
 /** Hidden while there is nothing to save or to apply. */
 export function SavedFilters({ topic }: { readonly topic: string }): JSX.Element | null {
   const [filtersByName, setFiltersByName] = useState(() => loadSavedFilters(topic));
-  const [isNaming, setNaming] = useState(false);
+  const [isNameDialogOpen, setNameDialogOpen] = useState(false);
   const [name, setName] = useState('');
 
   const { path, query } = currentLocation.value;
@@ -61,19 +61,19 @@ export function SavedFilters({ topic }: { readonly topic: string }): JSX.Element
       },
     });
   } else if (isFiltered) {
-    items.push({ text: 'Save these filters …', run: () => setNaming(true) });
+    items.push({ text: 'Save these filters …', run: () => setNameDialogOpen(true) });
   }
 
   return (
     <>
       <Menu title={activeName ?? 'Saved filters'} label="Saved filters" items={items} />
-      {isNaming && (
-        <Dialog title="Save these filters" onClose={() => setNaming(false)}>
+      {isNameDialogOpen && (
+        <Dialog title="Save these filters" onClose={() => setNameDialogOpen(false)}>
           <ChangeForm
             label="Save"
             isLocal
             onSubmit={async () => storeFilters(new Map([...filtersByName, [name, filters]]))}
-            onClose={() => setNaming(false)}
+            onClose={() => setNameDialogOpen(false)}
             isDisabled={name.trim() === ''}
           >
             <TextField

@@ -27,14 +27,14 @@ const PAGE_SIZE = 5000;
 export type FileType = 'csv' | 'jsonl';
 
 export interface SaveMessagesResult {
-  readonly messages: number;
+  readonly savedCount: number;
   /** Number of records that the filters could not decide on, which are not in the file. */
   readonly omittedCount: number;
   /** Number of records in the file whose key or value cannot be decoded. */
   readonly undecodedCount: number;
 }
 
-interface Columns {
+interface WithFieldColumns {
   /** A table has these columns after its usual ones. */
   readonly columns: readonly FieldColumn[];
 }
@@ -50,7 +50,7 @@ interface ExportLine {
  * so far.
  */
 export async function saveMessages(
-  requestedQuery: MessageQuery & Columns,
+  requestedQuery: MessageQuery & WithFieldColumns,
   type: FileType,
   signal: AbortSignal,
   onProgress: (messages: number) => void,
@@ -63,13 +63,13 @@ export async function saveMessages(
       : requestedQuery;
   const formatLine = isCsv ? formatCsvRow : formatJsonLine;
 
-  const fields = messageQuery.columns.flatMap(({ text, path }) =>
-    path === undefined ? [] : [text],
+  const fieldPaths = messageQuery.columns.flatMap(({ columnPath, parsedPath }) =>
+    parsedPath === undefined ? [] : [columnPath],
   );
-  const columnTitles = ['time', 'partition', 'offset', 'key', 'value', 'headers', ...fields];
+  const columnTitles = ['time', 'partition', 'offset', 'key', 'value', 'headers', ...fieldPaths];
   const blobs = isCsv ? [new Blob([formatCsvRows([columnTitles])])] : [];
 
-  const result = { messages: 0, omittedCount: 0, undecodedCount: 0 };
+  const result = { savedCount: 0, omittedCount: 0, undecodedCount: 0 };
   let nextCursor: string | undefined;
   do {
     const page = await fetchMessagePage(messageQuery, {
@@ -83,10 +83,10 @@ export async function saveMessages(
     );
     blobs.push(new Blob([lines.map(({ text }) => text).join('')]));
 
-    result.messages += lines.length;
+    result.savedCount += lines.length;
     result.omittedCount += page.undecodable.length;
     result.undecodedCount += lines.filter(({ isUndecoded }) => isUndecoded).length;
-    onProgress(result.messages);
+    onProgress(result.savedCount);
     nextCursor = page.next;
   } while (nextCursor !== undefined);
 
@@ -97,7 +97,7 @@ export async function saveMessages(
 
 async function formatCsvRow(
   message: Message,
-  topic: TopicWithFormats & Columns,
+  topic: TopicWithFormats & WithFieldColumns,
 ): Promise<ExportLine> {
   const { timestamp, partition, offset, headers } = message;
   const time = new Date(timestamp);
@@ -111,7 +111,7 @@ async function formatCsvRow(
       if (numericText !== undefined) return { key, text: numericText };
 
       const decodedValue = await decodePart({ base64: value }, true);
-      return { key, text: decodedValue.text() };
+      return { key, text: decodedValue.toText() };
     }),
   );
 
@@ -119,13 +119,14 @@ async function formatCsvRow(
     Number.isNaN(time.getTime()) ? String(timestamp) : time.toISOString(),
     String(partition),
     String(offset),
-    ...decodedParts.map(({ text }) => text()),
+    ...decodedParts.map(({ toText }) => toText()),
     decodedHeaders.map(({ key, text }) => `${key}=${text}`).join('; '),
-    ...topic.columns.flatMap(({ path }) => {
-      if (path === undefined) return [];
-      if (path.root === 'headers') return [findHeaderByPath(decodedHeaders, path)?.text ?? ''];
-      const part = decodedParts[RECORD_PARTS.indexOf(path.root)];
-      return part ? [formatFieldValue(part.text(), path, part.jsonNames) ?? ''] : [];
+    ...topic.columns.flatMap(({ parsedPath }) => {
+      if (parsedPath === undefined) return [];
+      if (parsedPath.root === 'headers')
+        return [findHeaderByPath(decodedHeaders, parsedPath)?.text ?? ''];
+      const part = decodedParts[RECORD_PARTS.indexOf(parsedPath.root)];
+      return part ? [formatFieldValue(part.toText(), parsedPath, part.jsonNames) ?? ''] : [];
     }),
   ];
 
@@ -199,7 +200,7 @@ interface DecodedPart {
   readonly jsonNames: JsonNamePairs | undefined;
   readonly problem: string | undefined;
   readonly isUndecoded: boolean;
-  text(): string;
+  toText(): string;
 }
 
 async function decodePart(encoded: EncodedContent, isReadable: boolean): Promise<DecodedPart> {
@@ -214,7 +215,7 @@ async function decodePart(encoded: EncodedContent, isReadable: boolean): Promise
     jsonNames,
     problem,
     isUndecoded,
-    text: () =>
+    toText: () =>
       text ?? (isUndecoded || content.text === '' ? formatHex(bytes, bytes.length) : content.text),
   };
 }

@@ -35,10 +35,10 @@ export async function readFiles(files: readonly File[]): Promise<readonly Schema
     );
   }
 
-  const size = files.reduce((sum, file) => sum + file.size, 0);
-  if (size > MAX_TOTAL_FILE_BYTES) {
+  const totalBytes = files.reduce((sum, file) => sum + file.size, 0);
+  if (totalBytes > MAX_TOTAL_FILE_BYTES) {
     throw new Error(
-      `The files have ${formatBytes(size)}; choose at most ${formatBytes(MAX_TOTAL_FILE_BYTES)}`,
+      `The files have ${formatBytes(totalBytes)}; choose at most ${formatBytes(MAX_TOTAL_FILE_BYTES)}`,
     );
   }
 
@@ -53,7 +53,7 @@ export const isProtobuf = (file: SchemaFile | undefined): boolean =>
 interface SchemaFileOutline {
   readonly file: SchemaFile;
   /** What other files call it: Protobuf imports a file, and Avro refers to the types in it. */
-  readonly names: readonly string[];
+  readonly importableNames: readonly string[];
   readonly imports: readonly string[];
 }
 
@@ -66,15 +66,18 @@ const outlineFiles = (
       const outline = await parseSchemaOutline(file.schema, isAvro).catch(() => undefined);
       const { messages = [], imports = [] } = outline ?? {};
       return isAvro
-        ? { file, names: messages, imports }
-        : { file, names: [file.name], imports: imports.map(getBaseName) };
+        ? { file, importableNames: messages, imports }
+        : { file, importableNames: [file.name], imports: imports.map(getBaseName) };
     }),
   );
 
 /** Within its namespace, an Avro type needs only its short name. */
-const dependsOn = ({ imports }: SchemaFileOutline, { file, names }: SchemaFileOutline): boolean =>
+const dependsOn = (
+  { imports }: SchemaFileOutline,
+  { file, importableNames }: SchemaFileOutline,
+): boolean =>
   imports.some((importName) =>
-    names.some(
+    importableNames.some(
       (name) => name === importName || (!isProtobuf(file) && name.endsWith(`.${importName}`)),
     ),
   );
@@ -101,11 +104,13 @@ export async function mergeSchemaFiles(
   });
 
   const addedOutlines = await outlineFiles(addedFiles, isAvro);
-  const addedNames = new Set(addedOutlines.flatMap(({ names }) => names));
+  const addedNames = new Set(addedOutlines.flatMap(({ importableNames }) => importableNames));
   const retainedOutlines = await outlineFiles(retainedFiles, isAvro);
   const allOutlines = [
     ...addedOutlines,
-    ...retainedOutlines.filter(({ names }) => !names.some((name) => addedNames.has(name))),
+    ...retainedOutlines.filter(
+      ({ importableNames }) => !importableNames.some((name) => addedNames.has(name)),
+    ),
   ];
 
   const getSortRank = (candidate: SchemaFileOutline): number => {

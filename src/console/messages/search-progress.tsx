@@ -17,15 +17,15 @@ const MAX_PROBLEM_CHARS = 300;
 interface SearchProgressProps {
   readonly reader: MessageReader;
   /** Number of records in the selected partitions. */
-  readonly total: number;
+  readonly totalRecords: number;
 }
 
 /** The first page of a search is quick, so nothing appears until it has been read. */
-export function SearchProgress({ reader, total }: SearchProgressProps): JSX.Element | null {
-  const { searchedCount, rows, isBusy, isStopped } = reader;
-  if (searchedCount <= rows.length || !(isBusy || isStopped)) return null;
+export function SearchProgress({ reader, totalRecords }: SearchProgressProps): JSX.Element | null {
+  const { searchedCount, rows, isLoading, isStopped } = reader;
+  if (searchedCount <= rows.length || !(isLoading || isStopped)) return null;
 
-  const progressMax = Math.max(total, searchedCount);
+  const progressMax = Math.max(totalRecords, searchedCount);
   return (
     <div class="notice">
       <progress max={progressMax} value={searchedCount} aria-label="Searched records" />

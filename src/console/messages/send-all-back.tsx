@@ -19,7 +19,7 @@ import { fetchMessagePage, produceRecord } from './source.ts';
 
 /** The letters of one dialog are kept in memory. */
 const MAX_DEAD_LETTERS = 10_000;
-const MAX_BYTES = 100_000_000;
+const MAX_LOADED_BYTES = 100_000_000;
 const PAGE_SIZE = 500;
 
 /**
@@ -69,7 +69,7 @@ export function ResendDeadLettersDialog({
   }, [name, topicId, includeAlreadySent]);
 
   const { deadLetters = [], hasMore = false, alreadySentCount = 0 } = searchResult ?? {};
-  const total = deadLetters.length;
+  const deadLetterCount = deadLetters.length;
 
   const sendDeadLetters = async (): Promise<void> => {
     if (includeAlreadySent && sentCount === 0) clearResendOffsets(topicId);
@@ -97,7 +97,7 @@ export function ResendDeadLettersDialog({
     const lostText = formatCountWithNoun(lostCount.current, 'record');
     const verb = pluralize(lostCount.current, 'exists', 'exist');
     const lostRecordsNote = lostCount.current === 0 ? '' : `. ${lostText} no longer ${verb}`;
-    const sentText = formatCountWithNoun(total - lostCount.current, 'record');
+    const sentText = formatCountWithNoun(deadLetterCount - lostCount.current, 'record');
     notify(`Sent ${sentText} back${lostRecordsNote}`);
   };
 
@@ -111,8 +111,8 @@ export function ResendDeadLettersDialog({
     <Dialog title={`Send the dead letters of ${name} back`} onClose={onClose}>
       {error !== undefined && <ErrorAlert error={error} />}
       <ChangeForm
-        label={`Send ${formatCountWithNoun(total - sentCount, 'record')} back`}
-        isDisabled={total === 0}
+        label={`Send ${formatCountWithNoun(deadLetterCount - sentCount, 'record')} back`}
+        isDisabled={deadLetterCount === 0}
         onSubmit={handleSubmit}
         onClose={onClose}
       >
@@ -122,8 +122,8 @@ export function ResendDeadLettersDialog({
         {searchResult !== undefined && <p>{describeSearchResult(searchResult)}</p>}
         {hasMore && (
           <p>
-            These are the first {formatNumber(total)} dead letters. Open this dialog again to send
-            the next ones.
+            These are the first {formatNumber(deadLetterCount)} dead letters. Open this dialog again
+            to send the next ones.
           </p>
         )}
         {(alreadySentCount > 0 || includeAlreadySent) && (
@@ -137,7 +137,7 @@ export function ResendDeadLettersDialog({
         )}
         {sentCount > 0 && (
           <p role="status">
-            Sent {formatNumber(sentCount)} of {formatNumber(total)}
+            Sent {formatNumber(sentCount)} of {formatNumber(deadLetterCount)}
           </p>
         )}
       </ChangeForm>
@@ -160,7 +160,7 @@ async function findDeadLetters(
 ): Promise<DeadLetterSearchResult> {
   const deadLetters: Message[] = [];
   let nextCursor: string | undefined;
-  let bytes = 0;
+  let loadedBytes = 0;
   let alreadySentCount = 0;
 
   do {
@@ -176,11 +176,15 @@ async function findDeadLetters(
         continue;
       }
       deadLetters.push(message);
-      bytes += message.value?.length ?? 0;
+      loadedBytes += message.value?.length ?? 0;
     }
 
     nextCursor = page.next;
-  } while (nextCursor !== undefined && deadLetters.length < MAX_DEAD_LETTERS && bytes < MAX_BYTES);
+  } while (
+    nextCursor !== undefined &&
+    deadLetters.length < MAX_DEAD_LETTERS &&
+    loadedBytes < MAX_LOADED_BYTES
+  );
 
   return { deadLetters, hasMore: nextCursor !== undefined, alreadySentCount };
 }

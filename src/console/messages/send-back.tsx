@@ -65,8 +65,8 @@ export async function restoreOriginalRecord(
     return { ...deadLetter, headers, partition };
   }
 
-  const original = await fetchFullMessage(topic, partition, offset);
-  if (original !== undefined) return original;
+  const originalRecord = await fetchFullMessage(topic, partition, offset);
+  if (originalRecord !== undefined) return originalRecord;
 
   throw new LostRecord(
     `The dead letter has no copy of the record, and ${topic} no longer has a record at offset ${offset}`,

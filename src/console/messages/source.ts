@@ -127,7 +127,7 @@ function throwBrokersUnresponsive(ids: string): never {
 }
 
 /** Size of a page with whole values. */
-const PAGE_BYTES = 4_000_000;
+const MAX_PAGE_BYTES = 4_000_000;
 
 export async function fetchMessagePage(
   messageQuery: MessageQuery,
@@ -146,7 +146,7 @@ export async function fetchMessagePage(
     query: {
       ...query,
       maxValueBytes: includeFullValues ? undefined : getMaxValueBytes(messageQuery, false),
-      maxBytes: needsByteLimit ? PAGE_BYTES : undefined,
+      maxBytes: needsByteLimit ? MAX_PAGE_BYTES : undefined,
       ...startPosition,
       limit,
       next: nextCursor,

@@ -34,13 +34,13 @@ export interface MessageFilterResult {
   readonly missingFields?: readonly MissingField[] | undefined;
 }
 
-type Search = Filters & TopicWithFormats;
+type MessageSearch = Filters & TopicWithFormats;
 
 const UTF8_DECODER = new TextDecoder();
 
 export async function filterUndecidedMessages(
   messages: readonly Message[],
-  search: Search,
+  search: MessageSearch,
 ): Promise<MessageFilterResult> {
   const matchesOtherFilters = createMessagePredicate({ ...search, exactKey: undefined });
   const matchesExactKey = await createExactKeyMatcher(search);
@@ -65,7 +65,7 @@ export async function filterUndecidedMessages(
 
 async function evaluateMessage(
   message: Message,
-  search: Search,
+  search: MessageSearch,
   matchesFilters: (record: FilterableMessage) => boolean,
   fieldTracker: MissingFieldTracker | undefined,
 ): Promise<boolean | UndecodableMessage> {
@@ -75,10 +75,10 @@ async function evaluateMessage(
     decodePart(message, 'value', search),
   ]);
 
-  let undecodable: UndecodableMessage | undefined;
+  let undecodableMessage: UndecodableMessage | undefined;
   // A part that cannot be decoded matters only if the filters come to read it.
   const readPartText = (part: RecordPart, { text, problem }: DecodedContent): string | null => {
-    if (problem !== undefined) undecodable ??= { partition, offset, part, problem };
+    if (problem !== undefined) undecodableMessage ??= { partition, offset, part, problem };
     return text ?? null;
   };
 
@@ -102,13 +102,13 @@ async function evaluateMessage(
   if (key.problem === undefined && value.problem === undefined) {
     fieldTracker?.observe(toMessageFields(filterInput));
   }
-  return undecodable ?? isMatching;
+  return undecodableMessage ?? isMatching;
 }
 
 async function decodePart(
   message: Message,
   part: RecordPart,
-  search: Search,
+  search: MessageSearch,
 ): Promise<DecodedContent> {
   if (message[part] === null || !filtersReadPart(search, part)) return {};
 
@@ -128,7 +128,7 @@ async function decodePart(
 async function createExactKeyMatcher({
   exactKey,
   formats,
-}: Search): Promise<(message: FilterableMessage) => boolean> {
+}: MessageSearch): Promise<(message: FilterableMessage) => boolean> {
   if (exactKey === undefined) return () => true;
   const format = formats?.key;
   if (format === undefined) return ({ key }) => key === exactKey;

@@ -10,12 +10,12 @@ import { notificationText } from './note.ts';
 import { TokenField } from './token-field.tsx';
 
 const NOTIFICATION_DURATION_MS = 5000;
-let timer: ReturnType<typeof setTimeout> | undefined;
+let notificationTimer: ReturnType<typeof setTimeout> | undefined;
 
 export function notify(text: string): void {
   notificationText.value = text;
-  clearTimeout(timer);
-  timer = setTimeout(() => {
+  clearTimeout(notificationTimer);
+  notificationTimer = setTimeout(() => {
     notificationText.value = undefined;
   }, NOTIFICATION_DURATION_MS);
 }
@@ -46,10 +46,10 @@ export function ChangeForm({
 }: ChangeFormProps): JSX.Element {
   const [error, setError] = useState<Error | undefined>();
   const [isBusy, setBusy] = useState(false);
-  const isClosed = useRef(false);
+  const isUnmounted = useRef(false);
   useEffect(
     () => () => {
-      isClosed.current = true;
+      isUnmounted.current = true;
     },
     [],
   );
@@ -66,7 +66,7 @@ export function ChangeForm({
       setBusy(false);
       setError(undefined);
       // After a cancellation, this would close the next dialog.
-      if (!isClosed.current) onClose?.();
+      if (!isUnmounted.current) onClose?.();
     } catch (caughtError) {
       setError(caughtError as Error);
       setBusy(false);

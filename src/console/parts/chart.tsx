@@ -7,11 +7,11 @@ import { formatTimeOfDay, formatNumber } from '../formatting.ts';
 interface ChartProps {
   readonly label: string;
   readonly timesMs: readonly number[];
-  readonly lines: ReadonlyMap<string, readonly (number | null)[]>;
+  readonly seriesByName: ReadonlyMap<string, readonly (number | null)[]>;
 }
 
 /** The stylesheet sets the height of a chart with its legend. */
-const LEGEND_HEIGHT = 28;
+const LEGEND_HEIGHT_PX = 28;
 const MIN_TIME_RANGE_SECONDS = 60;
 /** Fits both themes, because a change of the theme does not draw the chart again. */
 const GRID_COLOUR = '#8883';
@@ -31,14 +31,14 @@ const COLOURS = [
   '#d4504f',
 ];
 
-export function Chart({ label, timesMs, lines }: ChartProps): JSX.Element {
+export function Chart({ label, timesMs, seriesByName }: ChartProps): JSX.Element {
   const containerRef = useRef<HTMLDivElement>(null);
   const chart = useRef<uPlot | undefined>(undefined);
 
-  const names = [...lines.keys()];
+  const seriesNames = [...seriesByName.keys()];
   const data: uPlot.AlignedData = [
     timesMs.map((ms) => ms / 1000),
-    ...[...lines.values()].map((values) => [...values]),
+    ...[...seriesByName.values()].map((values) => [...values]),
   ];
   const latestData = useRef(data);
   latestData.current = data;
@@ -51,7 +51,11 @@ export function Chart({ label, timesMs, lines }: ChartProps): JSX.Element {
     const observer = new ResizeObserver(() => chart.current?.setSize(getPlotSize(element)));
     void import('uplot').then(({ default: UPlot }) => {
       if (isUnmounted) return;
-      chart.current = new UPlot(buildPlotOptions(names, element), latestData.current, element);
+      chart.current = new UPlot(
+        buildPlotOptions(seriesNames, element),
+        latestData.current,
+        element,
+      );
       observer.observe(element);
     });
 
@@ -61,7 +65,7 @@ export function Chart({ label, timesMs, lines }: ChartProps): JSX.Element {
       chart.current?.destroy();
       chart.current = undefined;
     };
-  }, [names.join('\n')]);
+  }, [seriesNames.join('\n')]);
 
   useEffect(() => chart.current?.setData(data), [timesMs]);
 
@@ -78,10 +82,10 @@ export function Chart({ label, timesMs, lines }: ChartProps): JSX.Element {
 
 const getPlotSize = ({ clientWidth, clientHeight }: HTMLElement) => ({
   width: clientWidth,
-  height: clientHeight - LEGEND_HEIGHT,
+  height: clientHeight - LEGEND_HEIGHT_PX,
 });
 
-function buildPlotOptions(names: readonly string[], element: HTMLElement): uPlot.Options {
+function buildPlotOptions(seriesNames: readonly string[], element: HTMLElement): uPlot.Options {
   const style = getComputedStyle(element);
   const axis: uPlot.Axis = {
     stroke: () => style.color,
@@ -92,7 +96,7 @@ function buildPlotOptions(names: readonly string[], element: HTMLElement): uPlot
   return {
     ...getPlotSize(element),
     cursor: { drag: { x: false, y: false } },
-    legend: { show: names.length <= COLOURS.length },
+    legend: { show: seriesNames.length <= COLOURS.length },
     scales: {
       // For a single sample, the library would propose a range of many days.
       x: {
@@ -120,7 +124,7 @@ function buildPlotOptions(names: readonly string[], element: HTMLElement): uPlot
     ],
     series: [
       { value: '{HH}:{mm}:{ss}' },
-      ...names.map((name, index) => ({
+      ...seriesNames.map((name, index) => ({
         label: name,
         stroke: COLOURS[index % COLOURS.length] ?? '',
         width: 1.5,

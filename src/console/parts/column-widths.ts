@@ -11,31 +11,31 @@ const MEASURE_THROTTLE_MS = 250;
 
 /** Starts again with narrow columns when `contentKey` changes. */
 export function useColumnWidths(
-  list: RefObject<HTMLElement | null>,
+  gridRef: RefObject<HTMLElement | null>,
   columns: readonly ColumnSize[],
   contentKey: string,
 ): void {
   useLayoutEffect(() => {
-    const grid = list.current;
-    const head = grid?.firstElementChild;
-    if (!grid || !head) return;
+    const grid = gridRef.current;
+    const headerRow = grid?.firstElementChild;
+    if (!grid || !headerRow) return;
 
     const measuredColumns = columns.map((column) => ({ ...column, contentWidth: 0 }));
     let timer: ReturnType<typeof setTimeout> | undefined;
     let hasChanged = false;
 
     const applyWidths = (): void => {
-      const { paddingLeft, columnGap } = getComputedStyle(head);
+      const { paddingLeft, columnGap } = getComputedStyle(headerRow);
       const paddingWidth = 2 * Number.parseFloat(paddingLeft);
       const gapsWidth = (columns.length - 1) * Number.parseFloat(columnGap);
-      const availableWidth = head.clientWidth - paddingWidth - gapsWidth;
+      const availableWidth = headerRow.clientWidth - paddingWidth - gapsWidth;
       grid.style.setProperty(
         '--columns',
         computeGridTemplateColumns(measuredColumns, availableWidth),
       );
     };
 
-    const measure = (): void => {
+    const measureColumns = (): void => {
       const rows = grid.querySelectorAll('.grid-head, .grid-row');
       grid.classList.add('is-measured');
       for (const { children } of rows) {
@@ -54,18 +54,18 @@ export function useColumnWidths(
 
     const onThrottleEnd = (): void => {
       timer = undefined;
-      if (hasChanged) measure();
+      if (hasChanged) measureColumns();
     };
 
     // Cells also change without the list, for example when a key has been decoded.
     const mutationObserver = new MutationObserver(() => {
       hasChanged = true;
-      if (timer === undefined) measure();
+      if (timer === undefined) measureColumns();
     });
     const resizeObserver = new ResizeObserver(applyWidths);
     mutationObserver.observe(grid, { subtree: true, childList: true, characterData: true });
     resizeObserver.observe(grid);
-    measure();
+    measureColumns();
 
     return () => {
       clearTimeout(timer);

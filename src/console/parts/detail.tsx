@@ -13,7 +13,7 @@ const ARROW_KEY_STEP_PX = 40;
  * The width that the user selected in pixels, for the details of all lists. The stylesheet sets the
  * limits.
  */
-const width = signal(Number(localStorage.getItem(WIDTH_STORAGE_KEY)) || undefined);
+const paneWidthPx = signal(Number(localStorage.getItem(WIDTH_STORAGE_KEY)) || undefined);
 
 interface DetailProps {
   /** Type of the row, for screen readers. */
@@ -34,7 +34,7 @@ export function Detail({ label, title, actions, error, children }: DetailProps):
       ref={pane}
       class="detail"
       aria-label={label}
-      style={{ '--width': width.value && `${width.value}px` }}
+      style={{ '--width': paneWidthPx.value && `${paneWidthPx.value}px` }}
     >
       <ResizeHandle pane={pane} />
       <header>
@@ -57,10 +57,10 @@ export function Detail({ label, title, actions, error, children }: DetailProps):
 
 /** The left edge of the details, which the user drags or moves with the arrow keys. */
 function ResizeHandle({ pane }: { readonly pane: RefObject<HTMLElement | null> }): JSX.Element {
-  const widen = (deltaPx: number): void => {
+  const widenPane = (deltaPx: number): void => {
     if (pane.current === null) return;
-    width.value = Math.round(pane.current.offsetWidth + deltaPx);
-    localStorage.setItem(WIDTH_STORAGE_KEY, String(width.value));
+    paneWidthPx.value = Math.round(pane.current.offsetWidth + deltaPx);
+    localStorage.setItem(WIDTH_STORAGE_KEY, String(paneWidthPx.value));
   };
 
   return (
@@ -74,12 +74,12 @@ function ResizeHandle({ pane }: { readonly pane: RefObject<HTMLElement | null> }
       onPointerDown={(event) => event.currentTarget.setPointerCapture(event.pointerId)}
       onPointerMove={(event) => {
         if (event.currentTarget.hasPointerCapture(event.pointerId)) {
-          widen(event.currentTarget.getBoundingClientRect().left - event.clientX);
+          widenPane(event.currentTarget.getBoundingClientRect().left - event.clientX);
         }
       }}
       onKeyDown={(event) => {
-        if (event.key === 'ArrowLeft') widen(ARROW_KEY_STEP_PX);
-        else if (event.key === 'ArrowRight') widen(-ARROW_KEY_STEP_PX);
+        if (event.key === 'ArrowLeft') widenPane(ARROW_KEY_STEP_PX);
+        else if (event.key === 'ArrowRight') widenPane(-ARROW_KEY_STEP_PX);
       }}
     />
   );

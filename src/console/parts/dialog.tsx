@@ -15,33 +15,33 @@ export function Dialog({
   onClose,
   children,
 }: DialogProps): JSX.Element {
-  const element = useRef<HTMLDialogElement>(null);
-  const id = useId();
+  const dialogRef = useRef<HTMLDialogElement>(null);
+  const titleId = useId();
 
   // A layout effect opens the dialog before the next key event, which the dialog must receive.
   useLayoutEffect(() => {
     const previouslyFocusedElement = document.activeElement;
-    element.current?.showModal();
+    dialogRef.current?.showModal();
 
     return () => {
       // Nothing outside a modal dialog can get the focus.
-      element.current?.remove();
+      dialogRef.current?.remove();
       if (previouslyFocusedElement instanceof HTMLElement) previouslyFocusedElement.focus();
     };
   }, []);
 
   return (
     <dialog
-      ref={element}
+      ref={dialogRef}
       class={`dialog ${className}`}
-      aria-labelledby={id}
+      aria-labelledby={titleId}
       onClose={onClose}
       onClick={(event) => {
-        if (event.target === element.current) element.current?.close();
+        if (event.target === dialogRef.current) dialogRef.current?.close();
       }}
     >
       <div class="dialog-inside">
-        <h2 id={id}>{title}</h2>
+        <h2 id={titleId}>{title}</h2>
         {children}
       </div>
     </dialog>

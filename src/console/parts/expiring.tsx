@@ -10,7 +10,7 @@ export interface ExpiringRecordsEstimate {
    * Undefined until the broker has responded. Infinite if it cannot count the records, so that the
    * user has to type the name.
    */
-  readonly records: number | undefined;
+  readonly recordCount: number | undefined;
   readonly note: JSX.Element | null;
 }
 
@@ -20,22 +20,24 @@ interface ExpiringList {
 
 /** `path` is a request to `expiring`. Undefined if the change cannot delete records. */
 export function useExpiringRecords(path: string | undefined): ExpiringRecordsEstimate {
-  const { value, error } = usePolledResource<ExpiringList>(isReadOnly ? undefined : path);
+  const { value: expiringList, error } = usePolledResource<ExpiringList>(
+    isReadOnly ? undefined : path,
+  );
 
   // The broker also refuses the change itself if its value is invalid.
   const isInvalid = error instanceof ControlError && error.status === 400;
-  if (path === undefined || isInvalid || isReadOnly) return { records: 0, note: null };
+  if (path === undefined || isInvalid || isReadOnly) return { recordCount: 0, note: null };
 
   if (error !== undefined) {
     const note = <p>The number of records that may be deleted is unknown: {error.message}</p>;
-    return { records: Number.POSITIVE_INFINITY, note };
+    return { recordCount: Number.POSITIVE_INFINITY, note };
   }
-  if (value === undefined) return { records: undefined, note: null };
+  if (expiringList === undefined) return { recordCount: undefined, note: null };
 
-  const records = value.topics.reduce((sum, topicEntry) => sum + topicEntry.records, 0);
-  if (records === 0) return { records, note: null };
+  const records = expiringList.topics.reduce((sum, topicEntry) => sum + topicEntry.records, 0);
+  if (records === 0) return { recordCount: records, note: null };
 
-  const topicTexts = value.topics.map(
+  const topicTexts = expiringList.topics.map(
     (topicEntry) => `${formatCountWithNoun(topicEntry.records, 'record')} of ${topicEntry.topic}`,
   );
   const note = (
@@ -44,5 +46,5 @@ export function useExpiringRecords(path: string | undefined): ExpiringRecordsEst
       {topicTexts.join(', ')}.
     </p>
   );
-  return { records, note };
+  return { recordCount: records, note };
 }

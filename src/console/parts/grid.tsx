@@ -54,12 +54,12 @@ interface GridProps<T> {
 
 const ROW_HEIGHT = { wide: 28, narrow: 40 };
 /** Rows rendered above and below the visible ones, so that a quick scroll shows no gap. */
-const OVERSCAN = 12;
+const OVERSCAN_ROWS = 12;
 const END_THRESHOLD_ROWS = 200;
 
 export function Grid<T>(props: GridProps<T>): JSX.Element {
   const { prependedCount = 0, onEndReached, onPauseChange, selectedKey, getRowKey } = props;
-  const scroller = useRef<HTMLDivElement>(null);
+  const scrollContainerRef = useRef<HTMLDivElement>(null);
   const [viewport, setViewport] = useState({ top: 0, height: 600 });
   const [isHovered, setHovered] = useState(false);
   const rows = useSortedRows(props, isHovered);
@@ -70,7 +70,7 @@ export function Grid<T>(props: GridProps<T>): JSX.Element {
   const latestActiveIndex = useRef(-1);
   const activeKey = useRef<string | undefined>(undefined);
 
-  const setActive = (index: number): void => {
+  const setActiveRow = (index: number): void => {
     const row = index < 0 ? undefined : getRowAt(rows, index);
     latestActiveIndex.current = index;
     activeKey.current = row === undefined ? undefined : getRowKey(row);
@@ -83,10 +83,10 @@ export function Grid<T>(props: GridProps<T>): JSX.Element {
     ? props.columns.filter(({ isLowPriority }) => isLowPriority !== true)
     : props.columns;
   const columnTitles = columns.map(({ title }) => title).join();
-  useColumnWidths(scroller, columns, `${columnTitles} ${getViewKey()}`);
+  useColumnWidths(scrollContainerRef, columns, `${columnTitles} ${getViewKey()}`);
 
   useEffect(() => {
-    const element = scroller.current;
+    const element = scrollContainerRef.current;
     if (element === null) return;
 
     const measure = (): void =>
@@ -117,26 +117,26 @@ export function Grid<T>(props: GridProps<T>): JSX.Element {
     const currentIndex = allRows.findIndex(
       (candidate) => getRowKey(candidate) === activeKey.current,
     );
-    setActive(
+    setActiveRow(
       currentIndex < 0 ? Math.min(latestActiveIndex.current, allRows.length - 1) : currentIndex,
     );
   }, [rows, prependedCount]);
 
-  const startIndex = Math.max(0, Math.floor(viewport.top / rowHeight) - OVERSCAN);
+  const startIndex = Math.max(0, Math.floor(viewport.top / rowHeight) - OVERSCAN_ROWS);
   const endIndex = Math.min(
     rows.length,
-    Math.ceil((viewport.top + viewport.height) / rowHeight) + OVERSCAN,
+    Math.ceil((viewport.top + viewport.height) / rowHeight) + OVERSCAN_ROWS,
   );
-  const rowPoolSize = Math.ceil(viewport.height / rowHeight) + 2 * OVERSCAN + 1;
+  const rowPoolSize = Math.ceil(viewport.height / rowHeight) + 2 * OVERSCAN_ROWS + 1;
   useEffect(() => {
     if (rows.length > 0 && endIndex >= rows.length - END_THRESHOLD_ROWS) onEndReached?.();
   }, [endIndex, rows.length, onEndReached]);
 
-  const activate = (index: number): void => {
+  const activateAndScrollToRow = (index: number): void => {
     const targetIndex = Math.max(0, Math.min(rows.length - 1, index));
-    setActive(targetIndex);
+    setActiveRow(targetIndex);
 
-    const element = scroller.current;
+    const element = scrollContainerRef.current;
     if (element === null) return;
 
     const headerHeight = rowHeight;
@@ -167,7 +167,7 @@ export function Grid<T>(props: GridProps<T>): JSX.Element {
       rowsPerPage,
     );
     if (targetIndex !== undefined) {
-      activate(targetIndex);
+      activateAndScrollToRow(targetIndex);
       if (selectedKey !== undefined) {
         openRow(props, getRowAt(rows, latestActiveIndex.current), { replace: true });
       }
@@ -185,7 +185,7 @@ export function Grid<T>(props: GridProps<T>): JSX.Element {
 
   return (
     <div
-      ref={scroller}
+      ref={scrollContainerRef}
       class="grid"
       role="grid"
       tabIndex={0}
@@ -228,7 +228,7 @@ export function Grid<T>(props: GridProps<T>): JSX.Element {
               class={`grid-row${isActive ? ' active' : ''}${linkClass}`}
               style={{ transform: `translateY(${index * rowHeight}px)` }}
               onClick={(event) => {
-                setActive(index);
+                setActiveRow(index);
                 // A click that ends a selection of text must not open the row.
                 if (!event.defaultPrevented && (getSelection()?.isCollapsed ?? true)) {
                   openRow(props, row);
@@ -294,15 +294,15 @@ function useSortedRows<T>(
 
     const sortedRows = sortRows(rows as readonly T[], columns, currentLocation.value.query['sort']);
     const keepsOrder = isHovered && lastRenderedOrder.current.viewKey === viewKey;
-    const list = keepsOrder
+    const orderedRows = keepsOrder
       ? preserveRowOrder(sortedRows, lastRenderedOrder.current.indexByKey, getRowKey)
       : sortedRows;
 
     lastRenderedOrder.current = {
       viewKey,
-      indexByKey: new Map(list.map((row, index) => [getRowKey(row), index])),
+      indexByKey: new Map(orderedRows.map((row, index) => [getRowKey(row), index])),
     };
-    return list;
+    return orderedRows;
   }, [rows, viewKey, isHovered]);
 }
 
@@ -363,7 +363,7 @@ function openRow<T>(
 function getTargetIndexForKey(
   key: string,
   activeIndex: number,
-  length: number,
+  rowCount: number,
   rowsPerPage: number,
 ): number | undefined {
   switch (key) {
@@ -380,7 +380,7 @@ function getTargetIndexForKey(
     case 'Home':
       return 0;
     case 'End':
-      return length - 1;
+      return rowCount - 1;
     default:
       return undefined;
   }

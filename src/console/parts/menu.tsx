@@ -23,23 +23,25 @@ interface MenuProps {
 }
 
 export function Menu({ title, label, items }: MenuProps): JSX.Element {
-  const button = useRef<HTMLButtonElement>(null);
-  const list = useRef<HTMLDivElement>(null);
+  const buttonRef = useRef<HTMLButtonElement>(null);
+  const listRef = useRef<HTMLDivElement>(null);
   /** The index of the item with the focus; undefined while the menu is closed. */
   const [activeIndex, setActiveIndex] = useState<number | undefined>();
   useLayoutEffect(() => {
-    if (activeIndex !== undefined) list.current?.querySelectorAll('button')[activeIndex]?.focus();
+    if (activeIndex !== undefined)
+      listRef.current?.querySelectorAll('button')[activeIndex]?.focus();
   }, [activeIndex]);
 
-  const close = (): void => {
+  const closeMenu = (): void => {
     setActiveIndex(undefined);
-    button.current?.focus();
+    buttonRef.current?.focus();
   };
 
   const onKeyDown = (event: KeyboardEvent): void => {
     const targetIndex = getTargetIndexForKey(event, activeIndex, items);
     if (targetIndex !== undefined) setActiveIndex(targetIndex);
-    else if (activeIndex !== undefined && (event.key === 'Escape' || event.key === 'Tab')) close();
+    else if (activeIndex !== undefined && (event.key === 'Escape' || event.key === 'Tab'))
+      closeMenu();
     else return;
 
     if (event.key !== 'Tab') event.preventDefault();
@@ -57,16 +59,16 @@ export function Menu({ title, label, items }: MenuProps): JSX.Element {
       onMouseDown={(event) => event.preventDefault()}
     >
       <button
-        ref={button}
+        ref={buttonRef}
         aria-label={label}
         aria-haspopup="menu"
         aria-expanded={activeIndex !== undefined}
-        onClick={() => (activeIndex === undefined ? setActiveIndex(0) : close())}
+        onClick={() => (activeIndex === undefined ? setActiveIndex(0) : closeMenu())}
       >
         <bdi class="name">{title}</bdi>
       </button>
       {activeIndex !== undefined && (
-        <div ref={list} role="menu" aria-label={label}>
+        <div ref={listRef} role="menu" aria-label={label}>
           {items.map((item, index) => (
             <button
               key={index}
@@ -76,7 +78,7 @@ export function Menu({ title, label, items }: MenuProps): JSX.Element {
               tabIndex={-1}
               onPointerMove={() => setActiveIndex(index)}
               onClick={() => {
-                close();
+                closeMenu();
                 item.run();
               }}
             >

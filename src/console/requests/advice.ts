@@ -22,9 +22,9 @@ const hasSmallResponse = ({ responseBytes }: RequestSample): boolean =>
 /** `requests` contains the requests of one connection, newest first. */
 export function buildClientAdvice(
   requests: readonly RequestSample[],
-  lastProduce: Pick<RequestDetails, 'request'> | undefined,
+  produceDetails: Pick<RequestDetails, 'request'> | undefined,
 ): string[] {
-  const { acks } = (lastProduce?.request ?? {}) as { readonly acks?: number };
+  const { acks } = (produceDetails?.request ?? {}) as { readonly acks?: number };
   const advice: string[] = [];
 
   if (acks === 0) {

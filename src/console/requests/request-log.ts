@@ -28,7 +28,7 @@ const MAX_REQUESTS_PER_CONNECTION = 2000;
 const MAX_CONNECTIONS = 100;
 
 export class RequestLog {
-  requests = 0;
+  requestCount = 0;
   error: Error | undefined;
   /** Connections by id. The connection that was inactive for longest comes first. */
   readonly #connections = new Map<string, MutableConnection>();
@@ -64,7 +64,7 @@ export class RequestLog {
             const connection = this.#touchConnection(`${nodeId}-${connectionId}`);
             connection.requests += requestCount;
             connection.apis.add(api);
-            this.requests += requestCount;
+            this.requestCount += requestCount;
           }
 
           this.#onChange();
@@ -93,7 +93,7 @@ export class RequestLog {
     connection.requests++;
     connection.apis.add(request.api);
     if (hasFailed(request)) connection.errors++;
-    this.requests++;
+    this.requestCount++;
   }
 
   /**

@@ -51,7 +51,7 @@ export function RequestPages(): JSX.Element {
       <Page
         title="Requests"
         summary={
-          connections.length > 0 && <RequestTotals connections={connections.length} log={log} />
+          connections.length > 0 && <RequestTotals connectionCount={connections.length} log={log} />
         }
       >
         {errorAlert}
@@ -106,16 +106,16 @@ export function RequestPages(): JSX.Element {
 }
 
 function RequestTotals({
-  connections,
+  connectionCount,
   log,
 }: {
-  readonly connections: number;
+  readonly connectionCount: number;
   readonly log: RequestLog;
 }): JSX.Element {
   return (
     <>
-      <span>{formatCountWithNoun(connections, 'connection')}</span>
-      <span>{formatCountWithNoun(log.requests, 'request')}</span>
+      <span>{formatCountWithNoun(connectionCount, 'connection')}</span>
+      <span>{formatCountWithNoun(log.requestCount, 'request')}</span>
     </>
   );
 }

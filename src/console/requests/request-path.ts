@@ -6,11 +6,11 @@ import { useIdentity } from '../identity.ts';
  * `request` is a node id and a request id, such as `1-17`. Returns undefined until the page knows
  * whether it shows a cluster.
  */
-export function useRequestPath(request: string | undefined): string | undefined {
+export function useRequestPath(requestKey: string | undefined): string | undefined {
   const { value: identity } = useIdentity();
-  if (request === undefined || identity === undefined) return undefined;
+  if (requestKey === undefined || identity === undefined) return undefined;
 
-  const [broker = '', id = ''] = request.split('-');
+  const [broker = '', id = ''] = requestKey.split('-');
   return identity.isCluster
     ? encodeApiPath`requests/watch/${id}?broker=${broker}`
     : encodeApiPath`requests/watch/${id}`;

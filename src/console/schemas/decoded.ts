@@ -39,14 +39,15 @@ export function useDecodedContent(
   encoded: EncodedContent,
   content: DetectedContent,
 ): DecodedContent {
-  const { base64, format, schemaHeader, subject, wholeSize } = encoded;
+  const { base64, format, schemaHeader, subject, fullSizeBytes } = encoded;
   const codecId = format && getCodecId(format);
-  const key = `${codecId} ${subject} ${schemaHeader ?? ''} ${wholeSize} ${base64}`;
+  const cacheKey = `${codecId} ${subject} ${schemaHeader ?? ''} ${fullSizeBytes} ${base64}`;
   const [lastResult, setLastResult] = useState<{
     readonly cacheKey: string;
     readonly content: DecodedContent;
   }>();
-  const cachedContent = lastResult?.cacheKey === key ? lastResult.content : cache.get(key);
+  const cachedContent =
+    lastResult?.cacheKey === cacheKey ? lastResult.content : cache.get(cacheKey);
 
   useEffect(() => {
     if (cachedContent !== undefined || (format ?? content.schema) === undefined) return;
@@ -54,15 +55,16 @@ export function useDecodedContent(
     let isCancelled = false;
     void decodeContent(encoded, { content }).then((decoded) => {
       const isCacheable =
-        decoded.json !== undefined && key.length + decoded.json.length <= MAX_CACHE_ENTRY_LENGTH;
-      if (isCacheable) addToCache(key, decoded);
-      if (!isCancelled) setLastResult({ cacheKey: key, content: decoded });
+        decoded.json !== undefined &&
+        cacheKey.length + decoded.json.length <= MAX_CACHE_ENTRY_LENGTH;
+      if (isCacheable) addToCache(cacheKey, decoded);
+      if (!isCancelled) setLastResult({ cacheKey, content: decoded });
     });
 
     return () => {
       isCancelled = true;
     };
-  }, [key]);
+  }, [cacheKey]);
 
   return cachedContent ?? EMPTY_CONTENT;
 }
@@ -78,14 +80,14 @@ export async function decodeContent(
   encoded: EncodedContent,
   options: DecodingOptions = {},
 ): Promise<DecodedContent> {
-  const { base64, format, schemaHeader, subject, wholeSize } = encoded;
+  const { base64, format, schemaHeader, subject, fullSizeBytes } = encoded;
   const { content = detectFormat(base64, schemaHeader), isReadable = true } = options;
   if (base64 === null) return EMPTY_CONTENT;
 
   try {
     if (format !== undefined) {
       // The beginning of a Protobuf message may look like a whole one.
-      if (wholeSize !== undefined) return EMPTY_CONTENT;
+      if (fullSizeBytes !== undefined) return EMPTY_CONTENT;
       const decoded = await decode(format, content.bytes, isReadable);
       return { ...decoded, text: jsonToDisplayText(format, decoded.json) };
     }
@@ -93,7 +95,7 @@ export async function decodeContent(
     if (content.schema === undefined) return EMPTY_CONTENT;
     const { id, data } = content.schema;
     const schema = await fetchSchema(id, subject);
-    if (wholeSize !== undefined && schema.schemaType !== 'JSON') return EMPTY_CONTENT;
+    if (fullSizeBytes !== undefined && schema.schemaType !== 'JSON') return EMPTY_CONTENT;
 
     const decoded =
       schema.schemaType === 'JSON'
@@ -105,8 +107,8 @@ export async function decodeContent(
   }
 }
 
-function addToCache(key: string, content: DecodedContent): void {
-  cache.set(key, content);
+function addToCache(cacheKey: string, content: DecodedContent): void {
+  cache.set(cacheKey, content);
   const oldestKey = cache.size > MAX_CACHE_ENTRIES ? cache.keys().next().value : undefined;
   if (oldestKey !== undefined) cache.delete(oldestKey);
 }

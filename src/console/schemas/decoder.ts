@@ -65,7 +65,7 @@ export interface DecoderResult {
  */
 const REPORT_INTERVAL_MS = 50;
 
-const codecs = new Map<number, Promise<RecordCodec>>();
+const codecsById = new Map<number, Promise<RecordCodec>>();
 const jsonNamesByCodec = new Map<RecordCodec, JsonNamePairs | undefined>();
 
 addEventListener('message', ({ data }: MessageEvent<readonly DecoderTask[]>) => {
@@ -99,7 +99,7 @@ async function runTask(task: DecoderTask): Promise<DecoderResult> {
     }
 
     const { codecId, encoding, work: operation } = task;
-    const codecPromise = getOrAdd(codecs, codecId, () =>
+    const codecPromise = getOrAdd(codecsById, codecId, () =>
       'wrappers' in encoding ? loadFormatCodec(encoding) : loadSchemaCodec(encoding),
     );
     return { id, content: runOperation(operation, await codecPromise) };

@@ -18,7 +18,7 @@ import type {
 const TIMEOUT_MS = 5000;
 
 let worker: Worker | undefined;
-let timer: ReturnType<typeof setTimeout> | undefined;
+let responseTimer: ReturnType<typeof setTimeout> | undefined;
 let lastId = 0;
 /** A search decodes thousands of records at once, which share one message to the worker. */
 let unsentTasks: DecoderTask[] = [];
@@ -31,7 +31,7 @@ export const decode = (
   bytes: Uint8Array<ArrayBuffer>,
   isReadable: boolean,
 ): Promise<DecodedRecord> =>
-  convert(encoding, { decode: bytes, isReadable }) as Promise<DecodedRecord>;
+  runCodecOperation(encoding, { decode: bytes, isReadable }) as Promise<DecodedRecord>;
 
 /** Rejects with an error that names the wrong field. */
 export const encode = (
@@ -39,14 +39,15 @@ export const encode = (
   json: string,
   message?: string,
 ): Promise<Uint8Array<ArrayBuffer>> =>
-  convert(encoding, { encode: json, message }) as Promise<Uint8Array<ArrayBuffer>>;
+  runCodecOperation(encoding, { encode: json, message }) as Promise<Uint8Array<ArrayBuffer>>;
 
 /** Returns the JSON with which a form begins: that of `data`, or an example. */
 export const createRecordDraft = (
   encoding: Encoding,
   data?: Uint8Array<ArrayBuffer>,
   message?: string,
-): Promise<RecordDraft> => convert(encoding, { draft: data, message }) as Promise<RecordDraft>;
+): Promise<RecordDraft> =>
+  runCodecOperation(encoding, { draft: data, message }) as Promise<RecordDraft>;
 
 export const parseSchemaOutline = (schema: string, isAvro = false): Promise<SchemaOutline> =>
   sendToWorker({ outline: schema, isAvro }) as Promise<SchemaOutline>;
@@ -58,7 +59,7 @@ export const parseSchemaOutline = (schema: string, isAvro = false): Promise<Sche
 export const getCodecId = (encoding: Encoding): number =>
   getOrAdd(codecIdByEncoding, encoding, () => ++lastId);
 
-const convert = (
+const runCodecOperation = (
   encoding: Encoding,
   operation: CodecOperation,
 ): Promise<DecoderResult['content']> =>
@@ -82,12 +83,12 @@ function flushTasks(): void {
   worker ??= startWorker();
   worker.postMessage(unsentTasks, []);
   unsentTasks = [];
-  if (timer === undefined) resetResponseTimeout();
+  if (responseTimer === undefined) resetResponseTimeout();
 }
 
 function resetResponseTimeout(): void {
-  clearTimeout(timer);
-  timer =
+  clearTimeout(responseTimer);
+  responseTimer =
     resolverByTaskId.size === 0
       ? undefined
       : setTimeout(() => terminateWorker('The decoder timed out'), TIMEOUT_MS);

@@ -61,7 +61,7 @@ export function DeleteSchemas({
     referencedBy.length > 0 &&
     affectedVersions.some((versionInfo) => versionInfo.version === displayedVersion.version);
 
-  const remove = async (): Promise<void> => {
+  const deleteVersions = async (): Promise<void> => {
     await requestApi(encodeApiPath`subjects/${subject}`, {
       method: 'DELETE',
       query: { version, permanent: isPermanent },
@@ -76,16 +76,16 @@ export function DeleteSchemas({
   };
 
   const topicRecordCount = estimateMaxRecords(topic === undefined ? [] : [topic]);
-  const records = topics === undefined ? undefined : topicRecordCount;
+  const affectedRecordCount = topics === undefined ? undefined : topicRecordCount;
 
   return (
     <Dialog title={`Delete ${name}`} onClose={onClose}>
       {error !== undefined && isPermanent && <ErrorAlert error={error} />}
       <DestructiveChangeForm
         label="Delete"
-        lostRecordCount={isPermanent ? records : 0}
+        lostRecordCount={isPermanent ? affectedRecordCount : 0}
         confirmationName={subject}
-        onSubmit={remove}
+        onSubmit={deleteVersions}
         onClose={onClose}
       >
         <p>

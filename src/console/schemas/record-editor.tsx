@@ -32,14 +32,14 @@ interface RecordEditorProps {
   readonly base64: string | null;
   /** Called with undefined while the JSON does not match the schema. */
   onChange(base64: string | undefined): void;
-  onNull(): void;
+  onSetNull(): void;
   /** The control that selects the schema. */
   readonly children: ComponentChildren;
 }
 
 interface LoadedDraft extends RecordDraft {
   /** Undefined for a format. */
-  readonly id: number | undefined;
+  readonly schemaId: number | undefined;
   readonly encoding: Encoding;
 }
 
@@ -49,7 +49,7 @@ export function RecordEditor({
   source,
   base64,
   onChange,
-  onNull,
+  onSetNull,
   children,
 }: RecordEditorProps): JSX.Element {
   const [loadedDraft, setLoadedDraft] = useState<LoadedDraft | undefined>();
@@ -63,7 +63,7 @@ export function RecordEditor({
   const format = typeof source === 'string' ? undefined : source;
 
   const updateAndEncode = (
-    { id, encoding }: LoadedDraft,
+    { schemaId, encoding }: LoadedDraft,
     inputText: string,
     message: string | undefined,
   ): void => {
@@ -77,7 +77,7 @@ export function RecordEditor({
       (data) => {
         if (!isLatest()) return;
         setProblem(undefined);
-        onChange(bytesToBase64(id === undefined ? data : prependSchemaId(id, data)));
+        onChange(bytesToBase64(schemaId === undefined ? data : prependSchemaId(schemaId, data)));
       },
       (error: unknown) => {
         if (isLatest()) setProblem(getErrorMessage(error));
@@ -86,9 +86,9 @@ export function RecordEditor({
   };
 
   const loadDraft = async (message?: string): Promise<void> => {
-    const { id, encoding, existingData } = await resolveEncoding(source, base64);
+    const { schemaId, encoding, existingData } = await resolveEncoding(source, base64);
     const data = message === undefined ? existingData : undefined;
-    const draft = { ...(await createRecordDraft(encoding, data, message)), id, encoding };
+    const draft = { ...(await createRecordDraft(encoding, data, message)), schemaId, encoding };
     if (latestText.current === undefined) return;
 
     const inputText = toEditableText(draft.json, format);
@@ -120,8 +120,8 @@ export function RecordEditor({
     };
   }, []);
 
-  const { messages = [], message, id } = loadedDraft ?? {};
-  const validMessage = id === undefined ? 'Valid' : `Valid for schema ${id}`;
+  const { messages = [], message, schemaId } = loadedDraft ?? {};
+  const validStatusText = schemaId === undefined ? 'Valid' : `Valid for schema ${schemaId}`;
 
   return (
     <>
@@ -134,7 +134,7 @@ export function RecordEditor({
           loadedDraft !== undefined && updateAndEncode(loadedDraft, newText, message)
         }
       >
-        <button type="button" class="quiet null" onClick={onNull}>
+        <button type="button" class="quiet null" onClick={onSetNull}>
           Set to null
         </button>
       </LongTextField>
@@ -149,7 +149,7 @@ export function RecordEditor({
           />
         )}
         <p class={problem === undefined ? 'verdict' : 'verdict error'} role="status">
-          {problem === undefined ? loadedDraft && validMessage : sanitizeText(problem)}
+          {problem === undefined ? loadedDraft && validStatusText : sanitizeText(problem)}
         </p>
       </div>
     </>
@@ -160,17 +160,21 @@ async function resolveEncoding(
   source: DataFormat | string,
   base64: string | null,
 ): Promise<
-  Pick<LoadedDraft, 'id' | 'encoding'> & {
+  Pick<LoadedDraft, 'schemaId' | 'encoding'> & {
     readonly existingData: Uint8Array<ArrayBuffer> | undefined;
   }
 > {
   const { schema, bytes } = detectFormat(base64);
   if (typeof source !== 'string') {
-    return { id: undefined, encoding: source, existingData: base64 === null ? undefined : bytes };
+    return {
+      schemaId: undefined,
+      encoding: source,
+      existingData: base64 === null ? undefined : bytes,
+    };
   }
 
   const id = typeof schema?.id === 'number' ? schema.id : await fetchLatestSchemaId(source);
-  return { id, encoding: await fetchSchema(id, source), existingData: schema?.data };
+  return { schemaId: id, encoding: await fetchSchema(id, source), existingData: schema?.data };
 }
 
 /** The formats text and JSON write the spaces that the field contains, so they get no new ones. */

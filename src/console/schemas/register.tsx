@@ -35,7 +35,7 @@ export function RegisterSchemaDialog({
   onRegistered,
 }: RegisterSchemaDialogProps): JSX.Element {
   const [subject, setSubject] = useState(baseVersion?.subject ?? '');
-  const [schemaType, setType] = useState<SchemaType>(baseVersion?.schemaType ?? 'AVRO');
+  const [schemaType, setSchemaType] = useState<SchemaType>(baseVersion?.schemaType ?? 'AVRO');
   const [schema, setSchema] = useState(() =>
     baseVersion === undefined ? '' : prettyPrintSchema(baseVersion.schemaType, baseVersion.schema),
   );
@@ -46,7 +46,7 @@ export function RegisterSchemaDialog({
         version: String(reference.version),
       })) ?? [],
   );
-  const editor = useRef<HTMLTextAreaElement>(null);
+  const textareaRef = useRef<HTMLTextAreaElement>(null);
 
   const body = useMemo(
     () => ({
@@ -60,7 +60,7 @@ export function RegisterSchemaDialog({
   );
   const check = useCompatibilityCheck(subject, body);
 
-  const register = async (): Promise<void> => {
+  const registerSchema = async (): Promise<void> => {
     const { version } = await requestApi<{ readonly version: number }>(
       encodeApiPath`subjects/${subject}/versions`,
       {
@@ -75,7 +75,7 @@ export function RegisterSchemaDialog({
   };
 
   const selectRange = (range: readonly [number, number]): void => {
-    const { current: textarea } = editor;
+    const { current: textarea } = textareaRef;
     if (textarea === null) return;
 
     textarea.focus();
@@ -98,7 +98,7 @@ export function RegisterSchemaDialog({
     >
       <ChangeForm
         label="Register"
-        onSubmit={register}
+        onSubmit={registerSchema}
         onClose={onClose}
         isDisabled={subject === '' || schema.trim() === ''}
       >
@@ -115,7 +115,7 @@ export function RegisterSchemaDialog({
               label="Type"
               value={schemaType}
               options={SCHEMA_TYPE_LABELS}
-              onChange={(type) => setType(type)}
+              onChange={(type) => setSchemaType(type)}
             />
           </div>
         )}
@@ -123,7 +123,7 @@ export function RegisterSchemaDialog({
           {(controlAttributes) => (
             <textarea
               {...controlAttributes}
-              ref={editor}
+              ref={textareaRef}
               rows={16}
               wrap="off"
               spellcheck={false}
@@ -132,7 +132,7 @@ export function RegisterSchemaDialog({
             />
           )}
         </Field>
-        <Verdict check={check} schema={schema} onSelect={selectRange} />
+        <CompatibilityVerdict check={check} schema={schema} onSelect={selectRange} />
         {references.map((reference, index) => {
           const updateReference = (changes: Partial<Reference>): void =>
             setReferences(references.with(index, { ...reference, ...changes }));
@@ -211,14 +211,14 @@ function useCompatibilityCheck(
   return check?.checkedBody === body ? check.result : undefined;
 }
 
-interface VerdictProps {
+interface CompatibilityVerdictProps {
   readonly check: CompatibilityCheck | undefined;
   readonly schema: string;
   onSelect(range: readonly [number, number]): void;
 }
 
 /** The registry's messages. Those about a place in the schema select it. */
-function Verdict({ check, schema, onSelect }: VerdictProps): JSX.Element {
+function CompatibilityVerdict({ check, schema, onSelect }: CompatibilityVerdictProps): JSX.Element {
   if (check === undefined) return <p class="dim" role="status" />;
   if ('error' in check) {
     return (

@@ -8,13 +8,15 @@ import { Page } from '../parts/page.tsx';
 import { EmptyState, ErrorAlert } from '../parts/states.tsx';
 import { usePolledResource } from '../watching.ts';
 
-interface Versions {
+interface SchemaVersionList {
   readonly versions: readonly { readonly subject: string; readonly version: number }[];
 }
 
 export function SchemaWithId({ id }: { readonly id: string }): JSX.Element {
-  const { value, error } = usePolledResource<Versions>(encodeApiPath`schemas/${id}/versions`);
-  const onlyVersion = value?.versions.length === 1 ? value.versions[0] : undefined;
+  const { value: versionList, error } = usePolledResource<SchemaVersionList>(
+    encodeApiPath`schemas/${id}/versions`,
+  );
+  const onlyVersion = versionList?.versions.length === 1 ? versionList.versions[0] : undefined;
 
   useEffect(() => {
     if (onlyVersion === undefined) return;
@@ -25,15 +27,15 @@ export function SchemaWithId({ id }: { readonly id: string }): JSX.Element {
   return (
     <Page title={`Schema ${id}`} parentLink={{ title: 'Schemas', url: buildPageUrl(['schemas']) }}>
       {error !== undefined && <ErrorAlert error={error} />}
-      {value !== undefined && onlyVersion === undefined && (
+      {versionList !== undefined && onlyVersion === undefined && (
         <EmptyState
           title={
-            value.versions.length === 0
+            versionList.versions.length === 0
               ? 'The subject of this schema is deleted'
               : 'Several subjects have this schema'
           }
         >
-          {value.versions.map(({ subject, version }) => (
+          {versionList.versions.map(({ subject, version }) => (
             <p key={`${subject} ${version}`}>
               <a href={buildPageUrl(['schemas', subject], { version })} data-page>
                 {subject}, version {version}

@@ -51,7 +51,7 @@ export function SubjectPage({ subject, view }: SubjectPageProps): JSX.Element {
   }, [description]);
 
   const [openDialog, setOpenDialog] = useState<DialogKind | undefined>();
-  const close = (): void => setOpenDialog(undefined);
+  const closeDialog = (): void => setOpenDialog(undefined);
 
   const referenceCount =
     displayedVersion === undefined
@@ -123,7 +123,7 @@ export function SubjectPage({ subject, view }: SubjectPageProps): JSX.Element {
           {view === 'topics' && <SubjectTopics version={displayedVersion} />}
           {openDialog === 'register' && (
             <RegisterSchemaDialog
-              onClose={close}
+              onClose={closeDialog}
               onRegistered={refresh}
               baseVersion={displayedVersion}
             />
@@ -133,7 +133,7 @@ export function SubjectPage({ subject, view }: SubjectPageProps): JSX.Element {
               subject={description}
               displayedVersion={displayedVersion}
               isWholeSubject={openDialog === 'subject'}
-              onClose={close}
+              onClose={closeDialog}
               onDeleted={refresh}
             />
           )}
@@ -143,7 +143,7 @@ export function SubjectPage({ subject, view }: SubjectPageProps): JSX.Element {
         <CompatibilityLevelDialog
           subject={subject}
           level={description.isDefaultLevel ? null : description.level}
-          onClose={close}
+          onClose={closeDialog}
           onChanged={refresh}
         />
       )}
@@ -153,7 +153,7 @@ export function SubjectPage({ subject, view }: SubjectPageProps): JSX.Element {
 
 /** The latest version that is not deleted, or else the latest one. */
 function findLatestVersion(subject: SubjectDescription | undefined): string | undefined {
-  const latest =
+  const latestVersion =
     subject?.versions.findLast(({ isDeleted }) => !isDeleted) ?? subject?.versions.at(-1);
-  return latest && String(latest.version);
+  return latestVersion && String(latestVersion.version);
 }

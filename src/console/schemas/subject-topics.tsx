@@ -11,14 +11,14 @@ import { formatNumber, formatCountWithNoun } from '../formatting.ts';
 import { type Column, Grid } from '../parts/grid.tsx';
 import { EmptyState, ErrorAlert } from '../parts/states.tsx';
 import { sanitizeLine } from '../plain.ts';
-import { SAMPLED_RECORD_COUNT, type TopicUse, findSubjectUsesInTopic } from './topic-use.ts';
+import { SAMPLED_RECORD_COUNT, type SubjectUsage, findSubjectUsesInTopic } from './topic-use.ts';
 
 /** Topics with similar names come first, so that the others seldom matter. */
 const MAX_TOPICS = 200;
 const SEARCH_CONCURRENCY = 4;
 
 interface SearchState {
-  readonly uses: readonly TopicUse[];
+  readonly uses: readonly SubjectUsage[];
   readonly searchedCount: number;
   readonly topicCount: number;
   readonly error?: Error;
@@ -92,7 +92,7 @@ async function searchTopics(
   }
 }
 
-const COLUMNS: readonly Column<TopicUse>[] = [
+const COLUMNS: readonly Column<SubjectUsage>[] = [
   {
     title: 'Topic',
     growFactor: 2,

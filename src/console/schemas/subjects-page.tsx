@@ -32,7 +32,7 @@ export function SubjectsPage(): JSX.Element {
   );
 
   const [openDialog, setOpenDialog] = useState<'register' | 'level' | undefined>();
-  const close = (): void => setOpenDialog(undefined);
+  const closeDialog = (): void => setOpenDialog(undefined);
 
   const subjects = (subjectList?.subjects ?? []).filter(({ subject }) =>
     subject.toLowerCase().includes(filter.toLowerCase()),
@@ -103,11 +103,11 @@ export function SubjectsPage(): JSX.Element {
           />
         )
       )}
-      {openDialog === 'register' && <RegisterSchemaDialog onClose={close} />}
+      {openDialog === 'register' && <RegisterSchemaDialog onClose={closeDialog} />}
       {openDialog === 'level' && (
         <CompatibilityLevelDialog
           level={subjectList?.level ?? null}
-          onClose={close}
+          onClose={closeDialog}
           onChanged={refresh}
         />
       )}

@@ -4,7 +4,7 @@ import { requestApi, encodeApiPath } from '../control-client.ts';
 import { detectFormat } from '../messages/format.ts';
 import { type Message, findSchemaHeader } from '../messages/message.ts';
 
-export interface TopicUse {
+export interface SubjectUsage {
   readonly topic: string;
   readonly part: 'key' | 'value';
   /** The number of records by version, beginning with the latest version. */
@@ -13,9 +13,9 @@ export interface TopicUse {
 
 export const SAMPLED_RECORD_COUNT = 100;
 /** Enough for the id of a schema. */
-const VALUE_BYTES = 16;
+const MAX_VALUE_BYTES = 16;
 
-interface Versions {
+interface SchemaVersionList {
   readonly versions: readonly { readonly subject: string; readonly version: number }[];
 }
 
@@ -28,13 +28,13 @@ export async function findSubjectUsesInTopic(
   topic: string,
   subject: string,
   signal: AbortSignal,
-): Promise<readonly TopicUse[]> {
+): Promise<readonly SubjectUsage[]> {
   const { messages } = await requestApi<MessagePage>(encodeApiPath`topics/${topic}/messages`, {
-    query: { limit: SAMPLED_RECORD_COUNT, maxValueBytes: VALUE_BYTES, bytes: 'base64' },
+    query: { limit: SAMPLED_RECORD_COUNT, maxValueBytes: MAX_VALUE_BYTES, bytes: 'base64' },
     signal,
   });
 
-  const pendingUses = RECORD_PARTS.map(async (part): Promise<TopicUse> => {
+  const pendingUses = RECORD_PARTS.map(async (part): Promise<SubjectUsage> => {
     const recordCountByVersion = new Map<number, number>();
     for (const message of messages) {
       const id = detectFormat(message[part], findSchemaHeader(message, part)).schema?.id;
@@ -50,17 +50,18 @@ export async function findSubjectUsesInTopic(
     return { topic, part, versions: [...recordCountByVersion].sort(([a], [b]) => b - a) };
   });
 
-  const matchesSubjectName = (part: TopicUse['part']): boolean => subject === `${topic}-${part}`;
+  const matchesSubjectName = (part: SubjectUsage['part']): boolean =>
+    subject === `${topic}-${part}`;
   const uses = await Promise.all(pendingUses);
   return uses.filter(({ part, versions }) => versions.length > 0 || matchesSubjectName(part));
 }
 
-const versionsBySchemaId = new Map<number, Promise<Versions['versions']>>();
+const versionsBySchemaId = new Map<number, Promise<SchemaVersionList['versions']>>();
 
-function fetchVersionsOfSchema(id: number): Promise<Versions['versions']> {
+function fetchVersionsOfSchema(id: number): Promise<SchemaVersionList['versions']> {
   const versionsPromise =
     versionsBySchemaId.get(id) ??
-    requestApi<Versions>(encodeApiPath`schemas/${String(id)}/versions`).then(
+    requestApi<SchemaVersionList>(encodeApiPath`schemas/${String(id)}/versions`).then(
       ({ versions }) => versions,
       () => [],
     );

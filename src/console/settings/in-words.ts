@@ -29,18 +29,20 @@ const UNLIMITED_SETTING_PATTERN = /^(log\.)?retention\.(ms|minutes|hours|bytes)$
  */
 export function humanizeSettingValue(name: string, value: string): string | undefined {
   if (!/^-?\d+$/.test(value)) return undefined;
-  const number = Number(value);
-  if (number === -1 && UNLIMITED_SETTING_PATTERN.test(name)) return 'unlimited';
+  const numericValue = Number(value);
+  if (numericValue === -1 && UNLIMITED_SETTING_PATTERN.test(name)) return 'unlimited';
 
   const unit = name.slice(name.lastIndexOf('.') + 1);
   const msPerUnit = MS_BY_UNIT[unit];
   const isSize = unit === 'bytes' || name.endsWith('buffer.size');
-  if ((msPerUnit === undefined && !isSize) || number <= 0) return undefined;
-  if (number >= Number.MAX_SAFE_INTEGER) return 'unlimited';
+  if ((msPerUnit === undefined && !isSize) || numericValue <= 0) return undefined;
+  if (numericValue >= Number.MAX_SAFE_INTEGER) return 'unlimited';
 
   const humanizedText =
-    msPerUnit === undefined ? humanizeSize(number) : humanizeDuration(number * msPerUnit);
-  const literalText = formatCountWithNoun(number, unit.replace(/s$/, ''));
+    msPerUnit === undefined
+      ? humanizeSize(numericValue)
+      : humanizeDuration(numericValue * msPerUnit);
+  const literalText = formatCountWithNoun(numericValue, unit.replace(/s$/, ''));
   return humanizedText === literalText ? undefined : humanizedText;
 }
 

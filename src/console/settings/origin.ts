@@ -10,11 +10,14 @@ const LABEL_BY_CONFIG_SOURCE: Readonly<Record<string, string>> = {
   DEFAULT_CONFIG: 'default',
 };
 
-interface Origin {
+interface SettingOrigin {
   readonly text: string;
-  readonly isChanged: boolean;
+  readonly isOverridden: boolean;
 }
 
-export function describeSettingOrigin({ source }: Pick<Setting, 'source'>): Origin {
-  return { text: LABEL_BY_CONFIG_SOURCE[source] ?? source, isChanged: source !== 'DEFAULT_CONFIG' };
+export function describeSettingOrigin({ source }: Pick<Setting, 'source'>): SettingOrigin {
+  return {
+    text: LABEL_BY_CONFIG_SOURCE[source] ?? source,
+    isOverridden: source !== 'DEFAULT_CONFIG',
+  };
 }

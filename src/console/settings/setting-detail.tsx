@@ -58,7 +58,7 @@ export function SettingDetail({
   const replacesAllConfigs =
     useIdentity().value?.unsupported.includes('incremental-configs') === true;
 
-  const close = (): void => updateQueryParams({ open: undefined });
+  const closeDetail = (): void => updateQueryParams({ open: undefined });
   const updateSettings = async (body: object, notification: string): Promise<void> => {
     await requestApi(encodeApiPath`settings?kind=${kind}&name=${resourceName}`, {
       method: 'PUT',
@@ -77,7 +77,7 @@ export function SettingDetail({
         ) : (
           <DestructiveChangeForm
             label="Change"
-            lostRecordCount={expiringOnChange.records}
+            lostRecordCount={expiringOnChange.recordCount}
             isDangerous={expiringOnChange.note !== null}
             confirmationName={resourceName}
             onSubmit={() =>
@@ -86,7 +86,7 @@ export function SettingDetail({
                 `${name} is ${isSensitive ? 'changed' : value}`,
               )
             }
-            onClose={close}
+            onClose={closeDetail}
             isDisabled={value === (setting.value ?? '')}
           >
             <TextField
@@ -140,12 +140,12 @@ export function SettingDetail({
         {isRemovable && (
           <DestructiveChangeForm
             label="Remove this value"
-            lostRecordCount={expiringOnRemoval.records}
+            lostRecordCount={expiringOnRemoval.recordCount}
             isDangerous={expiringOnRemoval.note !== null}
             isSecondary
             confirmationName={resourceName}
             onSubmit={() =>
-              updateSettings({ remove: [name] }, `Removed the value of ${name}`).then(close)
+              updateSettings({ remove: [name] }, `Removed the value of ${name}`).then(closeDetail)
             }
           >
             {expiringOnRemoval.note}

@@ -40,7 +40,8 @@ export function SettingsView({ kind, name }: SettingsViewProps): JSX.Element {
 
   const lowerCaseFilter = filter.toLowerCase();
   const matchesFilters = (setting: Setting): boolean => {
-    if (changedOnlyParam !== undefined && !describeSettingOrigin(setting).isChanged) return false;
+    if (changedOnlyParam !== undefined && !describeSettingOrigin(setting).isOverridden)
+      return false;
     if (setting.name.includes(lowerCaseFilter)) return true;
     return getSettingHelp(setting).toLowerCase().includes(lowerCaseFilter);
   };
@@ -125,8 +126,8 @@ const COLUMNS: readonly Column<Setting>[] = [
     isLowPriority: true,
     sortBy: (setting) => describeSettingOrigin(setting).text,
     renderCell: (setting) => {
-      const { text, isChanged } = describeSettingOrigin(setting);
-      return <span class={isChanged ? undefined : 'dim'}>{text}</span>;
+      const { text, isOverridden } = describeSettingOrigin(setting);
+      return <span class={isOverridden ? undefined : 'dim'}>{text}</span>;
     },
   },
   {

@@ -33,9 +33,9 @@ export function Shell(): JSX.Element {
   const { value: identity, error } = useIdentity();
   const needsToken = error instanceof ControlError && error.status === 401;
 
-  const names = path.slice(1).map(sanitizeLine);
+  const titleSegments = path.slice(1).map(sanitizeLine);
   const title = [
-    ...names.toReversed(),
+    ...titleSegments.toReversed(),
     section?.title ?? 'Not found',
     ...(clusterName === '' ? [] : [clusterName]),
     'Blumfeld',
@@ -44,7 +44,7 @@ export function Shell(): JSX.Element {
     document.title = title;
   }, [title]);
 
-  const close = (): void => {
+  const closeDialog = (): void => {
     activeShellDialog.value = undefined;
   };
 
@@ -88,8 +88,8 @@ export function Shell(): JSX.Element {
       <p class="note" role="status">
         {notificationText.value}
       </p>
-      {activeShellDialog.value === 'search' && <Search onClose={close} />}
-      {activeShellDialog.value === 'keys' && <Shortcuts onClose={close} />}
+      {activeShellDialog.value === 'search' && <Search onClose={closeDialog} />}
+      {activeShellDialog.value === 'keys' && <Shortcuts onClose={closeDialog} />}
     </div>
   );
 }

@@ -13,7 +13,7 @@ interface CreateTopicProps {
   onCreated(): void;
 }
 
-const POLICIES: Readonly<Record<string, string>> = {
+const CLEANUP_POLICY_LABELS: Readonly<Record<string, string>> = {
   '': 'broker default (log.cleanup.policy)',
   delete: 'delete: removes old records',
   compact: 'compact: keeps the last record of each key',
@@ -26,7 +26,7 @@ export function CreateTopic({ onClose, onCreated }: CreateTopicProps): JSX.Eleme
   const [replicas, setReplicas] = useState('');
   const [policy, setPolicy] = useState('');
 
-  const create = async (): Promise<void> => {
+  const createTopic = async (): Promise<void> => {
     await requestApi('topics', {
       method: 'POST',
       body: {
@@ -44,7 +44,7 @@ export function CreateTopic({ onClose, onCreated }: CreateTopicProps): JSX.Eleme
 
   return (
     <Dialog title="Create a topic" onClose={onClose}>
-      <ChangeForm label="Create" onSubmit={create} onClose={onClose} isDisabled={name === ''}>
+      <ChangeForm label="Create" onSubmit={createTopic} onClose={onClose} isDisabled={name === ''}>
         <TextField
           label="Name"
           value={name}
@@ -73,7 +73,7 @@ export function CreateTopic({ onClose, onCreated }: CreateTopicProps): JSX.Eleme
         <SelectField
           label="Cleanup policy"
           value={policy}
-          options={POLICIES}
+          options={CLEANUP_POLICY_LABELS}
           onChange={setPolicy}
         />
       </ChangeForm>

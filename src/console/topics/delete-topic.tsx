@@ -25,7 +25,7 @@ export function DeleteTopic({
   const groups = (groupList?.groups ?? []).filter(({ topics }) => topics.includes(name));
   const omittedGroupsReason = error?.message ?? groupList?.omitted?.join('. ');
 
-  const remove = async (): Promise<void> => {
+  const deleteTopic = async (): Promise<void> => {
     await requestApi(encodeApiPath`topics/${name}`, { method: 'DELETE' });
     notify(`Deleted ${name}`);
     navigate(buildPageUrl(['topics']));
@@ -37,7 +37,7 @@ export function DeleteTopic({
         label="Delete the topic"
         lostRecordCount={estimateMaxRecords([topic])}
         confirmationName={name}
-        onSubmit={remove}
+        onSubmit={deleteTopic}
         onClose={onClose}
       >
         {records === 0 && uncountedPartitions === 0 && <p>The topic is empty.</p>}

@@ -18,7 +18,7 @@ export function FirstRecord(): JSX.Element {
 
   const language = LANGUAGES.find(({ name }) => name === selectedLanguage) ?? LANGUAGES[0];
   const servers = identity?.bootstrapServers ?? `${location.hostname}:9092`;
-  const text = language?.buildSnippet(servers) ?? '';
+  const snippet = language?.buildSnippet(servers) ?? '';
 
   return (
     <section class="first">
@@ -41,8 +41,8 @@ export function FirstRecord(): JSX.Element {
         ))}
       </div>
       <div class="code">
-        <pre tabIndex={0}>{text}</pre>
-        <CopyButton text={text} />
+        <pre tabIndex={0}>{snippet}</pre>
+        <CopyButton text={snippet} />
       </div>
       {language?.dependency !== undefined && (
         <p class="dim">

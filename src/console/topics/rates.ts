@@ -2,20 +2,20 @@
 
 const MAX_RATE_SAMPLES = 30;
 
-interface History {
+interface RateHistory {
   readonly sampledAtMs: number;
   readonly endOffset: number;
   /** Records per second, oldest first. */
   readonly rates: readonly number[];
 }
 
-export class Rates {
-  readonly #histories = new Map<string, History>();
+export class TopicRateTracker {
+  readonly #historyByTopic = new Map<string, RateHistory>();
 
-  add(name: string, endOffset: number, sampledAtMs: number): void {
-    const previousHistory = this.#histories.get(name);
+  addSample(name: string, endOffset: number, sampledAtMs: number): void {
+    const previousHistory = this.#historyByTopic.get(name);
     if (previousHistory === undefined || endOffset < previousHistory.endOffset) {
-      this.#histories.set(name, { sampledAtMs, endOffset, rates: [] });
+      this.#historyByTopic.set(name, { sampledAtMs, endOffset, rates: [] });
       return;
     }
     if (sampledAtMs <= previousHistory.sampledAtMs) return;
@@ -23,7 +23,7 @@ export class Rates {
     const recordCount = endOffset - previousHistory.endOffset;
     const elapsedMs = sampledAtMs - previousHistory.sampledAtMs;
     const rate = (recordCount * 1000) / elapsedMs;
-    this.#histories.set(name, {
+    this.#historyByTopic.set(name, {
       sampledAtMs,
       endOffset,
       rates: [...previousHistory.rates, rate].slice(-MAX_RATE_SAMPLES),
@@ -31,6 +31,6 @@ export class Rates {
   }
 
   getRates(name: string): readonly number[] {
-    return this.#histories.get(name)?.rates ?? [];
+    return this.#historyByTopic.get(name)?.rates ?? [];
   }
 }

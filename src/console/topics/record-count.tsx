@@ -3,13 +3,13 @@ import type { JSX } from 'preact';
 import type { TopicSummary } from '../../control/operations/topics.ts';
 import { formatCountWithNoun } from '../formatting.ts';
 
-type Counts = Partial<Pick<TopicSummary, 'records' | 'uncounted'>>;
+type TopicRecordCounts = Partial<Pick<TopicSummary, 'records' | 'uncounted'>>;
 
 export const RECORD_COUNT_TOOLTIP =
   'The number of offsets. Transaction markers, aborted records and compacted records have offsets, too.';
 
 /** Infinite if a leader does not report the offsets of its partition. */
-export const estimateMaxRecords = (topics: readonly Counts[]): number =>
+export const estimateMaxRecords = (topics: readonly TopicRecordCounts[]): number =>
   topics.reduce(
     (sum, { records = 0, uncounted: uncountedPartitions }) =>
       sum + (uncountedPartitions === undefined ? records : Number.POSITIVE_INFINITY),
@@ -23,6 +23,10 @@ export function formatMaxRecords(records: number): string {
   return records === 0 ? text : `up to ${text}`;
 }
 
-export function RecordCount({ topics }: { readonly topics: readonly Counts[] }): JSX.Element {
+export function RecordCount({
+  topics,
+}: {
+  readonly topics: readonly TopicRecordCounts[];
+}): JSX.Element {
   return <span title={RECORD_COUNT_TOOLTIP}>{formatMaxRecords(estimateMaxRecords(topics))}</span>;
 }

@@ -12,12 +12,12 @@ import { DestructiveChangeForm } from '../parts/losing-change.tsx';
 import { buildPartitionOptions } from '../parts/partition-options.ts';
 import { formatMaxRecords } from './record-count.tsx';
 
-interface ChangeProps {
+interface TopicDialogProps {
   readonly topic: TopicDescription;
   onClose(): void;
 }
 
-export function DeleteRecords({ topic, onClose }: ChangeProps): JSX.Element {
+export function DeleteRecords({ topic, onClose }: TopicDialogProps): JSX.Element {
   const { name, partitions } = topic;
   const [selectedPartition, setSelectedPartition] = useState('');
   const [beforeOffset, setBeforeOffset] = useState('');
@@ -27,7 +27,7 @@ export function DeleteRecords({ topic, onClose }: ChangeProps): JSX.Element {
   );
 
   // Records that the dialog cannot count are not deleted.
-  const ranges = affectedPartitions.flatMap(({ partition, startOffset, endOffset }) => {
+  const rangesToDelete = affectedPartitions.flatMap(({ partition, startOffset, endOffset }) => {
     if (startOffset === null || endOffset === null) return [];
     return [
       {
@@ -41,13 +41,13 @@ export function DeleteRecords({ topic, onClose }: ChangeProps): JSX.Element {
   const unavailablePartitions = affectedPartitions.filter(
     ({ startOffset, endOffset }) => startOffset === null || endOffset === null,
   );
-  const lostRecordCount = ranges.reduce(
+  const lostRecordCount = rangesToDelete.reduce(
     (sum, { startOffset, endOffset }) => sum + Math.max(0, endOffset - startOffset),
     0,
   );
 
   const deleteRecords = async (): Promise<void> => {
-    const offsets = ranges.map(({ partition, endOffset }) => ({
+    const offsets = rangesToDelete.map(({ partition, endOffset }) => ({
       partition,
       // Kafka reads -1 as the high watermark, so this includes records written since the last poll.
       offset: beforeOffset === '' ? -1 : endOffset,
@@ -86,7 +86,7 @@ export function DeleteRecords({ topic, onClose }: ChangeProps): JSX.Element {
             onChange={setBeforeOffset}
           />
         </div>
-        {ranges.length > 0 && (
+        {rangesToDelete.length > 0 && (
           <p>
             The topic remains, and permanently loses{' '}
             <strong>{formatMaxRecords(lostRecordCount)}</strong>.
@@ -104,16 +104,16 @@ export function DeleteRecords({ topic, onClose }: ChangeProps): JSX.Element {
   );
 }
 
-export function AddPartitions({ topic, onClose }: ChangeProps): JSX.Element {
+export function AddPartitions({ topic, onClose }: TopicDialogProps): JSX.Element {
   const { name, partitions } = topic;
-  const [total, setTotal] = useState(String(partitions.length + 1));
+  const [newPartitionCount, setNewPartitionCount] = useState(String(partitions.length + 1));
 
   const addPartitions = async (): Promise<void> => {
     await requestApi(encodeApiPath`topics/${name}/partitions`, {
       method: 'POST',
-      body: { count: Number(total) },
+      body: { count: Number(newPartitionCount) },
     });
-    notify(`${name} has ${formatCountWithNoun(Number(total), 'partition')}`);
+    notify(`${name} has ${formatCountWithNoun(Number(newPartitionCount), 'partition')}`);
   };
 
   return (
@@ -122,14 +122,14 @@ export function AddPartitions({ topic, onClose }: ChangeProps): JSX.Element {
         label="Add"
         onSubmit={addPartitions}
         onClose={onClose}
-        isDisabled={Number(total) <= partitions.length}
+        isDisabled={Number(newPartitionCount) <= partitions.length}
       >
         <TextField
           label="New number of partitions"
           type="number"
           min={partitions.length + 1}
-          value={total}
-          onChange={setTotal}
+          value={newPartitionCount}
+          onChange={setNewPartitionCount}
           hint="Partitions cannot be removed later. New records may go to a different partition than older ones with the same key."
         />
       </ChangeForm>

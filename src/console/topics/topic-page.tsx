@@ -25,14 +25,19 @@ interface TopicPageProps {
 
 type DialogKind = 'letters' | 'partitions' | 'records' | 'topic';
 
-const VIEWS = { '': 'Messages', partitions: 'Partitions', groups: 'Groups', settings: 'Settings' };
+const TAB_TITLES = {
+  '': 'Messages',
+  partitions: 'Partitions',
+  groups: 'Groups',
+  settings: 'Settings',
+};
 
 export function TopicPage({ topic, view }: TopicPageProps): JSX.Element {
   const { value: description, error } = usePolledResource<TopicDescription>(
     encodeApiPath`topics/${topic}`,
   );
   const [openDialog, setOpenDialog] = useState<DialogKind | undefined>();
-  const close = (): void => setOpenDialog(undefined);
+  const closeDialog = (): void => setOpenDialog(undefined);
 
   return (
     <Page
@@ -71,7 +76,7 @@ export function TopicPage({ topic, view }: TopicPageProps): JSX.Element {
           />
         )
       }
-      tabs={buildTabs(['topics', topic], view, VIEWS)}
+      tabs={buildTabs(['topics', topic], view, TAB_TITLES)}
     >
       {error !== undefined && <ErrorAlert error={error} />}
       {description !== undefined && <UnavailablePartitionsNotice topic={description} />}
@@ -80,16 +85,16 @@ export function TopicPage({ topic, view }: TopicPageProps): JSX.Element {
       {view === 'groups' && <TopicGroups topic={topic} />}
       {view === 'settings' && <SettingsView kind="topics" name={topic} />}
       {description !== undefined && openDialog === 'letters' && (
-        <ResendDeadLettersDialog topic={description} onClose={close} />
+        <ResendDeadLettersDialog topic={description} onClose={closeDialog} />
       )}
       {description !== undefined && openDialog === 'records' && (
-        <DeleteRecords topic={description} onClose={close} />
+        <DeleteRecords topic={description} onClose={closeDialog} />
       )}
       {description !== undefined && openDialog === 'partitions' && (
-        <AddPartitions topic={description} onClose={close} />
+        <AddPartitions topic={description} onClose={closeDialog} />
       )}
       {description !== undefined && openDialog === 'topic' && (
-        <DeleteTopic topic={description} onClose={close} />
+        <DeleteTopic topic={description} onClose={closeDialog} />
       )}
     </Page>
   );

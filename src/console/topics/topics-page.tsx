@@ -23,23 +23,23 @@ import { isNarrow } from '../parts/width.ts';
 import { isExternalCluster } from '../served-as.ts';
 import { usePolledResource } from '../watching.ts';
 import { FirstRecord } from './first-record.tsx';
-import { Rates } from './rates.ts';
+import { TopicRateTracker } from './rates.ts';
 import { RecordCount, RECORD_COUNT_TOOLTIP } from './record-count.tsx';
 
 const CreateTopic = createLazyComponent(
   async () => (await import('./create-topic.tsx')).CreateTopic,
 );
 
-const rates = new Rates();
+const rateTracker = new TopicRateTracker();
 
 /** Only the name is known at first. */
-type Row = TopicNames['topics'][number] & Partial<TopicSummary>;
+type TopicRow = TopicNames['topics'][number] & Partial<TopicSummary>;
 
 /**
  * Apache Kafka takes seconds to report the sizes and configs of thousands of topics, so the list
  * begins with their names.
  */
-function useNames(isNeeded: boolean): TopicNames | undefined {
+function useTopicNames(isNeeded: boolean): TopicNames | undefined {
   const [names, setNames] = useState<TopicNames>();
   // A layout effect sends this request first. Errors appear with the request for the whole list.
   useLayoutEffect(() => {
@@ -49,32 +49,39 @@ function useNames(isNeeded: boolean): TopicNames | undefined {
 }
 
 export function TopicsPage(): JSX.Element {
-  const { value, freshValue, error, refresh } = usePolledResource<TopicList>('topics');
+  const {
+    value: detailedList,
+    freshValue,
+    error,
+    refresh,
+  } = usePolledResource<TopicList>('topics');
   const [isCreating, setCreating] = useState(false);
   const { filter = '', internal: showInternalParam } = currentLocation.value.query;
 
   useMemo(() => {
     for (const { name, endOffsets } of freshValue?.topics ?? []) {
-      rates.add(name, endOffsets, Date.now());
+      rateTracker.addSample(name, endOffsets, Date.now());
     }
   }, [freshValue]);
 
-  const names = useNames(isExternalCluster && value === undefined);
-  const list = value ?? names;
-  const topics: readonly Row[] = list?.topics ?? [];
+  const names = useTopicNames(isExternalCluster && detailedList === undefined);
+  const topicList = detailedList ?? names;
+  const topics: readonly TopicRow[] = topicList?.topics ?? [];
 
   const userTopics = topics.filter(({ isInternal }) => !isInternal);
   const unfilteredTopics = showInternalParam === undefined ? userTopics : topics;
   const visibleTopics = unfilteredTopics.filter(({ name }) =>
     name.toLowerCase().includes(filter.toLowerCase()),
   );
-  const isFirstVisit =
-    list !== undefined && userTopics.length === 0 && showInternalParam === undefined;
+  const showsGettingStarted =
+    topicList !== undefined && userTopics.length === 0 && showInternalParam === undefined;
 
   return (
     <Page
       title="Topics"
-      summary={value !== undefined && !isFirstVisit && <TopicTotals topics={visibleTopics} />}
+      summary={
+        detailedList !== undefined && !showsGettingStarted && <TopicTotals topics={visibleTopics} />
+      }
       actions={
         <button class="main" onClick={() => setCreating(true)}>
           Create a topic
@@ -82,14 +89,14 @@ export function TopicsPage(): JSX.Element {
       }
     >
       {error !== undefined && <ErrorAlert error={error} />}
-      <div class="filters" hidden={isFirstVisit && topics.length === 0}>
-        {!isFirstVisit && <FilterField label="Filter by name" />}
+      <div class="filters" hidden={showsGettingStarted && topics.length === 0}>
+        {!showsGettingStarted && <FilterField label="Filter by name" />}
         <CheckboxFilter name="internal" label="Internal topics" />
       </div>
-      {isFirstVisit ? (
+      {showsGettingStarted ? (
         <FirstRecord />
       ) : (
-        list !== undefined && (
+        topicList !== undefined && (
           <Grid
             label="Topics"
             columns={COLUMNS}
@@ -105,21 +112,21 @@ export function TopicsPage(): JSX.Element {
   );
 }
 
-function TopicTotals({ topics }: { readonly topics: readonly Row[] }): JSX.Element {
-  const size = topics.reduce((sum, topic) => sum + (topic.bytes ?? 0), 0);
+function TopicTotals({ topics }: { readonly topics: readonly TopicRow[] }): JSX.Element {
+  const totalBytes = topics.reduce((sum, topic) => sum + (topic.bytes ?? 0), 0);
 
   return (
     <>
       <span>{formatCountWithNoun(topics.length, 'topic')}</span>
       <RecordCount topics={topics} />
       {topics.every((topic) => topic.bytes !== null && topic.uncounted === undefined) && (
-        <span>{formatBytes(size)}</span>
+        <span>{formatBytes(totalBytes)}</span>
       )}
     </>
   );
 }
 
-const COLUMNS: readonly Column<Row>[] = [
+const COLUMNS: readonly Column<TopicRow>[] = [
   {
     title: 'Name',
     growFactor: 3,
@@ -175,7 +182,7 @@ const COLUMNS: readonly Column<Row>[] = [
     title: 'Rate',
     isNumber: true,
     isLowPriority: true,
-    sortBy: ({ name }) => rates.getRates(name).at(-1) ?? 0,
+    sortBy: ({ name }) => rateTracker.getRates(name).at(-1) ?? 0,
     renderCell: ({ name }) => <Rate name={name} />,
   },
   {
@@ -195,7 +202,7 @@ const COLUMNS: readonly Column<Row>[] = [
 ];
 
 function Rate({ name }: { readonly name: string }): JSX.Element {
-  const values = rates.getRates(name);
+  const values = rateTracker.getRates(name);
   const currentRate = values.at(-1);
 
   return (
@@ -212,7 +219,7 @@ function Rate({ name }: { readonly name: string }): JSX.Element {
   );
 }
 
-function formatCleanupPolicy({ cleanupPolicy = '', retentionMs = null }: Row): string {
+function formatCleanupPolicy({ cleanupPolicy = '', retentionMs = null }: TopicRow): string {
   return cleanupPolicy.includes('delete') && retentionMs !== null
     ? `${cleanupPolicy} · ${formatDuration(retentionMs)}`
     : cleanupPolicy;
