@@ -221,19 +221,19 @@ interface RouteTable {
   readonly documentedOperations: readonly Operation[];
 }
 
-function buildRouteTable(anyKafka: ExternalKafkaConsoleOptions | undefined): RouteTable {
-  if (anyKafka === undefined) {
+function buildRouteTable(externalKafka: ExternalKafkaConsoleOptions | undefined): RouteTable {
+  if (externalKafka === undefined) {
     return {
       router: createOperationRouter(ROUTED_OPERATIONS),
       documentedOperations: CONTROL_OPERATIONS,
     };
   }
 
-  const routedOperations = listExternalKafkaOperations(anyKafka);
+  const routedOperations = listExternalKafkaOperations(externalKafka);
   return {
     router: createOperationRouter(routedOperations),
     documentedOperations: routedOperations.filter(
-      ({ isMutating }) => anyKafka.allowsChanges || !isMutating,
+      ({ isMutating }) => externalKafka.allowsChanges || !isMutating,
     ),
   };
 }
@@ -261,7 +261,7 @@ async function handleOperationRequest(
 
   const timeout =
     operation.method === 'GET'
-      ? parseSilenceTimeout(request.headers['prefer'], operation.waitSeconds)
+      ? parseSilenceTimeout(request.headers['prefer'], operation.silenceTimeoutSeconds)
       : undefined;
   const input: ValidatedInput = {
     parameters: validatedParameters,

@@ -68,7 +68,8 @@ export function buildOpenApiDocument(
   }
 
   const failureResponses = Object.entries(FAILURES_BY_CODE).map(
-    ([code, failure]) => [code, { description: failure.when, content: PROBLEM_CONTENT }] as const,
+    ([code, failure]) =>
+      [code, { description: failure.description, content: PROBLEM_CONTENT }] as const,
   );
 
   return {

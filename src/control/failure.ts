@@ -5,24 +5,31 @@ import { isError } from '../basics/thrown.ts';
 
 /** Error codes for programs, each with its HTTP status and its text in the OpenAPI document. */
 export const FAILURES_BY_CODE = {
-  invalid: { status: 400, when: 'The request is invalid; the message says what to change' },
-  unauthorized: { status: 401, when: 'The token is missing or wrong' },
+  invalid: { status: 400, description: 'The request is invalid; the message says what to change' },
+  unauthorized: { status: 401, description: 'The token is missing or wrong' },
   forbidden: {
     status: 403,
-    when: 'The broker does not accept the host name in the request, or a page of another site sent the request',
+    description:
+      'The broker does not accept the host name in the request, or a page of another site sent the request',
   },
-  missing: { status: 404, when: 'The path, or something that the request names, does not exist' },
-  'wrong-method': { status: 405, when: 'The path does not support this method' },
-  conflict: { status: 409, when: 'The current state of the broker does not allow the operation' },
-  timeout: { status: 409, when: 'The condition was not met in time' },
-  'too-large': { status: 413, when: 'The body is too large' },
-  unavailable: { status: 503, when: 'The broker is not running, or still starting' },
+  missing: {
+    status: 404,
+    description: 'The path, or something that the request names, does not exist',
+  },
+  'wrong-method': { status: 405, description: 'The path does not support this method' },
+  conflict: {
+    status: 409,
+    description: 'The current state of the broker does not allow the operation',
+  },
+  timeout: { status: 409, description: 'The condition was not met in time' },
+  'too-large': { status: 413, description: 'The body is too large' },
+  unavailable: { status: 503, description: 'The broker is not running, or still starting' },
   'needs-blumfeld': {
     status: 501,
-    when: 'A fixture uses another Kafka, and only Blumfeld can do this',
+    description: 'A fixture uses another Kafka, and only Blumfeld can do this',
   },
-  failed: { status: 500, when: 'An internal error; the log of the broker may have details' },
-} as const satisfies Record<string, { readonly status: number; readonly when: string }>;
+  failed: { status: 500, description: 'An internal error; the log of the broker may have details' },
+} as const satisfies Record<string, { readonly status: number; readonly description: string }>;
 
 export type FailureCode = keyof typeof FAILURES_BY_CODE;
 

@@ -25,7 +25,7 @@ import type { SilenceTimeout } from './silence-timeout.ts';
 import type { SchemaRegistry } from '../registry/client/schema-registry.ts';
 import type { InspectionSource } from '../lab/sources/source.ts';
 
-interface BaseOperationDefinition<P extends TProperties, B extends TSchema> {
+interface BaseOperationDefinition<TParameters extends TProperties, TBody extends TSchema> {
   readonly method: 'GET' | 'POST' | 'PUT' | 'DELETE';
   /**
    * The path relative to `/api/`, or relative to the root if it starts with a slash. `{name}` is a
@@ -59,7 +59,7 @@ interface BaseOperationDefinition<P extends TProperties, B extends TSchema> {
    * The wait for a silent node if the request has no `Prefer: wait`. Default: until the requests to
    * that node time out.
    */
-  readonly waitSeconds?: number;
+  readonly silenceTimeoutSeconds?: number;
   /**
    * Which brokers of a cluster run the operation. `true`: only one, for example to change the
    * metadata, which the controller does for all. `in each process`: one broker of each process, for
@@ -69,12 +69,12 @@ interface BaseOperationDefinition<P extends TProperties, B extends TSchema> {
   /** More parameters for the brokers if all brokers of a cluster run the operation. */
   createSharedParameters?(): Readonly<Record<string, unknown>>;
   /** Parameters in the path and in the query. Strings are converted to the types of the schemas. */
-  readonly parameters?: P;
+  readonly parameters?: TParameters;
   /**
    * Without a schema, the body must be empty. Objects reject properties that are not in their
    * schema.
    */
-  readonly body?: B;
+  readonly body?: TBody;
   /** Default: 1 MiB. */
   readonly maxBodyBytes?: number;
   /**
@@ -82,12 +82,12 @@ interface BaseOperationDefinition<P extends TProperties, B extends TSchema> {
    * `orders` with records in partition 0, and a group `billing` that has read these records.
    * Necessary if a parameter or the body is required.
    */
-  readonly example?: OperationExample<P, B>;
+  readonly example?: OperationExample<TParameters, TBody>;
 }
 
-export interface OperationExample<P extends TProperties, B extends TSchema> {
-  readonly parameters?: Partial<Static<TObject<P>>>;
-  readonly body?: Static<B>;
+export interface OperationExample<TParameters extends TProperties, TBody extends TSchema> {
+  readonly parameters?: Partial<Static<TObject<TParameters>>>;
+  readonly body?: Static<TBody>;
 }
 
 /** The input of any operation. It has been checked against the schemas of that operation. */
@@ -102,9 +102,10 @@ export interface ValidatedInput {
   readonly timeout?: SilenceTimeout | undefined;
 }
 
-export interface OperationInput<P extends TProperties, B extends TSchema> extends ValidatedInput {
-  readonly parameters: Static<TObject<P>>;
-  readonly body: Static<B>;
+export interface OperationInput<TParameters extends TProperties, TBody extends TSchema>
+  extends ValidatedInput {
+  readonly parameters: Static<TObject<TParameters>>;
+  readonly body: Static<TBody>;
 }
 
 /**
@@ -136,71 +137,92 @@ export type BrokerRunner<TParameters = object> = (
 /** Returns all brokers of a cluster as one source, for one request. */
 export type ClusterSourceFactory = (input: ValidatedInput) => Promise<InspectionSource>;
 
-interface JsonOperationDefinition<P extends TProperties, B extends TSchema, A extends TSchema>
-  extends BaseOperationDefinition<P, B> {
-  readonly responseSchema: A;
+interface JsonOperationDefinition<
+  TParameters extends TProperties,
+  TBody extends TSchema,
+  TResponse extends TSchema,
+> extends BaseOperationDefinition<TParameters, TBody> {
+  readonly responseSchema: TResponse;
   /**
    * Merges the responses of all brokers of a cluster. By default, the response is a list with the
    * response of each broker.
    */
-  merge?(responses: readonly Static<A>[], brokers: readonly number[]): ResponseValue<Static<A>>;
+  merge?(
+    responses: readonly Static<TResponse>[],
+    brokers: readonly number[],
+  ): ResponseValue<Static<TResponse>>;
   /**
    * Coordinates the brokers of a cluster, for operations that need more than one response from each
    * broker.
    */
   runAcrossBrokers?(
-    brokers: readonly BrokerRunner<Static<TObject<P>>>[],
-    input: OperationInput<P, B>,
+    brokers: readonly BrokerRunner<Static<TObject<TParameters>>>[],
+    input: OperationInput<TParameters, TBody>,
     createSource: ClusterSourceFactory,
-  ): Promise<ResponseValue<Static<A>>>;
+  ): Promise<ResponseValue<Static<TResponse>>>;
   /**
    * The response for a broker that is not running. `startupBlocker`: why it cannot start, if that
    * is known. Default: an error.
    */
-  readonly respondWhileDown?: (startupBlocker?: string) => ResponseValue<Static<A>>;
+  readonly respondWhileDown?: (startupBlocker?: string) => ResponseValue<Static<TResponse>>;
   /** True: respond with status 503. */
-  isUnavailable?(response: Static<A>): boolean;
+  isUnavailable?(response: Static<TResponse>): boolean;
 }
 
-interface BrokerOperationDefinition<P extends TProperties, B extends TSchema, A extends TSchema>
-  extends JsonOperationDefinition<P, B, A> {
+interface BrokerOperationDefinition<
+  TParameters extends TProperties,
+  TBody extends TSchema,
+  TResponse extends TSchema,
+> extends JsonOperationDefinition<TParameters, TBody, TResponse> {
   run(
     laboratory: Laboratory,
-    input: OperationInput<P, B>,
-  ): ResponseValue<Static<A>> | Promise<ResponseValue<Static<A>>>;
+    input: OperationInput<TParameters, TBody>,
+  ): ResponseValue<Static<TResponse>> | Promise<ResponseValue<Static<TResponse>>>;
   /** Does the same with any Kafka cluster. */
-  runOnKafka?(kafka: Kafka, input: OperationInput<P, B>): Promise<ResponseValue<Static<A>>>;
+  runOnKafka?(
+    kafka: Kafka,
+    input: OperationInput<TParameters, TBody>,
+  ): Promise<ResponseValue<Static<TResponse>>>;
 }
 
-interface KafkaOperationDefinition<P extends TProperties, B extends TSchema, A extends TSchema>
-  extends JsonOperationDefinition<P, B, A> {
-  run(kafka: Kafka, input: OperationInput<P, B>): Promise<ResponseValue<Static<A>>>;
+interface KafkaOperationDefinition<
+  TParameters extends TProperties,
+  TBody extends TSchema,
+  TResponse extends TSchema,
+> extends JsonOperationDefinition<TParameters, TBody, TResponse> {
+  run(
+    kafka: Kafka,
+    input: OperationInput<TParameters, TBody>,
+  ): Promise<ResponseValue<Static<TResponse>>>;
 }
 
-interface TextOperationDefinition<P extends TProperties, B extends TSchema>
-  extends BaseOperationDefinition<P, B> {
+interface TextOperationDefinition<TParameters extends TProperties, TBody extends TSchema>
+  extends BaseOperationDefinition<TParameters, TBody> {
   /** The usual content type, without parameters. */
   readonly contentType: string;
-  run(laboratory: Laboratory, input: OperationInput<P, B>): Promise<TextResponse>;
+  run(laboratory: Laboratory, input: OperationInput<TParameters, TBody>): Promise<TextResponse>;
   merge(responses: readonly TextResponse[], brokers: readonly number[]): TextResponse;
 }
 
 interface StreamOperationDefinition<
-  P extends TProperties,
-  B extends TSchema,
-  A extends TSchema,
+  TParameters extends TProperties,
+  TBody extends TSchema,
+  TResponse extends TSchema,
   T = Laboratory,
-> extends BaseOperationDefinition<P, B> {
+> extends BaseOperationDefinition<TParameters, TBody> {
   /** The schema of one line. */
-  readonly responseSchema: A;
+  readonly responseSchema: TResponse;
   /** Ends when the signal is aborted. */
-  run(target: T, input: OperationInput<P, B>): AsyncIterable<ResponseValue<Static<A>>>;
+  run(
+    target: T,
+    input: OperationInput<TParameters, TBody>,
+  ): AsyncIterable<ResponseValue<Static<TResponse>>>;
   /** The stream of a whole cluster. By default, the streams of its brokers are merged. */
   runAcrossBrokers?(
     brokers: readonly BrokerRunner[],
-    input: OperationInput<P, B>,
+    input: OperationInput<TParameters, TBody>,
     createSource: ClusterSourceFactory,
-  ): Promise<AsyncIterable<ResponseValue<Static<A>>>>;
+  ): Promise<AsyncIterable<ResponseValue<Static<TResponse>>>>;
 }
 
 /** What an operation runs on. */
@@ -255,31 +277,34 @@ const selectRunner = <F>(runOnKafka: F | undefined) =>
     : ({ runsOn: 'broker or kafka', runOnKafka } as const);
 
 export function defineOperation<
-  A extends TSchema,
-  P extends TProperties = TProperties,
-  B extends TSchema = TSchema,
->(definition: BrokerOperationDefinition<P, B, A>): Operation {
+  TResponse extends TSchema,
+  TParameters extends TProperties = TProperties,
+  TBody extends TSchema = TSchema,
+>(definition: BrokerOperationDefinition<TParameters, TBody, TResponse>): Operation {
   return { ...definition, ...JSON_FORMAT, ...selectRunner(definition.runOnKafka) };
 }
 
 /** An operation that only uses Kafka's protocol. */
 export function defineKafkaOperation<
-  A extends TSchema,
-  P extends TProperties = TProperties,
-  B extends TSchema = TSchema,
->(definition: KafkaOperationDefinition<P, B, A>): Operation {
+  TResponse extends TSchema,
+  TParameters extends TProperties = TProperties,
+  TBody extends TSchema = TSchema,
+>(definition: KafkaOperationDefinition<TParameters, TBody, TResponse>): Operation {
   return { ...definition, ...JSON_FORMAT, runsOn: 'kafka' };
 }
 
 /** An operation that applies to a single broker or to a whole cluster, such as a reset. */
 export function defineClusterWideOperation<
-  A extends TSchema,
-  P extends TProperties = TProperties,
-  B extends TSchema = TSchema,
+  TResponse extends TSchema,
+  TParameters extends TProperties = TProperties,
+  TBody extends TSchema = TSchema,
 >(
-  definition: BaseOperationDefinition<P, B> & {
-    readonly responseSchema: A;
-    run(target: Restorable, input: OperationInput<P, B>): Promise<ResponseValue<Static<A>>>;
+  definition: BaseOperationDefinition<TParameters, TBody> & {
+    readonly responseSchema: TResponse;
+    run(
+      target: Restorable,
+      input: OperationInput<TParameters, TBody>,
+    ): Promise<ResponseValue<Static<TResponse>>>;
   },
 ): Operation {
   return { ...definition, ...JSON_FORMAT, runsOn: 'restorable' };
@@ -287,21 +312,24 @@ export function defineClusterWideOperation<
 
 /** An operation that uses only the schema registry, and no broker. */
 export function defineRegistryOperation<
-  A extends TSchema,
-  P extends TProperties = TProperties,
-  B extends TSchema = TSchema,
+  TResponse extends TSchema,
+  TParameters extends TProperties = TProperties,
+  TBody extends TSchema = TSchema,
 >(
-  definition: BaseOperationDefinition<P, B> & {
-    readonly responseSchema: A;
-    run(registry: SchemaRegistry, input: OperationInput<P, B>): Promise<ResponseValue<Static<A>>>;
+  definition: BaseOperationDefinition<TParameters, TBody> & {
+    readonly responseSchema: TResponse;
+    run(
+      registry: SchemaRegistry,
+      input: OperationInput<TParameters, TBody>,
+    ): Promise<ResponseValue<Static<TResponse>>>;
     /** The response if there is no registry. Default: an error. */
-    readonly responseWithoutRegistry?: ResponseValue<Static<A>>;
+    readonly responseWithoutRegistry?: ResponseValue<Static<TResponse>>;
   },
 ): Operation {
   const run = async (
     registry: SchemaRegistry | undefined,
-    input: OperationInput<P, B>,
-  ): Promise<ResponseValue<Static<A>>> => {
+    input: OperationInput<TParameters, TBody>,
+  ): Promise<ResponseValue<Static<TResponse>>> => {
     if (registry !== undefined) return definition.run(registry, input);
     if (definition.responseWithoutRegistry !== undefined) return definition.responseWithoutRegistry;
     throw new Failure(
@@ -315,27 +343,30 @@ export function defineRegistryOperation<
 
 /** A stream: each value that `run` yields is sent as a line of JSON. */
 export function defineStreamOperation<
-  A extends TSchema,
-  P extends TProperties = TProperties,
-  B extends TSchema = TSchema,
->(definition: StreamOperationDefinition<P, B, A>): Operation {
+  TResponse extends TSchema,
+  TParameters extends TProperties = TProperties,
+  TBody extends TSchema = TSchema,
+>(definition: StreamOperationDefinition<TParameters, TBody, TResponse>): Operation {
   return { ...definition, ...NDJSON_FORMAT, runsOn: 'broker' };
 }
 
-export const defineSourceStreamOperation = <A extends TSchema, P extends TProperties>(
-  definition: StreamOperationDefinition<P, TSchema, A, InspectionSource>,
+export const defineSourceStreamOperation = <
+  TResponse extends TSchema,
+  TParameters extends TProperties,
+>(
+  definition: StreamOperationDefinition<TParameters, TSchema, TResponse, InspectionSource>,
 ): Operation => ({
   ...definition,
   ...NDJSON_FORMAT,
   runsOn: 'source',
 });
 
-export const defineSourceOperation = <A extends TSchema, P extends TProperties>(
-  definition: JsonOperationDefinition<P, TSchema, A> & {
+export const defineSourceOperation = <TResponse extends TSchema, TParameters extends TProperties>(
+  definition: JsonOperationDefinition<TParameters, TSchema, TResponse> & {
     run(
       source: InspectionSource,
-      input: OperationInput<P, TSchema>,
-    ): Promise<ResponseValue<Static<A>>>;
+      input: OperationInput<TParameters, TSchema>,
+    ): Promise<ResponseValue<Static<TResponse>>>;
   },
 ): Operation => ({ ...definition, ...JSON_FORMAT, runsOn: 'source' });
 
@@ -344,8 +375,8 @@ export const worksWithAnyKafka = ({ runsOn }: Operation): boolean =>
 
 /** An operation whose response has a format other than JSON. */
 export function defineTextOperation<
-  P extends TProperties = TProperties,
-  B extends TSchema = TSchema,
->(definition: TextOperationDefinition<P, B>): Operation {
+  TParameters extends TProperties = TProperties,
+  TBody extends TSchema = TSchema,
+>(definition: TextOperationDefinition<TParameters, TBody>): Operation {
   return { ...definition, format: 'text', responseSchema: Type.String(), runsOn: 'broker' };
 }

@@ -61,8 +61,8 @@ export function createExternalKafkaControlHandler(
   const overridesByRoute = createOverrides(cluster);
 
   const runOperation = async (operation: Operation, input: ValidatedInput): Promise<unknown> => {
-    const run = overridesByRoute[toRouteKey(operation)];
-    if (run !== undefined) return (await run(input)) ?? {};
+    const runOverride = overridesByRoute[toRouteKey(operation)];
+    if (runOverride !== undefined) return (await runOverride(input)) ?? {};
     if (!worksWithAnyKafka(operation)) throw createUnsupportedError(operation);
 
     await cluster.waitForPropagation();

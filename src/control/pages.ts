@@ -68,8 +68,8 @@ export function servePage(
   readFile: ConsoleFileReader,
   externalKafka?: ExternalKafkaConsoleOptions,
 ): HttpResponse {
-  const [, name, extension = ''] = ASSET_PATH_PATTERN.exec(path) ?? [];
-  const body = readFile(name ?? 'index.html');
+  const [, assetName, extension = ''] = ASSET_PATH_PATTERN.exec(path) ?? [];
+  const body = readFile(assetName ?? 'index.html');
   if (body === undefined) {
     throw new Failure(
       'missing',
@@ -77,7 +77,7 @@ export function servePage(
     );
   }
 
-  const isIndexPage = name === undefined;
+  const isIndexPage = assetName === undefined;
   const contentType = isIndexPage
     ? 'text/html; charset=utf-8'
     : (CONTENT_TYPE_BY_EXTENSION[extension] ?? '');

@@ -49,8 +49,8 @@ export function createRemoteSnapshotNode(
     raiseFirstLeaderEpoch: async (epoch) =>
       (await runStep<{ readonly epoch: number }>('first-leader-epoch', { epoch })).epoch,
     startState: () => runStep<StartState>('start-state'),
-    empty: (startState, unusedNames) =>
-      runStep('empty', { start: startState, unused: unusedNames }),
+    empty: (startState, unusedPartitionNames) =>
+      runStep('empty', { start: startState, unused: unusedPartitionNames }),
     truncate: async (target, validateOnly) => {
       const request = { ...target, validateOnly };
       const { endOffset } = await runStep<{ readonly endOffset: number }>('truncate', request);

@@ -4,7 +4,7 @@
  */
 import type { Operation } from './operation.ts';
 import { ACL_OPERATIONS } from './operations/acls.ts';
-import { BROKER_OPERATIONS } from './operations/broker.ts';
+import { BROKER_IDENTITY_OPERATIONS } from './operations/broker.ts';
 import { BROKERS_OPERATIONS } from './operations/brokers.ts';
 import { CLUSTER_OPERATIONS } from './operations/cluster.ts';
 import { SNAPSHOT_OPERATIONS } from './operations/snapshots.ts';
@@ -29,7 +29,7 @@ import { WAITING_OPERATIONS } from './operations/waiting.ts';
 export const CONTROL_OPERATIONS: readonly Operation[] = [
   HEALTH_OPERATIONS,
   METRICS_OPERATIONS,
-  BROKER_OPERATIONS,
+  BROKER_IDENTITY_OPERATIONS,
   SNAPSHOT_OPERATIONS,
   FAULT_OPERATIONS,
   PRODUCING_OPERATIONS,

@@ -20,7 +20,7 @@ const BrokerIdentity = Type.Object({
   worstCase: Type.Optional(Type.Boolean({ description: 'True with `--worst-case`' })),
 });
 
-export const BROKER_OPERATIONS = [
+export const BROKER_IDENTITY_OPERATIONS = [
   defineOperation({
     method: 'GET',
     path: 'broker',

@@ -102,7 +102,7 @@ const EMPTY_CLUSTER_STATE: ClusterState = {
   affectedTopics: [],
 };
 
-const WAIT_SECONDS = 2;
+const SILENCE_TIMEOUT_SECONDS = 2;
 
 export const CLUSTER_OPERATIONS = [
   defineKafkaOperation({
@@ -112,7 +112,7 @@ export const CLUSTER_OPERATIONS = [
       'Get the state of all known nodes, and count the partitions that lack a leader or replicas',
     isMutating: false,
     waitsForPendingWork: false,
-    waitSeconds: WAIT_SECONDS,
+    silenceTimeoutSeconds: SILENCE_TIMEOUT_SECONDS,
     responseSchema: ClusterState,
     run: (kafka) => fetchClusterState(kafka),
     respondWhileDown: () => EMPTY_CLUSTER_STATE,
@@ -125,7 +125,7 @@ export const CLUSTER_OPERATIONS = [
     isMutating: false,
     waitsForPendingWork: false,
     runsOnce: true,
-    waitSeconds: WAIT_SECONDS,
+    silenceTimeoutSeconds: SILENCE_TIMEOUT_SECONDS,
     parameters: { topic: Type.String() },
     example: { parameters: { topic: 'orders' } },
     responseSchema: TopicReplicas,
@@ -152,12 +152,12 @@ function mergeClusterViews(
       countRunningNodes(b) - countRunningNodes(a),
   );
 
-  const downIds = brokerIds.filter((_, index) => views[index]?.nodes.length === 0);
+  const downBrokerIds = brokerIds.filter((_, index) => views[index]?.nodes.length === 0);
   const unlistedNodes = brokerIds
     .filter((id) => !bestView.nodes.some(({ nodeId }) => nodeId === id))
     .map(createPlaceholderNode);
   const nodes = [...bestView.nodes, ...unlistedNodes].map((node) =>
-    downIds.includes(node.nodeId) ? { ...node, state: 'down' as const } : node,
+    downBrokerIds.includes(node.nodeId) ? { ...node, state: 'down' as const } : node,
   );
 
   return { ...bestView, nodes: nodes.sort((a, b) => a.nodeId - b.nodeId) };

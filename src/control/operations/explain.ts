@@ -153,7 +153,7 @@ export const EXPLAIN_OPERATIONS = [
       'Why a test may have failed: faults, races, the last errors of clients, and the most likely cause',
     description: 'Starts the recording of requests.',
     isMutating: false,
-    waitSeconds: 10,
+    silenceTimeoutSeconds: 10,
     waitsForPendingWork: ({ explainMs }: ReportOptions) => explainMs !== 0,
     parameters: {
       sinceMs: Type.Optional(

@@ -216,7 +216,7 @@ export const MESSAGE_OPERATIONS = [
     example: { parameters: { topic: 'orders' } },
     responseSchema: MessageList,
     run: (source, { parameters }) =>
-      runAtLowPriority(source, (pacer) => listMessages(source, parameters, pacer)),
+      runAtLowPriority(source, (timeSlicer) => listMessages(source, parameters, timeSlicer)),
   }),
   defineSourceStreamOperation({
     method: 'GET',
@@ -267,7 +267,7 @@ const createFilterForSource = (source: InspectionSource, filterOptions: RecordFi
 async function listMessages(
   source: InspectionSource,
   parameters: PageParameters & MessageFormatOptions,
-  pacer: TimeSlicer,
+  timeSlicer: TimeSlicer,
 ) {
   const { from, fromTimeMs } = parameters;
   const isForward = fromTimeMs !== undefined || (from !== undefined && from !== 'newest');
@@ -277,13 +277,13 @@ async function listMessages(
     next: nextCursor,
     searched: searchedCount,
     missingFields,
-  } = await readRequestedPage(source, parameters, isForward, pacer);
+  } = await readRequestedPage(source, parameters, isForward, timeSlicer);
 
   const messages: Message[] = [];
   const decodedRecords = await decodeIfRequested(records, parameters, source);
-  for (const [index, locatedRecord] of records.entries()) {
-    messages.push(toMessageJson(locatedRecord, parameters, decodedRecords[index]));
-    if (pacer.shouldYield()) await pacer.yieldToEventLoop();
+  for (const [index, recordEntry] of records.entries()) {
+    messages.push(toMessageJson(recordEntry, parameters, decodedRecords[index]));
+    if (timeSlicer.shouldYield()) await timeSlicer.yieldToEventLoop();
   }
 
   const isNewestLast = from === undefined && !isForward;
@@ -321,17 +321,17 @@ async function* streamLiveMessages(
     // restart.
     const matches = createFilterForSource(source, parameters)?.matches;
     const matchingRecords: RecordEntry[] = [];
-    const pacer = new ClockTimeSlicer(clock, { areItemsLarge: true });
-    for (const locatedRecord of records) {
-      const isMatch = (await matches?.(locatedRecord)) ?? true;
-      if (isMatch) matchingRecords.push(locatedRecord);
-      if (pacer.shouldYield()) await pacer.yieldToEventLoop();
+    const timeSlicer = new ClockTimeSlicer(clock, { areItemsLarge: true });
+    for (const recordEntry of records) {
+      const isMatch = (await matches?.(recordEntry)) ?? true;
+      if (isMatch) matchingRecords.push(recordEntry);
+      if (timeSlicer.shouldYield()) await timeSlicer.yieldToEventLoop();
     }
 
     const newestRecords = matchingRecords.slice(-MAX_MESSAGES_PER_LINE);
     const decodedRecords = await decodeIfRequested(newestRecords, parameters, source);
-    const messages = newestRecords.map((locatedRecord, index) =>
-      toMessageJson(locatedRecord, parameters, decodedRecords[index]),
+    const messages = newestRecords.map((recordEntry, index) =>
+      toMessageJson(recordEntry, parameters, decodedRecords[index]),
     );
 
     const omittedCount = skippedCount + matchingRecords.length - messages.length;
@@ -385,7 +385,7 @@ async function readRequestedPage(
   source: InspectionSource,
   parameters: PageParameters,
   isForward: boolean,
-  pacer: TimeSlicer,
+  timeSlicer: TimeSlicer,
 ) {
   const {
     topic,
@@ -414,7 +414,7 @@ async function readRequestedPage(
     limit,
     maxBytes,
     isolation,
-    pacer,
+    pacer: timeSlicer,
     matches: filter?.matches,
   });
 

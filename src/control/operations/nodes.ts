@@ -49,7 +49,7 @@ function defineNodeStep<B extends TSchema, A extends TSchema>(
 /**
  * The steps get the name of a snapshot, and not its path, so that they write to no other folder.
  */
-const foldersFor = (
+const resolveClusterSnapshotFolders = (
   { services }: Laboratory,
   { snapshot }: { readonly snapshot: string },
 ): readonly string[] => {
@@ -63,14 +63,14 @@ const SnapshotPart = Type.Union([Type.Literal('transactions'), Type.Literal('oth
 const LogLocationsSchema = Type.Record(Type.String(), Type.String());
 const PARTITION_PROPERTIES = { topic: Type.String(), partition: Type.Integer() };
 /** With a profile: the partitions that a reset may keep. */
-const UnusedNames = Type.Optional(Type.Array(Type.String()));
+const UnusedPartitionNames = Type.Optional(Type.Array(Type.String()));
 
 const PreviousClientStateSchema = Type.Unsafe<PreResetClientState>(
   Type.Object({
     groups: Type.Array(Type.Unknown()),
     producers: Type.Array(Type.Unknown()),
     schemas: Type.Array(Type.Unknown()),
-    unused: UnusedNames,
+    unused: UnusedPartitionNames,
     isReset: Type.Optional(Type.Boolean()),
   }),
 );
@@ -221,19 +221,20 @@ export const NODE_OPERATIONS: readonly Operation[] = [
     'copy',
     'Copy the partitions that the broker leads',
     Type.Object({ snapshot: Type.String(), part: SnapshotPart }),
-    (node, request, laboratory) => node.copy(foldersFor(laboratory, request), request.part),
+    (node, request, laboratory) =>
+      node.copy(resolveClusterSnapshotFolders(laboratory, request), request.part),
   ),
   defineNodeStep(
     'finish',
     'Complete a snapshot from the copies',
     SnapshotRequest,
-    (node, request, laboratory) => node.finish(foldersFor(laboratory, request)),
+    (node, request, laboratory) => node.finish(resolveClusterSnapshotFolders(laboratory, request)),
   ),
   defineNodeStep(
     'receive',
     'Copy the logs of a snapshot to the broker',
     SnapshotRequest,
-    (node, request, laboratory) => node.receive(foldersFor(laboratory, request)),
+    (node, request, laboratory) => node.receive(resolveClusterSnapshotFolders(laboratory, request)),
     LogLocationsSchema,
   ),
   defineNodeStep(
@@ -241,7 +242,7 @@ export const NODE_OPERATIONS: readonly Operation[] = [
     'Replace all topics with those of a snapshot',
     Type.Object({ snapshot: Type.String(), places: LogLocationsSchema }),
     (node, request, laboratory) =>
-      node.replaceTopics(foldersFor(laboratory, request), request.places),
+      node.replaceTopics(resolveClusterSnapshotFolders(laboratory, request), request.places),
   ),
   defineNodeStep(
     'first-leader-epoch',
@@ -261,8 +262,9 @@ export const NODE_OPERATIONS: readonly Operation[] = [
     ...defineNodeStep(
       'empty',
       'Replace all topics with those that the node was started with',
-      Type.Object({ start: Type.Optional(StartStateSchema), unused: UnusedNames }),
-      (node, { start: startState, unused: unusedNames }) => node.empty(startState, unusedNames),
+      Type.Object({ start: Type.Optional(StartStateSchema), unused: UnusedPartitionNames }),
+      (node, { start: startState, unused: unusedPartitionNames }) =>
+        node.empty(startState, unusedPartitionNames),
     ),
     maxBodyBytes: MAX_STATE_BYTES,
   },

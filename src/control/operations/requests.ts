@@ -147,7 +147,7 @@ export const REQUEST_OPERATIONS = [
     isMutating: false,
     responseSchema: RequestSample,
     run: async function* (laboratory, { signal }) {
-      const samples = getOrCreateWatch(laboratory).follow(signal);
+      const samples = getOrCreateSampler(laboratory).follow(signal);
       for await (const { requests, unsampledCounts } of samples) {
         yield { requests: requests.map(toRequestSummary), counted: unsampledCounts };
         await laboratory.pause(1000 / SAMPLES_PER_SECOND);
@@ -163,7 +163,7 @@ export const REQUEST_OPERATIONS = [
     example: { parameters: { id: 1 } },
     responseSchema: RequestDetails,
     run: (laboratory, { parameters: { id } }) =>
-      toRequestDetails(getOrCreateWatch(laboratory).find(id), id),
+      toRequestDetails(getOrCreateSampler(laboratory).find(id), id),
   }),
   defineOperation({
     method: 'GET',
@@ -181,11 +181,11 @@ export const REQUEST_OPERATIONS = [
   }),
 ];
 
-const watchByLaboratory = new WeakMap<Laboratory, RequestSampler>();
+const samplerByLaboratory = new WeakMap<Laboratory, RequestSampler>();
 
-function getOrCreateWatch(laboratory: Laboratory): RequestSampler {
+function getOrCreateSampler(laboratory: Laboratory): RequestSampler {
   return getOrAdd(
-    watchByLaboratory,
+    samplerByLaboratory,
     laboratory,
     () => new RequestSampler(() => laboratory.running),
   );

@@ -6,7 +6,7 @@ import { type Static, Type } from 'typebox';
 import { COMPATIBILITY_LEVELS } from '../../registry/entities.ts';
 import { defineRegistryOperation } from '../operation.ts';
 
-const Id = Type.Integer({ minimum: 1, maximum: 2 ** 31 - 1 });
+const PositiveInt32 = Type.Integer({ minimum: 1, maximum: 2 ** 31 - 1 });
 
 const SchemaType = Type.Union([
   Type.Literal('AVRO'),
@@ -29,10 +29,10 @@ const RegistryUrl = Type.Union([Type.String(), Type.Null()], {
   description: 'The URL of the registry without user and password; null if there is no registry',
 });
 
-const SubjectVersion = Type.Object({ subject: Type.String(), version: Id });
+const SubjectVersion = Type.Object({ subject: Type.String(), version: PositiveInt32 });
 
 const References = Type.Array(
-  Type.Object({ name: Type.String(), subject: Type.String(), version: Id }),
+  Type.Object({ name: Type.String(), subject: Type.String(), version: PositiveInt32 }),
   {
     description:
       'The schemas to which this schema refers. `name` is the name in the schema, such as `money.proto`',
@@ -62,7 +62,7 @@ export type SubjectDescription = Static<typeof SubjectDescription>;
 const SubjectDescription = Type.Object({
   subject: Type.String(),
   schemaType: SchemaType,
-  versions: Type.Array(Type.Object({ version: Id, isDeleted: Type.Boolean() }), {
+  versions: Type.Array(Type.Object({ version: PositiveInt32, isDeleted: Type.Boolean() }), {
     description: 'In ascending order',
   }),
   level: Type.Union([CompatibilityLevel, Type.Null()]),
@@ -75,7 +75,7 @@ export type VersionDescription = Static<typeof VersionDescription>;
 
 const VersionDescription = Type.Object({
   ...SubjectVersion.properties,
-  id: Id,
+  id: PositiveInt32,
   schemaType: SchemaType,
   schema: Type.String(),
   references: References,
@@ -113,7 +113,7 @@ export const SCHEMA_OPERATIONS = [
       'Reads it from the configured schema registry. By default, this is the registry of the broker itself.',
     isMutating: false,
     parameters: {
-      id: Id,
+      id: PositiveInt32,
       subject: Type.Optional(
         Type.String({ description: 'Looks for the id in the context that has this subject' }),
       ),
@@ -128,7 +128,7 @@ export const SCHEMA_OPERATIONS = [
     path: 'schemas/{id}/versions',
     summary: 'List the subjects and versions with a schema',
     isMutating: false,
-    parameters: { id: Id },
+    parameters: { id: PositiveInt32 },
     example: { parameters: { id: 1 } },
     responseSchema: Type.Object({ versions: Type.Array(SubjectVersion) }),
     run: async (registry, { parameters, signal }) => ({
@@ -234,7 +234,7 @@ export const SCHEMA_OPERATIONS = [
     parameters: { subject: Type.String() },
     body: NewSchema,
     example: { parameters: EXAMPLE_SUBJECT, body: EXAMPLE_SCHEMA },
-    responseSchema: Type.Object({ id: Id, version: Id }),
+    responseSchema: Type.Object({ id: PositiveInt32, version: PositiveInt32 }),
     run: (registry, { parameters, body, signal }) =>
       registry.register(parameters.subject, withSchemaDefaults(body), signal),
   }),

@@ -33,7 +33,7 @@ export const SettingsList = Type.Object({
   ),
 });
 
-const parameters = {
+const RESOURCE_PARAMETERS = {
   kind: Type.Enum([...SETTINGS_KINDS]),
   name: Type.String({
     description:
@@ -50,7 +50,7 @@ export const SETTINGS_OPERATIONS = [
     summary: 'List all settings of a topic, broker or group',
     isMutating: false,
     runsOnce: true,
-    parameters,
+    parameters: RESOURCE_PARAMETERS,
     example: { parameters: EXAMPLE_RESOURCE },
     responseSchema: SettingsList,
     run: async (kafka, { parameters: { kind, name } }) => ({
@@ -65,7 +65,7 @@ export const SETTINGS_OPERATIONS = [
     isMutating: true,
     changesMetadata: true,
     runsOnce: true,
-    parameters,
+    parameters: RESOURCE_PARAMETERS,
     body: Type.Object({
       set: Type.Optional(Type.Record(Type.String(), Type.String({ writeOnly: true }))),
       remove: Type.Optional(

@@ -3,7 +3,7 @@ import { Type } from 'typebox';
 import { defineOperation, defineClusterWideOperation } from '../operation.ts';
 
 const EmptyResponse = Type.Object({});
-const parameters = { name: Type.String({ description: 'The name of the snapshot' }) };
+const SNAPSHOT_PARAMETERS = { name: Type.String({ description: 'The name of the snapshot' }) };
 
 export const SNAPSHOT_OPERATIONS = [
   defineClusterWideOperation({
@@ -113,7 +113,7 @@ export const SNAPSHOT_OPERATIONS = [
     summary: 'Take a snapshot',
     isMutating: true,
     waitsForPendingWork: true,
-    parameters,
+    parameters: SNAPSHOT_PARAMETERS,
     example: { parameters: { name: 'seeded' } },
     responseSchema: EmptyResponse,
     run: async (cluster, { parameters: { name } }) => {
@@ -128,7 +128,7 @@ export const SNAPSHOT_OPERATIONS = [
     summary: 'Restore a snapshot',
     description: 'A snapshot can be restored any number of times. Clients stay connected.',
     isMutating: true,
-    parameters,
+    parameters: SNAPSHOT_PARAMETERS,
     example: { parameters: { name: 'seeded' } },
     responseSchema: EmptyResponse,
     run: async (cluster, { parameters: { name } }) => {

@@ -56,7 +56,7 @@ const WaitResponse = Type.Object({
   fault: Type.Optional({ ...FaultHit, description: 'The request that the fault has hit' }),
 });
 
-const PARAMETERS = {
+const WAIT_PARAMETERS = {
   topic: Type.Optional(Type.String()),
   messages: Type.Optional(
     Type.Integer({
@@ -116,7 +116,7 @@ const PARAMETERS = {
   ),
 };
 
-type WaitParameters = OperationInput<typeof PARAMETERS, never>['parameters'];
+type WaitParameters = OperationInput<typeof WAIT_PARAMETERS, never>['parameters'];
 
 /** Undefined for another condition. */
 function toFaultCondition(
@@ -162,7 +162,7 @@ export const WAITING_OPERATIONS = [
     isMutating: false,
     isForTests: true,
     waitsForPendingWork: isStateCondition,
-    parameters: PARAMETERS,
+    parameters: WAIT_PARAMETERS,
     example: { parameters: { topic: 'orders', messages: 1 } },
     responseSchema: WaitResponse,
     run: (source, { parameters, signal }) => waitOnSource(source, parameters, signal),
