@@ -69,19 +69,20 @@ export async function countExpiringRecordsByTopic(
     const isNewlyCompacted =
       futureRules.cleanupPolicy.includes('compact') &&
       !currentRules.cleanupPolicy.includes('compact');
-    const records = await countExpiringRecords(isNewlyCompacted ? 'all' : futureRules, atMs);
-    if (records > 0) recordCountByTopic.set(topic, (recordCountByTopic.get(topic) ?? 0) + records);
+    const recordCount = await countExpiringRecords(isNewlyCompacted ? 'all' : futureRules, atMs);
+    if (recordCount > 0)
+      recordCountByTopic.set(topic, (recordCountByTopic.get(topic) ?? 0) + recordCount);
   }
 
   return [...recordCountByTopic].map(([topic, records]) => ({ topic, records }));
 }
 
 const withConfigChange = (
-  image: ConfigsByResource,
+  configs: ConfigsByResource,
   { type, resource, config, value }: ConfigChange,
 ): ConfigsByResource => ({
   configsOf(resourceType, name) {
-    const resourceConfigs = image.configsOf(resourceType, name);
+    const resourceConfigs = configs.configsOf(resourceType, name);
     if (resourceType !== type || name !== resource) return resourceConfigs;
 
     const otherEntries = [...resourceConfigs].filter(([configName]) => configName !== config);

@@ -81,26 +81,28 @@ export async function countExpiringRecordsInCluster(scenario: ExpiryScenario, ka
         const offsetsAtCutoff =
           retentionCutoffMs === undefined ? undefined : await fetchOffsetsAt(retentionCutoffMs);
 
-        let records = 0;
+        let recordCount = 0;
         for (const partition of partitions) {
           const key = toPartitionKey(partition);
-          const end = endOffsets.get(key) ?? throwNotReported(partition, 'offsets');
-          const start = startOffsets.get(key) ?? end;
+          const endOffset = endOffsets.get(key) ?? throwNotReported(partition, 'offsets');
+          const startOffset = startOffsets.get(key) ?? endOffset;
           if (rules === 'all') {
-            records += end - start;
+            recordCount += endOffset - startOffset;
             continue;
           }
-          if (!rules.cleanupPolicy.includes('delete') || start === end) continue;
+          if (!rules.cleanupPolicy.includes('delete') || startOffset === endOffset) continue;
 
           // ListOffsets returns -1 if all records are older than the cutoff.
-          const firstRetainedOffset = offsetsAtCutoff?.get(key) ?? start;
-          const expiredCount = (firstRetainedOffset < 0 ? end : firstRetainedOffset) - start;
-          const bytes = rules.retentionBytes < 0 ? 0 : await fetchReplicaSize(partition);
-          const excessRatio = bytes === 0 ? 0 : Math.max(0, bytes - rules.retentionBytes) / bytes;
+          const firstRetainedOffset = offsetsAtCutoff?.get(key) ?? startOffset;
+          const expiredCount =
+            (firstRetainedOffset < 0 ? endOffset : firstRetainedOffset) - startOffset;
+          const sizeBytes = rules.retentionBytes < 0 ? 0 : await fetchReplicaSize(partition);
+          const excessRatio =
+            sizeBytes === 0 ? 0 : Math.max(0, sizeBytes - rules.retentionBytes) / sizeBytes;
           // Both limits delete from the start of the log, so a sum would count records twice.
-          records += Math.max(expiredCount, Math.ceil(excessRatio * (end - start)));
+          recordCount += Math.max(expiredCount, Math.ceil(excessRatio * (endOffset - startOffset)));
         }
-        return records;
+        return recordCount;
       },
     };
   });
@@ -139,10 +141,10 @@ function createReplicaLookup(
     );
   };
 
-  let sizes: ReturnType<typeof fetchReplicaSizes> | undefined;
+  let sizesByBroker: ReturnType<typeof fetchReplicaSizes> | undefined;
   const fetchReplicaSize = async (partition: PartitionWithLeader): Promise<number> => {
-    sizes ??= fetchReplicaSizes(kafka, topics);
-    const sizeByPartition = (await sizes).get(partition.leader);
+    sizesByBroker ??= fetchReplicaSizes(kafka, topics);
+    const sizeByPartition = (await sizesByBroker).get(partition.leader);
     return sizeByPartition?.get(toPartitionKey(partition)) ?? throwNotReported(partition, 'size');
   };
 
@@ -153,13 +155,13 @@ function resolveRetentionRules(
   topicConfigs: ReadonlyMap<string, string>,
   layers: ConfigLayers,
 ): RetentionRules {
-  const [policy = '', bytes, ms] = TOPIC_RETENTION_CONFIGS.map(
+  const [policy = '', retentionBytesText, retentionMsText] = TOPIC_RETENTION_CONFIGS.map(
     (name) => resolveTopicConfigValue(name, topicConfigs, layers) ?? '',
   );
   return {
     cleanupPolicy: policy.split(',') as RetentionRules['cleanupPolicy'],
-    retentionBytes: Number(bytes),
-    retentionMs: Number(ms),
+    retentionBytes: Number(retentionBytesText),
+    retentionMs: Number(retentionMsText),
   };
 }
 
@@ -185,26 +187,26 @@ async function fetchRetentionConfigs(topics: readonly Topic[], kafka: Kafka) {
     }
   }
 
-  for (const id of await kafka.listBrokerIds()) {
+  for (const brokerId of await kafka.listBrokerIds()) {
     const ownerBySource: Readonly<Record<number, string>> = {
-      [ConfigSource.DYNAMIC_BROKER_CONFIG]: `${BROKER} ${id}`,
+      [ConfigSource.DYNAMIC_BROKER_CONFIG]: `${BROKER} ${brokerId}`,
       [ConfigSource.DYNAMIC_DEFAULT_BROKER_CONFIG]: `${BROKER} ${DEFAULT_BROKER_RESOURCE_NAME}`,
-      [ConfigSource.STATIC_BROKER_CONFIG]: `static ${id}`,
+      [ConfigSource.STATIC_BROKER_CONFIG]: `static ${brokerId}`,
     };
     const resources = [
       {
         resourceType: BROKER,
-        resourceName: String(id),
+        resourceName: String(brokerId),
         configurationKeys: BROKER_RETENTION_CONFIGS,
       },
     ];
-    const { results: brokerResults } = await kafka.sendToBroker(id, 'describeConfigs', {
+    const { results: brokerResults } = await kafka.sendToBroker(brokerId, 'describeConfigs', {
       resources,
       includeSynonyms: true,
     });
 
     for (const { errorCode } of brokerResults) {
-      throwOnErrorCode(`the configs of broker ${id}`, 'cannot be read', errorCode);
+      throwOnErrorCode(`the configs of broker ${brokerId}`, 'cannot be read', errorCode);
     }
 
     const brokerConfigs = brokerResults.flatMap(({ configs }) => configs);

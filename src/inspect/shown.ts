@@ -45,10 +45,10 @@ const NON_SECRET_CONFIGS = new Set(
 export const hasSecrets = (name: ApiName): boolean => SECRET_FIELDS_BY_API[name] !== undefined;
 
 export function toRedactedJson(name: ApiName, message: object): Shown {
-  const secrets = new Set(SECRET_FIELDS_BY_API[name] ?? []);
+  const secretFields = new Set(SECRET_FIELDS_BY_API[name] ?? []);
 
   const convertValue = (value: unknown, field: string, parent: object): Shown => {
-    if (secrets.has(field)) return HIDDEN_PLACEHOLDER;
+    if (secretFields.has(field)) return HIDDEN_PLACEHOLDER;
     if (field === 'value' && isSecretConfig(parent)) return HIDDEN_PLACEHOLDER;
 
     if (Buffer.isBuffer(value)) {

@@ -139,7 +139,9 @@ describe('explain, from evidence', () => {
       memberships: [{ memberId, startMs: nowMs - 8000 } as MembershipPeriod],
       commits: new Map([['orders-0', commits]]),
     };
-    expect([...(await measureCommitRates(progress, history, own))]).to.deep.equal([[memberId, { gapMs: 4000, offsetCount: 2 }]]);
+    expect([...(await measureCommitRates(progress, history, own))]).to.deep.equal([
+      [memberId, { commitIntervalMs: 4000, offsetCount: 2 }],
+    ]);
   });
 
   describe('for a member with two partitions', () => {

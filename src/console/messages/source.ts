@@ -1,7 +1,7 @@
 /** Requests messages from the control interface: by page, one by one, or live. */
 import type { MessageList } from '../../control/operations/messages.ts';
 import { intersectMissingFields } from '../../inspect/filter/field-paths.ts';
-import type { Filters } from '../../inspect/filter/message-filter.ts';
+import type { MessageFilterOptions } from '../../inspect/filter/message-filter.ts';
 import { requestApi, encodeApiPath } from '../control-client.ts';
 import { streamFromAllBrokers } from '../live-streams.ts';
 import { hasRegistry } from '../schemas/registry.ts';
@@ -17,7 +17,7 @@ import {
 import type { MessageFilterResult } from './undecided.ts';
 
 /** The selected topic and filters. */
-export interface MessageQuery extends Filters, TopicWithFormats {
+export interface MessageQuery extends MessageFilterOptions, TopicWithFormats {
   readonly partition?: string | undefined;
   /**
    * `newest`, `earliest`, an offset, or a time in ISO 8601. A time without a zone is in the

@@ -9,7 +9,7 @@ import {
   toMessageFields,
   type FilterableMessage,
   createMessagePredicate,
-  type Filters,
+  type MessageFilterOptions,
   filtersReadPart,
 } from '../../inspect/filter/message-filter.ts';
 import type { RecordPart } from '../../registry/records/schema-id.ts';
@@ -34,7 +34,7 @@ export interface MessageFilterResult {
   readonly missingFields?: readonly MissingField[] | undefined;
 }
 
-type MessageSearch = Filters & TopicWithFormats;
+type MessageSearch = MessageFilterOptions & TopicWithFormats;
 
 const UTF8_DECODER = new TextDecoder();
 

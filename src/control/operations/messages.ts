@@ -404,7 +404,7 @@ async function readRequestedPage(
   const page = await readRecordPage({
     partitions,
     isNewestFirst: !isForward,
-    mirrorsForward: from === undefined && !isForward,
+    isReverseOfForwardOrder: from === undefined && !isForward,
     getStartOffset: async ({ log }) => {
       if (fromTimeMs === undefined) return from === 'earliest' ? 0 : Number(from);
       const firstMatch = await log.offsetForTimestamp(fromTimeMs);
@@ -414,7 +414,7 @@ async function readRequestedPage(
     limit,
     maxBytes,
     isolation,
-    pacer: timeSlicer,
+    timeSlicer,
     matches: filter?.matches,
   });
 

@@ -3,7 +3,7 @@ import { listGroups } from '../../admin/groups.ts';
 import { findClosestName } from '../../basics/nearest-name.ts';
 import { formatCountWithNoun } from '../../basics/plural.ts';
 import { toPartitionKey } from '../../client/partition-offsets.ts';
-import { type Cause, formatSeconds, SYMPTOMS } from './cause.ts';
+import { type Cause, formatSeconds, SYMPTOM_MESSAGES } from './cause.ts';
 import { getRecentWindowStartMs } from './history.ts';
 import type { DiagnosisContext } from './inquiry.ts';
 import { listDepartures, formatDepartures } from './membership.ts';
@@ -50,7 +50,7 @@ export async function explainUnknownGroup(
 
   return {
     basis: 'seen',
-    cause: SYMPTOMS.noMembers(groupId),
+    cause: SYMPTOM_MESSAGES.noMembers(groupId),
     evidence:
       'Its coordinator does not know the group: no client has joined it, and it has no committed offsets',
     ...(similarGroupId !== undefined && {
@@ -86,7 +86,7 @@ export function explainNoMembers(
 
   return {
     basis: 'seen',
-    cause: SYMPTOMS.noMembers(group.groupId),
+    cause: SYMPTOM_MESSAGES.noMembers(group.groupId),
     evidence:
       group.type === 'share'
         ? 'It is a share group without members'

@@ -52,14 +52,14 @@ export interface Explanation {
 /**
  * The causes that can also be effects of a reset. The last two are followed by their partitions.
  */
-export const SYMPTOMS = {
+export const SYMPTOM_MESSAGES = {
   missingTopic: (topic: string): string => `There is no topic ${topic}`,
   emptyTopic: (topic: string): string => `${topic} is empty`,
   noMembers: (groupId: string): string => `No consumer is in the group ${groupId}`,
   rebalancing: (groupId: string): string =>
     `The group ${groupId} is rebalancing, and its members wait for partitions`,
-  atEnd: 'The consumer began at the end of',
-  lostOffset: 'The group has committed an offset of',
+  startedAtEndPrefix: 'The consumer began at the end of',
+  lostOffsetPrefix: 'The group has committed an offset of',
 };
 
 /** The most certain one first. */
@@ -74,7 +74,8 @@ export const formatNameList = (names: readonly string[]): string =>
 
 export const formatSeconds = (ms: number): string => `${Math.max(0, Math.round(ms / 1000))} s`;
 
-export const formatTimes = (count: number): string => (count === 1 ? 'once' : `${count} times`);
+export const formatOccurrenceCount = (count: number): string =>
+  count === 1 ? 'once' : `${count} times`;
 
 export const formatClientIds = (clients: readonly { readonly clientId: string }[]): string =>
   formatNameList([

@@ -19,7 +19,7 @@ import {
   NO_HISTORY,
   getRecentWindowStartMs,
 } from './history.ts';
-import type { Findings, DiagnosisContext, MemberActivity } from './inquiry.ts';
+import type { DiagnosisFindings, DiagnosisContext, MemberActivity } from './inquiry.ts';
 import {
   explainStartedAtEnd,
   explainDeletedOffsets,
@@ -82,7 +82,10 @@ interface ObservationWithTransactions extends GroupObservation {
 const isStableOrEmpty = ({ state }: GroupDescription): boolean =>
   state === 'Stable' || state === 'Empty';
 
-export async function diagnoseGroup(groupId: string, context: DiagnosisContext): Promise<Findings> {
+export async function diagnoseGroup(
+  groupId: string,
+  context: DiagnosisContext,
+): Promise<DiagnosisFindings> {
   const { exists, partition, causes } = await checkCoordinator('group', groupId, context);
   if (causes.length > 0) return { causes };
 
@@ -116,13 +119,13 @@ export async function diagnoseGroup(groupId: string, context: DiagnosisContext):
  * The offsets of a share group also pass dropped records, so they do not show that it is healthy.
  */
 function addDroppedRecordCauses(
-  findings: Findings,
+  findings: DiagnosisFindings,
   droppedRecordCauses: readonly Cause[] | undefined,
-): Findings {
-  const { causes, state: healthyState } = findings;
+): DiagnosisFindings {
+  const { causes, healthyState } = findings;
   if (droppedRecordCauses === undefined && healthyState !== undefined) {
     const summary = `${healthyState.cause}; I cannot see whether records are dropped at the delivery limit`;
-    return { ...findings, summary, state: { ...healthyState, cause: summary } };
+    return { ...findings, summary, healthyState: { ...healthyState, cause: summary } };
   }
 
   if (droppedRecordCauses === undefined || droppedRecordCauses.length === 0) return findings;
@@ -135,7 +138,7 @@ function addDroppedRecordCauses(
 
 async function observeGroup(
   initialGroup: GroupDescription,
-  partition: number | undefined,
+  coordinatorPartition: number | undefined,
   minDurationMs: number,
   context: DiagnosisContext,
 ): Promise<ObservationWithTransactions> {
@@ -171,7 +174,8 @@ async function observeGroup(
     ),
   );
 
-  const history = (await readGroupHistory(group.groupId, partition, context)) ?? NO_HISTORY;
+  const history =
+    (await readGroupHistory(group.groupId, coordinatorPartition, context)) ?? NO_HISTORY;
   const preJoinRecordsByPartition = await countPreJoinRecords(
     memberActivity.lastOffsetLookup === 'earliest' ? [] : currentProgress,
     history,
@@ -264,7 +268,7 @@ async function explainStalledRecords(
 async function diagnoseActiveGroup(
   observation: ObservationWithTransactions,
   context: DiagnosisContext,
-): Promise<Findings> {
+): Promise<DiagnosisFindings> {
   const { group, progress, memberActivity } = observation;
   const isProgressing = progress.some((entry) => measureCommitAdvance(entry) > 0);
 
@@ -343,18 +347,18 @@ async function diagnoseActiveGroup(
     explainStartedAtEnd(observation).length > 0
       ? 'The group has read nothing'
       : describeProgress(observation, stalledPartitions);
-  const [firstUnexplained] = unexplainedPartitions;
-  if (firstUnexplained === undefined) {
+  const [firstUnexplainedPartition] = unexplainedPartitions;
+  if (firstUnexplainedPartition === undefined) {
     return {
       summary,
       causes,
       symptom: churnCause,
       guesses: timeoutGuesses,
-      state: describeHealthyGroup(summary, observation),
+      healthyState: describeHealthyGroup(summary, observation),
     };
   }
 
-  const isRefetching = isFetchRepeated(firstUnexplained, memberActivity);
+  const isRefetching = isFetchRepeated(firstUnexplainedPartition, memberActivity);
   const hasFetchProblem = memberActivity.unfetchedPartitions.size > 0 || isRefetching;
   const guesses = [
     ...timeoutGuesses,
@@ -366,7 +370,7 @@ async function diagnoseActiveGroup(
 
   const symptom =
     isRefetching || churnCause === undefined
-      ? explainStall(firstUnexplained, unexplainedPartitions, observation)
+      ? explainStall(firstUnexplainedPartition, unexplainedPartitions, observation)
       : churnCause;
   return { summary, causes, symptom, guesses };
 }
@@ -386,7 +390,7 @@ async function diagnoseMissingGroup(
   groupId: string,
   history: GroupHistory,
   context: DiagnosisContext,
-): Promise<Findings> {
+): Promise<DiagnosisFindings> {
   return {
     causes: explainDeletedOffsets(history, getRecentWindowStartMs(context)),
     symptom: await explainUnknownGroup(groupId, context),
@@ -401,7 +405,7 @@ async function diagnoseMissingGroup(
 async function diagnoseEmptyGroup(
   observation: ObservationWithTransactions,
   context: DiagnosisContext,
-): Promise<Findings> {
+): Promise<DiagnosisFindings> {
   const { group, progress } = observation;
   const usesManualAssignment = isManuallyAssigned(observation, getRecentWindowStartMs(context));
   const stalledPartitions = usesManualAssignment
@@ -417,7 +421,7 @@ async function diagnoseEmptyGroup(
   const unreadRecordsText = formatCountWithNoun(sumKnownLag(progress), 'unread record');
   if (usesManualAssignment) {
     const summary = `The group commits offsets without members, as a consumer with assign() does, and has ${unreadRecordsText}`;
-    return { summary, causes, state: describeHealthyGroup(summary, observation) };
+    return { summary, causes, healthyState: describeHealthyGroup(summary, observation) };
   }
 
   const hasConsumed = progress.some((entry) => entry.committedOffset > (entry.startOffset ?? 0));
@@ -428,7 +432,7 @@ async function diagnoseEmptyGroup(
       causes,
       symptom: churnCause,
       guesses: timeoutGuesses,
-      state: describeHealthyGroup(summary, observation),
+      healthyState: describeHealthyGroup(summary, observation),
     };
   }
 

@@ -26,13 +26,13 @@ export interface MembershipPeriod {
   /** Most clients send their max.poll.interval.ms. */
   readonly rebalanceTimeoutMs: number;
   /** Its latest subscription, or the source topics of a streams group. */
-  subscribed: readonly string[];
+  subscribedTopics: readonly string[];
   readonly startMs: number;
   /** Undefined for a current member. */
   endMs?: number;
 }
 
-export interface Commit {
+export interface OffsetCommitEvent {
   readonly offset: number;
   readonly timeMs: number;
 }
@@ -41,7 +41,7 @@ export interface Commit {
 export interface GroupHistory {
   readonly memberships: readonly MembershipPeriod[];
   /** By `toPartitionKey`. Omits commits that repeat the previous offset. */
-  readonly commits: ReadonlyMap<string, readonly Commit[]>;
+  readonly commits: ReadonlyMap<string, readonly OffsetCommitEvent[]>;
   /** When committed offsets were deleted, by `toPartitionKey`. */
   readonly deletions: ReadonlyMap<string, number>;
   /** Whether it begins with the first members of the group. */
@@ -56,7 +56,7 @@ export const NO_HISTORY: GroupHistory = {
 };
 
 export async function* readRecentCoordinatorRecords(
-  id: string,
+  groupOrTransactionalId: string,
   topic: string,
   partitionIndex: number,
   kafka: Kafka,
@@ -74,7 +74,8 @@ export async function* readRecentCoordinatorRecords(
   const entries = readRecordRange(partition, endOffset - tailOffsetCount, endOffset, kafka);
   for await (const { record, transaction } of entries) {
     const { key, value, timestamp: timeMs } = record;
-    if (transaction === undefined && key?.includes(id) === true) yield { key, value, timeMs };
+    if (transaction === undefined && key?.includes(groupOrTransactionalId) === true)
+      yield { key, value, timeMs };
   }
 }
 
@@ -89,7 +90,7 @@ export async function readGroupHistory(
   return context.runCheck(`the latest members and commits in ${OFFSETS_TOPIC}`, async () => {
     const memberships: MembershipPeriod[] = [];
     const activeMembershipById = new Map<string, MembershipPeriod>();
-    const commits = new Map<string, Commit[]>();
+    const commits = new Map<string, OffsetCommitEvent[]>();
     const deletions = new Map<string, number>();
     let isComplete = false;
     let sourceTopics: readonly string[] = [];
@@ -100,7 +101,7 @@ export async function readGroupHistory(
         activeMembershipById.set(membership.memberId, membership);
         memberships.push(membership);
       } else {
-        existingMembership.subscribed = membership.subscribed;
+        existingMembership.subscribedTopics = membership.subscribedTopics;
       }
     };
 
@@ -148,7 +149,7 @@ export async function readGroupHistory(
             groupInstanceId: member.groupInstanceId,
             sessionTimeoutMs: member.sessionTimeout,
             rebalanceTimeoutMs: member.rebalanceTimeout,
-            subscribed: subscribedTopics ?? [],
+            subscribedTopics: subscribedTopics ?? [],
             startMs: timeMs,
           });
         }
@@ -156,7 +157,7 @@ export async function readGroupHistory(
         sourceTopics =
           record.value?.subtopologies.flatMap((subtopology) => subtopology.sourceTopics) ?? [];
         for (const membership of activeMembershipById.values()) {
-          membership.subscribed = sourceTopics;
+          membership.subscribedTopics = sourceTopics;
         }
       } else if (record?.kind === 'ConsumerGroupMetadata' && record.key.groupId === groupId) {
         isComplete ||= (record.value?.epoch ?? Infinity) <= MAX_INITIAL_GROUP_EPOCH;
@@ -179,7 +180,7 @@ export async function readGroupHistory(
             groupInstanceId,
             sessionTimeoutMs,
             rebalanceTimeoutMs,
-            subscribed: subscribedTopics,
+            subscribedTopics,
             startMs: timeMs,
           });
         }
@@ -208,7 +209,7 @@ export interface TransactionChange {
 
 /** The oldest change comes first. */
 export async function readTransactionChanges(
-  id: string,
+  transactionalId: string,
   partition: number | undefined,
   context: DiagnosisContext,
 ): Promise<readonly TransactionChange[]> {
@@ -217,14 +218,14 @@ export async function readTransactionChanges(
 
   await context.runCheck(`the latest transactions in ${TRANSACTION_TOPIC}`, async () => {
     const logRecords = readRecentCoordinatorRecords(
-      id,
+      transactionalId,
       TRANSACTION_TOPIC,
       partition,
       context.kafka,
     );
     for await (const { key, value, timeMs } of logRecords) {
       const record = readTransactionRecord(key, value);
-      if (record?.key.transactionalId !== id || record.value === null) continue;
+      if (record?.key.transactionalId !== transactionalId || record.value === null) continue;
 
       const {
         transactionStatus: status,

@@ -50,7 +50,7 @@ export interface BrokerDiagnostics {
   readonly sinceMs: number;
 }
 
-export interface Findings {
+export interface DiagnosisFindings {
   /** Whether a group makes progress, and how fast. */
   readonly summary?: string;
   /** Problems that were seen, the most important first. */
@@ -62,7 +62,7 @@ export interface Findings {
   /** Whether a client is missing, so that a failure of an unknown client may be the reason. */
   readonly isClientMissing?: boolean;
   /** What to report if there is no problem. */
-  readonly state?: Cause;
+  readonly healthyState?: Cause;
 }
 
 /** What resets and clears have removed. */

@@ -4,7 +4,7 @@ import type { Kafka } from '../../client/kafka.ts';
 import { groupBy } from '../../basics/grouped-by.ts';
 import type { Progress } from '../../admin/groups.ts';
 import { listOffsetsAtTimestamp, toPartitionKey } from '../../client/partition-offsets.ts';
-import { type Cause, formatNameList, SYMPTOMS, formatTimes } from './cause.ts';
+import { type Cause, formatNameList, SYMPTOM_MESSAGES, formatOccurrenceCount } from './cause.ts';
 import type { GroupHistory } from './history.ts';
 import { formatRecordReference } from './odd-record.ts';
 import { buildOffsetResetAction, buildOffsetResetCommand } from './offset-actions.ts';
@@ -39,7 +39,7 @@ export function explainOutOfRangeOffsets({ group, progress }: GroupObservation):
     {
       basis: 'seen',
       error: 'OFFSET_OUT_OF_RANGE',
-      cause: `${SYMPTOMS.lostOffset} ${formatPartitionList(outOfRangePartitions)} that does not exist`,
+      cause: `${SYMPTOM_MESSAGES.lostOffsetPrefix} ${formatPartitionList(outOfRangePartitions)} that does not exist`,
       evidence: `It committed ${committedOffset}, and the partition has offsets ${startOffset} to ${endOffset}, so it is out of range. ${reason}`,
       remedy: `auto.offset.reset decides where the group continues: latest skips all remaining records, and none fails. To start at the beginning: ${buildOffsetResetCommand(group, topic)}`,
       action: buildOffsetResetAction(group, topic, progress),
@@ -90,7 +90,7 @@ export function explainOffsetRewinds({ commits }: GroupHistory, fromMs: number):
       {
         basis: 'seen',
         cause: `The committed offset of ${partitionLabel} moves backwards, so records are read again`,
-        evidence: `It went back ${formatTimes(rewinds.length)}, last ${rewinds.at(-1)}`,
+        evidence: `It went back ${formatOccurrenceCount(rewinds.length)}, last ${rewinds.at(-1)}`,
         remedy:
           'Let only one consumer commit the offsets of a partition, in ascending order. Look for assign(), seek() and threads',
       },
@@ -159,8 +159,8 @@ export const isWaitingAtEnd = (
   memberActivity.positions.get(toPartitionKey(partition))?.fetchOffset === partition.endOffset;
 
 export const STARTED_AT_END_ADVICE = {
-  cause: (partitionList: string): string =>
-    `${SYMPTOMS.atEnd} ${partitionList}, and no records have arrived since`,
+  formatCause: (partitionList: string): string =>
+    `${SYMPTOM_MESSAGES.startedAtEndPrefix} ${partitionList}, and no records have arrived since`,
   remedy:
     'Set auto.offset.reset=earliest, which applies only while the group has no committed offset',
 };
@@ -181,7 +181,7 @@ export function explainStartedAtEnd(observation: GroupObservation): readonly Cau
   return [
     {
       basis: 'seen',
-      cause: STARTED_AT_END_ADVICE.cause(formatPartitionList(nonEmptyPartitions)),
+      cause: STARTED_AT_END_ADVICE.formatCause(formatPartitionList(nonEmptyPartitions)),
       evidence: `${clientId} asked for the latest offset, and waits at offset ${partition.endOffset}, although the partition already had ${recordsText}`,
       remedy: STARTED_AT_END_ADVICE.remedy,
       action: buildOffsetResetAction(group, partition.topic, progress),

@@ -12,8 +12,8 @@ import {
   formatClientIds,
   formatSeconds,
   formatNameList,
-  SYMPTOMS,
-  formatTimes,
+  SYMPTOM_MESSAGES,
+  formatOccurrenceCount,
 } from './cause.ts';
 import type { GroupHistory, MembershipPeriod } from './history.ts';
 import { type GroupObservation, formatPartitionList } from './progress.ts';
@@ -177,7 +177,7 @@ export function explainRebalance({
 
   return {
     basis: 'seen',
-    cause: SYMPTOMS.rebalancing(groupId),
+    cause: SYMPTOM_MESSAGES.rebalancing(groupId),
     evidence,
     ...(mayAwaitMember && { possibilities: [awaitedMemberGuess] }),
     remedy:
@@ -207,7 +207,7 @@ export const listDepartures = (
 export function formatDepartures(departures: readonly EndedMembership[]): string {
   const { startMs = 0, endMs = 0 } = departures.at(-1) ?? {};
   const durationText = formatSeconds(endMs - startMs);
-  return `${formatClientIds(departures)} left ${formatTimes(departures.length)}, last after ${durationText} in the group`;
+  return `${formatClientIds(departures)} left ${formatOccurrenceCount(departures.length)}, last after ${durationText} in the group`;
 }
 
 export const MISSED_HEARTBEAT_REMEDY =

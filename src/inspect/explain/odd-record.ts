@@ -48,10 +48,10 @@ function describeValueFormat({ record }: RecordEntry): string {
 }
 
 export function guessPoisonRecord(recordWindow: RecordWindow): readonly Cause[] {
-  const consumedRecords = recordWindow.found.filter(
-    ({ record }) => record.offset < recordWindow.next,
+  const consumedRecords = recordWindow.entries.filter(
+    ({ record }) => record.offset < recordWindow.nextOffset,
   );
-  const unreadRecords = recordWindow.found.slice(
+  const unreadRecords = recordWindow.entries.slice(
     consumedRecords.length,
     consumedRecords.length + DEFAULT_MAX_POLL_RECORDS,
   );
@@ -70,7 +70,7 @@ export function guessPoisonRecord(recordWindow: RecordWindow): readonly Cause[] 
       batch.codec > GZIP && consumedRecords.every((entry) => entry.batch.codec !== batch.codec),
   );
 
-  const formatGuesses = unusualRecords.slice(0, 1).map(
+  const valueFormatGuesses = unusualRecords.slice(0, 1).map(
     (entry): Cause => ({
       basis: 'guess',
       cause: `The consumer probably cannot deserialize or process the record at offset ${entry.record.offset} of ${toPartitionKey(recordWindow)}`,
@@ -90,6 +90,6 @@ export function guessPoisonRecord(recordWindow: RecordWindow): readonly Cause[] 
   );
 
   return consumedRecords.length > 0
-    ? [...codecGuesses, ...formatGuesses]
-    : [...formatGuesses, ...codecGuesses];
+    ? [...codecGuesses, ...valueFormatGuesses]
+    : [...valueFormatGuesses, ...codecGuesses];
 }

@@ -33,14 +33,14 @@ export function buildOffsetResetAction(
   progress: readonly Progress[],
 ): Action {
   const topicProgress = progress.filter((partitionProgress) => partitionProgress.topic === topic);
-  const records = topicProgress.reduce(
+  const recordCount = topicProgress.reduce(
     (sum, { startOffset, endOffset }) => sum + (endOffset ?? 0) - (startOffset ?? 0),
     0,
   );
 
   return {
     label: `Read ${topic} from the beginning`,
-    effect: `Resets the offsets of ${group.groupId}, which then reads ${formatCountWithNoun(records, 'record')} of ${topic}. Stop its members first.`,
+    effect: `Resets the offsets of ${group.groupId}, which then reads ${formatCountWithNoun(recordCount, 'record')} of ${topic}. Stop its members first.`,
     method: 'POST',
     path: `group/offsets?group=${encodeURIComponent(group.groupId)}`,
     body: { to: 'earliest', topic },

@@ -38,7 +38,7 @@ export interface GroupObservation {
 
 /** How long a member has worked for its latest commit, and on how many offsets. */
 interface CommitRate {
-  readonly gapMs: number;
+  readonly commitIntervalMs: number;
   readonly offsetCount: number;
 }
 
@@ -101,8 +101,11 @@ export async function measureCommitRates(
       joinedMs,
       ...commitTimesMs.filter((timeMs) => timeMs < lastMs - SAME_COMMIT_WINDOW_MS),
     );
-    const gapMs = lastMs - previousMs;
-    if (gapMs < SAME_COMMIT_WINDOW_MS || kafka.clock.now() - lastMs > OVERDUE_FACTOR * gapMs) {
+    const commitIntervalMs = lastMs - previousMs;
+    if (
+      commitIntervalMs < SAME_COMMIT_WINDOW_MS ||
+      kafka.clock.now() - lastMs > OVERDUE_FACTOR * commitIntervalMs
+    ) {
       continue;
     }
 
@@ -121,7 +124,7 @@ export async function measureCommitRates(
     );
 
     // A member that had no records for most of that time was idle, not slow.
-    const midpointMs = Math.round(previousMs + gapMs / 2);
+    const midpointMs = Math.round(previousMs + commitIntervalMs / 2);
     const offsetsAtMidpoint = await listOffsetsAtTimestamp(kafka, advancedPartitions, midpointMs);
     const hadRecordsAtMidpoint = advancedPartitions.some(
       (partition) =>
@@ -129,7 +132,7 @@ export async function measureCommitRates(
     );
     if (hadRecordsAtMidpoint) {
       commitRateByMember.set(memberId, {
-        gapMs,
+        commitIntervalMs,
         offsetCount: sumBy(advancedPartitions, getLatestAdvance),
       });
     }
@@ -192,7 +195,7 @@ export function describeProgress(
     const commitRate = commitRateByMember.get(memberId);
     return commitRate === undefined
       ? toPerSecond(sumBy(memberPartitions, measureCommitAdvance))
-      : toPerSecond(commitRate.offsetCount, commitRate.gapMs);
+      : toPerSecond(commitRate.offsetCount, commitRate.commitIntervalMs);
   });
 
   const countWrittenOffsets = ({ endOffset, initialProgress }: ObservedPartition): number =>

@@ -5,7 +5,7 @@
 import { Refusal } from '../../wire/refusal.ts';
 import { type Cause, buildExplanation, type Explanation } from './cause.ts';
 import { diagnoseGroup } from './group.ts';
-import type { Findings, DiagnosisContext } from './inquiry.ts';
+import type { DiagnosisFindings, DiagnosisContext } from './inquiry.ts';
 import { diagnoseTopic } from './topic.ts';
 import { diagnoseTransaction } from './transaction.ts';
 
@@ -86,7 +86,7 @@ export async function runDiagnosis(
     symptom,
     guesses = [],
     isClientMissing = false,
-    state: healthyState,
+    healthyState,
   } = await collectFindings(question, context);
 
   const observedCauses = [...causes, ...guesses.filter((cause) => !isGuess(cause))];
@@ -125,11 +125,11 @@ export async function runDiagnosis(
     ...(errorHistory === undefined ? [] : ['the errors that this broker sent to clients']),
     ...context.completedChecks,
   ];
-  const name = question.group ?? question.transactionalId ?? question.topic;
+  const subjectName = question.group ?? question.transactionalId ?? question.topic;
   const reason =
     guess === undefined ? 'I cannot see the reason behind this.' : 'I cannot confirm this guess.';
   const uncertaintyNote =
-    symptom === undefined ? `I cannot see why a client of ${name} would fail.` : reason;
+    symptom === undefined ? `I cannot see why a client of ${subjectName} would fail.` : reason;
 
   return buildExplanation(
     revisedCauses,
@@ -145,7 +145,7 @@ export async function runDiagnosis(
 function collectFindings(
   { group = '', transactionalId, topic }: Question,
   context: DiagnosisContext,
-): Promise<Findings> {
+): Promise<DiagnosisFindings> {
   if (transactionalId !== undefined) return diagnoseTransaction(transactionalId, context);
   return topic === undefined ? diagnoseGroup(group, context) : diagnoseTopic(topic, context);
 }

@@ -25,7 +25,7 @@ export const RESOURCE_TYPE_BY_LABEL = {
   cluster: 'CLUSTER',
 } as const;
 
-type Resource = keyof typeof RESOURCE_TYPE_BY_LABEL;
+type AclResourceKind = keyof typeof RESOURCE_TYPE_BY_LABEL;
 
 const VERB_BY_OPERATION: Readonly<Record<string, string>> = {
   WRITE: 'write to',
@@ -39,7 +39,7 @@ export const formatOperationVerb = (operation: string): string =>
 
 export const buildAllowAclAction = (
   principal: string,
-  resourceKind: Resource,
+  resourceKind: AclResourceKind,
   resourceName: string,
   operation = 'READ',
 ): Action => ({
@@ -60,7 +60,7 @@ export const buildAllowAclAction = (
 
 export function buildAllowAclCommand(
   principal: string,
-  resourceKind: Resource,
+  resourceKind: AclResourceKind,
   name: string,
   operation = 'READ',
 ): string {

@@ -17,11 +17,11 @@ const MAX_BYTES = 1024 * 1024;
 /** Omits partitions whose leader does not respond. */
 export async function openReadablePartitions(
   topic: string,
-  indexes: readonly number[] | undefined,
+  partitionIndexes: readonly number[] | undefined,
   kafka: Kafka,
 ) {
   const options = { signal: new AbortController().signal, rate: kafka.readRate };
-  const { partitions } = await openRemotePartitions(kafka, topic, indexes, options);
+  const { partitions } = await openRemotePartitions(kafka, topic, partitionIndexes, options);
   return partitions;
 }
 
@@ -46,11 +46,11 @@ async function readSample(
   kafka: Kafka,
 ): Promise<readonly RecordEntry[]> {
   const sample: RecordEntry[] = [];
-  let bytes = 0;
+  let sampleBytes = 0;
   for await (const entry of readRecordRange(partition, fromOffset, toOffset, kafka)) {
-    bytes += measureContentBytes(entry.record);
+    sampleBytes += measureContentBytes(entry.record);
     sample.push(entry);
-    if (sample.length >= MAX_RECORDS || bytes >= MAX_BYTES) break;
+    if (sample.length >= MAX_RECORDS || sampleBytes >= MAX_BYTES) break;
   }
   return sample;
 }
@@ -60,8 +60,8 @@ const LOOKBACK_OFFSETS = 100;
 
 /** The records before and after the offset at which a group continues. */
 export interface RecordWindow extends TopicPartition {
-  readonly next: number;
-  readonly found: readonly RecordEntry[];
+  readonly nextOffset: number;
+  readonly entries: readonly RecordEntry[];
 }
 
 export async function readRecordWindow(
@@ -80,8 +80,8 @@ export async function readRecordWindow(
   return {
     topic,
     partition,
-    next: nextOffset,
-    found: records.filter(({ transaction }) => transaction !== 'aborted'),
+    nextOffset,
+    entries: records.filter(({ transaction }) => transaction !== 'aborted'),
   };
 }
 

@@ -18,7 +18,7 @@ export async function explainUndecodableRecords(
   kafka: Kafka,
 ): Promise<readonly Cause[]> {
   const windowsWithSchemas = recordWindows.filter((recordWindow) =>
-    recordWindow.found.some(
+    recordWindow.entries.some(
       ({ record }) => findRecordSchemaId(record, 'key') ?? findRecordSchemaId(record, 'value'),
     ),
   );
@@ -32,11 +32,11 @@ export async function explainUndecodableRecords(
   await schemas.catchUp();
 
   for (const recordWindow of windowsWithSchemas) {
-    const records = recordWindow.found.map(({ record }) => record);
+    const records = recordWindow.entries.map(({ record }) => record);
     for (const part of ['value', 'key'] as const) {
       const undecodableRecord = findUndecodableRecord(
         records,
-        recordWindow.next,
+        recordWindow.nextOffset,
         part,
         (id) => schemas.find(id, `${recordWindow.topic}-${part}`) !== undefined,
       );
@@ -47,7 +47,7 @@ export async function explainUndecodableRecords(
         {
           basis: 'seen',
           cause: `Consumers cannot decode the ${part} at offset ${offset} of ${toPartitionKey(recordWindow)}: ${problem}`,
-          evidence: `${groupId} continues at offset ${recordWindow.next}, and ${evidence}`,
+          evidence: `${groupId} continues at offset ${recordWindow.nextOffset}, and ${evidence}`,
           remedy: `Correct the producer, and make the consumer handle such records. With confluent.${part}.schema.validation=true, the topic refuses them`,
         },
       ];
@@ -59,7 +59,7 @@ export async function explainUndecodableRecords(
 /**
  * Keys are often binary numbers, and some values are. Their bytes can look like the id of a schema.
  */
-const LONG_BYTES = 8;
+const INT64_BYTES = 8;
 
 interface UndecodableRecord {
   readonly offset: number;
@@ -86,7 +86,7 @@ function findUndecodableRecord(
         offset: record.offset,
         id,
         isKnown,
-        mayBeNumber: part === 'key' || record[part]?.length === LONG_BYTES,
+        mayBeNumber: part === 'key' || record[part]?.length === INT64_BYTES,
       };
     });
 

@@ -22,7 +22,7 @@ export async function findSubscribedTopics(
 ): Promise<readonly string[]> {
   // A member of an earlier test with an advanced clock seems to leave in the future.
   const lastMember = formerMembers.findLast(({ endMs = 0 }) => endMs <= kafka.clock.now());
-  if (group === undefined || group.members.length === 0) return lastMember?.subscribed ?? [];
+  if (group === undefined || group.members.length === 0) return lastMember?.subscribedTopics ?? [];
 
   const { groupId, type } = group;
   if (type !== 'streams') return listSubscribedTopics(group);

@@ -34,7 +34,7 @@ export function explainAbortedRecords(
 }
 
 export function guessWrongTimestamps(
-  name: string,
+  topic: string,
   latestRecords: readonly RecordEntry[],
   nowMs: number,
 ): readonly Cause[] {
@@ -46,7 +46,7 @@ export function guessWrongTimestamps(
 
   return wrongTimestamps.slice(0, 1).map((timestamp) => ({
     basis: 'guess',
-    cause: `Retention may delete the records of ${name} too ${timestamp > nowMs ? 'late' : 'early'}, because their timestamps are wrong`,
+    cause: `Retention may delete the records of ${topic} too ${timestamp > nowMs ? 'late' : 'early'}, because their timestamps are wrong`,
     evidence: `A record has the timestamp ${timestamp}, and it is now ${nowMs}`,
     remedy:
       'Let the producer set the current time in milliseconds, or set message.timestamp.type=LogAppendTime',
@@ -55,7 +55,7 @@ export function guessWrongTimestamps(
 
 /** Records without a key stay in one partition until a batch is full, so they do not count. */
 export function guessPartitionSkew(
-  name: string,
+  topic: string,
   partitions: readonly ReadablePartition[],
   latestRecords: readonly RecordEntry[],
 ): readonly Cause[] {
@@ -63,9 +63,10 @@ export function guessPartitionSkew(
     index,
     size: log.highWatermark - log.logStartOffset,
   }));
-  const total = sizes.reduce((sum, { size }) => sum + size, 0);
-  const hotPartition = sizes.find(({ size }) => size >= total * SKEW_THRESHOLD_RATIO);
-  if (sizes.length < 2 || total < MIN_RECORDS_FOR_SKEW || hotPartition === undefined) return [];
+  const totalRecordCount = sizes.reduce((sum, { size }) => sum + size, 0);
+  const hotPartition = sizes.find(({ size }) => size >= totalRecordCount * SKEW_THRESHOLD_RATIO);
+  if (sizes.length < 2 || totalRecordCount < MIN_RECORDS_FOR_SKEW || hotPartition === undefined)
+    return [];
 
   const keys = new Set<string>();
   for (const { partition, record } of latestRecords) {
@@ -78,15 +79,15 @@ export function guessPartitionSkew(
   return [
     {
       basis: 'guess',
-      cause: `One consumer may do all the work, because nearly all records of ${name} go to partition ${hotPartition.index}`,
-      evidence: `It has ${hotPartition.size} of the ${total} records in ${sizes.length} partitions, and the latest have ${formatCountWithNoun(keys.size, 'key')}`,
+      cause: `One consumer may do all the work, because nearly all records of ${topic} go to partition ${hotPartition.index}`,
+      evidence: `It has ${hotPartition.size} of the ${totalRecordCount} records in ${sizes.length} partitions, and the latest have ${formatCountWithNoun(keys.size, 'key')}`,
       remedy: 'Give the records different keys, and let the producer choose the partition',
     },
   ];
 }
 
 export function guessDuplicateBatches(
-  name: string,
+  topic: string,
   latestRecords: readonly RecordEntry[],
 ): readonly Cause[] {
   const nonIdempotentRecords = latestRecords.filter(
@@ -103,8 +104,8 @@ export function guessDuplicateBatches(
 
   return duplicatedRecords.slice(-1).map(({ batch, partition }) => ({
     basis: 'guess',
-    cause: `A producer without idempotence has probably written a batch to ${name} twice, after a timeout`,
-    evidence: `The batch at offset ${batch.baseOffset} of ${formatPartitionName(name, partition)} equals an earlier one, including its timestamps`,
+    cause: `A producer without idempotence has probably written a batch to ${topic} twice, after a timeout`,
+    evidence: `The batch at offset ${batch.baseOffset} of ${formatPartitionName(topic, partition)} equals an earlier one, including its timestamps`,
     remedy: 'Set enable.idempotence=true in the producer',
   }));
 }

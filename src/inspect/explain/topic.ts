@@ -7,7 +7,7 @@ import { throwOnErrorCode } from '../../client/refused.ts';
 import { ErrorCode } from '../../wire/generated/errors.ts';
 import { findTopicNameError } from '../../wire/topic-name.ts';
 import type { ReadablePartition } from '../messages/records.ts';
-import { type Cause, formatNameList, SYMPTOMS } from './cause.ts';
+import { type Cause, formatNameList, SYMPTOM_MESSAGES } from './cause.ts';
 import {
   fetchBrokerConfigs,
   type ConfigValues,
@@ -15,7 +15,7 @@ import {
   fetchTopicConfigs,
   explainUnavailablePartitions,
 } from './cluster.ts';
-import type { Findings, DiagnosisContext } from './inquiry.ts';
+import type { DiagnosisFindings, DiagnosisContext } from './inquiry.ts';
 import { guessMissingWriteAcls } from './rights.ts';
 import { readLatestRecords, openReadablePartitions } from './samples.ts';
 import {
@@ -58,7 +58,7 @@ export function explainMissingTopic(topic: string, topics: readonly TopicListing
   const otherNames = listOtherTopicNames(topic, topics);
   return {
     basis: 'seen',
-    cause: SYMPTOMS.missingTopic(topic),
+    cause: SYMPTOM_MESSAGES.missingTopic(topic),
     evidence:
       otherNames.length === 0
         ? 'The broker has no topics'
@@ -132,7 +132,10 @@ async function explainUncreatedTopic(
   };
 }
 
-export async function diagnoseTopic(name: string, context: DiagnosisContext): Promise<Findings> {
+export async function diagnoseTopic(
+  name: string,
+  context: DiagnosisContext,
+): Promise<DiagnosisFindings> {
   const { kafka, brokerDiagnostics } = context;
   const topics = await fetchTopics(kafka);
   const topic = topics.find((candidate) => candidate.name === name);
@@ -148,12 +151,12 @@ export async function diagnoseTopic(name: string, context: DiagnosisContext): Pr
   const transactionCauses = await explainOpenTransactions(blockedPartitions, kafka);
 
   const partitions = await openReadablePartitions(name, undefined, kafka);
-  const records = partitions.reduce(
+  const offsetCount = partitions.reduce(
     (sum, { log }) => sum + log.highWatermark - log.logStartOffset,
     0,
   );
   const partitionsText = formatCountWithNoun(topicPartitions.length, 'partition');
-  const offsetsText = formatCountWithNoun(records, 'offset');
+  const offsetsText = formatCountWithNoun(offsetCount, 'offset');
   context.completedChecks.add(
     `the leaders, in-sync replicas and open transactions of ${partitionsText}, with ${offsetsText}`,
   );
@@ -257,7 +260,7 @@ function explainEmptyTopic(
 
   return {
     basis: 'seen',
-    cause: SYMPTOMS.emptyTopic(name),
+    cause: SYMPTOM_MESSAGES.emptyTopic(name),
     evidence:
       writtenOffsetCount === 0
         ? 'No record was ever written to it'

@@ -13,7 +13,13 @@ import {
   findTransaction,
   findBlockingTransactions,
 } from '../../admin/transactions.ts';
-import { type Action, type Cause, formatSeconds, formatNameList, formatTimes } from './cause.ts';
+import {
+  type Action,
+  type Cause,
+  formatSeconds,
+  formatNameList,
+  formatOccurrenceCount,
+} from './cause.ts';
 import { fetchBrokerConfigs, checkCoordinator, formatSetting } from './cluster.ts';
 import {
   readTransactionChanges,
@@ -21,7 +27,7 @@ import {
   type TransactionChange,
   TransactionStatus,
 } from './history.ts';
-import type { Findings, DiagnosisContext } from './inquiry.ts';
+import type { DiagnosisFindings, DiagnosisContext } from './inquiry.ts';
 import { guessMissingWriteAcls } from './rights.ts';
 
 /** Returns one cause for each producer with an open transaction. */
@@ -108,7 +114,7 @@ const OUTCOME_TEXT_BY_STATE: Readonly<Record<string, string>> = {
 export async function diagnoseTransaction(
   transactionalId: string,
   context: DiagnosisContext,
-): Promise<Findings> {
+): Promise<DiagnosisFindings> {
   const { kafka } = context;
   const coordinator = await checkCoordinator('transaction', transactionalId, context);
   if (coordinator.causes.length > 0) return { causes: coordinator.causes };
@@ -152,7 +158,7 @@ export async function diagnoseTransaction(
       remedy: 'If the producer fails, look for the error in its log',
     };
     if (state === 'CompleteAbort') return { ...findings, symptom: noTransactionCause };
-    return { ...findings, state: noTransactionCause };
+    return { ...findings, healthyState: noTransactionCause };
   }
 
   const writtenPartitions = listTransactionPartitions(transaction);
@@ -207,7 +213,7 @@ function explainTimeouts(
       basis: 'seen',
       error: 'INVALID_PRODUCER_EPOCH',
       cause: `The broker aborted a transaction of ${transactionalId}, because it was open for longer than transaction.timeout.ms=${lastTimeout.timeoutMs}`,
-      evidence: `That happened ${formatTimes(timeoutAborts.length)}, last after ${formatSeconds(lastTimeout.openMs)}. The producer is then fenced, and its commit fails`,
+      evidence: `That happened ${formatOccurrenceCount(timeoutAborts.length)}, last after ${formatSeconds(lastTimeout.openMs)}. The producer is then fenced, and its commit fails`,
       remedy: 'Commit sooner, or raise transaction.timeout.ms of the producer',
     },
   ];
@@ -226,7 +232,7 @@ function guessProducerFencing(
       basis: 'guess',
       error: 'PRODUCER_FENCED',
       cause: `Several producers may use the transactional id ${transactionalId}, and fence each other`,
-      evidence: `It was initialized ${formatTimes(initializations.length)} in the last minutes. Each time fences the previous producer, which is harmless only after a restart`,
+      evidence: `It was initialized ${formatOccurrenceCount(initializations.length)} in the last minutes. Each time fences the previous producer, which is harmless only after a restart`,
       remedy:
         "Look for PRODUCER_FENCED in the producers' logs, and give each running producer its own transactional.id",
     },

@@ -143,7 +143,7 @@ class Parser {
   }
 
   #parseComparison(): Evaluator {
-    const pathsBefore = this.paths.length;
+    const initialPathCount = this.paths.length;
     const left = this.#parseOperand();
     const { text, kind } = this.#nextToken;
     const compare = kind === 'text' ? undefined : COMPARISONS.get(text);
@@ -151,7 +151,7 @@ class Parser {
 
     this.#index++;
     const right = this.#parseOperand();
-    const comparesTwoFields = this.paths.length - pathsBefore >= 2;
+    const comparesTwoFields = this.paths.length - initialPathCount >= 2;
     if (!comparesTwoFields) return (fields) => compare(left(fields), right(fields));
     return (fields) => compare(enforceItemLimit(left(fields)), enforceItemLimit(right(fields)));
   }
@@ -193,14 +193,15 @@ class Parser {
     this.paths.push(path);
 
     for (;;) {
-      const isIndex = this.#consumeIf('[');
-      if (!isIndex && !this.#consumeIf('.')) return (fields) => resolveFieldPath(fields, path);
+      const isBracketed = this.#consumeIf('[');
+      if (!isBracketed && !this.#consumeIf('.')) return (fields) => resolveFieldPath(fields, path);
 
       const { kind, text } = this.#nextToken;
-      const isMemberName = kind === 'name' || (isIndex && (kind === 'text' || kind === 'number'));
+      const isMemberName =
+        kind === 'name' || (isBracketed && (kind === 'text' || kind === 'number'));
       if (!isMemberName) this.#throwExpected('the name of a field');
       this.#index++;
-      if (isIndex && !this.#consumeIf(']')) this.#throwExpected(']');
+      if (isBracketed && !this.#consumeIf(']')) this.#throwExpected(']');
       names.push(kind === 'text' ? unquote(text) : text);
     }
   }

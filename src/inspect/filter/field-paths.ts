@@ -136,7 +136,7 @@ export function intersectMissingFields(
 
 /** Suggestions come from the first messages that lack a field. */
 const SAMPLED_MESSAGE_COUNT = 50;
-const MAX_VISITS = 2000;
+const MAX_VISITED_FIELDS = 2000;
 const MAX_DEPTH = 12;
 const MAX_NAME_LENGTH = 200;
 
@@ -198,10 +198,13 @@ export class MissingFieldTracker {
       if (typeof value !== 'object' || value === null || names.length >= MAX_DEPTH) continue;
 
       const isEnvelope = names.length === 0 && isConnectEnvelope(value);
-      for (const [name, childValue] of Object.entries(value).slice(0, MAX_VISITS - queue.length)) {
+      for (const [name, childValue] of Object.entries(value).slice(
+        0,
+        MAX_VISITED_FIELDS - queue.length,
+      )) {
         if ((isEnvelope && name === 'schema') || name.length > MAX_NAME_LENGTH) continue;
         const path = { root, names: Array.isArray(value) ? names : [...names, name] };
-        if (path.names !== names && this.#knownPathsByText.size < MAX_VISITS) {
+        if (path.names !== names && this.#knownPathsByText.size < MAX_VISITED_FIELDS) {
           this.#knownPathsByText.set(formatFieldPath(path), path);
         }
         queue.push({ names: path.names, value: childValue });
@@ -223,12 +226,12 @@ export class MissingFieldTracker {
       new Set(candidatePaths.map(([, path]) => lastSegmentOf(path))),
     );
 
-    const texts = candidatePaths.flatMap(([text, path]) =>
+    const pathTexts = candidatePaths.flatMap(([text, path]) =>
       lastSegmentOf(path) === nearestLastSegment ? [text] : [],
     );
     return (
-      findClosestName(formatFieldPath(missingPath), texts) ??
-      texts.toSorted((a, b) => a.length - b.length)[0]
+      findClosestName(formatFieldPath(missingPath), pathTexts) ??
+      pathTexts.toSorted((a, b) => a.length - b.length)[0]
     );
   }
 }

@@ -13,12 +13,12 @@ import {
   createMissingFieldTracker,
   type FilterableMessage,
   createMessagePredicate,
-  type Filters,
+  type MessageFilterOptions,
   hasFilter,
   filtersReadPart,
 } from './message-filter.ts';
 
-export interface RecordFilterOptions extends Filters {
+export interface RecordFilterOptions extends MessageFilterOptions {
   readonly topic: string;
   /** Also returns the records that only the client can decode, so that it can filter them. */
   readonly undecided?: 'include' | undefined;
@@ -113,11 +113,14 @@ async function runFilterInWorker(
 
 export function doFilterWork(
   work: FilterWork,
-  bytes: readonly (Buffer | null)[],
+  buffers: readonly (Buffer | null)[],
 ): FilterMatchResult {
   const { filterOptions, partition, offset, timestamp, headerKeys } = work;
-  const [key = null, value = null, ...values] = bytes;
-  const headers = headerKeys.map((name, index) => ({ key: name, value: values[index] ?? null }));
+  const [key = null, value = null, ...headerValues] = buffers;
+  const headers = headerKeys.map((name, index) => ({
+    key: name,
+    value: headerValues[index] ?? null,
+  }));
 
   const { matches, fieldTracker } = createMatcher(filterOptions);
   return {
@@ -194,8 +197,8 @@ function isEncoded(
   if (bytes === null) return false;
   if (clientDecodedParts?.includes(part) === true) return true;
 
-  const hasId = bytes.length > 5 && bytes[0] === 0 && bytes.readInt32BE(1) > 0;
-  return hasId || headers.some(({ key }) => key === `__${part}_schema_id`);
+  const hasSchemaId = bytes.length > 5 && bytes[0] === 0 && bytes.readInt32BE(1) > 0;
+  return hasSchemaId || headers.some(({ key }) => key === `__${part}_schema_id`);
 }
 
 const decodeUtf8 = (bytes: Buffer | null): string | null => bytes && bytes.toString();
@@ -204,7 +207,7 @@ const decodeUtf8 = (bytes: Buffer | null): string | null => bytes && bytes.toStr
 class DecodedText implements FilterableMessage {
   readonly #topic: string;
   readonly #entry: PartitionRecord;
-  #decoded: DecodedRecord | undefined;
+  #decodedRecord: DecodedRecord | undefined;
   #isDecoded = false;
 
   constructor(topic: string, entry: PartitionRecord) {
@@ -242,10 +245,10 @@ class DecodedText implements FilterableMessage {
   /** The records of internal topics are shown decoded. */
   #decodePart(part: 'key' | 'value'): string | null {
     const { record } = this.#entry;
-    if (!this.#isDecoded) this.#decoded = decodeRecord(this.#topic, false, record);
+    if (!this.#isDecoded) this.#decodedRecord = decodeRecord(this.#topic, false, record);
     this.#isDecoded = true;
 
-    const decoded = this.#decoded?.[part];
+    const decoded = this.#decodedRecord?.[part];
     if (decoded === undefined) return decodeUtf8(record[part]);
     const redactedJson = toRedactedJson('fetch', { decoded }) as { readonly decoded: unknown };
     return JSON.stringify(redactedJson.decoded);

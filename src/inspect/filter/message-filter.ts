@@ -11,7 +11,7 @@ import {
   type JsonNamesByRecordPart,
 } from './field-paths.ts';
 
-export interface Filters {
+export interface MessageFilterOptions {
   /** Text in the key, ignoring case. */
   readonly key?: string | undefined;
   /** The whole key. */
@@ -40,11 +40,12 @@ export const hasFilter = ({
   value,
   header,
   where: filterExpression,
-}: Filters): boolean => (key ?? exactKey ?? value ?? header ?? filterExpression) !== undefined;
+}: MessageFilterOptions): boolean =>
+  (key ?? exactKey ?? value ?? header ?? filterExpression) !== undefined;
 
 /** False if no filter reads this part. An expression can read only a part that it names. */
 export function filtersReadPart(
-  { key, exactKey, value, where: filterExpression }: Filters,
+  { key, exactKey, value, where: filterExpression }: MessageFilterOptions,
   part: 'key' | 'value',
 ): boolean {
   const searchText = part === 'key' ? (key ?? exactKey) : value;
@@ -56,7 +57,7 @@ export function filtersReadPart(
  * it matches or not.
  */
 export function createMessagePredicate(
-  { key, exactKey, value, header, where: filterExpression }: Filters,
+  { key, exactKey, value, header, where: filterExpression }: MessageFilterOptions,
   fieldTracker?: MissingFieldTracker,
 ): (message: FilterableMessage) => boolean {
   const predicates: ((message: FilterableMessage) => boolean)[] = [];
@@ -93,7 +94,7 @@ export const extractFieldPaths = (source: string): readonly FieldPath[] =>
 /** For the fields of the expression, if there is one. */
 export const createMissingFieldTracker = ({
   where: filterExpression,
-}: Filters): MissingFieldTracker | undefined =>
+}: MessageFilterOptions): MissingFieldTracker | undefined =>
   filterExpression === undefined
     ? undefined
     : new MissingFieldTracker(extractFieldPaths(filterExpression));

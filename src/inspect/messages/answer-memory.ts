@@ -82,10 +82,10 @@ export function checkJsonLength(topic: string, messages: readonly unknown[]): vo
   }
 }
 
-function createTooLargeError(topic: string, limit: string): Refusal {
+function createTooLargeError(topic: string, limitText: string): Refusal {
   return new Refusal(
     'conflict',
-    `the messages of ${topic} need more than ${limit}; read them in parts with partition, from and limit, ` +
+    `the messages of ${topic} need more than ${limitText}; read them in parts with partition, from and limit, ` +
       'or raise the limit with a larger heap: NODE_OPTIONS=--max-old-space-size=MEGABYTES',
   );
 }

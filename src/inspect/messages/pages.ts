@@ -25,7 +25,7 @@ export interface PageOptions {
    * Reads backward in the reverse of the forward order, for a caller that returns the page with the
    * newest message last.
    */
-  readonly mirrorsForward?: boolean;
+  readonly isReverseOfForwardOrder?: boolean;
   readonly getStartOffset?: ((partition: ReadablePartition) => Promise<number>) | undefined;
   /** The cursor that the previous page returned. */
   readonly cursor?: string | undefined;
@@ -38,7 +38,7 @@ export interface PageOptions {
   readonly isolation: Isolation;
   /** Undefined: all messages match. */
   readonly matches?: ((entry: RecordEntry) => boolean | Promise<boolean>) | undefined;
-  readonly pacer: TimeSlicer;
+  readonly timeSlicer: TimeSlicer;
 }
 
 export interface RecordPage {
@@ -56,7 +56,7 @@ export interface RecordPage {
 interface ScannedRecord {
   readonly offset: number;
   timeMs: number;
-  readonly match: RecordEntry | undefined;
+  readonly matchedEntry: RecordEntry | undefined;
 }
 
 /** The next records of one partition, and the offset after them. */
@@ -64,7 +64,7 @@ interface PartitionReader {
   readonly partition: ReadablePartition;
   offset: number;
   /** The offset after the last record to read forward. */
-  readonly end: number;
+  readonly endOffset: number;
   readAhead: readonly ScannedRecord[];
   /** The index in `readAhead` of the next record. */
   index: number;
@@ -81,12 +81,12 @@ const MAX_BATCH_SIZE = 4000;
 export async function readRecordPage(options: PageOptions): Promise<RecordPage> {
   const {
     isNewestFirst,
-    mirrorsForward = false,
+    isReverseOfForwardOrder = false,
     limit,
     isolation,
     matches,
     maxBytes = Number.POSITIVE_INFINITY,
-    pacer,
+    timeSlicer,
   } = options;
   const cursorByPartition = options.cursor === undefined ? undefined : parseCursor(options.cursor);
 
@@ -94,25 +94,26 @@ export async function readRecordPage(options: PageOptions): Promise<RecordPage> 
     1,
     Math.ceil(MAX_SEARCHED_RECORDS / Math.max(1, options.partitions.length)),
   );
-  const unfilteredSize = mirrorsForward ? limit : Math.min(limit, INITIAL_BATCH_SIZE);
-  const firstSize = Math.min(
-    matches === undefined ? unfilteredSize : INITIAL_BATCH_SIZE,
+  const unfilteredBatchSize = isReverseOfForwardOrder ? limit : Math.min(limit, INITIAL_BATCH_SIZE);
+  const firstBatchSize = Math.min(
+    matches === undefined ? unfilteredBatchSize : INITIAL_BATCH_SIZE,
     maxBatchSizePerPartition,
   );
 
   const openReader = async (partition: ReadablePartition): Promise<PartitionReader> => {
     const cursor = cursorByPartition?.get(partition.index);
-    const end = cursor?.end ?? getReadableEndOffset(partition, isolation);
+    const endOffset = cursor?.endOffset ?? getReadableEndOffset(partition, isolation);
     const offset =
-      cursor?.offset ?? (isNewestFirst ? end : ((await options.getStartOffset?.(partition)) ?? 0));
+      cursor?.offset ??
+      (isNewestFirst ? endOffset : ((await options.getStartOffset?.(partition)) ?? 0));
 
     return {
       partition,
       offset,
-      end,
+      endOffset,
       readAhead: [],
       index: 0,
-      batchSize: firstSize,
+      batchSize: firstBatchSize,
       isExhausted: false,
     };
   };
@@ -134,7 +135,7 @@ export async function readRecordPage(options: PageOptions): Promise<RecordPage> 
   const readNextBatch = async ({
     partition,
     offset,
-    end,
+    endOffset,
     batchSize,
   }: PartitionReader): Promise<readonly ScannedRecord[]> => {
     if (isNewestFirst) {
@@ -142,17 +143,17 @@ export async function readRecordPage(options: PageOptions): Promise<RecordPage> 
         partition,
         { to: offset, limit: batchSize, maxBytes: maxReadAheadBytes },
         isolation,
-        pacer,
+        timeSlicer,
         scanRecord,
       );
-      if (mirrorsForward) makeTimestampsMonotonic(newestRecords);
+      if (isReverseOfForwardOrder) makeTimestampsMonotonic(newestRecords);
       return newestRecords.toReversed();
     }
 
     const records: ScannedRecord[] = [];
-    const range = { from: offset, to: end };
+    const range = { from: offset, to: endOffset };
     let readBytes = 0;
-    for await (const entry of readRecords(partition, range, isolation, pacer)) {
+    for await (const entry of readRecords(partition, range, isolation, timeSlicer)) {
       readBytes += measureContentBytes(entry.record);
       const scanResult = scanRecord(entry);
       records.push(scanResult instanceof Promise ? await scanResult : scanResult);
@@ -161,35 +162,35 @@ export async function readRecordPage(options: PageOptions): Promise<RecordPage> 
     return records;
   };
 
-  const refill = async (reader: PartitionReader): Promise<void> => {
+  const refillReader = async (reader: PartitionReader): Promise<void> => {
     reader.readAhead = await readNextBatch(reader);
     reader.index = 0;
     reader.isExhausted = reader.readAhead.length === 0;
 
     const matchCount = reader.readAhead.reduce(
-      (sum, scannedRecord) => sum + (scannedRecord.match === undefined ? 0 : 1),
+      (sum, scannedRecord) => sum + (scannedRecord.matchedEntry === undefined ? 0 : 1),
       0,
     );
     const hasFewMatches = matchCount * 8 < reader.batchSize;
-    const size = hasFewMatches
+    const nextBatchSize = hasFewMatches
       ? Math.min(reader.batchSize * 2, MAX_BATCH_SIZE, maxBatchSizePerPartition)
-      : firstSize;
+      : firstBatchSize;
     // If the records were too large to keep them all, reading backward would read most of them
     // again.
-    reader.batchSize = Math.min(size, 2 * reader.readAhead.length);
+    reader.batchSize = Math.min(nextBatchSize, 2 * reader.readAhead.length);
   };
 
   const matchedRecords: RecordEntry[] = [];
   let searchedCount = 0;
-  let bytes = 0;
+  let keyValueBytes = 0;
   let contentBytes = 0;
 
-  await Promise.all(readers.map(refill));
-  const readersInTieBreakOrder = mirrorsForward ? readers.toReversed() : readers;
+  await Promise.all(readers.map(refillReader));
+  const readersInTieBreakOrder = isReverseOfForwardOrder ? readers.toReversed() : readers;
   while (
     matchedRecords.length < limit &&
     searchedCount < MAX_SEARCHED_RECORDS &&
-    bytes < maxBytes &&
+    keyValueBytes < maxBytes &&
     contentBytes < MAX_PAGE_BYTES
   ) {
     const reader = selectNextReader(readersInTieBreakOrder, isNewestFirst);
@@ -200,21 +201,21 @@ export async function readRecordPage(options: PageOptions): Promise<RecordPage> 
     reader.offset = isNewestFirst ? scannedRecord.offset : scannedRecord.offset + 1;
     searchedCount++;
 
-    if (scannedRecord.match !== undefined) {
-      matchedRecords.push(scannedRecord.match);
-      const { record } = scannedRecord.match;
+    if (scannedRecord.matchedEntry !== undefined) {
+      matchedRecords.push(scannedRecord.matchedEntry);
+      const { record } = scannedRecord.matchedEntry;
       contentBytes += measureContentBytes(record);
-      bytes += (record.key?.length ?? 0) + (record.value?.length ?? 0);
+      keyValueBytes += (record.key?.length ?? 0) + (record.value?.length ?? 0);
     }
 
     if (reader.index === reader.readAhead.length && matchedRecords.length < limit) {
-      await refill(reader);
+      await refillReader(reader);
     }
   }
 
   const unfinishedReaders = readers.filter(
-    ({ isExhausted, offset, end, partition }) =>
-      !isExhausted && (isNewestFirst ? offset > partition.log.logStartOffset : offset < end),
+    ({ isExhausted, offset, endOffset, partition }) =>
+      !isExhausted && (isNewestFirst ? offset > partition.log.logStartOffset : offset < endOffset),
   );
   const nextCursor = formatCursor(unfinishedReaders, isNewestFirst);
   return {
@@ -226,7 +227,7 @@ export async function readRecordPage(options: PageOptions): Promise<RecordPage> 
 
 function toScannedRecord(entry: RecordEntry, isMatch: boolean): ScannedRecord {
   const { offset, timestamp } = entry.record;
-  return { offset, timeMs: timestamp, match: isMatch ? entry : undefined };
+  return { offset, timeMs: timestamp, matchedEntry: isMatch ? entry : undefined };
 }
 
 /** The reader whose next record comes first by timestamp. */
@@ -254,12 +255,12 @@ function selectNextReader(
 
 interface PartitionCursor {
   readonly offset: number;
-  readonly end: number | undefined;
+  readonly endOffset: number | undefined;
 }
 
 function formatCursor(readers: readonly PartitionReader[], isNewestFirst: boolean): string {
-  const entries = readers.map(({ partition, offset, end }) =>
-    isNewestFirst ? `${partition.index}.${offset}` : `${partition.index}.${offset}.${end}`,
+  const entries = readers.map(({ partition, offset, endOffset }) =>
+    isNewestFirst ? `${partition.index}.${offset}` : `${partition.index}.${offset}.${endOffset}`,
   );
   return entries.join('_');
 }
@@ -275,8 +276,8 @@ function parseCursor(cursor: string): ReadonlyMap<number, PartitionCursor> {
 
   return new Map(
     cursor.split('_').map((entry) => {
-      const [partition = 0, offset = 0, end] = entry.split('.').map(Number);
-      return [partition, { offset, end }];
+      const [partition = 0, offset = 0, endOffset] = entry.split('.').map(Number);
+      return [partition, { offset, endOffset }];
     }),
   );
 }

@@ -57,7 +57,7 @@ export async function* readRecords(
   partition: ReadablePartition,
   range: { readonly from: number; readonly to: number },
   isolation: Isolation,
-  pacer: TimeSlicer,
+  timeSlicer: TimeSlicer,
 ): AsyncGenerator<RecordEntry> {
   const { log, index } = partition;
   const fromOffset = Math.max(range.from, log.logStartOffset);
@@ -75,7 +75,7 @@ export async function* readRecords(
       if (record.offset >= fromOffset && record.offset < toOffset) {
         yield { partition: index, record, batch, transaction };
       }
-      if (pacer.shouldYield()) await pacer.yieldToEventLoop();
+      if (timeSlicer.shouldYield()) await timeSlicer.yieldToEventLoop();
     }
   }
 }
@@ -95,37 +95,37 @@ export async function readNewestRecords<T>(
   partition: ReadablePartition,
   { to: toOffset, limit, maxBytes = Number.POSITIVE_INFINITY }: NewestRecordsOptions,
   isolation: Isolation,
-  pacer: TimeSlicer,
+  timeSlicer: TimeSlicer,
   mapRecord: (entry: RecordEntry) => T | Promise<T>,
 ): Promise<readonly T[]> {
   const logStartOffset = partition.log.logStartOffset;
-  let end = Math.min(toOffset, getReadableEndOffset(partition, isolation));
+  let windowEndOffset = Math.min(toOffset, getReadableEndOffset(partition, isolation));
   let results: T[] = [];
-  let bytes = 0;
+  let retainedBytes = 0;
 
   // Control records, aborted records and compaction leave gaps, so a range may have too few
   // records.
   let windowSize = limit;
-  while (results.length < limit && bytes < maxBytes && end > logStartOffset) {
-    const start = Math.max(logStartOffset, end - windowSize);
+  while (results.length < limit && retainedBytes < maxBytes && windowEndOffset > logStartOffset) {
+    const windowStartOffset = Math.max(logStartOffset, windowEndOffset - windowSize);
     const windowEntries: ({ readonly mappedRecord: T; readonly bytes: number } | undefined)[] = [];
     let oldestIndex = 0;
 
-    const range = { from: start, to: end };
-    for await (const recordEntry of readRecords(partition, range, isolation, pacer)) {
+    const range = { from: windowStartOffset, to: windowEndOffset };
+    for await (const recordEntry of readRecords(partition, range, isolation, timeSlicer)) {
       const mappedRecord = mapRecord(recordEntry);
       const entry = {
         mappedRecord: mappedRecord instanceof Promise ? await mappedRecord : mappedRecord,
         bytes: measureContentBytes(recordEntry.record),
       };
       windowEntries.push(entry);
-      bytes += entry.bytes;
+      retainedBytes += entry.bytes;
 
       // Old entries are dropped during the read, or a window of large records would fill the
       // memory.
       let oldestEntry = windowEntries[oldestIndex];
-      while (oldestEntry !== undefined && bytes - oldestEntry.bytes >= maxBytes) {
-        bytes -= oldestEntry.bytes;
+      while (oldestEntry !== undefined && retainedBytes - oldestEntry.bytes >= maxBytes) {
+        retainedBytes -= oldestEntry.bytes;
         windowEntries[oldestIndex] = undefined;
         oldestIndex++;
         oldestEntry = windowEntries[oldestIndex];
@@ -136,7 +136,7 @@ export async function readNewestRecords<T>(
       entry === undefined ? [] : [entry.mappedRecord],
     );
     results = [...windowResults, ...results];
-    end = start;
+    windowEndOffset = windowStartOffset;
     windowSize *= 4;
   }
 

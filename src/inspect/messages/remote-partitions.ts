@@ -179,9 +179,9 @@ class RemotePartition implements ReadablePartition {
 
       if (errorCode === ErrorCode.OFFSET_OUT_OF_RANGE) {
         // The broker has deleted these records in the meantime.
-        const start = await this.#fetchOffsetAt(EARLIEST_TIMESTAMP);
-        if (start <= offset) return;
-        offset = start;
+        const logStartOffset = await this.#fetchOffsetAt(EARLIEST_TIMESTAMP);
+        if (logStartOffset <= offset) return;
+        offset = logStartOffset;
         continue;
       }
 

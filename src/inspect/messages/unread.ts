@@ -82,19 +82,19 @@ async function correctPartitionLag(
   const getTransactionState = partition.createTransactionLookup(fromOffset, toOffset);
 
   let lag = progress.lag ?? 0;
-  let records = 0;
+  let unreadRecordCount = 0;
   let firstUnread: number | undefined;
   for await (const batch of partition.log.readBatches(fromOffset)) {
     if (batch.baseOffset >= toOffset) break;
 
     const firstOffset = Math.max(fromOffset, batch.baseOffset);
-    const count = Math.min(toOffset, batch.lastOffset + 1) - firstOffset;
+    const offsetCount = Math.min(toOffset, batch.lastOffset + 1) - firstOffset;
     if (batch.isControl || getTransactionState(batch) === 'aborted') {
-      lag -= count;
+      lag -= offsetCount;
     } else {
       firstUnread ??= firstOffset;
-      records += count;
-      if (records >= MAX_COUNTED_RECORDS) break;
+      unreadRecordCount += offsetCount;
+      if (unreadRecordCount >= MAX_COUNTED_RECORDS) break;
     }
   }
 

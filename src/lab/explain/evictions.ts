@@ -1,5 +1,5 @@
 /** Says which members of a group have missed a deadline. */
-import { type Cause, formatClientIds, formatTimes } from '../../inspect/explain/cause.ts';
+import { type Cause, formatClientIds, formatOccurrenceCount } from '../../inspect/explain/cause.ts';
 import { MISSED_HEARTBEAT_REMEDY } from '../../inspect/explain/membership.ts';
 import type { MemberEvictedEffect } from '../../machine/group/input.ts';
 
@@ -50,7 +50,7 @@ export function explainEvictions(
       {
         basis: 'seen',
         cause,
-        evidence: `${summary} ${formatTimes(recentEvictions.length)}${timeoutText}, ${lastTimeText}`,
+        evidence: `${summary} ${formatOccurrenceCount(recentEvictions.length)}${timeoutText}, ${lastTimeText}`,
         remedy,
       },
     ];

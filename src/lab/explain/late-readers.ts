@@ -78,7 +78,7 @@ export async function explainConsumersStartedAtEnd(
   return [
     {
       basis: 'seen',
-      cause: STARTED_AT_END_ADVICE.cause(formatNameList(partitionNames)),
+      cause: STARTED_AT_END_ADVICE.formatCause(formatNameList(partitionNames)),
       evidence: `${firstPosition.clientId} read from offset ${firstPosition.fetchOffset} on; the partition already had ${formatCountWithNoun(skippedCount, 'record')}`,
       remedy: STARTED_AT_END_ADVICE.remedy,
     },

@@ -10,7 +10,7 @@ import {
   buildExplanation,
   type Explanation,
   formatNameList,
-  SYMPTOMS,
+  SYMPTOM_MESSAGES,
 } from '../../inspect/explain/cause.ts';
 import type { Question } from '../../inspect/explain/question.ts';
 import type { ClientConnection, RunningBroker } from '../broker-access.ts';
@@ -215,7 +215,7 @@ export function explainTopicDeletedByReset(
 
   return {
     basis: 'seen',
-    cause: SYMPTOMS.missingTopic(topic),
+    cause: SYMPTOM_MESSAGES.missingTopic(topic),
     evidence: 'A reset has deleted it',
     remedy: `Declare ${topic} in the broker's topics, which a reset creates again. Or use clear() instead of a reset`,
   };
@@ -236,9 +236,9 @@ export async function withEffectsOfReset(
   const { losses } = impact;
   if (topic !== undefined) {
     const isAboutTopic = ({ cause }: Cause): boolean =>
-      [SYMPTOMS.missingTopic(topic), SYMPTOMS.emptyTopic(topic)].includes(cause);
+      [SYMPTOM_MESSAGES.missingTopic(topic), SYMPTOM_MESSAGES.emptyTopic(topic)].includes(cause);
     // An application that has lost its input or its state writes nothing to its other topics.
-    const isEmpty = causes.some(({ cause }) => cause === SYMPTOMS.emptyTopic(topic));
+    const isEmpty = causes.some(({ cause }) => cause === SYMPTOM_MESSAGES.emptyTopic(topic));
     const relevantLosses = losses.filter(
       ({ topics, client }) => topics.includes(topic) || (isEmpty && client.groupId !== undefined),
     );
@@ -256,7 +256,7 @@ export async function withEffectsOfReset(
   const members = impact.members.filter((member) => member.groupId === groupId);
   const revisedCauses = causes.map((originalCause) => {
     const topicLoss = losses.find(({ topics }) =>
-      topics.some((name) => originalCause.cause === SYMPTOMS.missingTopic(name)),
+      topics.some((name) => originalCause.cause === SYMPTOM_MESSAGES.missingTopic(name)),
     );
     return (
       topicLoss?.cause ?? attributeCauseToReset(groupId, members, originalCause) ?? originalCause
@@ -271,7 +271,10 @@ function attributeCauseToReset(
   { cause, evidence }: Cause,
 ): Cause | undefined {
   const absentMembers = members.filter(({ hasRejoined }) => !hasRejoined);
-  const membershipSymptoms = [SYMPTOMS.noMembers(groupId), SYMPTOMS.rebalancing(groupId)];
+  const membershipSymptoms = [
+    SYMPTOM_MESSAGES.noMembers(groupId),
+    SYMPTOM_MESSAGES.rebalancing(groupId),
+  ];
   if (absentMembers.length > 0 && membershipSymptoms.includes(cause)) {
     return {
       basis: 'seen',
@@ -281,9 +284,10 @@ function attributeCauseToReset(
     };
   }
 
-  const isAboutPosition = [SYMPTOMS.atEnd, SYMPTOMS.lostOffset].some((prefix) =>
-    cause.startsWith(prefix),
-  );
+  const isAboutPosition = [
+    SYMPTOM_MESSAGES.startedAtEndPrefix,
+    SYMPTOM_MESSAGES.lostOffsetPrefix,
+  ].some((prefix) => cause.startsWith(prefix));
   if (members.length === 0 || !isAboutPosition) return undefined;
 
   return {
