@@ -27,7 +27,7 @@ import type { World } from '../world/world.ts';
 import { composeBroker, type RunningBroker } from '../broker/composition.ts';
 import { isVirtualClockOption } from './laboratory/clock-option.ts';
 import {
-  createInProcessActors,
+  createControlledBrokers,
   readControlAccessSettings,
   openControlServer,
 } from './laboratory/control.ts';
@@ -122,7 +122,7 @@ export class BrokerNode implements BrokerTarget, InProcessTarget {
   #faults: Faults | undefined;
   /** Removes the faults from the running broker. */
   readonly #detachByFaults = new Map<Faults, () => void>();
-  #time: VirtualClock | undefined;
+  #virtualClock: VirtualClock | undefined;
   #isDown = false;
   #restartPromise: Promise<void> | undefined;
   #endPause: () => void = () => undefined;
@@ -187,7 +187,7 @@ export class BrokerNode implements BrokerTarget, InProcessTarget {
         const { parseOlderRelease } = await import('../api/older/release.ts');
         olderRelease = parseOlderRelease(options.like);
       }
-      const defaults = olderRelease && {
+      const releaseDefaults = olderRelease && {
         origin: olderRelease.name,
         values: olderRelease.defaults,
         isImplied: true,
@@ -199,7 +199,7 @@ export class BrokerNode implements BrokerTarget, InProcessTarget {
       const worstCase = worstCaseModule?.createWorstCaseSetup(options, world.clock, olderRelease);
 
       const impliedSources = [
-        defaults,
+        releaseDefaults,
         imitation?.getSettingsNotOverridden(options.sources),
         worstCase?.defaults,
       ].filter((source) => source !== undefined);
@@ -258,10 +258,10 @@ export class BrokerNode implements BrokerTarget, InProcessTarget {
           random: world.random,
           isCluster: false,
           getEmbeddedRegistryClient: async () => servers.registry?.createClient(),
-          getActors: () => {
+          getControlledBrokers: () => {
             const getLaboratory = () => (broker?.isRunning ? broker.laboratory : undefined);
             const laboratoryGetters = new Map([[settings.int('node.id'), getLaboratory]]);
-            return createInProcessActors(laboratoryGetters, () => waitReason);
+            return createControlledBrokers(laboratoryGetters, () => waitReason);
           },
           getAccessSettings: () => readControlAccessSettings(settings),
         });
@@ -469,7 +469,7 @@ export class BrokerNode implements BrokerTarget, InProcessTarget {
         ]),
     });
 
-    laboratory.onReset(() => this.#time?.reset());
+    laboratory.onReset(() => this.#virtualClock?.reset());
     laboratory.onReset(() => this.#servers.registry?.registerSchemas());
 
     // Released programs know `snapshotStore` by this name.
@@ -504,9 +504,9 @@ export class BrokerNode implements BrokerTarget, InProcessTarget {
   }
 
   get time(): VirtualClock {
-    this.#time ??=
+    this.#virtualClock ??=
       this.#options.time ?? createTestClock(this.#world.clock, () => [this.runningBroker]);
-    return this.#time;
+    return this.#virtualClock;
   }
 
   async getEmbeddedRegistryClient(): Promise<SchemaRegistry | undefined> {

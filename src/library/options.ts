@@ -188,14 +188,14 @@ export interface OptionValidator {
   /** If true, error messages do not show the value. */
   readonly isSecret?: boolean;
   /** If true, null counts as left out as well. */
-  readonly isOptional?: boolean;
+  readonly isNullable?: boolean;
   /** If true, a fixture on another Kafka refuses the option. */
   readonly needsBlumfeld?: boolean;
 }
 
 const allowNull = (validator: OptionValidator): OptionValidator => ({
   ...validator,
-  isOptional: true,
+  isNullable: true,
 });
 
 const markBlumfeldOnly = (validator: OptionValidator): OptionValidator => ({
@@ -441,7 +441,7 @@ export function validateOptions(
   const validOptions: Record<string, unknown> = {};
   for (const [name, value] of Object.entries(rawOptions)) {
     const validator = Object.hasOwn(validators, name) ? validators[name] : undefined;
-    if (value === undefined || (value === null && validator?.isOptional === true)) continue;
+    if (value === undefined || (value === null && validator?.isNullable === true)) continue;
 
     if (validator === undefined) {
       const suggestion = findClosestName(name, Object.keys(validators));

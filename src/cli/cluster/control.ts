@@ -128,7 +128,7 @@ export class ClusterControl implements Restorable {
       log: createLogger(new NodeClock(), (line) => void process.stderr.write(line)),
       random: new NodeRandom(),
       isCluster: true,
-      getActors: () => this.#createNodeClients(listBrokerIds(this.#options)),
+      getControlledBrokers: () => this.#createNodeClients(listBrokerIds(this.#options)),
       cluster: this,
       getEmbeddedRegistryClient: () => this.#createRegistryClient(),
       getAccessSettings: () => ({ isSecured, names: [] }),

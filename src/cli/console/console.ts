@@ -137,7 +137,7 @@ export const CONSOLE_COMMAND = defineClientCommand({
       const controlServer = await openControlServer(listenConfig, {
         log,
         random: new NodeRandom(),
-        handlerOf: async (handlerContext) => {
+        createHandler: async (handlerContext) => {
           const { createConsoleHandler } = await import('../../control/clusters.ts');
           const consoleClusters = clusters.map(({ client: kafka, ...cluster }) => ({
             ...cluster,

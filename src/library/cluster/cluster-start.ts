@@ -61,7 +61,7 @@ import {
 import { openClusterRegistry } from './cluster-registry.ts';
 import type { ClusterSecurity } from './cluster-security.ts';
 import type { EmbeddedRegistry } from '../registry/own-registry.ts';
-import { createInProcessActors, openControlServer } from '../laboratory/control.ts';
+import { createControlledBrokers, openControlServer } from '../laboratory/control.ts';
 import type { ControlConfig, ControlServer } from '../laboratory/control-config.ts';
 import type { ClusterForkOptions } from '../laboratory/fork.ts';
 import { resolveClockOption } from '../laboratory/clock-option.ts';
@@ -174,8 +174,10 @@ async function startClusterFromSources(sources: ClusterSources): Promise<Running
     security = await createClusterSecurity({ tls, users }, location);
   }
 
-  const hasVoters = sources.controllers > 1;
-  const voterPorts = hasVoters ? await findFreePorts(world.network, HOST, sources.controllers) : [];
+  const hasMultipleControllers = sources.controllers > 1;
+  const voterPorts = hasMultipleControllers
+    ? await findFreePorts(world.network, HOST, sources.controllers)
+    : [];
   let hasStarted = false;
 
   const createNode = (id: number): ClusterBroker => {
@@ -201,7 +203,7 @@ async function startClusterFromSources(sources: ClusterSources): Promise<Running
 
     const advanceClockDuring = <T>(work: Promise<T>): Promise<T> =>
       virtualClock?.advanceUntilSettled(work) ?? work;
-    const isVoter = hasVoters && isController(id);
+    const isVoter = hasMultipleControllers && isController(id);
     const port = isVoter ? voterPorts[id - FIRST_CONTROLLER_ID] : 0;
     const newNode = new ClusterBroker({
       id,
@@ -248,8 +250,8 @@ async function startClusterFromSources(sources: ClusterSources): Promise<Running
         isCluster: true,
         cluster,
         getEmbeddedRegistryClient: async () => cluster.registry?.createClient(),
-        getActors: () =>
-          createInProcessActors(
+        getControlledBrokers: () =>
+          createControlledBrokers(
             new Map(brokers.map((broker) => [broker.id, () => broker.laboratory])),
           ),
         getAccessSettings: () => ({ isSecured: security !== undefined, names: [] }),
@@ -336,9 +338,9 @@ export class RunningCluster implements Restorable {
   registry: EmbeddedRegistry | undefined;
   readonly #realClock: Clock = new NodeClock();
   /** Nodes that are restarted wait for these. */
-  readonly #pauses = new Set<CancellableDelay>();
+  readonly #restartPauses = new Set<CancellableDelay>();
   readonly #stopController = new AbortController();
-  #source: InspectionSource | undefined;
+  #inspectionSource: InspectionSource | undefined;
   #snapshotStore: Promise<Snapshots> | undefined;
   #forks: Promise<Forks> | undefined;
 
@@ -349,12 +351,12 @@ export class RunningCluster implements Restorable {
 
   async getDataSource(): Promise<InspectionSource> {
     const { createLocalClusterSource } = await import('../../lab/sources/own-source.ts');
-    this.#source ??= createLocalClusterSource(
+    this.#inspectionSource ??= createLocalClusterSource(
       () => this.target.listRunningBrokers(),
       { clock: this.components.clock, random: new NodeRandom() },
       this.#realClock,
     );
-    return { ...this.#source, shutdownSignal: this.#stopController.signal };
+    return { ...this.#inspectionSource, shutdownSignal: this.#stopController.signal };
   }
 
   advanceClockDuring<T>(work: Promise<T>): Promise<T> {
@@ -404,9 +406,9 @@ export class RunningCluster implements Restorable {
         this.#realClock,
         this.#stopController.signal.aborted ? 0 : pauseMs,
       );
-      this.#pauses.add(restartPause);
+      this.#restartPauses.add(restartPause);
       await restartPause.promise;
-      this.#pauses.delete(restartPause);
+      this.#restartPauses.delete(restartPause);
     }
 
     if (this.#stopController.signal.aborted) {
@@ -646,7 +648,7 @@ export class RunningCluster implements Restorable {
 
   async stop(): Promise<void> {
     this.#stopController.abort();
-    for (const { end } of this.#pauses) end();
+    for (const { end } of this.#restartPauses) end();
 
     try {
       await this.control?.close();

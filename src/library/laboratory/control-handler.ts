@@ -17,7 +17,7 @@ interface ControlTargetBase {
 /** The brokers that the interface controls. The functions are called with the first request. */
 export interface BrokerControlTarget extends ControlTargetBase {
   readonly isCluster: boolean;
-  getActors(): Promise<readonly ControlledBroker[]>;
+  getControlledBrokers(): Promise<readonly ControlledBroker[]>;
   readonly cluster?: ControlledCluster | undefined;
   /**
    * Returns a client for the brokers' own schema registry, which the console uses unless another
@@ -28,7 +28,7 @@ export interface BrokerControlTarget extends ControlTargetBase {
 
 /** Clusters of other brokers. The handler is created with the first request. */
 export interface ExternalControlTarget extends ControlTargetBase {
-  handlerOf(commonOptions: SharedControlOptions): Promise<HttpHandler>;
+  createHandler(commonOptions: SharedControlOptions): Promise<HttpHandler>;
 }
 
 export async function createControlRequestHandler(
@@ -57,7 +57,7 @@ export async function createControlRequestHandler(
     readPageFile: createConsoleFileReader(),
     log: target.log,
   };
-  if ('handlerOf' in target) return target.handlerOf(commonOptions);
+  if ('createHandler' in target) return target.createHandler(commonOptions);
 
   const registry =
     schemaRegistry === undefined
@@ -66,7 +66,7 @@ export async function createControlRequestHandler(
   const { isCluster, cluster } = target;
   return createControlHandler({
     ...commonOptions,
-    brokers: await target.getActors(),
+    brokers: await target.getControlledBrokers(),
     isCluster,
     cluster,
     registry,

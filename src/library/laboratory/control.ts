@@ -74,12 +74,12 @@ async function listen(
  * Returns the brokers of this process, by id. Each function returns undefined while its broker does
  * not run.
  */
-export async function createInProcessActors(
-  laboratories: ReadonlyMap<number, () => Promise<Laboratory> | undefined>,
+export async function createControlledBrokers(
+  laboratoryGetterById: ReadonlyMap<number, () => Promise<Laboratory> | undefined>,
   getWaitReason?: () => string | undefined,
 ): Promise<readonly ControlledBroker[]> {
   const { createLocalControlledBroker } = await import('../../control/acting.ts');
-  return [...laboratories].map(([id, getLaboratory]) =>
+  return [...laboratoryGetterById].map(([id, getLaboratory]) =>
     createLocalControlledBroker(id, getLaboratory, getWaitReason),
   );
 }

@@ -76,7 +76,7 @@ export async function openFixture(
   const log = createLoggers(options, new NodeClock()).getLogger('kafka.server.BrokerServer');
   const settings = collectExplicitSettings(options, log);
   const { schemas } = options.schemaRegistry ?? {};
-  const register =
+  const schemaRegistrar =
     schemas &&
     (await import('../registry/start-schemas.ts')).createSchemaRegistrar(schemas, new NodeFiles());
 
@@ -119,7 +119,7 @@ export async function openFixture(
       replicationFactor:
         mayHaveFewerReplicas === true ? DEFAULT_REPLICATION_FACTOR : replicationFactor,
     }));
-    const registerSchemas = async (): Promise<void> => register?.(registryClient);
+    const registerSchemas = async (): Promise<void> => schemaRegistrar?.(registryClient);
     const cluster = await OtherKafka.acquire(
       kafka,
       acceptedCluster,
@@ -132,7 +132,7 @@ export async function openFixture(
     );
     await cluster.reset();
 
-    const server =
+    const registryServer =
       options.schemaRegistry &&
       (await openRegistryServer(
         { port: options.schemaRegistry.port, host: 'localhost' },
@@ -144,7 +144,7 @@ export async function openFixture(
               : cluster.waitForPropagation().then(() => handle(request));
         },
       ));
-    closers.push(() => server?.close());
+    closers.push(() => registryServer?.close());
 
     const control =
       options.control &&
@@ -152,13 +152,13 @@ export async function openFixture(
         log,
         random: kafka.random,
         getAccessSettings: () => ({ isSecured: false, names: [] }),
-        handlerOf: async (commonOptions) => {
+        createHandler: async (commonOptions) => {
           const { createExternalKafkaControlHandler } = await import(
             '../../control/other-kafka.ts'
           );
           return createExternalKafkaControlHandler(
             cluster,
-            server && registryClient,
+            registryServer && registryClient,
             commonOptions,
           );
         },
@@ -175,7 +175,7 @@ export async function openFixture(
       clusterId,
       nodeId,
       control,
-      schemaRegistryUrl: server?.url,
+      schemaRegistryUrl: registryServer?.url,
       announcement,
       stop,
     };

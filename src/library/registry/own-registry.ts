@@ -69,11 +69,11 @@ export async function openEmbeddedRegistry(
     };
   };
 
-  const register =
+  const schemaRegistrar =
     schemas && (await import('./start-schemas.ts')).createSchemaRegistrar(schemas, new NodeFiles());
 
   let registryPromise: Promise<OpenRegistry> | undefined;
-  const load = (): Promise<OpenRegistry> => {
+  const loadRegistryOnce = (): Promise<OpenRegistry> => {
     registryPromise ??= loadRegistry(listener, context, token);
     return registryPromise;
   };
@@ -84,7 +84,10 @@ export async function openEmbeddedRegistry(
       host: address,
       tls: usesTls(listener.securityProtocol) ? createTlsListener : undefined,
     };
-    const server = await openRegistryServer(listenOptions, async () => (await load()).handle);
+    const server = await openRegistryServer(
+      listenOptions,
+      async () => (await loadRegistryOnce()).handle,
+    );
 
     const close = async (): Promise<void> => {
       await server.close();
@@ -100,24 +103,26 @@ export async function openEmbeddedRegistry(
         ]);
       return new SchemaRegistryClass(
         url,
-        createInProcessHttpCaller(async (request) => (await load()).handleInternal(request)),
+        createInProcessHttpCaller(async (request) =>
+          (await loadRegistryOnce()).handleInternal(request),
+        ),
       );
     };
 
     const registerSchemas = async (): Promise<void> => {
-      if (register === undefined) return;
+      if (schemaRegistrar === undefined) return;
 
       // This is the last step of a reset, so the registry must not wait for its end.
       const { endTopicReplacement } = await import('../../lab/snapshots/replacing.ts');
       const getHost = await context.hostReady;
       endTopicReplacement(getHost());
 
-      await register(await createClient());
+      await schemaRegistrar(await createClient());
     };
 
     return { url, close, createClient, registerSchemas };
   } catch (error) {
-    if (!isOptional || register !== undefined) throw error;
+    if (!isOptional || schemaRegistrar !== undefined) throw error;
     context.log.warn(`there is no schema registry: ${getErrorMessage(error)}`);
     return undefined;
   }

@@ -35,8 +35,8 @@ export async function openRegistryServer(
       close: () => socket.close(),
     };
   } catch (error) {
-    const isTaken = (error as { readonly code?: string }).code === 'EADDRINUSE';
-    const reason = isTaken
+    const isPortInUse = (error as { readonly code?: string }).code === 'EADDRINUSE';
+    const reason = isPortInUse
       ? 'is in use by another process'
       : `cannot be opened: ${getErrorMessage(error)}`;
     throw new SettingsError(

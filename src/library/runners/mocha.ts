@@ -34,7 +34,7 @@ type Mocha = Readonly<
 >;
 
 const HOOK_TITLE = 'Blumfeld';
-const usedRoots = new WeakSet<Suite>();
+const rootSuitesWithFixture = new WeakSet<Suite>();
 
 /** Mocha can skip a test only from within. */
 function skipIfBlumfeldRequired(test: Test, fixture: SuiteFixture): void {
@@ -55,12 +55,12 @@ function skipIfBlumfeldRequired(test: Test, fixture: SuiteFixture): void {
 
 async function startFixture(context: Context, fixture: SuiteFixture): Promise<void> {
   const suite = context.test.parent;
-  if (usedRoots.has(suite)) {
+  if (rootSuitesWithFixture.has(suite)) {
     throw new Error(
       'BLUMFELD_KAFKA serves one fixture at a time, but Mocha shares the top level of all files; call useBroker inside describe',
     );
   }
-  if (suite.root && getExternalKafkaAddress() !== '') usedRoots.add(suite);
+  if (suite.root && getExternalKafkaAddress() !== '') rootSuitesWithFixture.add(suite);
 
   await fixture.start();
   if (fixture.skipError === undefined) return;

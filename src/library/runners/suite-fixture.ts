@@ -59,7 +59,7 @@ export class SuiteFixture {
    */
   skipError: NeedsBlumfeld | undefined;
   readonly #open: () => Promise<Broker | Cluster>;
-  readonly #beforeEach: FixtureOptions['beforeEach'];
+  readonly #cleanupMode: FixtureOptions['beforeEach'];
   readonly #clock = new NodeClock();
   /** The running tests, with the time of their start. */
   readonly #startMsByRunningTest = new Map<object, number>();
@@ -81,7 +81,7 @@ export class SuiteFixture {
     }
 
     this.#open = open;
-    this.#beforeEach = beforeEach;
+    this.#cleanupMode = beforeEach;
   }
 
   get kafka(): Broker | Cluster {
@@ -117,7 +117,7 @@ export class SuiteFixture {
     if (typeof outcome === 'object') this.countSkipped(outcome.need);
     else if (outcome !== 'skipped' && this.skipError === undefined) this.#executedCount++;
 
-    const report = outcome === 'failed' ? await this.#report(sinceMs) : '';
+    const report = outcome === 'failed' ? await this.#buildReport(sinceMs) : '';
     this.#startMsByRunningTest.delete(test);
     return report;
   }
@@ -156,7 +156,7 @@ export class SuiteFixture {
 
   async #clean(): Promise<void> {
     const kafka = this.#kafka;
-    if (kafka === undefined || this.#beforeEach === 'keep') return;
+    if (kafka === undefined || this.#cleanupMode === 'keep') return;
 
     // A broker cannot start without an active controller.
     if (kafka instanceof Cluster) {
@@ -165,10 +165,10 @@ export class SuiteFixture {
       }
     }
 
-    await (this.#beforeEach === 'clear' ? kafka.clear() : kafka.reset());
+    await (this.#cleanupMode === 'clear' ? kafka.clear() : kafka.reset());
   }
 
-  async #report(sinceMs: number): Promise<string> {
+  async #buildReport(sinceMs: number): Promise<string> {
     this.#failureCount++;
     const limit = this.#failureCount > MAX_EXPLAINED_FAILURES ? { explainMs: 0 } : {};
     const report = (await this.#kafka?.report({ sinceMs, ...limit })) ?? '';
