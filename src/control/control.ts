@@ -429,7 +429,7 @@ async function runOnCluster(
   return operation.runAcrossBrokers(brokerRunners, input, createSource);
 }
 
-function buildTextResponse({ contentType, pieces: chunks }: TextResponse): HttpResponse {
+function buildTextResponse({ contentType, chunks }: TextResponse): HttpResponse {
   return { status: 200, headers: { 'content-type': contentType }, body: toAsyncChunks(chunks) };
 }
 

@@ -114,7 +114,7 @@ export interface OperationInput<TParameters extends TProperties, TBody extends T
  */
 export interface TextResponse {
   readonly contentType: string;
-  readonly pieces: Iterable<string>;
+  readonly chunks: Iterable<string>;
 }
 
 /** Like `T`, but lists may be read-only, and optional properties may be undefined. */

@@ -90,7 +90,7 @@ async function readResponse(
   const chunks: string[] = [];
   for await (const chunk of body) chunks.push(chunk);
   if (isSuccess && operation.format === 'text') {
-    return { contentType, pieces: chunks } satisfies TextResponse;
+    return { contentType, chunks } satisfies TextResponse;
   }
 
   const value = JSON.parse(chunks.join('')) as {

@@ -65,11 +65,11 @@ export function* writeClusterMetrics(
   }
 
   const fencedCount = [...image.brokers.values()].filter((broker) => broker.fenced).length;
-  exposition.add(CONTROLLER_METRICS.active, controller.isActive ? 1 : 0);
+  exposition.add(CONTROLLER_METRICS.activeControllers, controller.isActive ? 1 : 0);
   exposition.add(CONTROLLER_METRICS.topics, image.topicsByName.size);
   exposition.add(CONTROLLER_METRICS.partitions, image.partitionCount);
-  exposition.add(CONTROLLER_METRICS.offline, offlineCount);
-  exposition.add(CONTROLLER_METRICS.imbalanced, imbalancedCount);
+  exposition.add(CONTROLLER_METRICS.offlinePartitions, offlineCount);
+  exposition.add(CONTROLLER_METRICS.preferredReplicaImbalance, imbalancedCount);
   exposition.add(CONTROLLER_METRICS.activeBrokers, image.brokers.size - fencedCount);
   exposition.add(CONTROLLER_METRICS.fencedBrokers, fencedCount);
 }

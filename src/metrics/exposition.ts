@@ -25,7 +25,7 @@ export interface ScrapeResult {
   /**
    * Each piece starts with the header of a metric, or continues the samples of the previous piece.
    */
-  readonly pieces: Iterable<string>;
+  readonly chunks: Iterable<string>;
 }
 
 /** Length of the pieces. Other requests can be processed between two pieces. */

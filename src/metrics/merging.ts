@@ -15,9 +15,9 @@ export function mergeScrapes(
 ): ScrapeResult {
   const samplesByHeader = new Map<string, BrokerSamples[]>();
 
-  for (const [i, { pieces }] of scrapes.entries()) {
+  for (const [i, { chunks }] of scrapes.entries()) {
     let brokerSamples: BrokerSamples[] = [];
-    for (const chunk of pieces) {
+    for (const chunk of chunks) {
       // A chunk without a header continues the metric of the previous chunk.
       const [header = ''] = /^(?:#.*\n)+/.exec(chunk) ?? [];
       if (header !== '') {
@@ -28,7 +28,7 @@ export function mergeScrapes(
     }
   }
 
-  return { contentType: scrapes[0]?.contentType ?? '', pieces: renderChunks(samplesByHeader) };
+  return { contentType: scrapes[0]?.contentType ?? '', chunks: renderChunks(samplesByHeader) };
 }
 
 const EOF_MARKER = '# EOF\n';

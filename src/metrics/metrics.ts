@@ -99,10 +99,10 @@ export class Metrics {
     writeProcessMetrics(await this.#source.readProcessStats(), exposition);
 
     const clients = await runningBroker.telemetry.instances;
-    for (const series of clients?.series() ?? []) series.write(exposition);
+    for (const series of clients?.listSeries() ?? []) series.write(exposition);
 
     const format = negotiateFormat(acceptHeader);
-    return { contentType: CONTENT_TYPES[format], pieces: exposition.render(format) };
+    return { contentType: CONTENT_TYPES[format], chunks: exposition.render(format) };
   }
 
   /** Starts counting. After a restart of the broker, the counters continue with its new parts. */
@@ -148,7 +148,7 @@ async function writeGroupMetrics(
   // Some partitions of the coordinator may still be loading.
   if (errorCode !== ErrorCode.NONE) return;
 
-  const { all: totalMetric, ...metricsByState } = GROUP_METRICS;
+  const { total: totalMetric, ...metricsByState } = GROUP_METRICS;
   exposition.add(totalMetric, listedGroups.length);
   for (const [state, metric] of Object.entries(metricsByState)) {
     const groupsInState = listedGroups.filter(({ groupState }) => groupState === state);
@@ -184,20 +184,20 @@ function writeConnectionMetrics(
     exposition.add(CONNECTION_METRICS.count, count, labels);
   }
   for (const [labels, count] of countsBySoftwareLabels) {
-    exposition.add(CONNECTION_METRICS.software, count, labels);
+    exposition.add(CONNECTION_METRICS.countByClientSoftware, count, labels);
   }
 }
 
 function writeProcessMetrics(processStats: ProcessMetrics, exposition: MetricsExposition): void {
-  exposition.add(EVENT_LOOP_METRICS.network, processStats.idleRatio);
-  exposition.add(EVENT_LOOP_METRICS.requests, processStats.idleRatio);
+  exposition.add(EVENT_LOOP_METRICS.networkProcessorIdleRatio, processStats.idleRatio);
+  exposition.add(EVENT_LOOP_METRICS.requestHandlerIdleRatio, processStats.idleRatio);
 
   exposition.add(PROCESS_METRICS.diskRead, processStats.diskReadBytes);
   exposition.add(PROCESS_METRICS.diskWritten, processStats.diskWrittenBytes);
   exposition.add(PROCESS_METRICS.cpu, processStats.cpuSeconds);
-  exposition.add(PROCESS_METRICS.start, processStats.startTimeSeconds);
-  exposition.add(PROCESS_METRICS.resident, processStats.residentBytes);
-  exposition.add(PROCESS_METRICS.virtual, processStats.virtualBytes);
+  exposition.add(PROCESS_METRICS.startTime, processStats.startTimeSeconds);
+  exposition.add(PROCESS_METRICS.residentMemory, processStats.residentBytes);
+  exposition.add(PROCESS_METRICS.virtualMemory, processStats.virtualBytes);
   exposition.add(PROCESS_METRICS.openFiles, processStats.openFiles);
   exposition.add(PROCESS_METRICS.maxFiles, processStats.maxFiles);
 
@@ -209,8 +209,8 @@ function writeProcessMetrics(processStats: ProcessMetrics, exposition: MetricsEx
   );
 
   for (const { kind, count, seconds } of processStats.garbageCollections) {
-    exposition.add(PROCESS_METRICS.collections, count, formatLabels({ gc: kind }), '_count');
-    exposition.add(PROCESS_METRICS.collections, seconds, formatLabels({ gc: kind }), '_sum');
+    exposition.add(PROCESS_METRICS.garbageCollections, count, formatLabels({ gc: kind }), '_count');
+    exposition.add(PROCESS_METRICS.garbageCollections, seconds, formatLabels({ gc: kind }), '_sum');
   }
 
   exposition.add(PROCESS_METRICS.threads, processStats.threads);

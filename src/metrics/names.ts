@@ -140,7 +140,7 @@ export const PARTITION_METRICS = {
     'AtMinIsr',
     '1 if a partition led by this broker has exactly min.insync.replicas in-sync replicas',
   ),
-  unstable: definePartitionMetric(
+  lastStableOffsetLag: definePartitionMetric(
     'LastStableOffsetLag',
     'Offsets between the last stable offset and the high watermark',
   ),
@@ -214,14 +214,17 @@ const defineControllerMetric = createMBeanMetricFactory('kafka.controller:type=K
 
 /** Only the controller reports these metrics. */
 export const CONTROLLER_METRICS = {
-  active: defineControllerMetric(
+  activeControllers: defineControllerMetric(
     'ActiveControllerCount',
     '1 if this node is the active controller',
   ),
   topics: defineControllerMetric('GlobalTopicCount', 'Topics in the cluster'),
   partitions: defineControllerMetric('GlobalPartitionCount', 'Partitions in the cluster'),
-  offline: defineControllerMetric('OfflinePartitionsCount', 'Partitions without a leader'),
-  imbalanced: defineControllerMetric(
+  offlinePartitions: defineControllerMetric(
+    'OfflinePartitionsCount',
+    'Partitions without a leader',
+  ),
+  preferredReplicaImbalance: defineControllerMetric(
     'PreferredReplicaImbalanceCount',
     'Partitions whose leader is not the preferred replica',
   ),
@@ -245,7 +248,7 @@ const defineGroupMetric = createMBeanMetricFactory(
  * (examples/kafka-2_0_0.yml).
  */
 export const GROUP_METRICS = {
-  all: defineGroupMetric('NumGroups', 'Groups that this broker coordinates'),
+  total: defineGroupMetric('NumGroups', 'Groups that this broker coordinates'),
   Stable: defineGroupMetric('NumGroupsStable', 'Stable groups'),
   PreparingRebalance: defineGroupMetric(
     'NumGroupsPreparingRebalance',
@@ -280,7 +283,7 @@ export const CONNECTION_METRICS = {
     'Open connections of a listener',
     ...LISTENER_LABELS,
   ),
-  software: defineConnectionMetric(
+  countByClientSoftware: defineConnectionMetric(
     'connections_software',
     'Open connections of a client library',
     'clientSoftwareName',
@@ -291,11 +294,11 @@ export const CONNECTION_METRICS = {
 
 /** One event loop does the work of Apache Kafka's network and request threads. */
 export const EVENT_LOOP_METRICS = {
-  network: createMBeanMetricFactory('kafka.network:type=SocketServer')(
+  networkProcessorIdleRatio: createMBeanMetricFactory('kafka.network:type=SocketServer')(
     'NetworkProcessorAvgIdlePercent',
     'Idle time of the event loop since the last scrape, as a ratio from 0 to 1',
   ),
-  requests: createMBeanMetricFactory('kafka.server:type=KafkaRequestHandlerPool')(
+  requestHandlerIdleRatio: createMBeanMetricFactory('kafka.server:type=KafkaRequestHandlerPool')(
     'RequestHandlerAvgIdlePercent',
     'Same as networkprocessoravgidle_percent, because there is only one event loop',
   ),
@@ -317,17 +320,21 @@ export const PROCESS_METRICS = {
     'process_cpu_seconds_total',
     'Total user and system CPU time spent in seconds.',
   ),
-  start: defineMetric(
+  startTime: defineMetric(
     'gauge',
     'process_start_time_seconds',
     'Start time of the process since unix epoch in seconds.',
   ),
-  resident: defineMetric(
+  residentMemory: defineMetric(
     'gauge',
     'process_resident_memory_bytes',
     'Resident memory size in bytes.',
   ),
-  virtual: defineMetric('gauge', 'process_virtual_memory_bytes', 'Virtual memory size in bytes.'),
+  virtualMemory: defineMetric(
+    'gauge',
+    'process_virtual_memory_bytes',
+    'Virtual memory size in bytes.',
+  ),
   openFiles: defineMetric('gauge', 'process_open_fds', 'Number of open file descriptors.'),
   maxFiles: defineMetric('gauge', 'process_max_fds', 'Maximum number of open file descriptors.'),
   /** These metrics have the names of JVM metrics, because dashboards query those names. */
@@ -337,7 +344,7 @@ export const PROCESS_METRICS = {
     'Bytes of memory that the JavaScript engine uses: heap for its heap, nonheap for its buffers',
     'area',
   ),
-  collections: defineMetric(
+  garbageCollections: defineMetric(
     'summary',
     'jvm_gc_collection_seconds',
     'Garbage collections of the JavaScript engine since the first scrape',

@@ -90,7 +90,7 @@ function writeReplicaMetrics(partition: Partition, labels: string, exposition: M
   exposition.add(PARTITION_METRICS.atMinIsr, atMinIsr, labels);
 
   const lastStableOffsetLag = isLeader ? log.highWatermark - log.lastStableOffset : 0;
-  exposition.add(PARTITION_METRICS.unstable, lastStableOffsetLag, labels);
+  exposition.add(PARTITION_METRICS.lastStableOffsetLag, lastStableOffsetLag, labels);
 
   return { underReplicated, underMinIsr, atMinIsr };
 }

@@ -35,16 +35,16 @@ export class RequestTimes {
 
   readonly middleware: DispatchMiddleware = (next: Dispatch): Dispatch => {
     const clock = this.#clock;
-    return (head, connection, isDuringShutdown) => {
+    return (requestHeader, connection, isDuringShutdown) => {
       const startMs = clock.monotonic();
       this.#isFollower = false;
-      const response = next(head, connection, isDuringShutdown);
+      const response = next(requestHeader, connection, isDuringShutdown);
       const localEndMs = clock.monotonic();
 
-      const stats = this.#getOrCreateStats(head.servedApi);
+      const stats = this.#getOrCreateStats(requestHeader.servedApi);
       const recordCompletion = (endMs: number): void => {
-        const previousCount = stats.countsByVersion.get(head.apiVersion) ?? 0;
-        stats.countsByVersion.set(head.apiVersion, previousCount + 1);
+        const previousCount = stats.countsByVersion.get(requestHeader.apiVersion) ?? 0;
+        stats.countsByVersion.set(requestHeader.apiVersion, previousCount + 1);
         stats.totalHistogram.add(endMs - startMs);
         stats.localHistogram.add(localEndMs - startMs);
         stats.remoteHistogram.add(endMs - localEndMs);

@@ -20,8 +20,8 @@ describe('/metrics', () => {
 
   it('labels each sample of a cluster with its broker', () => {
     const head = '# HELP a It\n# TYPE a gauge\n';
-    const of = (value: number) => ({ contentType: 'x', pieces: [`${head}a ${value}\na{b="} 1"} ${value}\n`, '# EOF\n'] });
-    expect([...mergeScrapes([of(1), of(2)], [7, 8]).pieces].join('')).to.equal(
+    const of = (value: number) => ({ contentType: 'x', chunks: [`${head}a ${value}\na{b="} 1"} ${value}\n`, '# EOF\n'] });
+    expect([...mergeScrapes([of(1), of(2)], [7, 8]).chunks].join('')).to.equal(
       `${head}a{broker="7"} 1\na{b="} 1",broker="7"} 1\na{broker="8"} 2\na{b="} 1",broker="8"} 2\n# EOF\n`,
     );
   });

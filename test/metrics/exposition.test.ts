@@ -30,11 +30,11 @@ describe('the exposition of metrics for Prometheus', () => {
     const count = 5000;
     for (let i = 0; i < count; i++) to.add(GAUGE, i, formatLabels({ i }));
     to.add({ name: 'b', type: 'gauge', help: 'Another' }, 1);
-    const scrape = () => ({ contentType: '', pieces: to.render('openMetrics') });
-    const one = [...scrape().pieces];
+    const scrape = () => ({ contentType: '', chunks: to.render('openMetrics') });
+    const one = [...scrape().chunks];
     expect(one.length).to.be.above(3);
     expect(one.every((piece) => piece.endsWith('\n') && piece.length < 40_000)).to.equal(true);
-    const both = [...mergeScrapes([scrape(), scrape()], [7, 8]).pieces];
+    const both = [...mergeScrapes([scrape(), scrape()], [7, 8]).chunks];
     expect(both.pop()).to.equal('# EOF\n');
     expect(both.filter((piece) => piece.startsWith('#'))).to.have.length(2);
     const samples = samplesOf(both.join(''));

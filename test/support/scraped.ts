@@ -36,8 +36,8 @@ export function samplesOf(text: string): readonly Sample[] {
 }
 
 export async function scrapeText(broker: Broker, accept?: string): Promise<string> {
-  const { pieces } = await (await broker.laboratory).scrape(accept);
-  return [...pieces].join('');
+  const { chunks } = await (await broker.laboratory).scrape(accept);
+  return [...chunks].join('');
 }
 
 export const scrape = async (broker: Broker): Promise<readonly Sample[]> => samplesOf(await scrapeText(broker));

@@ -82,7 +82,7 @@ export class ClientInstances {
     });
   }
 
-  *series(): Iterable<PushedSeries> {
+  *listSeries(): Iterable<PushedSeries> {
     const nowMs = this.#services.clock.monotonic();
     for (const [id, { series, expiresAtMs }] of this.#instancesById) {
       if (expiresAtMs > nowMs) yield series;
@@ -129,10 +129,10 @@ export class ClientInstances {
   }
 
   push(request: Request<'pushTelemetry'>, context: RequestContext): Response<'pushTelemetry'> {
-    return { throttleTimeMs: 0, errorCode: this.#push(request, context) };
+    return { throttleTimeMs: 0, errorCode: this.#handlePush(request, context) };
   }
 
-  #push(request: Request<'pushTelemetry'>, context: RequestContext): ErrorCode {
+  #handlePush(request: Request<'pushTelemetry'>, context: RequestContext): ErrorCode {
     if (RESERVED_INSTANCE_IDS.has(request.clientInstanceId)) return ErrorCode.INVALID_REQUEST;
 
     const instance = this.#getOrCreateInstance(request.clientInstanceId, context);
