@@ -26,13 +26,13 @@ export type AdminResourceSnapshot = ReadonlyMap<string, AdminResource>;
 const MIN_VERSION_LISTING_GROUP_CONFIGS = 1;
 
 export async function snapshotAdminResources(kafka: Kafka): Promise<AdminResourceSnapshot> {
-  const items = await Promise.all([
+  const resourceLists = await Promise.all([
     listQuotaResources(kafka),
     listAclResources(kafka),
     listUserResources(kafka),
     listConfigResources(kafka),
   ]);
-  return new Map(items.flat().map((item) => [item.key, item]));
+  return new Map(resourceLists.flat().map((resource) => [resource.key, resource]));
 }
 
 export async function restoreAdminResources(
@@ -40,13 +40,13 @@ export async function restoreAdminResources(
   kafka: Kafka,
 ): Promise<void> {
   const currentResources = await snapshotAdminResources(kafka);
-  for (const [key, item] of currentResources) {
-    if (!snapshot.has(key)) await item.remove();
+  for (const [key, resource] of currentResources) {
+    if (!snapshot.has(key)) await resource.remove();
   }
 
-  for (const [key, item] of snapshot) {
-    if (!currentResources.has(key) || currentResources.get(key)?.value !== item.value) {
-      await item.restore?.();
+  for (const [key, resource] of snapshot) {
+    if (!currentResources.has(key) || currentResources.get(key)?.value !== resource.value) {
+      await resource.restore?.();
     }
   }
 }
@@ -103,7 +103,7 @@ async function listConfigResources(kafka: Kafka): Promise<readonly AdminResource
     : undefined;
   const groups = groupListing?.configResources ?? [];
 
-  const lists = await Promise.all([
+  const resourceLists = await Promise.all([
     listDynamicConfigs(
       { type: BROKER, name: '' },
       ConfigSource.DYNAMIC_DEFAULT_BROKER_CONFIG,
@@ -120,7 +120,7 @@ async function listConfigResources(kafka: Kafka): Promise<readonly AdminResource
       listDynamicConfigs({ type: GROUP, name }, ConfigSource.GROUP_CONFIG, kafka),
     ),
   ]);
-  return lists.flat();
+  return resourceLists.flat();
 }
 
 async function listDynamicConfigs(

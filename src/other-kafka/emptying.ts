@@ -16,7 +16,7 @@ import { ErrorCode } from '../wire/generated/errors.ts';
 import { errorCodeOf, Refusal } from '../wire/refusal.ts';
 import { LEAVE_GROUP_MEMBER_EPOCH } from '../wire/special-values.ts';
 
-const TIMEOUT_MS = 30_000;
+const RETRY_TIMEOUT_MS = 30_000;
 const POLL_INTERVAL_MS = 5;
 
 /** A member has joined again, or the group has expired. */
@@ -39,7 +39,7 @@ async function listTransactionalIds(
 
   const brokerIds = await kafka.listBrokerIds();
   const idsPerBroker = brokerIds.map((nodeId) =>
-    new RetryBackoff(kafka, TIMEOUT_MS).run(async () => {
+    new RetryBackoff(kafka, RETRY_TIMEOUT_MS).run(async () => {
       const response = await kafka.sendToBroker(nodeId, 'listTransactions', {
         stateFilters,
         producerIdFilters: [],
@@ -53,11 +53,11 @@ async function listTransactionalIds(
 
 /** Waits for the markers of the transactions that clients have ended by now. */
 export async function waitForTransactionMarkers(kafka: Kafka): Promise<void> {
-  const retries = new RetryBackoff(kafka, TIMEOUT_MS);
+  const backoff = new RetryBackoff(kafka, RETRY_TIMEOUT_MS);
   let pendingIds = await listTransactionalIds(PREPARED_TRANSACTION_STATES, kafka);
 
   while (pendingIds.length > 0) {
-    if (retries.isExpired) {
+    if (backoff.isExpired) {
       throw new Refusal(
         'timeout',
         `Kafka has not completed the transactions of ${pendingIds.join(', ')}`,
@@ -108,14 +108,14 @@ async function replaceTopics(topicsToCreate: readonly NewTopic[], kafka: Kafka):
     kafka,
   );
 
-  const retries = new RetryBackoff(kafka, TIMEOUT_MS, POLL_INTERVAL_MS);
+  const backoff = new RetryBackoff(kafka, RETRY_TIMEOUT_MS, POLL_INTERVAL_MS);
   let missingTopics = topicsToCreate;
   while (missingTopics.length > 0) {
     // The Metadata request of a connected client may have created the topic in between, with the
     // default options.
     const alreadyExistingTopics: string[] = [];
     for (const { name, errorCode, errorMessage } of await createTopics(missingTopics, kafka)) {
-      if (errorCode === ErrorCode.TOPIC_ALREADY_EXISTS && !retries.isExpired) {
+      if (errorCode === ErrorCode.TOPIC_ALREADY_EXISTS && !backoff.isExpired) {
         alreadyExistingTopics.push(name);
       } else {
         throwOnErrorCode(`topic ${name}`, 'was not created', errorCode, errorMessage);
@@ -142,7 +142,7 @@ async function removeTopics(names: readonly string[], kafka: Kafka): Promise<voi
  * groups of all types.
  */
 async function removeGroups(kafka: Kafka, type?: GroupType): Promise<readonly string[]> {
-  const groups = await new RetryBackoff(kafka, TIMEOUT_MS).run(() => listGroups(kafka));
+  const groups = await new RetryBackoff(kafka, RETRY_TIMEOUT_MS).run(() => listGroups(kafka));
   const groupIds = groups
     .filter((group) => type === undefined || group.type === type)
     .map(({ groupId }) => groupId);
@@ -154,7 +154,7 @@ async function removeGroups(kafka: Kafka, type?: GroupType): Promise<readonly st
 /** Returns whether the group had members. */
 async function removeGroup(groupId: string, kafka: Kafka): Promise<boolean> {
   let hadMembers = false;
-  const backoff = new RetryBackoff(kafka, TIMEOUT_MS, POLL_INTERVAL_MS);
+  const backoff = new RetryBackoff(kafka, RETRY_TIMEOUT_MS, POLL_INTERVAL_MS);
 
   for (;;) {
     const group = await findGroup(groupId, kafka);

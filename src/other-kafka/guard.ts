@@ -140,9 +140,9 @@ async function inspectCluster(
       topics: null,
       allowAutoTopicCreation: false,
     });
-    const names = topics.filter(({ isInternal }) => !isInternal).map(({ name }) => name ?? '');
+    const topicNames = topics.filter(({ isInternal }) => !isInternal).map(({ name }) => name ?? '');
 
-    const groups = await new RetryBackoff(kafka, GROUP_LOADING_TIMEOUT_MS).run(async () => {
+    const groupIds = await new RetryBackoff(kafka, GROUP_LOADING_TIMEOUT_MS).run(async () => {
       const response = await kafka.sendToAnyBroker('listGroups', {});
       throwOnErrorCode(
         `groups of ${formatHostAndPort(address)}`,
@@ -159,7 +159,7 @@ async function inspectCluster(
       notes.has(buildClusterMarkerName(clusterId ?? '')) ||
       notes.has(buildLegacyClusterMarkerName(clusterId ?? ''));
 
-    const contents = [...summarizeNames(names, 'topic'), ...summarizeNames(groups, 'group')];
+    const contents = [...summarizeNames(topicNames, 'topic'), ...summarizeNames(groupIds, 'group')];
     if (acls.length > 0) contents.push(ACLS_PRESENT_REASON);
     return {
       address: formatHostAndPort(address),

@@ -28,7 +28,7 @@ import {
 type DigestKind = 'names' | 'states';
 
 const UPDATE_INTERVAL_MS = 1000;
-const TIMEOUT_MS = 30_000;
+const LISTING_TIMEOUT_MS = 30_000;
 const DIGEST_LENGTH = 8;
 /** A client id has at most 32,767 bytes. */
 const DIGESTS_PER_NOTE = 500;
@@ -82,7 +82,7 @@ export class TestDataInventory {
     log: (message: string) => void,
   ): Promise<TestDataInventory> {
     const inventory = new TestDataInventory(kafka, lock, await fetchFixtureNotes(kafka));
-    const contents = await new RetryBackoff(kafka, TIMEOUT_MS).run(() =>
+    const contents = await new RetryBackoff(kafka, LISTING_TIMEOUT_MS).run(() =>
       listClusterResources(kafka),
     );
 
@@ -138,19 +138,20 @@ export class TestDataInventory {
   }
 
   async #findNonTestResources(contents: readonly ClusterResource[]): Promise<readonly string[]> {
-    const names = parseDigests(this.#notes.names);
-    const states = parseDigests(this.#notes.states);
+    const nameDigests = parseDigests(this.#notes.names);
+    const stateDigests = parseDigests(this.#notes.states);
 
     const nonTestResources: string[] = [];
     for (const resource of contents) {
       // A group without offsets has no states, and no data to lose.
       const isInNotedState =
-        resource.stateFingerprints?.every((state) => states.has(computeDigest(state))) === true;
+        resource.stateFingerprints?.every((state) => stateDigests.has(computeDigest(state))) ===
+        true;
       if (isInNotedState) continue;
 
       // A noted name alone permits no deletion: a person may since have stored data under it.
       const isRecreatedByClient =
-        names.has(computeDigest(resource.name)) && (await resource.mayBeAutoCreated());
+        nameDigests.has(computeDigest(resource.name)) && (await resource.mayBeAutoCreated());
       if (!isRecreatedByClient) nonTestResources.push(resource.description);
     }
     return nonTestResources;
@@ -162,12 +163,12 @@ export class TestDataInventory {
     // A lost lock never comes back, so this fixture had it while it read.
     await this.#lock.assertHeld();
 
-    const names = new Set([
+    const nameDigests = new Set([
       ...parseDigests(this.#notes.names),
       ...contents.map(({ name }) => computeDigest(name)),
     ]);
     const retainedCount = Math.max(MAX_RETAINED_NAMES, contents.length);
-    await this.#replaceNotes('names', [...names].slice(-retainedCount));
+    await this.#replaceNotes('names', [...nameDigests].slice(-retainedCount));
 
     const stateDigests = contents.flatMap(({ stateFingerprints = [] }) =>
       stateFingerprints.map(computeDigest),

@@ -72,13 +72,13 @@ export class ClusterLock {
     while (!hasLock) {
       // A note without a ticket makes the others wait. One of them could otherwise take the lock
       // before this fixture has published a lower ticket.
-      const notesOfBrokers = await this.#publish();
+      const notesOfBrokers = await this.#publishNote();
       const tickets = notesOfBrokers.flatMap((notes) =>
         filterLockTickets(notes).map(([, { value = 0 }]) => value),
       );
 
       const ticket = Math.max(0, ...tickets) + 1;
-      await this.#publish(ticket);
+      await this.#publishNote(ticket);
       hasLock = await this.#waitForEarlierTickets(ticket);
     }
   }
@@ -90,7 +90,7 @@ export class ClusterLock {
   async assertHeldOnAllBrokers(): Promise<void> {
     // A heartbeat must not be written to a cluster that has replaced the marked one at its address.
     await this.assertHeld();
-    for (const notes of await this.#publish()) this.#assertHeldInNotes(notes);
+    for (const notes of await this.#publishNote()) this.#assertHeldInNotes(notes);
   }
 
   /** Throws as `assertHeldOnAllBrokers` does, but only reads. */
@@ -177,11 +177,11 @@ export class ClusterLock {
   }
 
   #checkWaitLimits(name: string, pollCount: number): void {
-    const [, , thread, ...label] = name.split(' ');
-    const isSameThread = thread === this.#requester.threadId;
+    const [, , threadId, ...labelWords] = name.split(' ');
+    const isSameThread = threadId === this.#requester.threadId;
     const holder = isSameThread
       ? 'an earlier fixture of the same thread'
-      : `a fixture of ${label.join(' ')}`;
+      : `a fixture of ${labelWords.join(' ')}`;
 
     if (pollCount === POLL_COUNT_LIMITS.untilNotice) {
       this.#requester.log(
@@ -208,7 +208,7 @@ export class ClusterLock {
 
     const sendHeartbeat = async (): Promise<void> => {
       const notes = await fetchFixtureNotes(this.#kafka);
-      if (notes.has(this.#clusterMarkerName)) await this.#write();
+      if (notes.has(this.#clusterMarkerName)) await this.#writeNote();
     };
 
     this.#timer = this.#kafka.clock.after(HEARTBEAT_INTERVAL_MS, () => {
@@ -223,7 +223,7 @@ export class ClusterLock {
    * Returns the heartbeat. A heartbeat alone never brings back a ticket that another fixture has
    * removed.
    */
-  #write(ticket?: number): Promise<number> {
+  #writeNote(ticket?: number): Promise<number> {
     const writePromise = this.#pendingWrite.then(async () => {
       if (this.#isReleased) {
         throw new Refusal('conflict', 'the broker has been stopped; start another one');
@@ -238,9 +238,9 @@ export class ClusterLock {
   }
 
   /** Changes the note, and returns the notes of each broker as soon as they show the change. */
-  async #publish(ticket?: number): Promise<readonly FixtureNotesByName[]> {
+  async #publishNote(ticket?: number): Promise<readonly FixtureNotesByName[]> {
     const kafka = this.#kafka;
-    const heartbeat = await this.#write(ticket);
+    const heartbeat = await this.#writeNote(ticket);
 
     const waitForPropagation = async (nodeId: number): Promise<FixtureNotesByName> => {
       let waitedMs = 0;

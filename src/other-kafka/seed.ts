@@ -21,13 +21,13 @@ import { listNonInternalTopics } from './emptying.ts';
 import { fetchReadablePartitions } from './source.ts';
 import { NeedsBlumfeld } from './needs-blumfeld.ts';
 
-interface Batch extends TopicPartition {
+interface SeedBatch extends TopicPartition {
   readonly records: NewRecord[];
 }
 
 export interface SeedData {
   readonly topics: readonly NewTopic[];
-  readonly batches: readonly Batch[];
+  readonly batches: readonly SeedBatch[];
   readonly groups: readonly {
     readonly groupId: string;
     readonly type: string;
@@ -41,7 +41,7 @@ export interface SeedData {
 
 export async function captureSeedData(kafka: Kafka): Promise<SeedData> {
   const topics: NewTopic[] = [];
-  const batches: Batch[] = [];
+  const batches: SeedBatch[] = [];
   let unrestorableReason: string | undefined;
   const timeSlicer = new ClockTimeSlicer(kafka.clock, { areItemsLarge: true });
 
@@ -85,7 +85,7 @@ export async function captureSeedData(kafka: Kafka): Promise<SeedData> {
     }
   }
 
-  const groups = (await listGroups(kafka)).map(async (group) => {
+  const groupPromises = (await listGroups(kafka)).map(async (group) => {
     const committedOffsets = (await fetchGroupOffsets(group, kafka)).filter(
       ({ committedOffset }) => committedOffset >= 0,
     );
@@ -98,7 +98,12 @@ export async function captureSeedData(kafka: Kafka): Promise<SeedData> {
     };
   });
 
-  return { topics, batches, groups: await Promise.all(groups), obstacle: unrestorableReason };
+  return {
+    topics,
+    batches,
+    groups: await Promise.all(groupPromises),
+    obstacle: unrestorableReason,
+  };
 }
 
 export const createSeedRestoreError = (reason: string): NeedsBlumfeld =>

@@ -105,8 +105,8 @@ export async function applySettings(
   const changeableSettings = new Map<string, SettingMismatch>();
   const unchangeableSettings = new Map<string, SettingMismatch>();
   for (const nodeId of await kafka.listBrokerIds()) {
-    const owner = { type: ConfigResourceType.BROKER, name: String(nodeId) };
-    const { errorCode, errorMessage, configs } = await describeConfigs(owner, kafka, [
+    const brokerResource = { type: ConfigResourceType.BROKER, name: String(nodeId) };
+    const { errorCode, errorMessage, configs } = await describeConfigs(brokerResource, kafka, [
       ...requiredSettings.keys(),
     ]);
     throwOnErrorCode(`settings of broker ${nodeId}`, 'cannot be read', errorCode, errorMessage);
