@@ -49,11 +49,7 @@ export async function readClusterProfile(
 
   const gaps: ProfileGaps = new Map();
   const { release, features } = await readRelease(kafka, getReleaseCapabilities, gaps);
-  const {
-    topics,
-    inherited: inheritedSettings,
-    brokers,
-  } = await readTopics(
+  const { topics, inheritedSettings, brokerCount } = await readTopics(
     kafka,
     { matches: matchesTopicPattern, expectedTopics: new Set(expectedProfile?.topics.keys()) },
     release,
@@ -68,17 +64,17 @@ export async function readClusterProfile(
   // A cluster that has gone away meanwhile must not look like one that refuses requests.
   await kafka.sendToAnyBroker('metadata', { topics: [], allowAutoTopicCreation: false });
 
-  const isSelected = (subject: string): boolean => {
+  const isSubjectSelected = (subject: string): boolean => {
     if (expectedProfile?.schemas?.subjects.has(subject)) return true;
     const topic = parseSubjectTopic(subject);
     return topic === undefined ? pattern !== undefined : matchesTopicPattern(topic);
   };
-  const schemas = registry && (await readSchemas(registry, isSelected, gaps));
+  const schemas = registry && (await readSchemas(registry, isSubjectSelected, gaps));
 
   return {
     release: release.name,
     features,
-    brokers,
+    brokers: brokerCount,
     settings,
     topicPattern,
     topics,

@@ -110,7 +110,7 @@ function pairByName<T>(
  * Returns whether a gap on either side prevents the comparison, and notes that in `comparison`.
  * `isSetInFile`: the file has a value, perhaps one written by hand.
  */
-function isSkipped(comparison: Comparison, path: string, isSetInFile: boolean): boolean {
+function skipIfUnknown(comparison: Comparison, path: string, isSetInFile: boolean): boolean {
   const reason = comparison.cluster.unknown.get(path);
   if (reason === NO_RESPONSE_REASON && !comparison.file.unknown.has(path)) {
     comparison.isInterrupted = true;
@@ -122,17 +122,17 @@ function isSkipped(comparison: Comparison, path: string, isSetInFile: boolean): 
   return true;
 }
 
-function compare(
+function compareValues(
   comparison: Comparison,
   path: string,
-  file: ComparedValue | undefined,
-  cluster: ComparedValue | undefined,
+  fileValue: ComparedValue | undefined,
+  clusterValue: ComparedValue | undefined,
 ): void {
-  if (file === cluster) return;
-  const isMissingOnOneSide = file === undefined || cluster === undefined;
-  if (isMissingOnOneSide && isSkipped(comparison, path, file !== undefined)) return;
+  if (fileValue === clusterValue) return;
+  const isMissingOnOneSide = fileValue === undefined || clusterValue === undefined;
+  if (isMissingOnOneSide && skipIfUnknown(comparison, path, fileValue !== undefined)) return;
 
-  comparison.changes.push({ what: path, file: file ?? null, cluster: cluster ?? null });
+  comparison.changes.push({ what: path, file: fileValue ?? null, cluster: clusterValue ?? null });
 }
 
 /**
@@ -142,14 +142,14 @@ function compare(
 function compareIfSetInFile(
   comparison: Comparison,
   path: string,
-  file: ComparedValue | undefined,
-  cluster: ComparedValue | undefined,
+  fileValue: ComparedValue | undefined,
+  clusterValue: ComparedValue | undefined,
 ): void {
-  if (file === undefined) return;
-  if (cluster !== undefined) return compare(comparison, path, file, cluster);
+  if (fileValue === undefined) return;
+  if (clusterValue !== undefined) return compareValues(comparison, path, fileValue, clusterValue);
 
   const [section = ''] = path.split('.');
-  if (!isSkipped(comparison, path, true) && !isSkipped(comparison, section, true)) {
+  if (!skipIfUnknown(comparison, path, true) && !skipIfUnknown(comparison, section, true)) {
     comparison.notCompared.set(path, 'the cluster does not show the value');
   }
 }
@@ -159,29 +159,42 @@ const toPresenceMarker = (value: object | undefined): string | undefined => valu
 function compareTopic(
   comparison: Comparison,
   path: string,
-  file: ProfileTopic | undefined,
-  cluster: ProfileTopic | undefined,
+  fileTopic: ProfileTopic | undefined,
+  clusterTopic: ProfileTopic | undefined,
 ): void {
-  if (file === undefined || cluster === undefined) {
-    return compare(comparison, path, toPresenceMarker(file), toPresenceMarker(cluster));
+  if (fileTopic === undefined || clusterTopic === undefined) {
+    return compareValues(
+      comparison,
+      path,
+      toPresenceMarker(fileTopic),
+      toPresenceMarker(clusterTopic),
+    );
   }
 
-  compareIfSetInFile(comparison, `${path}.partitions`, file.partitions, cluster.partitions);
+  compareIfSetInFile(
+    comparison,
+    `${path}.partitions`,
+    fileTopic.partitions,
+    clusterTopic.partitions,
+  );
   compareIfSetInFile(
     comparison,
     `${path}.replicationFactor`,
-    file.replicationFactor,
-    cluster.replicationFactor,
+    fileTopic.replicationFactor,
+    clusterTopic.replicationFactor,
   );
 
-  if (isSkipped(comparison, `${path}.configs`, file.configs.size > 0)) return;
-  for (const [name, fileValue, clusterValue] of pairByName(file.configs, cluster.configs)) {
+  if (skipIfUnknown(comparison, `${path}.configs`, fileTopic.configs.size > 0)) return;
+  for (const [name, fileValue, clusterValue] of pairByName(
+    fileTopic.configs,
+    clusterTopic.configs,
+  )) {
     const configPath = `${path}.configs.${name}`;
     const inheritedValue =
       comparison.coversWholeCluster || comparison.cluster.unknown.has(configPath)
         ? undefined
         : comparison.cluster.settings.get(getBrokerSynonyms(name)[0]?.name ?? '');
-    compare(comparison, configPath, fileValue, clusterValue ?? inheritedValue);
+    compareValues(comparison, configPath, fileValue, clusterValue ?? inheritedValue);
   }
 }
 
@@ -197,24 +210,29 @@ const formatAcl = ({
   `${principal} ${permissionType} ${operation} on ${resourceType} ${resourceName} (${patternType}, host ${host})`;
 
 function compareAcls(comparison: Comparison): void {
-  const file = comparison.file.acls;
-  const cluster = comparison.cluster.acls;
-  if (file === undefined && !comparison.coversWholeCluster) return;
-  if (isSkipped(comparison, 'acls', file !== undefined)) return;
-  if (file === undefined || cluster === undefined) {
-    return compare(comparison, 'acls', toPresenceMarker(file), toPresenceMarker(cluster));
+  const fileAcls = comparison.file.acls;
+  const clusterAcls = comparison.cluster.acls;
+  if (fileAcls === undefined && !comparison.coversWholeCluster) return;
+  if (skipIfUnknown(comparison, 'acls', fileAcls !== undefined)) return;
+  if (fileAcls === undefined || clusterAcls === undefined) {
+    return compareValues(
+      comparison,
+      'acls',
+      toPresenceMarker(fileAcls),
+      toPresenceMarker(clusterAcls),
+    );
   }
 
-  const principals = new Set(file.map(({ principal }) => principal));
+  const principals = new Set(fileAcls.map(({ principal }) => principal));
   const indexByText = (acls: readonly NamedAcl[]) =>
     new Map(acls.map((acl) => [formatAcl(acl), acl]));
-  const relevantAcls = cluster.filter(
+  const relevantAcls = clusterAcls.filter(
     ({ principal }) => comparison.coversWholeCluster || principals.has(principal),
   );
 
-  const aclPairs = pairByName(indexByText(file), indexByText(relevantAcls));
+  const aclPairs = pairByName(indexByText(fileAcls), indexByText(relevantAcls));
   for (const [text, fileValue, clusterValue] of aclPairs) {
-    compare(
+    compareValues(
       comparison,
       `acls[${text}]`,
       toPresenceMarker(fileValue),
@@ -226,7 +244,7 @@ function compareAcls(comparison: Comparison): void {
 function compareQuotas(comparison: Comparison): void {
   const isSetInFile = comparison.file.quotas.length > 0;
   if (!isSetInFile && !comparison.coversWholeCluster) return;
-  if (isSkipped(comparison, 'quotas', isSetInFile)) return;
+  if (skipIfUnknown(comparison, 'quotas', isSetInFile)) return;
 
   const indexByEntity = (quotas: readonly ProfileQuota[]) =>
     new Map(quotas.map(({ values, ...entity }) => [formatInlineJson(entity), values]));
@@ -238,19 +256,19 @@ function compareQuotas(comparison: Comparison): void {
 
   for (const [entity, file, cluster] of quotaPairs) {
     for (const [name, fileValue, clusterValue] of pairByName(file, cluster)) {
-      compare(comparison, `quotas[${entity}].${name}`, fileValue, clusterValue);
+      compareValues(comparison, `quotas[${entity}].${name}`, fileValue, clusterValue);
     }
   }
 }
 
 function compareSchemas(comparison: Comparison): void {
-  const file = comparison.file.schemas;
-  const cluster = comparison.cluster.schemas;
-  if (file === undefined && cluster !== undefined) {
+  const fileSchemas = comparison.file.schemas;
+  const clusterSchemas = comparison.cluster.schemas;
+  if (fileSchemas === undefined && clusterSchemas !== undefined) {
     comparison.notCompared.set('schemas', 'the file has none');
   }
-  if (file === undefined || isSkipped(comparison, 'schemas', true)) return;
-  if (cluster === undefined) {
+  if (fileSchemas === undefined || skipIfUnknown(comparison, 'schemas', true)) return;
+  if (clusterSchemas === undefined) {
     comparison.notCompared.set('schemas', 'name the registry with --schema-registry');
     return;
   }
@@ -258,11 +276,15 @@ function compareSchemas(comparison: Comparison): void {
   compareIfSetInFile(
     comparison,
     'schemas.compatibility',
-    file.compatibility,
-    cluster.compatibility,
+    fileSchemas.compatibility,
+    clusterSchemas.compatibility,
   );
 
-  const subjectPairs = pairByName(file.subjects, cluster.subjects, comparison.coversWholeCluster);
+  const subjectPairs = pairByName(
+    fileSchemas.subjects,
+    clusterSchemas.subjects,
+    comparison.coversWholeCluster,
+  );
   for (const [name, fileValue, clusterValue] of subjectPairs) {
     compareSubject(comparison, `schemas.subjects.${name}`, fileValue, clusterValue);
   }
@@ -271,20 +293,30 @@ function compareSchemas(comparison: Comparison): void {
 function compareSubject(
   comparison: Comparison,
   path: string,
-  file: ProfileSubject | undefined,
-  cluster: ProfileSubject | undefined,
+  fileSubject: ProfileSubject | undefined,
+  clusterSubject: ProfileSubject | undefined,
 ): void {
-  if (file === undefined || cluster === undefined) {
-    return compare(comparison, path, toPresenceMarker(file), toPresenceMarker(cluster));
+  if (fileSubject === undefined || clusterSubject === undefined) {
+    return compareValues(
+      comparison,
+      path,
+      toPresenceMarker(fileSubject),
+      toPresenceMarker(clusterSubject),
+    );
   }
 
-  compare(comparison, `${path}.compatibility`, file.compatibility, cluster.compatibility);
+  compareValues(
+    comparison,
+    `${path}.compatibility`,
+    fileSubject.compatibility,
+    clusterSubject.compatibility,
+  );
   const indexByVersion = ({ versions }: ProfileSubject) =>
     new Map(versions.map((schemaVersion) => [String(schemaVersion.version), schemaVersion]));
-  const versionPairs = pairByName(indexByVersion(file), indexByVersion(cluster));
+  const versionPairs = pairByName(indexByVersion(fileSubject), indexByVersion(clusterSubject));
 
   for (const [version, fileValue, clusterValue] of versionPairs) {
-    compare(
+    compareValues(
       comparison,
       `${path}.versions.${version}`,
       fileValue && normalizeSchemaContent(fileValue),

@@ -71,12 +71,12 @@ export function parseProfile(bytes: Buffer, file: string): ProfileFile {
 }
 
 function createProfileError(location: string, path: JsonPath, problem: string): SettingsError {
-  const member = path
+  const pathText = path
     .map((segment) => (typeof segment === 'number' ? `[${segment}]` : `.${segment}`))
     .join('')
     .slice(1);
 
-  const parts = [member, problem]
+  const parts = [pathText, problem]
     .filter((part) => part !== '')
     .map((part) => truncateText(part, MAX_MESSAGE_PART_LENGTH).replaceAll(/\p{Cc}/gu, '?'));
   return new SettingsError([location, ...parts].join(': '));

@@ -47,7 +47,7 @@ const isEmpty = (value: unknown): boolean =>
   (value instanceof Map && value.size === 0) ||
   (Array.isArray(value) && value.length === 0);
 
-function formatMembers(value: object, print: (member: unknown) => string): string[] {
+function formatMembers(value: object, formatValue: (member: unknown) => string): string[] {
   const entries =
     value instanceof Map
       ? [...(value as Map<string, unknown>)].sort(([a], [b]) => compareStrings(a, b))
@@ -55,7 +55,7 @@ function formatMembers(value: object, print: (member: unknown) => string): strin
 
   return entries
     .filter(([, member]) => !isEmpty(member))
-    .map(([name, member]) => `${JSON.stringify(name)}: ${print(member)}`);
+    .map(([name, member]) => `${JSON.stringify(name)}: ${formatValue(member)}`);
 }
 
 export const formatInlineJson = (value: unknown): string =>

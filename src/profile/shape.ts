@@ -156,15 +156,19 @@ const requireObject = (json: Json, path: JsonPath): JsonObject =>
 
 /** An object whose names the user chooses. */
 export const createMapShape = <T>(
-  key: Shape<string>,
-  value: Shape<T>,
+  keyShape: Shape<string>,
+  valueShape: Shape<T>,
 ): Shape<ReadonlyMap<string, T>> => ({
-  schema: { type: 'object', propertyNames: key.schema, additionalProperties: value.schema },
+  schema: {
+    type: 'object',
+    propertyNames: keyShape.schema,
+    additionalProperties: valueShape.schema,
+  },
   read(json, path) {
     const valuesByName = new Map<string, T>();
     for (const [name, memberJson] of requireObject(json, path)) {
       const memberPath = [...path, name];
-      valuesByName.set(key.read(name, memberPath), value.read(memberJson, memberPath));
+      valuesByName.set(keyShape.read(name, memberPath), valueShape.read(memberJson, memberPath));
     }
     return valuesByName;
   },

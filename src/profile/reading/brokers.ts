@@ -49,15 +49,15 @@ export async function readAllBrokerConfigs(
     ),
   );
 
-  const brokers = results.filter((result) => typeof result !== 'string');
+  const configsPerBroker = results.filter((result) => typeof result !== 'string');
   for (const [index, result] of results.entries()) {
     if (typeof result === 'string') {
-      gaps.set(brokers.length === 0 ? 'settings' : `brokers.${ids[index]}`, result);
+      gaps.set(configsPerBroker.length === 0 ? 'settings' : `brokers.${ids[index]}`, result);
     }
   }
 
-  recordPluginGaps(brokers, gaps);
-  return brokers;
+  recordPluginGaps(configsPerBroker, gaps);
+  return configsPerBroker;
 }
 
 const PLUGIN_SETTINGS = [
@@ -70,22 +70,22 @@ const PLUGIN_SETTINGS = [
 const APACHE_CLASS_PATTERN =
   /^(?:org\.apache\.kafka\.(?:common\.security|metadata\.authorizer)\.|kafka\.security\.|$)/;
 
-export const hasPlugIn = (brokers: readonly BrokerConfigs[], name: string): boolean =>
-  brokers.some((configs) => !APACHE_CLASS_PATTERN.test(configs.get(name) ?? ''));
+export const hasPlugIn = (configsPerBroker: readonly BrokerConfigs[], name: string): boolean =>
+  configsPerBroker.some((configs) => !APACHE_CLASS_PATTERN.test(configs.get(name) ?? ''));
 
-function recordPluginGaps(brokers: readonly BrokerConfigs[], gaps: ProfileGaps): void {
+function recordPluginGaps(configsPerBroker: readonly BrokerConfigs[], gaps: ProfileGaps): void {
   for (const name of PLUGIN_SETTINGS) {
-    if (hasPlugIn(brokers, name)) {
+    if (hasPlugIn(configsPerBroker, name)) {
       gaps.set(`settings.${name}`, 'the cluster has a plug-in, which Blumfeld cannot imitate');
     }
   }
 
-  if (!brokers.some((configs) => configs.has('create.topic.policy.class.name'))) {
+  if (!configsPerBroker.some((configs) => configs.has('create.topic.policy.class.name'))) {
     gaps.set(
       'policies',
       'the cluster does not show whether it has policies for topics and configs',
     );
-  } else if (brokers.every((configs) => configs.get('process.roles') === 'broker')) {
+  } else if (configsPerBroker.every((configs) => configs.get('process.roles') === 'broker')) {
     gaps.set(
       'controllers',
       'brokers do not show the policies of dedicated controllers, nor their defaults for new topics',
@@ -98,12 +98,12 @@ function recordPluginGaps(brokers: readonly BrokerConfigs[], gaps: ProfileGaps):
  * not describe brokers.
  */
 export function deriveProfileSettings(
-  brokers: readonly BrokerConfigs[],
+  configsPerBroker: readonly BrokerConfigs[],
   inheritedSettings: BrokerConfigs,
   release: ReleaseCapabilities,
   gaps: ProfileGaps,
 ): Map<string, string> {
-  const settingsPerBroker = brokers.map((configs) =>
+  const settingsPerBroker = configsPerBroker.map((configs) =>
     selectClientVisibleSettings(configs, release, gaps),
   );
   const settings = selectClientVisibleSettings(inheritedSettings, release, gaps);
@@ -130,7 +130,8 @@ export function deriveProfileSettings(
     new Map([...PROFILE_SETTINGS.keys()].map((name) => [name, ''])),
   );
   for (const name of expectedSettings.keys()) {
-    const isHidden = brokers.length > 0 && release.brokerConfigs.has(name) && !settings.has(name);
+    const isHidden =
+      configsPerBroker.length > 0 && release.brokerConfigs.has(name) && !settings.has(name);
     if (isHidden && !gaps.has(`settings.${name}`)) {
       gaps.set(`settings.${name}`, 'the cluster does not show the value');
     }
@@ -171,8 +172,9 @@ function selectClientVisibleSettings(
     const definition = PROFILE_SETTINGS.get(name);
     if (definition === undefined || value === null) continue;
 
-    const exists = release.brokerConfigs.has(name) || AUTHORIZER_SETTINGS.includes(definition);
-    if (exists && findProfileValueProblem(definition, value) === undefined) {
+    const existsInRelease =
+      release.brokerConfigs.has(name) || AUTHORIZER_SETTINGS.includes(definition);
+    if (existsInRelease && findProfileValueProblem(definition, value) === undefined) {
       settings.set(name, toConfigDisplayValue(definition, value) ?? value);
     } else {
       gaps.set(`settings.${name}`, UNSUPPORTED_REASON);

@@ -25,10 +25,10 @@ const CUSTOM_AUTHORIZER_GAP_REASON =
 export async function readAcls(
   kafka: Kafka,
   brokers: readonly BrokerConfigs[],
-  isIam: boolean,
+  usesIam: boolean,
   gaps: ProfileGaps,
 ): Promise<NamedAcl[] | undefined> {
-  const describeResult = isIam
+  const describeResult = usesIam
     ? IAM_GAP_REASON
     : await listAcls(kafka).catch((error: unknown) =>
         explainGapFromError(error, 'DESCRIBE on the cluster'),

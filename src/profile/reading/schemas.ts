@@ -54,7 +54,7 @@ export async function readSchemas(
     await Promise.all(batch.map(loadSubject));
   }
 
-  removeUnresolved(subjects, gaps);
+  removeUnresolvedSubjects(subjects, gaps);
   return { compatibility: await readCompatibilityLevel(registry, undefined, gaps), subjects };
 }
 
@@ -134,7 +134,7 @@ const listReferences = (name: string, { versions }: ProfileSubject) =>
   );
 
 /** A registry refuses a schema without its references. */
-function removeUnresolved(subjects: Map<string, ProfileSubject>, gaps: ProfileGaps): void {
+function removeUnresolvedSubjects(subjects: Map<string, ProfileSubject>, gaps: ProfileGaps): void {
   const initialCount = subjects.size;
   for (const [name, profileSubject] of subjects) {
     const isResolved = listReferences(name, profileSubject).every(({ subject, version }) =>
@@ -149,5 +149,5 @@ function removeUnresolved(subjects: Map<string, ProfileSubject>, gaps: ProfileGa
   }
 
   // A subject that has passed the check may refer to one that was removed afterwards.
-  if (subjects.size < initialCount) removeUnresolved(subjects, gaps);
+  if (subjects.size < initialCount) removeUnresolvedSubjects(subjects, gaps);
 }

@@ -27,7 +27,7 @@ export interface TopicSelection {
 }
 
 /** Version 0 of DescribeConfigs has `isDefault` instead of the source. */
-type Config = ApiResponse<'describeConfigs'>['results'][number]['configs'][number] & {
+type DescribedConfig = ApiResponse<'describeConfigs'>['results'][number]['configs'][number] & {
   readonly isDefault?: boolean;
 };
 
@@ -125,7 +125,7 @@ export async function readTopics(
     }
   }
 
-  return { topics, inherited: inheritedSettings, brokers: Math.max(1, brokerIds.size) };
+  return { topics, inheritedSettings, brokerCount: Math.max(1, brokerIds.size) };
 }
 
 function isTopicSelected(name: string, selection: TopicSelection): boolean {
@@ -137,7 +137,7 @@ async function* describeTopicConfigs(
   names: readonly string[],
   kafka: Kafka,
   gaps: ProfileGaps,
-): AsyncGenerator<[string, readonly Config[]]> {
+): AsyncGenerator<[string, readonly DescribedConfig[]]> {
   for (let index = 0; index < names.length; index += TOPICS_PER_REQUEST) {
     const batchNames = names.slice(index, index + TOPICS_PER_REQUEST);
     const results = await describeConfigsOfResources(
@@ -168,13 +168,13 @@ async function* describeTopicConfigs(
 /**
  * A value of an unknown source is kept with its topic, where it has the right effect in any case.
  */
-const isTopicOverride = ({ configSource, isDefault = false }: Config): boolean =>
+const isTopicOverride = ({ configSource, isDefault = false }: DescribedConfig): boolean =>
   configSource === ConfigSource.DYNAMIC_TOPIC_CONFIG ||
   (configSource <= ConfigSource.UNKNOWN && !isDefault);
 
 function extractTopicOverrides(
   topic: string,
-  configs: readonly Config[],
+  configs: readonly DescribedConfig[],
   release: ReleaseCapabilities,
   gaps: ProfileGaps,
 ): Map<string, string> {
