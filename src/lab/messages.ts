@@ -185,7 +185,7 @@ async function decodeMessages(
     headers,
   }));
   const decoder = await getRecordDecoder(source);
-  const decodedRecords = await decoder.decodeRecords(records, topic);
+  const decodedRecords = await decoder.decoded(records, topic);
 
   for (const [index, decodedRecord] of decodedRecords.entries()) {
     if (decodedRecord !== undefined) {

@@ -23,14 +23,14 @@ export interface OpenRegistry {
 }
 
 export function openRegistry({
-  access,
+  authenticator,
   log,
   topic = SCHEMAS_TOPIC,
   ...options
 }: OpenRegistryOptions): OpenRegistry {
   const registry = new Registry({ ...options, topic, formats: SCHEMA_FORMATS });
   return {
-    handle: createRegistryHandler({ registry, access, log }),
+    handle: createRegistryHandler({ registry, authenticator, log }),
     handleInternal: createRegistryHandler({ registry, log }),
     hasForeignWriter: () => registry.hasForeignWriter(),
     close: () => registry.close(),

@@ -38,7 +38,7 @@ export interface RegistryAuthenticator {
 export interface RegistryHttpOptions {
   readonly registry: Registry;
   /** Undefined: all clients may do everything. */
-  readonly access?: RegistryAuthenticator | undefined;
+  readonly authenticator?: RegistryAuthenticator | undefined;
   /** Logs internal errors. */
   readonly log: (message: string, fields: { readonly error: unknown }) => void;
 }
@@ -124,7 +124,10 @@ function toRegistryError(error: unknown, { log }: RegistryHttpOptions): Registry
   return new RegistryError(500, 'Internal Server Error');
 }
 
-async function handleRequest(request: HttpRequest, { registry, access }: RegistryHttpOptions) {
+async function handleRequest(
+  request: HttpRequest,
+  { registry, authenticator }: RegistryHttpOptions,
+) {
   const { target } = request;
   const pathEnd = target.includes('?') ? target.indexOf('?') : target.length;
   const path = target.slice(0, pathEnd);
@@ -136,7 +139,7 @@ async function handleRequest(request: HttpRequest, { registry, access }: Registr
     throw new RegistryError(403, 'A web page of another site sent this request');
   }
 
-  const hasPermission = (await access?.authenticate(request)) ?? ALLOW_ALL;
+  const hasPermission = (await authenticator?.authenticate(request)) ?? ALLOW_ALL;
   const body =
     request.method === 'POST' || request.method === 'PUT' ? await readJsonBody(request) : {};
 

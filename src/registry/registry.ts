@@ -81,12 +81,12 @@ export class Registry {
    * If another registry has changed the topic in the meantime, `decide` is called again.
    */
   applyChange<T>(
-    decide: (state: RegistryState) => RegistryChange<T> | Promise<RegistryChange<T>>,
+    planChange: (state: RegistryState) => RegistryChange<T> | Promise<RegistryChange<T>>,
   ): Promise<T> {
     return this.#runExclusively(async () => {
       for (let attempt = 1; ; attempt++) {
         await this.#topic.open();
-        const { records, result } = await decide(this.#state);
+        const { records, result } = await planChange(this.#state);
         if (records.length === 0) return result;
 
         const isWritten = await this.#topic.write(records);

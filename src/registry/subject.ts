@@ -39,9 +39,9 @@ export const getSubjectContext = (subject: string): string => parseSubject(subje
 /**
  * References and aliases without a context refer to the context of the subject that contains them.
  */
-export function resolveRelativeSubject(parent: string, subject: string): string {
+export function resolveRelativeSubject(parentSubject: string, subject: string): string {
   const { context, name } = parseSubject(subject);
-  const resolvedContext = context === DEFAULT_CONTEXT ? getSubjectContext(parent) : context;
+  const resolvedContext = context === DEFAULT_CONTEXT ? getSubjectContext(parentSubject) : context;
   return formatSubject({ context: resolvedContext, name });
 }
 

@@ -5,7 +5,7 @@ import { parseMaskedField } from '../../src/cli/copy/fields.ts';
 import { ValueMasker } from '../../src/cli/copy/masks.ts';
 import { RecordCopier } from '../../src/cli/copy/records.ts';
 import { MaskReport } from '../../src/cli/copy/report.ts';
-import type { WholeSchema } from '../../src/registry/records/codec.ts';
+import type { SchemaWithReferences } from '../../src/registry/records/codec.ts';
 import { loadSchemaCodec } from '../../src/registry/records/codecs.ts';
 import { SEED } from '../support/property.ts';
 
@@ -13,7 +13,7 @@ interface Given {
   readonly value: unknown;
   readonly key?: string;
   readonly header?: string;
-  readonly schema?: WholeSchema;
+  readonly schema?: SchemaWithReferences;
 }
 
 async function copyOf({ value, key = 'k', header = 'h', schema }: Given, flag: 'mask' | 'mask-all-except', ...names: string[]) {
@@ -45,7 +45,7 @@ async function copyOf({ value, key = 'k', header = 'h', schema }: Given, flag: '
   };
 }
 
-const avro = (type: unknown): WholeSchema => ({
+const avro = (type: unknown): SchemaWithReferences => ({
   schemaType: 'AVRO',
   references: [],
   schema: JSON.stringify({
@@ -110,7 +110,7 @@ describe(`masked fields (SEED=${SEED})`, () => {
       const marked = marker();
       const map = { [marked]: marked };
       const others = { e: 'B', raw: btoa(marked), flags: { true: -(2 ** 31) }, at: '2020-01-01T00:00:00Z', took: '1.500s' };
-      const cases: [WholeSchema, unknown][] = [
+      const cases: [SchemaWithReferences, unknown][] = [
         [avro(['null', { type: 'map', values: 'bytes' }]), { map }],
         [
           { schemaType: 'PROTOBUF', schema: proto, references: [] },
@@ -172,7 +172,7 @@ describe('a masked value that is repeated in another field', () => {
   it('gets no warning if it is the default of a Protobuf field that is not set', async () => {
     const fields = 'int32 id = 1; int64 total = 2; double rate = 3; double tax = 4; Kind kind = 5; Kind was = 6; Part part = 7;';
     const text = `syntax = "proto3"; message M { ${fields} } message Part { int32 id = 1; } enum Kind { NONE = 0; ONE = 1; }`;
-    const schema: WholeSchema = { schemaType: 'PROTOBUF', references: [], schema: text };
+    const schema: SchemaWithReferences = { schemaType: 'PROTOBUF', references: [], schema: text };
     const warningsOf = async (value: object) =>
       (await copyOf({ schema, value }, 'mask', 'value.id', 'value.rate', 'value.kind')).warnings;
     expect(await warningsOf({ part: {} })).to.deep.equal([]);

@@ -1,7 +1,7 @@
 /** Messages whose keys and values are decoded by their schemas. */
 import { expect } from 'chai';
 import { Broker } from '../../src/library/broker.ts';
-import type { WholeSchema } from '../../src/registry/records/codec.ts';
+import type { SchemaWithReferences } from '../../src/registry/records/codec.ts';
 import { loadSchemaCodec } from '../../src/registry/records/codecs.ts';
 import { buildBatch } from '../../src/wire/record-batch-builder.ts';
 import { controlOf } from '../support/control.ts';
@@ -18,7 +18,7 @@ const NOTE = {
 const SCHEMAS = {
   order: { schemaType: 'AVRO', schema: JSON.stringify(NOTE), references: [] },
   item: { schemaType: 'PROTOBUF', schema: 'syntax = "proto3"; message Item { string name = 1; }', references: [] },
-} satisfies Record<string, WholeSchema>;
+} satisfies Record<string, SchemaWithReferences>;
 
 describe('messages with a schema', () => {
   let broker: Broker;
@@ -27,12 +27,12 @@ describe('messages with a schema', () => {
   });
   after(() => broker.stop());
 
-  const register = async (subject: string, schema: WholeSchema): Promise<number> => {
+  const register = async (subject: string, schema: SchemaWithReferences): Promise<number> => {
     const request = { method: 'POST', body: JSON.stringify(schema) };
     const response = await fetch(`${broker.schemaRegistryUrl}/subjects/${subject}/versions`, request);
     return ((await response.json()) as { readonly id: number }).id;
   };
-  const encoded = async (id: number, schema: WholeSchema, value: string): Promise<Buffer> => {
+  const encoded = async (id: number, schema: SchemaWithReferences, value: string): Promise<Buffer> => {
     const prefix = Buffer.alloc(5);
     prefix.writeInt32BE(id, 1);
     return Buffer.concat([prefix, (await loadSchemaCodec(schema)).encode(value)]);

@@ -4,7 +4,7 @@ import { Broker } from '../../src/library/broker.ts';
 import { SCHEMA_FORMATS } from '../../src/registry/formats/formats.ts';
 import { SchemaParser } from '../../src/registry/schemas/parsing.ts';
 import type { SchemaOutcome, SchemaSource, SchemaWork } from '../../src/registry/schemas/schema-work.ts';
-import { SCHEMA_WORK, serveSchemaWork } from '../../src/registry/schemas/thread.ts';
+import { SCHEMA_WORK_MESSAGE_KIND, serveSchemaWork } from '../../src/registry/schemas/thread.ts';
 import { createInlineThreads } from '../../src/world/inline-threads.ts';
 import { VirtualClock } from '../../src/world/virtual-clock.ts';
 import { WorkThread } from '../../src/world/work-thread.ts';
@@ -76,7 +76,7 @@ describe('large schemas', () => {
         [limit]: index,
       }));
       const text = JSON.stringify({ oneOf });
-      return { type: 'JSON', text, referenced: new Map(), options: {}, length: text.length, key: text };
+      return { type: 'JSON', text, referencedSchemas: new Map(), options: {}, length: text.length, key: text };
     };
     const threads = new GatedThreads();
     const here = new SchemaParser({ formats: SCHEMA_FORMATS, clock: new VirtualClock() });
@@ -97,7 +97,11 @@ describe('large schemas', () => {
 
   it('do not end the thread by an error, so that those of other clients are still processed', async () => {
     const clock = new VirtualClock();
-    const thread = new WorkThread<SchemaWork, SchemaOutcome>(SCHEMA_WORK, createInlineThreads(clock, serveSchemaWork), clock);
+    const thread = new WorkThread<SchemaWork, SchemaOutcome>(
+      SCHEMA_WORK_MESSAGE_KIND,
+      createInlineThreads(clock, serveSchemaWork),
+      clock,
+    );
     const outcome = await thread.run({ kind: 'text' } as SchemaWork);
     expect(outcome).to.have.property('failure').that.is.an.instanceOf(TypeError);
     thread.end();

@@ -4,7 +4,7 @@
 import { dirname, join, resolve } from 'node:path';
 import { formatCountWithNoun, pluralize } from '../../basics/plural.ts';
 import { getErrorMessage } from '../../basics/thrown.ts';
-import type { RecordCodec, WholeSchema } from '../../registry/records/codec.ts';
+import type { RecordCodec, SchemaWithReferences } from '../../registry/records/codec.ts';
 import {
   type DataFormat,
   stringifyDataFormat,
@@ -83,12 +83,15 @@ async function loadFormat(part: RecordPart, format: DataFormat): Promise<LoadedF
  * Imports are relative to a root, which is the file's folder, a folder above it, or the current
  * one.
  */
-async function loadProtoImports(file: string, schema: string): Promise<WholeSchema['references']> {
+async function loadProtoImports(
+  file: string,
+  schema: string,
+): Promise<SchemaWithReferences['references']> {
   const { loadProtoOutline } = await import('../../registry/records/plain/codecs.ts');
   const roots = [...listAncestorDirectories(resolve(file)), '.'];
   const files = new NodeFiles();
 
-  const references: WholeSchema['references'][number][] = [];
+  const references: SchemaWithReferences['references'][number][] = [];
   const importNames = new Set((await loadProtoOutline(schema)).imports);
   // The loop also visits the names that it adds to the set, each of them once.
   for (const name of importNames) {

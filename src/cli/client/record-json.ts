@@ -13,7 +13,7 @@ import {
   parseJson,
   printJson,
 } from '../../registry/formats/json-text.ts';
-import { type RecordPart, schemaHeaderName } from '../../registry/records/schema-id.ts';
+import { type RecordPart, getSchemaIdHeaderName } from '../../registry/records/schema-id.ts';
 import { tryDecodeBase64 } from '../../basics/base64.ts';
 import { findClosestName } from '../../basics/nearest-name.ts';
 import { truncateText } from '../../basics/shortened.ts';
@@ -182,7 +182,7 @@ export function parseJsonRecord(
       return usesDecoded ? encoder.encodeJson(json) : encoder.encodeText(json);
     }
     // Readers would take the former id from the header, and the new one for data.
-    headers = headers.filter(([name]) => name.toString() !== schemaHeaderName(part));
+    headers = headers.filter(([name]) => name.toString() !== getSchemaIdHeaderName(part));
     return encoder.encodeJson(json);
   });
 

@@ -7,7 +7,7 @@ import type { KafkaClient } from '../../client/kafka-client.ts';
 import type { SchemaRegistry } from '../../registry/client/schema-registry.ts';
 import { RegistryRefusal, RejectedLogin } from '../../registry/client/registry-requests.ts';
 import { InvalidSchema } from '../../registry/formats/format.ts';
-import type { RecordCodec, WholeSchema } from '../../registry/records/codec.ts';
+import type { RecordCodec, SchemaWithReferences } from '../../registry/records/codec.ts';
 import {
   type RecordPart,
   findRecordSchemaId,
@@ -50,7 +50,7 @@ export function createRecordSchemasFactory(
 const SCHEMA_LOOKUP_RETRY_MS = 10_000;
 
 export interface ResolvedSchema {
-  readonly schema: WholeSchema;
+  readonly schema: SchemaWithReferences;
   readonly codec: RecordCodec;
 }
 
@@ -305,7 +305,7 @@ export class RecordSchemas {
 }
 
 /** Most commands read and write no records with schemas, and start faster without this code. */
-async function loadSchemaCodecLazily(schema: WholeSchema): Promise<RecordCodec> {
+async function loadSchemaCodecLazily(schema: SchemaWithReferences): Promise<RecordCodec> {
   const { loadSchemaCodec } = await import('../../registry/records/codecs.ts');
   return loadSchemaCodec(schema);
 }

@@ -11,7 +11,7 @@ import {
   parseJson,
   printJson,
 } from '../../registry/formats/json-text.ts';
-import { type RecordPart, schemaHeaderName } from '../../registry/records/schema-id.ts';
+import { type RecordPart, getSchemaIdHeaderName } from '../../registry/records/schema-id.ts';
 import { tryDecodeUtf8 } from '../client/output.ts';
 import type { ValueMasker } from './masks.ts';
 
@@ -152,7 +152,8 @@ export class RecordMasker {
   maskHeader(name: string, value: Buffer | null): Buffer | null {
     if (this.#fields.length === 0) return value;
     // With a masked schema id, nobody could decode the record.
-    if (name === schemaHeaderName('key') || name === schemaHeaderName('value')) return value;
+    if (name === getSchemaIdHeaderName('key') || name === getSchemaIdHeaderName('value'))
+      return value;
 
     this.traces.readableNames.add('the names of headers', name);
     const location = this.#descendToMember(this.#createRootLocation('header'), name, name);

@@ -8,7 +8,7 @@ import {
 import { WELL_KNOWN_FILES } from '../../registry/formats/protobuf/known-files.ts';
 import { parseProtoFile } from '../../registry/formats/protobuf/parser.ts';
 import { TypeScope } from '../../registry/formats/protobuf/scope.ts';
-import type { WholeSchema } from '../../registry/records/codec.ts';
+import type { SchemaWithReferences } from '../../registry/records/codec.ts';
 import { ANY_SHAPE, type ValueShape } from './fields.ts';
 
 const BYTES_SHAPE: ValueShape = { encoding: 'base64' };
@@ -48,7 +48,7 @@ const SPECIAL_SHAPE_BY_TYPE = new Map<string, ValueShape>([
 export function createProtobufShapeResolver({
   schema,
   references,
-}: WholeSchema): (message: string) => ValueShape {
+}: SchemaWithReferences): (message: string) => ValueShape {
   const protoSources = [
     ...Object.values({ ...DESCRIPTOR_FILES, ...WELL_KNOWN_FILES }),
     ...references.map((reference) => reference.schema),

@@ -4,7 +4,7 @@
  */
 import {
   type RecordPart,
-  schemaHeaderName,
+  getSchemaIdHeaderName,
   findRecordSchemaId,
   type SchemaIdAndData,
 } from '../../registry/records/schema-id.ts';
@@ -129,10 +129,10 @@ export class RecordCopier {
 
     const copy = replaceSchemaIdAndData(record, part, schemaReference, targetId, data);
     const schemaHeaderIndex = record.headers.findLastIndex(
-      ({ key }) => key === schemaHeaderName(part),
+      ({ key }) => key === getSchemaIdHeaderName(part),
     );
     if (schemaHeaderIndex >= 0)
-      headers[schemaHeaderIndex] = [Buffer.from(schemaHeaderName(part)), copy.header];
+      headers[schemaHeaderIndex] = [Buffer.from(getSchemaIdHeaderName(part)), copy.header];
     return copy.bytes;
   }
 
@@ -218,7 +218,8 @@ export function replaceSchemaIdAndData(
   data: Uint8Array,
 ): { readonly header: Buffer; readonly bytes: Buffer } {
   const header =
-    record.headers.findLast(({ key }) => key === schemaHeaderName(part))?.value ?? Buffer.alloc(0);
+    record.headers.findLast(({ key }) => key === getSchemaIdHeaderName(part))?.value ??
+    Buffer.alloc(0);
   const framedBytes = Buffer.concat([header, record[part] ?? Buffer.alloc(0)]);
 
   const prefix = framedBytes.subarray(0, framedBytes.length - schemaReference.data.length);

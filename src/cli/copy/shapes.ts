@@ -12,14 +12,17 @@ import {
   parseJson,
   printJson,
 } from '../../registry/formats/json-text.ts';
-import type { WholeSchema } from '../../registry/records/codec.ts';
+import type { SchemaWithReferences } from '../../registry/records/codec.ts';
 import type { DataFormat } from '../../registry/records/plain/data-format.ts';
 import { ANY_SHAPE, type ValueShape } from './fields.ts';
 
-const shapeResolverBySchema = new WeakMap<WholeSchema, (message: string) => ValueShape>();
+const shapeResolverBySchema = new WeakMap<SchemaWithReferences, (message: string) => ValueShape>();
 
 /** `message`: the full name of a Protobuf message. */
-export async function getSchemaShape(schema: WholeSchema, message = ''): Promise<ValueShape> {
+export async function getSchemaShape(
+  schema: SchemaWithReferences,
+  message = '',
+): Promise<ValueShape> {
   const resolveShape = shapeResolverBySchema.get(schema) ?? (await createShapeResolver(schema));
   shapeResolverBySchema.set(schema, resolveShape);
   return resolveShape(message);
@@ -78,7 +81,7 @@ export async function getFormatShape(format: DataFormat): Promise<ValueShape> {
 }
 
 async function createShapeResolver(
-  schemaWithReferences: WholeSchema,
+  schemaWithReferences: SchemaWithReferences,
 ): Promise<(message: string) => ValueShape> {
   const { schemaType, schema } = schemaWithReferences;
   if (schemaType === 'PROTOBUF') {

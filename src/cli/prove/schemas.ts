@@ -12,7 +12,7 @@ import type { RecordCodec } from '../../registry/records/codec.ts';
 import { loadSchemaCodec } from '../../registry/records/codecs.ts';
 import {
   type RecordPart,
-  schemaHeaderName,
+  getSchemaIdHeaderName,
   findRecordSchemaId,
   type SchemaIdAndData,
 } from '../../registry/records/schema-id.ts';
@@ -184,7 +184,7 @@ export class SchemaMapping implements InputSchemas {
       mappedPayload.data,
     );
     const updatedHeaders = headers.map((recordHeader) =>
-      recordHeader.key === schemaHeaderName(part)
+      recordHeader.key === getSchemaIdHeaderName(part)
         ? { ...recordHeader, value: header }
         : recordHeader,
     );

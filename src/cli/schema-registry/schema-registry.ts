@@ -87,7 +87,7 @@ export const SCHEMA_REGISTRY_COMMAND = defineClientCommand({
       const registry = openRegistry({
         kafka: client,
         topic,
-        access: authenticator,
+        authenticator,
         log: logError,
         defaultLevel,
         threads: createWorkerThreads(),

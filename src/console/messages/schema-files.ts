@@ -3,12 +3,12 @@
  * each other.
  */
 import { getErrorMessage } from '../../basics/thrown.ts';
-import type { WholeSchema } from '../../registry/records/codec.ts';
+import type { SchemaWithReferences } from '../../registry/records/codec.ts';
 import type { DataFormat } from '../../registry/records/plain/data-format.ts';
 import { formatBytes } from '../formatting.ts';
 import { parseSchemaOutline } from '../schemas/decoding.ts';
 
-export type SchemaFile = WholeSchema['references'][number];
+export type SchemaFile = SchemaWithReferences['references'][number];
 
 /** A browser stores about 5 MB for a site. */
 const MAX_TOTAL_FILE_BYTES = 1_000_000;

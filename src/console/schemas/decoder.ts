@@ -10,14 +10,14 @@ import type {
   DecodeOptions,
   JsonNamePairs,
   RecordCodec,
-  WholeSchema,
+  SchemaWithReferences,
 } from '../../registry/records/codec.ts';
 import { loadSchemaCodec } from '../../registry/records/codecs.ts';
 import { loadFormatCodec, loadProtoOutline } from '../../registry/records/plain/codecs.ts';
 import type { DataFormat } from '../../registry/records/plain/data-format.ts';
 
 /** A schema of the registry, or a format that the user has chosen. */
-export type Encoding = WholeSchema | DataFormat;
+export type Encoding = SchemaWithReferences | DataFormat;
 
 /** The work for one record. Data begins after the schema id. */
 export type CodecOperation =
@@ -115,7 +115,7 @@ function runOperation(
   if ('decode' in operation) {
     return {
       json: codec.decode(operation.decode, operation),
-      jsonNames: getOrAdd(jsonNamesByCodec, codec, () => codec.jsonNames?.()),
+      jsonNames: getOrAdd(jsonNamesByCodec, codec, () => codec.listJsonNames?.()),
     };
   }
   if ('encode' in operation) return codec.encode(operation.encode, operation.message);

@@ -2,7 +2,7 @@
  * Loads schemas by id. The broker sends the requests to the schema registry, so the page needs
  * neither access to the registry nor its password.
  */
-import type { WholeSchema } from '../../registry/records/codec.ts';
+import type { SchemaWithReferences } from '../../registry/records/codec.ts';
 import { requestApi, encodeApiPath } from '../control-client.ts';
 
 const NO_REGISTRY_MESSAGE =
@@ -14,11 +14,11 @@ const NO_REGISTRY_MESSAGE =
  */
 const RETRY_DELAY_MS = 10_000;
 
-const schemaCache = new Map<string, Promise<WholeSchema>>();
+const schemaCache = new Map<string, Promise<SchemaWithReferences>>();
 let registryInfo: Promise<{ readonly registry: string | null }> | undefined;
 
 /** `subject` selects the context of an id. */
-export function fetchSchema(id: number | string, subject?: string): Promise<WholeSchema> {
+export function fetchSchema(id: number | string, subject?: string): Promise<SchemaWithReferences> {
   const cacheKey = `${id} ${subject}`;
   const cachedSchema = schemaCache.get(cacheKey);
   if (cachedSchema !== undefined) return cachedSchema;
@@ -39,7 +39,10 @@ export async function hasRegistry(): Promise<boolean> {
   return registry !== null;
 }
 
-async function loadSchema(id: number | string, subject: string | undefined): Promise<WholeSchema> {
+async function loadSchema(
+  id: number | string,
+  subject: string | undefined,
+): Promise<SchemaWithReferences> {
   if (!(await hasRegistry())) throw new Error(NO_REGISTRY_MESSAGE);
   return typeof id === 'number'
     ? requestApi(encodeApiPath`schemas/${String(id)}`, { query: { subject } })

@@ -430,7 +430,7 @@ async function decodeIfRequested(
 
   const decoder = await getRecordDecoder(source);
   const encodedRecords = records.map(({ record }) => record);
-  return decoder.decodeRecords(encodedRecords, topic);
+  return decoder.decoded(encodedRecords, topic);
 }
 
 function toMessageJson(

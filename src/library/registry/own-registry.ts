@@ -155,7 +155,7 @@ async function loadRegistry(
       ...createDelegatingClient(getHost, withRequestsHeldDuringReset),
       clock: baseClock instanceof VirtualClock ? withRealTime(baseClock) : baseClock,
     },
-    access: createRegistryAccess(listener, getHost, token),
+    authenticator: createRegistryAccess(listener, getHost, token),
     threads,
     getTopicEnd: (topic) => getLeaderTopicEnd(getHost().services.partitions.find(topic, 0)),
     log: (message, fields) => log.error(message, fields),

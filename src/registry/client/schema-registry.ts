@@ -9,7 +9,7 @@ import {
   MAX_REFERENCES,
   type SchemaReference,
 } from '../entities.ts';
-import type { WholeSchema } from '../records/codec.ts';
+import type { SchemaWithReferences } from '../records/codec.ts';
 import { resolveRelativeSubject } from '../subject.ts';
 import type { HttpClient } from '../../world/http.ts';
 import {
@@ -18,7 +18,7 @@ import {
   type RegistryRequestOptions,
 } from './registry-requests.ts';
 
-export interface SchemaWithId extends WholeSchema {
+export interface SchemaWithId extends SchemaWithReferences {
   readonly id: number;
 }
 
@@ -26,7 +26,7 @@ export interface SchemaWithId extends WholeSchema {
  * A schema as clients register it: it contains the names of the schemas to which it refers, not
  * their texts.
  */
-export interface NewSchema extends Pick<WholeSchema, 'schemaType' | 'schema'> {
+export interface NewSchema extends Pick<SchemaWithReferences, 'schemaType' | 'schema'> {
   readonly references: readonly SchemaReference[];
 }
 
@@ -98,7 +98,7 @@ export class SchemaRegistry {
   }
 
   /** Some clients identify schemas by GUIDs, which are the same in all registries. */
-  getSchemaByGuid(guid: string, signal: AbortSignal): Promise<WholeSchema> {
+  getSchemaByGuid(guid: string, signal: AbortSignal): Promise<SchemaWithReferences> {
     return this.#fetchWithReferences(`guids/${encodeURIComponent(guid)}`, `schema ${guid}`, signal);
   }
 
@@ -402,7 +402,7 @@ export class SchemaRegistry {
     path: string,
     resourceLabel: string,
     signal: AbortSignal,
-  ): Promise<WholeSchema> {
+  ): Promise<SchemaWithReferences> {
     const response: Partial<SchemaResponse> & Pick<SchemaResponse, 'schema'> =
       await this.#fetchSchema(`/schemas/${path}`, resourceLabel, signal);
     const { schema, schemaType = 'AVRO', references = [] } = response;

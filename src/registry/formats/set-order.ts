@@ -8,7 +8,7 @@ const JAVA_LOAD_FACTOR = 0.75;
 
 const identity = (name: string): string => name;
 
-export const mapOrder = (names: readonly string[]): readonly string[] =>
+export const sortNamesLikeJavaHashMap = (names: readonly string[]): readonly string[] =>
   sortLikeJavaHashMap(names, identity);
 
 /**
@@ -19,7 +19,7 @@ export function sortLikeJavaHashSet(
   initialKeys: readonly string[],
   addedKeys: readonly string[],
 ): readonly string[] {
-  const names = new Set([initialKeys, addedKeys].flatMap(mapOrder));
+  const names = new Set([initialKeys, addedKeys].flatMap(sortNamesLikeJavaHashMap));
   const initialCapacity = Math.max(
     JAVA_MIN_CAPACITY,
     Math.ceil(initialKeys.length / JAVA_LOAD_FACTOR),

@@ -16,7 +16,7 @@ const ZERO = new JsonNumber('0');
 export function buildAvroExample(
   type: AvroType,
   enclosingRecords: readonly RecordType[] = [],
-  budget = { fields: MAX_EXAMPLE_FIELDS },
+  budget = { remainingFields: MAX_EXAMPLE_FIELDS },
 ): Json {
   switch (type.kind) {
     case 'null':
@@ -38,7 +38,7 @@ export function buildAvroExample(
     case 'enum':
       return type.default ?? type.symbols[0] ?? '';
     case 'array':
-      return isRecursive(type.items, enclosingRecords) || budget.fields <= 0
+      return isRecursive(type.items, enclosingRecords) || budget.remainingFields <= 0
         ? []
         : [buildAvroExample(type.items, enclosingRecords, budget)];
     case 'map':
@@ -49,9 +49,9 @@ export function buildAvroExample(
     }
     case 'record':
       // A record that always contains itself cannot be written.
-      if (isRecursive(type, enclosingRecords) || budget.fields <= 0) return null;
+      if (isRecursive(type, enclosingRecords) || budget.remainingFields <= 0) return null;
 
-      budget.fields -= type.fields.length;
+      budget.remainingFields -= type.fields.length;
       return new Map(
         type.fields.map((field) => [
           field.name,

@@ -75,9 +75,9 @@ export class AvroReader {
         return text === undefined ? String(value) : JSON.stringify(text);
       }
       case 'float':
-        return formatFloat(this.#view.getFloat32(this.#skip(4), true));
+        return formatFloat(this.#view.getFloat32(this.#advance(4), true));
       case 'double':
-        return formatDouble(this.#view.getFloat64(this.#skip(8), true));
+        return formatDouble(this.#view.getFloat64(this.#advance(8), true));
       case 'string':
         return JSON.stringify(this.#readString());
       case 'bytes':
@@ -191,16 +191,16 @@ export class AvroReader {
   }
 
   #readByte(): number {
-    return this.#bytes[this.#skip(1)] as number;
+    return this.#bytes[this.#advance(1)] as number;
   }
 
   #readBytes(length: number): Uint8Array {
-    const startPosition = this.#skip(length);
+    const startPosition = this.#advance(length);
     return this.#bytes.subarray(startPosition, startPosition + length);
   }
 
   /** Returns the position before the skipped bytes. */
-  #skip(length: number): number {
+  #advance(length: number): number {
     const startPosition = this.#position;
     if (startPosition + length > this.#bytes.length) {
       throw new Error('the data is truncated, or has another schema');

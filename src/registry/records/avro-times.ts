@@ -60,10 +60,10 @@ export function parseLogicalTime(text: string, logicalType: string): bigint | un
   const epochMs = Date.parse(`${day}${time}${zone}`);
   if (Number.isNaN(epochMs) || !isValidDate(day)) return undefined;
 
-  const millionths = BigInt(fraction.padEnd(9, '0')) * format.unitsPerMs;
-  if (millionths % 1_000_000n !== 0n) return undefined;
+  const fractionInMillionthsOfUnit = BigInt(fraction.padEnd(9, '0')) * format.unitsPerMs;
+  if (fractionInMillionthsOfUnit % 1_000_000n !== 0n) return undefined;
 
-  const value = BigInt(epochMs) * format.unitsPerMs + millionths / 1_000_000n;
+  const value = BigInt(epochMs) * format.unitsPerMs + fractionInMillionthsOfUnit / 1_000_000n;
   return isTimeOfDay(format) && !isWithinDay(value, format) ? undefined : value;
 }
 
@@ -83,7 +83,7 @@ function toIsoTimestamp(value: bigint, unitsPerMs: bigint): string | undefined {
   const time = new Date(Number((value - subMsUnits) / unitsPerMs));
   if (Number.isNaN(time.getTime())) return undefined;
 
-  const digits =
+  const subMsDigits =
     unitsPerMs === 1n ? '' : String(subMsUnits).padStart(String(unitsPerMs).length - 1, '0');
-  return time.toISOString().replace('Z', `${digits}Z`);
+  return time.toISOString().replace('Z', `${subMsDigits}Z`);
 }

@@ -448,7 +448,7 @@ function parseBytes(type: BytesType, json: Json, path: string, isDefault: boolea
 function encodeDecimal(type: BytesType, number: JsonNumber, path: string): Uint8Array {
   const scale = scaleOf(type.props);
   const precision = precisionOf(type.props);
-  const size = 'size' in type ? type.size : undefined;
+  const fixedSize = 'size' in type ? type.size : undefined;
 
   const value = toUnscaledInteger(number, scale);
   if (value === undefined) {
@@ -458,8 +458,8 @@ function encodeDecimal(type: BytesType, number: JsonNumber, path: string): Uint8
     throw createMismatchError(path, `a number with at most ${precision} digits`, number);
   }
 
-  let length = size ?? 1;
-  while (size === undefined && BigInt.asIntN(length * 8, value) !== value) length++;
+  let length = fixedSize ?? 1;
+  while (fixedSize === undefined && BigInt.asIntN(length * 8, value) !== value) length++;
   if (BigInt.asIntN(length * 8, value) !== value) {
     throw createMismatchError(path, `a number that fits into ${length} bytes`, number);
   }

@@ -4,7 +4,7 @@ import { printJson } from '../formats/json-text.ts';
 import { buildAvroExample } from './avro-example.ts';
 import { AvroReader } from './avro-reader.ts';
 import { AvroWriter } from './avro-writer.ts';
-import type { RecordCodec, WholeSchema } from './codec.ts';
+import type { RecordCodec, SchemaWithReferences } from './codec.ts';
 import { parseRecordJson } from './mismatch.ts';
 
 /**
@@ -12,7 +12,7 @@ import { parseRecordJson } from './mismatch.ts';
  * Avro's own library.
  */
 export function createAvroCodec(
-  { schema, references }: WholeSchema,
+  { schema, references }: SchemaWithReferences,
   usesRegistrySerializer = true,
 ): RecordCodec {
   const referencedSchemas = new Map(

@@ -6,7 +6,7 @@
 import type { SchemaType } from '../formats/format.ts';
 
 /** A schema with everything that is needed to use it. */
-export interface WholeSchema {
+export interface SchemaWithReferences {
   readonly schemaType: SchemaType;
   readonly schema: string;
   /** All direct and indirect references, without duplicates, in the order of their dependencies. */
@@ -41,14 +41,14 @@ export interface RecordCodec {
    * Throws an Error that names the path of the wrong field, and what is expected there. `message`
    * is the full name of a Protobuf message; the default is the first one of the schema.
    */
-  encode(json: string, message?: string): Uint8Array<ArrayBuffer>;
+  encode(json: string, messageName?: string): Uint8Array<ArrayBuffer>;
   /**
    * JSON with a value for each field, which people replace by their own. `encode` accepts most
    * examples.
    */
-  buildExample(message?: string): string;
+  buildExample(messageName?: string): string;
   /** Only Protobuf's fields have two names. */
-  jsonNames?(): JsonNamePairs;
+  listJsonNames?(): JsonNamePairs;
   /** Only Protobuf schemas have several types of messages. */
   readonly messages?: {
     /** The full names in the order of the schema. */

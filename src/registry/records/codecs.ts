@@ -1,8 +1,8 @@
 /** The codec for each schema format. */
-import type { RecordCodec, WholeSchema } from './codec.ts';
+import type { RecordCodec, SchemaWithReferences } from './codec.ts';
 
 /** Loads only the code for this format. */
-export async function loadSchemaCodec(schema: WholeSchema): Promise<RecordCodec> {
+export async function loadSchemaCodec(schema: SchemaWithReferences): Promise<RecordCodec> {
   switch (schema.schemaType) {
     case 'AVRO':
       return (await import('./avro.ts')).createAvroCodec(schema);

@@ -137,9 +137,9 @@ export function toValidatorSchema(
   const schema = toNullPrototypeObject([]);
   const refinements: Refinement[] = [];
   for (const [name, value] of listEffectiveKeywords(json, draft)) {
-    const limit = LIMIT_CHECKS.get(name);
-    if (limit !== undefined && value instanceof JsonNumber) {
-      const [operatorText, satisfiesLimit] = limit;
+    const limitCheck = LIMIT_CHECKS.get(name);
+    if (limitCheck !== undefined && value instanceof JsonNumber) {
+      const [operatorText, satisfiesLimit] = limitCheck;
       refinements.push({
         check: (instance) =>
           typeof instance !== 'number' ||
@@ -153,7 +153,7 @@ export function toValidatorSchema(
     } else if (name === 'patternProperties' && isObject(value)) {
       schema[name] = toNullPrototypeObject(
         [...value].map(([pattern, subschema]) => [
-          withoutFlags(pattern),
+          toValidatorPattern(pattern),
           convertSubschema(subschema),
         ]),
       );
@@ -209,7 +209,7 @@ function createPatternCheck(pattern: string): Refinement {
  * The validator takes only the text of a pattern in `patternProperties`. One that needs flags, or
  * does not compile, stays as it is, and the validator refuses it when it needs it.
  */
-function withoutFlags(pattern: string): string {
+function toValidatorPattern(pattern: string): string {
   const regExp = compileSchemaPattern(pattern);
   return regExp?.flags === 'u' ? regExp.source : pattern;
 }

@@ -25,11 +25,11 @@ export function buildJsonExample(
   schema: unknown,
   resolve: (reference: string) => unknown,
   depth = 0,
-  budget = { fields: MAX_EXAMPLE_FIELDS },
+  budget = { remainingFields: MAX_EXAMPLE_FIELDS },
 ): unknown {
   if (typeof schema !== 'object' || schema === null || depth > MAX_DEPTH) return {};
-  if (budget.fields <= 0) return {};
-  budget.fields--;
+  if (budget.remainingFields <= 0) return {};
+  budget.remainingFields--;
 
   const buildNested = (subschema: unknown): unknown =>
     buildJsonExample(subschema, resolve, depth + 1, budget);

@@ -2,7 +2,7 @@
 import { Errors, Meta } from 'typebox/schema';
 import { detectDraft } from '../formats/json/documents.ts';
 import { parseJson, printJson } from '../formats/json-text.ts';
-import type { RecordCodec, WholeSchema } from './codec.ts';
+import type { RecordCodec, SchemaWithReferences } from './codec.ts';
 import { toValidatorSchema, NumberSubstitutes } from './json-drafts.ts';
 import { buildJsonExample } from './json-example.ts';
 import { joinMemberPath, parseRecordJson, createPathError } from './mismatch.ts';
@@ -17,7 +17,7 @@ type SchemaError = ReturnType<typeof Errors>[1][number];
 
 const META_REFERENCE_PATTERN = /"\$ref"\s*:\s*"https?:\/\/json-schema\.org\//;
 
-export function createJsonSchemaCodec({ schema, references }: WholeSchema): RecordCodec {
+export function createJsonSchemaCodec({ schema, references }: SchemaWithReferences): RecordCodec {
   const substitutes = new NumberSubstitutes();
   const draft = detectDraft(parseJson(schema)) ?? 7;
   const prepareSchema = (text: string): Schema =>
@@ -44,7 +44,7 @@ export function createJsonSchemaCodec({ schema, references }: WholeSchema): Reco
         return [name, absoluteUri].map((address) => [address, referencedSchema]);
       }),
     );
-  const context = indexSchemasByAddress(prepareSchema);
+  const validatorSchemasByAddress = indexSchemasByAddress(prepareSchema);
 
   return {
     decode: (data) => printJson(parseRecordJson(UTF8_DECODER.decode(data))),
@@ -52,7 +52,7 @@ export function createJsonSchemaCodec({ schema, references }: WholeSchema): Reco
     encode(text) {
       const json = parseRecordJson(text);
       substitutes.withPlainValue(json, (plainValue) => {
-        const [isValid, errors] = Errors(context, mainSchema, plainValue);
+        const [isValid, errors] = Errors(validatorSchemasByAddress, mainSchema, plainValue);
         if (!isValid) throw toFirstError(errors, substitutes);
       });
       return UTF8_ENCODER.encode(printJson(json));

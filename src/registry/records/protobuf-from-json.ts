@@ -22,7 +22,7 @@ const NUMBER_PATTERN = /^[+-]?(?:\d+\.?\d*|\.\d+)(?:[eE][+-]?\d+)?$/;
 const MAX_DIGITS = 1000;
 
 /** The message has only the fields that are set. */
-export function messageFromJson(
+export function parseMessageJson(
   types: ProtobufTypes,
   type: Type,
   json: Json,
@@ -30,23 +30,23 @@ export function messageFromJson(
 ): MessageValues {
   switch (getJsonForm(type)) {
     case 'text':
-      return fromText(type, json, path);
+      return parseTextForm(type, json, path);
     case 'only field': {
       const field = type.fieldsArray[0] as Field;
-      return { [field.name]: fieldFromJson(types, field, json, path) };
+      return { [field.name]: parseField(types, field, json, path) };
     }
     case 'value': {
       const field = type.fields[selectValueField(json, path)] as Field;
-      return { [field.name]: itemFromJson(types, field, json, path) };
+      return { [field.name]: parseItem(types, field, json, path) };
     }
     case 'any':
-      return anyFromJson(types, json, path);
+      return parseAnyMessage(types, json, path);
     case 'fields':
-      return fieldsFromJson(types, type, json, path);
+      return parseFields(types, type, json, path);
   }
 }
 
-function fromText(type: Type, json: Json, path: string): MessageValues {
+function parseTextForm(type: Type, json: Json, path: string): MessageValues {
   if (typeof json !== 'string') throw createMismatchError(path, `the text of a ${type.name}`, json);
 
   try {
@@ -74,7 +74,7 @@ const isShortestDouble = (number: JsonNumber): boolean =>
   Number.isFinite(Number(number.text)) &&
   compareNumbers(number, new JsonNumber(String(Number(number.text)))) === 0;
 
-function anyFromJson(types: ProtobufTypes, json: Json, path: string): MessageValues {
+function parseAnyMessage(types: ProtobufTypes, json: Json, path: string): MessageValues {
   if (!isObject(json)) throw createMismatchError(path, 'an object with @type', json);
   if (json.size === 0) return {};
 
@@ -85,7 +85,7 @@ function anyFromJson(types: ProtobufTypes, json: Json, path: string): MessageVal
 
   const payload = new Map([...json].filter(([name]) => name !== '@type'));
   if (getJsonForm(type) === 'fields') {
-    const message = fieldsFromJson(types, type, payload, path);
+    const message = parseFields(types, type, payload, path);
     return { type_url: url, value: type.encode(message).finish() };
   }
 
@@ -97,11 +97,11 @@ function anyFromJson(types: ProtobufTypes, json: Json, path: string): MessageVal
   const valuePath = joinMemberPath(path, 'value');
   if (!payload.has('value')) throw createPathError(valuePath, 'is missing');
 
-  const message = messageFromJson(types, type, payload.get('value') ?? null, valuePath);
+  const message = parseMessageJson(types, type, payload.get('value') ?? null, valuePath);
   return { type_url: url, value: type.encode(message).finish() };
 }
 
-function fieldsFromJson(types: ProtobufTypes, type: Type, json: Json, path: string): MessageValues {
+function parseFields(types: ProtobufTypes, type: Type, json: Json, path: string): MessageValues {
   if (!isObject(json)) throw createMismatchError(path, `an object for ${type.name}`, json);
 
   const { fieldsArray: fields } = type;
@@ -129,7 +129,7 @@ function fieldsFromJson(types: ProtobufTypes, type: Type, json: Json, path: stri
     }
 
     jsonNameByFieldOrOneof.set(field.partOf ?? field, name);
-    message[field.name] = fieldFromJson(types, field, value, childPath);
+    message[field.name] = parseField(types, field, value, childPath);
   }
 
   const missingField = fields.find((field) => field.required && !(field.name in message));
@@ -146,12 +146,12 @@ function fieldsFromJson(types: ProtobufTypes, type: Type, json: Json, path: stri
 const canHoldNull = ({ repeated, map, resolvedType }: Field): boolean =>
   !repeated && !map && /^\.google\.protobuf\.(?:Null)?Value$/.test(resolvedType?.fullName ?? '');
 
-function fieldFromJson(types: ProtobufTypes, field: Field, json: Json, path: string): unknown {
+function parseField(types: ProtobufTypes, field: Field, json: Json, path: string): unknown {
   if (field.repeated) {
     if (!isArray(json)) throw createMismatchError(path, 'an array', json);
-    return json.map((item, index) => itemFromJson(types, field, item, `${path}[${index}]`));
+    return json.map((item, index) => parseItem(types, field, item, `${path}[${index}]`));
   }
-  if (!field.map) return itemFromJson(types, field, json, path);
+  if (!field.map) return parseItem(types, field, json, path);
 
   if (!isObject(json)) throw createMismatchError(path, 'an object', json);
   const entries = Object.create(null) as Record<string, unknown>;
@@ -159,7 +159,7 @@ function fieldFromJson(types: ProtobufTypes, field: Field, json: Json, path: str
     const childPath = joinMemberPath(path, name);
     const key = parseMapKey((field as unknown as MapField).keyType, name, childPath);
     if (key in entries) throw createPathError(childPath, 'occurs twice');
-    entries[key] = itemFromJson(types, field, item, childPath);
+    entries[key] = parseItem(types, field, item, childPath);
   }
 
   return entries;
@@ -174,14 +174,14 @@ function parseMapKey(type: string, name: string, path: string): string {
   return name;
 }
 
-function itemFromJson(
+function parseItem(
   types: ProtobufTypes,
   { type, resolvedType }: Field,
   json: Json,
   path: string,
 ): unknown {
   if (resolvedType instanceof protobuf.Type) {
-    return messageFromJson(types, resolvedType, json, path);
+    return parseMessageJson(types, resolvedType, json, path);
   }
   if (resolvedType instanceof protobuf.Enum) return parseEnumValue(resolvedType, json, path);
 

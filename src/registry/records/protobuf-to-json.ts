@@ -17,7 +17,7 @@ const INVALID_UTF8_MARKER = '\ud800';
 const MAX_ANY_DEPTH = 100;
 
 /** Keeps unknown fields and marks invalid text, so that errors can name their place. */
-class ExactReader extends protobuf.Reader {
+class LosslessReader extends protobuf.Reader {
   override discardUnknown = false;
 
   override string(): string {
@@ -31,7 +31,7 @@ class ExactReader extends protobuf.Reader {
 
 function decodeMessage(type: Type, data: Uint8Array, path: string): MessageValues {
   try {
-    return type.decode(new ExactReader(data));
+    return type.decode(new LosslessReader(data));
   } catch (error) {
     // The library reports only positions in its buffer.
     if (!getErrorMessage(error).startsWith('index out of range')) throw error;
@@ -198,8 +198,8 @@ function printAsString(type: Type, message: MessageValues, path: string): string
  * fields, too.
  */
 function createUnknownFieldError(type: Type, bytes: Uint8Array, path: string): Error {
-  const number = protobuf.Reader.create(bytes).uint32() >>> 3;
-  const field = type.fieldsById[number];
+  const fieldNumber = protobuf.Reader.create(bytes).uint32() >>> 3;
+  const field = type.fieldsById[fieldNumber];
 
   if (field !== undefined) {
     return createPathError(
@@ -209,7 +209,7 @@ function createUnknownFieldError(type: Type, bytes: Uint8Array, path: string): E
   }
   return createPathError(
     path,
-    `the data contains field ${number}, which ${type.name} does not have`,
+    `the data contains field ${fieldNumber}, which ${type.name} does not have`,
   );
 }
 

@@ -20,7 +20,7 @@ import {
 import { getWellKnownTypes } from '../formats/protobuf/known-types.ts';
 import { parseProtoFile } from '../formats/protobuf/parser.ts';
 import { qualifyName, TypeScope } from '../formats/protobuf/scope.ts';
-import type { JsonNamePairs, WholeSchema } from './codec.ts';
+import type { JsonNamePairs, SchemaWithReferences } from './codec.ts';
 import { createPathError } from './mismatch.ts';
 
 /** The values of the fields that are set, by their names in the schema. */
@@ -58,7 +58,7 @@ export class ProtobufTypes {
   readonly #files = new Set<ProtoFile>();
   readonly #messageTypesByName = new Map<string, Type>();
 
-  constructor(file: ProtoFile, references: WholeSchema['references']) {
+  constructor(file: ProtoFile, references: SchemaWithReferences['references']) {
     const referencedFiles = references.map(({ schema }) => parseProtoFile(schema));
     this.#scope = new TypeScope([...referencedFiles, file], getWellKnownTypes());
 
@@ -199,7 +199,7 @@ export class ProtobufTypes {
     if (map !== undefined) {
       return {
         keyType: map.key,
-        type: this.#requireType(map.value, scope),
+        type: this.#loadType(map.value, scope),
         id,
         options: fieldOptions,
       };
@@ -207,7 +207,7 @@ export class ProtobufTypes {
 
     const rule = label === undefined ? {} : { rule: label };
     return {
-      type: group === undefined ? this.#requireType(type, scope) : name,
+      type: group === undefined ? this.#loadType(type, scope) : name,
       id,
       options: fieldOptions,
       ...rule,
@@ -230,7 +230,7 @@ export class ProtobufTypes {
    * Adds the file of a type, and returns its full name. The library finds the types within groups
    * itself.
    */
-  #requireType(type: string, scope: string): string {
+  #loadType(type: string, scope: string): string {
     if (Object.hasOwn(protobuf.types.basic, type)) return type;
     const declaredType = this.#scope.resolveType(type, scope);
     if (declaredType === undefined) return type;

@@ -6,15 +6,15 @@ import protobuf from 'protobufjs/light.js';
 import { getErrorMessage } from '../../basics/thrown.ts';
 import type { Declarations, ProtoMessage, ProtoFile } from '../formats/protobuf/file.ts';
 import { parseProtoFile } from '../formats/protobuf/parser.ts';
-import type { RecordCodec, WholeSchema } from './codec.ts';
+import type { RecordCodec, SchemaWithReferences } from './codec.ts';
 import { formatAlternatives, parseRecordJson } from './mismatch.ts';
 import { buildProtobufExample } from './protobuf-example.ts';
-import { messageFromJson } from './protobuf-from-json.ts';
+import { parseMessageJson } from './protobuf-from-json.ts';
 import { ProtobufPrinter } from './protobuf-to-json.ts';
 import { ProtobufTypes } from './protobuf-types.ts';
 import { listMessageNames } from './record-names.ts';
 
-export function createProtobufCodec({ schema, references }: WholeSchema): RecordCodec {
+export function createProtobufCodec({ schema, references }: SchemaWithReferences): RecordCodec {
   const file = parseProtoFile(schema);
   const types = new ProtobufTypes(file, references);
 
@@ -28,7 +28,7 @@ export function createProtobufCodec({ schema, references }: WholeSchema): Record
     encode(text, message) {
       const indexes = message === undefined ? [0] : findMessageIndexes(file, message);
       const type = types.getMessageType(resolveMessageName(file, indexes));
-      const content = messageFromJson(types, type, parseRecordJson(text), '');
+      const content = parseMessageJson(types, type, parseRecordJson(text), '');
 
       const isFirstMessage = indexes.length === 1 && indexes[0] === 0;
       const writer = protobuf.Writer.create();
@@ -43,7 +43,7 @@ export function createProtobufCodec({ schema, references }: WholeSchema): Record
       return JSON.stringify(buildProtobufExample(type));
     },
 
-    jsonNames: () => types.listJsonNames(),
+    listJsonNames: () => types.listJsonNames(),
     messages: {
       names: listMessageNames(file),
       readName: (data) =>
@@ -57,7 +57,7 @@ export function createProtobufCodec({ schema, references }: WholeSchema): Record
  * file has a single message.
  */
 export function createProtobufMessageCodec(
-  { schema, references }: WholeSchema,
+  { schema, references }: SchemaWithReferences,
   name: string | undefined,
 ): RecordCodec {
   const file = parseProtoFile(schema);
@@ -75,11 +75,11 @@ export function createProtobufMessageCodec(
     decode: (data, { isReadable = false } = {}) =>
       new ProtobufPrinter(types, isReadable).printEncoded(type, data, ''),
     encode(text) {
-      const content = messageFromJson(types, type, parseRecordJson(text), '');
+      const content = parseMessageJson(types, type, parseRecordJson(text), '');
       return Uint8Array.from(type.encode(content).finish());
     },
     buildExample: () => JSON.stringify(buildProtobufExample(type)),
-    jsonNames: () => types.listJsonNames(),
+    listJsonNames: () => types.listJsonNames(),
   };
 }
 
@@ -87,7 +87,7 @@ export function createProtobufMessageCodec(
  * An import may be missing if the messages use none of its types, as with files that only declare
  * options.
  */
-function loadTypes(file: ProtoFile, references: WholeSchema['references']): ProtobufTypes {
+function loadTypes(file: ProtoFile, references: SchemaWithReferences['references']): ProtobufTypes {
   try {
     return new ProtobufTypes(file, references);
   } catch (error) {

@@ -35,7 +35,7 @@ export class RecordDecoder {
    * Returns undefined for records without a schema. The subjects of `topic` select the context of
    * ids.
    */
-  async decodeRecords(
+  async decoded(
     records: readonly DecodableRecord[],
     topic: string,
   ): Promise<readonly (DecodedRecord | undefined)[]> {

@@ -7,7 +7,7 @@ import { findSchemaById, findIdsByGuid } from '../schemas/look-ups.ts';
 import { collectTransitiveReferences } from '../schemas/parsing.ts';
 import { RegistryState } from '../state/registry-state.ts';
 import { SchemasTopic, type SchemasTopicOptions } from '../topic/schemas-topic.ts';
-import type { WholeSchema } from './codec.ts';
+import type { SchemaWithReferences } from './codec.ts';
 import { type PartValidationConfig, createSchemaCheck } from './schema-check.ts';
 
 export interface TopicValidationConfig {
@@ -57,7 +57,7 @@ export class RegistrySchemas {
     return contextAndId && this.#state.getIds(contextAndId.context).resolve(contextAndId.id);
   }
 
-  withReferences({ subject, schemaType, schema, references }: SchemaVersion): WholeSchema {
+  withReferences({ subject, schemaType, schema, references }: SchemaVersion): SchemaWithReferences {
     const versionsByName = collectTransitiveReferences(this.#state, subject, references);
     return {
       schemaType,

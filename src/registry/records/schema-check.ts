@@ -12,7 +12,7 @@ import { getSubjectContext, resolveRelativeSubject } from '../subject.ts';
 import { getRecordNames } from './record-names.ts';
 import {
   type RecordPart,
-  schemaHeaderName,
+  getSchemaIdHeaderName,
   parseSchemaIdHeader,
   parseSchemaIdPrefix,
 } from './schema-id.ts';
@@ -34,7 +34,7 @@ const STRATEGIES: Readonly<Record<string, SubjectNameStrategy>> = {
 };
 
 const MAX_LISTED_SUBJECTS = 3;
-const ID_BYTES = 5;
+const ID_PREFIX_BYTES = 5;
 
 export interface PartValidationConfig {
   readonly part: RecordPart;
@@ -81,7 +81,7 @@ class RecordPartCheck {
     this.#state = state;
     this.#topic = topic;
     this.#part = part;
-    this.#headerName = Buffer.from(schemaHeaderName(part));
+    this.#headerName = Buffer.from(getSchemaIdHeaderName(part));
 
     const className = strategy.slice(strategy.lastIndexOf('.') + 1);
     this.#deriveSubjects = STRATEGIES[className] as SubjectNameStrategy;
@@ -96,7 +96,7 @@ class RecordPartCheck {
     if (length < 0) return undefined;
 
     const header = record.headerCount === 0 ? undefined : record.findHeaderValue(this.#headerName);
-    const hasIdPrefix = !header && length >= ID_BYTES && bytes[position] === 0;
+    const hasIdPrefix = !header && length >= ID_PREFIX_BYTES && bytes[position] === 0;
     if (hasIdPrefix && this.acceptedIds.has(bytes.readInt32BE(position + 1))) return undefined;
 
     const data = bytes.subarray(position, position + length);
@@ -110,8 +110,8 @@ class RecordPartCheck {
 
   #findIdProblem(id: number | string): string | undefined {
     const allVersions = this.#findVersions(id, '');
-    const names = [...new Set(allVersions.flatMap(getRecordNames))];
-    const subjects = this.#deriveSubjects(this.#topic, this.#part, names);
+    const recordNames = [...new Set(allVersions.flatMap(getRecordNames))];
+    const subjects = this.#deriveSubjects(this.#topic, this.#part, recordNames);
 
     let deletedVersion: SchemaVersion | undefined;
     for (const subject of subjects) {

@@ -11,18 +11,18 @@ export interface SchemaIdAndData<T extends Uint8Array = Uint8Array> {
 export type RecordPart = 'key' | 'value';
 
 /** The header in which some serializers write the id, instead of before the data. */
-export const schemaHeaderName = (part: RecordPart): string => `__${part}_schema_id`;
+export const getSchemaIdHeaderName = (part: RecordPart): string => `__${part}_schema_id`;
 
-const ID_BYTES = 5;
-const GUID_BYTES = 17;
+const ID_PREFIX_BYTES = 5;
+const GUID_PREFIX_BYTES = 17;
 
 /** Serializers with a schema registry write a zero byte and the schema's id before the data. */
 export function parseSchemaIdPrefix<B extends ArrayBufferLike>(
   bytes: Uint8Array<B>,
 ): SchemaIdAndData<Uint8Array<B>> | undefined {
-  if (bytes.length < ID_BYTES || bytes[0] !== 0) return undefined;
+  if (bytes.length < ID_PREFIX_BYTES || bytes[0] !== 0) return undefined;
   const id = new DataView(bytes.buffer, bytes.byteOffset).getInt32(1);
-  return id > 0 ? { id, data: bytes.subarray(ID_BYTES) } : undefined;
+  return id > 0 ? { id, data: bytes.subarray(ID_PREFIX_BYTES) } : undefined;
 }
 
 /**
@@ -36,14 +36,15 @@ export function parseSchemaIdHeader(
   const headerAndData = new Uint8Array(header.length + bytes.length);
   headerAndData.set(header);
   headerAndData.set(bytes, header.length);
-  if (header[0] !== 1 || header.length < GUID_BYTES) return parseSchemaIdPrefix(headerAndData);
+  if (header[0] !== 1 || header.length < GUID_PREFIX_BYTES)
+    return parseSchemaIdPrefix(headerAndData);
 
-  const digits = [...header.subarray(1, GUID_BYTES)]
+  const digits = [...header.subarray(1, GUID_PREFIX_BYTES)]
     .map((byte) => byte.toString(16).padStart(2, '0'))
     .join('');
   return {
     id: digits.replace(/^(.{8})(.{4})(.{4})(.{4})/, '$1-$2-$3-$4-'),
-    data: headerAndData.subarray(GUID_BYTES),
+    data: headerAndData.subarray(GUID_PREFIX_BYTES),
   };
 }
 
@@ -55,7 +56,7 @@ export function findRecordSchemaId(
   const bytes = record[part];
   if (bytes === null) return undefined;
 
-  const name = schemaHeaderName(part);
+  const name = getSchemaIdHeaderName(part);
   const header = record.headers.findLast(({ key }) => key === name)?.value;
   return header ? parseSchemaIdHeader(header, bytes) : parseSchemaIdPrefix(bytes);
 }

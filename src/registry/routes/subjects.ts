@@ -72,17 +72,17 @@ export function parseSchemaRequest({ body, subject, canRead }: RouteRequest): Sc
 
 /** Clients store ids in 32 bits. */
 function readInt32Field({ body }: RouteRequest, name: 'id' | 'version'): number | undefined {
-  const number = asInteger(body[name]);
-  if (number !== undefined && number > 2 ** 31 - 1) {
-    throw new RegistryError(400, `The ${name} ${number} is larger than 2^31-1`);
+  const value = asInteger(body[name]);
+  if (value !== undefined && value > 2 ** 31 - 1) {
+    throw new RegistryError(400, `The ${name} ${value} is larger than 2^31-1`);
   }
-  return number;
+  return value;
 }
 
 export const shouldNormalize = ({ query, state, subject }: RouteRequest): boolean =>
   query.getBoolean('normalize') || getEffectiveConfig(state, subject).normalize === true;
 
-const requestsDeleted = (request: RouteRequest): boolean =>
+const shouldIncludeDeleted = (request: RouteRequest): boolean =>
   request.query.getBoolean('deleted') || request.query.getBoolean('deletedOnly');
 
 export const SUBJECT_ROUTES: readonly RegistryRoute[] = [
@@ -119,7 +119,7 @@ export const SUBJECT_ROUTES: readonly RegistryRoute[] = [
         const lookup = {
           subject,
           content,
-          normalize: shouldNormalize(request),
+          shouldNormalize: shouldNormalize(request),
           includesDeleted,
           config: getEffectiveConfig(state, subject),
         };
@@ -151,7 +151,7 @@ export const SUBJECT_ROUTES: readonly RegistryRoute[] = [
     requiredPermission: 'read',
     handle(request) {
       const { state, subject, query } = request;
-      if (!hasVersions(state, subject, requestsDeleted(request))) {
+      if (!hasVersions(state, subject, shouldIncludeDeleted(request))) {
         throw subjectNotFoundError(subject);
       }
 
@@ -181,7 +181,7 @@ export const SUBJECT_ROUTES: readonly RegistryRoute[] = [
       const registeredVersion = await registry.register({
         subject,
         content,
-        normalize: shouldNormalize(request),
+        shouldNormalize: shouldNormalize(request),
         force: query.getBoolean('force'),
         id: id === undefined || id < 0 ? undefined : id,
         version: readInt32Field(request, 'version') ?? 0,
@@ -260,13 +260,13 @@ export const SUBJECT_ROUTES: readonly RegistryRoute[] = [
         .filter(({ isDeleted }) => query.getBoolean('deleted') || !isDeleted);
 
       // An id is listed once for each context, because contexts number their schemas separately.
-      const ids = new Map(
+      const idByContextAndId = new Map(
         referrers.map((referrer) => [
           `${getSubjectContext(referrer.subject)} ${referrer.id}`,
           referrer.id,
         ]),
       );
-      return query.paginate([...ids.values()].toSorted((a, b) => a - b));
+      return query.paginate([...idByContextAndId.values()].toSorted((a, b) => a - b));
     },
   },
   {

@@ -35,12 +35,12 @@ export async function findSubjectIncompatibilities(
   const { candidate, config, versions } = comparison;
   const {
     compatibilityLevel = 'BACKWARD',
-    compatibilityGroup: group,
+    compatibilityGroup: groupPropertyName,
     validateFields = false,
   } = config;
 
   const groupOf = ({ metadata }: Pick<SchemaVersion, 'metadata'>): string | undefined =>
-    group === undefined ? undefined : metadata?.properties?.[group];
+    groupPropertyName === undefined ? undefined : metadata?.properties?.[groupPropertyName];
   const comparableVersions = versions.filter(
     (version) => groupOf(version) === groupOf(candidate.content),
   );

@@ -51,9 +51,9 @@ export function deleteVersion(
   // Records that were written with the schema may become unreadable, so it takes two requests to
   // remove it for good.
   if (!targetVersion.isDeleted) throw versionNotSoftDeletedError(subject, targetVersion.version);
-  const isLast = versions.length === 1;
+  const isOnlyVersion = versions.length === 1;
   return {
-    records: buildRemovalRecords(state, subject, [targetVersion], isLast),
+    records: buildRemovalRecords(state, subject, [targetVersion], isOnlyVersion),
     result: targetVersion.version,
   };
 }

@@ -126,7 +126,7 @@ export async function findMatchingVersion(
 export interface SchemaLookup {
   readonly subject: string;
   readonly content: SchemaContent;
-  readonly normalize: boolean;
+  readonly shouldNormalize: boolean;
   readonly includesDeleted: boolean;
   readonly config: RegistryConfig;
 }
@@ -140,7 +140,7 @@ export async function lookUpSchema(
   state: RegistryState,
   lookup: SchemaLookup,
 ): Promise<SchemaVersion | undefined> {
-  const { subject, content, normalize: shouldNormalize, includesDeleted, config } = lookup;
+  const { subject, content, shouldNormalize, includesDeleted, config } = lookup;
   const versions = state
     .getVersions(subject)
     .filter(({ isDeleted }) => includesDeleted || !isDeleted)

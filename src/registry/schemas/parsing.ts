@@ -19,7 +19,7 @@ import {
   SchemaWorker,
   type SchemaWorkResults,
 } from './schema-work.ts';
-import { SCHEMA_WORK } from './thread.ts';
+import { SCHEMA_WORK_MESSAGE_KIND } from './thread.ts';
 
 /** Kafka's default limit for a record is 1 MiB, so a larger schema could not be stored. */
 const MAX_SCHEMA_LENGTH = 1024 * 1024;
@@ -50,7 +50,7 @@ export class SchemaParser {
 
   constructor({ formats, clock, threads }: ParserOptions) {
     this.#inlineWorker = new SchemaWorker(formats);
-    this.#thread = threads && new WorkThread(SCHEMA_WORK, threads, clock);
+    this.#thread = threads && new WorkThread(SCHEMA_WORK_MESSAGE_KIND, threads, clock);
     this.#clock = clock;
   }
 
@@ -128,7 +128,7 @@ export class SchemaParser {
       );
     }
 
-    if ('invalid' in outcome) throw invalidSchemaError(outcome.invalid);
+    if ('invalidReason' in outcome) throw invalidSchemaError(outcome.invalidReason);
     if ('failure' in outcome) throw outcome.failure as Error;
     return outcome.result as SchemaWorkResults[K];
   }
@@ -175,7 +175,7 @@ function buildSource(
   }
 
   const key = `${type} ${options.isNew === true} ${text.length} ${hash.digest('base64')}`;
-  return { type, text, referenced: referencedSchemas, options, length, key };
+  return { type, text, referencedSchemas, options, length, key };
 }
 
 type Reference = SchemaContent['references'][number];
@@ -193,17 +193,17 @@ function resolveReference(
     );
   }
 
-  const target = resolveRelativeSubject(subject, reference.subject);
+  const targetSubject = resolveRelativeSubject(subject, reference.subject);
   const referencedVersion =
     version < 0
-      ? state.getVersions(target).findLast(({ isDeleted }) => !isDeleted)
-      : state.getVersion(target, version);
+      ? state.getVersions(targetSubject).findLast(({ isDeleted }) => !isDeleted)
+      : state.getVersion(targetSubject, version);
   if (referencedVersion !== undefined && !(isNew && referencedVersion.isDeleted)) {
     return referencedVersion;
   }
 
   throw invalidSchemaError(
-    `No schema reference found for subject "${target}" and version ${version}`,
+    `No schema reference found for subject "${targetSubject}" and version ${version}`,
   );
 }
 
@@ -215,9 +215,9 @@ export function collectTransitiveReferences(
 ): ReadonlyMap<string, SchemaVersion> {
   const versionsByName = new Map<string, SchemaVersion>();
   const seenNames = new Set<string>();
-  let length = 0;
+  let totalLength = 0;
 
-  const addReference = (parent: string, reference: Reference): void => {
+  const addReference = (parentSubject: string, reference: Reference): void => {
     if (seenNames.has(reference.name)) return;
     seenNames.add(reference.name);
     if (seenNames.size > MAX_REFERENCES) {
@@ -226,9 +226,9 @@ export function collectTransitiveReferences(
       );
     }
 
-    const version = resolveReference(state, parent, reference, false);
-    length += version.schema.length;
-    if (length > MAX_REFERENCED_LENGTH) {
+    const version = resolveReference(state, parentSubject, reference, false);
+    totalLength += version.schema.length;
+    if (totalLength > MAX_REFERENCED_LENGTH) {
       throw invalidSchemaError(
         `The schema refers to schemas with more than ${MAX_REFERENCED_LENGTH} characters in total`,
       );

@@ -35,7 +35,7 @@ export interface Registration {
   readonly id: number | undefined;
   /** 0: the next version, unless the schema is already registered. -1: the next version. */
   readonly version: number;
-  readonly normalize: boolean;
+  readonly shouldNormalize: boolean;
   /** Registers the schema even if it is incompatible. */
   readonly force: boolean;
 }
@@ -64,7 +64,7 @@ export async function findExistingRegistration(
   parser: SchemaParser,
   mismatchCache: MismatchCache,
 ): Promise<SchemaVersion | undefined> {
-  const { subject, content, id, version, normalize } = registration;
+  const { subject, content, id, version, shouldNormalize } = registration;
   if (content.schema.trim() === '' || hasDefaults(getEffectiveConfig(state, subject))) {
     return undefined;
   }
@@ -74,7 +74,7 @@ export async function findExistingRegistration(
   if (versionsToSearch.length === 0) return undefined;
 
   const parsedSchema = await parser.parse(state, subject, content);
-  const candidate = await buildCandidate(parser, state, subject, parsedSchema, normalize);
+  const candidate = await buildCandidate(parser, state, subject, parsedSchema, shouldNormalize);
   const match = await findMatchingVersion(
     candidate,
     versionsToSearch,
@@ -99,7 +99,7 @@ export async function planRegistration(
   parser: SchemaParser,
   mismatchCache: MismatchCache,
 ): Promise<RegistryChange<RegisteredVersion>> {
-  const { subject, normalize } = registration;
+  const { subject, shouldNormalize } = registration;
   const mode = requireRegistrable(state, subject, registration.id !== undefined);
   const config = getEffectiveConfig(state, subject);
   const allVersions = state.getVersions(subject);
@@ -121,7 +121,7 @@ export async function planRegistration(
     state,
     subject,
     parsedSchema,
-    normalize && !isImporting(mode),
+    shouldNormalize && !isImporting(mode),
   );
 
   const existingId = findExistingId(state, subject, candidate);

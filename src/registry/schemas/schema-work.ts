@@ -18,7 +18,7 @@ import type { SchemaFormat } from '../formats/format.ts';
 export interface SchemaSource {
   readonly type: string;
   readonly text: string;
-  readonly referenced: ReferencedSchemas;
+  readonly referencedSchemas: ReferencedSchemas;
   readonly options: ParseOptions;
   /** The length of all texts. */
   readonly length: number;
@@ -50,7 +50,7 @@ export interface SchemaWorkResults {
  */
 export type SchemaOutcome =
   | { readonly result: SchemaWorkResults[SchemaWork['kind']] }
-  | { readonly invalid: string }
+  | { readonly invalidReason: string }
   | { readonly failure: unknown };
 
 /** The maximum total length of the cached schemas, including the schemas to which they refer. */
@@ -91,7 +91,7 @@ export class SchemaWorker {
     try {
       return { result: this.#computeResult(work, hasWorkLimit) };
     } catch (error) {
-      if (error instanceof InvalidSchema) return { invalid: error.message };
+      if (error instanceof InvalidSchema) return { invalidReason: error.message };
       throw error;
     }
   }
@@ -140,11 +140,11 @@ export class SchemaWorker {
     return format;
   }
 
-  #parse({ type, text, referenced, options }: SchemaSource): ParsedSchema {
+  #parse({ type, text, referencedSchemas, options }: SchemaSource): ParsedSchema {
     const format = this.#requireFormat(type);
 
     try {
-      return format.parse(text, referenced, options);
+      return format.parse(text, referencedSchemas, options);
     } catch (error) {
       // Node.js throws a RangeError if the stack is exhausted.
       const isTooDeep = (error as Error).name === 'RangeError';

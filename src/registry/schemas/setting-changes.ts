@@ -88,9 +88,9 @@ export function changeMode(
   const mustClearScope =
     mode === 'IMPORT' && getEffectiveMode(state, subject) !== 'IMPORT' && !isForced;
   const value = mode === null ? null : JSON.stringify(omitUndefined({ subject, mode }));
-  const change = { key: serializeRecordKey({ keytype: 'MODE', subject }), value };
+  const modeRecord = { key: serializeRecordKey({ keytype: 'MODE', subject }), value };
   const clearRecords = mustClearScope ? buildClearRecords(state, subject ?? '') : [];
-  return { records: [...clearRecords, change], result: mode };
+  return { records: [...clearRecords, modeRecord], result: mode };
 }
 
 /**

@@ -4,17 +4,17 @@ import { serveWork } from '../../world/work-thread.ts';
 import type { SchemaOutcome, SchemaWork, SchemaWorker } from './schema-work.ts';
 
 /** The kind of messages to a worker thread that contain schemas. */
-export const SCHEMA_WORK = 'schemaWork';
+export const SCHEMA_WORK_MESSAGE_KIND = 'schemaWork';
 
 /**
  * The first schema loads the formats. An error does not end the thread, because other clients may
  * wait for their schemas.
  */
 export function serveSchemaWork(port: Port): void {
-  let worker: Promise<SchemaWorker> | undefined;
-  serveWork(port, SCHEMA_WORK, async (work: SchemaWork): Promise<SchemaOutcome> => {
-    worker ??= loadWorker();
-    const loadedWorker = await worker;
+  let workerPromise: Promise<SchemaWorker> | undefined;
+  serveWork(port, SCHEMA_WORK_MESSAGE_KIND, async (work: SchemaWork): Promise<SchemaOutcome> => {
+    workerPromise ??= loadWorker();
+    const loadedWorker = await workerPromise;
 
     try {
       return loadedWorker.run(work);

@@ -153,11 +153,11 @@ export class RegistryState {
   }
 
   #put(version: SchemaVersion): void {
-    const { subject, version: number } = version;
+    const { subject, version: versionNumber } = version;
     const versions = this.#versionsBySubject.get(subject) ?? new SubjectVersions();
-    const isInOrder = versions.has(number) || number > versions.highestVersion;
-    versions.set(number, version);
-    versions.highestVersion = Math.max(versions.highestVersion, number);
+    const isInOrder = versions.has(versionNumber) || versionNumber > versions.highestVersion;
+    versions.set(versionNumber, version);
+    versions.highestVersion = Math.max(versions.highestVersion, versionNumber);
 
     if (isInOrder) {
       this.#versionsBySubject.set(subject, versions);
@@ -178,7 +178,7 @@ export class RegistryState {
 
   /** Removes a version from all indexes. `isRemovedForGood`: false if another value replaces it. */
   #remove(version: SchemaVersion, isRemovedForGood: boolean): void {
-    const { subject, version: number } = version;
+    const { subject, version: versionNumber } = version;
     this.#getOrCreateIds(getSubjectContext(subject)).remove(version);
     for (const reference of version.references) {
       const versionKey = toVersionKey(subject, reference);
@@ -189,7 +189,7 @@ export class RegistryState {
 
     if (!isRemovedForGood) return;
     const versions = this.#versionsBySubject.get(subject);
-    versions?.delete(number);
+    versions?.delete(versionNumber);
     if (versions?.size === 0) this.#versionsBySubject.delete(subject);
   }
 

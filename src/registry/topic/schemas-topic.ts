@@ -136,7 +136,7 @@ export class SchemasTopic {
    */
   async open(): Promise<void> {
     await this.catchUp();
-    if (!this.#writer.isCurrent) await this.#takeOver();
+    if (!this.#writer.isActiveWriter) await this.#takeOver();
     this.#endOffsetAtOpen = this.#nextOffset;
   }
 
@@ -156,7 +156,7 @@ export class SchemasTopic {
     for (let attempt = 1; ; attempt++) {
       const { record, state } = this.#writer.takeOver();
       await this.#produce([record], state);
-      if (this.#writer.isCurrent) return;
+      if (this.#writer.isActiveWriter) return;
       await this.backOff(attempt);
     }
   }
@@ -270,16 +270,16 @@ export class SchemasTopic {
     let expectedBatch = log === undefined ? this.#lastBatch : undefined;
     let isAtEnd = false;
     while (!isAtEnd) {
-      const data = await this.#fetch(expectedBatch?.baseOffset ?? this.#nextOffset);
-      if (data.errorCode === ErrorCode.OFFSET_OUT_OF_RANGE) {
+      const fetchedPartition = await this.#fetch(expectedBatch?.baseOffset ?? this.#nextOffset);
+      if (fetchedPartition.errorCode === ErrorCode.OFFSET_OUT_OF_RANGE) {
         this.#restart(await this.#fetchStartOffset());
-      } else if (data.logStartOffset > this.#startOffset) {
-        this.#restart(data.logStartOffset);
-      } else if (expectedBatch !== undefined && !beginsWith(data, expectedBatch)) {
+      } else if (fetchedPartition.logStartOffset > this.#startOffset) {
+        this.#restart(fetchedPartition.logStartOffset);
+      } else if (expectedBatch !== undefined && !beginsWith(fetchedPartition, expectedBatch)) {
         this.#restart(this.#startOffset);
       } else {
-        const batchCount = await this.#apply(data);
-        isAtEnd = batchCount === 0 || this.#nextOffset >= data.highWatermark;
+        const batchCount = await this.#apply(fetchedPartition);
+        isAtEnd = batchCount === 0 || this.#nextOffset >= fetchedPartition.highWatermark;
       }
       expectedBatch = undefined;
     }
@@ -318,7 +318,7 @@ export class SchemasTopic {
   /** Returns the number of batches. */
   async #apply({ batches }: FetchedPartition): Promise<number> {
     const { clock } = this.#options.kafka;
-    const pacer = new ClockTimeSlicer(clock, { areItemsLarge: true });
+    const timeSlicer = new ClockTimeSlicer(clock, { areItemsLarge: true });
 
     for (const batch of batches) {
       const records = batch.isControl ? [] : decodeBatchRecords(batch);
@@ -331,7 +331,7 @@ export class SchemasTopic {
 
       this.#nextOffset = Math.max(this.#nextOffset, batch.lastOffset + 1);
       this.#lastBatch = { baseOffset: batch.baseOffset, crc: batch.crc };
-      if (pacer.shouldYield()) await pacer.yieldToEventLoop();
+      if (timeSlicer.shouldYield()) await timeSlicer.yieldToEventLoop();
     }
 
     return batches.length;

@@ -74,7 +74,7 @@ export class TopicWriter {
     return this.#currentWriter !== undefined;
   }
 
-  get isCurrent(): boolean {
+  get isActiveWriter(): boolean {
     return this.#name !== undefined && this.#currentWriter?.name === this.#name;
   }
 
@@ -113,7 +113,7 @@ export class TopicWriter {
    * Returns the producer state for the next batch; undefined if another registry has taken over.
    */
   reserveSequences(recordCount: number): ProducerState | undefined {
-    if (!this.isCurrent || this.#currentWriter === undefined) return undefined;
+    if (!this.isActiveWriter || this.#currentWriter === undefined) return undefined;
 
     const { producerId, producerEpoch } = this.#currentWriter;
     const baseSequence = this.#nextSequence;

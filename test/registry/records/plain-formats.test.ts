@@ -225,7 +225,7 @@ describe('a filter on Protobuf', () => {
     const ofRegistry = await loadSchemaCodec({ schemaType: 'PROTOBUF', schema: PROTO, references: [] });
     for (const one of [ofRegistry, await codec('gzip:a.proto#Order', PROTO)]) {
       const where = (text: string): boolean =>
-        createMessagePredicate({ where: text })({ ...message, jsonNames: { value: one.jsonNames?.() } });
+        createMessagePredicate({ where: text })({ ...message, jsonNames: { value: one.listJsonNames?.() } });
       expect(where('value.order_id == 7 && value.orderId == 7')).to.equal(true);
       expect(where('value.order_lines[0].article_name == "ball"')).to.equal(true);
       expect(where('key.order_id == 7')).to.equal(false);

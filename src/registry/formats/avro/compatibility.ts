@@ -47,7 +47,7 @@ interface SchemaLocation {
 
 /** Without this limit, comparing schemas with exponentially many combinations could take hours. */
 const MAX_PAIRS = 1_000_000;
-const WORK_LIMIT_PAIRS = 2000;
+const MAX_PAIRS_WITH_WORK_LIMIT = 2000;
 const MAX_NESTED_PAIRS = 500;
 
 /** The same difference may appear once for each path to it. Their number can grow exponentially. */
@@ -80,7 +80,8 @@ class Comparison {
     const cachedDifferences = resultsByWriter.get(writer);
     if (cachedDifferences !== undefined) return cachedDifferences;
 
-    if (this.#hasWorkLimit && this.#pairCount > WORK_LIMIT_PAIRS) throw new LongComparison();
+    if (this.#hasWorkLimit && this.#pairCount > MAX_PAIRS_WITH_WORK_LIMIT)
+      throw new LongComparison();
     this.#pairCount++;
     if (this.#pairCount > MAX_PAIRS || this.#depth > MAX_NESTED_PAIRS) {
       throw new Error('the schemas are too complex to be compared');
@@ -237,13 +238,13 @@ const namesMatch = (reader: NamedType, writer: NamedType): boolean =>
 const toAliasKey = (alias: AvroName): string => `alias ${toFullName(alias)}`;
 
 function indexBranchesByName(union: UnionType): ReadonlyMap<string, readonly AvroType[]> {
-  const branches = new Map<string, AvroType[]>();
+  const branchesByName = new Map<string, AvroType[]>();
   for (const branch of union.branches.filter(isNamed)) {
     for (const key of [branch.name.simpleName, ...branch.aliases.map(toAliasKey)]) {
-      appendToMultiMap(branches, key, branch);
+      appendToMultiMap(branchesByName, key, branch);
     }
   }
-  return branches;
+  return branchesByName;
 }
 
 function findNameMismatch(

@@ -242,24 +242,28 @@ class Parser {
   }
 
   #parseRecord(json: JsonObject, namespace: string | undefined, isError: boolean): NamedType {
-    const naming = this.#parseNameAndDoc(json, namespace);
+    const nameAttributes = this.#parseNameAttributes(json, namespace);
     const rawFields = json.get('fields');
     if (!isArray(rawFields)) {
       throw new InvalidSchema(`Record has no fields: ${formatJsonExcerpt(json)}`);
     }
 
-    const fields = rawFields.map((rawField) => this.#parseField(rawField, naming.name.namespace));
+    const fields = rawFields.map((rawField) =>
+      this.#parseField(rawField, nameAttributes.name.namespace),
+    );
     const seenNames = new Set<string>();
     for (const { name } of fields) {
       if (seenNames.has(name)) {
-        throw new InvalidSchema(`Duplicate field ${name} in record ${toFullName(naming.name)}`);
+        throw new InvalidSchema(
+          `Duplicate field ${name} in record ${toFullName(nameAttributes.name)}`,
+        );
       }
       seenNames.add(name);
     }
 
     return this.#defineType({
       kind: 'record',
-      ...naming,
+      ...nameAttributes,
       isError,
       fields,
       props: extractProps(json, RESERVED_IN_SCHEMAS),
@@ -298,7 +302,7 @@ class Parser {
   }
 
   #parseEnum(json: JsonObject, namespace: string | undefined): NamedType {
-    const naming = this.#parseNameAndDoc(json, namespace);
+    const nameAttributes = this.#parseNameAttributes(json, namespace);
     const symbols = json.get('symbols');
     if (!isArray(symbols)) {
       throw new InvalidSchema(`Enum has no symbols: ${formatJsonExcerpt(json)}`);
@@ -322,7 +326,7 @@ class Parser {
 
     return this.#defineType({
       kind: 'enum',
-      ...naming,
+      ...nameAttributes,
       symbols: [...seenNames],
       default: defaultValue,
       props: extractProps(json, RESERVED_IN_ENUMS),
@@ -330,7 +334,7 @@ class Parser {
   }
 
   #parseFixed(json: JsonObject, namespace: string | undefined): NamedType {
-    const naming = this.#parseNameAndDoc(json, namespace);
+    const nameAttributes = this.#parseNameAttributes(json, namespace);
     const size = json.get('size');
     const sizeBytes = size instanceof JsonNumber && size.isInteger ? Number(size.text) : -1;
     if (sizeBytes < 0 || sizeBytes > MAX_FIXED_SIZE) {
@@ -339,13 +343,13 @@ class Parser {
 
     return this.#defineType({
       kind: 'fixed',
-      ...naming,
+      ...nameAttributes,
       size: sizeBytes,
       props: extractProps(json, RESERVED_IN_SCHEMAS),
     });
   }
 
-  #parseNameAndDoc(
+  #parseNameAttributes(
     json: JsonObject,
     namespace: string | undefined,
   ): Pick<NamedType, 'name' | 'doc' | 'aliases'> {

@@ -149,14 +149,15 @@ class Printer {
   }
 
   #printField(field: AvroField, namespace: string | undefined, depth: number): string {
-    const value =
+    const defaultValue =
       field.default === undefined
         ? undefined
         : this.#style.mapDefaultValue(field.default, field.type);
 
     const name = printString(field.name);
     const type = this.printType(field.type, namespace, depth);
-    const defaultMember = value === undefined ? '' : `,"default":${this.#printJson(value)}`;
+    const defaultMember =
+      defaultValue === undefined ? '' : `,"default":${this.#printJson(defaultValue)}`;
     const order = field.order === 'ascending' ? '' : `,"order":"${field.order}"`;
     const aliases = printAliases(this.#style.isSorted ? field.aliases.toSorted() : field.aliases);
     const doc = printStringMember('doc', field.doc);

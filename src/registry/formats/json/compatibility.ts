@@ -6,7 +6,7 @@
 import { getOrAdd } from '../../../basics/map-entries.ts';
 import { isLargePattern, type Re2Pattern, compileRe2Pattern } from '../../../wire/re2-pattern.ts';
 import { type ComparisonOptions, LongComparison } from '../format.ts';
-import { mapOrder, sortLikeJavaHashSet } from '../set-order.ts';
+import { sortNamesLikeJavaHashMap, sortLikeJavaHashSet } from '../set-order.ts';
 import {
   type Difference,
   createDifference,
@@ -26,7 +26,7 @@ import type {
 type Differences = readonly Difference[];
 type DifferencesByPair = Map<JsonSchema, Map<JsonSchema, Differences>>;
 
-interface Budget {
+interface StepBudget {
   remainingSteps: number;
   readonly hasWorkLimit: boolean;
 }
@@ -38,7 +38,10 @@ export function findJsonSchemaDifferences(
   hasWorkLimit = false,
 ): Differences {
   const permittedTypes = policy === 'LENIENT' ? PERMITTED_IF_LENIENT : new Set<DifferenceType>();
-  const budget = { remainingSteps: hasWorkLimit ? WORK_LIMIT_STEPS : MAX_STEPS, hasWorkLimit };
+  const budget = {
+    remainingSteps: hasWorkLimit ? MAX_STEPS_WITH_WORK_LIMIT : MAX_STEPS,
+    hasWorkLimit,
+  };
   let incompatiblePairs: DifferencesByPair = new Map();
 
   // In a recursive schema, a pair is assumed to be compatible while it is compared. If that was
@@ -57,9 +60,9 @@ export function findJsonSchemaDifferences(
 
 /** Without this limit, comparing schemas with exponentially many combinations could take hours. */
 const MAX_STEPS = 2_000_000;
-const WORK_LIMIT_STEPS = 5000;
-const STEPS_FOR_PAIR = 10;
-const STEPS_FOR_PATTERN = 20;
+const MAX_STEPS_WITH_WORK_LIMIT = 5000;
+const STEPS_PER_PAIR = 10;
+const STEPS_PER_PATTERN = 20;
 const MAX_NESTED_PAIRS = 500;
 
 /** The same difference may appear once for each path to it. Their number can grow exponentially. */
@@ -71,7 +74,7 @@ const countPairs = (pairs: DifferencesByPair): number =>
 class Comparison {
   readonly #permittedTypes: ReadonlySet<DifferenceType>;
   readonly #incompatiblePairs: DifferencesByPair;
-  readonly #budget: Budget;
+  readonly #budget: StepBudget;
   readonly #resultsByPair: DifferencesByPair = new Map();
   readonly #pairsInProgress = new Map<JsonSchema, Set<JsonSchema>>();
   readonly #patterns = new PatternCache();
@@ -81,7 +84,7 @@ class Comparison {
   constructor(
     permittedTypes: ReadonlySet<DifferenceType>,
     incompatiblePairs: DifferencesByPair,
-    budget: Budget,
+    budget: StepBudget,
   ) {
     this.#permittedTypes = permittedTypes;
     this.#incompatiblePairs = incompatiblePairs;
@@ -112,7 +115,7 @@ class Comparison {
       return earlierDifferences ?? [];
     }
 
-    this.#spendSteps(STEPS_FOR_PAIR);
+    this.#spendSteps(STEPS_PER_PAIR);
     writersInProgress.add(writer);
     this.#depth++;
     const differences = this.#findDifferences(reader, writer).filter(
@@ -231,7 +234,7 @@ class Comparison {
 
   #compareObjects(reader: ObjectSchema, writer: ObjectSchema): Differences {
     const writerNames = [...writer.properties.keys()];
-    const newlyRequiredNames = mapOrder(writerNames).filter((name) => {
+    const newlyRequiredNames = sortNamesLikeJavaHashMap(writerNames).filter((name) => {
       const property = reader.properties.get(name);
       return (
         property !== undefined &&
@@ -332,7 +335,7 @@ class Comparison {
   /** The schema of properties that are not listed, if the object allows only some. */
   #findUnlistedPropertySchema(name: string, schema: ObjectSchema): JsonSchema | undefined {
     for (const [pattern, property] of schema.patternProperties) {
-      this.#spendSteps(STEPS_FOR_PATTERN);
+      this.#spendSteps(STEPS_PER_PATTERN);
       if (this.#patterns.matches(pattern, name)) return property;
     }
     return findAdditionalSchema(schema);

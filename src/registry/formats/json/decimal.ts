@@ -19,19 +19,22 @@ export function isMultiple(number: JsonNumber, divisor: JsonNumber): boolean {
 
 /** Returns -1, 0 or 1. */
 export function compareNumbers(leftNumber: JsonNumber, rightNumber: JsonNumber): number {
-  const a = parseDecimal(leftNumber);
-  const b = parseDecimal(rightNumber);
-  const sign = signOf(a.digits);
-  if (sign === 0 || sign !== signOf(b.digits)) return Math.sign(sign - signOf(b.digits));
+  const leftDecimal = parseDecimal(leftNumber);
+  const rightDecimal = parseDecimal(rightNumber);
+  const sign = signOf(leftDecimal.digits);
+  if (sign === 0 || sign !== signOf(rightDecimal.digits))
+    return Math.sign(sign - signOf(rightDecimal.digits));
 
   // Comparing magnitudes first avoids computing a huge power of ten for a number such as 1e999999.
   const magnitudeDifference =
-    String(a.digits).length + a.exponent - (String(b.digits).length + b.exponent);
+    String(leftDecimal.digits).length +
+    leftDecimal.exponent -
+    (String(rightDecimal.digits).length + rightDecimal.exponent);
   if (magnitudeDifference !== 0) return sign * Math.sign(magnitudeDifference);
 
-  const exponent = Math.min(a.exponent, b.exponent);
-  const scaledLeft = a.digits * 10n ** BigInt(a.exponent - exponent);
-  const scaledRight = b.digits * 10n ** BigInt(b.exponent - exponent);
+  const exponent = Math.min(leftDecimal.exponent, rightDecimal.exponent);
+  const scaledLeft = leftDecimal.digits * 10n ** BigInt(leftDecimal.exponent - exponent);
+  const scaledRight = rightDecimal.digits * 10n ** BigInt(rightDecimal.exponent - exponent);
   return signOf(scaledLeft - scaledRight);
 }
 

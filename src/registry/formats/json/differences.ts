@@ -41,7 +41,7 @@ const describeUncoveredAddition: DifferenceDescriber = (path, reader, writer) =>
 
 const describeNothing: DifferenceDescriber = () => '';
 
-const DESCRIPTIONS = {
+const DESCRIBER_BY_TYPE = {
   ADDITIONAL_ITEMS_NARROWED: describeFewerElements,
   ADDITIONAL_ITEMS_REMOVED: describeMissingKeyword,
   ADDITIONAL_PROPERTIES_NARROWED: describeFewerElements,
@@ -108,7 +108,7 @@ const DESCRIPTIONS = {
   UNIQUE_ITEMS_ADDED: describeMissingKeyword,
 } satisfies Readonly<Record<string, DifferenceDescriber>>;
 
-export type DifferenceType = keyof typeof DESCRIPTIONS;
+export type DifferenceType = keyof typeof DESCRIBER_BY_TYPE;
 
 /**
  * Differences that LENIENT permits. It assumes that producers have not used the names of new
@@ -139,6 +139,6 @@ export const describeDifference = (
   { type, path }: Difference,
   { reader, writer }: ComparisonOptions,
 ): string => {
-  const description = DESCRIPTIONS[type](`#/${path}`, reader, writer);
+  const description = DESCRIBER_BY_TYPE[type](`#/${path}`, reader, writer);
   return `{errorType:"${type}", description:"${description}'}`;
 };

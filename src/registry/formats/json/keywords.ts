@@ -79,10 +79,10 @@ export function readIntegerKeyword(source: RawSchema, keyword: string): number |
 
 export const createWrongTypeError = (
   path: string,
-  expected: string,
+  expectedType: string,
   actualValue: Json,
 ): InvalidSchema =>
-  new InvalidSchema(`${path}: expected ${expected}, found ${getJsonTypeName(actualValue)}`);
+  new InvalidSchema(`${path}: expected ${expectedType}, found ${getJsonTypeName(actualValue)}`);
 
 export function getJsonTypeName(json: Json): string {
   if (json === null) return 'NULL';

@@ -6,25 +6,25 @@ import type { NumberSchema, StringSchema } from './model.ts';
 type LimitKind = 'CONTAINS' | 'ITEMS' | 'LENGTH' | 'PROPERTIES';
 
 export function compareMaximum(
-  reader: number | undefined,
-  writer: number | undefined,
+  readerLimit: number | undefined,
+  writerLimit: number | undefined,
   type: `MAX_${LimitKind}` | 'EXCLUSIVE_MAXIMUM' | 'MAXIMUM',
   path: string,
 ): readonly Difference[] {
-  if (reader === undefined) return [];
-  if (writer === undefined) return [createDifference(`${type}_ADDED`, path)];
-  return reader < writer ? [createDifference(`${type}_DECREASED`, path)] : [];
+  if (readerLimit === undefined) return [];
+  if (writerLimit === undefined) return [createDifference(`${type}_ADDED`, path)];
+  return readerLimit < writerLimit ? [createDifference(`${type}_DECREASED`, path)] : [];
 }
 
 export function compareMinimum(
-  reader: number | undefined,
-  writer: number | undefined,
+  readerLimit: number | undefined,
+  writerLimit: number | undefined,
   type: `MIN_${LimitKind}` | 'EXCLUSIVE_MINIMUM' | 'MINIMUM',
   path: string,
 ): readonly Difference[] {
-  if (reader === undefined) return [];
-  if (writer === undefined) return [createDifference(`${type}_ADDED`, path)];
-  return reader > writer ? [createDifference(`${type}_INCREASED`, path)] : [];
+  if (readerLimit === undefined) return [];
+  if (writerLimit === undefined) return [createDifference(`${type}_ADDED`, path)];
+  return readerLimit > writerLimit ? [createDifference(`${type}_INCREASED`, path)] : [];
 }
 
 export function compareStrings(reader: StringSchema, writer: StringSchema): readonly Difference[] {

@@ -100,11 +100,11 @@ class Loader {
   readonly #documents: SchemaDocuments;
   readonly #schemaByJson = new Map<Json, JsonSchema>();
   readonly #pendingReferences: {
-    readonly value: string;
+    readonly uri: string;
     readonly scope: DocumentScope;
     readonly resolve: (targetSchema: ScopedSchema | undefined) => void;
   }[] = [];
-  readonly #keys = new SchemaKeyCache();
+  readonly #keyCache = new SchemaKeyCache();
 
   constructor(documents: SchemaDocuments) {
     this.#documents = documents;
@@ -114,7 +114,7 @@ class Loader {
     // Loading the target of a reference can add more references.
     let reference = this.#pendingReferences.pop();
     while (reference !== undefined) {
-      reference.resolve(this.#documents.resolveReference(reference.value, reference.scope));
+      reference.resolve(this.#documents.resolveReference(reference.uri, reference.scope));
       reference = this.#pendingReferences.pop();
     }
   }
@@ -131,7 +131,7 @@ class Loader {
     }
     if (!isObject(json)) throw createWrongTypeError(path, 'a schema', json);
 
-    const getKey = (): string => this.#keys.getKey(json);
+    const getKey = (): string => this.#keyCache.getKey(json);
     const source: SchemaSource = {
       json,
       scope: this.#documents.enterScope(json, outerScope),
@@ -195,7 +195,7 @@ class Loader {
     ];
   }
 
-  #loadReference(value: string, { scope, path, commonFields }: SchemaSource): JsonSchema {
+  #loadReference(uri: string, { scope, path, commonFields }: SchemaSource): JsonSchema {
     let target: JsonSchema = createPlainSchema('any', commonFields);
     const resolve = (targetSchema: ScopedSchema | undefined): void => {
       if (targetSchema !== undefined) {
@@ -203,7 +203,7 @@ class Loader {
       }
     };
 
-    this.#pendingReferences.push({ value, scope, resolve });
+    this.#pendingReferences.push({ uri, scope, resolve });
     return { kind: 'reference', getTarget: () => target, ...commonFields };
   }
 

@@ -30,21 +30,22 @@ export function countMaximumMatching<T>(
     }
   }
 
-  const indexesWithoutPartner = unmatchedIndexes.filter((index) => !findPartner(index));
+  const indexesWithoutPartner = unmatchedIndexes.filter((index) => !tryAssignPartner(index));
   return items.length - indexesWithoutPartner.length;
 
   /** Searches breadth-first for a partner that is free, or whose item can take another one. */
-  function findPartner(startIndex: number): boolean {
+  function tryAssignPartner(startIndex: number): boolean {
     const claimantByPartner = new Map<number, number>();
     const queue = [startIndex];
 
     for (const index of queue) {
-      for (const [candidate, partner] of partners.entries()) {
-        if (claimantByPartner.has(candidate) || !canPair(items[index] as T, partner)) continue;
-        claimantByPartner.set(candidate, index);
+      for (const [candidateIndex, partner] of partners.entries()) {
+        if (claimantByPartner.has(candidateIndex) || !canPair(items[index] as T, partner)) continue;
+        claimantByPartner.set(candidateIndex, index);
 
-        const currentItem = itemByPartner.get(candidate);
-        if (currentItem === undefined) return reassign(candidate, claimantByPartner, startIndex);
+        const currentItem = itemByPartner.get(candidateIndex);
+        if (currentItem === undefined)
+          return reassignPartners(candidateIndex, claimantByPartner, startIndex);
         queue.push(currentItem);
       }
     }
@@ -53,7 +54,7 @@ export function countMaximumMatching<T>(
   }
 
   /** Follows the search back to its start, and gives each item the partner that it claimed. */
-  function reassign(
+  function reassignPartners(
     freePartner: number,
     claimantByPartner: ReadonlyMap<number, number>,
     startIndex: number,

@@ -98,8 +98,8 @@ export interface ProtoEnum {
 
 export interface Method {
   readonly name: string;
-  readonly input: string;
-  readonly output: string;
+  readonly inputType: string;
+  readonly outputType: string;
   readonly isInputStreamed: boolean;
   readonly isOutputStreamed: boolean;
   readonly options: readonly ProtoOption[];

@@ -105,7 +105,7 @@ export function decodeDescriptor(bytes: Buffer, types: TypeScope): ProtoFile {
 
   const file = new DecodedDescriptor(decodeMessage(bytes, type, types));
   const syntax = file.getString('syntax');
-  const name = file.getString('package');
+  const packageName = file.getString('package');
   const publicIndexes = new Set(file.getNumbers('public_dependency'));
   const weakIndexes = new Set(file.getNumbers('weak_dependency'));
   const imports = file.getStrings('dependency');
@@ -113,7 +113,7 @@ export function decodeDescriptor(bytes: Buffer, types: TypeScope): ProtoFile {
   const reader = new DescriptorReader(syntax === 'proto3');
   return {
     ...(syntax === 'proto2' || syntax === 'proto3' ? { syntax } : {}),
-    ...(name === '' ? {} : { package: name }),
+    ...(packageName === '' ? {} : { package: packageName }),
     imports: imports.filter((_, index) => !publicIndexes.has(index) && !weakIndexes.has(index)),
     publicImports: imports.filter((_, index) => publicIndexes.has(index)),
     optionImports: [],
@@ -239,8 +239,8 @@ const readService = (descriptor: DecodedDescriptor): Service => ({
   options: descriptor.options,
   methods: descriptor.mapChildren('method', (method) => ({
     name: method.getString('name'),
-    input: method.getString('input_type'),
-    output: method.getString('output_type'),
+    inputType: method.getString('input_type'),
+    outputType: method.getString('output_type'),
     isInputStreamed: method.getBoolean('client_streaming'),
     isOutputStreamed: method.getBoolean('server_streaming'),
     options: method.options,

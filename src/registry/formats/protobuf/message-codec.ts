@@ -213,23 +213,23 @@ function decodeField(
   types: TypeScope,
   depth: number,
 ): ProtoValue[] {
-  const { type: name } = scopedField.field;
-  if (name === 'string') return [encodedField.text];
-  if (name === 'bytes') return [encodedField.bytes.toString('latin1')];
+  const { type: typeName } = scopedField.field;
+  if (typeName === 'string') return [encodedField.text];
+  if (typeName === 'bytes') return [encodedField.bytes.toString('latin1')];
 
   const type = resolveMessageType(scopedField, types);
   if (type?.message !== undefined) {
     return [decodeMessage(encodedField.bytes, type, types, depth + 1)];
   }
 
-  if (name === 'double') return [{ word: String(encodedField.double) }];
+  if (typeName === 'double') return [{ word: String(encodedField.double) }];
   return encodedField.varints.map((value) => {
-    if (name === 'bool') return { word: String(value !== 0n) };
+    if (typeName === 'bool') return { word: String(value !== 0n) };
 
-    const number = name.startsWith('uint') ? value : BigInt.asIntN(64, value);
-    const constant = type?.enum?.constants.find(
+    const number = typeName.startsWith('uint') ? value : BigInt.asIntN(64, value);
+    const constantName = type?.enum?.constants.find(
       (candidate) => BigInt(candidate.number) === number,
     )?.name;
-    return { word: constant ?? String(number) };
+    return { word: constantName ?? String(number) };
   });
 }

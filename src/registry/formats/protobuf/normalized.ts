@@ -218,8 +218,8 @@ function getRangeStart(value: number | NumberRange | string | undefined): number
 function normalizeService(service: Service, scopeName: string, types: TypeScope): Service {
   const methods = service.methods.map((method) => ({
     ...method,
-    input: `.${resolveType(method.input, scopeName, types).name}`,
-    output: `.${resolveType(method.output, scopeName, types).name}`,
+    inputType: `.${resolveType(method.inputType, scopeName, types).name}`,
+    outputType: `.${resolveType(method.outputType, scopeName, types).name}`,
     options: normalizeOptions(method.options, scopeName, types),
   }));
 

@@ -64,7 +64,7 @@ function mergeFieldValues(
 
   const scopedField = type === undefined ? undefined : findFieldByName(name, type, types);
   if (scopedField === undefined || scopedField.field.label === 'repeated') {
-    return unionValues(values);
+    return mergeDistinctValues(values);
   }
   return values.every(isMap)
     ? mergeMessages(values, resolveMessageType(scopedField, types), types)
@@ -72,7 +72,7 @@ function mergeFieldValues(
 }
 
 /** Like Confluent's registry, leaves out repeated values. */
-function unionValues(values: readonly ProtoValue[]): ProtoValue {
+function mergeDistinctValues(values: readonly ProtoValue[]): ProtoValue {
   const flatValues = values.flatMap((value) =>
     Array.isArray(value) ? (value as readonly ProtoValue[]) : [value],
   );

@@ -77,8 +77,8 @@ class Parser {
       }
     }
 
-    requireUnique(scanner, [...file.messages, ...file.enums]);
-    requireUnique(scanner, file.services);
+    requireUniqueNames(scanner, [...file.messages, ...file.enums]);
+    requireUniqueNames(scanner, file.services);
     return file;
   }
 
@@ -253,15 +253,15 @@ class Parser {
   }
 
   #parseExtend(depth: number): ExtendBlock {
-    const extend: Mutable<ExtendBlock> = {
+    const extendBlock: Mutable<ExtendBlock> = {
       name: this.#scanner.readFullName('the name of a message'),
       fields: [],
     };
 
     this.#parseBlock(() =>
-      extend.fields.push(this.#parseField(this.#scanner.readWord('a field'), depth)),
+      extendBlock.fields.push(this.#parseField(this.#scanner.readWord('a field'), depth)),
     );
-    return extend;
+    return extendBlock;
   }
 
   #parseReserved(): ReservedStatement {
@@ -358,8 +358,8 @@ class Parser {
     return {
       name,
       options,
-      input: input.type,
-      output: output.type,
+      inputType: input.type,
+      outputType: output.type,
       isInputStreamed: input.isStream,
       isOutputStreamed: output.isStream,
     };
@@ -378,7 +378,7 @@ class Parser {
   }
 }
 
-function requireUnique(
+function requireUniqueNames(
   scanner: ProtoScanner,
   declarations: readonly { readonly name: string }[],
 ): void {

@@ -24,11 +24,11 @@ import {
 type Lines = readonly string[];
 
 export function printProtoFile(file: ProtoFile): string {
-  const { syntax, edition, package: name } = file;
+  const { syntax, edition, package: packageName } = file;
   const header = [
     ...(syntax === undefined ? [] : [`syntax = "${syntax}";`]),
     ...(edition === undefined ? [] : [`edition = "${edition}";`]),
-    ...(name === undefined ? [] : [`package ${name};`]),
+    ...(packageName === undefined ? [] : [`package ${packageName};`]),
   ];
 
   const sections = [
@@ -63,7 +63,7 @@ function printBlock(header: string, sections: readonly Lines[]): string[] {
 }
 
 /** Puts text before the first line and after the last one. */
-function wrapLines(prefix: string, lines: Lines, suffix: string): string[] {
+function surroundLines(prefix: string, lines: Lines, suffix: string): string[] {
   const wrappedLines = [...lines];
   wrappedLines[0] = `${prefix}${wrappedLines[0] ?? ''}`;
   wrappedLines[wrappedLines.length - 1] = `${wrappedLines.at(-1) ?? ''}${suffix}`;
@@ -108,7 +108,7 @@ function printField({ label, type, name, number, options, group }: ProtoField): 
   const lines = withOptions(header, options);
 
   return group === undefined
-    ? wrapLines('', lines, ';')
+    ? surroundLines('', lines, ';')
     : [...lines.slice(0, -1), ...printMessageBody(lines.at(-1) ?? '', group)];
 }
 
@@ -122,7 +122,7 @@ function printReserved({ values, areUnquoted = false }: ReservedStatement): stri
 
 function printExtensionRanges({ values, options }: ExtensionRanges): string[] {
   const ranges = values.map(printRange).join(', ');
-  return wrapLines('', withOptions(`extensions ${ranges}`, options), ';');
+  return surroundLines('', withOptions(`extensions ${ranges}`, options), ';');
 }
 
 function printRange(value: number | NumberRange): string {
@@ -137,7 +137,11 @@ const printEnum = ({ visibility, name, reserved, options, constants }: ProtoEnum
       ...reserved.map(printReserved),
       ...options.flatMap(printOptionStatement),
       ...constants.flatMap((constant) =>
-        wrapLines('', withOptions(`${constant.name} = ${constant.number}`, constant.options), ';'),
+        surroundLines(
+          '',
+          withOptions(`${constant.name} = ${constant.number}`, constant.options),
+          ';',
+        ),
       ),
     ],
   ]);
@@ -150,8 +154,8 @@ const printService = ({ name, options, methods }: Service): string[] =>
 
 function printMethod({
   name,
-  input,
-  output,
+  inputType,
+  outputType,
   isInputStreamed,
   isOutputStreamed,
   options,
@@ -159,41 +163,43 @@ function printMethod({
   const printRpcType = (name: string, isStreamed: boolean): string =>
     `(${isStreamed ? 'stream ' : ''}${name})`;
 
-  const requestType = printRpcType(input, isInputStreamed);
-  const responseType = printRpcType(output, isOutputStreamed);
+  const requestType = printRpcType(inputType, isInputStreamed);
+  const responseType = printRpcType(outputType, isOutputStreamed);
   const header = `rpc ${name} ${requestType} returns ${responseType}`;
   if (options.length === 0) return [`${header};`];
 
   const block = printBlock(header, [options.flatMap(printOptionStatement)]);
-  return wrapLines('', block, ';');
+  return surroundLines('', block, ';');
 }
 
 const printOptionStatement = (option: ProtoOption): string[] =>
-  wrapLines('option ', printOption(option), ';');
+  surroundLines('option ', printOption(option), ';');
 
 const withOptions = (header: string, options: readonly ProtoOption[]): string[] =>
   options.length === 0
     ? [header]
-    : wrapLines(`${header} `, printList(options.map(printOption)), '');
+    : surroundLines(`${header} `, printList(options.map(printOption)), '');
 
 function printOption({ path, value }: ProtoOption): string[] {
   const name = path.map((part) => (part.isExtension ? `(${part.name})` : part.name)).join('.');
   const valueLines = Array.isArray(value)
     ? printList(value.map(printValueLines))
     : printValueLines(value);
-  return wrapLines(`${name} = `, valueLines, '');
+  return surroundLines(`${name} = `, valueLines, '');
 }
 
 /** A single item stays on the line of its brackets. */
 function printList(items: readonly Lines[]): string[] {
   return items.length === 1
-    ? wrapLines('[', items[0] ?? [], ']')
+    ? surroundLines('[', items[0] ?? [], ']')
     : ['[', ...separateWithCommas(items), ']'];
 }
 
 const separateWithCommas = (items: readonly Lines[]): string[] =>
   indent(
-    items.flatMap((lines, index) => (index < items.length - 1 ? wrapLines('', lines, ',') : lines)),
+    items.flatMap((lines, index) =>
+      index < items.length - 1 ? surroundLines('', lines, ',') : lines,
+    ),
   );
 
 export function printValueLines(value: ProtoValue): string[] {
@@ -206,7 +212,7 @@ export function printValueLines(value: ProtoValue): string[] {
 
   const entries = [...(value as ReadonlyMap<string, ProtoValue>)];
   const fields = entries.map(([name, fieldValue]) =>
-    wrapLines(`${name}: `, printValueLines(fieldValue), ''),
+    surroundLines(`${name}: `, printValueLines(fieldValue), ''),
   );
   return ['{', ...separateWithCommas(fields), '}'];
 }

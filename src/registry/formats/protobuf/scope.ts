@@ -85,9 +85,9 @@ export class TypeScope {
   }
 
   /** The extensions of a message in these files. */
-  listExtensions(message: string): DeclaredExtension[] {
+  listExtensions(messageName: string): DeclaredExtension[] {
     return [...this.#extensionsByName.values()].filter(
-      ({ extendee, scope }) => this.resolveType(extendee, scope)?.name === message,
+      ({ extendee, scope }) => this.resolveType(extendee, scope)?.name === messageName,
     );
   }
 

@@ -267,8 +267,8 @@ class DescriptorBuilder {
       method: methods.map((method) =>
         toMessageFields({
           name: method.name,
-          input_type: resolveTypeName(method.input),
-          output_type: resolveTypeName(method.output),
+          input_type: resolveTypeName(method.inputType),
+          output_type: resolveTypeName(method.outputType),
           options: this.#buildOptions('MethodOptions', method.options, scopeName),
           client_streaming: method.isInputStreamed,
           server_streaming: method.isOutputStreamed,

@@ -1,5 +1,5 @@
 /** The codec for each format of data that names no schema. */
-import type { RecordCodec, WholeSchema } from '../codec.ts';
+import type { RecordCodec, SchemaWithReferences } from '../codec.ts';
 import type { DataFormat, WrapperName } from './data-format.ts';
 
 /** Loads only the code for this format. Rejects if the format's schema cannot be used. */
@@ -51,8 +51,8 @@ async function wrapCodec(wrapper: WrapperName, innerCodec: RecordCodec): Promise
 
 function toResolvedSchema(
   { file, schema, references = [] }: DataFormat,
-  schemaType: WholeSchema['schemaType'],
-): WholeSchema {
+  schemaType: SchemaWithReferences['schemaType'],
+): SchemaWithReferences {
   if (schema === undefined) throw new Error(`the content of ${file ?? 'the schema'} is missing`);
   return { schemaType, schema, references };
 }

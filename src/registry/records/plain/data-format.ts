@@ -3,7 +3,7 @@
  * such as `time-window:long`.
  */
 import { findClosestName } from '../../../basics/nearest-name.ts';
-import type { WholeSchema } from '../codec.ts';
+import type { SchemaWithReferences } from '../codec.ts';
 
 const NUMBER_FORMAT_NAMES = ['long', 'integer', 'short', 'double', 'float'] as const;
 
@@ -37,7 +37,7 @@ export interface DataFormat {
   /** The content of `file`, which is not part of the format's text. */
   readonly schema?: string | undefined;
   /** The files that `file` imports. */
-  readonly references?: WholeSchema['references'] | undefined;
+  readonly references?: SchemaWithReferences['references'] | undefined;
 }
 
 const MAX_WRAPPERS = 3;

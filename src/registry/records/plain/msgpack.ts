@@ -256,11 +256,12 @@ function parseTaggedValue(tag: string, content: Json, path: string): Uint8Array 
   }
 
   const [type, data] = requirePair(content, '[TYPE, BASE64]', path);
-  const number = type instanceof JsonNumber && type.isInteger ? Number(type.text) : Number.NaN;
-  if (!(number >= -128 && number <= 127)) {
+  const extensionType =
+    type instanceof JsonNumber && type.isInteger ? Number(type.text) : Number.NaN;
+  if (!(extensionType >= -128 && extensionType <= 127)) {
     throw createMismatchError(path, 'a type from -128 to 127', type);
   }
-  return new ExtData(number, parseBinary(data, path));
+  return new ExtData(extensionType, parseBinary(data, path));
 }
 
 function requirePair(json: Json, expected: string, path: string): readonly [Json, Json] {

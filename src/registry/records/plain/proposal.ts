@@ -106,10 +106,12 @@ function guessWindowedFormat(samples: Samples): DataFormat | undefined {
 function guessStructuredFormat(samples: Samples): DataFormat['name'] | undefined {
   if (samples.every(isMessagePackMap)) return 'msgpack';
 
-  const counts = samples.map(countProtobufFields);
-  const total = counts.reduce((sum, count) => sum + count, 0);
+  const fieldCounts = samples.map(countProtobufFields);
+  const totalFields = fieldCounts.reduce((sum, count) => sum + count, 0);
   const isLikelyProtobuf =
-    !counts.includes(0) && total >= MIN_PROTOBUF_FIELDS && total > counts.length;
+    !fieldCounts.includes(0) &&
+    totalFields >= MIN_PROTOBUF_FIELDS &&
+    totalFields > fieldCounts.length;
   return isLikelyProtobuf ? 'raw-protobuf' : undefined;
 }
 
@@ -118,11 +120,11 @@ function isMessagePackMap(bytes: Uint8Array): boolean {
   const [typeByte = 0] = bytes;
   if (typeByte !== 0xde && (typeByte <= 0x80 || typeByte > 0x8f)) return false;
 
-  const start = typeByte === 0xde ? 4 : 2;
-  const length = (bytes[start - 1] ?? 0) - 0xa0;
-  if (length < 1 || length > 31 || bytes.length <= start + length) return false;
+  const keyStart = typeByte === 0xde ? 4 : 2;
+  const keyLength = (bytes[keyStart - 1] ?? 0) - 0xa0;
+  if (keyLength < 1 || keyLength > 31 || bytes.length <= keyStart + keyLength) return false;
 
-  const firstKey = String.fromCharCode(...bytes.subarray(start, start + length));
+  const firstKey = String.fromCharCode(...bytes.subarray(keyStart, keyStart + keyLength));
   return /^[\w$@.-]+$/.test(firstKey);
 }
 

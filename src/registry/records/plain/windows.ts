@@ -17,8 +17,8 @@ import type { WrapperName } from './data-format.ts';
 
 type WindowMember = 'start' | 'end' | 'sequence';
 
-interface Layout {
-  readonly size: number;
+interface WindowLayout {
+  readonly sizeBytes: number;
   /** The position of each member after the key, in the order of the JSON. */
   readonly members: readonly (readonly [WindowMember, number])[];
 }
@@ -26,17 +26,17 @@ interface Layout {
 /**
  * The end of a time window is not stored, because the application knows the size of its windows.
  */
-const LAYOUTS: Readonly<Record<Exclude<WrapperName, 'gzip'>, Layout>> = {
-  'time-window': { size: 8, members: [['start', 0]] },
+const LAYOUTS: Readonly<Record<Exclude<WrapperName, 'gzip'>, WindowLayout>> = {
+  'time-window': { sizeBytes: 8, members: [['start', 0]] },
   'session-window': {
-    size: 16,
+    sizeBytes: 16,
     members: [
       ['start', 8],
       ['end', 0],
     ],
   },
   'window-store': {
-    size: 12,
+    sizeBytes: 12,
     members: [
       ['start', 0],
       ['sequence', 8],
@@ -55,19 +55,19 @@ const MAX_SEQUENCE = 0x7fff_ffffn;
 type Window = Partial<Record<WindowMember, bigint>>;
 
 export function createWindowCodec(name: keyof typeof LAYOUTS, keyCodec: RecordCodec): RecordCodec {
-  const { size, members } = LAYOUTS[name];
-  const names = ['key', ...members.map(([member]) => member)];
+  const { sizeBytes, members } = LAYOUTS[name];
+  const memberNames = ['key', ...members.map(([member]) => member)];
 
   return {
     decode(data, options) {
-      if (data.length < size) {
+      if (data.length < sizeBytes) {
         const actualSize = formatCountWithNoun(data.length, 'byte');
-        throw new Error(`the data has ${actualSize}, but the window alone has ${size}`);
+        throw new Error(`the data has ${actualSize}, but the window alone has ${sizeBytes}`);
       }
 
-      const view = new DataView(data.buffer, data.byteOffset + data.length - size, size);
+      const view = new DataView(data.buffer, data.byteOffset + data.length - sizeBytes, sizeBytes);
       const window: Window = {};
-      const texts = members.map(([member, position]) => {
+      const memberTexts = members.map(([member, position]) => {
         const value =
           member === 'sequence' ? BigInt(view.getInt32(position)) : view.getBigInt64(position);
         window[member] = value;
@@ -80,23 +80,26 @@ export function createWindowCodec(name: keyof typeof LAYOUTS, keyCodec: RecordCo
       });
       validateWindow(window);
 
-      const keyText = withKeyErrorPath(() => keyCodec.decode(data.subarray(0, -size), options));
-      return `{"key":${keyText},${texts.join(',')}}`;
+      const keyText = withKeyErrorPath(() =>
+        keyCodec.decode(data.subarray(0, -sizeBytes), options),
+      );
+      return `{"key":${keyText},${memberTexts.join(',')}}`;
     },
 
     encode(text) {
       const json = parseRecordJson(text);
       if (!isObject(json)) {
-        throw createMismatchError('', `an object with ${names.join(', ')}`, json);
+        throw createMismatchError('', `an object with ${memberNames.join(', ')}`, json);
       }
 
-      const unknownName = [...json.keys()].find((memberName) => !names.includes(memberName));
-      if (unknownName !== undefined) throw createUnknownFieldError('', unknownName, name, names);
-      const missingName = names.find((memberName) => !json.has(memberName));
+      const unknownName = [...json.keys()].find((memberName) => !memberNames.includes(memberName));
+      if (unknownName !== undefined)
+        throw createUnknownFieldError('', unknownName, name, memberNames);
+      const missingName = memberNames.find((memberName) => !json.has(memberName));
       if (missingName !== undefined) throw createPathError(missingName, 'is missing');
 
       const key = withKeyErrorPath(() => keyCodec.encode(printJson(json.get('key') ?? null)));
-      const data = new Uint8Array(key.length + size);
+      const data = new Uint8Array(key.length + sizeBytes);
       data.set(key);
 
       const view = new DataView(data.buffer, key.length);
