@@ -8,7 +8,7 @@ const NESTED = 100;
 /** The number of resource names that are checked in turn. */
 const NAMES = 1000;
 const ASKED = 50_000;
-const SILENT = { isAt: () => false, info: () => undefined, debug: () => undefined };
+const SILENT = { isLevelEnabled: () => false, info: () => undefined, debug: () => undefined };
 
 const alice: Requester = {
   principal: { type: 'User', name: 'alice' },

@@ -9,7 +9,7 @@ import { type AddressRangeMatcher, parseAddressRange } from '../wire/address-ran
 export interface IndexedAcl extends Acl {
   readonly isDeny: boolean;
   /** Set if the host is an address range (KIP-1276). */
-  readonly range: AddressRangeMatcher | undefined;
+  readonly matchesAddress: AddressRangeMatcher | undefined;
 }
 
 /** The ACLs of one resource pattern, by `toAclKey`. */
@@ -24,7 +24,7 @@ export function toIndexedAcl(acl: Acl): IndexedAcl {
   return {
     ...acl,
     isDeny: acl.permissionType === PermissionType.DENY,
-    range: acl.host.includes(ADDRESS_RANGE_KEY) ? parseHostRange(acl) : undefined,
+    matchesAddress: acl.host.includes(ADDRESS_RANGE_KEY) ? parseHostRange(acl) : undefined,
   };
 }
 

@@ -40,7 +40,7 @@ import {
  * at TRACE.
  */
 export interface AuditLog {
-  isAt(level: 'INFO' | 'DEBUG' | 'TRACE'): boolean;
+  isLevelEnabled(level: 'INFO' | 'DEBUG' | 'TRACE'): boolean;
   info(message: string): void;
   debug(message: string): void;
 }
@@ -49,12 +49,13 @@ export interface AuthorizerOptions extends AuthorizerSettings {
   readonly log: AuditLog;
 }
 
-type Rule = IndexedAcl | 'SuperUser' | 'DefaultAllow' | 'DefaultDeny';
+type AuthorizationRule = IndexedAcl | 'SuperUser' | 'DefaultAllow' | 'DefaultDeny';
 
-const isAllowed = (rule: Rule): boolean =>
+const isAllowed = (rule: AuthorizationRule): boolean =>
   typeof rule === 'string' ? rule !== 'DefaultDeny' : !rule.isDeny;
 
-const aclOf = (rule: Rule): Acl | undefined => (typeof rule === 'string' ? undefined : rule);
+const aclOf = (rule: AuthorizationRule): Acl | undefined =>
+  typeof rule === 'string' ? undefined : rule;
 
 const shouldReportDenial = (auditContext: AuthorizationLogContext | undefined): boolean =>
   auditContext?.kind === undefined || auditContext.kind === 'unlogged';
@@ -65,7 +66,10 @@ const { READ, WRITE, DELETE, ALTER, DESCRIBE, DESCRIBE_CONFIGS, ALTER_CONFIGS } 
  * For each operation, the other operations that include it: an ALLOW for one of them also allows
  * the operation.
  */
-const IMPLIED_BY: ReadonlyMap<number, ReadonlySet<number>> = new Map<number, ReadonlySet<number>>([
+const IMPLYING_OPERATIONS: ReadonlyMap<number, ReadonlySet<number>> = new Map<
+  number,
+  ReadonlySet<number>
+>([
   [DESCRIBE, new Set([READ, WRITE, DELETE, ALTER])],
   [DESCRIBE_CONFIGS, new Set([ALTER_CONFIGS])],
 ]);
@@ -85,7 +89,7 @@ export class StandardAuthorizer {
   readonly #aclsById = new Map<string, IndexedAcl>();
   readonly #indexByResourceType = new Map<number, AclIndex>();
   /** Cached decisions for resource names that match many patterns. Cleared when an ACL changes. */
-  readonly #decisionCache = new Map<string, Rule>();
+  readonly #decisionCache = new Map<string, AuthorizationRule>();
   /** Cached for each requester. A requester object lives as long as its connection. */
   readonly #identities = new WeakMap<Requester, AclIdentity>();
   #onDenial: ((denial: AuthorizationDenial) => void) | undefined;
@@ -143,7 +147,7 @@ export class StandardAuthorizer {
       }
 
       const level = selectLogLevel(isGranted, auditContext?.kind);
-      if (!log.isAt(level)) continue;
+      if (!log.isLevelEnabled(level)) continue;
 
       const count = names.reduce((sum, otherName) => (otherName === name ? sum + 1 : sum), 0);
       const resourceTypeName = toPascalCase(findEnumName(ResourceType, resourceType));
@@ -169,10 +173,10 @@ export class StandardAuthorizer {
     resourceType: ResourceType,
     auditContext?: AuthorizationLogContext,
   ): boolean {
-    if (this.#allowsAny(requester, operation, resourceType, auditContext)) return true;
+    if (this.#hasAllowedResource(requester, operation, resourceType, auditContext)) return true;
 
     const identity = this.#getIdentity(requester);
-    const denyAcl = aclOf(this.#findRule(identity, operation, resourceType, ANY_NAME));
+    const denyAcl = aclOf(this.#findRule(identity, operation, resourceType, PROBE_RESOURCE_NAME));
     if (shouldReportDenial(auditContext)) {
       this.#onDenial?.({
         requester,
@@ -187,7 +191,7 @@ export class StandardAuthorizer {
   }
 
   /** An ALLOW does not count if a DENY applies to the same name or to a prefix of it. */
-  #allowsAny(
+  #hasAllowedResource(
     requester: Requester,
     operation: AclOperation,
     resourceType: ResourceType,
@@ -198,7 +202,7 @@ export class StandardAuthorizer {
       requester,
       operation,
       resourceType,
-      [ANY_NAME],
+      [PROBE_RESOURCE_NAME],
       filterContext,
     );
     if (allowedNames.size > 0) return true;
@@ -212,7 +216,7 @@ export class StandardAuthorizer {
     for (const key of identity.keys) {
       for (const acl of index.getAcls(key)) {
         if (acl.operation !== operation && acl.operation !== ALL_OPERATIONS) continue;
-        if (acl.range?.(identity.host) === false) continue;
+        if (acl.matchesAddress?.(identity.host) === false) continue;
 
         if (!acl.isDeny) allowAcls.push(acl);
         else if (isWildcard(acl)) return false;
@@ -244,7 +248,7 @@ export class StandardAuthorizer {
     operation: AclOperation,
     resourceType: ResourceType,
     name: string,
-  ): Rule {
+  ): AuthorizationRule {
     const { superUsers, allowsWithoutAcl } = this.#options;
     if (superUsers.has(identity.principal)) return 'SuperUser';
 
@@ -279,7 +283,7 @@ function evaluatePatterns(
   keys: readonly string[],
   host: string,
   operation: AclOperation,
-): Rule {
+): AuthorizationRule {
   let matchedAcl: IndexedAcl | undefined;
   for (const acls of patterns) {
     matchedAcl = findMatchingAcl(acls, keys, host, operation) ?? matchedAcl;
@@ -293,7 +297,7 @@ function evaluatePatterns(
 /**
  * Apache Kafka checks this name first, to find out whether the operation is allowed for every name.
  */
-const ANY_NAME = 'hardcode';
+const PROBE_RESOURCE_NAME = 'hardcode';
 
 /**
  * Returns the first matching DENY; if there is none, the last matching ALLOW. Apache Kafka logs the
@@ -313,7 +317,7 @@ function findMatchingAcl(
     if (aclsWithKey === undefined) continue;
 
     for (const acl of aclsWithKey) {
-      if (!coversOperation(acl, operation) || acl.range?.(host) === false) continue;
+      if (!coversOperation(acl, operation) || acl.matchesAddress?.(host) === false) continue;
 
       if (acl.isDeny) {
         if (denyAcl === undefined || compareAcls(acl, denyAcl) < 0) denyAcl = acl;
@@ -328,7 +332,7 @@ function findMatchingAcl(
 
 function coversOperation(acl: IndexedAcl, operation: AclOperation): boolean {
   if (acl.operation === operation || acl.operation === ALL_OPERATIONS) return true;
-  return !acl.isDeny && IMPLIED_BY.get(operation)?.has(acl.operation) === true;
+  return !acl.isDeny && IMPLYING_OPERATIONS.get(operation)?.has(acl.operation) === true;
 }
 
 const isWildcard = ({ patternType, resourceName }: Acl): boolean =>
@@ -356,7 +360,7 @@ function selectLogLevel(
   return kind === undefined ? 'INFO' : 'TRACE';
 }
 
-function formatRule(rule: Rule): string {
+function formatRule(rule: AuthorizationRule): string {
   if (typeof rule === 'string') return rule;
 
   const fields = {

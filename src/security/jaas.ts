@@ -29,7 +29,7 @@ const CONTROL_FLAGS: ReadonlySet<string> = new Set([
  * Parses the value of `sasl.jaas.config`. Error messages start with `origin`. Throws SettingsError.
  */
 export function parseJaasModule(text: string, origin: string): JaasModule {
-  const parser = new Parser(text, origin);
+  const parser = new JaasParser(text, origin);
   const module = parser.parseModule();
   if (!parser.isAtEnd) {
     parser.fail('there is more than one login module, or a ; in a value without quotes');
@@ -40,7 +40,7 @@ export function parseJaasModule(text: string, origin: string): JaasModule {
 /** Parses a JAAS file (`java.security.auth.login.config`). Throws SettingsError. */
 export function parseJaasSections(text: string, origin: string): JaasSections {
   const sections = new Map<string, readonly JaasModule[]>();
-  const parser = new Parser(text, origin);
+  const parser = new JaasParser(text, origin);
 
   while (!parser.isAtEnd) {
     const name = parser.readText('the name of a section, such as KafkaServer');
@@ -57,7 +57,7 @@ export function parseJaasSections(text: string, origin: string): JaasSections {
   return sections;
 }
 
-class Parser {
+class JaasParser {
   readonly #tokens: readonly JaasToken[];
   readonly #origin: string;
   /** Whether the text contains a no-break space, which Java treats as a letter. */
@@ -129,8 +129,8 @@ class Parser {
    * that value.
    */
   #parseOption(options: Map<string, string>, lastOptionName: string): string {
-    const [key, equals, value] = this.#tokens.slice(this.#index, this.#index + 3);
-    if (key?.kind !== 'text' || equals?.kind !== 'sign' || equals.text !== '=') {
+    const [key, equalsSign, value] = this.#tokens.slice(this.#index, this.#index + 3);
+    if (key?.kind !== 'text' || equalsSign?.kind !== 'sign' || equalsSign.text !== '=') {
       this.fail(
         `what follows ${lastOptionName} is not an option (name="value"); put the value of ${lastOptionName} into quotes, and a ; after the last option`,
       );

@@ -21,8 +21,8 @@ import {
 import type { StoreEntry } from './stores/entries.ts';
 
 export interface AllowedKeyStoreChanges {
-  readonly allowsSubjects: boolean;
-  readonly allowsHosts: boolean;
+  readonly allowsSubjectChanges: boolean;
+  readonly allowsHostChanges: boolean;
 }
 
 /** Returns Kafka's error message, or undefined if the change is allowed. */
@@ -31,7 +31,7 @@ export function findKeyStoreChangeProblem(
   newEntries: readonly StoreEntry[],
   allowedChanges: AllowedKeyStoreChanges,
 ): string | undefined {
-  if (allowedChanges.allowsSubjects && allowedChanges.allowsHosts) return undefined;
+  if (allowedChanges.allowsSubjectChanges && allowedChanges.allowsHostChanges) return undefined;
   if (existingEntries.length !== newEntries.length) {
     return `Keystore entries do not match, existing store contains ${existingEntries.length} entries, new store contains ${newEntries.length} entries`;
   }
@@ -41,9 +41,11 @@ export function findKeyStoreChangeProblem(
     return newEntry === undefined ? [] : [[entry, newEntry] as const];
   });
 
-  const subjectMismatch = allowedChanges.allowsSubjects ? undefined : findSubjectMismatch(pairs);
+  const subjectMismatch = allowedChanges.allowsSubjectChanges
+    ? undefined
+    : findSubjectMismatch(pairs);
   if (subjectMismatch !== undefined) return subjectMismatch;
-  return allowedChanges.allowsHosts ? undefined : findHostMismatch(pairs);
+  return allowedChanges.allowsHostChanges ? undefined : findHostMismatch(pairs);
 }
 
 type EntryPairs = readonly (readonly [existing: StoreEntry, next: StoreEntry])[];

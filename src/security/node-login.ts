@@ -48,12 +48,12 @@ export function createNodeLogin(
 
   const login = { username, password };
   const hashBits = SCRAM_MECHANISM_PATTERN.exec(mechanism)?.[1] ?? '';
-  const hash = `sha${hashBits}`;
+  const hashName = `sha${hashBits}`;
   return {
     mechanism,
     createResponder: () =>
       isScram
-        ? createScramResponder(hash, login, random.bytes(NONCE_BYTES).toString('base64url'))
+        ? createScramResponder(hashName, login, random.bytes(NONCE_BYTES).toString('base64url'))
         : createPlainResponder(login),
   };
 }

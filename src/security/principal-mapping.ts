@@ -9,7 +9,7 @@ const RULE_LIST_PATTERN = new RegExp(String.raw`\s*(${RULE_PATTERN})\s*(?:,\s*|$
 const SINGLE_RULE_PATTERN = new RegExp(`^(?:${RULE_PATTERN})`);
 
 /** Returns undefined if the rule does not match. */
-type Rule = (name: string) => string | undefined;
+type MappingRule = (name: string) => string | undefined;
 
 /**
  * Throws SettingsError. The returned function throws if no rule matches: the client is then
@@ -33,7 +33,7 @@ export function createPrincipalMapper(text: string): (distinguishedName: string)
 }
 
 /** Returns undefined if the rule is empty. */
-function parseRule(text: string): Rule | undefined {
+function parseRule(text: string): MappingRule | undefined {
   const [matchedText = '', defaultKeyword, pattern, replacement = '', caseFlag] =
     SINGLE_RULE_PATTERN.exec(text) ?? [];
   if (matchedText.length < text.length) {
@@ -94,10 +94,10 @@ interface Match {
  * groups if any.
  */
 function toMatch(replacerArgs: readonly unknown[]): Match {
-  const end = replacerArgs.findIndex((argument) => typeof argument === 'number');
+  const positionIndex = replacerArgs.findIndex((argument) => typeof argument === 'number');
   return {
-    groups: replacerArgs.slice(0, end) as (string | undefined)[],
-    namedGroups: (replacerArgs[end + 2] ?? {}) as Record<string, string | undefined>,
+    groups: replacerArgs.slice(0, positionIndex) as (string | undefined)[],
+    namedGroups: (replacerArgs[positionIndex + 2] ?? {}) as Record<string, string | undefined>,
   };
 }
 

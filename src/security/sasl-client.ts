@@ -18,8 +18,8 @@ interface Login {
 export type SaslResponder = (challenge: Buffer) => Buffer | undefined;
 
 export function createPlainResponder({ username, password }: Login): SaslResponder {
-  const tokens = [Buffer.from(`\0${username}\0${password}`)];
-  return () => tokens.shift();
+  const unsentMessages = [Buffer.from(`\0${username}\0${password}`)];
+  return () => unsentMessages.shift();
 }
 
 const GS2_HEADER = 'n,,';
@@ -32,7 +32,7 @@ export function createBearerResponder(
   const pairs = [['auth', `Bearer ${token}`], ...extensions].map(
     ([name, value]) => `${name}=${value}\u0001`,
   );
-  const tokens = [Buffer.from(`${GS2_HEADER}\u0001${pairs.join('')}\u0001`)];
+  const unsentMessages = [Buffer.from(`${GS2_HEADER}\u0001${pairs.join('')}\u0001`)];
 
   return (challenge) => {
     if (challenge.length > 0) {
@@ -40,7 +40,7 @@ export function createBearerResponder(
         `authentication failed, the broker rejected the token: ${challenge.toString()}`,
       );
     }
-    return tokens.shift();
+    return unsentMessages.shift();
   };
 }
 

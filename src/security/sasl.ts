@@ -79,10 +79,10 @@ function setUpMechanism(
   resources: SaslResources,
 ): OfferedMechanism {
   if (setup === undefined) {
-    const isSet = [...settings.explicit().keys()].some((name) =>
+    const isSetExplicitly = [...settings.explicit().keys()].some((name) =>
       name.endsWith(ENABLED_MECHANISMS_CONFIG),
     );
-    const origin = isSet
+    const origin = isSetExplicitly
       ? ENABLED_MECHANISMS_CONFIG
       : `the default of ${ENABLED_MECHANISMS_CONFIG}`;
     throw new SettingsError(
@@ -91,12 +91,12 @@ function setUpMechanism(
   }
 
   const resolvedSettings = readMechanismSettings(settings, listenerName, mechanism, resources);
-  const maxReauth = resolvedSettings.getConfig(MAX_REAUTH_CONFIG) ?? '0';
-  if (!/^[+-]?\d+$/.test(maxReauth.trim())) {
+  const maxReauthText = resolvedSettings.getConfig(MAX_REAUTH_CONFIG) ?? '0';
+  if (!/^[+-]?\d+$/.test(maxReauthText.trim())) {
     throw new SettingsError(
-      `Invalid value ${maxReauth} for configuration ${MAX_REAUTH_CONFIG}: Not a number of type LONG`,
+      `Invalid value ${maxReauthText} for configuration ${MAX_REAUTH_CONFIG}: Not a number of type LONG`,
     );
   }
 
-  return { beginExchange: setup(resolvedSettings), maxReauthMs: Number(maxReauth) };
+  return { beginExchange: setup(resolvedSettings), maxReauthMs: Number(maxReauthText) };
 }

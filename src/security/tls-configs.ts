@@ -170,9 +170,9 @@ function loadStore(
 ): KeyStoreContents | undefined {
   const inlineConfig = INLINE_CONFIG_BY_KIND[kind];
   const locationConfig = `ssl.${kind}.location` as const;
-  const text = configs.optional(inlineConfig);
+  const inlineText = configs.optional(inlineConfig);
   const path = configs.optional(locationConfig);
-  if (text !== null && path !== null) {
+  if (inlineText !== null && path !== null) {
     throw new TlsConfigError(
       configs.resolveName(inlineConfig),
       null,
@@ -183,7 +183,7 @@ function loadStore(
   const isKeyStore = kind === 'keystore';
   const chain = isKeyStore ? configs.optional(CHAIN_CONFIG) : null;
   const hasChain = chain !== null;
-  const hasInlineText = text !== null;
+  const hasInlineText = inlineText !== null;
   if (isKeyStore && hasChain !== hasInlineText) {
     const presentConfig = hasChain ? CHAIN_CONFIG : inlineConfig;
     const missingConfig = hasChain ? inlineConfig : CHAIN_CONFIG;
@@ -201,7 +201,9 @@ function loadStore(
   const keyPassword = isKeyStore ? (configs.optional('ssl.key.password') ?? undefined) : undefined;
   try {
     const bytes =
-      text === null ? files.readFile(path ?? '') : Buffer.from(`${chain ?? ''}\n${text}`);
+      inlineText === null
+        ? files.readFile(path ?? '')
+        : Buffer.from(`${chain ?? ''}\n${inlineText}`);
     const contents = readStore(bytes, { storePassword, keyPassword }, isKeyStore);
     if (!isKeyStore && contents.trustedCertificates.length === 0) {
       throw new StoreProblem('has no certificate to trust');
@@ -214,7 +216,7 @@ function loadStore(
     }
 
     if (!(error instanceof StoreProblem)) throw error;
-    const { message, secret: passwordKind } = error;
+    const { message, passwordKind } = error;
     if (passwordKind === undefined) throw new TlsConfigError(...source, message);
 
     // Without a password of their own, keys are decrypted with that of the store.

@@ -48,8 +48,8 @@ export class ListenerTls {
     const configs = createListenerConfigReader(settings, listenerName);
     this.#mapPrincipal = createPrincipalMapper(configs.string('ssl.principal.mapping.rules'));
     this.#allowedChanges = {
-      allowsSubjects: configs.boolean('ssl.allow.dn.changes'),
-      allowsHosts: configs.boolean('ssl.allow.san.changes'),
+      allowsSubjectChanges: configs.boolean('ssl.allow.dn.changes'),
+      allowsHostChanges: configs.boolean('ssl.allow.san.changes'),
     };
 
     this.#fingerprint = computeTlsFingerprint(configs, files);

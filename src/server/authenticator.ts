@@ -140,12 +140,12 @@ export class Authenticator {
     { servedApi, apiVersion }: ParsedRequestHeader,
     response: ResponseChunks,
   ): AuthenticationStepResult {
-    const { failure, reason } = this.authentication;
+    const { failureMode, failureReason } = this.authentication;
 
-    if (failure !== undefined) {
+    if (failureMode !== undefined) {
       return {
-        response: failure === 'reported' ? response : undefined,
-        failure: { reason, isDelayed: failure !== 'abrupt' },
+        response: failureMode === 'reported' ? response : undefined,
+        failure: { reason: failureReason, isDelayed: failureMode !== 'abrupt' },
       };
     }
 

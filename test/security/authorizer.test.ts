@@ -26,7 +26,7 @@ const ONE: Acl = {
 
 const lines: string[] = [];
 const log: AuthorizerOptions['log'] = {
-  isAt: (level) => level === 'INFO',
+  isLevelEnabled: (level) => level === 'INFO',
   info: (line) => void lines.push(line),
   debug: (line) => void lines.push(line),
 };

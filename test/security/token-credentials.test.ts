@@ -16,12 +16,12 @@ describe('SCRAM credentials of delegation tokens', () => {
     it(`accept the token's HMAC as the password with ${hash}`, async () => {
       const { image, ...broker } = await withToken();
       const of = createScramCredentialLookup({ id, name: hash, sizeInBytes: bytes }, new Map(), 'sesame');
-      const credential = await of({ user: broker.tokenId, isToken: true }, { image, random });
+      const credential = await of({ user: broker.tokenId, isDelegationToken: true }, { image, random });
       expect(credential).to.include({ owner: 'alice', expiresAtMs: 86_400_000, iterations: 4096 });
       const { salt = Buffer.alloc(0), storedKey } = credential ?? {};
       const salted = pbkdf2Sync(broker.hmac.toString('base64'), salt, 4096, bytes, hash);
       expect(storedKey).to.deep.equal(deriveScramKeys(hash, salted).storedKey);
-      expect(await of({ user: broker.tokenId, isToken: true }, { image, random })).to.deep.equal(credential);
+      expect(await of({ user: broker.tokenId, isDelegationToken: true }, { image, random })).to.deep.equal(credential);
     });
   }
 
@@ -29,7 +29,7 @@ describe('SCRAM credentials of delegation tokens', () => {
     const { image, tokenId, hmac, broker } = await withToken();
     const sha256 = { id: 1, name: 'sha256', sizeInBytes: 32 };
     const of = (user: string, key?: string) =>
-      createScramCredentialLookup(sha256, new Map(), key)({ user, isToken: true }, { image, random });
+      createScramCredentialLookup(sha256, new Map(), key)({ user, isDelegationToken: true }, { image, random });
     expect([of('nothing', 'sesame'), of(tokenId), of(tokenId, '')]).to.deep.equal([undefined, undefined, undefined]);
     await broker.ask(userAt('alice'), 'expireDelegationToken', 2, { hmac, expiryTimePeriodMs: -1 });
     expect(of(tokenId, 'sesame')).to.equal(undefined);

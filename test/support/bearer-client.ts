@@ -38,7 +38,7 @@ export function bearerMechanism({
   const settings: MechanismSettings = {
     listenerName: 'CLIENT',
     mechanism: 'OAUTHBEARER',
-    module: { className, options: new Map(Object.entries(options)) },
+    loginModule: { className, options: new Map(Object.entries(options)) },
     getConfig: (name) => configs[name] ?? BROKER_CONFIGS_BY_NAME.get(name)?.default ?? undefined,
     getSystemProperty: (name) => configs[name],
     documents,

@@ -40,7 +40,8 @@ export function createAuthorizerFactory(
   const authorizerConfig = readAuthorizerSettings(settings, hasZooKeeper);
   const log = {
     ...loggers.getLogger(LOGGER_NAME),
-    isAt: (level: 'INFO' | 'DEBUG' | 'TRACE') => loggers.isLevelEnabled(LOGGER_NAME, level),
+    isLevelEnabled: (level: 'INFO' | 'DEBUG' | 'TRACE') =>
+      loggers.isLevelEnabled(LOGGER_NAME, level),
   };
 
   const createFromImage = ({ acls }: MetadataImage): StandardAuthorizer => {

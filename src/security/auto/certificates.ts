@@ -233,9 +233,9 @@ function encodeTime(timeMs: number): Asn1Node {
 
 /** Sets the first bits so that the number is positive and has no leading zero byte. */
 function deriveSerialNumber(key: KeyObject): string {
-  const number = createHash('sha256').update(exportSpki(key)).digest().subarray(0, 16);
-  number[0] = ((number[0] ?? 0) & 0x3f) | 0x40;
-  return number.toString('latin1');
+  const serialBytes = createHash('sha256').update(exportSpki(key)).digest().subarray(0, 16);
+  serialBytes[0] = ((serialBytes[0] ?? 0) & 0x3f) | 0x40;
+  return serialBytes.toString('latin1');
 }
 
 const computeKeyId = (key: KeyObject): string =>

@@ -51,11 +51,11 @@ export async function loadOrCreateCertificates(
 ): Promise<StoredCertificates> {
   files.makeDirectory(folder);
   const caFile = `${folder}/${CA_FILE}`;
-  const write = (name: string, text: string): Promise<void> =>
+  const writePrivateFile = (name: string, text: string): Promise<void> =>
     files.replaceFile(`${folder}/${name}`, text, 'owner');
 
   // The CA is replaced as late as possible, because all clients must then trust the new one.
-  let ca = readIdentity(files, caFile, `${folder}/${CA_KEY_FILE}`);
+  let ca = readCertificateWithKey(files, caFile, `${folder}/${CA_KEY_FILE}`);
   if (ca === undefined || readExpiryMs(ca) < nowMs + DAY_MS) {
     ca = createCertificate({
       subject: [{ CN: 'Blumfeld CA' }],
@@ -63,12 +63,12 @@ export async function loadOrCreateCertificates(
       notBeforeMs: nowMs - BACKDATE_MS,
       notAfterMs: nowMs + CA_VALIDITY_DAYS * DAY_MS,
     });
-    await write(CA_KEY_FILE, ca.key);
-    await write(CA_FILE, ca.certificate);
+    await writePrivateFile(CA_KEY_FILE, ca.key);
+    await writePrivateFile(CA_FILE, ca.certificate);
   }
 
   const serverFile = `${folder}/${SERVER_FILE}`;
-  let server = readIdentity(files, serverFile, serverFile);
+  let server = readCertificateWithKey(files, serverFile, serverFile);
   if (server === undefined || !isReusable(server, ca, hosts, nowMs)) {
     server = createCertificate({
       subject: [{ CN: 'localhost' }],
@@ -77,7 +77,7 @@ export async function loadOrCreateCertificates(
       notBeforeMs: nowMs - BACKDATE_MS,
       notAfterMs: Math.min(nowMs + SERVER_VALIDITY_DAYS * DAY_MS, readExpiryMs(ca)),
     });
-    await write(SERVER_FILE, server.key + server.certificate);
+    await writePrivateFile(SERVER_FILE, server.key + server.certificate);
   }
 
   return { ca: ca.certificate, caFile, server };
@@ -108,7 +108,7 @@ const readExpiryMs = ({ certificate }: CertificateWithKey): number =>
   Date.parse(new X509Certificate(certificate).validTo);
 
 /** Returns undefined if neither file exists. */
-function readIdentity(
+function readCertificateWithKey(
   files: Files,
   certificateFile: string,
   keyFile: string,

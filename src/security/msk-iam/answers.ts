@@ -22,11 +22,11 @@ export function createIamResponder(
     return createBearerResponder(encodeIamToken(request), []);
   }
 
-  const messages = [encodeIamJson(signRequest(keys, host, region, nowMs))];
+  const unsentMessages = [encodeIamJson(signRequest(keys, host, region, nowMs))];
   return (challenge) => {
-    if (messages.length === 0 && parseIamJsonMembers(challenge) === undefined) {
+    if (unsentMessages.length === 0 && parseIamJsonMembers(challenge) === undefined) {
       throw new Error(`its response to ${mechanism} is not JSON of version ${IAM_PAYLOAD_VERSION}`);
     }
-    return messages.shift();
+    return unsentMessages.shift();
   };
 }

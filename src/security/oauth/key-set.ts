@@ -12,7 +12,7 @@ import type { TlsTerms } from '../../world/network.ts';
 
 export interface KeySetOptions {
   readonly url: string;
-  readonly documents: DocumentFetcher;
+  readonly documentFetcher: DocumentFetcher;
   /** The trusted CAs for https. Default: the CAs that Node.js trusts. */
   readonly tls: TlsTerms | undefined;
   readonly clock: Clock;
@@ -37,7 +37,7 @@ export class KeySet {
   #lastSuccessMs = Number.NEGATIVE_INFINITY;
   #pendingRefresh: Promise<void> | undefined;
   /** Why the last request failed; undefined if it succeeded. */
-  problem: string | undefined;
+  lastFetchProblem: string | undefined;
   /** For each unknown key id, the time from which it may cause a request again. */
   readonly #retryTimeByMissingKeyId = new Map<string, number>();
 
@@ -49,7 +49,7 @@ export class KeySet {
    * Waits for new keys only if there are none, or if they are stale and the last request was over a
    * minute ago.
    */
-  async keys(): Promise<readonly JWK[]> {
+  async getKeys(): Promise<readonly JWK[]> {
     const { clock, refreshMs } = this.#options;
     const nowMs = clock.monotonic();
     const sinceLastAttemptMs = nowMs - this.#lastAttemptMs;
@@ -92,26 +92,26 @@ export class KeySet {
 
   /** Requests the keys. Never rejects: if the request fails, keeps the old keys. */
   refresh(): Promise<void> {
-    this.#pendingRefresh ??= this.#read().finally(() => {
+    this.#pendingRefresh ??= this.#fetchKeysWithRetries().finally(() => {
       this.#lastAttemptMs = this.#options.clock.monotonic();
       this.#pendingRefresh = undefined;
     });
     return this.#pendingRefresh;
   }
 
-  async #read(): Promise<void> {
-    const { url, documents, tls, clock, retryBackoffMs, retryBackoffMaxMs } = this.#options;
+  async #fetchKeysWithRetries(): Promise<void> {
+    const { url, documentFetcher, tls, clock, retryBackoffMs, retryBackoffMaxMs } = this.#options;
     const deadlineMs = clock.monotonic() + retryBackoffMaxMs;
 
     for (let retry = 0; ; retry++) {
       try {
-        this.#keys = parseKeys(await documents.read(url, tls));
+        this.#keys = parseKeys(await documentFetcher.read(url, tls));
         this.#lastSuccessMs = clock.monotonic();
-        this.problem = undefined;
+        this.lastFetchProblem = undefined;
         return;
       } catch (error) {
         const remainingMs = deadlineMs - clock.monotonic();
-        this.problem = `the keys of the token server (sasl.oauthbearer.jwks.endpoint.url) cannot be read: ${getErrorMessage(error)}`;
+        this.lastFetchProblem = `the keys of the token server (sasl.oauthbearer.jwks.endpoint.url) cannot be read: ${getErrorMessage(error)}`;
         if (remainingMs <= 0) return;
 
         const backoffMs = Math.max(computeBackoffMs(retryBackoffMs, retry), 1);

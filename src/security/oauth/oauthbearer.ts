@@ -61,9 +61,9 @@ export const setUpOAuthBearer: MechanismSetup = (settings) => {
 };
 
 function selectTokenCheckFactory(settings: MechanismSettings): (clock: Clock) => TokenCheck {
-  const { listenerName, mechanism, module } = settings;
+  const { listenerName, mechanism, loginModule } = settings;
   const prefix = `listener.name.${listenerName.toLowerCase()}.${mechanism.toLowerCase()}.`;
-  if (module === undefined) {
+  if (loginModule === undefined) {
     throw new SettingsError(
       `Listener ${listenerName} offers ${mechanism}, which needs one login module; ` +
         `set ${prefix}sasl.jaas.config=org.apache.kafka.common.security.oauthbearer.OAuthBearerLoginModule required;`,
@@ -72,7 +72,7 @@ function selectTokenCheckFactory(settings: MechanismSettings): (clock: Clock) =>
 
   const handler = settings.getConfig(HANDLER_CLASS_CONFIG)?.trim() ?? '';
   if (handler === '' || UNSECURED_HANDLER_PATTERN.test(handler)) {
-    const checkToken = createUnsecuredTokenCheck(module.options, `${prefix}sasl.jaas.config`);
+    const checkToken = createUnsecuredTokenCheck(loginModule.options, `${prefix}sasl.jaas.config`);
     return () => checkToken;
   }
   if (SIGNED_HANDLER_PATTERN.test(handler)) return createSignedTokenCheckFactory(settings);
@@ -85,7 +85,7 @@ function selectTokenCheckFactory(settings: MechanismSettings): (clock: Clock) =>
 /** All clients share one key set. The JWT library is loaded when the first client authenticates. */
 function createSignedTokenCheckFactory(settings: MechanismSettings): (clock: Clock) => TokenCheck {
   const tokenSettings = readSignedTokenSettings(settings);
-  const options = { ...readKeySetSettings(settings), documents: settings.documents };
+  const options = { ...readKeySetSettings(settings), documentFetcher: settings.documents };
   let keySet: KeySet | undefined;
 
   return (clock) => {
@@ -101,13 +101,13 @@ function createSignedTokenCheckFactory(settings: MechanismSettings): (clock: Clo
 function createExchange(checkToken: TokenCheck, now: () => number): SaslExchange {
   /** The error message that the client has received; undefined if its token was not rejected. */
   let sentError: string | undefined;
-  let reason: string | undefined;
+  let refusalReason: string | undefined;
 
   const refuse = (error: unknown): SaslStep => {
     if (!(error instanceof TokenRefused)) throw error;
 
     const { missingScope } = error;
-    reason = `its token is refused: ${error.message}`;
+    refusalReason = `its token is refused: ${error.message}`;
     sentError =
       missingScope === undefined
         ? '{"status":"invalid_token"}'
@@ -116,9 +116,9 @@ function createExchange(checkToken: TokenCheck, now: () => number): SaslExchange
   };
 
   return {
-    step: (bytes) => {
+    evaluateResponse: (bytes) => {
       if (sentError !== undefined && bytes.toString('latin1') === ERROR_ACKNOWLEDGEMENT) {
-        return { kind: 'refused', message: sentError, reason };
+        return { kind: 'refused', message: sentError, reason: refusalReason };
       }
 
       const message = readClientMessage(bytes);

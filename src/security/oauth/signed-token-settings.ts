@@ -31,7 +31,10 @@ const ALLOWED_URLS_PROPERTY = 'org.apache.kafka.sasl.oauthbearer.allowed.urls';
 export function readSignedTokenSettings(settings: MechanismSettings): SignedTokenSettings {
   const validator = readString(settings, VALIDATOR_CONFIG);
   if (validator !== '' && !SUPPORTED_VALIDATOR_PATTERN.test(validator)) {
-    fail(settings, `${VALIDATOR_CONFIG} is ${validator}, which is not supported; remove it`);
+    throwSettingsError(
+      settings,
+      `${VALIDATOR_CONFIG} is ${validator}, which is not supported; remove it`,
+    );
   }
 
   const issuer = readString(settings, ISSUER_CONFIG);
@@ -39,13 +42,13 @@ export function readSignedTokenSettings(settings: MechanismSettings): SignedToke
   const isTrue = (name: string): boolean => readString(settings, name).toLowerCase() === 'true';
 
   if (audience.length === 0 && !isTrue(ALLOW_ANY_AUDIENCE_CONFIG)) {
-    fail(
+    throwSettingsError(
       settings,
       `the expected audience of tokens is not set; set ${AUDIENCE_CONFIG}, or ${ALLOW_ANY_AUDIENCE_CONFIG}=true to accept any`,
     );
   }
   if (issuer === '' && !isTrue(ALLOW_ANY_ISSUER_CONFIG)) {
-    fail(
+    throwSettingsError(
       settings,
       `the expected issuer of tokens is not set; set ${ISSUER_CONFIG}, or ${ALLOW_ANY_ISSUER_CONFIG}=true to accept any`,
     );
@@ -55,8 +58,8 @@ export function readSignedTokenSettings(settings: MechanismSettings): SignedToke
     issuer: issuer === '' ? undefined : issuer,
     audience,
     clockSkewSeconds: readNumber(settings, 'sasl.oauthbearer.clock.skew.seconds'),
-    scopeClaim: readString(settings, 'sasl.oauthbearer.scope.claim.name') || 'scope',
-    subClaim: readString(settings, 'sasl.oauthbearer.sub.claim.name') || 'sub',
+    scopeClaimName: readString(settings, 'sasl.oauthbearer.scope.claim.name') || 'scope',
+    subjectClaimName: readString(settings, 'sasl.oauthbearer.sub.claim.name') || 'sub',
   };
 }
 
@@ -64,15 +67,21 @@ export function readSignedTokenSettings(settings: MechanismSettings): SignedToke
 export function readKeySetSettings(settings: MechanismSettings): KeySettings {
   const url = readString(settings, URL_CONFIG);
   if (url === '') {
-    fail(settings, `the address of the token server's keys is not set; set ${URL_CONFIG}`);
+    throwSettingsError(
+      settings,
+      `the address of the token server's keys is not set; set ${URL_CONFIG}`,
+    );
   }
   if (!/^(?:https?|file):/i.test(url) || !URL.canParse(url)) {
-    fail(settings, `${URL_CONFIG} is ${url}, which is not an http, https or file URL`);
+    throwSettingsError(
+      settings,
+      `${URL_CONFIG} is ${url}, which is not an http, https or file URL`,
+    );
   }
 
   const allowedUrls = (settings.getSystemProperty(ALLOWED_URLS_PROPERTY) ?? '').split(',');
   if (!allowedUrls.some((allowedUrl) => allowedUrl.trim() === url)) {
-    fail(
+    throwSettingsError(
       settings,
       `${URL_CONFIG} is ${url}, which is not allowed; add -D${ALLOWED_URLS_PROPERTY}=${url} to KAFKA_OPTS`,
     );
@@ -92,7 +101,7 @@ export function readKeySetSettings(settings: MechanismSettings): KeySettings {
  * listeners.
  */
 function readTlsFromJaas(settings: MechanismSettings): TlsTerms | undefined {
-  const options = settings.module?.options ?? new Map<string, string>();
+  const options = settings.loginModule?.options ?? new Map<string, string>();
   const hasTlsOptions = [...options.keys()].some((name) => name.startsWith('ssl.'));
   if (!hasTlsOptions) return undefined;
 
@@ -104,7 +113,10 @@ function readTlsFromJaas(settings: MechanismSettings): TlsTerms | undefined {
     return loadTlsOptions(configReader, settings.files);
   } catch (error) {
     if (!(error instanceof SettingsError)) throw error;
-    return fail(settings, `the options of its login module cannot be used: ${error.message}`);
+    return throwSettingsError(
+      settings,
+      `the options of its login module cannot be used: ${error.message}`,
+    );
   }
 }
 
@@ -114,11 +126,14 @@ const readString = (settings: MechanismSettings, name: string): string =>
 function readNumber(settings: MechanismSettings, name: string): number {
   const text = readString(settings, name);
   if (!/^\+?\d+$/.test(text)) {
-    fail(settings, `${name} is "${text}", which is not a number of at least 0`);
+    throwSettingsError(settings, `${name} is "${text}", which is not a number of at least 0`);
   }
   return Number(text);
 }
 
-function fail({ listenerName, mechanism }: MechanismSettings, problem: string): never {
+function throwSettingsError(
+  { listenerName, mechanism }: MechanismSettings,
+  problem: string,
+): never {
   throw new SettingsError(`Listener ${listenerName} offers ${mechanism}, but ${problem}`);
 }

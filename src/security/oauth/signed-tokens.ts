@@ -16,8 +16,8 @@ export interface SignedTokenSettings {
    */
   readonly audience: readonly string[];
   readonly clockSkewSeconds: number;
-  readonly scopeClaim: string;
-  readonly subClaim: string;
+  readonly scopeClaimName: string;
+  readonly subjectClaimName: string;
 }
 
 const MS_PER_SECOND = 1000;
@@ -30,7 +30,7 @@ export async function checkSignedToken(
   settings: SignedTokenSettings,
 ): Promise<BearerToken> {
   const { issuer, audience, clockSkewSeconds } = settings;
-  const keys = await keySet.keys();
+  const keys = await keySet.getKeys();
 
   const resolveKey = async (header: JWTHeaderParameters): Promise<JWK> => {
     const key = findKey(header, keys) ?? findKey(header, await keySet.getKeysAfterRefresh());
@@ -38,7 +38,8 @@ export async function checkSignedToken(
 
     keySet.reportMissing(header.kid ?? '');
     throw new TokenRefused(
-      keySet.problem ?? `the token server has no key ${header.kid ?? 'for it'} (${header.alg})`,
+      keySet.lastFetchProblem ??
+        `the token server has no key ${header.kid ?? 'for it'} (${header.alg})`,
     );
   };
 
@@ -60,11 +61,11 @@ export async function checkSignedToken(
   if (expiresAt < issuedAt || expiresAt < notBefore) {
     throw new TokenRefused('it expires before it is valid');
   }
-  checkScope(claims[settings.scopeClaim], settings.scopeClaim);
+  checkScope(claims[settings.scopeClaimName], settings.scopeClaimName);
 
-  const name = claims[settings.subClaim];
+  const name = claims[settings.subjectClaimName];
   if (typeof name !== 'string' || name.trim() === '') {
-    throw new TokenRefused(`its claim ${settings.subClaim} has no user name`);
+    throw new TokenRefused(`its claim ${settings.subjectClaimName} has no user name`);
   }
   return { name: name.trim(), expiresAtMs: Math.trunc(claims.exp ?? 0) * MS_PER_SECOND };
 }
@@ -100,12 +101,12 @@ function listScopes(claimValue: unknown): readonly unknown[] {
 }
 
 /** Rejects tokens with invalid scopes. Valid scopes have no effect. */
-function checkScope(scope: unknown, claim: string): void {
+function checkScope(scope: unknown, claimName: string): void {
   const scopes = listScopes(scope);
   const names = scopes.map((name) => (typeof name === 'string' ? name.trim() : ''));
 
-  if (names.includes('')) throw new TokenRefused(`its claim ${claim} has an empty scope`);
+  if (names.includes('')) throw new TokenRefused(`its claim ${claimName} has an empty scope`);
   if (new Set(names).size < names.length) {
-    throw new TokenRefused(`its claim ${claim} has a scope twice`);
+    throw new TokenRefused(`its claim ${claimName} has a scope twice`);
   }
 }

@@ -24,23 +24,23 @@ export function createUnsecuredTokenCheck(
   const principalClaim = readOption('PrincipalClaimName') || 'sub';
   const scopeClaim = readOption('ScopeClaimName') || 'scope';
   const requiredScope = readOption('RequiredScope').split(' ').filter(Boolean);
-  const skew = readOption('AllowableClockSkewMs') || '0';
+  const clockSkewText = readOption('AllowableClockSkewMs') || '0';
 
   if (!requiredScope.every((item) => SCOPE_ITEM_PATTERN.test(item))) {
     throw new SettingsError(
       `${origin}: ${OPTION_PREFIX}RequiredScope has an invalid scope; use names with spaces between them`,
     );
   }
-  if (!/^\+?\d{1,10}$/.test(skew)) {
+  if (!/^\+?\d{1,10}$/.test(clockSkewText)) {
     throw new SettingsError(
-      `${origin}: ${OPTION_PREFIX}AllowableClockSkewMs is "${skew}", which is not a number of milliseconds`,
+      `${origin}: ${OPTION_PREFIX}AllowableClockSkewMs is "${clockSkewText}", which is not a number of milliseconds`,
     );
   }
 
   return (token, nowMs) => {
     const claims = parseClaims(token);
     const { name, expiresAtMs } = readPrincipal(claims, principalClaim);
-    checkTimes(claims, nowMs, Number(skew));
+    checkTimes(claims, nowMs, Number(clockSkewText));
 
     const scope = parseScope(claims.get(scopeClaim));
     const missingScope = requiredScope.find((item) => !scope.has(item));
@@ -90,12 +90,12 @@ function toClaim(value: unknown): number | string | readonly string[] {
 const toClaimText = (value: unknown): string =>
   typeof value === 'object' && value !== null ? '' : String(value);
 
-function readPrincipal(claims: Claims, claim: string): BearerToken {
-  const name = claims.get(claim);
+function readPrincipal(claims: Claims, claimName: string): BearerToken {
+  const name = claims.get(claimName);
   const expiresAtSeconds = claims.get('exp');
   if (typeof expiresAtSeconds !== 'number') throw new TokenRefused('its claim exp is not a number');
   if (typeof name !== 'string' || name.trim() === '') {
-    throw new TokenRefused(`its claim ${claim} has no user name`);
+    throw new TokenRefused(`its claim ${claimName} has no user name`);
   }
 
   return { name, expiresAtMs: Math.round(expiresAtSeconds * MS_PER_SECOND) };

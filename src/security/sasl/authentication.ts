@@ -49,9 +49,9 @@ export class Authentication {
    * `reported`: an error after a delay. `silent`: the connection closes after a delay. `abrupt`: it
    * closes immediately.
    */
-  failure: 'reported' | 'silent' | 'abrupt' | undefined;
+  failureMode: 'reported' | 'silent' | 'abrupt' | undefined;
   /** Why the authentication failed. Only logged. */
-  reason = '';
+  failureReason = '';
 
   /** `previousIdentity` is set if the client re-authenticates. */
   constructor(offeredMechanisms: OfferedMechanisms, previousIdentity?: SaslIdentity) {
@@ -73,8 +73,8 @@ export class Authentication {
 
     const selectedMechanism = this.#offeredMechanisms.get(mechanism);
     if (selectedMechanism === undefined) {
-      this.failure = this.#previousIdentity === undefined ? 'reported' : 'abrupt';
-      this.reason = `the client's SASL mechanism is not one of ${mechanisms.join(', ')}`;
+      this.failureMode = this.#previousIdentity === undefined ? 'reported' : 'abrupt';
+      this.failureReason = `the client's SASL mechanism is not one of ${mechanisms.join(', ')}`;
       return { errorCode: ErrorCode.UNSUPPORTED_SASL_MECHANISM, mechanisms };
     }
 
@@ -96,7 +96,7 @@ export class Authentication {
     // must not use.
     if (this.#exchange === undefined) return this.#refuse('silent', undefined);
 
-    const step = this.#exchange.step(authBytes);
+    const step = this.#exchange.evaluateResponse(authBytes);
     return step instanceof Promise
       ? step.then((resolvedStep) => this.#buildResponse(resolvedStep, context))
       : this.#buildResponse(step, context);
@@ -150,15 +150,15 @@ export class Authentication {
   }
 
   #refuse(
-    failure: Authentication['failure'],
+    failure: Authentication['failureMode'],
     message: string | undefined,
     reason = message,
   ): SaslAuthenticateResponseDraft {
-    this.failure = failure;
+    this.failureMode = failure;
     const phase = this.#previousIdentity === undefined ? 'authentication' : 're-authentication';
     const defaultMessage = `Authentication failed during ${phase} due to invalid credentials with SASL mechanism ${this.#mechanism}`;
     const errorCode = ErrorCode.SASL_AUTHENTICATION_FAILED;
-    this.reason = reason ?? defaultMessage;
+    this.failureReason = reason ?? defaultMessage;
     return { errorCode, errorMessage: message ?? defaultMessage, authBytes: Buffer.alloc(0) };
   }
 }

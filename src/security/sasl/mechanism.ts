@@ -27,7 +27,7 @@ export interface MechanismSettings extends SaslResources {
   /**
    * The login module for this listener and mechanism; undefined if `sasl.jaas.config` is not set.
    */
-  readonly module: JaasModule | undefined;
+  readonly loginModule: JaasModule | undefined;
   /**
    * The value for this listener and mechanism, or else for this listener, or else the broker-wide
    * value or default.
@@ -74,7 +74,7 @@ export type SaslStep =
 
 export interface SaslExchange {
   /** Returns a promise only if the step has to wait. */
-  step(token: Buffer): SaslStep | Promise<SaslStep>;
+  evaluateResponse(token: Buffer): SaslStep | Promise<SaslStep>;
 }
 
 export type SaslExchangeFactory = (services: AuthenticationServices) => SaslExchange;

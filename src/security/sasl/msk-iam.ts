@@ -7,11 +7,11 @@ import type { MechanismSetup } from './mechanism.ts';
 
 const createIamSetup =
   (checkName: 'checkJson' | 'checkBearer'): MechanismSetup =>
-  ({ listenerName, module, machineClock }) => {
-    const secrets = requireModuleUsers(module, IAM_MECHANISM, listenerName);
+  ({ listenerName, loginModule, machineClock }) => {
+    const secrets = requireModuleUsers(loginModule, IAM_MECHANISM, listenerName);
 
     return ({ random }) => ({
-      step: async (token) => {
+      evaluateResponse: async (token) => {
         // The memory of the request may be reused meanwhile.
         const message = Buffer.from(token);
         const checks = await import('../msk-iam/check.ts');

@@ -8,10 +8,10 @@ import type { SaslExchange, MechanismSetup, SaslStep } from './mechanism.ts';
 
 const refuse = (message: string): SaslStep => ({ kind: 'refused', message });
 
-export const setUpPlain: MechanismSetup = ({ listenerName, module }) => {
-  const users = requireModuleUsers(module, 'PLAIN', listenerName);
+export const setUpPlain: MechanismSetup = ({ listenerName, loginModule }) => {
+  const users = requireModuleUsers(loginModule, 'PLAIN', listenerName);
   const passwordDigestByUser = new Map(
-    [...users].map(([user, password]) => [user, digest(password)]),
+    [...users].map(([user, password]) => [user, hashPassword(password)]),
   );
   return () => createExchange(passwordDigestByUser);
 };
@@ -20,13 +20,13 @@ export const setUpPlain: MechanismSetup = ({ listenerName, module }) => {
  * All digests have the same length, so that the comparison does not reveal the length of the
  * password.
  */
-const digest = (text: string): Buffer => createHash('sha256').update(text).digest();
+const hashPassword = (text: string): Buffer => createHash('sha256').update(text).digest();
 
-const DUMMY_DIGEST = digest('');
+const DUMMY_DIGEST = hashPassword('');
 
 function createExchange(passwordDigestByUser: ReadonlyMap<string, Buffer>): SaslExchange {
   return {
-    step: (token) => {
+    evaluateResponse: (token) => {
       const parts = token.toString('utf8').split('\0');
       const [authorizationId, user, password] = parts;
       const isComplete =
@@ -42,7 +42,10 @@ function createExchange(passwordDigestByUser: ReadonlyMap<string, Buffer>): Sasl
       // The password of an unknown user is compared, too. A faster refusal would reveal which users
       // exist.
       const expectedDigest = passwordDigestByUser.get(user);
-      const isPasswordCorrect = timingSafeEqual(digest(password), expectedDigest ?? DUMMY_DIGEST);
+      const isPasswordCorrect = timingSafeEqual(
+        hashPassword(password),
+        expectedDigest ?? DUMMY_DIGEST,
+      );
       if (!isPasswordCorrect || expectedDigest === undefined) {
         return refuse('Authentication failed: Invalid username or password');
       }

@@ -37,7 +37,7 @@ const pbkdf2Async = promisify(pbkdf2);
 
 /** Returns undefined if the user or token is unknown. */
 export type ScramCredentialLookup = (
-  client: Pick<ClientFirstMessage, 'user' | 'isToken'>,
+  client: Pick<ClientFirstMessage, 'user' | 'isDelegationToken'>,
   services: Pick<AuthenticationServices, 'image' | 'random'>,
 ) => ScramCredential | undefined | Promise<ScramCredential>;
 
@@ -67,8 +67,8 @@ export function createScramCredentialLookup(
     return { salt, iterations: ITERATIONS, ...deriveScramKeys(hash.name, saltedPassword) };
   };
 
-  return ({ user, isToken }, { image, random }) => {
-    if (!isToken) {
+  return ({ user, isDelegationToken }, { image, random }) => {
+    if (!isDelegationToken) {
       const password = passwords.get(user);
       if (password === undefined) return image.scramCredential(user, hash.id);
       return getOrAdd(credentialByUser, user, () => deriveCredential(password, random));

@@ -10,7 +10,7 @@ export interface ClientFirstMessage {
   readonly authorizationId: string;
   readonly nonce: string;
   /** True if `user` is the id of a delegation token (KIP-48). */
-  readonly isToken: boolean;
+  readonly isDelegationToken: boolean;
   /** The message without its GS2 header. Client and server both sign it. */
   readonly bareMessage: string;
 }
@@ -18,7 +18,7 @@ export interface ClientFirstMessage {
 export interface ClientFinalMessage {
   readonly nonce: string;
   readonly proof: Buffer;
-  readonly withoutProof: string;
+  readonly messageWithoutProof: string;
 }
 
 const NAME_PATTERN = String.raw`(?:[\x01-\x2b\x2d-\x3c\x3e-\x7f]|=2C|=3D)+`;
@@ -43,14 +43,14 @@ export function parseClientFirst(token: Buffer): ClientFirstMessage | undefined 
 
   const user = name.replaceAll('=2C', ',').replaceAll('=3D', '=');
   const isToken = /,tokenauth=true(?:,|$)/i.test(extensions);
-  return { user, authorizationId, nonce, isToken, bareMessage };
+  return { user, authorizationId, nonce, isDelegationToken: isToken, bareMessage };
 }
 
 /** Returns undefined if the message is invalid. */
 export function parseClientFinal(token: Buffer): ClientFinalMessage | undefined {
   const [, withoutProof, nonce, proof] = CLIENT_FINAL_PATTERN.exec(token.toString('utf8')) ?? [];
   if (withoutProof === undefined || nonce === undefined || proof === undefined) return undefined;
-  return { nonce, proof: Buffer.from(proof, 'base64'), withoutProof };
+  return { nonce, proof: Buffer.from(proof, 'base64'), messageWithoutProof: withoutProof };
 }
 
 /**

@@ -34,9 +34,9 @@ const REFUSED_STEP: SaslStep = { kind: 'refused' };
 /** The server's first message, which the client signs. */
 interface Challenge {
   readonly credential: ScramCredential;
-  readonly firstMessage: ClientFirstMessage;
+  readonly clientFirstMessage: ClientFirstMessage;
   readonly nonce: string;
-  readonly text: string;
+  readonly serverFirstMessage: string;
 }
 
 /**
@@ -45,28 +45,28 @@ interface Challenge {
  */
 export const createScramSetup =
   (hash: ScramHash): MechanismSetup =>
-  ({ module, getConfig }) => {
+  ({ loginModule, getConfig }) => {
     // Both SCRAM mechanisms have the same login module.
-    const passwordByUser = readModuleUsers(module, 'SCRAM-SHA-256');
+    const passwordByUser = readModuleUsers(loginModule, 'SCRAM-SHA-256');
     const tokenSecret = getConfig('delegation.token.secret.key');
     const findCredential = createScramCredentialLookup(hash, passwordByUser, tokenSecret);
     return (services) => createExchange(hash.name, findCredential, services);
   };
 
 function createExchange(
-  hash: string,
+  hashName: string,
   findCredential: ScramCredentialLookup,
   services: AuthenticationServices,
 ): SaslExchange {
   let challenge: Challenge | undefined;
 
   const issueChallenge = (
-    firstMessage: ClientFirstMessage,
+    clientFirstMessage: ClientFirstMessage,
     credential: ScramCredential | undefined,
   ): SaslStep => {
     if (credential === undefined) return REFUSED_STEP;
 
-    const { user, authorizationId } = firstMessage;
+    const { user, authorizationId } = clientFirstMessage;
     if (authorizationId !== '' && authorizationId !== user) {
       const message =
         'Authentication failed: Client requested an authorization id that is different from username';
@@ -74,50 +74,52 @@ function createExchange(
     }
     if (credential.iterations < MIN_SCRAM_ITERATIONS) return REFUSED_STEP;
 
-    const nonce = firstMessage.nonce + generateNonce(services.random);
-    const text = `r=${nonce},s=${credential.salt.toString('base64')},i=${credential.iterations}`;
-    challenge = { credential, firstMessage, nonce, text };
-    return { kind: 'challenge', token: Buffer.from(text) };
+    const nonce = clientFirstMessage.nonce + generateNonce(services.random);
+    const serverFirstMessage = `r=${nonce},s=${credential.salt.toString('base64')},i=${credential.iterations}`;
+    challenge = { credential, clientFirstMessage, nonce, serverFirstMessage };
+    return { kind: 'challenge', token: Buffer.from(serverFirstMessage) };
   };
 
   return {
-    step: (token) => {
-      if (challenge !== undefined) return verifyProof(hash, challenge, parseClientFinal(token));
+    evaluateResponse: (token) => {
+      if (challenge !== undefined) return verifyProof(hashName, challenge, parseClientFinal(token));
 
-      const firstMessage = parseClientFirst(token);
-      if (firstMessage === undefined) return REFUSED_STEP;
+      const clientFirstMessage = parseClientFirst(token);
+      if (clientFirstMessage === undefined) return REFUSED_STEP;
 
-      const credential = findCredential(firstMessage, services);
+      const credential = findCredential(clientFirstMessage, services);
       return credential instanceof Promise
-        ? credential.then((resolvedCredential) => issueChallenge(firstMessage, resolvedCredential))
-        : issueChallenge(firstMessage, credential);
+        ? credential.then((resolvedCredential) =>
+            issueChallenge(clientFirstMessage, resolvedCredential),
+          )
+        : issueChallenge(clientFirstMessage, credential);
     },
   };
 }
 
 function verifyProof(
-  hash: string,
-  { credential, firstMessage, nonce, text }: Challenge,
+  hashName: string,
+  { credential, clientFirstMessage, nonce, serverFirstMessage }: Challenge,
   finalMessage: ClientFinalMessage | undefined,
 ): SaslStep {
   if (finalMessage === undefined || !finalMessage.nonce.endsWith(nonce)) return REFUSED_STEP;
 
   const { storedKey, serverKey, owner, expiresAtMs } = credential;
-  const authMessage = `${firstMessage.bareMessage},${text},${finalMessage.withoutProof}`;
-  const sign = (key: Buffer): Buffer => createHmac(hash, key).update(authMessage).digest();
+  const authMessage = `${clientFirstMessage.bareMessage},${serverFirstMessage},${finalMessage.messageWithoutProof}`;
+  const sign = (key: Buffer): Buffer => createHmac(hashName, key).update(authMessage).digest();
 
   // Only the hash of the client's key is stored, so the key is recovered from the proof, and
   // hashed.
   const clientKey = xor(sign(storedKey), finalMessage.proof);
-  const isProofValid = timingSafeEqual(createHash(hash).update(clientKey).digest(), storedKey);
+  const isProofValid = timingSafeEqual(createHash(hashName).update(clientKey).digest(), storedKey);
   if (!isProofValid) return REFUSED_STEP;
 
   const serverSignature = sign(serverKey).toString('base64');
   const token = Buffer.from(`v=${serverSignature}`);
   const principal = {
     type: 'User',
-    name: owner ?? firstMessage.user,
-    tokenAuthenticated: firstMessage.isToken,
+    name: owner ?? clientFirstMessage.user,
+    tokenAuthenticated: clientFirstMessage.isDelegationToken,
   };
   return { kind: 'done', token, principal, expiresAtMs };
 }

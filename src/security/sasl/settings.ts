@@ -37,7 +37,7 @@ export function readMechanismSettings(
   return {
     listenerName,
     mechanism,
-    module: readLoginModule(settings, listenerName, mechanism),
+    loginModule: readLoginModule(settings, listenerName, mechanism),
     getConfig: (name) =>
       settings.explicit().get(mechanismPrefix + name) ??
       getListenerConfig(settings, listenerName, name),

@@ -41,10 +41,10 @@ export interface StorePasswords {
 export class StoreProblem extends Error {
   override readonly name = 'StoreProblem';
   /** Which password is wrong or missing; undefined if there is another reason. */
-  readonly secret: 'store' | 'key' | undefined;
+  readonly passwordKind: 'store' | 'key' | undefined;
 
-  constructor(message: string, secret?: 'store' | 'key') {
+  constructor(message: string, passwordKind?: 'store' | 'key') {
     super(message);
-    this.secret = secret;
+    this.passwordKind = passwordKind;
   }
 }

@@ -43,13 +43,17 @@ export function readJks(
 
 const encodeUtf16 = (text: string): Buffer => Buffer.from(text, 'utf16le').swap16();
 
-const sha1 = (...parts: readonly Buffer[]): Buffer =>
+const computeSha1 = (...parts: readonly Buffer[]): Buffer =>
   parts.reduce((hash, part) => hash.update(part), createHash('sha1')).digest();
 
 function verifyDigest(bytes: Buffer, password: string): void {
-  const end = bytes.length - DIGEST_BYTES;
-  const digest = sha1(encodeUtf16(password), Buffer.from(SALT), bytes.subarray(0, end));
-  if (!timingSafeEqual(digest, bytes.subarray(end))) {
+  const digestPosition = bytes.length - DIGEST_BYTES;
+  const digest = computeSha1(
+    encodeUtf16(password),
+    Buffer.from(SALT),
+    bytes.subarray(0, digestPosition),
+  );
+  if (!timingSafeEqual(digest, bytes.subarray(digestPosition))) {
     throw new StoreProblem('is damaged, or its password is wrong', 'store');
   }
 }
@@ -130,15 +134,15 @@ function decryptKey(protectedKey: Buffer, password: string): Buffer {
   const data = readNodeBytes(getChildNodes(parseAsn1(protectedKey))[1]);
   if (data.length < 2 * DIGEST_BYTES) throw new RangeError();
 
-  const secret = encodeUtf16(password);
+  const passwordBytes = encodeUtf16(password);
   const key = Buffer.from(data.subarray(DIGEST_BYTES, -DIGEST_BYTES));
   let digest: Buffer = data.subarray(0, DIGEST_BYTES);
   for (let i = 0; i < key.length; i++) {
-    if (i % DIGEST_BYTES === 0) digest = sha1(secret, digest);
+    if (i % DIGEST_BYTES === 0) digest = computeSha1(passwordBytes, digest);
     key[i] = (key[i] ?? 0) ^ (digest[i % DIGEST_BYTES] ?? 0);
   }
 
-  if (!timingSafeEqual(sha1(secret, key), data.subarray(-DIGEST_BYTES))) {
+  if (!timingSafeEqual(computeSha1(passwordBytes, key), data.subarray(-DIGEST_BYTES))) {
     throw new StoreProblem('has a private key with another password', 'key');
   }
 

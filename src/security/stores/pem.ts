@@ -17,13 +17,13 @@ const LINE_PATTERN = /.{1,64}/g;
 export const isPem = (bytes: Buffer): boolean =>
   bytes.includes('-----BEGIN ') || bytes.includes('----- BEGIN ');
 
-interface Block {
+interface PemBlock {
   readonly label: string;
   readonly headers: string;
   readonly base64: string;
 }
 
-function parseBlocks(text: string): Block[] {
+function parseBlocks(text: string): PemBlock[] {
   // In environment variables, line breaks are often written as the two characters `\n`.
   const unescapedText = text.replaceAll(/\\r|\\n/g, '\n');
 
@@ -61,7 +61,7 @@ export function readPem(
 }
 
 function readPrivateKey(
-  { label, headers, base64 }: Block,
+  { label, headers, base64 }: PemBlock,
   password: string | undefined,
 ): KeyObject {
   const isEncrypted = label.startsWith('ENCRYPTED') || headers.includes('ENCRYPTED');

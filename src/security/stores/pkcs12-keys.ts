@@ -68,12 +68,13 @@ export function derivePkcs12Key(
 
   const outputBlocks: Buffer[] = [];
   for (let length = 0; length < size; ) {
-    let part: Buffer = hash(digest, Buffer.concat([purposeBlock, input]), 'buffer');
-    for (let round = 1; round < iterations; round++) part = hash(digest, part, 'buffer');
+    let outputBlock: Buffer = hash(digest, Buffer.concat([purposeBlock, input]), 'buffer');
+    for (let round = 1; round < iterations; round++)
+      outputBlock = hash(digest, outputBlock, 'buffer');
 
-    outputBlocks.push(part);
-    length += part.length;
-    addToBlocks(input, repeatToBlockSize(part, blockBytes).subarray(0, blockBytes));
+    outputBlocks.push(outputBlock);
+    length += outputBlock.length;
+    addToBlocks(input, repeatToBlockSize(outputBlock, blockBytes).subarray(0, blockBytes));
   }
 
   return Buffer.concat(outputBlocks).subarray(0, size);
@@ -119,8 +120,8 @@ export function derivePbkdf2Key(
  * Whether the store's MAC matches `content` and `password`. A MAC of an unknown type is accepted.
  */
 export function isMacValid(content: Buffer, mac: Asn1Node, password: string): boolean {
-  const [info, salt, iterations] = getChildNodes(mac);
-  const [algorithm, macNode] = getChildNodes(info);
+  const [digestInfo, salt, iterations] = getChildNodes(mac);
+  const [algorithm, macNode] = getChildNodes(digestInfo);
   const [type, parameters] = getChildNodes(algorithm);
   const expectedMac = readNodeBytes(macNode);
   const size = expectedMac.length;

@@ -70,7 +70,7 @@ describe('The keys of a token server with TLS', () => {
       { 'ssl.truststore.certificates': authority.certificate, 'ssl.truststore.type': 'PEM' },
     ]) {
       const exchange = begin(bearerMechanism({ options, configs, documents: new NodeDocumentFetcher() }));
-      expect(await exchange.step(saying(await server.sign()))).to.deep.include({ kind: 'done' });
+      expect(await exchange.evaluateResponse(saying(await server.sign()))).to.deep.include({ kind: 'done' });
     }
   });
 
@@ -88,8 +88,8 @@ describe('The keys of a token server with TLS', () => {
     };
     const exchange = begin(bearerMechanism({ configs, documents: new NodeDocumentFetcher() }));
     const asked = server.asked;
-    await exchange.step(saying(await server.sign()));
-    expect(await exchange.step(Buffer.from([1]))).to.deep.include({
+    await exchange.evaluateResponse(saying(await server.sign()));
+    expect(await exchange.evaluateResponse(Buffer.from([1]))).to.deep.include({
       kind: 'refused',
       reason:
         'its token is refused: the keys of the token server (sasl.oauthbearer.jwks.endpoint.url) cannot be read: unable to verify the first certificate',

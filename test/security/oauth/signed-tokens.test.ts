@@ -28,7 +28,7 @@ function mechanismFor(url: string, configs: Readonly<Record<string, string>> = {
 }
 
 const answerTo = async (mechanism: ReturnType<typeof mechanismFor>, token: string, clock = new VirtualClock(NOW_MS)) =>
-  showing(await begin(mechanism, clock).step(saying(token)));
+  showing(await begin(mechanism, clock).evaluateResponse(saying(token)));
 
 describe('OAUTHBEARER with signed tokens', () => {
   let server: TokenServer;
@@ -180,8 +180,8 @@ describe('OAUTHBEARER with signed tokens', () => {
       await clock.advance(1);
       expect(await answerTo(mechanism, await server.sign({ exp: inSeconds(60) }), clock)).to.equal(DONE);
       const exchange = begin(mechanismFor(`${server.url}?key=a-secret`));
-      await exchange.step(saying(await server.sign()));
-      expect(await exchange.step(Buffer.from([1]))).to.deep.include({
+      await exchange.evaluateResponse(saying(await server.sign()));
+      expect(await exchange.evaluateResponse(Buffer.from([1]))).to.deep.include({
         reason: `its token is refused: the keys of the token server (sasl.oauthbearer.jwks.endpoint.url) cannot be read: ${server.url} answers with status 503`,
       });
     } finally {

@@ -16,7 +16,7 @@ const INVALID = '{"status":"invalid_token"}';
 const DONE = `done alice ${NOW_MS + 60_000}`;
 
 const answerTo = async (message: Buffer, settings?: BearerSettings): Promise<string> =>
-  showing(await begin(bearerMechanism(settings)).step(message));
+  showing(await begin(bearerMechanism(settings)).evaluateResponse(message));
 
 describe('OAUTHBEARER with unsecured tokens', () => {
   const TOKENS: readonly (readonly [string, Readonly<Record<string, unknown>>, string, Readonly<Record<string, string>>?])[] = [
@@ -59,10 +59,10 @@ describe('OAUTHBEARER with unsecured tokens', () => {
 
   it('lets a client acknowledge the error about its token, or send another token', async () => {
     const exchange = begin(bearerMechanism());
-    expect(showing(await exchange.step(saying('a.b.')))).to.equal(INVALID);
-    expect(showing(await exchange.step(saying(unsecuredToken({ sub: 'alice' }))))).to.equal(DONE);
-    expect(showing(await exchange.step(saying('a.b.')))).to.equal(INVALID);
-    expect(showing(await exchange.step(Buffer.from([1])))).to.equal(`refused ${INVALID}`);
+    expect(showing(await exchange.evaluateResponse(saying('a.b.')))).to.equal(INVALID);
+    expect(showing(await exchange.evaluateResponse(saying(unsecuredToken({ sub: 'alice' }))))).to.equal(DONE);
+    expect(showing(await exchange.evaluateResponse(saying('a.b.')))).to.equal(INVALID);
+    expect(showing(await exchange.evaluateResponse(Buffer.from([1])))).to.equal(`refused ${INVALID}`);
   });
 
   it("accepts extensions, and rejects an authorization id other than the token's principal", async () => {

@@ -70,7 +70,7 @@ describe('Key stores and trust stores', () => {
     ] as const;
     for (const [name, secrets, secret] of cases) {
       const problem = problemOf(() => readStore(stored(name), secrets, true));
-      expect([name, problem.secret, problem.message.includes(wrong)]).to.deep.equal([name, secret, false]);
+      expect([name, problem.passwordKind, problem.message.includes(wrong)]).to.deep.equal([name, secret, false]);
     }
   });
 
