@@ -7,7 +7,7 @@ import type { ClockMoveOptions } from './moved-clock.ts';
 import type { NodeClock } from './node-clock.ts';
 import { VirtualClock } from './virtual-clock.ts';
 
-export class MachineTime extends VirtualClock {
+export class MovableSystemClock extends VirtualClock {
   readonly #clock: NodeClock;
   readonly #options: ClockMoveOptions;
   #moveQueue: Promise<void> = Promise.resolve();

@@ -33,13 +33,13 @@ export class HttpTls {
       rejectUnauthorized: tlsSettings.clientAuth === 'required',
     });
 
-    const finish = (): boolean => {
+    const finishHandshake = (): boolean => {
       clearTimeout(timer);
       return this.#handshakingSockets.delete(socket);
     };
 
     const fail = (reason: string | undefined): void => {
-      if (finish()) this.#listener.failed(client, reason);
+      if (finishHandshake()) this.#listener.failed(client, reason);
       socket.destroy();
     };
 
@@ -49,7 +49,7 @@ export class HttpTls {
     tlsSocket.once('secure', () => {
       const rejection = findClientCertificateProblem(tlsSocket, tlsSettings.clientAuth);
       if (rejection !== undefined) return fail(rejection.reason);
-      finish();
+      finishHandshake();
       accept(tlsSocket);
     });
     tlsSocket.once('close', () => fail(undefined));

@@ -12,7 +12,7 @@ import { listenOnAddress } from './node-listening.ts';
 
 export interface HttpListenOptions {
   /** If it is set, connections use TLS. Called with the first connection. */
-  readonly tls?: (() => Promise<TlsListener>) | undefined;
+  readonly loadTlsListener?: (() => Promise<TlsListener>) | undefined;
 }
 
 /** Each client may keep several connections. */
@@ -26,11 +26,11 @@ export async function listenHttp(
   host: string,
   port: number,
   loadHandler: () => Promise<HttpHandler>,
-  { tls }: HttpListenOptions = {},
+  { loadTlsListener }: HttpListenOptions = {},
 ): Promise<ListeningSocket> {
   const loadServer = async (): Promise<HttpConnectionServer> => {
     const { HttpConnectionServer: ServerClass } = await import('./node-http-serving.ts');
-    const tlsListener = await tls?.();
+    const tlsListener = await loadTlsListener?.();
 
     let httpTls: HttpTls | undefined;
     if (tlsListener !== undefined) {

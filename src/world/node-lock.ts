@@ -65,16 +65,16 @@ const LOCK_UNSUPPORTED_CODES = new Set(['ENOTSUP', 'EOPNOTSUPP', 'ENOLCK', 'EINV
 
 /** Functions that depend on the machine. Tests replace them to simulate several machines. */
 export const DEFAULT_LOCK_FUNCTIONS = {
-  thisProcess: describeCurrentProcess,
+  describeCurrentProcess,
   isRunning: isProcessRunning,
-  isOwnDisk: isLocalDisk,
+  isLocalDisk,
   open: openLocked,
-  claimName: bindAbstractSocket,
+  bindAbstractSocket,
   /**
    * How often the owner is checked for a response. Counted, not timed, since both brokers may be
    * paused together.
    */
-  looksForAnswer: 60,
+  maxOwnerPolls: 60,
 };
 
 export type LockFunctions = typeof DEFAULT_LOCK_FUNCTIONS;
@@ -233,14 +233,14 @@ export async function lockFile(
     const isTaken =
       systemLock === 'taken' ||
       (systemLock === 'unknown' && !isNew && (await hasRecordLock(descriptor)));
-    const release = isTaken ? undefined : await lockFunctions.claimName(descriptor);
+    const release = isTaken ? undefined : await lockFunctions.bindAbstractSocket(descriptor);
 
     if (release !== undefined) {
       cleanupSteps.push(release);
       const claimant = {
-        ...lockFunctions.thisProcess(),
+        ...lockFunctions.describeCurrentProcess(),
         hasSystemLock: systemLock === 'held',
-        hasOwnDisk: lockFunctions.isOwnDisk(path),
+        hasOwnDisk: lockFunctions.isLocalDisk(path),
       };
 
       const lock = await tryClaim(path, descriptor, claimant, isNew, lockFunctions);
@@ -295,7 +295,7 @@ async function tryClaim(
     : determineLockStatus(parseClaim(readText(path) ?? ''), claimant, lockFunctions.isRunning);
   if (status === 'taken') return undefined;
   if (status === 'doubtful') {
-    const isOwnerAlive = await probeOwner(path, lockFunctions.looksForAnswer);
+    const isOwnerAlive = await probeOwner(path, lockFunctions.maxOwnerPolls);
     if (isOwnerAlive) return undefined;
   }
 

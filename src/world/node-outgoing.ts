@@ -70,9 +70,9 @@ interface FileTransfer {
    * The position up to which bytes were loaded into the page cache, so that the system can send
    * them.
    */
-  cachedTo: number;
+  cachedEndPosition: number;
   /** Keeps the file open until the end of the connection, since the log may be closed before. */
-  kept: HeldFile | undefined;
+  pinnedFile: HeldFile | undefined;
 }
 
 /** Bytes or a file range to send, or a function to call once all earlier items are sent. */
@@ -172,8 +172,9 @@ export class SocketSendQueue {
    */
   end(onWritten: () => void): void {
     this.#runOrDestroySocket(() => {
-      if (this.#currentTransfer !== undefined) this.#currentTransfer.kept ??= this.#fileBeingRead;
-      for (const transfer of this.#listTransfers()) transfer.kept ??= transfer.range.hold();
+      if (this.#currentTransfer !== undefined)
+        this.#currentTransfer.pinnedFile ??= this.#fileBeingRead;
+      for (const transfer of this.#listTransfers()) transfer.pinnedFile ??= transfer.range.hold();
     });
     if (!this.#socket.destroyed) this.add([], onWritten);
   }
@@ -277,7 +278,7 @@ export class SocketSendQueue {
 
     if (transfer.position < transfer.end) return true;
     this.#currentTransfer = undefined;
-    transfer.kept?.giveBack();
+    transfer.pinnedFile?.giveBack();
     return true;
   }
 
@@ -291,7 +292,8 @@ export class SocketSendQueue {
     if (syscalls === null) return false;
 
     return withFile(transfer, (file) => {
-      const endPosition = transfer.position < transfer.cachedTo ? transfer.cachedTo : transfer.end;
+      const endPosition =
+        transfer.position < transfer.cachedEndPosition ? transfer.cachedEndPosition : transfer.end;
       const size = Math.min(MAX_SENDFILE_BYTES, endPosition - transfer.position);
       if (!(file instanceof NodeFile) || !file.isInMemory(transfer.position, size)) return false;
 
@@ -377,12 +379,12 @@ export class SocketSendQueue {
    */
   #readAhead(transfer: FileTransfer): void {
     const { position, end } = transfer;
-    const heldFile = transfer.kept ?? transfer.range.hold();
+    const heldFile = transfer.pinnedFile ?? transfer.range.hold();
     const { file } = heldFile;
 
     const shouldOnlyCache =
       !this.#isEncrypted &&
-      position >= transfer.cachedTo &&
+      position >= transfer.cachedEndPosition &&
       file instanceof NodeFile &&
       getSystemCalls() !== null;
     const size = Math.min(shouldOnlyCache ? MAX_SENDFILE_BYTES : READ_CHUNK_BYTES, end - position);
@@ -394,14 +396,14 @@ export class SocketSendQueue {
     const finishRead = (run: () => void): void => {
       this.#fileBeingRead = undefined;
       const isDropped = this.#currentTransfer !== transfer;
-      if (isDropped || heldFile !== transfer.kept) heldFile.giveBack();
+      if (isDropped || heldFile !== transfer.pinnedFile) heldFile.giveBack();
       if (!isDropped) this.#runOrDestroySocket(run);
     };
 
     pendingRead.then(
       (fileChunk) =>
         finishRead(() => {
-          if (fileChunk === undefined) transfer.cachedTo = position + size;
+          if (fileChunk === undefined) transfer.cachedEndPosition = position + size;
           else this.#prefetchedChunk = fileChunk;
           if (!this.#isSocketBusy) this.#resumeProcessing();
         }),
@@ -437,8 +439,8 @@ export class SocketSendQueue {
 
   #discardQueue(): void {
     // A file that is being read is released when the read has finished.
-    for (const { kept } of this.#listTransfers()) {
-      if (kept !== this.#fileBeingRead) kept?.giveBack();
+    for (const { pinnedFile } of this.#listTransfers()) {
+      if (pinnedFile !== this.#fileBeingRead) pinnedFile?.giveBack();
     }
 
     this.#currentTransfer = undefined;
@@ -452,8 +454,8 @@ const createFileTransfer = (range: FileRange): FileTransfer => ({
   range,
   position: range.position,
   end: range.position + range.length,
-  cachedTo: 0,
-  kept: undefined,
+  cachedEndPosition: 0,
+  pinnedFile: undefined,
 });
 
 async function readFileChunk(file: GivenFile, position: number, size: number): Promise<FileChunk> {
@@ -463,12 +465,12 @@ async function readFileChunk(file: GivenFile, position: number, size: number): P
   return { memory, size };
 }
 
-function withFile<T>({ kept, range }: FileTransfer, use: (file: GivenFile) => T): T {
-  const { file, giveBack: releaseFile } = kept ?? range.hold();
+function withFile<T>({ pinnedFile, range }: FileTransfer, use: (file: GivenFile) => T): T {
+  const { file, giveBack: releaseFile } = pinnedFile ?? range.hold();
   try {
     return use(file);
   } finally {
-    if (kept === undefined) releaseFile();
+    if (pinnedFile === undefined) releaseFile();
   }
 }
 

@@ -186,10 +186,10 @@ function createSystemCalls(koffiModule: Koffi, emulatesOldKernel: boolean): Syst
 
   return {
     isInMemory: (fileDescriptor, position, size) => {
-      const count = countCachedPages(fileDescriptor, position, size);
-      return count < 0
+      const pageCount = countCachedPages(fileDescriptor, position, size);
+      return pageCount < 0
         ? isFullyLoaded(fileDescriptor, position, size)
-        : count === countPages(position, size);
+        : pageCount === countPages(position, size);
     },
     isFullyLoaded,
     loadIntoPageCache: createPageCacheLoader(koffiModule, sendfile),
@@ -298,12 +298,12 @@ function createResidencyCheck(
   const munmap = library.func('int munmap(int64 at, uint64 size)');
   const mincore = library.func('int mincore(int64 at, uint64 size, void *pages)');
 
-  return (fileDescriptor, position, count) => {
-    const size = count * pageBytes;
+  return (fileDescriptor, position, pageCount) => {
+    const size = pageCount * pageBytes;
     const address = mmap(0, size, PROT_READ, MAP_SHARED, fileDescriptor, position);
     if (address < 0) return false;
 
-    const residencyFlags = Buffer.alloc(count);
+    const residencyFlags = Buffer.alloc(pageCount);
     const hasSucceeded = mincore(address, size, residencyFlags) === 0;
     munmap(address, size);
     return hasSucceeded && !residencyFlags.includes(0);

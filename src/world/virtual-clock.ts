@@ -24,7 +24,7 @@ export interface AdvanceOptions {
 
 interface PendingTimer {
   readonly deadlineMs: number;
-  readonly order: number;
+  readonly creationOrder: number;
   readonly run: () => void | Promise<void>;
 }
 
@@ -40,11 +40,11 @@ export class VirtualClock implements GivenClock {
   readonly steady: Clock = this;
   readonly #epochMs: number;
   #elapsedMs = 0;
-  #setBackMs = 0;
-  #order = 0;
-  readonly #waiting = new Set<PendingTimer>();
-  readonly #keepers = new Set<(ms: number) => void>();
-  readonly #atEndOfTurn: (run: () => void) => void;
+  #elapsedAtResetMs = 0;
+  #nextCreationOrder = 0;
+  readonly #pendingTimers = new Set<PendingTimer>();
+  readonly #keepAliveCallbacks = new Set<(ms: number) => void>();
+  readonly #scheduleAtEndOfTurn: (run: () => void) => void;
 
   /**
    * `scheduleAtEndOfTurn` runs a function at the end of the current turn; a simulation passes its
@@ -55,7 +55,7 @@ export class VirtualClock implements GivenClock {
     scheduleAtEndOfTurn: (run: () => void) => void = (run) => void setImmediate(run),
   ) {
     this.#epochMs = epochMs;
-    this.#atEndOfTurn = scheduleAtEndOfTurn;
+    this.#scheduleAtEndOfTurn = scheduleAtEndOfTurn;
   }
 
   now(): number {
@@ -67,18 +67,22 @@ export class VirtualClock implements GivenClock {
   }
 
   after(delayMs: number, run: () => void | Promise<void>): Timer {
-    const entry = { deadlineMs: this.#elapsedMs + Math.max(0, delayMs), order: this.#order++, run };
-    this.#waiting.add(entry);
-    return { cancel: () => void this.#waiting.delete(entry) };
+    const entry = {
+      deadlineMs: this.#elapsedMs + Math.max(0, delayMs),
+      creationOrder: this.#nextCreationOrder++,
+      run,
+    };
+    this.#pendingTimers.add(entry);
+    return { cancel: () => void this.#pendingTimers.delete(entry) };
   }
 
   endOfTurn(run: () => void): void {
-    this.#atEndOfTurn(run);
+    this.#scheduleAtEndOfTurn(run);
   }
 
   /** The deadline of the next timer, in the time of `monotonic`; undefined if there is no timer. */
   nextAt(): number | undefined {
-    return this.#earliest()?.deadlineMs;
+    return this.#findEarliestTimer()?.deadlineMs;
   }
 
   /**
@@ -94,13 +98,13 @@ export class VirtualClock implements GivenClock {
     const advancedMs = parseDurationMs(duration);
     const extendSessions = (ms: number): void => {
       if (keepMembers) {
-        for (const keepAlive of this.#keepers) keepAlive(ms);
+        for (const keepAlive of this.#keepAliveCallbacks) keepAlive(ms);
       }
     };
 
     // Connections that clients have closed by now are noticed first.
     if (keepMembers) {
-      for (let turns = 0; turns < 2; turns++) await this.#turn();
+      for (let turns = 0; turns < 2; turns++) await this.#waitForEndOfTurn();
     }
 
     extendSessions(advancedMs);
@@ -115,7 +119,7 @@ export class VirtualClock implements GivenClock {
 
   /** Calls `keepAlive` before each advance that keeps the members of groups. */
   beforeKeeping(keepAlive: (ms: number) => void): void {
-    this.#keepers.add(keepAlive);
+    this.#keepAliveCallbacks.add(keepAlive);
   }
 
   /** Returns what `now` will be after a duration such as '7d'. */
@@ -125,12 +129,12 @@ export class VirtualClock implements GivenClock {
 
   /** Sets `now` back to the clock's start time. Durations and timers are unaffected. */
   reset(): void {
-    this.#setBackMs = this.#elapsedMs;
+    this.#elapsedAtResetMs = this.#elapsedMs;
   }
 
   /** How far `now` is ahead of the clock's start time. */
   protected get aheadMs(): number {
-    return this.#elapsedMs - this.#setBackMs;
+    return this.#elapsedMs - this.#elapsedAtResetMs;
   }
 
   /** A clock that also follows the real time reports how much of it passes during the move. */
@@ -138,19 +142,19 @@ export class VirtualClock implements GivenClock {
     const targetMs = this.#elapsedMs + ms;
     let pendingTurn: Promise<void> | undefined;
     for (;;) {
-      const nextTimer = this.#earliest();
+      const nextTimer = this.#findEarliestTimer();
       if (nextTimer === undefined || nextTimer.deadlineMs > targetMs) break;
 
       const work = this.#fire(nextTimer);
       // The turn is requested before the wait, so that unfinished work gets exactly one turn.
-      pendingTurn ??= this.#turn();
+      pendingTurn ??= this.#waitForEndOfTurn();
       if (await settlesWithinMicrotasks(work)) continue;
       await pendingTurn;
       pendingTurn = undefined;
     }
 
     this.#elapsedMs = targetMs;
-    await this.#turn();
+    await this.#waitForEndOfTurn();
   }
 
   /**
@@ -160,9 +164,9 @@ export class VirtualClock implements GivenClock {
   advanceNow(ms: number): void {
     const targetMs = this.#elapsedMs + ms;
     for (
-      let nextTimer = this.#earliest();
+      let nextTimer = this.#findEarliestTimer();
       nextTimer !== undefined && nextTimer.deadlineMs <= targetMs;
-      nextTimer = this.#earliest()
+      nextTimer = this.#findEarliestTimer()
     ) {
       void this.#fire(nextTimer);
     }
@@ -170,26 +174,26 @@ export class VirtualClock implements GivenClock {
   }
 
   #fire(entry: PendingTimer): void | Promise<void> {
-    this.#waiting.delete(entry);
+    this.#pendingTimers.delete(entry);
     this.#elapsedMs = Math.max(this.#elapsedMs, entry.deadlineMs);
     return entry.run();
   }
 
-  #earliest(): PendingTimer | undefined {
+  #findEarliestTimer(): PendingTimer | undefined {
     let earliestTimer: PendingTimer | undefined;
-    for (const entry of this.#waiting) {
+    for (const entry of this.#pendingTimers) {
       if (earliestTimer === undefined || firesBefore(entry, earliestTimer)) earliestTimer = entry;
     }
     return earliestTimer;
   }
 
-  #turn(): Promise<void> {
-    return new Promise((resolve) => this.#atEndOfTurn(resolve));
+  #waitForEndOfTurn(): Promise<void> {
+    return new Promise((resolve) => this.#scheduleAtEndOfTurn(resolve));
   }
 }
 
 function firesBefore(a: PendingTimer, b: PendingTimer): boolean {
-  if (a.deadlineMs === b.deadlineMs) return a.order < b.order;
+  if (a.deadlineMs === b.deadlineMs) return a.creationOrder < b.creationOrder;
   return a.deadlineMs < b.deadlineMs;
 }
 

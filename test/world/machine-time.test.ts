@@ -1,7 +1,7 @@
 import { expect } from 'chai';
 import type { Timer } from '../../src/world/clock.ts';
 import { parseDurationMs, formatDuration } from '../../src/basics/duration.ts';
-import { MachineTime } from '../../src/world/machine-time.ts';
+import { MovableSystemClock } from '../../src/world/machine-time.ts';
 import { NodeClock } from '../../src/world/node-clock.ts';
 
 const DAY_MS = 86_400_000;
@@ -9,7 +9,7 @@ const DAY_MS = 86_400_000;
 describe('MachineTime', () => {
   const start = (isBusy = (): boolean => false) => {
     const clock = new NodeClock();
-    return { clock, time: new MachineTime(clock, { isBusy, pauseRequests: () => () => undefined }) };
+    return { clock, time: new MovableSystemClock(clock, { isBusy, pauseRequests: () => () => undefined }) };
   };
 
   it('fires the timers that are due in the order of their deadlines, and keeps the others', async () => {

@@ -29,7 +29,7 @@ describe('HTTP server', () => {
         },
         failed: () => undefined,
       });
-    const listening = await listenHttp('localhost', 0, load, { tls });
+    const listening = await listenHttp('localhost', 0, load, { loadTlsListener: tls });
     for (let request = 0; request < 2; request++) {
       const response = await fetch(`http://localhost:${listening.port}/`);
       expect(await response.text()).to.equal('This cannot be loaded: no broker runs\n');

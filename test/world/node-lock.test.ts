@@ -23,10 +23,10 @@ process.stdin.resume().on('end', () => process.exit());`;
 /** Simulates a machine that has no file locks and shares its disk. */
 const machine = (boot: string, more: Partial<LockFunctions> = {}): LockFunctions => ({
   ...DEFAULT_LOCK_FUNCTIONS,
-  thisProcess: () => ({ ...describeCurrentProcess(), boot }),
-  isOwnDisk: () => false,
+  describeCurrentProcess: () => ({ ...describeCurrentProcess(), boot }),
+  isLocalDisk: () => false,
   open: (path) => ({ descriptor: openSync(path, 'r+'), systemLock: 'unknown' }),
-  claimName: () => Promise.resolve(() => undefined),
+  bindAbstractSocket: () => Promise.resolve(() => undefined),
   ...more,
 });
 
@@ -126,7 +126,7 @@ describe('The lock of a data directory', () => {
     const third = await inContainer();
     await third.kill();
     expect(third.answer).to.equal('held');
-    expect(await lock({ ...DEFAULT_LOCK_FUNCTIONS, looksForAnswer: 1_000_000 })).not.to.equal(undefined);
+    expect(await lock({ ...DEFAULT_LOCK_FUNCTIONS, maxOwnerPolls: 1_000_000 })).not.to.equal(undefined);
   });
 
   it('is detected without system calls, even if the mount table and stat report different devices', async function () {
@@ -192,7 +192,7 @@ describe('The lock of a data directory', () => {
     it('is granted to another machine if the owner is dead and does not respond', async () => {
       const claim = { ...describeCurrentProcess(), boot: 'one', hasSystemLock: false, hasOwnDisk: false, id: 'a', answer: 'b' };
       writeFileSync(path, formatClaim(claim));
-      expect(await lock(machine('two', { looksForAnswer: 3 }))).not.to.equal(undefined);
+      expect(await lock(machine('two', { maxOwnerPolls: 3 }))).not.to.equal(undefined);
       expect(parseClaim(readFileSync(path, 'utf8'))?.boot).to.equal('two');
     });
 

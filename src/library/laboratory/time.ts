@@ -6,7 +6,7 @@ import { createRequestGate } from '../../lab/gate.ts';
 import type { Partitions } from '../../partition/partitions.ts';
 import { ErrorCode } from '../../wire/generated/errors.ts';
 import type { Clock } from '../../world/clock.ts';
-import { MachineTime } from '../../world/machine-time.ts';
+import { MovableSystemClock } from '../../world/machine-time.ts';
 import { NodeClock } from '../../world/node-clock.ts';
 import { VirtualClock } from '../../world/virtual-clock.ts';
 import type { RunningBroker } from '../../broker/composition.ts';
@@ -51,7 +51,7 @@ function toAdvanceableClock(
     throw new Error('this broker was started with a custom clock; move that clock directly');
   }
 
-  return new MachineTime(clock, {
+  return new MovableSystemClock(clock, {
     isBusy: () => getBrokers().some(({ services }) => isDiskBusy(services.partitions)),
     pauseRequests: () => {
       const { middleware, open } = createRequestGate(({ servedApi }) =>

@@ -12,7 +12,7 @@ export interface RegistryServerConfig {
   /** Empty: all addresses. */
   readonly host: string;
   /** If it is set, connections use TLS. */
-  readonly tls?: HttpListenOptions['tls'];
+  readonly tls?: HttpListenOptions['loadTlsListener'];
 }
 
 export interface RegistryServer {
@@ -27,7 +27,7 @@ export async function openRegistryServer(
   loadHandler: () => Promise<HttpHandler>,
 ): Promise<RegistryServer> {
   try {
-    const socket = await listenHttp(host, port, loadHandler, { tls });
+    const socket = await listenHttp(host, port, loadHandler, { loadTlsListener: tls });
     const scheme = tls === undefined ? 'http' : 'https';
     const urlHost = isWildcardHost(host) ? 'localhost' : bracketIpv6Host(host);
     return {
