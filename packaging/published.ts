@@ -33,7 +33,7 @@ export type { DecodedRecord } from '../src/registry/records/record-decoder.ts';
 export type { RecordHeader } from '../src/wire/record.ts';
 export type { RecordedRequest } from '../src/lab/requests/recorded-request.ts';
 export type { RequestFilter } from '../src/lab/requests/request-recorder.ts';
-export type { Shown } from '../src/inspect/shown.ts';
+export type { Shown } from '../src/inspect/redacted-json.ts';
 export type { SnapshotInfo } from '../src/lab/snapshots/snapshot-folder.ts';
 
 // Faults and time

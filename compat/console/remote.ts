@@ -9,7 +9,7 @@ import type { Browser } from 'playwright-core';
 import { fetchTopics } from '../../src/client/metadata.ts';
 import { listOffsetsAtTimestamp } from '../../src/client/partition-offsets.ts';
 import { loadClientConfig, createKafkaClient } from '../../src/cli/client/client-config.ts';
-import type { ExternalClusterIdentity } from '../../src/control/reading.ts';
+import type { ExternalClusterIdentity } from '../../src/control/console-operations.ts';
 import type { TopicSummary } from '../../src/control/operations/topics.ts';
 import { LATEST_TIMESTAMP } from '../../src/wire/list-offsets-timestamp.ts';
 import { startBrowser, visit } from '../../test/support/browser.ts';

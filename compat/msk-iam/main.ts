@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
 import * as fc from 'fast-check';
 import { Broker } from '../../src/library/broker.ts';
-import { createIamResponder } from '../../src/security/msk-iam/answers.ts';
+import { createIamResponder } from '../../src/security/msk-iam/responder.ts';
 import { SEED } from '../../test/support/property.ts';
 import { Checks } from '../checks.ts';
 import { until } from '../until.ts';

@@ -12,7 +12,7 @@ import {
 } from '../wire/acl.ts';
 import { ErrorCode } from '../wire/generated/errors.ts';
 import type { Kafka } from '../client/kafka.ts';
-import { throwOnErrorCode } from '../client/refused.ts';
+import { throwOnErrorCode } from '../client/protocol-errors.ts';
 import { Refusal } from '../wire/refusal.ts';
 
 const OPERATIONS = { ALL: ALL_OPERATIONS, ...AclOperation };

@@ -11,7 +11,7 @@ import {
 import type { Kafka } from '../client/kafka.ts';
 import { fetchTopic } from '../client/metadata.ts';
 import { groupByTopic, type TopicPartition } from '../client/partition-offsets.ts';
-import { throwOnErrorCode } from '../client/refused.ts';
+import { throwOnErrorCode } from '../client/protocol-errors.ts';
 
 const TIMEOUT_MS = 30_000;
 export const ELECTION_TYPES = { PREFERRED: 0, UNCLEAN: 1 } as const;

@@ -18,7 +18,7 @@ import {
   toPartitionKey,
   type TopicPartition,
 } from '../client/partition-offsets.ts';
-import { throwOnErrorCode } from '../client/refused.ts';
+import { throwOnErrorCode } from '../client/protocol-errors.ts';
 
 /** The end of the time that JavaScript's dates can have. */
 export const MAX_DATE_MS = 8.64e15;

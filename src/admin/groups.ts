@@ -22,7 +22,7 @@ import {
   createNotFoundError,
   createProtocolRefusal,
   throwOnErrorCode,
-} from '../client/refused.ts';
+} from '../client/protocol-errors.ts';
 import { GROUP_KEY_TYPE } from '../wire/special-values.ts';
 import { yieldFairly } from '../world/slices.ts';
 

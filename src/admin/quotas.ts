@@ -1,6 +1,6 @@
 /** Lists and changes quotas of users, client ids and IP addresses. */
 import type { ApiRequest, Kafka } from '../client/kafka.ts';
-import { throwOnErrorCode } from '../client/refused.ts';
+import { throwOnErrorCode } from '../client/protocol-errors.ts';
 
 /** A null name means the default quota, which applies to all entities without their own quota. */
 export interface QuotaEntity {

@@ -2,7 +2,7 @@
 import type { Kafka } from '../client/kafka.ts';
 import type { Topic } from '../client/metadata.ts';
 import { toPartitionKey } from '../client/partition-offsets.ts';
-import { requestFromEachBroker } from '../client/refused.ts';
+import { requestFromEachBroker } from '../client/protocol-errors.ts';
 
 /**
  * Returns the size of each replica of the topics in bytes: a map by broker id, then by

@@ -14,7 +14,7 @@ import {
 } from '../wire/generated/configs.ts';
 import { alterConfigs, describeConfigs } from './configs.ts';
 import type { Kafka } from '../client/kafka.ts';
-import { throwOnErrorCode } from '../client/refused.ts';
+import { throwOnErrorCode } from '../client/protocol-errors.ts';
 
 export const SETTINGS_KINDS = ['topics', 'brokers', 'groups', 'client-metrics', 'loggers'] as const;
 export type SettingsKind = (typeof SETTINGS_KINDS)[number];

@@ -4,7 +4,7 @@ import { Refusal } from '../wire/refusal.ts';
 import { describeConfigs } from './configs.ts';
 import type { Kafka } from '../client/kafka.ts';
 import { createMissingPartitionError, fetchTopic } from '../client/metadata.ts';
-import { throwOnErrorCode } from '../client/refused.ts';
+import { throwOnErrorCode } from '../client/protocol-errors.ts';
 import { formatPartitionName } from '../wire/topic-name.ts';
 
 const TIMEOUT_MS = 30_000;

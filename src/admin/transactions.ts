@@ -12,7 +12,7 @@ import {
   toPartitionKey,
   type TopicPartition,
 } from '../client/partition-offsets.ts';
-import { requestFromEachBroker, throwOnErrorCode } from '../client/refused.ts';
+import { requestFromEachBroker, throwOnErrorCode } from '../client/protocol-errors.ts';
 
 const OPEN_TRANSACTION_STATES = new Set([
   'Ongoing',

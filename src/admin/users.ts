@@ -6,7 +6,7 @@ import { pbkdf2 } from 'node:crypto';
 import { promisify } from 'node:util';
 import { ErrorCode } from '../wire/generated/errors.ts';
 import type { Kafka } from '../client/kafka.ts';
-import { throwOnErrorCode } from '../client/refused.ts';
+import { throwOnErrorCode } from '../client/protocol-errors.ts';
 
 export const SCRAM_MECHANISM_NAMES = ['SCRAM-SHA-256', 'SCRAM-SHA-512'] as const;
 type ScramMechanismName = (typeof SCRAM_MECHANISM_NAMES)[number];

@@ -8,8 +8,11 @@
 import { ErrorCode } from '../wire/generated/errors.ts';
 import { OFFSETS_TOPIC } from '../wire/topic-name.ts';
 import type { Handler } from './context.ts';
-import { waitForMetadataCatchUp } from './shared/caught-up.ts';
-import { toTransactionalProducer, adaptFencingErrorToVersion } from './shared/producer-claim.ts';
+import { waitForMetadataCatchUp } from './shared/metadata-catch-up.ts';
+import {
+  toTransactionalProducer,
+  adaptFencingErrorToVersion,
+} from './shared/transactional-producer.ts';
 
 const FENCED_FROM_VERSION = 2;
 

@@ -16,7 +16,10 @@
 import { ErrorCode } from '../wire/generated/errors.ts';
 import { INTERNAL_TOPICS } from '../wire/topic-name.ts';
 import type { RequestContext, Handler, Request, Response, TopicPartitions } from './context.ts';
-import { toTransactionalProducer, adaptFencingErrorToVersion } from './shared/producer-claim.ts';
+import {
+  toTransactionalProducer,
+  adaptFencingErrorToVersion,
+} from './shared/transactional-producer.ts';
 
 const BATCHED_FROM_VERSION = 4;
 const FENCED_FROM_VERSION = 2;

@@ -16,7 +16,7 @@ import type { QuorumService } from '../host/quorum/quorum-service.ts';
 import type { ShareCoordinator } from '../host/share/share-coordinator.ts';
 import type { SharePersister } from '../host/share/share-persister.ts';
 import type { LogDirectory } from '../log/log-directory.ts';
-import type { EventLoopBudget } from '../log/loop-work.ts';
+import type { EventLoopBudget } from '../log/event-loop-budget.ts';
 import type { MetadataImage } from '../machine/metadata/image.ts';
 import type { ClientQuotas, RequestQuotaUsage } from '../machine/quota/client-quotas.ts';
 import type { FetchSessions } from '../partition/fetch-sessions.ts';

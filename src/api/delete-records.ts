@@ -15,7 +15,7 @@ import { ErrorCode } from '../wire/generated/errors.ts';
 import type { RequestContext, Partition, Response } from './context.ts';
 import { findHostedPartitionOrError } from './shared/hosted-partition.ts';
 import { mergeDuplicateTopics } from './shared/merged-topics.ts';
-import { createTimeSlicedHandler } from './shared/sliced.ts';
+import { createTimeSlicedHandler } from './shared/time-sliced-handler.ts';
 
 export const deleteRecords = createTimeSlicedHandler<'deleteRecords'>(function* (request, context) {
   const pendingDeletions: Promise<void>[] = [];

@@ -17,7 +17,7 @@ import { buildConfigDocumentation } from '../config/documentation.ts';
 import { ConfigResourceType, ConfigSource, ConfigType } from '../wire/config-resource.ts';
 import { ErrorCode } from '../wire/generated/errors.ts';
 import type { RequestContext, Request, Response } from './context.ts';
-import { createTimeSlicedHandler } from './shared/sliced.ts';
+import { createTimeSlicedHandler } from './shared/time-sliced-handler.ts';
 
 type DescribeConfigsResult = Response<'describeConfigs'>['results'][number];
 type DescribedConfig = DescribeConfigsResult['configs'][number];

@@ -12,7 +12,7 @@ import type { StepwiseTask } from '../basics/stepwise.ts';
 import { ErrorCode } from '../wire/generated/errors.ts';
 import { groupBy } from '../basics/grouped-by.ts';
 import type { RequestContext, Request, Response } from './context.ts';
-import { createTimeSlicedHandler } from './shared/sliced.ts';
+import { createTimeSlicedHandler } from './shared/time-sliced-handler.ts';
 
 type Directory = RequestContext['logDirectories'][number];
 type DescribeLogDirsResult = Response<'describeLogDirs'>['results'][number];

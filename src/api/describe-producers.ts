@@ -6,7 +6,7 @@ import { RESPONSE_TEXTS } from '../wire/generated/response-texts.ts';
 import { toWritableInt64 } from '../wire/int64.ts';
 import type { RequestContext, Response } from './context.ts';
 import { findHostedPartitionOrError } from './shared/hosted-partition.ts';
-import { createTimeSlicedHandler } from './shared/sliced.ts';
+import { createTimeSlicedHandler } from './shared/time-sliced-handler.ts';
 
 export const describeProducers = createTimeSlicedHandler<'describeProducers'>(
   function* (request, context) {

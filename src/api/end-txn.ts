@@ -7,7 +7,10 @@
  * - From version 5 on, the response contains the next producer id and epoch (KIP-890).
  */
 import type { Handler } from './context.ts';
-import { toTransactionalProducer, adaptFencingErrorToVersion } from './shared/producer-claim.ts';
+import {
+  toTransactionalProducer,
+  adaptFencingErrorToVersion,
+} from './shared/transactional-producer.ts';
 
 const FENCED_FROM_VERSION = 2;
 const EPOCH_BUMP_FROM_VERSION = 5;

@@ -11,7 +11,7 @@
  */
 import { ErrorCode } from '../wire/generated/errors.ts';
 import type { RequestContext, Handler, Request, Response } from './context.ts';
-import { adaptFencingErrorToVersion } from './shared/producer-claim.ts';
+import { adaptFencingErrorToVersion } from './shared/transactional-producer.ts';
 import { NO_PRODUCER_EPOCH } from '../wire/record-batch.ts';
 
 const NO_PRODUCER_ID = -1n;

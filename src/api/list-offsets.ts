@@ -32,7 +32,7 @@ import type {
 } from './context.ts';
 import { findHostedPartitionOrError } from './shared/hosted-partition.ts';
 import { mergeDuplicateTopics } from './shared/merged-topics.ts';
-import { createTimeSlicedHandler } from './shared/sliced.ts';
+import { createTimeSlicedHandler } from './shared/time-sliced-handler.ts';
 import {
   CONSUMER_REPLICA_ID,
   DEBUGGING_REPLICA_ID,

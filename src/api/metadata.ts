@@ -31,7 +31,7 @@ import {
   listAliveBrokers,
   chooseAdvertisedControllerId,
 } from './shared/partition-view.ts';
-import { createTimeSlicedHandler } from './shared/sliced.ts';
+import { createTimeSlicedHandler } from './shared/time-sliced-handler.ts';
 import { NO_BROKER } from '../wire/special-values.ts';
 
 type TopicMetadata = Response<'metadata'>['topics'][number];

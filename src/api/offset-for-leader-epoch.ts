@@ -9,7 +9,7 @@ import { mapStepwise } from '../basics/stepwise.ts';
 import { ErrorCode } from '../wire/generated/errors.ts';
 import type { RequestContext, Request, Response } from './context.ts';
 import { findHostedPartitionOrError } from './shared/hosted-partition.ts';
-import { createTimeSlicedHandler } from './shared/sliced.ts';
+import { createTimeSlicedHandler } from './shared/time-sliced-handler.ts';
 
 export const offsetForLeaderEpoch = createTimeSlicedHandler<'offsetForLeaderEpoch'>(
   function* (request, context) {

@@ -38,7 +38,7 @@ import {
   buildLogAppendError,
   buildVerificationError,
   finishWithoutResponse,
-} from './shared/produce-answers.ts';
+} from './shared/produce-responses.ts';
 import { getVerificationSupport, readTransactionalBatch } from './shared/transactional-produce.ts';
 import {
   type AppendAttempt,

@@ -13,7 +13,7 @@ import type {
   Request,
   VerificationSupport,
 } from './context.ts';
-import { toTransactionalProducer } from './shared/producer-claim.ts';
+import { toTransactionalProducer } from './shared/transactional-producer.ts';
 import { OffsetCommitTopics, createReadableTopicsFilter } from './shared/offset-topics.ts';
 import { NO_SEQUENCE } from '../wire/record-batch.ts';
 

@@ -62,7 +62,7 @@ import type { NodeListeners } from './cluster-node/listening.ts';
 import { openStorage, type Storage } from './storage/storage.ts';
 import { createTopics, createInternalTopicCreator, adaptTopicsToSingleBroker } from './topics.ts';
 import { SlowStopReporter } from './slow-stop.ts';
-import { runCleanups, type Cleanup } from './undo.ts';
+import { runCleanups, type Cleanup } from './cleanup.ts';
 import { formatPartitionName } from '../wire/topic-name.ts';
 import type { ApplyProfileOptions, ProfileState } from './like/profile-start.ts';
 

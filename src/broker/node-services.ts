@@ -3,7 +3,7 @@
  * listener need no others.
  */
 import type { BrokerServices } from '../api/context.ts';
-import { EffectiveBrokerConfigs } from '../config/in-force.ts';
+import { EffectiveBrokerConfigs } from '../config/effective-values.ts';
 import { buildConfigLayers } from '../config/sources.ts';
 import {
   listSupportedFinalizedFeatures,

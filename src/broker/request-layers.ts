@@ -15,7 +15,7 @@ import type { StorageOptions } from './cluster-node/cluster-node.ts';
 import { createForwarder } from './cluster-node/forwarding.ts';
 import { EventLoopStallMonitor } from './long-turns.ts';
 import type { KeyStoreValidator } from './security/tls-changes.ts';
-import type { Cleanup } from './undo.ts';
+import type { Cleanup } from './cleanup.ts';
 
 type DispatchFactory = (services: BrokerServices) => Dispatch;
 

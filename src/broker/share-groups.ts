@@ -71,7 +71,7 @@ export class LazyShareServices {
   async #openPersister(): Promise<SharePersister> {
     const { clock, controller, remoteBrokers } = this.#options;
     const [{ ShareStateClient }, localCoordinator] = await Promise.all([
-      import('../host/share/share-states.ts'),
+      import('../host/share/share-state-client.ts'),
       this.getCoordinator(),
     ]);
 

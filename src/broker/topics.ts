@@ -10,7 +10,7 @@ import { OFFSETS_TOPIC, SHARE_STATE_TOPIC, TRANSACTION_TOPIC } from '../wire/top
 import type { TopicToCreate } from './settings/environment.ts';
 import type { Logger } from '../server/logger.ts';
 import { SettingsError } from '../config/settings-error.ts';
-import { chunkBySize } from '../basics/portions.ts';
+import { chunkBySize } from '../basics/chunk-by-size.ts';
 import { MAX_RECORDS_PER_OPERATION } from '../machine/metadata/operation-errors.ts';
 
 const TIMEOUT_MS = 30_000;

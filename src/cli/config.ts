@@ -3,7 +3,7 @@
  */
 import { alterConfigs, type ConfigChanges, describeConfigs } from '../admin/configs.ts';
 import type { Kafka } from '../client/kafka.ts';
-import { throwOnErrorCode } from '../client/refused.ts';
+import { throwOnErrorCode } from '../client/protocol-errors.ts';
 import { ConfigResourceType, ConfigSource } from '../wire/config-resource.ts';
 import { defineClientCommand, type CommandSession } from './client/command.ts';
 import { booleanFlag } from './flags.ts';

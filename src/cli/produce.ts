@@ -39,7 +39,7 @@ import {
   CARRIAGE_RETURN_PROBLEM,
   type EncodingIssue,
   detectEncodingIssues,
-} from './client/saved-form.ts';
+} from './client/encoding-issues.ts';
 import { canEncode, type DataFormat, isText } from '../registry/records/plain/data-format.ts';
 import { CODEC_NAMES, type CompressionCodec } from '../wire/compression/codec.ts';
 import { getErrorMessage } from '../basics/thrown.ts';

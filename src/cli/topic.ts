@@ -5,7 +5,7 @@ import { type Topic, fetchTopics } from '../client/metadata.ts';
 import { listOffsetsAtTimestamp, toPartitionKey } from '../client/partition-offsets.ts';
 import { createTopics, deleteTopics } from '../admin/topic-changes.ts';
 import { MAX_PARTITIONS, MAX_REPLICAS, parseTopicSpec } from '../broker/settings/environment.ts';
-import { throwOnErrorCode } from '../client/refused.ts';
+import { throwOnErrorCode } from '../client/protocol-errors.ts';
 import { ConfigResourceType, ConfigSource } from '../wire/config-resource.ts';
 import { ErrorCode } from '../wire/generated/errors.ts';
 import { EARLIEST_TIMESTAMP, LATEST_TIMESTAMP } from '../wire/list-offsets-timestamp.ts';

@@ -26,7 +26,7 @@ import {
 } from './kafka.ts';
 import { METADATA_MAX_AGE_MS } from './metadata.ts';
 import { type LeaderResponse, retryUntilLeaderReady } from './new-leader.ts';
-import { throwOnErrorCode } from './refused.ts';
+import { throwOnErrorCode } from './protocol-errors.ts';
 import { isRetriable, RetryBackoff } from './retries.ts';
 import { GROUP_KEY_TYPE } from '../wire/special-values.ts';
 

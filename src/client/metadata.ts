@@ -3,7 +3,7 @@ import { ErrorCode } from '../wire/generated/errors.ts';
 import type { MetadataResponseMetadataResponseTopic } from '../wire/generated/metadata.ts';
 import { Refusal } from '../wire/refusal.ts';
 import type { Kafka } from './kafka.ts';
-import { createNotFoundError, throwOnErrorCode } from './refused.ts';
+import { createNotFoundError, throwOnErrorCode } from './protocol-errors.ts';
 
 /** The default of `metadata.max.age.ms`. */
 export const METADATA_MAX_AGE_MS = 300_000;

@@ -2,7 +2,7 @@
 import { ErrorCode } from '../wire/generated/errors.ts';
 import { groupBy } from '../basics/grouped-by.ts';
 import type { Kafka } from './kafka.ts';
-import { requestFromEachBroker } from './refused.ts';
+import { requestFromEachBroker } from './protocol-errors.ts';
 import { CONSUMER_REPLICA_ID, DEBUGGING_REPLICA_ID, NO_LEADER } from '../wire/special-values.ts';
 import { formatPartitionName } from '../wire/topic-name.ts';
 

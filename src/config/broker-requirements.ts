@@ -5,7 +5,7 @@
  * Source: KafkaConfig and the classes that it uses, in Apache Kafka 4.4. The order of the checks
  * and the messages are Kafka's.
  */
-import { getEffectiveBrokerValue, getEffectiveTopicDefault } from './in-force.ts';
+import { getEffectiveBrokerValue, getEffectiveTopicDefault } from './effective-values.ts';
 import { type ConfigLayers, getExplicitBrokerConfig } from './sources.ts';
 import { parseConnectionOverrides } from './connection-overrides.ts';
 import { findCordonedDirsProblem } from './cordoned-directories.ts';

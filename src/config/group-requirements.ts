@@ -4,7 +4,7 @@
  * Source: GroupCoordinatorConfig and ShareGroupConfig in Apache Kafka 4.4. Order and messages are
  * Kafka's.
  */
-import { getEffectiveBrokerValue } from './in-force.ts';
+import { getEffectiveBrokerValue } from './effective-values.ts';
 import { type ConfigLayers, getExplicitBrokerConfig } from './sources.ts';
 import { splitCommaList } from './list.ts';
 

@@ -3,7 +3,7 @@
  * DynamicListenerConfig). They are validated with Apache Kafka's messages, but cannot change
  * anything: a KRaft broker cannot change its listeners while it runs.
  */
-import { getEffectiveBrokerValue } from './in-force.ts';
+import { getEffectiveBrokerValue } from './effective-values.ts';
 import { type ConfigLayers, getExplicitBrokerConfig } from './sources.ts';
 import { parseColonPairs, formatMissingColonError } from './connection-overrides.ts';
 import { splitCommaList } from './list.ts';

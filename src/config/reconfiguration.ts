@@ -7,7 +7,7 @@
  * LogCleaner.validateReconfiguration in Apache Kafka 4.4.
  */
 import { findBrokerRequirementProblem } from './broker-requirements.ts';
-import { getEffectiveBrokerValue, getEffectiveTopicDefault } from './in-force.ts';
+import { getEffectiveBrokerValue, getEffectiveTopicDefault } from './effective-values.ts';
 import { type ConfigLayers, getExplicitBrokerConfig } from './sources.ts';
 import { splitCommaList } from './list.ts';
 import { findListenersProblem, findListenerChangeProblem } from './listener-requirements.ts';

@@ -1,7 +1,7 @@
 /** Identifies the broker or cluster that the console shows. */
 import type { BrokerIdentity } from '../control/operations/broker.ts';
-import type { ExternalClusterIdentity } from '../control/reading.ts';
-import { usePolledResource, type PolledResource } from './watching.ts';
+import type { ExternalClusterIdentity } from '../control/console-operations.ts';
+import { usePolledResource, type PolledResource } from './polled-resource.ts';
 
 export interface ClusterIdentity extends Pick<BrokerIdentity, 'like' | 'hasProfile' | 'worstCase'> {
   readonly clusterId: string;

@@ -1,6 +1,6 @@
 /** Starts the console, which a broker serves at the address of its control interface. */
 import { render } from 'preact';
-import { installLinkNavigation } from './here.ts';
+import { installLinkNavigation } from './navigation.ts';
 import { installKeyboardShortcuts } from './shell/keys.ts';
 import { Shell } from './shell/shell.tsx';
 import { applyTheme } from './shell/theme.ts';

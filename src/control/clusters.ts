@@ -8,7 +8,7 @@ import type { HttpResponse, HttpHandler, HttpRequest } from '../world/http.ts';
 import { FAILURES_BY_CODE } from './failure.ts';
 import { type SharedControlOptions, createControlHandler } from './control.ts';
 import { isPage, type ClusterLabel } from './pages.ts';
-import { createExternalControlledBroker } from './reading.ts';
+import { createExternalControlledBroker } from './console-operations.ts';
 import type { SchemaRegistry } from '../registry/client/schema-registry.ts';
 
 const CLUSTER_PATH_PATTERN = /^\/clusters\/([^/?]+)(\/[^?]*)?(\?.*)?$/s;

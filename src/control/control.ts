@@ -14,8 +14,8 @@ import {
   runOnAllBrokers,
   waitForMetadataCatchUp,
   settleBrokers,
-} from './acting.ts';
-import { checkBody, parseParameters } from './checking.ts';
+} from './controlled-broker.ts';
+import { checkBody, parseParameters } from './validation.ts';
 import { buildOpenApiDocument } from './document.ts';
 import { Failure, FAILURES_BY_CODE, toFailure } from './failure.ts';
 import {
@@ -42,7 +42,7 @@ import {
 } from './pages.ts';
 import { parseSilenceTimeout, withPartialTimeout } from './silence-timeout.ts';
 import { createOperationRouter } from './routing.ts';
-import { listExternalKafkaOperations } from './reading.ts';
+import { listExternalKafkaOperations } from './console-operations.ts';
 import type { SchemaRegistry } from '../registry/client/schema-registry.ts';
 import { streamFromAllBrokers } from './streaming.ts';
 import { NODE_OPERATIONS } from './operations/nodes.ts';

@@ -1,6 +1,6 @@
 /** The OpenAPI 3.1 document, computed from the table of operations. */
 import { type TSchema, Type } from 'typebox';
-import { toStrictSchema } from './checking.ts';
+import { toStrictSchema } from './validation.ts';
 import { FAILURES_BY_CODE } from './failure.ts';
 import type { Operation } from './operation.ts';
 import { getOperationPath } from './routing.ts';

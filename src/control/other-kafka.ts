@@ -8,7 +8,7 @@ import { NeedsBlumfeld } from '../other-kafka/needs-blumfeld.ts';
 import type { OtherKafka } from '../other-kafka/other-kafka.ts';
 import { createExternalKafkaSource } from '../other-kafka/source.ts';
 import type { HttpHandler } from '../world/http.ts';
-import type { ControlledBroker } from './acting.ts';
+import type { ControlledBroker } from './controlled-broker.ts';
 import { type SharedControlOptions, createControlHandler } from './control.ts';
 import { Failure } from './failure.ts';
 import { type ValidatedInput, type Operation, worksWithAnyKafka } from './operation.ts';

@@ -8,7 +8,7 @@ import type {
   SnapshotNode,
   StartState,
 } from '../lab/snapshots/node-snapshots.ts';
-import type { ControlledBroker } from './acting.ts';
+import type { ControlledBroker } from './controlled-broker.ts';
 import { NODE_OPERATIONS } from './operations/nodes.ts';
 import { createOperationRouter } from './routing.ts';
 

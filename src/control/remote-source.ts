@@ -13,7 +13,7 @@ import { createRemoteClusterSource } from '../lab/sources/kafka-source.ts';
 import type { InspectionSource } from '../lab/sources/source.ts';
 import { Refusal } from '../wire/refusal.ts';
 import type { Clock } from '../world/clock.ts';
-import { type ControlledBroker, runAndCaptureResult } from './acting.ts';
+import { type ControlledBroker, runAndCaptureResult } from './controlled-broker.ts';
 import { toFailure } from './failure.ts';
 import type { ValidatedInput } from './operation.ts';
 import {

@@ -1,5 +1,5 @@
 /** Merges the streams of all brokers of a cluster. Each value names its broker in `broker`. */
-import type { ControlledBroker } from './acting.ts';
+import type { ControlledBroker } from './controlled-broker.ts';
 import { Failure, toFailure } from './failure.ts';
 import type { ValidatedInput, Operation } from './operation.ts';
 

@@ -22,7 +22,7 @@ import { buildBatch } from '../wire/record-batch-builder.ts';
 import { type KafkaRecord, decodeBatchRecords } from '../wire/record.ts';
 import type { Clock, Timer } from '../world/clock.ts';
 import { ClockTimeSlicer } from '../world/slices.ts';
-import { toCoordinatorError } from './coordinator-answer.ts';
+import { toCoordinatorError } from './coordinator-result.ts';
 import { ACKS_ALL } from '../wire/special-values.ts';
 
 export interface HostOptions<Input, Record, Reply, CommitAction, Effect = never> {

@@ -11,7 +11,7 @@ import {
   toPartitionKey,
   type TopicPartition,
 } from '../client/partition-offsets.ts';
-import { throwOnErrorCode } from '../client/refused.ts';
+import { throwOnErrorCode } from '../client/protocol-errors.ts';
 import { fetchReplicaSizes } from '../admin/replica-sizes.ts';
 import { type ConfigLayers, buildConfigLayers, type ConfigsByResource } from '../config/sources.ts';
 import { resolveTopicConfigValue } from '../config/topic-configs.ts';

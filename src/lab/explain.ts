@@ -23,7 +23,7 @@ import {
   validateExplainQuestion,
   type Question,
 } from '../inspect/explain/question.ts';
-import { DiagnosisContext, type BrokerDiagnostics } from '../inspect/explain/inquiry.ts';
+import { DiagnosisContext, type BrokerDiagnostics } from '../inspect/explain/diagnosis-context.ts';
 import { explainEvictions } from './explain/evictions.ts';
 import {
   explainTopicDeletedByReset,

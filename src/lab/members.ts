@@ -7,7 +7,7 @@ import {
 import { findGroup, listGroups, createMissingGroupError } from '../admin/groups.ts';
 import type { SendRequest } from '../client/kafka.ts';
 import { createInProcessClient } from './own-broker.ts';
-import { throwOnErrorCode } from '../client/refused.ts';
+import { throwOnErrorCode } from '../client/protocol-errors.ts';
 import { Refusal } from '../wire/refusal.ts';
 import { waitForEndOfTurn } from '../world/slices.ts';
 import type { RunningBroker } from './broker-access.ts';

@@ -2,7 +2,7 @@
 import {
   MessageListMemoryTracker,
   estimateMessageMemory,
-} from '../inspect/messages/answer-memory.ts';
+} from '../inspect/messages/response-memory.ts';
 import { type Message, toMessage } from './messages/message.ts';
 import {
   type RecordEntry,

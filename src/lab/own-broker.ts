@@ -8,7 +8,7 @@ import type { BrokerServices } from '../api/context.ts';
 import type { Dispatch, MutableConnection } from '../api/dispatching.ts';
 import { getOrAdd } from '../basics/map-entries.ts';
 import type { RemoteBrokerClient, RemoteBrokerApi } from '../host/coordinators.ts';
-import { EventLoopBudget } from '../log/loop-work.ts';
+import { EventLoopBudget } from '../log/event-loop-budget.ts';
 import { type Api, type ApiName, APIS } from '../wire/generated/apis.ts';
 import { ErrorCode } from '../wire/generated/errors.ts';
 import { writeRequestHeader } from '../wire/generated/request-header.ts';
@@ -27,7 +27,7 @@ import {
   type Kafka,
   capApiVersion,
 } from '../client/kafka.ts';
-import { createNotFoundError } from '../client/refused.ts';
+import { createNotFoundError } from '../client/protocol-errors.ts';
 
 export interface LocalBroker {
   readonly services: BrokerServices;

@@ -14,7 +14,7 @@
  */
 import { withTimeoutFallback } from '../world/pause.ts';
 import type { BrokerServices } from '../api/context.ts';
-import { waitForMetadataCatchUp } from '../api/shared/caught-up.ts';
+import { waitForMetadataCatchUp } from '../api/shared/metadata-catch-up.ts';
 import { formatCountWithNoun } from '../basics/plural.ts';
 import { formatTruncatedList } from '../basics/shortened.ts';
 import { sleep } from '../basics/sleep.ts';

@@ -17,7 +17,7 @@ import {
   type RecordSearchResult,
   type RecordSearchCriteria,
 } from './batch-work.ts';
-import { hasManyRecords, getMaxInlineDecompressionBytes } from './loop-work.ts';
+import { hasManyRecords, getMaxInlineDecompressionBytes } from './event-loop-budget.ts';
 import { runRecordCheck } from './record-validator.ts';
 import type { PrevalidationResult, ValidationOptions } from './validator-contract.ts';
 

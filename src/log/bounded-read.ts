@@ -13,10 +13,10 @@ import {
   guardStorageAsync,
   computeLastStableOffset,
   type LogState,
-} from './log-parts.ts';
+} from './log-state.ts';
 import { OffsetOutOfRange } from './offset-out-of-range.ts';
-import type { BatchReadResult } from './tail-memory.ts';
-import type { SegmentSlice } from './unread-part.ts';
+import type { BatchReadResult } from './tail-cache.ts';
+import type { SegmentSlice } from './segment-slice.ts';
 import { formatPartitionName } from '../wire/topic-name.ts';
 
 export function readLog(

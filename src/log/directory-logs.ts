@@ -11,7 +11,7 @@ import type { Log } from './log.ts';
 import type { OpenLogRequest, LogOpener } from './log-opener.ts';
 import { METADATA_DIRECTORY } from './metadata-topic.ts';
 import { formatDirectoryName } from './partition-directory-name.ts';
-import { TailCacheMemory } from './tail-memory.ts';
+import { TailCacheMemory } from './tail-cache.ts';
 
 export class DirectoryLogs {
   /** Future logs, at most one for each partition. */

@@ -14,7 +14,7 @@ import { isIdempotent } from '../wire/produced-records.ts';
 import { RecordBatch } from '../wire/record-batch.ts';
 import { StorageFailure } from '../world/files.ts';
 import { CorruptBatch } from './corrupt-batch.ts';
-import type { LogState } from './log-parts.ts';
+import type { LogState } from './log-state.ts';
 import {
   isFirstBatchOfSequence,
   firstOffsetOf,

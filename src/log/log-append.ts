@@ -5,11 +5,11 @@
 import { ErrorCode } from '../wire/generated/errors.ts';
 import { parseBatches, type RecordBatch } from '../wire/record-batch.ts';
 import type { AppendOptions, AppendResult } from './log-contract.ts';
-import type { LogState } from './log-parts.ts';
+import type { LogState } from './log-state.ts';
 import { firstOffsetOf } from './producer-entry.ts';
 import type { StagedAppend } from './producer-state.ts';
 import { finalizePrevalidatedBatch, validateRecords } from './record-validator.ts';
-import { rollSegment, shouldRoll } from './segment-keeper.ts';
+import { rollSegment, shouldRoll } from './segment-lifecycle.ts';
 import type {
   PrevalidationResult,
   ValidatedRecords,

@@ -2,7 +2,7 @@
  * Closes a log, which then has no open files and does not access the disk. Source: Apache Kafka's
  * UnifiedLog.close.
  */
-import { guardStorageAsync, type LogState } from './log-parts.ts';
+import { guardStorageAsync, type LogState } from './log-state.ts';
 
 export interface LogCloseOptions {
   readonly isClean: boolean;

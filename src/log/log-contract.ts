@@ -8,9 +8,9 @@ import type { FileRemovalOptions } from './deleted-files.ts';
 import type { BatchThread } from './batch-thread.ts';
 import type { FileHandleCache } from './file-handles.ts';
 import type { LogConfig } from './log-config.ts';
-import type { EventLoopBudget } from './loop-work.ts';
+import type { EventLoopBudget } from './event-loop-budget.ts';
 import type { AppendOrigin, PrevalidationResult, RecordError } from './validator-contract.ts';
-import type { TailCacheMemory } from './tail-memory.ts';
+import type { TailCacheMemory } from './tail-cache.ts';
 import type { VerificationGuard } from './verification.ts';
 
 export interface LogOptions extends FileRemovalOptions {

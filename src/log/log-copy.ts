@@ -5,7 +5,7 @@
 import { formatCheckpoint } from './checkpoint-file.ts';
 import { copyFilePrefixSync, linkOrCopyFile } from './opened-file.ts';
 import { LEADER_EPOCH_FILE } from './leader-epochs.ts';
-import type { LogState } from './log-parts.ts';
+import type { LogState } from './log-state.ts';
 import { writePartitionMetadata } from './partition-metadata.ts';
 import { INDEX_SUFFIXES } from './segment-indexes.ts';
 import {

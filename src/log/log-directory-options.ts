@@ -5,7 +5,7 @@ import type { Random } from '../world/random.ts';
 import type { FileRemovalOptions } from './deleted-files.ts';
 import type { BatchThread } from './batch-thread.ts';
 import type { MetaProperties } from './meta-properties.ts';
-import type { TailCacheMemory } from './tail-memory.ts';
+import type { TailCacheMemory } from './tail-cache.ts';
 
 /** Settings that may change while the directory is open. */
 export const DEFAULT_DYNAMIC_LOG_SETTINGS = {

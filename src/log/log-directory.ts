@@ -14,7 +14,7 @@ import { Checkpoints } from './checkpoints.ts';
 import { consumeCleanShutdownFile, writeCleanShutdownFile } from './clean-shutdown.ts';
 import { REMOVAL_RETRY_MS, tryRemoveDeletedPath } from './deleted-files.ts';
 import { DirectoryLogs } from './directory-logs.ts';
-import { startLogMaintenanceJobs } from './directory-upkeep.ts';
+import { startLogMaintenanceJobs } from './maintenance-jobs.ts';
 import { FileHandleCache } from './file-handles.ts';
 import { JobScheduler } from './jobs.ts';
 import type { LogConfig } from './log-config.ts';
@@ -27,7 +27,7 @@ import { createLogOpener, type ReceivedLog } from './log-opener.ts';
 import type { Log } from './log.ts';
 import { type MetaProperties, ensureMetaProperties } from './meta-properties.ts';
 import { METADATA_DIRECTORY, METADATA_TOPIC_ID } from './metadata-topic.ts';
-import { LazyPartitionFolders } from './new-folders.ts';
+import { LazyPartitionFolders } from './lazy-partition-folders.ts';
 import {
   formatDirectoryName,
   generateFutureDirectoryName,
@@ -39,7 +39,7 @@ import {
   openPartitions,
   type TopicDeletionCheck,
 } from './partition-loading.ts';
-import { TailCacheMemory } from './tail-memory.ts';
+import { TailCacheMemory } from './tail-cache.ts';
 
 /** Locked while a broker uses the directory, as in Apache Kafka. */
 export const LOCK_FILE = '.lock';

@@ -8,7 +8,7 @@ import { FileHandleCache } from './file-handles.ts';
 import { LEADER_EPOCH_FILE, LeaderEpochs } from './leader-epochs.ts';
 import type { LogOptions } from './log-contract.ts';
 import { DEFAULT_DYNAMIC_LOG_SETTINGS } from './log-directory-options.ts';
-import type { LogState } from './log-parts.ts';
+import type { LogState } from './log-state.ts';
 import { LogReader } from './log-reader.ts';
 import { LogWriter } from './log-writer.ts';
 import { ensureTopicId } from './partition-metadata.ts';
@@ -16,10 +16,10 @@ import { ProducerSnapshots } from './producer-snapshots.ts';
 import { ProducerState } from './producer-state.ts';
 import { listFileNames, type RecoveredLog, recoverLog, type RecoveryOptions } from './recovery.ts';
 import { Segment } from './segment.ts';
-import { randomizeRollJitter, scheduleFileRemoval } from './segment-keeper.ts';
+import { randomizeRollJitter, scheduleFileRemoval } from './segment-lifecycle.ts';
 import { isDeletedFileName } from './segment-names.ts';
 import { LogSegments } from './segments.ts';
-import { LogTailCache, TailCacheMemory } from './tail-memory.ts';
+import { LogTailCache, TailCacheMemory } from './tail-cache.ts';
 import { formatPartitionName } from '../wire/topic-name.ts';
 
 // Shared by thousands of logs.

@@ -7,8 +7,8 @@ import type { LogConfig } from './log-config.ts';
 import type { DynamicLogSettings, LogDirectoryOptions } from './log-directory-options.ts';
 import { Log } from './log.ts';
 import { formatDirectoryName } from './partition-directory-name.ts';
-import type { LazyPartitionFolders } from './new-folders.ts';
-import type { TailCacheMemory } from './tail-memory.ts';
+import type { LazyPartitionFolders } from './lazy-partition-folders.ts';
+import type { TailCacheMemory } from './tail-cache.ts';
 
 export interface OpenLogRequest {
   readonly topic: string;

@@ -29,7 +29,7 @@ import {
   type SegmentReadRequest,
 } from './segment-read.ts';
 import type { LogSegments } from './segments.ts';
-import type { BatchReadResult } from './tail-memory.ts';
+import type { BatchReadResult } from './tail-cache.ts';
 import type { TimeIndexEntry } from './time-index.ts';
 import {
   type AbortedTransaction,
@@ -41,7 +41,7 @@ import {
   findSegmentSlice,
   prefetchSliceHeaders,
   extendByBatchHeader,
-} from './unread-part.ts';
+} from './segment-slice.ts';
 
 /**
  * At most this many bytes at the end of a log are read synchronously. Older bytes may no longer be

@@ -3,9 +3,9 @@
  * been appended at or after the offset. Source: Apache Kafka's UnifiedLog.truncateTo and
  * truncateFullyAndStartAt.
  */
-import { type LogState, setHighWatermark } from './log-parts.ts';
+import { type LogState, setHighWatermark } from './log-state.ts';
 import { rebuildProducerState } from './recovery.ts';
-import { discardSegments, resetSegments } from './segment-keeper.ts';
+import { discardSegments, resetSegments } from './segment-lifecycle.ts';
 
 export async function truncateLogTo(log: LogState, offset: number): Promise<void> {
   const { writer, segments, leaderEpochs } = log;

@@ -43,13 +43,13 @@ import {
   computeLastStableOffset,
   type LogState,
   setHighWatermark,
-} from './log-parts.ts';
+} from './log-state.ts';
 import { advanceLogStartOffset, deleteOldSegments } from './retention.ts';
 import { truncateFullyAndStartAt, truncateLogTo } from './log-truncation.ts';
 import type { ProducerState } from './producer-state.ts';
 import type { Segment } from './segment.ts';
-import { scheduleFileRemoval, replaceSegments, rollSegment } from './segment-keeper.ts';
-import type { TailCacheMemory, BatchReadResult } from './tail-memory.ts';
+import { scheduleFileRemoval, replaceSegments, rollSegment } from './segment-lifecycle.ts';
+import type { TailCacheMemory, BatchReadResult } from './tail-cache.ts';
 import type { PrevalidationResult } from './validator-contract.ts';
 import type { TransactionFirstBatch } from './verification.ts';
 import type { AbortedTransaction } from './transaction-index.ts';

@@ -4,7 +4,7 @@ import type { DirectoryLogs } from './directory-logs.ts';
 import type { JobScheduler } from './jobs.ts';
 import type { LogConfig } from './log-config.ts';
 import type { LogDirectoryOptions } from './log-directory-options.ts';
-import type { LazyPartitionFolders } from './new-folders.ts';
+import type { LazyPartitionFolders } from './lazy-partition-folders.ts';
 import {
   formatDirectoryName,
   type PartitionFolder,

@@ -12,7 +12,7 @@ import {
   MIN_BATCH_BYTES,
 } from './batch-header.ts';
 import type { SegmentReadRequest } from './segment-read.ts';
-import type { SegmentSlice } from './unread-part.ts';
+import type { SegmentSlice } from './segment-slice.ts';
 
 const SCAN_CHUNK_BYTES = 1024 * 1024;
 /**

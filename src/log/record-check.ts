@@ -18,7 +18,7 @@ import {
 } from '../wire/record-batch.ts';
 import { DEFAULT_MAX_DECOMPRESSED_BYTES } from '../wire/record.ts';
 import { RecordCursor } from '../wire/record-cursor.ts';
-import { hasManyRecords, getMaxInlineDecompressionBytes } from './loop-work.ts';
+import { hasManyRecords, getMaxInlineDecompressionBytes } from './event-loop-budget.ts';
 import { fastScanMaxTimestampDelta } from './ordinary-records.ts';
 import {
   OverOwnLimit,

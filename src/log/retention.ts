@@ -3,10 +3,10 @@
  * UnifiedLog.
  */
 import type { LogConfig } from './log-config.ts';
-import type { LogState } from './log-parts.ts';
+import type { LogState } from './log-state.ts';
 import { OffsetOutOfRange } from './offset-out-of-range.ts';
 import type { Segment } from './segment.ts';
-import { discardSegments, rollSegment } from './segment-keeper.ts';
+import { discardSegments, rollSegment } from './segment-lifecycle.ts';
 import { formatPartitionName } from '../wire/topic-name.ts';
 
 export function advanceLogStartOffset(log: LogState, offset: number): void {

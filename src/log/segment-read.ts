@@ -8,7 +8,7 @@ import type { OpenFile } from '../world/files.ts';
 import { readBatchSize, MIN_BATCH_BYTES } from './batch-header.ts';
 import { findEndOfAscendingBatches, isBatchInOffsetRange } from './batch-search.ts';
 import type { Segment } from './segment.ts';
-import { findNextOffset, type BatchReadResult } from './tail-memory.ts';
+import { findNextOffset, type BatchReadResult } from './tail-cache.ts';
 
 /** Largest read, even if the reader requests more. Only a larger first batch exceeds it. */
 export const MAX_READ_BYTES = 8 * 1024 * 1024;

@@ -2,7 +2,7 @@
 import type { ErrorCode } from '../wire/generated/errors.ts';
 import type { RecordCheck } from '../wire/record-cursor.ts';
 import type { LogConfig } from './log-config.ts';
-import type { EventLoopBudget } from './loop-work.ts';
+import type { EventLoopBudget } from './event-loop-budget.ts';
 
 /**
  * Where an append comes from: a client, a coordinator of this broker, the leader of the metadata

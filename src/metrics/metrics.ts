@@ -11,7 +11,7 @@ import { ErrorCode } from '../wire/generated/errors.ts';
 import type { Clock } from '../world/clock.ts';
 import type { ProcessMetrics } from '../world/vitals.ts';
 import { runInSlices, ClockTimeSlicer } from '../world/slices.ts';
-import { ClusterChangeCounters, writeClusterMetrics } from './cluster-figures.ts';
+import { ClusterChangeCounters, writeClusterMetrics } from './cluster-metrics.ts';
 import {
   CONTENT_TYPES,
   MetricsExposition,
@@ -26,7 +26,7 @@ import {
   EVENT_LOOP_METRICS,
   PROCESS_METRICS,
 } from './names.ts';
-import { writePartitionMetrics } from './partition-figures.ts';
+import { writePartitionMetrics } from './partition-metrics.ts';
 import { RequestTimes } from './request-times.ts';
 import type { ClientInstances } from './telemetry/client-instances.ts';
 import { TopicTrafficCounters } from './traffic.ts';

@@ -5,7 +5,7 @@ import { findGroup, sumLag, listGroups, fetchGroupProgress } from '../admin/grou
 import { deleteRecords } from '../admin/topic-changes.ts';
 import type { Kafka } from '../client/kafka.ts';
 import { groupByTopic, toPartitionKey, type TopicPartition } from '../client/partition-offsets.ts';
-import { throwOnErrorCode } from '../client/refused.ts';
+import { throwOnErrorCode } from '../client/protocol-errors.ts';
 import { RetryBackoff } from '../client/retries.ts';
 import { ConfigResourceType } from '../wire/config-resource.ts';
 import { SCHEMAS_TOPIC } from '../wire/topic-name.ts';

@@ -8,7 +8,7 @@ import { formatCountWithNoun } from '../basics/plural.ts';
 import type { Kafka } from '../client/kafka.ts';
 import type { Topic } from '../client/metadata.ts';
 import { listOffsetsFromLeaders, toPartitionKey } from '../client/partition-offsets.ts';
-import { throwOnErrorCode } from '../client/refused.ts';
+import { throwOnErrorCode } from '../client/protocol-errors.ts';
 import { ConfigResourceType, ConfigSource } from '../wire/config-resource.ts';
 import { ErrorCode } from '../wire/generated/errors.ts';
 import { LATEST_TIMESTAMP } from '../wire/list-offsets-timestamp.ts';

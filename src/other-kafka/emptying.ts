@@ -10,7 +10,7 @@ import { abortTransaction } from '../admin/transactions.ts';
 import { sleep } from '../basics/sleep.ts';
 import type { Kafka } from '../client/kafka.ts';
 import { type Topic, fetchTopics } from '../client/metadata.ts';
-import { throwOnErrorCode } from '../client/refused.ts';
+import { throwOnErrorCode } from '../client/protocol-errors.ts';
 import { isTransient, RetryBackoff } from '../client/retries.ts';
 import { ErrorCode } from '../wire/generated/errors.ts';
 import { errorCodeOf, Refusal } from '../wire/refusal.ts';

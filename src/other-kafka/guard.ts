@@ -11,7 +11,7 @@ import { formatCountWithNoun } from '../basics/plural.ts';
 import { getErrorMessage } from '../basics/thrown.ts';
 import type { Address } from '../client/connections/broker-connection.ts';
 import type { Kafka } from '../client/kafka.ts';
-import { throwOnErrorCode } from '../client/refused.ts';
+import { throwOnErrorCode } from '../client/protocol-errors.ts';
 import { RetryBackoff } from '../client/retries.ts';
 import { SettingsError } from '../config/settings-error.ts';
 import { Refusal } from '../wire/refusal.ts';

@@ -6,18 +6,18 @@
 import type { NewTopic } from '../admin/topic-changes.ts';
 import type { Kafka } from '../client/kafka.ts';
 import { ByteRateLimiter } from '../client/reader/read-rate.ts';
-import { createLowImpactClient } from '../inspect/careful-kafka.ts';
+import { createLowImpactClient } from '../inspect/low-impact-client.ts';
 import type { Explanation } from '../inspect/explain/cause.ts';
 import type { Question } from '../inspect/explain/question.ts';
 import { explainWithKafka } from '../inspect/explain/with-kafka.ts';
 import { Registry } from '../registry/registry.ts';
-import { buildPreResetRecords, filterMissingRecords } from '../registry/schemas/former-ids.ts';
+import { buildPreResetRecords, filterMissingRecords } from '../registry/schemas/pre-reset-ids.ts';
 import { SCHEMAS_TOPIC } from '../wire/topic-name.ts';
 import {
   type AdminResourceSnapshot,
   snapshotAdminResources,
   restoreAdminResources,
-} from './administered.ts';
+} from './admin-resources.ts';
 import { clearExternalKafka } from './clearing.ts';
 import { wipeCluster, waitForTransactionMarkers } from './emptying.ts';
 import {

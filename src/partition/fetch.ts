@@ -7,7 +7,7 @@ import {
   type ClosableConnection,
   type DelayedFetchScheduler,
   startDelayedFetch,
-} from './parked-fetch.ts';
+} from './delayed-fetch.ts';
 import {
   type MultiPartitionReadRequest,
   needsImmediateResponse,

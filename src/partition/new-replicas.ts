@@ -13,8 +13,8 @@ import { ErrorCode } from '../wire/generated/errors.ts';
 import { StorageFailure } from '../world/files.ts';
 import type { TimeSlicer } from '../world/slices.ts';
 import { Partition, type ReplicaControl } from './partition.ts';
-import type { WorstCaseDelays } from './late-steps.ts';
-import type { ReplicaDirectories } from './replica-homes.ts';
+import type { WorstCaseDelays } from './worst-case-delays.ts';
+import type { ReplicaDirectories } from './replica-directories.ts';
 import type { TrafficHooks } from './traffic.ts';
 
 export interface NewReplicasOptions {

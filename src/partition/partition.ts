@@ -14,7 +14,7 @@
  */
 import type { Log } from '../log/log.ts';
 import type { AppendResult, ReadBound } from '../log/log-contract.ts';
-import type { EventLoopBudget } from '../log/loop-work.ts';
+import type { EventLoopBudget } from '../log/event-loop-budget.ts';
 import type { AppendOrigin, PrevalidationResult } from '../log/validator-contract.ts';
 import type { TransactionFirstBatch, VerificationGuard } from '../log/verification.ts';
 import type { RecordCheck } from '../wire/record-cursor.ts';
@@ -28,7 +28,7 @@ import {
   type IsrProposal,
   type LeaderAndIsr,
 } from './in-sync-set.ts';
-import type { WorstCaseDelays } from './late-steps.ts';
+import type { WorstCaseDelays } from './worst-case-delays.ts';
 import { type OffsetLookupResult, lookUpOffset } from './offset-lookup.ts';
 import { OffsetWaiters, type OffsetReachedCallback } from './offset-waiters.ts';
 import type { TrafficHooks } from './traffic.ts';

@@ -30,12 +30,12 @@ import {
   type ExistingFutureLog,
   listFutureLogs,
   openExistingLogs,
-} from './found-logs.ts';
-import type { WorstCaseDelays } from './late-steps.ts';
+} from './existing-logs.ts';
+import type { WorstCaseDelays } from './worst-case-delays.ts';
 import { LogConfigCache, type ReadLogConfig } from './log-configs.ts';
 import { NewReplicas, type ReceivedLogs } from './new-replicas.ts';
 import type { Partition } from './partition.ts';
-import { ReplicaDirectories } from './replica-homes.ts';
+import { ReplicaDirectories } from './replica-directories.ts';
 import { type ReplicaAssignment, ReplicaMoves } from './replica-moves.ts';
 import type { Replication } from './replication.ts';
 import type { TrafficHooks } from './traffic.ts';

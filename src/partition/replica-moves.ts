@@ -23,9 +23,9 @@ import { ErrorCode } from '../wire/generated/errors.ts';
 import { RecordBatch } from '../wire/record-batch.ts';
 import type { Clock, Timer } from '../world/clock.ts';
 import { StorageFailure } from '../world/files.ts';
-import { runIgnoringDiskFailure } from './found-logs.ts';
+import { runIgnoringDiskFailure } from './existing-logs.ts';
 import type { Partition } from './partition.ts';
-import type { ReplicaDirectories } from './replica-homes.ts';
+import type { ReplicaDirectories } from './replica-directories.ts';
 import {
   appendCopiedBatches,
   isFirstBatchBelowOffset,

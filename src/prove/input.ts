@@ -6,7 +6,7 @@ import type { Kafka } from '../client/kafka.ts';
 import { fetchTopics } from '../client/metadata.ts';
 import type { TopicPartition } from '../client/partition-offsets.ts';
 import { hashKeyToPartition } from '../client/partitioner.ts';
-import { throwOnErrorCode } from '../client/refused.ts';
+import { throwOnErrorCode } from '../client/protocol-errors.ts';
 import { produceBatch } from '../client/writer/produce-request.ts';
 import { ConfigResourceType } from '../wire/config-resource.ts';
 import { Refusal } from '../wire/refusal.ts';

@@ -130,15 +130,13 @@ function buildPlan(
 /** Strikes the first write to a topic, however late it comes. */
 export const buildTopicStrikePlan = (topic: string, event: ProofEvent): StrikePlan => ({
   event,
-  strikes: event.strikePoints
-    .slice(0, 1)
-    .map((strikePoint) => ({
-      strikePoint,
-      topic,
-      startFraction: 0,
-      endFraction: 1,
-      randomFraction: 0,
-    })),
+  strikes: event.strikePoints.slice(0, 1).map((strikePoint) => ({
+    strikePoint,
+    topic,
+    startFraction: 0,
+    endFraction: 1,
+    randomFraction: 0,
+  })),
 });
 
 /** An event that happens before the input, or when the application has caught up, hits no write. */

@@ -10,7 +10,7 @@ import type { FaultHit } from '../lab/faults/fault.ts';
 import { formatCountWithNoun } from '../basics/plural.ts';
 import { getErrorMessage } from '../basics/thrown.ts';
 import { type Baseline, runApplicationOnce } from './baseline.ts';
-import { buildControlPlan } from './control.ts';
+import { buildControlPlan } from './control-run.ts';
 import { formatEvidence } from './evidence.ts';
 import { type ProofEvent, listReachableStrikePoints } from './events.ts';
 import type { ExpectedResults } from './expected.ts';

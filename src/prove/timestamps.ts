@@ -5,7 +5,7 @@
 import { alterConfigs } from '../admin/configs.ts';
 import type { Kafka } from '../client/kafka.ts';
 import { fetchTopics } from '../client/metadata.ts';
-import { throwOnErrorCode } from '../client/refused.ts';
+import { throwOnErrorCode } from '../client/protocol-errors.ts';
 import { ConfigResourceType } from '../wire/config-resource.ts';
 import type { InputRecord } from './setup.ts';
 

@@ -19,7 +19,7 @@
  *   response.
  */
 import type { Authentication } from '../api/context.ts';
-import { EventLoopBudget } from '../log/loop-work.ts';
+import { EventLoopBudget } from '../log/event-loop-budget.ts';
 import { MAX_RETAINED_BATCHES } from '../log/producer-entry.ts';
 import { FrameReader, releaseFrame } from '../wire/frame.ts';
 import type { ApiName } from '../wire/generated/apis.ts';

@@ -11,7 +11,7 @@ import { type Files, type OpenFile, StorageFailure } from './files.ts';
 import type { Connection, ConnectionEvents, ListeningSocket, Network } from './network.ts';
 import type { Random } from './random.ts';
 import type { Thread, Threads } from './threads.ts';
-import type { InterNodeTrafficTracker, TrafficCounter } from './wires.ts';
+import type { InterNodeTrafficTracker, TrafficCounter } from './inter-node-traffic.ts';
 import type { GivenWorld, World } from './world.ts';
 
 type Method = (...args: unknown[]) => unknown;

@@ -10,7 +10,7 @@
  */
 import * as fs from 'node:fs';
 import { dirname } from 'node:path';
-import { DiskReadTracker } from './arrivals.ts';
+import { DiskReadTracker } from './disk-read-tracker.ts';
 import {
   type FileStat,
   type Files,

@@ -3,7 +3,7 @@ import { expect } from 'chai';
 import { listSettings } from '../../src/admin/settings.ts';
 import { failureFromErrorCode } from '../../src/cli/client/failure.ts';
 import type { Kafka } from '../../src/client/kafka.ts';
-import { createProtocolRefusal } from '../../src/client/refused.ts';
+import { createProtocolRefusal } from '../../src/client/protocol-errors.ts';
 import { ErrorCode } from '../../src/wire/generated/errors.ts';
 
 const answering = (result: object): Kafka =>

@@ -4,7 +4,7 @@ import { expect } from 'chai';
 import { Broker } from '../../src/library/broker.ts';
 import { parseJsonRecord } from '../../src/cli/client/record-json.ts';
 import { splitLinesLikeJava, decodeUtf8Line, requireTextLine, TextLineSplitter } from '../../src/cli/client/record-lines.ts';
-import { detectEncodingIssues } from '../../src/cli/client/saved-form.ts';
+import { detectEncodingIssues } from '../../src/cli/client/encoding-issues.ts';
 import { runClient } from '../support/client-command.ts';
 
 const LF = Buffer.from('\n');

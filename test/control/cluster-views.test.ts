@@ -1,7 +1,7 @@
 import { expect } from 'chai';
 import type { Kafka } from 'kafkajs';
 import { Cluster } from '../../src/library/cluster.ts';
-import { createLocalControlledBroker, runOnAllBrokers } from '../../src/control/acting.ts';
+import { createLocalControlledBroker, runOnAllBrokers } from '../../src/control/controlled-broker.ts';
 import type { BrokerList } from '../../src/control/operations/brokers.ts';
 import type { GroupDescription, GroupList } from '../../src/control/operations/groups.ts';
 import type { SettingsList } from '../../src/control/operations/settings.ts';

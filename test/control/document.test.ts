@@ -2,7 +2,7 @@
 import { expect } from 'chai';
 import { Errors } from 'typebox/value';
 import { Broker } from '../../src/library/broker.ts';
-import { toStrictSchema } from '../../src/control/checking.ts';
+import { toStrictSchema } from '../../src/control/validation.ts';
 import { CONTROL_OPERATIONS } from '../../src/control/table.ts';
 import { setPassword } from '../../src/admin/users.ts';
 import { client } from '../support/kafkajs.ts';

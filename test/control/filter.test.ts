@@ -2,7 +2,7 @@
 import { expect } from 'chai';
 import { InvalidExpression } from '../../src/inspect/filter/expression.ts';
 import { intersectMissingFields } from '../../src/inspect/filter/field-paths.ts';
-import { createRecordFilter } from '../../src/inspect/filter/found-filter.ts';
+import { createRecordFilter } from '../../src/inspect/filter/record-filter.ts';
 import {
   createMissingFieldTracker,
   toMessageFields,

@@ -1,6 +1,6 @@
 /** What the control interface writes to the log. */
 import { expect } from 'chai';
-import { type ControlledBroker, createLocalControlledBroker } from '../../src/control/acting.ts';
+import { type ControlledBroker, createLocalControlledBroker } from '../../src/control/controlled-broker.ts';
 import { createControlHandler, type ControlOptions } from '../../src/control/control.ts';
 import { Failure } from '../../src/control/failure.ts';
 import { CATCH_UP_OPERATION } from '../../src/control/operations/nodes.ts';

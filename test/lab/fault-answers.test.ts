@@ -9,7 +9,7 @@ import { buildErrorResponse } from '../../src/api/refusals/table.ts';
 import { decodeRequestBody, decodeResponseBody } from '../../src/lab/decoding.ts';
 import { respondWithError } from '../../src/lab/faults/error-answers.ts';
 import type { Fault, FaultScope } from '../../src/lab/faults/fault.ts';
-import { isWithinScope, type MessageResource, filterMessageResources } from '../../src/lab/faults/parts.ts';
+import { isWithinScope, type MessageResource, filterMessageResources } from '../../src/lab/faults/message-resources.ts';
 import { BROKER_APIS } from '../../src/wire/generated/release.ts';
 import { ErrorCode } from '../../src/wire/generated/errors.ts';
 import { PLACES } from '../../src/wire/generated/places.ts';

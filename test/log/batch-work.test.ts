@@ -1,7 +1,7 @@
 import { expect } from 'chai';
 import { BatchThread } from '../../src/log/batch-thread.ts';
 import { findFirstMatchingRecord, serveBatchWork } from '../../src/log/batch-work.ts';
-import { EventLoopBudget } from '../../src/log/loop-work.ts';
+import { EventLoopBudget } from '../../src/log/event-loop-budget.ts';
 import { GZIP } from '../../src/wire/compression/codec.ts';
 import { RecordBatch } from '../../src/wire/record-batch.ts';
 import { decodeBatchRecords } from '../../src/wire/record.ts';

@@ -3,7 +3,7 @@ import { DirectoryLogs } from '../../src/log/directory-logs.ts';
 import { DEFAULT_LOG_CONFIG } from '../../src/log/log-config.ts';
 import type { Log } from '../../src/log/log.ts';
 import type { OpenLogRequest, LogOpener } from '../../src/log/log-opener.ts';
-import { TailCacheMemory } from '../../src/log/tail-memory.ts';
+import { TailCacheMemory } from '../../src/log/tail-cache.ts';
 import { openLog } from './log-fixture.ts';
 
 interface Fixture {

@@ -2,7 +2,7 @@ import { expect } from 'chai';
 import { CorruptBatch } from '../../src/log/corrupt-batch.ts';
 import type { LogReadOptions } from '../../src/log/log-contract.ts';
 import type { Log } from '../../src/log/log.ts';
-import { TailCacheMemory } from '../../src/log/tail-memory.ts';
+import { TailCacheMemory } from '../../src/log/tail-cache.ts';
 import { assembleBatch } from '../../src/wire/record-batch-builder.ts';
 import { StorageFailure } from '../../src/world/files.ts';
 import { FakeFiles } from '../sim/fake-files.ts';

@@ -3,7 +3,7 @@ import { checkLogInvariants } from '../../src/log/invariants.ts';
 import { CorruptBatch } from '../../src/log/corrupt-batch.ts';
 import type { Log } from '../../src/log/log.ts';
 import { OffsetOutOfRange } from '../../src/log/offset-out-of-range.ts';
-import { TailCacheMemory } from '../../src/log/tail-memory.ts';
+import { TailCacheMemory } from '../../src/log/tail-cache.ts';
 import { ErrorCode } from '../../src/wire/generated/errors.ts';
 import { parseBatches, MAX_TIMESTAMP_POSITION, RecordBatch } from '../../src/wire/record-batch.ts';
 import { decodeBatchRecords } from '../../src/wire/record.ts';

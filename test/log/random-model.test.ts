@@ -14,7 +14,7 @@ import { checkLogInvariants } from '../../src/log/invariants.ts';
 import { DEFAULT_LOG_CONFIG, type LogConfig } from '../../src/log/log-config.ts';
 import { Log } from '../../src/log/log.ts';
 import { ProducerState } from '../../src/log/producer-state.ts';
-import { TailCacheMemory } from '../../src/log/tail-memory.ts';
+import { TailCacheMemory } from '../../src/log/tail-cache.ts';
 import { parseBatches, RecordBatch } from '../../src/wire/record-batch.ts';
 import { buildBatch } from '../../src/wire/record-batch-builder.ts';
 import { VirtualClock } from '../../src/world/virtual-clock.ts';

@@ -4,7 +4,7 @@ import type { LogReadResult } from '../../src/log/log-contract.ts';
 import type { Log } from '../../src/log/log.ts';
 import { MAX_TOTAL_WINDOW_BYTES, MAX_WINDOW_BYTES, MAX_CONCURRENT_LOADS, ReadAhead } from '../../src/log/read-ahead.ts';
 import { Segment } from '../../src/log/segment.ts';
-import { TailCacheMemory } from '../../src/log/tail-memory.ts';
+import { TailCacheMemory } from '../../src/log/tail-cache.ts';
 import { type OpenFile, type OpenMode, StorageFailure } from '../../src/world/files.ts';
 import { VirtualClock } from '../../src/world/virtual-clock.ts';
 import { FakeFiles } from '../sim/fake-files.ts';

@@ -1,6 +1,6 @@
 /** How `Partitions` follows the metadata log. */
 import assert from 'node:assert/strict';
-import type { StepDelay, WorstCaseDelays } from '../../src/partition/late-steps.ts';
+import type { StepDelay, WorstCaseDelays } from '../../src/partition/worst-case-delays.ts';
 import type { ReceivedLogs } from '../../src/partition/new-replicas.ts';
 import type { PartitionsOptions } from '../../src/partition/partitions.ts';
 import { ConfigResourceType } from '../../src/wire/config-resource.ts';

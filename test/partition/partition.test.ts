@@ -1,6 +1,6 @@
 /** Expected values follow Apache Kafka's Partition. */
 import assert from 'node:assert/strict';
-import type { WorstCaseDelays } from '../../src/partition/late-steps.ts';
+import type { WorstCaseDelays } from '../../src/partition/worst-case-delays.ts';
 import { Partition } from '../../src/partition/partition.ts';
 import { appendEndMarker } from '../../src/partition/transaction-end.ts';
 import { ErrorCode } from '../../src/wire/generated/errors.ts';

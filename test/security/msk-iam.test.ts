@@ -7,7 +7,7 @@ import { Cluster } from '../../src/library/cluster.ts';
 import { loadClientConfig, createKafkaClient } from '../../src/cli/client/client-config.ts';
 import type { ClientConfig } from '../../src/client/kafka-client.ts';
 import { LOGIN_MODULES } from '../../src/security/login-modules.ts';
-import { createIamResponder } from '../../src/security/msk-iam/answers.ts';
+import { createIamResponder } from '../../src/security/msk-iam/responder.ts';
 import { checkBearer, checkJson } from '../../src/security/msk-iam/check.ts';
 import { encodeIamJson, encodeIamToken } from '../../src/security/msk-iam/messages.ts';
 import { type AwsKeys, computeSignature, type SignedRequest, signRequest } from '../../src/security/msk-iam/signature.ts';

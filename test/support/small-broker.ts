@@ -3,7 +3,7 @@
  * clock. Node 1 is the only broker, and leads all partitions.
  */
 import type { Requester } from '../../src/wire/requester.ts';
-import { EffectiveBrokerConfigs } from '../../src/config/in-force.ts';
+import { EffectiveBrokerConfigs } from '../../src/config/effective-values.ts';
 import { type ConnectionInfo, type RequestContext, type Handler, NO_REPLY, type Reply } from '../../src/api/context.ts';
 import { DEFAULT_LOG_CONFIG, type LogConfig } from '../../src/log/log-config.ts';
 import type { LogDirectory } from '../../src/log/log-directory.ts';

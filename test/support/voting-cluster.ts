@@ -21,7 +21,7 @@ import { NodeClock } from '../../src/world/node-clock.ts';
 import { NodeNetwork } from '../../src/world/node-network.ts';
 import { NodeRandom } from '../../src/world/node-random.ts';
 import { NodeUnsyncedFiles } from '../../src/world/node-unsynced-files.ts';
-import { InterNodeTrafficTracker } from '../../src/world/wires.ts';
+import { InterNodeTrafficTracker } from '../../src/world/inter-node-traffic.ts';
 import { serveThread } from '../../src/broker/storage/thread.ts';
 import { NoAnswer, PlainClient } from './plain-client.ts';
 

@@ -4,7 +4,7 @@
  */
 import type { ApiName } from '../../wire/generated/apis.ts';
 import type { Handler, HandlerTable, OlderRelease } from '../context.ts';
-import { waitForMetadataCatchUp } from '../shared/caught-up.ts';
+import { waitForMetadataCatchUp } from '../shared/metadata-catch-up.ts';
 import { handleOlderFetch } from './fetch.ts';
 import {
   withEmptyGroupDeletion,

@@ -18,7 +18,7 @@ import {
 } from '../context.ts';
 import { findHostedPartitionOrError } from '../shared/hosted-partition.ts';
 import { mergeDuplicateTopics } from '../shared/merged-topics.ts';
-import { finishWithoutResponse } from '../shared/produce-answers.ts';
+import { finishWithoutResponse } from '../shared/produce-responses.ts';
 
 type Topic = Request<'produce'>['topicData'][number];
 type TopicResponse = Response<'produce'>['responses'][number];

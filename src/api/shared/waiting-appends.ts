@@ -14,7 +14,7 @@ import type {
   PrevalidationResult,
   Request,
 } from '../context.ts';
-import { type ProducePartitionResponse, buildProduceError } from './produce-answers.ts';
+import { type ProducePartitionResponse, buildProduceError } from './produce-responses.ts';
 
 type AppendWait =
   | { readonly kind: 'turn' }

@@ -7,7 +7,7 @@
  */
 import type { BrokerServices } from '../../api/context.ts';
 import { buildErrorResponse } from '../../api/refusals/table.ts';
-import { waitForMetadataCatchUp } from '../../api/shared/caught-up.ts';
+import { waitForMetadataCatchUp } from '../../api/shared/metadata-catch-up.ts';
 import { toAddressKey } from '../../basics/java-address.ts';
 import type { BrokerConfigs } from '../../config/reader.ts';
 import {

@@ -2,11 +2,11 @@
  * Connects a broker to the other brokers of its cluster: for replication, transactions, share
  * groups and offsets.
  */
-import { EffectiveBrokerConfigs } from '../../config/in-force.ts';
+import { EffectiveBrokerConfigs } from '../../config/effective-values.ts';
 import { buildConfigLayers } from '../../config/sources.ts';
 import { RemoteCoordinator } from '../../host/transactions/remote-coordinator.ts';
 import type { Controller, Metadata } from '../../host/metadata/controller.ts';
-import { BrokerConnectionPool } from '../../host/other-brokers.ts';
+import { BrokerConnectionPool } from '../../host/broker-connection-pool.ts';
 import { RemoteLeader } from '../../host/remote-leader.ts';
 import { RemoteMarkerWriter } from '../../host/transactions/remote-markers.ts';
 import { isBrokerActive } from '../../machine/metadata/broker-image.ts';

@@ -41,7 +41,7 @@ import {
 import { listQuorumVoters, waitForLeader, waitWhileMajorityRuns } from './other-voters.ts';
 import { buildControllerConnectionOptions, createPeerServices } from './peers.ts';
 import { watchQuorum } from './quorum-watch.ts';
-import { runCleanups, type Cleanup } from '../undo.ts';
+import { runCleanups, type Cleanup } from '../cleanup.ts';
 
 export async function openQuorumNode(
   options: StorageOptions,

@@ -6,7 +6,7 @@
 import type { BrokerServices } from '../../api/context.ts';
 import { formatCountWithNoun } from '../../basics/plural.ts';
 import { formatTruncatedList } from '../../basics/shortened.ts';
-import { chunkBySize } from '../../basics/portions.ts';
+import { chunkBySize } from '../../basics/chunk-by-size.ts';
 import { restoreLegacySegmentBytes } from '../../config/small-segments.ts';
 import { ControllerUnavailable } from '../../host/metadata/controller.ts';
 import { createInProcessClient, type LocalBroker } from '../../lab/own-broker.ts';
@@ -21,7 +21,11 @@ import { isBroker } from '../roles.ts';
 import { generateAclWarnings } from '../security/profile-rights.ts';
 import type { TopicToCreate } from '../settings/environment.ts';
 import { tryCreateTopics } from '../topics.ts';
-import { buildProfileAdminRecords, findMissingAcls, findMissingQuotas } from './administered.ts';
+import {
+  buildProfileAdminRecords,
+  findMissingAcls,
+  findMissingQuotas,
+} from './profile-differences.ts';
 import type { LoadedProfile } from './imitation.ts';
 import {
   throwIfControllerUnavailable,

@@ -19,7 +19,7 @@ import {
   SettingsWarnings,
   redactSettingValue,
   findIneffectiveSecuritySettings,
-} from './settings-remarks.ts';
+} from './settings-warnings.ts';
 
 /**
  * Blumfeld's own defaults for development: one replica and no rebalance delay. `--like-production`

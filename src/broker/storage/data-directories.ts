@@ -15,7 +15,7 @@ import { METADATA_DIRECTORY } from '../../log/metadata-topic.ts';
 import { parseDirectoryName } from '../../log/partition-directory-name.ts';
 import type { FileSystemNameRules } from '../../machine/metadata/topic-operations.ts';
 import type { BatchThread } from '../../log/batch-thread.ts';
-import { TailCacheMemory } from '../../log/tail-memory.ts';
+import { TailCacheMemory } from '../../log/tail-cache.ts';
 import { DIRECTORY_LOST } from '../../wire/directory-id.ts';
 import { randomUuid } from '../../wire/uuid.ts';
 import { type Files, StorageFailure } from '../../world/files.ts';

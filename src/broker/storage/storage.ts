@@ -5,7 +5,7 @@
  * Invariants: directory assignments are recorded before the broker leads any of the replicas.
  * Directories get their clean shutdown mark only if the metadata log closed cleanly.
  */
-import { EffectiveBrokerConfigs } from '../../config/in-force.ts';
+import { EffectiveBrokerConfigs } from '../../config/effective-values.ts';
 import type { BrokerConfigs, ConfigReader } from '../../config/reader.ts';
 import { buildConfigLayers } from '../../config/sources.ts';
 import type { Controller, Metadata } from '../../host/metadata/controller.ts';
@@ -33,7 +33,7 @@ import type { Logger } from '../../server/logger.ts';
 import { isBroker, isBrokerOnly, parseQuorumVoters, hasMultipleControllers } from '../roles.ts';
 import type { ClusterNode, StorageOptions } from '../cluster-node/cluster-node.ts';
 import type { NodeListeners } from '../cluster-node/listening.ts';
-import type { Cleanup } from '../undo.ts';
+import type { Cleanup } from '../cleanup.ts';
 
 export interface Storage extends ClusterNode {
   readonly directories: DataDirectories;

@@ -4,7 +4,7 @@
  * fail later with an obscure error. Ignores unknown configs, as Java clients do.
  */
 import { escapeMultilineText } from '../../basics/control-characters.ts';
-import { waitForPropagation } from '../../admin/shown-changes.ts';
+import { waitForPropagation } from '../../admin/change-propagation.ts';
 import type { Environment } from '../../basics/environment.ts';
 import type { Address } from '../../client/connections/broker-connection.ts';
 import { type ClientConfig, KafkaClient } from '../../client/kafka-client.ts';

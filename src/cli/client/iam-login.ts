@@ -62,7 +62,7 @@ export function createIamLogin(
     mechanism,
     isIam: true,
     createResponder: async (host) => {
-      const { createIamResponder } = await import('../../security/msk-iam/answers.ts');
+      const { createIamResponder } = await import('../../security/msk-iam/responder.ts');
       return createIamResponder(
         mechanism,
         keys,

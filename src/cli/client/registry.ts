@@ -12,7 +12,7 @@ import {
   REGISTRY_ADDRESS_DESCRIPTION,
   readRegistryCa,
 } from '../../library/laboratory/registry-config.ts';
-import { createInProcessHttpCaller } from '../../library/registry/own-caller.ts';
+import { createInProcessHttpCaller } from '../../library/registry/in-process-http.ts';
 import { RegistryRefusal } from '../../registry/client/registry-requests.ts';
 import { SchemaRegistry } from '../../registry/client/schema-registry.ts';
 import { ErrorCode } from '../../wire/generated/errors.ts';

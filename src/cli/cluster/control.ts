@@ -13,7 +13,7 @@ import {
   listControllerIds,
   getNodeFolderName,
 } from '../../library/cluster/cluster-settings.ts';
-import type { ControlledBroker } from '../../control/acting.ts';
+import type { ControlledBroker } from '../../control/controlled-broker.ts';
 import type { SchemaRegistry } from '../../registry/client/schema-registry.ts';
 import {
   waitForActiveController,

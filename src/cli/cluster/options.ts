@@ -12,7 +12,7 @@ import {
   dropPerNodeSettings,
 } from '../../library/cluster/cluster-settings.ts';
 import { Settings } from '../../broker/settings/settings.ts';
-import { findIneffectiveSecuritySettings } from '../../broker/settings/settings-remarks.ts';
+import { findIneffectiveSecuritySettings } from '../../broker/settings/settings-warnings.ts';
 import { createDataDirSource } from '../../broker/storage/data-dir-option.ts';
 import { SettingsError } from '../../config/settings-error.ts';
 import { NodeFiles } from '../../world/node-files.ts';

@@ -3,7 +3,7 @@
  * interfaces of its nodes.
  */
 import { basename, dirname } from 'node:path';
-import type { ControlledBroker } from '../../control/acting.ts';
+import type { ControlledBroker } from '../../control/controlled-broker.ts';
 import { toFailure } from '../../control/failure.ts';
 import { createRemoteSnapshotNode } from '../../control/remote-node.ts';
 import type { SnapshotNode } from '../../lab/snapshots/node-snapshots.ts';

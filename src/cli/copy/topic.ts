@@ -8,7 +8,7 @@ import type { Kafka } from '../../client/kafka.ts';
 import type { Topic } from '../../client/metadata.ts';
 import { listOffsetsAtTimestamp, toPartitionKey } from '../../client/partition-offsets.ts';
 import { createTopics, createPartitions } from '../../admin/topic-changes.ts';
-import { throwOnErrorCode } from '../../client/refused.ts';
+import { throwOnErrorCode } from '../../client/protocol-errors.ts';
 import { ConfigResourceType, ConfigSource } from '../../wire/config-resource.ts';
 import { ErrorCode } from '../../wire/generated/errors.ts';
 import { formatHostAndPort } from '../../basics/host-and-port.ts';

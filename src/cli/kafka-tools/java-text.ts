@@ -2,7 +2,7 @@
  * Apache Kafka's tools read all input as UTF-8. These tools write the same records, and warn if the
  * file has another form.
  */
-import { detectEncodingIssues } from '../client/saved-form.ts';
+import { detectEncodingIssues } from '../client/encoding-issues.ts';
 import { printToStderr } from './tool.ts';
 
 /** `inputName` begins the warning. `separators`: the characters between records. */

@@ -9,9 +9,9 @@ import { Refusal } from '../../wire/refusal.ts';
 import { randomUuid } from '../../wire/uuid.ts';
 import type { ApiResponse, ApiRequest, RequestOptions } from '../kafka.ts';
 import type { TopicPartition } from '../partition-offsets.ts';
-import { throwOnErrorCode } from '../refused.ts';
+import { throwOnErrorCode } from '../protocol-errors.ts';
 import { RetryBackoff } from '../retries.ts';
-import { WakeableSleeper } from './alarm.ts';
+import { WakeableSleeper } from './wakeable-sleeper.ts';
 import { runAssignor, ASSIGNOR_NAMES, type AssignorName } from './assignors.ts';
 import {
   encodeMemberAssignment,

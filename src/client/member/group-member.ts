@@ -7,7 +7,7 @@ import type { Kafka } from '../kafka.ts';
 import type { TopicPartition } from '../partition-offsets.ts';
 import type { ReaderOptions } from '../reader/assigned-partition.ts';
 import { PartitionReader } from '../reader/partition-reader.ts';
-import { WakeableSleeper } from './alarm.ts';
+import { WakeableSleeper } from './wakeable-sleeper.ts';
 import { ClassicMembership, type ClassicProtocolOptions } from './classic-membership.ts';
 import { ConsumerMembership, type ConsumerProtocolOptions } from './consumer-membership.ts';
 import type { GroupContext, Membership } from './group.ts';

@@ -6,7 +6,7 @@ import { ErrorCode } from '../../wire/generated/errors.ts';
 import { mayBeSameTopic } from '../leaders.ts';
 import { groupByTopic, toPartitionKey, type TopicPartition } from '../partition-offsets.ts';
 import type { OffsetAndEpoch } from '../reader/fetched-records.ts';
-import { throwOnErrorCode } from '../refused.ts';
+import { throwOnErrorCode } from '../protocol-errors.ts';
 import type { GroupContext, Membership } from './group.ts';
 
 const REQUIRE_STABLE_VERSION = 7;

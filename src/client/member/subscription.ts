@@ -5,9 +5,9 @@ import {
   METADATA_MAX_AGE_MS,
   PARTITION_DISCOVERY_INTERVAL_MS,
 } from '../metadata.ts';
-import { throwOnErrorCode } from '../refused.ts';
+import { throwOnErrorCode } from '../protocol-errors.ts';
 import { isRetriable, RetryBackoff } from '../retries.ts';
-import { WakeableSleeper } from './alarm.ts';
+import { WakeableSleeper } from './wakeable-sleeper.ts';
 import type { PartitionCounts } from './assignors.ts';
 import type { GroupContext } from './group.ts';
 

@@ -11,7 +11,7 @@ import { Refusal } from '../../wire/refusal.ts';
 import { ZERO_UUID } from '../../wire/uuid.ts';
 import type { Kafka, ReadRateLimiter } from '../kafka.ts';
 import { toPartitionKey, type TopicPartition } from '../partition-offsets.ts';
-import { createProtocolRefusal, throwOnErrorCode } from '../refused.ts';
+import { createProtocolRefusal, throwOnErrorCode } from '../protocol-errors.ts';
 import { READ_UNCOMMITTED } from '../../wire/special-values.ts';
 
 /** The defaults of `fetch.max.bytes` and `max.partition.fetch.bytes`. */

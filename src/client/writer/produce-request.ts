@@ -4,7 +4,7 @@ import { buildBatch } from '../../wire/record-batch-builder.ts';
 import type { RecordHeader } from '../../wire/record.ts';
 import type { Kafka, RequestOptions } from '../kafka.ts';
 import type { TopicPartition } from '../partition-offsets.ts';
-import { throwOnErrorCode } from '../refused.ts';
+import { throwOnErrorCode } from '../protocol-errors.ts';
 import { ACKS_ALL } from '../../wire/special-values.ts';
 
 export interface NewRecord {

@@ -1,7 +1,7 @@
 /** Asks the cluster for the id with which brokers recognize a producer's repeated batches. */
 import { ErrorCode } from '../../wire/generated/errors.ts';
 import type { Kafka } from '../kafka.ts';
-import { throwOnErrorCode } from '../refused.ts';
+import { throwOnErrorCode } from '../protocol-errors.ts';
 import type { ProducerState } from './produce-request.ts';
 import type { WriterOptions } from './writer-options.ts';
 import { ACKS_ALL } from '../../wire/special-values.ts';

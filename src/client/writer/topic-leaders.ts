@@ -13,7 +13,7 @@ import {
   type PartitionLeader,
   extractPartitionLeaders,
 } from '../leaders.ts';
-import { createProtocolRefusal, throwOnErrorCode } from '../refused.ts';
+import { createProtocolRefusal, throwOnErrorCode } from '../protocol-errors.ts';
 import { isRetriable, isTransient, RetryBackoff } from '../retries.ts';
 import type { WriterOptions } from './writer-options.ts';
 

@@ -6,12 +6,12 @@ import type { ComponentChildren, JSX } from 'preact';
 import { useState } from 'preact/hooks';
 import { buildPageUrl } from '../address.ts';
 import { ControlError } from '../control-client.ts';
-import { currentLocation } from '../here.ts';
+import { currentLocation } from '../navigation.ts';
 import { isReadOnly } from '../served-as.ts';
 import { FilterField } from '../parts/filters.tsx';
 import { type Column, Grid } from '../parts/grid.tsx';
 import { EmptyState, ErrorAlert } from '../parts/states.tsx';
-import type { PolledResource } from '../watching.ts';
+import type { PolledResource } from '../polled-resource.ts';
 
 /** Callbacks from a form or detail view to its list. */
 export interface AccessFormCallbacks {

@@ -1,6 +1,6 @@
 /** Describes ACLs in sentences, and lists the operations of each resource type. */
 import type { AclList } from '../../control/operations/acls.ts';
-import { sanitizeLine } from '../plain.ts';
+import { sanitizeLine } from '../sanitize.ts';
 
 export type Acl = AclList['acls'][number];
 

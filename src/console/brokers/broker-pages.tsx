@@ -1,7 +1,7 @@
 /** Routes the pages of the cluster: its nodes, the settings of brokers, users, ACLs and quotas. */
 import type { JSX } from 'preact';
 import { buildPageUrl } from '../address.ts';
-import { currentLocation } from '../here.ts';
+import { currentLocation } from '../navigation.ts';
 import { useIdentity } from '../identity.ts';
 import { Page, buildTabs } from '../parts/page.tsx';
 import { SettingsView } from '../settings/settings-view.tsx';

@@ -2,7 +2,7 @@
 import { useLayoutEffect, useState } from 'preact/hooks';
 import type { TopicList, TopicSummary } from '../../control/operations/topics.ts';
 import { isExternalCluster } from '../served-as.ts';
-import { usePolledResource } from '../watching.ts';
+import { usePolledResource } from '../polled-resource.ts';
 
 const POLL_INTERVAL_MS = 1000;
 /**

@@ -5,10 +5,10 @@ import type { ClusterState } from '../../control/operations/cluster.ts';
 import { buildPageUrl } from '../address.ts';
 import { formatNumber, formatCountWithNoun } from '../formatting.ts';
 import { ErrorAlert } from '../parts/states.tsx';
-import { sanitizeText } from '../plain.ts';
+import { sanitizeText } from '../sanitize.ts';
 import { isExternalCluster } from '../served-as.ts';
 import { polledClusterState } from '../shell/cluster-state.tsx';
-import { usePolledResource } from '../watching.ts';
+import { usePolledResource } from '../polled-resource.ts';
 import { Nodes } from './nodes.tsx';
 import { WritePath } from './write-path.tsx';
 

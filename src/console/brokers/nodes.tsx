@@ -7,8 +7,8 @@ import { buildPageUrl } from '../address.ts';
 import { formatBytes, formatNumber } from '../formatting.ts';
 import { formatOrDash } from '../parts/or-dash.tsx';
 import { ErrorAlert } from '../parts/states.tsx';
-import { sanitizeLine } from '../plain.ts';
-import { usePolledResource } from '../watching.ts';
+import { sanitizeLine } from '../sanitize.ts';
+import { usePolledResource } from '../polled-resource.ts';
 import { type ClusterNode, mergeKnownNodes } from './known-nodes.ts';
 import { NodeActions } from './node-actions.tsx';
 

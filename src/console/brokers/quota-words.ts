@@ -1,7 +1,7 @@
 /** Describes quotas, and the changes that a form makes to them. */
 import type { QuotaList } from '../../control/operations/quotas.ts';
 import { formatBytes, formatNumber } from '../formatting.ts';
-import { sanitizeLine } from '../plain.ts';
+import { sanitizeLine } from '../sanitize.ts';
 
 export type Quota = QuotaList['quotas'][number];
 export type QuotaEntity = Quota['entity'];

@@ -3,13 +3,13 @@ import type { JSX } from 'preact';
 import { useState } from 'preact/hooks';
 import type { QuotaList } from '../../control/operations/quotas.ts';
 import { requestApi } from '../control-client.ts';
-import { updateQueryParams } from '../here.ts';
+import { updateQueryParams } from '../navigation.ts';
 import { ChangeForm, notify } from '../parts/change.tsx';
 import { Detail } from '../parts/detail.tsx';
 import { Dialog } from '../parts/dialog.tsx';
 import { SelectField, TextField } from '../parts/fields.tsx';
 import type { Column } from '../parts/grid.tsx';
-import { usePolledResource } from '../watching.ts';
+import { usePolledResource } from '../polled-resource.ts';
 import { AccessList, type AccessFormCallbacks } from './access-list.tsx';
 import {
   formatQuotaValue,

@@ -4,15 +4,15 @@ import { useState } from 'preact/hooks';
 import type { UserList } from '../../control/operations/users.ts';
 import { requestApi } from '../control-client.ts';
 import { formatCountWithNoun } from '../formatting.ts';
-import { updateQueryParams } from '../here.ts';
+import { updateQueryParams } from '../navigation.ts';
 import { isReadOnly } from '../served-as.ts';
 import { ChangeForm, notify } from '../parts/change.tsx';
 import { Detail } from '../parts/detail.tsx';
 import { Dialog } from '../parts/dialog.tsx';
 import { SelectField, TextField } from '../parts/fields.tsx';
 import type { Column } from '../parts/grid.tsx';
-import { sanitizeLine } from '../plain.ts';
-import { usePolledResource } from '../watching.ts';
+import { sanitizeLine } from '../sanitize.ts';
+import { usePolledResource } from '../polled-resource.ts';
 import { AccessList, type AccessFormCallbacks } from './access-list.tsx';
 
 type User = UserList['users'][number];

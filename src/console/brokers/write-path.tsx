@@ -5,10 +5,10 @@ import type { ClusterState, TopicReplicas } from '../../control/operations/clust
 import type { TopicNames } from '../../control/operations/topics.ts';
 import { encodeApiPath } from '../control-client.ts';
 import { formatNumber, formatCountWithNoun } from '../formatting.ts';
-import { updateQueryParams, currentLocation } from '../here.ts';
+import { updateQueryParams, currentLocation } from '../navigation.ts';
 import { Select } from '../parts/fields.tsx';
 import { ErrorAlert } from '../parts/states.tsx';
-import { usePolledResource } from '../watching.ts';
+import { usePolledResource } from '../polled-resource.ts';
 import { isSystemTopic, useBusiestTopic } from './busiest-topic.ts';
 import {
   BOXES_PER_REPLICA,

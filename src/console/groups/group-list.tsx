@@ -9,7 +9,7 @@ import { buildPageUrl } from '../address.ts';
 import { formatNumber, formatCountWithNoun } from '../formatting.ts';
 import { type Column, Grid } from '../parts/grid.tsx';
 import { formatOrDash } from '../parts/or-dash.tsx';
-import { sanitizeLine } from '../plain.ts';
+import { sanitizeLine } from '../sanitize.ts';
 import { polledClusterState } from '../shell/cluster-state.tsx';
 import { GroupState } from './group-state.tsx';
 

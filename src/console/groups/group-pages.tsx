@@ -1,6 +1,6 @@
 /** Routes the pages of groups. */
 import type { JSX } from 'preact';
-import { currentLocation } from '../here.ts';
+import { currentLocation } from '../navigation.ts';
 import { GroupPage } from './group-page.tsx';
 import { GroupsPage } from './groups-page.tsx';
 

@@ -2,11 +2,11 @@
 import type { JSX } from 'preact';
 import type { GroupList as GroupListResponse } from '../../control/operations/groups.ts';
 import { formatCountWithNoun } from '../formatting.ts';
-import { currentLocation } from '../here.ts';
+import { currentLocation } from '../navigation.ts';
 import { FilterField } from '../parts/filters.tsx';
 import { Page } from '../parts/page.tsx';
 import { EmptyState, ErrorAlert } from '../parts/states.tsx';
-import { usePolledResource } from '../watching.ts';
+import { usePolledResource } from '../polled-resource.ts';
 import { GroupList, OmittedGroups, describeOmittedGroups } from './group-list.tsx';
 
 export function GroupsPage(): JSX.Element {

@@ -9,11 +9,11 @@ import { requestApi, encodeApiPath } from '../control-client.ts';
 import { formatNumber } from '../formatting.ts';
 import { notify } from '../parts/change.tsx';
 import { Dialog } from '../parts/dialog.tsx';
-import { DestructiveChangeForm } from '../parts/losing-change.tsx';
+import { DestructiveChangeForm } from '../parts/destructive-change.tsx';
 import { ErrorAlert } from '../parts/states.tsx';
-import { sanitizeLine, sanitizeText } from '../plain.ts';
+import { sanitizeLine, sanitizeText } from '../sanitize.ts';
 import { isExternalCluster, isReadOnly } from '../served-as.ts';
-import { usePolledResource } from '../watching.ts';
+import { usePolledResource } from '../polled-resource.ts';
 import { stripLagAndRates } from './without-figures.ts';
 
 /** Each explanation asks another cluster for the progress of the group several times. */

@@ -4,7 +4,7 @@ import type { GroupDescription } from '../../control/operations/groups.ts';
 import { formatNumber } from '../formatting.ts';
 import { type Column, Grid } from '../parts/grid.tsx';
 import { EmptyState } from '../parts/states.tsx';
-import { sanitizeLine } from '../plain.ts';
+import { sanitizeLine } from '../sanitize.ts';
 
 /** Brokers write an address as Java does, with a slash before it. */
 export const formatClientHost = (clientHost: string): string => clientHost.replace(/^\//, '');

@@ -6,7 +6,7 @@ import { formatNumber } from '../formatting.ts';
 import { formatOrDash } from '../parts/or-dash.tsx';
 import { type Column, Grid } from '../parts/grid.tsx';
 import { EmptyState } from '../parts/states.tsx';
-import { sanitizeLine } from '../plain.ts';
+import { sanitizeLine } from '../sanitize.ts';
 import { formatClientHost } from './members.tsx';
 
 type GroupOffset = GroupDescription['offsets'][number];

@@ -11,10 +11,10 @@ import { formatNumber, formatCountWithNoun } from '../formatting.ts';
 import { ChangeForm, notify } from '../parts/change.tsx';
 import { Dialog } from '../parts/dialog.tsx';
 import { SelectField, TextField } from '../parts/fields.tsx';
-import { DestructiveChangeForm } from '../parts/losing-change.tsx';
+import { DestructiveChangeForm } from '../parts/destructive-change.tsx';
 import { TokenField } from '../parts/token-field.tsx';
 import { ErrorAlert } from '../parts/states.tsx';
-import { sanitizeLine } from '../plain.ts';
+import { sanitizeLine } from '../sanitize.ts';
 
 interface ResetOffsetsProps {
   readonly group: GroupDescription;

@@ -7,8 +7,8 @@ import { formatCountWithNoun, formatDuration } from '../formatting.ts';
 import { useIdentity } from '../identity.ts';
 import { ChangeForm, notify } from '../parts/change.tsx';
 import { SelectField, TextField } from '../parts/fields.tsx';
-import { sanitizeLine } from '../plain.ts';
-import { usePolledResource } from '../watching.ts';
+import { sanitizeLine } from '../sanitize.ts';
+import { usePolledResource } from '../polled-resource.ts';
 
 type Fault = FaultList['faults'][number];
 

@@ -9,11 +9,11 @@ import { formatBytes, formatCountWithNoun, formatDateTime } from '../formatting.
 import { getFirstBootstrapAddress, useIdentity } from '../identity.ts';
 import { notify } from '../parts/change.tsx';
 import { Dialog } from '../parts/dialog.tsx';
-import { DestructiveChangeForm } from '../parts/losing-change.tsx';
+import { DestructiveChangeForm } from '../parts/destructive-change.tsx';
 import { ErrorAlert } from '../parts/states.tsx';
-import { sanitizeLine } from '../plain.ts';
+import { sanitizeLine } from '../sanitize.ts';
 import { estimateMaxRecords, formatMaxRecords } from '../topics/record-count.tsx';
-import { usePolledResource } from '../watching.ts';
+import { usePolledResource } from '../polled-resource.ts';
 
 export interface Snapshot {
   readonly name: string;

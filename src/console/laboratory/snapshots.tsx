@@ -4,8 +4,8 @@ import { useState } from 'preact/hooks';
 import { requestApi, encodeApiPath } from '../control-client.ts';
 import { formatBytes, formatDateTime } from '../formatting.ts';
 import { ChangeForm, notify } from '../parts/change.tsx';
-import { sanitizeLine } from '../plain.ts';
-import { usePolledResource } from '../watching.ts';
+import { sanitizeLine } from '../sanitize.ts';
+import { usePolledResource } from '../polled-resource.ts';
 import { ReplaceStateDialog, type StateReplacement, type Snapshot } from './replace-all.tsx';
 
 export function Snapshots(): JSX.Element {

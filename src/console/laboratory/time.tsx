@@ -6,8 +6,8 @@ import { formatDateTime, formatDuration } from '../formatting.ts';
 import { getFirstBootstrapAddress, useIdentity } from '../identity.ts';
 import { ChangeForm, notify } from '../parts/change.tsx';
 import { useExpiringRecords } from '../parts/expiring.tsx';
-import { DestructiveChangeForm } from '../parts/losing-change.tsx';
-import { usePolledResource } from '../watching.ts';
+import { DestructiveChangeForm } from '../parts/destructive-change.tsx';
+import { usePolledResource } from '../polled-resource.ts';
 
 const DURATION_PRESETS = ['1m', '1h', '1d', '7d'];
 

@@ -4,8 +4,8 @@
  */
 import type { JSX } from 'preact';
 import { useLayoutEffect, useMemo } from 'preact/hooks';
-import { updateQueryParams, currentLocation } from '../here.ts';
-import { sanitizeLine } from '../plain.ts';
+import { updateQueryParams, currentLocation } from '../navigation.ts';
+import { sanitizeLine } from '../sanitize.ts';
 import { basePath } from '../served-as.ts';
 import { parseFieldColumns, type FieldColumn } from './field-columns.ts';
 

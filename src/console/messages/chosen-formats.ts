@@ -11,7 +11,7 @@ import {
   parseDataFormat,
 } from '../../registry/records/plain/data-format.ts';
 import type { RecordPart } from '../../registry/records/schema-id.ts';
-import { updateQueryParams, currentLocation } from '../here.ts';
+import { updateQueryParams, currentLocation } from '../navigation.ts';
 import { basePath } from '../served-as.ts';
 import { loadStoredMap } from '../stored-map.ts';
 

@@ -7,7 +7,7 @@ import { buildPageUrl } from '../address.ts';
 import { formatBytes, formatDateTime, getTimeZone } from '../formatting.ts';
 import { CopyButton } from '../parts/copy.tsx';
 import { useIsWide } from '../parts/width.ts';
-import { sanitizeLine, sanitizeText } from '../plain.ts';
+import { sanitizeLine, sanitizeText } from '../sanitize.ts';
 import { useDecodedContent } from '../schemas/decoded.ts';
 import { detectFormat, formatHexDump, isJson } from './format.ts';
 import type { EncodedContent } from './message.ts';

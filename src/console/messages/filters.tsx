@@ -3,7 +3,7 @@ import type { ComponentChildren, JSX } from 'preact';
 import { useLayoutEffect, useRef, useState } from 'preact/hooks';
 import type { TopicDescription } from '../../control/operations/topics.ts';
 import { fromDateTimeInput, toDateTimeInput } from '../formatting.ts';
-import { updateQueryParams, currentLocation } from '../here.ts';
+import { updateQueryParams, currentLocation } from '../navigation.ts';
 import { isReadOnly } from '../served-as.ts';
 import { Select } from '../parts/fields.tsx';
 import { isNarrow } from '../parts/width.ts';

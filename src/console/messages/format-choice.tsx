@@ -10,7 +10,7 @@ import {
 import type { RecordPart } from '../../registry/records/schema-id.ts';
 import { Select } from '../parts/fields.tsx';
 import { createLazyComponent } from '../parts/on-demand.tsx';
-import { sanitizeLine } from '../plain.ts';
+import { sanitizeLine } from '../sanitize.ts';
 import { type ChosenFormat, chooseFormat } from './chosen-formats.ts';
 import { detectFormat } from './format.ts';
 import { FORMAT_TITLES, buildFormatTitle } from './format-titles.ts';

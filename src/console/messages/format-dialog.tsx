@@ -10,7 +10,7 @@ import { formatNumber, formatCountWithNoun } from '../formatting.ts';
 import { ChangeForm } from '../parts/change.tsx';
 import { Dialog } from '../parts/dialog.tsx';
 import { Field, LongTextField, SelectField } from '../parts/fields.tsx';
-import { sanitizeLine } from '../plain.ts';
+import { sanitizeLine } from '../sanitize.ts';
 import { decodeContent } from '../schemas/decoded.ts';
 import { createRecordDraft } from '../schemas/decoding.ts';
 import { chooseFormat } from './chosen-formats.ts';

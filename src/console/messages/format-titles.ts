@@ -4,7 +4,7 @@ import type {
   SCHEMALESS_FORMAT_NAMES,
   WrapperName,
 } from '../../registry/records/plain/data-format.ts';
-import { sanitizeLine } from '../plain.ts';
+import { sanitizeLine } from '../sanitize.ts';
 
 export const FORMAT_TITLES: Readonly<Record<(typeof SCHEMALESS_FORMAT_NAMES)[number], string>> = {
   text: 'text',

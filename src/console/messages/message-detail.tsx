@@ -4,7 +4,7 @@ import { useEffect, useState } from 'preact/hooks';
 import { formatCountWithNoun, formatDateTime, getTimeZone } from '../formatting.ts';
 import { Detail } from '../parts/detail.tsx';
 import { type FieldSelection, JsonTree } from '../parts/json-tree.tsx';
-import { sanitizeText } from '../plain.ts';
+import { sanitizeText } from '../sanitize.ts';
 import { isColumnSelected, toggleColumn } from './chosen-columns.tsx';
 import { RecordContent } from './content.tsx';
 import { buildColumnPath } from './field-columns.ts';

@@ -4,12 +4,12 @@ import { useEffect, useLayoutEffect, useMemo, useReducer, useState } from 'preac
 import type { TopicDescription } from '../../control/operations/topics.ts';
 import { buildPageUrl } from '../address.ts';
 import { formatNumber, formatCountWithNoun } from '../formatting.ts';
-import { navigate, currentLocation } from '../here.ts';
+import { navigate, currentLocation } from '../navigation.ts';
 import { type Column, Grid, type ListPauseReason } from '../parts/grid.tsx';
-import { Timestamp } from '../parts/moment.tsx';
+import { Timestamp } from '../parts/timestamp.tsx';
 import { EmptyState, ErrorAlert } from '../parts/states.tsx';
-import { PendingRowsNotice } from '../parts/waiting.tsx';
-import { sanitizeLine } from '../plain.ts';
+import { PendingRowsNotice } from '../parts/pending-rows.tsx';
+import { sanitizeLine } from '../sanitize.ts';
 import { useChosenColumns } from './chosen-columns.tsx';
 import { useChosenFormat } from './chosen-formats.ts';
 import { type FieldColumn, findHeaderByPath, buildColumnTitle } from './field-columns.ts';

@@ -8,9 +8,9 @@ import type { OpenTransactions } from '../../control/operations/transactions.ts'
 import type { TopicDescription } from '../../control/operations/topics.ts';
 import { encodeApiPath } from '../control-client.ts';
 import { formatCountWithNoun, formatDuration } from '../formatting.ts';
-import { updateQueryParams } from '../here.ts';
-import { sanitizeText } from '../plain.ts';
-import { usePolledResource } from '../watching.ts';
+import { updateQueryParams } from '../navigation.ts';
+import { sanitizeText } from '../sanitize.ts';
+import { usePolledResource } from '../polled-resource.ts';
 
 interface UncommittedRecordsNoticeProps {
   readonly topic: TopicDescription;

@@ -1,7 +1,7 @@
 /** Selects any number of partitions. */
 import type { JSX } from 'preact';
 import { pluralize } from '../../basics/plural.ts';
-import { updateQueryParams, currentLocation } from '../here.ts';
+import { updateQueryParams, currentLocation } from '../navigation.ts';
 import { CheckField } from '../parts/fields.tsx';
 
 export function PartitionChoice({

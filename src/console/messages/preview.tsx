@@ -5,7 +5,7 @@ import type { FieldPath } from '../../inspect/filter/field-paths.ts';
 import { isText } from '../../registry/records/plain/data-format.ts';
 import { decodeNumericHeader } from '../../registry/records/plain/known-headers.ts';
 import { formatBytes } from '../formatting.ts';
-import { sanitizeLine } from '../plain.ts';
+import { sanitizeLine } from '../sanitize.ts';
 import { useDecodedContent } from '../schemas/decoded.ts';
 import { extractConnectPayload } from './envelope.ts';
 import { formatFieldValue } from './field-columns.ts';

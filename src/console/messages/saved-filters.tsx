@@ -2,7 +2,7 @@
 import type { JSX } from 'preact';
 import { useState } from 'preact/hooks';
 import { buildPageUrl } from '../address.ts';
-import { navigate, currentLocation } from '../here.ts';
+import { navigate, currentLocation } from '../navigation.ts';
 import { ChangeForm } from '../parts/change.tsx';
 import { Dialog } from '../parts/dialog.tsx';
 import { TextField } from '../parts/fields.tsx';

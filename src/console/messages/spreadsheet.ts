@@ -3,7 +3,7 @@
  * cell as text.
  */
 import { quoteCsvCell } from '../../basics/csv.ts';
-import { sanitizeText } from '../plain.ts';
+import { sanitizeText } from '../sanitize.ts';
 
 const FORMULA_PATTERN = /^\s*[=+\-@\t\r＝＋－＠]/;
 /** Negative numbers begin like a formula, but are safe. */

@@ -2,7 +2,7 @@
 import { signal } from '@preact/signals';
 import type { ComponentChildren, JSX, RefObject } from 'preact';
 import { useRef } from 'preact/hooks';
-import { updateQueryParams } from '../here.ts';
+import { updateQueryParams } from '../navigation.ts';
 import { isReadOnly } from '../served-as.ts';
 import { ErrorAlert } from './states.tsx';
 

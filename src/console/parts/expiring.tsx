@@ -3,7 +3,7 @@ import type { JSX } from 'preact';
 import { ControlError } from '../control-client.ts';
 import { formatCountWithNoun } from '../formatting.ts';
 import { isReadOnly } from '../served-as.ts';
-import { usePolledResource } from '../watching.ts';
+import { usePolledResource } from '../polled-resource.ts';
 
 export interface ExpiringRecordsEstimate {
   /**

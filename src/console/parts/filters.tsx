@@ -1,6 +1,6 @@
 /** Filters of lists. Their values are in the page's address, which can therefore be shared. */
 import type { JSX } from 'preact';
-import { updateQueryParams, currentLocation } from '../here.ts';
+import { updateQueryParams, currentLocation } from '../navigation.ts';
 import { CheckField } from './fields.tsx';
 
 /** Filters the list while the user types. The key `/` focuses this field. */

@@ -5,7 +5,7 @@
  */
 import type { ComponentChildren, JSX } from 'preact';
 import { useEffect, useId, useLayoutEffect, useMemo, useRef, useState } from 'preact/hooks';
-import { updateQueryParams, navigate, currentLocation } from '../here.ts';
+import { updateQueryParams, navigate, currentLocation } from '../navigation.ts';
 import type { ColumnSize } from './column-tracks.ts';
 import { useColumnWidths } from './column-widths.ts';
 import {

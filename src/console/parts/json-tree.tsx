@@ -2,7 +2,7 @@
 import type { JSX } from 'preact';
 import { useState } from 'preact/hooks';
 import { isConnectEnvelope } from '../../inspect/filter/field-paths.ts';
-import { sanitizeText } from '../plain.ts';
+import { sanitizeText } from '../sanitize.ts';
 import { ExactNumber } from './exact-json.ts';
 
 const INITIAL_OPEN_DEPTH = 3;

@@ -1,7 +1,7 @@
 /** Shows advice on the settings of a client. */
 import type { JSX } from 'preact';
 import type { RequestDetails, RequestSummary } from '../../control/operations/requests.ts';
-import { usePolledResource } from '../watching.ts';
+import { usePolledResource } from '../polled-resource.ts';
 import { buildClientAdvice } from './advice.ts';
 import { toRequestKey } from './request-log.ts';
 import { useRequestPath } from './request-path.ts';

@@ -5,7 +5,7 @@ import { Detail } from '../parts/detail.tsx';
 import { JsonTree } from '../parts/json-tree.tsx';
 import type { RequestDetails } from '../../control/operations/requests.ts';
 import { getErrorAdvice } from '../../inspect/explain/errors.ts';
-import { usePolledResource } from '../watching.ts';
+import { usePolledResource } from '../polled-resource.ts';
 
 /** A completed request does not change. */
 const NO_POLLING_INTERVAL_MS = 2 ** 31 - 1;

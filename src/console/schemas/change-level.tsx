@@ -5,7 +5,7 @@ import { requestApi } from '../control-client.ts';
 import { ChangeForm, notify } from '../parts/change.tsx';
 import { Dialog } from '../parts/dialog.tsx';
 import { SelectField } from '../parts/fields.tsx';
-import { sanitizeLine } from '../plain.ts';
+import { sanitizeLine } from '../sanitize.ts';
 import { COMPATIBILITY_LEVEL_LABELS } from './types.ts';
 
 interface CompatibilityLevelDialogProps {

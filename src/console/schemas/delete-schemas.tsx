@@ -6,15 +6,15 @@ import type { TopicList } from '../../control/operations/topics.ts';
 import { buildPageUrl } from '../address.ts';
 import { requestApi, encodeApiPath } from '../control-client.ts';
 import { formatCountWithNoun } from '../formatting.ts';
-import { updateQueryParams, navigate } from '../here.ts';
+import { updateQueryParams, navigate } from '../navigation.ts';
 import { notify } from '../parts/change.tsx';
 import { Dialog } from '../parts/dialog.tsx';
 import { CheckField } from '../parts/fields.tsx';
-import { DestructiveChangeForm } from '../parts/losing-change.tsx';
+import { DestructiveChangeForm } from '../parts/destructive-change.tsx';
 import { ErrorAlert } from '../parts/states.tsx';
-import { sanitizeLine } from '../plain.ts';
+import { sanitizeLine } from '../sanitize.ts';
 import { estimateMaxRecords, formatMaxRecords } from '../topics/record-count.tsx';
-import { usePolledResource } from '../watching.ts';
+import { usePolledResource } from '../polled-resource.ts';
 
 interface DeleteSchemasProps {
   readonly subject: SubjectDescription;

@@ -16,7 +16,7 @@ import { prettyPrintSchema } from '../../registry/schema-text.ts';
 import { requestApi, encodeApiPath } from '../control-client.ts';
 import { detectFormat, isJson } from '../messages/format.ts';
 import { LongTextField, Select } from '../parts/fields.tsx';
-import { sanitizeText } from '../plain.ts';
+import { sanitizeText } from '../sanitize.ts';
 import type { RecordDraft, Encoding } from './decoder.ts';
 import { createRecordDraft, encode } from './decoding.ts';
 import { fetchSchema } from './registry.ts';

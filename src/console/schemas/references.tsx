@@ -5,7 +5,7 @@ import { resolveRelativeSubject } from '../../registry/subject.ts';
 import { buildPageUrl } from '../address.ts';
 import { type Column, Grid } from '../parts/grid.tsx';
 import { EmptyState } from '../parts/states.tsx';
-import { sanitizeLine } from '../plain.ts';
+import { sanitizeLine } from '../sanitize.ts';
 
 interface Reference {
   readonly subject: string;

@@ -6,11 +6,11 @@ import type { SchemaType } from '../../registry/formats/format.ts';
 import { prettyPrintSchema } from '../../registry/schema-text.ts';
 import { buildPageUrl } from '../address.ts';
 import { requestApi, encodeApiPath } from '../control-client.ts';
-import { navigate } from '../here.ts';
+import { navigate } from '../navigation.ts';
 import { ChangeForm, notify } from '../parts/change.tsx';
 import { Dialog } from '../parts/dialog.tsx';
 import { Field, SelectField, TextField } from '../parts/fields.tsx';
-import { sanitizeLine, sanitizeText } from '../plain.ts';
+import { sanitizeLine, sanitizeText } from '../sanitize.ts';
 import { parseSchemaProblems } from '../../registry/schema-problems.ts';
 import { SCHEMA_TYPE_LABELS } from './types.ts';
 

@@ -1,6 +1,6 @@
 /** Routes the pages of schemas. */
 import type { JSX } from 'preact';
-import { currentLocation } from '../here.ts';
+import { currentLocation } from '../navigation.ts';
 import { SchemaWithId } from './schema-with-id.tsx';
 import { SubjectPage } from './subject-page.tsx';
 import { SubjectsPage } from './subjects-page.tsx';

@@ -5,12 +5,12 @@ import type { SubjectDescription, VersionDescription } from '../../control/opera
 import { diffLines, type DiffLine, prettyPrintSchema } from '../../registry/schema-text.ts';
 import { encodeApiPath } from '../control-client.ts';
 import { formatCountWithNoun } from '../formatting.ts';
-import { updateQueryParams, currentLocation } from '../here.ts';
+import { updateQueryParams, currentLocation } from '../navigation.ts';
 import { CopyButton } from '../parts/copy.tsx';
 import { Select } from '../parts/fields.tsx';
 import { ErrorAlert } from '../parts/states.tsx';
-import { sanitizeText } from '../plain.ts';
-import { usePolledResource } from '../watching.ts';
+import { sanitizeText } from '../sanitize.ts';
+import { usePolledResource } from '../polled-resource.ts';
 import { tokenizeSchema } from './syntax.ts';
 
 interface SchemaViewProps {

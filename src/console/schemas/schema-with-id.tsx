@@ -3,10 +3,10 @@ import type { JSX } from 'preact';
 import { useEffect } from 'preact/hooks';
 import { buildPageUrl } from '../address.ts';
 import { encodeApiPath } from '../control-client.ts';
-import { navigate } from '../here.ts';
+import { navigate } from '../navigation.ts';
 import { Page } from '../parts/page.tsx';
 import { EmptyState, ErrorAlert } from '../parts/states.tsx';
-import { usePolledResource } from '../watching.ts';
+import { usePolledResource } from '../polled-resource.ts';
 
 interface SchemaVersionList {
   readonly versions: readonly { readonly subject: string; readonly version: number }[];

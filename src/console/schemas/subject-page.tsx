@@ -5,12 +5,12 @@ import type { SubjectDescription, VersionDescription } from '../../control/opera
 import { buildPageUrl } from '../address.ts';
 import { encodeApiPath } from '../control-client.ts';
 import { formatCountWithNoun, formatDateTime } from '../formatting.ts';
-import { currentLocation } from '../here.ts';
+import { currentLocation } from '../navigation.ts';
 import { Menu } from '../parts/menu.tsx';
 import { Page, buildTabs } from '../parts/page.tsx';
 import { ErrorAlert } from '../parts/states.tsx';
-import { sanitizeLine } from '../plain.ts';
-import { usePolledResource } from '../watching.ts';
+import { sanitizeLine } from '../sanitize.ts';
+import { usePolledResource } from '../polled-resource.ts';
 import { CompatibilityLevelDialog } from './change-level.tsx';
 import { DeleteSchemas } from './delete-schemas.tsx';
 import { References } from './references.tsx';

@@ -10,7 +10,7 @@ import { requestApi } from '../control-client.ts';
 import { formatNumber, formatCountWithNoun } from '../formatting.ts';
 import { type Column, Grid } from '../parts/grid.tsx';
 import { EmptyState, ErrorAlert } from '../parts/states.tsx';
-import { sanitizeLine } from '../plain.ts';
+import { sanitizeLine } from '../sanitize.ts';
 import { SAMPLED_RECORD_COUNT, type SubjectUsage, findSubjectUsesInTopic } from './topic-use.ts';
 
 /** Topics with similar names come first, so that the others seldom matter. */

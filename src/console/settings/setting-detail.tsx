@@ -2,14 +2,14 @@
 import type { JSX } from 'preact';
 import { useState } from 'preact/hooks';
 import { requestApi, encodeApiPath } from '../control-client.ts';
-import { updateQueryParams } from '../here.ts';
+import { updateQueryParams } from '../navigation.ts';
 import { useIdentity } from '../identity.ts';
 import { notify } from '../parts/change.tsx';
 import { Detail } from '../parts/detail.tsx';
 import { useExpiringRecords } from '../parts/expiring.tsx';
 import { TextField } from '../parts/fields.tsx';
-import { DestructiveChangeForm } from '../parts/losing-change.tsx';
-import { sanitizeText } from '../plain.ts';
+import { DestructiveChangeForm } from '../parts/destructive-change.tsx';
+import { sanitizeText } from '../sanitize.ts';
 import { isReadOnly as isConsoleReadOnly } from '../served-as.ts';
 import type { Setting } from './setting.ts';
 import { getSettingHelp } from './help.ts';

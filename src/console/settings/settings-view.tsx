@@ -2,14 +2,14 @@
 import type { JSX } from 'preact';
 import { buildPageUrl } from '../address.ts';
 import { encodeApiPath } from '../control-client.ts';
-import { currentLocation } from '../here.ts';
+import { currentLocation } from '../navigation.ts';
 import { CheckboxFilter, FilterField } from '../parts/filters.tsx';
 import { type Column, Grid } from '../parts/grid.tsx';
 import { EmptyState, ErrorAlert } from '../parts/states.tsx';
-import { sanitizeLine } from '../plain.ts';
+import { sanitizeLine } from '../sanitize.ts';
 import type { SettingsList } from '../../control/operations/settings.ts';
 import type { Setting } from './setting.ts';
-import { usePolledResource } from '../watching.ts';
+import { usePolledResource } from '../polled-resource.ts';
 import { getSettingHelp } from './help.ts';
 import { humanizeSettingValue } from './in-words.ts';
 import { SettingDetail } from './setting-detail.tsx';

@@ -4,10 +4,10 @@
  */
 import type { JSX } from 'preact';
 import { useEffect } from 'preact/hooks';
-import type { ClusterNames } from '../../control/reading.ts';
-import { currentLocation } from '../here.ts';
+import type { ClusterNames } from '../../control/console-operations.ts';
+import { currentLocation } from '../navigation.ts';
 import { basePath } from '../served-as.ts';
-import { usePolledResource } from '../watching.ts';
+import { usePolledResource } from '../polled-resource.ts';
 
 const POLL_INTERVAL_MS = 3_600_000;
 

@@ -5,9 +5,9 @@ import { useLayoutEffect } from 'preact/hooks';
 import type { ClusterState } from '../../control/operations/cluster.ts';
 import { buildPageUrl } from '../address.ts';
 import { unreachableSinceMs } from '../control-client.ts';
-import { currentLocation } from '../here.ts';
+import { currentLocation } from '../navigation.ts';
 import { isExternalCluster } from '../served-as.ts';
-import { usePolledResource, type PolledResource } from '../watching.ts';
+import { usePolledResource, type PolledResource } from '../polled-resource.ts';
 import { findClusterProblems } from './health.ts';
 
 /** The header requests the state for the page of the cluster, too, so that both agree. */

@@ -1,6 +1,6 @@
 /** Keyboard shortcuts of every page. */
 import { signal } from '@preact/signals';
-import { currentLocation, navigate } from '../here.ts';
+import { currentLocation, navigate } from '../navigation.ts';
 import { buildPageUrl } from '../address.ts';
 
 /** The open dialog of the shell. */

@@ -1,7 +1,7 @@
 /** The search dialog for topics, groups, pages and commands. */
 import type { JSX } from 'preact';
 import { useEffect, useId, useState } from 'preact/hooks';
-import { navigate } from '../here.ts';
+import { navigate } from '../navigation.ts';
 import { Dialog } from '../parts/dialog.tsx';
 import { SEARCH_PROMPT } from './keys.ts';
 import { type SearchItem, rankMatches } from './ranking.ts';

@@ -7,7 +7,7 @@ import { buildPageUrl } from '../address.ts';
 import { requestApi } from '../control-client.ts';
 import { isExternalCluster } from '../served-as.ts';
 import { createLazyComponent } from '../parts/on-demand.tsx';
-import { sanitizeLine } from '../plain.ts';
+import { sanitizeLine } from '../sanitize.ts';
 import { TopicPages } from '../topics/topic-pages.tsx';
 import type { SearchItem } from './ranking.ts';
 import { activeShellDialog } from './keys.ts';

@@ -3,7 +3,7 @@ import type { JSX } from 'preact';
 import { useState } from 'preact/hooks';
 import { buildPageUrl } from '../address.ts';
 import { requestApi } from '../control-client.ts';
-import { navigate } from '../here.ts';
+import { navigate } from '../navigation.ts';
 import { ChangeForm, notify } from '../parts/change.tsx';
 import { Dialog } from '../parts/dialog.tsx';
 import { SelectField, TextField } from '../parts/fields.tsx';

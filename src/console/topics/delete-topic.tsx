@@ -5,12 +5,12 @@ import type { TopicDescription } from '../../control/operations/topics.ts';
 import { buildPageUrl } from '../address.ts';
 import { requestApi, encodeApiPath } from '../control-client.ts';
 import { formatBytes, formatCountWithNoun } from '../formatting.ts';
-import { navigate } from '../here.ts';
+import { navigate } from '../navigation.ts';
 import { notify } from '../parts/change.tsx';
 import { Dialog } from '../parts/dialog.tsx';
-import { DestructiveChangeForm } from '../parts/losing-change.tsx';
-import { sanitizeLine } from '../plain.ts';
-import { usePolledResource } from '../watching.ts';
+import { DestructiveChangeForm } from '../parts/destructive-change.tsx';
+import { sanitizeLine } from '../sanitize.ts';
+import { usePolledResource } from '../polled-resource.ts';
 import { estimateMaxRecords } from './record-count.tsx';
 
 export function DeleteTopic({

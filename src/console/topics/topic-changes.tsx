@@ -8,7 +8,7 @@ import { formatCountWithNoun } from '../formatting.ts';
 import { ChangeForm, notify } from '../parts/change.tsx';
 import { Dialog } from '../parts/dialog.tsx';
 import { SelectField, TextField } from '../parts/fields.tsx';
-import { DestructiveChangeForm } from '../parts/losing-change.tsx';
+import { DestructiveChangeForm } from '../parts/destructive-change.tsx';
 import { buildPartitionOptions } from '../parts/partition-options.ts';
 import { formatMaxRecords } from './record-count.tsx';
 

@@ -4,7 +4,7 @@ import type { GroupList as GroupListResponse } from '../../control/operations/gr
 import { encodeApiPath } from '../control-client.ts';
 import { GroupList, OmittedGroups, describeOmittedGroups } from '../groups/group-list.tsx';
 import { EmptyState, ErrorAlert } from '../parts/states.tsx';
-import { usePolledResource } from '../watching.ts';
+import { usePolledResource } from '../polled-resource.ts';
 
 export function TopicGroups({ topic }: { readonly topic: string }): JSX.Element {
   const { value: groupList, error } = usePolledResource<GroupListResponse>(

@@ -11,7 +11,7 @@ import { Menu } from '../parts/menu.tsx';
 import { Page, buildTabs } from '../parts/page.tsx';
 import { ErrorAlert } from '../parts/states.tsx';
 import { SettingsView } from '../settings/settings-view.tsx';
-import { usePolledResource } from '../watching.ts';
+import { usePolledResource } from '../polled-resource.ts';
 import { DeleteTopic } from './delete-topic.tsx';
 import { AddPartitions, DeleteRecords } from './topic-changes.tsx';
 import { TopicGroups } from './topic-groups.tsx';

@@ -1,6 +1,6 @@
 /** Routes the pages of topics. */
 import type { JSX } from 'preact';
-import { currentLocation } from '../here.ts';
+import { currentLocation } from '../navigation.ts';
 import { createLazyComponent } from '../parts/on-demand.tsx';
 import { TopicsPage } from './topics-page.tsx';
 

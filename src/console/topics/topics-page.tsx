@@ -11,7 +11,7 @@ import {
   formatRate,
   formatDuration,
 } from '../formatting.ts';
-import { currentLocation } from '../here.ts';
+import { currentLocation } from '../navigation.ts';
 import { CheckboxFilter, FilterField } from '../parts/filters.tsx';
 import { type Column, Grid } from '../parts/grid.tsx';
 import { createLazyComponent } from '../parts/on-demand.tsx';
@@ -21,7 +21,7 @@ import { Sparkline } from '../parts/spark.tsx';
 import { EmptyState, ErrorAlert } from '../parts/states.tsx';
 import { isNarrow } from '../parts/width.ts';
 import { isExternalCluster } from '../served-as.ts';
-import { usePolledResource } from '../watching.ts';
+import { usePolledResource } from '../polled-resource.ts';
 import { FirstRecord } from './first-record.tsx';
 import { TopicRateTracker } from './rates.ts';
 import { RecordCount, RECORD_COUNT_TOOLTIP } from './record-count.tsx';

@@ -2,7 +2,7 @@
 import { isUtf8 } from 'node:buffer';
 import { type Static, Type } from 'typebox';
 import { sleep } from '../../basics/sleep.ts';
-import { runAtLowPriority } from '../../lab/messages/beside-clients.ts';
+import { runAtLowPriority } from '../../lab/messages/low-priority.ts';
 import { type TailBatchPart, tailRecords } from '../../lab/messages/following.ts';
 import {
   getRecordDecoder,
@@ -11,7 +11,7 @@ import {
 } from '../../lab/sources/source.ts';
 import { readRecordPage } from '../../inspect/messages/pages.ts';
 import type { RecordEntry } from '../../inspect/messages/records.ts';
-import { toRedactedJson } from '../../inspect/shown.ts';
+import { toRedactedJson } from '../../inspect/redacted-json.ts';
 import type { DecodedRecord } from '../../registry/records/record-decoder.ts';
 import { decodeRecord } from '../../wire/decoded-record.ts';
 import { FILTER_WORK_MESSAGE_KIND } from '../../inspect/filter/filter-work.ts';
@@ -19,7 +19,7 @@ import {
   type RecordFilterOptions,
   createRecordFilter,
   needsClientSideFiltering,
-} from '../../inspect/filter/found-filter.ts';
+} from '../../inspect/filter/record-filter.ts';
 import { filtersReadPart } from '../../inspect/filter/message-filter.ts';
 import { defineSourceOperation, defineSourceStreamOperation } from '../operation.ts';
 import { parseSilenceTimeout } from '../silence-timeout.ts';

@@ -2,7 +2,7 @@
 import { type Static, Type } from 'typebox';
 import { type Condition, DEFAULT_TIMEOUT_MS } from '../../lab/waiting/condition.ts';
 import { isStateCondition } from '../../lab/waiting/unknown-properties.ts';
-import { checkJsonLength } from '../../inspect/messages/answer-memory.ts';
+import { checkJsonLength } from '../../inspect/messages/response-memory.ts';
 import { Failure, toFailure } from '../failure.ts';
 import type { Fault } from '../../lab/faults.ts';
 import type { FaultHit as Hit } from '../../lab/faults/fault.ts';

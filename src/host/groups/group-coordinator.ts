@@ -33,12 +33,12 @@ import type { Random } from '../../world/random.ts';
 import type { Threads } from '../../world/threads.ts';
 import { CoordinatedTopic, type InternalTopic } from '../coordinated-topic.ts';
 import { readConsumerGroupConfig } from './consumer-settings.ts';
-import { resolveRegexSubscriptions } from './expressions.ts';
+import { resolveRegexSubscriptions } from './regex-subscriptions.ts';
 import { readRecord, writeRecord } from './group-records.ts';
 import { type GroupServices, describeGroupsOfType } from './group-services.ts';
 import { GroupThread } from './group-thread.ts';
 import { createTopicLookup } from '../metadata/image-topics.ts';
-import { LazyGroupProtocols } from './later-groups.ts';
+import { LazyGroupProtocols } from './lazy-group-protocols.ts';
 import type { OffsetSources } from './latest-offsets.ts';
 import type { ShareGroups } from '../share/share-groups.ts';
 import type { SharePersister } from '../share/share-persister.ts';
@@ -51,7 +51,7 @@ import {
   type CoordinatorResult,
   toCoordinatorError,
   toErrorResult,
-} from '../coordinator-answer.ts';
+} from '../coordinator-result.ts';
 import { toTopicNameSet } from '../../machine/group/topic-names.ts';
 import { groupBy } from '../../basics/grouped-by.ts';
 import { sortLikeJavaComputeIfAbsent, hashTopicPartition } from '../../wire/java-hash.ts';

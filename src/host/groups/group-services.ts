@@ -5,7 +5,7 @@ import type { TopicLookup } from '../../machine/topics.ts';
 import { ErrorCode } from '../../wire/generated/errors.ts';
 import type { Clock } from '../../world/clock.ts';
 import type { Random } from '../../world/random.ts';
-import type { CoordinatorResult } from '../coordinator-answer.ts';
+import type { CoordinatorResult } from '../coordinator-result.ts';
 import type { OffsetSources } from './latest-offsets.ts';
 import type { SharePersister } from '../share/share-persister.ts';
 

@@ -39,7 +39,7 @@ import type {
   FileSystemNameRules,
 } from '../../machine/metadata/topic-operations.ts';
 import { getCurrentLeader, getLeaderHighWatermark, votersOf } from '../../machine/quorum/quorum.ts';
-import type { WorstCaseDelays } from '../../partition/late-steps.ts';
+import type { WorstCaseDelays } from '../../partition/worst-case-delays.ts';
 import { ErrorCode } from '../../wire/generated/errors.ts';
 import type { VotersRecordVoterDraft } from '../../wire/generated/records/voters-record.ts';
 import { randomUuid } from '../../wire/uuid.ts';

@@ -13,7 +13,7 @@
  */
 import { runToCompletion, type StepwiseTask } from '../../basics/stepwise.ts';
 import { type MetadataChange, MetadataChanges } from '../../machine/metadata/metadata-change.ts';
-import type { StepDelay, WorstCaseDelays } from '../../partition/late-steps.ts';
+import type { StepDelay, WorstCaseDelays } from '../../partition/worst-case-delays.ts';
 import { parseBatches, type RecordBatch } from '../../wire/record-batch.ts';
 import type { Clock } from '../../world/clock.ts';
 import { runInSlices, ClockTimeSlicer } from '../../world/slices.ts';

@@ -11,7 +11,7 @@ import { formatHostAndPort } from '../../basics/host-and-port.ts';
 import { METADATA_DIRECTORY } from '../../log/metadata-topic.ts';
 import type { Address } from '../../machine/quorum/contract.ts';
 import { getVoterResponseTimeoutMs } from '../../machine/quorum/empty-voter.ts';
-import { selectListenerAddress, listOtherVoters } from '../../machine/quorum/lanes.ts';
+import { selectListenerAddress, listOtherVoters } from '../../machine/quorum/request-channels.ts';
 import type { EpochEnd } from '../../machine/quorum/messages.ts';
 import { isVoter } from '../../machine/quorum/quorum.ts';
 import { getCheckQuorumTimeoutMs, estimateRoundTripMs } from '../../machine/quorum/roles.ts';

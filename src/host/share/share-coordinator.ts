@@ -16,7 +16,7 @@ import { ErrorCode } from '../../wire/generated/errors.ts';
 import { RESPONSE_TEXTS } from '../../wire/generated/response-texts.ts';
 import type { Clock } from '../../world/clock.ts';
 import { CoordinatedTopic, type InternalTopic } from '../coordinated-topic.ts';
-import { toCoordinatorError } from '../coordinator-answer.ts';
+import { toCoordinatorError } from '../coordinator-result.ts';
 import { Host } from '../host.ts';
 import { createTopicLookup } from '../metadata/image-topics.ts';
 import {

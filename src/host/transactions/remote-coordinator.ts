@@ -4,8 +4,8 @@ import type { MetadataImage } from '../../machine/metadata/image.ts';
 import { ConnectionFailure } from '../../client/connections/connection-failure.ts';
 import { ErrorCode } from '../../wire/generated/errors.ts';
 import { TRANSACTION_TOPIC } from '../../wire/topic-name.ts';
-import { toErrorResult } from '../coordinator-answer.ts';
-import type { BrokerConnectionPool } from '../other-brokers.ts';
+import { toErrorResult } from '../coordinator-result.ts';
+import type { BrokerConnectionPool } from '../broker-connection-pool.ts';
 import type { TransactionalProducer, TransactionCoordinator } from './transaction-coordinator.ts';
 import type { VerificationCoordinator } from './transaction-verifier.ts';
 

@@ -7,7 +7,7 @@ import { ConnectionFailure } from '../../client/connections/connection-failure.t
 import { ERROR_NAMES, ErrorCode } from '../../wire/generated/errors.ts';
 import { groupBy } from '../../basics/grouped-by.ts';
 import type { Clock } from '../../world/clock.ts';
-import type { BrokerConnectionPool } from '../other-brokers.ts';
+import type { BrokerConnectionPool } from '../broker-connection-pool.ts';
 
 interface PendingMarker {
   readonly transactionEnd: EndTransactionMarker;

@@ -37,7 +37,7 @@ import {
   type CoordinatorResult,
   toCoordinatorError,
   toErrorResult,
-} from '../coordinator-answer.ts';
+} from '../coordinator-result.ts';
 
 export interface TransactionCoordinatorOptions {
   readonly clock: Clock;

@@ -5,7 +5,7 @@ import { formatCountWithNoun } from '../../basics/plural.ts';
 import { toPartitionKey } from '../../client/partition-offsets.ts';
 import { type Cause, formatSeconds, SYMPTOM_MESSAGES } from './cause.ts';
 import { getRecentWindowStartMs } from './history.ts';
-import type { DiagnosisContext } from './inquiry.ts';
+import type { DiagnosisContext } from './diagnosis-context.ts';
 import { listDepartures, formatDepartures } from './membership.ts';
 import { measureCommitAdvance, type GroupObservation } from './progress.ts';
 

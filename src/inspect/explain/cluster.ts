@@ -7,13 +7,13 @@ import { findLostReplicas } from '../../admin/lost-replicas.ts';
 import { listQuotas } from '../../admin/quotas.ts';
 import { formatCountWithNoun } from '../../basics/plural.ts';
 import type { Topic } from '../../client/metadata.ts';
-import { throwOnErrorCode } from '../../client/refused.ts';
+import { throwOnErrorCode } from '../../client/protocol-errors.ts';
 import { ConfigResourceType } from '../../wire/config-resource.ts';
 import { ErrorCode } from '../../wire/generated/errors.ts';
 import { computeCoordinatorPartition } from '../../wire/java-hash.ts';
 import { OFFSETS_TOPIC, formatPartitionName, TRANSACTION_TOPIC } from '../../wire/topic-name.ts';
 import { type Cause, formatNameList } from './cause.ts';
-import type { DiagnosisContext } from './inquiry.ts';
+import type { DiagnosisContext } from './diagnosis-context.ts';
 
 /** Empty if the configs cannot be read. */
 export type ConfigValues = ReadonlyMap<string, string>;

@@ -18,7 +18,7 @@ import {
   getRecentWindowStartMs,
   readRecentCoordinatorRecords,
 } from './history.ts';
-import type { DiagnosisContext } from './inquiry.ts';
+import type { DiagnosisContext } from './diagnosis-context.ts';
 import { MAX_SAMPLED_PARTITIONS } from './samples.ts';
 
 /**

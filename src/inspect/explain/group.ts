@@ -19,7 +19,7 @@ import {
   NO_HISTORY,
   getRecentWindowStartMs,
 } from './history.ts';
-import type { DiagnosisFindings, DiagnosisContext, MemberActivity } from './inquiry.ts';
+import type { DiagnosisFindings, DiagnosisContext, MemberActivity } from './diagnosis-context.ts';
 import {
   explainStartedAtEnd,
   explainDeletedOffsets,
@@ -40,7 +40,7 @@ import {
   explainIdleMembers,
   explainUnconsumedPartitions,
 } from './membership.ts';
-import { guessPoisonRecord } from './odd-record.ts';
+import { guessPoisonRecord } from './poison-record.ts';
 import {
   measureCommitAdvance,
   hasBacklog,

@@ -9,7 +9,7 @@ import { CONSUMER_PROTOCOL_TYPE, decodeSubscribedTopics } from '../../wire/consu
 import { readGroupRecord, readTransactionRecord } from '../../wire/coordinator-record.ts';
 import { Refusal } from '../../wire/refusal.ts';
 import { OFFSETS_TOPIC, formatPartitionName, TRANSACTION_TOPIC } from '../../wire/topic-name.ts';
-import type { DiagnosisContext } from './inquiry.ts';
+import type { DiagnosisContext } from './diagnosis-context.ts';
 import { openReadablePartitions, readRecordRange } from './samples.ts';
 
 export const HISTORY_TAIL_OFFSETS = 5000;

@@ -6,7 +6,7 @@ import type { Progress } from '../../admin/groups.ts';
 import { listOffsetsAtTimestamp, toPartitionKey } from '../../client/partition-offsets.ts';
 import { type Cause, formatNameList, SYMPTOM_MESSAGES, formatOccurrenceCount } from './cause.ts';
 import type { GroupHistory } from './history.ts';
-import { formatRecordReference } from './odd-record.ts';
+import { formatRecordReference } from './poison-record.ts';
 import { buildOffsetResetAction, buildOffsetResetCommand } from './offset-actions.ts';
 import {
   getNextUnreadOffset,

@@ -11,7 +11,7 @@ import { listOffsetsAtTimestamp, toPartitionKey } from '../../client/partition-o
 import type { CorrectedProgress } from '../messages/unread.ts';
 import { type Cause, formatSeconds, formatNameList } from './cause.ts';
 import type { GroupHistory } from './history.ts';
-import type { MemberActivity } from './inquiry.ts';
+import type { MemberActivity } from './diagnosis-context.ts';
 import { buildOffsetResetAction, buildOffsetResetCommand } from './offset-actions.ts';
 
 /** A partition of a group, at the end of an observation. */

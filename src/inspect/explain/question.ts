@@ -5,7 +5,7 @@
 import { Refusal } from '../../wire/refusal.ts';
 import { type Cause, buildExplanation, type Explanation } from './cause.ts';
 import { diagnoseGroup } from './group.ts';
-import type { DiagnosisFindings, DiagnosisContext } from './inquiry.ts';
+import type { DiagnosisFindings, DiagnosisContext } from './diagnosis-context.ts';
 import { diagnoseTopic } from './topic.ts';
 import { diagnoseTransaction } from './transaction.ts';
 

@@ -16,7 +16,7 @@ import {
 import { ErrorCode } from '../../wire/generated/errors.ts';
 import { Refusal } from '../../wire/refusal.ts';
 import { type Action, type Cause, formatNameList } from './cause.ts';
-import type { DiagnosisContext } from './inquiry.ts';
+import type { DiagnosisContext } from './diagnosis-context.ts';
 
 export const RESOURCE_TYPE_BY_LABEL = {
   group: 'GROUP',

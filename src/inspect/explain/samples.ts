@@ -1,7 +1,7 @@
 /** Reads a limited number of records as evidence. */
 import type { Kafka } from '../../client/kafka.ts';
 import type { TopicPartition } from '../../client/partition-offsets.ts';
-import { measureContentBytes } from '../messages/answer-memory.ts';
+import { measureContentBytes } from '../messages/response-memory.ts';
 import { type RecordEntry, type ReadablePartition, readRecords } from '../messages/records.ts';
 import { openRemotePartitions } from '../messages/remote-partitions.ts';
 import { ClockTimeSlicer } from '../../world/slices.ts';

@@ -7,7 +7,7 @@ import type { Kafka } from '../../client/kafka.ts';
 import { fetchTopics } from '../../client/metadata.ts';
 import type { Cause } from './cause.ts';
 import type { MembershipPeriod } from './history.ts';
-import type { DiagnosisContext } from './inquiry.ts';
+import type { DiagnosisContext } from './diagnosis-context.ts';
 import { listSubscribedTopics } from './membership.ts';
 import { explainMissingTopic } from './topic.ts';
 

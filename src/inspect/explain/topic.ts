@@ -3,7 +3,7 @@ import { formatCountWithNoun } from '../../basics/plural.ts';
 import { type Topic, fetchTopics } from '../../client/metadata.ts';
 import { findBlockedPartitions } from '../../admin/transactions.ts';
 import { findClosestName } from '../../basics/nearest-name.ts';
-import { throwOnErrorCode } from '../../client/refused.ts';
+import { throwOnErrorCode } from '../../client/protocol-errors.ts';
 import { ErrorCode } from '../../wire/generated/errors.ts';
 import { findTopicNameError } from '../../wire/topic-name.ts';
 import type { ReadablePartition } from '../messages/records.ts';
@@ -15,7 +15,7 @@ import {
   fetchTopicConfigs,
   explainUnavailablePartitions,
 } from './cluster.ts';
-import type { DiagnosisFindings, DiagnosisContext } from './inquiry.ts';
+import type { DiagnosisFindings, DiagnosisContext } from './diagnosis-context.ts';
 import { guessMissingWriteAcls } from './rights.ts';
 import { readLatestRecords, openReadablePartitions } from './samples.ts';
 import {

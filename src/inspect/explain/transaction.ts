@@ -27,7 +27,7 @@ import {
   type TransactionChange,
   TransactionStatus,
 } from './history.ts';
-import type { DiagnosisFindings, DiagnosisContext } from './inquiry.ts';
+import type { DiagnosisFindings, DiagnosisContext } from './diagnosis-context.ts';
 import { guessMissingWriteAcls } from './rights.ts';
 
 /** Returns one cause for each producer with an open transaction. */

@@ -5,7 +5,7 @@ import { formatHostAndPort } from '../../basics/host-and-port.ts';
 import { Refusal } from '../../wire/refusal.ts';
 import { getErrorMessage } from '../../basics/thrown.ts';
 import { type Cause, buildExplanation, type Explanation } from './cause.ts';
-import { DiagnosisContext, type ResetHistory } from './inquiry.ts';
+import { DiagnosisContext, type ResetHistory } from './diagnosis-context.ts';
 import { runDiagnosis, validateExplainQuestion, type Question } from './question.ts';
 
 export async function explainWithKafka(

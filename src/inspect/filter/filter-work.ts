@@ -5,7 +5,7 @@
 import { Refusal } from '../../wire/refusal.ts';
 import type { Port } from '../../world/threads.ts';
 import { serveWork } from '../../world/work-thread.ts';
-import type { FilterOutcome, FilterWork } from './found-filter.ts';
+import type { FilterOutcome, FilterWork } from './record-filter.ts';
 
 /** The kind of these messages to a worker thread. */
 export const FILTER_WORK_MESSAGE_KIND = 'filterWork';
@@ -16,7 +16,7 @@ export function serveFilterWork(port: Port): void {
     FILTER_WORK_MESSAGE_KIND,
     async (work: FilterWork, { inputs: inputBuffers }): Promise<FilterOutcome> => {
       try {
-        return (await import('./found-filter.ts')).doFilterWork(work, inputBuffers);
+        return (await import('./record-filter.ts')).doFilterWork(work, inputBuffers);
       } catch (failure) {
         return failure instanceof Refusal ? { refusal: failure.message } : { failure };
       }

@@ -6,7 +6,7 @@
  */
 import { Refusal } from '../../wire/refusal.ts';
 import type { TimeSlicer } from '../../world/slices.ts';
-import { measureContentBytes, MAX_PAGE_BYTES } from './answer-memory.ts';
+import { measureContentBytes, MAX_PAGE_BYTES } from './response-memory.ts';
 import {
   getReadableEndOffset,
   type RecordEntry,

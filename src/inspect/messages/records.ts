@@ -5,7 +5,7 @@
 import type { RecordBatch } from '../../wire/record-batch.ts';
 import { iterateBatchRecords, type KafkaRecord } from '../../wire/record.ts';
 import type { TimeSlicer } from '../../world/slices.ts';
-import { measureContentBytes } from './answer-memory.ts';
+import { measureContentBytes } from './response-memory.ts';
 
 export type Isolation = 'read_committed' | 'read_uncommitted';
 

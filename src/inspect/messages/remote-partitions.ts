@@ -12,7 +12,7 @@ import {
 } from '../../client/partition-offsets.ts';
 import { type FetchedPartition, fetchOnce } from '../../client/reader/fetch.ts';
 import { fetchEpochEndOffsets } from '../../client/reader/leader-offsets.ts';
-import { throwOnErrorCode } from '../../client/refused.ts';
+import { throwOnErrorCode } from '../../client/protocol-errors.ts';
 import { ErrorCode } from '../../wire/generated/errors.ts';
 import { EARLIEST_TIMESTAMP, LATEST_TIMESTAMP } from '../../wire/list-offsets-timestamp.ts';
 import type { RecordBatch } from '../../wire/record-batch.ts';

@@ -6,7 +6,7 @@ import { withTimeoutFallback } from '../../world/pause.ts';
 import { describeGroups, type GroupDescription } from '../../admin/group-kinds.ts';
 import { listGroups, fetchGroupProgress } from '../../admin/groups.ts';
 import { toPartitionKey, type TopicPartition } from '../../client/partition-offsets.ts';
-import { throwOnErrorCode } from '../../client/refused.ts';
+import { throwOnErrorCode } from '../../client/protocol-errors.ts';
 import type { Partition } from '../../partition/partition.ts';
 import { ErrorCode } from '../../wire/generated/errors.ts';
 import { Refusal } from '../../wire/refusal.ts';

@@ -8,7 +8,7 @@ import { findGroup, fetchGroupOffsets } from '../../admin/groups.ts';
 import type { Kafka } from '../../client/kafka.ts';
 import { CLIENT_SOFTWARE } from '../../client/kafka-client.ts';
 import { readGroupHistory, type MembershipPeriod } from '../../inspect/explain/history.ts';
-import { DiagnosisContext } from '../../inspect/explain/inquiry.ts';
+import { DiagnosisContext } from '../../inspect/explain/diagnosis-context.ts';
 import { listDepartures } from '../../inspect/explain/membership.ts';
 import {
   isStreamsInternalTopic,

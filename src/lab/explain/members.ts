@@ -15,7 +15,10 @@ import { decodeRequestBody, type Struct } from '../decoding.ts';
 import { isInterBrokerRequest } from '../faults/fetches.ts';
 import type { RunningBroker } from '../broker-access.ts';
 import { type Cause, formatNameList } from '../../inspect/explain/cause.ts';
-import type { MemberFetchPosition, MemberActivity } from '../../inspect/explain/inquiry.ts';
+import type {
+  MemberFetchPosition,
+  MemberActivity,
+} from '../../inspect/explain/diagnosis-context.ts';
 import { getConnectionActivity } from '../client-notes.ts';
 
 interface FetchRequest {

@@ -22,7 +22,7 @@ import {
   type MessageResource,
   filterMessageResources,
   withResourceError,
-} from './parts.ts';
+} from './message-resources.ts';
 
 /**
  * For these APIs, errors apply only to single topics and partitions in the response, because

@@ -17,14 +17,14 @@ import { respondWithError, respondWithFakeSuccess } from './error-answers.ts';
 import type { ActiveFault, FaultScope } from './fault.ts';
 import { expandIncrementalFetch, isInterBrokerRequest } from './fetches.ts';
 import { matchesClientScope } from './pattern.ts';
-import { canRequestFailWith } from './possible.ts';
+import { canRequestFailWith } from './error-preconditions.ts';
 import {
   isAllTopicsRequest,
   type InterceptedCall,
   isWithinScope,
   type MessageResource,
   filterMessageResources,
-} from './parts.ts';
+} from './message-resources.ts';
 
 export interface FaultSource {
   readonly faults: ReadonlySet<ActiveFault>;

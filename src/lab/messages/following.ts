@@ -4,7 +4,7 @@
  */
 import { groupBy } from '../../basics/grouped-by.ts';
 import { ChangeSignal } from '../../inspect/change-signal.ts';
-import { estimateMessageMemory } from '../../inspect/messages/answer-memory.ts';
+import { estimateMessageMemory } from '../../inspect/messages/response-memory.ts';
 import {
   getReadableEndOffset,
   type RecordEntry,

@@ -7,7 +7,7 @@ import { DecodeError } from '../../wire/decode-error.ts';
 import { Reader } from '../../wire/reader.ts';
 import type { Chunk } from '../../world/files.ts';
 import { getResponseBodyPosition, type Struct } from '../decoding.ts';
-import { hasSecrets, type Shown, toRedactedJson } from '../../inspect/shown.ts';
+import { hasSecrets, type Shown, toRedactedJson } from '../../inspect/redacted-json.ts';
 import { createRequestAnnotations, type RequestAnnotations } from './request-notes.ts';
 
 /** The contents of larger messages are not kept. */

@@ -5,7 +5,7 @@ import { PLACES } from '../../wire/generated/places.ts';
 import type { ParsedRequestHeader } from '../../wire/header.ts';
 import { decodeRequestBody, type Struct } from '../decoding.ts';
 import { expandIncrementalFetch, isInterBrokerRequest } from '../faults/fetches.ts';
-import { filterMessageResources } from '../faults/parts.ts';
+import { filterMessageResources } from '../faults/message-resources.ts';
 import { RecordedRequest } from './recorded-request.ts';
 
 /** Returns undefined for requests between brokers, and for unsupported versions. */

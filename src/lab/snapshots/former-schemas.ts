@@ -3,12 +3,15 @@
  * not register again.
  */
 import { Registry } from '../../registry/registry.ts';
-import { buildPreResetRecords, filterMissingRecords } from '../../registry/schemas/former-ids.ts';
+import {
+  buildPreResetRecords,
+  filterMissingRecords,
+} from '../../registry/schemas/pre-reset-ids.ts';
 import { createSchemasTopic, type NewRecord } from '../../registry/topic/schemas-topic.ts';
 import { SCHEMAS_TOPIC } from '../../wire/topic-name.ts';
 import { createInProcessClient, type LocalBroker } from '../own-broker.ts';
 import type { WaitUntil } from './former-producers.ts';
-import { chunkBySize } from '../../basics/portions.ts';
+import { chunkBySize } from '../../basics/chunk-by-size.ts';
 
 /**
  * Several schemas share a batch up to this length, which is well below Kafka's default limit for a

@@ -3,7 +3,7 @@ import { PLACES } from '../../wire/generated/places.ts';
 import type { ParsedRequestHeader } from '../../wire/header.ts';
 import { decodeRequestBody } from '../decoding.ts';
 import { parseApiName, validateFaultScope, getCanonicalApiName } from '../faults/checks.ts';
-import { isWithinScope, filterMessageResources } from '../faults/parts.ts';
+import { isWithinScope, filterMessageResources } from '../faults/message-resources.ts';
 import { matchesClientScope } from '../faults/pattern.ts';
 import type { ChangeSignal } from '../../inspect/change-signal.ts';
 import type { RunningBroker } from '../broker-access.ts';

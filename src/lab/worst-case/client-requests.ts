@@ -12,7 +12,7 @@ import type { ParsedRequestHeader } from '../../wire/header.ts';
 import type { Clock } from '../../world/clock.ts';
 import { decodeRequestBody } from '../decoding.ts';
 import { expandIncrementalFetch, isInterBrokerRequest } from '../faults/fetches.ts';
-import { type MessageResource, filterMessageResources } from '../faults/parts.ts';
+import { type MessageResource, filterMessageResources } from '../faults/message-resources.ts';
 import type { DelayedSteps } from './delayed-steps.ts';
 import { WILDCARD_SUBJECT, type RequestedResource, DELAYS, toMemberSubject } from './delays.ts';
 import type { PendingStep, PendingSteps } from './pending-steps.ts';

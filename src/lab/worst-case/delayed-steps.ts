@@ -1,7 +1,11 @@
 /** Decides which steps of the broker are delayed. */
 import type { MetadataChange } from '../../machine/metadata/metadata-change.ts';
 import type { TopicPartitions } from '../../machine/transaction/transaction.ts';
-import type { DelayablePartition, StepDelay, WorstCaseDelays } from '../../partition/late-steps.ts';
+import type {
+  DelayablePartition,
+  StepDelay,
+  WorstCaseDelays,
+} from '../../partition/worst-case-delays.ts';
 import { ConfigResourceType } from '../../wire/config-resource.ts';
 import {
   INTERNAL_TOPICS,

@@ -11,7 +11,7 @@ import type { ApiName } from '../../wire/generated/apis.ts';
 import { READ_COMMITTED } from '../../wire/special-values.ts';
 import { OFFSETS_TOPIC, formatPartitionName, TRANSACTION_TOPIC } from '../../wire/topic-name.ts';
 import type { Struct } from '../decoding.ts';
-import type { MessageResource } from '../faults/parts.ts';
+import type { MessageResource } from '../faults/message-resources.ts';
 
 /** One topic, partition, group or transaction of a request. */
 export interface RequestedResource extends MessageResource {

@@ -1,6 +1,6 @@
 /** The steps that are being delayed, and their timers. */
 import { getOrAdd } from '../../basics/map-entries.ts';
-import type { StepDelay } from '../../partition/late-steps.ts';
+import type { StepDelay } from '../../partition/worst-case-delays.ts';
 import type { Clock } from '../../world/clock.ts';
 import {
   type RequestedResource,

@@ -5,7 +5,7 @@
 import type { ApiName } from '../../wire/generated/apis.ts';
 import { LATEST_TIMESTAMP } from '../../wire/list-offsets-timestamp.ts';
 import { formatPartitionName } from '../../wire/topic-name.ts';
-import type { MessageResource } from '../faults/parts.ts';
+import type { MessageResource } from '../faults/message-resources.ts';
 import type { RequestedResource } from './delays.ts';
 import { getListOffsetsTimestamp } from './race-signs.ts';
 import type { RaceOutcome } from './races.ts';

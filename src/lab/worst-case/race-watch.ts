@@ -13,7 +13,7 @@ import { formatPartitionName } from '../../wire/topic-name.ts';
 import type { Clock } from '../../world/clock.ts';
 import { extractResponseErrors, setAndEvictOldest, truncateForStorage } from '../client-errors.ts';
 import type { Struct } from '../decoding.ts';
-import type { MessageResource } from '../faults/parts.ts';
+import type { MessageResource } from '../faults/message-resources.ts';
 import { annotateErrorSource, getRequestAnnotations } from '../requests/request-notes.ts';
 import {
   type RequestedResource,

@@ -1,6 +1,6 @@
 /** Remembers which clients have met a delay, and what they did next. */
 import { getOrAdd } from '../../basics/map-entries.ts';
-import type { MessageResource } from '../faults/parts.ts';
+import type { MessageResource } from '../faults/message-resources.ts';
 import type { RequestedResource, DelayName } from './delays.ts';
 
 export interface RaceOutcome {

@@ -14,7 +14,7 @@ import type { Clock } from '../../world/clock.ts';
 import { setAndEvictOldest, truncateForStorage } from '../client-errors.ts';
 import { decodeRequestBody } from '../decoding.ts';
 import { isInterBrokerRequest, isOtherBroker } from '../faults/fetches.ts';
-import type { MessageResource } from '../faults/parts.ts';
+import type { MessageResource } from '../faults/message-resources.ts';
 import { ClientRequestDelayer, extractRequestedResources } from './client-requests.ts';
 import { DelayedSteps } from './delayed-steps.ts';
 import { DELAYS, type DelayName } from './delays.ts';

@@ -12,7 +12,7 @@ import type { RequestFilter } from '../../lab/requests/request-recorder.ts';
 import { KillableWorld } from '../../world/killable-world.ts';
 import { NodeClock } from '../../world/node-clock.ts';
 import type { VirtualClock } from '../../world/virtual-clock.ts';
-import type { InterNodeTrafficTracker } from '../../world/wires.ts';
+import type { InterNodeTrafficTracker } from '../../world/inter-node-traffic.ts';
 import type { World } from '../../world/world.ts';
 import { Broker } from '../broker.ts';
 import type { BrokerSources } from '../options.ts';

@@ -3,7 +3,7 @@
  * creates the topics.
  */
 import type * as clusterAdmin from '../../admin/cluster.ts';
-import { waitForMetadataCatchUp } from '../../api/shared/caught-up.ts';
+import { waitForMetadataCatchUp } from '../../api/shared/metadata-catch-up.ts';
 import type { Coordinated } from '../../admin/cluster.ts';
 import { sleep } from '../../basics/sleep.ts';
 import type { Kafka } from '../../client/kafka.ts';
@@ -38,7 +38,7 @@ import {
 import { NodeUnsyncedFiles } from '../../world/node-unsynced-files.ts';
 import { SharedVirtualClock } from '../../world/shared-time.ts';
 import type { VirtualClock } from '../../world/virtual-clock.ts';
-import { InterNodeTrafficTracker } from '../../world/wires.ts';
+import { InterNodeTrafficTracker } from '../../world/inter-node-traffic.ts';
 import { ClusterBroker } from './cluster-broker.ts';
 import { inspectClusterDirectory } from './cluster-directory.ts';
 import {

@@ -1,5 +1,5 @@
 /** Assembles the handler of the control interface, with its first connection. */
-import type { ControlledBroker } from '../../control/acting.ts';
+import type { ControlledBroker } from '../../control/controlled-broker.ts';
 import type { SharedControlOptions, ControlledCluster } from '../../control/control.ts';
 import type { SchemaRegistry } from '../../registry/client/schema-registry.ts';
 import type { Logger } from '../../server/logger.ts';

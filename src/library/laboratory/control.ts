@@ -1,5 +1,5 @@
 /** Opens the control interface, whose code is loaded with the first connection. */
-import type { ControlledBroker } from '../../control/acting.ts';
+import type { ControlledBroker } from '../../control/controlled-broker.ts';
 import type { Laboratory } from '../../lab/laboratory.ts';
 import { SecurityProtocol } from '../../wire/security-protocol.ts';
 import { getErrorMessage } from '../../basics/thrown.ts';
@@ -78,7 +78,7 @@ export async function createControlledBrokers(
   laboratoryGetterById: ReadonlyMap<number, () => Promise<Laboratory> | undefined>,
   getWaitReason?: () => string | undefined,
 ): Promise<readonly ControlledBroker[]> {
-  const { createLocalControlledBroker } = await import('../../control/acting.ts');
+  const { createLocalControlledBroker } = await import('../../control/controlled-broker.ts');
   return [...laboratoryGetterById].map(([id, getLaboratory]) =>
     createLocalControlledBroker(id, getLaboratory, getWaitReason),
   );

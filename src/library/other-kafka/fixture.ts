@@ -22,7 +22,7 @@ import { openControlServer } from '../laboratory/control.ts';
 import type { ControlServer } from '../laboratory/control-config.ts';
 import type { Logger } from '../../server/logger.ts';
 import { type BrokerSources, BROKER_OPTION_VALIDATORS } from '../options.ts';
-import { createInProcessHttpCaller } from '../registry/own-caller.ts';
+import { createInProcessHttpCaller } from '../registry/in-process-http.ts';
 import { openRegistryServer } from '../registry/registry-server.ts';
 import { Settings } from '../../broker/settings/settings.ts';
 import { createLoggers } from '../setup.ts';

@@ -99,7 +99,7 @@ export async function openEmbeddedRegistry(
       const [{ SchemaRegistry: SchemaRegistryClass }, { createInProcessHttpCaller }] =
         await Promise.all([
           import('../../registry/client/schema-registry.ts'),
-          import('./own-caller.ts'),
+          import('./in-process-http.ts'),
         ]);
       return new SchemaRegistryClass(
         url,

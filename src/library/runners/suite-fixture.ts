@@ -8,7 +8,7 @@ import { Broker } from '../broker.ts';
 import { Cluster } from '../cluster.ts';
 import type { ClusterOptions } from '../cluster/cluster-options.ts';
 import type { BrokerOptions } from '../options.ts';
-import { formatTestSummary } from './closing-line.ts';
+import { formatTestSummary } from './test-summary.ts';
 
 export interface FixtureOptions {
   /**

@@ -8,14 +8,14 @@ import { sortLikeTimelineHashMap } from '../../wire/java-hash.ts';
 import { ZERO_UUID } from '../../wire/uuid.ts';
 import type { TopicsChange } from '../machine.ts';
 import type { ConsumerGroup } from './consumer/consumer-group.ts';
-import { describeConsumerGroup } from './consumer/consumer-kind.ts';
+import { describeConsumerGroup } from './consumer/consumer-group-adapter.ts';
 import { EMPTY_GROUP_DESCRIPTION, describeGroupsOfType } from './epochs/members.ts';
 import type { Group } from './group.ts';
 import { isTopicIdMismatch } from './offsets.ts';
 import { type StoredOffset, buildOffsetTombstone } from './record.ts';
 import { collectPartitionsWithOffsets } from './stored-offsets.ts';
 import type { GroupState } from './transitions.ts';
-import { type GroupStepContext, queueReply } from './turn.ts';
+import { type GroupStepContext, queueReply } from './step-context.ts';
 
 /**
  * First version that reports a missing group as an error (KIP-1043). Earlier versions describe it

@@ -16,7 +16,7 @@ import {
   handleTopicsChanged,
 } from './administration.ts';
 import { type StoredClassicGroup, restoreClassicGroup } from './classic-group.ts';
-import { ClassicGroupAdapter } from './classic-kind.ts';
+import { ClassicGroupAdapter } from './classic-group-adapter.ts';
 import type { ConsumerGroup } from './consumer/consumer-group.ts';
 import { revertDowngrade } from './consumer/downgrade.ts';
 import { handleRegexesResolved } from './consumer/expressions.ts';
@@ -80,7 +80,7 @@ import {
   cancelDeadline,
   renewSession,
   queueReply,
-} from './turn.ts';
+} from './step-context.ts';
 
 export type GroupStep = MachineStep<GroupRecord, GroupReply, GroupFollowUp, GroupEffect>;
 

@@ -21,7 +21,7 @@ import {
   supportsProtocols,
 } from './classic-group.ts';
 import { MEMBER_ID_REQUIRED_FROM_VERSION, joinConsumerGroup } from './consumer/classic-members.ts';
-import { ConsumerGroupAdapter } from './consumer/consumer-kind.ts';
+import { ConsumerGroupAdapter } from './consumer/consumer-group-adapter.ts';
 import type { GroupFollowUp, GroupInput } from './input.ts';
 import {
   completeJoinWhenAllHaveJoined,
@@ -40,7 +40,7 @@ import {
   renewSession,
   replyJoin,
   buildSyncResponse,
-} from './turn.ts';
+} from './step-context.ts';
 
 const SKIP_ASSIGNMENT_FROM_VERSION = 9;
 

@@ -8,7 +8,7 @@ import {
   setPhase,
   buildClassicGroupRecord,
 } from './classic-group.ts';
-import { ConsumerGroupAdapter } from './consumer/consumer-kind.ts';
+import { ConsumerGroupAdapter } from './consumer/consumer-group-adapter.ts';
 import {
   handleClassicMemberHeartbeat,
   leaveConsumerGroup,
@@ -32,7 +32,7 @@ import {
   queueReply,
   replySync,
   buildSyncResponse,
-} from './turn.ts';
+} from './step-context.ts';
 
 export function handleSyncGroup(
   context: GroupStepContext,

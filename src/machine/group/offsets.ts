@@ -11,7 +11,7 @@ import type { GroupInput } from './input.ts';
 import { getEffectiveInstanceId, checkCommitAsOlderRelease } from './older-rules.ts';
 import { type StoredOffset, buildOffsetCommitRecord, buildOffsetTombstone } from './record.ts';
 import { type TopicOffsets, collectPartitionsWithOffsets } from './stored-offsets.ts';
-import { type GroupStepContext, replyWithError, queueReply } from './turn.ts';
+import { type GroupStepContext, replyWithError, queueReply } from './step-context.ts';
 
 const NO_RETENTION_TIME = -1n;
 const NO_OFFSET = -1n;

@@ -7,7 +7,7 @@ import type { Request } from '../../wire/message-types.ts';
 import type { ClassicGroup } from './classic-group.ts';
 import { isCommitWithoutMember } from './commit-errors.ts';
 import type { Group } from './group.ts';
-import type { GroupStepContext } from './turn.ts';
+import type { GroupStepContext } from './step-context.ts';
 
 type CommitRequest = Request<'offsetCommit' | 'txnOffsetCommit'>;
 

@@ -9,7 +9,7 @@ import type { EpochGroup } from './epoch-group.ts';
 import type { Group } from './group.ts';
 import type { MemberAlarm } from './input.ts';
 import type { GroupRecord, LazyLoadedGroupType } from './record.ts';
-import type { GroupStepContext, GroupVolatileState } from './turn.ts';
+import type { GroupStepContext, GroupVolatileState } from './step-context.ts';
 
 export interface EpochGroupProtocol<TGroup extends EpochGroup = EpochGroup>
   extends GroupRecordReplayer<TGroup> {

@@ -26,7 +26,7 @@ import {
   renewSession,
   scheduleDeadline,
   buildSyncResponse,
-} from './turn.ts';
+} from './step-context.ts';
 
 /**
  * After a change in membership: starts a rebalance, or ends the current join phase if it is

@@ -12,7 +12,7 @@ import {
 } from './subscriptions.ts';
 import type { TopicNames } from './topic-names.ts';
 import type { TopicLookup } from '../topics.ts';
-import { type GroupStepContext, queueReply } from './turn.ts';
+import { type GroupStepContext, queueReply } from './step-context.ts';
 
 /**
  * Whether the group has seen the current state of its topics. False after loading, after a change

@@ -8,7 +8,7 @@ import type { Request } from '../../wire/message-types.ts';
 import { TXN_OFFSET_COMMIT_KIP_848_MIN_VERSION, checkCommitWithoutGroup } from './commit-errors.ts';
 import { validateCommitPartitions, commitTopicOffsets } from './offsets.ts';
 import { checkTxnCommitAsOlderRelease } from './older-rules.ts';
-import { type GroupStepContext, replyWithError, queueReply } from './turn.ts';
+import { type GroupStepContext, replyWithError, queueReply } from './step-context.ts';
 
 export function handleTxnOffsetCommit(
   context: GroupStepContext,

@@ -24,7 +24,7 @@ import {
   findRequestChannel,
   listOtherVoters,
   maybeSendRequest,
-} from './lanes.ts';
+} from './request-channels.ts';
 import type {
   BeginQuorumEpochRequest,
   EndQuorumEpochRequest,

@@ -10,7 +10,7 @@ import {
   findRequestChannel,
   listOtherVoters,
   scheduleWakeUp,
-} from './lanes.ts';
+} from './request-channels.ts';
 import type { Quorum } from './quorum.ts';
 
 const ABSTENTION_ELECTION_TIMEOUTS = 10;

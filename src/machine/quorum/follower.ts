@@ -13,7 +13,7 @@ import {
   isSameAddress,
   listOtherVoters,
   maybeSendRequest,
-} from './lanes.ts';
+} from './request-channels.ts';
 import type { EpochEnd, FetchRequest, FetchSnapshotRequest, QuorumResponse } from './messages.ts';
 import {
   getCurrentLeader,

@@ -13,7 +13,7 @@ import {
   queueResponse,
   maybeSendRequest,
   scheduleWakeUp,
-} from './lanes.ts';
+} from './request-channels.ts';
 import type {
   EpochEnd,
   FetchRequest,

@@ -2,7 +2,7 @@
 import { computeBackoffMs } from '../../basics/backoff.ts';
 import { ErrorCode } from '../../wire/generated/errors.ts';
 import type { QuorumRole } from './contract.ts';
-import { queueResponse } from './lanes.ts';
+import { queueResponse } from './request-channels.ts';
 import type { EpochEnd, Leader } from './messages.ts';
 import { getCurrentLeader, enterEpoch, isVoter, type Quorum } from './quorum.ts';
 

@@ -25,7 +25,7 @@ import {
   listOtherVoters,
   queueResponse,
   scheduleWakeUp,
-} from './lanes.ts';
+} from './request-channels.ts';
 import {
   getBeginEpochIntervalMs,
   handleFetchRequest,

@@ -14,7 +14,7 @@ import {
   replyWithError,
   queueReply,
   type ShareStepContext,
-} from './turn.ts';
+} from './step-context.ts';
 
 const NOT_INITIALIZED = -1;
 

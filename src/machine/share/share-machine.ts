@@ -23,7 +23,7 @@ import {
   type ShareDurableState,
   queueReply,
   type ShareStepContext,
-} from './turn.ts';
+} from './step-context.ts';
 import {
   pruneRedundantRecords,
   removeStateOfDeletedTopics,

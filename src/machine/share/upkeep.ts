@@ -7,7 +7,7 @@ import {
   type StoredSharePartition,
   appendShareRecord,
   type ShareStepContext,
-} from './turn.ts';
+} from './step-context.ts';
 
 export function removeStateOfDeletedTopics(context: ShareStepContext): void {
   for (const { key } of context.durable.partitions.values()) {

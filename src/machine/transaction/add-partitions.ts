@@ -18,7 +18,7 @@ import {
   appendTransactionRecord,
   replyWithError,
   queueReply,
-} from './turn.ts';
+} from './step-context.ts';
 
 type AddInput = Extract<TransactionInput, { kind: 'add' }>;
 type VerifyInput = Extract<TransactionInput, { kind: 'verify' }>;

@@ -2,7 +2,7 @@
 import { ErrorCode } from '../../wire/generated/errors.ts';
 import type { TransactionFilter } from './input.ts';
 import { type Transaction, isPrepared } from './transaction.ts';
-import { type TransactionStepContext, replyWithError, queueReply } from './turn.ts';
+import { type TransactionStepContext, replyWithError, queueReply } from './step-context.ts';
 
 export function handleDescribeTransaction(
   context: TransactionStepContext,

@@ -11,7 +11,11 @@ import {
   transitionTransaction,
   subtractTopicPartitions,
 } from './transaction.ts';
-import { type TransactionStepContext, appendTransactionRecord, queueReply } from './turn.ts';
+import {
+  type TransactionStepContext,
+  appendTransactionRecord,
+  queueReply,
+} from './step-context.ts';
 import { NO_PRODUCER_ID } from '../../wire/record-batch.ts';
 
 /** Delay before a completion is appended again after the append failed. */

@@ -23,7 +23,7 @@ import {
   appendTransactionRecord,
   replyWithError,
   queueReply,
-} from './turn.ts';
+} from './step-context.ts';
 import { NO_PRODUCER_EPOCH, NO_PRODUCER_ID } from '../../wire/record-batch.ts';
 import { MAX_PRODUCER_EPOCH } from '../../wire/special-values.ts';
 

@@ -2,7 +2,7 @@
 import { abortAndFenceProducer } from './end-transaction.ts';
 import type { TransactionInput } from './input.ts';
 import { TWO_PHASE_TIMEOUT_MS, type Transaction, isEmptyOrComplete } from './transaction.ts';
-import { type TransactionStepContext, schedulePeriodicAlarm, queueReply } from './turn.ts';
+import { type TransactionStepContext, schedulePeriodicAlarm, queueReply } from './step-context.ts';
 
 /** Aborts one transaction per step, and schedules the next step at once. */
 export function abortNextTimedOutTransaction(context: TransactionStepContext): void {

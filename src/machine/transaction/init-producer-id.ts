@@ -18,7 +18,7 @@ import {
   appendTransactionRecord,
   replyWithError,
   queueReply,
-} from './turn.ts';
+} from './step-context.ts';
 import { NO_PRODUCER_EPOCH } from '../../wire/record-batch.ts';
 
 type InitInput = Extract<TransactionInput, { kind: 'init' }>;

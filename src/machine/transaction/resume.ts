@@ -5,7 +5,11 @@
 import { toCompletedTransaction, appendPrepareRecord } from './end-transaction.ts';
 import type { TransactionInput } from './input.ts';
 import { isEmptyOrComplete, isPrepared } from './transaction.ts';
-import { type TransactionStepContext, appendTransactionRecord, queueReply } from './turn.ts';
+import {
+  type TransactionStepContext,
+  appendTransactionRecord,
+  queueReply,
+} from './step-context.ts';
 
 type ResumeInput = Extract<TransactionInput, { kind: 'resume' }>;
 

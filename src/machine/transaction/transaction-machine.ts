@@ -38,7 +38,7 @@ import {
   type TransactionVolatileState,
   type TransactionStepContext,
   schedulePeriodicAlarm,
-} from './turn.ts';
+} from './step-context.ts';
 
 export type TransactionStep = MachineStep<
   TransactionRecord,

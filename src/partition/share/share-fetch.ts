@@ -8,7 +8,7 @@
 import type { LogReadResult, ReadBound } from '../../log/log-contract.ts';
 import { ErrorCode } from '../../wire/generated/errors.ts';
 import type { Deadline, Deadlines } from '../deadlines.ts';
-import type { ClosableConnection } from '../parked-fetch.ts';
+import type { ClosableConnection } from '../delayed-fetch.ts';
 import type { WaitingFetch } from '../partition.ts';
 import { toReadErrorCode } from '../partition-read.ts';
 import type { AcquiredRecords } from './acquire.ts';

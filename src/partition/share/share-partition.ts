@@ -3,7 +3,7 @@
  * SPEC.md has the rules.
  *
  * A new share partition reads its state from the share coordinator, which may be on another broker
- * (`host/share/share-states.ts`). A ShareFetch first applies its acknowledgements
+ * (`host/share/share-state-client.ts`). A ShareFetch first applies its acknowledgements
  * (`acknowledge.ts`), which `state-writer.ts` persists before the response. Then it locks records
  * for the member (`acquire.ts`), and reads them (`read-records.ts`). A record becomes available
  * again when it is released or its lock expires, and goes to the dead-letter queue at the delivery

@@ -6,7 +6,7 @@
  * `group.share.max.share.sessions` sessions.
  */
 import { ErrorCode } from '../../wire/generated/errors.ts';
-import type { ClosableConnection } from '../parked-fetch.ts';
+import type { ClosableConnection } from '../delayed-fetch.ts';
 import { FINAL_EPOCH, INITIAL_EPOCH } from '../../wire/special-values.ts';
 
 const MAX_INT32 = 0x7fff_ffff;

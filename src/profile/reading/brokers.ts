@@ -5,7 +5,7 @@
 import { describeConfigsOfResources } from '../../admin/configs.ts';
 import { groupBy } from '../../basics/grouped-by.ts';
 import type { Kafka } from '../../client/kafka.ts';
-import { throwOnErrorCode } from '../../client/refused.ts';
+import { throwOnErrorCode } from '../../client/protocol-errors.ts';
 import { findGroupRequirementProblem } from '../../config/group-requirements.ts';
 import { toConfigDisplayValue } from '../../config/value.ts';
 import { ConfigResourceType } from '../../wire/config-resource.ts';

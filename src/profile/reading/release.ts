@@ -2,7 +2,7 @@
 import { formatTruncatedList, formatListWithConjunction } from '../../basics/shortened.ts';
 import type { ApiResponse, Kafka } from '../../client/kafka.ts';
 import { CLIENT_SOFTWARE } from '../../client/kafka-client.ts';
-import { requestFromEachBroker, throwOnErrorCode } from '../../client/refused.ts';
+import { requestFromEachBroker, throwOnErrorCode } from '../../client/protocol-errors.ts';
 import { APIS } from '../../wire/generated/apis.ts';
 import { FEATURES } from '../../wire/generated/features.ts';
 import { OLDER_RELEASES } from '../../wire/generated/older/releases.ts';

@@ -5,7 +5,7 @@ import type { RegistryConfig, SchemaContent, SchemaReference, SchemaVersion } fr
 import { formatGuid, hashSchemaContent } from '../guid.ts';
 import type { RegistryState } from '../state/registry-state.ts';
 import { getSubjectContext } from '../subject.ts';
-import { toIdReferences } from './former-ids.ts';
+import { toIdReferences } from './pre-reset-ids.ts';
 import type { ParsedContent, SchemaParser } from './parsing.ts';
 
 const areEqual = (a: unknown, b: unknown): boolean => JSON.stringify(a) === JSON.stringify(b);

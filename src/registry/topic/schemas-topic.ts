@@ -11,7 +11,7 @@ import { produceBatch, type ProducerState } from '../../client/writer/produce-re
 import { createTopic } from '../../admin/topic-changes.ts';
 import { type FetchedPartition, fetchOnce, createReadError } from '../../client/reader/fetch.ts';
 import { fetchOffsetsForTime } from '../../client/reader/leader-offsets.ts';
-import { throwOnErrorCode } from '../../client/refused.ts';
+import { throwOnErrorCode } from '../../client/protocol-errors.ts';
 import { RetryBackoff } from '../../client/retries.ts';
 import { ConfigResourceType } from '../../wire/config-resource.ts';
 import { ErrorCode } from '../../wire/generated/errors.ts';

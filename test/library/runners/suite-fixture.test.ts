@@ -1,7 +1,7 @@
 /** The core of the fixtures for Node.js. `compat/package` runs them in the real runners. */
 import { expect } from 'chai';
 import { Broker } from '../../../src/library/broker.ts';
-import { formatTestSummary } from '../../../src/library/runners/closing-line.ts';
+import { formatTestSummary } from '../../../src/library/runners/test-summary.ts';
 import { createFixtures, findNeedsBlumfeldError, type SuiteFixture } from '../../../src/library/runners/suite-fixture.ts';
 import { NeedsBlumfeld } from '../../../src/other-kafka/needs-blumfeld.ts';
 import { controlOf } from '../../support/control.ts';

@@ -1,7 +1,7 @@
 /** Checks the invariants of SPEC.md. Tests and simulations call this after every step. */
 import { type ClassicGroup, hasSatisfiedHeartbeat } from '../../../src/machine/group/classic-group.ts';
 import type { GroupMachine } from '../../../src/machine/group/group-machine.ts';
-import { buildDeadlineKey } from '../../../src/machine/group/turn.ts';
+import { buildDeadlineKey } from '../../../src/machine/group/step-context.ts';
 
 /** One sentence per violated invariant, starting with its number. All records must be applied. */
 export function violations(machine: GroupMachine): string[] {

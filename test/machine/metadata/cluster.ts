@@ -7,7 +7,7 @@ import {
   type ControllerOperations,
   runControllerOperation,
 } from '../../../src/machine/metadata/controller.ts';
-import { EffectiveBrokerConfigs } from '../../../src/config/in-force.ts';
+import { EffectiveBrokerConfigs } from '../../../src/config/effective-values.ts';
 import type { ControllerContext } from '../../../src/machine/metadata/decision.ts';
 import { BrokerSessions } from '../../../src/machine/metadata/broker-sessions.ts';
 import { SUPPORTED_FEATURES } from '../../../src/machine/metadata/features.ts';

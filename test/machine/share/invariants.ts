@@ -2,7 +2,7 @@
 import type { ShareMachine } from '../../../src/machine/share/share-machine.ts';
 import type { ShareState } from '../../../src/machine/share/share-state.ts';
 import type { StateBatch } from '../../../src/machine/share/state-batches.ts';
-import type { StoredSharePartition } from '../../../src/machine/share/turn.ts';
+import type { StoredSharePartition } from '../../../src/machine/share/step-context.ts';
 
 /**
  * One sentence per violated invariant. `before` is the state before the step, without partitions that the step has initialized.

@@ -1,7 +1,7 @@
 import { setFlagsFromString } from 'node:v8';
 import { runInNewContext } from 'node:vm';
 import { expect } from 'chai';
-import { createInProcessHttpCaller } from '../../../src/library/registry/own-caller.ts';
+import { createInProcessHttpCaller } from '../../../src/library/registry/in-process-http.ts';
 import { parseControlConfig } from '../../../src/cli/start/control-options.ts';
 import { SchemaRegistry } from '../../../src/registry/client/schema-registry.ts';
 import type { HttpClient } from '../../../src/world/http.ts';

@@ -6,7 +6,7 @@
  * partitions per subscriber come first.
  */
 import type { Assignment, AssignorGroup, AssignorMember } from './assignor.ts';
-import { MemberLoadBalancer } from './leveller.ts';
+import { MemberLoadBalancer } from './member-load-balancer.ts';
 
 const NO_INDEX = -1;
 const MAX_BALANCING_ROUNDS = 16;

@@ -31,7 +31,7 @@ import {
   replyJoin,
   replySync,
   buildSyncResponse,
-} from '../turn.ts';
+} from '../step-context.ts';
 import type { ConsumerGroup } from './consumer-group.ts';
 import { shouldDowngradeAfterReplacement, downgradeToClassicGroup } from './downgrade.ts';
 import { fenceConsumerMembers } from './fence.ts';

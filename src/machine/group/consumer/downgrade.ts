@@ -24,7 +24,7 @@ import {
   cancelDeadline,
   cancelMemberDeadlines,
   renewSession,
-} from '../turn.ts';
+} from '../step-context.ts';
 import type { ConsumerGroup } from './consumer-group.ts';
 import type { ConsumerMember } from './member.ts';
 import { buildConsumerGroupTombstones } from './records.ts';

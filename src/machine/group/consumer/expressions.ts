@@ -11,7 +11,7 @@ import { buildGroupEpochRecord } from '../epochs/records.ts';
 import type { GroupClient } from '../group-client.ts';
 import type { GroupInput } from '../input.ts';
 import { cloneSubscriptions, adjustCount, adjustRegexMatchCounts } from '../subscriptions.ts';
-import { type GroupStepContext, queueReply } from '../turn.ts';
+import { type GroupStepContext, queueReply } from '../step-context.ts';
 import type { ConsumerGroup } from './consumer-group.ts';
 import type { ConsumerMember } from './member.ts';
 import { buildRegexRecord, buildRegexTombstone } from './records.ts';

@@ -7,7 +7,7 @@ import {
   adjustRegexMatchCounts,
   adjustSubscriberCounts,
 } from '../subscriptions.ts';
-import { type GroupStepContext, cancelMemberDeadlines } from '../turn.ts';
+import { type GroupStepContext, cancelMemberDeadlines } from '../step-context.ts';
 import type { ConsumerGroup } from './consumer-group.ts';
 import { shouldDowngradeAfterLeave, downgradeToClassicGroup } from './downgrade.ts';
 import type { ConsumerMember } from './member.ts';

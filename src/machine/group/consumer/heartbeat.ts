@@ -22,7 +22,7 @@ import type { GroupInput } from '../input.ts';
 import { type GroupRequestError, isGroupRequestError } from '../refusal.ts';
 import { internTopicNames } from '../subscriptions.ts';
 import { toTopicNameSet } from '../topic-names.ts';
-import { type GroupStepContext, renewSession, queueReply } from '../turn.ts';
+import { type GroupStepContext, renewSession, queueReply } from '../step-context.ts';
 import { type ConsumerGroup, newConsumerGroup } from './consumer-group.ts';
 import { fenceConsumerMembers } from './fence.ts';
 import type { ConsumerMember } from './member.ts';

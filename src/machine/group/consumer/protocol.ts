@@ -3,7 +3,7 @@ import { collectTimedOutMembers, restoreDeadlines } from '../epochs/deadlines.ts
 import { buildGroupEpochRecord } from '../epochs/records.ts';
 import type { EpochGroupProtocol } from '../protocol.ts';
 import type { ConsumerGroup } from './consumer-group.ts';
-import { ConsumerGroupAdapter } from './consumer-kind.ts';
+import { ConsumerGroupAdapter } from './consumer-group-adapter.ts';
 import { fenceConsumerMembers } from './fence.ts';
 import type { ConsumerMember } from './member.ts';
 import { CONSUMER_RECORD_CODEC } from './records.ts';

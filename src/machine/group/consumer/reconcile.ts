@@ -9,7 +9,7 @@ import { MemberState, isReconciled, withChanges } from '../epoch-group.ts';
 import { recordReconciledMember } from '../epochs/deadlines.ts';
 import { NO_OWNED_PARTITIONS, type OwnedPartitionEpochs } from '../epochs/owned.ts';
 import { type GroupRequestError, isGroupRequestError } from '../refusal.ts';
-import type { GroupStepContext } from '../turn.ts';
+import type { GroupStepContext } from '../step-context.ts';
 import type { ConsumerGroup } from './consumer-group.ts';
 import type { ConsumerMember } from './member.ts';
 import { buildCurrentAssignmentRecord } from './records.ts';

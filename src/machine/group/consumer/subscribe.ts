@@ -12,7 +12,7 @@ import {
   isSubscribed,
 } from '../subscriptions.ts';
 import { areTopicNamesEqual } from '../topic-names.ts';
-import type { GroupStepContext } from '../turn.ts';
+import type { GroupStepContext } from '../step-context.ts';
 import type { ConsumerGroup } from './consumer-group.ts';
 import { type RegexSubscriptionChange, updateRegexSubscription } from './expressions.ts';
 import type { ConsumerMember } from './member.ts';

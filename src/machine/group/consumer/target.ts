@@ -23,7 +23,7 @@ import {
   iterateSubscribedTopics,
 } from '../subscriptions.ts';
 import { type TopicNames, resolveTopicIds } from '../topic-names.ts';
-import { type GroupStepContext, queueReply } from '../turn.ts';
+import { type GroupStepContext, queueReply } from '../step-context.ts';
 import type { TopicLookup } from '../../topics.ts';
 import { type ConsumerGroup, getTargetAssignment } from './consumer-group.ts';
 import type { ConsumerMember } from './member.ts';

@@ -3,7 +3,7 @@
  * stored.
  */
 import type { GroupFollowUp } from '../input.ts';
-import type { GroupStepContext } from '../turn.ts';
+import type { GroupStepContext } from '../step-context.ts';
 import { revertUpgrade } from './upgrade.ts';
 
 /** Drops the records and effects of a step that ends with a refusal. */

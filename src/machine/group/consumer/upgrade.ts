@@ -21,7 +21,7 @@ import {
   buildJoinResponse,
   renewSession,
   buildSyncResponse,
-} from '../turn.ts';
+} from '../step-context.ts';
 import { type ConsumerGroup, newConsumerGroup } from './consumer-group.ts';
 import { type ConsumerMember, newConsumerMember } from './member.ts';
 import { CONSUMER_RECORD_CODEC, buildConsumerGroupRecords } from './records.ts';

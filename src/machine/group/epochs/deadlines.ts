@@ -12,7 +12,7 @@ import {
   hasDeadline,
   renewSession,
   scheduleDeadline,
-} from '../turn.ts';
+} from '../step-context.ts';
 import { buildAssignmentEpochRecord, buildMemberTombstones } from './records.ts';
 
 /** Gives a member its rebalance timeout to revoke partitions or tasks. */

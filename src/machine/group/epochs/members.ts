@@ -4,7 +4,7 @@ import type { ClassicGroup } from '../classic-group.ts';
 import { type EpochGroup, type EpochMember, findStaticMember } from '../epoch-group.ts';
 import type { EpochGroupType, GroupRecord } from '../record.ts';
 import { type GroupRequestError, isGroupRequestError } from '../refusal.ts';
-import type { GroupStepContext } from '../turn.ts';
+import type { GroupStepContext } from '../step-context.ts';
 import { buildMemberTombstones } from './records.ts';
 import {
   JOIN_GROUP_MEMBER_EPOCH,

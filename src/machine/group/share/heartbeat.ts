@@ -20,7 +20,7 @@ import { isTopicMetadataFresh, computeMetadataHash } from '../seen-topics.ts';
 import type { ShareGroupConfig, ShareInput } from '../share-input.ts';
 import { cloneSubscriptions, adjustSubscriberCounts } from '../subscriptions.ts';
 import { resolveTopicIds } from '../topic-names.ts';
-import { type GroupStepContext, renewSession, queueReply } from '../turn.ts';
+import { type GroupStepContext, renewSession, queueReply } from '../step-context.ts';
 import { initializeMissingPartitions } from './initialization.ts';
 import { type ShareGroup, type ShareMember, SHARE_RECORD_CODEC } from './share-group.ts';
 import {

@@ -7,7 +7,7 @@ import type { RequestDraft } from '../../../wire/message-types.ts';
 import { findGroupOfType } from '../epochs/members.ts';
 import type { PartitionsByTopicId, ShareGroupConfig, ShareInput } from '../share-input.ts';
 import { type Subscriptions, iterateSubscribedTopics } from '../subscriptions.ts';
-import { type GroupStepContext, queueReply } from '../turn.ts';
+import { type GroupStepContext, queueReply } from '../step-context.ts';
 import type { ShareGroup } from './share-group.ts';
 import {
   EMPTY_PARTITION_STATES,

@@ -9,7 +9,7 @@ import { ZERO_UUID } from '../../../wire/uuid.ts';
 import { getGroupOrError, findGroupOfType } from '../epochs/members.ts';
 import { type GroupRequestError, isGroupRequestError } from '../refusal.ts';
 import type { DeleteOffsetsTopicResponse, PartitionsByTopicId } from '../share-input.ts';
-import { type GroupStepContext, queueReply } from '../turn.ts';
+import { type GroupStepContext, queueReply } from '../step-context.ts';
 import { getOrCreateShareGroup } from './heartbeat.ts';
 import type { ShareGroup } from './share-group.ts';
 import {

@@ -8,7 +8,7 @@ import { findGroupOfType } from '../epochs/members.ts';
 import { buildGroupEpochRecord } from '../epochs/records.ts';
 import type { GroupProtocol } from '../protocol.ts';
 import type { ShareGroupConfig, ShareInput } from '../share-input.ts';
-import type { GroupStepContext } from '../turn.ts';
+import type { GroupStepContext } from '../step-context.ts';
 import { fenceShareMembers, handleShareGroupHeartbeat } from './heartbeat.ts';
 import { handleShareStateInitialized } from './initialization.ts';
 import {
@@ -19,7 +19,7 @@ import {
   handleShareOffsetsDeleted,
 } from './offsets.ts';
 import { type ShareGroup, type ShareMember, SHARE_RECORD_CODEC } from './share-group.ts';
-import { ShareGroupAdapter, handleShareGroupDescribe } from './share-kind.ts';
+import { ShareGroupAdapter, handleShareGroupDescribe } from './share-group-adapter.ts';
 import { writePartitionStates, markPartitionStatesChanged, withoutTopics } from './states.ts';
 
 export type ShareProtocol = GroupProtocol<ShareGroup, ShareInput>;

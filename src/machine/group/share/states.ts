@@ -5,7 +5,7 @@
 import type { ShareGroupStatePartitionMetadataValue } from '../../../wire/generated/records/share-group-state-partition-metadata.ts';
 import type { TopicLookup } from '../../topics.ts';
 import type { PartitionsByTopicId } from '../share-input.ts';
-import type { GroupStepContext } from '../turn.ts';
+import type { GroupStepContext } from '../step-context.ts';
 
 export interface SharePartitionStates {
   /** Partitions whose initialization has been requested from the share coordinator. */

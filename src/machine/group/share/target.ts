@@ -9,7 +9,7 @@ import { type EpochGroupSettings, hasAssignmentIntervalElapsed } from '../epoch-
 import { buildAssignmentEpochRecord } from '../epochs/records.ts';
 import { type Subscriptions, areSubscriptionsHomogeneous, isSubscribed } from '../subscriptions.ts';
 import { resolveTopicIds } from '../topic-names.ts';
-import type { GroupStepContext } from '../turn.ts';
+import type { GroupStepContext } from '../step-context.ts';
 import { type ShareGroup, type ShareMember, SHARE_RECORD_CODEC } from './share-group.ts';
 
 export const SHARE_ASSIGNOR_NAME = 'simple';

@@ -8,7 +8,7 @@ import {
   describeCommonMemberFields,
 } from '../epochs/members.ts';
 import type { InternalTopic } from '../streams-input.ts';
-import { type GroupStepContext, queueReply } from '../turn.ts';
+import { type GroupStepContext, queueReply } from '../step-context.ts';
 import { type TaskOffsets, getStreamsLiveStates, getMemberTaskOffsets } from './live-streams.ts';
 import type { StreamsMember } from './member.ts';
 import { type StreamsGroup, computeStreamsGroupState } from './streams-group.ts';

@@ -27,7 +27,7 @@ import {
   renewSession,
   queueReply,
   scheduleDeadline,
-} from '../turn.ts';
+} from '../step-context.ts';
 import { listPartitionsByEndpoint } from './endpoints.ts';
 import {
   type StreamsGroupLiveState,

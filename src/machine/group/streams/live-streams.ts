@@ -6,7 +6,7 @@ import { getOrAdd } from '../../../basics/map-entries.ts';
 import { ErrorCode } from '../../../wire/generated/errors.ts';
 import type { Request } from '../../../wire/message-types.ts';
 import type { GroupRequestError } from '../refusal.ts';
-import type { GroupStepContext, GroupVolatileState } from '../turn.ts';
+import type { GroupStepContext, GroupVolatileState } from '../step-context.ts';
 import type { ConfiguredTopology } from './configured-topology.ts';
 import type { StreamsGroup } from './streams-group.ts';
 

@@ -3,7 +3,7 @@ import { collectTimedOutMembers, restoreDeadlines } from '../epochs/deadlines.ts
 import { findGroupOfType } from '../epochs/members.ts';
 import type { GroupProtocol } from '../protocol.ts';
 import type { StreamsInput } from '../streams-input.ts';
-import { type GroupStepContext, cancelDeadline } from '../turn.ts';
+import { type GroupStepContext, cancelDeadline } from '../step-context.ts';
 import { handleStreamsGroupDescribe } from './describe.ts';
 import { fenceStreamsMembers, handleStreamsGroupHeartbeat } from './heartbeat.ts';
 import { getStreamsLiveStates } from './live-streams.ts';
@@ -11,7 +11,7 @@ import type { StreamsMember } from './member.ts';
 import { STREAMS_RECORD_CODEC, buildStreamsEpochRecord } from './records.ts';
 import type { StreamsGroupConfig, StreamsStepContext } from './settings.ts';
 import type { StreamsGroup } from './streams-group.ts';
-import { StreamsGroupAdapter } from './streams-kind.ts';
+import { StreamsGroupAdapter } from './streams-group-adapter.ts';
 import { computeFirstAssignment } from './target.ts';
 import { collectRequiredTopics } from './topology.ts';
 

@@ -9,7 +9,7 @@ import { ErrorCode } from '../../../wire/generated/errors.ts';
 import { MemberState, isReconciled } from '../epoch-group.ts';
 import { recordReconciledMember } from '../epochs/deadlines.ts';
 import { type GroupRequestError, isGroupRequestError } from '../refusal.ts';
-import type { GroupStepContext } from '../turn.ts';
+import type { GroupStepContext } from '../step-context.ts';
 import type { StreamsMember } from './member.ts';
 import { buildCurrentAssignmentRecord } from './records.ts';
 import type { StreamsGroup } from './streams-group.ts';

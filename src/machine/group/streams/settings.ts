@@ -1,6 +1,6 @@
 /** The configs of streams groups that the machine uses, and a step that can access them. */
 import type { EpochGroupSettings } from '../epoch-group.ts';
-import type { GroupStepContext } from '../turn.ts';
+import type { GroupStepContext } from '../step-context.ts';
 
 export interface StreamsGroupConfig {
   readonly maxSize: number;

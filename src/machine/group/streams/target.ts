@@ -3,7 +3,7 @@ import { isDeepStrictEqual } from 'node:util';
 import { sortLikeJavaHashMap } from '../../../wire/java-hash.ts';
 import { hasAssignmentIntervalElapsed, findStaticMember } from '../epoch-group.ts';
 import { buildAssignmentEpochRecord } from '../epochs/records.ts';
-import { hasDeadline } from '../turn.ts';
+import { hasDeadline } from '../step-context.ts';
 import {
   type AssignedTasks,
   type StreamsAssignorMember,

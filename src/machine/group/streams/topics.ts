@@ -5,7 +5,7 @@ import type { Request } from '../../../wire/message-types.ts';
 import { type GroupRequestError, isGroupRequestError } from '../refusal.ts';
 import { computeMetadataHash } from '../seen-topics.ts';
 import { createEmptySubscriptions } from '../subscriptions.ts';
-import type { GroupStepContext } from '../turn.ts';
+import type { GroupStepContext } from '../step-context.ts';
 import { type ConfiguredTopology, configureTopology } from './configured-topology.ts';
 import type { StreamsGroupLiveState } from './live-streams.ts';
 import { buildTopologyRecord } from './records.ts';

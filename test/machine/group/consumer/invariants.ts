@@ -3,7 +3,7 @@ import { type ConsumerGroup, newConsumerGroup } from '../../../../src/machine/gr
 import { CONSUMER_RECORD_CODEC, buildConsumerGroupRecords } from '../../../../src/machine/group/consumer/records.ts';
 import { MemberState } from '../../../../src/machine/group/epoch-group.ts';
 import type { GroupMachine } from '../../../../src/machine/group/group-machine.ts';
-import { buildDeadlineKey } from '../../../../src/machine/group/turn.ts';
+import { buildDeadlineKey } from '../../../../src/machine/group/step-context.ts';
 import { LEAVE_GROUP_STATIC_MEMBER_EPOCH } from '../../../../src/wire/special-values.ts';
 
 type Say = (number: number, what: string) => void;

@@ -2,7 +2,7 @@
 import type { GroupMachine } from '../../../../src/machine/group/group-machine.ts';
 import { adjustSubscriberCounts, createEmptySubscriptions } from '../../../../src/machine/group/subscriptions.ts';
 import type { ShareGroup } from '../../../../src/machine/group/share/share-group.ts';
-import { buildDeadlineKey } from '../../../../src/machine/group/turn.ts';
+import { buildDeadlineKey } from '../../../../src/machine/group/step-context.ts';
 
 /** One sentence per violated invariant, starting with its number. All records must be applied. */
 export function shareViolations(machine: GroupMachine): string[] {

@@ -4,7 +4,7 @@ import { MemberState } from '../../../../src/machine/group/epoch-group.ts';
 import type { StreamsMember } from '../../../../src/machine/group/streams/member.ts';
 import type { StreamsGroup } from '../../../../src/machine/group/streams/streams-group.ts';
 import { hasNoTasks } from '../../../../src/machine/group/streams/tasks.ts';
-import { buildDeadlineKey } from '../../../../src/machine/group/turn.ts';
+import { buildDeadlineKey } from '../../../../src/machine/group/step-context.ts';
 import { LEAVE_GROUP_STATIC_MEMBER_EPOCH } from '../../../../src/wire/special-values.ts';
 
 type Say = (number: number, what: string) => void;

@@ -1,6 +1,6 @@
 import { expect } from 'chai';
 import { readBaseOffset } from '../../src/log/batch-header.ts';
-import { LogTailCache, TailCacheMemory } from '../../src/log/tail-memory.ts';
+import { LogTailCache, TailCacheMemory } from '../../src/log/tail-cache.ts';
 import { RecordBatch } from '../../src/wire/record-batch.ts';
 import { releaseBuffer } from '../../src/wire/recycled-memory.ts';
 import { batch, bytesOf, offsetsIn, storedAt } from './log-fixture.ts';

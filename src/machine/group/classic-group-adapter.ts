@@ -12,7 +12,7 @@ import { isCommitWithoutMember } from './commit-errors.ts';
 import { CONSUMER_PROTOCOL_TYPE } from '../../wire/consumer-protocol.ts';
 import type { Group, RetentionStartResolver, SessionContext } from './group.ts';
 import { type GroupRecord, buildGroupMetadataRecord } from './record.ts';
-import { renewSession } from './turn.ts';
+import { renewSession } from './step-context.ts';
 
 export class ClassicGroupAdapter implements Group {
   readonly type = 'classic';

@@ -2,7 +2,7 @@
 import type { Response } from '../../../wire/message-types.ts';
 import { NO_PARTITIONS } from '../assignor/assignor.ts';
 import { computeEpochGroupState, listMembersInKafkaOrder } from '../epoch-group.ts';
-import { EpochGroupAdapter } from '../epochs/epoch-kind.ts';
+import { EpochGroupAdapter } from '../epochs/epoch-group-adapter.ts';
 import {
   describeCommonGroupFields,
   describeCommonMemberFields,
@@ -10,7 +10,7 @@ import {
 } from '../epochs/members.ts';
 import type { GroupRecord } from '../record.ts';
 import { isSubscribed } from '../subscriptions.ts';
-import type { GroupStepContext } from '../turn.ts';
+import type { GroupStepContext } from '../step-context.ts';
 import type { ConsumerGroup } from './consumer-group.ts';
 import type { ConsumerMember } from './member.ts';
 import { buildConsumerGroupTombstones } from './records.ts';

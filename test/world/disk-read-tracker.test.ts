@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import { DiskReadTracker } from '../../src/world/arrivals.ts';
+import { DiskReadTracker } from '../../src/world/disk-read-tracker.ts';
 
 describe('Bytes that the disk may still be delivering', () => {
   it('are all bytes except those that consecutive reads have returned', () => {

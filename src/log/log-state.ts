@@ -10,7 +10,7 @@ import type { LogReader } from './log-reader.ts';
 import type { LogWriter } from './log-writer.ts';
 import type { ProducerState } from './producer-state.ts';
 import type { LogSegments } from './segments.ts';
-import type { LogTailCache } from './tail-memory.ts';
+import type { LogTailCache } from './tail-cache.ts';
 
 export interface LogState {
   readonly options: LogOptions;

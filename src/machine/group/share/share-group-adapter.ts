@@ -6,7 +6,7 @@ import { ErrorCode } from '../../../wire/generated/errors.ts';
 import type { Request, Response } from '../../../wire/message-types.ts';
 import { TXN_OFFSET_COMMIT_KIP_848_MIN_VERSION } from '../commit-errors.ts';
 import { listMembersInKafkaOrder } from '../epoch-group.ts';
-import { EpochGroupAdapter } from '../epochs/epoch-kind.ts';
+import { EpochGroupAdapter } from '../epochs/epoch-group-adapter.ts';
 import {
   EMPTY_GROUP_DESCRIPTION,
   describeCommonGroupFields,
@@ -16,7 +16,7 @@ import {
 } from '../epochs/members.ts';
 import type { GroupRecord } from '../record.ts';
 import { isSubscribed } from '../subscriptions.ts';
-import { type GroupStepContext, queueReply } from '../turn.ts';
+import { type GroupStepContext, queueReply } from '../step-context.ts';
 import type { ShareGroup, ShareMember } from './share-group.ts';
 import { SHARE_ASSIGNOR_NAME } from './target.ts';
 

@@ -8,7 +8,7 @@
 import type { ApiResponse, SendRequest, ApiRequest, Kafka } from '../client/kafka.ts';
 import { type ResponseHook, CLIENT_SOFTWARE } from '../client/kafka-client.ts';
 import { listOffsetsFromLeaders } from '../client/partition-offsets.ts';
-import { requestFromEachBroker } from '../client/refused.ts';
+import { requestFromEachBroker } from '../client/protocol-errors.ts';
 import { RetryBackoff } from '../client/retries.ts';
 import { PatternType } from '../wire/acl.ts';
 import { ConfigOperation, ConfigResourceType } from '../wire/config-resource.ts';

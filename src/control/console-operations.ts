@@ -1,12 +1,12 @@
 /** The part of the control interface that `blumfeld console` serves for any Kafka cluster. */
 import { type Static, Type } from 'typebox';
 import type { Kafka } from '../client/kafka.ts';
-import { createLowImpactClient } from '../inspect/careful-kafka.ts';
+import { createLowImpactClient } from '../inspect/low-impact-client.ts';
 import { Refusal } from '../wire/refusal.ts';
 import { getErrorMessage } from '../basics/thrown.ts';
 import { ByteRateLimiter } from '../client/reader/read-rate.ts';
 import { formatHostAndPort } from '../basics/host-and-port.ts';
-import type { ControlledBroker } from './acting.ts';
+import type { ControlledBroker } from './controlled-broker.ts';
 import { Failure } from './failure.ts';
 import { withSilenceTimeout } from './silent-brokers.ts';
 import { type Operation, defineKafkaOperation } from './operation.ts';

@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import { sanitizeLine, sanitizeText } from '../../src/console/plain.ts';
+import { sanitizeLine, sanitizeText } from '../../src/console/sanitize.ts';
 
 describe('untrusted text', () => {
   it('makes invisible and bidirectional characters visible', () => {

@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import { EventLoopBudget, getMaxInlineDecompressionBytes } from '../../src/log/loop-work.ts';
+import { EventLoopBudget, getMaxInlineDecompressionBytes } from '../../src/log/event-loop-budget.ts';
 import { validateRecords } from '../../src/log/record-validator.ts';
 import { CODEC_NAMES, GZIP, LZ4, NO_COMPRESSION, SNAPPY, ZSTD } from '../../src/wire/compression/codec.ts';
 import { RECORDS_POSITION } from '../../src/wire/record-batch.ts';

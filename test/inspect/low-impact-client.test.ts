@@ -1,6 +1,6 @@
 import { expect } from 'chai';
 import type { Kafka, ReadRateLimiter } from '../../src/client/kafka.ts';
-import { createLowImpactClient } from '../../src/inspect/careful-kafka.ts';
+import { createLowImpactClient } from '../../src/inspect/low-impact-client.ts';
 
 /** A cluster whose only running broker lists no group. */
 function clusterWith(...names: readonly string[]): Kafka {

@@ -1,7 +1,7 @@
 import { expect } from 'chai';
 import type { LogReadResult } from '../../src/log/log-contract.ts';
 import type { Log } from '../../src/log/log.ts';
-import { TailCacheMemory } from '../../src/log/tail-memory.ts';
+import { TailCacheMemory } from '../../src/log/tail-cache.ts';
 import { StorageFailure } from '../../src/world/files.ts';
 import { contentOf } from '../support/chunks.ts';
 import { SeededRandom } from '../sim/seeded-random.ts';

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import type { Log } from '../../src/log/log.ts';
-import { runIgnoringDiskFailure } from '../../src/partition/found-logs.ts';
+import { runIgnoringDiskFailure } from '../../src/partition/existing-logs.ts';
 import { type MetadataRecordDraft, writeMetadataRecord } from '../../src/wire/metadata-record.ts';
 import { buildBatch } from '../../src/wire/record-batch-builder.ts';
 import { idOf } from '../support/small-broker.ts';

@@ -2,7 +2,7 @@ import { expect } from 'chai';
 import { FileHandleCache } from '../../src/log/file-handles.ts';
 import { DEFAULT_LOG_CONFIG } from '../../src/log/log-config.ts';
 import { LogDirectory } from '../../src/log/log-directory.ts';
-import { LazyPartitionFolders } from '../../src/log/new-folders.ts';
+import { LazyPartitionFolders } from '../../src/log/lazy-partition-folders.ts';
 import { listFileNames } from '../../src/log/recovery.ts';
 import { VirtualClock } from '../../src/world/virtual-clock.ts';
 import { FakeFiles } from '../sim/fake-files.ts';

@@ -9,7 +9,7 @@ import {
 import { changeQuota, listQuotas } from '../admin/quotas.ts';
 import { deletePassword, listScramUsers } from '../admin/users.ts';
 import type { Kafka } from '../client/kafka.ts';
-import { throwOnErrorCode } from '../client/refused.ts';
+import { throwOnErrorCode } from '../client/protocol-errors.ts';
 import { ConfigResourceType, ConfigSource } from '../wire/config-resource.ts';
 import { NOTE_CLIENT_ID_PREFIX } from './notes.ts';
 

@@ -8,7 +8,7 @@
  */
 import { REMOVAL_RETRY_MS, tryRemoveDeletedPath } from './deleted-files.ts';
 import type { LogConfig } from './log-config.ts';
-import type { LogState } from './log-parts.ts';
+import type { LogState } from './log-state.ts';
 import type { ValidatedRecords } from './validator-contract.ts';
 import { createEmptySegment } from './recovery.ts';
 import { Segment } from './segment.ts';

@@ -1,5 +1,5 @@
 /** Streams groups (KIP-1071), as the rest of the coordinator sees them. */
-import { EpochGroupAdapter } from '../epochs/epoch-kind.ts';
+import { EpochGroupAdapter } from '../epochs/epoch-group-adapter.ts';
 import type { GroupRecord } from '../record.ts';
 import type { StreamsMember } from './member.ts';
 import { type StreamsGroup, computeStreamsGroupState } from './streams-group.ts';

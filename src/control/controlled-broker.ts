@@ -1,5 +1,5 @@
 /** Runs an operation on one broker, or on all brokers of a cluster, and merges their responses. */
-import { CATCH_UP_TIMEOUT_MS } from '../api/shared/caught-up.ts';
+import { CATCH_UP_TIMEOUT_MS } from '../api/shared/metadata-catch-up.ts';
 import type { Laboratory } from '../lab/laboratory.ts';
 import {
   SETTLE_TIMEOUT_MS,

@@ -1,8 +1,8 @@
 /** Applies filters to records that the broker has read, as far as it can decode them. */
-import { measureContentBytes } from '../messages/answer-memory.ts';
+import { measureContentBytes } from '../messages/response-memory.ts';
 import type { RecordEntry } from '../messages/records.ts';
 import { decodeNumericHeader } from '../../registry/records/plain/known-headers.ts';
-import { toRedactedJson } from '../shown.ts';
+import { toRedactedJson } from '../redacted-json.ts';
 import { type DecodedRecord, decodeRecord } from '../../wire/decoded-record.ts';
 import type { KafkaRecord, RecordHeader } from '../../wire/record.ts';
 import { Refusal } from '../../wire/refusal.ts';
