@@ -106,8 +106,8 @@ describe('the parts of the package', function () {
     const { Broker } = load(resolve('build/bin/broker.cjs')) as { readonly Broker: typeof BrokerClass };
     // A part has code of the mode if it has one of its classes, or the table of its delays.
     const ofMode = [
-      ...['WorstCase', 'PendingSteps', 'DelayedSteps', 'ClientRequests', 'Races'].flatMap(filesWith),
-      ...files.filter((file) => readFileSync(join(PARTS, file), 'utf8').includes('boundMs:')),
+      ...['WorstCase', 'PendingSteps', 'DelayedSteps', 'ClientRequestDelayer', 'RaceRegistry'].flatMap(filesWith),
+      ...files.filter((file) => readFileSync(join(PARTS, file), 'utf8').includes('maxWaitMs:900')),
     ];
     const loadedWith = async (worstCase: boolean): Promise<string[]> => {
       await using broker = await Broker.start({ port: 0, control: 0, requests: true, topics: { orders: 1 }, worstCase });

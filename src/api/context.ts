@@ -56,8 +56,8 @@ export type { PartitionOrError } from '../partition/partition-read.ts';
 
 export type {
   Acknowledgement as ShareAcknowledgement,
-  FetchedSharePartition as FetchedShare,
-  TopicIdPartition as SharePlace,
+  FetchedSharePartition,
+  TopicIdPartition,
   SharePartitions,
   ShareSession,
 } from '../partition/share/share-partitions.ts';

@@ -16,12 +16,12 @@ import { writeShareFetchResponse } from '../wire/generated/share-fetch.ts';
 import { Writer } from '../wire/writer.ts';
 import type {
   RequestContext,
-  FetchedShare,
+  FetchedSharePartition,
   Handler,
   Request,
   Response,
   SharePartitions,
-  SharePlace,
+  TopicIdPartition,
   ShareSession,
 } from './context.ts';
 import { findUnreadableTopics } from './access/fetch.ts';
@@ -137,7 +137,7 @@ function toTopicIdPartitions<P>(
   topics: readonly { readonly topicId: string; readonly partitions: readonly P[] }[],
   getPartitionIndex: (partition: P) => number,
   { image }: RequestContext,
-): readonly SharePlace[] {
+): readonly TopicIdPartition[] {
   return topics.flatMap(({ topicId, partitions }) => {
     const topic = image.topicsById.get(topicId)?.name;
     return partitions.map((partition) => ({ topicId, topic, index: getPartitionIndex(partition) }));
@@ -157,12 +157,12 @@ function rotatePartitions<T>(sessionPartitions: readonly T[], epoch: number): re
 async function fetchSharePartitions(
   member: ShareMember,
   request: Request<'shareFetch'>,
-  sessionPartitions: readonly SharePlace[],
+  sessionPartitions: readonly TopicIdPartition[],
   unreadableTopicNames: ReadonlySet<string>,
   sharePartitions: SharePartitions,
   context: RequestContext,
-): Promise<readonly FetchedShare[]> {
-  const errorResults: FetchedShare[] = [];
+): Promise<readonly FetchedSharePartition[]> {
+  const errorResults: FetchedSharePartition[] = [];
   const fetchablePartitions = sessionPartitions.filter((topicPartition) => {
     const error = checkFetchablePartition(topicPartition, unreadableTopicNames, context);
     if (error === ErrorCode.NONE) return true;
@@ -192,7 +192,7 @@ async function fetchSharePartitions(
 }
 
 function checkFetchablePartition(
-  { topic, index }: SharePlace,
+  { topic, index }: TopicIdPartition,
   unreadableTopicNames: ReadonlySet<string>,
   context: RequestContext,
 ): ErrorCode {
@@ -210,7 +210,7 @@ function checkFetchablePartition(
  */
 function updateResponseInclusion(
   session: ShareSession,
-  { topicPartition, error, records }: FetchedShare,
+  { topicPartition, error, records }: FetchedSharePartition,
 ): boolean {
   const cachedPartition = session.partitions.get(
     `${topicPartition.topicId}:${topicPartition.index}`,
@@ -223,12 +223,12 @@ function updateResponseInclusion(
 }
 
 function buildShareFetchResponse(
-  fetchResults: readonly FetchedShare[],
+  fetchResults: readonly FetchedSharePartition[],
   acknowledgeResults: readonly AcknowledgeResult[],
   acquisitionLockTimeoutMs: number,
   context: RequestContext,
 ): Response<'shareFetch'> {
-  const toPartitionKey = ({ topicId, index }: SharePlace): string => `${topicId}:${index}`;
+  const toPartitionKey = ({ topicId, index }: TopicIdPartition): string => `${topicId}:${index}`;
   const acknowledgementsByKey = new Map(
     acknowledgeResults.map((result) => [toPartitionKey(result.topicPartition), result]),
   );
@@ -247,7 +247,12 @@ function buildShareFetchResponse(
     }));
   const allResults = [...fetchResults, ...acknowledgeOnlyResults];
 
-  const toPartitionData = ({ topicPartition, error, acquiredRecords, records }: FetchedShare) => {
+  const toPartitionData = ({
+    topicPartition,
+    error,
+    acquiredRecords,
+    records,
+  }: FetchedSharePartition) => {
     const acknowledgement = acknowledgementsByKey.get(toPartitionKey(topicPartition));
     return {
       errorCode: error,

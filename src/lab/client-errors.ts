@@ -224,7 +224,8 @@ export class ClientErrors {
     if (this.#closedConnections.get(key)?.hasUsedAdvertisedAddress === true) return;
 
     const { localHost, localPort, remoteHost, listenerName } = peer;
-    // This entry outlasts `clear`, so it keeps no client id, group or topic.
+    // The entry of a host that has used the advertised address outlasts `clear`, so it keeps no
+    // client id, group or topic.
     const client = hasUsedAdvertisedAddress
       ? describeClient({ remoteHost, listenerName }, '')
       : describeClient(peer, clientId);

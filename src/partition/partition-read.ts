@@ -7,7 +7,7 @@
  * partitions are asynchronous.
  *
  * The newest records come from memory. Many older records are returned as a file range
- * (`unread-part.ts`), which saves copying them. A smaller read is synchronous only if its records
+ * (`segment-slice.ts`), which saves copying them. A smaller read is synchronous only if its records
  * were written recently, since it then does not wait for the disk.
  *
  * A fetch finds all its partitions in one step, and reads them in slices. With thousands of

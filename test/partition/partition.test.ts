@@ -16,11 +16,7 @@ function append(partition: Partition, requiredAcks = 1): ErrorCode {
   return result.ok ? NONE : result.error;
 }
 
-function waitFor(
-  partition: Partition,
-  event: 'onWritten' | 'onCommitted' | 'onLowWatermarkReached',
-  offset: number,
-): ErrorCode[] {
+function waitFor(partition: Partition, event: 'onWritten' | 'onCommitted' | 'onTrimmed', offset: number): ErrorCode[] {
   const results: ErrorCode[] = [];
   partition[event](offset, (error) => results.push(error));
   return results;
@@ -45,7 +41,7 @@ function tryLeaderOperations(partition: Partition): Set<ErrorCode | undefined> {
     partition.checkLeader(-1),
     partition.deleteRecordsBefore(0),
     waitFor(partition, 'onCommitted', 0)[0],
-    waitFor(partition, 'onLowWatermarkReached', 0)[0],
+    waitFor(partition, 'onTrimmed', 0)[0],
   ]);
 }
 
@@ -97,7 +93,7 @@ describe('A partition', () => {
   for (const [event, reached] of [
     ['onWritten', 4],
     ['onCommitted', 3],
-    ['onLowWatermarkReached', 2],
+    ['onTrimmed', 2],
   ] as const) {
     it(`runs ${event} at once up to the offset that it has reached, and fails the others when it resigns`, async () => {
       const partition = await fixture.createReplica({ epochs: FOUR_RECORDS, logStartOffset: 2 });
@@ -297,7 +293,7 @@ describe('A partition', () => {
     it('and waits for live followers only', async () => {
       const partition = await fixture.createReplica({ replicas: [0, 1, 2], epochs: FOUR_RECORDS, logStartOffset: 2 });
       fixture.fenced.add(2);
-      const trimmed = waitFor(partition, 'onLowWatermarkReached', 2);
+      const trimmed = waitFor(partition, 'onTrimmed', 2);
       noteFetch(partition, 0, 4, 1);
       assert.deepEqual(trimmed, []);
       noteFetch(partition, 0, 4, 2);

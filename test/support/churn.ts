@@ -265,13 +265,13 @@ const BOUNDED = new Set([
   // The templates that V8 keeps for literals.
   'transition_info',
   // The index of the cache of the newest batches.
-  'marks',
+  'sparseIndex',
   // The last 1,000 members whose clients have disconnected. The id of a classic member begins with its client id.
-  '#leftMembers',
+  '#disconnectedMemberIds',
   // The registry's cache of parsed schemas.
-  '#kept',
+  '#cache',
   // The time windows of rates.
-  'samples',
+  '#samples',
 ]);
 const INDEXED_EDGES = new Set([1, 4]);
 const WEAK_EDGE = 6;

@@ -6,7 +6,7 @@ import { NodeClock } from '../../src/world/node-clock.ts';
 
 const DAY_MS = 86_400_000;
 
-describe('MachineTime', () => {
+describe('MovableSystemClock', () => {
   const start = (isBusy = (): boolean => false) => {
     const clock = new NodeClock();
     return { clock, time: new MovableSystemClock(clock, { isBusy, pauseRequests: () => () => undefined }) };

@@ -8,7 +8,7 @@ import type {
   Request,
   ShareAcknowledgement,
   SharePartitions,
-  SharePlace,
+  TopicIdPartition,
 } from '../context.ts';
 import type { ShareMember } from './share-member.ts';
 
@@ -18,7 +18,7 @@ type AcknowledgementBatch =
   AcknowledgeRequest['topics'][number]['partitions'][number]['acknowledgementBatches'][number];
 
 export interface AcknowledgeResult {
-  readonly topicPartition: SharePlace;
+  readonly topicPartition: TopicIdPartition;
   readonly error: ErrorCode;
   readonly message: string | null;
 }
@@ -41,7 +41,7 @@ export async function acknowledgeAll(
   const errorResults: AcknowledgeResult[] = [];
   const emptyResults: AcknowledgeResult[] = [];
   const validEntries: {
-    readonly topicPartition: SharePlace;
+    readonly topicPartition: TopicIdPartition;
     readonly acknowledgements: readonly ShareAcknowledgement[];
   }[] = [];
 

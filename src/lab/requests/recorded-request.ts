@@ -1,4 +1,5 @@
 /** A recorded client request, with its response if there is one. */
+import { MAGIC_POSITION } from '../../wire/record-batch.ts';
 import type { ResponseChunks, MutableConnection } from '../../api/dispatching.ts';
 import { APIS, type ApiName } from '../../wire/generated/apis.ts';
 import { ERROR_NAMES } from '../../wire/generated/errors.ts';
@@ -20,7 +21,6 @@ const OBJECT_OVERHEAD_BYTES = 500;
  * length, and the magic.
  */
 const BATCH_LENGTH_POSITION = 8;
-const MAGIC_POSITION = 16;
 const LOG_OVERHEAD_BYTES = 12;
 const MAGIC = 2;
 const LARGE_RECORDS_BYTES = 2048;

@@ -29,7 +29,7 @@ async function compact(
   const { files, size } = segmentWith(Buffer.concat(batches));
   const compactor = new SegmentCompactor(files, async () => undefined);
   const { abortedTransactions = [] } = job;
-  const segments = [{ baseOffset: 0, size, position: 0, endOffset: 10, aborted: abortedTransactions, retainsLegacyTombstones }];
+  const segments = [{ baseOffset: 0, size, position: 0, endOffset: 10, abortedTransactions, retainsLegacyTombstones }];
   const common = { directory: DIRECTORY, segments, readBufferBytes: 1000, maxRecordBytes: 1000, ...job };
   const { latestOffset } = await compactor.buildOffsetMap({
     firstDirtyOffset: 0,

@@ -1,0 +1,22 @@
+/** The names by which released programs call the methods of `broker.laboratory.kafka`. */
+import type { Kafka } from '../client/kafka.ts';
+
+export interface ReleasedClientMethods {
+  readonly any: Kafka['sendToAnyBroker'];
+  readonly controller: Kafka['sendToController'];
+  readonly broker: Kafka['sendToBroker'];
+  readonly coordinator: Kafka['sendToCoordinator'];
+  readonly brokerIds: Kafka['listBrokerIds'];
+  readonly takes: Kafka['supportsApi'];
+}
+
+export function withReleasedMethodNames(kafka: Kafka): Kafka & ReleasedClientMethods {
+  return Object.assign(kafka, {
+    any: kafka.sendToAnyBroker,
+    controller: kafka.sendToController,
+    broker: kafka.sendToBroker,
+    coordinator: kafka.sendToCoordinator,
+    brokerIds: kafka.listBrokerIds,
+    takes: kafka.supportsApi,
+  });
+}
