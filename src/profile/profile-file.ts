@@ -3,7 +3,7 @@ import { decodeTextFileStrictly } from '../basics/file-text.ts';
 import { truncateText } from '../basics/shortened.ts';
 import { getErrorMessage } from '../basics/thrown.ts';
 import { SettingsError } from '../config/settings-error.ts';
-import { parseJson } from '../registry/formats/json-text.ts';
+import { JsonSyntaxError, parseJson } from '../registry/formats/json-text.ts';
 import type { Files } from '../world/files.ts';
 import { PROFILE_SHAPE } from './format.ts';
 import type { Profile } from './profile.ts';
@@ -62,11 +62,12 @@ export function parseProfile(bytes: Buffer, file: string): ProfileFile {
     return { profile: PROFILE_SHAPE.read(json, []), createErrorAtPath };
   } catch (error) {
     if (error instanceof WrongValue) throw createErrorAtPath(error.path, error.message);
-    const [, problem, line, column] =
-      /^(.*) at line: (\d+), column: (\d+)$/s.exec(getErrorMessage(error)) ?? [];
-    throw problem === undefined
-      ? createProfileError(file, [], getErrorMessage(error))
-      : createProfileError(`${file}:${line}:${column}`, [], `this is not JSON: ${problem}`);
+    if (!(error instanceof JsonSyntaxError)) {
+      throw createProfileError(file, [], getErrorMessage(error));
+    }
+
+    const { problem, line, column } = error;
+    throw createProfileError(`${file}:${line}:${column}`, [], `this is not JSON: ${problem}`);
   }
 }
 

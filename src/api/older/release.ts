@@ -32,6 +32,17 @@ const RELEASE_NAMES = RELEASES.map(
 
 const RELEASE_PATTERN = /^(?:kafka:)?v?(\d+\.\d+)(?:\.\d+)*(?:-(kraft|zookeeper))?$/;
 
+/** Where the user has named the release, for the error about an unknown one. */
+interface ReleaseOrigin {
+  readonly noun: 'option' | 'member';
+  readonly createError: (problem: string) => SettingsError;
+}
+
+const LIKE_OPTION: ReleaseOrigin = {
+  noun: 'option',
+  createError: (problem) => new SettingsError(`like: ${problem}`),
+};
+
 /**
  * Understands `kafka:2.8`, `kafka:2.8.2` and `kafka:3.9-kraft`. Up to 3.9, a release stands for a
  * cluster with ZooKeeper. `featureLevels` override the release's default levels of features.
@@ -39,6 +50,7 @@ const RELEASE_PATTERN = /^(?:kafka:)?v?(\d+\.\d+)(?:\.\d+)*(?:-(kraft|zookeeper)
 export function parseOlderRelease(
   text: string,
   featureLevels: Readonly<Record<string, number>> = {},
+  { noun, createError }: ReleaseOrigin = LIKE_OPTION,
 ): OlderRelease {
   const [, version = '', mode] = RELEASE_PATTERN.exec(text.trim()) ?? [];
   const releaseIndex = RELEASE_NAMES.indexOf(`kafka:${version}`);
@@ -48,7 +60,7 @@ export function parseOlderRelease(
   const isKraft = mode === undefined ? hasOnlyKraft : mode === 'kraft';
   const apiVersionRows = isKraft ? releaseEntry?.kraft : releaseEntry?.zooKeeper;
   if (releaseEntry === undefined || apiVersionRows === undefined) {
-    throw new SettingsError(explainUnknownRelease(text));
+    throw createError(explainUnknownRelease(text, noun));
   }
 
   const isReleaseAtLeast = (release: string): boolean => {
@@ -92,11 +104,11 @@ export function parseOlderRelease(
   return release;
 }
 
-function explainUnknownRelease(text: string): string {
+function explainUnknownRelease(text: string, noun: ReleaseOrigin['noun']): string {
   const releaseRanges = formatReleaseRanges(RELEASE_NAMES);
   const firstKraftRelease = RELEASE_NAMES[RELEASES.findIndex(({ kraft }) => kraft !== undefined)];
   const newestRelease = RELEASES.at(-1)?.release;
-  return `like: ${JSON.stringify(text)} is not a release that Blumfeld imitates; there are ${releaseRanges}, and from ${firstKraftRelease} on also with -kraft at the end. Without this option, Blumfeld is like Apache Kafka ${newestRelease}`;
+  return `${JSON.stringify(text)} is not a release that Blumfeld imitates; there are ${releaseRanges}, and from ${firstKraftRelease} on also with -kraft at the end. Without this ${noun}, Blumfeld is like Apache Kafka ${newestRelease}`;
 }
 
 /** For example `kafka:2.0 to kafka:2.8` for the releases 2.0, 2.1 and so on. */

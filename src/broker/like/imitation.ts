@@ -4,7 +4,6 @@
  */
 import type { OlderRelease } from '../../api/context.ts';
 import { toCurrentConfigs } from '../../api/older/configs.ts';
-import { getErrorMessage } from '../../basics/thrown.ts';
 import type { ImitatedBrokers } from '../../config/reader.ts';
 import { listSynonymNames } from '../../config/sources.ts';
 import type { Profile } from '../../profile/profile.ts';
@@ -83,16 +82,10 @@ async function resolveProfileRelease({
   if (release === undefined && features.size === 0) return undefined;
 
   const { parseOlderRelease } = await import('../../api/older/release.ts');
-  try {
-    return parseOlderRelease(release ?? RELEASE, Object.fromEntries(features));
-  } catch (error) {
-    throw createErrorAtPath(
-      ['release'],
-      getErrorMessage(error)
-        .replace(/^like: /, '')
-        .replace('this option', 'this member'),
-    );
-  }
+  return parseOlderRelease(release ?? RELEASE, Object.fromEntries(features), {
+    noun: 'member',
+    createError: (problem) => createErrorAtPath(['release'], problem),
+  });
 }
 
 function getSettingsNotOverridden(

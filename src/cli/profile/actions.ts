@@ -122,11 +122,11 @@ function readExpectedProfile(file: string): Profile {
     throw createErrorAtPath(['topicPattern'], `this is not a regular expression: ${problem}`);
   }
 
-  try {
-    return { ...profile, release: profile.release && parseOlderRelease(profile.release).name };
-  } catch (error) {
-    throw createErrorAtPath(['release'], getErrorMessage(error).replace(/^like: /, ''));
-  }
+  if (!profile.release) return profile;
+
+  const createError = (reason: string) => createErrorAtPath(['release'], reason);
+  const release = parseOlderRelease(profile.release, {}, { noun: 'option', createError });
+  return { ...profile, release: release.name };
 }
 
 function formatChange({

@@ -21,6 +21,19 @@ export class JsonNumber {
   }
 }
 
+export class JsonSyntaxError extends InvalidSchema {
+  readonly problem: string;
+  readonly line: number;
+  readonly column: number;
+
+  constructor(problem: string, line: number, column: number) {
+    super(`${problem} at line: ${line}, column: ${column}`);
+    this.problem = problem;
+    this.line = line;
+    this.column = column;
+  }
+}
+
 export const isObject = (json: Json | undefined): json is JsonObject => json instanceof Map;
 export const isArray = (json: Json | undefined): json is readonly Json[] => Array.isArray(json);
 
@@ -212,7 +225,7 @@ class Scanner {
   #createSyntaxError(problem: string): InvalidSchema {
     const lines = this.#text.slice(0, this.#position).split('\n');
     const column = (lines.at(-1) ?? '').length + 1;
-    return new InvalidSchema(`${problem} at line: ${lines.length}, column: ${column}`);
+    return new JsonSyntaxError(problem, lines.length, column);
   }
 }
 
