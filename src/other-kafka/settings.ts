@@ -2,6 +2,7 @@
 import { alterConfigs, type ConfigChanges, describeConfigs } from '../admin/configs.ts';
 import type { Kafka } from '../client/kafka.ts';
 import { throwOnErrorCode } from '../client/protocol-errors.ts';
+import { normalizeToMilliseconds } from '../config/millisecond-settings.ts';
 import { ConfigResourceType, ConfigSource } from '../wire/config-resource.ts';
 import { crc32c } from '../wire/crc32c.ts';
 import { ErrorCode } from '../wire/generated/errors.ts';
@@ -27,33 +28,6 @@ const DYNAMIC_CONFIG_SOURCES: readonly number[] = [
 
 /** A change of these could cut off all fixtures, which then cannot undo it. */
 const CONNECTION_SETTING_PATTERN = /listener|^(?:ssl|sasl|principal)\.|^max\.connection/;
-
-/**
- * Only the variant in milliseconds can be changed, and it overrides the others. The largest unit
- * comes first.
- */
-const MILLISECOND_CONVERSIONS = [
-  ['log.retention.hours', 'log.retention.ms', 3_600_000],
-  ['log.retention.minutes', 'log.retention.ms', 60_000],
-  ['log.roll.hours', 'log.roll.ms', 3_600_000],
-  ['log.roll.jitter.hours', 'log.roll.jitter.ms', 3_600_000],
-] as const;
-
-function convertToMillisecondSettings(
-  settings: ReadonlyMap<string, string>,
-): ReadonlyMap<string, string> {
-  const convertedSettings = new Map<string, string>();
-  for (const [name, millisecondSettingName, factor] of MILLISECOND_CONVERSIONS) {
-    if (!settings.has(name)) continue;
-    const valueMs = Math.max(-1, Number(settings.get(name)) * factor);
-    convertedSettings.set(millisecondSettingName, String(valueMs));
-  }
-
-  const otherSettings = [...settings].filter(
-    ([name]) => !MILLISECOND_CONVERSIONS.some(([convertibleName]) => convertibleName === name),
-  );
-  return new Map([...convertedSettings, ...otherSettings]);
-}
 
 const normalizeValue = (value: string | null | undefined): string | undefined =>
   value?.replaceAll(/\s/g, '').toLowerCase();
@@ -99,7 +73,8 @@ export async function applySettings(
   settings: ReadonlyMap<string, string>,
   kafka: Kafka,
 ): Promise<void> {
-  const requiredSettings = convertToMillisecondSettings(settings);
+  // Only the variant in milliseconds can be changed, and it overrides the others.
+  const requiredSettings = normalizeToMilliseconds(settings, 'first');
   if (requiredSettings.size === 0) return;
 
   const changeableSettings = new Map<string, SettingMismatch>();

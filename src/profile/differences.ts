@@ -6,6 +6,7 @@
 import type { NamedAcl } from '../admin/acls.ts';
 import { compareStrings } from '../basics/compare-texts.ts';
 import { tryParseJsonObjectOrArray } from '../basics/json.ts';
+import { normalizeToMilliseconds } from '../config/millisecond-settings.ts';
 import { parseJson, printJson } from '../registry/formats/json-text.ts';
 import type {
   Profile,
@@ -16,7 +17,7 @@ import type {
 } from './profile.ts';
 import { formatInlineJson } from './profile-text.ts';
 import { NO_RESPONSE_REASON } from './reading/gaps.ts';
-import { normalizeToMilliseconds, getBrokerSynonyms } from './settings.ts';
+import { getBrokerSynonyms } from './settings.ts';
 
 type ComparedValue = string | number;
 

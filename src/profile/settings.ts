@@ -169,29 +169,3 @@ export function getBrokerSynonyms(topicConfig: string) {
   const synonyms: ConfigFact['broker'] = definition?.broker ?? [{ name: `log.${topicConfig}` }];
   return typeof synonyms === 'string' ? [] : synonyms;
 }
-
-/**
- * Replaces hours and minutes by the milliseconds that are in effect, so that each value has one
- * form.
- */
-export function normalizeToMilliseconds(
-  settings: ReadonlyMap<string, string>,
-): Map<string, string> {
-  const result = new Map(settings);
-  for (const topicConfig of PROFILE_TOPIC_CONFIGS.keys()) {
-    const [primarySynonym, ...otherSynonyms] = getBrokerSynonyms(topicConfig);
-    if (primarySynonym === undefined) continue;
-
-    for (const { name, factor = 1 } of otherSynonyms) {
-      const text = result.get(name);
-      result.delete(name);
-      if (text !== undefined && !result.has(primarySynonym.name)) {
-        // -1 means no limit in every unit, and must not be scaled.
-        const valueMs = Math.max(-1, Number(text) * factor);
-        result.set(primarySynonym.name, String(valueMs));
-      }
-    }
-  }
-
-  return result;
-}

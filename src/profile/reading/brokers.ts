@@ -7,14 +7,10 @@ import { groupBy } from '../../basics/grouped-by.ts';
 import type { Kafka } from '../../client/kafka.ts';
 import { throwOnErrorCode } from '../../client/protocol-errors.ts';
 import { findGroupRequirementProblem } from '../../config/group-requirements.ts';
+import { normalizeToMilliseconds } from '../../config/millisecond-settings.ts';
 import { toConfigDisplayValue } from '../../config/value.ts';
 import { ConfigResourceType } from '../../wire/config-resource.ts';
-import {
-  AUTHORIZER_SETTINGS,
-  normalizeToMilliseconds,
-  PROFILE_SETTINGS,
-  findProfileValueProblem,
-} from '../settings.ts';
+import { AUTHORIZER_SETTINGS, PROFILE_SETTINGS, findProfileValueProblem } from '../settings.ts';
 import { type ProfileGaps, UNSUPPORTED_REASON, explainGapFromError } from './gaps.ts';
 import type { ReleaseCapabilities } from './release.ts';
 
