@@ -2,6 +2,7 @@
  * `blumfeld config`: shows and changes configs of topics, brokers and groups in any Kafka cluster.
  */
 import { alterConfigs, type ConfigChanges, describeConfigs } from '../admin/configs.ts';
+import { capitalize } from '../basics/capitalize.ts';
 import type { Kafka } from '../client/kafka.ts';
 import { throwOnErrorCode } from '../client/protocol-errors.ts';
 import { ConfigResourceType, ConfigSource } from '../wire/config-resource.ts';
@@ -69,7 +70,7 @@ interface Resource {
 }
 
 const formatResourceTitle = ({ type, name }: Resource): string =>
-  name === '' ? 'All brokers' : `${type[0]?.toUpperCase()}${type.slice(1)} ${name}`;
+  name === '' ? 'All brokers' : `${capitalize(type)} ${name}`;
 
 async function printConfigs(
   { client, output, isJson }: CommandSession,

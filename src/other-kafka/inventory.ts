@@ -11,6 +11,7 @@
  */
 import { createHash } from 'node:crypto';
 import { listAcls } from '../admin/acls.ts';
+import { formatListWithConjunction } from '../basics/shortened.ts';
 import type { Kafka } from '../client/kafka.ts';
 import { RetryBackoff } from '../client/retries.ts';
 import { SettingsError } from '../config/settings-error.ts';
@@ -44,14 +45,8 @@ const filterNoteNames = (kind: DigestKind, notes: FixtureNotesByName) =>
 const parseDigests = (notes: Iterable<string>) =>
   new Set([...notes].flatMap((name) => name.split(' ').slice(1)));
 
-function formatList(descriptions: readonly string[]): string {
-  const items = descriptions.slice(0, MAX_LISTED_RESOURCES);
-  const omittedCount = descriptions.length - items.length;
-  if (omittedCount > 0) items.push(`${omittedCount} more`);
-
-  const lastItem = items.pop();
-  return [items.join(', '), lastItem].filter(Boolean).join(' and ');
-}
+const formatList = (descriptions: readonly string[]): string =>
+  formatListWithConjunction(descriptions, MAX_LISTED_RESOURCES, ' and ', 'more');
 
 export class TestDataInventory {
   readonly #kafka: Kafka;

@@ -1,7 +1,7 @@
 /** Writes the result of a proof for people, and as one JSON value for each event. */
 import { groupBy } from '../basics/grouped-by.ts';
 import { formatCountWithNoun } from '../basics/plural.ts';
-import { formatTruncatedList, truncateText } from '../basics/shortened.ts';
+import { formatTruncatedList, truncateText, appendOmittedCount } from '../basics/shortened.ts';
 import type { OutputRecord } from './comparison.ts';
 import type { Baseline } from './baseline.ts';
 import { describeComparedData, type ExpectedResults, formatIgnoredFields } from './expected.ts';
@@ -265,7 +265,6 @@ function formatSampleRecord(name: string, records: readonly OutputRecord[]): str
   const [firstRecord] = records;
   if (firstRecord === undefined) return [];
 
-  const moreSuffix = records.length > 1 ? ` and ${records.length - 1} more` : '';
   const location =
     firstRecord.topic === CHECK_ROWS_TOPIC
       ? 'row'
@@ -275,7 +274,7 @@ function formatSampleRecord(name: string, records: readonly OutputRecord[]): str
     : '';
 
   const recordText = truncateLine(`${location} ${firstRecord.value ?? 'null'}`);
-  return [`  ${name}: ${recordText}${markerNote}${moreSuffix}`];
+  return [appendOmittedCount(`  ${name}: ${recordText}${markerNote}`, records.length - 1)];
 }
 
 const MAX_LINE_LENGTH = 200;

@@ -1,4 +1,5 @@
 /** Errors of the client commands, with exit codes for scripts. */
+import { capitalize } from '../../basics/capitalize.ts';
 import { ERROR_NAMES, ErrorCode } from '../../wire/generated/errors.ts';
 import { RegistryRefusal } from '../../registry/client/registry-requests.ts';
 import {
@@ -58,8 +59,6 @@ export function failureFromErrorCode(
   }
   return new Failure(`${subject}: ${extractErrorReason(message) || getErrorName(code)}`);
 }
-
-const capitalize = (text: string): string => `${text.slice(0, 1).toUpperCase()}${text.slice(1)}`;
 
 /** Converts a Refusal to a Failure. Returns other errors unchanged. */
 export function toCommandFailure(caughtError: unknown): unknown {

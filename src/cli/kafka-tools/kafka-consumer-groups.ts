@@ -19,6 +19,7 @@ import {
   fetchGroupOffsets,
   fetchGroupProgress,
 } from '../../admin/groups.ts';
+import { capitalize } from '../../basics/capitalize.ts';
 import type { Kafka } from '../../client/kafka.ts';
 import { fetchTopic } from '../../client/metadata.ts';
 import {
@@ -150,7 +151,6 @@ async function runList({ client, options, output }: ToolInvocation): Promise<voi
   }
 
   const width = Math.max(15, ...groups.map(({ groupId }) => groupId.length)) + 10;
-  const capitalize = (type: string): string => `${type.slice(0, 1).toUpperCase()}${type.slice(1)}`;
 
   const formatRow = (group: string, type: string, state: string): string => {
     const cells = [padColumn(group, width)];
@@ -187,10 +187,13 @@ async function runDescribe(invocation: ToolInvocation): Promise<void> {
       printToStderr(`\nWarning: Consumer group '${name}' is rebalancing.\n`);
     }
 
-    if (invocation.options.has('members')) await describeMembers(invocation, group);
-    else if (invocation.options.has('state'))
+    if (invocation.options.has('members')) {
+      await describeMembers(invocation, group);
+    } else if (invocation.options.has('state')) {
       await printGroupState(invocation, group, group.protocol);
-    else await describeOffsets(invocation, group);
+    } else {
+      await describeOffsets(invocation, group);
+    }
   }
 }
 

@@ -1,5 +1,6 @@
 /** `kafka-groups`: Apache Kafka's GroupsCommand, for groups of all types. */
 import { type ListedGroup, listGroups } from '../../admin/groups.ts';
+import { capitalize } from '../../basics/capitalize.ts';
 import { padColumn, type KafkaTool } from './tool.ts';
 import { type ToolOptions, UsageError } from './tool-options.ts';
 
@@ -16,11 +17,7 @@ export const KAFKA_GROUPS: KafkaTool = {
     const groups = await listGroups(client);
     const rows = groups
       .filter((group) => matchesFilters(group, options))
-      .map(({ groupId, type, protocolType }) => [
-        groupId,
-        type.slice(0, 1).toUpperCase() + type.slice(1),
-        protocolType,
-      ]);
+      .map(({ groupId, type, protocolType }) => [groupId, capitalize(type), protocolType]);
 
     const width = Math.max(20, ...rows.flat().map(({ length }) => length));
     const headerCells = ['GROUP', 'TYPE', 'PROTOCOL'].map((name) => padColumn(name, width));

@@ -4,6 +4,7 @@
  */
 import type { JSX } from 'preact';
 import { pluralize } from '../../basics/plural.ts';
+import { formatTruncatedList } from '../../basics/shortened.ts';
 import type { OpenTransactions } from '../../control/operations/transactions.ts';
 import type { TopicDescription } from '../../control/operations/topics.ts';
 import { encodeApiPath } from '../control-client.ts';
@@ -62,11 +63,9 @@ const MAX_LISTED_TRANSACTIONS = 3;
 function formatTransactionList(transactions: OpenTransactions['transactions']): string {
   if (transactions.length === 0) return 'an open transaction';
 
-  const names = transactions.slice(0, MAX_LISTED_TRANSACTIONS).map(formatTransaction);
-  const unlistedCount = transactions.length - names.length;
-  const unlistedNote = unlistedCount > 0 ? ` and ${unlistedCount} more` : '';
+  const names = formatTruncatedList(transactions.map(formatTransaction), MAX_LISTED_TRANSACTIONS);
   const noun = pluralize(transactions.length, 'transaction');
-  return `the open ${noun} of ${names.join(', ')}${unlistedNote}`;
+  return `the open ${noun} of ${names}`;
 }
 
 function formatTransaction({

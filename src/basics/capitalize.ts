@@ -1,0 +1,3 @@
+/** Puts the first letter of a text into upper case. */
+
+export const capitalize = (text: string): string => text.charAt(0).toUpperCase() + text.slice(1);
