@@ -7,6 +7,11 @@ export interface ApiError {
   readonly message: string | null;
 }
 
+export const createApiError = (error: ErrorCode, message: string | null): ApiError => ({
+  error,
+  message,
+});
+
 export const createInvalidRequestError = (message: string): ApiError => ({
   error: ErrorCode.INVALID_REQUEST,
   message,

@@ -363,8 +363,8 @@ function buildReplacementRecords(
   return validateConfigRecords(resource, requestedConfigs, records, context);
 }
 
-function buildConfigRecord(
-  { resourceType, resourceName }: Resource,
+export function buildConfigRecord(
+  { resourceType, resourceName }: Pick<Resource, 'resourceType' | 'resourceName'>,
   name: string,
   value: string | null,
 ): ConfigRecordDraft {

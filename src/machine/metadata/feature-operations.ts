@@ -17,6 +17,7 @@ import { sortLikeJavaHashMap } from '../../wire/java-hash.ts';
 import type { MetadataRecordDraft } from '../../wire/metadata-record.ts';
 import type { FeatureRange } from './broker-image.ts';
 import type { ApiError } from '../../wire/api-error.ts';
+import { buildConfigRecord } from './config-operations.ts';
 import type { ControllerResult, ControllerContext } from './decision.ts';
 import { KRAFT_VERSION, SUPPORTED_FEATURES } from './features.ts';
 import { ELR_VERSION, supportsControllerRegistration } from './record-versions.ts';
@@ -257,17 +258,22 @@ function buildClusterMinIsrRecords({
   brokerConfigs,
 }: ControllerContext): MetadataRecordDraft[] {
   const name = 'min.insync.replicas';
-  const buildConfigRecord = (resourceName: string, value: string | null): MetadataRecordDraft => ({
-    kind: 'ConfigRecord',
-    value: { resourceType: ConfigResourceType.BROKER, resourceName, name, value },
-  });
+  const resourceType = ConfigResourceType.BROKER;
 
   const hasClusterDefault = image.configsOf(ConfigResourceType.BROKER, '').has(name);
-  const records = hasClusterDefault ? [] : [buildConfigRecord('', String(brokerConfigs.int(name)))];
+  const records = hasClusterDefault
+    ? []
+    : [
+        buildConfigRecord(
+          { resourceType, resourceName: '' },
+          name,
+          String(brokerConfigs.int(name)),
+        ),
+      ];
   for (const { resource, configs } of image.listConfiguredResources()) {
     const isPerBrokerConfig = resource.type === ConfigResourceType.BROKER && resource.name !== '';
     if (isPerBrokerConfig && configs.has(name)) {
-      records.push(buildConfigRecord(resource.name, null));
+      records.push(buildConfigRecord({ resourceType, resourceName: resource.name }, name, null));
     }
   }
 

@@ -6,7 +6,7 @@
  */
 import type { Request } from '../../wire/message-types.ts';
 import { ErrorCode } from '../../wire/generated/errors.ts';
-import type { ApiError } from '../../wire/api-error.ts';
+import { type ApiError, createApiError } from '../../wire/api-error.ts';
 import type { StepwiseTask } from '../../basics/stepwise.ts';
 import type { ControllerContext } from './decision.ts';
 import { MUTATION_QUOTA_EXCEEDED_ERROR } from './operation-errors.ts';
@@ -20,8 +20,6 @@ import {
 import type { PartitionImage, TopicImage } from './topic-image.ts';
 
 export type NewPartitions = StepwiseTask<readonly PartitionImage[] | ApiError>;
-
-const toApiError = (error: ErrorCode, message: string): ApiError => ({ error, message });
 
 export function resolveReplicationFactor(
   { assignments, replicationFactor }: Request<'createTopics'>['topics'][number],
@@ -39,13 +37,13 @@ export function* createAutoPlacedPartitions(
   context: ControllerContext,
 ): NewPartitions {
   if (topic.replicationFactor < -1 || topic.replicationFactor === 0) {
-    return toApiError(
+    return createApiError(
       ErrorCode.INVALID_REPLICATION_FACTOR,
       'Replication factor must be larger than 0, or -1 to use the default value.',
     );
   }
   if (topic.numPartitions < -1 || topic.numPartitions === 0) {
-    return toApiError(
+    return createApiError(
       ErrorCode.INVALID_PARTITIONS,
       'Number of partitions was set to an invalid non-positive value.',
     );
@@ -57,7 +55,7 @@ export function* createAutoPlacedPartitions(
   const placerOrError = createReplicaPlacer(replicationFactor, context);
   if ('error' in placerOrError) {
     const message = `Unable to replicate the partition ${replicationFactor} time(s): ${placerOrError.message}`;
-    return toApiError(ErrorCode.INVALID_REPLICATION_FACTOR, message);
+    return createApiError(ErrorCode.INVALID_REPLICATION_FACTOR, message);
   }
 
   return yield* createPartitionsWithPlacer(placerOrError, 0, count, context);
@@ -75,7 +73,7 @@ function* createPartitionsWithPlacer(
     const partition = newPartition(firstIndex + i, replicas, context);
     if (partition === undefined) {
       const message = `Unable to replicate the partition ${replicas.length} time(s): All brokers are currently fenced or in controlled shutdown.`;
-      return toApiError(ErrorCode.INVALID_REPLICATION_FACTOR, message);
+      return createApiError(ErrorCode.INVALID_REPLICATION_FACTOR, message);
     }
 
     partitions.push(partition);
@@ -94,10 +92,13 @@ export function* createManuallyAssignedPartitions(
     `A manual partition assignment was specified, but ${subject} not set to -1.`;
 
   if (topic.replicationFactor !== -1) {
-    return toApiError(ErrorCode.INVALID_REQUEST, formatConflictMessage('replication factor was'));
+    return createApiError(
+      ErrorCode.INVALID_REQUEST,
+      formatConflictMessage('replication factor was'),
+    );
   }
   if (topic.numPartitions !== -1) {
-    return toApiError(ErrorCode.INVALID_REQUEST, formatConflictMessage('numPartitions was'));
+    return createApiError(ErrorCode.INVALID_REQUEST, formatConflictMessage('numPartitions was'));
   }
 
   const partitionsByIndex = new Map<number, PartitionImage>();
@@ -105,7 +106,7 @@ export function* createManuallyAssignedPartitions(
   for (const { partitionIndex, brokerIds } of topic.assignments) {
     if (partitionsByIndex.has(partitionIndex)) {
       const message = `Found multiple manual partition assignments for partition ${partitionIndex}`;
-      return toApiError(ErrorCode.INVALID_REPLICA_ASSIGNMENT, message);
+      return createApiError(ErrorCode.INVALID_REPLICA_ASSIGNMENT, message);
     }
 
     const partitionOrError = createManualPartition(
@@ -125,7 +126,7 @@ export function* createManuallyAssignedPartitions(
   for (let index = 0; index < partitionsByIndex.size; index++) {
     const partition = partitionsByIndex.get(index);
     if (partition === undefined) {
-      return toApiError(
+      return createApiError(
         ErrorCode.INVALID_REPLICA_ASSIGNMENT,
         'partitions should be a consecutive 0-based integer sequence',
       );
@@ -143,13 +144,13 @@ function createManualPartition(
   context: ControllerContext,
 ): PartitionImage | ApiError {
   const problem = findAssignmentProblem(brokerIds, replicationFactor, context);
-  if (problem !== null) return toApiError(ErrorCode.INVALID_REPLICA_ASSIGNMENT, problem);
+  if (problem !== null) return createApiError(ErrorCode.INVALID_REPLICA_ASSIGNMENT, problem);
 
   const partition = newPartition(index, brokerIds, context);
   if (partition !== undefined) return partition;
 
   const message = `All brokers specified in the manual partition assignment for partition ${index} are fenced or in controlled shutdown.`;
-  return toApiError(ErrorCode.INVALID_REPLICA_ASSIGNMENT, message);
+  return createApiError(ErrorCode.INVALID_REPLICA_ASSIGNMENT, message);
 }
 
 /**
@@ -194,14 +195,14 @@ export function* createAdditionalPartitions(
 ): NewPartitions {
   const existingCount = existingTopic.partitions.size;
   if (topic.count === existingCount) {
-    return toApiError(
+    return createApiError(
       ErrorCode.INVALID_PARTITIONS,
       `Topic already has ${existingCount} partition(s).`,
     );
   }
   if (topic.count < existingCount) {
     const message = `The topic ${topic.name} currently has ${existingCount} partition(s); ${topic.count} would not be an increase.`;
-    return toApiError(ErrorCode.INVALID_PARTITIONS, message);
+    return createApiError(ErrorCode.INVALID_PARTITIONS, message);
   }
 
   const additionalCount = topic.count - existingCount;
@@ -209,7 +210,7 @@ export function* createAdditionalPartitions(
     const message =
       `Attempted to add ${additionalCount} additional partition(s), but only ${topic.assignments.length} ` +
       'assignment(s) were specified.';
-    return toApiError(ErrorCode.INVALID_REPLICA_ASSIGNMENT, message);
+    return createApiError(ErrorCode.INVALID_REPLICA_ASSIGNMENT, message);
   }
   if (!context.mayChangePartitions(additionalCount)) return MUTATION_QUOTA_EXCEEDED_ERROR;
 

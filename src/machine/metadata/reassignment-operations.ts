@@ -7,7 +7,7 @@
 import type { Request, Response } from '../../wire/message-types.ts';
 import { ErrorCode } from '../../wire/generated/errors.ts';
 import type { MetadataRecordDraft } from '../../wire/metadata-record.ts';
-import type { ApiError } from '../../wire/api-error.ts';
+import { type ApiError, createApiError } from '../../wire/api-error.ts';
 import type { ControllerResult, ControllerContext } from './decision.ts';
 import { findAssignmentProblem } from './new-partitions.ts';
 import {
@@ -21,8 +21,6 @@ type ReassignmentReply = Omit<Response<'alterPartitionReassignments'>, 'throttle
 
 type PartitionReassignmentRequest =
   Request<'alterPartitionReassignments'>['topics'][number]['partitions'][number];
-
-const toApiError = (error: ErrorCode, message: string | null): ApiError => ({ error, message });
 
 /** Partitions are decided independently, and their records are appended together. */
 export function alterPartitionReassignments(
@@ -113,7 +111,7 @@ function cancelReassignment(
   context: ControllerContext,
 ): PartitionAssignment | ApiError {
   if (!isReassignmentInProgress(partition)) {
-    return toApiError(ErrorCode.NO_REASSIGNMENT_IN_PROGRESS, null);
+    return createApiError(ErrorCode.NO_REASSIGNMENT_IN_PROGRESS, null);
   }
 
   const isRetained = (broker: number): boolean => !partition.addingReplicas.includes(broker);
@@ -121,13 +119,13 @@ function cancelReassignment(
   const isr = partition.isr.filter(isRetained);
   if (isr.length === 0 && replicas.length === 0) {
     const message = 'Invalid replica assignment: addingReplicas contains all replicas.';
-    return toApiError(ErrorCode.INVALID_REPLICA_ASSIGNMENT, message);
+    return createApiError(ErrorCode.INVALID_REPLICA_ASSIGNMENT, message);
   }
 
   // If only the added replicas are in sync, dropping them can lose committed records.
   if (isr.length === 0 && !allowsUncleanElection(context, topic)) {
     const messagePrefix = `Unable to revert partition assignment for ${topic.name}:${partition.index}`;
-    return toApiError(
+    return createApiError(
       ErrorCode.INVALID_REPLICA_ASSIGNMENT,
       `${messagePrefix} because it would require an unclean leader election.`,
     );
@@ -144,12 +142,12 @@ function startReassignment(
   context: ControllerContext,
 ): PartitionAssignment | ApiError {
   const problem = findAssignmentProblem(targetReplicas, undefined, context);
-  if (problem !== null) return toApiError(ErrorCode.INVALID_REPLICA_ASSIGNMENT, problem);
+  if (problem !== null) return createApiError(ErrorCode.INVALID_REPLICA_ASSIGNMENT, problem);
 
   const replicationFactor = computeTargetReplicationFactor(partition);
   if (!canChangeReplicationFactor && replicationFactor !== targetReplicas.length) {
     const message = `The replication factor is changed from ${replicationFactor} to ${targetReplicas.length}`;
-    return toApiError(ErrorCode.INVALID_REPLICATION_FACTOR, message);
+    return createApiError(ErrorCode.INVALID_REPLICATION_FACTOR, message);
   }
 
   const replicasToRemove = sortBrokerIds(

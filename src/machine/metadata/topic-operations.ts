@@ -5,7 +5,7 @@ import type { MetadataRecordDraft } from '../../wire/metadata-record.ts';
 import { ZERO_UUID } from '../../wire/uuid.ts';
 import { validateNewTopicConfigs } from './config-operations.ts';
 import { buildConfigLayers } from '../../config/sources.ts';
-import type { ApiError } from '../../wire/api-error.ts';
+import { type ApiError, createInvalidRequestError } from '../../wire/api-error.ts';
 import type { ControllerResult, ControllerContext } from './decision.ts';
 import {
   createAdditionalPartitions,
@@ -257,10 +257,6 @@ export function* deleteTopics(
   const addResult = (name: string | null, topicId: string, { error, message }: ApiError): void => {
     results.push({ name, topicId, errorCode: error, errorMessage: message });
   };
-  const buildInvalidRequestError = (message: string): ApiError => ({
-    error: ErrorCode.INVALID_REQUEST,
-    message,
-  });
 
   const names: string[] = [...request.topicNames];
   const ids: string[] = [];
@@ -269,7 +265,7 @@ export function* deleteTopics(
       addResult(
         null,
         ZERO_UUID,
-        buildInvalidRequestError('Neither topic name nor id were specified.'),
+        createInvalidRequestError('Neither topic name nor id were specified.'),
       );
     } else if (name === null) {
       ids.push(topicId);
@@ -279,7 +275,7 @@ export function* deleteTopics(
       addResult(
         name,
         topicId,
-        buildInvalidRequestError('You may not specify both topic name and topic id.'),
+        createInvalidRequestError('You may not specify both topic name and topic id.'),
       );
     }
   }
@@ -287,10 +283,10 @@ export function* deleteTopics(
   const duplicateNames = findDuplicates(names);
   const duplicateIds = findDuplicates(ids);
   for (const name of duplicateNames) {
-    addResult(name, ZERO_UUID, buildInvalidRequestError('Duplicate topic name.'));
+    addResult(name, ZERO_UUID, createInvalidRequestError('Duplicate topic name.'));
   }
   for (const id of duplicateIds) {
-    addResult(null, id, buildInvalidRequestError('Duplicate topic id.'));
+    addResult(null, id, createInvalidRequestError('Duplicate topic id.'));
   }
 
   const topicsToDelete = new Map<string, TopicImage>();
@@ -312,7 +308,7 @@ export function* deleteTopics(
       addResult(
         name,
         topic.id,
-        buildInvalidRequestError(
+        createInvalidRequestError(
           'The provided topic name maps to an ID that was already supplied.',
         ),
       );
