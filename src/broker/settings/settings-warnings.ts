@@ -3,6 +3,7 @@
  * are hidden.
  */
 import { getOrAdd } from '../../basics/map-entries.ts';
+import { pluralize } from '../../basics/plural.ts';
 import { resolveListenerProtocols } from '../../config/listener-protocols.ts';
 import type { ConfigFact } from '../../wire/generated/configs.ts';
 import { findClosestName } from '../../basics/nearest-name.ts';
@@ -73,11 +74,27 @@ export function findIneffectiveSecuritySettings(
   return warnings;
 }
 
+/** The words that follow the names of settings and their origin. */
+interface SettingProblem {
+  readonly singular: string;
+  readonly plural: string;
+}
+
+export const describeNoEffect = (suffix: string): SettingProblem => ({
+  singular: `has no effect${suffix}`,
+  plural: `have no effect${suffix}`,
+});
+
+export function describeReplacedValue(value: string, reason: string): SettingProblem {
+  const text = `counts as ${value}: ${reason}`;
+  return { singular: text, plural: text };
+}
+
 export class SettingsWarnings {
   readonly #warnings: string[] = [];
   readonly #groupsByOriginAndProblem = new Map<
     string,
-    { readonly origin: string; readonly problem: string; readonly names: Set<string> }
+    { readonly origin: string; readonly problem: SettingProblem; readonly names: Set<string> }
   >();
   readonly #unknownNames = new Set<string>();
 
@@ -85,12 +102,8 @@ export class SettingsWarnings {
     this.#warnings.push(message);
   }
 
-  /**
-   * `problem` follows the names and their origin. Its first word, `is` or `has`, becomes plural for
-   * several names.
-   */
-  addForSetting(name: string, origin: string, problem: string): void {
-    const key = `${origin}\n${problem}`;
+  addForSetting(name: string, origin: string, problem: SettingProblem): void {
+    const key = `${origin}\n${problem.singular}`;
     const group = getOrAdd(this.#groupsByOriginAndProblem, key, () => ({
       origin,
       problem,
@@ -114,8 +127,7 @@ export class SettingsWarnings {
   ): string[] {
     const messages = [...this.#warnings];
     for (const { origin, problem, names } of this.#groupsByOriginAndProblem.values()) {
-      const problemText =
-        names.size === 1 ? problem : problem.replace(/^is /, 'are ').replace(/^has /, 'have ');
+      const problemText = pluralize(names.size, problem.singular, problem.plural);
       messages.push(`${[...names].join(', ')} (${origin}) ${problemText}`);
     }
 

@@ -19,6 +19,8 @@ import {
   SettingsWarnings,
   redactSettingValue,
   findIneffectiveSecuritySettings,
+  describeNoEffect,
+  describeReplacedValue,
 } from './settings-warnings.ts';
 
 /**
@@ -352,7 +354,7 @@ function applySource(
       warningCollector.addForSetting(
         `${name}=${redactSettingValue(definition, text)}`,
         origin,
-        'has no effect yet',
+        describeNoEffect(' yet'),
       );
     }
 
@@ -370,7 +372,7 @@ function handleUnknownSetting(
 ): void {
   const replacement = explainRemovedConfig(name);
   if (replacement !== undefined) {
-    return warningCollector.addForSetting(name, origin, `has no effect: ${replacement}`);
+    return warningCollector.addForSetting(name, origin, describeNoEffect(`: ${replacement}`));
   }
   if (isLenient === true) return warningCollector.addUnknownSetting(originalName);
 
@@ -398,13 +400,13 @@ function applyLegacyValue(
   if (translation.text === undefined) explicitSettings.delete(name);
   else explicitSettings.set(name, translation.text);
 
-  const effectText =
+  const problem =
     translation.text === undefined
-      ? 'has no effect'
-      : `counts as ${redactSettingValue(definition, translation.text)}`;
+      ? describeNoEffect(`: ${translation.reason}`)
+      : describeReplacedValue(redactSettingValue(definition, translation.text), translation.reason);
   warningCollector.addForSetting(
     `${name}=${redactSettingValue(definition, text)}`,
     origin,
-    `${effectText}: ${translation.reason}`,
+    problem,
   );
 }

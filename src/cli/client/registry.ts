@@ -59,14 +59,15 @@ export function createRegistryFromFlags(
   );
 }
 
-/** `urlOrPort`: a URL, or a port of this machine. */
+/** `urlOrPort`: a URL, or a port of this machine. `addressName`: its name in errors. */
 export function createRegistryFromAddress(
   urlOrPort: string | undefined,
   ca: string | undefined,
   environment: Environment = {},
+  addressName?: string,
 ): SchemaRegistry | undefined {
   const address = /^\d+$/.test(urlOrPort ?? '') ? `http://localhost:${urlOrPort}` : urlOrPort;
-  return createRegistryFromConfig(parseRegistryConfig(address, ca, environment));
+  return createRegistryFromConfig(parseRegistryConfig(address, ca, environment, addressName));
 }
 
 /** The registry whose ids the records of another cluster contain. */

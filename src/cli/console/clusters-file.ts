@@ -210,7 +210,12 @@ function createNamedCluster(
 
   const client = createKafkaClient(config);
   const registry = withSettingLocation('schema.registry.url', () =>
-    createSectionRegistry(getSetting('schema.registry.url'), getSetting('schema.registry.ca')),
+    createRegistryFromAddress(
+      getSetting('schema.registry.url'),
+      getSetting('schema.registry.ca'),
+      {},
+      'schema.registry.url',
+    ),
   );
   return {
     name,
@@ -218,21 +223,6 @@ function createNamedCluster(
     client,
     registry: registry ?? createLazyClusterRegistry(client),
   };
-}
-
-function createSectionRegistry(
-  url: string | undefined,
-  ca: string | undefined,
-): SchemaRegistry | undefined {
-  try {
-    return createRegistryFromAddress(url, ca);
-  } catch (error) {
-    throw new SettingsError(
-      getErrorMessage(error)
-        .replace('--schema-registry-ca', 'schema.registry.ca')
-        .replace('--schema-registry', 'schema.registry.url'),
-    );
-  }
 }
 
 function parseColour({ settings }: Section, file: string): string | undefined {

@@ -12,8 +12,11 @@ const lookUpErrorText = (textByErrorCode: ReadonlyMap<number, string>, errorCode
 export const getJavaErrorMessage = (errorCode: number, errorMessage?: string | null): string =>
   errorMessage || lookUpErrorText(ERROR_TEXTS, errorCode);
 
+export const getJavaExceptionName = (errorCode: number): string =>
+  lookUpErrorText(JAVA_EXCEPTIONS, errorCode);
+
 export const formatJavaError = (errorCode: number, errorMessage?: string | null): string =>
-  `${lookUpErrorText(JAVA_EXCEPTIONS, errorCode)}: ${getJavaErrorMessage(errorCode, errorMessage)}`;
+  `${getJavaExceptionName(errorCode)}: ${getJavaErrorMessage(errorCode, errorMessage)}`;
 
 /** Formats an error of one item in a list of changes. */
 export function formatJavaReason(error: unknown): string {

@@ -1,7 +1,7 @@
 /** `kafka-log-dirs`: Apache Kafka's LogDirsCommand. */
 import { toPartitionKey } from '../../client/partition-offsets.ts';
 import { ErrorCode } from '../../wire/generated/errors.ts';
-import { formatJavaError } from './java-errors.ts';
+import { getJavaExceptionName } from './java-errors.ts';
 import type { KafkaTool } from './tool.ts';
 
 const parseCommaList = (text = ''): readonly string[] =>
@@ -39,8 +39,7 @@ export const KAFKA_LOG_DIRS: KafkaTool = {
                 isFuture: isFutureKey,
               })),
             ),
-          error:
-            errorCode === ErrorCode.NONE ? null : formatJavaError(errorCode).replace(/:.*/, ''),
+          error: errorCode === ErrorCode.NONE ? null : getJavaExceptionName(errorCode),
           logDir,
         }));
         return { broker, logDirs };

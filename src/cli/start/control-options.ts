@@ -96,8 +96,9 @@ export const parseRegistryConfig = (
   address: string | undefined,
   ca: string | undefined,
   environment: Environment,
+  addressName?: string,
 ): RegistryConfig => ({
-  schemaRegistry: parseExternalRegistryUrl(address, environment),
+  schemaRegistry: parseExternalRegistryUrl(address, environment, addressName),
   schemaRegistryCa: ca ?? (environment[REGISTRY_CA_VARIABLE] || undefined),
 });
 
@@ -105,17 +106,19 @@ export const parseRegistryConfig = (
 const readRegistrySetting = (
   flagValue: string | undefined,
   environment: Environment,
+  flagName = '--schema-registry',
 ): readonly [name: string, value: string] =>
   flagValue === undefined
     ? [REGISTRY_VARIABLE, environment[REGISTRY_VARIABLE] ?? '']
-    : ['--schema-registry', flagValue];
+    : [flagName, flagValue];
 
 /** A URL stands for another registry. Errors do not show it, because it may contain a password. */
 function parseExternalRegistryUrl(
   flagValue: string | undefined,
   environment: Environment,
+  flagName: string | undefined,
 ): string | undefined {
-  const [name, address] = readRegistrySetting(flagValue, environment);
+  const [name, address] = readRegistrySetting(flagValue, environment, flagName);
   if (address === '' || /^\d+$/.test(address)) return undefined;
   if (isRegistryAddress(address)) return address;
   throw new SettingsError(

@@ -137,9 +137,8 @@ export class ShareCoordinator extends BaseSharePersister {
 
     if (!hostResult.ok) {
       const error = toCoordinatorError(hostResult.error);
-      const action = operation.rpcName.replace('state', 'share group state');
       const reason = MESSAGE_BY_ERROR_CODE.get(error) ?? DEFAULT_ERROR_MESSAGE;
-      const errorMessage = `Unable to ${action}: ${reason}`;
+      const errorMessage = `Unable to ${operation.action}: ${reason}`;
       return operation.toPartitionResponse(
         { partition, errorCode: error, errorMessage },
         undefined,

@@ -45,6 +45,8 @@ export interface PartitionRequest {
 export interface ShareStateOperation<P extends PartitionRequest, R extends PartitionResponse> {
   /** Apache Kafka's name for the operation, as in the messages of its clients. */
   readonly rpcName: string;
+  /** What the coordinator reports that it is unable to do. */
+  readonly action: string;
   toMachineInput(key: SharePartitionKey, partitionRequest: P): ShareInput;
   /** `reply` is undefined after an error. */
   toPartitionResponse(commonFields: PartitionResponse, reply: ShareReply | undefined): R;
@@ -67,6 +69,7 @@ type OperationOf<N extends ShareStateApi> = ShareStateOperation<
 
 const INITIALIZE: OperationOf<'initializeShareGroupState'> = {
   rpcName: 'initialize state',
+  action: 'initialize share group state',
   toMachineInput: (key, { stateEpoch, startOffset }) => ({
     kind: 'initialize',
     key,
@@ -79,6 +82,7 @@ const INITIALIZE: OperationOf<'initializeShareGroupState'> = {
 
 const READ: OperationOf<'readShareGroupState'> = {
   rpcName: 'read state',
+  action: 'read share group state',
   toMachineInput: (key, { leaderEpoch }) => ({ kind: 'read', key, leaderEpoch }),
   toPartitionResponse: (commonFields, reply) => {
     if (reply?.kind !== 'read') {
@@ -101,6 +105,7 @@ const READ: OperationOf<'readShareGroupState'> = {
 
 const WRITE: OperationOf<'writeShareGroupState'> = {
   rpcName: 'write state',
+  action: 'write share group state',
   toMachineInput: (
     key,
     { stateEpoch, leaderEpoch, startOffset, deliveryCompleteCount = -1, stateBatches },
@@ -119,6 +124,7 @@ const WRITE: OperationOf<'writeShareGroupState'> = {
 
 const DELETE: OperationOf<'deleteShareGroupState'> = {
   rpcName: 'delete state',
+  action: 'delete share group state',
   toMachineInput: (key) => ({ kind: 'delete', key }),
   toPartitionResponse: (commonFields) => commonFields,
   send: (peer, request) => peer.request('deleteShareGroupState', request),
@@ -126,6 +132,7 @@ const DELETE: OperationOf<'deleteShareGroupState'> = {
 
 const READ_SUMMARY: OperationOf<'readShareGroupStateSummary'> = {
   rpcName: 'read state summary',
+  action: 'read share group state summary',
   toMachineInput: (key) => ({ kind: 'readSummary', key }),
   toPartitionResponse: (commonFields, reply) => {
     if (reply?.kind !== 'readSummary') {
