@@ -22,34 +22,34 @@ export const MISTAKES: Readonly<Record<string, Mistake>> = {
   },
   'empty-voter-votes-at-once': {
     workload: 'quorum',
-    changes: [['machine/quorum/empty-voter.js', 'q.log.endOffset === 0', 'false']],
+    changes: [['machine/quorum/empty-voter.js', 'quorum.log.endOffset === 0', 'false']],
   },
   'empty-voters-elect-each-other': {
     workload: 'quorum',
-    changes: [['machine/quorum/election.js', '!awaitOtherVoters(q)', 'true']],
+    changes: [['machine/quorum/election.js', '!awaitOtherVoters(quorum)', 'true']],
   },
   'leader-with-hanging-sync-stays': {
     workload: 'records',
-    changes: [['machine/quorum/step.js', 'isOnlyVoter(q) ? Infinity', 'true ? Infinity']],
+    changes: [['machine/quorum/step.js', 'stalledAtMs = isOnlyVoter(quorum)', 'stalledAtMs = true']],
   },
   'stalled-broker-sends-heartbeats': {
     workload: 'records',
-    changes: [['host/metadata/broker-lifecycle.js', 'this.#o.isStalled?.() === true', 'false']],
+    changes: [['host/metadata/broker-lifecycle.js', 'this.#options.isStalled?.() === true', 'false']],
   },
   'each-connection-looks-up-its-name': {
     workload: 'records',
     onlyFault: 'name fails slowly',
-    changes: [['client/connections/channel.js', 'addressesOfHost(network, clock, address.host)', 'Promise.resolve()']],
+    changes: [['client/connections/channel.js', 'resolveHostAddresses(network, clock, address.host)', 'Promise.resolve()']],
   },
   'stop-leaves-topic-id-unsynced': {
     workload: 'records',
     onlyFault: 'clean stop, then a power cut',
-    changes: [['log/new-folders.js', 'const topicId = this.#syncFile(', 'const topicId = String(']],
+    changes: [['log/lazy-partition-folders.js', 'topicIdSync = this.#syncFile(', 'topicIdSync = String(']],
   },
   'stop-leaves-empty-replica-unsynced': {
     workload: 'records',
     onlyFault: 'clean stop, then a power cut',
-    changes: [['log/new-folders.js', 'isOnlyBroker ? undefined', 'true ? undefined']],
+    changes: [['log/lazy-partition-folders.js', 'isOnlyBroker ? undefined', 'true ? undefined']],
   },
   'snapshot-forgets-unanswered-batches': {
     workload: 'pipelines',
@@ -57,11 +57,11 @@ export const MISTAKES: Readonly<Record<string, Mistake>> = {
   },
   'waiting-requests-leave-with-producer': {
     workload: 'pipelines',
-    changes: [['server/connection.js', 'frames > 0 || isProduce(this.#next)', 'false']],
+    changes: [['server/connection.js', 'remainingFrames > 0 || isProduce(this.#nextRequest)', 'false']],
   },
   'half-close-drops-responses': {
     workload: 'pipelines',
-    changes: [['server/connection.js', '(this.#peerSlow || isProduce(this.#inFlight[0]))', 'false']],
+    changes: [['server/connection.js', '(this.#isPeerSlow || isProduce(this.#inFlightRequests[0]))', 'false']],
   },
   'successor-inherits-cleaner-offset': {
     workload: 'topics',
@@ -76,39 +76,39 @@ export const MISTAKES: Readonly<Record<string, Mistake>> = {
   },
   'successor-counts-as-lost': {
     workload: 'topics',
-    changes: [['log/checkpoints.js', 'this.listed.has(log)', 'false']],
+    changes: [['log/checkpoints.js', 'this.#checkpointedLogs.has(log)', 'false']],
   },
   'successor-inherits-group-offsets': {
     workload: 'topics',
     changes: [
-      ['machine/group/group-machine.js', 'removeOffsetsOfDeleted(turn);', ''],
-      ['machine/group/offsets.js', 'isOfOtherTopic(offset, id)', 'isOfOtherTopic(offset, topicId)'],
+      ['machine/group/group-machine.js', 'removeOffsetsOfDeletedTopics(context);', ''],
+      ['machine/group/offsets.js', 'isTopicIdMismatch(offset, id)', 'isTopicIdMismatch(offset, topicId)'],
     ],
   },
   'fetch-sessions-hold-deleted-topics': {
     workload: 'topics',
-    changes: [['partition/fetch-sessions.js', 'this.#search !== undefined', 'true']],
+    changes: [['partition/fetch-sessions.js', 'this.#evictionTimer !== undefined', 'true']],
   },
   'deletion-removes-name-of-successor': {
     workload: 'topics',
     changes: [
       [
         'partition/partitions.js',
-        'const deleted = changes.flatMap(',
-        "changes = changes.filter((one) => one.kind === 'topicDeleted' || !this.#showNow(one)); const deleted = changes.flatMap(",
+        'const deletedPartitions = changes',
+        "changes = changes.filter((change) => change.kind === 'topicDeleted' || !this.#publishPreparedPartitions(change)); const deletedPartitions = changes",
       ],
     ],
   },
   'any-topic-takes-restored-logs': {
     workload: 'laboratory',
     changes: [
-      ['lab/snapshots/restore.js', 'partitions.received, topicId,', 'partitions.received, topic,'],
-      ['partition/partitions.js', 'this.received.get(change.topic.id)', 'this.received.get(change.topic.name)'],
+      ['lab/snapshots/restore.js', 'restoredLogsByTopicId, topicId,', 'restoredLogsByTopicId, topic,'],
+      ['partition/partitions.js', 'restoredLogsByTopicId.get(change.topic.id)', 'restoredLogsByTopicId.get(change.topic.name)'],
     ],
   },
   'reset-overtakes-begun-requests': {
     workload: 'laboratory',
-    changes: [['lab/snapshots/holding.js', 'partitions.unfinished.size > 0', 'false']],
+    changes: [['lab/snapshots/holding.js', 'partitions.pendingWork.size > 0', 'false']],
   },
   'snapshot-sees-deleted-partitions': {
     workload: 'laboratory',
