@@ -12,7 +12,7 @@ function of(...baseOffsets: number[]): LogSegments {
 
 const bases = (segments: readonly Segment[]): number[] => segments.map(({ baseOffset }) => baseOffset);
 
-describe('Segments', () => {
+describe('LogSegments', () => {
   it('are in the order of their base offsets', () => {
     const segments = of(20, 0, 10);
     expect(bases(segments.values())).to.deep.equal([0, 10, 20]);
