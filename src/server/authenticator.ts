@@ -17,7 +17,7 @@ import {
   type ServedApis,
   getServedApi,
 } from '../wire/header.ts';
-import { ProtocolViolation } from '../wire/protocol-violation.ts';
+import { MissingLogin, ProtocolViolation } from '../wire/protocol-violation.ts';
 import { Reader } from '../wire/reader.ts';
 import type { ResponseChunks, Dispatch, MutableConnection } from './dispatch.ts';
 
@@ -77,7 +77,7 @@ export class Authenticator {
     const { name, api } = header.servedApi;
     if (name === 'saslHandshake') return this.#dispatchSaslRequest(header);
     if (name !== 'apiVersions') {
-      throw new ProtocolViolation(
+      throw new MissingLogin(
         `${api.name} arrived before SaslHandshake; does the client's security.protocol match the listener?`,
       );
     }

@@ -29,7 +29,12 @@ import {
   parseRequestHeader,
   type ServedApis,
 } from '../wire/header.ts';
-import { ImpossibleSize, ProtocolViolation, UnreportedError } from '../wire/protocol-violation.ts';
+import {
+  ImpossibleSize,
+  MissingLogin,
+  ProtocolViolation,
+  UnreportedError,
+} from '../wire/protocol-violation.ts';
 import { MIN_SHARED_VIEW_BYTES, releaseBuffer } from '../wire/recycled-memory.ts';
 import type { Principal, Requester } from '../wire/requester.ts';
 import type { SecurityProtocol } from '../wire/security-protocol.ts';
@@ -680,8 +685,9 @@ export class ClientConnection implements SessionClient {
     request.state = 'done';
     request.responseChunks = responseChunks;
     const errorResponse = responseChunks && failedResponseOf(responseChunks);
-    if (errorResponse !== undefined)
+    if (errorResponse !== undefined) {
       this.#reportErrorResponse(request.header, errorResponse, false);
+    }
 
     // Clients expect responses in the order of their requests, so a finished request waits for all
     // earlier ones.
@@ -831,7 +837,8 @@ export class ClientConnection implements SessionClient {
         : undefined;
     if (peer !== undefined) return this.#reportRejection('protocol', `it looks like ${peer}`);
     if (this.authentication !== undefined) {
-      return this.#reportRejection('login', getErrorMessage(error));
+      const closeReason = error instanceof MissingLogin ? 'noLogin' : 'login';
+      return this.#reportRejection(closeReason, getErrorMessage(error));
     }
 
     const isTooLarge = error instanceof ImpossibleSize && error.sizeInBytes > 0;

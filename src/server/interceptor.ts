@@ -7,8 +7,18 @@ import type { Dispatch } from '../api/dispatching.ts';
 import type { ParsedRequestHeader } from '../wire/header.ts';
 import type { Requester } from '../wire/requester.ts';
 
-/** Why the broker closed a connection. `request`: the request was unreadable or unsupported. */
-export type ConnectionCloseReason = 'login' | 'tls' | 'protocol' | 'size' | 'request' | 'limit';
+/**
+ * Why the broker closed a connection. `noLogin`: the client sent a request instead of logging in.
+ * `request`: the request was unreadable or unsupported.
+ */
+export type ConnectionCloseReason =
+  | 'login'
+  | 'noLogin'
+  | 'tls'
+  | 'protocol'
+  | 'size'
+  | 'request'
+  | 'limit';
 
 /** What is known of a client. A connection that fails early has only an address. */
 export interface Peer extends Partial<ConnectionInfo> {

@@ -38,3 +38,6 @@ export class UnreportedError extends ProtocolViolation {
     this.response = response;
   }
 }
+
+/** A client of a listener with SASL has sent a request instead of logging in. */
+export class MissingLogin extends ProtocolViolation {}

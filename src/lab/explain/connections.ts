@@ -16,7 +16,9 @@ type Advice = Pick<Cause, 'cause' | 'remedy'>;
 const PROTOCOL_MISMATCH_REMEDY =
   "Set the client's security.protocol to that of the listener, or connect to another listener";
 
-const ADVICE_BY_CLOSE_REASON: { readonly [R in ConnectionCloseReason]: Advice } = {
+const ADVICE_BY_CLOSE_REASON: {
+  readonly [R in Exclude<ConnectionCloseReason, 'noLogin'>]: Advice;
+} = {
   login: {
     cause: 'A client fails to log in',
     remedy: 'Check its user name, password, sasl.mechanism and security.protocol',
@@ -46,9 +48,9 @@ const ADVICE_BY_CLOSE_REASON: { readonly [R in ConnectionCloseReason]: Advice } 
 
 export function getRefusedConnectionAdvice(
   closeReason: ConnectionCloseReason,
-  { reason = '', listenerName }: ClientError,
+  { listenerName }: ClientError,
 ): Advice {
-  if (!reason.includes('before SaslHandshake')) return ADVICE_BY_CLOSE_REASON[closeReason];
+  if (closeReason !== 'noLogin') return ADVICE_BY_CLOSE_REASON[closeReason];
   return {
     cause: `A client does not log in, although the listener ${listenerName} requires SASL`,
     remedy:
