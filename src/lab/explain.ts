@@ -7,12 +7,7 @@ import { createInProcessClient } from './own-broker.ts';
 import type { BrokerServices } from '../api/context.ts';
 import { Refusal } from '../wire/refusal.ts';
 import { OFFSETS_TOPIC, TRANSACTION_TOPIC } from '../wire/topic-name.ts';
-import {
-  EVIDENCE_LEVELS,
-  buildExplanation,
-  type Explanation,
-  extractSummary,
-} from '../inspect/explain/cause.ts';
+import { EVIDENCE_LEVELS, buildExplanation, type Explanation } from '../inspect/explain/cause.ts';
 import { sumClearedOffsets, getLastClearTimeMs } from './clearing/lagging-consumers.ts';
 import { findThrottlingCauses, findClientErrorCauses } from './explain/clients.ts';
 import { explainConsumersStartedAtEnd } from './explain/late-readers.ts';
@@ -161,14 +156,14 @@ export function mergeExplanations(explanations: readonly Explanation[]): Explana
     ({ checked: completedChecks, causes }) =>
       completedChecks === undefined && causes.some(({ basis }) => basis !== 'guess'),
   );
-  const openingText = explanations.map(extractSummary).find((text) => text !== '');
+  const summary = explanations.find((explanation) => explanation.summary !== undefined)?.summary;
 
   const bestExplanations = certainExplanations.length > 0 ? certainExplanations : explanations;
   const causes = bestExplanations.flatMap((explanation) => explanation.causes);
   const confirmedCauses = causes
     .filter(({ basis }) => basis !== 'guess')
     .toSorted((a, b) => EVIDENCE_LEVELS.indexOf(a.basis) - EVIDENCE_LEVELS.indexOf(b.basis));
-  if (certainExplanations.length > 0) return buildExplanation(confirmedCauses, {}, openingText);
+  if (certainExplanations.length > 0) return buildExplanation(confirmedCauses, {}, summary);
 
   const {
     doubt: uncertaintyNote,
@@ -178,6 +173,6 @@ export function mergeExplanations(explanations: readonly Explanation[]): Explana
   return buildExplanation(
     causes,
     { doubt: uncertaintyNote, checked: completedChecks, unseen: skippedChecks },
-    openingText,
+    summary,
   );
 }

@@ -3,8 +3,9 @@
  * find out.
  */
 import type { Kafka } from '../client/kafka.ts';
+import type { Cause } from '../inspect/explain/cause.ts';
 import { ERROR_NAMES } from '../wire/generated/errors.ts';
-import { formatDenialsSince } from './explain/denials.ts';
+import { explainDenialsSince } from './explain/denials.ts';
 import { explainReset } from './explain/reset.ts';
 import type { Fault, Frequency } from './faults/fault.ts';
 import { isOtherBroker } from './faults/fetches.ts';
@@ -73,7 +74,7 @@ export async function buildExternalClusterReport(
     kafka,
     clock: kafka.clock,
     explain: (question) => externalCluster.explain(question),
-    isReported: (cause) => recordedParts.reset.includes(cause),
+    isReported: () => false,
     isTopicUsed: () => true,
   };
 
@@ -111,13 +112,14 @@ async function collectReportParts(
   const listRaces = createRaceLister(runningBroker.worstCase?.races, sinceMs);
   const recorder = await laboratory.requests();
   const recordedRequests = recorder.list();
-  const requestSummary = await summarizeRecordedRequests(
+  const { resetCauses = [], ...requestSummary } = await summarizeRecordedRequests(
     laboratory,
     recordedRequests,
     sinceMs,
     clusterFaults,
   );
-  const recordedParts = { ...requestSummary, denials: formatDenialsSince(sinceMs, runningBroker) };
+  const denials = explainDenialsSince(sinceMs, runningBroker);
+  const recordedParts = { ...requestSummary, denials: denials.map(({ text }) => text) };
 
   const aclWarningParts = {
     gaps: runningBroker.profile
@@ -137,9 +139,7 @@ async function collectReportParts(
     clock: laboratory.machineClock,
     explain: (question) => laboratory.explain(question),
     isReported: (cause) =>
-      recordedParts.reset?.includes(cause) === true ||
-      recordedParts.denials.some((denial) => denial.startsWith(`${cause}. `)) ||
-      listRaces().some((race) => race.cause === cause),
+      [...resetCauses, ...denials, ...listRaces()].some((reported) => reported.cause === cause),
     isTopicUsed: (topic) => usedTopics.has(topic),
   };
 
@@ -158,7 +158,7 @@ async function summarizeRecordedRequests(
   recordedRequests: readonly RecordedRequest[],
   sinceMs: number,
   clusterFaults: readonly Fault[],
-): Promise<Partial<ReportParts>> {
+): Promise<Partial<ReportParts> & { readonly resetCauses?: readonly Cause[] }> {
   const { running: runningBroker, nodeId } = laboratory;
   const isDuringTest = ({ timeMs }: { readonly timeMs: number }): boolean => timeMs >= sinceMs;
   const requests = recordedRequests.filter(isDuringTest);
@@ -179,11 +179,12 @@ async function summarizeRecordedRequests(
       !ROUTINE_ERROR_NAMES.has(error) && annotations.errorSource !== 'race',
   );
   try {
-    const { text, recoveries } = await explainReset(runningBroker, recordedRequests);
+    const { text, causes, recoveries } = await explainReset(runningBroker, recordedRequests);
     const recoveryRequestIds = new Set(recoveries.map(({ id }) => id));
     return {
       faults,
       reset: text,
+      resetCauses: causes,
       errors: formatLastErrors(failedRequests.filter(({ id }) => !recoveryRequestIds.has(id))),
     };
   } catch (error) {

@@ -6,7 +6,7 @@ import { PassThrough } from 'node:stream';
 import { expect } from 'chai';
 import { Broker } from '../../src/library/broker.ts';
 import { CommandOutput } from '../../src/cli/client/output.ts';
-import { buildExplanation, formatExplanationParagraphs } from '../../src/inspect/explain/cause.ts';
+import { buildExplanation, buildSummary, formatExplanationParagraphs } from '../../src/inspect/explain/cause.ts';
 import { buildBatch } from '../../src/wire/record-batch-builder.ts';
 import { runCommand } from '../support/child-broker.ts';
 import { runClient } from '../support/client-command.ts';
@@ -48,14 +48,14 @@ describe('control characters are escaped', function () {
 
   it('in explanations', () => {
     const cause = { basis: 'seen', cause: TEXT, evidence: TEXT, remedy: TEXT } as const;
-    const explanation = buildExplanation([cause], { checked: [TEXT] }, `Group ${TEXT}`);
+    const explanation = buildExplanation([cause], { checked: [TEXT] }, buildSummary(`Group ${TEXT}`));
     expect(explanation.text).to.include(SHOWN).and.not.match(CONTROL);
     expect(formatExplanationParagraphs(explanation)).to.deep.equal([
       `Group ${SHOWN}.`,
       `${SHOWN}.\n  Seen: ${SHOWN}.\n  What to do: ${SHOWN}.`,
       `Checked:\n  - ${SHOWN}`,
     ]);
-    expect(formatExplanationParagraphs(buildExplanation([cause], {}, TEXT))).to.deep.equal([`${SHOWN}.`]);
+    expect(formatExplanationParagraphs(buildExplanation([cause], {}, buildSummary(TEXT)))).to.deep.equal([`${SHOWN}.`]);
   });
 
   it('in the error of a wait', async () => {
@@ -63,4 +63,15 @@ describe('control characters are escaped', function () {
     const message = await broker.waitFor({ group: TEXT, members: 1 }, { timeoutMs: 1 }).catch((error: Error) => error.message);
     expect(message).to.include('\\x9b').and.not.match(CONTROL);
   });
+});
+
+describe('an explanation from a release that sends no summary', () => {
+  const cause = { basis: 'seen', cause: TEXT, evidence: 'Evidence', remedy: 'Remedy' } as const;
+
+  for (const [state, sentence] of Object.entries({ healthy: TEXT, stalled: `Group ${TEXT}` }))
+    it(`has the same paragraphs for a ${state} group`, () => {
+      const explanation = buildExplanation([cause], {}, buildSummary(sentence));
+      const paragraphs = formatExplanationParagraphs({ ...explanation, summary: undefined });
+      expect(paragraphs).to.deep.equal(formatExplanationParagraphs(explanation));
+    });
 });

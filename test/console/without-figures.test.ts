@@ -1,5 +1,4 @@
 import { expect } from 'chai';
-import { stripLagAndRates } from '../../src/console/groups/without-figures.ts';
 import { type GroupObservation, describeProgress, type ObservedPartition } from '../../src/inspect/explain/progress.ts';
 
 describe('the progress of a group on its page', () => {
@@ -21,6 +20,6 @@ describe('the progress of a group on its page', () => {
         { progress, observedMs: watchedMs, commitRateByMember: paces } as GroupObservation,
         isStalled ? progress : [],
       );
-      expect(stripLagAndRates(sentence)).to.equal(shown);
+      expect(sentence.withoutFigures).to.equal(shown);
     });
 });

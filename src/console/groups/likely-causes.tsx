@@ -14,7 +14,6 @@ import { ErrorAlert } from '../parts/states.tsx';
 import { sanitizeLine, sanitizeText } from '../sanitize.ts';
 import { isExternalCluster, isReadOnly } from '../served-as.ts';
 import { usePolledResource } from '../polled-resource.ts';
-import { stripLagAndRates } from './without-figures.ts';
 
 /** Each explanation asks another cluster for the progress of the group several times. */
 const POLL_INTERVAL_MS = isExternalCluster ? 30_000 : 10_000;
@@ -41,10 +40,13 @@ export function LikelyCauses({ groupId }: { readonly groupId: string }): JSX.Ele
   );
   const [selectedAction, setSelectedAction] = useState<Action | undefined>();
 
-  const [topCause, ...otherCauses] = explanation?.causes ?? [];
-  const text =
-    sanitizeText(stripLagAndRates(explanation?.text ?? '')) ||
-    'No broker has an explanation at the moment.';
+  // The page of the group has a newer lag and newer rates than the summary.
+  const summary = explanation?.summary;
+  const [topCause, ...otherCauses] = (explanation?.causes ?? []).map((cause) =>
+    cause.cause === summary?.text ? { ...cause, cause: summary.withoutFigures } : cause,
+  );
+  const fullText = summary === undefined ? explanation?.text : `${summary.withoutFigures}.`;
+  const text = sanitizeText(fullText ?? '') || 'No broker has an explanation at the moment.';
 
   const renderExplanation = (): JSX.Element => {
     if (explanation === undefined) {
@@ -136,7 +138,7 @@ function CauseLine({
   return (
     <details>
       <summary>
-        <span>{toSentence(stripLagAndRates(cause))}</span>
+        <span>{toSentence(cause)}</span>
         {basis === 'guess' && <span class="tag dim">a guess</span>}
         {otherCauseCount > 0 && <span class="tag dim">{otherCauseCount} more</span>}
         {age}

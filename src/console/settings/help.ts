@@ -3,6 +3,9 @@
  * has only the type and the default, so this file has its purpose in Apache Kafka.
  */
 
+/**
+ * DescribeConfigs has no field that says whether a broker acts on a setting: only this text does.
+ */
 const NO_EFFECT_DOCUMENTATION_PATTERN = /^Type: .* does not act on it\.$/s;
 
 const buildQuotaWindowHelp = (prefix: string, activity: string) => ({

@@ -103,6 +103,15 @@ export const EXPLAIN_OPERATIONS = [
       text: Type.String({
         description: 'The whole explanation in one paragraph, the most likely cause first',
       }),
+      summary: Type.Optional(
+        Type.Object(
+          {
+            text: Type.String(),
+            withoutFigures: Type.String({ description: 'The same without the lag and the rates' }),
+          },
+          { description: 'The sentence before the causes, such as the progress of a group' },
+        ),
+      ),
       causes: Type.Array(Cause),
       doubt: Type.Optional(
         Type.String({ description: 'A sentence that says that no certain cause was found' }),

@@ -34,12 +34,34 @@ export interface Cause {
   readonly action?: Action | undefined;
 }
 
+/** A cause with what only the diagnosis needs. An explanation leaves that out. */
+export interface CandidateCause extends Cause {
+  /** Whether a consumer does not continue where it was, which a reset can also bring about. */
+  readonly isPositionLost?: boolean;
+}
+
+/** The progress of a group, or the state of something healthy. A sentence without a full stop. */
+export interface Summary {
+  readonly text: string;
+  /** The same without the lag and the rates, for a page that shows newer ones. */
+  readonly withoutFigures: string;
+}
+
+/** Joins the parts of a sentence. A part that is a string has neither lag nor rates. */
+export function buildSummary(...parts: readonly (Summary | string)[]): Summary {
+  const join = (form: keyof Summary): string =>
+    parts.map((part) => (typeof part === 'string' ? part : part[form])).join('');
+  return { text: join('text'), withoutFigures: join('withoutFigures') };
+}
+
 export interface Explanation {
   /**
    * The whole explanation in one paragraph. For a group it begins with its progress, and says no
    * more if it is healthy.
    */
   readonly text: string;
+  /** @internal The sentence before the causes, if the text has one. */
+  readonly summary?: Summary | undefined;
   readonly causes: readonly Cause[];
   /** A sentence that says that no certain cause was found. Absent if there is one. */
   readonly doubt?: string | undefined;
@@ -49,17 +71,13 @@ export interface Explanation {
   readonly unseen?: readonly string[] | undefined;
 }
 
-/**
- * The causes that can also be effects of a reset. The last two are followed by their partitions.
- */
+/** The causes that can also be effects of a reset. The whole sentence identifies a cause. */
 export const SYMPTOM_MESSAGES = {
   missingTopic: (topic: string): string => `There is no topic ${topic}`,
   emptyTopic: (topic: string): string => `${topic} is empty`,
   noMembers: (groupId: string): string => `No consumer is in the group ${groupId}`,
   rebalancing: (groupId: string): string =>
     `The group ${groupId} is rebalancing, and its members wait for partitions`,
-  startedAtEndPrefix: 'The consumer began at the end of',
-  lostOffsetPrefix: 'The group has committed an offset of',
 };
 
 /** The most certain one first. */
@@ -107,17 +125,23 @@ function keepFirstGuessOnly(causes: readonly Cause[]): readonly Cause[] {
  * something healthy.
  */
 export function buildExplanation(
-  causes: readonly Cause[],
+  candidates: readonly CandidateCause[],
   caveats: ExplanationCaveats = {},
-  summary = '',
+  summary?: Summary,
 ): Explanation {
+  const causes = candidates.map(({ isPositionLost: _dropped, ...cause }) => cause);
   const distinctCauses = causes.filter(
     (candidate, index) =>
-      candidate.cause !== summary &&
+      candidate.cause !== summary?.text &&
       causes.findIndex(({ cause }) => cause === candidate.cause) === index,
   );
-  if (distinctCauses.length === 0 && summary !== '') {
-    return { text: escapeControlCharacters(`${summary}.`), causes: causes.slice(0, 1), ...caveats };
+  if (distinctCauses.length === 0 && summary !== undefined) {
+    return {
+      text: escapeControlCharacters(`${summary.text}.`),
+      summary,
+      causes: causes.slice(0, 1),
+      ...caveats,
+    };
   }
 
   const topCauses = keepFirstGuessOnly(distinctCauses).slice(0, MAX_CAUSES);
@@ -128,31 +152,30 @@ export function buildExplanation(
   });
   const lists = buildCheckLists(caveats).map(([title, items]) => `${title}: ${items.join('; ')}.`);
 
-  const textParts = [summary && `${summary}.`, ...sentences, caveats.doubt, ...lists];
+  const textParts = [summary && `${summary.text}.`, ...sentences, caveats.doubt, ...lists];
   const text = escapeControlCharacters(textParts.filter(Boolean).join(' '));
-  return { text, causes: topCauses, ...caveats };
+  return { text, ...(summary && { summary }), causes: topCauses, ...caveats };
 }
 
-/** Returns the sentence before the causes, which only the text has, or an empty string. */
-export function extractSummary({
-  text,
-  causes,
-  doubt: uncertaintyNote,
-  checked: completedChecks,
-  unseen: skippedChecks,
-}: Explanation): string {
-  if (text === escapeControlCharacters(`${causes[0]?.cause}.`)) return text.slice(0, -1);
+/** Whether the explanation says no more than its summary, as that of a healthy group does. */
+export const hasOnlySummary = ({ summary, causes }: Explanation): boolean =>
+  summary !== undefined && causes.every(({ cause }) => cause === summary.text);
 
-  const caveats = { doubt: uncertaintyNote, checked: completedChecks, unseen: skippedChecks };
+/** The control interface of releases up to 1.1 sends the summary only as a part of the text. */
+function recoverLegacySummary({ text, causes, ...caveats }: Explanation): Summary | undefined {
+  const firstCause = causes[0]?.cause ?? '';
+  if (text === escapeControlCharacters(`${firstCause}.`)) return buildSummary(firstCause);
+
   const textAfterSummary = `. ${buildExplanation(causes, caveats).text}`;
-  return text.endsWith(textAfterSummary) ? text.slice(0, -textAfterSummary.length) : '';
+  if (!text.endsWith(textAfterSummary)) return undefined;
+  return buildSummary(text.slice(0, -textAfterSummary.length));
 }
 
 /** Returns the explanation in paragraphs of short lines. */
 export function formatExplanationParagraphs(explanation: Explanation): readonly string[] {
   const { text, causes, doubt: uncertaintyNote } = explanation;
-  const summary = extractSummary(explanation);
-  if (text === `${summary}.`) return [text];
+  const summary = explanation.summary ?? recoverLegacySummary(explanation);
+  if (hasOnlySummary({ ...explanation, summary })) return [text];
 
   const paragraphs = causes.map(({ basis, cause, evidence, possibilities = [], remedy }) =>
     [
@@ -170,7 +193,7 @@ export function formatExplanationParagraphs(explanation: Explanation): readonly 
   );
 
   const allParagraphs = [
-    summary && `${summary}.`,
+    summary === undefined ? '' : escapeControlCharacters(`${summary.text}.`),
     ...paragraphs,
     escapeControlCharacters(uncertaintyNote ?? ''),
     ...lists,

@@ -3,7 +3,7 @@ import type { GroupDescription } from '../../admin/group-kinds.ts';
 import type { Kafka } from '../../client/kafka.ts';
 import { DecodeError } from '../../wire/decode-error.ts';
 import { Refusal } from '../../wire/refusal.ts';
-import type { Cause } from './cause.ts';
+import type { Cause, Summary } from './cause.ts';
 
 export interface MemberFetchPosition {
   readonly clientId: string;
@@ -52,7 +52,7 @@ export interface BrokerDiagnostics {
 
 export interface DiagnosisFindings {
   /** Whether a group makes progress, and how fast. */
-  readonly summary?: string;
+  readonly summary?: Summary;
   /** Problems that were seen, the most important first. */
   readonly causes: readonly Cause[];
   /** A problem that was seen without its reason. */

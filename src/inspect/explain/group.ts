@@ -5,12 +5,11 @@
 import type { GroupDescription } from '../../admin/group-kinds.ts';
 import { findGroup, fetchGroupProgress } from '../../admin/groups.ts';
 import { type BlockedPartition, findBlockedPartitions } from '../../admin/transactions.ts';
-import { formatCountWithNoun } from '../../basics/plural.ts';
 import { sleep } from '../../basics/sleep.ts';
 import { toPartitionKey } from '../../client/partition-offsets.ts';
 import { correctLag } from '../messages/unread.ts';
 import { isManuallyAssigned, explainNoMembers, explainUnknownGroup } from './absence.ts';
-import { type Cause, formatSeconds } from './cause.ts';
+import { buildSummary, type Cause, formatSeconds } from './cause.ts';
 import { checkCoordinator, guessQuotaCauses } from './cluster.ts';
 import { explainDroppedRecords } from './delivery-limit.ts';
 import {
@@ -44,10 +43,10 @@ import { guessPoisonRecord } from './poison-record.ts';
 import {
   measureCommitAdvance,
   hasBacklog,
+  buildLagClause,
   describeHealthyGroup,
   hasLag,
   isFetchRepeated,
-  sumKnownLag,
   getNextUnreadOffset,
   type GroupObservation,
   measureCommitRates,
@@ -124,14 +123,17 @@ function addDroppedRecordCauses(
 ): DiagnosisFindings {
   const { causes, healthyState } = findings;
   if (droppedRecordCauses === undefined && healthyState !== undefined) {
-    const summary = `${healthyState.cause}; I cannot see whether records are dropped at the delivery limit`;
-    return { ...findings, summary, healthyState: { ...healthyState, cause: summary } };
+    const summary = buildSummary(
+      findings.summary ?? healthyState.cause,
+      '; I cannot see whether records are dropped at the delivery limit',
+    );
+    return { ...findings, summary, healthyState: { ...healthyState, cause: summary.text } };
   }
 
   if (droppedRecordCauses === undefined || droppedRecordCauses.length === 0) return findings;
   return {
     ...findings,
-    ...(healthyState && { summary: 'The group does not process all of its records' }),
+    ...(healthyState && { summary: buildSummary('The group does not process all of its records') }),
     causes: [...droppedRecordCauses, ...causes],
   };
 }
@@ -288,7 +290,7 @@ async function diagnoseActiveGroup(
       progress.some(hasBacklog),
       context,
     );
-    const summary = 'The group makes no progress';
+    const summary = buildSummary('The group makes no progress');
     if (group.state === 'NotReady' && missingTopicCauses.length > 0) {
       return { summary, causes: topicCauses };
     }
@@ -345,7 +347,7 @@ async function diagnoseActiveGroup(
 
   const summary =
     explainStartedAtEnd(observation).length > 0
-      ? 'The group has read nothing'
+      ? buildSummary('The group has read nothing')
       : describeProgress(observation, stalledPartitions);
   const [firstUnexplainedPartition] = unexplainedPartitions;
   if (firstUnexplainedPartition === undefined) {
@@ -418,15 +420,17 @@ async function diagnoseEmptyGroup(
     isStalled,
     context,
   );
-  const unreadRecordsText = formatCountWithNoun(sumKnownLag(progress), 'unread record');
   if (usesManualAssignment) {
-    const summary = `The group commits offsets without members, as a consumer with assign() does, and has ${unreadRecordsText}`;
+    const summary = buildSummary(
+      'The group commits offsets without members, as a consumer with assign() does',
+      buildLagClause(progress),
+    );
     return { summary, causes, healthyState: describeHealthyGroup(summary, observation) };
   }
 
   const hasConsumed = progress.some((entry) => entry.committedOffset > (entry.startOffset ?? 0));
   if (hasConsumed && !progress.some(hasLag) && group.type !== 'share') {
-    const summary = `${describeProgress(observation, [])}, and has no members`;
+    const summary = buildSummary(describeProgress(observation, []), ', and has no members');
     return {
       summary,
       causes,
@@ -440,8 +444,8 @@ async function diagnoseEmptyGroup(
     ({ committedOffset }) => committedOffset >= 0,
   );
   const topics = [...new Set(progress.map(({ topic }) => topic))];
-  const backlogText = stalledPartitions.length > 0 ? `, and has ${unreadRecordsText}` : '';
-  const summary = `The group makes no progress${backlogText}`;
+  const lagClause = stalledPartitions.length > 0 ? buildLagClause(progress) : '';
+  const summary = buildSummary('The group makes no progress', lagClause);
 
   const missingTopicCauses = await explainMissingTopicsOfFormerMembers(
     group.groupId,

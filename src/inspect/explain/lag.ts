@@ -4,7 +4,7 @@ import type { Kafka } from '../../client/kafka.ts';
 import { groupBy } from '../../basics/grouped-by.ts';
 import type { Progress } from '../../admin/groups.ts';
 import { listOffsetsAtTimestamp, toPartitionKey } from '../../client/partition-offsets.ts';
-import { type Cause, formatNameList, SYMPTOM_MESSAGES, formatOccurrenceCount } from './cause.ts';
+import { type CandidateCause, type Cause, formatNameList, formatOccurrenceCount } from './cause.ts';
 import type { GroupHistory } from './history.ts';
 import { formatRecordReference } from './poison-record.ts';
 import { buildOffsetResetAction, buildOffsetResetCommand } from './offset-actions.ts';
@@ -24,7 +24,10 @@ export const isOffsetOutOfRange = ({
   (committedOffset < (startOffset ?? 0) || committedOffset > (endOffset ?? Infinity));
 
 /** Finds committed offsets outside the logs of their partitions. */
-export function explainOutOfRangeOffsets({ group, progress }: GroupObservation): readonly Cause[] {
+export function explainOutOfRangeOffsets({
+  group,
+  progress,
+}: GroupObservation): readonly CandidateCause[] {
   const outOfRangePartitions = progress.filter(isOffsetOutOfRange);
   const [firstPartition] = outOfRangePartitions;
   if (firstPartition === undefined) return [];
@@ -39,7 +42,8 @@ export function explainOutOfRangeOffsets({ group, progress }: GroupObservation):
     {
       basis: 'seen',
       error: 'OFFSET_OUT_OF_RANGE',
-      cause: `${SYMPTOM_MESSAGES.lostOffsetPrefix} ${formatPartitionList(outOfRangePartitions)} that does not exist`,
+      isPositionLost: true,
+      cause: `The group has committed an offset of ${formatPartitionList(outOfRangePartitions)} that does not exist`,
       evidence: `It committed ${committedOffset}, and the partition has offsets ${startOffset} to ${endOffset}, so it is out of range. ${reason}`,
       remedy: `auto.offset.reset decides where the group continues: latest skips all remaining records, and none fails. To start at the beginning: ${buildOffsetResetCommand(group, topic)}`,
       action: buildOffsetResetAction(group, topic, progress),
@@ -160,13 +164,13 @@ export const isWaitingAtEnd = (
 
 export const STARTED_AT_END_ADVICE = {
   formatCause: (partitionList: string): string =>
-    `${SYMPTOM_MESSAGES.startedAtEndPrefix} ${partitionList}, and no records have arrived since`,
+    `The consumer began at the end of ${partitionList}, and no records have arrived since`,
   remedy:
     'Set auto.offset.reset=earliest, which applies only while the group has no committed offset',
 };
 
 /** A consumer that has got newer records works, and may want to begin at the end. */
-export function explainStartedAtEnd(observation: GroupObservation): readonly Cause[] {
+export function explainStartedAtEnd(observation: GroupObservation): readonly CandidateCause[] {
   const { group, progress, memberActivity } = observation;
   const nonEmptyPartitions = progress.filter(
     ({ startOffset, endOffset }) => startOffset !== endOffset,
@@ -181,6 +185,7 @@ export function explainStartedAtEnd(observation: GroupObservation): readonly Cau
   return [
     {
       basis: 'seen',
+      isPositionLost: true,
       cause: STARTED_AT_END_ADVICE.formatCause(formatPartitionList(nonEmptyPartitions)),
       evidence: `${clientId} asked for the latest offset, and waits at offset ${partition.endOffset}, although the partition already had ${recordsText}`,
       remedy: STARTED_AT_END_ADVICE.remedy,

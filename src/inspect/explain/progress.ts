@@ -9,7 +9,7 @@ import { formatCountWithNoun } from '../../basics/plural.ts';
 import type { Kafka } from '../../client/kafka.ts';
 import { listOffsetsAtTimestamp, toPartitionKey } from '../../client/partition-offsets.ts';
 import type { CorrectedProgress } from '../messages/unread.ts';
-import { type Cause, formatSeconds, formatNameList } from './cause.ts';
+import { buildSummary, type Cause, type Summary, formatSeconds, formatNameList } from './cause.ts';
 import type { GroupHistory } from './history.ts';
 import type { MemberActivity } from './diagnosis-context.ts';
 import { buildOffsetResetAction, buildOffsetResetCommand } from './offset-actions.ts';
@@ -181,11 +181,26 @@ function formatRecordRate(perSecond: number): string {
   return `${formatCountWithNoun(Math.round(perSecond), 'record')} a second`;
 }
 
+const describeLag = (progress: readonly Progress[]): Summary => ({
+  text: formatCountWithNoun(sumKnownLag(progress), 'unread record'),
+  withoutFigures: 'a lag',
+});
+
+export function buildLagClause(progress: readonly Progress[]): Summary {
+  const clause = buildSummary(', and has ', describeLag(progress));
+  return sumKnownLag(progress) === 0 ? { ...clause, withoutFigures: '' } : clause;
+}
+
+const buildRateClause = (opening: string, perSecond: number): Summary => ({
+  text: `${opening} about ${formatRecordRate(perSecond)}`,
+  withoutFigures: '',
+});
+
 /** The first sentence of each explanation of a group with members. */
 export function describeProgress(
   observation: GroupObservation,
   stalledPartitions: readonly ObservedPartition[],
-): string {
+): Summary {
   const { progress, observedMs, commitRateByMember } = observation;
   const toPerSecond = (offsets: number, ms = observedMs): number =>
     (offsets * 1000) / Math.max(ms, 1);
@@ -202,28 +217,40 @@ export function describeProgress(
     (endOffset ?? 0) - (initialProgress.endOffset ?? endOffset ?? 0);
   const writeRate = toPerSecond(sumBy(progress, countWrittenOffsets));
 
-  const unreadRecordsText = formatCountWithNoun(sumKnownLag(progress), 'unread record');
+  const readingClause: Summary = {
+    text: `The group reads about ${formatRecordRate(readRate)}`,
+    withoutFigures: 'The group reads records',
+  };
+
   // A broker that throttles a member says so at once, without an observation.
   if (observedMs < MIN_OBSERVATION_MS && progress.some(hasLag)) {
-    return `The group has ${unreadRecordsText}`;
+    return buildSummary('The group has ', describeLag(progress));
   }
   if (stalledPartitions.length > 0 && readRate === 0) {
-    return `The group made no progress in ${formatSeconds(observedMs)}, and has ${unreadRecordsText}`;
+    return buildSummary(
+      `The group made no progress in ${formatSeconds(observedMs)}`,
+      buildLagClause(progress),
+    );
   }
   if (stalledPartitions.length > 0) {
-    return `The group reads about ${formatRecordRate(readRate)}, but made no progress in ${formatPartitionList(stalledPartitions)}`;
+    return buildSummary(
+      readingClause,
+      `, but made no progress in ${formatPartitionList(stalledPartitions)}`,
+    );
   }
 
   if (progress.some(hasBacklog)) {
-    const producersText =
-      writeRate > 0 ? `; producers add about ${formatRecordRate(writeRate)}` : '';
-    return `The group reads about ${formatRecordRate(readRate)}, and has ${unreadRecordsText}${producersText}`;
+    const producersClause = writeRate > 0 ? buildRateClause('; producers add', writeRate) : '';
+    return buildSummary(readingClause, buildLagClause(progress), producersClause);
   }
   if (writeRate > 0) {
-    return `The group keeps up with its producers, at about ${formatRecordRate(writeRate)}`;
+    return buildSummary(
+      'The group keeps up with its producers',
+      buildRateClause(', at', writeRate),
+    );
   }
 
-  return describeCaughtUpGroup(observation);
+  return buildSummary(describeCaughtUpGroup(observation));
 }
 
 function describeCaughtUpGroup({ group, progress }: GroupObservation): string {
@@ -251,7 +278,10 @@ function describeCaughtUpGroup({ group, progress }: GroupObservation): string {
  * The only cause of a healthy group: its progress, and what a user who expects something else can
  * do.
  */
-export function describeHealthyGroup(cause: string, { group, progress }: GroupObservation): Cause {
+export function describeHealthyGroup(
+  { text: cause }: Summary,
+  { group, progress }: GroupObservation,
+): Cause {
   const examplePartition =
     progress.find(hasBacklog) ??
     progress.find(({ startOffset, endOffset }) => startOffset !== endOffset);

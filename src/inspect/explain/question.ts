@@ -3,7 +3,7 @@
  * with at most one guess.
  */
 import { Refusal } from '../../wire/refusal.ts';
-import { type Cause, buildExplanation, type Explanation } from './cause.ts';
+import { type Cause, buildExplanation, buildSummary, type Explanation } from './cause.ts';
 import { diagnoseGroup } from './group.ts';
 import type { DiagnosisFindings, DiagnosisContext } from './diagnosis-context.ts';
 import { diagnoseTopic } from './topic.ts';
@@ -115,7 +115,7 @@ export async function runDiagnosis(
 
   const revisedCauses = (await errorHistory?.reviseCauses(candidateCauses)) ?? candidateCauses;
   if (revisedCauses.length === 0 && healthyState !== undefined) {
-    return buildExplanation([healthyState], caveats, healthyState.cause);
+    return buildExplanation([healthyState], caveats, summary ?? buildSummary(healthyState.cause));
   }
   if (certainCauses.length > 0 || revisedCauses.some((cause) => !candidateCauses.includes(cause))) {
     return buildExplanation(revisedCauses, caveats, summary);

@@ -87,6 +87,7 @@ async function explainUncreatedTopic(
   const cause = explainMissingTopic(name, topics);
   const nameError = findTopicNameError(name);
   if (nameError !== null) {
+    // The error has Apache Kafka's wording, which may end with a full stop.
     const evidence = `Its name is not valid: ${nameError.replace(/\.$/, '')}`;
     return {
       basis: 'seen',

@@ -29,20 +29,30 @@ const ALLOW_IF_NO_ACL_SETTING = 'allow.everyone.if.no.acl.found';
 type DenialExplanation = Pick<Cause, 'cause' | 'evidence' | 'remedy' | 'action'>;
 
 /** The lines of the report, the latest first. */
-export function formatDenialsSince(
+export function explainDenialsSince(
   sinceMs: number,
   { clientErrors, services }: RunningBroker,
-): readonly string[] {
+): readonly DenialReport[] {
   return clientErrors.denials.flatMap((denial) =>
-    denial.timeMs < sinceMs ? [] : (formatDenial(denial, services) ?? []),
+    denial.timeMs < sinceMs ? [] : (buildDenialReport(denial, services) ?? []),
   );
 }
 
 /** Returns undefined if the client may not have noticed the denial. */
-export function formatDenial(
+export const formatDenial = (
   denial: AuthorizationDenial,
   services: BrokerServices,
-): string | undefined {
+): string | undefined => buildDenialReport(denial, services)?.text;
+
+interface DenialReport extends Pick<Cause, 'cause'> {
+  /** The cause with its evidence and remedy. */
+  readonly text: string;
+}
+
+function buildDenialReport(
+  denial: AuthorizationDenial,
+  services: BrokerServices,
+): DenialReport | undefined {
   const { apiName, operation, resourceType } = denial;
   // The registry also asks this for subjects that it only leaves out of a list.
   if (apiName === 'SchemaRegistry' && operation === DESCRIBE) return undefined;
@@ -53,7 +63,7 @@ export function formatDenial(
     services,
     apiName === 'FindCoordinator' ? coordinatorOperation : undefined,
   );
-  return `${cause}. ${evidence}. ${remedy}`;
+  return { cause, text: `${cause}. ${evidence}. ${remedy}` };
 }
 
 /**

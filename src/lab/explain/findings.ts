@@ -224,6 +224,7 @@ const findErrorPartition = (
 ) => services.partitions.find(topic, partition);
 
 function diagnoseMessageTooLarge(error: ClientError, runningBroker: RunningBroker): ErrorDiagnosis {
+  // A Produce response has no field for the size. The reason has it, in Apache Kafka's wording.
   const bytes = Number(/ is (\d+) bytes/.exec(error.reason ?? '')?.[1]);
   const limit = findErrorPartition(error, runningBroker)?.log.config.maxMessageBytes;
   if (limit === undefined || Number.isNaN(bytes)) return {};
@@ -235,6 +236,8 @@ function diagnoseMessageTooLarge(error: ClientError, runningBroker: RunningBroke
 }
 
 function diagnoseMissingKey(error: ClientError, runningBroker: RunningBroker): ErrorDiagnosis {
+  // Other invalid records get the same error code. Only Apache Kafka's wording in the response
+  // tells them apart.
   if (error.reason?.includes('without key') !== true) return {};
 
   const cleanupPolicy = findErrorPartition(error, runningBroker)?.log.config.cleanupPolicy;

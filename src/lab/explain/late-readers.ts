@@ -8,7 +8,7 @@ import { fetchTopics } from '../../client/metadata.ts';
 import { listOffsetsAtTimestamp, toPartitionKey } from '../../client/partition-offsets.ts';
 import { EARLIEST_TIMESTAMP, LATEST_TIMESTAMP } from '../../wire/list-offsets-timestamp.ts';
 import type { RecordedRequest } from '../requests/recorded-request.ts';
-import { type Cause, formatNameList } from '../../inspect/explain/cause.ts';
+import { type CandidateCause, formatNameList } from '../../inspect/explain/cause.ts';
 import { STARTED_AT_END_ADVICE } from '../../inspect/explain/lag.ts';
 
 interface FetchRequest {
@@ -44,7 +44,7 @@ export async function explainConsumersStartedAtEnd(
   topic: string,
   requests: readonly RecordedRequest[],
   kafka: Kafka,
-): Promise<readonly Cause[]> {
+): Promise<readonly CandidateCause[]> {
   const topicId = (await fetchTopics(kafka)).find(({ name }) => name === topic)?.topicId;
   const topicRequests = requests.filter(({ topics }) => topics.includes(topic));
   const latestOffsetLookups = collectLatestOffsetLookups(topicRequests, topic);
@@ -78,6 +78,7 @@ export async function explainConsumersStartedAtEnd(
   return [
     {
       basis: 'seen',
+      isPositionLost: true,
       cause: STARTED_AT_END_ADVICE.formatCause(formatNameList(partitionNames)),
       evidence: `${firstPosition.clientId} read from offset ${firstPosition.fetchOffset} on; the partition already had ${formatCountWithNoun(skippedCount, 'record')}`,
       remedy: STARTED_AT_END_ADVICE.remedy,

@@ -1,10 +1,5 @@
 /** Adds the races of `--worst-case` to an explanation. */
-import {
-  type Cause,
-  buildExplanation,
-  type Explanation,
-  extractSummary,
-} from '../../inspect/explain/cause.ts';
+import { type Cause, buildExplanation, type Explanation } from '../../inspect/explain/cause.ts';
 import type { Question } from '../../inspect/explain/question.ts';
 import type { RunningBroker } from '../broker-access.ts';
 import type { Race } from '../worst-case/races.ts';
@@ -38,7 +33,7 @@ export function withRaceCauses(
     return buildExplanation(
       [toRaceCause(likelyRace, basis), ...certainCauses],
       {},
-      extractSummary(explanation),
+      explanation.summary,
     );
   }
 
@@ -50,7 +45,7 @@ export function withRaceCauses(
   return buildExplanation(
     [...otherCauses, toRaceCause(possibleRace, 'guess')],
     { doubt: uncertaintyNote, checked: completedChecks, unseen: skippedChecks },
-    extractSummary(explanation),
+    explanation.summary,
   );
 }
 

@@ -6,6 +6,7 @@ import type { GroupDescription } from '../../admin/group-kinds.ts';
 import { findGroup } from '../../admin/groups.ts';
 import { pluralize } from '../../basics/plural.ts';
 import {
+  type CandidateCause,
   type Cause,
   buildExplanation,
   type Explanation,
@@ -227,7 +228,7 @@ export function explainTopicDeletedByReset(
  */
 export async function withEffectsOfReset(
   { group: groupId, topic }: Question,
-  causes: readonly Cause[],
+  causes: readonly CandidateCause[],
   runningBroker: RunningBroker,
 ): Promise<readonly Cause[]> {
   const impact = await assessResetImpact(runningBroker);
@@ -268,7 +269,7 @@ export async function withEffectsOfReset(
 function attributeCauseToReset(
   groupId: string,
   members: readonly Member[],
-  { cause, evidence }: Cause,
+  { cause, evidence, isPositionLost = false }: CandidateCause,
 ): Cause | undefined {
   const absentMembers = members.filter(({ hasRejoined }) => !hasRejoined);
   const membershipSymptoms = [
@@ -284,11 +285,7 @@ function attributeCauseToReset(
     };
   }
 
-  const isAboutPosition = [
-    SYMPTOM_MESSAGES.startedAtEndPrefix,
-    SYMPTOM_MESSAGES.lostOffsetPrefix,
-  ].some((prefix) => cause.startsWith(prefix));
-  if (members.length === 0 || !isAboutPosition) return undefined;
+  if (members.length === 0 || !isPositionLost) return undefined;
 
   return {
     basis: 'seen',

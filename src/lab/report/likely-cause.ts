@@ -6,7 +6,7 @@ import { listGroupSummaries } from '../../admin/groups.ts';
 import { getErrorMessage } from '../../basics/thrown.ts';
 import type { Kafka } from '../../client/kafka.ts';
 import { fetchTopics } from '../../client/metadata.ts';
-import type { Cause, Explanation } from '../../inspect/explain/cause.ts';
+import { type Cause, type Explanation, hasOnlySummary } from '../../inspect/explain/cause.ts';
 import type { Question } from '../../inspect/explain/question.ts';
 import type { Clock } from '../../world/clock.ts';
 import { withTimeoutFallback } from '../../world/pause.ts';
@@ -17,7 +17,7 @@ export interface Explainer {
   /** Real time. */
   readonly clock: Clock;
   explain(question: Question): Promise<Explanation>;
-  /** Whether another part of the report has this sentence. */
+  /** Whether another part of the report has this cause. */
   isReported(cause: string): boolean;
   /** Whether a request of the test has named the topic. */
   isTopicUsed(topic: string): boolean;
@@ -86,13 +86,11 @@ async function searchBestCause(
   return bestCauses;
 }
 
-function rankCause(
-  { basis, cause }: Cause,
-  { doubt, text }: Explanation,
-  isTopicUsed: boolean,
-): number {
-  const isHealthy = text === `${cause}.`;
-  if (basis !== 'seen' || (doubt === undefined && !isHealthy)) return CAUSE_RANKS[basis];
+function rankCause({ basis }: Cause, explanation: Explanation, isTopicUsed: boolean): number {
+  const isHealthy = hasOnlySummary(explanation);
+  if (basis !== 'seen' || (explanation.doubt === undefined && !isHealthy)) {
+    return CAUSE_RANKS[basis];
+  }
   return isTopicUsed ? CAUSE_RANKS.symptom : CAUSE_RANKS.unused;
 }
 

@@ -82,7 +82,12 @@ describe('the rates in a browser', function () {
   it('and the lag are not repeated by the cause above them, which is older', async () => {
     const { page } = await visit(browser, 'about:blank');
     const cause = 'The group reads about 3 records a second, and has 224 unread records; producers add about 6 records a second';
-    const json = { text: cause, causes: [{ basis: 'seen', cause, evidence: 'It commits', remedy: 'Run more consumers' }] };
+    const summary = { text: cause, withoutFigures: 'The group reads records, and has a lag' };
+    const json = {
+      text: cause,
+      summary,
+      causes: [{ basis: 'seen', cause, evidence: 'It commits', remedy: 'Run more consumers' }],
+    };
     await page.route('**/api/explain*', (route) => route.fulfill({ json }));
     await page.goto(`${broker.controlUrl}/groups/billing`);
     const line = page.getByRole('region', { name: 'Likely causes' }).getByText('The group');
