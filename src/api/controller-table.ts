@@ -121,5 +121,5 @@ export function withDelayedAdministration(
     if (handler === null || INTER_NODE_APIS.has(name)) return [name, handler];
     return [name, withDelay(handler)];
   });
-  return Object.fromEntries(delayedEntries) as unknown as HandlerTable;
+  return Object.fromEntries(delayedEntries) as HandlerTable;
 }

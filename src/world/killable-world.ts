@@ -102,8 +102,8 @@ export class KillableWorld implements GivenWorld {
         (value) => {
           if (finishAndCheckAlive()) resolve(value);
         },
-        (error: unknown) => {
-          if (finishAndCheckAlive()) reject(error as Error);
+        (error: Error) => {
+          if (finishAndCheckAlive()) reject(error);
         },
       );
     });

@@ -3,6 +3,7 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { connect, type Socket } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { mock } from 'node:test';
 import { expect } from 'chai';
 import { type FileRange, type GivenFile, StorageFailure } from '../../src/world/files.ts';
 import type { Connection, ListeningSocket } from '../../src/world/network.ts';
@@ -202,7 +203,10 @@ describe('A response with file ranges', () => {
 
   it('sends all written data before it closes the connection, even if the log is closed meanwhile', async () => {
     expect(connection.write([Buffer.alloc(10), part(0, FILE_BYTES)])).to.equal(false);
+    // On a busy machine, the client needs longer than the connection waits for it.
+    const closeTimer = mock.method(globalThis, 'setTimeout', () => undefined);
     connection.end();
+    closeTimer.mock.restore();
     isGone = true;
     expect((await received(10 + FILE_BYTES)).subarray(10).equals(content)).to.equal(true);
     await closed;

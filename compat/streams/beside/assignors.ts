@@ -75,7 +75,9 @@ class ChangingGroup {
     const group = { members: this.#members, subtopologies: this.#subtopologies, standbyReplicas: this.#standbyReplicas };
     const asked = {
       standbyReplicas: this.#standbyReplicas,
-      subtopologies: Object.fromEntries(this.#subtopologies),
+      subtopologies: Object.fromEntries(
+        [...this.#subtopologies].map(([id, { taskCount, isStateful }]) => [id, { tasks: taskCount, isStateful }]),
+      ),
       members: [...this.#members].map(([memberId, { processId, active, standby, offsets }]) => ({
         memberId,
         processId,

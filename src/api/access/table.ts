@@ -261,5 +261,5 @@ export function wrapHandlersInGuards(
     const handler = handlers[name] as Handler<ApiName> | null;
     return [name, handler === null ? null : withGuard(name, handler, guards[name])];
   });
-  return Object.fromEntries(guardedEntries) as unknown as HandlerTable;
+  return Object.fromEntries(guardedEntries) as HandlerTable;
 }

@@ -74,7 +74,7 @@ export const PROVE_FLAGS = {
   }),
   promise: valueFlag(
     'exactly-once|at-least-once',
-    'whether a record that is there twice is a fault',
+    'whether a record that is there twice is a bug',
     {
       defaultDescription: 'exactly-once if the application uses transactions',
     },
@@ -119,7 +119,7 @@ export const PROVE_FLAGS = {
   junit: valueFlag('FILE', 'writes a JUnit report with one test for each event, and the notes'),
   accept: valueFlag(
     'FILE',
-    'known faults, from `--json`: only other events and other kinds of faults lead to exit code 1',
+    'known bugs, from `--json`: only other events and other kinds of bugs lead to exit code 1',
   ),
   keep: valueFlag(
     'DIR',

@@ -32,7 +32,9 @@ const buildParameters = ({ query, signature }: SignedRequest): ReadonlyMap<strin
   new Map(query).set(SIGNATURE_PARAMETER, signature).set(USER_AGENT_PARAMETER, 'blumfeld');
 
 export function encodeIamJson(request: SignedRequest): Buffer {
-  const members = [...buildParameters(request)].map(([name, value]) => [name.toLowerCase(), value]);
+  const members = [...buildParameters(request)].map(
+    ([name, value]) => [name.toLowerCase(), value] as const,
+  );
   const payload = {
     version: IAM_PAYLOAD_VERSION,
     host: request.host,

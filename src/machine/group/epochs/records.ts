@@ -28,8 +28,6 @@ const RECORD_KINDS_BY_GROUP_TYPE = {
 
 type RecordKinds<Type extends EpochGroupType> = (typeof RECORD_KINDS_BY_GROUP_TYPE)[Type];
 type RecordValue<Kind> = Extract<GroupRecord, { readonly kind: Kind }>['value'] & {};
-type GroupEpochValue = RecordValue<RecordKinds<EpochGroupType>['group']>;
-type CurrentAssignmentValue = RecordValue<RecordKinds<EpochGroupType>['current']>;
 
 /** Converts between the records and the members of one type of group. */
 export interface GroupRecordConverters<Type extends EpochGroupType, Group, Member, Target> {
@@ -116,7 +114,7 @@ export function createGroupRecordCodec<
       switch (kind) {
         case kinds.group: {
           if (value === null) return;
-          const { epoch, metadataHash } = value as GroupEpochValue;
+          const { epoch, metadataHash } = value;
           group.epoch = epoch;
           group.metadataHash = metadataHash;
           return converters.applyTypeSpecificRecord(group, groupRecord);
@@ -135,8 +133,7 @@ export function createGroupRecordCodec<
 
         case kinds.current:
           if (value !== null) {
-            const { memberEpoch: epoch, previousMemberEpoch: previousEpoch } =
-              value as CurrentAssignmentValue;
+            const { memberEpoch: epoch, previousMemberEpoch: previousEpoch } = value;
             const oldMember = member ?? converters.newMember(memberId);
             const assignedMember = converters.withCurrentAssignment(oldMember, value as never);
             return putMember(group, { ...assignedMember, epoch, previousEpoch });

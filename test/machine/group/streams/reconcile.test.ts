@@ -11,7 +11,7 @@ type PlainTasks = Record<keyof OwnedTasks, Lists>;
 type PlainOwned = ReturnType<typeof plainOwned>;
 
 interface Input {
-  readonly members: { memberId: string; state: number; assignedTasks: PlainOwned; tasksPendingRevocation: PlainOwned }[];
+  readonly members: { memberId: string; state: number; assigned: PlainOwned; revoking: PlainOwned }[];
   readonly target: PlainTasks;
   readonly targetEpoch: number;
   readonly saidToOwn: PlainTasks | null;
@@ -39,8 +39,8 @@ const memberOf = (plain: Input['members'][number]): StreamsMember => ({
   ...newStreamsMember(plain.memberId),
   ...plain,
   state: MEMBER_STATES.find((state) => encodeMemberState(state) === plain.state) ?? expect.fail(`unknown state ${plain.state}`),
-  assignedTasks: ownedOf(plain.assignedTasks),
-  tasksPendingRevocation: ownedOf(plain.tasksPendingRevocation),
+  assignedTasks: ownedOf(plain.assigned),
+  tasksPendingRevocation: ownedOf(plain.revoking),
 });
 
 describe('A member of a streams group', () => {

@@ -3,7 +3,7 @@ import { expectKafkaAnswers, setsOf, listsOf, mapOf, type Lists } from '../../ka
 
 interface Input {
   readonly standbyReplicas: number;
-  readonly subtopologies: Record<string, { taskCount: number; isStateful: boolean }>;
+  readonly subtopologies: Record<string, { tasks: number; isStateful: boolean }>;
   readonly members: {
     memberId: string;
     processId: string;
@@ -28,7 +28,7 @@ describe('The sticky assignor', () => {
 
       const assigned = assignTasksSticky({
         standbyReplicas,
-        subtopologies: new Map(Object.entries(subtopologies)),
+        subtopologies: mapOf(subtopologies, ({ tasks, isStateful }) => ({ taskCount: tasks, isStateful })),
         members: new Map(entries),
       });
 
