@@ -149,6 +149,7 @@ async function probeBrokers(kafka: Kafka) {
 
 async function listFencedBrokers(kafka: Kafka) {
   if (!(await kafka.supportsApi('describeCluster', FIRST_VERSION_WITH_FENCED_BROKERS))) return [];
+  // `true` asks for the fenced brokers, too.
   return (await describeCluster(kafka, true)).brokers.filter(({ isFenced }) => isFenced);
 }
 

@@ -14,6 +14,7 @@ const ENTITY_FIELDS = ['user', 'clientId', 'ip'] as const;
 
 export const QUOTA_MATCH_TYPE = { exactly: 0, default: 1, any: 2 } as const;
 
+/** Without components and without strict matching, the filter matches every quota. */
 export const listQuotas = (kafka: Kafka) => describeQuotas([], false, kafka);
 
 function selectMatchType(name: string | null | undefined): number {

@@ -21,6 +21,7 @@ export type SettingsKind = (typeof SETTINGS_KINDS)[number];
 
 interface ConfigResourceKind {
   readonly type: number;
+  /** Kafka's definition of each config, by its name. */
   readonly definitions: ReadonlyMap<string, ConfigFact>;
 }
 

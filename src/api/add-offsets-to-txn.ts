@@ -32,6 +32,7 @@ export const addOffsetsToTxn: Handler<'addOffsetsToTxn'> = async (request, conte
 
   const offsetsPartition = groups.topic.partitionOf(request.groupId);
   const partitions = new Map([[OFFSETS_TOPIC, new Set([offsetsPartition])]]);
+  // 0 is the client's transaction version: its epoch is not bumped by every transaction.
   const error = await transactions.addPartitions(toTransactionalProducer(request), partitions, 0);
   return {
     throttleTimeMs: 0,

@@ -30,6 +30,6 @@ export interface Authorizer {
     resourceType: ResourceType,
     logContext?: AuthorizationLogContext,
   ): boolean;
-  /** Sets the listener for denials, except those of filters and questions. */
+  /** Sets the listener for denials, except when a client only lists what it may see or do. */
   onDenial?(listener: (denial: AuthorizationDenial) => void): void;
 }

@@ -173,6 +173,7 @@ export interface OlderRelease {
   readonly hasZooKeeper: boolean;
   /** The error in Metadata for a topic that is being created automatically. */
   readonly creatingTopicError: ErrorCode;
+  /** For each behaviour that differs between releases, whether this release has it. */
   readonly behaviour: Behaviour;
   /** Defaults of broker configs that differ from today's. */
   readonly defaults: ReadonlyMap<string, string>;

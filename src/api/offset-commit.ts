@@ -15,6 +15,7 @@ export const offsetCommit: Handler<'offsetCommit'> = async (request, context) =>
   const usesTopicIds = context.apiVersion >= TOPIC_IDS_FROM_VERSION;
   const { image, olderRelease } = context;
   const readableTopicsFilter = createReadableTopicsFilter(context, 'OffsetCommit');
+  // Some imitated older releases check only that the topic exists, not the partition.
   const requestedTopics = new OffsetCommitTopics(
     request.topics,
     image,

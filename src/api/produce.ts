@@ -263,6 +263,7 @@ function verifyTransaction({
     }
   };
 
+  // The version tells whether the broker adds the partitions, and which errors the client knows.
   const verifications = context.transactionVerifier.verify(
     { transactionalId, ...producer },
     getVerificationSupport(context.apiVersion),

@@ -58,6 +58,7 @@ function findDeniedTopics(
 ): readonly string[] {
   if (authorizer === undefined || authorizer.allowsAll) return [];
 
+  // With the kinds 'filter' and 'unlogged', a denial is not logged as an unauthorized attempt.
   const logContext = { apiName: 'StreamsGroupHeartbeat', kind: 'filter' } as const;
   const { CREATE } = AclOperation;
   const allowedClusterNames = authorizer.allowed(
@@ -103,6 +104,7 @@ async function createInternalTopics(
     timeoutMs: context.configs.int('request.timeout.ms'),
     validateOnly: false,
   };
+  // `true`: the quota is strict, so it refuses changes once it is exceeded.
   const mayChangePartitions = context.quotaCharge?.createMutationQuota(true).tryConsume;
 
   const finishedNames = new Set<string>();

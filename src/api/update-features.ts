@@ -16,6 +16,7 @@ type FeatureUpdateResult = NonNullable<Response<'updateFeatures'>['results']>[nu
 const LAST_VERSION_WITH_RESULTS = 1;
 
 export const updateFeatures: Handler<'updateFeatures'> = async (request, context) => {
+  // `olderRelease` is set if the broker imitates an earlier release of Apache Kafka.
   const release = context.olderRelease?.behaviour.hasFeatureLevels
     ? context.olderRelease
     : undefined;

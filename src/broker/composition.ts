@@ -68,6 +68,7 @@ import type { ApplyProfileOptions, ProfileState } from './like/profile-start.ts'
 
 export interface CompositionOptions extends StorageOptions, Pick<ListenersOptions, 'graceClock'> {
   readonly topics: readonly TopicToCreate[];
+  /** A description of another cluster, whose topics, configs and schemas the broker copies. */
   readonly profile?: ApplyProfileOptions | undefined;
   /** If set, the broker warns of long turns of the event loop. */
   readonly eventLoopMeter?: EventLoopMeter | undefined;
@@ -93,6 +94,7 @@ export interface RunningBroker extends ObservedBroker {
 const UNBOUND_LISTENER: ListenerAddress = { name: 'CONTROLLER', host: '', port: 0 };
 
 export async function composeBroker(options: CompositionOptions): Promise<RunningBroker> {
+  // `olderRelease` is the Kafka release to imitate. `worstCase` delays steps to expose races.
   const { settings, world, loggers, olderRelease, worstCase, eventLoopMeter } = options;
   checkRoles(settings);
   checkCompactionSettings(settings);
@@ -472,6 +474,7 @@ async function openServices(
     random,
     image,
     slots: computeSessionSlots(settings.int('max.incremental.fetch.session.cache.slots')),
+    // Before Kafka 3.0, even a partition returned without records moves to the end of its session.
     rotatesEmptyPartitions: olderRelease?.behaviour.movesEmptyPartitions,
   });
   cleanups.push(() => fetchSessions.stop());

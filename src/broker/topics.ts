@@ -138,8 +138,9 @@ export function createInternalTopicCreator(
     try {
       const [failure] = await tryCreateTopics(controller, [topic], getMutationQuota());
       const warning = failure && formatCreationWarning(failure);
-      if (warning !== undefined && warning !== lastWarningByTopic.get(topic.name))
+      if (warning !== undefined && warning !== lastWarningByTopic.get(topic.name)) {
         log.warn(warning);
+      }
       lastWarningByTopic.set(topic.name, warning);
     } catch (error) {
       log.warn(`internal topic ${topic.name} cannot be created`, { error });

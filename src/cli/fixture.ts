@@ -45,6 +45,7 @@ export async function runFixtureCommand([
     };
     const kafkaFixture = await openFixture(process.env['BLUMFELD_KAFKA'] ?? '', options, waiter);
 
+    // `announcement` tells people which Kafka the tests use.
     const { bootstrapServers, control, schemaRegistryUrl, announcement } = kafkaFixture;
     printJsonLine({
       bootstrapServers,

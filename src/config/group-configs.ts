@@ -107,6 +107,7 @@ function resolveGroupConfigValue(
   overrides: ReadonlyMap<string, string>,
   layers: ConfigLayers,
 ): string | null {
+  // `definition.broker` names the broker config that provides the default.
   const configuredValue =
     overrides.get(definition.name) ??
     (typeof definition.broker === 'string' ? getBrokerValue(definition.broker, layers) : undefined);
@@ -224,6 +225,7 @@ export function resolveEffectiveGroupConfigs(
     const builtInSynonyms =
       definition.default === undefined || definition.default === null ? [] : [defaultSynonym];
 
+    // `false`: no group config is sensitive.
     const inheritedSynonyms =
       typeof definition.broker === 'string'
         ? listBrokerConfigSynonyms(layers, definition.broker, false)

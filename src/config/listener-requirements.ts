@@ -100,6 +100,7 @@ type ProtocolMapResult =
 /** The security protocol of each listener. Controller listeners default to PLAINTEXT. */
 function parseProtocolMap(layers: ConfigLayers): ProtocolMapResult {
   const pairs = parseColonPairs(getEffectiveBrokerValue(layers, PROTOCOL_MAP_CONFIG));
+  // Kafka's message contains the length of the first entry that lacks a colon.
   if ('lengthWithoutColon' in pairs) {
     return { problem: formatMissingColonError(PROTOCOL_MAP_CONFIG, pairs.lengthWithoutColon) };
   }

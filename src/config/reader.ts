@@ -24,8 +24,8 @@ export interface ConfigReader {
 }
 
 /**
- * The brokers of a profile's cluster. Only releases that do not limit min.insync.replicas need the
- * functions.
+ * The brokers of the real cluster that is imitated. Only releases that do not limit
+ * min.insync.replicas need the functions.
  */
 export interface ImitatedBrokers {
   readonly count: number;
@@ -56,8 +56,8 @@ export interface BrokerConfigs extends ConfigReader {
   /** @internal Set only with a profile. */
   readonly imitatedBrokers?: ImitatedBrokers | undefined;
   /**
-   * @internal A sentence without its full stop. Set only if the settings rely on ZooKeeper to find
-   * other brokers.
+   * @internal Why this broker runs standalone, without a full stop. Set only if the settings rely
+   * on ZooKeeper to find other brokers.
    */
   readonly whyAlone?: string | undefined;
   /**

@@ -16,6 +16,7 @@ export const LEGACY_MIN_SEGMENT_BYTES = 14;
 export function withLegacyMinSegmentBytes(definition: ConfigFact): ConfigFact {
   const { name } = definition;
   if (name !== SEGMENT_BYTES_CONFIG && name !== `log.${SEGMENT_BYTES_CONFIG}`) return definition;
+  // `valid` is the range of valid values, as Kafka's documentation writes it.
   return { ...definition, valid: `[${LEGACY_MIN_SEGMENT_BYTES},...]` };
 }
 

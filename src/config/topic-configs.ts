@@ -64,6 +64,7 @@ function resolveEffectiveTopicConfig(
   const value = resolveTopicConfigValue(name, overrides, layers);
 
   const primaryFallback = listBrokerFallbacks(definition)[0];
+  // `false`: the config is not sensitive.
   const inheritedSynonyms: readonly ConfigSynonym[] =
     primaryFallback === undefined
       ? []

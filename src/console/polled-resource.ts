@@ -79,8 +79,9 @@ export function usePolledResource<T>(
       const sustainedWorkMs = Math.min(workMs, previousWorkMs);
       const pauseMs = Math.max(intervalMs, sustainedWorkMs / MAX_SERVER_LOAD_RATIO);
       previousWorkMs = workMs;
-      if (!abortController.signal.aborted)
+      if (!abortController.signal.aborted) {
         timer = setTimeout(() => void fetchAndReschedule(), pauseMs);
+      }
     };
 
     pollNowRef.current = () => void fetchAndReschedule();

@@ -111,6 +111,7 @@ const ClusterNames = Type.Object({
   ),
 });
 
+// `restorable` operations need a whole Blumfeld cluster or broker, as resets and snapshots do.
 const isAvailableInConsole = ({ runsOn, isForTests }: Operation): boolean =>
   runsOn !== 'broker' && runsOn !== 'restorable' && isForTests !== true;
 

@@ -340,6 +340,7 @@ async function dispatchOperation(
     return buildJsonResponse(200, response);
   }
 
+  // 'restorable' marks operations on the cluster as a whole, such as resets and snapshots.
   if (options.cluster !== undefined && operation.runsOn === 'restorable') {
     if (requestedBrokerId !== undefined) {
       throw new Failure(

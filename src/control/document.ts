@@ -104,6 +104,7 @@ function describeOperation(operation: Operation, { isCluster, isSecured }: OpenA
     content: { [contentType]: { schema: buildResponseSchema(operation, isCluster) } },
   };
 
+  // An operation on a `restorable` acts on a whole cluster, never on one of its brokers.
   return {
     operationId: toOperationId(operation),
     summary,
@@ -136,6 +137,7 @@ function buildResponseSchema(
     return Type.Intersect([responseSchema, Type.Object({ broker: Type.Optional(Type.Integer()) })]);
   }
 
+  // An operation on a `source` reads the partitions and groups of the whole cluster.
   const hasSingleResponse =
     !isCluster ||
     runsOn === 'restorable' ||

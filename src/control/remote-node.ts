@@ -35,6 +35,7 @@ export function createRemoteSnapshotNode(
 
   return {
     id: broker.id,
+    // `isReplaced`: the topics will be replaced while the requests of clients are held.
     hold: (isReplaced) => runStep('hold', { isReplaced }),
     former: () => runStep<PreResetClientState>('former'),
     openWrites: async () =>

@@ -84,6 +84,7 @@ async function readResponse(
   { status, contentType, body }: RemoteResponse,
   operation: Operation,
 ): Promise<unknown> {
+  // An operation that defines `isUnavailable` may send its ordinary response with status 503.
   const isSuccess = status === 200 || (status === 503 && operation.isUnavailable !== undefined);
   if (isSuccess && operation.format === 'lines') return parseJsonLines(body);
 

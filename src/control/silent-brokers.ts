@@ -117,12 +117,14 @@ export function withSilenceTimeout(
     request: ApiRequest<'describeQuorum'>,
   ): Promise<ApiResponse<'describeQuorum'>> => {
     const { quorumBrokerId } = probeState;
+    // 'slow' selects the fraction of the timeout. `false` is the result if that time passes.
     const isStillResponsive =
       quorumBrokerId !== undefined &&
       (await withPartialTimeout('slow', timeout, probeBroker(quorumBrokerId), false)) === true;
     const nodeId = isStillResponsive ? quorumBrokerId : await findResponsiveBrokerId();
     probeState.quorumBrokerId = nodeId;
 
+    // `steady` is the clock that tests do not move.
     const clock = kafka.clock.steady;
     const pendingResponse = probeState.quorumProbes.probe(nodeId, timeout, async () => {
       const response = await kafka.sendToBroker(nodeId, 'describeQuorum', request, {

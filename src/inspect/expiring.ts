@@ -70,8 +70,9 @@ export async function countExpiringRecordsByTopic(
       futureRules.cleanupPolicy.includes('compact') &&
       !currentRules.cleanupPolicy.includes('compact');
     const recordCount = await countExpiringRecords(isNewlyCompacted ? 'all' : futureRules, atMs);
-    if (recordCount > 0)
+    if (recordCount > 0) {
       recordCountByTopic.set(topic, (recordCountByTopic.get(topic) ?? 0) + recordCount);
+    }
   }
 
   return [...recordCountByTopic].map(([topic, records]) => ({ topic, records }));

@@ -5,6 +5,7 @@
 import { BROKER_CONFIGS, GROUP_CONFIGS, TOPIC_CONFIGS } from '../wire/generated/configs.ts';
 import type { ApiName } from '../wire/generated/apis.ts';
 
+/** A JSON value without secrets, which may be shown to users. */
 export type Shown =
   | null
   | boolean

@@ -74,6 +74,7 @@ export async function countExpiringRecordsInCluster(scenario: ExpiryScenario, ka
           fetchOffsetsAt(EARLIEST_TIMESTAMP),
           fetchOffsetsAt(LATEST_TIMESTAMP),
         ]);
+        // The rules `all` count every record, for a topic that is about to become compacted.
         const retentionCutoffMs =
           rules !== 'all' && rules.retentionMs >= 0
             ? Math.max(0, atMs - rules.retentionMs)
@@ -222,6 +223,7 @@ async function fetchRetentionConfigs(topics: readonly Topic[], kafka: Kafka) {
   };
   const getConfigLayers = (configsByResource: ConfigsByResource, nodeId: number): ConfigLayers =>
     buildConfigLayers(configsByResource, nodeId, {
+      // The static configs that are explicitly set on this broker.
       explicit: () => configsByOwner.get(`static ${nodeId}`) ?? NO_CONFIGS,
     });
   return { configs, getConfigLayers };

@@ -55,9 +55,9 @@ export interface RunningBroker extends MonitoredBroker {
   intercept(layer: DispatchMiddleware, isOutermost?: boolean): () => void;
   listConnections(): Iterable<ClientConnection>;
   readonly clientErrors: ClientErrors;
-  /** Set only with `--like FILE`. */
+  /** Describes the cluster that the broker imitates. Set only with `--like FILE`. */
   readonly profile?: Profile | undefined;
-  /** Set only with `--worst-case`. */
+  /** Delays the broker's steps to expose races in clients. Set only with `--worst-case`. */
   readonly worstCase?: WorstCase | undefined;
   /** Processes the broker's own requests, without layers and ACLs. */
   getInternalDispatch(): Dispatch;

@@ -16,7 +16,7 @@ const getApiCodec = ({ servedApi: { name, api } }: ParsedRequestHeader): Api =>
   'readResponse' in api ? (api as Api) : APIS[name];
 
 /**
- * Decodes the request without moving the reader of `head`. Byte fields are views of the request's
+ * Decodes the request without moving the reader of `header`. Byte fields are views of the request's
  * memory.
  */
 export function decodeRequestBody(head: ParsedRequestHeader): Struct {
@@ -27,7 +27,7 @@ export function decodeRequestBody(head: ParsedRequestHeader): Struct {
   ) as unknown as Struct;
 }
 
-/** Returns the same head with another request, in newly allocated memory. */
+/** Returns the same header with another request, in newly allocated memory. */
 export function withRequest(head: ParsedRequestHeader, request: Struct): ParsedRequestHeader {
   const { buffer, position } = head.body;
   const writer = new Writer();

@@ -29,6 +29,7 @@ export function countExpiringRecords(expiry: ExpiryScenario, services: BrokerSer
         let recordCount = 0;
         for (const partition of listLeaderPartitions(services, topic)) {
           const { logStartOffset, logEndOffset } = partition.log;
+          // 'all' counts every record: a topic that becomes compacted may lose any of them.
           const config =
             retentionRules === 'all'
               ? undefined

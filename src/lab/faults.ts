@@ -59,8 +59,10 @@ export class Faults {
     const name = parseApiName(api);
     validateFaultScope(name, scope);
 
+    // `isAfter`: the fault hits after the broker has processed the request.
     const createFaultPoint = (isAfter: boolean): FaultPoint => {
       const createFrequencySelector = (effect: FaultEffect): FaultFrequency => {
+        // `pretend` confirms a request without storing anything.
         if (effect.kind === 'pretend') validatePretendEffect(name, isAfter);
 
         const addFault = (firstCall: number, lastCall: number, probability = 1, seed = 1): Fault =>

@@ -63,6 +63,7 @@ export class Laboratory {
     this.#broker = broker;
     this.faults = broker.faults;
     this.administered = broker.startupAdminRecords;
+    // `worstCase` injects the delays of `--worst-case`. `machineClock` is the real time.
     this.pendingWorkWaiter = new PendingWorkWaiter(
       () => this.services,
       broker.machineClock,
@@ -303,7 +304,7 @@ export class Laboratory {
   readonly pause = (ms: number): Promise<void> =>
     new Promise((resolve) => void this.#broker.machineClock.after(ms, resolve));
 
-  /** Only released programs use this member and the next three. */
+  /** This member and the next three exist only for users of earlier releases. */
   get decoder(): Promise<RecordDecoder> {
     return getRecordDecoder(this.inspectionSource);
   }

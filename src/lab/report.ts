@@ -46,6 +46,7 @@ export async function buildBrokersReport(
   options: ReportOptions = {},
   clusterFaults: readonly Fault[] = [],
 ): Promise<TestFailureReport> {
+  // A gap is a note on something that the report could not find out.
   if (laboratories.length === 0) return mergeReportParts([toReportGap('no broker is running')]);
 
   const settleWarningPromise =
@@ -91,6 +92,7 @@ async function settleLaboratories(
   const [firstLaboratory, ...otherLaboratories] = await Promise.all(
     laboratories.map(async (laboratory) => laboratory),
   );
+  // Waits until all topics show what clients have been told is done, or returns a warning.
   return firstLaboratory?.settle(
     undefined,
     otherLaboratories.length === 0 ? undefined : otherLaboratories,
@@ -109,6 +111,7 @@ async function collectReportParts(
   // A virtual clock may be behind the clock of the test.
   const sinceMs = startMs > services.clock.now() ? 0 : startMs;
 
+  // `worstCase` is set with `--worst-case`, whose delays provoke races in clients.
   const listRaces = createRaceLister(runningBroker.worstCase?.races, sinceMs);
   const recorder = await laboratory.requests();
   const recordedRequests = recorder.list();
@@ -171,6 +174,7 @@ async function summarizeRecordedRequests(
   ]);
   const faults = [...injectedFaults].flatMap((fault) => {
     const hits = fault.hits.filter((hit) => hit.nodeId === nodeId && isDuringTest(hit)).length;
+    // A fault is over when it can hit no further request.
     return fault.isOver && hits === 0 ? [] : { text: formatFault(fault), hits };
   });
 

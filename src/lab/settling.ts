@@ -84,6 +84,7 @@ type PendingWorkCheck = () => readonly string[] | Promise<readonly string[]>;
 export class PendingWorkWaiter implements SettlingNode {
   readonly #getServices: () => BrokerServices;
   readonly #clock: Clock;
+  /** The delays that `--worst-case` injects; undefined without that flag. */
   readonly #getWorstCase: () => WorstCase | undefined;
   #overdueWork: ReadonlySet<string> = new Set();
 

@@ -32,6 +32,7 @@ export async function waitFor<C extends Condition>(
   condition: C,
   { timeoutMs = DEFAULT_TIMEOUT_MS, signal, takeEarlyRequests }: WaitOptions = {},
 ): Promise<Met<C>> {
+  // Early requests are those that arrived after the call, while this module was still loading.
   const watcher = createConditionWatcher(source, condition, takeEarlyRequests);
   const changeSignal = new ChangeSignal();
 
@@ -61,6 +62,7 @@ export async function waitFor<C extends Condition>(
 
       const isLastCheck = hasTimedOut;
       const result = await check(isLastCheck);
+      // `Met<C>` is the type of result for this kind of condition.
       if ('value' in result) return result.value as Met<C>;
 
       if (isLastCheck) {
@@ -70,6 +72,7 @@ export async function waitFor<C extends Condition>(
         const timeoutMessage = `waited ${timeoutMs} ms for ${watcher.description}; ${result.actualState}`;
         const resetText = await describeResetEffects(source.getBrokers());
         const message = formatTimeoutError(resetText, timeoutMessage, openTransactionsText);
+        // `sawNothing`: no request of the awaited API has arrived at all.
         throw new Refusal('timeout', message, undefined, { sawNothing: result.sawNothing });
       }
 

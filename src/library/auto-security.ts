@@ -46,6 +46,7 @@ export async function createAutoSecurity(
     (address) => LISTENER_HOST_PATTERN.exec(address)?.[1]?.replace(/^\[(.*)\]$/, '$1') ?? '',
   );
 
+  // `publishedAddress` is where clients reach a container through its published port.
   const hosts = new Set([
     ...listLocalHosts(listenerHosts.some(isWildcard)),
     ...listenerHosts.filter((host) => !isWildcard(host)),
@@ -73,5 +74,6 @@ function getFirstDataDirectory(sources: readonly SettingsSource[]): string {
     sources.findLast(({ values }) => values.has('log.dir'));
   const text =
     effectiveSource?.values.get('log.dirs') ?? effectiveSource?.values.get('log.dir') ?? '';
+  // `isOnePath`: commas belong to the path, and do not separate directories.
   return effectiveSource?.isOnePath === true ? text : (splitCommaList(text)[0] ?? '');
 }

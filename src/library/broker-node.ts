@@ -182,6 +182,7 @@ export class BrokerNode implements BrokerTarget, InProcessTarget {
     let onFailure: (error: unknown) => void = () => undefined;
 
     try {
+      // `like` names the release of Apache Kafka to imitate.
       let olderRelease = options.like === undefined ? undefined : imitation?.release;
       if (options.like !== undefined && olderRelease === undefined) {
         const { parseOlderRelease } = await import('../api/older/release.ts');
@@ -193,6 +194,7 @@ export class BrokerNode implements BrokerTarget, InProcessTarget {
         isImplied: true,
       };
 
+      // `worstCase` delays the broker's asynchronous steps, to expose race conditions in clients.
       const worstCaseModule = options.worstCase
         ? await import('./laboratory/worst-case.ts')
         : undefined;
@@ -338,7 +340,7 @@ export class BrokerNode implements BrokerTarget, InProcessTarget {
     return this.runningBroker.services;
   }
 
-  /** The first call loads its code. */
+  /** The test tools: resets, snapshots, recorded requests. The first call loads their code. */
   get laboratory(): Promise<Laboratory> {
     this.#laboratory ??= this.#openLaboratory();
     return this.#laboratory;
@@ -419,6 +421,7 @@ export class BrokerNode implements BrokerTarget, InProcessTarget {
   }
 
   attachFaults(faults: Faults): () => void {
+    // `holdIn` applies the faults to a broker until the returned function is called.
     this.#detachByFaults.set(faults, faults.holdIn(this.runningBroker));
     return () => {
       this.#detachByFaults.get(faults)?.();

@@ -44,6 +44,7 @@ export class Broker extends TestKafka {
    * none.
    */
   readonly schemaRegistryUrl: string | undefined;
+  /** Does the work: a broker in this process, or the stand-in for an external Kafka. */
   readonly #target: BrokerTarget;
 
   private constructor(target: BrokerTarget) {
@@ -80,6 +81,7 @@ export class Broker extends TestKafka {
     );
   }
 
+  /** Starts from parsed options, whose settings are listed by their source. */
   static async startFrom(options: BrokerSources): Promise<Broker> {
     const sources = await withProfile(options);
     return new Broker(await BrokerNode.start(sources));

@@ -40,6 +40,7 @@ export class Cluster extends TestKafka {
   readonly #runningCluster: RunningCluster;
 
   private constructor(runningCluster: RunningCluster) {
+    // The target is what the inherited test methods operate on.
     super(runningCluster.target);
     this.#runningCluster = runningCluster;
     this.brokers = runningCluster.components.brokers;
@@ -134,6 +135,7 @@ export class Cluster extends TestKafka {
    */
   async moveLeader(topic: string, partition: number, brokerId: number): Promise<void> {
     checkArguments('moveLeader', topic, partition, brokerId);
+    // Waits until every change that was acknowledged to a client is visible on the brokers.
     await this.#runningCluster.target.settle(topic);
     return this.#runningCluster.moveLeader(topic, partition, brokerId);
   }

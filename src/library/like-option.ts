@@ -1,6 +1,6 @@
 /**
- * Resolves the option `like`, which names a release or the file of a profile. Only a file loads the
- * code for profiles.
+ * Resolves the option `like`, the Kafka release or cluster profile to imitate. Only a file loads
+ * the code for profiles.
  */
 import type { BrokerSources } from './options.ts';
 import type { OwnRegistryConfig } from './registry/own-registry-config.ts';
@@ -24,6 +24,7 @@ export async function withProfile<
 >(options: Options, registry?: OwnRegistryConfig): Promise<Options> {
   if (!isProfilePath(options.like)) return options;
 
+  // `worstCase` delays each step as long as Apache Kafka may, to expose races.
   // With a virtual clock, a new group would wait forever. The worst case has its own delay.
   const keepsInitialRebalanceDelay = !isVirtualClockOption(options.clock) && !options.worstCase;
   const { loadProfile } = await import('../broker/like/imitation.ts');

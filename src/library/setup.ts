@@ -61,12 +61,14 @@ export function createNetwork(
 
   const backlogSetting = 'socket.listen.backlog.size';
   return new NodeNetwork({
+    // In a container: the address for clients that connect through a published port.
     publishedAddress,
     ...(settings.explicit().has(backlogSetting) ? { backlog: settings.int(backlogSetting) } : {}),
   });
 }
 
 export function createWorld(options: BrokerSources): Omit<World, 'network'> {
+  // `time` is the shared virtual clock, which only the nodes of an in-process cluster have.
   const { clock: clockOption, world = {}, time } = options;
   const clock = clockOption
     ? resolveClockOption(clockOption)
@@ -123,6 +125,7 @@ export function buildOptionOverrides(
     values.set('listeners', listeners.replace(/:-?\d+\s*(?=,|$)/, `:${port}`));
   }
 
+  // `isOnePath`: any commas in `log.dirs` belong to the name of a single directory.
   return { origin: 'options', values, isOnePath: directorySource?.isOnePath === true };
 }
 

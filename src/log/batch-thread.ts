@@ -36,6 +36,7 @@ export class BatchThread {
     records: Buffer,
     options: ValidationOptions,
   ): Promise<PrevalidationResult | undefined> {
+    // `recordCheck` validates records against their schemas.
     const { recordCheck, ...transferableOptions } = options;
     const reply = await this.#runInThread(
       {

@@ -78,6 +78,7 @@ export function serveBatchWork(port: Port): void {
     async (work: BatchWork, buffers): Promise<BatchWorkOutcome> => {
       try {
         if (work.kind === 'validate') {
+          // The topic's codec, or 0 (none) if the topic keeps the producer's codec.
           const codec = resolveTargetCodec(work.options.config, 0) as CompressionCodec;
           await prepareToCompress(codec);
         }

@@ -193,6 +193,7 @@ export function readQueuedBatches(
   maxBytes: number,
 ): BatchReadResult | undefined {
   const { tailCache, writer, reader } = log;
+  // `true`: returns at least one batch, even if it exceeds `maxBytes`.
   const tailRead = tailCache.read(offset, maxBytes, true, writer.queuedEndOffset);
   if (tailRead !== undefined) return tailRead;
 

@@ -291,6 +291,7 @@ export class LazyPartitionFolders implements Files {
     this.#ensureFolderAndGetFiles(sourcePath).rename(sourcePath, targetPath);
   }
 
+  /** Returns a promise while running reads or syncs prevent the renaming of the directory. */
   busy(directory: string): Promise<void> | undefined {
     return this.#files.busy(directory);
   }

@@ -33,6 +33,7 @@ const buildValidationOptions = (log: LogState, options: AppendOptions): Validati
   firstOffset: log.writer.queuedEndOffset,
   partitionLeaderEpoch: options.leaderEpoch,
   recordCheck: options.recordCheck,
+  // Validation that exceeds this budget moves to `batchThread`, a worker thread.
   eventLoopBudget: log.options.batchThread === undefined ? undefined : options.eventLoopBudget,
 });
 

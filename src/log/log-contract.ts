@@ -84,6 +84,7 @@ export interface AppendOptions {
   readonly verificationGuard?: VerificationGuard | undefined;
   /** The transaction.version by which end markers are validated. Default 0. */
   readonly transactionVersion?: number | undefined;
+  /** Checks records beyond the rules of the protocol, for example their schema ids. */
   readonly recordCheck?: RecordCheck | undefined;
   /**
    * If set, the append may throw LargeBatch. Append the records again with the result of

@@ -238,8 +238,8 @@ export class LogDirectory {
   }
 
   /**
-   * Creates a log, either empty or from the `receivedLog` files. Returns the existing log if there
-   * is one.
+   * Creates a log, either empty or from `receivedLog`, a folder with a log's files. Returns the
+   * existing log if there is one.
    */
   create(
     topic: string,
@@ -273,7 +273,7 @@ export class LogDirectory {
 
   /**
    * Makes the future log the partition's current log immediately. The log keeps its directory name
-   * until `renamePromotedLog`.
+   * until `settle`.
    */
   promoteFutureLog(futureLog: Log): void {
     this.#logRegistry.promoteFutureLog(futureLog);
@@ -305,7 +305,7 @@ export class LogDirectory {
   }
 
   /**
-   * The log is no longer the partition's current or future log. Its files stay until `deleteLog`.
+   * The log is no longer the partition's current or future log. Its files stay until `retire`.
    */
   unregister(log: Log): void {
     this.#logRegistry.unregister(log);
@@ -402,7 +402,7 @@ export class LogDirectory {
 
   /**
    * Resolves when the directories are renamed, which a killed process cannot undo. See
-   * `waitForDeletionSyncs`.
+   * `deletionsSynced`.
    */
   async delete(topic: string, partition: number): Promise<void> {
     const log = await this.#logRegistry.getWhenOpen(topic, partition);

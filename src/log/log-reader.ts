@@ -207,7 +207,7 @@ export class LogReader {
 
   /**
    * Reads batches of one segment, with the limits of `LogTailCache.read`. The returned memory is
-   * lent. Throws CorruptBatch.
+   * only borrowed by the caller. Throws CorruptBatch.
    */
   read(
     offset: number,
@@ -383,6 +383,7 @@ export class LogReader {
     const { segment, position } = location;
     return segment.handles.withFile(segment.path, async (file) => {
       await this.#readAhead?.waitForOverlappingLoads(location, size);
+      // `cacheLater` loads the range into the page cache asynchronously.
       return file.isInMemory(position, size) || file.cacheLater(position, size);
     });
   }

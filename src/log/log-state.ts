@@ -35,6 +35,7 @@ export interface LogState {
   writeListeners: readonly ((failure?: StorageFailure) => void)[];
   failure: StorageFailure | undefined;
   isClosed: boolean;
+  /** Lets other work pause and resume the compaction of this log. */
   readonly compactionGate: CompactionGate;
   /** Timers that remove deleted files after file.delete.delay.ms. */
   removalTimers: readonly Timer[];

@@ -10,7 +10,7 @@
  * advances.
  *
  * If the file is not open, the append itself opens it and writes, so that this time counts towards
- * the slice of the request.
+ * the time slice of the request.
  */
 import { releaseBuffer } from '../wire/recycled-memory.ts';
 import type { Clock } from '../world/clock.ts';
@@ -139,7 +139,7 @@ export class LogWriter {
     if (this.#isWriteScheduled) return;
 
     // Opening a file, and perhaps creating its folder, takes long. It happens now, where the
-    // caller's slices count that time.
+    // caller's time slices count that time.
     const { handles, path } = this.#options.segments.active;
     if (!handles.isOpen(path)) this.writeQueuedBatches();
 
@@ -264,6 +264,7 @@ export class LogWriter {
 
       // Skip segments that were deleted meanwhile.
       for (const segment of rolledSegments) {
+        // `true`: also syncs the offset and time indexes.
         if (this.#unsyncedRolledSegments.includes(segment)) await segment.sync(true);
       }
 

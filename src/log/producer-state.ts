@@ -92,6 +92,7 @@ export class ProducerState {
   #deduplicationOnlyEntries: Map<number, ProducerEntry> = NO_PRODUCERS;
   /** Whether any producer was loaded from a snapshot: see `earlier-batches.ts`. */
   isFromSnapshot = false;
+  /** Searches of the log for a producer's recent batches; a snapshot has only its last one. */
   earlierBatchSearches: EarlierBatchSearches | undefined;
   endOffset = 0;
   #lastSnapshotOffset = 0;

@@ -58,6 +58,7 @@ export function checkRecords(
   options: ValidationOptions,
 ): CheckedRecords {
   const isCompressed = batch.codec !== 0;
+  // Ends this attempt on the event loop, so that a worker thread validates the batch.
   if (hasManyRecords(batch)) options.eventLoopBudget?.throwLargeBatch();
 
   const uncompressedBytes = isCompressed
@@ -83,6 +84,7 @@ export function checkRecords(
 
   const cursor = new RecordCursor();
   if (isCompressed) {
+    // `skim` ignores the declared size of each record, as Kafka does. `whole` checks it.
     const readMode = isInPlace ? 'skim' : 'whole';
     cursor.open(uncompressedBytes, startPosition, endPosition, readMode, maxRecordBytes);
   } else {
@@ -170,6 +172,7 @@ function decompressRecords(
     // Which damage a codec reports depends on the limit, so the thread also decides about damaged
     // batches.
     if (error instanceof DecodeError) eventLoopBudget?.throwLargeBatch();
+    // The output has exceeded `maxBytes`, a limit that Apache Kafka does not have.
     if (error instanceof ExpansionError) {
       throw new OverOwnLimit(
         ErrorCode.MESSAGE_TOO_LARGE,

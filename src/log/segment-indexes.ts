@@ -171,6 +171,7 @@ export class SegmentIndexes {
       files.stat(path) === undefined
         ? undefined
         : parseTransactionIndex(files.readFile(path), baseOffset);
+    // A stored last stable offset may be too high, and would end a reader's search too early.
     const transactions = clampLastStableOffsets(entries ?? []);
 
     // The transactions of rolled segments are not cached, or memory would grow with the log.

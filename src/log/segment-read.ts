@@ -1,4 +1,4 @@
-/** Reads batches of one segment file into memory, which is lent (wire/recycled-memory.ts). */
+/** Reads batches of one segment file into pooled buffers (wire/recycled-memory.ts). */
 import {
   retainOrCopyBuffer,
   releaseBuffer,
@@ -78,6 +78,7 @@ export function readSegmentAsync(
     let size = computeReadSize(request);
     for (;;) {
       const buffer = allocatePooledBuffer(size);
+      // `readLater` is the asynchronous form of `read`.
       const bytesRead = await file.readLater(buffer, position);
       const bytes = buffer.subarray(0, bytesRead);
       const resultOrRequiredSize = sliceBatches(bytes, size, request, file, onRangeVerified);

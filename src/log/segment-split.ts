@@ -131,6 +131,7 @@ async function splitSegment(
     for (const part of parts) {
       const path = pathOf(part) + CLEANED_SUFFIX;
       files.remove(path);
+      // `true`: syncs the copy.
       await copyFileRange(files, source, part.startPosition, part.endPosition, path, true);
       files.setModified(path, modifiedMs);
     }

@@ -156,6 +156,7 @@ export class Segment {
     return {
       position,
       length,
+      // Opens the file, and keeps it open until the reader calls `giveBack`.
       hold: () => {
         if (this.#truncationCount !== truncationCount) {
           throw new StorageFailure('read', this.path, 'truncated since the read began');
@@ -416,6 +417,7 @@ export class Segment {
     const { files, handles, path } = this;
     const copyPath = path + COPY_SUFFIX;
     files.remove(copyPath);
+    // With `true`, the copy is synced.
     await handles.withFile(path, (file) =>
       copyFileRange(files, file, 0, file.size(), copyPath, true),
     );

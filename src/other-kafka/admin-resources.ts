@@ -52,7 +52,7 @@ export async function restoreAdminResources(
 }
 
 async function listQuotaResources(kafka: Kafka): Promise<readonly AdminResource[]> {
-  // The notes of fixtures are quotas, too. Restoring them would break the lock.
+  // Test fixtures store notes, such as their lock, as quotas. Restoring them would break the lock.
   const quotas = (await listQuotas(kafka)).filter(
     ({ entity }) => entity.clientId?.startsWith(NOTE_CLIENT_ID_PREFIX) !== true,
   );

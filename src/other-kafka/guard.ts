@@ -153,6 +153,7 @@ async function inspectCluster(
     });
     const acls = (await listAcls(kafka)) ?? [];
 
+    // Notes are markers that fixtures leave for each other, stored as quotas of unused client ids.
     // Read last, because another fixture may mark the cluster and then create topics.
     const notes = await fetchFixtureNotes(kafka);
     const hasFixtureMarker =

@@ -17,6 +17,7 @@ import {
   writeFixtureNote,
 } from './notes.ts';
 
+/** A test fixture. It stores its note in the cluster, as the quota of an unused client id. */
 export interface LockRequester {
   /** One word. Fixtures with the same one were opened by the same thread. */
   readonly threadId: string;
@@ -37,6 +38,7 @@ const PROPAGATION_TIMEOUT_MS = 30_000;
  * lock from no one.
  */
 const POLL_INTERVAL_MS = 100;
+/** Polls until the wait is logged, a silent fixture counts as dead, and the wait times out. */
 const POLL_COUNT_LIMITS = { untilNotice: 10, untilDead: 150, forOwnThread: 200, forOthers: 36_000 };
 
 const pollsToSeconds = (pollCount: number): number => (pollCount * POLL_INTERVAL_MS) / 1000;

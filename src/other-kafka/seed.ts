@@ -106,6 +106,7 @@ export async function captureSeedData(kafka: Kafka): Promise<SeedData> {
   };
 }
 
+/** The error says that the test needs snapshots, which only Blumfeld has. */
 export const createSeedRestoreError = (reason: string): NeedsBlumfeld =>
   new NeedsBlumfeld('returning to the data of the test class', reason, 'snapshots');
 

@@ -131,6 +131,7 @@ export async function applySettings(
   await alterBrokerDefaults({ added: addedSettings }, kafka);
 }
 
+/** Notes are markers that fixtures leave for each other, stored as quotas of unused client ids. */
 async function fetchSettingNotes(kafka: Kafka): Promise<FixtureNotesByName> {
   const notes = await fetchFixtureNotes(kafka);
   const settingNotes = [...notes].filter(([name]) => name.startsWith(SETTING_NOTE_PREFIX));

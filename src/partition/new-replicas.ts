@@ -20,8 +20,10 @@ import type { TrafficHooks } from './traffic.ts';
 export interface NewReplicasOptions {
   readonly nodeId: number;
   readonly replicaDirectories: ReplicaDirectories;
+  /** Connects partitions to the replication between brokers. Undefined on a single node. */
   readonly replicaControl: ReplicaControl | undefined;
   readonly trafficHooks: TrafficHooks;
+  /** The artificial delays of `--worst-case`. */
   readonly worstCaseDelays: WorstCaseDelays | undefined;
   /**
    * Records in the metadata log which directory contains the partition, or that its directory is

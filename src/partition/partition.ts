@@ -94,7 +94,7 @@ export class Partition {
   readonly index: number;
   /** True for internal topics, to which clients cannot write. */
   readonly isInternal: boolean;
-  /** Set only with `--worst-case`. */
+  /** Delays that provoke race conditions in clients. Set only with `--worst-case`. */
   readonly worstCaseDelays: WorstCaseDelays | undefined;
   /**
    * Called when a truncation begins. Set during a move, whose future log has to lose the same

@@ -79,7 +79,7 @@ export class Partitions {
   readonly deadlines: Deadlines;
   readonly nodeId: number;
   readonly trafficHooks: TrafficHooks = {};
-  /** Set only with `--worst-case`. */
+  /** Set only with `--worst-case`, which delays steps as long as Kafka may, to expose races. */
   readonly worstCaseDelays: WorstCaseDelays | undefined;
   readonly #replicaDirectories: ReplicaDirectories;
   readonly #moves: ReplicaMoves;

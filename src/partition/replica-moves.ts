@@ -187,6 +187,7 @@ export class ReplicaMoves {
 
   async #run(move: Move, compactionPaused: Promise<void>): Promise<void> {
     await compactionPaused;
+    // Waits for a truncation of the log that is in progress, if there is one.
     await move.partition.truncating;
 
     if (this.#activeMoveCount < this.#options.maxConcurrentMoves) this.#activeMoveCount++;

@@ -47,6 +47,7 @@ export async function readClusterProfile(
   const pattern = topicPattern === undefined ? undefined : compileRe2Pattern(topicPattern);
   const matchesTopicPattern = (topic: string): boolean => pattern?.matches(topic) ?? false;
 
+  // The parts of the profile that could not be read, each with the reason.
   const gaps: ProfileGaps = new Map();
   const { release, features } = await readRelease(kafka, getReleaseCapabilities, gaps);
   const { topics, inheritedSettings, brokerCount } = await readTopics(

@@ -84,6 +84,7 @@ function createConfigsShape(
       validatedShape,
       (text) => toConfigDisplayValue(definition, text) ?? text,
     );
+    // `valid` is the text that describes the allowed values.
     return withDescription(`${definition.type} ${definition.valid ?? ''}`.trim(), normalizedShape);
   };
 

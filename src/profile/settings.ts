@@ -116,6 +116,7 @@ function mergeReleaseDefinitions(
   );
 
   const widenedDefinitions = currentDefinitions.map((definition) => {
+    // `least` is the minimum value in an older release. `valid` is a range in Kafka's notation.
     const minValue = olderConfigs.find(
       (olderConfig) => olderConfig.name === definition.name && olderConfig.least !== undefined,
     )?.least;

@@ -44,6 +44,7 @@ export function runApplicationOnce(
   baselineStats?: BaselineStats,
   plan?: StrikePlan,
 ): Promise<RunResult> {
+  // An event is a disturbance, such as a crash. A strike is one occurrence of it in a run.
   const setup = { ...baseSetup, startBroker: () => baseSetup.startBroker(plan?.event.isWorstCase) };
   const runApplication = setup.input.length > 0 ? runService : runTests;
   const planWithStrikes = plan?.strikes.length === 0 ? undefined : plan;
@@ -66,6 +67,7 @@ export async function recordBaseline(
       records,
       setup.ignoredFields,
     );
+    // A `wrong` record has the expected key, but other content.
     const differenceCount =
       difference.lost.length + difference.wrong.length + difference.added.length;
     return firstRunRecords.length > 0 && differenceCount === 0;

@@ -29,7 +29,8 @@ const LONGER_LEAD_TIMES_MS = [200, 400, 800, 1600];
 const SUSPENSION_MS = 1000;
 const POLL_INTERVAL_MS = 50;
 /**
- * How often one strike repeats a lead time, because a busy machine has delayed its records.
+ * How often one strike (injected fault) repeats a lead time, because a busy machine has delayed its
+ * records.
  */
 const MAX_REPEATS = 3;
 /** A kill that comes this long after its commit says nothing about the work at that commit. */
@@ -38,6 +39,7 @@ const MACHINE_BUSY_REASON = 'the machine was too busy. Repeat the event with --o
 const INPUT_TOO_SHORT_REASON = 'the input was too short. Give it more input';
 
 export class CommitTimer {
+  /** The current run of the application under test. */
   readonly #trial: Trial;
   readonly #clock: Clock;
   readonly #intervalMs: number;

@@ -90,8 +90,9 @@ export function subtractRecords(
   recordsToRemove: readonly OutputRecord[],
 ): OutputRecord[] {
   const countByValue = new Map<string | null, number>();
-  for (const { value } of recordsToRemove)
+  for (const { value } of recordsToRemove) {
     countByValue.set(value, (countByValue.get(value) ?? 0) + 1);
+  }
 
   return records.filter(({ value }) => {
     const count = countByValue.get(value) ?? 0;

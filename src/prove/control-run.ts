@@ -6,7 +6,7 @@ import type { StrikePlan } from './plan.ts';
 import type { RunResult } from './run.ts';
 import type { StrikePoint } from './strike.ts';
 
-/** The run still waits for the request of each strike, so that its input keeps its timing. */
+/** A strike injects a fault into a request. A 1 ms delay in its place keeps the input's timing. */
 const withHarmlessFault = (strikePoint: StrikePoint): StrikePoint => ({
   ...strikePoint,
   configureFault: (point) => point.delay(1),

@@ -205,6 +205,7 @@ export const PROOF_EVENTS: readonly ProofEvent[] = [
     verifyOccurred: verifyRequestHit,
     hidesSuccess: true,
     defaultStrikeCount: 4,
+    // `after()`: the fault acts once the broker has processed the request.
     strikePoints: createWriteStrikePoints((point) => point.after().disconnect()),
     strikesEachTopic: true,
   },
@@ -296,7 +297,7 @@ export const PROOF_EVENTS: readonly ProofEvent[] = [
     verifyOccurred: verifyRequestHit,
     defaultStrikeCount: 4,
     // With acks=all, the producer gets no acknowledgement and can retry. Otherwise, the leader
-    // acknowledges records that die with it.
+    // acknowledges records that die with it: `pretend` confirms a write without storing it.
     strikePoints: createWriteStrikePoints((point, isAckedByAll) =>
       isAckedByAll ? point.disconnect() : point.pretend(),
     ),
@@ -500,6 +501,7 @@ async function restartProcess(
   await exitPromise;
 
   // The broker may not have noticed yet that the connection is closed.
+  // `drop` closes the connections of the requests that a fault holds.
   for (const fault of trial.broker.faults.list()) fault.drop();
   await trial.startAgain();
 }

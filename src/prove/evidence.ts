@@ -1,6 +1,6 @@
 /**
  * Describes the recorded requests around an event: the write that was hit, and the writes and
- * commits near it.
+ * commits near it. A strike is one injected failure, and its hit is the request that it affected.
  */
 import type { RecordedRequest } from '../lab/requests/recorded-request.ts';
 import type { FaultHit } from '../lab/faults/fault.ts';
@@ -41,7 +41,7 @@ export function findSuspectRaces({ observations: { races = [] } }: RunResult): R
     .slice(0, MAX_REPORTED_RACES);
 }
 
-/** Shows the last strike of a run, or its races if it has no strike. */
+/** Shows a run's last strike, or else its races: requests that ran into an injected delay. */
 export function formatEvidence(run: RunResult): string[] {
   const { requests, strikeHits } = run;
   if (strikeHits.length === 0) {

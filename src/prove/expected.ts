@@ -139,6 +139,7 @@ function findFieldsToMask(
   const ignoredPaths = mergeFieldPaths(ignoredFields, ignoredColumns);
   const { varyingFields } = detectVaryingFields(firstRecords, secondRecords, ignoredPaths);
 
+  // Incidental fields, such as serial ids and offsets, may differ even in a correct application.
   const incidentalFields = findIncidentalFields(
     maskRecords(firstRecords, varyingFields),
     maskRecords(secondRecords, varyingFields),
@@ -231,6 +232,7 @@ function collectUncheckedKinds(
   markUnchecked(['lost', 'added'], [...difference.lost, ...difference.added]);
   markUnchecked(['lost', 'added', 'wrong'], wrongRecords);
   markUnchecked(['doubled'], difference.doubled);
+  // Misplaced records are out of order among those with their key.
   markUnchecked(['misplaced'], difference.misplaced);
 
   return uncheckedKindsByTopic;

@@ -14,6 +14,7 @@ export function formatJunitReport(
 ): string {
   const isFailure = (outcome: EventOutcome): boolean =>
     outcome.verdict === 'failed' && !isKnownFailure(outcome);
+  // `missed`: the injected event cannot happen to this application.
   const isSkipped = (outcome: EventOutcome): boolean =>
     outcome.verdict === 'missed' || (outcome.verdict === 'failed' && isKnownFailure(outcome));
   const totalDurationMs = outcomes.reduce((sum, { durationMs }) => sum + durationMs, 0);

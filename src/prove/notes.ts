@@ -1,4 +1,4 @@
-/** Says what the comparison leaves out, and which events the input weakens. */
+/** Says what the comparison leaves out, and which injected failures (events) the input weakens. */
 import { tryParseJsonObjectOrArray } from '../basics/json.ts';
 import { BASE64_PREFIX } from './outputs.ts';
 import {
@@ -144,6 +144,7 @@ function findUnknownIgnoredFields(
 ): string[] {
   const records = collectOutputRecords(run);
   return [...ignoredFields].flatMap(([name, fields]) => {
+    // The rows that the user's check command prints count as records of CHECK_ROWS_TOPIC.
     const topicRecords = records.filter(
       ({ topic }) =>
         normalizeTopicName(topic) === name ||

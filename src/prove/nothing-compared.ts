@@ -1,5 +1,6 @@
 /**
- * Says why the runs without an event leave nothing to compare. Then no verdict may be "survived".
+ * Says why the runs without an event (an injected failure) leave nothing to compare. Then no
+ * verdict may be "survived".
  */
 import { formatCountWithNoun } from '../basics/plural.ts';
 import { listCheckedTopics, type ExpectedResults, toTopicLabel } from './expected.ts';
@@ -64,6 +65,7 @@ export function explainNothingToCompare(
 }
 
 function findRowsProblem({ rows }: RunResult, runIndex: number): string | undefined {
+  // The rows are what the `--check` command printed before and after the run.
   if (rows === undefined || findChangedRows(rows).length > 0) return undefined;
   if (parseRows(rows.after).length === 0) {
     return '--check printed no row after a run without an event. It has to print what the application has stored or sent';

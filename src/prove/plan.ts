@@ -1,4 +1,4 @@
-/** Places the strikes of an event by a seed, and sets their faults. */
+/** Plans by a seed when a failure event is injected into a run. Each injection is a strike. */
 import { xxh3 } from '../basics/xxh3.ts';
 import type { Fault } from '../lab/faults.ts';
 import { selectStrikeApi, type ProofEvent, listReachableStrikePoints } from './events.ts';

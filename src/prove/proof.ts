@@ -4,7 +4,7 @@
  *
  * - It is survived if its evidence shows that it took place, and if it explains each difference in
  *   the results.
- * - It has failed if it took place, and if a control after the failure is clean.
+ * - It has failed if it took place, and if a control run without the event is clean.
  */
 import type { FaultHit } from '../lab/faults/fault.ts';
 import { formatCountWithNoun } from '../basics/plural.ts';
@@ -39,6 +39,7 @@ export interface EventOutcome extends Judgement {
   readonly struck: FaultHit | undefined;
   /** The number of strikes that hit a write. A broker sees no other work. */
   readonly writesHit?: number;
+  /** A strike is one attempt to inject the event's fault into the running application. */
   readonly strikes: { readonly tried: number; readonly hit: number };
   /**
    * The input records that were never committed, by partition. Undefined if the application has
@@ -62,8 +63,10 @@ const CONFIRMATION_RUNS = 2;
 const VERDICTS_BY_SEVERITY: readonly Verdict[] = [
   'failed',
   'not-judged',
+  // Records are duplicated, which at-least-once delivery allows.
   'twice',
   'survived',
+  // The event never struck.
   'missed',
 ];
 
@@ -368,6 +371,7 @@ async function runAndJudge(
   }
 
   // The command sent fewer, larger requests than before. Its first one is certain to come.
+  // The fractions place a strike: where its share of the work starts, and where within that share.
   const earliestStrikes = strikes.map(
     (strike): Strike => ({ ...strike, startFraction: 0, randomFraction: 0 }),
   );

@@ -28,9 +28,11 @@ export function suggestRemedy(event: ProofEvent, judgement: Judgement, run: RunR
     wrong: wrongRecords,
   } = judgement;
 
+  // In the worst case, the broker takes each step as late as Apache Kafka may.
   const [race] = event.isWorstCase === true ? findSuspectRaces(run) : [];
   if (race !== undefined) return `${race.remedy}.`;
 
+  // A strike is one injection of the event's fault, and `hit` identifies the affected request.
   const hitTopics = run.strikeHits.flatMap(
     ({ hit }) => findHitRequest(run.requests, hit)?.topics ?? [],
   );
@@ -62,6 +64,7 @@ export function suggestRemedy(event: ProofEvent, judgement: Judgement, run: RunR
   }
   if (lostRecords.length > 0) return adviseOnLostRecords(event, run);
 
+  // `order` lists where records came in the wrong order.
   if (duplicates.length === 0 || judgement.order.length > 0) {
     return (
       'Write the records of a key one after the other, and let only one request be in flight unless the producer is idempotent. ' +
@@ -142,6 +145,7 @@ const STALLED_PROCESS_ADVICE =
 const SUBSCRIBE_ADVICE =
   'Subscribe to the topic in a group (group.id) instead of assigning partitions by hand, so that it gets new partitions.';
 
+/** A row is a result outside Kafka, such as in a database. Rows have a placeholder topic. */
 const isRow = ({ topic }: OutputRecord): boolean => topic === CHECK_ROWS_TOPIC;
 
 function adviseOnHalt(

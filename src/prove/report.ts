@@ -37,6 +37,7 @@ export function getProofExitCode({
     return PROVE_EXIT_CODES.failed;
   }
 
+  // `not-judged`: there is no evidence either way. `missed`: the event cannot happen here.
   const isInconclusive =
     outcomes.some(({ verdict }) => verdict === 'not-judged') ||
     outcomes.every(({ verdict }) => verdict === 'missed');
@@ -140,7 +141,7 @@ function formatRow(label: string, text: string, remark?: string): string[] {
   return [`  ${label.padEnd(ROW_LABEL_WIDTH)}${text}${remarkSuffix}`];
 }
 
-/** Only the strikes of events with a verdict count. */
+/** A strike is one injection of an event. Only those of events with a verdict count. */
 function summarizeStrikes(outcomes: readonly EventOutcome[], seed: number): string {
   const judgedOutcomes = outcomes.filter(({ verdict }) => verdict !== 'not-judged');
   const hitCount = judgedOutcomes.reduce((sum, { strikes }) => sum + strikes.hit, 0);

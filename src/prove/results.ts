@@ -19,9 +19,9 @@ export class ResultsMonitor {
   #lastPollMs = Number.NEGATIVE_INFINITY;
   #lastChangeMs = 0;
   #lastFingerprint: string | undefined;
-  /** Whether they contain everything that the runs without an event have written. */
+  /** Whether they contain everything that the runs without injected failures have written. */
   isComplete = false;
-  /** Whether there are far more of them than without an event. */
+  /** Whether there are far more of them than without injected failures. */
   isExcessive = false;
 
   constructor(trial: Trial, setup: ProofSetup, baselineStats: BaselineStats | undefined) {
@@ -44,6 +44,7 @@ export class ResultsMonitor {
     if (clock.monotonic() - this.#lastPollMs < settleTimeMs) return false;
 
     const outputs = await this.#trial.readOutputs();
+    // Rows are the lines that the command of `--check` prints, such as those of a database table.
     const rows = await this.#trial.tryReadRows();
     this.#lastPollMs = clock.monotonic();
 

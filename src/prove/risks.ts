@@ -1,5 +1,5 @@
 /**
- * Finds risks in the requests of a run without an event. They are no failures, because an
+ * Finds risks in the requests of a run without injected faults. They are no failures, because an
  * application may allow for them.
  */
 import { parseCommitRequest, type ObservedRequest, getProduceFields } from './requests.ts';

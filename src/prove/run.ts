@@ -31,7 +31,7 @@ const MS_PER_SECOND = 1000;
  */
 export type ApplicationKind = 'service' | 'tests' | 'job' | 'relay';
 
-/** What the runs without an event have shown. */
+/** What the runs without an event (an injected failure) have shown. */
 export interface BaselineStats {
   readonly kind: ApplicationKind;
   /** The number of requests by API. Commits only count if they advance. */
@@ -70,6 +70,7 @@ export interface RunResult {
   readonly subscriptions: readonly GroupSubscription[];
   readonly compactedTopics: ReadonlySet<string>;
   readonly inputChunks: Trial['inputChunks'];
+  /** The strikes that took effect. A strike is one attempt to inject a failure. */
   readonly strikeHits: readonly StrikeHit[];
   readonly observations: RunObservations;
   /** The number of strikes that were tried. */

@@ -45,6 +45,7 @@ interface RunActivity {
   readonly outputs: readonly OutputRecord[];
   readonly requests: readonly ObservedRequest[];
   readonly compactedTopics: ReadonlySet<string>;
+  /** Whether the command ends by itself, as a test suite does, instead of running as a service. */
   readonly isTest: boolean;
 }
 

@@ -1,4 +1,4 @@
-/** One strike of an event: its place, its plan, and the request that it has hit. */
+/** A strike is one injection of a fault: its place, its plan, and the request that it has hit. */
 import type { FaultFrequency, FaultHit, FaultPoint } from '../lab/faults/fault.ts';
 
 /** Where an event strikes, and what happens to the request there. */

@@ -41,6 +41,7 @@ export async function runTests(
   const trial = await Trial.open(setup, runName);
 
   try {
+    // A `job` and a `relay` write without input. A job ends by itself, and a relay runs for ever.
     trial.isExpectedToExit = baselineStats?.kind !== 'relay';
     await trial.captureInitialState(baselineStats?.hasInitialRows);
     const strikeIfHit =

@@ -73,6 +73,7 @@ export class Trial {
   readonly #inputRecordIds = new Set<string>();
   /** When a service got input, and how many records. */
   readonly inputChunks: { readonly timeMs: number; readonly count: number }[] = [];
+  /** A strike is one injected disturbance, such as a crash. These have taken place. */
   readonly strikeHits: StrikeHit[] = [];
   readonly observations = createEmptyObservations();
   /** The number of strikes that were tried. */
@@ -122,6 +123,7 @@ export class Trial {
 
     // A cluster creates the topics of its coordinators only once in its life, so these races are no
     // ordinary timing.
+    // `timed` holds the running broker's parts, and `worstCase` the delays that provoke races.
     if (broker.timed.worstCase !== undefined) {
       for (const keyType of [GROUP_KEY_TYPE, TRANSACTION_KEY_TYPE]) {
         await laboratory.kafka.sendToAnyBroker('findCoordinator', { key: runName, keyType });
@@ -304,6 +306,7 @@ export class Trial {
   launchSecondInstance(): SecondInstanceState {
     const secondInstance: SecondInstanceState = { step: 'started' };
     this.observations.secondInstance = secondInstance;
+    // 2 is the number of the instance.
     this.#secondProgram = this.setup.launch(this.broker, this.#folder, 2);
 
     void this.#secondProgram.status.then((status) => {

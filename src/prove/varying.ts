@@ -40,8 +40,9 @@ export function detectVaryingFields(
   };
 
   for (const [topic, records] of firstByTopic) {
-    for (const path of findVaryingPaths(records, secondByTopic.get(topic) ?? []))
+    for (const path of findVaryingPaths(records, secondByTopic.get(topic) ?? [])) {
       markVarying(topic, path);
+    }
   }
 
   const compareRuns = (): RecordDifference =>

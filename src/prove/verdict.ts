@@ -1,6 +1,6 @@
 /**
- * Decides what an event has cost, from the records that the application wrote and the rows of
- * `--check`.
+ * Decides what an event (an injected failure) has cost, from the records that the application wrote
+ * and the rows of `--check`.
  */
 import { groupBy } from '../basics/grouped-by.ts';
 import { formatCountWithNoun } from '../basics/plural.ts';
@@ -70,12 +70,13 @@ export const MISSED_JUDGEMENT: Judgement = {
 
 /**
  * Compares one run. `proof.ts` keeps its verdict only with the evidence of the event, and a failure
- * only with a control.
+ * only if a control run after it is clean.
  */
 export function judgeRun(run: RunResult, event: ProofEvent, expected: ExpectedResults): Judgement {
   const { retryTopics, reorderingTopics } = findIntermediateTopics(run, expected.inputCountByTopic);
   // A run that loses records writes fewer of them to any topic, so that only its retries count.
   const mayBeReordered =
+    // With `--worst-case`, the broker delivers partitions in another order.
     event.isWorstCase === true ||
     expected.intermediateTopics.reorderingTopics.length > 0 ||
     reorderingTopics.some((topic) => retryTopics.includes(topic));
@@ -88,6 +89,7 @@ export function judgeRun(run: RunResult, event: ProofEvent, expected: ExpectedRe
     notes.push(`also ignored, because an event may change them: ${fieldNames}`);
   }
 
+  // A strike is one injection of the event.
   const strikeCount = run.strikeHits.length;
   let defects = findDefects(checkedDifference, event, expected, strikeCount, notes);
   if (event.hasUnreadableRecord === true) {
@@ -109,6 +111,7 @@ export function judgeRun(run: RunResult, event: ProofEvent, expected: ExpectedRe
     ...toReadableDefects(defects),
   };
 
+  // `isTest`: the command ends by itself, unlike a service, so its exit code counts.
   const exitJudgement =
     run.isTest && !isHangingAfterTestsPassed(run) ? judgeTestExit(run, event) : undefined;
   if (exitJudgement !== undefined) return { ...commonFields, ...exitJudgement };
@@ -119,8 +122,9 @@ export function judgeRun(run: RunResult, event: ProofEvent, expected: ExpectedRe
     haltReason === undefined && !hasCrashed ? decideVerdict(defects, expected) : 'failed';
 
   const inconclusiveReason = verdict === 'failed' ? undefined : explainUncomparedValues(expected);
-  if (inconclusiveReason !== undefined)
+  if (inconclusiveReason !== undefined) {
     return { ...commonFields, verdict: 'not-judged', note: inconclusiveReason };
+  }
   return { ...commonFields, verdict, note: notes.length === 0 ? undefined : notes.join('; ') };
 }
 

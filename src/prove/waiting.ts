@@ -29,7 +29,7 @@ const MS_PER_SECOND = 1000;
 
 export const formatWholeSeconds = (ms: number): string => `${Math.round(ms / MS_PER_SECOND)} s`;
 
-/** Grows with the time that the application takes without an event. */
+/** Grows with the time that the application takes without an event (an injected failure). */
 export const computeStuckTimeoutMs = (
   { stuckTimeoutMs }: ProofSetup,
   baselineStats: BaselineStats | undefined,
@@ -163,6 +163,7 @@ export async function waitUntilCaughtUp(
       : Math.max(IDLE_TIMEOUT_FACTOR * stuckTimeoutMs, baselineStats.durationMs);
 
   const minIdleMs = Math.max(settleTimeMs, 2 * (baselineStats?.longestPauseMs ?? 0));
+  // The user's check command prints the results outside Kafka, such as database rows.
   // Rows do not show at the broker, a state store may keep results until a commit, and a fault may
   // wait for a commit.
   const needsCommit =

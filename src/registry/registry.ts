@@ -77,8 +77,8 @@ export class Registry {
   }
 
   /**
-   * Writes the records that `decide` returns, and resolves with its result once they are applied.
-   * If another registry has changed the topic in the meantime, `decide` is called again.
+   * Writes the records from `planChange`, and resolves with its result once they are applied.
+   * If another registry has changed the topic in the meantime, `planChange` is called again.
    */
   applyChange<T>(
     planChange: (state: RegistryState) => RegistryChange<T> | Promise<RegistryChange<T>>,

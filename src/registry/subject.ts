@@ -73,7 +73,7 @@ export function parseContextName(text: string): string | undefined {
 
 const ID_SUBJECT_PATTERN = /^__id-(\d+)$/;
 
-/** The subject by which former schemas refer to an id. It has one version, and is in no list. */
+/** The unlisted subject, with one version, by which schemas from before a reset refer to an id. */
 export const toIdSubject = (context: string, id: number): string =>
   formatSubject({ context, name: `__id-${id}` });
 

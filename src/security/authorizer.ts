@@ -57,6 +57,8 @@ const isAllowed = (rule: AuthorizationRule): boolean =>
 const aclOf = (rule: AuthorizationRule): Acl | undefined =>
   typeof rule === 'string' ? undefined : rule;
 
+// `kind` is undefined if the client named the resource. `unlogged` refuses it too, but is logged at
+// TRACE. `filter` only narrows a list, and `question` asks for the authorized operations.
 const shouldReportDenial = (auditContext: AuthorizationLogContext | undefined): boolean =>
   auditContext?.kind === undefined || auditContext.kind === 'unlogged';
 

@@ -24,6 +24,7 @@ export function createInterNodeTls(
   let tlsOptions = loadTlsOptions(configs, files);
 
   return {
+    /** The TLS options, which are read for each outgoing connection. */
     get terms() {
       const latestFingerprint = computeTlsFingerprint(configs, files);
       if (latestFingerprint === fingerprint) return tlsOptions;
@@ -38,6 +39,7 @@ export function createInterNodeTls(
       return tlsOptions;
     },
     checksHost: (configs.optional('ssl.endpoint.identification.algorithm') ?? '').trim() !== '',
+    // Called when a handshake fails.
     failed: ({ remoteHost, remotePort }, reason) =>
       reportProblem(`${remoteHost}:${remotePort} cannot be used over TLS: ${reason}`),
   };

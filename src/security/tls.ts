@@ -151,6 +151,7 @@ export function buildExpiryWarning(
   listenerName: string,
   nowMs: number,
 ): string | undefined {
+  // An identity is a private key with its certificates. There is one for each type of key.
   const expiryTimesMs = identities.map(({ certificates }) =>
     Date.parse(new X509Certificate(certificates).validTo),
   );

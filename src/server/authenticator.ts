@@ -142,6 +142,7 @@ export class Authenticator {
   ): AuthenticationStepResult {
     const { failureMode, failureReason } = this.authentication;
 
+    // `reported`: the client gets an error. `abrupt`: the connection closes without the delay.
     if (failureMode !== undefined) {
       return {
         response: failureMode === 'reported' ? response : undefined,

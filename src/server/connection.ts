@@ -156,6 +156,7 @@ export class ClientConnection implements SessionClient {
   readonly remotePort: number;
   requester: Requester;
   closed = false;
+  /** Limits the work that this client's compressed batches cause in one turn of the event loop. */
   readonly eventLoopWork = new EventLoopBudget();
   clientSoftwareName = 'unknown';
   clientSoftwareVersion = 'unknown';
@@ -287,6 +288,7 @@ export class ClientConnection implements SessionClient {
         tls === undefined
           ? onData
           : (chunk) => this.#identifyTlsClient(tls) && this.#handleData(chunk),
+      // The buffer into which the socket reads next.
       target: () => (this.closed ? undefined : this.#activeReader.getReadBuffer()),
       drain: () => this.#handleDrain(),
       ended: () => this.#handleClientClose(true),
@@ -300,6 +302,7 @@ export class ClientConnection implements SessionClient {
     return () => void this.#closeListeners.delete(listener);
   }
 
+  /** For a request that an injected fault withholds. The returned function ends the effect. */
   closeWhenClientLeaves(): () => void {
     this.#withheldRequestCount++;
     this.#scheduleProcessing();
@@ -827,6 +830,7 @@ export class ClientConnection implements SessionClient {
   }
 
   #reportFailure(error: unknown, header: ParsedRequestHeader | undefined): void {
+    // An UnreportedError is a failed Produce request with acks=0, which gets no response.
     if (error instanceof UnreportedError && header !== undefined) {
       return this.#reportErrorResponse(header, error.response, true);
     }

@@ -81,7 +81,7 @@ export function createDispatch(
     if (forward !== undefined && FORWARDABLE.has(servedApi.api.key)) {
       return services.partitions.track(forward(header, connection));
     }
-    // Clients that are not authenticated yet are not charged.
+    // `authentication` is set only while a client logs in. Such a client is not charged.
     if (quotas.hasAnyQuota && connection.authentication === undefined) {
       return dispatchWithQuota(header, connection, handler);
     }

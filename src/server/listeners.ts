@@ -217,6 +217,7 @@ export class Listeners {
 
     const logFailure = createHandshakeFailureLogger(log, name);
     return {
+      // The current TLS options, such as the certificate. They are read for each new connection.
       get terms() {
         warnIfExpiring();
         return tls.terms;

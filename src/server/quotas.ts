@@ -46,6 +46,7 @@ export function createBrokerMutationQuota(
   clock: Clock,
 ): () => PartitionChangeQuota {
   const brokerAsClient = { user: 'ANONYMOUS', clientId: String(nodeId) };
+  // `true` makes the quota strict: it refuses changes once it is exhausted.
   return () =>
     quotas.mutation.createRequestQuota(brokerAsClient, true, () => clock.monotonic()).tryConsume;
 }

@@ -30,7 +30,7 @@ export const MAX_LISTED_PARTITIONS = 5;
 
 /**
  * A replica that is offline although its broker runs has lost its directory. `precaution` comes
- * before the election.
+ * before the election in the remedy: a sentence of advice, or empty.
  */
 export function diagnoseLostReplicas(
   topic: string,

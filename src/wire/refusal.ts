@@ -31,7 +31,7 @@ export interface ErrorFields {
   readonly referral?: { readonly brokerId: number; readonly reason: string };
   /** A wait has seen no request of the awaited API. */
   readonly sawNothing?: boolean | undefined;
-  /** What another Kafka lacks, such as `faults`. */
+  /** The Blumfeld feature that the operation needs and another Kafka lacks, such as `faults`. */
   readonly need?: string;
 }
 

@@ -248,6 +248,7 @@ export class Writer {
   /** Bytes without a length. */
   raw(value: Bytes): void {
     if (!Buffer.isBuffer(value)) {
+      // Of these types, only FileRange has a member named `hold`.
       const isFileRange = 'hold' in value;
       if (isFileRange) {
         this.#appendWithoutCopy(value);

@@ -4,6 +4,8 @@
  *
  * Every failure is a StorageFailure that names the path; nothing else is thrown. A failed sync is
  * never retried, since the file's content is unknown afterwards.
+ *
+ * The `Given…` types are what a caller gives to the broker, which fills in optional methods.
  */
 export interface GivenFiles {
   /** Only `create` creates a missing file; it never truncates. All modes can read. */
@@ -120,6 +122,7 @@ export interface FileRange {
 
 export interface HeldFile {
   readonly file: GivenFile;
+  /** Releases the file, so that it may be closed. */
   giveBack(): void;
 }
 

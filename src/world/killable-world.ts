@@ -5,6 +5,8 @@
  *
  * Invariant: once `kill` has resolved, no file operation of the node is in progress, and its files,
  * locks, ports and connections are free.
+ *
+ * The `Given…` types are the forms of a world and its parts that callers may pass to a broker.
  */
 import type { GivenClock, Timer } from './clock.ts';
 import { type Files, type OpenFile, StorageFailure } from './files.ts';
@@ -44,6 +46,7 @@ export class KillableWorld implements GivenWorld {
   ) {
     this.#trafficTracker = trafficTracker;
     this.random = random;
+    // `steady` is the clock for timeouts between nodes, which tests do not move.
     this.clock = { ...this.#wrapClock(clock), steady: this.#wrapClock(clock.steady) };
     this.files = this.#wrapFiles(files);
     this.network = this.#wrapNetwork(network);
@@ -218,6 +221,7 @@ export class KillableWorld implements GivenWorld {
       return socket;
     };
 
+    // Notices are short texts that say why a port refuses connections.
     const { notices } = network;
     return {
       notices: notices && {
@@ -252,6 +256,7 @@ export class KillableWorld implements GivenWorld {
       localPort,
       remoteHost,
       remotePort,
+      // The number of written bytes that the operating system has accepted.
       get takenBytes() {
         return connection.takenBytes as number;
       },
@@ -261,6 +266,7 @@ export class KillableWorld implements GivenWorld {
             trafficCounter.onReceived(chunk.length);
             if (!isKilled()) events.data(chunk);
           },
+          // Provides the buffer into which the next bytes are read.
           target: () => (isKilled() ? undefined : events.target?.()),
           drain: () => {
             if (!isKilled()) events.drain();
@@ -283,6 +289,7 @@ export class KillableWorld implements GivenWorld {
       },
       pause: () => connection.pause(),
       resume: () => connection.resume(),
+      // `whenQuiet` calls back once the peer has sent nothing for a moment.
       ...(whenQuiet === undefined
         ? {}
         : { whenQuiet: (run: () => void) => whenQuiet.call(connection, run) }),

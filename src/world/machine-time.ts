@@ -52,7 +52,7 @@ export class MovableSystemClock extends VirtualClock {
     return this.#clock.wallClockOffsetMs;
   }
 
-  /** Moves the clock. Concurrent calls run one after the other. */
+  /** Concurrent moves run in turn. `onRealTime` gets the real time that passes during the move. */
   protected override move(ms: number, onRealTime: (ms: number) => void): Promise<void> {
     const movePromise = this.#moveQueue.then(async () => {
       const { moveClock } = await import('./moved-clock.ts');

@@ -1,6 +1,6 @@
 import type { Chunk, StorageFailure } from './files.ts';
 
-/** The interface of TCP for servers, and for connections between nodes. */
+/** TCP for servers and between nodes, in the form in which a program gives it to a broker. */
 export interface GivenNetwork {
   /**
    * Listens on `host`, which is an address, a name, or empty for all addresses of the machine. For
@@ -57,7 +57,7 @@ export interface TlsIdentity {
 }
 
 /**
- * One side of a TLS connection. Objects are compared by identity, so changed terms need a new
+ * One side's TLS settings. Objects are compared by identity, so changed terms need a new
  * object.
  */
 export interface TlsTerms {

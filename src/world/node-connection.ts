@@ -97,6 +97,7 @@ export function getConnectionAddresses(
 ): ConnectionAddresses {
   const localAddress = unmapIpv4Address(socket.localAddress ?? '');
   const remoteAddress = unmapIpv4Address(socket.remoteAddress ?? '');
+  // Clients outside a container come through its gateway, and must get the published port.
   const advertisedAddress =
     publishedAddress !== undefined && isContainerGateway(remoteAddress)
       ? publishedAddress
@@ -143,6 +144,7 @@ export class NodeConnection implements Connection {
 
   constructor(acceptedSocket: Socket | EncryptedSocket, addresses: ConnectionAddresses) {
     const isPlaintext = acceptedSocket instanceof Socket;
+    // `events.target` may provide the buffer for the next read, which saves a copy.
     const socket = isPlaintext
       ? createZeroCopySocket(
           acceptedSocket,
@@ -259,6 +261,7 @@ export class NodeConnection implements Connection {
     return false;
   }
 
+  /** The number of written bytes that the operating system has accepted. */
   get takenBytes(): number {
     return countFlushedBytes(this.#rawSocket, this.#sendQueue);
   }

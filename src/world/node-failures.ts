@@ -27,7 +27,7 @@ export function createStorageFailure(
 
 /**
  * Names both users if the path, or else its nearest visible parent, belongs to another user. The
- * image needs group 0.
+ * Docker image needs group 0.
  */
 function describeOwnerMismatch(path: string): string {
   const processUid = process.geteuid?.();

@@ -239,6 +239,7 @@ export class NodeFile implements OpenFile, SuspendableFile {
     });
   }
 
+  // Like `read`, but asynchronous.
   async readLater(target: Buffer, position: number): Promise<number> {
     let totalBytes = 0;
     while (totalBytes < target.length) {
@@ -275,6 +276,7 @@ export class NodeFile implements OpenFile, SuspendableFile {
     return isLoaded;
   }
 
+  // Loads the bytes into the page cache in another thread. False if that is not possible.
   async cacheLater(position: number, size: number): Promise<boolean> {
     const syscalls = getSystemCalls();
     if (syscalls === null) return false;
@@ -329,6 +331,7 @@ export class NodeFile implements OpenFile, SuspendableFile {
     }
   }
 
+  // Allocates disk space for later writes, without changing the size of the file.
   reserve(position: number, size: number): void {
     runMutatingFsOperation('write', this.path, () =>
       getSystemCalls()?.reserve(this.descriptor, position, size),

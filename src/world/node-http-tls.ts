@@ -28,6 +28,7 @@ export class HttpTls {
     };
     const tlsSocket = new TLSSocket(socket, {
       isServer: true,
+      // `weak` reports a certificate below OpenSSL's security level, which is used nevertheless.
       secureContext: getSecureContext(tlsSettings, (reason) => this.#listener.weak?.(reason)),
       requestCert: tlsSettings.clientAuth !== 'none',
       rejectUnauthorized: tlsSettings.clientAuth === 'required',

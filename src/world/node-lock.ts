@@ -124,6 +124,7 @@ class HeldLock {
   }
 
   #writeClaim(): void {
+    // A changed `answer` shows other brokers that the owner is alive.
     this.#claim = { ...this.#claim, answer: generateRandomToken() };
     this.#claimText = formatClaim(this.#claim);
     fs.writeSync(this.#descriptor, this.#claimText, 0, 'latin1');

@@ -62,6 +62,7 @@ export interface NodeNetworkOptions {
 }
 
 export class NodeNetwork implements Network {
+  /** Texts with which a starting node tells clients why its port is not open yet. */
   readonly notices: PortNotices = {
     post: async (...notice) => (await import('./node-notices.ts')).servePortNotice(...notice),
     read: async (...address) => (await import('./node-notices.ts')).readPortNotice(...address),
@@ -130,6 +131,7 @@ export class NodeNetwork implements Network {
       });
     });
 
+    // `false`: the socket does not come from a wildcard listener.
     const connectionAddresses = getConnectionAddresses(socket, false);
     if (tls === undefined) return new NodeConnection(socket, connectionAddresses);
 

@@ -1,6 +1,7 @@
 /**
  * Port notices through UDP, on the address and the number of the TCP port. A query is
- * MESSAGE_PREFIX with padding, and a response is MESSAGE_PREFIX with the text.
+ * MESSAGE_PREFIX with padding, and a response is MESSAGE_PREFIX with the notice: a short text that
+ * says why the TCP port refuses connections.
  *
  * Invariant: a response is shorter than a query. So a forged sender gains no traffic, and no
  * response is ever taken for a query.

@@ -172,8 +172,9 @@ export class SocketSendQueue {
    */
   end(onWritten: () => void): void {
     this.#runOrDestroySocket(() => {
-      if (this.#currentTransfer !== undefined)
+      if (this.#currentTransfer !== undefined) {
         this.#currentTransfer.pinnedFile ??= this.#fileBeingRead;
+      }
       for (const transfer of this.#listTransfers()) transfer.pinnedFile ??= transfer.range.hold();
     });
     if (!this.#socket.destroyed) this.add([], onWritten);
@@ -379,6 +380,7 @@ export class SocketSendQueue {
    */
   #readAhead(transfer: FileTransfer): void {
     const { position, end } = transfer;
+    // `hold` keeps the range's open file, a `GivenFile`, from being closed until `giveBack`.
     const heldFile = transfer.pinnedFile ?? transfer.range.hold();
     const { file } = heldFile;
 

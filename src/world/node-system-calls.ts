@@ -52,7 +52,7 @@ export interface SystemCalls {
   reserve(fileDescriptor: number, position: number, size: number): void;
 }
 
-/** `unknown`: the system or the file system does not support locks. */
+/** `held`: by the caller. `taken`: by someone else. `unknown`: locks are not supported here. */
 export type SystemLockState = 'held' | 'taken' | 'unknown';
 
 type NativeArgument = number | Buffer | null;

@@ -117,6 +117,7 @@ function explainClosedHandshake({ isClient }: TlsCaller): string {
 
 function explainTlsError(error: TlsError, clientConfig: TlsCaller): string {
   const { code = '', reason = error.message } = error;
+  // `isClient` is false if a node of the cluster connects. `identities` are its own certificates.
   const { isClient = false, terms: tlsSettings } = clientConfig;
 
   if (code === 'ERR_TLS_CERT_ALTNAME_INVALID') {

@@ -123,6 +123,7 @@ function createContext(
 export function createTlsAcceptor(
   listener: TlsListener,
 ): (socket: Socket, addresses: ConnectionAddresses) => Connection {
+  // `terms` are the listener's TLS settings; `weak` reports a weak certificate.
   getSecureContext(listener.terms, (reason) => listener.weak?.(reason));
   return (socket, addresses) => new TlsConnection(socket, addresses, listener);
 }
@@ -272,6 +273,7 @@ class TlsConnection implements Connection {
     return this.#establishedConnection?.write(chunks, onWritten) ?? true;
   }
 
+  /** The number of written bytes that the operating system has accepted. */
   get takenBytes(): number {
     return this.#establishedConnection?.takenBytes ?? 0;
   }
@@ -286,6 +288,7 @@ class TlsConnection implements Connection {
     this.#establishedConnection?.resume();
   }
 
+  /** Calls `run` once the peer has sent nothing for a moment, or after a time limit. */
   whenQuiet(run: () => void): void {
     if (this.#establishedConnection === undefined) runWhenSocketIdle(this.#socket, run);
     else this.#establishedConnection.whenQuiet(run);

@@ -25,6 +25,7 @@ export class SharedVirtualClock extends VirtualClock {
       await this.#waitUntilIdle();
       const nextDeadlineMs = this.nextAt();
       if (nextDeadlineMs === undefined || nextDeadlineMs > targetMs) break;
+      // Advances synchronously, without turns of the event loop in between.
       this.advanceNow(nextDeadlineMs - this.monotonic());
     }
 

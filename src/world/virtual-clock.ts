@@ -36,7 +36,7 @@ const formatClockSkewNote = (aheadMs: number): string =>
   'and retention may delete it at once. With message.timestamp.type=LogAppendTime the broker stamps records.';
 
 export class VirtualClock implements GivenClock {
-  /** @internal */
+  /** @internal The clock for timeouts between nodes. */
   readonly steady: Clock = this;
   readonly #epochMs: number;
   #elapsedMs = 0;

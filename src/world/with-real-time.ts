@@ -14,6 +14,7 @@ export function withRealTime(virtualClock: Clock): Clock {
     now: () => virtualClock.now(),
     monotonic: () => virtualClock.monotonic() + systemClock.monotonic(),
     endOfTurn: (run) => virtualClock.endOfTurn(run),
+    // The clock that tests do not move, for timeouts between nodes.
     steady: systemClock,
     after: (delayMs, run) => {
       const cancel = (): void => {

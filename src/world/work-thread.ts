@@ -23,6 +23,7 @@ type TransferredBuffers = readonly (ArrayBuffer | null)[];
 
 interface WorkRequest {
   readonly kind: string;
+  /** The request id, which the report repeats. */
   readonly number: number;
   readonly work: unknown;
   readonly moved: TransferredBuffers;
@@ -32,6 +33,7 @@ interface WorkReport {
   readonly number: number;
   readonly result: unknown;
   readonly moved: TransferredBuffers;
+  /** The thread's memory usage after the computation. */
   readonly heldBytes: number;
 }
 

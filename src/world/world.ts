@@ -5,7 +5,8 @@ import type { Random } from './random.ts';
 import type { Threads } from './threads.ts';
 
 /**
- * The broker's access to the machine. Implementations are created only in broker/ and cli/, and in
+ * The broker's access to the machine, as its caller gives it: the `Given…` types may lack optional
+ * members. Implementations are created only in broker/ and cli/, and in
  * tests.
  */
 export interface GivenWorld {

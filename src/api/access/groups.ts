@@ -66,6 +66,7 @@ export const guardDescribeGroups: AuthorizationGuard<'describeGroups'> = (reques
 };
 
 export const guardListGroups: AuthorizationGuard<'listGroups'> = (request, access) => {
+  // With 'filter', a denial only hides results, and is not logged as an unauthorized attempt.
   if (access.isAllowedOnCluster(AclOperation.DESCRIBE, 'filter')) return access.handle(request);
 
   return access.handleAndTransform(request, (response) => ({

@@ -235,6 +235,7 @@ export function repeatAuthorizationChecks<N extends ApiName>(
     allowed: (requester, operation, type, names, logContext) =>
       authorizer.allowed(requester, operation, type, names, {
         apiName: name,
+        // A denial still refuses the client, but is not logged as an unauthorized attempt.
         kind: 'unlogged',
         ...logContext,
       }),

@@ -27,6 +27,7 @@ export const guardCreateTopics: AuthorizationGuard<'createTopics'> = (request, a
   const unrepeatedTopics = filterUnrepeatedTopics(request.topics).filter(
     ({ name }) => name !== CLUSTER_METADATA_TOPIC,
   );
+  // With 'filter', a denial is not logged as an unauthorized attempt.
   const deniedTopics = access.isAllowedOnCluster(AclOperation.CREATE, 'filter')
     ? []
     : access.splitByPermission(AclOperation.CREATE, TOPIC, unrepeatedTopics, getTopicName).denied;

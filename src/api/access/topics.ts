@@ -118,6 +118,7 @@ export const guardOffsetForLeaderEpoch: AuthorizationGuard<'offsetForLeaderEpoch
   request,
   access,
 ) => {
+  // With `filter`, a denial is not logged as an unauthorized attempt.
   if (access.isAllowedOnCluster(AclOperation.CLUSTER_ACTION, 'filter')) {
     return access.handle(request);
   }

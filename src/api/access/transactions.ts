@@ -13,6 +13,7 @@ const BATCHED_FROM_VERSION = 4;
 export const guardInitProducerId: AuthorizationGuard<'initProducerId'> = (request, access) => {
   const { transactionalId } = request;
   if (transactionalId === null) {
+    // With 'filter', a denial is not logged as an unauthorized attempt.
     const canWrite =
       access.isAllowedOnCluster(AclOperation.IDEMPOTENT_WRITE, 'filter') ||
       access.isAllowedOnAnyResource(AclOperation.WRITE, TOPIC);

@@ -134,6 +134,7 @@ async function readRecordBytes(records: Bytes): Promise<Buffer> {
   if (Buffer.isBuffer(records)) return records;
   if (!('hold' in records)) return Buffer.concat(records);
 
+  // `hold` keeps the segment file open until `giveBack`. `readLater` is an asynchronous read.
   const fileLease = records.hold();
   try {
     const bytes = Buffer.alloc(records.length);

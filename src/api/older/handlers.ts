@@ -56,6 +56,7 @@ export function buildOlderHandlers(
 function withPreKafka4Behaviour(handlers: HandlerTable, release: OlderRelease): HandlerTable {
   const { describeGroups, offsetDelete } = handlers;
   const offsetHandlers = createOlderOffsetHandlers(release);
+  // `checksMembersFirst`: a commit's member is checked before the group's rebalance state.
   const { checksGroupIds, checksMembersFirst, countsEarlyHeartbeats, returnsInvalidRecord } =
     release.behaviour;
 
@@ -63,6 +64,7 @@ function withPreKafka4Behaviour(handlers: HandlerTable, release: OlderRelease): 
   if (offsetCommit && !checksMembersFirst) offsetCommit = withRebalanceErrorFirst(offsetCommit);
 
   let { heartbeat } = handlers;
+  // Early heartbeats are those between JoinGroup and SyncGroup.
   if (heartbeat && !countsEarlyHeartbeats) heartbeat = withHeartbeatsRejectedBeforeSync(heartbeat);
 
   let produce = routeVersionsBelow(3, handleOlderProduce, handlers.produce);

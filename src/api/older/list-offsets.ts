@@ -31,6 +31,7 @@ export function handleOlderListOffsets(
         const partition = findHostedPartitionOrError(name, partitionIndex, context);
         if (typeof partition === 'number') return { partitionIndex, errorCode: partition };
 
+        // Version 0 has no leader epoch, so the check gets -1.
         const errorCode =
           replicaId === DEBUGGING_REPLICA_ID ? ErrorCode.NONE : partition.checkLeader(-1);
         if (errorCode !== ErrorCode.NONE) return { partitionIndex, errorCode };

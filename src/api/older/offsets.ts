@@ -25,6 +25,7 @@ export function createOlderOffsetHandlers({
 
     const topicId = image.topicsByName.get(topic)?.id;
     if (topicId === undefined) return ErrorCode.UNKNOWN_TOPIC_OR_PARTITION;
+    // Some releases check only that the topic exists, and accept any partition index.
     if (!behaviour.checksOnlyTopics && image.partition(topic, index) === undefined) {
       return ErrorCode.UNKNOWN_TOPIC_OR_PARTITION;
     }

@@ -68,6 +68,7 @@ export function parseOlderRelease(
     return comparedIndex !== -1 && releaseIndex >= comparedIndex;
   };
 
+  // Flags for what this release does, such as serving the API versions that 4.0 has removed.
   const behaviour = resolveBehaviourFlags(isReleaseAtLeast);
   const codecs = behaviour.servesOldestVersions ? APIS_WITH_ALL_VERSIONS : APIS;
   const nameSuffix = isKraft && !hasOnlyKraft ? '-kraft' : '';

@@ -192,6 +192,7 @@ function validateTopicConfigs(
     : { errorCode: getInvalidValueErrorCode(behaviour), errorMessage };
 }
 
+// `hasFormerCoordinator`: the release has the group coordinator from before Kafka 4.0.
 const hasGroupConfigs = ({ behaviour }: OlderRelease): boolean => !behaviour.hasFormerCoordinator;
 
 function validateGroupConfigs(
@@ -331,7 +332,7 @@ const LISTENER_PREFIX_PATTERN =
 
 type PartialDescribedConfig = Partial<Pick<DescribedConfig, 'name' | 'value' | 'configSource'>>;
 
-/** The configs that have replaced this one, and that the release does not have yet. */
+/** The configs that have replaced this one (`now`), and that the release does not have yet. */
 const findSuccessorsUnknownToRelease = (
   name: string,
   olderConfigs: OlderConfigs,

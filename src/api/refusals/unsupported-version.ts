@@ -31,6 +31,7 @@ export function respondToUnsupportedVersion(
   const apiVersionsRange = { apiKey: API_VERSIONS_KEY, minVersion, maxVersion };
   return encodeResponseFrame(servedApi.api, 0, correlationId, {
     errorCode: ErrorCode.UNSUPPORTED_VERSION,
+    // Releases before 2.4 send the error without the versions that they support.
     apiKeys: olderRelease?.behaviour.answersUnknownVersions === false ? [] : [apiVersionsRange],
   });
 }

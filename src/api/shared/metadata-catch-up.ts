@@ -16,6 +16,7 @@ export function waitForMetadataCatchUp({
   const catchUpPromise = controller.upToDate?.().then(() => true);
   if (catchUpPromise === undefined) return undefined;
 
+  // `steady` is the clock for timeouts between nodes, which tests do not move.
   return withTimeoutFallback(clock.steady, CATCH_UP_TIMEOUT_MS, catchUpPromise, false).catch(
     () => false,
   );

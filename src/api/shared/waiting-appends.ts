@@ -1,8 +1,8 @@
 /**
  * Appends the batches of a Produce request in their order, without blocking other clients. A batch
  * waits for a worker thread if it is large. It waits for its turn if earlier batches have used up
- * the slice. A repeated batch may wait for a read of the log. Most requests never wait, and get no
- * promise.
+ * the time slice of the event loop. A repeated batch may wait for a read of the log. Most requests
+ * never wait, and get no promise.
  */
 import { ErrorCode } from '../../wire/generated/errors.ts';
 import { fillsTimeSlice, yieldFairly, ClockTimeSlicer } from '../../world/slices.ts';
@@ -23,6 +23,7 @@ type AppendWait =
       readonly kind: 'thread';
       readonly partition: Partition;
       readonly records: Buffer;
+      /** A further check that can reject single records. */
       readonly recordCheck: PartitionAppendOptions['recordCheck'];
     };
 

@@ -77,6 +77,7 @@ export function negotiateClusterId(
         return existingId ?? randomUuid(world.random);
       }
 
+      // `steady` is a clock that tests cannot advance.
       await sleep(world.clock.steady, RETRY_BACKOFF_MS);
     }
   };

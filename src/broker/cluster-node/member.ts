@@ -50,6 +50,7 @@ export function createBrokerLifecycle(
 ): BrokerLifecycle {
   const log = loggers.getLogger('kafka.server.BrokerServer');
   return new BrokerLifecycle({
+    // Tests do not move the steady clock, so advancing time causes no timeouts between nodes.
     clock: clock.steady,
     random,
     channel: channel.withSeparateConnections(),
@@ -196,10 +197,12 @@ function withAuthFailureReporting(
       },
     },
     tls: tls && {
+      // The TLS options: certificates, keys, protocols and ciphers.
       get terms() {
         return tls.terms;
       },
       checksHost: tls.checksHost,
+      // Called when a handshake fails. `isRejection` is false if the connection was merely lost.
       failed: (socketAddresses, reason, isRejection) => {
         report(
           `${socketAddresses.remoteHost}:${socketAddresses.remotePort} cannot be used over TLS: ${reason}`,

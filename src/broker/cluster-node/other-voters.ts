@@ -116,6 +116,7 @@ async function pollUntilSettled(
   const settledPromise = work.then(markSettled, markSettled);
 
   for (;;) {
+    // `steady` is the clock that tests do not move.
     const delay = startDelay(clock.steady, intervalMs);
     await Promise.race([settledPromise, delay.promise]);
     delay.end();

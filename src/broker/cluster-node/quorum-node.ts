@@ -84,6 +84,7 @@ export async function openQuorumNode(
       getBrokerEpoch: () => brokerLifecycle?.brokerEpoch ?? -1,
       timeoutMs: settings.int('request.timeout.ms'),
       getOutageReason,
+      // `worstCase` is set by `--worst-case`, which adds the delays that a real cluster can have.
       shouldWaitForTopics: (confirmedTopics) =>
         options.worstCase?.shouldAwaitTopics(confirmedTopics) ?? true,
     });
@@ -120,6 +121,7 @@ export async function openQuorumNode(
     return { ...node, ...peers, serve: () => brokerLifecycle.serve(), runControlledShutdown };
   } catch (error) {
     await runCleanups(cleanups);
+    // OtherHistory: the leader's metadata log has other records than this node's committed ones.
     if (error instanceof OtherHistory && metadata.log.logEndOffset === logEndOffset) {
       await restoreShutdownMarkers(directories);
     }

@@ -69,6 +69,7 @@ export async function loadProfile(
     getSettingsNotOverridden: (otherSources) => ({
       origin: file,
       values: getSettingsNotOverridden({ ...profile, settings }, otherSources),
+      // Like an existing properties file: unknown settings cause warnings instead of errors.
       isFound: true,
     }),
     mergeTopics: (configuredTopics) => mergeTopics(topics, configuredTopics),

@@ -119,6 +119,7 @@ function* generateWarnings(
   differences: readonly string[],
 ): Iterable<string> {
   const { profile, release, brokers, schemas } = loadedProfile;
+  // A profile describes a cluster to imitate. Its gaps are what it could not capture.
   for (const line of formatGapLines(findUnresolvedGaps(profile))) yield `not imitated: ${line}`;
   for (const feature of release?.ignoredFeatures ?? []) {
     yield `not imitated: ${release?.name} cannot have ${feature}`;
@@ -239,6 +240,7 @@ async function createMissingTopics(
     countJoinedBrokers() >= (clusterBrokerCount ?? loadedProfile.brokers.count);
 
   const needsSchemasTopic = loadedProfile.schemas !== undefined && image.topicsByName.size === 0;
+  // `forward` exists only if the controller may be another node.
   if (controller.forward !== undefined && (listMissingTopics().length > 0 || needsSchemasTopic)) {
     const timeoutMs = clusterBrokerCount === undefined ? JOIN_TIMEOUT_MS : PROFILE_TIMEOUT_MS;
     await pollUntil(services, timeoutMs, haveAllBrokersJoined);

@@ -1,4 +1,4 @@
-/** The waits of a start from a profile: for other nodes, and for an active controller. */
+/** The waits of a start from a profile (a file that describes a cluster to imitate). */
 import type { BrokerServices } from '../../api/context.ts';
 import { sleep } from '../../basics/sleep.ts';
 import { ControllerUnavailable } from '../../host/metadata/controller.ts';
@@ -63,6 +63,7 @@ export async function retryDuringOutage(
       await create();
       return true;
     } catch (error) {
+      // Only a controller on another node has a method for forwarding, and can have an outage.
       if (controller.forward === undefined || controller.isClosed) throw error;
 
       const isCausedByOutage =

@@ -55,7 +55,7 @@ export function createAuthorizerFactory(
     const authorizer = createFromImage(image);
 
     warnIfNewlyEnforced(image, files, directories, authorizerConfig, log);
-    // The ACLs of a profile are stored later.
+    // A broker that imitates a cluster from a profile file stores that cluster's ACLs later.
     if (settings.imitatedBrokers === undefined) warnIfAllDenied(image, authorizerConfig, log);
 
     metadata.onChange((changes) => {

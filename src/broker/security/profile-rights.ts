@@ -24,6 +24,7 @@ export function* generateAclWarnings(profile: Profile, settings: BrokerConfigs):
   const { acls } = profile;
   if (acls === undefined || !hasAuthorizer) return;
 
+  // `true` reads the settings by the rules of a release with ZooKeeper.
   const { superUsers } = readAuthorizerSettings(settings, true);
   const users = listClientUsers(settings).map((name) => `User:${name}`);
   const aclPrincipals = [...new Set(acls.map(({ principal }) => principal))];
@@ -74,6 +75,7 @@ function listClientUsers(settings: BrokerConfigs): readonly string[] {
   const [listener] = parseListenerConfigs(settings).clientListeners;
   if (listener === undefined) return [];
 
+  // `explicit()` has the configs that were set, without Kafka's defaults.
   const getListenerSetting = (name: string) =>
     settings.explicit().get(`listener.name.${listener.name.toLowerCase()}.${name}`);
   if (!usesSasl(listener.securityProtocol)) {

@@ -24,6 +24,7 @@ export function createListenerSecurity(
   const saslDependencies = {
     documents: new NodeDocumentFetcher(),
     files,
+    // The real time of this computer, even if the broker has a virtual clock.
     machineClock: new NodeClock(),
   };
   const sasl = usesSasl(securityProtocol)

@@ -36,7 +36,7 @@ type AlterConfigsHandler<R extends ConfigResource> = (
 
 interface KeyStoreValidationContext {
   readonly listeners: ReadonlyMap<string, ListenerTls>;
-  /** The settings at startup. */
+  /** The settings at startup. `explicit()` has those that were set, without Kafka's defaults. */
   readonly settings: Pick<BrokerConfigs, 'explicit'>;
   /** The effective configs, including dynamic changes. */
   readonly configs: Pick<BrokerConfigs, 'explicit'>;

@@ -60,6 +60,7 @@ function findUnusedPort(listeners: readonly string[]): number {
  * property or a variable.
  */
 function formatSettingName(name: string, sources: readonly SettingsSource[]): string {
+  // `written` maps config names to the user's spelling, such as an environment variable.
   const findVariableName = (setting: string) =>
     sources.findLast(({ values }) => values.has(setting))?.written?.get(setting);
 

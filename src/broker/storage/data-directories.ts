@@ -54,6 +54,7 @@ export interface DirectoryEvents {
   onFailure(this: void, path: string, failure: StorageFailure): void;
   /** Called before a partition's folder is renamed to `-stray`. */
   onStray(this: void, folder: string, reason?: string): void;
+  /** Called for each deleted file or folder that the operating system refuses to remove. */
   onRemovalRefused(this: void, failure: StorageFailure): void;
 }
 

@@ -115,8 +115,9 @@ function mapLogFolders(
     for (const { topic, partition, state, name } of folders ?? []) {
       const key = formatDirectoryName(topic, partition);
       const isLog = state === 'live' || (state === 'future' && directory === assignedDirectory);
-      if (isLog && !folderByPartition.has(key))
+      if (isLog && !folderByPartition.has(key)) {
         folderByPartition.set(key, `${directory.path}/${name}`);
+      }
     }
   }
 

@@ -173,6 +173,7 @@ export async function openStorage(
     const { failure } = directories.metadata;
     if (failure !== undefined) throw failure;
 
+    // Logs that were reported as lost, and are back.
     for (const restoredAssignment of findRestoredLogs(partitions, controller)) {
       void assignments.assign(restoredAssignment);
     }
@@ -296,6 +297,7 @@ function createPartitions(
     clock: world.clock,
     directories: logDirs,
     replication,
+    // Set with `--worst-case`, which delays the broker's steps to expose races in clients.
     worstCaseDelays: worstCase?.steps,
     logConfigOf: (topic, upcomingImage = image) =>
       resolveTopicLogConfig(upcomingImage, nodeId, settings, topic),

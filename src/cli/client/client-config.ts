@@ -248,6 +248,7 @@ function buildTlsClientOptions(properties: Properties, sourceName: string): TlsC
 
   // As in Java, an empty ssl.endpoint.identification.algorithm disables the check of the host name.
   const checksHost = properties.get('ssl.endpoint.identification.algorithm') !== '';
+  // `failed` is the callback for a failed TLS handshake.
   return { terms: tlsSettings, checksHost, isClient: true, failed: () => undefined };
 }
 

@@ -145,6 +145,7 @@ export class TextLineSplitter {
   }
 
   end(): Buffer[] {
+    // `true` marks the last chunk, which flushes the converter.
     const remainingBytes =
       this.#leadingBytes ?? this.#utf16Converter?.convert(Buffer.alloc(0), true) ?? Buffer.alloc(0);
     return [

@@ -118,8 +118,9 @@ export class RecordSchemas {
     const { signal } = new AbortController();
     const registeredSchema = await ignoreNotFound(async () => {
       if (registry === undefined) return undefined;
-      if (/^\d+$/.test(idOrSubject))
+      if (/^\d+$/.test(idOrSubject)) {
         return registry.getSchemaById(Number(idOrSubject), signal, subject);
+      }
 
       const latestVersion = await registry.getVersion(idOrSubject, 'latest', signal);
       return registry.getSchemaById(latestVersion.id, signal, idOrSubject);

@@ -33,6 +33,7 @@ export async function findFreeAddresses({
   schemaRegistry,
 }: ClusterCommandOptions): Promise<ClusterAddresses> {
   const network = new NodeNetwork();
+  // The empty name resolves to the address of this computer.
   const advertisedHost = isWildcard(host) ? await network.addressOf('') : host;
   const sockets: ListeningSocket[] = [];
   const getNextPort = (): number => (firstPort === 0 ? 0 : firstPort + sockets.length);

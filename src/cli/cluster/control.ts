@@ -131,6 +131,7 @@ export class ClusterControl implements Restorable {
       getControlledBrokers: () => this.#createNodeClients(listBrokerIds(this.#options)),
       cluster: this,
       getEmbeddedRegistryClient: () => this.#createRegistryClient(),
+      // `names`: further host names under which the control interface may be reached.
       getAccessSettings: () => ({ isSecured, names: [] }),
     });
   }

@@ -82,6 +82,7 @@ export interface ClusterCommandOptions extends ClusterSecurityOptions, NodeCount
   readonly warnings: readonly string[];
   readonly nodeOptions: ReturnType<typeof parseNodeOptions>;
   readonly logLevel: string;
+  /** The HTTP interface for tests and the console. */
   readonly control: ControlConfig | undefined;
   /** The first broker has the schema registry of the cluster. */
   readonly schemaRegistry?: OwnRegistryConfig;
@@ -121,6 +122,8 @@ export async function parseClusterOptions({
 
   const { host } = values;
   const nodeOptions = parseNodeOptions(values, process.env);
+  // `--like` names a Kafka release to imitate, or a file with the profile of a real cluster.
+  // `imitation` is that profile, once it is loaded.
   const {
     like: imitatedSystem,
     imitation,

@@ -276,6 +276,8 @@ export class ClusterProcesses {
           void process.stderr.write(`${getNodeFolderName(id)}: ${line}\n`);
         // This command reports the settings and the progress of a start itself, but only the node
         // sees the data.
+        // `like` is the value of `--like`: the profile file or Kafka release that the nodes
+        // imitate.
         const shouldForwardLine = (line: string): boolean =>
           line.includes(`${dataDir}/${getNodeFolderName(id)}`) ||
           line.includes(` profile ${options.nodeOptions.like}: `);
@@ -331,7 +333,7 @@ export class ClusterProcesses {
 
 /** Returns the `--topic` flags for a node, if it needs them. */
 function buildTopicArgs(nodeId: number, { nodeOptions, topics }: ClusterCommandOptions): string[] {
-  // In the worst case, a broker delays the topics of which it learns after its start. With a
+  // With --worst-case, a broker delays the topics of which it learns after its start. With a
   // profile, any may be first.
   const needsTopics =
     nodeId === FIRST_BROKER_ID ||
@@ -372,6 +374,7 @@ async function forkCluster(
     });
 
     await processes.ready;
+    // Copies the data of the original into the new cluster.
     await store.fork(await processes.control.snapshotStore);
 
     const { bootstrapServers, control, security } = processes;

@@ -152,8 +152,9 @@ export class RecordMasker {
   maskHeader(name: string, value: Buffer | null): Buffer | null {
     if (this.#fields.length === 0) return value;
     // With a masked schema id, nobody could decode the record.
-    if (name === getSchemaIdHeaderName('key') || name === getSchemaIdHeaderName('value'))
+    if (name === getSchemaIdHeaderName('key') || name === getSchemaIdHeaderName('value')) {
       return value;
+    }
 
     this.traces.readableNames.add('the names of headers', name);
     const location = this.#descendToMember(this.#createRootLocation('header'), name, name);

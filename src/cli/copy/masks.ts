@@ -208,8 +208,9 @@ export class ValueMasker {
    * the same output. Each symbol stays below its size.
    */
   #permuteSymbols(symbols: readonly number[], alphabetSizes: readonly number[]): number[] {
-    if (symbols.length === 1)
+    if (symbols.length === 1) {
       return [this.#permuteSingleSymbol(symbols[0] ?? 0, alphabetSizes[0] ?? 1)];
+    }
 
     const permutedSymbols = [...symbols];
     const middle = permutedSymbols.length >> 1;

@@ -14,6 +14,7 @@ import { ANY_SHAPE, type ValueShape } from './fields.ts';
 const BYTES_SHAPE: ValueShape = { encoding: 'base64' };
 /** The only strings are `NaN` and the infinities. */
 const FLOAT_SHAPE: ValueShape = { mask: (text) => text };
+
 /** JSON has integers of 64 bits as strings. */
 const INTEGER_SHAPE: ValueShape = {
   mask: (text, valueMasker) => valueMasker.maskText(text),

@@ -131,8 +131,9 @@ export class RecordCopier {
     const schemaHeaderIndex = record.headers.findLastIndex(
       ({ key }) => key === getSchemaIdHeaderName(part),
     );
-    if (schemaHeaderIndex >= 0)
+    if (schemaHeaderIndex >= 0) {
       headers[schemaHeaderIndex] = [Buffer.from(getSchemaIdHeaderName(part)), copy.header];
+    }
     return copy.bytes;
   }
 

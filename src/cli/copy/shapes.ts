@@ -35,6 +35,7 @@ const FLOAT_SHAPE: ValueShape = { mask: (text) => text };
 
 const MSGPACK_SHAPE: ValueShape = {
   getItemShape: () => MSGPACK_SHAPE,
+  // A member's name is a schema's `field`, a map's `key`, a union's `branch`, or `unknown`.
   describeMember(name, object) {
     const taggedShape = object.size === 1 ? SHAPE_BY_MSGPACK_TAG.get(name) : undefined;
     return taggedShape === undefined ? ['unknown', MSGPACK_SHAPE] : ['branch', taggedShape];
@@ -100,6 +101,7 @@ async function createShapeResolver(
   }
 
   const { parseAvroSchema } = await import('../../registry/formats/avro/parse.ts');
+  // `false`: names and defaults are not validated.
   const shape = buildAvroShape(parseAvroSchema(schema, references, false).type);
   return () => shape;
 }

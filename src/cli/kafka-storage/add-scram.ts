@@ -34,8 +34,9 @@ export function parseScramUserRecord(argument: string, random: Random): Metadata
 
   const mechanismByName = new Map<string, Mechanism>(Object.entries(SCRAM_PARAMETERS_BY_MECHANISM));
   const mechanism = mechanismByName.get(mechanismName);
-  if (mechanism === undefined)
+  if (mechanism === undefined) {
     throw new Error(`The add-scram mechanism ${mechanismName} is not supported.`);
+  }
 
   const fields = parseScramFields(fieldList);
   const user = fields.get('name');

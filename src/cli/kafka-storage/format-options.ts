@@ -45,6 +45,7 @@ export function buildFormatPlan(
   warn: (message: string) => void,
   imitatedLevels?: ReadonlyMap<string, number>,
 ): StorageFormatOptions & { readonly version: string } {
+  // `imitatedLevels` are the feature levels of the older Kafka release that the node imitates.
   const { levels, version } = computeInitialFeatureLevels({
     imitatedLevels,
     release: options.value('release-version'),

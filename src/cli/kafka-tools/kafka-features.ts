@@ -110,8 +110,9 @@ async function updateFeatures(
     }
   }
 
-  if (failureCount > 0)
+  if (failureCount > 0) {
     throw new Error(`${failureCount} out of ${levels.size} operation(s) failed.`);
+  }
 }
 
 function parseRequestedLevels(command: string, options: ToolOptions): ReadonlyMap<string, number> {

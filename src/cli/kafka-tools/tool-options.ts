@@ -44,6 +44,7 @@ export class ToolOptions {
       if (optionValue !== undefined) values.push(optionValue);
       else if (kind !== 'optional') throw new UsageError(`Option ${name} requires an argument`);
 
+      // `value` may not be repeated, `latest` keeps the last repetition, `values` takes several.
       if (kind === 'value' && values.length > 1) throw createMultipleValuesError(name);
       if (kind === 'latest') values.splice(0, values.length - 1);
       if (kind === 'values') {

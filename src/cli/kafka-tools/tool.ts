@@ -65,6 +65,7 @@ export async function runTool(
   try {
     const options = new ToolOptions(args, optionKinds);
     if (options.has('version')) {
+      // The release of Apache Kafka, not that of Blumfeld.
       await output.writeLine(`${RELEASE}.0`);
       return 0;
     }
@@ -85,6 +86,7 @@ export async function runTool(
       return exitCode;
     } catch (caughtError) {
       const error = toCommandFailure(caughtError);
+      // ReaderGone: the program that reads the output, such as `head`, has closed the pipe.
       if (error instanceof UsageError || error instanceof ReaderGone) throw error;
 
       const cause =

@@ -1,4 +1,4 @@
-/** Adapts the topics of a profile to a proof. */
+/** Adapts the topics of a profile (a description of a real cluster) for `blumfeld prove`. */
 import type { BrokerSources } from '../../library/broker.ts';
 import { withProfile } from '../../library/like-option.ts';
 import { parseTopicSpec } from '../../broker/settings/environment.ts';

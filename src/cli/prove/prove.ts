@@ -41,6 +41,7 @@ export const PROVE_COMMAND = defineCommand({
   splitArgs: splitAtCommand,
   describeError: (error) => ({
     line: `blumfeld: ${getErrorMessage(error)}`,
+    // `unusable`: the application could not be judged.
     exitCode: PROVE_EXIT_CODES.unusable,
   }),
   async run(args) {

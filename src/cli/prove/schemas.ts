@@ -219,6 +219,7 @@ export class SchemaMapping implements InputSchemas {
     // Subjects may be named after their records. Only the JSON shows whether a schema of such a
     // subject fits.
     const shouldTryOtherSubjects = subjectVersions.length === 0 && json !== undefined;
+    // `false`: without deleted subjects.
     const subjects = shouldTryOtherSubjects ? await registry.listSubjects(false, signal) : [];
     const otherSubjectVersions = await Promise.all(
       subjects.map((subjectInfo) => getCachedVersions(target, subjectInfo.subject)),

@@ -81,6 +81,7 @@ export function createProofSetup(
     ignoredFields,
     unorderedTopics,
     comparisonModeByTopic: compareModeByTopic,
+    // A strike is one injected failure. The seed decides where in a run the strikes fall.
     seed,
     strikeCount,
     strikeAtFraction,
@@ -95,7 +96,9 @@ export function createProofSetup(
       const broker = await startBroker({
         ...options.broker,
         sources: [DEFAULT_SETTINGS_SOURCE, ...options.broker.sources],
+        // Records all client requests from startup on.
         requests: true,
+        // If true, the broker takes each step as late as Apache Kafka may.
         worstCase,
       });
 
@@ -115,6 +118,7 @@ export function createProofSetup(
           : join(keepDir, runName);
 
       // With `--keep`, the folder may hold files of an earlier proof, which would affect this run.
+      // `removeLater` is the asynchronous removal; it starts at once.
       await files.removeLater(folder);
       for (const instance of INSTANCE_NUMBERS) {
         files.makeDirectory(getInstanceDirectory(folder, instance));

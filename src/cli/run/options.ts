@@ -36,6 +36,7 @@ export const PROGRAM_FLAGS = {
 
 export const RUN_FLAGS = {
   ...PROGRAM_FLAGS,
+  // These flags make the broker take each step as late as Apache Kafka may, to expose races.
   ...WORST_CASE_FLAGS,
   brokers: valueFlag('N', 'starts [a cluster](cluster.md) with this number of brokers', {
     parse: createIntegerParser(1, MAX_BROKERS),

@@ -118,7 +118,7 @@ export function parseCompatibilityLevel(
   return level;
 }
 
-/** Reads the certificate of the registry. Throws SettingsError. */
+/** Reads the registry's certificate and other TLS options ("terms"). Throws SettingsError. */
 export async function loadRegistryTlsSettings(
   settings: RegistrySettings,
   files: Files,
@@ -133,6 +133,7 @@ export async function loadRegistryTlsSettings(
   const configs = new Map([...settings].filter(([name]) => name.startsWith('ssl.')));
   configs.set('ssl.client.auth', clientAuth);
 
+  // `explicit` supplies the configs that were set, as opposed to defaults.
   const configReader = createListenerConfigReader({ explicit: () => configs }, 'https');
   return loadServerTlsOptions(configReader, files, 'https');
 }

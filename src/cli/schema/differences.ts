@@ -40,6 +40,7 @@ export async function printSchemaDiff(
   }
 
   const { schemaType, schema } = newSide.schema;
+  // The old schema is printed with its members in the order of the new one.
   const lines = diffLines(
     prettyPrintSchema(oldSide.schema.schemaType, oldSide.schema.schema, schema),
     prettyPrintSchema(schemaType, schema),

@@ -14,6 +14,7 @@ export interface ReadyMessageInfo {
   readonly delaysInitialRebalance?: boolean;
   /** The older release that the broker imitates, such as `kafka:2.8`. */
   readonly imitatedRelease?: string | undefined;
+  /** `--worst-case`, which delays the broker's steps. A number multiplies the delays. */
   readonly worstCase?: boolean | number | undefined;
   /** True if a listener without authentication accepts connections on all addresses. */
   readonly isOpenToNetwork: boolean;

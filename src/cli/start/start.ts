@@ -36,12 +36,14 @@ export const START_COMMAND = defineCommand({
     const parsedOptions = parseStartOptions(args, process.env);
     const brokerCountText =
       parsedOptions.clusterFile === undefined ? process.env[BROKER_COUNT_ENV_VARIABLE] : '0';
+    // `like` names what to imitate: a Kafka release, or a profile file that describes a cluster.
     const options = await (brokerCountText === undefined
       ? withProfile(parsedOptions, { port: DEFAULT_REGISTRY_PORT, isOptional: true })
       : withProfile({ ...parsedOptions, brokersOfCluster: Number(brokerCountText) }));
 
     if (options.settingsFile !== undefined) {
       const values = new Map(options.sources.flatMap((source) => [...source.values]));
+      // Only the file's owner may read it.
       await new NodeFiles().replaceFile(options.settingsFile, formatProperties(values), 'owner');
       return 0;
     }
@@ -141,6 +143,7 @@ function collectReadyInfo(broker: Broker, options: StartOptions): ReadyMessageIn
     isReplicated: broker.settings.int('offsets.topic.replication.factor') > 1,
     delaysInitialRebalance: broker.settings.int('group.initial.rebalance.delay.ms') > 0,
     imitatedRelease: options.like,
+    // The mode that delays each step as long as Apache Kafka may, to expose races.
     worstCase: options.worstCase,
     isOpenToNetwork: clientListeners.some(
       ({ host, securityProtocol }) => isWildcard(host) && !usesSasl(securityProtocol),

@@ -87,6 +87,7 @@ export class BrokerConnection {
 
     connection.start({
       data: (chunk) => this.#handleData(chunk),
+      // The memory into which the socket reads next.
       target: () => this.#reader.getReadBuffer(),
       drain: () => undefined,
       closed: () => {

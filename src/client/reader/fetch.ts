@@ -218,9 +218,11 @@ function findAbortedBatches(
     }
 
     // Any marker ends the producer's transaction, even if compaction has left only its empty batch.
-    if (batch.isControl) abortedProducerIds.delete(batch.producerId);
-    else if (batch.isTransactional && abortedProducerIds.has(batch.producerId))
+    if (batch.isControl) {
+      abortedProducerIds.delete(batch.producerId);
+    } else if (batch.isTransactional && abortedProducerIds.has(batch.producerId)) {
       abortedBatches.add(batch);
+    }
   }
 
   return abortedBatches;

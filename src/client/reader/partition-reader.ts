@@ -275,6 +275,7 @@ export class PartitionReader {
 
   #invalidateLeaders(): void {
     this.#metadataExpiresAtMs = Infinity;
+    // The client then asks another broker for metadata.
     this.#kafka.markMetadataSuspect?.();
     for (const assignedPartition of this.#assignedPartitions.values()) {
       assignedPartition.invalidateLeader();

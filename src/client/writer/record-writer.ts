@@ -152,6 +152,7 @@ export class RecordWriter {
   ): void {
     const { key, value, headers = NO_HEADERS, timestamp = this.#kafka.clock.now() } = record;
     const queuedRecord = { key, value, headers, timestamp, onOutcome };
+    // The zeros are the offset delta and the timestamp delta, which are not known yet.
     const bytes = sizeOfRecord(queuedRecord, 0, 0);
     const partition = record.partition ?? this.#partitioner.choosePartition(key, bytes);
 
@@ -370,6 +371,7 @@ export class RecordWriter {
     }
 
     if (this.#leaders === previousLeaders || this.#leaders.some(({ nodeId }) => nodeId < 0)) {
+      // Asks another broker next time, because an isolated one stays out of date.
       kafka.markMetadataSuspect?.();
     } else if (this.#metadataError === undefined) {
       this.#refreshBackoff = undefined;

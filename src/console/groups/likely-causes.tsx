@@ -20,6 +20,7 @@ const POLL_INTERVAL_MS = isExternalCluster ? 30_000 : 10_000;
 /** The broker watches the group up to twice before it responds. */
 const OBSERVATION_MS = 12_000;
 
+/** The kind of evidence. `told`: a client received an error. `seen`: the cluster shows it. */
 const LABEL_BY_BASIS = {
   told: 'Told by the broker',
   seen: 'Seen',
@@ -65,6 +66,7 @@ export function LikelyCauses({ groupId }: { readonly groupId: string }): JSX.Ele
       );
     }
 
+    // `doubt` says that no certain cause was found. `unseen` lists what could not be checked.
     return (
       <CauseLine
         cause={topCause}

@@ -38,6 +38,7 @@ export function useChosenFormat(topic: string, part: RecordPart): ChosenFormat {
   const formatFromUrl = currentLocation.value.query[queryParamName];
   const formatFromStorage = useMemo(() => {
     const format = loadStoredFormats(topic).get(part);
+    // Every valid format has `wrappers`, the list of encodings around its data, even if empty.
     return format?.wrappers === undefined ? undefined : stringifyDataFormat(format);
   }, [topic, selectionVersion.value]);
   const formatText = formatFromUrl ?? formatFromStorage;

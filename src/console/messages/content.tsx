@@ -24,6 +24,7 @@ interface RecordContentProps {
   readonly headerName?: string;
   /** File name for saving, without its extension. */
   readonly fileName: string;
+  /** Makes fields and header names clickable. */
   readonly fieldSelection: FieldSelection;
 }
 

@@ -1,5 +1,5 @@
 /**
- * Columns that show headers, or single fields of keys and values. An address lists their paths,
+ * Columns that show headers, or single fields of keys and values. The page's URL lists their paths,
  * separated by commas.
  */
 import {
@@ -108,6 +108,7 @@ export function formatFieldValue(
   jsonNames?: JsonNamePairs,
 ): string | undefined {
   try {
+    // `jsonNames` pairs the names of Protobuf fields with their names in JSON.
     const record = { [path.root]: parseExactJson(json), jsonNames: { [path.root]: jsonNames } };
     const fieldValue = resolveFieldPath(record, path);
     const values = fieldValue instanceof MultiValue ? fieldValue.values : [fieldValue];

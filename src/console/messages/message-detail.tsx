@@ -33,6 +33,7 @@ export function MessageDetail({
   const [error, setError] = useState<Error | undefined>();
   const [isProducing, setProducing] = useState(false);
   const recordLocation = parseMessageId(id);
+  // The API sends `valueSize`, the full size, only with a truncated value.
   const isComplete = message !== undefined && message.valueSize === undefined;
 
   useEffect(() => {

@@ -24,6 +24,7 @@ interface PreviewProps {
 
 export function Preview({ encoded, decodedByBroker, isWide = false }: PreviewProps): JSX.Element {
   const { base64, schemaHeader, format } = encoded;
+  // `encoded.fullSizeBytes` is set only if the bytes are truncated.
   const content = useMemo(() => detectFormat(base64, schemaHeader), [base64, schemaHeader]);
   const payload = useMemo(
     () => extractConnectPayload(content.text, encoded.fullSizeBytes === undefined),
@@ -56,6 +57,7 @@ export function FieldPreview({
   const { base64, schemaHeader, format, fullSizeBytes } = encoded;
   const content = useMemo(() => detectFormat(base64, schemaHeader), [base64, schemaHeader]);
   const { text: json = content.text, jsonNames, problem } = useDecodedContent(encoded, content);
+  // A Protobuf field may have another name in JSON, so the lookup gets the pairs of names.
   const text = useMemo(() => formatFieldValue(json, path, jsonNames), [json, path]);
 
   if (text !== undefined) return <Text text={text} />;

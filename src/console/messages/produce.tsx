@@ -190,8 +190,9 @@ function KeyOrValueField({
   const schemaOptions: (readonly [string, string])[] = [
     ['', hasEncodableFormat ? 'As plain text' : 'Without a schema'],
   ];
-  if (hasEncodableFormat)
+  if (hasEncodableFormat) {
     schemaOptions.push([CHOSEN_FORMAT_OPTION, `As ${buildFormatTitle(format)}`]);
+  }
   if (hasOriginalSchema) {
     schemaOptions.push([ORIGINAL_SCHEMA_OPTION, `Schema ${originalContent.schema?.id}`]);
   }

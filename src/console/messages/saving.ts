@@ -123,8 +123,9 @@ async function formatCsvRow(
     decodedHeaders.map(({ key, text }) => `${key}=${text}`).join('; '),
     ...topic.columns.flatMap(({ parsedPath }) => {
       if (parsedPath === undefined) return [];
-      if (parsedPath.root === 'headers')
+      if (parsedPath.root === 'headers') {
         return [findHeaderByPath(decodedHeaders, parsedPath)?.text ?? ''];
+      }
       const part = decodedParts[RECORD_PARTS.indexOf(parsedPath.root)];
       return part ? [formatFieldValue(part.toText(), parsedPath, part.jsonNames) ?? ''] : [];
     }),
@@ -197,6 +198,7 @@ const toJsonBytes = (base64: string | null): string | null | { readonly base64: 
 
 interface DecodedPart {
   readonly json: string | undefined;
+  /** Protobuf field names, each with its name in JSON, where the two differ. */
   readonly jsonNames: JsonNamePairs | undefined;
   readonly problem: string | undefined;
   readonly isUndecoded: boolean;

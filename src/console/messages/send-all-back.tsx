@@ -85,6 +85,7 @@ export function ResendDeadLettersDialog({
           await produceRecord(origin.topic, await restoreOriginalRecord(deadLetter, origin));
         }
       } catch (caughtError) {
+        // LostRecord: the dead letter has no copy of its record, and the original is deleted.
         if (!(caughtError instanceof LostRecord)) throw caughtError;
         lostCount.current++;
       }

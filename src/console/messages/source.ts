@@ -51,6 +51,7 @@ const MAX_SCHEMA_VALUE_BYTES = 8192;
  */
 const MAX_FORMATTED_VALUE_BYTES = 262_144;
 const topicsWithSchemas = new Set<string>();
+/** Topics with the JSON of Kafka Connect, in which a schema comes before the payload. */
 const topicsWithEnvelopes = new Set<string>();
 
 const needsLongValues = ({ topic, formats, hasColumns }: MessageQuery): boolean =>
@@ -173,6 +174,7 @@ function detectUnreadableTruncation(topic: string, messages: readonly Message[])
   const previousTopicCount = topicsWithSchemas.size + topicsWithEnvelopes.size;
 
   for (const message of messages) {
+    // Only truncated values have a `valueSize`.
     if (message.valueSize === undefined) continue;
     const { schema, text } = detectFormat(message.value, findSchemaHeader(message, 'value'));
     if (schema !== undefined) topicsWithSchemas.add(topic);

@@ -86,6 +86,7 @@ async function evaluateMessage(
     partition,
     offset,
     timestamp,
+    // With the JSON names of Protobuf fields, a filter on `order_id` finds `orderId`.
     jsonNames: { key: key.jsonNames, value: value.jsonNames },
     get key() {
       return readPartText('key', key);
@@ -137,6 +138,7 @@ async function createExactKeyMatcher({
   try {
     // Encoding and decoding the key yields the spelling that decoded records have.
     const keyBytes = await encode(format, displayTextToJson(format, exactKey));
+    // `true` selects the human-readable JSON.
     const { json } = await decode(format, keyBytes, true);
     acceptedKeys.add(jsonToDisplayText(format, json));
   } catch {

@@ -18,7 +18,7 @@ interface ExpiringList {
   readonly topics: readonly { readonly topic: string; readonly records: number }[];
 }
 
-/** `path` is a request to `expiring`. Undefined if the change cannot delete records. */
+/** `path` is the API path that counts the records. Undefined if the change cannot delete any. */
 export function useExpiringRecords(path: string | undefined): ExpiringRecordsEstimate {
   const { value: expiringList, error } = usePolledResource<ExpiringList>(
     isReadOnly ? undefined : path,

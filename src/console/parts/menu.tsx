@@ -28,8 +28,9 @@ export function Menu({ title, label, items }: MenuProps): JSX.Element {
   /** The index of the item with the focus; undefined while the menu is closed. */
   const [activeIndex, setActiveIndex] = useState<number | undefined>();
   useLayoutEffect(() => {
-    if (activeIndex !== undefined)
+    if (activeIndex !== undefined) {
       listRef.current?.querySelectorAll('button')[activeIndex]?.focus();
+    }
   }, [activeIndex]);
 
   const closeMenu = (): void => {
@@ -39,10 +40,13 @@ export function Menu({ title, label, items }: MenuProps): JSX.Element {
 
   const onKeyDown = (event: KeyboardEvent): void => {
     const targetIndex = getTargetIndexForKey(event, activeIndex, items);
-    if (targetIndex !== undefined) setActiveIndex(targetIndex);
-    else if (activeIndex !== undefined && (event.key === 'Escape' || event.key === 'Tab'))
+    if (targetIndex !== undefined) {
+      setActiveIndex(targetIndex);
+    } else if (activeIndex !== undefined && (event.key === 'Escape' || event.key === 'Tab')) {
       closeMenu();
-    else return;
+    } else {
+      return;
+    }
 
     if (event.key !== 'Tab') event.preventDefault();
   };

@@ -3,7 +3,7 @@ import { encodeApiPath } from '../control-client.ts';
 import { useIdentity } from '../identity.ts';
 
 /**
- * `request` is a node id and a request id, such as `1-17`. Returns undefined until the page knows
+ * The key is a node id and a request id, such as `1-17`. Returns undefined until the page knows
  * whether it shows a cluster.
  */
 export function useRequestPath(requestKey: string | undefined): string | undefined {

@@ -16,6 +16,7 @@ export interface DecodedContent {
   readonly json?: string;
   /** What people read and search for: the JSON, but a single text without quotation marks. */
   readonly text?: string;
+  /** Pairs of a Protobuf field's name in the schema and its name in JSON, where they differ. */
   readonly jsonNames?: JsonNamePairs | undefined;
   readonly problem?: string;
 }

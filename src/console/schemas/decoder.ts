@@ -40,6 +40,7 @@ export type DecoderTask = DecoderRequest & { readonly id: number };
 
 export interface DecodedRecord {
   readonly json: string;
+  /** Each Protobuf field's name in the schema and in JSON, where the two differ. */
   readonly jsonNames: JsonNamePairs | undefined;
 }
 

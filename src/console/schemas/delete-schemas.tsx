@@ -71,6 +71,7 @@ export function DeleteSchemas({
     const isSubjectDeleted = version === undefined || (isPermanent && versions.length === 1);
     if (isSubjectDeleted) return navigate(buildPageUrl(['schemas']));
 
+    // `since` is the earlier version with which the page compares the displayed one.
     updateQueryParams({ version: undefined, since: undefined });
     onDeleted();
   };

@@ -40,8 +40,9 @@ export function SettingsView({ kind, name }: SettingsViewProps): JSX.Element {
 
   const lowerCaseFilter = filter.toLowerCase();
   const matchesFilters = (setting: Setting): boolean => {
-    if (changedOnlyParam !== undefined && !describeSettingOrigin(setting).isOverridden)
+    if (changedOnlyParam !== undefined && !describeSettingOrigin(setting).isOverridden) {
       return false;
+    }
     if (setting.name.includes(lowerCaseFilter)) return true;
     return getSettingHelp(setting).toLowerCase().includes(lowerCaseFilter);
   };

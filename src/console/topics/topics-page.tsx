@@ -59,6 +59,7 @@ export function TopicsPage(): JSX.Element {
   const { filter = '', internal: showInternalParam } = currentLocation.value.query;
 
   useMemo(() => {
+    // `endOffsets` is the sum of the end offsets of the topic's partitions.
     for (const { name, endOffsets } of freshValue?.topics ?? []) {
       rateTracker.addSample(name, endOffsets, Date.now());
     }
@@ -115,6 +116,7 @@ export function TopicsPage(): JSX.Element {
 function TopicTotals({ topics }: { readonly topics: readonly TopicRow[] }): JSX.Element {
   const totalBytes = topics.reduce((sum, topic) => sum + (topic.bytes ?? 0), 0);
 
+  // `uncounted` is the number of partitions whose offsets are unknown, if there are any.
   return (
     <>
       <span>{formatCountWithNoun(topics.length, 'topic')}</span>

@@ -126,6 +126,7 @@ export const EXPLAIN_OPERATIONS = [
     run: (laboratory, { parameters }) => {
       requireSingleParameter(parameters);
       if (isCoordinatedByOtherBroker(parameters, laboratory.services)) {
+        // `running` is the current instance of the broker, which a restart replaces.
         return explainErrors(parameters, laboratory.running);
       }
       return laboratory.explain(parameters);

@@ -439,6 +439,7 @@ function toMessageJson(
   schemaDecodedRecord: DecodedRecord | undefined,
 ): Message {
   const { topic, maxValueBytes = Number.POSITIVE_INFINITY, bytes: bytesEncoding } = parameters;
+  // Decodes only records of internal topics. `false`: this is not a control record.
   const internalRecord = decodeRecord(topic, false, record);
   const decodedRecord =
     internalRecord === undefined ? schemaDecodedRecord : toRedactedJson('fetch', internalRecord);

@@ -60,6 +60,7 @@ const resolveClusterSnapshotFolders = (
 const EmptyObject = Type.Object({});
 const SnapshotRequest = Type.Object({ snapshot: Type.String() });
 const SnapshotPart = Type.Union([Type.Literal('transactions'), Type.Literal('others')]);
+// The id of the log directory of each replica.
 const LogLocationsSchema = Type.Record(Type.String(), Type.String());
 const PARTITION_PROPERTIES = { topic: Type.String(), partition: Type.Integer() };
 /** With a profile: the partitions that a reset may keep. */
@@ -185,6 +186,7 @@ export const NODE_OPERATIONS: readonly Operation[] = [
   defineNodeStep(
     'hold',
     'Hold the requests of clients',
+    // `isReplaced`: the topics will be replaced while the requests are held.
     Type.Object({ isReplaced: Type.Boolean() }),
     (node, { isReplaced }) => node.hold(isReplaced),
   ),

@@ -42,6 +42,7 @@ export const SNAPSHOT_OPERATIONS = [
     description: 'Does not change any data. A reset includes this.',
     isMutating: true,
     responseSchema: EmptyResponse,
+    // Runs with the test tools (laboratory) of each broker; `merge` combines their responses.
     run: async (laboratory) => {
       await laboratory.undo();
       return {};

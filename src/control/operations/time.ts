@@ -13,6 +13,7 @@ export const TIME_OPERATIONS = [
     path: 'time',
     summary: "Get the time of the broker's clock",
     isMutating: false,
+    // In a cluster, only one broker runs the operation, instead of all.
     runsOnce: true,
     responseSchema: Type.Object({ now: nowSchema }),
     run: ({ time }) => ({ now: time.now() }),
@@ -25,6 +26,7 @@ export const TIME_OPERATIONS = [
       'Triggers everything that is due by then, in order: retention, compaction, and timeouts of sessions and transactions. ' +
       'Requests that arrive during the advance are processed after it. In a cluster, the clocks of all running brokers advance together.',
     isMutating: true,
+    // Brokers in one process share a clock, so only one of them advances it.
     runsOnce: 'in each process',
     body: Type.Object({
       by: Type.Union([Type.String(), Type.Number()], {

@@ -464,6 +464,7 @@ export class GroupCoordinator {
     await yieldFairly(clock);
     const topicNameSet = toTopicNameSet(sortedNames);
 
+    // `lookAhead` computes the hashes of the topics before the heartbeat needs them.
     for (let startIndex = 0; startIndex < sortedNames.length; startIndex += TOPIC_CHUNK_SIZE) {
       await yieldFairly(clock);
       await this.#submit('lookAhead', index, {

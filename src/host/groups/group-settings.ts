@@ -16,6 +16,7 @@ export function readGroupSettings(
   olderReleaseBehaviour?: GroupConfig['olderReleaseBehaviour'],
 ) {
   return {
+    // The config of the coordinator's state machine.
     machine: {
       groupMaxSize: settings.int('group.max.size'),
       groupInitialRebalanceDelayMs: settings.int('group.initial.rebalance.delay.ms'),

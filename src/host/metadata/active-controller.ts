@@ -50,6 +50,7 @@ export interface ActiveControllerOptions {
   readonly quorum: QuorumDriver;
   readonly state: MetadataState;
   readonly publisher: MetadataPublisher;
+  /** The leader epoch with which new partitions begin. */
   getFirstLeaderEpoch(): number;
 }
 
@@ -208,6 +209,7 @@ export class ActiveController {
       nextOffset: quorum.log.endOffset,
       generateUuid: () => randomUuid(random),
       randomIntBelow: (bound) => random.below(bound),
+      // By default, no controller mutation quota applies (KIP-599).
       mayChangePartitions: () => true,
     };
   }

@@ -82,6 +82,7 @@ export function* encodeMetadataBatchStepwise(
   const writer = new Writer();
   const records: MetadataRecord[] = [];
   for (const draft of drafts) {
+    // Version 0 applies to drafts that name no version.
     const value = writeMetadataRecord(draft, 0);
     encodeRecord(writer, { key: null, value, timestamp: nowMs }, records.length, 0);
     records.push(readMetadataRecord(value));

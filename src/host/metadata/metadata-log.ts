@@ -83,6 +83,7 @@ export interface MetadataLogOptions extends MetadataLoadOptions {
   readonly previousBrokerEpoch: number;
   readonly endpoints: readonly ListenerEndpoint[];
   readonly rack: string | null;
+  /** With `--worst-case`: makes metadata changes visible late, to expose races in clients. */
   readonly worstCaseDelays?: WorstCaseDelays | undefined;
   /**
    * The only voter calls it with the metadata that the log already contains, before anything is
@@ -345,6 +346,7 @@ export class MetadataLog implements Controller, Metadata {
    * listener closes.
    */
   async resign(): Promise<void> {
+    // `remote` is the part of the quorum driver that talks to other nodes.
     await this.quorum.remote?.resign();
   }
 

@@ -106,7 +106,7 @@ export class QuorumNetwork implements QuorumRemote {
       backoffMs: 0,
     };
 
-    // The machine has its own message for a founder whose quorum has gone on without it.
+    // The voter with an earlier release's log (`legacyLeaderId`) gets a message from the machine.
     const skipsHistoryCheck =
       !isVoter(driver.state) ||
       driver.log.endOffset === 0 ||

@@ -229,6 +229,7 @@ export class ReplicatedLog implements QuorumLog {
 
     // Otherwise a power failure could bring back removed records behind those that replace them.
     await Promise.all([
+      // false: without the offset and time indexes.
       log.segmentList().at(-1)?.sync(false),
       files.syncDirectory(log.directory),
       this.sync(),

@@ -155,7 +155,7 @@ export class DeadLetterWriter {
       throw new Error(`topic ${name} cannot be created: ${reason}`);
     }
 
-    // With `--worst-case`, the reply precedes the image.
+    // With `--worst-case`, which delays metadata on purpose, the topic is not in the image yet.
     if (!image.topicsByName.has(name)) {
       await (controller.upToDate?.() ?? controller.waitUntilPublished?.());
     }

@@ -46,6 +46,7 @@ function createShareConfigs(options: ShareDeliveryOptions): ShareConfigs {
 
       return parseOffsetReset(getGroupConfigs(groupId).get('share.auto.offset.reset'), clock.now());
     },
+    // After a test has reset or restored the broker, a group starts at the end offset of that time.
     latestOffsetOf: (groupId, partition) =>
       options.partitions.getEndOffsetAtReset?.(groupId, partition),
     isReadCommitted: (groupId) => {

@@ -33,6 +33,7 @@ export class RemoteCoordinator implements VerificationCoordinator {
     return this.#options.localCoordinator.topic;
   }
 
+  /** Calls `listener` when a transaction completes on this broker. The result unsubscribes. */
   onCompleted(transactionalId: string, listener: () => void): () => void {
     return this.#options.localCoordinator.onCompleted(transactionalId, listener);
   }

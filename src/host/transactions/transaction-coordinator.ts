@@ -193,6 +193,7 @@ export class TransactionCoordinator {
     const cancel = this.#options.markers.writeAll({
       marker,
       partitions,
+      // With `--worst-case`, the markers are written late on purpose.
       startAfter: partition.worstCaseDelays?.delayTransactionMarkers(transactionalId, partitions)
         ?.whenElapsed,
       onMarkersWritten: (markedPartitions) => {
@@ -415,6 +416,7 @@ export class TransactionCoordinator {
     if (isInterrupted) this.#interruptedIds.add(transactionalId);
     else this.#interruptedIds.delete(transactionalId);
 
+    // The reply `noted` is an acknowledgement without data.
     const result = await this.#submit('noted', transactionalId, {
       kind: 'resume',
       transactionalId,

@@ -78,6 +78,7 @@ export async function explainDroppedRecords(
 
   return [
     {
+      // The basis `seen` means that the state of the cluster shows the cause.
       basis: 'seen',
       cause: `The broker drops records of ${partitionList} after ${limit} deliveries, because no member accepts them`,
       evidence: `It archived at least ${countText} at the delivery limit, last ${lastDropText}${deadLetterText}`,

@@ -362,6 +362,7 @@ async function diagnoseActiveGroup(
 
   const isRefetching = isFetchRepeated(firstUnexplainedPartition, memberActivity);
   const hasFetchProblem = memberActivity.unfetchedPartitions.size > 0 || isRefetching;
+  // The boolean argument of the ACL guess says whether the group is without members.
   const guesses = [
     ...timeoutGuesses,
     ...(await explainStalledRecords(group, unexplainedPartitions, context)),
@@ -400,6 +401,7 @@ async function diagnoseMissingGroup(
       ...(await explainMissingTopicsOfFormerMembers(groupId, history, context)),
       ...(await guessMissingReadAcls(groupId, [], true, context)),
     ],
+    // No consumer is present, so the failure of an unidentified client may be the reason.
     isClientMissing: true,
   };
 }

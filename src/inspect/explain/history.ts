@@ -74,8 +74,10 @@ export async function* readRecentCoordinatorRecords(
   const entries = readRecordRange(partition, endOffset - tailOffsetCount, endOffset, kafka);
   for await (const { record, transaction } of entries) {
     const { key, value, timestamp: timeMs } = record;
-    if (transaction === undefined && key?.includes(groupOrTransactionalId) === true)
+    // `transaction` is set only if the record's transaction is open or aborted.
+    if (transaction === undefined && key?.includes(groupOrTransactionalId) === true) {
       yield { key, value, timeMs };
+    }
   }
 }
 
@@ -245,6 +247,6 @@ export async function readTransactionChanges(
 
 const RECENT_WINDOW_MS = 600_000;
 
-/** Events before this time no longer explain a problem. */
+/** Events that are old, or precede a test's last reset of the broker, explain no problem. */
 export const getRecentWindowStartMs = ({ kafka, resetHistory }: DiagnosisContext): number =>
   Math.max(kafka.clock.now() - RECENT_WINDOW_MS, resetHistory.sinceMs);

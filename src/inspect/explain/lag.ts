@@ -40,6 +40,7 @@ export function explainOutOfRangeOffsets({
 
   return [
     {
+      // The basis `seen` means that the state of the cluster shows the cause.
       basis: 'seen',
       error: 'OFFSET_OUT_OF_RANGE',
       isPositionLost: true,

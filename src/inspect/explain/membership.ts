@@ -51,6 +51,7 @@ export function explainUnconsumedPartitions(
     ([topics, members]) => `${formatClientIds(members)} subscribes to ${topics}`,
   );
   const evidence = formatNameList(subscriptionTexts);
+  // `basis` is 'seen' if the cluster's state shows a cause, and 'guess' if it only fits.
   const buildCauses = (cause: string, remedy: string): readonly Cause[] => [
     { basis: 'seen', cause, evidence, remedy },
   ];

@@ -287,6 +287,7 @@ export function describeHealthyGroup(
     progress.find(({ startOffset, endOffset }) => startOffset !== endOffset);
   if (examplePartition === undefined) {
     const evidence = `There are no records in ${formatPartitionList(progress) || 'its partitions'}`;
+    // The basis 'seen' means that the cluster's state shows the cause, so it is no guess.
     return { basis: 'seen', cause, evidence, remedy: 'If you expect records, explain the topic' };
   }
 

@@ -22,6 +22,7 @@ export function explainAbortedRecords(
   const lastRecordPerPartition = [...recordsByPartition.values()].map((records) => records.at(-1));
   if (!lastRecordPerPartition.some(isAborted) || abortedCount < latestRecords.length / 2) return [];
 
+  // `basis`: `seen` if the cluster shows the cause, `guess` if it only fits the evidence.
   return [
     {
       basis: 'seen',
@@ -65,8 +66,9 @@ export function guessPartitionSkew(
   }));
   const totalRecordCount = sizes.reduce((sum, { size }) => sum + size, 0);
   const hotPartition = sizes.find(({ size }) => size >= totalRecordCount * SKEW_THRESHOLD_RATIO);
-  if (sizes.length < 2 || totalRecordCount < MIN_RECORDS_FOR_SKEW || hotPartition === undefined)
+  if (sizes.length < 2 || totalRecordCount < MIN_RECORDS_FOR_SKEW || hotPartition === undefined) {
     return [];
+  }
 
   const keys = new Set<string>();
   for (const { partition, record } of latestRecords) {

@@ -57,6 +57,7 @@ function listOtherTopicNames(topic: string, topics: readonly TopicListing[]): re
 export function explainMissingTopic(topic: string, topics: readonly TopicListing[]): Cause {
   const otherNames = listOtherTopicNames(topic, topics);
   return {
+    // The cluster's state shows this cause, so it is not a guess.
     basis: 'seen',
     cause: SYMPTOM_MESSAGES.missingTopic(topic),
     evidence:
@@ -117,6 +118,7 @@ async function explainUncreatedTopic(
     };
   }
 
+  // A broker that imitates a larger cluster accepts the replication factors of that cluster.
   const maxReplicas = Math.max(
     response.brokers.length,
     context.brokerDiagnostics?.imitatedBrokerCount ?? 0,
@@ -186,6 +188,7 @@ export async function diagnoseTopic(
       ...guessDuplicateBatches(name, latestRecords),
       ...guessPartitionSkew(name, partitions, latestRecords),
     ],
+    // An empty topic lacks a producer, so the failure of an unknown client may be the reason.
     isClientMissing: symptom !== undefined,
   };
 }
@@ -239,6 +242,7 @@ function explainEmptyTopic(
   if (partitions.some(({ log }) => log.logStartOffset < log.highWatermark)) return undefined;
 
   const writtenOffsetCount = partitions.reduce((sum, { log }) => sum + log.highWatermark, 0);
+  // Records that a test has deleted with `clear()` do not count.
   if (writtenOffsetCount > resetHistory.getClearedOffsetSum(name)) {
     return {
       basis: 'seen',

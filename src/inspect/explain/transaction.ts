@@ -68,6 +68,7 @@ async function explainOpenTransaction(
 
   const blockedOffsetsText = formatCountWithNoun(countBlockedOffsets(blockedPartitions), 'offset');
   return {
+    // The basis `seen` means that the state of the cluster shows the cause.
     basis: 'seen',
     cause: `An open transaction holds back ${formatNameList(blockedPartitions.map(toPartitionKey))}`,
     evidence: `${producerLabel} began it at offset ${formatNameList(startOffsetTexts)}${openDurationText}, and it holds back ${blockedOffsetsText} from there on`,
@@ -127,6 +128,7 @@ export async function diagnoseTransaction(
       causes: [],
       symptom: await explainUnknownTransactionalId(transactionalId, context),
       guesses,
+      // The producer has not appeared, so a failure of an unknown client may be the reason.
       isClientMissing: true,
     };
   }

@@ -31,6 +31,7 @@ export interface FilterableMessage {
   readonly key: string | null;
   readonly value: string | null;
   readonly headers: readonly { readonly key: string; readonly value: string | null }[];
+  /** The names of Protobuf fields with their names in JSON, where the two differ. */
   readonly jsonNames?: JsonNamesByRecordPart | undefined;
 }
 

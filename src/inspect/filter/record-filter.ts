@@ -245,6 +245,7 @@ class DecodedText implements FilterableMessage {
   /** The records of internal topics are shown decoded. */
   #decodePart(part: 'key' | 'value'): string | null {
     const { record } = this.#entry;
+    // `false`: it is not a control record.
     if (!this.#isDecoded) this.#decodedRecord = decodeRecord(this.#topic, false, record);
     this.#isDecoded = true;
 

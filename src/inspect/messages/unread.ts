@@ -27,6 +27,7 @@ export async function correctLag(
   if (type === 'share') return progress;
 
   const correctedByOriginal = new Map<Progress, CorrectedProgress>();
+  // `readRate` is a limiter for the bytes of records that are read.
   const readOptions = { signal: new AbortController().signal, rate: kafka.readRate };
   const laggingPartitions = progress.filter(({ lag }) => (lag ?? 0) > 0);
   const progressByTopic = groupBy(laggingPartitions, ({ topic }) => topic);

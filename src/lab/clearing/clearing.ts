@@ -85,6 +85,7 @@ export async function clearUpToOffsets(
 
   redirectLaggingConsumers(runningBroker, endsByPartition);
   runningBroker.clientErrors.clear();
+  // Forgets which delays of `--worst-case` the clients have run into.
   runningBroker.worstCase?.races.clear();
   await Promise.all(endOffsets.map((partitionEnd) => deleteRecords(broker, partitionEnd)));
 

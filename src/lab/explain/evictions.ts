@@ -48,6 +48,7 @@ export function explainEvictions(
 
     return [
       {
+        // The cluster itself shows this cause, so it is no guess.
         basis: 'seen',
         cause,
         evidence: `${summary} ${formatOccurrenceCount(recentEvictions.length)}${timeoutText}, ${lastTimeText}`,

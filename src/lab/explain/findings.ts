@@ -205,6 +205,7 @@ function diagnoseAuthorizationFailure(
 
   const allowedNames = authorizer.allowed(requester, denial.operation, type, [name], {
     apiName: 'explain',
+    // Only asks what is allowed, so a denial does not count as a client's attempt.
     kind: 'question',
   });
   if (allowedNames.size > 0) return RESOLVED_DIAGNOSIS;
@@ -268,7 +269,7 @@ function diagnoseOffsetOutOfRange(
   runningBroker: RunningBroker,
 ): ErrorDiagnosis {
   const { topic = '', requestValues } = error;
-  // Consumers recover from `clear` without losing a record.
+  // A test has emptied the topic with `clear`. Consumers recover without losing a record.
   if (sumClearedOffsets(runningBroker, topic) > 0) return RESOLVED_DIAGNOSIS;
 
   const partition = findErrorPartition(error, runningBroker);

@@ -77,6 +77,7 @@ export async function explainConsumersStartedAtEnd(
   const skippedCount = firstPosition.fetchOffset - getLogStartOffset(firstPosition);
   return [
     {
+      // The cluster shows this cause, so it is not a guess.
       basis: 'seen',
       isPositionLost: true,
       cause: STARTED_AT_END_ADVICE.formatCause(formatNameList(partitionNames)),

@@ -28,6 +28,7 @@ export function withRaceCauses(
 
   const likelyRace = races.find(({ outcome }) => outcome.suspicion === 'likely');
   if (likelyRace !== undefined) {
+    // 'told': a client received an error. 'seen': only the cluster shows the problem.
     const basis =
       likelyRace.error === undefined || likelyRace.isResponseSuppressed ? 'seen' : 'told';
     return buildExplanation(

@@ -169,6 +169,7 @@ function findLostStateStores(client: Member): readonly UnrecoverableLoss[] {
   if (topics.length === 0) return [];
 
   const cause: Cause = {
+    // The basis `seen` means that the state of the cluster shows the cause.
     basis: 'seen',
     cause: `The reset deleted the records of ${formatNameList(topics)}, and the state stores of ${groupId} still contain those of earlier tests`,
     evidence: `${formatConnectedBeforeReset([client])}, and Kafka Streams does not recover from this`,
@@ -327,6 +328,7 @@ export async function explainReset(
     (request) =>
       request.annotations.errorSource === 'clear' && request.error === 'OFFSET_OUT_OF_RANGE',
   );
+  // Leaves out errors from injected faults, and from delays of the worst-case mode (`race`).
   const otherRequests = requests.filter(
     (request) =>
       !['fault', 'race'].includes(request.annotations.errorSource ?? '') &&

@@ -100,6 +100,7 @@ export function parseFaultError(
   }
 
   const { name: api } = SERVER_APIS[name];
+  // LATER_ERRORS has the errors that APIs return only from a certain version on.
   const { since: minVersionByApi = {}, isElsewhere: isReturnedByOtherApis = true } =
     LATER_ERRORS.get(code) ?? {};
   if (minVersionByApi[name] === undefined && !isReturnedByOtherApis) {
@@ -122,6 +123,7 @@ export function parseFaultError(
   return { kind: 'error', code, fromVersion };
 }
 
+/** With `pretend()`, the broker reports success but stores nothing. */
 const APIS_SUPPORTING_PRETEND: readonly ApiName[] = ['produce', 'offsetCommit', 'txnOffsetCommit'];
 
 /** `isAfter`: the broker would process the request first. */

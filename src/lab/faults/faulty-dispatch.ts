@@ -111,6 +111,7 @@ export class FaultyDispatch {
 
     const resources: MessageResource[] = [];
     const messageContext = { version: header.apiVersion, topicLookup: this.#services.image };
+    // `PLACES` lists, for each API, the fields that name a topic, a partition or a group.
     filterMessageResources(fullRequest, PLACES[name].request, messageContext, (resource) => {
       const isMatch =
         isWithinScope(scope, resource) ||

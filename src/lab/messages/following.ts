@@ -121,6 +121,7 @@ export async function* tailRecords(
   let cursor: Cursor = {
     topic: initialTopic,
     initialTopic,
+    // Rises each time a test resets the broker or restores a snapshot.
     resetNumber: initialTopic.resetNumber ?? 0,
     positionsByPartition: new Map(startPositions),
   };

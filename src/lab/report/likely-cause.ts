@@ -81,6 +81,7 @@ async function searchBestCause(
       if (rank < CAUSE_RANKS.symptom || topic === undefined) return bestCauses;
     }
 
+    // Lower ranks are better. The worst is that of a symptom in a topic that the test did not use.
     if (bestCauses.some(({ rank }) => rank < CAUSE_RANKS.unused)) break;
   }
   return bestCauses;

@@ -17,6 +17,7 @@ export function createRaceLister(
 ): () => ReportParts['races'] {
   if (races === undefined) return () => [];
 
+  // A race is a client request that has met a delay of `--worst-case`.
   const listRaces = (): readonly Race[] => races.list().filter(({ timeMs }) => timeMs >= sinceMs);
   const outcomesAtFailure = new Map(
     listRaces().map((race) => [races.buildKey(race), race.outcome]),
@@ -30,6 +31,7 @@ export function createRaceLister(
         SUSPICION_LEVELS.indexOf(outcome.suspicion) >
         SUSPICION_LEVELS.indexOf(outcomeAtFailure.suspicion);
 
+      // Only an outcome that later requests can still change has `getNextOutcome`.
       const retainedOutcome =
         outcomeAtFailure.getNextOutcome === undefined
           ? outcomeAtFailure

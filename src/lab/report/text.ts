@@ -8,6 +8,7 @@ import { formatCountWithNoun } from '../../basics/plural.ts';
 import { formatNameList } from '../../inspect/explain/cause.ts';
 import type { RaceOutcome } from '../worst-case/races.ts';
 
+// A client request that has met a delay of `--worst-case`.
 interface ReportedRace extends Pick<RaceOutcome, 'suspicion' | 'evidence'> {
   readonly timeMs: number;
   /** The name of the delay, such as `leader`. */

@@ -97,6 +97,7 @@ export class RecordedRequest {
 
     // The frames of requests with records are too large to keep.
     if (servedApi.name === 'produce' || hasSecrets(servedApi.name)) {
+      // The result has the type `Shown`: plain JSON without secrets.
       this.#request = { message: toRedactedJson(servedApi.name, request) };
     } else if (body.remaining <= MAX_STORED_MESSAGE_BYTES) {
       this.#request = [Buffer.from(body.buffer.subarray(body.position, body.end))];

@@ -54,6 +54,7 @@ function extractTopics(
   const fullRequest =
     servedApi.name === 'fetch' ? expandIncrementalFetch(request, services) : request;
 
+  // `PLACES` lists, for each API, the fields that name topics and other resources.
   filterMessageResources(
     fullRequest,
     PLACES[servedApi.name].request,

@@ -10,7 +10,7 @@ export interface RequestAnnotations {
   errorSource?: ErrorSource;
   /** The faults that have hit the request. */
   faults?: readonly Fault[];
-  /** The delay that the request has met, and the sentences about it. */
+  /** The name of the deliberate worst-case delay that the request has met, and its explanation. */
   race?: { readonly delay: string; readonly text: string };
 }
 

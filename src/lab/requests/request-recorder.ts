@@ -50,6 +50,7 @@ export class RequestRecorder {
 
   /** Records the requests of this broker, in addition to those already recorded. */
   record({ services, intercept }: RunningBroker): void {
+    // `true` makes this the outermost layer, which sees the same responses as clients.
     intercept(
       (next) => (header, connection, isLate) =>
         this.#record(services, () => next(header, connection, isLate), header, connection),

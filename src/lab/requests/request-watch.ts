@@ -93,6 +93,7 @@ export class RequestSampler {
 
   #startSampling(): void {
     this.#recentRequests.clear();
+    // `true` makes this the outermost interceptor, which sees the same responses as clients.
     this.#removeInterceptor = this.#getBroker().intercept(
       (next) => (header, connection, isLate) =>
         this.#sampleRequest(next, header, connection, isLate),

@@ -566,8 +566,9 @@ class FormerPositions {
     );
     const memberState = JSON.stringify([members, offsetFetchCounts]);
     if (progress.memberStateAtEndLookup.get(partitionName) === memberState) return false;
-    if (!owningGroups.some(isRebalancing))
+    if (!owningGroups.some(isRebalancing)) {
       progress.memberStateAtEndLookup.set(partitionName, memberState);
+    }
     return true;
   }
 }

@@ -59,6 +59,7 @@ export function captureTopicIds({ services }: RunningBroker): () => void {
   };
 }
 
+/** A `Place` describes a field of a message. `PLACES` has those of each API. */
 const hasTopicIdFields = (fieldDescriptors: readonly Place[], version: number): boolean =>
   fieldDescriptors.some(
     ({ role, from: minVersion, to: maxVersion, fields = [] }) =>

@@ -37,6 +37,7 @@ export function holdRequests(
   );
   const removeLayer = runningBroker.intercept(middleware);
   const cleanups = [openGate, removeLayer];
+  // The artificial delays of `--worst-case` are off during the change.
   if (runningBroker.worstCase !== undefined) cleanups.push(runningBroker.worstCase.suspend());
 
   const existingConnections = [...runningBroker.listConnections()];

@@ -111,8 +111,10 @@ export function beginRecordingReset(
       getConnectionActivity(connection).missingTopic = undefined;
     }
     runningBroker.clientErrors.clear();
+    // Forgets which requests have met the deliberate delays of the worst-case mode.
     runningBroker.worstCase?.races.clear();
 
+    // `api` is that of the connection's latest request; undefined before the first.
     const clients = connections
       .filter(({ closed, api, clientId }) => !closed && api !== undefined && !isBroker(clientId))
       .map((connection) => ({
@@ -136,6 +138,7 @@ export function beginRecordingReset(
         topicsBeforeReset.filter(([name]) => !services.image.topicsByName.has(name)),
       ),
       formerTopics: new Set(topicsBeforeReset.map(([name]) => name)),
+      // The members that the coordinator removed because they missed a deadline.
       earlierEvictions: new Set(services.groups.evicted),
     });
   };

@@ -488,6 +488,7 @@ export class NodeSnapshots implements SnapshotNode {
     const topicsToRecreate = coordinators.flatMap(({ topic }) =>
       keptTopics.has(topic.definition.name) ? [] : [topic.definition],
     );
+    // The topics of the profile that still have its partition counts and configs.
     const unchangedTopics = this.#broker.listUnchangedTopics?.() ?? [];
     const unusedTopics = findUnusedTopics(unchangedTopics, unusedPartitionNames, this.#services);
     for (const name of unusedTopics) keptTopics.add(name);

@@ -139,6 +139,7 @@ function startRecovery(runningBroker: RunningBroker, clock: Clock): Recovery {
     return dispatch(header, connection, isLate);
   });
 
+  // `true`: as the outermost layer, which sees the same responses as clients.
   runningBroker.intercept(createTopicIdTranslationLayer(runningBroker), true);
   return recovery;
 }

@@ -81,6 +81,7 @@ export async function replaceTopics(
   // Logs of the snapshot may have higher leader epochs than the current metadata.
   for (const image of [controller.image, snapshotImage]) startLeaderEpochsAbove(controller, image);
 
+  // `decide` runs a function on the controller's state, and commits the records that it returns.
   await Promise.all([
     controller.decide(({ image }) => ({
       records: buildResetRecords(image, new Set(), collectConfigAndAccessRecords(snapshotImage)),

@@ -74,6 +74,7 @@ export async function removeUnfinishedSnapshot(
   // Removes the first folder last, because `rollBackCommit` uses it to recognize an unfinished
   // replacement.
   for (const folder of folders.toReversed()) await files.removeLater(toUnfinishedFolder(folder));
+  // `removeLater` is an asynchronous `rm -rf`.
   for (const folder of folders) await files.removeLater(toOutdatedFolder(folder));
 }
 

@@ -91,6 +91,8 @@ export class Snapshots implements SnapshotStore {
           (unusedPartitions) => nodes.controller.empty(startState, unusedPartitions),
           true,
         );
+
+        // `undo` removes the faults and recorded requests of a test, and sets the clock back.
         await runOnAllNodes(nodes.brokers, (broker) => broker.undo());
       });
     });
@@ -147,6 +149,7 @@ export class Snapshots implements SnapshotStore {
               : undefined;
           await singleBroker?.copyEarly?.(folders);
 
+          // `false`: no topics will be replaced during this hold.
           await runOnAllNodes(nodes.brokers, (broker) => broker.hold(false));
           // A broker that lags may still have the logs of an earlier topic with the same name.
           await waitForMetadataSync(nodes);
@@ -260,6 +263,7 @@ async function replaceClusterState(
   applyChange: (unusedPartitions: readonly string[]) => Promise<void>,
   isReset = false,
 ): Promise<void> {
+  // `true`: the topics will be replaced during this hold.
   await runOnAllNodes(nodes.brokers, (broker) => broker.hold(true));
   const clientStates = await Promise.all(nodes.brokers.map((broker) => broker.former()));
   const clientState = {
@@ -277,6 +281,7 @@ async function replaceClusterState(
   const writesBefore = await collectOpenWrites();
 
   await shareFirstLeaderEpoch(nodes);
+  // `unused`: the partitions of a cluster profile that no test has used, which a reset may keep.
   await applyChange(clientStates.flatMap(({ unused: unusedPartitions = [] }) => unusedPartitions));
   await shareFirstLeaderEpoch(nodes);
   await waitForMetadataSync(nodes);

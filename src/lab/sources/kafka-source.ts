@@ -40,6 +40,7 @@ export function createRemoteClusterSource(
         });
         if (topic === undefined) return undefined;
 
+        // `readRate` is the client's limiter for the bytes of records that it reads.
         const readOptions = { signal, rate: kafka.readRate };
         const { isComplete, ...leaderPartitions } = await openRemotePartitionsOfTopic(
           kafka,

@@ -131,6 +131,7 @@ function findReadableTopic(
     partitionCount: topic.partitions.size,
     partitions,
     refusal,
+    // Rises each time a test resets the brokers or restores a snapshot.
     resetNumber: Math.max(...brokerServices.map(getResetNumber)),
     getEndOffsetAtReset: (index) => {
       const replicaStates = brokerServices.map((services) =>

@@ -76,6 +76,7 @@ export interface WaitOptions {
   readonly timeoutMs?: number | undefined;
   /** Ends the wait early, like a timeout. */
   readonly signal?: AbortSignal | undefined;
+  // Returns the requests that were buffered while the wait was being set up.
   /** @internal */
   readonly takeEarlyRequests?: TakeEarlyRequests | undefined;
 }

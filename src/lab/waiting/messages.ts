@@ -33,6 +33,7 @@ export function createMessagesWatcher(
     check: async (isLastCheck) => {
       const { partitions, refusal } = (await findTopic(source, topic, partition)) ?? {};
       if (partitions === undefined) return { actualState: 'there is no such topic' };
+      // The error has a `referral` if it names another broker that can serve the read.
       if (refusal?.fields?.referral !== undefined && !source.shouldRetryDuringOutage) throw refusal;
 
       const readMessages = (options: MessagesOptions) =>

@@ -21,11 +21,13 @@ export function createRequestWatcher(
   validateFaultScope(handlerName, scope);
 
   const matchesCondition = (header: ParsedRequestHeader, { services }: RunningBroker): boolean => {
-    if (header.servedApi.name !== handlerName || !matchesClientScope(scope, header.clientId))
+    if (header.servedApi.name !== handlerName || !matchesClientScope(scope, header.clientId)) {
       return false;
+    }
     if ((scope.apiVersion ?? header.apiVersion) !== header.apiVersion) return false;
 
     let hasResourceInScope = false;
+    // PLACES says which fields of each API's messages name resources, such as topics and groups.
     filterMessageResources(
       decodeRequestBody(header),
       PLACES[handlerName].request,

@@ -71,6 +71,7 @@ const OPTION_RULES_BY_FUNCTION = {
     decoded: BOOLEAN_RULE,
     signal: true,
   } satisfies OptionRules<TailOptions>,
+  // `takeEarlyRequests` is internal: it hands over the requests buffered before the wait began.
   waitFor: { timeoutMs: true, signal: true } satisfies OptionRules<
     Omit<WaitOptions, 'takeEarlyRequests'>
   >,

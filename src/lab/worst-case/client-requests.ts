@@ -1,4 +1,4 @@
-/** Lets the requests of clients meet the delays. Followers get the plain services. */
+/** Applies the delays of `--worst-case` to the requests of clients, but not of followers. */
 import type { BrokerServices } from '../../api/context.ts';
 import type { ResponseChunks, Dispatch } from '../../api/dispatching.ts';
 import { ControllerUnavailable } from '../../host/metadata/controller.ts';
@@ -30,8 +30,11 @@ interface Fetcher {
 
 export class ClientRequestDelayer {
   readonly #clock: Clock;
+  /** The broker's actions that are being delayed now, by subject, such as a partition. */
   readonly #pendingSteps: PendingSteps;
+  /** The hooks through which the broker starts delays. They also know the order of writes. */
   readonly #delayedSteps: DelayedSteps;
+  /** Which clients have run into a delay, and what they did next. */
   readonly #races: RaceRegistry;
   /** By connection. */
   readonly #fetchersByConnection = new WeakMap<object, Fetcher>();
@@ -215,6 +218,7 @@ export function extractRequestedResources(
       : decodeRequestBody(header);
 
   const resources: RequestedResource[] = [];
+  // `PLACES` tells which fields of each API's messages name topics, partitions and groups.
   filterMessageResources(
     request,
     PLACES[api].request,

@@ -55,6 +55,7 @@ export class DelayedSteps implements WorstCaseDelays {
 
     const topics = changes.flatMap((change) => ('topic' in change ? [change.topic.name] : []));
     if (topics.length > 0) {
+      // Requests find a delay by its subjects. The wildcard is for those that name no topic.
       return this.#pendingSteps.begin('topics', changes, [WILDCARD_SUBJECT, ...topics], () =>
         this.#delayLeaders(changes),
       );

@@ -14,6 +14,8 @@ import type { RaceOutcome } from './races.ts';
 const ANY_BROKER_API_PATTERN =
   /^(?:metadata|findCoordinator|apiVersions|describe(?!Groups|Transactions|Producers).*)$/;
 
+// A race is a request that has met an injected delay. `suspicion` says how likely it is to have
+// made a test fail.
 export const RECORDS_LOST_OUTCOME: RaceOutcome = {
   suspicion: 'likely',
   evidence: 'With acks=0, it got no error, and the records are lost',

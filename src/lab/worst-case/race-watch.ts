@@ -75,6 +75,7 @@ const MAX_TOPICS_PER_MEMBER = 100;
 export class RaceDetector {
   readonly #services: BrokerServices;
   readonly #clock: Clock;
+  /** The broker's steps that `--worst-case` is delaying on purpose, to expose races. */
   readonly #pendingSteps: PendingSteps;
   readonly #races: RaceRegistry;
 
@@ -116,6 +117,7 @@ export class RaceDetector {
     };
 
     const onError = (error: unknown): never => {
+      // A failed Produce request with acks=0 throws this error, with the response that is not sent.
       if (error instanceof UnreportedError) {
         this.#detectRaces(request, hitsOnArrival, error.response, arrivedAtMs);
       }
@@ -160,6 +162,7 @@ export class RaceDetector {
     if (resource?.groupId === undefined) return;
     if (resource.api !== 'findCoordinator' && resource.api !== 'joinGroup') return;
 
+    // A subject is the key that matches requests to delays, such as a member or a topic.
     const memberKey = truncateForStorage(toMemberSubject(resource));
     if (!this.#races.startMsByMember.has(memberKey)) {
       setAndEvictOldest(this.#races.startMsByMember, memberKey, arrivedAtMs);

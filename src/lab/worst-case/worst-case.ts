@@ -57,6 +57,7 @@ export function buildWorstCaseSettings(scale: number): ReadonlyMap<string, strin
 
 export class WorstCase {
   readonly steps: DelayedSteps;
+  /** Records the client requests that ran into a delay. */
   readonly races = new RaceRegistry();
   /** Call it once, when the broker has started. Nothing is delayed before. */
   readonly start: () => void;
@@ -157,8 +158,9 @@ export class WorstCase {
     const internalDispatch = this.createInternalDispatch(services, plainDispatch);
 
     return (header, connection, isLate) => {
-      if (!isOtherBroker(header.clientId, services))
+      if (!isOtherBroker(header.clientId, services)) {
         return delayedDispatch(header, connection, isLate);
+      }
       if (
         header.servedApi.name !== 'fetch' ||
         !isInterBrokerRequest(header, decodeRequestBody(header))
@@ -199,6 +201,7 @@ export class WorstCase {
         await this.#waitForSteps([...affectingSteps].filter((step) => step.delay === delay));
       }
 
+      // FORWARDABLE has the keys of the APIs that brokers forward to the controller.
       const mayChangeMetadata =
         (FORWARDABLE.has(api.key) && !/^(?:describe|list)/.test(name)) ||
         name === 'findCoordinator';

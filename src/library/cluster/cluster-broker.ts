@@ -32,6 +32,7 @@ export interface ClusterBrokerOptions {
   buildSources(address: string): BrokerSources;
   /** Faults of the whole cluster. */
   readonly faults: Faults;
+  /** The cluster's `time`, with which tests advance the clock. */
   readonly time: VirtualClock;
   /** Waits for `work`. Advances a virtual clock while it waits. */
   advanceClockDuring<T>(work: Promise<T>): Promise<T>;
@@ -217,6 +218,7 @@ export class ClusterBroker {
       }
 
       this.#detachFaults();
+      // `hold` applies the cluster's faults to this broker, too.
       this.#detachFaults = broker.hold(this.#options.faults);
 
       // The first listener is for clients. Further listeners may be for connections between nodes.

@@ -82,6 +82,7 @@ interface ClusterComponents {
   readonly faults: Faults;
   /** The virtual clock of all nodes; undefined if the cluster uses the machine's clock. */
   readonly virtualClock: SharedVirtualClock | undefined;
+  /** The cluster's `time`, with which tests advance the clock. */
   readonly time: VirtualClock;
   readonly certificates: StoredCertificates | undefined;
   readonly sources: ClusterSources;
@@ -155,6 +156,7 @@ async function startClusterFromSources(sources: ClusterSources): Promise<Running
     threads: createWorkerThreads(),
   };
 
+  // `likeProduction` keeps Apache Kafka's defaults instead of the faster ones for tests.
   const sessionTimeoutMs = sharedSources.likeProduction === true ? undefined : SESSION_TIMEOUT_MS;
   const defaults = {
     origin: 'default',
@@ -197,6 +199,7 @@ async function startClusterFromSources(sources: ClusterSources): Promise<Running
       dataDir,
       topics: [],
       topicsOfCluster: sharedSources.topics,
+      // The number of brokers that start together with this node.
       brokersOfCluster: hasStarted ? 0 : brokerCount,
       sources: [...commonSources, buildNodeSource(address)],
     });
@@ -254,6 +257,7 @@ async function startClusterFromSources(sources: ClusterSources): Promise<Running
           createControlledBrokers(
             new Map(brokers.map((broker) => [broker.id, () => broker.laboratory])),
           ),
+        // `names`: further host names that requests may have in their Host header.
         getAccessSettings: () => ({ isSecured: security !== undefined, names: [] }),
       });
     }
@@ -265,6 +269,7 @@ async function startClusterFromSources(sources: ClusterSources): Promise<Running
 
     const topics =
       sharedSources.imitation?.mergeTopics(sharedSources.topics) ?? sharedSources.topics;
+    // The artificial delays of `--worst-case` are off while topics and schemas are created.
     const resumeCallbacks = brokers.map(({ timed: runningBroker }) =>
       runningBroker?.worstCase?.suspend(),
     );

@@ -38,6 +38,7 @@ export function createClusterTarget(cluster: TargetCluster): TestTarget {
     time,
     settle: waitUntilSettled,
     requireInProcess: () => inProcessTarget,
+    // `timed` has the internals of a broker, and is undefined while it is stopped.
     listRunningBrokers: () => brokers.flatMap(({ timed: runningBroker }) => runningBroker ?? []),
     getDataSource: async () => {
       const { getRunningLaboratories } = await importClusterQueries();

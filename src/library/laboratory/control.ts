@@ -97,6 +97,7 @@ export function readControlAccessSettings(
 
   return {
     isSecured: hasSecuredListener || settings.string('authorizer.class.name') !== '',
+    // Host names that requests may have in their Host header.
     names: [...advertisedByListener.values()].map(({ host }) => host),
   };
 }

@@ -70,6 +70,7 @@ function inheritSources(
     ownsProcess: _ownsProcess,
     ...optionsWithoutCallbacks
   } = parentSources;
+  // `published` is the address for clients that connect through a container's published port.
   const {
     port: _port,
     dataDir: _dataDir,

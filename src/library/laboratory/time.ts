@@ -11,6 +11,7 @@ import { NodeClock } from '../../world/node-clock.ts';
 import { VirtualClock } from '../../world/virtual-clock.ts';
 import type { RunningBroker } from '../../broker/composition.ts';
 
+/** `worstCase` is the mode that delays the broker's steps, to expose races in clients. */
 export type ClockControlledBroker = Pick<
   RunningBroker,
   'services' | 'intercept' | 'extendClientTimeouts' | 'worstCase'
@@ -35,6 +36,7 @@ export function createTestClock(
   exemptApis: ReadonlySet<string> = new Set(),
 ): VirtualClock {
   const testClock = toAdvanceableClock(clock, getBrokers, exemptApis);
+  // Runs before each advance with `keepMembers`, in which group members must not time out.
   testClock.beforeKeeping((ms) =>
     getBrokers().forEach((broker) => broker.extendClientTimeouts(ms)),
   );

@@ -15,11 +15,13 @@ export interface WorstCaseSetup {
   create(): WorstCase;
 }
 
+/** `options` are the broker's start options. `olderRelease` is the Kafka release it imitates. */
 export function createWorstCaseSetup(
   options: BrokerSources,
   clock: Clock,
   olderRelease: OlderRelease | undefined,
 ): WorstCaseSetup {
+  // `worstCase` delays each step as long as Apache Kafka may. A number multiplies the delays.
   const scale = Number(options.worstCase);
   // A virtual clock stands still while clients work. So the delays take real time, and a new group
   // does not wait.

@@ -63,7 +63,7 @@ const connect = (brokers: readonly Address[]): KafkaClient =>
 
 /**
  * Rejects with NeedsBlumfeld for options that another Kafka cannot have, and with SettingsError if
- * the guard refuses it.
+ * it is no throwaway cluster. `options` are those of `Broker.start`, parsed.
  */
 export async function openFixture(
   envValue: string,

@@ -62,6 +62,7 @@ export async function openEmbeddedRegistry(
   const createTlsListener = async (): Promise<TlsListener> => {
     const getHost = await context.hostReady;
     return {
+      // The current TLS options, such as the certificate. They are read for each new connection.
       get terms() {
         return getHost().securities.get(listener.name)?.tls?.terms as TlsServerTerms;
       },

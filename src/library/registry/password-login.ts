@@ -47,6 +47,7 @@ export class PasswordLogin {
     const identity = await this.#login(header);
     if (identity === undefined) {
       // Slows down password guessing, as the broker's listeners do.
+      // `steady` is the clock that tests do not advance.
       if (header !== '') await sleep(this.#services.clock.steady, this.#sasl.failureDelayMs);
       return undefined;
     }

@@ -65,6 +65,7 @@ async function startFixture(context: Context, fixture: SuiteFixture): Promise<vo
   await fixture.start();
   if (fixture.skipError === undefined) return;
 
+  // `need` names the feature of Blumfeld that the external Kafka lacks.
   fixture.countSkipped(fixture.skipError.need, suite.total());
   context.skip();
 }

@@ -114,6 +114,7 @@ export class SuiteFixture {
     const sinceMs = this.#startMsByRunningTest.get(test);
     if (sinceMs === undefined) return '';
 
+    // `need` names the feature that the other Kafka lacks, such as `faults`.
     if (typeof outcome === 'object') this.countSkipped(outcome.need);
     else if (outcome !== 'skipped' && this.skipError === undefined) this.#executedCount++;
 
@@ -170,6 +171,7 @@ export class SuiteFixture {
 
   async #buildReport(sinceMs: number): Promise<string> {
     this.#failureCount++;
+    // `explainMs` is the time budget for diagnosing groups and topics.
     const limit = this.#failureCount > MAX_EXPLAINED_FAILURES ? { explainMs: 0 } : {};
     const report = (await this.#kafka?.report({ sinceMs, ...limit })) ?? '';
     return report === '' ? '' : `Blumfeld's report:\n${report}`;

@@ -92,6 +92,7 @@ function findRetainedRecords(
 ): { positionDeltaPairs: number[]; hasTombstone: boolean } {
   const { count, baseOffset } = batch;
   const cursor = new RecordCursor();
+  // `whole`: each record must have exactly its declared size.
   cursor.open(recordBytes, 0, recordBytes.length, 'whole', filter.maxRecordBytes);
 
   const positionDeltaPairs: number[] = [];

@@ -86,6 +86,7 @@ export class CompactionThread {
   }
 
   #handleReport(thread: Thread, report: CompactionReport): void {
+    // The thread reports its progress with 'worked', and 'goOn' allows it to continue.
     switch (report.kind) {
       case 'worked':
         return this.#resumeAfterThrottle(thread, report.bytes);

@@ -164,6 +164,7 @@ export class SegmentCompactor {
       }
 
       cleanedSegment.indexes.deactivate();
+      // `true`: also syncs the offset and time indexes.
       await cleanedSegment.sync(true);
       // Records without timestamps expire by this time, so a compaction must not make them younger.
       files.setModified(cleanedSegment.path, job.modifiedMs);
@@ -325,6 +326,7 @@ function addRecordsToOffsetMap(
 
   const recordBytes = decompressRecordSection(batch, MAX_DECOMPRESSED_BATCH_BYTES);
   const cursor = new RecordCursor();
+  // `whole`: each record must have exactly its declared size.
   cursor.open(recordBytes, 0, recordBytes.length, 'whole', maxRecordBytes);
 
   for (let i = 0; i < count; i++) {

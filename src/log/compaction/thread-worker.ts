@@ -54,6 +54,7 @@ export function serveCompaction(port: Port, files: Files): void {
     const request = message as CompactionRequest;
     switch (request.kind) {
       case 'goOn':
+        // The main thread has acknowledged a progress report.
         unacknowledgedReports--;
         return resume();
       case 'abort':

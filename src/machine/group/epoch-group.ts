@@ -54,7 +54,7 @@ export interface EpochGroup<Member extends EpochMember = EpochMember, Target = u
   /** Member id by instance id. */
   readonly staticMembers: Map<string, string>;
   readonly targetAssignments: Map<string, Target>;
-  /** The group epoch for which `targets` was computed. */
+  /** The group epoch for which `targetAssignments` was computed. */
   assignmentEpoch: number;
   /** Time of the last assignment; 0 if the next assignment need not wait for the interval. */
   assignmentTimestampMs: number;

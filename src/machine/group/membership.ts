@@ -101,6 +101,7 @@ function checkSync(
   group: ClassicGroup,
   request: Request<'syncGroup'>,
 ): ErrorCode {
+  // Null if the imitated release of Kafka ignores the request's instance id.
   const instanceId = getEffectiveInstanceId(context, group, request);
   const error = checkMember(group, request.memberId, instanceId);
   if (error !== ErrorCode.NONE) return error;

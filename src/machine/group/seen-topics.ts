@@ -89,5 +89,6 @@ export function precomputeTopicHashes(
     };
   }
 
+  // 'lookAhead' is the kind of input that asks for these hashes in advance.
   queueReply(context, requestId, { kind: 'lookAhead' });
 }

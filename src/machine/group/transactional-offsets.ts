@@ -34,6 +34,7 @@ export function handleTxnOffsetCommit(
     return replyWithError(context, requestId, reportedError);
   }
 
+  // null: these offsets have no explicit expiry time.
   const topics = commitTopicOffsets(context, request, null);
   queueReply(context, requestId, {
     kind: 'commitInTransaction',

@@ -71,6 +71,7 @@ const OPERATIONS = {
   registerBroker,
   registerRemoteBroker,
   brokerHeartbeat: handleBrokerHeartbeat,
+  // Whether a broker epoch is that of the broker's latest registration.
   isCurrentBroker,
   fenceStaleBroker,
   unfenceBroker,

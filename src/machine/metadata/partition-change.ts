@@ -219,6 +219,7 @@ function getConfigLayers({ image, nodeId, brokerConfigs }: ControllerContext): C
   return buildConfigLayers(image, nodeId, brokerConfigs);
 }
 
+/** An `online` election keeps an eligible leader, or elects one from the ISR. */
 const getDefaultElectionMode = ({ isUncleanElectionEnabled }: TopicElectionConfig): ElectionMode =>
   isUncleanElectionEnabled ? 'unclean' : 'online';
 

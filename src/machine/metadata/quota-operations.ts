@@ -213,8 +213,9 @@ function findValueProblem(
   if (bounds === undefined) return `Invalid configuration key ${key}`;
   if (!Number.isFinite(value)) return `Quota ${key} must be a finite number`;
   if (value <= 0) return `Quota ${key} must be greater than 0`;
-  if (value > bounds.max)
+  if (value > bounds.max) {
     return `Proposed value for ${key} is too large for ${bounds.typeDescription}.`;
+  }
   return bounds.isInteger && value % 1 > MAX_FRACTION
     ? `${key} cannot be a fractional value.`
     : undefined;

@@ -20,7 +20,7 @@ export function createReplicaPlacer(
   );
   const unfencedCount = usableBrokers.filter((broker) => !broker.fenced).length;
 
-  // Brokers that only a profile has count for the limit, and get no replicas.
+  // Brokers that exist only in an imitated cluster count for the limit, and get no replicas.
   const imitatedBrokerCount = context.brokerConfigs.imitatedBrokers?.count ?? 0;
   const profileOnlyBrokerCount = Math.max(0, imitatedBrokerCount - context.image.brokers.size);
 
@@ -70,6 +70,7 @@ export function explainMissingBrokers({
   brokerConfigs: { whyAlone },
   image,
 }: ControllerContext): string {
+  // `whyAlone` says why a broker configured for ZooKeeper forms no cluster with others.
   return whyAlone === undefined || image.brokers.size > 1
     ? ''
     : ` ${whyAlone}. Its log names the settings that join them.`;

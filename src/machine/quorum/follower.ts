@@ -233,5 +233,6 @@ function updateFollowerHighWatermark(quorum: Quorum, highWatermark: number): voi
   quorum.highWatermark = Math.max(quorum.highWatermark, localCommittedOffset);
 
   if (highWatermark > 0 && quorum.highWatermark >= highWatermark) endAbstention(quorum);
+  // The legacy leader is the voter that committed records alone in earlier releases.
   clearLegacyLeaderIfElectionSeen(quorum);
 }

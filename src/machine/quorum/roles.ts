@@ -113,6 +113,7 @@ export function adoptLeaderAndEpoch(quorum: Quorum, { id, epoch, endpoints }: Le
   if (quorum.leaderId >= 0) return;
 
   quorum.leaderId = id;
+  // 'lazy': the new leader is stored, but messages to other nodes do not wait for that.
   if (quorum.pendingStateWrite === 'nothing') quorum.pendingStateWrite = 'lazy';
   quorum.channels = [];
   quorum.electionAttempts = 0;

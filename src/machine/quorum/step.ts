@@ -100,6 +100,7 @@ function handleInput(quorum: Quorum, input: QuorumInput, now: Instant): void {
       abstainIfLogIsEmpty(quorum);
       return startLeaderDiscovery(quorum);
     case 'stored':
+      // The `quorum-state` file has been written.
       quorum.activeStateWrite = 'nothing';
       return;
     case 'logChanged':

@@ -30,6 +30,7 @@ export class ReplicationThrottle {
 
   constructor(options: ReplicationThrottleOptions) {
     this.#options = options;
+    // With `true`, the rate may be computed over as little as one window.
     this.#rate = new WindowedRate(options.windows, true);
   }
 

@@ -95,6 +95,7 @@ export function onMarkersWritten(
     if (remainingPartitions.size === 0) completeTransaction(context, transactionalId);
   }
 
+  // 'noted' is an acknowledgement without data.
   queueReply(context, requestId, { kind: 'noted' });
 }
 

@@ -80,6 +80,7 @@ export type TransactionReply =
       readonly transactions: readonly (Omit<Producer, 'producerEpoch'> &
         Pick<Transaction, 'state'>)[];
     }
+  /** Acknowledges an input that has no result. */
   | { readonly kind: 'noted' }
   | { readonly kind: 'needsProducerId' }
   | { readonly kind: 'refused'; readonly error: ErrorCode };

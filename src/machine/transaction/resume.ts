@@ -47,5 +47,6 @@ export function resumeTransactionalId(
     }
   }
 
+  // The reply `noted` is an acknowledgement without data.
   queueReply(context, requestId, { kind: 'noted' });
 }

@@ -59,7 +59,7 @@ export function replyWithError(
 }
 
 /**
- * Whether a record can store the client's version. Records of transaction.version 0 have no field
+ * Whether a record can store the client's transaction.version. Records of level 0 have no field
  * for it.
  */
 export function canStoreClientVersion(

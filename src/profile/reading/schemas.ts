@@ -27,6 +27,7 @@ export async function readSchemas(
   isSelected: (subject: string) => boolean,
   gaps: ProfileGaps,
 ): Promise<ProfileSchemas | undefined> {
+  // `false` leaves out soft-deleted subjects.
   const allSubjects = await registry
     .listSubjects(false, signal)
     .catch(createGapRecorder('schemas', gaps));

@@ -18,6 +18,7 @@ export function createAvroCodec(
   const referencedSchemas = new Map(
     references.map((reference) => [reference.name, reference.schema]),
   );
+  // `false` skips the validation of the schema.
   const { type } = parseAvroSchema(schema, referencedSchemas, false);
   // With the schema `bytes`, these serializers write the bytes without a length.
   const isRawBytes = usesRegistrySerializer && type.kind === 'bytes';

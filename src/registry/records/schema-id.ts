@@ -36,8 +36,9 @@ export function parseSchemaIdHeader(
   const headerAndData = new Uint8Array(header.length + bytes.length);
   headerAndData.set(header);
   headerAndData.set(bytes, header.length);
-  if (header[0] !== 1 || header.length < GUID_PREFIX_BYTES)
+  if (header[0] !== 1 || header.length < GUID_PREFIX_BYTES) {
     return parseSchemaIdPrefix(headerAndData);
+  }
 
   const digits = [...header.subarray(1, GUID_PREFIX_BYTES)]
     .map((byte) => byte.toString(16).padStart(2, '0'))

@@ -39,6 +39,7 @@ function requireReadable(
 ): SchemaVersion {
   if (canRead(schemaVersion.subject)) return schemaVersion;
 
+  // `true` includes soft-deleted versions.
   const versionsWithSameId = listVersionsSharingId(state, schemaVersion, true);
   if (versionsWithSameId.some(({ subject }) => canRead(subject))) return schemaVersion;
   throw forbiddenError(schemaVersion.subject);

@@ -248,6 +248,7 @@ export const SUBJECT_ROUTES: readonly RegistryRoute[] = [
     requiredPermission: 'read',
     handle(request) {
       const { state, query } = request;
+      // `true` also finds a soft-deleted version.
       const { subject, version } = requireVersion(
         state,
         request.subject,

@@ -80,6 +80,7 @@ export function findSchemaById(
     if (match !== undefined) return match;
   }
 
+  // Clients may still use ids from before a test reset the broker or restored a snapshot.
   const preResetVersions = state
     .listPreResetVersions()
     .filter(

@@ -68,6 +68,7 @@ export function filterMissingRecords(
 ): readonly NewRecord[] {
   return records.flatMap((record) => {
     const value = tryParseJson(record.value ?? '');
+    // The timestamp, 0, plays no part in the comparison.
     const preResetVersion = parsePreResetValue(value, 0);
     if (preResetVersion === undefined) {
       const highestIdsJson = state.serializeHighestIds(value);

@@ -46,7 +46,7 @@ export interface SchemaWorkResults {
 }
 
 /**
- * `invalid` describes the error in the schema, `failure` an unexpected error in a worker thread.
+ * `invalidReason` is the error in the schema, `failure` an unexpected error in a worker thread.
  */
 export type SchemaOutcome =
   | { readonly result: SchemaWorkResults[SchemaWork['kind']] }

@@ -110,6 +110,7 @@ function buildClearRecords(state: RegistryState, scope: string): readonly NewRec
     if (hasOutsideReferrer) throw referenceExistsError(subject, version);
   }
 
+  // `false`: removes only the versions, and keeps the mode and config of the scope.
   return versions.length === 0 ? [] : buildRemovalRecords(state, scope, versions, false);
 }
 

@@ -19,6 +19,7 @@ export function createIamResponder(
 ): SaslResponder {
   if (mechanism === 'OAUTHBEARER') {
     const request = signRequest(keys, getTokenHost(region), region, nowMs);
+    // No SASL extensions are sent.
     return createBearerResponder(encodeIamToken(request), []);
   }
 

@@ -106,6 +106,7 @@ function readTlsFromJaas(settings: MechanismSettings): TlsTerms | undefined {
   if (!hasTlsOptions) return undefined;
 
   try {
+    // The module's options stand in for the broker's explicitly set configs.
     const configReader = createListenerConfigReader(
       { explicit: () => options },
       settings.listenerName,

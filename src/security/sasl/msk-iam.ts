@@ -15,6 +15,7 @@ const createIamSetup =
         // The memory of the request may be reused meanwhile.
         const message = Buffer.from(token);
         const checks = await import('../msk-iam/check.ts');
+        // Clients sign with the machine's real time, even if the broker has a virtual clock.
         return checks[checkName](message, { secrets, random, nowMs: machineClock.now() });
       },
     });

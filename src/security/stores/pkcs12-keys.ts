@@ -69,8 +69,9 @@ export function derivePkcs12Key(
   const outputBlocks: Buffer[] = [];
   for (let length = 0; length < size; ) {
     let outputBlock: Buffer = hash(digest, Buffer.concat([purposeBlock, input]), 'buffer');
-    for (let round = 1; round < iterations; round++)
+    for (let round = 1; round < iterations; round++) {
       outputBlock = hash(digest, outputBlock, 'buffer');
+    }
 
     outputBlocks.push(outputBlock);
     length += outputBlock.length;

@@ -120,6 +120,7 @@ function joinClassicMember(
   const { groupId } = group;
   const { groupInstanceId: instanceId, sessionTimeoutMs, rebalanceTimeoutMs } = request;
   const canCreateMember = instanceId === null || request.memberId === '';
+  // `true`: the joining member uses the classic protocol.
   const oldMember = canCreateMember
     ? getOrCreateMember(context, group, memberId, instanceId, CONSUMER_RECORD_CODEC, true)
     : getMemberOrError(group, memberId, instanceId);

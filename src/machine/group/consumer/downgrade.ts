@@ -123,8 +123,10 @@ export function downgradeToClassicGroup(
     ...buildConsumerGroupTombstones(group, memberIds),
     buildClassicGroupRecord(classicGroup, (member) => member.assignment),
   );
+  // A follow-up comes back to the state machine once the append has succeeded or failed.
   context.followUps.push({ kind: 'downgrade', groupId });
 
+  // Volatile state is kept in memory only, and changes without waiting for the records.
   context.volatile.groups.set(groupId, classicGroup);
   for (const { memberId, sessionTimeoutMs } of classicGroup.members.values()) {
     renewSession(context, groupId, memberId, sessionTimeoutMs);

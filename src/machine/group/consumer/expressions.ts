@@ -108,6 +108,7 @@ function maybeRequestRegexResolution(
     expressions: [...subscriberCountByRegex.keys()],
     client,
   });
+  // The host passes a follow-up back once this step's records are stored, or have failed.
   context.followUps.push({ kind: 'expressions', groupId });
 }
 

@@ -9,6 +9,7 @@ export interface ConsumerMember extends EpochMember, Subscriber {
   readonly assignedPartitions: OwnedPartitionEpochs;
   /** Partitions that the member still has to revoke. No other member gets them before that. */
   readonly partitionsPendingRevocation: OwnedPartitionEpochs;
+  // Null unless the member uses the classic protocol.
   readonly classic: ConsumerGroupMemberMetadataValueClassicMemberMetadata | null;
 }
 

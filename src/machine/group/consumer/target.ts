@@ -141,6 +141,7 @@ function requestAssignment(
     retryAtMs: Number.POSITIVE_INFINITY,
   });
   context.effects.push({ kind: 'assign', groupId, group });
+  // The host passes a follow-up back once this step's records are stored, or have failed.
   context.followUps.push({ kind: 'assigning', groupId });
 }
 

@@ -15,6 +15,8 @@ export function rollBackStep(context: GroupStepContext): void {
 
 /** If the step has requested an effect, the next heartbeat requests it again. */
 export function rollBackFollowUp(context: GroupStepContext, followUp: GroupFollowUp): void {
+  // The step has converted a classic group (`upgrade`), or requested the resolution of regular
+  // expressions (`expressions`) or a target assignment (`assigning`).
   if (followUp.kind === 'upgrade') {
     revertUpgrade(context, followUp.group);
   } else if (followUp.kind === 'expressions') {

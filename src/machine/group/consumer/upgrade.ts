@@ -43,6 +43,7 @@ export function upgradeToConsumerGroup(
     buildGroupMetadataRecord(groupId, null),
     ...buildConsumerGroupRecords(consumerGroup),
   );
+  // If the records cannot be stored, this follow-up leads to `revertUpgrade`.
   context.followUps.push({ kind: 'upgrade', group: classicGroup });
 
   context.volatile.groups.delete(groupId);

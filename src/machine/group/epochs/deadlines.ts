@@ -61,6 +61,7 @@ export function recordReconciledMember<Member extends EpochMember>(
     scheduleRevocationTimeout(context, groupId, reconciledMember);
   } else if (oldMember.state === MemberState.UNREVOKED) {
     cancelDeadline(context, 'revocation', groupId, reconciledMember.memberId);
+    // The follow-up restores the cancelled deadline if the record cannot be stored.
     context.followUps.push({ kind: 'deadlines', groupId });
   }
   return reconciledMember;

@@ -66,6 +66,7 @@ function processLeave(
 ): HeartbeatResponse | GroupRequestError {
   const group = getGroupOrError<ShareGroup>(context, 'share', groupId);
   if (isGroupRequestError(group)) return group;
+  // Members of share groups have no instance id.
   const member = getMemberOrError(group, memberId, null);
   if (isGroupRequestError(member)) return member;
 
@@ -99,6 +100,7 @@ function processHeartbeat(
     : undefined;
   const oldMember = joiningMember ?? getMemberOrError(group, memberId, null);
   if (isGroupRequestError(oldMember)) return oldMember;
+  // Members report no owned partitions, so the check that they own only assigned ones passes.
   const epochError = validateMemberEpoch('share', oldMember, memberEpoch, () => true);
   if (epochError !== undefined) return epochError;
 

@@ -169,6 +169,7 @@ function processHeartbeat(
     !isDeepStrictEqual(assignmentConfigs, group.assignmentConfigs);
   const epoch = bumpsEpoch ? group.epoch + 1 : group.epoch;
   if (bumpsEpoch) {
+    // The epochs of the topology description that an Apache Kafka plug-in stores stay unchanged.
     const { descriptionEpochs } = group;
     const details = {
       metadataHash: topology.metadataHash,

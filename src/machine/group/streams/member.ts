@@ -8,6 +8,7 @@ interface UserEndpoint {
   readonly port: number;
 }
 
+/** `EpochMember` has the fields common to members of consumer, share and streams groups. */
 export interface StreamsMember extends EpochMember {
   readonly topologyEpoch: number;
   /**

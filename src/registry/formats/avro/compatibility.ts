@@ -80,8 +80,9 @@ class Comparison {
     const cachedDifferences = resultsByWriter.get(writer);
     if (cachedDifferences !== undefined) return cachedDifferences;
 
-    if (this.#hasWorkLimit && this.#pairCount > MAX_PAIRS_WITH_WORK_LIMIT)
+    if (this.#hasWorkLimit && this.#pairCount > MAX_PAIRS_WITH_WORK_LIMIT) {
       throw new LongComparison();
+    }
     this.#pairCount++;
     if (this.#pairCount > MAX_PAIRS || this.#depth > MAX_NESTED_PAIRS) {
       throw new Error('the schemas are too complex to be compared');

@@ -22,8 +22,9 @@ export function compareNumbers(leftNumber: JsonNumber, rightNumber: JsonNumber):
   const leftDecimal = parseDecimal(leftNumber);
   const rightDecimal = parseDecimal(rightNumber);
   const sign = signOf(leftDecimal.digits);
-  if (sign === 0 || sign !== signOf(rightDecimal.digits))
+  if (sign === 0 || sign !== signOf(rightDecimal.digits)) {
     return Math.sign(sign - signOf(rightDecimal.digits));
+  }
 
   // Comparing magnitudes first avoids computing a huge power of ten for a number such as 1e999999.
   const magnitudeDifference =

@@ -131,6 +131,7 @@ class Loader {
     }
     if (!isObject(json)) throw createWrongTypeError(path, 'a schema', json);
 
+    // Schemas with the same key have the same text.
     const getKey = (): string => this.#keyCache.getKey(json);
     const source: SchemaSource = {
       json,

@@ -44,8 +44,9 @@ export function countMaximumMatching<T>(
         claimantByPartner.set(candidateIndex, index);
 
         const currentItem = itemByPartner.get(candidateIndex);
-        if (currentItem === undefined)
+        if (currentItem === undefined) {
           return reassignPartners(candidateIndex, claimantByPartner, startIndex);
+        }
         queue.push(currentItem);
       }
     }

@@ -93,8 +93,9 @@ export function createWindowCodec(name: keyof typeof LAYOUTS, keyCodec: RecordCo
       }
 
       const unknownName = [...json.keys()].find((memberName) => !memberNames.includes(memberName));
-      if (unknownName !== undefined)
+      if (unknownName !== undefined) {
         throw createUnknownFieldError('', unknownName, name, memberNames);
+      }
       const missingName = memberNames.find((memberName) => !json.has(memberName));
       if (missingName !== undefined) throw createPathError(missingName, 'is missing');
 

@@ -243,6 +243,7 @@ function assignActiveTasks(
       const member = pickMember(task);
       if (member === undefined || member.taskCount >= activeQuota.maxTasksPerMember) return true;
 
+      // The last argument is true for an active task, and false for a standby task.
       member.processLoad.assignTask(member, task, true);
       updateQuotas(member);
       return false;
