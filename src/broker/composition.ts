@@ -66,7 +66,9 @@ import { runCleanups, type Cleanup } from './cleanup.ts';
 import { formatPartitionName } from '../wire/topic-name.ts';
 import type { ApplyProfileOptions, ProfileState } from './like/profile-start.ts';
 
-export interface CompositionOptions extends StorageOptions, Pick<ListenersOptions, 'graceClock'> {
+export interface CompositionOptions
+  extends StorageOptions,
+    Pick<ListenersOptions, 'shutdownGraceClock'> {
   readonly topics: readonly TopicToCreate[];
   /** A description of another cluster, whose topics, configs and schemas the broker copies. */
   readonly profile?: ApplyProfileOptions | undefined;
@@ -130,7 +132,7 @@ export async function composeBroker(options: CompositionOptions): Promise<Runnin
     const listeners = new Listeners({
       network: world.network,
       clock: world.clock,
-      graceClock: options.graceClock,
+      shutdownGraceClock: options.shutdownGraceClock,
       settings,
       log: loggers.getLogger('kafka.network.SocketServer'),
       interceptor: interception,
@@ -262,8 +264,9 @@ export async function composeBroker(options: CompositionOptions): Promise<Runnin
 
       const log = loggers.getLogger('kafka.server.BrokerServer');
       const level = options.ownsProcess === true ? 'warn' : 'info';
-      const stopReporter = new SlowStopReporter(options.graceClock ?? world.clock, (message) =>
-        log[level](message),
+      const stopReporter = new SlowStopReporter(
+        options.shutdownGraceClock ?? world.clock,
+        (message) => log[level](message),
       );
       slowStopReporter = stopReporter;
 
@@ -293,7 +296,7 @@ export async function composeBroker(options: CompositionOptions): Promise<Runnin
       profile: profile?.loadedProfile.profile,
       profileState,
       extendClientTimeouts: (ms) => {
-        listeners.keepOpen(ms);
+        listeners.extendIdleTimeouts(ms);
         services.groups.extendMemberSessions(
           ms,
           interception.getDisconnectedMemberIds(listeners.connections),

@@ -281,7 +281,7 @@ export class BrokerNode implements BrokerTarget, InProcessTarget {
           world: { ...world, network: createNetwork(settings, options) },
           settings: extraSources.length === 0 ? settings : buildSettings(extraSources),
           loggers,
-          graceClock: isVirtualClockOption(options.clock) ? new NodeClock() : undefined,
+          shutdownGraceClock: isVirtualClockOption(options.clock) ? new NodeClock() : undefined,
           topics: imitation === undefined ? options.topics : [],
           profile: imitation && {
             loadedProfile: imitation,

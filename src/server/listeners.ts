@@ -37,7 +37,7 @@ export interface ListenersOptions {
   readonly network: Network;
   readonly clock: Clock;
   /** Ends the grace period of a shutdown, if `clock` stands still. */
-  readonly graceClock?: Clock | undefined;
+  readonly shutdownGraceClock?: Clock | undefined;
   readonly settings: BrokerConfigs;
   readonly log: Logger;
   readonly interceptor?: Interceptor;
@@ -309,7 +309,7 @@ export class Listeners {
     if (undrainedConnections.size === 0) return;
 
     await new Promise<void>((resolve) => {
-      const clock = this.#options.graceClock ?? this.#options.clock;
+      const clock = this.#options.shutdownGraceClock ?? this.#options.clock;
       const graceTimer = clock.after(STOP_GRACE_MS, resolve);
 
       for (const connection of this.#connections) {
@@ -446,7 +446,7 @@ export class Listeners {
   }
 
   /** Counts all connections as active while the clock advances by this time. Calls add up. */
-  keepOpen(durationMs: number): void {
+  extendIdleTimeouts(durationMs: number): void {
     this.#keepOpenUntilMs =
       Math.max(this.#options.clock.monotonic(), this.#keepOpenUntilMs) + durationMs;
   }
