@@ -50,7 +50,7 @@ function checkRouting(
 /** With ZooKeeper, the features have their first epoch, or none. */
 function getFinalizedFeaturesEpoch({ olderRelease, image }: RequestContext): number {
   if (olderRelease?.hasZooKeeper !== true) return image.offset;
-  return olderRelease.behaviour.hasFeatures ? 0 : NO_EPOCH;
+  return olderRelease.behaviourFlags.hasFeatures ? 0 : NO_EPOCH;
 }
 
 function buildFeatureFields(context: RequestContext) {

@@ -3,12 +3,12 @@
  * type of each member.
  */
 import type { Handler } from './context.ts';
-import { withGroupOperations } from './shared/authorized-operations.ts';
+import { withGroupAuthorizedOperations } from './shared/authorized-operations.ts';
 
 export const consumerGroupDescribe: Handler<'consumerGroupDescribe'> = async (request, context) => {
   const groups = await context.groups.describeConsumerGroups(request.groupIds);
   return {
     throttleTimeMs: 0,
-    groups: withGroupOperations(groups, request.includeAuthorizedOperations),
+    groups: withGroupAuthorizedOperations(groups, request.includeAuthorizedOperations),
   };
 };

@@ -89,7 +89,7 @@ export interface ConnectionInfo {
    * The work that the client's compressed batches have caused. If absent, no batch waits for a
    * worker thread.
    */
-  readonly eventLoopWork?: EventLoopBudget | undefined;
+  readonly eventLoopBudget?: EventLoopBudget | undefined;
   /**
    * Lets the next Produce request start before the latest one is answered. Call it once that one
    * has appended its batches.
@@ -172,9 +172,9 @@ export interface OlderRelease {
   /** Whether its brokers used ZooKeeper, not KRaft. */
   readonly hasZooKeeper: boolean;
   /** The error in Metadata for a topic that is being created automatically. */
-  readonly creatingTopicError: ErrorCode;
+  readonly autoCreationPendingError: ErrorCode;
   /** For each behaviour that differs between releases, whether this release has it. */
-  readonly behaviour: Behaviour;
+  readonly behaviourFlags: Behaviour;
   /** Defaults of broker configs that differ from today's. */
   readonly defaults: ReadonlyMap<string, string>;
   /** The configs of that release by name. */

@@ -104,7 +104,7 @@ export const CONTROLLER_HANDLERS: HandlerTable = {
  * Makes the requests of administrators wait for the promise that `waitIfNeeded` returns, if it
  * returns one.
  */
-export function withDelayedAdministration(
+export function withDelayedAdminRequests(
   handlers: HandlerTable,
   waitIfNeeded: () => Promise<unknown> | undefined,
 ): HandlerTable {

@@ -6,7 +6,7 @@
  */
 import type { Handler } from './context.ts';
 import { toGroupClientInfo } from './shared/group-client.ts';
-import { withGroupOperations } from './shared/authorized-operations.ts';
+import { withGroupAuthorizedOperations } from './shared/authorized-operations.ts';
 
 const OPERATIONS_FROM_VERSION = 3;
 
@@ -14,5 +14,5 @@ export const describeGroups: Handler<'describeGroups'> = async (request, context
   const groups = await context.groups.describeGroups(request.groups, toGroupClientInfo(context));
   const shouldIncludeOperations =
     request.includeAuthorizedOperations && context.apiVersion >= OPERATIONS_FROM_VERSION;
-  return { groups: withGroupOperations(groups, shouldIncludeOperations) };
+  return { groups: withGroupAuthorizedOperations(groups, shouldIncludeOperations) };
 };

@@ -155,7 +155,7 @@ function* describeRequestedTopics(
     existingTopics.size < keys.size &&
     request.allowAutoTopicCreation &&
     configs.boolean('auto.create.topics.enable');
-  const creatingTopicError = shouldAutoCreate ? olderRelease?.creatingTopicError : undefined;
+  const creatingTopicError = shouldAutoCreate ? olderRelease?.autoCreationPendingError : undefined;
   const missingTopicError = creatingTopicError || ErrorCode.UNKNOWN_TOPIC_OR_PARTITION;
 
   const missingNames: string[] = [];

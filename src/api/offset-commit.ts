@@ -21,7 +21,7 @@ export const offsetCommit: Handler<'offsetCommit'> = async (request, context) =>
     image,
     usesTopicIds,
     readableTopicsFilter,
-    olderRelease?.behaviour.checksOnlyTopics,
+    olderRelease?.behaviourFlags.checksOnlyTopics,
   );
 
   if (requestedTopics.existingTopics.length > 0) {

@@ -328,7 +328,7 @@ function appendBatch(
     origin: 'client',
     verificationGuard: verification?.guard,
     recordCheck: context.schemas.validation?.getRecordCheck(partition.topic),
-    eventLoopBudget: context.connection.eventLoopWork,
+    eventLoopBudget: context.connection.eventLoopBudget,
     prevalidation: batch.prevalidated,
   });
   if (attempt.kind !== 'done') return attempt;

@@ -9,7 +9,7 @@
  */
 import { ErrorCode } from '../wire/generated/errors.ts';
 import type { Handler } from './context.ts';
-import { findUnreadableTopics } from './access/fetch.ts';
+import { findTopicsWithoutReadAccess } from './access/fetch.ts';
 import { buildErrorResponse } from './refusals/table.ts';
 import { acknowledgeAll } from './shared/share-acknowledgements.ts';
 import { groupShareResultsByTopic, validateShareMember } from './shared/share-member.ts';
@@ -34,7 +34,7 @@ export const shareAcknowledge: Handler<'shareAcknowledge'> = async (request, con
   const acknowledgeResults = await acknowledgeAll(
     member,
     request,
-    findUnreadableTopics(resolvedTopics, context),
+    findTopicsWithoutReadAccess(resolvedTopics, context),
     sharePartitions,
     context,
   );

@@ -24,7 +24,7 @@ import type {
   TopicIdPartition,
   ShareSession,
 } from './context.ts';
-import { findUnreadableTopics } from './access/fetch.ts';
+import { findTopicsWithoutReadAccess } from './access/fetch.ts';
 import { buildErrorResponse } from './refusals/table.ts';
 import { type AcknowledgeResult, acknowledgeAll } from './shared/share-acknowledgements.ts';
 import {
@@ -81,7 +81,10 @@ export const shareFetch: Handler<'shareFetch'> = async (request, context) => {
 
   const { session, isNew } = openResult;
   const sessionPartitions = [...(session?.partitions.values() ?? [])];
-  const unreadableTopicNames = findUnreadableTopics([...sessionPartitions, ...partitions], context);
+  const unreadableTopicNames = findTopicsWithoutReadAccess(
+    [...sessionPartitions, ...partitions],
+    context,
+  );
   const pendingAcknowledgements = hasAcknowledgements
     ? acknowledgeAll(member, request, unreadableTopicNames, sharePartitions, context)
     : NO_ACKNOWLEDGE_RESULTS;

@@ -3,13 +3,13 @@
  * (KIP-932).
  */
 import type { Handler } from './context.ts';
-import { withGroupOperations } from './shared/authorized-operations.ts';
+import { withGroupAuthorizedOperations } from './shared/authorized-operations.ts';
 
 export const shareGroupDescribe: Handler<'shareGroupDescribe'> = async (request, context) => {
   const shareGroups = await context.groups.share();
   const groups = await shareGroups.describe(request.groupIds);
   return {
     throttleTimeMs: 0,
-    groups: withGroupOperations(groups, request.includeAuthorizedOperations),
+    groups: withGroupAuthorizedOperations(groups, request.includeAuthorizedOperations),
   };
 };

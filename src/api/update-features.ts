@@ -17,7 +17,7 @@ const LAST_VERSION_WITH_RESULTS = 1;
 
 export const updateFeatures: Handler<'updateFeatures'> = async (request, context) => {
   // `olderRelease` is set if the broker imitates an earlier release of Apache Kafka.
-  const release = context.olderRelease?.behaviour.hasFeatureLevels
+  const release = context.olderRelease?.behaviourFlags.hasFeatureLevels
     ? context.olderRelease
     : undefined;
   const { error, message } = await context.controller.submit(

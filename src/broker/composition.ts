@@ -478,7 +478,7 @@ async function openServices(
     image,
     slots: computeSessionSlots(settings.int('max.incremental.fetch.session.cache.slots')),
     // Before Kafka 3.0, even a partition returned without records moves to the end of its session.
-    rotatesEmptyPartitions: olderRelease?.behaviour.movesEmptyPartitions,
+    rotatesEmptyPartitions: olderRelease?.behaviourFlags.movesEmptyPartitions,
   });
   cleanups.push(() => fetchSessions.stop());
 
@@ -559,7 +559,7 @@ function startBrokerCoordinators(
     threads: world.threads,
     remoteBrokers,
     verifiesTransactions: () => configs.boolean('transaction.partition.verification.enable'),
-    olderReleaseBehaviour: olderRelease?.behaviour,
+    olderReleaseBehaviour: olderRelease?.behaviourFlags,
     onRefusedProtocol: createRefusedProtocolLogger(
       image,
       loggers.getLogger(COORDINATOR_LOGGER_NAME),
@@ -586,7 +586,7 @@ function startBrokerCoordinators(
     coordinators.groups.onTopicsChanged(change);
     // Before Apache Kafka 4, coordinators also delete all empty groups without offsets when a topic
     // is deleted.
-    if (olderRelease?.behaviour.hasFormerCoordinator && change.deletedTopics.length > 0) {
+    if (olderRelease?.behaviourFlags.hasFormerCoordinator && change.deletedTopics.length > 0) {
       void coordinators.groups.expire();
     }
   });

@@ -261,7 +261,7 @@ function createInternalConnection({ image, nodeId }: BrokerServices): MutableCon
     clientSoftwareName: '',
     clientSoftwareVersion: '',
     closed: false,
-    eventLoopWork: new EventLoopBudget(),
+    eventLoopBudget: new EventLoopBudget(),
     onClosed: () => () => undefined,
     mute: () => undefined,
     destroy: () => undefined,

@@ -157,7 +157,7 @@ export class ClientConnection implements SessionClient {
   requester: Requester;
   closed = false;
   /** Limits the work that this client's compressed batches cause in one turn of the event loop. */
-  readonly eventLoopWork = new EventLoopBudget();
+  readonly eventLoopBudget = new EventLoopBudget();
   clientSoftwareName = 'unknown';
   clientSoftwareVersion = 'unknown';
   /** The client id in the most recent request. */

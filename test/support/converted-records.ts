@@ -33,7 +33,7 @@ export interface FetchedRow extends Row {
   readonly received: string;
 }
 
-const rulesOf = ({ release }: Row) => parseOlderRelease(release).behaviour;
+const rulesOf = ({ release }: Row) => parseOlderRelease(release).behaviourFlags;
 
 interface Outcome {
   readonly error: number;

@@ -11,7 +11,7 @@ import { type Address, PlainClient } from '../../../test/support/plain-client.ts
 
 const { LIKE } = process.env;
 const older = LIKE === undefined ? undefined : parseOlderRelease(LIKE);
-export const isBefore4 = older?.behaviour.servesOldestVersions === true;
+export const isBefore4 = older?.behaviourFlags.servesOldestVersions === true;
 export const isSince4 = older !== undefined && !isBefore4;
 export const isFirstOf4 = older?.name === 'kafka:4.0';
 export const isBefore2 = /^kafka:[01]\./.test(older?.name ?? '');

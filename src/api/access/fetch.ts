@@ -15,7 +15,7 @@ export function findUnreadableFetchTopics(
 ): ReadonlySet<string | undefined> {
   const { authorizer, requester } = context;
   if (!isFollower || authorizer === undefined || authorizer.allowsAll) {
-    return findUnreadableTopics(partitions, context);
+    return findTopicsWithoutReadAccess(partitions, context);
   }
 
   const allowedNames = authorizer.allowed(
@@ -28,7 +28,7 @@ export function findUnreadableFetchTopics(
   return isBroker ? NO_UNREADABLE_TOPICS : new Set(partitions.map(({ topic }) => topic));
 }
 
-export function findUnreadableTopics(
+export function findTopicsWithoutReadAccess(
   partitions: Iterable<{ readonly topic: string | undefined }>,
   { authorizer, requester }: RequestContext,
 ): ReadonlySet<string> {

@@ -114,7 +114,7 @@ export function validateOlderConfigValue(
  * effect. `requestConfigs` are the configs of the request, which take precedence over a config that
  * they have replaced.
  */
-export function toCurrentConfigs<C extends NamedValue>(
+export function toCurrentReleaseConfigs<C extends NamedValue>(
   config: C,
   requestConfigs: readonly C[],
   configs: OlderConfigs,

@@ -90,7 +90,7 @@ async function downConvertPartition(
   const { apiVersion, olderRelease } = context;
   const { partitionMaxBytes: maxBytes, fetchOffset } = partitionRequest;
   const canTruncateBatch =
-    apiVersion < WHOLE_BATCH_FROM_VERSION && olderRelease?.behaviour.returnsTornBatch === true;
+    apiVersion < WHOLE_BATCH_FROM_VERSION && olderRelease?.behaviourFlags.returnsTornBatch === true;
 
   let storedBytes = await readRecordBytes(partitionResponse.records);
   // The response contains a batch that exceeds the limit only for the first partition.
@@ -113,7 +113,7 @@ async function downConvertPartition(
     storedBytes,
     magic,
     Number(fetchOffset),
-    olderRelease?.behaviour,
+    olderRelease?.behaviourFlags,
   );
   if (error !== ErrorCode.NONE) {
     return {

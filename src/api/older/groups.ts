@@ -41,7 +41,9 @@ const MEMBERSHIP_ERRORS: readonly number[] = [
  * For releases that refuse every commit while the group is completing a rebalance, before they
  * check the member.
  */
-export function withRebalanceErrorFirst(handler: Handler<'offsetCommit'>): Handler<'offsetCommit'> {
+export function withRebalanceCheckedBeforeMember(
+  handler: Handler<'offsetCommit'>,
+): Handler<'offsetCommit'> {
   return async (request, context) => {
     const reply = await handler(request, context);
     const rebalanceErrorReply = replaceErrorCodes(
@@ -106,7 +108,7 @@ export function withOlderGroupDescriptions(
     const reply = await handler(request, context);
     if (reply === NO_REPLY) return reply;
 
-    const { awaitsSync: usesAwaitingSyncName = false } = context.olderRelease?.behaviour ?? {};
+    const { awaitsSync: usesAwaitingSyncName = false } = context.olderRelease?.behaviourFlags ?? {};
     const groups = reply.groups.map((group) => {
       if (group.groupState === 'Stable') return group;
 

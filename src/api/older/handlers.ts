@@ -12,7 +12,7 @@ import {
   withHeartbeatsRejectedBeforeSync,
   withoutInvalidGroupIdError,
   withoutGroupNotFoundError,
-  withRebalanceErrorFirst,
+  withRebalanceCheckedBeforeMember,
 } from './groups.ts';
 import { handleOlderListOffsets } from './list-offsets.ts';
 import {
@@ -41,7 +41,7 @@ export function buildOlderHandlers(
   const { alterConfigs, createTopics, describeConfigs, incrementalAlterConfigs } = handlers;
 
   return {
-    ...(release.behaviour.servesOldestVersions
+    ...(release.behaviourFlags.servesOldestVersions
       ? withPreKafka4Behaviour(handlers, release)
       : handlers),
     alterConfigs: alterConfigs && adaptAlterConfigsToRelease(alterConfigs, release),
@@ -58,10 +58,11 @@ function withPreKafka4Behaviour(handlers: HandlerTable, release: OlderRelease): 
   const offsetHandlers = createOlderOffsetHandlers(release);
   // `checksMembersFirst`: a commit's member is checked before the group's rebalance state.
   const { checksGroupIds, checksMembersFirst, countsEarlyHeartbeats, returnsInvalidRecord } =
-    release.behaviour;
+    release.behaviourFlags;
 
   let offsetCommit = handlers.offsetCommit && withoutGroupNotFoundError(handlers.offsetCommit);
-  if (offsetCommit && !checksMembersFirst) offsetCommit = withRebalanceErrorFirst(offsetCommit);
+  if (offsetCommit && !checksMembersFirst)
+    offsetCommit = withRebalanceCheckedBeforeMember(offsetCommit);
 
   let { heartbeat } = handlers;
   // Early heartbeats are those between JoinGroup and SyncGroup.
@@ -88,7 +89,10 @@ function withPreKafka4Behaviour(handlers: HandlerTable, release: OlderRelease): 
   };
 }
 
-function withZooKeeperBehaviour(handlers: HandlerTable, { behaviour }: OlderRelease): HandlerTable {
+function withZooKeeperBehaviour(
+  handlers: HandlerTable,
+  { behaviourFlags }: OlderRelease,
+): HandlerTable {
   const createTopics = withRewrittenMessages(
     toZooKeeperMessage,
     withZeroTimeoutError('createTopics', handlers.createTopics),
@@ -97,7 +101,7 @@ function withZooKeeperBehaviour(handlers: HandlerTable, { behaviour }: OlderRele
   const describeConfigs = withMetadataCatchUp(handlers.describeConfigs);
 
   const { saslAuthenticate: baseSaslAuthenticate } = handlers;
-  const saslAuthenticate = behaviour.hasShortSaslMessage
+  const saslAuthenticate = behaviourFlags.hasShortSaslMessage
     ? withRewrittenMessages(toShortSaslMessage, baseSaslAuthenticate)
     : baseSaslAuthenticate;
 
@@ -107,20 +111,20 @@ function withZooKeeperBehaviour(handlers: HandlerTable, { behaviour }: OlderRele
       toZooKeeperMessage,
       withZeroTimeoutError('createPartitions', handlers.createPartitions),
     ),
-    createTopics: behaviour.hasLowerCaseMessages
+    createTopics: behaviourFlags.hasLowerCaseMessages
       ? withRewrittenMessages(toLowerCaseMessage, createTopics)
       : createTopics,
     deleteTopics: withZeroTimeoutError('deleteTopics', handlers.deleteTopics),
     describeAcls,
     describeClientQuotas: withMetadataCatchUp(handlers.describeClientQuotas),
-    describeConfigs: behaviour.hasNullConfigMessages
+    describeConfigs: behaviourFlags.hasNullConfigMessages
       ? withRewrittenMessages(toNullMessageOnSuccess, describeConfigs)
       : describeConfigs,
     describeUserScramCredentials: withMetadataCatchUp(handlers.describeUserScramCredentials),
-    saslAuthenticate: behaviour.hasNullSaslMessage
+    saslAuthenticate: behaviourFlags.hasNullSaslMessage
       ? withRewrittenMessages(toNullMessageOnSuccess, saslAuthenticate)
       : saslAuthenticate,
-    ...(behaviour.hasNullAclMessages && {
+    ...(behaviourFlags.hasNullAclMessages && {
       createAcls: withRewrittenMessages(toNullMessageOnSuccess, handlers.createAcls),
       deleteAcls: withRewrittenMessages(toNullMessageOnSuccess, handlers.deleteAcls),
       describeAcls: withRewrittenMessages(toNullMessageOnSuccess, describeAcls),

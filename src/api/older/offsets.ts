@@ -10,7 +10,7 @@ const NO_OFFSET = -1;
 
 export function createOlderOffsetHandlers({
   hasZooKeeper,
-  behaviour,
+  behaviourFlags,
 }: OlderRelease): Pick<HandlerTable, 'offsetCommit' | 'offsetFetch'> {
   const offsetsByKey = new Map<string, number>();
 
@@ -26,7 +26,7 @@ export function createOlderOffsetHandlers({
     const topicId = image.topicsByName.get(topic)?.id;
     if (topicId === undefined) return ErrorCode.UNKNOWN_TOPIC_OR_PARTITION;
     // Some releases check only that the topic exists, and accept any partition index.
-    if (!behaviour.checksOnlyTopics && image.partition(topic, index) === undefined) {
+    if (!behaviourFlags.checksOnlyTopics && image.partition(topic, index) === undefined) {
       return ErrorCode.UNKNOWN_TOPIC_OR_PARTITION;
     }
 

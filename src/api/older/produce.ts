@@ -78,7 +78,7 @@ export function handleOlderProduce(
 /** Checks as many messages as the imitated release reads before it appends any. */
 function hasUnreadableMessage(topics: readonly Topic[], context: RequestContext): boolean {
   const { readsFirstMessage = true, readsAllMessages = false } =
-    context.olderRelease?.behaviour ?? {};
+    context.olderRelease?.behaviourFlags ?? {};
   if (!readsFirstMessage) return false;
 
   return topics.some(({ name, partitionData }) =>
@@ -142,7 +142,7 @@ export function withoutInvalidRecordError(currentHandler: Handler<'produce'>): H
     // `checksOnlyTopics`: before 2.0, Produce first checks that the topic exists, not the
     // partition.
     const { answersOlderFormats: respondsToOlderFormats = true, checksOnlyTopics = false } =
-      context.olderRelease?.behaviour ?? {};
+      context.olderRelease?.behaviourFlags ?? {};
     if (!respondsToOlderFormats) checkFormats(request, context.apiVersion);
     const hasInvalidAcks = checksOnlyTopics && !VALID_ACKS.includes(request.acks);
 
@@ -189,6 +189,6 @@ function upConvertRecords(
   return upConvertMessageSet(
     records ?? EMPTY_BUFFER,
     partition.log.config,
-    context.olderRelease?.behaviour,
+    context.olderRelease?.behaviourFlags,
   );
 }

@@ -86,10 +86,10 @@ export function parseOlderRelease(
       codecs,
     ),
     hasZooKeeper: !isKraft,
-    creatingTopicError: isKraft
+    autoCreationPendingError: isKraft
       ? ErrorCode.UNKNOWN_TOPIC_OR_PARTITION
       : ErrorCode.LEADER_NOT_AVAILABLE,
-    behaviour,
+    behaviourFlags: behaviour,
     defaults: buildOlderBrokerDefaults(isReleaseAtLeast),
     topicConfigs: buildOlderTopicConfigs(isReleaseAtLeast, !isKraft),
     brokerConfigs: buildOlderBrokerConfigs(isReleaseAtLeast),

@@ -22,7 +22,7 @@ import {
   type Request,
   type Response,
 } from '../context.ts';
-import { validateOlderConfigValue, toCurrentConfigs, type OlderConfigs } from './configs.ts';
+import { validateOlderConfigValue, toCurrentReleaseConfigs, type OlderConfigs } from './configs.ts';
 
 type NewTopic = Request<'createTopics'>['topics'][number];
 type CreateTopicResult = Response<'createTopics'>['topics'][number];
@@ -107,9 +107,9 @@ function withParsedValue<C extends PartialDescribedConfig>(config: C): C {
 
 function validateTopicCounts(
   topic: NewTopic,
-  { behaviour }: OlderRelease,
+  { behaviourFlags }: OlderRelease,
 ): ValidationProblem | undefined {
-  if (behaviour.acceptsDefaultCounts || topic.assignments.length > 0) return undefined;
+  if (behaviourFlags.acceptsDefaultCounts || topic.assignments.length > 0) return undefined;
 
   if (topic.numPartitions === -1) {
     return {
@@ -144,7 +144,7 @@ function translateToCurrentConfigs<C extends ConfigEntries[number]>(
   const olderConfigs = ownerType === 'topic' ? topicConfigs : brokerConfigs;
   return configs.flatMap((config) => {
     const { name, value, configOperation } = config;
-    const currentConfigs = toCurrentConfigs(config, configs, olderConfigs);
+    const currentConfigs = toCurrentReleaseConfigs(config, configs, olderConfigs);
 
     const [firstCurrentConfig] = currentConfigs;
     const defaultValue = brokerConfigs.get(ownerType === 'topic' ? `log.${name}` : name)?.default;
@@ -173,7 +173,7 @@ const isNotDeletion = ({ configOperation }: ConfigEntries[number]): boolean =>
 
 function validateTopicConfigs(
   configs: ConfigEntries,
-  { topicConfigs, behaviour, hasZooKeeper }: OlderRelease,
+  { topicConfigs, behaviourFlags, hasZooKeeper }: OlderRelease,
 ): ValidationProblem | undefined {
   const checkedConfigs = hasZooKeeper ? configs : configs.filter(isNotDeletion);
   const unknownConfig = checkedConfigs.find(({ name }) => !topicConfigs.has(name));
@@ -189,11 +189,12 @@ function validateTopicConfigs(
     .find((message) => message !== undefined);
   return errorMessage === undefined
     ? undefined
-    : { errorCode: getInvalidValueErrorCode(behaviour), errorMessage };
+    : { errorCode: getInvalidValueErrorCode(behaviourFlags), errorMessage };
 }
 
 // `hasFormerCoordinator`: the release has the group coordinator from before Kafka 4.0.
-const hasGroupConfigs = ({ behaviour }: OlderRelease): boolean => !behaviour.hasFormerCoordinator;
+const hasGroupConfigs = ({ behaviourFlags }: OlderRelease): boolean =>
+  !behaviourFlags.hasFormerCoordinator;
 
 function validateGroupConfigs(
   configs: ConfigEntries,
@@ -210,13 +211,16 @@ function validateGroupConfigs(
 
 const getInvalidValueErrorCode = ({
   returnsInvalidConfig,
-}: OlderRelease['behaviour']): ErrorCode =>
+}: OlderRelease['behaviourFlags']): ErrorCode =>
   returnsInvalidConfig ? ErrorCode.INVALID_CONFIG : ErrorCode.UNKNOWN_SERVER_ERROR;
 
-function withOlderError(topic: CreateTopicResult, { behaviour }: OlderRelease): CreateTopicResult {
+function withOlderError(
+  topic: CreateTopicResult,
+  { behaviourFlags }: OlderRelease,
+): CreateTopicResult {
   if (topic.errorCode !== ErrorCode.INVALID_CONFIG) return topic;
   if (topic.errorMessage?.startsWith(UNKNOWN_CONFIG_MESSAGE_PREFIX) === true) return topic;
-  return { ...topic, errorCode: getInvalidValueErrorCode(behaviour) };
+  return { ...topic, errorCode: getInvalidValueErrorCode(behaviourFlags) };
 }
 
 type AlterConfigsApiName = 'alterConfigs' | 'incrementalAlterConfigs';
@@ -295,7 +299,7 @@ export function adaptDescribeConfigsToRelease(
     const reply = await handler({ ...request, resources }, context);
     if (reply === NO_REPLY) return reply;
 
-    const shouldFlagDefaults = context.apiVersion === 0 && release.behaviour.showsDefaults;
+    const shouldFlagDefaults = context.apiVersion === 0 && release.behaviourFlags.showsDefaults;
     const results = reply.results.map((result, index) => {
       if (result.resourceType === ConfigResourceType.GROUP && hasGroupConfigs(release)) {
         return {

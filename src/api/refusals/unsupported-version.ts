@@ -32,6 +32,7 @@ export function respondToUnsupportedVersion(
   return encodeResponseFrame(servedApi.api, 0, correlationId, {
     errorCode: ErrorCode.UNSUPPORTED_VERSION,
     // Releases before 2.4 send the error without the versions that they support.
-    apiKeys: olderRelease?.behaviour.answersUnknownVersions === false ? [] : [apiVersionsRange],
+    apiKeys:
+      olderRelease?.behaviourFlags.answersUnknownVersions === false ? [] : [apiVersionsRange],
   });
 }

@@ -42,7 +42,7 @@ export const ALL_GROUP_OPERATIONS = buildOperationsBitField(ResourceType.GROUP);
 export const ALL_CLUSTER_OPERATIONS = buildOperationsBitField(ResourceType.CLUSTER);
 
 /** Adds the operations to the groups that could be described, if the request asks for them. */
-export function withGroupOperations<G extends { readonly errorCode?: number }>(
+export function withGroupAuthorizedOperations<G extends { readonly errorCode?: number }>(
   groups: readonly G[],
   shouldIncludeOperations: boolean,
 ) {

@@ -103,7 +103,7 @@ function appendFromIndex<Q extends BatchQueue>(
   append: BatchAppender<Q>,
 ): Promise<void> | undefined {
   const { batches, context } = queue;
-  const { eventLoopWork } = context.connection;
+  const { eventLoopBudget } = context.connection;
   const sliceOptions = fillsTimeSlice(context.clock, batches.length)
     ? MANY_PARTITIONS_TIME_SLICE
     : DEFAULT_TIME_SLICE;
@@ -111,14 +111,14 @@ function appendFromIndex<Q extends BatchQueue>(
   let timeSlicer: ClockTimeSlicer | undefined;
   for (let batchIndex = firstIndex; batchIndex < batches.length; batchIndex++) {
     const batch = batches[batchIndex] as QueuedBatch;
-    let shouldYield = eventLoopWork?.isExhausted === true;
+    let shouldYield = eventLoopBudget?.isExhausted === true;
     if (!shouldYield && batchIndex > firstIndex) {
       timeSlicer ??= new ClockTimeSlicer(context.clock, sliceOptions);
       shouldYield = timeSlicer.shouldYield(WORK_ITEMS_PER_BATCH);
     }
 
     const attempt = shouldYield ? WAIT_FOR_NEXT_TURN : append(batch, queue);
-    eventLoopWork?.resetAfterTurn(context.clock);
+    eventLoopBudget?.resetAfterTurn(context.clock);
     if (attempt.kind !== 'done') return appendAfterWait(attempt, batchIndex, queue, append);
 
     batch.response = attempt.result;
@@ -158,7 +158,7 @@ async function appendAfterWait<Q extends BatchQueue>(
     }
   }
 
-  connection.eventLoopWork?.reset();
+  connection.eventLoopBudget?.reset();
   const nextIndex = batch.response === undefined ? batchIndex : batchIndex + 1;
   return appendFromIndex(nextIndex, queue, append);
 }

@@ -3,7 +3,7 @@
  * metadata log.
  */
 import { CONTROLLER_GUARDS, wrapHandlersInGuards } from '../../api/access/table.ts';
-import { CONTROLLER_HANDLERS, withDelayedAdministration } from '../../api/controller-table.ts';
+import { CONTROLLER_HANDLERS, withDelayedAdminRequests } from '../../api/controller-table.ts';
 import type { Endpoint, BrokerServices } from '../../api/context.ts';
 import { buildErrorResponse } from '../../api/refusals/table.ts';
 import { listAdvertisedApis } from '../../api/table.ts';
@@ -180,7 +180,7 @@ export class ControllerListener {
         : wrapHandlersInGuards(CONTROLLER_HANDLERS, CONTROLLER_GUARDS);
     // While this node's broker opens its logs, handlers and guards would see outdated topics,
     // configs and ACLs.
-    const handlers = withDelayedAdministration(authorizedHandlers, () =>
+    const handlers = withDelayedAdminRequests(authorizedHandlers, () =>
       metadata.waitUntilUnfrozen(),
     );
 

@@ -3,7 +3,7 @@
  * records of its registry.
  */
 import type { OlderRelease } from '../../api/context.ts';
-import { toCurrentConfigs } from '../../api/older/configs.ts';
+import { toCurrentReleaseConfigs } from '../../api/older/configs.ts';
 import type { ImitatedBrokers } from '../../config/reader.ts';
 import { listSynonymNames } from '../../config/sources.ts';
 import type { Profile } from '../../profile/profile.ts';
@@ -114,7 +114,7 @@ function buildProfileTopics(
         release === undefined
           ? profileConfigs
           : profileConfigs.flatMap((config) =>
-              toCurrentConfigs(config, profileConfigs, release.topicConfigs),
+              toCurrentReleaseConfigs(config, profileConfigs, release.topicConfigs),
             );
 
       return {

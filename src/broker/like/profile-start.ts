@@ -33,7 +33,7 @@ import {
   PROFILE_TIMEOUT_MS,
   pollUntil,
 } from './waits.ts';
-import { toCurrentConfigs } from '../../api/older/configs.ts';
+import { toCurrentReleaseConfigs } from '../../api/older/configs.ts';
 import { SCHEMAS_TOPIC } from '../../wire/topic-name.ts';
 import { Refusal } from '../../wire/refusal.ts';
 
@@ -155,7 +155,11 @@ function* findAlteredConfigs({
 
   for (const [topic, { configs }] of profile.topics) {
     for (const [name, value] of configs) {
-      const [currentReleaseConfig] = toCurrentConfigs({ name, value }, [], release.topicConfigs);
+      const [currentReleaseConfig] = toCurrentReleaseConfigs(
+        { name, value },
+        [],
+        release.topicConfigs,
+      );
       if (currentReleaseConfig?.value === value) continue;
 
       const effect =

@@ -15,7 +15,7 @@ export function createImitatedBrokers(
       defaultFactor,
     );
   // `limitsMinIsr`: since Kafka 3.7, min.insync.replicas is capped at the replication factor.
-  if (release?.behaviour.limitsMinIsr !== false) return { count: brokerCount };
+  if (release?.behaviourFlags.limitsMinIsr !== false) return { count: brokerCount };
 
   // The metadata log has no place for the replicas that are not kept.
   const replicationFactorByTopicId = new Map<string, number>();

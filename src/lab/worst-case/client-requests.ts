@@ -119,7 +119,7 @@ export class ClientRequestDelayer {
     const { api, request, groupId = '' } = resource;
     const needsFirstProducerIds =
       !this.#hasRequestedProducerIds &&
-      !olderRelease?.behaviour.waitsForProducerIds &&
+      !olderRelease?.behaviourFlags.waitsForProducerIds &&
       DELAYS['producer-ids'].getSubject(resource) === WILDCARD_SUBJECT;
     if (needsFirstProducerIds) {
       this.#hasRequestedProducerIds = true;

@@ -100,7 +100,7 @@ describe('Converting message sets to record batches', () => {
     const sent = Buffer.concat([messageSet({ codec: 1 }), messageSet({ magic: 0 }), messageSet({ codec: 2 })]);
     expect(errorOf(sent)).to.equal(ErrorCode.INVALID_RECORD);
     const [batch, ...more] = fetchedBatches(
-      converted(upConvertMessageSet(sent, TOPIC, parseOlderRelease('kafka:2.3').behaviour)),
+      converted(upConvertMessageSet(sent, TOPIC, parseOlderRelease('kafka:2.3').behaviourFlags)),
     );
     expect([batch?.codec, more.length]).to.deep.equal([2, 0]);
     expect(decodeBatchRecords(batch as RecordBatch).map(({ timestamp }) => timestamp)).to.deep.equal([
@@ -113,7 +113,7 @@ describe('Converting message sets to record batches', () => {
     zstd.writeUInt8(4, LEGACY_ATTRIBUTES_POSITION);
     zstd.writeUInt32BE(new RecordBatch(zstd).computeCrc(), LEGACY_CRC_POSITION);
     const errors = ['kafka:2.0', 'kafka:2.1'].map(
-      (name) => upConvertMessageSet(zstd, TOPIC, parseOlderRelease(name).behaviour).error,
+      (name) => upConvertMessageSet(zstd, TOPIC, parseOlderRelease(name).behaviourFlags).error,
     );
     expect(errors).to.deep.equal([ErrorCode.UNKNOWN_SERVER_ERROR, ErrorCode.INVALID_RECORD]);
   });
@@ -192,7 +192,7 @@ describe('Converting record batches to message sets', () => {
     const record = { key: null, value: Buffer.alloc(0), timestamp: 1, headers: [{ key: 'h', value: Buffer.alloc(500) }] };
     const batch = buildBatch({ baseOffset: 0, partitionLeaderEpoch: 0, records: [record] });
     const sizeLike = (release: string): number =>
-      converted(downConvertRecords(batch, 1, 0, parseOlderRelease(release).behaviour)).length;
+      converted(downConvertRecords(batch, 1, 0, parseOlderRelease(release).behaviourFlags)).length;
     expect([sizeLike('kafka:1.1'), sizeLike('kafka:2.0')]).to.deep.equal([34, batch.length]);
   });
 
