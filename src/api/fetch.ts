@@ -160,7 +160,7 @@ function readPartitions(
     replicaEpoch,
     isReplicaEpochStale: isFollower && isStaleBrokerEpoch(replicaId, replicaEpoch, context),
     canReadFromAnyReplica: context.apiVersion >= ANY_REPLICA_FROM_VERSION,
-    rackClient:
+    rackAwareConsumer:
       isFollower || request.rackId === '' ? undefined : createRackClient(request.rackId, context),
     maxBytes,
     minBytes,
@@ -231,7 +231,7 @@ function yieldIfManyPartitions(
   count: number,
   { clock, partitions }: RequestContext,
 ): Promise<void> | undefined {
-  return fillsTimeSlice(clock, count) ? partitions.track(yieldFairly(clock)) : undefined;
+  return fillsTimeSlice(clock, count) ? partitions.trackPendingWork(yieldFairly(clock)) : undefined;
 }
 
 function countPartitions(topics: Request<'fetch'>['topics']): number {

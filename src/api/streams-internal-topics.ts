@@ -38,7 +38,7 @@ export function startInternalTopicCreation(
   // The next heartbeat returns the failure. After that, the creation is retried.
   const failureExpiryMs = nowMs + 2 * response.heartbeatIntervalMs;
   if (startedTopics.length > 0) {
-    void context.partitions.track(
+    void context.partitions.trackPendingWork(
       createInternalTopics(startedTopics, creationTracker, failureExpiryMs, context),
     );
   }

@@ -417,7 +417,9 @@ async function openServices(
   });
 
   const nextProducerId = createProducerIdAllocator(() =>
-    partitions.track(controller.submit('allocateProducerIds', { brokerId: nodeId, brokerEpoch })),
+    partitions.trackPendingWork(
+      controller.submit('allocateProducerIds', { brokerId: nodeId, brokerEpoch }),
+    ),
   );
   const createTopicUntracked = createInternalTopicCreator(
     controller,
@@ -425,7 +427,7 @@ async function openServices(
     createBrokerMutationQuota(baseServices.quotas, nodeId, clock),
   );
   const createInternalTopic: typeof createTopicUntracked = (topic) =>
-    partitions.track(createTopicUntracked(topic));
+    partitions.trackPendingWork(createTopicUntracked(topic));
 
   const coordinatorsLog = loggers.getLogger(COORDINATOR_LOGGER_NAME);
   const onLoadFailure = ({ name }: Partition, error: unknown): void =>

@@ -133,7 +133,9 @@ class DelayedFetch {
       // The partition stays in `#partitionsToCheck` during the pause, so `wake` starts no second
       // check.
       if (timeSlicer?.shouldYield() === true) {
-        void scheduler.track(timeSlicer.yieldToEventLoop()).then(() => this.#tryComplete());
+        void scheduler
+          .trackPendingWork(timeSlicer.yieldToEventLoop())
+          .then(() => this.#tryComplete());
         return;
       }
 

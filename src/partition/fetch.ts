@@ -20,7 +20,11 @@ export interface FetchOptions
   extends MultiPartitionReadRequest,
     Pick<
       FetcherInfo,
-      'replicaId' | 'replicaEpoch' | 'isReplicaEpochStale' | 'canReadFromAnyReplica' | 'rackClient'
+      | 'replicaId'
+      | 'replicaEpoch'
+      | 'isReplicaEpochStale'
+      | 'canReadFromAnyReplica'
+      | 'rackAwareConsumer'
     > {
   readonly readCommitted: boolean;
   readonly minBytes: number;
@@ -111,7 +115,7 @@ function buildFetcherInfo(
 ): FetcherInfo {
   const {
     canReadFromAnyReplica,
-    rackClient,
+    rackAwareConsumer,
     readCommitted,
     replicaId,
     replicaEpoch,
@@ -132,7 +136,14 @@ function buildFetcherInfo(
   }
 
   const readBound = readCommitted ? 'lastStable' : 'highWatermark';
-  return { replicaId, replicaEpoch, readBound, canReadFromAnyReplica, replication, rackClient };
+  return {
+    replicaId,
+    replicaEpoch,
+    readBound,
+    canReadFromAnyReplica,
+    replication,
+    rackAwareConsumer,
+  };
 }
 
 function canRespondNow(

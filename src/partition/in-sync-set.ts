@@ -144,7 +144,7 @@ export class IsrTracker {
     readonly minInsyncReplicas: number;
     readonly maxLagMs: number;
     readonly nowMs: number;
-    readonly isEligible: (brokerId: number, brokerEpoch: number) => boolean;
+    readonly isEligibleForIsr: (brokerId: number, brokerEpoch: number) => boolean;
   }): number | undefined {
     // An eligible leader replica has left the ISR, and would lack any records committed now.
     if (this.isr.length < options.minInsyncReplicas) return undefined;
@@ -161,7 +161,7 @@ export class IsrTracker {
       const isJoining =
         !isInMaximalIsr &&
         options.nowMs - follower.lastCaughtUpMs <= options.maxLagMs &&
-        options.isEligible(id, follower.brokerEpoch);
+        options.isEligibleForIsr(id, follower.brokerEpoch);
       if (isInMaximalIsr || isJoining) offset = follower.endOffset;
     }
 
@@ -175,7 +175,7 @@ export class IsrTracker {
   proposeExpansion(
     brokerId: number,
     log: LeaderLog,
-    isEligible: (brokerId: number, brokerEpoch: number) => boolean,
+    isEligibleForIsr: (brokerId: number, brokerEpoch: number) => boolean,
   ): IsrProposal | undefined {
     const follower = this.#followers.get(brokerId);
     if (follower === undefined) return undefined;
@@ -185,7 +185,7 @@ export class IsrTracker {
     // committed. A follower that joined without them could be elected, and they would be lost.
     const isCaughtUp =
       follower.endOffset >= log.highWatermark && follower.endOffset >= log.epochStartOffset;
-    if (!isCaughtUp || !isEligible(brokerId, follower.brokerEpoch)) return undefined;
+    if (!isCaughtUp || !isEligibleForIsr(brokerId, follower.brokerEpoch)) return undefined;
 
     return this.#propose([...this.isr, brokerId]);
   }

@@ -51,7 +51,7 @@ export interface FetcherInfo {
   readonly canReadFromAnyReplica: boolean;
   /** Undefined on a single node. */
   readonly replication: Replication | undefined;
-  readonly rackClient?: RackAwareClient | undefined;
+  readonly rackAwareConsumer?: RackAwareClient | undefined;
   /** True if the follower's fetch offset has already been recorded. */
   readonly isFetchOffsetRecorded?: boolean;
 }
@@ -80,7 +80,7 @@ export interface MultiPartitionReadRequest {
  */
 export interface YieldScheduler {
   readonly clock: SliceClock;
-  track(pause: Promise<void>): Promise<void>;
+  trackPendingWork(pause: Promise<void>): Promise<void>;
 }
 
 /** One read of `partitions`, in order and in slices, of at most `maxBytes` in total. */
@@ -143,7 +143,7 @@ export class MultiPartitionRead {
 
       this.#timeSlicer ??= new ClockTimeSlicer(clock);
       if (this.#timeSlicer.shouldYield()) {
-        return this.#scheduler.track(this.#timeSlicer.yieldToEventLoop());
+        return this.#scheduler.trackPendingWork(this.#timeSlicer.yieldToEventLoop());
       }
     }
 
@@ -169,9 +169,9 @@ export function readPartition(
 
   const { log } = replica;
   const { fetchOffset } = partitionRequest;
-  if (fetcher.rackClient !== undefined && replica.isLeader) {
+  if (fetcher.rackAwareConsumer !== undefined && replica.isLeader) {
     const preferredReadReplica = fetcher.replication?.findPreferredReadReplica(
-      fetcher.rackClient,
+      fetcher.rackAwareConsumer,
       replica,
       fetchOffset,
     );

@@ -42,7 +42,7 @@ export interface ReplicaControl {
    * Whether the broker is unfenced, not shutting down, and registered with this epoch (-1 accepts
    * any epoch).
    */
-  isEligible(brokerId: number, brokerEpoch: number): boolean;
+  isEligibleForIsr(brokerId: number, brokerEpoch: number): boolean;
   /**
    * Proposes an ISR to the controller. Afterwards, either `applyLeaderAndIsr` or
    * `handleIsrProposalRejected` is called.
@@ -383,7 +383,7 @@ export class Partition {
     if (this.#isrTracker === undefined || replicaControl === undefined) return logStartOffset;
 
     return this.#isrTracker.computeLowWatermark(logStartOffset, (id) =>
-      replicaControl.isEligible(id, NO_EPOCH),
+      replicaControl.isEligibleForIsr(id, NO_EPOCH),
     );
   }
 
@@ -493,7 +493,7 @@ export class Partition {
     const proposal = this.#isrTracker.proposeExpansion(
       fetch.brokerId,
       leaderOffsets,
-      replicaControl.isEligible,
+      replicaControl.isEligibleForIsr,
     );
     if (proposal !== undefined) replicaControl.alterIsr(this, proposal);
 
@@ -504,7 +504,7 @@ export class Partition {
     return true;
   }
 
-  checkFollowers(): void {
+  maybeShrinkIsr(): void {
     const replicaControl = this.#replicaControl;
     if (this.#isrTracker === undefined || replicaControl === undefined) return;
     if (this.#failure !== ErrorCode.NONE) return;
@@ -623,7 +623,7 @@ export class Partition {
     const replicaControl = this.#replicaControl;
     if (replicaControl === undefined) return undefined;
 
-    const { clock, maxLagMs, isEligible } = replicaControl;
+    const { clock, maxLagMs, isEligibleForIsr } = replicaControl;
     const minInsyncReplicas = this.effectiveMinIsr;
     const nowMs = clock.monotonic();
     return isrTracker.computeHighWatermark({
@@ -631,7 +631,7 @@ export class Partition {
       minInsyncReplicas,
       maxLagMs,
       nowMs,
-      isEligible,
+      isEligibleForIsr,
     });
   }
 }

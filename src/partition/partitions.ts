@@ -147,7 +147,7 @@ export class Partitions {
    */
   readonly pendingWork = new Set<Promise<unknown>>();
 
-  track<T>(work: Promise<T>): Promise<T> {
+  trackPendingWork<T>(work: Promise<T>): Promise<T> {
     this.pendingWork.add(work);
     return work.finally(() => this.pendingWork.delete(work));
   }

@@ -32,7 +32,7 @@ export interface Throttle {
 export interface ReplicationOptions
   extends Omit<ReplicaFetcherOptions, 'leader' | 'canFetch' | 'onBytesFetched'> {
   readonly maxLagMs: number;
-  isEligible(brokerId: number, brokerEpoch: number): boolean;
+  isEligibleForIsr(brokerId: number, brokerEpoch: number): boolean;
   /** Returns the rack of a broker. Undefined unless consumers read from the nearest replica. */
   readonly rackOf?: ((brokerId: number) => string | null) | undefined;
   readonly throttles: { readonly leader: Throttle; readonly follower: Throttle };
@@ -116,8 +116,8 @@ export class Replication implements ReplicaControl {
     this.maxLagMs = options.maxLagMs;
   }
 
-  isEligible = (brokerId: number, brokerEpoch: number): boolean =>
-    this.#options.isEligible(brokerId, brokerEpoch);
+  isEligibleForIsr = (brokerId: number, brokerEpoch: number): boolean =>
+    this.#options.isEligibleForIsr(brokerId, brokerEpoch);
 
   /**
    * Whether consumers read from followers. Followers then need each new high watermark immediately.
@@ -261,7 +261,7 @@ export class Replication implements ReplicaControl {
 
     this.#isrCheckTimer = this.clock.after(Math.max(1, this.maxLagMs / 2), () => {
       this.#isrCheckTimer = undefined;
-      for (const partition of this.#leaderPartitions) partition.checkFollowers();
+      for (const partition of this.#leaderPartitions) partition.maybeShrinkIsr();
 
       for (const { partition, proposal } of this.#proposalsToRetry.splice(0)) {
         if (partition.isLeader && proposal.partitionEpoch === partition.partitionEpoch) {

@@ -35,8 +35,12 @@ export interface WorstCaseDelays {
     partitions: TopicPartitions,
   ): StepDelay | undefined;
   /**
-   * Returns how far the high watermark may advance towards `offset` now. `isAwaited`: a write with
+   * Returns how far the high watermark may advance towards `offset` now. `isAwaitedByAcksAll`: a write with
    * acks=all waits for it.
    */
-  limitHighWatermark(partition: DelayablePartition, offset: number, isAwaited: boolean): number;
+  limitHighWatermark(
+    partition: DelayablePartition,
+    offset: number,
+    isAwaitedByAcksAll: boolean,
+  ): number;
 }

@@ -79,7 +79,7 @@ export function createDispatch(
     if (handler === null) throw new ProtocolViolation(`${servedApi.api.name} is not served`);
 
     if (forward !== undefined && FORWARDABLE.has(servedApi.api.key)) {
-      return services.partitions.track(forward(header, connection));
+      return services.partitions.trackPendingWork(forward(header, connection));
     }
     // `authentication` is set only while a client logs in. Such a client is not charged.
     if (quotas.hasAnyQuota && connection.authentication === undefined) {

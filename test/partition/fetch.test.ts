@@ -377,7 +377,7 @@ describe('A fetch of partitions', () => {
     });
 
     const select = (fetchOffset: number, rackId = 'b', isReachable = true): number | undefined =>
-      observe(fetch({ fetchOffset }, { rackClient: { rackId, isReachable: () => isReachable } })).value?.[0]?.data
+      observe(fetch({ fetchOffset }, { rackAwareConsumer: { rackId, isReachable: () => isReachable } })).value?.[0]?.data
         .preferredReadReplica;
 
     it('a follower whose log contains the offset', () => {
@@ -393,7 +393,7 @@ describe('A fetch of partitions', () => {
       assert.deepEqual([select(0, 'a'), select(0, 'c'), select(0, 'b', false)], [undefined, undefined, undefined]);
       assert.equal((await read({})).preferredReadReplica, undefined);
       partition.log.setHighWatermark(4);
-      assert.equal((await read({}, { rackClient: { rackId: 'a', isReachable: () => true } })).batchCount, 4);
+      assert.equal((await read({}, { rackAwareConsumer: { rackId: 'a', isReachable: () => true } })).batchCount, 4);
 
       changeLeadership(partition, { isr: [1, 0] });
       assert.equal(select(0), undefined);

@@ -42,7 +42,13 @@ class Leader {
 
   commit(isEligible = all): number {
     const { endOffset, minInsyncReplicas, nowMs } = this;
-    const offset = this.set.computeHighWatermark({ endOffset, minInsyncReplicas, maxLagMs: LAG_MS, nowMs, isEligible });
+    const offset = this.set.computeHighWatermark({
+      endOffset,
+      minInsyncReplicas,
+      maxLagMs: LAG_MS,
+      nowMs,
+      isEligibleForIsr: isEligible,
+    });
     this.highWatermark = Math.max(this.highWatermark, offset ?? 0);
     return this.highWatermark;
   }
@@ -122,7 +128,7 @@ describe('The ISR', () => {
     expect(leader.set.followers.get(2)?.endOffset).to.equal(-1);
     expect(leader.commit(), 'never back').to.equal(10);
     expect(
-      leader.set.computeHighWatermark({ endOffset: 12, minInsyncReplicas: 1, maxLagMs: LAG_MS, nowMs: 0, isEligible: all }),
+      leader.set.computeHighWatermark({ endOffset: 12, minInsyncReplicas: 1, maxLagMs: LAG_MS, nowMs: 0, isEligibleForIsr: all }),
     ).to.equal(undefined);
   });
 

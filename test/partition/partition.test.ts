@@ -173,7 +173,7 @@ describe('A partition', () => {
     assert.deepEqual(track(), [2]);
 
     changeLeadership(partition, { replicas: [1], isr: [1] });
-    partition.checkFollowers();
+    partition.maybeShrinkIsr();
     assert.deepEqual([track(), partition.followers], [[], undefined]);
   });
 

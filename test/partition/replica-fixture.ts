@@ -69,7 +69,7 @@ export class ReplicaFixture {
       maxLagMs: MAX_LAG_MS,
       throttles: this.throttles,
       log: (message) => void this.logged.push(message),
-      isEligible: (brokerId) => !this.fenced.has(brokerId),
+      isEligibleForIsr: (brokerId) => !this.fenced.has(brokerId),
       createLeaderEndPoint: (leaderId) => (this.fenced.has(leaderId) ? undefined : this.#connect(leaderId)),
       alterPartition: (request) => new Promise((respond) => void this.alterations.push({ request, respond })),
       ...options,

@@ -33,7 +33,7 @@ describe("A follower's fetch that waits for records", () => {
       maxBytes: 1000,
       partitionMaxBytes: 1000,
       backoffMs: 1000,
-      isEligible: () => true,
+      isEligibleForIsr: () => true,
       throttles: { leader: NO_THROTTLE, follower: NO_THROTTLE },
       createLeaderEndPoint: () => ({
         fetch: ({ topics, maxWaitMs }) => {

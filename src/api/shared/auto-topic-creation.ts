@@ -10,7 +10,7 @@ type CreatableTopic = CreateTopicsRequest['topics'][number];
  * metadata log reports a failed disk.
  */
 export function createTopicsInBackground(names: readonly string[], context: RequestContext): void {
-  context.partitions.track(createTopics(names, context)).catch(() => undefined);
+  context.partitions.trackPendingWork(createTopics(names, context)).catch(() => undefined);
 }
 
 async function createTopics(names: readonly string[], context: RequestContext): Promise<void> {

@@ -30,7 +30,7 @@ export const createTimeSlicedHandler =
 
     // A controller listener has no partitions.
     const { partitions } = context as Partial<RequestContext>;
-    const trackedReply = partitions?.track(wrappedReply) ?? wrappedReply;
+    const trackedReply = partitions?.trackPendingWork(wrappedReply) ?? wrappedReply;
     return trackedReply.then(([reply]) => reply);
   };
 

@@ -84,7 +84,7 @@ export function tryAppend(
 /** The decoding of a request for thousands of partitions takes a slice by itself. */
 export function yieldIfManyBatches({ batches, context }: BatchQueue): Promise<void> | undefined {
   return fillsTimeSlice(context.clock, batches.length)
-    ? context.partitions.track(yieldFairly(context.clock))
+    ? context.partitions.trackPendingWork(yieldFairly(context.clock))
     : undefined;
 }
 
@@ -94,7 +94,7 @@ export function appendInOrder<Q extends BatchQueue>(
   append: BatchAppender<Q>,
 ): Promise<void> | undefined {
   const pendingAppends = appendFromIndex(0, queue, append);
-  return pendingAppends && queue.context.partitions.track(pendingAppends);
+  return pendingAppends && queue.context.partitions.trackPendingWork(pendingAppends);
 }
 
 function appendFromIndex<Q extends BatchQueue>(

@@ -71,7 +71,7 @@ export async function createPeerServices(
     maxBytes: settings.int('replica.fetch.response.max.bytes'),
     partitionMaxBytes: settings.int('replica.fetch.max.bytes'),
     backoffMs: settings.int('replica.fetch.backoff.ms'),
-    isEligible: (brokerId, epoch) => {
+    isEligibleForIsr: (brokerId, epoch) => {
       // A fetch with another broker epoch may predate a restart in which the follower lost its
       // data, so it must not bring the follower into the ISR (KIP-903).
       const broker = image.brokers.get(brokerId);

@@ -121,7 +121,7 @@ function acknowledgeBatch(
     lastOffset >= batch.lastOffset &&
     startOffset <= batch.firstOffset;
 
-  if (!batch.isSplit && firstRange !== undefined) {
+  if (!batch.tracksStatePerRecord && firstRange !== undefined) {
     // Once its lock has expired, a member must not decide about records that another member may be
     // processing.
     if (firstRange.memberId === '') return NOT_ACQUIRED_MESSAGE;
@@ -131,7 +131,7 @@ function acknowledgeBatch(
     }
   }
 
-  batch.isSplit = true;
+  batch.tracksStatePerRecord = true;
   for (const range of splitAndSelectRanges(batch, Math.max(firstOffset, startOffset), lastOffset)) {
     const stateProblem = findRangeStateProblem(range, context.memberId);
     if (stateProblem !== undefined) return stateProblem;

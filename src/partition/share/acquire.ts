@@ -151,7 +151,7 @@ class Acquisition {
       this.#options.isRecordLimitStrict && countRecords(batch) > this.#remainingRecords;
     const [range] = batch.ranges;
 
-    if (batch.isSplit || !coversWholeBatch || isTooLarge || isThrottled) {
+    if (batch.tracksStatePerRecord || !coversWholeBatch || isTooLarge || isThrottled) {
       const count = this.#acquireBatchSubset(batch);
       if (isThrottled && count > 0) this.#remainingRecords = 0;
     } else if (range !== undefined && isAvailable(range)) {
@@ -190,7 +190,7 @@ class Acquisition {
     const lockedRanges: RecordRange[] = [];
     if (!batch.ranges.some(isAvailable)) return 0;
 
-    batch.isSplit = true;
+    batch.tracksStatePerRecord = true;
     const fetchedRanges = splitAndSelectRanges(batch, this.#firstOffset, this.#lastOffset);
     for (const { firstOffset, lastOffset, deliveryCount } of fetchedRanges.filter(isAvailable)) {
       if (count >= maxRecordsToAcquire || (isLastAttempt(deliveryCount) && count > 0)) break;
@@ -271,7 +271,7 @@ class Acquisition {
         firstOffset: fromOffset,
         lastOffset: endOffset - 1,
         ranges: [acquireNewRange(fromOffset, fromOffset + count - 1), remainingRange],
-        isSplit: true,
+        tracksStatePerRecord: true,
       });
       this.#inFlight.markRecordsAvailable();
       return endOffset;
@@ -327,8 +327,12 @@ export function createGapBatch(firstOffset: number, lastOffset: number): InFligh
   return createInFlightBatch(createRecordRange(firstOffset, lastOffset, RecordState.AVAILABLE, 0));
 }
 
-function isGap({ isSplit, ranges }: InFlightBatch): boolean {
-  return !isSplit && ranges[0]?.state === RecordState.AVAILABLE && ranges[0].deliveryCount === 0;
+function isGap({ tracksStatePerRecord, ranges }: InFlightBatch): boolean {
+  return (
+    !tracksStatePerRecord &&
+    ranges[0]?.state === RecordState.AVAILABLE &&
+    ranges[0].deliveryCount === 0
+  );
 }
 
 function countRecords({ firstOffset, lastOffset }: InFlightBatch): number {

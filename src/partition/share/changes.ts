@@ -98,7 +98,7 @@ export function commitOrRollBackChanges(
         commitOrRollBackRange(range, stateChange, arePersisted, nowMs);
         if (range.state === RecordState.AVAILABLE) inFlight.markRecordsAvailable();
       }
-      if (batch.isSplit) mergeAdjacentRanges(batch);
+      if (batch.tracksStatePerRecord) mergeAdjacentRanges(batch);
     }
   }
 
@@ -189,7 +189,7 @@ export function expireLocks(
     for (const range of expiredRanges) {
       changes.push(applyLockExpiry(range, getStateAfterRelease(range, inFlight), limits));
     }
-    if (batch.isSplit) mergeAdjacentRanges(batch);
+    if (batch.tracksStatePerRecord) mergeAdjacentRanges(batch);
   }
 
   if (changes.length > 0) inFlight.markRecordsAvailable();

@@ -28,7 +28,7 @@ export interface InFlightBatch {
    * True if the state is tracked per record. This stays true even if all records have the same
    * state again.
    */
-  isSplit: boolean;
+  tracksStatePerRecord: boolean;
 }
 
 const NO_MEMBER = '';
@@ -204,7 +204,7 @@ export function createInFlightBatch(range: RecordRange): InFlightBatch {
     firstOffset: range.firstOffset,
     lastOffset: range.lastOffset,
     ranges: [range],
-    isSplit: false,
+    tracksStatePerRecord: false,
   };
 }
 
@@ -268,7 +268,7 @@ export function splitAndSelectRanges(
 export function splitRangeAtOffset(batch: InFlightBatch, offset: number): void {
   if (offset <= batch.firstOffset || offset > batch.lastOffset) return;
 
-  batch.isSplit = true;
+  batch.tracksStatePerRecord = true;
   const index = batch.ranges.findIndex(
     (range) => offset > range.firstOffset && offset <= range.lastOffset,
   );

@@ -73,7 +73,8 @@ class ShareFetch implements WaitingFetch {
     // If this broker no longer leads a partition, the fetch returns immediately, because the member
     // has to fetch from the new leader.
     const hasLostLeadership = partitions.some(
-      (sharePartition) => !sharePartition.isCurrent && sharePartition.loadFailure === undefined,
+      (sharePartition) =>
+        !sharePartition.isLeadershipUnchanged && sharePartition.loadFailure === undefined,
     );
     if (!isDeadlineReached && !hasLostLeadership && !this.#hasEnoughBytes()) return undefined;
 

@@ -101,7 +101,7 @@ export class SharePartition {
   /**
    * Whether this broker has led the partition without interruption since this object was created.
    */
-  get isCurrent(): boolean {
+  get isLeadershipUnchanged(): boolean {
     return (
       !this.#isFenced && this.partition.isLeader && this.partition.leaderEpoch === this.leaderEpoch
     );
@@ -121,7 +121,7 @@ export class SharePartition {
    * log contains.
    */
   get nextFetchOffset(): number | undefined {
-    if (!this.#isLoaded || this.isReading || !this.isCurrent) return undefined;
+    if (!this.#isLoaded || this.isReading || !this.isLeadershipUnchanged) return undefined;
 
     this.#inFlight.applyLogStartOffset(this.partition.log.logStartOffset);
     const { nextFetchOffset, endOffset, size } = this.#inFlight;
@@ -289,7 +289,7 @@ export class SharePartition {
 
   #handleLockExpiry(): void {
     this.#nextLockExpiryMs = Number.POSITIVE_INFINITY;
-    if (!this.isCurrent) return;
+    if (!this.isLeadershipUnchanged) return;
 
     const nowMs = this.#options.clock.monotonic();
     const changes = expireLocks(this.#inFlight, nowMs, this.limits);

@@ -144,7 +144,7 @@ export class SharePartitions {
   removeStalePartitions(): void {
     for (const partitions of this.#partitionsByGroupId.values()) {
       for (const sharePartition of partitions.values()) {
-        if (!sharePartition.isCurrent) this.#remove(sharePartition);
+        if (!sharePartition.isLeadershipUnchanged) this.#remove(sharePartition);
       }
     }
   }
@@ -195,7 +195,7 @@ export class SharePartitions {
     topicPartition: Pick<TopicIdPartition, 'topicId' | 'index'>,
   ): SharePartition | undefined {
     const partition = this.#partitionsByGroupId.get(groupId)?.get(partitionKey(topicPartition));
-    if (partition === undefined || partition.isCurrent) return partition;
+    if (partition === undefined || partition.isLeadershipUnchanged) return partition;
 
     this.#remove(partition);
     return undefined;

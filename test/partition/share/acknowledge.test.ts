@@ -30,7 +30,7 @@ describe('An acknowledgement', () => {
       const inFlight = parseInFlight(`5-9 acquired ${deliveryCount} anna`);
       const { changes } = send(inFlight, '5-9', [type], { hasDeadLetterQueue: hasDeadLetters });
       assert.equal(formatInFlight(inFlight), `5-9 ${state} ${deliveryCount}`);
-      assert.deepEqual([changes[0]?.cause, inFlight.batches[0]?.isSplit], [cause, false]);
+      assert.deepEqual([changes[0]?.cause, inFlight.batches[0]?.tracksStatePerRecord], [cause, false]);
     });
   }
 
@@ -92,7 +92,7 @@ describe('An acknowledgement', () => {
     const inFlight = parseInFlight(`0-4 acquired 1 anna | ${HELD}`);
     send(inFlight, '0-9');
     assert.deepEqual(
-      inFlight.batches.map(({ isSplit }) => isSplit),
+      inFlight.batches.map(({ tracksStatePerRecord }) => tracksStatePerRecord),
       [false, false],
     );
   });

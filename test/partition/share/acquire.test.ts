@@ -148,7 +148,7 @@ function check({ before = '', startOffset, log = '0-4 5-9 10-14', aborted = '', 
   assert.equal(formatAcquired(acquired), gets);
   assert.deepEqual(violations(inFlight, limits.maxDeliveryCount), []);
   if (after !== undefined) assert.equal(formatInFlight(inFlight), after);
-  if (isSplit !== undefined) assert.equal(inFlight.batches[0]?.isSplit, isSplit);
+  if (isSplit !== undefined) assert.equal(inFlight.batches[0]?.tracksStatePerRecord, isSplit);
 }
 
 describe('An acquisition', () => {

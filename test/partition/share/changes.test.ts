@@ -63,7 +63,7 @@ describe('Records in flight', () => {
       releaseMemberRecords(expired, 'ben', LIMITS);
       assert.equal(formatInFlight(expired), '0-4 acquired 1 anna');
       expireLocks(expired, LOCK_MS, LIMITS);
-      assert.deepEqual([formatInFlight(expired), expired.batches[0]?.isSplit], [after, startOffset === 4]);
+      assert.deepEqual([formatInFlight(expired), expired.batches[0]?.tracksStatePerRecord], [after, startOffset === 4]);
 
       const released = parseInFlight('0-4 acquired 1 anna');
       const changes = releaseMemberRecords(released, 'anna', LIMITS);
@@ -95,7 +95,7 @@ describe('Records in flight', () => {
   it('stay in one batch if they are released above the start offset', () => {
     const inFlight = parseInFlight('0-4 acquired 1 ben | 5-9 acquired 1 anna');
     releaseMemberRecords(inFlight, 'anna', LIMITS);
-    assert.equal(inFlight.batches[1]?.isSplit, false);
+    assert.equal(inFlight.batches[1]?.tracksStatePerRecord, false);
   });
 
   it('continue on their way to the dead-letter queue, with their cause', () => {

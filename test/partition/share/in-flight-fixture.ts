@@ -40,7 +40,7 @@ export function parseInFlight(text: string, startOffset = 0): InFlightRecords {
       firstOffset: runs[0]?.firstOffset ?? 0,
       lastOffset: runs.at(-1)?.lastOffset ?? 0,
       ranges: runs,
-      isSplit: runs.length > 1,
+      tracksStatePerRecord: runs.length > 1,
     });
   }
   inFlight.markRecordsAvailable();

@@ -12,7 +12,7 @@ export function violations(inFlight: InFlightRecords, maxDeliveryCount: number):
   for (const batch of batches) {
     check(batch.firstOffset > behind, `R1: batch ${batch.firstOffset} overlaps the one before`);
     check(batch.lastOffset < endOffset, `R1: batch ${batch.firstOffset} reaches past the end offset ${endOffset}`);
-    check(batch.isSplit || batch.ranges.length === 1, `R2: batch ${batch.firstOffset} has runs, but is not split`);
+    check(batch.tracksStatePerRecord || batch.ranges.length === 1, `R2: batch ${batch.firstOffset} has runs, but is not split`);
     let next = batch.firstOffset;
     for (const run of batch.ranges) {
       const name = `run ${run.firstOffset} to ${run.lastOffset}`;
