@@ -9,8 +9,8 @@ import { readBaseOffset } from './batch-header.ts';
 import { StorageFailure } from '../world/files.ts';
 import type { LogReadResult, ReadBound, LogReadOptions } from './log-contract.ts';
 import {
-  guardStorage,
-  guardStorageAsync,
+  runDiskOperation,
+  runDiskOperationAsync,
   computeLastStableOffset,
   type LogState,
 } from './log-state.ts';
@@ -41,11 +41,11 @@ export function readLog(
 
   const tailRead = readTail(log, offset, options, upperBoundOffset);
   if (tailRead !== undefined) {
-    return guardStorage(log, () => toLogRead(log, offset, readBound, tailRead));
+    return runDiskOperation(log, () => toLogRead(log, offset, readBound, tailRead));
   }
 
   requireOpen(log);
-  return guardStorage(log, () => readFiles(log, offset, options, upperBoundOffset));
+  return runDiskOperation(log, () => readFiles(log, offset, options, upperBoundOffset));
 }
 
 function resolveReadBound(log: LogState, readBound: ReadBound, logEndOffset: number): number {
@@ -94,11 +94,11 @@ function readFiles(
   if ('segment' in fileRead) return toFileRangeRead(log, offset, options.readBound, fileRead);
   if (!(fileRead instanceof Promise)) return toLogRead(log, offset, options.readBound, fileRead);
 
-  return guardStorageAsync(log, () => fileRead).then((completedRead) => {
+  return runDiskOperationAsync(log, () => fileRead).then((completedRead) => {
     const isStale = generation !== reader.generation;
     if (isStale || completedRead.sizeInBytes === 0) requireOpen(log);
 
-    return guardStorage(log, () => {
+    return runDiskOperation(log, () => {
       // The segments have changed meanwhile. Their transaction indexes may no longer list aborted
       // batches that were read, which a consumer would then take for committed.
       if (isStale) return readFiles(log, offset, options, upperBoundOffset);
@@ -197,8 +197,8 @@ export function readQueuedBatches(
   const tailRead = tailCache.read(offset, maxBytes, true, writer.queuedEndOffset);
   if (tailRead !== undefined) return tailRead;
 
-  return guardStorage(log, () => {
+  return runDiskOperation(log, () => {
     writer.writeQueuedBatches();
-    return reader.readRecent(offset, maxBytes, writer.queuedEndOffset);
+    return reader.tryReadSync(offset, maxBytes, writer.queuedEndOffset);
   });
 }

@@ -133,7 +133,7 @@ export class Checkpoints {
    * Call it when all logs are open, before other folders go. Without recovery points, the disk may
    * count as replaced.
    */
-  async removeUnopenedLogs(): Promise<void> {
+  async dropEntriesOfUnopenedLogs(): Promise<void> {
     const logs = [...this.#options.listLogs()];
     const openPartitionNames = new Set(
       logs.map(({ topic, partition }) => formatDirectoryName(topic, partition)),

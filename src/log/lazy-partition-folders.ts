@@ -73,7 +73,7 @@ export class LazyPartitionFolders implements Files {
   }
 
   /** If many directories are requested at once, the rest are created after the last request. */
-  requestFolder(folder: string, topicId: string | null): void {
+  scheduleFolderCreation(folder: string, topicId: string | null): void {
     this.#deferredReplacementsByFolder.set(folder, NO_REPLACEMENTS);
     this.#pendingFolders.set(folder, { topicId, emptyFilePaths: [] });
     this.#hasNewRequest = true;
@@ -172,7 +172,7 @@ export class LazyPartitionFolders implements Files {
    * Whether this process has created the directory, and has neither synced it nor replaced a file
    * in it.
    */
-  isUntouched(folder: string): boolean {
+  isNewAndUnsynced(folder: string): boolean {
     return this.#deferredReplacementsByFolder.get(folder)?.length === 0;
   }
 

@@ -2,7 +2,7 @@
  * Closes a log, which then has no open files and does not access the disk. Source: Apache Kafka's
  * UnifiedLog.close.
  */
-import { guardStorageAsync, type LogState } from './log-state.ts';
+import { runDiskOperationAsync, type LogState } from './log-state.ts';
 
 export interface LogCloseOptions {
   readonly isClean: boolean;
@@ -19,7 +19,7 @@ export async function closeLog(
 ): Promise<void> {
   const isUnused = syncUnusedLog !== undefined && log.writer.isUnused;
   if (isClean && log.failure === undefined) {
-    await guardStorageAsync(log, () =>
+    await runDiskOperationAsync(log, () =>
       isUnused ? closeUnusedLog(log, syncUnusedLog) : flushAndClose(log),
     );
   }
@@ -40,7 +40,7 @@ export async function closeLog(
 /** The segment and its indexes have always been empty, so they have no content to sync. */
 function closeUnusedLog(log: LogState, sync: () => Promise<void>): Promise<void> {
   markClosed(log);
-  log.segments.active.indexes.deactivate();
+  log.segments.active.indexes.finalizeAndUnload();
   return sync();
 }
 
@@ -50,7 +50,7 @@ async function flushAndClose(log: LogState): Promise<void> {
   markClosed(log);
 
   const { active: activeSegment } = segments;
-  activeSegment.indexes.deactivate();
+  activeSegment.indexes.finalizeAndUnload();
   const snapshotPath = producerState.takeSnapshot();
   const hasRemovedSnapshots = producerState.snapshots.removeInvalidatedFiles();
   await leaderEpochs.waitUntilSaved();

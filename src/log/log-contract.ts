@@ -31,7 +31,7 @@ export interface LogOptions extends FileRemovalOptions {
   /** The first offset that may be unsynced, from recovery-point-offset-checkpoint. Default 0. */
   readonly recoveryPoint?: number;
   /** True for a copy: its segments below `recoveryPoint` need no scan, but are not synced. */
-  readonly isUnsynced?: boolean;
+  readonly isUnsyncedCopy?: boolean;
   /** The log start offset, from log-start-offset-checkpoint. Default 0. */
   readonly logStartOffset?: number;
   /** If true, segments with valid indexes are not scanned. Default false. */
@@ -41,7 +41,7 @@ export interface LogOptions extends FileRemovalOptions {
   /** transaction.partition.verification.enable; default true. */
   readonly verifiesTransactions?: boolean | undefined;
   /** Shared by all logs of a broker. */
-  readonly tailMemory?: TailCacheMemory;
+  readonly tailCacheMemory?: TailCacheMemory;
   /** Shared by all logs of a broker. */
   readonly handles?: FileHandleCache;
   /** Shared by all logs of a broker. Without it, the event loop also processes large batches. */

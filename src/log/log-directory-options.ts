@@ -45,7 +45,7 @@ export interface LogDirectoryOptions extends FileRemovalOptions {
   /** producer.id.expiration.check.interval.ms */
   readonly producerIdExpirationCheckIntervalMs?: number;
   /** Shared by all directories of a broker. */
-  readonly tailMemory?: TailCacheMemory;
+  readonly tailCacheMemory?: TailCacheMemory;
   /** Shared by all directories of a broker. */
   readonly batchThread?: BatchThread;
   /** Called before the folder of a partition is renamed to `-stray`. */

@@ -129,7 +129,10 @@ export class LogDirectory {
       onTruncated: (topic, partition, offset) => this.#onLogTruncated(topic, partition, offset),
       getDynamicSettings: () => this.#dynamicSettings,
     });
-    this.#logRegistry = new DirectoryLogs(openLog, options.tailMemory ?? new TailCacheMemory());
+    this.#logRegistry = new DirectoryLogs(
+      openLog,
+      options.tailCacheMemory ?? new TailCacheMemory(),
+    );
   }
 
   /**
@@ -517,7 +520,7 @@ export class LogDirectory {
    * Whether the checkpoints at startup say that the partition had records here. After a crash,
    * their offsets may be too low.
    */
-  mayHaveHadRecords(name: string): boolean {
+  checkpointsSuggestRecords(name: string): boolean {
     const offsets = [
       this.#checkpoints.recoveryPoints.get(name),
       this.#checkpoints.highWatermarks.get(name),
@@ -593,7 +596,7 @@ export class LogDirectory {
           this.#folders.syncUnusedFolder(log.directory, options.isOnlyBroker === true);
         return log.close({
           isClean,
-          syncUnusedLog: this.#folders.isUntouched(log.directory) ? sync : undefined,
+          syncUnusedLog: this.#folders.isNewAndUnsynced(log.directory) ? sync : undefined,
         });
       };
 

@@ -122,7 +122,7 @@ function assembleLogState(
 ): LogState {
   const { segments, producerState, logStartOffset } = recoveredLog;
   const { topicId, handles, leaderEpochs } = components;
-  const tailMemory = options.tailMemory ?? new TailCacheMemory();
+  const tailMemory = options.tailCacheMemory ?? new TailCacheMemory();
 
   const writer = new LogWriter({
     clock: options.clock,
@@ -141,7 +141,7 @@ function assembleLogState(
   });
 
   writer.flushMessages = options.config.flushMessages;
-  const recoveryPoint = options.isUnsynced === true ? 0 : recoveredLog.recoveryPoint;
+  const recoveryPoint = options.isUnsyncedCopy === true ? 0 : recoveredLog.recoveryPoint;
   writer.reset(recoveredLog.logEndOffset, recoveryPoint);
 
   const log: LogState = {

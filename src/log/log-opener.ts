@@ -68,7 +68,7 @@ export function createLogOpener(options: LogOpenerOptions): LogOpener {
     const isNew = fileNames === undefined && files.stat(directory) === undefined;
     const isFutureLog = folderName !== partitionKey;
     if (isNew) await checkpoints.removeStaleEntries(partitionKey);
-    if (isNew && !isFutureLog) folders.requestFolder(directory, topicId);
+    if (isNew && !isFutureLog) folders.scheduleFolderCreation(directory, topicId);
 
     // For a new log, the checkpoints can only have offsets of a deleted partition of the same name.
     const savedOffsets = isNew ? undefined : checkpoints;
@@ -90,11 +90,11 @@ export function createLogOpener(options: LogOpenerOptions): LogOpener {
       recoveryPoint,
       logStartOffset,
       cleanShutdown: receivedLog === undefined && (cleanShutdown || isNew),
-      isUnsynced: receivedLog !== undefined,
+      isUnsyncedCopy: receivedLog !== undefined,
       handles,
       producerIdExpirationMs,
       verifiesTransactions,
-      tailMemory,
+      tailCacheMemory: tailMemory,
       batchThread,
       onFailure,
       onTruncated,

@@ -389,7 +389,7 @@ export class LogReader {
   }
 
   /** Like `read`, but synchronous. Undefined if the batches need an asynchronous read. */
-  readRecent(
+  tryReadSync(
     offset: number,
     maxBytes: number,
     upperBoundOffset: number,

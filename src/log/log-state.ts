@@ -67,7 +67,7 @@ export function computeLastStableOffset({
  * Runs a disk operation. No operation runs after the disk has failed; a failure takes the log
  * offline and is thrown to the caller as StorageFailure.
  */
-export function guardStorage<T>(log: LogState, run: () => T): T {
+export function runDiskOperation<T>(log: LogState, run: () => T): T {
   if (log.failure !== undefined) throw log.failure;
 
   try {
@@ -77,8 +77,8 @@ export function guardStorage<T>(log: LogState, run: () => T): T {
   }
 }
 
-/** Like `guardStorage`, but for asynchronous operations. */
-export async function guardStorageAsync<T>(log: LogState, run: () => Promise<T>): Promise<T> {
+/** Like `runDiskOperation`, but for asynchronous operations. */
+export async function runDiskOperationAsync<T>(log: LogState, run: () => Promise<T>): Promise<T> {
   if (log.failure !== undefined) throw log.failure;
 
   try {

@@ -38,8 +38,8 @@ import type {
 } from './log-contract.ts';
 import { copyLog, type LogCopy } from './log-copy.ts';
 import {
-  guardStorage,
-  guardStorageAsync,
+  runDiskOperation,
+  runDiskOperationAsync,
   computeLastStableOffset,
   type LogState,
   setHighWatermark,
@@ -188,7 +188,7 @@ export class Log {
   }
 
   roll(): void {
-    guardStorage(this.#state, () => rollSegment(this.#state, this.logEndOffset));
+    runDiskOperation(this.#state, () => rollSegment(this.#state, this.logEndOffset));
   }
 
   /**
@@ -229,14 +229,14 @@ export class Log {
 
   /** The first record whose timestamp is at least `timestamp`; undefined if there is none. */
   async offsetForTimestamp(timestamp: number): Promise<TimestampedOffset | undefined> {
-    return guardStorageAsync(this.#state, () =>
+    return runDiskOperationAsync(this.#state, () =>
       this.#state.reader.findOffsetForTimestamp(timestamp, this.#state.startOffset),
     );
   }
 
   /** The first record with the greatest timestamp. */
   async offsetOfMaxTimestamp(): Promise<TimestampedOffset | undefined> {
-    return guardStorageAsync(this.#state, () => this.#state.reader.findOffsetOfMaxTimestamp());
+    return runDiskOperationAsync(this.#state, () => this.#state.reader.findOffsetOfMaxTimestamp());
   }
 
   /**
@@ -261,18 +261,18 @@ export class Log {
    */
   deleteOldSegments(): number {
     if (this.compactionGate.isCompacting) return 0;
-    return guardStorage(this.#state, () => deleteOldSegments(this.#state));
+    return runDiskOperation(this.#state, () => deleteOldSegments(this.#state));
   }
 
   /** Removes all records at or after `offset`. Nothing may be appended during the truncation. */
   truncateTo(offset: number): Promise<void> {
-    return guardStorageAsync(this.#state, () =>
+    return runDiskOperationAsync(this.#state, () =>
       this.#truncateWithCompactionPaused(offset, () => truncateLogTo(this.#state, offset)),
     );
   }
 
   truncateFullyAndStartAt(offset: number): Promise<void> {
-    return guardStorageAsync(this.#state, () =>
+    return runDiskOperationAsync(this.#state, () =>
       this.#truncateWithCompactionPaused(offset, async () =>
         truncateFullyAndStartAt(this.#state, offset),
       ),
@@ -306,7 +306,7 @@ export class Log {
     cleanedSegment: { readonly size: number },
     oldSegments: readonly Segment[],
   ): Promise<void> {
-    return guardStorageAsync(this.#state, () =>
+    return runDiskOperationAsync(this.#state, () =>
       replaceSegments(this.#state, cleanedSegment, oldSegments),
     );
   }
@@ -316,7 +316,7 @@ export class Log {
    * contains `fromOffset`.
    */
   abortedTransactions(fromOffset: number, toOffset: number): AbortedTransaction[] {
-    return guardStorage(this.#state, () =>
+    return runDiskOperation(this.#state, () =>
       this.#state.reader.findAbortedTransactions(fromOffset, toOffset, this.#state.startOffset),
     );
   }
@@ -348,7 +348,7 @@ export class Log {
       );
     }
 
-    guardStorage(this.#state, () => {
+    runDiskOperation(this.#state, () => {
       this.#state.options.files.rename(this.directory, directory);
       this.#state.directory = directory;
       for (const segment of this.segmentList()) segment.relocate(directory);

@@ -70,7 +70,7 @@ export async function openPartitions(context: PartitionLoadContext): Promise<voi
   }
   await Promise.all(pendingOpens);
 
-  if (context.hasOtherBrokers) await context.checkpoints.removeUnopenedLogs();
+  if (context.hasOtherBrokers) await context.checkpoints.dropEntriesOfUnopenedLogs();
   for (const [{ topic, partition, name }, state] of stateByObsoleteFolder) {
     const renamedPath = `${path}/${generateDeletedOrStrayName(topic, partition, state, random)}`;
     files.rename(`${path}/${name}`, renamedPath);

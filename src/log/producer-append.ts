@@ -103,10 +103,10 @@ export class ProducerAppendInfo {
   add(
     batch: RecordBatch,
     transactionVersion: number,
-    isAfterSequenceGap: boolean,
+    isSequenceGapAllowed: boolean,
   ): StartedTransaction | CompletedTransaction | ProducerValidationError | undefined {
     if (batch.isTransactional) this.lastTransactionalBatch = batch;
-    if (!batch.isControl) return this.#addDataBatch(batch, isAfterSequenceGap);
+    if (!batch.isControl) return this.#addDataBatch(batch, isSequenceGapAllowed);
 
     const marker = parseEndMarker(batch);
     return marker === undefined ? undefined : this.#addMarker(batch, marker, transactionVersion);
@@ -114,13 +114,13 @@ export class ProducerAppendInfo {
 
   #addDataBatch(
     batch: RecordBatch,
-    isAfterSequenceGap: boolean,
+    isSequenceGapAllowed: boolean,
   ): StartedTransaction | ProducerValidationError | undefined {
     const { producerEpoch, baseOffset, isTransactional } = batch;
     const epochError = this.#checkEpoch(producerEpoch, baseOffset, -1);
     if (epochError !== undefined) return epochError;
 
-    if (this.#origin === 'client' && !isAfterSequenceGap) {
+    if (this.#origin === 'client' && !isSequenceGapAllowed) {
       const sequenceError = this.#checkSequence(producerEpoch, batch.baseSequence, baseOffset);
       if (sequenceError !== undefined) return sequenceError;
     }

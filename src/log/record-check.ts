@@ -54,7 +54,7 @@ export interface CheckedRecords {
  */
 export function checkRecords(
   batch: RecordBatch,
-  isInPlace: boolean,
+  isAppendedInPlace: boolean,
   options: ValidationOptions,
 ): CheckedRecords {
   const isCompressed = batch.codec !== 0;
@@ -62,7 +62,7 @@ export function checkRecords(
   if (hasManyRecords(batch)) options.eventLoopBudget?.throwLargeBatch();
 
   const uncompressedBytes = isCompressed
-    ? (options.decompressedRecords ?? decompressRecords(batch, isInPlace, options))
+    ? (options.decompressedRecords ?? decompressRecords(batch, isAppendedInPlace, options))
     : batch.buffer;
   const startPosition = isCompressed ? 0 : batch.position + RECORDS_POSITION;
   const endPosition = isCompressed ? uncompressedBytes.length : batch.position + batch.sizeInBytes;
@@ -85,7 +85,7 @@ export function checkRecords(
   const cursor = new RecordCursor();
   if (isCompressed) {
     // `skim` ignores the declared size of each record, as Kafka does. `whole` checks it.
-    const readMode = isInPlace ? 'skim' : 'whole';
+    const readMode = isAppendedInPlace ? 'skim' : 'whole';
     cursor.open(uncompressedBytes, startPosition, endPosition, readMode, maxRecordBytes);
   } else {
     cursor.open(uncompressedBytes, startPosition, endPosition);

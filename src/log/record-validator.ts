@@ -87,8 +87,8 @@ export function runRecordCheck(
 ): RecordValidationFailure | undefined {
   const batch = new RecordBatch(records);
   try {
-    const isInPlace = batch.codec === resolveTargetCodec(options.config, batch.codec);
-    const checkResult = checkRecords(batch, isInPlace, options);
+    const isAppendedInPlace = batch.codec === resolveTargetCodec(options.config, batch.codec);
+    const checkResult = checkRecords(batch, isAppendedInPlace, options);
     if (checkResult.errorCount === 0) return undefined;
 
     return toValidationFailure(buildRecordsRejection(checkResult));
@@ -182,18 +182,18 @@ function validateAndAssignOffsets(
   checkBatch(batch, options);
 
   const targetCodec = resolveTargetCodec(options.config, recordSet.sourceCodec);
-  const isInPlace =
+  const isAppendedInPlace =
     recordSet.sourceCodec === targetCodec || (recordSet.sourceCodec === 0 && batch.isControl);
-  const checkResult = checkRecords(batch, isInPlace, options);
+  const checkResult = checkRecords(batch, isAppendedInPlace, options);
   if (checkResult.errorCount > 0) throw buildRecordsRejection(checkResult);
 
-  if (isInPlace && recordSet.sourceCodec !== 0 && !checkResult.hasContiguousOffsets) {
+  if (isAppendedInPlace && recordSet.sourceCodec !== 0 && !checkResult.hasContiguousOffsets) {
     throw new Rejected(
       ErrorCode.UNKNOWN_SERVER_ERROR,
       `Offsets of the compressed records for ${options.topicPartition} are not 0, 1, 2 and so on`,
     );
   }
-  if (!isInPlace && !Number.isSafeInteger(batch.baseTimestamp)) {
+  if (!isAppendedInPlace && !Number.isSafeInteger(batch.baseTimestamp)) {
     const exactTimestamp = readHeaderInt64(batch, BASE_TIMESTAMP_POSITION);
     throw new Rejected(
       ErrorCode.INVALID_TIMESTAMP,
@@ -201,8 +201,8 @@ function validateAndAssignOffsets(
     );
   }
 
-  if (isInPlace) checkFitsSegment(recordSet.validBytes, options);
-  const finalBatch = isInPlace
+  if (isAppendedInPlace) checkFitsSegment(recordSet.validBytes, options);
+  const finalBatch = isAppendedInPlace
     ? patchBatchHeader(batch, checkResult.maxTimestamp, options)
     : recompressBatch(batch, checkResult, targetCodec as CompressionCodec, options);
   const validRecords =

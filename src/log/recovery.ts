@@ -125,7 +125,7 @@ export async function recoverLog(options: RecoveryOptions): Promise<RecoveredLog
   const context: RecoveryContext = { ...options, segments, snapshots, isScanningToLogEnd: true };
   const hasMissingRecords = !options.cleanShutdown && (await recoverUnflushedSegments(context));
 
-  const fileEnd = segments.count === 0 ? undefined : segments.active.findEnd();
+  const fileEnd = segments.count === 0 ? undefined : segments.active.findLastBatchEnd();
   if (fileEnd !== undefined && segments.active.extendsBeyond(fileEnd)) {
     if (options.cleanShutdown) {
       // The rest may be valid batches whose offsets overflow, which a truncation would lose.
@@ -392,7 +392,7 @@ async function rebuildInvalidIndexes(
   if (transactionsWithLostMarkers.length === 0) return;
 
   for (const transaction of transactionsWithLostMarkers) indexes.addAbortedTransaction(transaction);
-  indexes.deactivate();
+  indexes.finalizeAndUnload();
 }
 
 /** Returns whether anything was truncated. The indexes of the last segment stay in memory. */
@@ -452,7 +452,7 @@ async function recoverSegment(context: RecoveryContext, segment: Segment): Promi
 
   const isActive = segment === context.segments.active;
   if (isActive) segment.indexes.appendFinalTimeEntry();
-  else segment.indexes.deactivate();
+  else segment.indexes.finalizeAndUnload();
   if (isActive && !context.cleanShutdown) producerState.takeInMemorySnapshot();
   else producerState.takeSnapshot();
   return isTruncated;

@@ -286,7 +286,7 @@ export class SegmentIndexes {
    * The segment is rolled: adds the last time index entry, writes the indexes and drops them from
    * memory.
    */
-  deactivate(): void {
+  finalizeAndUnload(): void {
     this.appendFinalTimeEntry();
     this.#write();
     this.#loadedIndexes = undefined;

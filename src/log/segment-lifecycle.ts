@@ -66,7 +66,7 @@ export function rollSegment(log: LogState, offset: number): void {
   if (activeSegment.baseOffset === offset && activeSegment.size === 0) return;
 
   writer.writeQueuedBatches();
-  activeSegment.indexes.deactivate();
+  activeSegment.indexes.finalizeAndUnload();
   startNewSegment(log, offset);
 
   // The snapshot preserves the producers when retention deletes the segments with their batches.

@@ -47,7 +47,7 @@ export async function splitOverflowedSegments(
       nextSegmentBaseOffset === undefined
         ? options.shouldCheckLastSegment
         : !segment.canHoldOffset(nextSegmentBaseOffset - 1);
-    if (!mayOverflow || segment.findEnd().position === segment.size) continue;
+    if (!mayOverflow || segment.findLastBatchEnd().position === segment.size) continue;
 
     const parts = await planSplit(segment, nextSegmentBaseOffset, options.isCompacted);
     if (parts.length < 2) continue;

@@ -480,7 +480,7 @@ export class Segment {
   }
 
   /** The end of the last batch: its position, and the next offset. */
-  findEnd(): SegmentFileEnd {
+  findLastBatchEnd(): SegmentFileEnd {
     if (this.size === 0) return { nextOffset: this.baseOffset, position: 0 };
 
     const file = this.handles.getFile(this.path);
@@ -496,6 +496,6 @@ export class Segment {
 
   /** One past the last offset; the base offset if the segment is empty. */
   readNextOffset(): number {
-    return this.findEnd().nextOffset;
+    return this.findLastBatchEnd().nextOffset;
   }
 }

@@ -78,6 +78,6 @@ describe('Checkpoints', () => {
     const restarted = (await open(disk, TOPIC_ID)).directory;
     const names = Array.from({ length: 60 }, (_, index) => `orders-${index}`);
     expect(folders.length).to.be.below(names.length);
-    expect(names.filter((name) => restarted.mayHaveHadRecords(name))).to.have.members(folders);
+    expect(names.filter((name) => restarted.checkpointsSuggestRecords(name))).to.have.members(folders);
   });
 });

@@ -18,7 +18,7 @@ function fixture(fails = false): Fixture {
   const open: LogOpener = async (name, { topic, partition }, tailMemory) => {
     opened.push(name);
     if (fails) throw new Error('no disk');
-    return (await openLog({}, { topic, partition, directory: `/data/${name}`, tailMemory })).log;
+    return (await openLog({}, { topic, partition, directory: `/data/${name}`, tailCacheMemory: tailMemory })).log;
   };
   const tailMemory = new TailCacheMemory();
   return { logs: new DirectoryLogs(open, tailMemory), opened, tailMemory };

@@ -209,7 +209,7 @@ describe('LazyPartitionFolders', () => {
       run();
       return true;
     });
-    for (let i = 0; i < count; i++) folders.requestFolder(`${PATH}/t-${i}`, i === 0 ? TOPIC_ID : null);
+    for (let i = 0; i < count; i++) folders.scheduleFolderCreation(`${PATH}/t-${i}`, i === 0 ? TOPIC_ID : null);
     return { disk, folders };
   }
 
@@ -221,7 +221,7 @@ describe('LazyPartitionFolders', () => {
     expect(['/data/t-50', '/data/t-51'].map((folder) => folders.cancelCreation(folder))).to.deep.equal([false, true]);
 
     for (let i = 53; i < 57; i++) {
-      folders.requestFolder(`/data/t-${i}`, null);
+      folders.scheduleFolderCreation(`/data/t-${i}`, null);
       await turn();
     }
     expect(foldersIn(disk.files)).to.have.length(51);
@@ -231,9 +231,9 @@ describe('LazyPartitionFolders', () => {
 
   it('holds back the latest content of each small file until the first sync', async () => {
     const { disk, folders } = requested(1);
-    expect(folders.isUntouched('/data/t-0')).to.equal(true);
+    expect(folders.isNewAndUnsynced('/data/t-0')).to.equal(true);
     for (const content of ['a1', 'b1', 'a2']) await folders.replaceFile(`/data/t-0/${content[0]}`, content);
-    expect([folders.isUntouched('/data/t-0'), disk.take(/^sync/)]).to.deep.equal([false, []]);
+    expect([folders.isNewAndUnsynced('/data/t-0'), disk.take(/^sync/)]).to.deep.equal([false, []]);
 
     await folders.syncDirectory('/data/t-0');
     expect(disk.take(/^sync/)).to.have.members(['sync partition.metadata', 'sync a.tmp', 'sync b.tmp', 'sync t-0', 'sync data']);

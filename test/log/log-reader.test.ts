@@ -67,7 +67,9 @@ describe('Every way to read a log', () => {
   ] as const) {
     it(`obeys the limits, the high watermark and the end of the segment: ${source}`, async () => {
       const batches = stamped(1, 2, 3, 4, 5, 6);
-      const { log } = await logWith([batches.slice(0, 3), batches.slice(3)], { tailMemory: new TailCacheMemory(budgetBytes) });
+      const { log } = await logWith([batches.slice(0, 3), batches.slice(3)], {
+        tailCacheMemory: new TailCacheMemory(budgetBytes),
+      });
       for (const [offset, highWatermark] of [
         [0, 1],
         [0, 2],
@@ -99,7 +101,7 @@ describe('Every way to read a log', () => {
     });
 
     it(`skips a gap at the end of a segment: ${source}`, async () => {
-      const { log } = await openLog({ segmentBytes: BATCH_BYTES }, { tailMemory: new TailCacheMemory(budgetBytes) });
+      const { log } = await openLog({ segmentBytes: BATCH_BYTES }, { tailCacheMemory: new TailCacheMemory(budgetBytes) });
       for (const offset of [0, 5]) log.append(storedAt(offset), { leaderEpoch: 0, origin: 'replication' });
       await log.flush();
       expect(await log.read(2, { ...ALL, minFileRangeBytes: minFileRangeBytes })).to.include({
@@ -109,7 +111,7 @@ describe('Every way to read a log', () => {
     });
 
     it(`returns the aborted transactions up to the next index entry: ${source}`, async () => {
-      const { log } = await logWith([], { tailMemory: new TailCacheMemory(budgetBytes) });
+      const { log } = await logWith([], { tailCacheMemory: new TailCacheMemory(budgetBytes) });
       for (const producerId of [1, 2, 3])
         put(log, batch({ count: 2, producerId, producerEpoch: 0, baseSequence: 0, transactional: true }));
       for (const producerId of [1, 2, 3]) log.append(marker(producerId, 0, 'abort'), { leaderEpoch: 0, origin: 'coordinator' });
@@ -129,7 +131,7 @@ describe('Every way to read a log', () => {
   }
 
   it('returns a file range from exactly `minFileRangeBytes` on, also for a first batch above the limit', async () => {
-    const { log } = await logWith([stamped(1, 2)], { tailMemory: new TailCacheMemory(0) });
+    const { log } = await logWith([stamped(1, 2)], { tailCacheMemory: new TailCacheMemory(0) });
     for (const maxBytes of [1, BATCH_BYTES]) {
       expect(await log.read(0, { ...ALL, maxBytes, minFileRangeBytes: BATCH_BYTES })).to.have.property('fileRange');
       expect(await log.read(0, { ...ALL, maxBytes, minFileRangeBytes: BATCH_BYTES + 1 })).not.to.have.property('fileRange');
@@ -138,7 +140,9 @@ describe('Every way to read a log', () => {
   });
 
   it('reads queued batches from the cache, or from the end of the active segment within 30 seconds of a write', async () => {
-    const { log, clock } = await logWith([stamped(1, 2), stamped(3, 4)], { tailMemory: new TailCacheMemory(2 * BATCH_BYTES) });
+    const { log, clock } = await logWith([stamped(1, 2), stamped(3, 4)], {
+      tailCacheMemory: new TailCacheMemory(2 * BATCH_BYTES),
+    });
     put(log, batch({ timestamp: 5 }));
     expect([1, 2, 3, 5].map((offset) => log.readIncludingQueued(offset, 1000)?.nextOffset)).to.deep.equal([
       undefined,
@@ -155,7 +159,10 @@ describe('Every way to read a log', () => {
 
   it('needs no index to continue one of the last 16 reads', async () => {
     const disk = watchDisk();
-    const { log } = await logWith([stamped(...Array(18).keys()), []], { files: disk.files, tailMemory: new TailCacheMemory(0) });
+    const { log } = await logWith([stamped(...Array(18).keys()), []], {
+      files: disk.files,
+      tailCacheMemory: new TailCacheMemory(0),
+    });
     const usesIndex = async (offset: number): Promise<boolean> => {
       await log.read(offset, { ...ALL, maxBytes: 1 });
       return disk.take(/\.index$/).length > 0;
@@ -265,7 +272,7 @@ describe('A read that waits for the disk', () => {
         readLater: (target, position) => wait(file.read(target, position)),
       };
     };
-    const fixture = await logWith([stamped(1, 2, 3), stamped(4)], { files, tailMemory: new TailCacheMemory(0) });
+    const fixture = await logWith([stamped(1, 2, 3), stamped(4)], { files, tailCacheMemory: new TailCacheMemory(0) });
     return fixture;
   }
 
@@ -304,7 +311,7 @@ describe('A read of a rolled segment', () => {
   });
 
   it('returns a checked range at once, and takes the log offline only for a failure of the disk', async () => {
-    const { log, files } = await logWith([stamped(1), stamped(2)], { tailMemory: new TailCacheMemory(0) });
+    const { log, files } = await logWith([stamped(1), stamped(2)], { tailCacheMemory: new TailCacheMemory(0) });
     expect(log.read(0, { ...ALL, minFileRangeBytes: 1 })).to.have.property('fileRange');
     files.writeFile(segmentPath(0), Buffer.alloc(BATCH_BYTES));
     expect(() => log.read(0, ALL)).to.throw(CorruptBatch);

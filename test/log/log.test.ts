@@ -11,7 +11,7 @@ import { StorageFailure } from '../../src/world/files.ts';
 import { baseOffsets, batch, bytesOf, DIRECTORY, marker, offsetsIn, openLog, put, storedAt, turn } from './log-fixture.ts';
 
 const READ = { maxBytes: 1_000_000, minOneBatch: true, readBound: 'logEnd' } as const;
-const onDisk = { tailMemory: new TailCacheMemory(0) };
+const onDisk = { tailCacheMemory: new TailCacheMemory(0) };
 
 describe('Log: appending', () => {
   it('assigns offsets immediately, and writes all batches of a turn together', async () => {

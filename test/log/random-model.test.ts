@@ -86,7 +86,7 @@ class Run {
       config,
       verifiesTransactions: false,
       cleanShutdown,
-      tailMemory: new TailCacheMemory([0, 5000, 1_000_000][random.below(3)]),
+      tailCacheMemory: new TailCacheMemory([0, 5000, 1_000_000][random.below(3)]),
       ...(cleanShutdown
         ? { recoveryPoint: Number.MAX_SAFE_INTEGER, logStartOffset: this.checkpoint.logStartOffset }
         : this.checkpoint),

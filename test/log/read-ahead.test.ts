@@ -89,7 +89,7 @@ async function coldLog(isReopened = false): Promise<{ files: ColdFiles; log: Log
   const clock = new VirtualClock(1_700_000_000_000);
   const files = new ColdFiles(() => clock.now());
   const open = async (cleanShutdown: boolean): Promise<Log> =>
-    (await openLog({ segmentBytes: 500_000 }, { files, clock, cleanShutdown, tailMemory: new TailCacheMemory(0) })).log;
+    (await openLog({ segmentBytes: 500_000 }, { files, clock, cleanShutdown, tailCacheMemory: new TailCacheMemory(0) })).log;
   let log = await open(false);
   for (let i = 0; i < BATCHES; i++) put(log, batch({ size: 20_000 }));
   await turn();

@@ -32,7 +32,7 @@ describe('Indexes of a segment', () => {
     const asked = [99, 100, 102, 103, 105, 106, 200];
     const inMemory = asked.map((offset) => indexes.lookup(offset));
     expect(inMemory.map(({ position }) => position)).to.deep.equal([0, 0, 0, 150, 150, 300, 300]);
-    indexes.deactivate();
+    indexes.finalizeAndUnload();
     expect(asked.map((offset) => indexes.lookup(offset))).to.deep.equal(inMemory);
     expect(asked.map((offset) => again().lookup(offset))).to.deep.equal(inMemory);
   });
@@ -41,7 +41,7 @@ describe('Indexes of a segment', () => {
     const { indexes, again } = filled(5);
     indexes.indexBatch(105, 500, 250, 50, 100);
     expect(indexes.getMaxTimestampEntry()).to.deep.equal({ timestamp: 1004, offset: 104 });
-    indexes.deactivate();
+    indexes.finalizeAndUnload();
     expect(again().getMaxTimestampEntry()).to.deep.equal({ timestamp: 1004, offset: 104 });
     expect(again().lookupTimestamp(1003)).to.deep.equal({ timestamp: 1003, offset: 103 });
     expect(again().lookupTimestamp(999)).to.deep.equal({ timestamp: -1, offset: BASE });
@@ -50,18 +50,18 @@ describe('Indexes of a segment', () => {
   it('have a transaction index only if there are aborted transactions', () => {
     const { files, indexes, again } = filled(8);
     indexes.addAbortedTransaction(ABORTED);
-    indexes.deactivate();
+    indexes.finalizeAndUnload();
     expect(again().getAbortedTransactions()).to.deep.equal([ABORTED]);
     const cut = again();
     cut.truncateTo(106);
-    cut.deactivate();
+    cut.finalizeAndUnload();
     expect(files.stat('/d/segment.txnindex')).to.equal(undefined);
     expect(cut.getAbortedTransactions()).to.deep.equal([]);
   });
 
   it('are valid only for a log file of the right size, and reveal entries beyond its end', () => {
     const { files, indexes, again } = filled(8);
-    indexes.deactivate();
+    indexes.finalizeAndUnload();
     const found = again();
     expect([found.areFilesValid(400), found.hasEntriesAtOrAbove(107), found.hasEntriesAtOrAbove(108)]).to.deep.equal([
       true,
@@ -80,10 +80,10 @@ describe('Indexes of a segment', () => {
   it('are emptied, together with their files, before the segment is scanned', () => {
     const { files, indexes, again } = filled(8);
     indexes.addAbortedTransaction(ABORTED);
-    indexes.deactivate();
+    indexes.finalizeAndUnload();
     const scanned = again();
     scanned.reset();
-    scanned.deactivate();
+    scanned.finalizeAndUnload();
     const sizes = ['index', 'timeindex', 'txnindex'].map((suffix) => files.stat(`/d/segment.${suffix}`)?.size);
     expect(sizes).to.deep.equal([0, 0, undefined]);
   });
@@ -99,7 +99,7 @@ describe('Indexes of a segment', () => {
   it('are unsynced after a write, until the next sync', async () => {
     const { files, indexes } = filled(8);
     expect(indexes.areUnsynced).to.equal(false);
-    indexes.deactivate();
+    indexes.finalizeAndUnload();
     expect(indexes.areUnsynced).to.equal(true);
     await indexes.sync(new FileHandleCache(files));
     expect(indexes.areUnsynced).to.equal(false);
@@ -112,16 +112,16 @@ describe('The time index of a segment', () => {
     const { indexes, again } = filled(0);
     for (const [i, timestamp] of [999, 1000, 1000, 1000, 1001, 1001].entries())
       indexes.indexBatch(BASE + i, timestamp, i * 50, 50, 100);
-    indexes.deactivate();
+    indexes.finalizeAndUnload();
     expect([1000, 1001].map((timestamp) => again().lookupTimestamp(timestamp).offset)).to.deep.equal([101, 104]);
   });
 
   it('gets the greatest timestamp at a roll, even if nothing else has changed since a restart', () => {
     const { indexes, again } = filled(1);
-    indexes.deactivate();
+    indexes.finalizeAndUnload();
     const reopened = again();
     reopened.indexBatch(101, 2000, 50, 50, 100);
-    reopened.deactivate();
+    reopened.finalizeAndUnload();
     expect(again().getMaxTimestampEntry()).to.deep.equal({ timestamp: 2000, offset: 101 });
   });
 });
@@ -136,14 +136,14 @@ describe('The index files of a segment', () => {
   for (const path of ['/d/segment.index', '/d/segment.timeindex']) {
     it(`are invalid if ${path} does not rise, and are written if it is missing`, () => {
       const { files, indexes, again } = filled(8);
-      indexes.deactivate();
+      indexes.finalizeAndUnload();
       files.writeFile(path, Buffer.concat([files.readFile(path), files.readFile(path)]));
       expect(again().areFilesValid(400)).to.equal(false);
 
       files.remove(path);
       const reopened = again();
       reopened.areFull(100);
-      reopened.deactivate();
+      reopened.finalizeAndUnload();
       expect(again().areFilesValid(400)).to.equal(true);
     });
   }
@@ -167,7 +167,7 @@ describe('The index files of a segment', () => {
     for (const transaction of [ABORTED, later]) indexes.addAbortedTransaction(transaction);
     await indexes.syncTransactionIndex();
     indexes.truncateTo(107);
-    indexes.deactivate();
+    indexes.finalizeAndUnload();
     expect([again().areFilesValid(400), again().getAbortedTransactions()]).to.deep.equal([true, [ABORTED]]);
   });
 });
@@ -180,7 +180,7 @@ describe('Truncated indexes', () => {
     indexes.truncateTo(BASE);
     await indexes.syncTransactionIndex();
     expect(again().lookup(105), 'without a file').to.deep.equal({ offset: BASE, position: 0 });
-    indexes.deactivate();
+    indexes.finalizeAndUnload();
 
     const reopened = again();
     expect([reopened.areFilesValid(0), reopened.hasEntriesAtOrAbove(BASE), reopened.getAbortedTransactions()]).to.deep.equal([
@@ -194,11 +194,11 @@ describe('Truncated indexes', () => {
     const { indexes, again } = filled(8);
     indexes.addAbortedTransaction(ABORTED);
     indexes.truncateTo(107);
-    indexes.deactivate();
+    indexes.finalizeAndUnload();
     const reopened = again();
     reopened.areFull(100);
     reopened.getMaxTimestampEntry();
-    for (let i = 0; i < 2; i++) reopened.deactivate();
+    for (let i = 0; i < 2; i++) reopened.finalizeAndUnload();
     expect([reopened.areUnsynced, again().getAbortedTransactions()]).to.deep.equal([false, [ABORTED]]);
   });
 });

@@ -12,7 +12,7 @@ const SEEDS = process.env['SEED'] === undefined ? Array.from({ length: 60 }, (_,
 
 /** A log with an empty cache. All its records are written and below the high watermark. */
 async function filledLog(sizes: readonly number[], config = {}): Promise<Fixture> {
-  const fixture = await openLog(config, { tailMemory: new TailCacheMemory(0) });
+  const fixture = await openLog(config, { tailCacheMemory: new TailCacheMemory(0) });
   for (const size of sizes) {
     put(fixture.log, batch({ size }));
     await turn();

@@ -130,7 +130,7 @@ export async function openDirectories(
       const identity = { clusterId: resolvedClusterId, nodeId, directoryId };
       const options = {
         ...buildDirectoryOptions(world, settings, inspection.path, identity, events),
-        tailMemory,
+        tailCacheMemory: tailMemory,
         batchThread,
       };
 

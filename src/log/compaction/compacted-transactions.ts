@@ -24,7 +24,7 @@ export class CompactedTransactions {
   /** Aborted transactions that begin later in the log, by first offset in descending order. */
   #upcomingAbortedTransactions: AbortedTransaction[] = [];
   /** Called for each aborted transaction that stays in the index. */
-  onRetained: (transaction: AbortedTransaction) => void = () => undefined;
+  onAbortedTransactionRetained: (transaction: AbortedTransaction) => void = () => undefined;
 
   /** Call it before reading the batches of these transactions. */
   addAbortedTransactions(transactions: readonly AbortedTransaction[]): void {
@@ -85,7 +85,7 @@ export class CompactedTransactions {
     if (abortedTransaction?.hasBatches !== true) return true;
 
     // While aborted batches may remain, consumers need the index entry and the marker to skip them.
-    this.onRetained(abortedTransaction.transaction);
+    this.onAbortedTransactionRetained(abortedTransaction.transaction);
     return false;
   }
 }

@@ -152,7 +152,7 @@ export class SegmentCompactor {
       // An interrupted compaction may have left files with these names.
       for (const path of cleanedSegment.listFilePaths()) files.remove(path);
       cleanedSegment.indexes.reset();
-      this.#transactions.onRetained = (transaction) =>
+      this.#transactions.onAbortedTransactionRetained = (transaction) =>
         cleanedSegment.indexes.addAbortedTransaction(transaction);
       handles.create(cleanedSegment.path);
 
@@ -163,7 +163,7 @@ export class SegmentCompactor {
         await this.#cleanInto(cleanedSegment, segment, { job, producers, counts });
       }
 
-      cleanedSegment.indexes.deactivate();
+      cleanedSegment.indexes.finalizeAndUnload();
       // `true`: also syncs the offset and time indexes.
       await cleanedSegment.sync(true);
       // Records without timestamps expire by this time, so a compaction must not make them younger.
