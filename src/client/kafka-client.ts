@@ -487,7 +487,7 @@ export class KafkaClient implements Kafka {
     const refreshedChannel = findChannel(await this.#refreshMetadata());
     if (refreshedChannel === undefined) {
       if (failure !== undefined) throw failure;
-      const error = { what: `broker ${nodeId}`, errorCode: ErrorCode.NETWORK_EXCEPTION };
+      const error = { subject: `broker ${nodeId}`, errorCode: ErrorCode.NETWORK_EXCEPTION };
       throw new Refusal('missing', `Broker ${nodeId} does not exist, or is not running`, error);
     }
     if (refreshedChannel === cachedChannel && failure !== undefined) throw failure;
@@ -592,7 +592,7 @@ const toClientError = (error: unknown): unknown =>
 
 /** The error is retriable if one of the failures is. */
 function createUnavailableError(failures: readonly ConnectionFailure[]): Refusal {
-  const addresses = failures.map(({ error }) => error?.what).join(', ');
+  const addresses = failures.map(({ error }) => error?.subject).join(', ');
   const reasons = [...new Set(failures.map(({ reason }) => reason))].join('; ');
   const errorCodes = failures.map(({ errorCode }) => errorCode);
   const errorCode = errorCodes.find(isRetriable) ?? errorCodes[0] ?? ErrorCode.NETWORK_EXCEPTION;
@@ -601,5 +601,5 @@ function createUnavailableError(failures: readonly ConnectionFailure[]): Refusal
     errorCode === AUTH_REJECTED_ERROR_CODE
       ? `${addresses} rejected this client`
       : `No Kafka broker answers on ${addresses}`;
-  return new Refusal('unavailable', `${message}: ${reasons}`, { what: addresses, errorCode });
+  return new Refusal('unavailable', `${message}: ${reasons}`, { subject: addresses, errorCode });
 }

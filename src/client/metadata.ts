@@ -29,7 +29,7 @@ export const createMissingPartitionError = (
     'missing',
     `topic ${topic} has no partition ${partition}; it has ${partitionCount}, from 0 on`,
     {
-      what: `partition ${partition} of topic ${topic}`,
+      subject: `partition ${partition} of topic ${topic}`,
       errorCode: ErrorCode.UNKNOWN_TOPIC_OR_PARTITION,
     },
   );

@@ -161,7 +161,7 @@ export function throwOnErrorCode(
 ): void {
   if (errorCode !== ErrorCode.NONE) {
     throw createProtocolRefusal(`${subject} ${failureText}`, {
-      what: subject,
+      subject,
       errorCode,
       errorMessage,
     });
@@ -210,5 +210,5 @@ export async function requestFromEachBroker<T>(
 /** `listName` is the name of the list in which users find all existing names, such as `topics`. */
 export function createNotFoundError(subject: string, listName: string, errorCode: number): Refusal {
   const message = `there is no ${subject}; check the name in the list of ${listName}`;
-  return new Refusal('missing', message, { what: subject, errorCode });
+  return new Refusal('missing', message, { subject, errorCode });
 }

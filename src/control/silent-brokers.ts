@@ -31,7 +31,7 @@ const probeStateByOwner = new WeakMap<object, ClusterProbeState>();
 
 const createNoResponseError = (subject: string, verb = 'does'): Refusal =>
   new Refusal('unavailable', `${subject} ${verb} not respond`, {
-    what: subject,
+    subject,
     errorCode: ErrorCode.REQUEST_TIMED_OUT,
   });
 

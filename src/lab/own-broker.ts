@@ -59,7 +59,7 @@ export function createInProcessClient(localBroker: LocalBroker): Kafka {
       const response = await sendToRemoteBroker(remoteBrokers, brokerId, name, request);
       if (response !== undefined) return response;
 
-      const error = { what: `broker ${brokerId}`, errorCode: ErrorCode.NETWORK_EXCEPTION };
+      const error = { subject: `broker ${brokerId}`, errorCode: ErrorCode.NETWORK_EXCEPTION };
       throw createRedirectError(brokerId, `only broker ${brokerId} can answer this`, error);
     },
     async sendToCoordinator(groupId, name, request) {

@@ -24,7 +24,7 @@ import { MAX_RETAINED_BATCHES } from '../log/producer-entry.ts';
 import { FrameReader, releaseFrame } from '../wire/frame.ts';
 import type { ApiName } from '../wire/generated/apis.ts';
 import {
-  failedResponseOf,
+  getResponseIfHasError,
   type ParsedRequestHeader,
   parseRequestHeader,
   type ServedApis,
@@ -554,7 +554,7 @@ export class ClientConnection implements SessionClient {
 
     this.#options.memory.cancelRetry(this.#onMemoryAvailable);
     const acquiredBytes =
-      this.#requestReader.admittedBytes +
+      this.#requestReader.reservedFrameBytes +
       (this.#nextRequest?.frameBytes ?? 0) +
       this.#inFlightBytes;
     this.#options.memory.release(acquiredBytes);
@@ -687,7 +687,7 @@ export class ClientConnection implements SessionClient {
 
     request.state = 'done';
     request.responseChunks = responseChunks;
-    const errorResponse = responseChunks && failedResponseOf(responseChunks);
+    const errorResponse = responseChunks && getResponseIfHasError(responseChunks);
     if (errorResponse !== undefined) {
       this.#reportErrorResponse(request.header, errorResponse, false);
     }

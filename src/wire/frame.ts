@@ -78,7 +78,7 @@ export class FrameReader {
   }
 
   /** Size of the current frame once it is admitted; 0 when there is none. */
-  get admittedBytes(): number {
+  get reservedFrameBytes(): number {
     return this.#isAdmitted ? this.#frameBytes : 0;
   }
 

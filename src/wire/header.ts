@@ -139,4 +139,4 @@ export const attachFailedResponse = (chunks: Chunk[], response: object): Chunk[]
   Object.assign(chunks, { failedResponse: response });
 
 /** Returns the response in a frame, or undefined if it has no error. */
-export const failedResponseOf = (frame: Frame): object | undefined => frame.failedResponse;
+export const getResponseIfHasError = (frame: Frame): object | undefined => frame.failedResponse;

@@ -16,7 +16,7 @@ export type RefusalKind = 'invalid' | 'missing' | 'conflict' | 'timeout' | 'unav
 /** The protocol error that caused a refusal, for commands that print their own message for it. */
 export interface ProtocolError {
   /** The subject of the error, such as `topic orders`. */
-  readonly what: string;
+  readonly subject: string;
   readonly errorCode: number;
   /** The error message in the broker's response. */
   readonly errorMessage?: string | null | undefined;

@@ -57,7 +57,7 @@ describe("a refusal with Apache Kafka's dump of the request", () => {
   ] as const)
     it(`says only that ${reason}`, () => {
       const errorMessage = `${dump} ${end}`;
-      expect(createProtocolRefusal('ACLs cannot be listed', { what: 'ACLs', errorCode, errorMessage }).message).to.equal(
+      expect(createProtocolRefusal('ACLs cannot be listed', { subject: 'ACLs', errorCode, errorMessage }).message).to.equal(
         `ACLs cannot be listed: ${reason}; allow it to the user of this connection, or add this user to super.users`,
       );
       expect(failureFromErrorCode('Broker 1', errorCode, errorMessage).message).to.equal(`Broker 1: ${reason}`);

@@ -5,7 +5,7 @@ import {
   parseRequestHeader,
   encodeResponseFrame,
   getServedApi,
-  failedResponseOf,
+  getResponseIfHasError,
   buildServedApis,
 } from '../../src/wire/header.ts';
 import { ProtocolViolation } from '../../src/wire/protocol-violation.ts';
@@ -87,7 +87,9 @@ describe('headers', () => {
 
 describe('the frame of a response', () => {
   it('carries the response only if it has an error', () => {
-    const carried = [-1, 0, 27].map((errorCode) => failedResponseOf(encodeResponseFrame(APIS.heartbeat, 4, 5, { errorCode })));
+    const carried = [-1, 0, 27].map((errorCode) =>
+      getResponseIfHasError(encodeResponseFrame(APIS.heartbeat, 4, 5, { errorCode })),
+    );
     expect(carried).to.deep.equal([{ errorCode: -1 }, undefined, { errorCode: 27 }]);
   });
 });

@@ -2,7 +2,8 @@ import { expect } from 'chai';
 import { ErrorCode } from '../../src/wire/generated/errors.ts';
 import { getBrokerResponseError, errorCodeOf, extractErrorReason, Refusal, type RefusalKind } from '../../src/wire/refusal.ts';
 
-const refusalWith = (kind: RefusalKind, errorCode: number) => new Refusal(kind, 'refused', { what: 'topic orders', errorCode });
+const refusalWith = (kind: RefusalKind, errorCode: number) =>
+  new Refusal(kind, 'refused', { subject: 'topic orders', errorCode });
 
 describe('refusals', () => {
   it('give the reason of a broker without the dump of a request', () => {

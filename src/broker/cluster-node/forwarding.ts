@@ -28,7 +28,7 @@ import {
 import { ErrorCode } from '../../wire/generated/errors.ts';
 import { FORWARDABLE } from '../../wire/generated/release.ts';
 import {
-  failedResponseOf,
+  getResponseIfHasError,
   parseRequestHeader,
   type ParsedRequestHeader,
   encodeResponseFrame,
@@ -115,7 +115,7 @@ export function createForwarder(
 
       // Not all responses have an error message, and the caller is in this process.
       throw new Refusal('conflict', `${errorMessage}; ${MAY_TAKE_EFFECT_MESSAGE}`, {
-        what: header.servedApi.api.name,
+        subject: header.servedApi.api.name,
         errorCode: error.error,
         errorMessage,
       });
@@ -302,7 +302,7 @@ export async function handleForwardedRequest(
 
     // The controller has lost its leadership meanwhile. The broker, not its client, has to find the
     // new one.
-    if (hasError(failedResponseOf(chunks), ErrorCode.NOT_CONTROLLER)) {
+    if (hasError(getResponseIfHasError(chunks), ErrorCode.NOT_CONTROLLER)) {
       return ErrorCode.NOT_CONTROLLER;
     }
     return Buffer.concat(chunks.map(chunkToBuffer)).subarray(4);

@@ -69,5 +69,5 @@ export function toCommandFailure(caughtError: unknown): unknown {
 
   const error = getBrokerResponseError(caughtError);
   if (error === undefined) return new Failure(caughtError.message, exitCodeOf(caughtError.kind));
-  return failureFromErrorCode(capitalize(error.what), error.errorCode, error.errorMessage);
+  return failureFromErrorCode(capitalize(error.subject), error.errorCode, error.errorMessage);
 }

@@ -20,7 +20,7 @@ export class ConnectionFailure extends Refusal {
     const problem =
       errorCode === AUTH_REJECTED_ERROR_CODE ? 'rejected the authentication' : 'cannot be reached';
     // `what` names the resource that the error is about.
-    super('unavailable', `${address} ${problem}: ${reason}`, { what: address, errorCode });
+    super('unavailable', `${address} ${problem}: ${reason}`, { subject: address, errorCode });
     this.reason = reason;
     this.errorCode = errorCode;
   }

@@ -346,7 +346,7 @@ export class AssignedPartition implements TopicPartition {
    */
   #createPositionLostError(reason: string): Refusal {
     const subject = formatPartitionSubject(this);
-    const error = { what: subject, errorCode: ErrorCode.OFFSET_OUT_OF_RANGE, errorMessage: reason };
+    const error = { subject, errorCode: ErrorCode.OFFSET_OUT_OF_RANGE, errorMessage: reason };
     return new Refusal('conflict', `${subject} cannot be read: ${reason}`, error);
   }
 }

@@ -61,7 +61,7 @@ export function createReadError(
 ): Refusal {
   const subject = formatPartitionSubject(partition);
   return createProtocolRefusal(`${subject} cannot be read`, {
-    what: subject,
+    subject,
     errorCode,
     errorMessage,
   });

@@ -302,7 +302,7 @@ export class PartitionQueue {
     const message = `${name} in partition ${this.partition}: ${errorMessage.replace(/\.$/, '')}`;
 
     return new Refusal('conflict', message, {
-      what: `topic ${this.#owner.topic}`,
+      subject: `topic ${this.#owner.topic}`,
       errorCode,
       errorMessage,
     });

@@ -205,7 +205,7 @@ export class RecordWriter {
 
     const errorMessage = `The message is ${bytes} bytes when serialized which is larger than ${limit}, the limit of max.request.size and buffer.memory.`;
     return new Refusal('invalid', errorMessage, {
-      what: `topic ${this.#topic}`,
+      subject: `topic ${this.#topic}`,
       errorCode: ErrorCode.MESSAGE_TOO_LARGE,
       errorMessage,
     });

@@ -180,7 +180,7 @@ function createTopicCreationError(
   errorCode: number,
   errorMessage?: string | null,
 ): Refusal {
-  const error = { what: `topic ${topic}`, errorCode, errorMessage };
+  const error = { subject: `topic ${topic}`, errorCode, errorMessage };
   const { kind, message } = createProtocolRefusal(
     `Topic ${topic} does not exist and cannot be created`,
     error,

@@ -45,7 +45,7 @@ function explainAuthorizationFailure(error: unknown): Cause | undefined {
   return {
     // Observed in the cluster, not guessed. `what` is the resource, such as `topic orders`.
     basis: 'seen',
-    cause: `The user of this connection has no right to see the ${error.error?.what}`,
+    cause: `The user of this connection has no right to see the ${error.error?.subject}`,
     evidence: 'The broker refuses to describe it, and a client with the same login cannot use it',
     remedy:
       'Add the ACLs with kafka-acls --add --consumer or --producer, or explain it with the login of an administrator',

@@ -13,7 +13,7 @@ export const createUnavailableError = (
   target: string,
   message = `${target} does not run`,
 ): Refusal =>
-  new Refusal('unavailable', message, { what: target, errorCode: ErrorCode.NETWORK_EXCEPTION });
+  new Refusal('unavailable', message, { subject: target, errorCode: ErrorCode.NETWORK_EXCEPTION });
 
 /** `getBrokersById` returns them by id, in the order in which they are asked. */
 export function createMultiBrokerClient(

@@ -7,7 +7,7 @@ import type { ResponseChunks, MutableConnection } from '../../api/dispatching.ts
 import type { ApiName } from '../../wire/generated/apis.ts';
 import { ERROR_NAMES } from '../../wire/generated/errors.ts';
 import { FORWARDABLE } from '../../wire/generated/release.ts';
-import { failedResponseOf, type ParsedRequestHeader } from '../../wire/header.ts';
+import { getResponseIfHasError, type ParsedRequestHeader } from '../../wire/header.ts';
 import { UnreportedError } from '../../wire/protocol-violation.ts';
 import { formatPartitionName } from '../../wire/topic-name.ts';
 import type { Clock } from '../../world/clock.ts';
@@ -110,7 +110,7 @@ export class RaceDetector {
     if (offsetsHit !== undefined) this.#recordOffsetsRace(request, offsetsHit);
 
     const onResponse = (response: ResponseChunks): ResponseChunks => {
-      const errorResponse = response && failedResponseOf(response);
+      const errorResponse = response && getResponseIfHasError(response);
       if (errorResponse === undefined) this.#recordWrites(resources, arrivedAtMs);
       this.#detectRaces(request, hitsOnArrival, errorResponse, arrivedAtMs);
       return response;

@@ -351,7 +351,7 @@ export class SchemasTopic {
   #withTimeout<T>(response: Promise<T>): Promise<T> {
     return new Promise((resolve, reject) => {
       const timeoutError = new Refusal('unavailable', 'the broker does not respond', {
-        what: `topic ${this.#options.name}`,
+        subject: `topic ${this.#options.name}`,
         errorCode: ErrorCode.REQUEST_TIMED_OUT,
       });
       const timer = this.#options.kafka.clock.after(REQUEST_TIMEOUT_MS, () => reject(timeoutError));

@@ -24,7 +24,7 @@ const MAX_CACHED_MEMORY_BYTES = 8 * 1024 * 1024;
  */
 const MAX_GROWTH_BYTES = 256 * 1024 * 1024;
 /** Blocks are read and written in steps of eight bytes, which may go past their end. */
-export const SLACK_BYTES = 16;
+export const OVERRUN_PADDING_BYTES = 16;
 
 /**
  * `wasmBytes`: a WebAssembly module. The result is a view into its memory, and is copied unless it
@@ -68,7 +68,7 @@ function instantiateDecoder(wasmModule: object): WasmDecoder {
  */
 export function ensureDecoderMemory({ memory }: WasmDecoder, minBytes: number): Buffer {
   const { byteLength } = memory.buffer;
-  const missingBytes = minBytes + SLACK_BYTES - byteLength;
+  const missingBytes = minBytes + OVERRUN_PADDING_BYTES - byteLength;
   const growthBytes =
     byteLength < MAX_CACHED_MEMORY_BYTES
       ? missingBytes

@@ -17,7 +17,7 @@ import {
   type WasmDecoder,
   ensureDecoderMemory,
   createWasmDecoderRunner,
-  SLACK_BYTES,
+  OVERRUN_PADDING_BYTES,
 } from './block-reader.ts';
 import { compressBlockHc, HC_BLOCK_BYTES } from './lz4-hc.ts';
 import { createNativeModuleLoader } from './native-module.ts';
@@ -154,7 +154,7 @@ function decompressBlocks(
   maxBytes: number,
 ): Buffer {
   const { maxBlockBytes, hasBlockChecksums, hasContentChecksum } = frame;
-  const outputStart = Math.min(maxBlockBytes, data.length) + SLACK_BYTES;
+  const outputStart = Math.min(maxBlockBytes, data.length) + OVERRUN_PADDING_BYTES;
   let memory = ensureDecoderMemory(decoder, outputStart);
   let outputPosition = outputStart;
   let position = frame.firstBlockPosition;

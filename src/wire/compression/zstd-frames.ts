@@ -15,7 +15,7 @@ import {
   type WasmDecoder,
   ensureDecoderMemory,
   createWasmDecoderRunner,
-  SLACK_BYTES,
+  OVERRUN_PADDING_BYTES,
 } from './block-reader.ts';
 
 export const FRAME_MAGIC = 0xfd2fb528;
@@ -59,7 +59,7 @@ export const decompressZstd = (
 /** The memory of the instance contains the compressed data, then the output. */
 function decompressFrames(decoder: ZstdDecoder, data: Buffer, maxBytes: number): Buffer {
   const inputStart = decoder.input.value;
-  const outputStart = inputStart + data.length + SLACK_BYTES;
+  const outputStart = inputStart + data.length + OVERRUN_PADDING_BYTES;
   data.copy(ensureDecoderMemory(decoder, outputStart), inputStart);
 
   let outputPosition = outputStart;

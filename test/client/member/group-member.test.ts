@@ -121,7 +121,7 @@ for (const protocol of ['classic', 'consumer'] as const) {
       kafka.sendToCoordinator = (groupId, api, draft, o) => {
         if (api !== 'offsetCommit' || sendLate !== undefined) return send(groupId, api, draft, o);
         sendLate = () => send(groupId, api, draft);
-        return Promise.reject(new Refusal('unavailable', 'no response', { what: '', errorCode: ErrorCode.REQUEST_TIMED_OUT }));
+        return Promise.reject(new Refusal('unavailable', 'no response', { subject: '', errorCode: ErrorCode.REQUEST_TIMED_OUT }));
       };
       await until(() => sendLate !== undefined);
       await produce(['a', 'b', 'c', 'd']);

@@ -43,7 +43,7 @@ export class ScriptedPartition {
   }
 }
 
-const UNREACHABLE = new Refusal('unavailable', 'no answer', { what: 'broker 2', errorCode: ErrorCode.NETWORK_EXCEPTION });
+const UNREACHABLE = new Refusal('unavailable', 'no answer', { subject: 'broker 2', errorCode: ErrorCode.NETWORK_EXCEPTION });
 
 /** Has the brokers 1 and 2, and one topic, `t`. */
 export class ScriptedCluster {

@@ -1,5 +1,9 @@
 import { expect } from 'chai';
-import { ensureDecoderMemory, createWasmDecoderRunner, SLACK_BYTES } from '../../../src/wire/compression/block-reader.ts';
+import {
+  ensureDecoderMemory,
+  createWasmDecoderRunner,
+  OVERRUN_PADDING_BYTES,
+} from '../../../src/wire/compression/block-reader.ts';
 import { LZ4_BLOCK } from '../../../src/wire/generated/lz4-block.ts';
 
 const MIB = 1024 * 1024;
@@ -11,7 +15,8 @@ describe('the memory of a decompressor', () => {
     const sizes: number[] = [];
     for (const requestsMib of calls)
       withReader((reader) => {
-        for (const sizeMib of requestsMib) sizes.push(ensureDecoderMemory(reader, sizeMib * MIB - SLACK_BYTES).length / MIB);
+        for (const sizeMib of requestsMib)
+          sizes.push(ensureDecoderMemory(reader, sizeMib * MIB - OVERRUN_PADDING_BYTES).length / MIB);
         return Buffer.alloc(0);
       }, true);
     return sizes;
