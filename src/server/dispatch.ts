@@ -179,7 +179,11 @@ function throttleAndEncodeReply(
   }
 
   const { throttleTimeMs: handlerThrottleMs = 0 } = reply as { readonly throttleTimeMs?: number };
-  const throttleTimeMs = Math.max(handlerThrottleMs, produceThrottleMs, quotaCharge.chargeTime());
+  const throttleTimeMs = Math.max(
+    handlerThrottleMs,
+    produceThrottleMs,
+    quotaCharge.chargeRequestTime(),
+  );
   connection.mute(throttleTimeMs);
 
   const responseChunks = encodeReply(header, { ...reply, throttleTimeMs });

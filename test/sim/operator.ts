@@ -1,5 +1,5 @@
 /** Runs a workload through faults, and then does what an operator would do: starts all nodes, and elects missing leaders. */
-import { hasOnlineDirectory, isLostReplica } from '../../src/machine/metadata/lost-replicas.ts';
+import { hasOnlineDirectory, isOutOfSyncAfterDirectoryLoss } from '../../src/machine/metadata/lost-replicas.ts';
 import { Client } from './client.ts';
 import { injectFaults } from './faults.ts';
 import { watchProgress } from './progress.ts';
@@ -82,7 +82,9 @@ async function electMissingLeader(world: SimulatedWorld): Promise<void> {
   if (image === undefined || world.brokers.some(({ id }) => image.brokers.get(id)?.fenced !== false)) return;
   const waiting = world.replicas().find(({ partition: { topicId, index } }) => {
     const found = image.topicsById.get(topicId)?.partitions.get(index);
-    return found !== undefined && found.leader < 0 && found.replicas.some((id) => isLostReplica(image, found, id));
+    return (
+      found !== undefined && found.leader < 0 && found.replicas.some((id) => isOutOfSyncAfterDirectoryLoss(image, found, id))
+    );
   });
   if (waiting === undefined) return;
   const { topic, topicId, index } = waiting.partition;

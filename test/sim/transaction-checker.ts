@@ -2,7 +2,7 @@
  * Checks transactions. Reads the committed batches of all partitions, and compares the outcome of each transaction
  * between its partitions, with the log of its coordinator, and with the responses to clients.
  */
-import { isPrepared, type Transaction } from '../../src/machine/transaction/transaction.ts';
+import { isPreparingCommitOrAbort, type Transaction } from '../../src/machine/transaction/transaction.ts';
 import type { Partition } from '../../src/partition/partition.ts';
 import type { RecordBatch } from '../../src/wire/record-batch.ts';
 import { TRANSACTION_TOPIC } from '../../src/wire/topic-name.ts';
@@ -108,14 +108,14 @@ export class TransactionChecker implements Checker {
       const before = this.newest.get(id);
       if (transaction === null) return [];
       this.newest.set(id, transaction);
-      if (isPrepared(transaction)) {
+      if (isPreparingCommitOrAbort(transaction)) {
         const { producerId, producerEpoch, state } = transaction;
         this.decided.add(`${producerId} ${producerEpoch} ${state === 'PrepareCommit' ? 'Commit' : 'Abort'}`);
         for (const mark of marksOf(transaction)) add(this.wanted, mark);
         if (new Set(namesIn(transaction).map((name) => this.partitions.get(name)?.leader)).size > 1)
           this.world.count('transaction with several leaders');
       }
-      if (before === undefined || !isPrepared(before)) return [];
+      if (before === undefined || !isPreparingCommitOrAbort(before)) return [];
       return [{ id, wanted: marksOf(before).map((mark) => [mark, this.wanted.get(mark) ?? 0] as const) }];
     });
   }

@@ -9,8 +9,8 @@ import type { MetadataImage } from '../../machine/metadata/image.ts';
 import {
   hasOnlineDirectory,
   hasLostAllDirectories,
-  isLostReplica,
-  isReportedLost,
+  isOutOfSyncAfterDirectoryLoss,
+  isDirectoryReportedLost,
 } from '../../machine/metadata/lost-replicas.ts';
 import type { MetadataChange } from '../../machine/metadata/metadata-change.ts';
 import type { PartitionImage } from '../../machine/metadata/topic-image.ts';
@@ -61,7 +61,7 @@ function describeEmptyRestarts(
 
     const { topic, partition } = change;
     const [brokerId, ...otherReplicaIds] = partition.replicas.filter(
-      (id) => !isReportedLost(partition, id),
+      (id) => !isDirectoryReportedLost(partition, id),
     );
     if (brokerId === undefined || otherReplicaIds.length > 0 || !shouldReport(brokerId)) return [];
 
@@ -137,7 +137,7 @@ function describeLeaderlessPartitions(
     if (leader !== NO_LEADER) return false;
 
     const hasLostReplica = replicas.some(
-      (id) => shouldReport(id) && isLostReplica(image, partition, id),
+      (id) => shouldReport(id) && isOutOfSyncAfterDirectoryLoss(image, partition, id),
     );
     if (!hasLostReplica || hasLostAllDirectories(image, partition)) return false;
 

@@ -70,7 +70,7 @@ export function createBrokerLifecycle(
         .map(({ directoryId }) => directoryId),
     getCordonedLogDirIds: () =>
       supportsCordonedLogDirs(metadata.image) ? listCordonedDirectoryIds(directories) : null,
-    isStalled: () => metadata.quorum.state.isStalled,
+    isStalled: () => metadata.quorum.state.isDiskStalled,
     getRestoreHint: () => formatClusterIdMismatchHint(metadata.quorum, directories.clusterId),
     previousBrokerEpoch: directories.previousBrokerEpoch,
     metadataOffset: () => metadata.appliedOffset - 1,

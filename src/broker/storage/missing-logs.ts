@@ -7,7 +7,10 @@ import { formatDirectoryName, listPartitionFolders } from '../../log/partition-d
 import { readPartitionMetadata } from '../../log/partition-metadata.ts';
 import { LOG_SUFFIX } from '../../log/segment-names.ts';
 import type { MetadataImage } from '../../machine/metadata/image.ts';
-import { isReportedLost, findLastKnownLeader } from '../../machine/metadata/lost-replicas.ts';
+import {
+  isDirectoryReportedLost,
+  findLastKnownLeader,
+} from '../../machine/metadata/lost-replicas.ts';
 import type { Partitions } from '../../partition/partitions.ts';
 import type { ReplicaAssignment } from '../../partition/replica-moves.ts';
 import {
@@ -167,7 +170,7 @@ export function findRestoredLogs(
   const assignments: ReplicaAssignment[] = [];
   for (const replica of partitions.listAll()) {
     const partition = image.partition(replica.topic, replica.index);
-    if (partition === undefined || !isReportedLost(partition, nodeId)) continue;
+    if (partition === undefined || !isDirectoryReportedLost(partition, nodeId)) continue;
     if (findLastKnownLeader(partition) !== nodeId) continue;
     if (replica.failure !== ErrorCode.NONE || replica.log.logEndOffset === 0) continue;
 

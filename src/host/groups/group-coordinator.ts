@@ -174,7 +174,7 @@ export class GroupCoordinator {
         );
         return machine;
       },
-      beforeLoaded: () => this.#lazyProtocols.load(machine.missingProtocols),
+      beforeLoaded: () => this.#lazyProtocols.load(machine.protocolsToLoad),
       readRecord,
       writeRecord,
       codec: this.#settings.offsetsTopicCodec,

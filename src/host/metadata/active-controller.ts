@@ -196,7 +196,7 @@ export class ActiveController {
 
     return {
       image: state.latestImage,
-      diskNames: fileSystemNameRules,
+      fileSystemNameRules,
       brokerConfigs,
       nodeId,
       otherVoterIds: votersOf(quorum.state).flatMap(({ id }) => (id === nodeId ? [] : [id])),
@@ -210,7 +210,7 @@ export class ActiveController {
       generateUuid: () => randomUuid(random),
       randomIntBelow: (bound) => random.below(bound),
       // By default, no controller mutation quota applies (KIP-599).
-      mayChangePartitions: () => true,
+      tryConsumeMutationQuota: () => true,
     };
   }
 }

@@ -250,7 +250,7 @@ export class MetadataLog implements Controller, Metadata {
       startControllerOperation(operation, request, {
         ...context,
         isControllerListener,
-        mayChangePartitions,
+        tryConsumeMutationQuota: mayChangePartitions,
       }),
     );
   }
@@ -392,7 +392,7 @@ export class MetadataLog implements Controller, Metadata {
       // An empty decision resolves once the first records of the epoch are committed.
       await this.decide(() => ({ records: [], reply: null }));
       await quorum.conditions.waitUntil(
-        () => quorum.isStopped || quorum.state.activeStateWrite === 'nothing',
+        () => quorum.isStopped || quorum.state.quorumStateWriteInFlight === 'nothing',
       );
       if (this.failure !== undefined) throw this.failure;
     } catch (error) {

@@ -4,7 +4,7 @@
  */
 import { getOrAdd } from '../../basics/map-entries.ts';
 import { formatCountWithNoun } from '../../basics/plural.ts';
-import { mustCatchUpFirst } from '../../machine/metadata/lost-replicas.ts';
+import { mustCatchUpBeforeDirAssignment } from '../../machine/metadata/lost-replicas.ts';
 import type { ReplicaAssignment } from '../../partition/replica-moves.ts';
 import { ErrorCode } from '../../wire/generated/errors.ts';
 import type { Clock } from '../../world/clock.ts';
@@ -65,7 +65,10 @@ export class ReplicaAssignments {
     const partition = image.topicsById.get(topicId)?.partitions.get(partitionIndex);
 
     this.#deferredByPartition.delete(key);
-    if (partition !== undefined && mustCatchUpFirst(image, partition, nodeId, directoryId)) {
+    if (
+      partition !== undefined &&
+      mustCatchUpBeforeDirAssignment(image, partition, nodeId, directoryId)
+    ) {
       this.#deferredByPartition.set(key, assignment);
       return Promise.resolve(ErrorCode.REPLICA_NOT_AVAILABLE);
     }

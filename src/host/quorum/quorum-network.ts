@@ -127,7 +127,7 @@ export class QuorumNetwork implements QuorumRemote {
     }
 
     if (driver.isNew) await driver.conditions.waitUntil(() => !driver.isNew || this.#isLeaving);
-    const isOverloaded = driver.state.heldMessages.length >= MAX_DEFERRED_REPLIES;
+    const isOverloaded = driver.state.messagesAwaitingStateSync.length >= MAX_DEFERRED_REPLIES;
     if (driver.isStopped || this.#isLeaving || isOverloaded) {
       return this.#buildUnavailableResponse();
     }
@@ -244,7 +244,11 @@ export class QuorumNetwork implements QuorumRemote {
     }
 
     if (result.errorCode !== undefined) this.#reportRefusal(destination, result.errorCode);
-    this.handleInput({ kind: 'failure', requestId, lacksPreVote: result.lacksPreVote === true });
+    this.handleInput({
+      kind: 'failure',
+      requestId,
+      isPreVoteUnsupported: result.lacksPreVote === true,
+    });
   }
 
   async #request(destination: Address, request: QuorumRequest): Promise<QuorumRequestResult> {
@@ -285,10 +289,10 @@ export class QuorumNetwork implements QuorumRemote {
 
   #reportStall(): void {
     const { state, options, log } = this.#driver;
-    if (state.isStalled === this.#wasStalled) return;
-    this.#wasStalled = state.isStalled;
+    if (state.isDiskStalled === this.#wasStalled) return;
+    this.#wasStalled = state.isDiskStalled;
 
-    const statusText = state.isStalled
+    const statusText = state.isDiskStalled
       ? `has not returned for ${getCheckQuorumTimeoutMs(state)} ms: this node neither leads the quorum nor gets new metadata until it does; check the disk`
       : 'has returned: this node takes part in the quorum again';
     options.report?.('warn', `a sync in ${log.log.directory} ${statusText}`);

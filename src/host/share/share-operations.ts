@@ -3,7 +3,10 @@
  * of them.
  */
 import type { ShareInput, ShareReply } from '../../machine/share/input.ts';
-import { toSafeOffset, type SharePartitionKey } from '../../machine/share/share-state.ts';
+import {
+  clampOffsetToSafeInteger,
+  type SharePartitionKey,
+} from '../../machine/share/share-state.ts';
 import type { ApiTypes } from '../../wire/generated/apis.ts';
 import type { SharePersister } from './share-persister.ts';
 import { toStateBatches } from './share-records.ts';
@@ -74,7 +77,7 @@ const INITIALIZE: OperationOf<'initializeShareGroupState'> = {
     kind: 'initialize',
     key,
     stateEpoch,
-    startOffset: toSafeOffset(startOffset),
+    startOffset: clampOffsetToSafeInteger(startOffset),
   }),
   toPartitionResponse: (commonFields) => commonFields,
   send: (peer, request) => peer.request('initializeShareGroupState', request),
@@ -114,7 +117,7 @@ const WRITE: OperationOf<'writeShareGroupState'> = {
     key,
     stateEpoch,
     leaderEpoch,
-    startOffset: toSafeOffset(startOffset),
+    startOffset: clampOffsetToSafeInteger(startOffset),
     deliveryCompleteCount,
     stateBatches: toStateBatches(stateBatches),
   }),

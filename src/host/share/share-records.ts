@@ -3,7 +3,7 @@
  * Kafka.
  */
 import {
-  toSafeOffset,
+  clampOffsetToSafeInteger,
   type ShareRecord,
   type ShareState,
   type ShareUpdate,
@@ -53,7 +53,7 @@ const toShareUpdate = ({
 }: ShareUpdateValue): ShareUpdate => ({
   snapshotEpoch,
   leaderEpoch,
-  startOffset: toSafeOffset(startOffset),
+  startOffset: clampOffsetToSafeInteger(startOffset),
   deliveryCompleteCount,
   stateBatches: toStateBatches(stateBatches),
 });
@@ -63,8 +63,8 @@ export const toStateBatches = (
   wireBatches: readonly ShareUpdateValueStateBatchDraft[],
 ): readonly StateBatch[] =>
   wireBatches.map(({ firstOffset, lastOffset, deliveryState, deliveryCount }) => ({
-    firstOffset: toSafeOffset(firstOffset),
-    lastOffset: toSafeOffset(lastOffset),
+    firstOffset: clampOffsetToSafeInteger(firstOffset),
+    lastOffset: clampOffsetToSafeInteger(lastOffset),
     deliveryState,
     deliveryCount,
   }));

@@ -285,7 +285,7 @@ export class TransactionCoordinator {
       producerId,
       producerEpoch,
       partitions,
-      clientVersion,
+      clientTransactionVersion: clientVersion,
     } as const;
     const result = await this.#submit('add', transactionalId, input);
     return result.error;
@@ -335,7 +335,7 @@ export class TransactionCoordinator {
         producerId,
         producerEpoch,
         committed: shouldCommit,
-        clientVersion,
+        clientTransactionVersion: clientVersion,
         freshProducerId,
       };
     });

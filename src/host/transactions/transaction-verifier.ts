@@ -9,7 +9,10 @@
  * AddPartitionsToTxnManager, ReplicaManager.handleProduceAppend.
  */
 import type { TransactionFirstBatch, VerificationGuard } from '../../log/verification.ts';
-import { EPOCH_BUMP_VERSION, toTopicPartitions } from '../../machine/transaction/transaction.ts';
+import {
+  EPOCH_BUMP_TRANSACTION_VERSION,
+  toTopicPartitions,
+} from '../../machine/transaction/transaction.ts';
 import type { Partition } from '../../partition/partition.ts';
 import { ErrorCode } from '../../wire/generated/errors.ts';
 import type { Clock } from '../../world/clock.ts';
@@ -174,7 +177,7 @@ export class TransactionVerifier {
     const topicPartitions = toTopicPartitions(partitions);
     if (clientSupport === 'adds') {
       const error = asPartitionError(
-        await coordinator.addPartitions(producer, topicPartitions, EPOCH_BUMP_VERSION),
+        await coordinator.addPartitions(producer, topicPartitions, EPOCH_BUMP_TRANSACTION_VERSION),
       );
       return () => error;
     }

@@ -5,7 +5,7 @@
  */
 import type { BrokerServices } from '../../api/context.ts';
 import {
-  EPOCH_BUMP_VERSION,
+  EPOCH_BUMP_TRANSACTION_VERSION,
   NO_PARTITIONS,
   type Transaction,
 } from '../../machine/transaction/transaction.ts';
@@ -133,7 +133,8 @@ export async function resumeProducers(
 
   // With transaction version 2, sequence numbers start at 0 in each transaction.
   const continuingProducers = formerProducers.filter(
-    ({ state, clientVersion }) => state === 'Ongoing' || clientVersion < EPOCH_BUMP_VERSION,
+    ({ state, clientVersion }) =>
+      state === 'Ongoing' || clientVersion < EPOCH_BUMP_TRANSACTION_VERSION,
   );
   const epochByProducerId = new Map(
     continuingProducers.map(({ producerId, producerEpoch }) => [producerId, producerEpoch]),

@@ -191,7 +191,7 @@ function invalidateTopicMetadata(
   { deletedTopics, createdOrExpandedTopics, reassignedTopics = [] }: TopicsChange,
 ): void {
   const { volatile, topics } = context;
-  const { refreshEpochByGroupId, hashByTopicName } = volatile.topics;
+  const { metadataRefreshEpochByGroupId, hashByTopicName } = volatile.topics;
   if (createdOrExpandedTopics.length > 0) volatile.topics.lastTopicCreationVersion = topics.version;
 
   const changedTopicNames = [...deletedTopics, ...createdOrExpandedTopics, ...reassignedTopics].map(
@@ -199,10 +199,10 @@ function invalidateTopicMetadata(
   );
   for (const name of changedTopicNames) hashByTopicName.delete(name);
 
-  for (const groupId of refreshEpochByGroupId.keys()) {
+  for (const groupId of metadataRefreshEpochByGroupId.keys()) {
     const group = context.findGroup(groupId);
     if (group === undefined || changedTopicNames.some((name) => group.isSubscribedTo(name))) {
-      refreshEpochByGroupId.delete(groupId);
+      metadataRefreshEpochByGroupId.delete(groupId);
     }
   }
 }
@@ -234,7 +234,7 @@ function expireOffsets(context: GroupStepContext, groupId: string, group: Group)
   const offsets = context.durable.offsets.getGroupOffsets(groupId);
   if (offsets === undefined) return pendingTransactionalPartitions.size === 0;
 
-  const getRetentionStartMs = group.getRetentionStartResolver();
+  const getRetentionStartMs = group.getOffsetRetentionStartResolver();
   if (getRetentionStartMs === null) return false;
 
   let areAllExpired = true;

@@ -114,7 +114,7 @@ export class ClassicGroupAdapter implements Group {
       : ErrorCode.NON_EMPTY_GROUP;
   }
 
-  getRetentionStartResolver(): RetentionStartResolver | null {
+  getOffsetRetentionStartResolver(): RetentionStartResolver | null {
     const group = this.classicGroup;
     if (group.protocolType === null) return getCommitTimestampMs;
     if (this.isEmpty) return (offset) => group.stateChangeTimeMs ?? offset.commitTimestampMs;

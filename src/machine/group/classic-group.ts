@@ -68,7 +68,7 @@ export interface ClassicMember {
    * The member has not completed its first rebalance. It does not know its id yet, so it cannot
    * send heartbeats.
    */
-  isNew: boolean;
+  isAwaitingFirstRebalance: boolean;
 }
 
 export interface ClassicGroup {
@@ -157,7 +157,7 @@ function restoreMember(
     assignment: member.assignment,
     pendingJoinRequestId: null,
     pendingSyncRequestId: null,
-    isNew: false,
+    isAwaitingFirstRebalance: false,
   };
 }
 
@@ -243,7 +243,7 @@ export function renameStaticMember(
     memberId,
     pendingJoinRequestId: null,
     pendingSyncRequestId: null,
-    isNew: false,
+    isAwaitingFirstRebalance: false,
   };
 
   group.members.delete(member.memberId);
@@ -403,6 +403,7 @@ export function areProtocolsEqual(a: readonly JoinProtocol[], b: readonly JoinPr
  */
 export function hasSatisfiedHeartbeat(member: ClassicMember): boolean {
   return (
-    !member.isNew && (member.pendingJoinRequestId !== null || member.pendingSyncRequestId !== null)
+    !member.isAwaitingFirstRebalance &&
+    (member.pendingJoinRequestId !== null || member.pendingSyncRequestId !== null)
   );
 }

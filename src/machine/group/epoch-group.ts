@@ -36,7 +36,7 @@ export interface EpochMember {
   readonly clientHost: string;
   readonly rebalanceTimeoutMs: number;
   /** Set for a member that uses the classic protocol. */
-  readonly classic?: object | null;
+  readonly classicProtocolMetadata?: object | null;
 }
 
 export interface EpochGroup<Member extends EpochMember = EpochMember, Target = unknown> {

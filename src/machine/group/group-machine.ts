@@ -57,7 +57,7 @@ import {
   handleSyncGroup,
 } from './membership.ts';
 import {
-  advanceOffsets,
+  commitOffsetsIfHigher,
   handleOffsetCommit,
   handleOffsetDelete,
   handleOffsetFetch,
@@ -96,7 +96,7 @@ export class GroupMachine
     groups: new Map(),
     alarms: new Alarms<GroupAlarm>(),
     topics: {
-      refreshEpochByGroupId: new Map(),
+      metadataRefreshEpochByGroupId: new Map(),
       hashByTopicName: new Map(),
       precomputedHash: undefined,
       groupsResolvingRegexes: new Set(),
@@ -144,11 +144,11 @@ export class GroupMachine
 
     const { groupId } = record.key;
     this.#findLoadedProtocol(getRecordGroupType(record))?.onGroupRemoved(this.volatile, groupId);
-    this.volatile.topics.refreshEpochByGroupId.delete(groupId);
+    this.volatile.topics.metadataRefreshEpochByGroupId.delete(groupId);
   }
 
   /** Types of groups in the log whose code has to be loaded before `onLoaded` is called. */
-  get missingProtocols(): ReadonlySet<LazyLoadedGroupType> {
+  get protocolsToLoad(): ReadonlySet<LazyLoadedGroupType> {
     return listDeferredGroupTypes(this.durable);
   }
 
@@ -258,7 +258,7 @@ export class GroupMachine
       for (const type of ['consumer', 'share', 'streams'] as const) {
         const dueGroups = type === 'streams' ? firstAssignmentGroupIds : [];
         if (expiredAlarmsByType[type].length + dueGroups.length > 0) {
-          this.#getProtocol(type).onAlarms(context, expiredAlarmsByType[type], dueGroups);
+          this.#getProtocol(type).onDeadlinesPassed(context, expiredAlarmsByType[type], dueGroups);
         }
       }
     });
@@ -372,7 +372,7 @@ function dispatchInput(
     case 'commit':
       return handleOffsetCommit(context, requestId, input);
     case 'advanceOffsets':
-      return advanceOffsets(context, requestId, input);
+      return commitOffsetsIfHigher(context, requestId, input);
     case 'commitInTransaction':
       return handleTxnOffsetCommit(context, requestId, input.request, input.apiVersion);
     case 'fetch':

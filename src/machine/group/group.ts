@@ -63,7 +63,7 @@ export interface Group {
    */
   readonly canExpire: boolean;
   /** Null while none of the group's offsets can expire. */
-  getRetentionStartResolver(): RetentionStartResolver | null;
+  getOffsetRetentionStartResolver(): RetentionStartResolver | null;
 
   /** Whether a classic member may join and convert the group to a classic group. */
   readonly admitsClassicMembers: boolean;

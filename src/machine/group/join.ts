@@ -278,7 +278,7 @@ function addAndRebalance(
     assignment: EMPTY_ASSIGNMENT,
     pendingJoinRequestId: requestId,
     pendingSyncRequestId: null,
-    isNew: true,
+    isAwaitingFirstRebalance: true,
   });
 
   renewSession(context, group.groupId, memberId, NEW_MEMBER_JOIN_TIMEOUT_MS);

@@ -115,7 +115,7 @@ export function commitTopicOffsets(
   }));
 }
 
-export function advanceOffsets(
+export function commitOffsetsIfHigher(
   context: GroupStepContext,
   requestId: number,
   { groupId, offsets }: AdvanceOffsetsInput,

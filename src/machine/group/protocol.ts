@@ -23,7 +23,7 @@ export interface EpochGroupProtocol<TGroup extends EpochGroup = EpochGroup>
    * Handles deadlines that have passed: `alarms` of members, and groups whose first assignment is
    * due.
    */
-  onAlarms(
+  onDeadlinesPassed(
     context: GroupStepContext,
     alarms: readonly MemberAlarm[],
     dueGroupIds: readonly string[],

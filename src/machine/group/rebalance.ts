@@ -155,7 +155,7 @@ function beginSync(context: GroupStepContext, group: ClassicGroup): void {
       members,
     });
     renewSession(context, group.groupId, member.memberId, member.sessionTimeoutMs);
-    member.isNew = false;
+    member.isAwaitingFirstRebalance = false;
   }
 
   const { groupId, generation } = group;

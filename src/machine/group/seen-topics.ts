@@ -22,7 +22,7 @@ export function isTopicMetadataFresh(
   context: GroupStepContext,
   group: Pick<EpochGroup, 'groupId' | 'epoch'>,
 ): boolean {
-  const refreshEpoch = context.volatile.topics.refreshEpochByGroupId.get(group.groupId);
+  const refreshEpoch = context.volatile.topics.metadataRefreshEpochByGroupId.get(group.groupId);
   return refreshEpoch !== undefined && group.epoch >= refreshEpoch;
 }
 

@@ -44,7 +44,7 @@ export interface TopicMetadataCache {
    * The group epoch when a group last checked its topics; missing if the topics may have changed
    * since then.
    */
-  readonly refreshEpochByGroupId: Map<string, number>;
+  readonly metadataRefreshEpochByGroupId: Map<string, number>;
   readonly hashByTopicName: Map<string, bigint>;
   /** The combined hash of many topics that a member is about to subscribe to. */
   precomputedHash:

@@ -12,7 +12,7 @@ export interface Subscriptions {
    * Number of members that name all topics of a large set. Counting each of a hundred thousand
    * names would take long.
    */
-  readonly memberCountByLargeSet: Map<TopicNames, number>;
+  readonly memberCountByLargeTopicSet: Map<TopicNames, number>;
   /** Number of expressions that match each topic. */
   readonly regexCountByTopic: Map<string, number>;
   /** Number of members that subscribe with each expression. */
@@ -29,7 +29,7 @@ export interface Subscriber {
 export function createEmptySubscriptions(): Subscriptions {
   return {
     memberCountByTopic: new Map(),
-    memberCountByLargeSet: new Map(),
+    memberCountByLargeTopicSet: new Map(),
     regexCountByTopic: new Map(),
     memberCountByRegex: new Map(),
   };
@@ -37,13 +37,13 @@ export function createEmptySubscriptions(): Subscriptions {
 
 export function cloneSubscriptions({
   memberCountByTopic,
-  memberCountByLargeSet,
+  memberCountByLargeTopicSet,
   regexCountByTopic,
   memberCountByRegex,
 }: Subscriptions): Subscriptions {
   return {
     memberCountByTopic: new Map(memberCountByTopic),
-    memberCountByLargeSet: new Map(memberCountByLargeSet),
+    memberCountByLargeTopicSet: new Map(memberCountByLargeTopicSet),
     regexCountByTopic: new Map(regexCountByTopic),
     memberCountByRegex: new Map(memberCountByRegex),
   };
@@ -57,12 +57,16 @@ export function adjustCount<K>(counts: Map<K, number>, key: K, delta: 1 | -1): v
 }
 
 export function adjustSubscriberCounts(
-  { memberCountByTopic, memberCountByLargeSet, memberCountByRegex }: Subscriptions,
+  { memberCountByTopic, memberCountByLargeTopicSet, memberCountByRegex }: Subscriptions,
   { topicNames, topicRegex }: Subscriber,
   delta: 1 | -1,
 ): void {
   if (isLargeSet(topicNames)) {
-    adjustCount(memberCountByLargeSet, internLargeSet(memberCountByLargeSet, topicNames), delta);
+    adjustCount(
+      memberCountByLargeTopicSet,
+      internLargeSet(memberCountByLargeTopicSet, topicNames),
+      delta,
+    );
   } else {
     for (const name of topicNames) adjustCount(memberCountByTopic, name, delta);
   }
@@ -75,14 +79,14 @@ export function adjustSubscriberCounts(
  * only once.
  */
 export function internTopicNames(
-  { memberCountByLargeSet }: Subscriptions,
+  { memberCountByLargeTopicSet }: Subscriptions,
   names: TopicNames,
 ): TopicNames {
-  return isLargeSet(names) ? internLargeSet(memberCountByLargeSet, names) : names;
+  return isLargeSet(names) ? internLargeSet(memberCountByLargeTopicSet, names) : names;
 }
 
 function internLargeSet(
-  memberCountByLargeSet: Subscriptions['memberCountByLargeSet'],
+  memberCountByLargeSet: Subscriptions['memberCountByLargeTopicSet'],
   names: TopicNames,
 ): TopicNames {
   if (memberCountByLargeSet.has(names)) return names;
@@ -102,10 +106,10 @@ export function adjustRegexMatchCounts(
 
 export function hasNoSubscribedTopics({
   memberCountByTopic,
-  memberCountByLargeSet,
+  memberCountByLargeTopicSet,
   regexCountByTopic,
 }: Subscriptions): boolean {
-  return memberCountByTopic.size + memberCountByLargeSet.size + regexCountByTopic.size === 0;
+  return memberCountByTopic.size + memberCountByLargeTopicSet.size + regexCountByTopic.size === 0;
 }
 
 export function isSubscribed(subscriptions: Subscriptions, topic: string): boolean {
@@ -115,12 +119,12 @@ export function isSubscribed(subscriptions: Subscriptions, topic: string): boole
 function isSubscribedByName(
   {
     memberCountByTopic,
-    memberCountByLargeSet,
-  }: Pick<Subscriptions, 'memberCountByTopic' | 'memberCountByLargeSet'>,
+    memberCountByLargeTopicSet,
+  }: Pick<Subscriptions, 'memberCountByTopic' | 'memberCountByLargeTopicSet'>,
   topic: string,
 ): boolean {
   if (memberCountByTopic.has(topic)) return true;
-  for (const names of memberCountByLargeSet.keys()) {
+  for (const names of memberCountByLargeTopicSet.keys()) {
     if (names.has(topic)) return true;
   }
   return false;
@@ -128,20 +132,20 @@ function isSubscribedByName(
 
 /** All subscribed topics, each of them once. */
 export function* iterateSubscribedTopics(subscriptions: Subscriptions): Iterable<string> {
-  const { memberCountByTopic, memberCountByLargeSet, regexCountByTopic } = subscriptions;
+  const { memberCountByTopic, memberCountByLargeTopicSet, regexCountByTopic } = subscriptions;
   yield* memberCountByTopic.keys();
 
   const yieldedSubscriptions = {
     memberCountByTopic,
-    memberCountByLargeSet: new Map<TopicNames, number>(),
+    memberCountByLargeTopicSet: new Map<TopicNames, number>(),
   };
-  for (const [names, memberCount] of memberCountByLargeSet) {
+  for (const [names, memberCount] of memberCountByLargeTopicSet) {
     const isFirst =
-      memberCountByTopic.size === 0 && yieldedSubscriptions.memberCountByLargeSet.size === 0;
+      memberCountByTopic.size === 0 && yieldedSubscriptions.memberCountByLargeTopicSet.size === 0;
     for (const name of names) {
       if (isFirst || !isSubscribedByName(yieldedSubscriptions, name)) yield name;
     }
-    yieldedSubscriptions.memberCountByLargeSet.set(names, memberCount);
+    yieldedSubscriptions.memberCountByLargeTopicSet.set(names, memberCount);
   }
 
   for (const topic of regexCountByTopic.keys()) {
@@ -152,11 +156,11 @@ export function* iterateSubscribedTopics(subscriptions: Subscriptions): Iterable
 /** Number of topics that each member names, summed over all members. */
 export function countSubscriptionsByName({
   memberCountByTopic,
-  memberCountByLargeSet,
+  memberCountByLargeTopicSet,
 }: Subscriptions): number {
   let sum = 0;
   for (const memberCount of memberCountByTopic.values()) sum += memberCount;
-  for (const [names, memberCount] of memberCountByLargeSet) sum += names.size * memberCount;
+  for (const [names, memberCount] of memberCountByLargeTopicSet) sum += names.size * memberCount;
   return sum;
 }
 
@@ -168,7 +172,7 @@ export function areSubscriptionsHomogeneous(
   subscriptions: Subscriptions,
   memberCount: number,
 ): boolean {
-  const { memberCountByTopic, memberCountByLargeSet, regexCountByTopic, memberCountByRegex } =
+  const { memberCountByTopic, memberCountByLargeTopicSet, regexCountByTopic, memberCountByRegex } =
     subscriptions;
   const [firstRegexMemberCount] = memberCountByRegex.values();
 
@@ -176,7 +180,7 @@ export function areSubscriptionsHomogeneous(
     for (const topic of regexCountByTopic.keys()) {
       if (!isSubscribedByName(subscriptions, topic)) return false;
     }
-    for (const counts of [memberCountByTopic, memberCountByLargeSet]) {
+    for (const counts of [memberCountByTopic, memberCountByLargeTopicSet]) {
       for (const subscriberCount of counts.values()) {
         if (subscriberCount !== memberCount) return false;
       }
@@ -184,7 +188,7 @@ export function areSubscriptionsHomogeneous(
     return true;
   }
 
-  const hasSubscriptionsByName = memberCountByTopic.size > 0 || memberCountByLargeSet.size > 0;
+  const hasSubscriptionsByName = memberCountByTopic.size > 0 || memberCountByLargeTopicSet.size > 0;
   if (firstRegexMemberCount !== memberCount || hasSubscriptionsByName) return false;
 
   for (const regexCount of regexCountByTopic.values()) {

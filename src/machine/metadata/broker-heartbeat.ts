@@ -35,7 +35,8 @@ export function handleBrokerHeartbeat(
   // A broker stays fenced until it has read its own registration. Before that, it would act on the
   // metadata of its previous process.
   const offset = Number(request.currentMetadataOffset);
-  const isCaughtUp = offset >= Math.max(broker.epoch, sessions.getRegisteredOffset(brokerId));
+  const isCaughtUp =
+    offset >= Math.max(broker.epoch, sessions.getRegistrationRecordOffset(brokerId));
   const currentState = getCurrentState(broker, sessions);
   const nextState = computeNextState(currentState, request, isCaughtUp, context);
   const records =

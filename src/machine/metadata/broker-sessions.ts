@@ -82,7 +82,7 @@ export class BrokerSessions {
     }
   }
 
-  getRegisteredOffset(brokerId: number): number {
+  getRegistrationRecordOffset(brokerId: number): number {
     return this.#sessions.get(brokerId)?.registeredOffset ?? -1;
   }
 

@@ -26,7 +26,7 @@ import {
 import type { ControllerResult, ControllerContext } from './decision.ts';
 import { validateGroupConfigs } from '../../config/group-configs.ts';
 import { validateLoggerLevelChanges } from '../../config/logger-levels.ts';
-import { fitsInResponse } from './operation-errors.ts';
+import { fitsInProtocolString } from './operation-errors.ts';
 import { validateReconfiguration } from '../../config/reconfiguration.ts';
 import { isElrEnabled } from './record-versions.ts';
 import { TOPIC_CONFIGS_BY_NAME, validateTopicConfigs } from '../../config/topic-configs.ts';
@@ -148,7 +148,7 @@ function toStoredConfigs(
 function failAllIfMessageTooLong<R extends { readonly errorMessage: string | null }>(
   reply: R[],
 ): R[] {
-  if (reply.every(({ errorMessage }) => fitsInResponse(errorMessage))) return reply;
+  if (reply.every(({ errorMessage }) => fitsInProtocolString(errorMessage))) return reply;
   return reply.map((result) => ({
     ...result,
     errorCode: ErrorCode.UNKNOWN_SERVER_ERROR,

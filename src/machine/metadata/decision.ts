@@ -35,7 +35,7 @@ export interface ControllerContext {
    * Whether the client's controller mutation quota allows creating or deleting this many partitions
    * now (KIP-599). Called once per topic, after all other checks.
    */
-  readonly mayChangePartitions: PartitionChangeQuota;
+  readonly tryConsumeMutationQuota: PartitionChangeQuota;
   /**
    * True if the request came through a controller listener. It may then change the configs of any
    * broker, and these configs are not validated again.

@@ -5,7 +5,10 @@
 import { ErrorCode } from '../../wire/generated/errors.ts';
 import type { MetadataRecordDraft } from '../../wire/metadata-record.ts';
 import type { ControllerResult, ControllerContext } from './decision.ts';
-import { mustCatchUpFirst, mustWaitForOtherReplicas } from './lost-replicas.ts';
+import {
+  mustCatchUpBeforeDirAssignment,
+  mustWaitUntilOthersReportedLost,
+} from './lost-replicas.ts';
 import {
   NO_BROKER_EVENT,
   buildPartitionChangeRecord,
@@ -56,12 +59,13 @@ export function assignReplicasToDirs(
 
     const { directoryId: directory } = assignment;
     const isOnline = isDirectoryOnline(directory, broker.logDirs);
-    if (isOnline && mustCatchUpFirst(context.image, partition, brokerId, directory)) {
+    if (isOnline && mustCatchUpBeforeDirAssignment(context.image, partition, brokerId, directory)) {
       // With its new directory on record, the replica could be elected while it lacks records.
       return ErrorCode.REPLICA_NOT_AVAILABLE;
     }
 
-    const mustWait = isOnline && mustWaitForOtherReplicas(context.image, partition, brokerId);
+    const mustWait =
+      isOnline && mustWaitUntilOthersReportedLost(context.image, partition, brokerId);
     const record = buildPartitionChangeRecord(context, topic, partition, {
       directory: { brokerId, id: mustWait ? DIRECTORY_LOST : directory },
     });

@@ -29,7 +29,7 @@ export function hasOnlineDirectory(
  * Whether the replica has lost its directory, and has not caught up since. The only replica has
  * nothing to catch up with.
  */
-export function isLostReplica(
+export function isOutOfSyncAfterDirectoryLoss(
   image: MetadataImage,
   partition: PartitionImage,
   brokerId: number,
@@ -56,7 +56,7 @@ export function hasLostAllDirectories(image: MetadataImage, partition: Partition
  * Whether the broker has reported that the log is gone, which it does not do for a directory that
  * is offline.
  */
-export const isReportedLost = (partition: PartitionImage, brokerId: number): boolean =>
+export const isDirectoryReportedLost = (partition: PartitionImage, brokerId: number): boolean =>
   directoryOf(partition, brokerId) === DIRECTORY_LOST;
 
 /**
@@ -80,20 +80,20 @@ const isLostLogRestored = (
   directoryId: string,
 ): boolean =>
   directoryId === DIRECTORY_UNASSIGNED &&
-  isReportedLost(partition, brokerId) &&
+  isDirectoryReportedLost(partition, brokerId) &&
   findLastKnownLeader(partition) === brokerId;
 
 /**
  * Whether the replica could replace an intact one as the leader if this directory were recorded
  * now.
  */
-export function mustCatchUpFirst(
+export function mustCatchUpBeforeDirAssignment(
   image: MetadataImage,
   partition: PartitionImage,
   brokerId: number,
   directoryId: string,
 ): boolean {
-  if (!isLostReplica(image, partition, brokerId)) return false;
+  if (!isOutOfSyncAfterDirectoryLoss(image, partition, brokerId)) return false;
   if (isLostLogRestored(partition, brokerId, directoryId)) return false;
   return !hasLostAllDirectories(image, partition);
 }
@@ -102,19 +102,22 @@ export function mustCatchUpFirst(
  * If no replica has kept its directory, the last leader starts the partition again, once all others
  * are reported lost. It has the best log if the directories have only changed their ids.
  */
-export function mustWaitForOtherReplicas(
+export function mustWaitUntilOthersReportedLost(
   image: MetadataImage,
   partition: PartitionImage,
   brokerId: number,
 ): boolean {
-  if (!isLostReplica(image, partition, brokerId) || !hasLostAllDirectories(image, partition)) {
+  if (
+    !isOutOfSyncAfterDirectoryLoss(image, partition, brokerId) ||
+    !hasLostAllDirectories(image, partition)
+  ) {
     return false;
   }
   // This replica had caught up, but its directory was not recorded yet.
   if (partition.elr.includes(brokerId)) return false;
 
   const areOthersLost = partition.replicas.every(
-    (id) => id === brokerId || isReportedLost(partition, id),
+    (id) => id === brokerId || isDirectoryReportedLost(partition, id),
   );
   if (!areOthersLost) return true;
 

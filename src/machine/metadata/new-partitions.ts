@@ -212,7 +212,7 @@ export function* createAdditionalPartitions(
       'assignment(s) were specified.';
     return createApiError(ErrorCode.INVALID_REPLICA_ASSIGNMENT, message);
   }
-  if (!context.mayChangePartitions(additionalCount)) return MUTATION_QUOTA_EXCEEDED_ERROR;
+  if (!context.tryConsumeMutationQuota(additionalCount)) return MUTATION_QUOTA_EXCEEDED_ERROR;
 
   const replicationFactor = existingTopic.partitions.get(0)?.replicas.length ?? 1;
   if (topic.assignments !== null) {

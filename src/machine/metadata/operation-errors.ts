@@ -33,5 +33,5 @@ export const MUTATION_QUOTA_EXCEEDED_ERROR: ApiError = {
 const MAX_TEXT_BYTES = 32_767;
 
 /** Whether a message fits into a string field of a response. */
-export const fitsInResponse = (text: string | null): boolean =>
+export const fitsInProtocolString = (text: string | null): boolean =>
   text === null || Buffer.byteLength(text) <= MAX_TEXT_BYTES;

@@ -9,7 +9,11 @@ import type { MetadataRecordDraft } from '../../wire/metadata-record.ts';
 import { isBrokerActive } from './broker-image.ts';
 import { type ConfigLayers, buildConfigLayers } from '../../config/sources.ts';
 import type { ControllerContext } from './decision.ts';
-import { hasOnlineDirectory, hasLostAllDirectories, isReportedLost } from './lost-replicas.ts';
+import {
+  hasOnlineDirectory,
+  hasLostAllDirectories,
+  isDirectoryReportedLost,
+} from './lost-replicas.ts';
 import {
   computePartitionChange,
   type PartitionChangeRules,
@@ -211,7 +215,11 @@ function createLeaderPredicate(
     if (hasOnlineDirectory(image, partition, id)) return true;
 
     const mayBeEmpty = election === 'unclean' || id === partition.leader;
-    return mayBeEmpty && isReportedLost(partition, id) && hasLostAllDirectories(image, partition);
+    return (
+      mayBeEmpty &&
+      isDirectoryReportedLost(partition, id) &&
+      hasLostAllDirectories(image, partition)
+    );
   };
 }
 

@@ -14,7 +14,7 @@ import { hashQuotaEntity } from '../../wire/quota-entity-order.ts';
 import { type ApiError, createInvalidRequestError } from '../../wire/api-error.ts';
 import type { ControllerResult, ControllerContext } from './decision.ts';
 import { type ClientQuotaImage, buildQuotaKey } from './image.ts';
-import { MAX_RECORDS_PER_OPERATION, fitsInResponse } from './operation-errors.ts';
+import { MAX_RECORDS_PER_OPERATION, fitsInProtocolString } from './operation-errors.ts';
 
 export interface QuotaAlterations extends Request<'alterClientQuotas'> {
   /**
@@ -111,7 +111,7 @@ export function alterClientQuotas(
     };
   });
 
-  if (!reply.every(({ errorMessage }) => fitsInResponse(errorMessage))) {
+  if (!reply.every(({ errorMessage }) => fitsInProtocolString(errorMessage))) {
     return rejectAllEntries(request, MESSAGE_TOO_LONG);
   }
   return { records: request.validateOnly ? [] : records, reply };

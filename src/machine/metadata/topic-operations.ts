@@ -19,7 +19,7 @@ import {
   BATCH_TOO_LARGE_ERROR,
   UNKNOWN_TOPIC,
   UNKNOWN_TOPIC_ID,
-  fitsInResponse,
+  fitsInProtocolString,
 } from './operation-errors.ts';
 import { buildPartitionRecord, getRecordVersions } from './record-versions.ts';
 import { describeCreatedTopicConfigs } from '../../config/topic-configs.ts';
@@ -44,7 +44,7 @@ export interface FileSystemNameRules {
 /** Without name rules, every topic name is usable, and no two names share a directory. */
 export type CreateTopicsContext = ControllerContext & {
   /** The rules of the file systems for directory names. */
-  readonly diskNames?: FileSystemNameRules | undefined;
+  readonly fileSystemNameRules?: FileSystemNameRules | undefined;
 };
 
 /** Topic names by their lower-case form; undefined when disks are case-sensitive. */
@@ -115,7 +115,8 @@ export function* createTopics(
 
 /** An error message too long for the response makes the whole request fail. */
 function failAllIfMessageTooLong(results: TopicResult[]): TopicResult[] {
-  if (results.every(({ errorMessage }) => fitsInResponse(errorMessage ?? null))) return results;
+  if (results.every(({ errorMessage }) => fitsInProtocolString(errorMessage ?? null)))
+    return results;
   return results.map(({ name }) =>
     buildTopicErrorResult(name, { error: ErrorCode.UNKNOWN_SERVER_ERROR, message: null }),
   );
@@ -142,7 +143,7 @@ function* createTopic(
       : createAutoPlacedPartitions(topic, context);
   const partitions = yield* partitionCreation;
   if ('error' in partitions) return buildTopicErrorResult(name, partitions);
-  if (!context.mayChangePartitions(partitions.length)) {
+  if (!context.tryConsumeMutationQuota(partitions.length)) {
     return buildTopicErrorResult(name, MUTATION_QUOTA_EXCEEDED_ERROR);
   }
 
@@ -202,8 +203,11 @@ function validateNewTopicName(name: string, context: ControllerContext): ApiErro
   return message === null ? null : { error: ErrorCode.INVALID_TOPIC_EXCEPTION, message };
 }
 
-function indexNamesByLowerCase({ image, diskNames }: CreateTopicsContext): TopicNamesByLowerCase {
-  if (diskNames?.isCaseInsensitive !== true) return undefined;
+function indexNamesByLowerCase({
+  image,
+  fileSystemNameRules,
+}: CreateTopicsContext): TopicNamesByLowerCase {
+  if (fileSystemNameRules?.isCaseInsensitive !== true) return undefined;
 
   const topicNames = [CLUSTER_METADATA_TOPIC, ...image.topicsByName.keys()];
   return new Map(topicNames.map((name) => [name.toLowerCase(), name]));
@@ -215,7 +219,7 @@ function indexNamesByLowerCase({ image, diskNames }: CreateTopicsContext): Topic
  */
 function validateNameForFileSystem(
   name: string,
-  { diskNames }: CreateTopicsContext,
+  { fileSystemNameRules }: CreateTopicsContext,
   namesByLowerCase: TopicNamesByLowerCase,
 ): ApiError | null {
   const buildInvalidTopicError = (message: string): ApiError => ({
@@ -230,7 +234,8 @@ function validateNameForFileSystem(
     );
   }
 
-  if (diskNames?.hasReservedDeviceNames !== true || !isWindowsDeviceName(name)) return null;
+  if (fileSystemNameRules?.hasReservedDeviceNames !== true || !isWindowsDeviceName(name))
+    return null;
   return buildInvalidTopicError(
     `Topic name is invalid: '${name}' is the name of a device on the broker's system`,
   );
@@ -321,7 +326,7 @@ export function* deleteTopics(
 
   const records: MetadataRecordDraft[] = [];
   for (const topic of topicsToDelete.values()) {
-    if (!context.mayChangePartitions(topic.partitions.size)) {
+    if (!context.tryConsumeMutationQuota(topic.partitions.size)) {
       addResult(topic.name, topic.id, MUTATION_QUOTA_EXCEEDED_ERROR);
       continue;
     }

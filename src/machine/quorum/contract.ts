@@ -135,7 +135,11 @@ export type QuorumInput =
    * No usable response: a failed connection, controller.quorum.request.timeout.ms, an unknown API
    * or a top-level error.
    */
-  | { readonly kind: 'failure'; readonly requestId: number; readonly lacksPreVote?: boolean }
+  | {
+      readonly kind: 'failure';
+      readonly requestId: number;
+      readonly isPreVoteUnsupported?: boolean;
+    }
   /**
    * A leader hands over to the other voters. With `isStopping` the node never campaigns again, and
    * the host may close it as soon as its role is not `resigned`, which takes one response or

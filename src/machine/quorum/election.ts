@@ -5,8 +5,8 @@
 import { ErrorCode } from '../../wire/generated/errors.ts';
 import {
   isAbstaining,
-  awaitOtherVoters,
-  endAbstention,
+  deferBootstrapForOtherVoters,
+  stopAbstainingFromElections,
   recordVoterUnreachable,
   recordBootstrapObjection,
 } from './empty-voter.ts';
@@ -48,7 +48,7 @@ import {
   pickElectionBackoffMs,
   pickElectionTimeoutMs,
   isLogSynced,
-  getStableLogEnd,
+  getLogEndBeforePendingWrite,
   adoptLeaderAndEpoch,
   estimateRoundTripMs,
 } from './roles.ts';
@@ -82,7 +82,7 @@ export function handleVoteRequest(quorum: Quorum, request: VoteRequest): QuorumR
   // with a log shows that the cluster exists, so an empty voter must not bootstrap a new one.
   if (logEnd.endOffset === 0) {
     clearLegacyLeaderIfMatches(quorum, candidate.id);
-    endAbstention(quorum);
+    stopAbstainingFromElections(quorum);
   } else {
     recordBootstrapObjection(quorum, candidate.id);
   }
@@ -101,14 +101,14 @@ function decidePreVote(quorum: Quorum, request: VoteRequest): boolean {
     quorum.role === 'leader' || (quorum.role === 'follower' && quorum.leaderContact === 'alive');
   if (hasLiveLeader) return false;
 
-  const logComparison = compareLogEnds(request.logEnd, getStableLogEnd(quorum));
+  const logComparison = compareLogEnds(request.logEnd, getLogEndBeforePendingWrite(quorum));
   const rivalVoter = votersOf(quorum).find(({ id }) => id === request.candidate.id);
   const channel =
     quorum.role === 'prospective' && rivalVoter !== undefined
       ? findRequestChannel(quorum, 'vote', selectListenerAddress(quorum, rivalVoter.endpoints))
       : undefined;
   // The rival is up and has no leader, so it would now grant this node's request.
-  if (logComparison < 0 && channel !== undefined) channel.readyAtMs = quorum.nowMs;
+  if (logComparison < 0 && channel !== undefined) channel.nextSendAllowedAtMs = quorum.nowMs;
 
   // If two requests cross, both voters would become candidates and split the vote. The lower id
   // goes first.
@@ -127,7 +127,7 @@ function decidePreVote(quorum: Quorum, request: VoteRequest): boolean {
     quorum.options.self.id < request.candidate.id;
   if (hasPrecedence && canBecomeCandidate(quorum)) return false;
 
-  if (isBootstrappingCluster) quorum.responsesByVoterId.delete(request.candidate.id);
+  if (isBootstrappingCluster) quorum.hasAgreedByVoterId.delete(request.candidate.id);
   return logComparison >= 0 && canVoteForCandidate(quorum, request);
 }
 
@@ -139,7 +139,7 @@ function tryGrantVote(quorum: Quorum, request: VoteRequest): boolean {
   if (quorum.votedFor !== undefined) return matchesReplica(quorum.votedFor, request.candidate);
 
   // A candidate whose log is behind may lack committed records, and would have them truncated.
-  const isCandidateBehind = compareLogEnds(request.logEnd, getStableLogEnd(quorum)) < 0;
+  const isCandidateBehind = compareLogEnds(request.logEnd, getLogEndBeforePendingWrite(quorum)) < 0;
   if (isCandidateBehind || !canVoteForCandidate(quorum, request)) return false;
 
   // The response waits until the vote is on disk, or this node could vote again after a crash.
@@ -157,11 +157,15 @@ export function pollElection(quorum: Quorum): void {
   const isReady =
     canBecomeCandidate(quorum) &&
     isLogSynced(quorum) &&
-    !quorum.isStalled &&
+    !quorum.isDiskStalled &&
     (!isAbstaining(quorum) || quorum.log.endOffset === 0);
   const hasWonPreVote = quorum.role === 'prospective' && hasMajority(quorum);
-  if (hasWonPreVote && isReady && (quorum.log.endOffset > 0 || !awaitOtherVoters(quorum))) {
-    endAbstention(quorum);
+  if (
+    hasWonPreVote &&
+    isReady &&
+    (quorum.log.endOffset > 0 || !deferBootstrapForOtherVoters(quorum))
+  ) {
+    stopAbstainingFromElections(quorum);
     voteForSelf(quorum);
     quorum.electionAttempts++;
     transitionToRole(quorum, 'candidate', pickElectionTimeoutMs(quorum));
@@ -172,7 +176,7 @@ export function pollElection(quorum: Quorum): void {
   }
 
   for (const voter of listOtherVoters(quorum)) {
-    if (!quorum.responsesByVoterId.has(voter.id)) sendVoteRequest(quorum, voter);
+    if (!quorum.hasAgreedByVoterId.has(voter.id)) sendVoteRequest(quorum, voter);
   }
 }
 
@@ -184,7 +188,7 @@ function sendVoteRequest(quorum: Quorum, voter: Voter): void {
     epoch,
     candidate: options.self,
     voter,
-    logEnd: getStableLogEnd(quorum),
+    logEnd: getLogEndBeforePendingWrite(quorum),
     isPreVote,
   });
 }
@@ -195,7 +199,7 @@ function sendVoteRequest(quorum: Quorum, voter: Voter): void {
  */
 export function probeLeader(quorum: Quorum): void {
   const needsProofOfElection =
-    lacksLeaderChangeRecord(quorum) && quorum.electedEpoch !== quorum.epoch;
+    lacksLeaderChangeRecord(quorum) && quorum.lastEpochWithElectedLeader !== quorum.epoch;
   if (!needsProofOfElection || !isVoter(quorum)) return;
 
   for (const voter of listOtherVoters(quorum)) {
@@ -206,7 +210,7 @@ export function probeLeader(quorum: Quorum): void {
 const listGrantingVoterIds = (quorum: Quorum): number[] =>
   votersOf(quorum)
     .map(({ id }) => id)
-    .filter((id) => id === quorum.options.self.id || quorum.responsesByVoterId.get(id) === true);
+    .filter((id) => id === quorum.options.self.id || quorum.hasAgreedByVoterId.get(id) === true);
 
 const hasMajority = (quorum: Quorum): boolean =>
   listGrantingVoterIds(quorum).length > votersOf(quorum).length / 2;
@@ -219,7 +223,7 @@ export function handleVoteResponse(
 ): void {
   const { id } = request.voter;
   if (response.leader.id === id && response.leader.epoch === quorum.epoch) {
-    quorum.electedEpoch = quorum.epoch;
+    quorum.lastEpochWithElectedLeader = quorum.epoch;
   }
 
   const isValidResponse =
@@ -242,9 +246,9 @@ export function handleVoteResponse(
   if (request.epoch !== quorum.epoch || quorum.role !== requestingRole) return;
 
   if (isGranted) {
-    quorum.responsesByVoterId.set(id, true);
+    quorum.hasAgreedByVoterId.set(id, true);
   } else if (isValidResponse && !request.isPreVote) {
-    quorum.responsesByVoterId.set(id, false);
+    quorum.hasAgreedByVoterId.set(id, false);
     // The vote may be split, and the voter that would decide it may be down.
     quorum.deadlineMs = Math.min(quorum.deadlineMs, quorum.nowMs + pickElectionBackoffMs(quorum));
   }
@@ -263,7 +267,7 @@ export function assumePreVoteGranted(quorum: Quorum, { voter }: VoteRequest): vo
 
   const leaderSilenceMs = quorum.nowMs - quorum.lastContactMs;
   if (leaderSilenceMs >= quorum.options.timeouts.fetchTimeoutMs) {
-    quorum.responsesByVoterId.set(voter.id, true);
+    quorum.hasAgreedByVoterId.set(voter.id, true);
   }
 }
 
@@ -275,7 +279,7 @@ export function handleBeginQuorumEpoch(
   if (errorCode !== ErrorCode.NONE) return { errorCode };
 
   adoptLeaderAndEpoch(quorum, leader);
-  quorum.electedEpoch = quorum.epoch;
+  quorum.lastEpochWithElectedLeader = quorum.epoch;
   if (quorum.leaderContact === 'untried') quorum.leaderContact = 'alive';
 
   return isForThisNode(quorum, voter)

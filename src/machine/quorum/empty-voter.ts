@@ -25,7 +25,7 @@ export function abstainIfLogIsEmpty(quorum: Quorum): void {
 export const isAbstaining = (quorum: Quorum): boolean => quorum.nowMs < quorum.abstainsUntilMs;
 
 /** Called when this voter has caught up, or has met another empty voter, as in a new cluster. */
-export function endAbstention(quorum: Quorum): void {
+export function stopAbstainingFromElections(quorum: Quorum): void {
   quorum.abstainsUntilMs = -Infinity;
 }
 
@@ -47,7 +47,7 @@ export const getVoterResponseTimeoutMs = ({
  */
 export function recordBootstrapObjection(quorum: Quorum, voterId: number): void {
   if (listOtherVoters(quorum).some(({ id }) => id === voterId)) {
-    quorum.consentDeadlineMsByVoterId.set(voterId, Infinity);
+    quorum.objectionDeadlineMsByVoterId.set(voterId, Infinity);
   }
 }
 
@@ -59,26 +59,26 @@ export function recordVoterUnreachable(
   voterId: number,
   hasMajority: boolean,
 ): void {
-  if (hasMajority) quorum.consentDeadlineMsByVoterId.set(voterId, -Infinity);
-  else quorum.consentDeadlineMsByVoterId.delete(voterId);
+  if (hasMajority) quorum.objectionDeadlineMsByVoterId.set(voterId, -Infinity);
+  else quorum.objectionDeadlineMsByVoterId.delete(voterId);
 }
 
 /**
  * Called for an empty voter with a majority of pre-votes. Returns whether one of the remaining
  * voters may have a log.
  */
-export function awaitOtherVoters(quorum: Quorum): boolean {
+export function deferBootstrapForOtherVoters(quorum: Quorum): boolean {
   let latestDeadlineMs = -Infinity;
   for (const { id, endpoints } of listOtherVoters(quorum)) {
-    if (quorum.responsesByVoterId.has(id)) continue;
+    if (quorum.hasAgreedByVoterId.has(id)) continue;
 
     const channel = findRequestChannel(quorum, 'vote', selectListenerAddress(quorum, endpoints));
-    if (channel !== undefined && !quorum.consentDeadlineMsByVoterId.has(id)) {
-      channel.readyAtMs = quorum.nowMs;
+    if (channel !== undefined && !quorum.objectionDeadlineMsByVoterId.has(id)) {
+      channel.nextSendAllowedAtMs = quorum.nowMs;
     }
 
     const deadlineMs = getOrAdd(
-      quorum.consentDeadlineMsByVoterId,
+      quorum.objectionDeadlineMsByVoterId,
       id,
       () => quorum.nowMs + getVoterResponseTimeoutMs(quorum.options.timeouts),
     );

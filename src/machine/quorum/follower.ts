@@ -5,7 +5,7 @@
 import { ErrorCode } from '../../wire/generated/errors.ts';
 import type { Address, WriteEffect } from './contract.ts';
 import { getLocalVoter } from './description.ts';
-import { endAbstention } from './empty-voter.ts';
+import { stopAbstainingFromElections } from './empty-voter.ts';
 import { clearLegacyLeaderIfElectionSeen } from './founder.ts';
 import {
   selectListenerAddress,
@@ -26,7 +26,7 @@ import {
   transitionToRole,
   isLogSynced,
   addJitter,
-  getStableLogEnd,
+  getLogEndBeforePendingWrite,
   QuorumFailure,
   estimateRoundTripMs,
 } from './roles.ts';
@@ -77,7 +77,7 @@ function buildNextFetchRequest(
     kind: 'fetch',
     epoch,
     replica,
-    logEnd: getStableLogEnd(quorum),
+    logEnd: getLogEndBeforePendingWrite(quorum),
     highWatermark,
     maxWaitMs,
   };
@@ -88,7 +88,7 @@ function maybeSendUpdateVoter(quorum: Quorum, leaderAddress: Address): void {
   const loggedVoters = quorum.log.voters;
   const isNeeded =
     loggedVoters === undefined
-      ? !quorum.responsesByVoterId.has(quorum.leaderId)
+      ? !quorum.hasAgreedByVoterId.has(quorum.leaderId)
       : isVoterEntryOutdated(loggedVoters.voters, quorum.options.self);
   if (!isNeeded || quorum.leaderContact !== 'alive' || !isVoter(quorum)) return;
 
@@ -217,11 +217,11 @@ function abortSnapshotDownload(quorum: Quorum, channel: RequestChannel): void {
 }
 
 function startWrite(quorum: Quorum, effect: WriteEffect, highWatermark: number): void {
-  quorum.pendingWrite = { logEnd: getStableLogEnd(quorum), highWatermark };
+  quorum.pendingWrite = { logEnd: getLogEndBeforePendingWrite(quorum), highWatermark };
   quorum.effects.push(effect);
 }
 
-export function finishWrite(quorum: Quorum): void {
+export function handleFollowerWriteDone(quorum: Quorum): void {
   const highWatermark = quorum.pendingWrite?.highWatermark ?? -1;
   quorum.pendingWrite = undefined;
   updateFollowerHighWatermark(quorum, highWatermark);
@@ -232,7 +232,8 @@ function updateFollowerHighWatermark(quorum: Quorum, highWatermark: number): voi
   const localCommittedOffset = Math.min(highWatermark, quorum.log.endOffset);
   quorum.highWatermark = Math.max(quorum.highWatermark, localCommittedOffset);
 
-  if (highWatermark > 0 && quorum.highWatermark >= highWatermark) endAbstention(quorum);
+  if (highWatermark > 0 && quorum.highWatermark >= highWatermark)
+    stopAbstainingFromElections(quorum);
   // The legacy leader is the voter that committed records alone in earlier releases.
   clearLegacyLeaderIfElectionSeen(quorum);
 }

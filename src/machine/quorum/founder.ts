@@ -5,7 +5,7 @@
  */
 import type { VoteRequest } from './messages.ts';
 import type { Quorum } from './quorum.ts';
-import { getStableLogEnd } from './roles.ts';
+import { getLogEndBeforePendingWrite } from './roles.ts';
 
 /** Whether the rule lets this node become a candidate. */
 export const canBecomeCandidate = (quorum: Quorum): boolean =>
@@ -19,7 +19,7 @@ export function canVoteForCandidate(quorum: Quorum, { candidate, logEnd }: VoteR
   if (quorum.legacyLeaderId < 0 || quorum.legacyLeaderId === candidate.id) return true;
   // A new voter of an established quorum has to vote while the founder is down. The candidate has
   // applied the rule itself.
-  return getStableLogEnd(quorum).endOffset === 0 && logEnd.endOffset > 0;
+  return getLogEndBeforePendingWrite(quorum).endOffset === 0 && logEnd.endOffset > 0;
 }
 
 /**
@@ -43,7 +43,7 @@ export function clearLegacyLeaderIfElectionSeen(quorum: Quorum): void {
   const hasSeenElection =
     voters !== undefined ||
     leaderChangeVoterIds.length > 1 ||
-    (lacksLeaderChangeRecord(quorum) && quorum.electedEpoch === quorum.epoch);
+    (lacksLeaderChangeRecord(quorum) && quorum.lastEpochWithElectedLeader === quorum.epoch);
   if (hasSeenElection) clearLegacyLeader(quorum);
 }
 

@@ -243,7 +243,7 @@ export function pollLeader(quorum: Quorum, leadership: LeaderState): void {
       : (findReplicaProgress(leadership, voter)?.lastContactMs ?? leadership.startedAtMs),
   );
   const resignAtMs = majorityContactMs + getCheckQuorumTimeoutMs(quorum);
-  if (quorum.nowMs >= resignAtMs || quorum.isStalled) return resign(quorum);
+  if (quorum.nowMs >= resignAtMs || quorum.isDiskStalled) return resign(quorum);
 
   scheduleWakeUp(quorum, resignAtMs);
   completeDelayedFetches(quorum, leadership);
@@ -307,7 +307,7 @@ export function pollResigned(quorum: Quorum): void {
     endpoints: quorum.options.self.endpoints,
   };
   const unacknowledgedVoters = listOtherVoters(quorum).filter(
-    ({ id }) => !quorum.responsesByVoterId.has(id),
+    ({ id }) => !quorum.hasAgreedByVoterId.has(id),
   );
   if (unacknowledgedVoters.length === 0 && quorum.isStopping) return startLeaderDiscovery(quorum);
 

@@ -59,12 +59,12 @@ export interface RequestChannel {
   inFlight:
     | { readonly requestId: number; readonly request: QuorumRequest; readonly sentAtMs: number }
     | undefined;
-  readyAtMs: number;
+  nextSendAllowedAtMs: number;
   retries: number;
 }
 
 /**
- * The host reads `role`, `epoch`, `highWatermark`, `wakeAtMs`, `legacyLeaderId` and `isStalled`,
+ * The host reads `role`, `epoch`, `highWatermark`, `wakeAtMs`, `legacyLeaderId` and `isDiskStalled`,
  * and changes nothing.
  */
 export interface Quorum {
@@ -96,20 +96,20 @@ export interface Quorum {
   /**
    * Until when this voter waits for the consent of each other voter, before it founds a cluster.
    */
-  readonly consentDeadlineMsByVoterId: Map<number, number>;
+  readonly objectionDeadlineMsByVoterId: Map<number, number>;
   leadership: LeaderState | undefined;
 
   effects: QuorumEffect[];
   /** Messages that wait for the election state to be stored. */
-  heldMessages: QuorumEffect[];
+  messagesAwaitingStateSync: QuorumEffect[];
   /** `urgent`: messages wait for the change. */
   pendingStateWrite: 'nothing' | 'lazy' | 'urgent';
-  activeStateWrite: 'nothing' | 'lazy' | 'urgent';
+  quorumStateWriteInFlight: 'nothing' | 'lazy' | 'urgent';
   stateWriteStartedAtMs: number;
   /** Since when the log has waited for the disk at this synced offset. */
   pendingSync: { readonly startedAtMs: number; readonly syncedOffset: number } | undefined;
   /** A sync has taken so long that the other voters should go on without this node. */
-  isStalled: boolean;
+  isDiskStalled: boolean;
 
   nowMs: number;
   /** When the role times out. */
@@ -118,7 +118,7 @@ export interface Quorum {
   channels: RequestChannel[];
   lastRequestId: number;
   /** The voters that have answered the requests of this role, and whether they agreed. */
-  readonly responsesByVoterId: Map<number, boolean>;
+  readonly hasAgreedByVoterId: Map<number, boolean>;
   /** The voters that a resigned leader asks to take over, the best one first. */
   successors: readonly ReplicaKey[];
   /** Elections that this node has started since it last knew a leader. */
@@ -129,7 +129,7 @@ export interface Quorum {
   /** The address at which the leader of this epoch has answered. */
   leaderAddress: Address | undefined;
   /** The last epoch whose leader has shown that it takes part in elections. */
-  electedEpoch: number;
+  lastEpochWithElectedLeader: number;
   /**
    * The follower's write in progress: the end of the log before it, and the high watermark after
    * it.
@@ -159,28 +159,28 @@ export function newQuorum(
     votedFor: currentState?.votedFor,
     legacyLeaderId: findLegacyLeaderId(options, log, storedState?.voterIds ?? []),
     abstainsUntilMs: -Infinity,
-    consentDeadlineMsByVoterId: new Map(),
+    objectionDeadlineMsByVoterId: new Map(),
     leadership: undefined,
     effects: [],
-    heldMessages: [],
+    messagesAwaitingStateSync: [],
     // The records with this epoch may not be synced yet.
     pendingStateWrite: log.lastEpoch > (storedState?.epoch ?? 0) ? 'urgent' : 'nothing',
-    activeStateWrite: 'nothing',
+    quorumStateWriteInFlight: 'nothing',
     stateWriteStartedAtMs: 0,
     pendingSync: undefined,
-    isStalled: false,
+    isDiskStalled: false,
     nowMs: 0,
     deadlineMs: Infinity,
     isStopping: false,
     channels: [],
     lastRequestId: 0,
-    responsesByVoterId: new Map(),
+    hasAgreedByVoterId: new Map(),
     successors: [],
     electionAttempts: 0,
     leaderContact: 'untried',
     lastContactMs: 0,
     leaderAddress: undefined,
-    electedEpoch: -1,
+    lastEpochWithElectedLeader: -1,
     pendingWrite: undefined,
     snapshotDownload: undefined,
   };
@@ -242,7 +242,7 @@ export function stepAsOnlyVoter(quorum: Quorum, input: LocalInput): readonly Quo
     voteForSelf(quorum);
     becomeLeader(quorum, [quorum.options.self.id]);
   } else if (input.kind === 'stored') {
-    quorum.activeStateWrite = 'nothing';
+    quorum.quorumStateWriteInFlight = 'nothing';
   } else {
     advanceHighWatermark(quorum);
   }
@@ -371,7 +371,7 @@ export function drainEffects(quorum: Quorum): readonly QuorumEffect[] {
   const { effects } = quorum;
   if (!quorum.options.isController) quorum.pendingStateWrite = 'nothing';
 
-  if (quorum.pendingStateWrite !== 'nothing' && quorum.activeStateWrite === 'nothing') {
+  if (quorum.pendingStateWrite !== 'nothing' && quorum.quorumStateWriteInFlight === 'nothing') {
     const voterIds =
       quorum.legacyLeaderId >= 0 ? [quorum.legacyLeaderId] : votersOf(quorum).map(({ id }) => id);
     effects.push({
@@ -384,7 +384,7 @@ export function drainEffects(quorum: Quorum): readonly QuorumEffect[] {
       },
     });
 
-    quorum.activeStateWrite = quorum.pendingStateWrite;
+    quorum.quorumStateWriteInFlight = quorum.pendingStateWrite;
     quorum.stateWriteStartedAtMs = quorum.nowMs;
     quorum.pendingStateWrite = 'nothing';
   }
@@ -392,9 +392,9 @@ export function drainEffects(quorum: Quorum): readonly QuorumEffect[] {
   // If a vote or an epoch were announced before it is stored, this node could contradict it after a
   // crash.
   const mustHoldMessages =
-    quorum.pendingStateWrite === 'urgent' || quorum.activeStateWrite === 'urgent';
-  if (quorum.heldMessages.length > 0 && !mustHoldMessages) {
-    effects.push(...quorum.heldMessages.splice(0));
+    quorum.pendingStateWrite === 'urgent' || quorum.quorumStateWriteInFlight === 'urgent';
+  if (quorum.messagesAwaitingStateSync.length > 0 && !mustHoldMessages) {
+    effects.push(...quorum.messagesAwaitingStateSync.splice(0));
   }
 
   quorum.effects = [];

@@ -52,24 +52,30 @@ export function maybeSendRequest(
       kind: request.kind,
       destination: { host: destination.host, port: destination.port },
       inFlight: undefined,
-      readyAtMs: quorum.nowMs,
+      nextSendAllowedAtMs: quorum.nowMs,
       retries: 0,
     };
     quorum.channels.push(channel);
   }
 
   if (channel.inFlight !== undefined) return;
-  if (channel.readyAtMs > quorum.nowMs) return scheduleWakeUp(quorum, channel.readyAtMs);
+  if (channel.nextSendAllowedAtMs > quorum.nowMs)
+    return scheduleWakeUp(quorum, channel.nextSendAllowedAtMs);
 
   quorum.lastRequestId++;
   const requestId = quorum.lastRequestId;
   channel.inFlight = { requestId, request, sentAtMs: quorum.nowMs };
-  quorum.heldMessages.push({ kind: 'send', requestId, destination: channel.destination, request });
+  quorum.messagesAwaitingStateSync.push({
+    kind: 'send',
+    requestId,
+    destination: channel.destination,
+    request,
+  });
 }
 
 export function backOff(quorum: Quorum, channel: RequestChannel): void {
   channel.retries = Math.min(channel.retries + 1, MAX_BACKOFF_FACTOR);
-  channel.readyAtMs =
+  channel.nextSendAllowedAtMs =
     quorum.nowMs + channel.retries * Math.max(1, quorum.options.timeouts.retryBackoffMs);
 }
 
@@ -83,7 +89,7 @@ export function queueResponse(
   requestId: number,
   responseBody: QuorumResponseBody,
 ): void {
-  quorum.heldMessages.push({
+  quorum.messagesAwaitingStateSync.push({
     kind: 'reply',
     requestId,
     response: { leader: getCurrentLeader(quorum), ...responseBody },

@@ -15,7 +15,7 @@ export class QuorumFailure extends Error {}
 export const canStartElection = (quorum: Quorum): boolean => !quorum.isStopping && isVoter(quorum);
 
 /** A write in progress may show any state of the log, so elections use the state before it. */
-export const getStableLogEnd = ({ pendingWrite, log }: Quorum): EpochEnd =>
+export const getLogEndBeforePendingWrite = ({ pendingWrite, log }: Quorum): EpochEnd =>
   pendingWrite?.logEnd ?? { epoch: log.lastEpoch, endOffset: log.endOffset };
 
 export const isLogSynced = ({ pendingWrite, log }: Quorum): boolean =>
@@ -60,7 +60,7 @@ export function transitionToRole(
   quorum.leadership = undefined;
   quorum.role = role;
   quorum.deadlineMs = quorum.nowMs + timeoutMs;
-  quorum.responsesByVoterId.clear();
+  quorum.hasAgreedByVoterId.clear();
 
   for (const { requestId, request } of delayedFetches) {
     queueResponse(quorum, requestId, { errorCode: validateLeaderEpoch(quorum, request.epoch) });

@@ -16,7 +16,12 @@ import {
   handleVoteFailure,
 } from './election.ts';
 import { abstainIfLogIsEmpty } from './empty-voter.ts';
-import { handleFetchFailure, finishWrite, pollFollower, handleFetchResponse } from './follower.ts';
+import {
+  handleFetchFailure,
+  handleFollowerWriteDone,
+  pollFollower,
+  handleFetchResponse,
+} from './follower.ts';
 import {
   selectListenerAddress,
   type QuorumResponseBody,
@@ -83,14 +88,14 @@ function detectDiskStall(quorum: Quorum): void {
 
   const diskWaitStartMs = Math.min(
     quorum.pendingSync?.startedAtMs ?? Infinity,
-    quorum.activeStateWrite === 'nothing' ? Infinity : quorum.stateWriteStartedAtMs,
+    quorum.quorumStateWriteInFlight === 'nothing' ? Infinity : quorum.stateWriteStartedAtMs,
   );
   const stalledAtMs = isOnlyVoter(quorum)
     ? Infinity
     : diskWaitStartMs + getCheckQuorumTimeoutMs(quorum);
 
-  quorum.isStalled = quorum.nowMs >= stalledAtMs;
-  if (!quorum.isStalled) scheduleWakeUp(quorum, stalledAtMs);
+  quorum.isDiskStalled = quorum.nowMs >= stalledAtMs;
+  if (!quorum.isDiskStalled) scheduleWakeUp(quorum, stalledAtMs);
 }
 
 function handleInput(quorum: Quorum, input: QuorumInput, now: Instant): void {
@@ -101,12 +106,12 @@ function handleInput(quorum: Quorum, input: QuorumInput, now: Instant): void {
       return startLeaderDiscovery(quorum);
     case 'stored':
       // The `quorum-state` file has been written.
-      quorum.activeStateWrite = 'nothing';
+      quorum.quorumStateWriteInFlight = 'nothing';
       return;
     case 'logChanged':
       return advanceHighWatermark(quorum);
     case 'written':
-      return finishWrite(quorum);
+      return handleFollowerWriteDone(quorum);
     case 'request': {
       const responseBody = handleRequest(quorum, input.requestId, input.request, now);
       if (responseBody !== undefined) queueResponse(quorum, input.requestId, responseBody);
@@ -162,13 +167,13 @@ function completeInFlightRequest(
 
   backOff(quorum, channel);
   if (request.kind === 'vote') handleVoteFailure(quorum, request);
-  if (request.kind === 'vote' && input.lacksPreVote === true) {
+  if (request.kind === 'vote' && input.isPreVoteUnsupported === true) {
     assumePreVoteGranted(quorum, request);
   } else if (request.kind === 'endQuorumEpoch' && quorum.isStopping) {
     // A node that stops does not wait for a voter that is down.
     markResignationAcknowledged(quorum, channel);
   } else if (quorum.role === 'follower') {
-    channel.readyAtMs = quorum.nowMs + getBeginEpochIntervalMs(quorum);
+    channel.nextSendAllowedAtMs = quorum.nowMs + getBeginEpochIntervalMs(quorum);
   }
 }
 
@@ -189,14 +194,14 @@ function handleResponse(
     case 'endQuorumEpoch':
       return markResignationAcknowledged(quorum, channel);
     case 'beginQuorumEpoch':
-      channel.readyAtMs = quorum.nowMs + getBeginEpochIntervalMs(quorum);
+      channel.nextSendAllowedAtMs = quorum.nowMs + getBeginEpochIntervalMs(quorum);
       return;
     case 'updateRaftVoter': {
-      channel.readyAtMs = quorum.nowMs + getBeginEpochIntervalMs(quorum);
+      channel.nextSendAllowedAtMs = quorum.nowMs + getBeginEpochIntervalMs(quorum);
       const isFinal =
         request.epoch === quorum.epoch && response.errorCode !== ErrorCode.REQUEST_TIMED_OUT;
       if (isFinal && quorum.role === 'follower') {
-        quorum.responsesByVoterId.set(quorum.leaderId, true);
+        quorum.hasAgreedByVoterId.set(quorum.leaderId, true);
       }
       return;
     }
@@ -208,7 +213,7 @@ function markResignationAcknowledged(quorum: Quorum, channel: RequestChannel): v
 
   for (const { id, endpoints } of listOtherVoters(quorum)) {
     if (isSameAddress(channel.destination, selectListenerAddress(quorum, endpoints))) {
-      quorum.responsesByVoterId.set(id, true);
+      quorum.hasAgreedByVoterId.set(id, true);
     }
   }
 }

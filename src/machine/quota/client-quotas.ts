@@ -78,7 +78,7 @@ export class RequestQuotaUsage {
   }
 
   /** Charges the request's time, once, and returns the client's throttle time. */
-  chargeTime(): number {
+  chargeRequestTime(): number {
     if (this.#isTimeCharged) return 0;
     this.#isTimeCharged = true;
 
@@ -111,7 +111,7 @@ export class RequestQuotaUsage {
    * client does not get the response, so its bytes are not charged.
    */
   chargeFetchedBytes(bytes: number): number {
-    const requestThrottleTimeMs = this.chargeTime();
+    const requestThrottleTimeMs = this.chargeRequestTime();
     const fetchThrottleTimeMs = this.#quotas.fetch.record(this.#client, bytes, this.#now());
     const throttleTimeMs = Math.max(requestThrottleTimeMs, fetchThrottleTimeMs);
 
@@ -121,7 +121,7 @@ export class RequestQuotaUsage {
 
   /** Like `chargeFetchedBytes`, but for a response that the client gets even if it is throttled. */
   chargeDeliveredBytes(bytes: number): number {
-    const requestThrottleTimeMs = this.chargeTime();
+    const requestThrottleTimeMs = this.chargeRequestTime();
     const fetchThrottleTimeMs = this.#quotas.fetch.record(this.#client, bytes, this.#now());
     return Math.max(requestThrottleTimeMs, fetchThrottleTimeMs);
   }

@@ -51,4 +51,4 @@ export type ShareRecord =
  * Converts an offset that a client has sent. Clients may send any number, but offsets in the log
  * are always safe integers.
  */
-export const toSafeOffset = clampToSafeInteger;
+export const clampOffsetToSafeInteger = clampToSafeInteger;

@@ -7,14 +7,14 @@ import type { TransactionInput } from './input.ts';
 import {
   type Transaction,
   containsAllPartitions,
-  isPrepared,
+  isPreparingCommitOrAbort,
   transitionTransaction,
   mergeTopicPartitions,
   subtractTopicPartitions,
 } from './transaction.ts';
 import {
   type TransactionStepContext,
-  canStoreClientVersion,
+  canStoreClientTransactionVersion,
   appendTransactionRecord,
   replyWithError,
   queueReply,
@@ -28,7 +28,7 @@ export function addPartitions(
   requestId: number,
   input: AddInput,
 ): void {
-  const { transactionalId, partitions, clientVersion } = input;
+  const { transactionalId, partitions, clientTransactionVersion } = input;
   const transaction = context.durable.transactions.get(transactionalId);
   if (transaction === undefined) {
     return replyWithError(context, requestId, ErrorCode.INVALID_PRODUCER_ID_MAPPING);
@@ -36,7 +36,7 @@ export function addPartitions(
 
   // The partitions that get a marker are fixed once the end is prepared. The producer retries, and
   // then begins its next transaction.
-  if (isPrepared(transaction)) {
+  if (isPreparingCommitOrAbort(transaction)) {
     return replyWithError(context, requestId, ErrorCode.CONCURRENT_TRANSACTIONS);
   }
   const error = checkProducer(transaction, input);
@@ -44,7 +44,7 @@ export function addPartitions(
 
   const isOngoing = transaction.state === 'Ongoing';
   if (!isOngoing || !containsAllPartitions(transaction.partitions, partitions)) {
-    if (!canStoreClientVersion(context, clientVersion)) {
+    if (!canStoreClientTransactionVersion(context, clientTransactionVersion)) {
       return replyWithError(context, requestId, ErrorCode.UNSUPPORTED_VERSION);
     }
 
@@ -55,7 +55,7 @@ export function addPartitions(
       partitions: allPartitions,
       startMs,
       lastUpdateMs: timeMs,
-      clientVersion,
+      clientVersion: clientTransactionVersion,
     });
     appendTransactionRecord(context, transactionalId, ongoingTransaction);
   }
@@ -77,7 +77,7 @@ export function verifyPartitions(
   const error = checkProducer(transaction, input);
   if (error !== ErrorCode.NONE) return replyWithError(context, requestId, error);
   // A record written now could follow the marker, and open a transaction that nobody ends.
-  if (isPrepared(transaction)) {
+  if (isPreparingCommitOrAbort(transaction)) {
     return replyWithError(context, requestId, ErrorCode.CONCURRENT_TRANSACTIONS);
   }
 

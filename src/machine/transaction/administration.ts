@@ -1,7 +1,7 @@
 /** DescribeTransactions and ListTransactions (KIP-664, KIP-994, KIP-1152). */
 import { ErrorCode } from '../../wire/generated/errors.ts';
 import type { TransactionFilter } from './input.ts';
-import { type Transaction, isPrepared } from './transaction.ts';
+import { type Transaction, isPreparingCommitOrAbort } from './transaction.ts';
 import { type TransactionStepContext, replyWithError, queueReply } from './step-context.ts';
 
 export function handleDescribeTransaction(
@@ -14,7 +14,7 @@ export function handleDescribeTransaction(
     return replyWithError(context, requestId, ErrorCode.TRANSACTIONAL_ID_NOT_FOUND);
   }
 
-  const partitionsAwaitingMarkers = isPrepared(transaction)
+  const partitionsAwaitingMarkers = isPreparingCommitOrAbort(transaction)
     ? context.volatile.partitionsAwaitingMarkers.get(transactionalId)
     : undefined;
   const partitions = partitionsAwaitingMarkers ?? transaction.partitions;

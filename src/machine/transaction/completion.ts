@@ -7,7 +7,7 @@ import type { TransactionFollowUp, TransactionInput } from './input.ts';
 import {
   NO_PARTITIONS,
   type Transaction,
-  isPrepared,
+  isPreparingCommitOrAbort,
   transitionTransaction,
   subtractTopicPartitions,
 } from './transaction.ts';
@@ -145,5 +145,7 @@ function findPreparedTransaction(
   transactionalId: string,
 ): Transaction | undefined {
   const transaction = context.durable.transactions.get(transactionalId);
-  return transaction !== undefined && isPrepared(transaction) ? transaction : undefined;
+  return transaction !== undefined && isPreparingCommitOrAbort(transaction)
+    ? transaction
+    : undefined;
 }

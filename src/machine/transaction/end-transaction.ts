@@ -9,17 +9,17 @@
 import { ErrorCode } from '../../wire/generated/errors.ts';
 import type { TransactionInput } from './input.ts';
 import {
-  EPOCH_BUMP_VERSION,
+  EPOCH_BUMP_TRANSACTION_VERSION,
   NO_PARTITIONS,
   type Transaction,
   isEmptyOrComplete,
   isEpochExhausted,
-  isPrepared,
+  isPreparingCommitOrAbort,
   transitionTransaction,
 } from './transaction.ts';
 import {
   type TransactionStepContext,
-  canStoreClientVersion,
+  canStoreClientTransactionVersion,
   appendTransactionRecord,
   replyWithError,
   queueReply,
@@ -39,7 +39,7 @@ export function endTransaction(
     return replyWithError(context, requestId, ErrorCode.INVALID_PRODUCER_ID_MAPPING);
   }
 
-  if (input.clientVersion >= EPOCH_BUMP_VERSION) {
+  if (input.clientTransactionVersion >= EPOCH_BUMP_TRANSACTION_VERSION) {
     endWithEpochBump(context, requestId, input, transaction);
   } else {
     endWithoutEpochBump(context, requestId, input, transaction);
@@ -59,7 +59,7 @@ function endWithoutEpochBump(
   if (transaction.producerEpoch !== producerEpoch) {
     return replyWithError(context, requestId, ErrorCode.PRODUCER_FENCED);
   }
-  if (isPrepared(transaction)) {
+  if (isPreparingCommitOrAbort(transaction)) {
     return replyWithError(context, requestId, ErrorCode.CONCURRENT_TRANSACTIONS);
   }
 
@@ -105,7 +105,7 @@ function endWithEpochBump(
     transaction.producerEpoch === 0;
   const isRetry = isRetryAfterBump || isRetryAfterRotation;
 
-  if (isPrepared(transaction)) {
+  if (isPreparingCommitOrAbort(transaction)) {
     return replyWithError(context, requestId, ErrorCode.CONCURRENT_TRANSACTIONS);
   }
   if (transaction.producerId !== producerId && !isRetryAfterRotation) {
@@ -138,7 +138,7 @@ function endWithEpochBump(
   if (transaction.producerEpoch >= MAX_PRODUCER_EPOCH && isCommit) {
     return replyWithError(context, requestId, ErrorCode.UNKNOWN_SERVER_ERROR);
   }
-  if (!canStoreClientVersion(context, input.clientVersion)) {
+  if (!canStoreClientTransactionVersion(context, input.clientTransactionVersion)) {
     return replyWithError(context, requestId, ErrorCode.UNSUPPORTED_VERSION);
   }
 
@@ -173,7 +173,7 @@ export function abortAndFenceProducer(
   transaction: Transaction,
   freshProducerId: number | undefined,
 ): boolean {
-  if (context.config.transactionVersion >= EPOCH_BUMP_VERSION) {
+  if (context.config.transactionVersion >= EPOCH_BUMP_TRANSACTION_VERSION) {
     const preparedTransaction = bumpProducerEpoch(
       context,
       transaction,
@@ -217,7 +217,7 @@ function bumpProducerEpoch(
     nextProducerId: isExhausted ? (freshProducerId ?? NO_PRODUCER_ID) : NO_PRODUCER_ID,
     startMs: isEmptyOrComplete(transaction) ? timeMs : transaction.startMs,
     lastUpdateMs: timeMs,
-    clientVersion: EPOCH_BUMP_VERSION,
+    clientVersion: EPOCH_BUMP_TRANSACTION_VERSION,
   });
 }
 
@@ -241,7 +241,7 @@ export function getProducerAfterCompletion({
   readonly producerId: number;
   readonly producerEpoch: number;
 } {
-  if (clientVersion >= EPOCH_BUMP_VERSION && nextProducerId !== NO_PRODUCER_ID) {
+  if (clientVersion >= EPOCH_BUMP_TRANSACTION_VERSION && nextProducerId !== NO_PRODUCER_ID) {
     return { producerId: nextProducerId, producerEpoch: 0 };
   }
   return { producerId, producerEpoch };
@@ -252,7 +252,9 @@ export function getProducerAfterCompletion({
  * open transaction counts as aborted.
  */
 export function toCompletedTransaction(transaction: Transaction): Transaction {
-  const producerIdAndEpoch = isPrepared(transaction) ? getProducerAfterCompletion(transaction) : {};
+  const producerIdAndEpoch = isPreparingCommitOrAbort(transaction)
+    ? getProducerAfterCompletion(transaction)
+    : {};
 
   return {
     ...transaction,

@@ -9,7 +9,7 @@ import {
   NO_PARTITIONS,
   type Transaction,
   isEpochExhausted,
-  isPrepared,
+  isPreparingCommitOrAbort,
   newTransaction,
   transitionTransaction,
 } from './transaction.ts';
@@ -37,7 +37,7 @@ export function initProducerId(
   const currentTransaction =
     existingTransaction ??
     newTransaction(freshProducerId ?? -1, input.timeoutMs, context.now.timeMs);
-  if (isPrepared(currentTransaction)) {
+  if (isPreparingCommitOrAbort(currentTransaction)) {
     return replyWithError(context, requestId, ErrorCode.CONCURRENT_TRANSACTIONS);
   }
   if (!isValidProducerId(currentTransaction, input.expectedProducer)) {

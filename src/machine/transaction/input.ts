@@ -26,17 +26,17 @@ export type TransactionInput =
         | undefined;
       readonly freshProducerId: number | undefined;
     }
-  /** `clientVersion`: 0, or 2 when a partition leader adds partitions for its client. */
+  /** `clientTransactionVersion`: 0, or 2 when a partition leader adds partitions for its client. */
   | (Producer & {
       readonly kind: 'add';
       readonly partitions: TopicPartitions;
-      readonly clientVersion: number;
+      readonly clientTransactionVersion: number;
     })
   | (Producer & { readonly kind: 'verify'; readonly partitions: TopicPartitions })
   | (Producer & {
       readonly kind: 'end';
       readonly committed: boolean;
-      readonly clientVersion: number;
+      readonly clientTransactionVersion: number;
       readonly freshProducerId: number | undefined;
     })
   /** Answers the effect `abortTimedOut`. */

@@ -4,7 +4,7 @@
  */
 import { toCompletedTransaction, appendPrepareRecord } from './end-transaction.ts';
 import type { TransactionInput } from './input.ts';
-import { isEmptyOrComplete, isPrepared } from './transaction.ts';
+import { isEmptyOrComplete, isPreparingCommitOrAbort } from './transaction.ts';
 import {
   type TransactionStepContext,
   appendTransactionRecord,
@@ -40,7 +40,7 @@ export function resumeTransactionalId(
       ...storedTransaction,
       producerEpoch: latestTransaction.producerEpoch,
     };
-    if (isPrepared(storedTransaction)) {
+    if (isPreparingCommitOrAbort(storedTransaction)) {
       appendPrepareRecord(context, transactionalId, bumpedTransaction);
     } else {
       appendTransactionRecord(context, transactionalId, bumpedTransaction);

@@ -62,11 +62,14 @@ export function replyWithError(
  * Whether a record can store the client's transaction.version. Records of level 0 have no field
  * for it.
  */
-export function canStoreClientVersion(
+export function canStoreClientTransactionVersion(
   { config }: TransactionStepContext,
-  clientVersion: number,
+  clientTransactionVersion: number,
 ): boolean {
-  return clientVersion === 0 || config.transactionVersion >= MIN_VERSION_STORING_CLIENT_VERSION;
+  return (
+    clientTransactionVersion === 0 ||
+    config.transactionVersion >= MIN_VERSION_STORING_CLIENT_VERSION
+  );
 }
 
 export function appendTransactionRecord(
@@ -74,7 +77,7 @@ export function appendTransactionRecord(
   transactionalId: string,
   nextTransaction: Transaction,
 ): void {
-  const transaction = canStoreClientVersion(context, nextTransaction.clientVersion)
+  const transaction = canStoreClientTransactionVersion(context, nextTransaction.clientVersion)
     ? nextTransaction
     : { ...nextTransaction, clientVersion: 0 };
   context.records.push({ transactionalId, transaction });

@@ -32,7 +32,7 @@ import {
   expireTransactionalIds,
   retryTimeoutsLater,
 } from './expiration.ts';
-import { isPrepared } from './transaction.ts';
+import { isPreparingCommitOrAbort } from './transaction.ts';
 import {
   type TransactionDurableState,
   type TransactionVolatileState,
@@ -79,7 +79,7 @@ export class TransactionMachine
     if (transaction?.state === 'Ongoing') ongoingTransactionalIds.add(transactionalId);
     else ongoingTransactionalIds.delete(transactionalId);
 
-    if (transaction === null || !isPrepared(transaction)) {
+    if (transaction === null || !isPreparingCommitOrAbort(transaction)) {
       this.volatile.partitionsAwaitingMarkers.delete(transactionalId);
     }
   }
@@ -99,7 +99,8 @@ export class TransactionMachine
       }
 
       for (const [transactionalId, transaction] of transactions) {
-        if (isPrepared(transaction)) resumeCompletion(context, transactionalId, transaction);
+        if (isPreparingCommitOrAbort(transaction))
+          resumeCompletion(context, transactionalId, transaction);
       }
     });
   }

@@ -61,14 +61,14 @@ export const VALID_PREVIOUS_STATES: Readonly<
 /** Timeout of producers in a two-phase commit, whose transactions never time out (KIP-939). */
 export const TWO_PHASE_TIMEOUT_MS = 0x7fff_ffff;
 /** The first transaction.version that bumps the epoch with every transaction (KIP-890). */
-export const EPOCH_BUMP_VERSION = 2;
+export const EPOCH_BUMP_TRANSACTION_VERSION = 2;
 
 export const NO_PARTITIONS: TopicPartitions = new Map();
 
 export const isEpochExhausted = (epoch: number): boolean => epoch >= MAX_PRODUCER_EPOCH - 1;
 
 /** The end is decided, but some partitions may not have their marker yet. */
-export const isPrepared = ({ state }: Transaction): boolean =>
+export const isPreparingCommitOrAbort = ({ state }: Transaction): boolean =>
   state === 'PrepareCommit' || state === 'PrepareAbort';
 
 export const isEmptyOrComplete = ({ state }: Transaction): boolean =>

@@ -114,7 +114,7 @@ describe('A node whose disk hangs', () => {
     const logEnd = { epoch: 0, endOffset: 0 };
     const request = { kind: 'vote', epoch: quorum.state.epoch + 1, voter, candidate, logEnd, isPreVote: false } as const;
     const replies = Array.from({ length: 1100 }, () => QuorumNetwork.getOrCreate(quorum).handleRequest(request));
-    expect(quorum.state.heldMessages.length).to.be.below(1010);
+    expect(quorum.state.messagesAwaitingStateSync.length).to.be.below(1010);
     expect((await replies.at(-1))?.errorCode).to.equal(ErrorCode.BROKER_NOT_AVAILABLE);
     diskOf(sick).release();
     expect((await replies[0])?.errorCode).to.equal(ErrorCode.NONE);

@@ -105,7 +105,7 @@ export class Cluster {
       nextOffset: this.nextOffset,
       generateUuid: () => this.uuid(),
       randomIntBelow: (bound) => this.below(bound),
-      mayChangePartitions: (partitions) => this.mayChangePartitions(partitions),
+      tryConsumeMutationQuota: (partitions) => this.mayChangePartitions(partitions),
       ...this.surroundings,
     };
   }

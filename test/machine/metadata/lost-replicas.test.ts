@@ -3,7 +3,11 @@ import { expect } from 'chai';
 import { directoryOf, DIRECTORY_LOST, DIRECTORY_UNASSIGNED } from '../../../src/wire/directory-id.ts';
 import { ErrorCode } from '../../../src/wire/generated/errors.ts';
 import { decodeUuid } from '../../../src/wire/uuid.ts';
-import { hasLostAllDirectories, isLostReplica, findLastKnownLeader } from '../../../src/machine/metadata/lost-replicas.ts';
+import {
+  hasLostAllDirectories,
+  isOutOfSyncAfterDirectoryLoss,
+  findLastKnownLeader,
+} from '../../../src/machine/metadata/lost-replicas.ts';
 import { Cluster } from './cluster.ts';
 
 const newDirectory = (brokerId: number): string => decodeUuid(Buffer.alloc(16, 100 + brokerId));
@@ -171,7 +175,7 @@ describe('A replica that has lost its directory', () => {
 
   it('leaves the eligible leader replicas when it reports a lost log, and may repeat the report', () => {
     const cluster = stopped(true, { 'min.insync.replicas': '2' });
-    expect(isLostReplica(cluster.image, partitionOf(cluster), 2)).to.equal(false);
+    expect(isOutOfSyncAfterDirectoryLoss(cluster.image, partitionOf(cluster), 2)).to.equal(false);
     assign(cluster, 2, DIRECTORY_LOST);
     expect(partitionOf(cluster).elr).to.deep.equal([3]);
     for (const id of [2, 1, 3, 2]) expect(assign(cluster, id, DIRECTORY_LOST)).to.equal(ErrorCode.NONE);

@@ -49,7 +49,7 @@ describe('creating topics', () => {
       const cluster = new Cluster();
       cluster.create(there);
       const { reply } = runToCompletion(
-        createTopics({ ...NO_CHANGE, topics: names.map(plain) }, { ...cluster.around(), diskNames }),
+        createTopics({ ...NO_CHANGE, topics: names.map(plain) }, { ...cluster.around(), fileSystemNameRules: diskNames }),
       );
       return reply.map(({ errorCode, errorMessage }) => [errorCode ?? -1, errorMessage]);
     };

@@ -157,7 +157,7 @@ describe('a campaign', () => {
     const node = new Node().grantFrom(2);
     node.storesState = false;
     node.grantFrom(2).wakeAt(3000).wakeAt(4000).grantFrom(2);
-    expect(node.q).to.include({ role: 'prospective', isStalled: true });
+    expect(node.q).to.include({ role: 'prospective', isDiskStalled: true });
 
     node.step({ kind: 'stored' });
     expect(node.q.role).to.equal('candidate');

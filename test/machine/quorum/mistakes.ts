@@ -27,7 +27,7 @@ export const MISTAKES: readonly Mistake[] = [
   {
     name: 'a vote that is sent before it is synced',
     breaks: /Q[12]/,
-    machine: (q, input, now) => [...stepQuorum(q, input, now), ...q.heldMessages.splice(0)],
+    machine: (q, input, now) => [...stepQuorum(q, input, now), ...q.messagesAwaitingStateSync.splice(0)],
   },
   {
     name: 'a vote that a restart forgets',

@@ -84,7 +84,7 @@ export class Node {
   }
 
   fail(kind: QuorumRequest['kind'], from: number, lacksPreVote = false): this {
-    this.step({ kind: 'failure', requestId: this.sentId(kind, from), lacksPreVote });
+    this.step({ kind: 'failure', requestId: this.sentId(kind, from), isPreVoteUnsupported: lacksPreVote });
     return this;
   }
 

@@ -96,11 +96,11 @@ describe('a prospective voter', () => {
 
   it('counts a voter without pre-votes only after the fetch timeout', () => {
     const node = new Node();
-    node.step({ kind: 'failure', requestId: node.sentId('vote', 2), lacksPreVote: true });
+    node.step({ kind: 'failure', requestId: node.sentId('vote', 2), isPreVoteUnsupported: true });
     expect(node.q.role).to.equal('prospective');
     node.nowMs = 2000;
     node.step({ kind: 'wake' });
-    node.step({ kind: 'failure', requestId: node.sentId('vote', 2), lacksPreVote: true });
+    node.step({ kind: 'failure', requestId: node.sentId('vote', 2), isPreVoteUnsupported: true });
     expect(node.q.role).to.equal('candidate');
   });
 });

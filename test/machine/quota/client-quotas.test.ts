@@ -26,16 +26,16 @@ describe('the charge for a request', () => {
     clock.ms = 1000;
     first.pause();
     clock.ms = 5000;
-    expect(first.chargeTime(), 'ten percent of ten seconds').to.equal(0);
+    expect(first.chargeRequestTime(), 'ten percent of ten seconds').to.equal(0);
     clock.ms = 5050;
     first.chargeSendTime();
     const second = charge();
-    expect(second.chargeTime(), 'a hundred and five percent in 10.05 seconds').to.equal(450);
-    expect(second.chargeTime()).to.equal(0);
+    expect(second.chargeRequestTime(), 'a hundred and five percent in 10.05 seconds').to.equal(450);
+    expect(second.chargeRequestTime()).to.equal(0);
     const exempt = charge();
     exempt.exemptFromTimeQuota();
     clock.ms = 9000;
-    expect(exempt.chargeTime()).to.equal(0);
+    expect(exempt.chargeRequestTime()).to.equal(0);
   });
 
   it('leaves out bytes that a throttled client did not get', () => {
@@ -73,7 +73,7 @@ describe('the charge for a request', () => {
     exempt.exemptFromTimeQuota();
     clock.ms = 5000;
     exempt.chargeSendTime();
-    expect(charge().chargeTime()).to.equal(0);
+    expect(charge().chargeRequestTime()).to.equal(0);
   });
 
   it('is not measured for a type of quota that nobody has', () => {

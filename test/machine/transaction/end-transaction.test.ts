@@ -47,7 +47,7 @@ describe('EndTxn', () => {
     const coordinator = loadedIn('Ongoing');
     const { startMs } = coordinator.transaction('id');
     coordinator.advance(5);
-    coordinator.ask({ kind: 'end', ...PRODUCER, committed: true, clientVersion: 2, freshProducerId: 8 });
+    coordinator.ask({ kind: 'end', ...PRODUCER, committed: true, clientTransactionVersion: 2, freshProducerId: 8 });
     expect(coordinator.transaction('id')).to.include({ state: 'PrepareCommit', startMs, nextProducerId: -1 });
   });
 });

@@ -1,6 +1,6 @@
 /** Checks T1 to T8 of SPEC.md between two steps. */
 import type { TransactionRecord } from '../../../src/machine/transaction/input.ts';
-import { isEmptyOrComplete, isPrepared } from '../../../src/machine/transaction/transaction.ts';
+import { isEmptyOrComplete, isPreparingCommitOrAbort } from '../../../src/machine/transaction/transaction.ts';
 import type { TransactionMachine } from '../../../src/machine/transaction/transaction-machine.ts';
 
 /** One sentence per violated invariant. */
@@ -13,8 +13,9 @@ export function violations(machine: TransactionMachine, log: readonly Transactio
     if (isEmptyOrComplete(transaction) && partitions.size > 0) broken.push(`T2 ${id}: ${state} with partitions`);
     if ((state === 'Empty') !== (startMs === -1)) broken.push(`T3 ${id}: ${state} began at ${startMs}`);
     if (ongoingTransactionalIds.has(id) !== (state === 'Ongoing')) broken.push(`T4 ${id}: ${state}`);
-    if (!isPrepared(transaction) && nextProducerId !== -1) broken.push(`T5 ${id}: ${state} with a next producer id`);
-    if (!isPrepared(transaction) && machine.volatile.partitionsAwaitingMarkers.has(id))
+    if (!isPreparingCommitOrAbort(transaction) && nextProducerId !== -1)
+      broken.push(`T5 ${id}: ${state} with a next producer id`);
+    if (!isPreparingCommitOrAbort(transaction) && machine.volatile.partitionsAwaitingMarkers.has(id))
       broken.push(`T6 ${id}: ${state} waits for markers`);
   }
   for (const id of machine.volatile.partitionsAwaitingMarkers.keys())

@@ -108,11 +108,11 @@ export class Transactions {
   }
 
   add(producer: Producer, added: TopicPartitions, clientVersion = 2): TransactionReply {
-    return this.ask({ kind: 'add', ...producer, partitions: added, clientVersion });
+    return this.ask({ kind: 'add', ...producer, partitions: added, clientTransactionVersion: clientVersion });
   }
 
   end(producer: Producer, committed: boolean, clientVersion = 2): TransactionReply {
-    const input = { kind: 'end', ...producer, committed, clientVersion } as const;
+    const input = { kind: 'end', ...producer, committed, clientTransactionVersion: clientVersion } as const;
     const answer = this.ask({ ...input, freshProducerId: undefined });
     return answer.kind === 'needsProducerId' ? this.ask({ ...input, freshProducerId: this.freshProducerId() }) : answer;
   }

@@ -148,7 +148,7 @@ function joinClassicMember(
     topicRegex: '',
     clientId: client.clientId,
     clientHost: `/${client.host}`,
-    classic: { sessionTimeoutMs, supportedProtocols },
+    classicProtocolMetadata: { sessionTimeoutMs, supportedProtocols },
   });
   const subscriptionChange = updateMemberSubscription(
     context,
@@ -249,7 +249,8 @@ function validateClassicMember(
 ): ConsumerMember | GroupRequestError {
   const member = getMemberOrError(group, request.memberId, request.groupInstanceId);
   if (isGroupRequestError(member)) return member;
-  if (member.classic === null) return buildUnknownMemberError(group.groupId, request.memberId);
+  if (member.classicProtocolMetadata === null)
+    return buildUnknownMemberError(group.groupId, request.memberId);
 
   return member.epoch === request.generationId
     ? member
@@ -266,8 +267,8 @@ export function handleClassicMemberSync(
   const member = validateClassicMember(group, request);
   if (isGroupRequestError(member)) return replyWithError(context, requestId, member.error);
 
-  const { memberId, classic } = member;
-  const [protocol] = classic?.supportedProtocols ?? [];
+  const { memberId, classicProtocolMetadata } = member;
+  const [protocol] = classicProtocolMetadata?.supportedProtocols ?? [];
   const { protocolType, protocolName } = request;
   const isSameProtocolType = (protocolType ?? CONSUMER_PROTOCOL_TYPE) === CONSUMER_PROTOCOL_TYPE;
   const isSameProtocolName = (protocolName ?? protocol?.name) === protocol?.name;
@@ -283,7 +284,7 @@ export function handleClassicMemberSync(
   }
 
   cancelDeadline(context, 'resync', groupId, memberId);
-  renewSession(context, groupId, memberId, classic?.sessionTimeoutMs ?? 0);
+  renewSession(context, groupId, memberId, classicProtocolMetadata?.sessionTimeoutMs ?? 0);
 
   const topics = [...member.assignedPartitions].flatMap(([topicId, partitions]) => {
     const topic = context.topics.getById(topicId)?.name;
@@ -308,7 +309,12 @@ export function handleClassicMemberHeartbeat(
   const member = validateClassicMember(group, request);
   if (isGroupRequestError(member)) return replyWithError(context, requestId, member.error);
 
-  renewSession(context, groupId, member.memberId, member.classic?.sessionTimeoutMs ?? 0);
+  renewSession(
+    context,
+    groupId,
+    member.memberId,
+    member.classicProtocolMetadata?.sessionTimeoutMs ?? 0,
+  );
   const mustRejoin =
     member.epoch < group.assignmentEpoch || canAdvanceReconciliation(group, member);
   if (mustRejoin) scheduleRejoinTimeout(context, groupId, member);

@@ -74,7 +74,8 @@ export function describeConsumerGroup(
           group.targetAssignments.get(member.memberId) ?? NO_PARTITIONS,
         ),
       },
-      memberType: member.classic === null ? MEMBER_TYPE_CONSUMER : MEMBER_TYPE_CLASSIC,
+      memberType:
+        member.classicProtocolMetadata === null ? MEMBER_TYPE_CONSUMER : MEMBER_TYPE_CLASSIC,
     })),
   };
 }

@@ -35,7 +35,7 @@ export interface ConsumerGroup extends EpochGroup<ConsumerMember, Assignment> {
    * The log contains a record with the group's topics, as Kafka wrote before 4.1. This record has
    * to be removed.
    */
-  hasPartitionMetadata: boolean;
+  hasLegacyPartitionMetadataRecord: boolean;
 }
 
 export function newConsumerGroup(groupId: string): ConsumerGroup {
@@ -47,7 +47,7 @@ export function newConsumerGroup(groupId: string): ConsumerGroup {
     memberCountByAssignor: new Map(),
     memberCountByClassicProtocol: new Map(),
     classicMemberCount: 0,
-    hasPartitionMetadata: false,
+    hasLegacyPartitionMetadataRecord: false,
   };
 }
 
@@ -69,7 +69,8 @@ export function applyToConsumerGroup(
   group: ConsumerGroup,
   { kind, key, value }: GroupRecord,
 ): void {
-  if (kind === 'ConsumerGroupPartitionMetadata') group.hasPartitionMetadata = value !== null;
+  if (kind === 'ConsumerGroupPartitionMetadata')
+    group.hasLegacyPartitionMetadataRecord = value !== null;
   if (kind !== 'ConsumerGroupRegularExpression') return;
 
   const { regularExpression } = key;
@@ -104,10 +105,10 @@ export function updateConsumerMemberCounts(
 
     if (!isSubscriptionUnchanged) adjustSubscriberCounts(group.subscriptions, member, delta);
     if (member.assignor !== null) adjustCount(group.memberCountByAssignor, member.assignor, delta);
-    for (const { name } of member.classic?.supportedProtocols ?? []) {
+    for (const { name } of member.classicProtocolMetadata?.supportedProtocols ?? []) {
       adjustCount(group.memberCountByClassicProtocol, name, delta);
     }
-    if (member.classic !== null) group.classicMemberCount += delta;
+    if (member.classicProtocolMetadata !== null) group.classicMemberCount += delta;
 
     const updatePartitionEpochs = delta > 0 ? addPartitionEpochs : removePartitionEpochs;
     updatePartitionEpochs(group, member.assignedPartitions, member.epoch);

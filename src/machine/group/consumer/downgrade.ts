@@ -36,7 +36,7 @@ export function shouldDowngradeAfterLeave(
 ): boolean {
   const remainingMemberCount = group.members.size - leavingMembers.size;
   const leavingClassicMemberCount = [...leavingMembers].filter(
-    (member) => member.classic !== null,
+    (member) => member.classicProtocolMetadata !== null,
   ).length;
   const remainingClassicMemberCount = group.classicMemberCount - leavingClassicMemberCount;
 
@@ -54,7 +54,7 @@ export function shouldDowngradeAfterReplacement(
 ): boolean {
   const { size } = group.members;
   return (
-    replacedMember.classic === null &&
+    replacedMember.classicProtocolMetadata === null &&
     group.classicMemberCount === size - 1 &&
     canDowngrade(context, size)
   );
@@ -142,12 +142,12 @@ function toClassicMember(member: ConsumerMember): ClassicMember {
     clientHost: member.clientHost,
     protocolType: CONSUMER_PROTOCOL_TYPE,
     rebalanceTimeoutMs: member.rebalanceTimeoutMs,
-    sessionTimeoutMs: member.classic?.sessionTimeoutMs ?? 0,
-    protocols: member.classic?.supportedProtocols ?? [],
+    sessionTimeoutMs: member.classicProtocolMetadata?.sessionTimeoutMs ?? 0,
+    protocols: member.classicProtocolMetadata?.supportedProtocols ?? [],
     assignment: EMPTY_ASSIGNMENT,
     pendingJoinRequestId: null,
     pendingSyncRequestId: null,
-    isNew: false,
+    isAwaitingFirstRebalance: false,
   };
 }
 

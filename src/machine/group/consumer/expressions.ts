@@ -149,7 +149,7 @@ export function handleRegexesResolved(
   context.records.push(
     buildGroupEpochRecord('consumer', groupId, group.epoch + 1, { metadataHash }),
   );
-  context.volatile.topics.refreshEpochByGroupId.set(groupId, group.epoch + 1);
+  context.volatile.topics.metadataRefreshEpochByGroupId.set(groupId, group.epoch + 1);
 }
 
 const NO_TOPICS: ReadonlySet<string> = new Set();

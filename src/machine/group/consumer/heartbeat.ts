@@ -122,7 +122,7 @@ function processHeartbeat(
     topicRegex: request.subscribedTopicRegex ?? oldMember.topicRegex,
     clientId: client.clientId,
     clientHost: `/${client.host}`,
-    classic: null,
+    classicProtocolMetadata: null,
   });
   const subscriptionChange = updateMemberSubscription(
     context,

@@ -10,7 +10,7 @@ export interface ConsumerMember extends EpochMember, Subscriber {
   /** Partitions that the member still has to revoke. No other member gets them before that. */
   readonly partitionsPendingRevocation: OwnedPartitionEpochs;
   // Null unless the member uses the classic protocol.
-  readonly classic: ConsumerGroupMemberMetadataValueClassicMemberMetadata | null;
+  readonly classicProtocolMetadata: ConsumerGroupMemberMetadataValueClassicMemberMetadata | null;
 }
 
 const NO_TOPICS: ReadonlySet<string> = new Set();
@@ -26,6 +26,6 @@ export function newConsumerMember(memberId: string): ConsumerMember {
     topicRegex: '',
     assignor: null,
     ...emptyAssignmentFields,
-    classic: null,
+    classicProtocolMetadata: null,
   };
 }

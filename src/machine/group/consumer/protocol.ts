@@ -18,7 +18,7 @@ export const CONSUMER_PROTOCOL: EpochGroupProtocol<ConsumerGroup> = {
     const { sessionTimeoutMs } = context.config.consumer.getGroupSettings(group.groupId);
     restoreDeadlines(context, group, sessionTimeoutMs);
   },
-  onAlarms(context, alarms) {
+  onDeadlinesPassed(context, alarms) {
     const timedOutMembers = collectTimedOutMembers<ConsumerGroup, ConsumerMember>(context, alarms);
     for (const [group, members] of timedOutMembers) {
       fenceConsumerMembers(context, group, members);

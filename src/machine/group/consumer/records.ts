@@ -37,14 +37,14 @@ export const CONSUMER_RECORD_CODEC = createGroupRecordCodec({
     topicNames: toTopicNameSet(value.subscribedTopicNames),
     topicRegex: value.subscribedTopicRegex,
     assignor: value.serverAssignor,
-    classic: value.classicMemberMetadata,
+    classicProtocolMetadata: value.classicMemberMetadata,
   }),
   toMetadataValue: (member) => ({
     ...pickCommonMemberMetadata(member),
     subscribedTopicNames: toSortedTopicNames(member.topicNames),
     subscribedTopicRegex: member.topicRegex,
     serverAssignor: member.assignor,
-    classicMemberMetadata: member.classic,
+    classicMemberMetadata: member.classicProtocolMetadata,
   }),
   withCurrentAssignment: (member, value) => ({
     ...member,

@@ -92,8 +92,9 @@ export function updateSubscriptionMetadata(
     epoch++;
     context.records.push(buildGroupEpochRecord('consumer', groupId, epoch, { metadataHash }));
   }
-  context.volatile.topics.refreshEpochByGroupId.set(groupId, epoch);
-  if (group.hasPartitionMetadata) context.records.push(buildPartitionMetadataTombstone(groupId));
+  context.volatile.topics.metadataRefreshEpochByGroupId.set(groupId, epoch);
+  if (group.hasLegacyPartitionMetadataRecord)
+    context.records.push(buildPartitionMetadataTombstone(groupId));
 
   return {
     epoch,
@@ -138,7 +139,7 @@ function areGroupTopicsUnchanged(
     return areTopicNamesEqual(oldMember.topicNames, updatedMember.topicNames);
   }
 
-  if (subscriptions.memberCountByLargeSet.has(updatedMember.topicNames)) return true;
+  if (subscriptions.memberCountByLargeTopicSet.has(updatedMember.topicNames)) return true;
   for (const name of updatedMember.topicNames) {
     if (!isSubscribed(subscriptions, name)) return false;
   }

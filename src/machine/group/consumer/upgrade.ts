@@ -169,7 +169,7 @@ function convertClassicMember(
     clientHost: classicMember.clientHost,
     topicNames,
     assignedPartitions,
-    classic: {
+    classicProtocolMetadata: {
       sessionTimeoutMs: classicMember.sessionTimeoutMs,
       supportedProtocols: classicMember.protocols.map(({ name, metadata }) => ({ name, metadata })),
     },

@@ -34,7 +34,7 @@ export function restoreDeadlines(
   sessionTimeoutMs: number,
 ): void {
   for (const member of members.values()) {
-    const { memberId, state, classic: classicMetadata } = member;
+    const { memberId, state, classicProtocolMetadata: classicMetadata } = member;
     if (!hasDeadline(context, 'session', groupId, memberId)) {
       renewSession(context, groupId, memberId, sessionTimeoutMs);
     }
@@ -55,7 +55,7 @@ export function recordReconciledMember<Member extends EpochMember>(
   record: GroupRecord,
 ) {
   context.records.push(record);
-  if (reconciledMember.classic) return reconciledMember;
+  if (reconciledMember.classicProtocolMetadata) return reconciledMember;
 
   if (reconciledMember.state === MemberState.UNREVOKED) {
     scheduleRevocationTimeout(context, groupId, reconciledMember);

@@ -67,7 +67,7 @@ export abstract class EpochGroupAdapter<
 
     const member = this.group.members.get(memberId);
     if (member === undefined) return ErrorCode.UNKNOWN_MEMBER_ID;
-    if (!member.classic && apiVersion < OFFSET_COMMIT_KIP_848_MIN_VERSION) {
+    if (!member.classicProtocolMetadata && apiVersion < OFFSET_COMMIT_KIP_848_MIN_VERSION) {
       return ErrorCode.UNSUPPORTED_VERSION;
     }
 
@@ -119,13 +119,13 @@ export abstract class EpochGroupAdapter<
     return ErrorCode.NONE;
   }
 
-  getRetentionStartResolver(): RetentionStartResolver | null {
+  getOffsetRetentionStartResolver(): RetentionStartResolver | null {
     return (offset) => offset.commitTimestampMs;
   }
 
   abstract buildTombstones(): readonly GroupRecord[];
 }
 
-function getStaleEpochError({ classic: classicMetadata }: EpochMember): ErrorCode {
+function getStaleEpochError({ classicProtocolMetadata: classicMetadata }: EpochMember): ErrorCode {
   return classicMetadata ? ErrorCode.ILLEGAL_GENERATION : ErrorCode.STALE_MEMBER_EPOCH;
 }

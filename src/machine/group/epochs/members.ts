@@ -104,7 +104,9 @@ export function getOrCreateMember<Member extends EpochMember, Target>(
   // The owner must have left first, or two processes would consume the same partitions. The classic
   // protocol has no such leave, so there the newcomer fences the owner.
   const canReplaceOwner =
-    isClassic || instanceOwner.classic || instanceOwner.epoch === LEAVE_GROUP_STATIC_MEMBER_EPOCH;
+    isClassic ||
+    instanceOwner.classicProtocolMetadata ||
+    instanceOwner.epoch === LEAVE_GROUP_STATIC_MEMBER_EPOCH;
   if (!canReplaceOwner) {
     const message =
       `Static member ${memberId} with instance id ${instanceId} cannot join the group because the instance id is owned by ` +
@@ -131,19 +133,19 @@ export function getOrCreateMember<Member extends EpochMember, Target>(
 }
 
 /**
- * Rejects a wrong member epoch. The previous epoch is accepted if `hasOnlyAssigned` returns true:
+ * Rejects a wrong member epoch. The previous epoch is accepted if `ownsOnlyAssignedPartitions` returns true:
  * the member has missed the last response.
  */
 export function validateMemberEpoch(
   type: EpochGroupType,
   { epoch: currentEpoch, previousEpoch }: EpochMember,
   epoch: number,
-  hasOnlyAssigned: () => boolean,
+  ownsOnlyAssignedPartitions: () => boolean,
 ): GroupRequestError | undefined {
   if (epoch === JOIN_GROUP_MEMBER_EPOCH || epoch === currentEpoch) return undefined;
 
   const isAhead = epoch > currentEpoch;
-  if (!isAhead && epoch === previousEpoch && hasOnlyAssigned()) return undefined;
+  if (!isAhead && epoch === previousEpoch && ownsOnlyAssignedPartitions()) return undefined;
 
   const comparison = isAhead ? 'greater' : 'smaller';
   const messageSuffix =

@@ -21,12 +21,12 @@ import type { ShareGroupConfig, ShareInput } from '../share-input.ts';
 import { cloneSubscriptions, adjustSubscriberCounts } from '../subscriptions.ts';
 import { resolveTopicIds } from '../topic-names.ts';
 import { type GroupStepContext, renewSession, queueReply } from '../step-context.ts';
-import { initializeMissingPartitions } from './initialization.ts';
+import { initializeMissingShareState } from './initialization.ts';
 import { type ShareGroup, type ShareMember, SHARE_RECORD_CODEC } from './share-group.ts';
 import {
   type ShareTargetAssignment,
   getOrComputeShareTarget,
-  isAssignmentPending,
+  haveInitializedPartitionsChanged,
 } from './target.ts';
 import { JOIN_GROUP_MEMBER_EPOCH, LEAVE_GROUP_MEMBER_EPOCH } from '../../../wire/special-values.ts';
 
@@ -139,7 +139,7 @@ function processHeartbeat(
   }
 
   renewSession(context, groupId, memberId, settings.sessionTimeoutMs);
-  initializeMissingPartitions(context, group, epoch, subscriptions, config);
+  initializeMissingShareState(context, group, epoch, subscriptions, config);
 
   const { heartbeatIntervalMs } = settings;
   const response = {
@@ -174,7 +174,9 @@ function updateSubscriptionMetadata(
   const hasSubscriptionChanged = oldMember.topicNames !== updatedMember.topicNames;
   const needsNewAssignment =
     hasSubscriptionChanged ||
-    (group.assignmentEpoch >= epoch && group.members.size > 0 && isAssignmentPending(group));
+    (group.assignmentEpoch >= epoch &&
+      group.members.size > 0 &&
+      haveInitializedPartitionsChanged(group));
   if (!needsNewAssignment && isTopicMetadataFresh(context, group)) {
     return { epoch, subscriptions: group.subscriptions, bumpsEpoch: false };
   }
@@ -195,7 +197,7 @@ function updateSubscriptionMetadata(
     context.records.push(buildGroupEpochRecord('share', groupId, nextEpoch, { metadataHash }));
   }
 
-  context.volatile.topics.refreshEpochByGroupId.set(groupId, nextEpoch);
+  context.volatile.topics.metadataRefreshEpochByGroupId.set(groupId, nextEpoch);
   return { epoch: nextEpoch, subscriptions, bumpsEpoch };
 }
 

@@ -23,7 +23,7 @@ const UNINITIALIZED_START_OFFSET = -1;
 const FIRST_OFFSET = 0;
 
 /** `epoch`: the group epoch after this step. */
-export function initializeMissingPartitions(
+export function initializeMissingShareState(
   context: GroupStepContext,
   group: ShareGroup,
   epoch: number,

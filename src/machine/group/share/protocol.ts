@@ -40,7 +40,7 @@ export function createShareProtocol(config: ShareGroupConfig): ShareProtocol {
     handleInput(context, requestId, input) {
       dispatchShareInput(context, requestId, input, config);
     },
-    onAlarms(context, alarms) {
+    onDeadlinesPassed(context, alarms) {
       const timedOutMembersByGroup = collectTimedOutMembers<ShareGroup, ShareMember>(
         context,
         alarms,

@@ -61,7 +61,7 @@ export class ShareGroupAdapter extends EpochGroupAdapter<ShareGroup, ShareMember
     return ErrorCode.GROUP_ID_NOT_FOUND;
   }
 
-  override getRetentionStartResolver(): null {
+  override getOffsetRetentionStartResolver(): null {
     return null;
   }
 

@@ -20,7 +20,7 @@ export interface ShareTargetAssignment {
 }
 
 /** Whether partitions have been initialized, or removed, since the last assignment. */
-export function isAssignmentPending({
+export function haveInitializedPartitionsChanged({
   subscriptions,
   targetAssignments,
   partitionStates,
@@ -82,7 +82,7 @@ export function getOrComputeShareTarget(
   const assignments = assignShareGroupPartitions({
     members,
     isHomogeneous: areSubscriptionsHomogeneous(subscriptions, members.size),
-    getAssignablePartitions: (topicId) => {
+    getPartitionCount: (topicId) => {
       const partitionCount = context.topics.getById(topicId)?.partitions ?? 0;
       const initializedPartitions =
         group.partitionStates?.initializedTopics.get(topicId)?.partitions ?? [];

@@ -170,12 +170,12 @@ function processHeartbeat(
   const epoch = bumpsEpoch ? group.epoch + 1 : group.epoch;
   if (bumpsEpoch) {
     // The epochs of the topology description that an Apache Kafka plug-in stores stay unchanged.
-    const { descriptionEpochs } = group;
+    const { topologyDescriptionEpochs } = group;
     const details = {
       metadataHash: topology.metadataHash,
       validatedTopologyEpoch,
       assignmentConfigs,
-      descriptionEpochs,
+      topologyDescriptionEpochs,
     };
     context.records.push(buildStreamsEpochRecord(groupId, epoch, details));
   }

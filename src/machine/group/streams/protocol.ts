@@ -41,7 +41,7 @@ export function createStreamsProtocol(streamsConfig: StreamsGroupConfig): Stream
         handleStreamsGroupDescribe(context, requestId, input.groupIds);
       }
     },
-    onAlarms: (context, alarms, dueGroupIds) => {
+    onDeadlinesPassed: (context, alarms, dueGroupIds) => {
       const timedOutMembersByGroup = collectTimedOutMembers<StreamsGroup, StreamsMember>(
         context,
         alarms,

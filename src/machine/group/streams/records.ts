@@ -96,7 +96,7 @@ export function encodeMemberState(state: MemberState): number {
 /** The fields of the group record other than the epoch. */
 type GroupEpochDetails = Pick<
   StreamsGroup,
-  'metadataHash' | 'validatedTopologyEpoch' | 'assignmentConfigs' | 'descriptionEpochs'
+  'metadataHash' | 'validatedTopologyEpoch' | 'assignmentConfigs' | 'topologyDescriptionEpochs'
 >;
 
 export function buildStreamsEpochRecord(
@@ -108,8 +108,8 @@ export function buildStreamsEpochRecord(
     metadataHash: details.metadataHash,
     validatedTopologyEpoch: details.validatedTopologyEpoch,
     lastAssignmentConfigs: toSortedKeyValues(details.assignmentConfigs),
-    storedDescriptionTopologyEpoch: details.descriptionEpochs.storedEpoch,
-    failedDescriptionTopologyEpoch: details.descriptionEpochs.failedEpoch,
+    storedDescriptionTopologyEpoch: details.topologyDescriptionEpochs.storedEpoch,
+    failedDescriptionTopologyEpoch: details.topologyDescriptionEpochs.failedEpoch,
   });
 }
 

@@ -19,7 +19,7 @@ export interface StreamsGroup extends EpochGroup<StreamsMember, TasksByRole> {
    * Epochs of the topology description that an Apache Kafka plug-in stores. Blumfeld has no such
    * plug-in, but keeps the values.
    */
-  descriptionEpochs: DescriptionEpochs;
+  topologyDescriptionEpochs: DescriptionEpochs;
   /** Configs of the assignor with which the last assignment was computed. */
   assignmentConfigs: ReadonlyMap<string, string>;
 }
@@ -34,7 +34,7 @@ export function newStreamsGroup(groupId: string): StreamsGroup {
     ...newEpochGroup('streams', groupId),
     topology: undefined,
     validatedTopologyEpoch: NO_EPOCH,
-    descriptionEpochs: { storedEpoch: NO_EPOCH, failedEpoch: NO_EPOCH },
+    topologyDescriptionEpochs: { storedEpoch: NO_EPOCH, failedEpoch: NO_EPOCH },
     assignmentConfigs: new Map(),
   };
 }
@@ -50,7 +50,7 @@ export function applyToStreamsGroup(group: StreamsGroup, { kind, value }: GroupR
   group.assignmentConfigs = new Map(
     (value.lastAssignmentConfigs ?? []).map(({ key, value: text }) => [key, text]),
   );
-  group.descriptionEpochs = {
+  group.topologyDescriptionEpochs = {
     storedEpoch: value.storedDescriptionTopologyEpoch,
     failedEpoch: value.failedDescriptionTopologyEpoch,
   };

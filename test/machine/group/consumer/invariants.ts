@@ -98,10 +98,10 @@ function checkIndexes(group: ConsumerGroup, say: Say): void {
 }
 
 function checkDeadlines({ volatile }: GroupMachine, { groupId, members }: ConsumerGroup, say: Say): void {
-  for (const { memberId, state, classic } of members.values()) {
+  for (const { memberId, state, classicProtocolMetadata } of members.values()) {
     if (volatile.alarms.getDeadlineMs(buildDeadlineKey('session', groupId, memberId)) === undefined)
       say(6, `no session of ${memberId}`);
-    const givesUp = state === MemberState.UNREVOKED && classic === null;
+    const givesUp = state === MemberState.UNREVOKED && classicProtocolMetadata === null;
     if (givesUp && volatile.alarms.getDeadlineMs(buildDeadlineKey('revocation', groupId, memberId)) === undefined)
       say(6, `no deadline for ${memberId}`);
   }

@@ -34,7 +34,7 @@ describe('A share group among other groups', () => {
     const machine = new GroupMachine(groups.config, groups.topics);
 
     for (const [offset, record] of groups.log.entries()) machine.apply(record, { offset, producerId: -1 });
-    expect([...machine.missingProtocols]).to.deep.equal(['share']);
+    expect([...machine.protocolsToLoad]).to.deep.equal(['share']);
     Object.assign(machine.protocols, groups.protocols);
     machine.onLoaded(groups.now);
 

@@ -22,11 +22,11 @@ describe('A share group', () => {
     const later: GroupProtocols = {};
     const machine = new GroupMachine(groups.config, groups.topics, later);
     for (const [offset, record] of groups.log.entries()) machine.apply(record, { offset, producerId: -1 });
-    expect([...machine.missingProtocols]).to.deep.equal(['share']);
+    expect([...machine.protocolsToLoad]).to.deep.equal(['share']);
     expect(() => machine.onLoaded(groups.now)).to.throw('the code of share groups is not loaded');
     later.share = groups.protocols.share as GroupProtocol;
     machine.onLoaded(groups.now);
-    expect([...machine.missingProtocols]).to.deep.equal([]);
+    expect([...machine.protocolsToLoad]).to.deep.equal([]);
     expect(machine.durable.groups.get('s')).to.deep.equal(groups.machine.durable.groups.get('s'));
   });
 
