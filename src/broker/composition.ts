@@ -562,7 +562,7 @@ function startBrokerCoordinators(
     remoteBrokers,
     verifiesTransactions: () => configs.boolean('transaction.partition.verification.enable'),
     olderReleaseBehaviour: olderRelease?.behaviourFlags,
-    onRefusedProtocol: createRefusedProtocolLogger(
+    onDisabledGroupProtocol: createRefusedProtocolLogger(
       image,
       loggers.getLogger(COORDINATOR_LOGGER_NAME),
       olderRelease,

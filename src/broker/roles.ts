@@ -5,7 +5,7 @@
 import type { BrokerConfigs } from '../config/reader.ts';
 import type { Address } from '../client/connections/broker-connection.ts';
 import { SettingsError } from '../config/settings-error.ts';
-import type { ListedVoter } from '../host/quorum/quorum-service.ts';
+import type { ConfiguredVoter } from '../host/quorum/quorum-service.ts';
 import type { ListenerConfigs } from '../server/listener-config.ts';
 
 const hasRole = (settings: BrokerConfigs, role: string): boolean =>
@@ -99,7 +99,7 @@ export const hasMultipleControllers = (settings: BrokerConfigs): boolean =>
   parseQuorumVoters(settings).length > 1 || parseBootstrapServers(settings).length > 1;
 
 /** The voters in `controller.quorum.voters`, in the listed order. */
-export function parseQuorumVoters(settings: BrokerConfigs): readonly ListedVoter[] {
+export function parseQuorumVoters(settings: BrokerConfigs): readonly ConfiguredVoter[] {
   return settings.list('controller.quorum.voters').map((voter) => {
     const [, id, server = ''] = /^(\d+)@(.+)$/.exec(voter) ?? [];
     const address = parseHostAndPort(server);

@@ -13,7 +13,7 @@ import {
   replaceMetadata,
   formatControllerDirectory,
 } from '../host/metadata/quorum-export.ts';
-import { createSoleVoterRecord } from '../host/metadata/quorum-records.ts';
+import { createVoterRecord } from '../host/metadata/quorum-records.ts';
 import { type MetaProperties, readMetaProperties } from '../log/meta-properties.ts';
 import { METADATA_DIRECTORY } from '../log/metadata-topic.ts';
 import { formatHostAndPort } from '../basics/host-and-port.ts';
@@ -161,7 +161,7 @@ async function exportToControllers(
   }
 
   const voters = newControllers.map(({ nodeId, directoryId, host, port }) =>
-    createSoleVoterRecord(nodeId, directoryId, { name: listener, host, port }),
+    createVoterRecord(nodeId, directoryId, { name: listener, host, port }),
   );
   for (const { nodeId, directoryId, path } of newControllers) {
     await formatControllerDirectory(
@@ -246,7 +246,7 @@ async function exportToBroker(
   for (const path of otherDataDirs) await assertDirectoryNotInUse(files, path);
 
   const voters = [
-    createSoleVoterRecord(brokerIdentity.nodeId, brokerIdentity.directoryId, {
+    createVoterRecord(brokerIdentity.nodeId, brokerIdentity.directoryId, {
       name: listener,
       host: 'localhost',
       port: DEFAULT_CONTROLLER_PORT,

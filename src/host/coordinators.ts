@@ -97,7 +97,8 @@ export function startCoordinators(options: CoordinatorsOptions): Coordinators {
     image,
     partitions,
     writeRemotely: options.remoteBrokers?.writeMarker.bind(options.remoteBrokers),
-    completeOffsets: (partitionIndex, marker) => groups.completeTransaction(partitionIndex, marker),
+    writeOffsetsTopicMarker: (partitionIndex, marker) =>
+      groups.completeTransaction(partitionIndex, marker),
   });
   const transactions = new TransactionCoordinator({ ...options, markers: transactionMarkers });
 

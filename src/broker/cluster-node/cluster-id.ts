@@ -8,7 +8,7 @@
  * disks.
  */
 import { sleep } from '../../basics/sleep.ts';
-import type { ListedVoter } from '../../host/quorum/quorum-service.ts';
+import type { ConfiguredVoter } from '../../host/quorum/quorum-service.ts';
 import { getVoterResponseTimeoutMs } from '../../machine/quorum/empty-voter.ts';
 import { ERROR_NAMES, ErrorCode } from '../../wire/generated/errors.ts';
 import { randomUuid } from '../../wire/uuid.ts';
@@ -36,7 +36,7 @@ const RETRY_BACKOFF_MS = 20;
 /** Waits for the other voters without a time limit. Rejects with a message for the operator. */
 export function negotiateClusterId(
   options: StorageOptions,
-  voters: readonly ListedVoter[],
+  voters: readonly ConfiguredVoter[],
 ): Promise<string> {
   const { settings, world } = options;
   const nodeId = settings.int('node.id');

@@ -181,7 +181,7 @@ export class ControllerListener {
     // While this node's broker opens its logs, handlers and guards would see outdated topics,
     // configs and ACLs.
     const handlers = withDelayedAdminRequests(authorizedHandlers, () =>
-      metadata.waitUntilUnfrozen(),
+      metadata.waitUntilImageUpdatesResume(),
     );
 
     const { olderRelease } = services;

@@ -71,7 +71,8 @@ export function createBrokerLifecycle(
     getCordonedLogDirIds: () =>
       supportsCordonedLogDirs(metadata.image) ? listCordonedDirectoryIds(directories) : null,
     isStalled: () => metadata.quorum.state.isDiskStalled,
-    getRestoreHint: () => formatClusterIdMismatchHint(metadata.quorum, directories.clusterId),
+    getClusterIdMismatchHint: () =>
+      formatClusterIdMismatchHint(metadata.quorum, directories.clusterId),
     previousBrokerEpoch: directories.previousBrokerEpoch,
     metadataOffset: () => metadata.appliedOffset - 1,
     heartbeatIntervalMs: settings.int('broker.heartbeat.interval.ms'),

@@ -2,14 +2,14 @@
 import { formatHostAndPort } from '../../basics/host-and-port.ts';
 import { Peer } from '../../client/connections/peer.ts';
 import type { MetadataLog } from '../../host/metadata/metadata-log.ts';
-import type { ListedVoter } from '../../host/quorum/quorum-service.ts';
+import type { ConfiguredVoter } from '../../host/quorum/quorum-service.ts';
 import { startDelay } from '../../world/pause.ts';
 import { parseListenerConfigs } from '../../server/listener-config.ts';
 import { getControllerAddresses, parseQuorumVoters } from '../roles.ts';
 import type { StorageOptions } from './cluster-node.ts';
 import { buildControllerConnectionOptions, ignoreConnectionFailure } from './peers.ts';
 
-export interface OtherVoter extends ListedVoter {
+export interface OtherVoter extends ConfiguredVoter {
   readonly peer: Peer;
 }
 
@@ -23,10 +23,10 @@ const MAJORITY_POLL_INTERVAL_MS = 100;
 export const isMajority = (count: number, voters: readonly unknown[]): boolean =>
   2 * count > voters.length;
 
-const formatVoter = (voter: ListedVoter): string =>
+const formatVoter = (voter: ConfiguredVoter): string =>
   voter.id < 0 ? formatHostAndPort(voter) : `${voter.id}@${formatHostAndPort(voter)}`;
 
-export const formatVoters = (voters: readonly ListedVoter[]): string =>
+export const formatVoters = (voters: readonly ConfiguredVoter[]): string =>
   voters.map(formatVoter).join(', ');
 
 /** The voters first wait for their silent leader, and then for up to twice the election timeout. */
@@ -37,13 +37,13 @@ export const computeMaxElectionMs = (settings: StorageOptions['settings']): numb
 /** The controllers in the settings. Bootstrap servers have the id -1. */
 export const listConfiguredVoters = (
   settings: StorageOptions['settings'],
-): readonly ListedVoter[] =>
+): readonly ConfiguredVoter[] =>
   getControllerAddresses(settings).map((address) => ({ id: -1, ...address }));
 
 /** Names the missing voters and the remedy. Undefined if the others are a majority. */
 export function describeLostMajority(
-  voters: readonly ListedVoter[],
-  missingVoters: readonly ListedVoter[],
+  voters: readonly ConfiguredVoter[],
+  missingVoters: readonly ConfiguredVoter[],
 ): string | undefined {
   const majorityCount = Math.floor(voters.length / 2) + 1;
   const runningCount = voters.length - missingVoters.length;
@@ -56,7 +56,7 @@ export function describeLostMajority(
   return `no majority of the ${voters.length} controllers answers; missing: ${formatVoters(missingVoters)}; start ${neededCount} of them, or check the network`;
 }
 
-export function listQuorumVoters(metadata: MetadataLog): readonly ListedVoter[] {
+export function listQuorumVoters(metadata: MetadataLog): readonly ConfiguredVoter[] {
   return metadata
     .voters()
     .flatMap(({ voterId, endpoints }) =>
@@ -67,7 +67,7 @@ export function listQuorumVoters(metadata: MetadataLog): readonly ListedVoter[] 
 /** The connections close when `callback` has finished. */
 export async function withOtherVoters<T>(
   options: StorageOptions,
-  voters: readonly ListedVoter[],
+  voters: readonly ConfiguredVoter[],
   callback: (otherVoters: readonly OtherVoter[]) => Promise<T>,
 ): Promise<T> {
   const { settings } = options;
@@ -211,7 +211,7 @@ export function waitForLeader(options: StorageOptions, metadata: MetadataLog): P
  */
 export function waitWhileMajorityRuns(
   options: StorageOptions,
-  voters: readonly ListedVoter[],
+  voters: readonly ConfiguredVoter[],
   work: Promise<void>,
 ): Promise<void> {
   return withOtherVoters(options, voters, (otherVoters) => {

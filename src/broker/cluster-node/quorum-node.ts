@@ -17,7 +17,7 @@ import { readMetadataCopy } from '../../host/metadata/quorum-export.ts';
 import { joinQuorum, registerWithLeader } from '../../host/metadata/quorum-member.ts';
 import { RemoteController } from '../../host/metadata/remote-controller.ts';
 import { OtherHistory } from '../../host/quorum/history.ts';
-import type { ListedVoter } from '../../host/quorum/quorum-service.ts';
+import type { ConfiguredVoter } from '../../host/quorum/quorum-service.ts';
 import type { ListenerEndpoint } from '../../machine/metadata/broker-image.ts';
 import { MetadataImage } from '../../machine/metadata/image.ts';
 import { MetadataChanges } from '../../machine/metadata/metadata-change.ts';
@@ -161,7 +161,7 @@ async function restoreShutdownMarkers({ logDirs, metadata }: DataDirectories): P
 export function discoverClusterIdAsVoter(
   options: StorageOptions,
   nodeListeners: NodeListeners,
-  voters: readonly ListedVoter[],
+  voters: readonly ConfiguredVoter[],
 ): Promise<string> {
   return requireControllerListener(options, nodeListeners).serveWithoutClusterId(() =>
     negotiateClusterId(options, voters),

@@ -8,7 +8,7 @@
 import { dirname } from 'node:path';
 import { formatHostAndPort } from '../../basics/host-and-port.ts';
 import type { MetadataLog } from '../../host/metadata/metadata-log.ts';
-import type { ListedVoter } from '../../host/quorum/quorum-service.ts';
+import type { ConfiguredVoter } from '../../host/quorum/quorum-service.ts';
 import { isVoter } from '../../machine/quorum/quorum.ts';
 import { NO_ACTIVE_CONTROLLER_MESSAGE } from '../../wire/controller-outage.ts';
 import { isBrokerOnly, parseQuorumVoters } from '../roles.ts';
@@ -46,7 +46,7 @@ export function watchQuorum(
   let outageReason: string | undefined;
 
   const describeOutage = async (
-    voters: readonly ListedVoter[],
+    voters: readonly ConfiguredVoter[],
     otherVoters: readonly OtherVoter[],
     outageStartMs: number,
   ) => {
@@ -125,7 +125,7 @@ export function watchQuorum(
 function resolveKnownVoters(
   { settings }: StorageOptions,
   metadata: MetadataLog,
-): readonly ListedVoter[] {
+): readonly ConfiguredVoter[] {
   const quorumVoters = listQuorumVoters(metadata);
   if (quorumVoters.length > 0) return quorumVoters;
 

@@ -4,12 +4,12 @@
  */
 import { LEGACY_BOOTSTRAP_FILE } from '../../host/metadata/metadata-bootstrap.ts';
 import { formatSnapshotName, writeSnapshot } from '../../host/metadata/metadata-snapshot.ts';
-import type { ListedVoter } from '../../host/quorum/quorum-service.ts';
+import type { ConfiguredVoter } from '../../host/quorum/quorum-service.ts';
 import { METADATA_DIRECTORY } from '../../log/metadata-topic.ts';
 import type { MetadataRecordDraft } from '../../wire/metadata-record.ts';
 import type { World } from '../../world/world.ts';
 
-export interface InitialVoter extends ListedVoter {
+export interface InitialVoter extends ConfiguredVoter {
   readonly directoryId: string;
 }
 

@@ -91,7 +91,7 @@ export interface GroupCoordinatorOptions {
    */
   onLoadFailure?(partition: Partition, failure: unknown): void;
   /** Called for each request of a disabled group protocol. */
-  onRefusedProtocol?(protocol: RefusedProtocol): void;
+  onDisabledGroupProtocol?(protocol: RefusedProtocol): void;
 }
 
 /** A value of the clients' config `group.protocol`, or `share`. */
@@ -230,7 +230,7 @@ export class GroupCoordinator {
   }
 
   reportRefusedProtocol(protocol: RefusedProtocol): void {
-    this.#options.onRefusedProtocol?.(protocol);
+    this.#options.onDisabledGroupProtocol?.(protocol);
   }
 
   share(): Promise<ShareGroups> {

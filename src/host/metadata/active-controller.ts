@@ -141,7 +141,7 @@ export class ActiveController {
   ): StepwiseTask {
     const { quorum, publisher, state, clock } = this.#options;
     this.#checkActive();
-    if (kraftVersion !== undefined) quorum.upgrade();
+    if (kraftVersion !== undefined) quorum.upgradeKraftVersion();
     if (drafts.length === 0) return publisher.settleAfterPending(settle);
 
     const batchHeader = { baseOffset: 0, leaderEpoch: this.epoch, nowMs: clock.now() };

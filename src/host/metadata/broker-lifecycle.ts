@@ -32,7 +32,7 @@ export interface BrokerLifecycleOptions {
   /** Whether a sync of this node's metadata log hangs. */
   isStalled?(): boolean;
   /** Further sentences for the message that the controllers have another cluster id. */
-  getRestoreHint?(): string;
+  getClusterIdMismatchHint?(): string;
   readonly heartbeatIntervalMs: number;
   readonly registrationTimeoutMs: number;
   /**
@@ -208,7 +208,7 @@ export class BrokerLifecycle {
       return `another process is registered as broker ${brokerId}, or was until a moment ago: stop it, or give this broker another node.id`;
     }
     if (error === ErrorCode.INCONSISTENT_CLUSTER_ID) {
-      const restoreHint = this.#options.getRestoreHint?.() ?? '';
+      const restoreHint = this.#options.getClusterIdMismatchHint?.() ?? '';
       return `the controllers belong to another cluster (this broker's data belongs to ${clusterId}): check controller.quorum.bootstrap.servers and log.dirs${restoreHint}`;
     }
     return `the controller refuses to register broker ${brokerId}: ${ERROR_NAMES.get(error) ?? error}`;

@@ -15,7 +15,7 @@ import type { RecordBatch } from '../../wire/record-batch.ts';
 import { ZERO_UUID } from '../../wire/uuid.ts';
 import type { Files } from '../../world/files.ts';
 import type { QuorumDriverOptions } from '../quorum/quorum-driver.ts';
-import type { ListedVoter } from '../quorum/quorum-service.ts';
+import type { ConfiguredVoter } from '../quorum/quorum-service.ts';
 import { readQuorumState } from '../quorum/quorum-state.ts';
 import { ReplicatedLog, type Snapshot } from '../quorum/replicated-log.ts';
 import {
@@ -65,7 +65,7 @@ export interface MetadataLoadOptions {
    * `controller.quorum.voters`, in the listed order. With them, a new log has kraft.version 0 and
    * contains no voters.
    */
-  readonly listedVoters?: readonly ListedVoter[];
+  readonly listedVoters?: readonly ConfiguredVoter[];
   /**
    * True if the settings name other controllers. A node that is no voter then observes them, and
    * founds no quorum of its own.

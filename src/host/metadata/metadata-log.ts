@@ -303,7 +303,7 @@ export class MetadataLog implements Controller, Metadata {
    * Undefined unless the active controller's image is frozen. Resolves when the image has the
    * decisions of that time.
    */
-  waitUntilUnfrozen(): Promise<unknown> | undefined {
+  waitUntilImageUpdatesResume(): Promise<unknown> | undefined {
     const { conditions, state } = this.quorum;
     if (!this.isActive || !this.#publisher.isFrozen) return undefined;
 
@@ -417,7 +417,7 @@ export class MetadataLog implements Controller, Metadata {
     }
 
     if (quorum.isStopped) return this.#publisher.stop(this.#createInactiveError());
-    this.#publisher.settleEarly();
+    this.#publisher.replyToCommittedBeforeApply();
     if (this.#controller !== undefined || !quorum.isLeader) return;
 
     // All records of the only voter are committed with its first sync, so it need not wait for that

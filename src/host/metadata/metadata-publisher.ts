@@ -22,7 +22,7 @@ import type { MetadataListener, BeforeChangeHook } from './controller.ts';
 import { readSnapshot } from './metadata-snapshot.ts';
 import { MetadataSnapshots, type SnapshotRules } from './metadata-snapshots.ts';
 import {
-  mergeElectionChunks,
+  decodeAndMergeLeaderChanges,
   type DecodedLogChunk,
   type MetadataState,
   decodeLogChunk,
@@ -156,7 +156,7 @@ export class MetadataPublisher {
       settle,
     });
 
-    this.settleEarly();
+    this.replyToCommittedBeforeApply();
     this.#options.quorum.conditions.check();
   }
 
@@ -164,7 +164,7 @@ export class MetadataPublisher {
    * With other voters, the controller serves the whole cluster. Its replies must not wait while
    * this node's broker starts.
    */
-  settleEarly(): void {
+  replyToCommittedBeforeApply(): void {
     if (this.#options.quorum.isOnlyVoter) return;
     for (const entry of this.#pendingEntries) {
       if (!this.#isCommitted(entry)) return;
@@ -197,7 +197,7 @@ export class MetadataPublisher {
   /** Delays changes of `committedImage` until the promise of `run` has settled. */
   async withMetadataFrozen<T>(run: () => Promise<T>): Promise<T> {
     this.#freezeCount++;
-    this.settleEarly();
+    this.replyToCommittedBeforeApply();
 
     try {
       return await run();
@@ -236,7 +236,7 @@ export class MetadataPublisher {
     while (await this.#waitUntil(() => this.#nextOffset < quorum.state.highWatermark)) {
       const slicer = new ClockTimeSlicer(clock);
       const decoders = await this.#read();
-      const chunks = await runInSlices(mergeElectionChunks(decoders), slicer);
+      const chunks = await runInSlices(decodeAndMergeLeaderChanges(decoders), slicer);
 
       for (const chunk of chunks) {
         // A new leader needs `latestImage` at once. Otherwise the preparations get an image without
@@ -280,7 +280,7 @@ export class MetadataPublisher {
       if (!this.#isSnapshotDue || quorum.isStopped) continue;
       this.#isSnapshotDue = false;
       // The image lacks the records of an open transaction, so a snapshot here would lose them.
-      if (state.isCommittedInTransaction) continue;
+      if (state.isCommittedImageMidTransaction) continue;
 
       if (quorum.isOnlyVoter) {
         await this.#takeSnapshot();

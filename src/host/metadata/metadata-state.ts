@@ -59,7 +59,7 @@ export function* decodeLogChunk(
  * ISRs. A broker that catches up would otherwise send its clients to each former leader in turn.
  * Apache Kafka publishes one image for all batches of a read.
  */
-export function* mergeElectionChunks(
+export function* decodeAndMergeLeaderChanges(
   decoders: readonly StepwiseTask<DecodedLogChunk>[],
 ): StepwiseTask<readonly DecodedLogChunk[]> {
   const chunks: DecodedLogChunk[] = [];
@@ -122,7 +122,7 @@ export class MetadataState {
     return this.#latestReplay.inTransaction;
   }
 
-  get isCommittedInTransaction(): boolean {
+  get isCommittedImageMidTransaction(): boolean {
     return this.#committedReplay.inTransaction;
   }
 

@@ -15,7 +15,7 @@ export function createVoter(
   return { id, directoryId, endpoints, minVersion: 0, maxVersion: 1 };
 }
 
-export function createSoleVoterRecord(
+export function createVoterRecord(
   nodeId: number,
   directoryId: string,
   endpoint: ControllerEndpoint,

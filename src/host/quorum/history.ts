@@ -80,7 +80,7 @@ export class HistoryCheck {
     let pendingCount = addresses.length;
     const isMajorityLeaderless = (): boolean => 2 * leaderlessCount > addresses.length + 1;
     const isDone = (): boolean =>
-      !driver.isNew ||
+      !driver.isAwaitingStart ||
       this.#trustedLeader !== undefined ||
       pendingCount === 0 ||
       isMajorityLeaderless();

@@ -125,7 +125,7 @@ export class QuorumDriver {
     log.log.setHighWatermark(this.state.highWatermark);
   }
 
-  get isNew(): boolean {
+  get isAwaitingStart(): boolean {
     return this.#phase === 'new';
   }
 
@@ -178,7 +178,7 @@ export class QuorumDriver {
 
   /** The only voter is the leader when the call returns. */
   start(bootstrapServers: readonly Address[] = []): void {
-    if (!this.isNew) return;
+    if (!this.isAwaitingStart) return;
 
     this.#bootstrapServers.push(...bootstrapServers);
     this.#phase = 'running';
@@ -201,7 +201,7 @@ export class QuorumDriver {
   }
 
   /** Raises kraft.version to 1: the log names the voters from now on. */
-  upgrade(): void {
+  upgradeKraftVersion(): void {
     const voters = buildUpgradedVoterSet(this.state);
     if (voters !== undefined) this.#appendControlRecords(buildDynamicQuorumRecords(voters));
   }

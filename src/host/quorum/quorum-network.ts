@@ -122,11 +122,12 @@ export class QuorumNetwork implements QuorumRemote {
   async handleRequest(request: QuorumRequest): Promise<QuorumResponse> {
     const driver = this.#driver;
     // Voters that start together ask each other for a leader, and must not wait for each other.
-    if (driver.isNew && request.kind === 'fetch' && request.replica.id < 0) {
+    if (driver.isAwaitingStart && request.kind === 'fetch' && request.replica.id < 0) {
       return this.#buildUnavailableResponse();
     }
 
-    if (driver.isNew) await driver.conditions.waitUntil(() => !driver.isNew || this.#isLeaving);
+    if (driver.isAwaitingStart)
+      await driver.conditions.waitUntil(() => !driver.isAwaitingStart || this.#isLeaving);
     const isOverloaded = driver.state.messagesAwaitingStateSync.length >= MAX_DEFERRED_REPLIES;
     if (driver.isStopped || this.#isLeaving || isOverloaded) {
       return this.#buildUnavailableResponse();
@@ -169,7 +170,7 @@ export class QuorumNetwork implements QuorumRemote {
     if (!driver.isOnlyVoter) {
       this.handleInput({ kind: 'resign', isStopping: true });
       const isHandoverDone = (): boolean =>
-        driver.isNew || driver.isStopped || driver.state.role !== 'resigned';
+        driver.isAwaitingStart || driver.isStopped || driver.state.role !== 'resigned';
       await driver.conditions.waitUntil(isHandoverDone, this.#connectionOptions?.requestTimeoutMs);
     }
     this.#refuseRequests();
@@ -247,7 +248,7 @@ export class QuorumNetwork implements QuorumRemote {
     this.handleInput({
       kind: 'failure',
       requestId,
-      isPreVoteUnsupported: result.lacksPreVote === true,
+      isPreVoteUnsupported: result.isPreVoteUnsupported === true,
     });
   }
 

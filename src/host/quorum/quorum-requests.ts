@@ -26,7 +26,11 @@ import type { QuorumDriver, QuorumDriverOptions } from './quorum-driver.ts';
 export type QuorumRequestResult =
   | { readonly kind: 'response'; readonly response: QuorumResponse; readonly bytes?: Buffer }
   /** `errorCode`: the error of the whole response. */
-  | { readonly kind: 'failure'; readonly errorCode?: number; readonly lacksPreVote?: boolean };
+  | {
+      readonly kind: 'failure';
+      readonly errorCode?: number;
+      readonly isPreVoteUnsupported?: boolean;
+    };
 
 type SenderOptions = Pick<QuorumDriverOptions, 'clusterId' | 'listenerName' | 'configs'>;
 
@@ -90,7 +94,7 @@ async function sendVote(
   const lacksPreVote =
     voteVersions !== undefined && voteVersions.maxVersion < MIN_VERSION_WITH_PRE_VOTE;
   // Older versions cannot mark a pre-vote, so the voter would take it for a real one.
-  if (isPreVote && lacksPreVote) return { kind: 'failure', lacksPreVote: true };
+  if (isPreVote && lacksPreVote) return { kind: 'failure', isPreVoteUnsupported: true };
 
   const topics = wrapInMetadataTopic({
     replicaEpoch: epoch,

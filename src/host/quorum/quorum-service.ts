@@ -30,7 +30,7 @@ export type QuorumService = {
 };
 
 /** An entry of `controller.quorum.voters`. */
-export interface ListedVoter {
+export interface ConfiguredVoter {
   readonly id: number;
   readonly host: string;
   readonly port: number;

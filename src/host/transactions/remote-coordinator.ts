@@ -41,11 +41,15 @@ export class RemoteCoordinator implements VerificationCoordinator {
   async addPartitions(
     producer: TransactionalProducer,
     partitions: TopicPartitions,
-    clientVersion: number,
+    clientTransactionVersion: number,
   ): Promise<ErrorCode> {
     const leader = this.#leaderOf(producer);
     if (leader === this.#options.nodeId) {
-      return this.#options.localCoordinator.addPartitions(producer, partitions, clientVersion);
+      return this.#options.localCoordinator.addPartitions(
+        producer,
+        partitions,
+        clientTransactionVersion,
+      );
     }
 
     const errors = await this.#request(leader, producer, partitions, false);

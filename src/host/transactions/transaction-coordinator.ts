@@ -270,11 +270,11 @@ export class TransactionCoordinator {
     return toProducerIdentityResult(result);
   }
 
-  /** `clientVersion`: 2 for clients whose epoch is bumped by every transaction, otherwise 0. */
+  /** `clientTransactionVersion`: 2 for clients whose epoch is bumped by every transaction, otherwise 0. */
   async addPartitions(
     producer: TransactionalProducer,
     partitions: TopicPartitions,
-    clientVersion: number,
+    clientTransactionVersion: number,
   ): Promise<ErrorCode> {
     const { transactionalId, producerId, producerEpoch } = producer;
     if (transactionalId === '') return ErrorCode.INVALID_REQUEST;
@@ -285,7 +285,7 @@ export class TransactionCoordinator {
       producerId,
       producerEpoch,
       partitions,
-      clientTransactionVersion: clientVersion,
+      clientTransactionVersion,
     } as const;
     const result = await this.#submit('add', transactionalId, input);
     return result.error;
@@ -316,7 +316,7 @@ export class TransactionCoordinator {
   async endTransaction(
     producer: TransactionalProducer,
     isCommit: boolean,
-    clientVersion: number,
+    clientTransactionVersion: number,
   ): Promise<ProducerIdentityResult> {
     const { transactionalId, producerId, producerEpoch } = producer;
     if (transactionalId === '') {
@@ -324,7 +324,7 @@ export class TransactionCoordinator {
     }
 
     const isInterrupted = this.#interruptedIds.has(transactionalId);
-    if (isInterrupted) await this.addPartitions(producer, NO_PARTITIONS, clientVersion);
+    if (isInterrupted) await this.addPartitions(producer, NO_PARTITIONS, clientTransactionVersion);
 
     const result = await this.#submitWithProducerId('end', transactionalId, (freshProducerId) => {
       // A commit of an interrupted transaction would publish only a part of its records.
@@ -335,7 +335,7 @@ export class TransactionCoordinator {
         producerId,
         producerEpoch,
         committed: shouldCommit,
-        clientTransactionVersion: clientVersion,
+        clientTransactionVersion,
         freshProducerId,
       };
     });
@@ -347,7 +347,9 @@ export class TransactionCoordinator {
     // After these errors, a client aborts and continues (KIP-890, KIP-360). Most other errors of
     // EndTxn are fatal.
     const error =
-      clientVersion === 0 ? ErrorCode.UNKNOWN_PRODUCER_ID : ErrorCode.TRANSACTION_ABORTABLE;
+      clientTransactionVersion === 0
+        ? ErrorCode.UNKNOWN_PRODUCER_ID
+        : ErrorCode.TRANSACTION_ABORTABLE;
     return toProducerIdentityResult(toErrorResult(error));
   }
 

@@ -31,7 +31,7 @@ export interface TransactionMarkersOptions {
         marker: EndTransactionMarker,
       ) => Promise<ErrorCode>)
     | undefined;
-  completeOffsets(index: number, marker: EndTransactionMarker): Promise<ErrorCode>;
+  writeOffsetsTopicMarker(index: number, marker: EndTransactionMarker): Promise<ErrorCode>;
 }
 
 export interface MarkersToWrite {
@@ -75,7 +75,7 @@ export class TransactionMarkers {
     if (partition === undefined || partition.failure !== ErrorCode.NONE) {
       return ErrorCode.UNKNOWN_TOPIC_OR_PARTITION;
     }
-    if (topic === OFFSETS_TOPIC) return this.#options.completeOffsets(index, marker);
+    if (topic === OFFSETS_TOPIC) return this.#options.writeOffsetsTopicMarker(index, marker);
 
     const result = appendEndMarker(partition, marker, clock.now());
     if (!result.ok) return result.error;

@@ -93,7 +93,13 @@ export function writeRecord(
 }
 
 function toLogValue(transaction: Transaction, version: number): TransactionLogValueDraft {
-  const { state, partitions, previousProducerId, nextProducerId, clientVersion } = transaction;
+  const {
+    state,
+    partitions,
+    previousProducerId,
+    nextProducerId,
+    clientVersion: clientTransactionVersion,
+  } = transaction;
   const topics = [...partitions].map(([topic, indexes]) => ({ topic, partitionIds: [...indexes] }));
   const hasKip890Fields = version >= MIN_VERSION_WITH_KIP_890_FIELDS;
 
@@ -107,6 +113,6 @@ function toLogValue(transaction: Transaction, version: number): TransactionLogVa
     transactionStartTimestampMs: transaction.startMs,
     previousProducerId: hasKip890Fields ? previousProducerId : NO_PRODUCER_ID,
     nextProducerId: hasKip890Fields ? nextProducerId : NO_PRODUCER_ID,
-    clientTransactionVersion: hasKip890Fields ? clientVersion : 0,
+    clientTransactionVersion: hasKip890Fields ? clientTransactionVersion : 0,
   };
 }

@@ -143,7 +143,7 @@ describe('TransactionMarkers', () => {
       clock,
       image,
       partitions,
-      completeOffsets: () => Promise.resolve(ErrorCode.NONE),
+      writeOffsetsTopicMarker: () => Promise.resolve(ErrorCode.NONE),
       writeRemotely: (_broker, _topic, index) => {
         asked.push(index);
         if (index === 0) return new Promise((resolve) => (answerFirst = resolve));
