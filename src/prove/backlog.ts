@@ -15,7 +15,7 @@ export interface Backlog extends ConsumerLag {
   /** Whether a group has committed offsets of the input. */
   readonly hasCommittedInput: boolean;
   /** Whether records are left in topics other than the input, such as retry topics. */
-  readonly hasRecordsInOtherTopics: boolean;
+  readonly hasLagInNonInputTopics: boolean;
   /**
    * Groups whose members have a topic with records, for which they have not committed any offset.
    */
@@ -58,7 +58,7 @@ export async function measureBacklog(
     partitions.some((partition) => partition.topic === topic && getEndOffset(partition) > 0);
   const uncommittedSubscriptions = listAssignedSubscriptions(groups).filter(
     (subscription) =>
-      hasRecords(subscription) && !includesSubscription(lag.subscriptions, subscription),
+      hasRecords(subscription) && !includesSubscription(lag.committedSubscriptions, subscription),
   );
 
   const hasCommittedInput = partitions.some(
@@ -70,7 +70,7 @@ export async function measureBacklog(
     ...lag,
     lagByPartition,
     hasCommittedInput,
-    hasRecordsInOtherTopics: laggingOtherPartitions.some((partition) => getLag(partition) > 0),
+    hasLagInNonInputTopics: laggingOtherPartitions.some((partition) => getLag(partition) > 0),
     uncommittedSubscriptions,
     memberCount: groups.reduce((sum, { members }) => sum + members.length, 0),
     hasOpenTransaction: blockedPartitions.length > 0,

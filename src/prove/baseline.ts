@@ -11,7 +11,7 @@ import { explainNothingToCompare } from './nothing-compared.ts';
 import type { StrikePlan } from './plan.ts';
 import { adviseOnOffByOneCommit, describePersistentErrors } from './remedy.ts';
 import { COMMIT_APIS } from './requests.ts';
-import { findRisks } from './risks.ts';
+import { describeRisksInRequests } from './risks.ts';
 import {
   countRequestsByApi,
   NOT_CONNECTED_MESSAGE,
@@ -61,7 +61,7 @@ export async function recordBaseline(
 
   const firstRunRecords = collectOutputRecords(firstRun);
   const matchesFirstRun: BaselineStats['isComplete'] = (outputs, rows) => {
-    const records = collectOutputRecords({ outputs, rows });
+    const records = collectOutputRecords({ outputs, checkCommandRows: rows });
     const { remainingDifference: difference } = detectVaryingFields(
       firstRunRecords,
       records,
@@ -79,14 +79,14 @@ export async function recordBaseline(
 
   const expected = deriveExpectedResults(firstRun, secondRun, setup, isExactlyOnce);
   const baselineStats = computeBaselineStats([firstRun, secondRun], (outputs, rows) => {
-    const { difference } = compareWithExpected(expected, { outputs, rows });
+    const { difference } = compareWithExpected(expected, { outputs, checkCommandRows: rows });
     return expected.outputs.length > 0 && difference.lost.length + difference.wrong.length === 0;
   });
 
   const notes = [
     ...(setup.schemas?.notes ?? []),
     ...buildComparisonNotes(expected, firstRun, setup),
-    ...findRisks(firstRun, expected.normalizeTopicName),
+    ...describeRisksInRequests(firstRun, expected.normalizeTopicName),
   ];
   return {
     expected,

@@ -79,7 +79,7 @@ export class CommitTimer {
 
     let chunkStartOffsets: ReadonlyMap<string, number> = new Map();
     trial.broker.faults.setRequestFilter(fault, (request) => {
-      const commit = trial.traffic.findAdvancingCommit(request);
+      const commit = trial.traffic.getCommitIfOffsetAdvances(request);
       const offsets = commit === undefined ? [] : [...parseCommitRequest(commit).offsets];
       return offsets.some(
         ([partitionName, offset]) => offset > (chunkStartOffsets.get(partitionName) ?? Infinity),
@@ -106,7 +106,8 @@ export class CommitTimer {
       if (records.length === 0) return INPUT_TOO_SHORT_REASON;
 
       const resumeAtMs = commitDueMs - suspensionLeadMs + SUSPENSION_MS;
-      if (shouldSuspend) await trial.suspendWhile(() => this.#waitUntil(resumeAtMs, fault));
+      if (shouldSuspend)
+        await trial.suspendApplicationWhile(() => this.#waitUntil(resumeAtMs, fault));
       const resumedLateMs = shouldSuspend ? this.#clock.now() - resumeAtMs : 0;
 
       const produceAtMs = commitDueMs - leadTimeMs;
@@ -154,7 +155,7 @@ export class CommitTimer {
     let nowMs = this.#clock.now();
     while (fault.hits.length === 0 && nowMs < timeMs) {
       const tickMs = Math.min(POLL_INTERVAL_MS, timeMs - nowMs);
-      await this.#trial.pause(tickMs);
+      await this.#trial.sleep(tickMs);
 
       const timerDelayMs = this.#clock.now() - nowMs - tickMs;
       this.#recentTimerDelaysMs = [...this.#recentTimerDelaysMs.slice(-1), timerDelayMs];

@@ -16,7 +16,8 @@ export function buildControlPlan(
   { event, strikes }: StrikePlan,
   { attemptedStrikeCount }: RunResult,
 ): StrikePlan {
-  const { name, description, defaultStrikeCount, strikePoints, forbidsExit } = event;
+  const { name, description, defaultStrikeCount, strikePoints, forbidsApplicationErrorExit } =
+    event;
 
   return {
     event: {
@@ -25,7 +26,7 @@ export function buildControlPlan(
       defaultStrikeCount,
       strikePoints,
       verifyOccurred: () => true,
-      ...(forbidsExit && { forbidsExit }),
+      ...(forbidsApplicationErrorExit && { forbidsApplicationErrorExit }),
     },
     strikes: strikes
       .slice(0, attemptedStrikeCount)

@@ -73,27 +73,27 @@ export interface ProofEvent {
   /** Runs after a strike, when the application has caught up. Returns the records that follow. */
   onCaughtUp?(context: StrikeContext): Promise<readonly InputRecord[]>;
   /** Whether the application has to report the event, so that tests may fail. */
-  readonly mustBeReported?: true;
+  readonly requiresAppToReportError?: true;
   /** Whether each strike adds an input record, which may have results of its own. */
   readonly addsInputRecord?: true;
   /** Whether this record has no readable value, so that its results may be errors or deletions. */
   readonly hasUnreadableRecord?: true;
   /** Whether a write that the broker has stored may seem to have failed. */
-  readonly hidesSuccess?: true;
+  readonly makesStoredWriteSeemFailed?: true;
   /** Whether the broker runs with `--worst-case`, so that partitions arrive in another order. */
   readonly isWorstCase?: true;
   /**
    * Whether nothing fails in this event, so that the application has no reason to exit with an
    * error.
    */
-  readonly forbidsExit?: true;
+  readonly forbidsApplicationErrorExit?: true;
 }
 
 const verifyRequestHit: ProofEvent['verifyOccurred'] = ({ strikeHits }) =>
   strikeHits.some(({ hit }) => hit !== undefined) || 'no request was hit';
 
 const verifyExtraRecord: ProofEvent['verifyOccurred'] = ({ observations }) =>
-  observations.extraRecords > 0 || INPUT_TOO_SHORT_REASON;
+  observations.extraInputRecordCount > 0 || INPUT_TOO_SHORT_REASON;
 
 const INPUT_TOO_SHORT_REASON = 'no input record was left for the event. Give it more input';
 
@@ -203,7 +203,7 @@ export const PROOF_EVENTS: readonly ProofEvent[] = [
     name: 'lost-answer',
     description: 'a write was stored, but its connection broke before the answer',
     verifyOccurred: verifyRequestHit,
-    hidesSuccess: true,
+    makesStoredWriteSeemFailed: true,
     defaultStrikeCount: 4,
     // `after()`: the fault acts once the broker has processed the request.
     strikePoints: createWriteStrikePoints((point) => point.after().disconnect()),
@@ -274,7 +274,7 @@ export const PROOF_EVENTS: readonly ProofEvent[] = [
     verifyOccurred: verifyRequestHit,
     defaultStrikeCount: 3,
     strikePoints: createWriteStrikePoints((point) => point.error('TOPIC_AUTHORIZATION_FAILED')),
-    mustBeReported: true,
+    requiresAppToReportError: true,
     strikesEachTopic: true,
   },
   {
@@ -285,8 +285,8 @@ export const PROOF_EVENTS: readonly ProofEvent[] = [
     defaultStrikeCount: 1,
     strikePoints: WRITE_OR_COMMIT_POINTS,
     needsInput: true,
-    findSkipReason: ({ hasState }) =>
-      hasState
+    findSkipReason: ({ hasStateTopics }) =>
+      hasStateTopics
         ? 'the application has internal topics for its partitions, which need a reset after it'
         : undefined,
     onCaughtUp: ({ trial, recordsAfter }) => addInputPartitions(trial, recordsAfter),
@@ -380,7 +380,7 @@ export const PROOF_EVENTS: readonly ProofEvent[] = [
     defaultStrikeCount: 1,
     strikePoints: [],
     isWorstCase: true,
-    forbidsExit: true,
+    forbidsApplicationErrorExit: true,
   },
 ];
 
@@ -488,14 +488,14 @@ async function restartProcess(
   // An early commit on a timer may take a whole interval.
   if (signal === 'SIGKILL' && strikePoint === HELD_WRITE_POINT) {
     const commitIntervalMs = Math.min(baselineStats.commitIntervalMs, AUTO_COMMIT_MS);
-    await trial.pause(EARLY_COMMIT_WAIT_MS + commitIntervalMs);
+    await trial.sleep(EARLY_COMMIT_WAIT_MS + commitIntervalMs);
   }
 
   const exitPromise = trial.kill(signal);
   if (signal !== 'SIGKILL') {
     // A process that shuts down cleanly waits for the held request, and could not end without it.
     const holdMs = strikePoint === HELD_WRITE_POINT ? SIGTERM_WRITE_HOLD_MS : EARLY_COMMIT_WAIT_MS;
-    const hasEnded = await Promise.race([exitPromise.then(() => true), trial.pause(holdMs)]);
+    const hasEnded = await Promise.race([exitPromise.then(() => true), trial.sleep(holdMs)]);
     if (hasEnded !== true) release();
   }
   await exitPromise;

@@ -5,13 +5,13 @@ import { formatCountWithNoun } from '../basics/plural.ts';
 import { compareRecords, type RecordDifference, type OutputRecord } from './comparison.ts';
 import { countDistinctRecords, findIncidentalFields } from './incidental.ts';
 import { listShareGroupIds } from './requests.ts';
-import { findChangedRows, CHECK_ROWS_TOPIC, stripColumnCount } from './rows.ts';
+import { findChangedRows, CHECK_OUTPUT_PSEUDO_TOPIC, toIgnoreFlagPath } from './rows.ts';
 import type { RunResult } from './run.ts';
 import type { ProofSetup } from './setup.ts';
 import {
   type IntermediateTopics,
   findIntermediateTopics,
-  findReadBackTopics,
+  findTopicsWrittenAndRead,
 } from './side-topics.ts';
 import { hasTestResults } from './test-output.ts';
 import { type TopicNameNormalizer, createTopicNameNormalizer } from './topic-names.ts';
@@ -27,7 +27,7 @@ import {
 } from './varying.ts';
 
 /** The name of the rows in `--ignore`. */
-export const CHECK_ROWS_ALIAS = 'check';
+export const CHECK_ROWS_NAME_IN_IGNORE_FLAG = 'check';
 
 export type DifferenceKind = keyof RecordDifference;
 
@@ -55,20 +55,20 @@ export interface ExpectedResults {
   /** How each topic is compared. */
   readonly comparisons: ReadonlyMap<string, TopicComparison>;
   /** Whether the command prints the results of tests. */
-  readonly hasTests: boolean;
+  readonly printsTestResults: boolean;
   readonly isExactlyOnce: boolean;
 }
 
-type RunOutputs = Pick<RunResult, 'outputs' | 'rows'>;
+type RunOutputs = Pick<RunResult, 'outputs' | 'checkCommandRows'>;
 
 export type ComparisonOptions = Pick<
   ProofSetup,
   'input' | 'ignoredFields' | 'unorderedTopics' | 'comparisonModeByTopic'
 >;
 
-export const collectOutputRecords = ({ outputs, rows }: RunOutputs): OutputRecord[] => [
+export const collectOutputRecords = ({ outputs, checkCommandRows }: RunOutputs): OutputRecord[] => [
   ...outputs,
-  ...findChangedRows(rows),
+  ...findChangedRows(checkCommandRows),
 ];
 
 export function deriveExpectedResults(
@@ -93,7 +93,7 @@ export function deriveExpectedResults(
   const secondResults = collectNormalizedResults(secondRun, normalizeTopicName);
   const comparisons = chooseTopicComparisons(firstResults, secondResults, {
     compactedTopics: normalizeNames(firstRun.compactedTopics),
-    readBackTopics: normalizeNames(findReadBackTopics(firstRun)),
+    readBackTopics: normalizeNames(findTopicsWrittenAndRead(firstRun)),
     retryTopics: intermediateTopics.retryTopics,
     inputCount: options.input.length,
     comparisonModeByTopic: options.comparisonModeByTopic,
@@ -107,8 +107,9 @@ export function deriveExpectedResults(
 
   // The alias of the rows names no topic, unless the application writes to one with that name.
   const isTopicName = (name: string): boolean =>
-    name !== CHECK_ROWS_ALIAS || outputs.some(({ topic }) => topic === name);
-  const initialCounts = firstRun.rows === undefined ? [] : [[CHECK_ROWS_TOPIC, 0] as const];
+    name !== CHECK_ROWS_NAME_IN_IGNORE_FLAG || outputs.some(({ topic }) => topic === name);
+  const initialCounts =
+    firstRun.checkCommandRows === undefined ? [] : [[CHECK_OUTPUT_PSEUDO_TOPIC, 0] as const];
   const usesShareGroup = listShareGroupIds(firstRun.requests).length > 0;
 
   return {
@@ -122,7 +123,7 @@ export function deriveExpectedResults(
     unorderedTopics: usesShareGroup ? new Set(comparisons.keys()) : options.unorderedTopics,
     intermediateTopics,
     comparisons,
-    hasTests: firstRun.isTest && hasTestResults(firstRun.outputTail),
+    printsTestResults: firstRun.isTest && hasTestResults(firstRun.outputTail),
     isExactlyOnce: isExactlyOnce ?? firstRun.requests.some(({ api }) => api === 'EndTxn'),
   };
 }
@@ -201,14 +202,14 @@ function resolveIgnoredColumns(
   ignoredFields: FieldPathsByTopic,
   records: readonly OutputRecord[],
 ): FieldPathsByTopic {
-  const ignoredColumns = ignoredFields.get(CHECK_ROWS_ALIAS);
+  const ignoredColumns = ignoredFields.get(CHECK_ROWS_NAME_IN_IGNORE_FLAG);
   if (ignoredColumns === undefined) return new Map();
 
-  const rows = records.filter(({ topic }) => topic === CHECK_ROWS_TOPIC);
+  const rows = records.filter(({ topic }) => topic === CHECK_OUTPUT_PSEUDO_TOPIC);
   const paths = [...collectValuesByPath(rows).keys()];
   const isIgnored = (path: string): boolean =>
-    [...ignoredColumns].some((column) => isPathWithinField(stripColumnCount(path), column));
-  return new Map([[CHECK_ROWS_TOPIC, new Set(paths.filter(isIgnored))]]);
+    [...ignoredColumns].some((column) => isPathWithinField(toIgnoreFlagPath(path), column));
+  return new Map([[CHECK_OUTPUT_PSEUDO_TOPIC, new Set(paths.filter(isIgnored))]]);
 }
 
 export const isPathWithinField = (path: string, field: string): boolean =>
@@ -258,7 +259,7 @@ function findCountOnlyTopics(
 }
 
 export const toTopicLabel = (topic: string): string =>
-  topic === CHECK_ROWS_TOPIC ? '--check' : topic;
+  topic === CHECK_OUTPUT_PSEUDO_TOPIC ? '--check' : topic;
 
 /** The topics in which a lost record shows. */
 export const listCheckedTopics = ({
@@ -273,20 +274,20 @@ export const listCheckedTopics = ({
 export function describeComparedData(expected: ExpectedResults): string {
   const descriptions = listCheckedTopics(expected).map(([topic, count]) => {
     const recordNoun = expected.comparisons.get(topic)?.mode === 'last' ? 'last value' : 'record';
-    const noun = topic === CHECK_ROWS_TOPIC ? 'row' : recordNoun;
+    const noun = topic === CHECK_OUTPUT_PSEUDO_TOPIC ? 'row' : recordNoun;
     const description = `${formatCountWithNoun(count, noun)} of ${toTopicLabel(topic)}`;
     return expected.countOnlyTopics.has(topic) ? `${description} (without values)` : description;
   });
 
-  if (expected.hasTests) descriptions.unshift('the result of the tests');
+  if (expected.printsTestResults) descriptions.unshift('the result of the tests');
   return descriptions.join(', ');
 }
 
 /** Names fields as `--ignore` takes them. */
 export function listFieldNames(varyingFields: FieldPathsByTopic): string[] {
   const fieldNames = [...varyingFields].flatMap(([topic, paths]) => {
-    const prefix = topic === CHECK_ROWS_TOPIC ? CHECK_ROWS_ALIAS : topic;
-    return [...paths].map((path) => `${prefix}.${stripColumnCount(path)}`);
+    const prefix = topic === CHECK_OUTPUT_PSEUDO_TOPIC ? CHECK_ROWS_NAME_IN_IGNORE_FLAG : topic;
+    return [...paths].map((path) => `${prefix}.${toIgnoreFlagPath(path)}`);
   });
   return [...new Set(fieldNames)];
 }

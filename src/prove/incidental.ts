@@ -5,7 +5,7 @@
  */
 import { groupBy } from '../basics/grouped-by.ts';
 import { compareRecords, type OutputRecord } from './comparison.ts';
-import { CHECK_ROWS_TOPIC } from './rows.ts';
+import { CHECK_OUTPUT_PSEUDO_TOPIC } from './rows.ts';
 import {
   listRecordLeaves,
   maskRecords,
@@ -52,7 +52,7 @@ function findPathsExplainingDifference(
     DELIVERY_FIELD_PATTERN.test(path),
   );
   const generatedColumns =
-    topic === CHECK_ROWS_TOPIC
+    topic === CHECK_OUTPUT_PSEUDO_TOPIC
       ? [...findSerialIdColumns(expected, actual), ...findDateColumns(expected)]
       : [];
 

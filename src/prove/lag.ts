@@ -20,7 +20,7 @@ export interface ConsumerLag {
   readonly isRebalancing: boolean;
   readonly groupIds: readonly string[];
   /** The groups that have committed offsets of an input topic. */
-  readonly subscriptions: readonly GroupSubscription[];
+  readonly committedSubscriptions: readonly GroupSubscription[];
 }
 
 /** The partitions of these topics, and their end offsets by `topic-partition`. */
@@ -72,7 +72,7 @@ export async function measureLag(topics: readonly string[], kafka: Kafka): Promi
     lagByPartition,
     isRebalancing,
     groupIds: groups.map(({ groupId }) => groupId),
-    subscriptions,
+    committedSubscriptions: subscriptions,
   };
 }
 

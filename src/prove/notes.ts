@@ -2,7 +2,7 @@
 import { tryParseJsonObjectOrArray } from '../basics/json.ts';
 import { BASE64_PREFIX } from './outputs.ts';
 import {
-  CHECK_ROWS_ALIAS,
+  CHECK_ROWS_NAME_IN_IGNORE_FLAG,
   type ComparisonOptions,
   type ExpectedResults,
   isPathWithinField,
@@ -11,7 +11,7 @@ import {
   collectOutputRecords,
 } from './expected.ts';
 import { listShareGroupIds } from './requests.ts';
-import { CHECK_ROWS_TOPIC, stripColumnCount } from './rows.ts';
+import { CHECK_OUTPUT_PSEUDO_TOPIC, toIgnoreFlagPath } from './rows.ts';
 import type { RunResult } from './run.ts';
 import { collectValuesByPath } from './varying.ts';
 
@@ -148,10 +148,10 @@ function findUnknownIgnoredFields(
     const topicRecords = records.filter(
       ({ topic }) =>
         normalizeTopicName(topic) === name ||
-        (topic === CHECK_ROWS_TOPIC && name === CHECK_ROWS_ALIAS),
+        (topic === CHECK_OUTPUT_PSEUDO_TOPIC && name === CHECK_ROWS_NAME_IN_IGNORE_FLAG),
     );
 
-    const paths = [...collectValuesByPath(topicRecords).keys()].map(stripColumnCount);
+    const paths = [...collectValuesByPath(topicRecords).keys()].map(toIgnoreFlagPath);
     return [...fields]
       .filter((field) => !paths.some((path) => isPathWithinField(path, field)))
       .map((field) => `${name}.${field}`);

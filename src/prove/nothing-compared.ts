@@ -4,7 +4,7 @@
  */
 import { formatCountWithNoun } from '../basics/plural.ts';
 import { listCheckedTopics, type ExpectedResults, toTopicLabel } from './expected.ts';
-import { findChangedRows, CHECK_ROWS_TOPIC, parseRows } from './rows.ts';
+import { findChangedRows, CHECK_OUTPUT_PSEUDO_TOPIC, parseRows } from './rows.ts';
 import type { RunResult } from './run.ts';
 import { isDeadLetterTopic, mayBeDeadLetterTopic } from './side-topics.ts';
 
@@ -19,10 +19,10 @@ export function explainNothingToCompare(
   const [firstRun] = runs;
   const rowsProblem = runs.map(findRowsProblem).find((reason) => reason !== undefined);
   if (rowsProblem !== undefined) return rowsProblem;
-  if (expected.uncheckedKindsByTopic.get(CHECK_ROWS_TOPIC)?.has('lost') === true) {
+  if (expected.uncheckedKindsByTopic.get(CHECK_OUTPUT_PSEUDO_TOPIC)?.has('lost') === true) {
     return '--check prints other rows after each run without an event. Leave out the columns that vary, or empty the state with --between';
   }
-  if (firstRun.rows !== undefined || expected.hasTests) return undefined;
+  if (firstRun.checkCommandRows !== undefined || expected.printsTestResults) return undefined;
 
   const inputCount = [...expected.inputCountByTopic.values()].reduce(
     (sum, count) => sum + count,
@@ -32,7 +32,7 @@ export function explainNothingToCompare(
     inputCount === 0 ? '' : ` for its ${formatCountWithNoun(inputCount, 'input record')}`;
   const skippedInputHint =
     inputCount === 0 ? '' : '. If it skips them, its output may say why: pass --keep DIR';
-  if (firstRun.outputs.length <= firstRun.initialOutputCount) {
+  if (firstRun.outputs.length <= firstRun.outputCountBeforeInput) {
     return `the application wrote no record${inputCountText}, so that nothing can be compared. ${CHECK_FLAG_ADVICE}${skippedInputHint}`;
   }
 
@@ -40,7 +40,7 @@ export function explainNothingToCompare(
   const results = firstRun.outputs.filter(
     ({ topic }) => !isDeadLetterOrRetryTopic(topic, expected),
   );
-  if (inputCount > 0 && results.length <= firstRun.initialOutputCount) {
+  if (inputCount > 0 && results.length <= firstRun.outputCountBeforeInput) {
     const sideTopicsText = topics
       .filter((topic) => isDeadLetterOrRetryTopic(topic, expected))
       .join(', ');
@@ -64,10 +64,11 @@ export function explainNothingToCompare(
   );
 }
 
-function findRowsProblem({ rows }: RunResult, runIndex: number): string | undefined {
+function findRowsProblem({ checkCommandRows }: RunResult, runIndex: number): string | undefined {
   // The rows are what the `--check` command printed before and after the run.
-  if (rows === undefined || findChangedRows(rows).length > 0) return undefined;
-  if (parseRows(rows.after).length === 0) {
+  if (checkCommandRows === undefined || findChangedRows(checkCommandRows).length > 0)
+    return undefined;
+  if (parseRows(checkCommandRows.afterInput).length === 0) {
     return '--check printed no row after a run without an event. It has to print what the application has stored or sent';
   }
 
@@ -101,13 +102,13 @@ const listResultTopics = (expected: ExpectedResults): string[] =>
  * the results are right.
  */
 export function explainUncomparedValues(expected: ExpectedResults): string | undefined {
-  const { countOnlyTopics, hasTests } = expected;
-  const areRowsOnlyCounted = countOnlyTopics.has(CHECK_ROWS_TOPIC);
-  const topics = areRowsOnlyCounted ? [CHECK_ROWS_TOPIC] : listResultTopics(expected);
-  if (hasTests && !areRowsOnlyCounted) return undefined;
+  const { countOnlyTopics, printsTestResults } = expected;
+  const areRowsOnlyCounted = countOnlyTopics.has(CHECK_OUTPUT_PSEUDO_TOPIC);
+  const topics = areRowsOnlyCounted ? [CHECK_OUTPUT_PSEUDO_TOPIC] : listResultTopics(expected);
+  if (printsTestResults && !areRowsOnlyCounted) return undefined;
   if (!topics.every((topic) => countOnlyTopics.has(topic))) return undefined;
 
-  const comparedPartsText = topics.includes(CHECK_ROWS_TOPIC)
+  const comparedPartsText = topics.includes(CHECK_OUTPUT_PSEUDO_TOPIC)
     ? 'the number of rows'
     : 'keys and the number of records';
   return `the values of ${topics.map(toTopicLabel).join(', ')} are ignored, so that only ${comparedPartsText} could be compared`;

@@ -17,7 +17,7 @@ export interface RunObservations {
   expelledMembers: number;
   brokerRestarts: number;
   /** Records that were written to the input topics beyond those of `--input`. */
-  extraRecords: number;
+  extraInputRecordCount: number;
   abortedRecords: number;
   recordsInNewPartitions: number;
   secondInstance?: SecondInstanceState;
@@ -32,7 +32,7 @@ export const createEmptyObservations = (): RunObservations => ({
   signals: [],
   expelledMembers: 0,
   brokerRestarts: 0,
-  extraRecords: 0,
+  extraInputRecordCount: 0,
   abortedRecords: 0,
   recordsInNewPartitions: 0,
 });

@@ -175,7 +175,7 @@ export function installStrikeFault(
   if (COMMIT_APIS.includes(api)) {
     broker.faults.setRequestFilter(
       fault,
-      (request) => traffic.findAdvancingCommit(request) !== undefined,
+      (request) => traffic.getCommitIfOffsetAdvances(request) !== undefined,
     );
   }
 

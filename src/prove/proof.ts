@@ -16,7 +16,7 @@ import { type ProofEvent, listReachableStrikePoints } from './events.ts';
 import type { ExpectedResults } from './expected.ts';
 import { type StrikePlan, buildTopicStrikePlan, buildStrikePlans, countWritesHit } from './plan.ts';
 import { suggestRemedy } from './remedy.ts';
-import { CHECK_ROWS_TOPIC } from './rows.ts';
+import { CHECK_OUTPUT_PSEUDO_TOPIC } from './rows.ts';
 import type { RunResult } from './run.ts';
 import { extractFailureLines } from './test-output.ts';
 import type { ProofSetup } from './setup.ts';
@@ -26,7 +26,7 @@ import {
   formatDefectCounts,
   judgeRun,
   type Judgement,
-  MISSED_JUDGEMENT,
+  NEVER_STRUCK_JUDGEMENT,
   type Verdict,
 } from './verdict.ts';
 
@@ -71,7 +71,7 @@ const VERDICTS_BY_SEVERITY: readonly Verdict[] = [
 ];
 
 const NO_RUN_OUTCOME_DEFAULTS = {
-  ...MISSED_JUDGEMENT,
+  ...NEVER_STRUCK_JUDGEMENT,
   struck: undefined,
   strikes: { tried: 0, hit: 0 },
   stuck: undefined,
@@ -225,14 +225,14 @@ function buildOutcome(
 
 export function selectOutputLines(
   { exitCodes, exitDetails, outputTail }: RunResult,
-  { forbidsExit }: ProofEvent,
+  { forbidsApplicationErrorExit }: ProofEvent,
   { halt: haltReason }: Judgement,
 ): string[] {
   if (haltReason === 'stuck') return extractFailureLines(outputTail);
   if (exitCodes.length === 0) return [];
 
   // If the event allows no exit, the first one is already the failure.
-  const decisiveExit = forbidsExit === true ? exitDetails[0] : exitDetails.at(-1);
+  const decisiveExit = forbidsApplicationErrorExit === true ? exitDetails[0] : exitDetails.at(-1);
   return extractFailureLines(decisiveExit?.outputTail ?? outputTail);
 }
 
@@ -243,7 +243,7 @@ const isWriteTo = (name: string, { hit, strike: { strikePoint } }: StrikeHit): b
 
 const listTopicsToStrike = ({ comparisons, intermediateTopics }: ExpectedResults): string[] =>
   [...comparisons].flatMap(([topic, { mode }]) => {
-    if (topic === CHECK_ROWS_TOPIC) return [];
+    if (topic === CHECK_OUTPUT_PSEUDO_TOPIC) return [];
 
     const affectsResults = mode !== 'none' || intermediateTopics.retryTopics.includes(topic);
     return affectsResults ? [topic] : [];
@@ -367,7 +367,7 @@ async function runAndJudge(
   }
 
   if (stats.kind === 'service' || strikes.every((strike) => strike.startFraction === 0)) {
-    return { plan, run, judgement: MISSED_JUDGEMENT };
+    return { plan, run, judgement: NEVER_STRUCK_JUDGEMENT };
   }
 
   // The command sent fewer, larger requests than before. Its first one is certain to come.

@@ -13,9 +13,9 @@ import {
   findPersistentlyFailingRequests,
   getProduceFields,
 } from './requests.ts';
-import { CHECK_ROWS_TOPIC } from './rows.ts';
+import { CHECK_OUTPUT_PSEUDO_TOPIC } from './rows.ts';
 import type { RunResult } from './run.ts';
-import { findReadBackTopics } from './side-topics.ts';
+import { findTopicsWrittenAndRead } from './side-topics.ts';
 import { matchesNormalizedName } from './topic-names.ts';
 import type { Judgement } from './verdict.ts';
 import { ACKS_ALL } from '../wire/special-values.ts';
@@ -146,7 +146,7 @@ const SUBSCRIBE_ADVICE =
   'Subscribe to the topic in a group (group.id) instead of assigning partitions by hand, so that it gets new partitions.';
 
 /** A row is a result outside Kafka, such as in a database. Rows have a placeholder topic. */
-const isRow = ({ topic }: OutputRecord): boolean => topic === CHECK_ROWS_TOPIC;
+const isRow = ({ topic }: OutputRecord): boolean => topic === CHECK_OUTPUT_PSEUDO_TOPIC;
 
 function adviseOnHalt(
   { name, hasUnreadableRecord, stopSignal }: ProofEvent,
@@ -237,7 +237,7 @@ function adviseOnWrongRecords(
     return 'Remember the ids of processed records, and skip those that come again. If producers never repeat a record, pass --without record-twice.';
   }
 
-  const keepsStateInTopic = [...findReadBackTopics(run)].some((readBackTopic) =>
+  const keepsStateInTopic = [...findTopicsWrittenAndRead(run)].some((readBackTopic) =>
     run.compactedTopics.has(readBackTopic),
   );
   if (keepsStateInTopic && !hasSent(run, 'EndTxn')) {

@@ -8,7 +8,7 @@ import { describeComparedData, type ExpectedResults, formatIgnoredFields } from 
 import { formatLaggingPartitions, sumLag } from './lag.ts';
 import { isAbortMarker } from './outputs.ts';
 import type { EventOutcome } from './proof.ts';
-import { CHECK_ROWS_TOPIC } from './rows.ts';
+import { CHECK_OUTPUT_PSEUDO_TOPIC } from './rows.ts';
 import { formatDefectCounts } from './verdict.ts';
 
 const MAX_LISTED_TOPICS = 5;
@@ -159,14 +159,14 @@ function summarizeStrikes(outcomes: readonly EventOutcome[], seed: number): stri
 }
 
 function summarizeRecordCounts({ inputCountByTopic, outputCountByTopic }: ExpectedResults): string {
-  const topics = [...outputCountByTopic].filter(([topic]) => topic !== CHECK_ROWS_TOPIC);
+  const topics = [...outputCountByTopic].filter(([topic]) => topic !== CHECK_OUTPUT_PSEUDO_TOPIC);
   const recordCount = topics.reduce((sum, [, count]) => sum + count, 0);
   const names = topics.map(([topic]) => topic);
 
   const inputTexts = [...inputCountByTopic].map(
     ([topic, count]) => `${formatCountWithNoun(count, 'record')} from ${topic}`,
   );
-  const rowCount = outputCountByTopic.get(CHECK_ROWS_TOPIC);
+  const rowCount = outputCountByTopic.get(CHECK_OUTPUT_PSEUDO_TOPIC);
   return [
     ...inputTexts,
     recordCount === 0
@@ -267,7 +267,7 @@ function formatSampleRecord(name: string, records: readonly OutputRecord[]): str
   if (firstRecord === undefined) return [];
 
   const location =
-    firstRecord.topic === CHECK_ROWS_TOPIC
+    firstRecord.topic === CHECK_OUTPUT_PSEUDO_TOPIC
       ? 'row'
       : `${firstRecord.topic} ${firstRecord.key ?? ''}`;
   const markerNote = isAbortMarker(firstRecord)

@@ -22,7 +22,7 @@ export class ResultsMonitor {
   /** Whether they contain everything that the runs without injected failures have written. */
   isComplete = false;
   /** Whether there are far more of them than without injected failures. */
-  isExcessive = false;
+  isFarAboveBaselineCount = false;
 
   constructor(trial: Trial, setup: ProofSetup, baselineStats: BaselineStats | undefined) {
     this.#trial = trial;
@@ -48,13 +48,13 @@ export class ResultsMonitor {
     const rows = await this.#trial.tryReadRows();
     this.#lastPollMs = clock.monotonic();
 
-    const fingerprint = JSON.stringify([outputs.length, rows?.after.toSorted()]);
+    const fingerprint = JSON.stringify([outputs.length, rows?.afterInput.toSorted()]);
     if (fingerprint !== this.#lastFingerprint) this.#lastChangeMs = this.#lastPollMs;
     this.#lastFingerprint = fingerprint;
 
     this.isComplete = this.#baselineStats?.isComplete(outputs, rows) === true;
-    const resultCount = outputs.length + (rows?.after.length ?? 0);
-    this.isExcessive =
+    const resultCount = outputs.length + (rows?.afterInput.length ?? 0);
+    this.isFarAboveBaselineCount =
       this.#baselineStats !== undefined &&
       resultCount > MAX_RESULT_COUNT_FACTOR * this.#baselineStats.resultCount;
     return true;

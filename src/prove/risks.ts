@@ -6,7 +6,7 @@ import { parseCommitRequest, type ObservedRequest, getProduceFields } from './re
 import type { TopicNameNormalizer } from './topic-names.ts';
 import { ACKS_ALL } from '../wire/special-values.ts';
 
-export function findRisks(
+export function describeRisksInRequests(
   { requests, isTest }: { readonly requests: readonly ObservedRequest[]; readonly isTest: boolean },
   normalizeTopicName: TopicNameNormalizer = (topic) => topic,
 ): string[] {

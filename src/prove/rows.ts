@@ -7,7 +7,7 @@ import { type OutputRecord, subtractRecords } from './comparison.ts';
 import type { CheckRows } from './setup.ts';
 
 /** Stands for the topic of rows. No topic can have this name. */
-export const CHECK_ROWS_TOPIC = '(check)';
+export const CHECK_OUTPUT_PSEUDO_TOPIC = '(check)';
 
 /** Empty lines, and the rules and the count with which `psql` frames a table. */
 const TABLE_BORDER_PATTERN = /^(?:[-+=|\s]*|\(\d+ rows?\))$/;
@@ -23,7 +23,7 @@ const CSV_CELL_PATTERN = /(?:^|,)((?:"[^"]*"|[^,])*)/g;
 export const findChangedRows = (checkOutput: CheckRows | undefined): OutputRecord[] =>
   checkOutput === undefined
     ? []
-    : subtractRecords(parseRows(checkOutput.after), parseRows(checkOutput.before));
+    : subtractRecords(parseRows(checkOutput.afterInput), parseRows(checkOutput.beforeInput));
 
 export function parseRows(lines: readonly string[]): OutputRecord[] {
   const jsonDocument = tryParseJsonObjectOrArray(lines.join('\n'));
@@ -37,7 +37,7 @@ export function parseRows(lines: readonly string[]): OutputRecord[] {
   }
 
   return rows.map((row) => ({
-    topic: CHECK_ROWS_TOPIC,
+    topic: CHECK_OUTPUT_PSEUDO_TOPIC,
     key: null,
     value: JSON.stringify(withColumnNames(row)),
   }));
@@ -70,7 +70,7 @@ function withColumnNames(row: unknown): unknown {
 
 /** Writes the columns of a row as people know them. Other records stay as they are. */
 export function toReadableRecord(record: OutputRecord): OutputRecord {
-  if (record.topic !== CHECK_ROWS_TOPIC) return record;
+  if (record.topic !== CHECK_OUTPUT_PSEUDO_TOPIC) return record;
 
   const fields = Object.entries(tryParseJsonObjectOrArray(record.value ?? '') ?? {});
   const hasColumns = fields.length > 0 && fields.every(([name]) => COLUMN_NAME_PATTERN.test(name));
@@ -84,4 +84,4 @@ export function toReadableRecord(record: OutputRecord): OutputRecord {
 }
 
 /** The path as `--ignore` takes it: `value.2` for the second column of any table. */
-export const stripColumnCount = (path: string): string => path.replace(COLUMN_NAME_PATTERN, '$1$2');
+export const toIgnoreFlagPath = (path: string): string => path.replace(COLUMN_NAME_PATTERN, '$1$2');

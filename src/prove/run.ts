@@ -10,7 +10,7 @@ import {
   getProduceFields,
 } from './requests.ts';
 import type { CheckRows } from './setup.ts';
-import { findReadBackTopics } from './side-topics.ts';
+import { findTopicsWrittenAndRead } from './side-topics.ts';
 import type { StrikeHit } from './strike.ts';
 import type { ProcessExit, Trial } from './trial.ts';
 import { ACKS_ALL } from '../wire/special-values.ts';
@@ -39,10 +39,10 @@ export interface BaselineStats {
   readonly usesAcksAll: boolean;
   readonly hasMembers: boolean;
   /** Whether the application keeps state in topics, as Kafka Streams does. */
-  readonly hasState: boolean;
+  readonly hasStateTopics: boolean;
   readonly compactedInputs: readonly string[];
   /** Whether `--check` prints rows before the application has worked. */
-  readonly hasInitialRows: boolean;
+  readonly checkPrintsRowsBeforeInput: boolean;
   /** The number of records and rows at the end. */
   readonly resultCount: number;
   /** 0 for a service that commits promptly, and without input. */
@@ -59,9 +59,9 @@ export interface BaselineStats {
 export interface RunResult {
   readonly outputs: readonly OutputRecord[];
   /** The number of outputs that the application wrote before it got any input. */
-  readonly initialOutputCount: number;
+  readonly outputCountBeforeInput: number;
   /** Undefined without `--check`. */
-  readonly rows?: CheckRows | undefined;
+  readonly checkCommandRows?: CheckRows | undefined;
   /** For each input topic, the number of partitions that got records. */
   readonly inputPartitionCountByTopic: ReadonlyMap<string, number>;
   readonly requests: readonly RecordedRequest[];
@@ -97,17 +97,17 @@ export async function collectRunResult(
   remainingLag: RunResult['remainingLag'],
 ): Promise<RunResult> {
   const { traffic, exits, outputTail } = trial;
-  trial.captureRaces();
+  trial.captureRaceConditions();
   const outputs = await trial.readOutputs();
   const requests = traffic.requests;
 
   return {
     outputs,
-    initialOutputCount: trial.initialOutputCount,
-    rows: await trial.readFinalRows(),
+    outputCountBeforeInput: trial.outputCountBeforeInput,
+    checkCommandRows: await trial.readFinalRows(),
     inputPartitionCountByTopic: trial.inputPartitionCountByTopic,
     requests,
-    subscriptions: (await trial.measureBacklog()).subscriptions,
+    subscriptions: (await trial.measureBacklog()).committedSubscriptions,
     longestPauseMs: traffic.longestPauseMs,
     durationMs,
     compactedTopics: await trial.listCompactedTopics(),
@@ -148,11 +148,16 @@ export function computeBaselineStats(
     requestCountByApi: mergeMinCounts(runs.map(({ requests }) => countRequestsByApi(requests))),
     usesAcksAll: allRequests.some(isAcksAllProduce),
     hasMembers: allRequests.some(({ api }) => GROUP_MEMBERSHIP_APIS.includes(api)),
-    hasState: runs.some(keepsStateInTopics),
+    hasStateTopics: runs.some(keepsStateInTopics),
     compactedInputs: runs[0] === undefined ? [] : listCompactedInputs(runs[0]),
     subscriptions: runs[0]?.subscriptions ?? [],
-    hasInitialRows: runs.some(({ rows }) => (rows?.before.length ?? 0) > 0),
-    resultCount: maxOverRuns(({ outputs, rows }) => outputs.length + (rows?.after.length ?? 0)),
+    checkPrintsRowsBeforeInput: runs.some(
+      ({ checkCommandRows }) => (checkCommandRows?.beforeInput.length ?? 0) > 0,
+    ),
+    resultCount: maxOverRuns(
+      ({ outputs, checkCommandRows }) =>
+        outputs.length + (checkCommandRows?.afterInput.length ?? 0),
+    ),
     ...measureCommitTiming(runs[0]),
     longestPauseMs: maxOverRuns(({ longestPauseMs }) => longestPauseMs),
     durationMs: maxOverRuns(({ durationMs }) => durationMs),
@@ -161,7 +166,7 @@ export function computeBaselineStats(
 }
 
 const keepsStateInTopics = (run: RunResult): boolean =>
-  [...findReadBackTopics(run)].some(
+  [...findTopicsWrittenAndRead(run)].some(
     (topic) => run.compactedTopics.has(topic) || topic.endsWith('-repartition'),
   );
 

@@ -50,7 +50,7 @@ async function waitForSecondInstance(
 
   const joinTimeoutMs = JOIN_TIMEOUT_FACTOR * stuckTimeoutMs;
   while (secondInstance.exitCode === undefined && clock.monotonic() - startedMs < joinTimeoutMs) {
-    await trial.pause(POLL_INTERVAL_MS);
+    await trial.sleep(POLL_INTERVAL_MS);
     const members = await trial.listGroupMembers();
     const hasJoined =
       initialMembers.length === 0
@@ -61,7 +61,7 @@ async function waitForSecondInstance(
     if (!hasJoined) continue;
 
     secondInstance.step = isWorkShared(initialMembers, members) ? 'sharing' : 'joined';
-    if (secondInstance.step === 'sharing') return trial.pause(LIVENESS_WAIT_MS);
+    if (secondInstance.step === 'sharing') return trial.sleep(LIVENESS_WAIT_MS);
   }
 
   secondInstance.outputTail = trial.secondInstanceOutput;

@@ -74,7 +74,7 @@ export async function runService(
     for (const groupId of listShareGroupIds(trial.traffic.requests)) {
       await setShareGroupToEarliest(groupId, trial.kafka);
     }
-    await trial.captureInitialState(baselineStats?.hasInitialRows);
+    await trial.captureInitialState(baselineStats?.checkPrintsRowsBeforeInput);
 
     const startedMs = clock.monotonic();
     if (plan === undefined || baselineStats === undefined) {
@@ -265,7 +265,7 @@ async function produceUntilHit(
     // Nothing shows when a service that commits rarely has finished its work, so early moments are
     // more likely.
     const workFraction = 0.05 + randomFraction ** 2 / 2;
-    await trial.pause(timePerRecordMs * chunk.length * workFraction);
+    await trial.sleep(timePerRecordMs * chunk.length * workFraction);
 
     if (baselineStats.subscriptions.length === 0) return { isHit: true };
     const lag = await trial.measureLag();
@@ -322,7 +322,7 @@ async function produceAndAwaitProcessing(
   let deliveredMs = getDeliveryTimeMs();
   while (deliveredMs === undefined) {
     if (trial.hasExhaustedRestarts || clock.monotonic() > deadlineMs) return false;
-    await trial.pause(DELIVERY_POLL_INTERVAL_MS);
+    await trial.sleep(DELIVERY_POLL_INTERVAL_MS);
     deliveredMs = getDeliveryTimeMs();
   }
 
@@ -332,7 +332,7 @@ async function produceAndAwaitProcessing(
   );
   const delayMs = (maxDelayMs * (1 + randomFraction)) / 2;
   const elapsedMs = Math.max(0, clock.now() - deliveredMs);
-  await trial.pause(Math.max(0, delayMs - elapsedMs));
+  await trial.sleep(Math.max(0, delayMs - elapsedMs));
   return true;
 }
 
@@ -360,7 +360,7 @@ async function waitUntilReadingInput(
       throw new Error([problem, ...extractFailureLines(trial.outputTail)].join('\n'));
     }
 
-    await trial.pause(POLL_INTERVAL_MS);
+    await trial.sleep(POLL_INTERVAL_MS);
   }
 }
 

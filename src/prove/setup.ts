@@ -19,7 +19,7 @@ export interface InputRecord extends NewRecord {
    * The parts whose bytes have a format without a registry, even if they begin like the id of a
    * schema.
    */
-  readonly plainParts?: readonly ('key' | 'value')[];
+  readonly partsWithoutSchemaId?: readonly ('key' | 'value')[];
 }
 
 /** Input with schemas has the ids of a registry other than that of a run. */
@@ -51,14 +51,14 @@ export interface CheckRows {
    * Before the application got any input. Empty if the command failed then, for example because a
    * table was missing.
    */
-  readonly before: readonly string[];
-  readonly after: readonly string[];
+  readonly beforeInput: readonly string[];
+  readonly afterInput: readonly string[];
 }
 
 /** The running application. */
 export interface LaunchedProcess {
   /** The exit code as in a shell. */
-  readonly status: Promise<number>;
+  readonly exitCodePromise: Promise<number>;
   /** Returns the signal that the process has really got, if any. */
   signal(name: NodeJS.Signals): NodeJS.Signals | undefined;
 }

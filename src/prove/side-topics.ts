@@ -53,7 +53,7 @@ interface RunActivity {
  * The topics that the application writes and reads. One that finds no state to restore only asks
  * for the offsets.
  */
-export function findReadBackTopics(
+export function findTopicsWrittenAndRead(
   run: RunActivity,
   apis = ['Fetch', 'ShareFetch', 'ListOffsets'],
 ): ReadonlySet<string> {
@@ -77,7 +77,7 @@ export function findIntermediateTopics(
   run: RunActivity,
   inputCountByTopic: ReadonlyMap<string, number>,
 ): IntermediateTopics {
-  const readBackTopics = [...findReadBackTopics(run, ['Fetch', 'ShareFetch'])].filter(
+  const readBackTopics = [...findTopicsWrittenAndRead(run, ['Fetch', 'ShareFetch'])].filter(
     (topic) => !run.compactedTopics.has(topic) || inputCountByTopic.has(topic),
   );
   const retryTopics = readBackTopics.filter(

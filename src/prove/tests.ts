@@ -43,7 +43,7 @@ export async function runTests(
   try {
     // A `job` and a `relay` write without input. A job ends by itself, and a relay runs for ever.
     trial.isExpectedToExit = baselineStats?.kind !== 'relay';
-    await trial.captureInitialState(baselineStats?.hasInitialRows);
+    await trial.captureInitialState(baselineStats?.checkPrintsRowsBeforeInput);
     const strikeIfHit =
       plan === undefined || baselineStats === undefined
         ? undefined
@@ -66,7 +66,7 @@ export async function runTests(
     trial.start();
     let endReason: EndReason | undefined;
     while (endReason === undefined) {
-      await trial.pause(POLL_INTERVAL_MS);
+      await trial.sleep(POLL_INTERVAL_MS);
       setup.reportProgress(
         trial.isExpectedToExit
           ? 'waiting until the command ends'
@@ -171,11 +171,14 @@ function detectFirstRunEnd(
   const idleMs = traffic.getIdleMs();
 
   if (idleMs > PRODUCER_IDLE_FACTOR * stuckTimeoutMs && mayBeProducer(trial, setup)) return 'done';
-  if (traffic.writeSpanMs > RUN_TIMEOUT_FACTOR * stuckTimeoutMs && mayBeProducer(trial, setup)) {
+  if (
+    traffic.firstToLastWriteMs > RUN_TIMEOUT_FACTOR * stuckTimeoutMs &&
+    mayBeProducer(trial, setup)
+  ) {
     throw createStillWritingError(elapsedMs);
   }
 
-  const silentMs = trial.getSilentMs();
+  const silentMs = trial.getMsSinceWorkOrOutput();
   const hasFetched = traffic.fetchedPartitions.size > 0;
   const timeoutFactor = hasFetched ? RUN_TIMEOUT_FACTOR : SILENT_STARTUP_TIMEOUT_FACTOR;
   if (silentMs > timeoutFactor * stuckTimeoutMs) return 'stuck';

@@ -70,7 +70,7 @@ export class TrafficMonitor {
   /** The number of writes. */
   writeCount = 0;
   /** The time between the first write and the last one. */
-  writeSpanMs = 0;
+  firstToLastWriteMs = 0;
   #firstWriteMs: number | undefined;
   /** Whether the application has sent anything since it started. */
   isConnected = false;
@@ -116,7 +116,7 @@ export class TrafficMonitor {
   }
 
   /** Returns this commit, which has just arrived, if it has a higher offset than those before. */
-  findAdvancingCommit({
+  getCommitIfOffsetAdvances({
     clientId,
     correlationId,
   }: Pick<FaultHit, 'clientId' | 'correlationId'>): RecordedRequest | undefined {
@@ -171,7 +171,7 @@ export class TrafficMonitor {
     if (request.api === 'Produce') {
       this.writeCount++;
       this.#firstWriteMs ??= now;
-      this.writeSpanMs = now - this.#firstWriteMs;
+      this.firstToLastWriteMs = now - this.#firstWriteMs;
       this.longestPauseMs = Math.max(this.longestPauseMs, now - this.#lastActivityMs);
     }
 

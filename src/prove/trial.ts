@@ -78,7 +78,7 @@ export class Trial {
   readonly observations = createEmptyObservations();
   /** The number of strikes that were tried. */
   attemptedStrikeCount = 0;
-  initialOutputCount = 0;
+  outputCountBeforeInput = 0;
   #initialRows: readonly string[] = [];
   #program: LaunchedProcess | undefined;
   #exitPromise: Promise<void> = Promise.resolve();
@@ -220,7 +220,7 @@ export class Trial {
       );
     };
 
-    while (!(await isReady())) await this.pause(POLL_INTERVAL_MS);
+    while (!(await isReady())) await this.sleep(POLL_INTERVAL_MS);
   }
 
   start(): void {
@@ -228,20 +228,20 @@ export class Trial {
     this.#program = program;
     this.traffic.onRestart();
 
-    this.#exitPromise = program.status
-      .then((status) => this.#onExit(program, status))
+    this.#exitPromise = program.exitCodePromise
+      .then((exitCode) => this.#onExit(program, exitCode))
       .catch((cause: unknown) => {
         this.#restartFailure = { cause };
       });
   }
 
-  async #onExit(program: LaunchedProcess, status: number): Promise<void> {
+  async #onExit(program: LaunchedProcess, exitCode: number): Promise<void> {
     // A process that `kill` has ended did not exit by itself, and must not be restarted from here.
     if (this.#program !== program) return;
 
     this.#program = undefined;
-    this.captureRaces();
-    this.exits.push({ exitCode: status, outputTail: this.outputTail });
+    this.captureRaceConditions();
+    this.exits.push({ exitCode, outputTail: this.outputTail });
 
     if (this.isExpectedToExit || this.hasExhaustedRestarts) return;
     await sleep(this.setup.clock, RESTART_DELAY_MS);
@@ -251,7 +251,7 @@ export class Trial {
   /**
    * Only the first call counts, because the requests of the next process would look like retries.
    */
-  captureRaces(): void {
+  captureRaceConditions(): void {
     this.observations.races ??= this.broker.timed.worstCase?.races
       .list()
       .map((race) => ({ ...race }));
@@ -292,12 +292,12 @@ export class Trial {
     if (sentSignal !== undefined && !this.#isClosed) this.observations.signals.push(sentSignal);
 
     const timer = this.setup.clock.after(graceMs, () => void program.signal('SIGKILL'));
-    await program.status;
+    await program.exitCodePromise;
     timer.cancel();
   }
 
   /** Suspends the process, as a long garbage collection does. */
-  async suspendWhile(wait: () => Promise<void>): Promise<void> {
+  async suspendApplicationWhile(wait: () => Promise<void>): Promise<void> {
     const program = this.#program;
     program?.signal('SIGSTOP');
     await wait().finally(() => program?.signal('SIGCONT'));
@@ -309,9 +309,9 @@ export class Trial {
     // 2 is the number of the instance.
     this.#secondProgram = this.setup.launch(this.broker, this.#folder, 2);
 
-    void this.#secondProgram.status.then((status) => {
+    void this.#secondProgram.exitCodePromise.then((exitCode) => {
       if (this.#isClosed) return;
-      secondInstance.exitCode = status;
+      secondInstance.exitCode = exitCode;
       secondInstance.outputTail = this.secondInstanceOutput;
     });
     return secondInstance;
@@ -374,7 +374,7 @@ export class Trial {
       }
     }
 
-    this.observations.extraRecords = Math.max(
+    this.observations.extraInputRecordCount = Math.max(
       0,
       this.#inputRecordIds.size - this.setup.input.length,
     );
@@ -424,7 +424,7 @@ export class Trial {
       } catch (error) {
         if (!(error instanceof Refusal) || tries === MAX_REQUEST_ATTEMPTS) throw error;
       }
-      await this.pause(POLL_INTERVAL_MS);
+      await this.sleep(POLL_INTERVAL_MS);
     }
   }
 
@@ -479,7 +479,7 @@ export class Trial {
    * `--check` keeps failing.
    */
   async captureInitialState(hasRows = false): Promise<void> {
-    this.initialOutputCount = (await this.readOutputs()).length;
+    this.outputCountBeforeInput = (await this.readOutputs()).length;
     let rows = await this.tryReadRows();
 
     // The application may create its table only with the first row. But rows that a lock hides
@@ -488,18 +488,18 @@ export class Trial {
       if (tries === MAX_CHECK_ATTEMPTS) {
         throw new Error(`--check failed ${tries} times before the application got any work`);
       }
-      await this.pause(tries * POLL_INTERVAL_MS);
+      await this.sleep(tries * POLL_INTERVAL_MS);
       rows = await this.tryReadRows();
     }
 
-    this.#initialRows = rows?.after ?? [];
+    this.#initialRows = rows?.afterInput ?? [];
   }
 
   /** Runs the command of `--check`. Returns undefined if there is none, or if it fails. */
   async tryReadRows(): Promise<CheckRows | undefined> {
     const currentRows = await this.setup.runCheckCommand?.(this.broker, this.#folder);
     if (currentRows === undefined || currentRows instanceof Error) return undefined;
-    return { before: this.#initialRows, after: currentRows };
+    return { beforeInput: this.#initialRows, afterInput: currentRows };
   }
 
   /** The same at the end of the run. Throws an Error if the command fails. */
@@ -512,7 +512,7 @@ export class Trial {
     await this.#stopAll();
     const currentRows = await runCheckCommand(this.broker, this.#folder);
     if (currentRows instanceof Error) throw currentRows;
-    return { before: this.#initialRows, after: currentRows };
+    return { beforeInput: this.#initialRows, afterInput: currentRows };
   }
 
   /** The last lines that the application printed. */
@@ -521,7 +521,7 @@ export class Trial {
   }
 
   /** Returns the time since the application last worked or printed anything. */
-  getSilentMs(): number {
+  getMsSinceWorkOrOutput(): number {
     const now = this.setup.clock.monotonic();
     const bytes = this.setup.getOutputSizeBytes(this.#folder);
     if (bytes !== this.#lastOutputChange.bytes) this.#lastOutputChange = { bytes, atMs: now };
@@ -530,7 +530,7 @@ export class Trial {
   }
 
   /** Throws if the proof is interrupted, or if the application could not be started again. */
-  async pause(ms: number): Promise<void> {
+  async sleep(ms: number): Promise<void> {
     await sleep(this.setup.clock, ms);
     this.setup.signal.throwIfAborted();
     if (this.#restartFailure !== undefined) throw this.#restartFailure.cause;

@@ -18,7 +18,7 @@ import {
 } from './expected.ts';
 import { sumLag } from './lag.ts';
 import { explainUncomparedValues } from './nothing-compared.ts';
-import { toReadableRecord, CHECK_ROWS_TOPIC } from './rows.ts';
+import { toReadableRecord, CHECK_OUTPUT_PSEUDO_TOPIC } from './rows.ts';
 import type { RunResult } from './run.ts';
 import { findIntermediateTopics, mayBeDeadLetterTopic } from './side-topics.ts';
 import { haveTestsPassed, hasTestResults, describeCommandFailure } from './test-output.ts';
@@ -59,7 +59,7 @@ export interface Judgement extends Defects {
 }
 
 /** The event never struck. */
-export const MISSED_JUDGEMENT: Judgement = {
+export const NEVER_STRUCK_JUDGEMENT: Judgement = {
   verdict: 'missed',
   note: undefined,
   lost: [],
@@ -117,7 +117,8 @@ export function judgeRun(run: RunResult, event: ProofEvent, expected: ExpectedRe
   if (exitJudgement !== undefined) return { ...commonFields, ...exitJudgement };
 
   const hasCrashed =
-    event.forbidsExit === true && listRestartExitCodes(run).some((exitCode) => exitCode !== 0);
+    event.forbidsApplicationErrorExit === true &&
+    listRestartExitCodes(run).some((exitCode) => exitCode !== 0);
   const verdict =
     haltReason === undefined && !hasCrashed ? decideVerdict(defects, expected) : 'failed';
 
@@ -207,7 +208,7 @@ function findDefects(
   const isCoveredByDeadLetters = [...countByTopic(lostRecords).values()].every(
     (count) => count <= deadLetters.length,
   );
-  if (event.mustBeReported === true && lostRecords.length > 0 && isCoveredByDeadLetters) {
+  if (event.requiresAppToReportError === true && lostRecords.length > 0 && isCoveredByDeadLetters) {
     notes.push(
       `the refused write became a dead letter, in place of ${formatCountWithNoun(lostRecords.length, 'result')}`,
     );
@@ -238,15 +239,16 @@ function findUnexplainedRecords(
 
   const regularRecords = addedRecords.filter(({ topic }) => !mayBeDeadLetterTopic(topic));
   // One refusal fails a whole batch, and some clients then refuse further records by themselves.
-  if (event.mustBeReported === true) return regularRecords;
+  if (event.requiresAppToReportError === true) return regularRecords;
 
   const deadLetters = addedRecords.filter(({ topic }) => mayBeDeadLetterTopic(topic));
-  const mayCauseDeadLetters = event.addsInputRecord === true || event.hidesSuccess === true;
+  const mayCauseDeadLetters =
+    event.addsInputRecord === true || event.makesStoredWriteSeemFailed === true;
   const affectedInputCount = mayCauseDeadLetters ? strikeCount : 0;
   return [...regularRecords, ...dropResultsOfInputs(deadLetters, expected, affectedInputCount)];
 }
 
-const isRow = ({ topic }: OutputRecord): boolean => topic === CHECK_ROWS_TOPIC;
+const isRow = ({ topic }: OutputRecord): boolean => topic === CHECK_OUTPUT_PSEUDO_TOPIC;
 
 const toReadableDefects = ({
   lost: lostRecords,
@@ -362,7 +364,7 @@ function judgeTestExit(
   const isHanging = exitCode === undefined && !hasTestResults(outputTail);
   const problem = isHanging ? 'the command did not end' : describeCommandFailure(outputTail);
   // A producer has been started again, and should have finished its work then.
-  if (event.mustBeReported !== true || isProducer === true) {
+  if (event.requiresAppToReportError !== true || isProducer === true) {
     return { verdict: 'failed', note: problem };
   }
 

@@ -69,7 +69,7 @@ async function* pollServiceStatus(
   let backlog: Backlog | undefined;
 
   for (;;) {
-    await trial.pause(POLL_INTERVAL_MS);
+    await trial.sleep(POLL_INTERVAL_MS);
     if (shouldStop() || trial.hasExhaustedRestarts) return;
 
     // The backlog takes many requests, and seldom changes while the service does nothing.
@@ -123,7 +123,7 @@ function assessBacklog(
   );
 
   const isBusy =
-    backlog.hasRecordsInOtherTopics ||
+    backlog.hasLagInNonInputTopics ||
     backlog.hasOpenTransaction ||
     pendingSubscriptions.some(({ topic }) => !trial.isInput(topic));
   if (isBusy) return { isDrained: false, isOnlyCommitPending: false };
@@ -169,7 +169,7 @@ export async function waitUntilCaughtUp(
   const needsCommit =
     setup.runCheckCommand !== undefined ||
     shouldStop !== undefined ||
-    baselineStats?.hasState === true;
+    baselineStats?.hasStateTopics === true;
 
   for await (const status of pollServiceStatus(trial, setup, baselineStats, shouldStop)) {
     const { backlog, idleMs, stalledMs, isDrained, isOnlyCommitPending } = status;
@@ -216,7 +216,7 @@ export async function waitUntilFinished(
 
     const hasPolled = await results.poll();
     if (!hasPolled) continue;
-    const { isComplete, isExcessive, unchangedForMs } = results;
+    const { isComplete, isFarAboveBaselineCount, unchangedForMs } = results;
 
     // A service that commits rarely need not be waited for. But its rows may still double, which
     // the broker does not see.
@@ -231,7 +231,7 @@ export async function waitUntilFinished(
     if (!mayCommit(backlog, baselineStats) && inactiveMs >= waitWithoutCommitsMs) return undefined;
 
     if (!isStalled) continue;
-    if (unchangedForMs >= idleTimeoutMs || isExcessive || isDrained) {
+    if (unchangedForMs >= idleTimeoutMs || isFarAboveBaselineCount || isDrained) {
       return sumLag(backlog) > 0 ? backlog.lagByPartition : undefined;
     }
     if (stalledMs > RUN_TIMEOUT_FACTOR * stuckTimeoutMs) {

@@ -17,7 +17,7 @@ export interface RunningProgram {
    * The status that a shell would report: the exit code, or 128 plus the number of the signal that
    * ended the program.
    */
-  readonly status: Promise<number>;
+  readonly exitCodePromise: Promise<number>;
   /** Does nothing once the program has ended. */
   signal(name: NodeJS.Signals): void;
 }
@@ -35,7 +35,7 @@ const EXIT_NOT_FOUND = 127;
 const EXIT_NOT_EXECUTABLE = 126;
 
 const UNSTARTED_PROGRAM: BackgroundProgram = {
-  status: Promise.resolve(EXIT_NOT_EXECUTABLE),
+  exitCodePromise: Promise.resolve(EXIT_NOT_EXECUTABLE),
   signal: () => undefined,
 };
 
@@ -51,7 +51,7 @@ export function runProgram(
   const child = spawnCommand(command, { env: environment, stdio: 'inherit' }, onSpawnError);
   if (child === undefined) return UNSTARTED_PROGRAM;
   return {
-    status: waitForExitStatus(child, onSpawnError),
+    exitCodePromise: waitForExitStatus(child, onSpawnError),
     signal: (signal) => void child.kill(signal),
   };
 }
@@ -151,7 +151,7 @@ export function runInBackground(
     if (!isWindows && child.pid !== undefined) signalGroup(child.pid, 'SIGKILL', true);
   });
 
-  return { status: waitForExitStatus(child, onSpawnError), signal: signalProcessTree };
+  return { exitCodePromise: waitForExitStatus(child, onSpawnError), signal: signalProcessTree };
 }
 
 /** Returns the signal if a process has got it. */

@@ -57,7 +57,7 @@ describe('The schemas of a proof', () => {
   it('leave a value alone that has a format without a registry', async () => {
     await register('orders-value', avro(ID));
     const plainParts = findFormatDecodedParts('{"value":"","formats":{"value":"msgpack"}}');
-    expect(await bytesOf(new SchemaMapping(undefined, false), { ...order(90), plainParts })).to.deep.equal([
+    expect(await bytesOf(new SchemaMapping(undefined, false), { ...order(90), partsWithoutSchemaId: plainParts })).to.deep.equal([
       [0, 0, 0, 0, 90, 14],
     ]);
     expect(() => findFormatDecodedParts('{"formats":{"key":"long"},"decoded":{"key":1}}')).to.throw('without its bytes');

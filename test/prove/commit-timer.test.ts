@@ -45,17 +45,17 @@ async function struck(
   };
   const trial = {
     kafka,
-    pause,
+    sleep: pause,
     broker: { faults: { setRequestFilter: (_fault: Fault, test: typeof matches) => (matches = test) } },
     traffic: {
       lastCommitMs: -INTERVAL_MS,
-      findAdvancingCommit: () => ({ request: { topics: [{ name: 'orders', partitions: [sink] }] } }),
+      getCommitIfOffsetAdvances: () => ({ request: { topics: [{ name: 'orders', partitions: [sink] }] } }),
     },
     async produceInput() {
       await pause(feedingMs);
       sink.endOffset = 1 + (await produceBatch({ topic: 'orders', partition: 0, leader: -1 }, PORTION, kafka));
     },
-    async suspendWhile(wait: () => Promise<void>) {
+    async suspendApplicationWhile(wait: () => Promise<void>) {
       isSuspended = true;
       await wait();
       isSuspended = false;

@@ -165,8 +165,8 @@ describe('The evidence for a verdict', () => {
   it('is missing if the system kills a process in place of SIGTERM', async () => {
     const setup = program('flushes');
     const launch: ProofSetup['launch'] = (...args) => {
-      const { status, signal } = setup.launch(...args);
-      return { status, signal: () => signal('SIGKILL') };
+      const { exitCodePromise, signal } = setup.launch(...args);
+      return { exitCodePromise, signal: () => signal('SIGKILL') };
     };
     const [outcome] = await outcomesOf({ ...setup, launch }, 'deployed');
     expect(outcome?.verdict).to.equal('not-judged');

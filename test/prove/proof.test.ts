@@ -61,7 +61,10 @@ function setupFor(
       void run(consumer, producer, handle, fromBeginning);
       let end: (status: number) => void = () => undefined;
       const status = new Promise<number>((resolve) => (end = resolve));
-      return { status, signal: () => void Promise.all([consumer.disconnect(), producer.disconnect()]).then(() => end(0)) };
+      return {
+        exitCodePromise: status,
+        signal: () => void Promise.all([consumer.disconnect(), producer.disconnect()]).then(() => end(0)),
+      };
     },
   };
 }
@@ -203,7 +206,7 @@ describe('Proving an application', () => {
       // A killed process does not wait for its write.
       void status.then(() => program.signal('SIGKILL'));
       return {
-        status,
+        exitCodePromise: status,
         signal(name) {
           end(137);
           return name;
@@ -326,8 +329,8 @@ describe('Proving an application', () => {
       const setup = setupForTests({ idempotent: true });
       let runs = 0;
       const launch: ProofSetup['launch'] = (broker, folder) => {
-        const { status, signal } = setup.launch(broker, folder);
-        return { signal, status: status.then((code) => (failing.includes(++runs) ? 1 : code)) };
+        const { exitCodePromise, signal } = setup.launch(broker, folder);
+        return { signal, exitCodePromise: exitCodePromise.then((code) => (failing.includes(++runs) ? 1 : code)) };
       };
       const { verdict, note } = await outcomeOf('lost-answer', { ...setup, launch });
       return `${verdict}: ${note}`;
@@ -341,7 +344,7 @@ describe('Proving an application', () => {
   it('does not judge an event whose request never comes', async () => {
     const setup = setupForTests({ idempotent: true });
     const baseline = await recordBaseline(setup, false);
-    const launch = () => ({ status: Promise.resolve(0), signal: () => undefined });
+    const launch = () => ({ exitCodePromise: Promise.resolve(0), signal: () => undefined });
     expect((await proveEvent({ ...setup, launch }, eventNamed('lost-answer'), baseline)).verdict).to.equal('not-judged');
   });
 
@@ -373,7 +376,7 @@ describe('Proving an application', () => {
       await producer.disconnect();
       return errorCode;
     };
-    const launch: ProofSetup['launch'] = (broker) => ({ status: test(broker), signal: () => undefined });
+    const launch: ProofSetup['launch'] = (broker) => ({ exitCodePromise: test(broker), signal: () => undefined });
     const wrong = await outcomeOf('worst-case', { ...setup, launch });
     expect([wrong.verdict, (await outcomeOf('worst-case', setup)).verdict]).to.deep.equal(['failed', 'survived']);
     expect(wrong.evidence[0]).to.include('race "producer-ids": hasty');
@@ -420,6 +423,6 @@ function setupForTests(options: { readonly idempotent: boolean }, others = 0): P
     input: [],
     isTestCommand: true,
     readOutputTail: () => printed,
-    launch: (broker) => ({ status: test(broker), signal: () => undefined }),
+    launch: (broker) => ({ exitCodePromise: test(broker), signal: () => undefined }),
   };
 }

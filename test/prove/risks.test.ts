@@ -1,7 +1,7 @@
 /** The risks that the requests of an application show, even if nothing happens to it. */
 import { expect } from 'chai';
 import type { ObservedRequest } from '../../src/prove/requests.ts';
-import { findRisks } from '../../src/prove/risks.ts';
+import { describeRisksInRequests } from '../../src/prove/risks.ts';
 
 const seen = (api: string, request: ObservedRequest['request'], topics: readonly string[] = []): ObservedRequest => ({
   api,
@@ -22,7 +22,7 @@ const commit = (committedOffset: number, memberId = 'billing-1', groupId = 'bill
 const AFTER_COMMIT = 'invoices: written after the last commit. If the process ends in between, records may be lost';
 
 function expectRisks(requests: readonly ObservedRequest[], ...expected: string[]): void {
-  expect(findRisks({ requests, isTest: false })).to.deep.equal(expected);
+  expect(describeRisksInRequests({ requests, isTest: false })).to.deep.equal(expected);
 }
 
 describe('The risks that requests show', () => {
@@ -37,7 +37,9 @@ describe('The risks that requests show', () => {
       'totals: written without enable.idempotence. If an answer is lost, records may be there twice',
     ];
     expectRisks(requests, ...expected);
-    expect(findRisks({ requests: [commit(1, ''), ...requests.slice(0, -1)], isTest: true })).to.deep.equal(expected);
+    expect(describeRisksInRequests({ requests: [commit(1, ''), ...requests.slice(0, -1)], isTest: true })).to.deep.equal(
+      expected,
+    );
   });
 
   it('include writes that follow the commit of their input', () => {

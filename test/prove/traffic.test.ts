@@ -14,9 +14,9 @@ describe('The traffic of an application', () => {
     const requests = [commitOf(1)];
     const traffic = new TrafficMonitor({ list: () => requests } as unknown as RequestRecorder, new NodeClock(), () => undefined);
     traffic.onRestart();
-    expect(traffic.findAdvancingCommit(head)).to.equal(undefined);
+    expect(traffic.getCommitIfOffsetAdvances(head)).to.equal(undefined);
     requests.push(commitOf(2));
-    expect(traffic.findAdvancingCommit(head)?.id).to.equal(2);
+    expect(traffic.getCommitIfOffsetAdvances(head)?.id).to.equal(2);
   });
 
   it('shows when a waiting fetch delivers records, and skips earlier and empty responses', () => {

@@ -25,7 +25,7 @@ const CHOICES: ComparisonOptions = {
 const runOf = (parts: Partial<RunResult>): RunResult =>
   ({
     outputs: [],
-    initialOutputCount: 0,
+    outputCountBeforeInput: 0,
     inputPartitionCountByTopic: new Map([['orders', 3]]),
     requests: [],
     compactedTopics: new Set(),
@@ -42,7 +42,9 @@ const runOf = (parts: Partial<RunResult>): RunResult =>
 const records = (orders: readonly number[], topic = 'invoices', more: object = {}): OutputRecord[] =>
   orders.map((order) => ({ topic, key: keyOf(order), value: JSON.stringify({ order, ...more }) }));
 const written = (...outputs: readonly OutputRecord[][]): Partial<RunResult> => ({ outputs: outputs.flat() });
-const printed = (after: readonly string[], before: readonly string[] = []): Partial<RunResult> => ({ rows: { before, after } });
+const printed = (after: readonly string[], before: readonly string[] = []): Partial<RunResult> => ({
+  checkCommandRows: { beforeInput: before, afterInput: after },
+});
 const reading = (...topics: readonly string[]): Partial<RunResult> =>
   ({ requests: [{ api: 'Fetch', topics }] }) as unknown as RunResult;
 const except = (...left: readonly number[]): number[] => ORDERS.filter((order) => !left.includes(order));
@@ -81,7 +83,7 @@ function proofOf(first: Partial<RunResult>, second = first, choices: Partial<Com
 describe('An application with nothing to compare', () => {
   it('is not judged if it writes nothing, or only what it writes at its start', () => {
     expect(proofOf({}).inconclusiveReason).to.match(/^the application wrote no record for its 12 input records.*--check COMMAND/);
-    expect(proofOf({ ...written(records([1], 'status')), initialOutputCount: 1 }).inconclusiveReason).to.include(
+    expect(proofOf({ ...written(records([1], 'status')), outputCountBeforeInput: 1 }).inconclusiveReason).to.include(
       'wrote no record',
     );
     expect(proofOf(written(records([1], 'status'))).inconclusiveReason).to.equal(undefined);

@@ -18,18 +18,18 @@ describe('A program beside this process', () => {
   it('has not got a signal that macOS answers with EPERM, and reports its status', async () => {
     const program = startUnreachable('darwin');
     expect(program.signal('SIGTERM')).to.equal(undefined);
-    expect(await program.status).to.equal(3);
+    expect(await program.exitCodePromise).to.equal(3);
   });
 
   it('reports EPERM on Linux while it runs, but not for the processes that it leaves', async () => {
     const program = startUnreachable('linux');
     expect(() => program.signal('SIGTERM')).to.throw('EPERM');
-    expect(await program.status).to.equal(3);
+    expect(await program.exitCodePromise).to.equal(3);
   });
 
   it('reports a start that the system refuses at once', async () => {
     const codes: string[] = [];
     const program = runInBackground([`${process.execPath}/program`], process.env, devNull, (code) => void codes.push(code));
-    expect([await program.status, codes]).to.deep.equal([126, ['ENOTDIR']]);
+    expect([await program.exitCodePromise, codes]).to.deep.equal([126, ['ENOTDIR']]);
   });
 });

@@ -321,7 +321,7 @@ function parseInputRecord(
       timestamp,
       headers: headers.map(([name, content]) => ({ key: name.toString(), value: content })),
       decoded: { ...parseDecodedMember(line), ...sourceJsonByPart },
-      plainParts: findFormatDecodedParts(line),
+      partsWithoutSchemaId: findFormatDecodedParts(line),
       partition: typeof partition === 'number' ? partition : undefined,
     };
   } catch (error) {

@@ -256,7 +256,7 @@ const findInputSchemaReference = (
   record: InputRecord,
   part: RecordPart,
 ): SchemaIdAndData | undefined =>
-  record.plainParts?.includes(part)
+  record.partsWithoutSchemaId?.includes(part)
     ? undefined
     : findRecordSchemaId({ ...record, headers: record.headers ?? [] }, part);
 
@@ -265,7 +265,7 @@ function isWrittenAsJson(record: InputRecord, part: RecordPart): boolean {
   const json = record.decoded?.[part];
   return (
     json !== undefined &&
-    record.plainParts?.includes(part) !== true &&
+    record.partsWithoutSchemaId?.includes(part) !== true &&
     record[part]?.toString() === json
   );
 }

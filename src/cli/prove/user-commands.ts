@@ -88,14 +88,14 @@ async function waitForExitCode(
 ): Promise<number> {
   try {
     for (;;) {
-      const status = await Promise.race([program.status, sleep(clock, POLL_INTERVAL_MS)]);
+      const status = await Promise.race([program.exitCodePromise, sleep(clock, POLL_INTERVAL_MS)]);
       signal.throwIfAborted();
       checkLimits?.();
       if (typeof status === 'number') return status;
     }
   } finally {
     program.signal('SIGKILL');
-    await program.status;
+    await program.exitCodePromise;
   }
 }
 

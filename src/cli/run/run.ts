@@ -79,7 +79,7 @@ async function runWithBroker(
       const problem = code === 'ENOENT' ? 'is not a command' : `cannot be run: ${code}`;
       process.stderr.write(`blumfeld: ${programName} ${problem}\n`);
     });
-    return await program.status;
+    return await program.exitCodePromise;
   } finally {
     await broker?.stop();
   }
