@@ -38,7 +38,7 @@ export function createRemoteSnapshotNode(
     // `isReplaced`: the topics will be replaced while the requests of clients are held.
     hold: (isReplaced) => runStep('hold', { isReplaced }),
     former: () => runStep<PreResetClientState>('former'),
-    openWrites: async () =>
+    listOpenTransactionWrites: async () =>
       (await runStep<{ readonly writes: readonly OpenWrite[] }>('open-writes')).writes,
     resume: (previousState) => runStep('resume', previousState),
     release: () => runStep('release'),
@@ -47,7 +47,7 @@ export function createRemoteSnapshotNode(
     receive: (folders) => runStep<DirectoryIdsByReplica>('receive', toSnapshotRequest(folders)),
     replaceTopics: (folders, logLocations) =>
       runStep('replace-topics', { ...toSnapshotRequest(folders), places: logLocations }),
-    raiseFirstLeaderEpoch: async (epoch) =>
+    raiseNewPartitionLeaderEpoch: async (epoch) =>
       (await runStep<{ readonly epoch: number }>('first-leader-epoch', { epoch })).epoch,
     startState: () => runStep<StartState>('start-state'),
     empty: (startState, unusedPartitionNames) =>

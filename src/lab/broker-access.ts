@@ -35,7 +35,7 @@ export interface BrokerAccess extends MetricsSource {
    */
   createTopics(internalTopics: readonly InternalTopic[]): Promise<void>;
   /** Writes the schemas of the broker's profile. Undefined if there are none. */
-  readonly writeSchemas?: ((broker: RunningBroker) => Promise<unknown>) | undefined;
+  readonly writeProfileSchemas?: ((broker: RunningBroker) => Promise<unknown>) | undefined;
   /** With a profile: the topics of `createTopics` that exist with their counts and configs. */
   readonly listUnchangedTopics?: (() => readonly string[]) | undefined;
   /** Stops this broker, and starts it again after `pauseMs`. */

@@ -105,11 +105,11 @@ export interface ClosedConnection
 }
 
 /** A slice of a string keeps the whole string in memory, so the slice is copied. */
-export const truncateForStorage = (text: string): string =>
+export const truncateToLimitMemory = (text: string): string =>
   text.length > MAX_TEXT_LENGTH ? Buffer.from(text.slice(0, MAX_TEXT_LENGTH)).toString() : text;
 
 const toOptionalText = (value: unknown): string | undefined =>
-  typeof value === 'string' && value !== '' ? truncateForStorage(value) : undefined;
+  typeof value === 'string' && value !== '' ? truncateToLimitMemory(value) : undefined;
 
 const toOptionalNumber = (value: unknown): number | undefined =>
   value === undefined ? undefined : Number(value);
@@ -154,17 +154,20 @@ export class ClientErrors {
 
   /** `head` has to be positioned before the body of the request. */
   recordResponse(
-    head: ParsedRequestHeader,
+    header: ParsedRequestHeader,
     peer: Peer,
     response: Struct,
     isResponseSuppressed = false,
   ): void {
-    const { name: api } = head.servedApi;
+    const { name: api } = header.servedApi;
     if (api === 'apiVersions' || ROUTINE_ERROR_CODES.has(response['errorCode'])) return;
     if (api === 'heartbeat' && response['errorCode'] === ErrorCode.REBALANCE_IN_PROGRESS) return;
 
-    const request = head.servedApi.api.readRequest(head.body, head.apiVersion) as unknown as Struct;
-    if (isInterBrokerRequest(head, request)) return;
+    const request = header.servedApi.api.readRequest(
+      header.body,
+      header.apiVersion,
+    ) as unknown as Struct;
+    if (isInterBrokerRequest(header, request)) return;
 
     const errorsByKey = new Map<string, ErrorDetails>();
     visitErrors(response, resolveErrorLocation(request, {}, request), request, (details) => {
@@ -174,7 +177,7 @@ export class ClientErrors {
       return errorsByKey.size < MAX_ERRORS_PER_RESPONSE;
     });
 
-    const client = describeClient(peer, head.clientId);
+    const client = describeClient(peer, header.clientId);
     for (const details of errorsByKey.values()) {
       if (getResourceKind(details) === 'other' && !APIS_TRACKED_WITHOUT_RESOURCE.has(api)) continue;
       this.#add(
@@ -191,7 +194,7 @@ export class ClientErrors {
 
   recordDenial(denial: AuthorizationDenial): void {
     const { requester, operation, resourceType } = denial;
-    const name = denial.name && truncateForStorage(denial.name);
+    const name = denial.name && truncateToLimitMemory(denial.name);
     const key = JSON.stringify([
       requester.principal.name,
       requester.host,
@@ -210,7 +213,10 @@ export class ClientErrors {
     closeReason: ConnectionCloseReason,
     reason: string,
   ): void {
-    this.#add({ closeReason, reason: truncateForStorage(reason) }, describeClient(peer, clientId));
+    this.#add(
+      { closeReason, reason: truncateToLimitMemory(reason) },
+      describeClient(peer, clientId),
+    );
   }
 
   recordClosedConnection(peer: ConnectionInfo, clientId: string): void {
@@ -295,7 +301,7 @@ export function describeClient(peer: Peer, clientId: string): ClientDescription 
   const software = toOptionalText(peer.clientSoftwareName);
 
   return {
-    clientId: truncateForStorage(clientId),
+    clientId: truncateToLimitMemory(clientId),
     software,
     host: remoteHost,
     listenerName,

@@ -19,34 +19,37 @@ const getApiCodec = ({ servedApi: { name, api } }: ParsedRequestHeader): Api =>
  * Decodes the request without moving the reader of `header`. Byte fields are views of the request's
  * memory.
  */
-export function decodeRequestBody(head: ParsedRequestHeader): Struct {
-  const { buffer, position, end } = head.body;
-  return getApiCodec(head).readRequest(
+export function decodeRequestBody(header: ParsedRequestHeader): Struct {
+  const { buffer, position, end } = header.body;
+  return getApiCodec(header).readRequest(
     new Reader(buffer, position, end),
-    head.apiVersion,
+    header.apiVersion,
   ) as unknown as Struct;
 }
 
 /** Returns the same header with another request, in newly allocated memory. */
-export function withRequest(head: ParsedRequestHeader, request: Struct): ParsedRequestHeader {
-  const { buffer, position } = head.body;
+export function withReplacedRequestBody(
+  header: ParsedRequestHeader,
+  request: Struct,
+): ParsedRequestHeader {
+  const { buffer, position } = header.body;
   const writer = new Writer();
-  getApiCodec(head).writeRequest(writer, request, head.apiVersion);
+  getApiCodec(header).writeRequest(writer, request, header.apiVersion);
 
   return {
-    ...head,
+    ...header,
     body: new Reader(Buffer.concat([buffer.subarray(0, position), writer.concat()]), position),
   };
 }
 
 export async function decodeResponseBody(
-  head: ParsedRequestHeader,
+  header: ParsedRequestHeader,
   responseChunks: readonly Chunk[],
 ): Promise<Struct> {
   const buffers = await Promise.all(responseChunks.map(readChunkBytes));
   const reader = new Reader(Buffer.concat(buffers));
-  reader.position = getResponseBodyPosition(head.servedApi.api, head.apiVersion);
-  return getApiCodec(head).readResponse(reader, head.apiVersion) as unknown as Struct;
+  reader.position = getResponseBodyPosition(header.servedApi.api, header.apiVersion);
+  return getApiCodec(header).readResponse(reader, header.apiVersion) as unknown as Struct;
 }
 
 /**

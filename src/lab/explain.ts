@@ -12,7 +12,7 @@ import { sumClearedOffsets, getLastClearTimeMs } from './clearing/lagging-consum
 import { findThrottlingCauses, findClientErrorCauses } from './explain/clients.ts';
 import { explainConsumersStartedAtEnd } from './explain/late-readers.ts';
 import { watchMembers } from './explain/members.ts';
-import { withRaceCauses } from './explain/races.ts';
+import { withRaceConditionCauses } from './explain/races.ts';
 import {
   runDiagnosis,
   validateExplainQuestion,
@@ -62,7 +62,7 @@ export async function explain(
       reviseCauses: (causes) => withEffectsOfReset(question, causes, runningBroker),
     },
   );
-  return withRaceCauses(explanation, question, runningBroker);
+  return withRaceConditionCauses(explanation, question, runningBroker);
 }
 
 /**
@@ -77,7 +77,7 @@ export async function explainErrors(
   const causes = await findClientErrorCauses(question, runningBroker, kafka);
   // 'told': the evidence is an error that a client has received.
   const errorCauses = causes.filter(({ basis }) => basis === 'told');
-  return withRaceCauses(buildExplanation(errorCauses), question, runningBroker);
+  return withRaceConditionCauses(buildExplanation(errorCauses), question, runningBroker);
 }
 
 function createBrokerDiagnostics(
@@ -124,7 +124,7 @@ function createBrokerDiagnostics(
       explainEvictions(
         groups.evicted.filter(
           (eviction) =>
-            eviction.groupId === groupId && reset?.earlierEvictions.has(eviction) !== true,
+            eviction.groupId === groupId && reset?.evictionsBeforeReset.has(eviction) !== true,
         ),
         clock.now(),
       ),

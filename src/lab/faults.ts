@@ -23,7 +23,7 @@ import {
   type FaultPlan,
   type FaultPoint,
   type FaultScope,
-  type FaultyBroker,
+  type InterceptableBroker,
   ARGUMENTLESS_EFFECTS,
   type SharedCallCounter,
 } from './faults/fault.ts';
@@ -39,7 +39,7 @@ interface FaultLayerState {
 
 export class Faults {
   readonly #faults = new Set<ActiveFault>();
-  readonly #layerStateByBroker = new Map<FaultyBroker, FaultLayerState>();
+  readonly #layerStateByBroker = new Map<InterceptableBroker, FaultLayerState>();
   #nextId = 1;
 
   /** `api` is Kafka's name of the API, such as `Produce`. */
@@ -127,7 +127,7 @@ export class Faults {
   }
 
   /** @internal Also applies the faults to this broker, until the returned function is called. */
-  holdIn(broker: FaultyBroker): () => void {
+  holdIn(broker: InterceptableBroker): () => void {
     this.#layerStateByBroker.set(broker, {});
     this.#reconcileLayers();
 
@@ -186,8 +186,8 @@ export class Faults {
 
     for (const [broker, layerState] of this.#layerStateByBroker) {
       if (isNeeded && layerState.remove === undefined) {
-        layerState.remove = broker.intercept((next) =>
-          this.#createFaultDispatch(broker, layerState, next),
+        layerState.remove = broker.intercept((nextDispatch) =>
+          this.#createFaultDispatch(broker, layerState, nextDispatch),
         );
       } else if (!isNeeded && layerState.remove !== undefined) {
         layerState.remove();
@@ -197,9 +197,9 @@ export class Faults {
   }
 
   #createFaultDispatch(
-    broker: FaultyBroker,
+    broker: InterceptableBroker,
     layerState: FaultLayerState,
-    next: Dispatch,
+    nextDispatch: Dispatch,
   ): Dispatch {
     layerState.dispatcherPromise ??= import('./faults/faulty-dispatch.ts').then(
       ({ FaultyDispatch: FaultyDispatchClass }) => {
@@ -216,12 +216,12 @@ export class Faults {
       layerState.dispatcher = dispatcher;
     });
 
-    return (head, connection, isLate) => {
+    return (header, connection, isDuringShutdown) => {
       if (layerState.dispatcher !== undefined) {
-        return layerState.dispatcher.dispatch(next, head, connection, isLate);
+        return layerState.dispatcher.dispatch(nextDispatch, header, connection, isDuringShutdown);
       }
       return dispatcherPromise.then((dispatcher) =>
-        dispatcher.dispatch(next, head, connection, isLate),
+        dispatcher.dispatch(nextDispatch, header, connection, isDuringShutdown),
       );
     };
   }

@@ -17,9 +17,9 @@ export function createRequestGate(
     open = resolve;
   });
 
-  const middleware: DispatchMiddleware = (next) => async (header, connection, isLate) => {
+  const middleware: DispatchMiddleware = (next) => async (header, connection, isDuringShutdown) => {
     if (!shouldBypass(header)) await openPromise;
-    return next(header, connection, isLate);
+    return next(header, connection, isDuringShutdown);
   };
 
   return { middleware, open };

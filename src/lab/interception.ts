@@ -54,9 +54,9 @@ export class Interception implements Interceptor {
         .reduce((next, { layer }) => layer(next), dispatch);
     };
 
-    return (header, connection, isLate) => {
+    return (header, connection, isDuringShutdown) => {
       trackAdvertisedAddressUse(connection, header.servedApi.name);
-      return outermostDispatch(header, connection, isLate);
+      return outermostDispatch(header, connection, isDuringShutdown);
     };
   }
 

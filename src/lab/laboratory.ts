@@ -28,7 +28,7 @@ import { Refusal } from '../wire/refusal.ts';
 import type { VirtualClock } from '../world/virtual-clock.ts';
 import { createLocalBrokersSource } from './sources/own-source.ts';
 import { getRecordDecoder, type InspectionSource } from './sources/source.ts';
-import { type ReleasedClientMethods, withReleasedMethodNames } from './released-client.ts';
+import { type LegacyClientMethods, withLegacyMethodNames } from './released-client.ts';
 
 export interface BrokerIdentity {
   readonly nodeId: number;
@@ -344,8 +344,8 @@ export class Laboratory {
   }
 
   /** Sends requests of Kafka's protocol to this broker, without a connection. */
-  get kafka(): Kafka & ReleasedClientMethods {
-    return withReleasedMethodNames(createInProcessClient(this.running));
+  get kafka(): Kafka & LegacyClientMethods {
+    return withLegacyMethodNames(createInProcessClient(this.running));
   }
 
   /** Like `kafka`, but with the latest version of each API. */

@@ -1,7 +1,7 @@
 /** The names by which released programs call the methods of `broker.laboratory.kafka`. */
 import type { Kafka } from '../client/kafka.ts';
 
-export interface ReleasedClientMethods {
+export interface LegacyClientMethods {
   readonly any: Kafka['sendToAnyBroker'];
   readonly controller: Kafka['sendToController'];
   readonly broker: Kafka['sendToBroker'];
@@ -10,7 +10,7 @@ export interface ReleasedClientMethods {
   readonly takes: Kafka['supportsApi'];
 }
 
-export function withReleasedMethodNames(kafka: Kafka): Kafka & ReleasedClientMethods {
+export function withLegacyMethodNames(kafka: Kafka): Kafka & LegacyClientMethods {
   return Object.assign(kafka, {
     any: kafka.sendToAnyBroker,
     controller: kafka.sendToController,

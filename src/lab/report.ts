@@ -75,7 +75,7 @@ export async function buildExternalClusterReport(
     kafka,
     clock: kafka.clock,
     explain: (question) => externalCluster.explain(question),
-    isReported: () => false,
+    isAlreadyInReport: () => false,
     isTopicUsed: () => true,
   };
 
@@ -141,7 +141,7 @@ async function collectReportParts(
     kafka: laboratory.kafka,
     clock: laboratory.machineClock,
     explain: (question) => laboratory.explain(question),
-    isReported: (cause) =>
+    isAlreadyInReport: (cause) =>
       [...resetCauses, ...denials, ...listRaces()].some((reported) => reported.cause === cause),
     isTopicUsed: (topic) => usedTopics.has(topic),
   };

@@ -163,7 +163,7 @@ export class PendingWorkWaiter implements SettlingNode {
           : checkResult;
       if (pendingWork.length === 0 || getRemainingMs(pendingWork) <= 0) return pendingWork;
 
-      this.#getWorstCase()?.startAwaitedCountdowns();
+      this.#getWorstCase()?.startTimersOfAwaitedDelays();
       await sleep(this.#clock, POLL_INTERVAL_MS);
     }
   }

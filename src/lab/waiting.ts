@@ -108,7 +108,7 @@ async function explainBlockingTransactions(
   watcher: ConditionWatcher,
 ): Promise<string> {
   const names = (await source.listTopicNames()).filter(
-    (name) => !INTERNAL_TOPICS.has(name) && watcher.dependsOn?.(name) === true,
+    (name) => !INTERNAL_TOPICS.has(name) && watcher.isBlockableByTransactionIn?.(name) === true,
   );
 
   const findBlockedPartitions = async (topic: string) =>
@@ -178,7 +178,7 @@ function createFunctionWatcher(condition: () => unknown): ConditionWatcher {
         return { actualState: `it threw: ${getErrorMessage(error)}` };
       }
     },
-    dependsOn: () => true,
+    isBlockableByTransactionIn: () => true,
     pollIntervalMs: POLL_INTERVAL_MS,
   };
 }

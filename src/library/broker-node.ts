@@ -464,7 +464,7 @@ export class BrokerNode implements BrokerTarget, InProcessTarget {
       listUnchangedTopics:
         this.runningBroker.profileState &&
         (() => this.runningBroker.profileState?.listUnchangedTopics() ?? []),
-      writeSchemas: this.#options.imitation?.schemas?.write,
+      writeProfileSchemas: this.#options.imitation?.schemas?.write,
       createTopics: (extraTopics) =>
         createTopics(this.runningBroker.services.controller, [
           ...listInitialTopics(this.#options),

@@ -14,7 +14,7 @@ import type { SnapshotStore } from '../lab/snapshots/restorable.ts';
 import type { SnapshotInfo } from '../lab/snapshots/snapshot-folder.ts';
 import type { InspectionSource } from '../lab/sources/source.ts';
 import type { Condition, Met, WaitOptions } from '../lab/waiting/condition.ts';
-import { withEarlyRequests } from '../lab/waiting/early-requests.ts';
+import { withRequestsBufferedWhileLoading } from '../lab/waiting/early-requests.ts';
 import type { VirtualClock } from '../world/virtual-clock.ts';
 import type { ReportOptions } from '../lab/report.ts';
 
@@ -128,17 +128,16 @@ export abstract class TestKafka {
    * `timeoutMs`, rejects with an error that describes the current state.
    */
   async waitFor<C extends Condition>(condition: C, options?: WaitOptions): Promise<Met<C>> {
-    return withEarlyRequests(
+    return withRequestsBufferedWhileLoading(
       this.#target.listRunningBrokers(),
       condition,
       async (takeEarlyRequests) => {
-        const { isStateCondition, findUnknownPropertyWarnings, findOptionWarnings } = await import(
-          '../lab/waiting/unknown-properties.ts'
-        );
+        const { waitsForStateNotEvent, findUnknownPropertyWarnings, findOptionWarnings } =
+          await import('../lab/waiting/unknown-properties.ts');
         findUnknownPropertyWarnings(condition).forEach(emitBlumfeldWarning);
         findOptionWarnings('waitFor', options).forEach(emitBlumfeldWarning);
 
-        if (isStateCondition(condition)) await this.#target.settle();
+        if (waitsForStateNotEvent(condition)) await this.#target.settle();
         const { waitFor } = await import('../lab/waiting.ts');
         return waitFor(await this.#target.getDataSource(), condition, {
           ...options,

@@ -11,7 +11,7 @@ import {
   decodeRequestBody,
   decodeResponseBody,
   type Struct,
-  withRequest,
+  withReplacedRequestBody,
 } from '../../lab/decoding.ts';
 import type {
   AlterConfigsRequest,
@@ -169,7 +169,7 @@ async function handleLocallyAndForwardRest<R extends ConfigResourceKey>(
 
   const remainingResources = resources.filter((resource) => !localResponseByResource.has(resource));
   const forwardResources = async (forwardedResources: readonly R[]): Promise<Struct> => {
-    const { body } = withRequest(header, { ...request, resources: forwardedResources });
+    const { body } = withReplacedRequestBody(header, { ...request, resources: forwardedResources });
     const responseData = await forward(body.buffer);
     return decodeResponseBody(header, [SIZE_PLACEHOLDER, responseData]);
   };

@@ -86,7 +86,7 @@ export async function openQuorumNode(
       getOutageReason,
       // `worstCase` is set by `--worst-case`, which adds the delays that a real cluster can have.
       shouldWaitForTopics: (confirmedTopics) =>
-        options.worstCase?.shouldAwaitTopics(confirmedTopics) ?? true,
+        options.worstCase?.shouldWaitToSeeCreatedTopics(confirmedTopics) ?? true,
     });
     cleanups.push(async () => {
       await nodeListeners.controllerListener?.stop();

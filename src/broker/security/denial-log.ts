@@ -3,7 +3,7 @@
  * print no report.
  */
 import type { BrokerServices } from '../../api/context.ts';
-import { truncateForStorage } from '../../lab/client-errors.ts';
+import { truncateToLimitMemory } from '../../lab/client-errors.ts';
 import { formatDenial } from '../../lab/explain/denials.ts';
 import type { AuthorizationDenial } from '../../wire/acl.ts';
 
@@ -18,7 +18,7 @@ export function createDenialLogger(
   return (denial) => {
     if (loggedKeys.size >= MAX_WARNINGS) return;
 
-    const name = denial.name && truncateForStorage(denial.name);
+    const name = denial.name && truncateToLimitMemory(denial.name);
     const key = JSON.stringify([
       denial.requester.principal.name,
       denial.operation,

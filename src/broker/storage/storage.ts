@@ -298,7 +298,7 @@ function createPartitions(
     directories: logDirs,
     replication,
     // Set with `--worst-case`, which delays the broker's steps to expose races in clients.
-    worstCaseDelays: worstCase?.steps,
+    worstCaseDelays: worstCase?.delayedSteps,
     logConfigOf: (topic, upcomingImage = image) =>
       resolveTopicLogConfig(upcomingImage, nodeId, settings, topic),
     assignReplicaToDirectory: (assignment) => assignments.assign(assignment),
@@ -384,7 +384,7 @@ function openMetadata(
     endpoints: buildRegistrationEndpoints(clientListeners, listenerConfigs.advertisedByListener),
     rack: settings.optional('broker.rack'),
     brokerConfigs: settings,
-    worstCaseDelays: options.worstCase?.steps,
+    worstCaseDelays: options.worstCase?.delayedSteps,
     snapshotRules: {
       maxBytesBetweenSnapshots: settings.long('metadata.log.max.record.bytes.between.snapshots'),
       maxIntervalMs: settings.long('metadata.log.max.snapshot.interval.ms'),

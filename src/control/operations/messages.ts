@@ -350,7 +350,7 @@ async function* streamLiveMessages(
 
   const options = { partition, signal, maxRecordsPerPart, shouldGroupByLeader, isTailedPerBroker };
   const batches = tailRecords(source, parameters.topic, options);
-  for await (const { parts: recordGroups, workMs } of batches) {
+  for await (const { parts: recordGroups, readDurationMs } of batches) {
     if (recordGroups.length === 0) {
       for (const broker of brokerIds ?? [undefined]) yield { messages: [], skipped: 0, broker };
       continue;
@@ -358,7 +358,7 @@ async function* streamLiveMessages(
 
     const startedMs = clock.monotonic();
     const lines = await Promise.all(recordGroups.map(buildLine));
-    const spentMs = workMs + clock.monotonic() - startedMs;
+    const spentMs = readDurationMs + clock.monotonic() - startedMs;
     yield* lines.filter(
       ({ messages, skipped: skippedCount }) => messages.length > 0 || skippedCount > 0,
     );

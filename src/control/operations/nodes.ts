@@ -210,7 +210,7 @@ export const NODE_OPERATIONS: readonly Operation[] = [
     'open-writes',
     'Get the latest writes of open transactions',
     EmptyObject,
-    async (node) => ({ writes: [...(await node.openWrites())] }),
+    async (node) => ({ writes: [...(await node.listOpenTransactionWrites())] }),
     Type.Object({
       // `mark` tells a write from all others.
       writes: Type.Array(Type.Object({ producerId: Type.Integer(), mark: Type.String() })),
@@ -250,7 +250,7 @@ export const NODE_OPERATIONS: readonly Operation[] = [
     'first-leader-epoch',
     'Raise the leader epoch with which new partitions start',
     Epoch,
-    async (node, { epoch }) => ({ epoch: await node.raiseFirstLeaderEpoch(epoch) }),
+    async (node, { epoch }) => ({ epoch: await node.raiseNewPartitionLeaderEpoch(epoch) }),
     Epoch,
   ),
   defineNodeStep(

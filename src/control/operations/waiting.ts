@@ -1,7 +1,7 @@
 /** Waits for a condition, so that tests need no sleep. */
 import { type Static, Type } from 'typebox';
 import { type Condition, DEFAULT_TIMEOUT_MS } from '../../lab/waiting/condition.ts';
-import { isStateCondition } from '../../lab/waiting/unknown-properties.ts';
+import { waitsForStateNotEvent } from '../../lab/waiting/unknown-properties.ts';
 import { checkJsonLength } from '../../inspect/messages/response-memory.ts';
 import { Failure, toFailure } from '../failure.ts';
 import type { Fault } from '../../lab/faults.ts';
@@ -161,7 +161,7 @@ export const WAITING_OPERATIONS = [
       'Also responds with 409 if the messages are too large for the heap of the broker: read such a topic page by page.',
     isMutating: false,
     isForTests: true,
-    waitsForPendingWork: isStateCondition,
+    waitsForPendingWork: waitsForStateNotEvent,
     parameters: WAIT_PARAMETERS,
     example: { parameters: { topic: 'orders', messages: 1 } },
     responseSchema: WaitResponse,

@@ -15,7 +15,7 @@ import type { BrokerAccess, RunningBroker } from '../broker-access.ts';
 import { waitForCoordinatorsToLoad } from '../members.ts';
 import { createInProcessClient } from '../own-broker.ts';
 import { waitForEndOfTurn } from '../../world/slices.ts';
-import { redirectLaggingConsumers } from './lagging-consumers.ts';
+import { moveConsumersToClearedOffsets } from './lagging-consumers.ts';
 
 export interface PartitionEnd extends TopicPartition {
   readonly topicId: string;
@@ -83,7 +83,7 @@ export async function clearUpToOffsets(
     endOffsets.map((partitionEnd) => [toPartitionKey(partitionEnd), partitionEnd]),
   );
 
-  redirectLaggingConsumers(runningBroker, endsByPartition);
+  moveConsumersToClearedOffsets(runningBroker, endsByPartition);
   runningBroker.clientErrors.clear();
   // Forgets which delays of `--worst-case` the clients have run into.
   runningBroker.worstCase?.races.clear();

@@ -14,7 +14,7 @@ import type { ParsedRequestHeader } from '../../wire/header.ts';
 import { EARLIEST_TIMESTAMP, LATEST_TIMESTAMP } from '../../wire/list-offsets-timestamp.ts';
 import type { Request } from '../../wire/message-types.ts';
 import type { RunningBroker } from '../broker-access.ts';
-import { decodeRequestBody, withRequest } from '../decoding.ts';
+import { decodeRequestBody, withReplacedRequestBody } from '../decoding.ts';
 import { isInterBrokerRequest } from '../faults/fetches.ts';
 import { annotateErrorSource } from '../requests/request-notes.ts';
 import { NO_EPOCH } from '../../wire/special-values.ts';
@@ -43,7 +43,7 @@ const OFFSET_RESET_WINDOW_MS = 5000;
 
 const laggingConsumersByBroker = new WeakMap<RunningBroker['services'], LaggingConsumers>();
 
-export function redirectLaggingConsumers(
+export function moveConsumersToClearedOffsets(
   runningBroker: RunningBroker,
   endOffsets: EndOffsetsByPartition,
 ): void {
@@ -86,8 +86,8 @@ class LaggingConsumers {
     this.#runningBroker = runningBroker;
     runningBroker.intercept(
       (next): Dispatch =>
-        (head, connection, isLate) =>
-          next(this.#rewriteRequest(head, connection), connection, isLate),
+        (header, connection, isDuringShutdown) =>
+          next(this.#rewriteRequest(header, connection), connection, isDuringShutdown),
     );
   }
 
@@ -99,17 +99,17 @@ class LaggingConsumers {
     );
   }
 
-  #rewriteRequest(head: ParsedRequestHeader, connection: MutableConnection): ParsedRequestHeader {
-    const client = { clientId: head.clientId ?? '', connection };
-    if (!this.#clientIds.has(client.clientId)) return head;
+  #rewriteRequest(header: ParsedRequestHeader, connection: MutableConnection): ParsedRequestHeader {
+    const client = { clientId: header.clientId ?? '', connection };
+    if (!this.#clientIds.has(client.clientId)) return header;
 
-    const { name } = head.servedApi;
-    if (name === 'fetch') this.#trackFetch(head, client);
-    if (name === 'listOffsets') return this.#rewriteListOffsets(head, client);
+    const { name } = header.servedApi;
+    if (name === 'fetch') this.#trackFetch(header, client);
+    if (name === 'listOffsets') return this.#rewriteListOffsets(header, client);
     if (name === 'offsetCommit' || name === 'txnOffsetCommit') {
-      return this.#raiseCommittedOffsets(head);
+      return this.#raiseCommittedOffsets(header);
     }
-    return head;
+    return header;
   }
 
   /**
@@ -128,9 +128,9 @@ class LaggingConsumers {
     return name || (this.#runningBroker.services.image.topicsById.get(topicId)?.name ?? '');
   }
 
-  #trackFetch(head: ParsedRequestHeader, client: OutOfRangeFetch): void {
-    const fields = decodeRequestBody(head);
-    if (isInterBrokerRequest(head, fields)) return;
+  #trackFetch(header: ParsedRequestHeader, client: OutOfRangeFetch): void {
+    const fields = decodeRequestBody(header);
+    if (isInterBrokerRequest(header, fields)) return;
     const { sessionId, topics } = fields as unknown as Request<'fetch'>;
 
     const trackPartition = (topic: string, partition: number, fetchOffset: number): void => {
@@ -164,7 +164,7 @@ class LaggingConsumers {
       (outOfRangeFetches) =>
         outOfRangeFetches.some(({ connection }) => connection === client.connection),
     );
-    if (isOutOfRange) annotateErrorSource(client.connection, head, 'clear');
+    if (isOutOfRange) annotateErrorSource(client.connection, header, 'clear');
   }
 
   /**
@@ -187,10 +187,10 @@ class LaggingConsumers {
     return clientFetch !== undefined;
   }
 
-  #rewriteListOffsets(head: ParsedRequestHeader, client: OutOfRangeFetch): ParsedRequestHeader {
-    if (this.#outOfRangeFetchesByPartition.size === 0) return head;
+  #rewriteListOffsets(header: ParsedRequestHeader, client: OutOfRangeFetch): ParsedRequestHeader {
+    if (this.#outOfRangeFetchesByPartition.size === 0) return header;
 
-    const request = decodeRequestBody(head) as unknown as Request<'listOffsets'>;
+    const request = decodeRequestBody(header) as unknown as Request<'listOffsets'>;
     const topics = request.topics.map(({ name, partitions }) => ({
       name,
       partitions: partitions.map((requestedPartition) => {
@@ -205,11 +205,11 @@ class LaggingConsumers {
       }),
     }));
 
-    return withRequest(head, { ...request, topics });
+    return withReplacedRequestBody(header, { ...request, topics });
   }
 
-  #raiseCommittedOffsets(head: ParsedRequestHeader): ParsedRequestHeader {
-    const request = decodeRequestBody(head) as unknown as Request<'offsetCommit'>;
+  #raiseCommittedOffsets(header: ParsedRequestHeader): ParsedRequestHeader {
+    const request = decodeRequestBody(header) as unknown as Request<'offsetCommit'>;
 
     let isRaised = false;
     const topics = request.topics.map((topic) => ({
@@ -230,6 +230,6 @@ class LaggingConsumers {
       }),
     }));
 
-    return isRaised ? withRequest(head, { ...request, topics }) : head;
+    return isRaised ? withReplacedRequestBody(header, { ...request, topics }) : header;
   }
 }

@@ -37,7 +37,7 @@ import {
   type ClientDescription,
   type ClientError,
   describeClient,
-  truncateForStorage,
+  truncateToLimitMemory,
 } from '../client-errors.ts';
 import { getLastReset } from '../snapshots/last-reset.ts';
 import {
@@ -264,11 +264,11 @@ async function resolveSubject(
   return {
     subscribedTopics,
     formerMembers,
-    group: group && truncateForStorage(group),
-    topic: topic && truncateForStorage(topic),
-    transactionalId: transactionalId && truncateForStorage(transactionalId),
+    group: group && truncateToLimitMemory(group),
+    topic: topic && truncateToLimitMemory(topic),
+    transactionalId: transactionalId && truncateToLimitMemory(transactionalId),
     topics: [...consumedTopics, ...subscribedTopics],
-    clientIds: members.map(({ clientId }) => truncateForStorage(clientId)),
+    clientIds: members.map(({ clientId }) => truncateToLimitMemory(clientId)),
   };
 }
 
@@ -312,7 +312,7 @@ function wasMember(
     topics.includes(error.topic ?? '') &&
     formerMembers.some(
       (member) =>
-        truncateForStorage(member.clientId) === error.clientId && isDuringMembership(member),
+        truncateToLimitMemory(member.clientId) === error.clientId && isDuringMembership(member),
     )
   );
 }

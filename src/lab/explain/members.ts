@@ -79,18 +79,19 @@ export async function watchMembers(
     .map(toPartitionKey)
     .filter((key) => leaderByPartition.get(key) === services.nodeId);
 
-  const removeInterceptor = intercept((next) => (head, connection, isLate) => {
-    if (/heartbeat$/i.test(head.servedApi.name)) {
-      const { memberId } = decodeRequestBody(head) as { readonly memberId?: string };
+  const removeInterceptor = intercept((next) => (header, connection, isDuringShutdown) => {
+    if (/heartbeat$/i.test(header.servedApi.name)) {
+      const { memberId } = decodeRequestBody(header) as { readonly memberId?: string };
       heartbeatingMemberIds.add(String(memberId));
     }
 
-    if (head.servedApi.name === 'fetch' && isMember(head.clientId, connection.remoteHost)) {
-      const request = decodeRequestBody(head);
+    if (header.servedApi.name === 'fetch' && isMember(header.clientId, connection.remoteHost)) {
+      const request = decodeRequestBody(header);
       fetchingConnectionIds.add(connection.id);
-      if (!isInterBrokerRequest(head, request)) trackFetch(head.clientId, connection.id, request);
+      if (!isInterBrokerRequest(header, request))
+        trackFetch(header.clientId, connection.id, request);
     }
-    return next(head, connection, isLate);
+    return next(header, connection, isDuringShutdown);
   });
 
   const listUnfetchedPartitions = (): readonly string[] =>

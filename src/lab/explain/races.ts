@@ -8,7 +8,7 @@ import type { Race } from '../worst-case/races.ts';
 const MAX_RACE_AGE_MS = 5 * 60_000;
 
 /** A likely race comes first. A possible one is a guess, if no cause is certain. */
-export function withRaceCauses(
+export function withRaceConditionCauses(
   explanation: Explanation,
   question: Question,
   { worstCase, services }: RunningBroker,

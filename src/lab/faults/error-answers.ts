@@ -12,7 +12,7 @@ import type { ApiName } from '../../wire/generated/apis.ts';
 import { ErrorCode } from '../../wire/generated/errors.ts';
 import { type Place, PLACES } from '../../wire/generated/places.ts';
 import { type ParsedRequestHeader, encodeResponseFrame } from '../../wire/header.ts';
-import { decodeResponseBody, type Struct, withRequest } from '../decoding.ts';
+import { decodeResponseBody, type Struct, withReplacedRequestBody } from '../decoding.ts';
 import type { Fault, FaultScope } from './fault.ts';
 import {
   isAllTopicsRequest,
@@ -85,7 +85,7 @@ export async function respondWithFakeSuccess(
   const encodedResponse =
     remainingRequest === undefined
       ? undefined
-      : await forward(withRequest(header, remainingRequest));
+      : await forward(withReplacedRequestBody(header, remainingRequest));
   if (request['acks'] === 0) return undefined;
 
   const baseResponse =
@@ -193,7 +193,7 @@ async function respondWithPartialError(
   let encodedResponse: ResponseChunks;
   if (remainingRequest !== undefined) {
     const remainingHead =
-      remainingRequest === request ? header : withRequest(header, remainingRequest);
+      remainingRequest === request ? header : withReplacedRequestBody(header, remainingRequest);
     encodedResponse = await forward(remainingHead);
   }
   if (request['acks'] === 0) return encodeErrorResponse(header, request, errorCode);
@@ -288,18 +288,18 @@ const buildErrorResponseBody = (
  * instead.
  */
 function encodeErrorResponse(
-  head: ParsedRequestHeader,
+  header: ParsedRequestHeader,
   request: Struct,
   errorCode: number,
 ): ResponseChunks {
-  const { servedApi, apiVersion, correlationId } = head;
+  const { servedApi, apiVersion, correlationId } = header;
   if (servedApi.name === 'apiVersions' && errorCode === ErrorCode.UNSUPPORTED_VERSION) {
-    return respondToUnsupportedVersion(head);
+    return respondToUnsupportedVersion(header);
   }
   return encodeResponseFrame(
     servedApi.api,
     apiVersion,
     correlationId,
-    buildErrorResponseBody(head, request, errorCode) as never,
+    buildErrorResponseBody(header, request, errorCode) as never,
   );
 }

@@ -173,7 +173,7 @@ export interface ActiveFault extends Fault {
   matches?: (request: Pick<FaultHit, 'clientId' | 'correlationId'>) => boolean;
 }
 
-export interface FaultyBroker {
+export interface InterceptableBroker {
   readonly services: BrokerServices;
   intercept(layer: DispatchMiddleware): () => void;
 }

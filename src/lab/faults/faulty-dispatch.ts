@@ -50,10 +50,11 @@ export class FaultyDispatch {
     next: Dispatch,
     header: ParsedRequestHeader,
     connection: MutableConnection,
-    isLate?: boolean,
+    isDuringShutdown?: boolean,
   ): ResponseChunks | Promise<ResponseChunks> {
     const { servedApi, apiVersion } = header;
-    const forward: ForwardRequest = (forwardedHeader) => next(forwardedHeader, connection, isLate);
+    const forward: ForwardRequest = (forwardedHeader) =>
+      next(forwardedHeader, connection, isDuringShutdown);
     if (apiVersion < servedApi.minVersion || apiVersion > servedApi.maxVersion) {
       return forward(header);
     }

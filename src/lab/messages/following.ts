@@ -57,10 +57,10 @@ export interface TailBatch {
   /** The records of all parts. */
   readonly records: readonly RecordEntry[];
   readonly parts: readonly TailBatchPart[];
-  readonly workMs: number;
+  readonly readDurationMs: number;
 }
 
-const EMPTY_BATCH: TailBatch = { records: [], parts: [], workMs: 0 };
+const EMPTY_BATCH: TailBatch = { records: [], parts: [], readDurationMs: 0 };
 
 export interface TailRecordsOptions {
   readonly partition?: number | readonly number[] | undefined;
@@ -364,7 +364,7 @@ async function readNextBatch(
   return {
     records: parts.flatMap(({ records }) => records),
     parts,
-    workMs: clock.monotonic() - startedMs,
+    readDurationMs: clock.monotonic() - startedMs,
   };
 }
 

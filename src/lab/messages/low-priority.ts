@@ -26,9 +26,9 @@ export async function runAtLowPriority<T>(
   let lastSeenRequestCount = 0;
   let isBusy = false;
   const interceptorRemovers = source.getBrokers().map((broker) =>
-    broker.intercept((next) => (header, connection, isLate) => {
+    broker.intercept((next) => (header, connection, isDuringShutdown) => {
       requestCount++;
-      return next(header, connection, isLate);
+      return next(header, connection, isDuringShutdown);
     }),
   );
 

@@ -18,7 +18,7 @@ export interface Explainer {
   readonly clock: Clock;
   explain(question: Question): Promise<Explanation>;
   /** Whether another part of the report has this cause. */
-  isReported(cause: string): boolean;
+  isAlreadyInReport(cause: string): boolean;
   /** Whether a request of the test has named the topic. */
   isTopicUsed(topic: string): boolean;
 }
@@ -68,7 +68,7 @@ async function searchBestCause(
       if (firstCause === undefined || (firstCause.basis === 'guess' && topic !== undefined)) {
         continue;
       }
-      if (explainer.isReported(firstCause.cause)) return [];
+      if (explainer.isAlreadyInReport(firstCause.cause)) return [];
 
       const isSubjectUsed = topic === undefined || explainer.isTopicUsed(topic);
       const rank = rankCause(firstCause, explanation, isSubjectUsed) + round;

@@ -52,8 +52,13 @@ export class RequestRecorder {
   record({ services, intercept }: RunningBroker): void {
     // `true` makes this the outermost layer, which sees the same responses as clients.
     intercept(
-      (next) => (header, connection, isLate) =>
-        this.#record(services, () => next(header, connection, isLate), header, connection),
+      (next) => (header, connection, isDuringShutdown) =>
+        this.#record(
+          services,
+          () => next(header, connection, isDuringShutdown),
+          header,
+          connection,
+        ),
       true,
     );
   }

@@ -95,8 +95,8 @@ export class RequestSampler {
     this.#recentRequests.clear();
     // `true` makes this the outermost interceptor, which sees the same responses as clients.
     this.#removeInterceptor = this.#getBroker().intercept(
-      (next) => (header, connection, isLate) =>
-        this.#sampleRequest(next, header, connection, isLate),
+      (next) => (header, connection, isDuringShutdown) =>
+        this.#sampleRequest(next, header, connection, isDuringShutdown),
       true,
     );
   }
@@ -105,23 +105,23 @@ export class RequestSampler {
     next: Dispatch,
     header: ParsedRequestHeader,
     connection: MutableConnection,
-    isLate?: boolean,
+    isDuringShutdown?: boolean,
   ): ResponseChunks | Promise<ResponseChunks> {
     const key = `${connection.id} ${header.servedApi.name}`;
     const sampleCount = this.#sampleCountByKey.get(key) ?? 0;
     if (sampleCount >= MAX_SAMPLES_PER_API || this.#totalSampleCount >= MAX_SAMPLES_PER_BATCH) {
       this.#countUnsampledRequest(key, header, connection);
-      return next(header, connection, isLate);
+      return next(header, connection, isDuringShutdown);
     }
 
     const { services } = this.#getBroker();
     const request = createRecordedRequest(header, connection, services, () => this.#nextId++);
-    if (request === undefined) return next(header, connection, isLate);
+    if (request === undefined) return next(header, connection, isDuringShutdown);
     this.#sampleCountByKey.set(key, sampleCount + 1);
     this.#totalSampleCount++;
 
     const startedMs = services.clock.monotonic();
-    return tapResponse(next(header, connection, isLate), (response) => {
+    return tapResponse(next(header, connection, isDuringShutdown), (response) => {
       request.answered(response, services.clock.monotonic() - startedMs);
       deleteRequestAnnotations(connection, request.correlationId);
       this.#recentRequests.add(request);

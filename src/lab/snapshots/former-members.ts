@@ -9,7 +9,7 @@ import { ErrorCode } from '../../wire/generated/errors.ts';
 import type { JoinGroupRequest, JoinGroupResponse } from '../../wire/generated/join-group.ts';
 import type { OffsetCommitRequest } from '../../wire/generated/offset-commit.ts';
 import { type ParsedRequestHeader, encodeResponseFrame } from '../../wire/header.ts';
-import { decodeRequestBody, decodeResponseBody, withRequest } from '../decoding.ts';
+import { decodeRequestBody, decodeResponseBody, withReplacedRequestBody } from '../decoding.ts';
 import { type Membership, findSurvivingClient, type SurvivingClients } from './survivors.ts';
 import { JOIN_GROUP_MEMBER_EPOCH } from '../../wire/special-values.ts';
 
@@ -120,8 +120,8 @@ export function createFormerMembersLayer(survivors: SurvivingClients): DispatchM
     });
   }
 
-  return (next) => (header, connection, isLate) => {
-    const forward = (): ReturnType<Dispatch> => next(header, connection, isLate);
+  return (next) => (header, connection, isDuringShutdown) => {
+    const forward = (): ReturnType<Dispatch> => next(header, connection, isDuringShutdown);
     if (!GROUP_MEMBER_APIS.has(header.servedApi.name)) return forward();
 
     const request = decodeRequestBody(header) as unknown as GroupMemberRequest;
@@ -150,7 +150,11 @@ export function createFormerMembersLayer(survivors: SurvivingClients): DispatchM
         // kafka-go would wait five seconds after an error.
         if (isFormerMember && header.apiVersion < MIN_COOPERATIVE_JOIN_GROUP_VERSION) {
           const newMemberRequest = { ...(request as unknown as JoinGroupRequest), memberId: '' };
-          return next(withRequest(header, newMemberRequest), connection, isLate);
+          return next(
+            withReplacedRequestBody(header, newMemberRequest),
+            connection,
+            isDuringShutdown,
+          );
         }
         return isFormerMember
           ? forward()

@@ -96,8 +96,8 @@ const toPartitionName = ({ topic, partition }: TopicPartition): string =>
 
 export function createFormerPositionsLayer(survivors: SurvivingClients): DispatchMiddleware {
   const positions = new FormerPositions(survivors);
-  return (next) => (header, connection, isLate) =>
-    positions.handleRequest(header, connection, () => next(header, connection, isLate));
+  return (next) => (header, connection, isDuringShutdown) =>
+    positions.handleRequest(header, connection, () => next(header, connection, isDuringShutdown));
 }
 
 class FormerPositions {
@@ -281,7 +281,7 @@ class FormerPositions {
 
     const stalePartitions = await this.#findStalePartitions(call, memberships, positions);
     // The request may have waited for a coordinator until the next reset.
-    if (this.#survivors.isSuperseded) {
+    if (this.#survivors.hasNextResetBegun) {
       return this.#buildEmptyFetchResponse(call, request, () => ErrorCode.NONE);
     }
 
@@ -383,7 +383,7 @@ class FormerPositions {
     const isJavaClient = connection.clientSoftwareName === JAVA_CLIENT_SOFTWARE_NAME;
     const deadlineMs = clock.monotonic() + (isJavaClient ? request.maxWaitMs : 0);
     const isPending = (): boolean =>
-      clock.monotonic() < deadlineMs && !this.#survivors.isSuperseded && !connection.closed;
+      clock.monotonic() < deadlineMs && !this.#survivors.hasNextResetBegun && !connection.closed;
     do {
       await sleep(clock, Math.min(EMPTY_RESPONSE_DELAY_MS, request.maxWaitMs));
     } while (isPending() && !(await this.#haveAllRejoined(survivor, memberships)));

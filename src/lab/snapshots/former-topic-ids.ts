@@ -7,7 +7,12 @@ import type { Dispatch, DispatchMiddleware } from '../../api/dispatching.ts';
 import type { ApiName } from '../../wire/generated/apis.ts';
 import { type Place, PLACES } from '../../wire/generated/places.ts';
 import type { RunningBroker } from '../broker-access.ts';
-import { decodeRequestBody, decodeResponseBody, type Struct, withRequest } from '../decoding.ts';
+import {
+  decodeRequestBody,
+  decodeResponseBody,
+  type Struct,
+  withReplacedRequestBody,
+} from '../decoding.ts';
 import { encodeResponseToRequest } from './former-members.ts';
 import { getPendingTopicReplacement } from './replacing.ts';
 
@@ -43,7 +48,7 @@ const idMappingsByBroker = new WeakMap<RunningBroker['services'], ReadonlyMap<st
  * Returns a function that finds the new topics with the same names, and maps the former ids to
  * their ids.
  */
-export function captureTopicIds({ services }: RunningBroker): () => void {
+export function prepareOldToNewTopicIdMapping({ services }: RunningBroker): () => void {
   const { image } = services;
   const currentIdPairs = Array.from(image.topicsById.keys(), (id): [string, string] => [id, id]);
   const formerTopics = [...(idMappingsByBroker.get(services) ?? []), ...currentIdPairs]
@@ -88,7 +93,7 @@ function mapTopicIds(
 export const createTopicIdTranslationLayer =
   ({ services }: RunningBroker): DispatchMiddleware =>
   (next) => {
-    const dispatchTranslated: Dispatch = (header, connection, isLate) => {
+    const dispatchTranslated: Dispatch = (header, connection, isDuringShutdown) => {
       const { name } = header.servedApi;
       const formerIdByNewId = new Map<string, string>();
       const request = mapTopicIds(decodeRequestBody(header), PLACES[name].request, (topicId) => {
@@ -100,12 +105,16 @@ export const createTopicIdTranslationLayer =
 
       const isFetch = name === 'fetch';
       if (formerIdByNewId.size === 0 || (isFetch && Number(request['sessionEpoch']) > 0)) {
-        return next(header, connection, isLate);
+        return next(header, connection, isDuringShutdown);
       }
 
       // Responses in a session contain topics that the request does not name.
       const translatedRequest = isFetch ? { ...request, ...NO_SESSION } : request;
-      const pendingResponse = next(withRequest(header, translatedRequest), connection, isLate);
+      const pendingResponse = next(
+        withReplacedRequestBody(header, translatedRequest),
+        connection,
+        isDuringShutdown,
+      );
 
       return Promise.resolve(pendingResponse).then(async (encodedResponse) => {
         if (encodedResponse === undefined) return encodedResponse;
@@ -119,19 +128,22 @@ export const createTopicIdTranslationLayer =
       });
     };
 
-    return (header, connection, isLate) => {
+    return (header, connection, isDuringShutdown) => {
       const { name } = header.servedApi;
       // franz-go never changes the id that it knows for a topic name.
       const shouldTranslate =
         !UNTRANSLATED_APIS.has(name) ||
         (name === 'fetch' && connection.clientSoftwareName === FRANZ_GO_SOFTWARE_NAME);
       if (!shouldTranslate || !hasTopicIdFields(PLACES[name].request, header.apiVersion)) {
-        return next(header, connection, isLate);
+        return next(header, connection, isDuringShutdown);
       }
 
       // The new ids are known only when the replacement has ended.
       const pendingReplacement = getPendingTopicReplacement(services);
-      if (pendingReplacement === undefined) return dispatchTranslated(header, connection, isLate);
-      return pendingReplacement.then(() => dispatchTranslated(header, connection, isLate));
+      if (pendingReplacement === undefined)
+        return dispatchTranslated(header, connection, isDuringShutdown);
+      return pendingReplacement.then(() =>
+        dispatchTranslated(header, connection, isDuringShutdown),
+      );
     };
   };

@@ -16,7 +16,7 @@ import type { RunningBroker } from '../broker-access.ts';
 import { decodeRequestBody } from '../decoding.ts';
 import { isInterBrokerRequest, isOtherBroker } from '../faults/fetches.ts';
 import { createRequestGate } from '../gate.ts';
-import { captureTopicIds } from './former-topic-ids.ts';
+import { prepareOldToNewTopicIdMapping } from './former-topic-ids.ts';
 
 export interface RequestHold {
   /**
@@ -43,7 +43,7 @@ export function holdRequests(
   const existingConnections = [...runningBroker.listConnections()];
   const ready = waitForPendingWrites(runningBroker).then(() => {
     if (!willReplaceTopics) return;
-    cleanups.push(captureTopicIds(runningBroker));
+    cleanups.push(prepareOldToNewTopicIdMapping(runningBroker));
     // The waiting records of a producer that has left belong to the old topics.
     for (const connection of existingConnections) {
       if (connection.isClosedByClient) connection.destroy();

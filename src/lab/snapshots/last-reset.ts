@@ -42,7 +42,7 @@ export interface LastReset {
   /** Also the topics that were created again. */
   readonly formerTopics: ReadonlySet<string>;
   /** The evictions before the reset. */
-  readonly earlierEvictions: ReadonlySet<MemberEvictedEffect>;
+  readonly evictionsBeforeReset: ReadonlySet<MemberEvictedEffect>;
 }
 
 const MAX_DELETED_TOPICS = 1000;
@@ -139,7 +139,7 @@ export function beginRecordingReset(
       ),
       formerTopics: new Set(topicsBeforeReset.map(([name]) => name)),
       // The members that the coordinator removed because they missed a deadline.
-      earlierEvictions: new Set(services.groups.evicted),
+      evictionsBeforeReset: new Set(services.groups.evicted),
     });
   };
 }

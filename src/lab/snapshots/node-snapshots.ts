@@ -32,13 +32,13 @@ import {
 } from './former-producers.ts';
 import { beginTopicReplacement } from './replacing.ts';
 import { describeLocalGroups } from './cluster-groups.ts';
-import { prepareRecovery } from './recovery.ts';
+import { prepareClientRecovery } from './recovery.ts';
 import { holdRequests } from './holding.ts';
 import {
-  hasAllReplicas,
+  hasCreatedAllLocalReplicas,
   buildSnapshotImage,
   copyLogFromSnapshot,
-  getRemainingReplicas,
+  getReplicasAfterReassignment,
   buildResetRecords,
   replaceTopics,
   startLeaderEpochsAbove,
@@ -102,7 +102,7 @@ export interface SnapshotNode {
    */
   former(): Promise<PreResetClientState>;
   /** The latest writes of open transactions in the partitions that this broker leads. */
-  openWrites(): Promise<readonly OpenWrite[]>;
+  listOpenTransactionWrites(): Promise<readonly OpenWrite[]>;
   /**
    * Lets clients continue with the producer ids and schema ids that they had on any broker before
    * the topics were replaced.
@@ -136,7 +136,7 @@ export interface SnapshotNode {
    * Makes a controller start new partitions with at least this leader epoch. Returns the epoch with
    * which they start.
    */
-  raiseFirstLeaderEpoch(epoch: number): Promise<number>;
+  raiseNewPartitionLeaderEpoch(epoch: number): Promise<number>;
   startState(): Promise<StartState>;
   /**
    * Replaces all topics with those that the node was started with, and returns to `startState`, by
@@ -231,7 +231,7 @@ export class NodeSnapshots implements SnapshotNode {
     }
 
     const recoverClients = willReplaceTopics
-      ? prepareRecovery(this.#broker.getRunningBroker(), this.#broker.machineClock)
+      ? prepareClientRecovery(this.#broker.getRunningBroker(), this.#broker.machineClock)
       : undefined;
     const { ready, release } = holdRequests(this.#broker.getRunningBroker(), willReplaceTopics);
     const endTopicReplacement = willReplaceTopics
@@ -275,7 +275,7 @@ export class NodeSnapshots implements SnapshotNode {
     };
   }
 
-  openWrites(): Promise<readonly OpenWrite[]> {
+  listOpenTransactionWrites(): Promise<readonly OpenWrite[]> {
     return Promise.resolve(listOpenTransactionWrites(this.#services));
   }
 
@@ -283,7 +283,7 @@ export class NodeSnapshots implements SnapshotNode {
     this.#formerGroups = groups;
     await resumeProducers(this.#services, producers, this.#waitUntil);
 
-    const writeSchemas = isReset === true ? this.#broker.writeSchemas : undefined;
+    const writeSchemas = isReset === true ? this.#broker.writeProfileSchemas : undefined;
     if (schemas.length === 0 && writeSchemas === undefined) return;
 
     const { restoreSchemaRecords } = await import('./former-schemas.ts');
@@ -444,10 +444,10 @@ export class NodeSnapshots implements SnapshotNode {
     const { controller, image, nodeId } = this.#services;
     return controller instanceof MetadataLog && image.brokers.has(nodeId)
       ? [nodeId]
-      : getRemainingReplicas(partition);
+      : getReplicasAfterReassignment(partition);
   }
 
-  raiseFirstLeaderEpoch(epoch: number): Promise<number> {
+  raiseNewPartitionLeaderEpoch(epoch: number): Promise<number> {
     const controller = this.#controller;
     controller.firstLeaderEpoch = Math.max(controller.firstLeaderEpoch, epoch);
     return Promise.resolve(controller.firstLeaderEpoch);
@@ -584,7 +584,7 @@ export class NodeSnapshots implements SnapshotNode {
       'applied the latest metadata',
       () =>
         runningBroker.services.controller.appliedOffset >= metadataOffset &&
-        hasAllReplicas(runningBroker),
+        hasCreatedAllLocalReplicas(runningBroker),
     );
     if (this.#willReplaceTopics) await removeAllGroupMembers(runningBroker);
   }

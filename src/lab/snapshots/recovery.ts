@@ -35,13 +35,13 @@ const recoveryByBroker = new WeakMap<RunningBroker['services'], Recovery>();
  * Call this function before requests are held, so that the recovery also applies to held requests.
  * Call the function that it returns when the new topics exist, with the groups that existed before.
  */
-export function prepareRecovery(
+export function prepareClientRecovery(
   runningBroker: RunningBroker,
   clock: Clock,
 ): (groups: readonly GroupDescription[]) => void {
   const recovery =
     recoveryByBroker.get(runningBroker.services) ?? startRecovery(runningBroker, clock);
-  recovery.survivors.isSuperseded = true;
+  recovery.survivors.hasNextResetBegun = true;
   // The deletion of the topics completes these requests.
   const fetchingConnections = new Set(
     Array.from(runningBroker.listConnections()).filter(isFetching),
@@ -86,7 +86,7 @@ export function prepareRecovery(
       });
     }
 
-    recovery.survivors = { runningBroker, clock, clientsByKey, isSuperseded: false };
+    recovery.survivors = { runningBroker, clock, clientsByKey, hasNextResetBegun: false };
     recovery.layers = [
       createFormerMembersLayer(recovery.survivors),
       createFormerPositionsLayer(recovery.survivors),
@@ -125,18 +125,18 @@ const isFetching = (connection: ClientConnection): boolean =>
 /** A broker gets these layers only once, however often it is reset. */
 function startRecovery(runningBroker: RunningBroker, clock: Clock): Recovery {
   const recovery: Recovery = {
-    survivors: { runningBroker, clock, clientsByKey: new Map(), isSuperseded: false },
+    survivors: { runningBroker, clock, clientsByKey: new Map(), hasNextResetBegun: false },
     layers: [],
   };
   recoveryByBroker.set(runningBroker.services, recovery);
 
-  runningBroker.intercept((next) => (header, connection, isLate) => {
+  runningBroker.intercept((next) => (header, connection, isDuringShutdown) => {
     if (findSurvivingClient(recovery.survivors, header.clientId, connection) === undefined) {
-      return next(header, connection, isLate);
+      return next(header, connection, isDuringShutdown);
     }
 
     const dispatch = recovery.layers.reduce((innerDispatch, layer) => layer(innerDispatch), next);
-    return dispatch(header, connection, isLate);
+    return dispatch(header, connection, isDuringShutdown);
   });
 
   // `true`: as the outermost layer, which sees the same responses as clients.

@@ -187,13 +187,13 @@ export function buildResetRecords(
 }
 
 /** Returns the replicas of a partition, without those that a reassignment is removing. */
-export const getRemainingReplicas = ({
+export const getReplicasAfterReassignment = ({
   replicas,
   removingReplicas,
 }: PartitionImage): readonly number[] => replicas.filter((id) => !removingReplicas.includes(id));
 
 /** Whether the broker has created its replicas, and knows their leaders. */
-export function hasAllReplicas({
+export function hasCreatedAllLocalReplicas({
   services: { image, partitions, nodeId },
 }: RunningBroker): boolean {
   return Array.from(image.topicsById.values()).every((topic) =>

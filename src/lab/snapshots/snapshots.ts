@@ -15,7 +15,7 @@ import type {
   StartState,
 } from './node-snapshots.ts';
 import { markInterruptedTransactions } from './former-producers.ts';
-import { buildSnapshotImage, getRemainingReplicas } from './restore.ts';
+import { buildSnapshotImage, getReplicasAfterReassignment } from './restore.ts';
 import type { SnapshotStore, Truncation } from './restorable.ts';
 import {
   removeAllUnfinishedSnapshots,
@@ -275,15 +275,17 @@ async function replaceClusterState(
   const hasOpenTransactions = clientState.producers.some(({ state }) => state === 'Ongoing');
   const collectOpenWrites = async () => {
     if (!hasOpenTransactions) return [];
-    const writesOfBrokers = await Promise.all(nodes.brokers.map((broker) => broker.openWrites()));
+    const writesOfBrokers = await Promise.all(
+      nodes.brokers.map((broker) => broker.listOpenTransactionWrites()),
+    );
     return writesOfBrokers.flat();
   };
   const writesBefore = await collectOpenWrites();
 
-  await shareFirstLeaderEpoch(nodes);
+  await syncNewPartitionLeaderEpoch(nodes);
   // `unused`: the partitions of a cluster profile that no test has used, which a reset may keep.
   await applyChange(clientStates.flatMap(({ unused: unusedPartitions = [] }) => unusedPartitions));
-  await shareFirstLeaderEpoch(nodes);
+  await syncNewPartitionLeaderEpoch(nodes);
   await waitForMetadataSync(nodes);
 
   const writesAfter = await collectOpenWrites();
@@ -297,7 +299,7 @@ async function replaceClusterState(
  * This epoch is not in the metadata log. The active controller may have restarted since, and a
  * standby may take over later.
  */
-async function shareFirstLeaderEpoch({
+async function syncNewPartitionLeaderEpoch({
   controller,
   standbys = [],
 }: SnapshotClusterNodes): Promise<void> {
@@ -305,9 +307,9 @@ async function shareFirstLeaderEpoch({
 
   const controllers = [controller, ...standbys];
   // Raising to 0 changes nothing, and only reads the epoch.
-  const epochs = await Promise.all(controllers.map((node) => node.raiseFirstLeaderEpoch(0)));
+  const epochs = await Promise.all(controllers.map((node) => node.raiseNewPartitionLeaderEpoch(0)));
   const epoch = Math.max(...epochs);
-  await runOnAllNodes(controllers, (node) => node.raiseFirstLeaderEpoch(epoch));
+  await runOnAllNodes(controllers, (node) => node.raiseNewPartitionLeaderEpoch(epoch));
 }
 
 /**
@@ -355,7 +357,7 @@ function* assertReplicasAreRunning(
   for (const { topic, index } of contents.partitions) {
     const partition = topicsByName.get(topic)?.partitions.get(index);
     const stoppedBrokerId =
-      partition && getRemainingReplicas(partition).find((id) => !runningBrokerIds.has(id));
+      partition && getReplicasAfterReassignment(partition).find((id) => !runningBrokerIds.has(id));
     if (stoppedBrokerId !== undefined) {
       throw new Refusal(
         'conflict',

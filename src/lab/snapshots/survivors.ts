@@ -47,7 +47,7 @@ export interface SurvivingClients {
   readonly clock: Clock;
   readonly clientsByKey: ReadonlyMap<string, SurvivingClient>;
   /** True once the next reset has begun. */
-  isSuperseded: boolean;
+  hasNextResetBegun: boolean;
 }
 
 export const buildClientKey = (clientId: string, host: string): string => `${host} ${clientId}`;

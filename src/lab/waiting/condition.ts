@@ -115,7 +115,7 @@ export interface ConditionWatcher {
    */
   check(isLastCheck: boolean): CheckResult | Promise<CheckResult>;
   /** Whether an open transaction in this topic can be the reason for a timeout. Default: no. */
-  dependsOn?(topic: string): boolean;
+  isBlockableByTransactionIn?(topic: string): boolean;
   /** Replaces that of the source. */
   readonly pollIntervalMs?: number;
   /**

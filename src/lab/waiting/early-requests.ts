@@ -6,7 +6,7 @@ import type { BrokerServices } from '../../api/context.ts';
 import type { Dispatch } from '../../api/dispatching.ts';
 import type { ParsedRequestHeader } from '../../wire/header.ts';
 import { Reader } from '../../wire/reader.ts';
-import type { FaultyBroker } from '../faults/fault.ts';
+import type { InterceptableBroker } from '../faults/fault.ts';
 
 export interface EarlyRequest {
   readonly header: ParsedRequestHeader;
@@ -16,8 +16,8 @@ export interface EarlyRequest {
 /** Stops buffering the requests of one broker, and returns them. */
 export type TakeEarlyRequests = (services: BrokerServices) => readonly EarlyRequest[];
 
-export async function withEarlyRequests<T>(
-  brokers: readonly FaultyBroker[],
+export async function withRequestsBufferedWhileLoading<T>(
+  brokers: readonly InterceptableBroker[],
   condition: unknown,
   wait: (takeRequests: TakeEarlyRequests) => Promise<T>,
 ): Promise<T> {
@@ -35,14 +35,14 @@ export async function withEarlyRequests<T>(
   }
 }
 
-function startBufferingRequests(broker: FaultyBroker): () => readonly EarlyRequest[] {
+function startBufferingRequests(broker: InterceptableBroker): () => readonly EarlyRequest[] {
   const requests: EarlyRequest[] = [];
-  const removeInterceptor = broker.intercept((next) => (header, connection, isLate) => {
+  const removeInterceptor = broker.intercept((next) => (header, connection, isDuringShutdown) => {
     // The handler moves the reader, and the memory of a request is reused.
     const { buffer, position, end } = header.body;
     const body = new Reader(Buffer.from(buffer.subarray(position, end)));
 
-    const response = next(header, connection, isLate);
+    const response = next(header, connection, isDuringShutdown);
     requests.push({ header: { ...header, body }, response });
     return response;
   });

@@ -48,7 +48,7 @@ export function createGroupWatcher(
   return {
     description: `group ${groupId} ${expectations.join(' and ')}`,
     check,
-    dependsOn: (topic) => maxLag !== undefined && topics.includes(topic),
+    isBlockableByTransactionIn: (topic) => maxLag !== undefined && topics.includes(topic),
     watch: (changeSignal) => source.watch?.({ group: groupId }, changeSignal),
   };
 }

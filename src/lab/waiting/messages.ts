@@ -67,7 +67,7 @@ export function createMessagesWatcher(
       const newestMessages = await readMessages({ limit: MAX_PREVIEW_MESSAGES });
       return { actualState: `there ${formatMessageCount(messageCount, newestMessages)}` };
     },
-    dependsOn: (name) => name === topic && isolation === 'read_committed',
+    isBlockableByTransactionIn: (name) => name === topic && isolation === 'read_committed',
     watch: (changeSignal) => source.watch?.({ topic }, changeSignal),
   };
 }

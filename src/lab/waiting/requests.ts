@@ -69,8 +69,8 @@ export function createRequestWatcher(
       void observeRequest(header, broker, () => response);
     }
     return broker.intercept(
-      (next) => (header, connection, isLate) =>
-        observeRequest(header, broker, () => next(header, connection, isLate)),
+      (next) => (header, connection, isDuringShutdown) =>
+        observeRequest(header, broker, () => next(header, connection, isDuringShutdown)),
     );
   });
 

@@ -134,7 +134,7 @@ export function findUnknownPropertyWarnings(condition: Condition): readonly stri
 }
 
 /** Other conditions wait for an event, which must not pass while the broker settles. */
-export const isStateCondition = (condition: unknown): boolean =>
+export const waitsForStateNotEvent = (condition: unknown): boolean =>
   typeof condition === 'object' &&
   condition !== null &&
   ('messages' in condition || 'group' in condition);

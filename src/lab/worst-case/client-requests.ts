@@ -74,11 +74,11 @@ export class ClientRequestDelayer {
     });
 
     const raceDetector = new RaceDetector(services, this.#clock, this.#pendingSteps, this.#races);
-    return (header, connection, isLate) => {
+    return (header, connection, isDuringShutdown) => {
       const resources = extractRequestedResources(header, services);
       const [firstResource] = resources;
       if (firstResource === undefined || isInterBrokerRequest(header, firstResource.request)) {
-        return plainDispatch(header, connection, isLate);
+        return plainDispatch(header, connection, isDuringShutdown);
       }
 
       const request = { header, connection, resources };
@@ -104,7 +104,7 @@ export class ClientRequestDelayer {
       }
 
       const forward = (): ResponseChunks | Promise<ResponseChunks> =>
-        delayedDispatch(header, connection, isLate);
+        delayedDispatch(header, connection, isDuringShutdown);
       return raceDetector.observeRequest(request, () => holdPromise?.then(forward) ?? forward());
     };
   }

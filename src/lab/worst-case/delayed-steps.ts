@@ -110,7 +110,11 @@ export class DelayedSteps implements WorstCaseDelays {
     ]);
   }
 
-  limitHighWatermark(partition: DelayablePartition, offset: number, isAwaited: boolean): number {
+  limitHighWatermark(
+    partition: DelayablePartition,
+    offset: number,
+    isAwaitedByAcksAll: boolean,
+  ): number {
     const replicatedOffset = this.#replicatedOffsetByPartition.get(partition);
     if (replicatedOffset === undefined) {
       this.#writeCount++;
@@ -122,7 +126,7 @@ export class DelayedSteps implements WorstCaseDelays {
       replicatedOffset ?? partition.highWatermark,
       partition.epochStartOffset,
     );
-    if (partition.isInternal || isAwaited || offset <= allowedOffset) {
+    if (partition.isInternal || isAwaitedByAcksAll || offset <= allowedOffset) {
       const obsoleteStep = this.#replicationStepByPartition.get(partition);
       this.#replicationStepByPartition.delete(partition);
       obsoleteStep?.end();

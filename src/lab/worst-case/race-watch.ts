@@ -11,7 +11,11 @@ import { getResponseIfHasError, type ParsedRequestHeader } from '../../wire/head
 import { UnreportedError } from '../../wire/protocol-violation.ts';
 import { formatPartitionName } from '../../wire/topic-name.ts';
 import type { Clock } from '../../world/clock.ts';
-import { extractResponseErrors, setAndEvictOldest, truncateForStorage } from '../client-errors.ts';
+import {
+  extractResponseErrors,
+  setAndEvictOldest,
+  truncateToLimitMemory,
+} from '../client-errors.ts';
 import type { Struct } from '../decoding.ts';
 import type { MessageResource } from '../faults/message-resources.ts';
 import { annotateErrorSource, getRequestAnnotations } from '../requests/request-notes.ts';
@@ -101,7 +105,7 @@ export class RaceDetector {
     // The controller has all changes.
     if (FORWARDABLE.has(header.servedApi.api.key)) return forward();
 
-    this.#races.updateOutcomes(truncateForStorage(header.clientId), resources);
+    this.#races.updateOutcomes(truncateToLimitMemory(header.clientId), resources);
     const arrivedAtMs = this.#clock.monotonic();
     this.#recordMemberStart(resources, arrivedAtMs);
 
@@ -163,7 +167,7 @@ export class RaceDetector {
     if (resource.api !== 'findCoordinator' && resource.api !== 'joinGroup') return;
 
     // A subject is the key that matches requests to delays, such as a member or a topic.
-    const memberKey = truncateForStorage(toMemberSubject(resource));
+    const memberKey = truncateToLimitMemory(toMemberSubject(resource));
     if (!this.#races.startMsByMember.has(memberKey)) {
       setAndEvictOldest(this.#races.startMsByMember, memberKey, arrivedAtMs);
     }
@@ -182,8 +186,8 @@ export class RaceDetector {
       if (api === 'txnOffsetCommit') {
         setAndEvictOldest(
           this.#races.transactionalIdByGroup,
-          truncateForStorage(groupId),
-          truncateForStorage(transactionalId),
+          truncateToLimitMemory(groupId),
+          truncateToLimitMemory(transactionalId),
         );
       }
     }
@@ -246,7 +250,7 @@ export class RaceDetector {
    */
   #findTopicCreationHit(resource: RequestedResource, arrivedAtMs: number): DelayHit | undefined {
     const topic = DELAYS.topics.getSubject(resource) ?? '';
-    const beganAtMs = this.#races.creationMsByTopic.get(truncateForStorage(topic)) ?? -Infinity;
+    const beganAtMs = this.#races.creationMsByTopic.get(truncateToLimitMemory(topic)) ?? -Infinity;
     if (beganAtMs < arrivedAtMs) return undefined;
 
     return {
@@ -330,7 +334,7 @@ export class RaceDetector {
       arrivedAtMs < beganAtMs ? 'while' : `${Math.round(arrivedAtMs - beganAtMs)} ms after`;
     const result = hasFailed ? `which failed with ${error}` : 'and met the former state';
     const action = describeAction(request.header, resource);
-    const actionText = `${action} ${timingText} ${truncateForStorage(event)}, ${result}`;
+    const actionText = `${action} ${timingText} ${truncateToLimitMemory(event)}, ${result}`;
 
     if (hasFailed) annotateErrorSource(request.connection, request.header, 'race');
     this.#recordRace(request, { delay, resource, actionText, outcome, error });
@@ -342,7 +346,7 @@ export class RaceDetector {
     );
     const topics = new Set([...requestedTopics].slice(0, MAX_TOPICS_PER_MEMBER));
 
-    const memberKey = truncateForStorage(toMemberSubject(resource));
+    const memberKey = truncateToLimitMemory(toMemberSubject(resource));
     const startedAtMs = this.#races.startMsByMember.get(memberKey) ?? step.beganAtMs;
     this.#races.startMsByMember.delete(memberKey);
 
@@ -385,12 +389,12 @@ export class RaceDetector {
           return;
         }
 
-        const actionText = `joined the empty group ${truncateForStorage(groupId)}, which waits ${delayMs} ms for more members`;
+        const actionText = `joined the empty group ${truncateToLimitMemory(groupId)}, which waits ${delayMs} ms for more members`;
         this.#recordRace(request, {
           delay: 'rebalance',
           resource: { groupId },
           actionText,
-          outcome: createAwaitingAssignmentOutcome(truncateForStorage(groupId)),
+          outcome: createAwaitingAssignmentOutcome(truncateToLimitMemory(groupId)),
         });
       },
     );
@@ -401,7 +405,7 @@ export class RaceDetector {
     { header, connection }: ClientRequest,
     { delay, resource, actionText, outcome, error }: DetectedRace,
   ): void {
-    const clientId = truncateForStorage(header.clientId);
+    const clientId = truncateToLimitMemory(header.clientId);
     const cause = `${clientId || 'A client without client.id'} ${actionText}`;
     const remedy = outcome === RECORDS_LOST_OUTCOME ? RECORDS_LOST_REMEDY : DELAYS[delay].advice;
     const timeMs = this.#services.clock.now();
@@ -434,10 +438,10 @@ const truncateResourceNames = ({
   groupId,
   transactionalId,
 }: MessageResource): MessageResource => ({
-  topic: topic && truncateForStorage(topic),
+  topic: topic && truncateToLimitMemory(topic),
   partition,
-  groupId: groupId && truncateForStorage(groupId),
-  transactionalId: transactionalId && truncateForStorage(transactionalId),
+  groupId: groupId && truncateToLimitMemory(groupId),
+  transactionalId: transactionalId && truncateToLimitMemory(transactionalId),
 });
 
 function isErrorOfResource(error: MessageResource, resource: MessageResource): boolean {

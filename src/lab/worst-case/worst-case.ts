@@ -11,7 +11,7 @@ import type { BrokerServices } from '../../api/context.ts';
 import type { Dispatch } from '../../api/dispatching.ts';
 import { FORWARDABLE } from '../../wire/generated/release.ts';
 import type { Clock } from '../../world/clock.ts';
-import { setAndEvictOldest, truncateForStorage } from '../client-errors.ts';
+import { setAndEvictOldest, truncateToLimitMemory } from '../client-errors.ts';
 import { decodeRequestBody } from '../decoding.ts';
 import { isInterBrokerRequest, isOtherBroker } from '../faults/fetches.ts';
 import type { MessageResource } from '../faults/message-resources.ts';
@@ -56,7 +56,7 @@ export function buildWorstCaseSettings(scale: number): ReadonlyMap<string, strin
 }
 
 export class WorstCase {
-  readonly steps: DelayedSteps;
+  readonly delayedSteps: DelayedSteps;
   /** Records the client requests that ran into a delay. */
   readonly races = new RaceRegistry();
   /** Call it once, when the broker has started. Nothing is delayed before. */
@@ -69,11 +69,11 @@ export class WorstCase {
   constructor({ clock, scale, hasZooKeeper }: WorstCaseOptions) {
     this.#clock = clock;
     this.#pendingSteps = new PendingSteps(clock, scale);
-    this.steps = new DelayedSteps(this.#pendingSteps, hasZooKeeper);
+    this.delayedSteps = new DelayedSteps(this.#pendingSteps, hasZooKeeper);
     this.#clientRequestDelayer = new ClientRequestDelayer(
       clock,
       this.#pendingSteps,
-      this.steps,
+      this.delayedSteps,
       this.races,
     );
     this.start = this.#suspendNewDelays();
@@ -90,13 +90,13 @@ export class WorstCase {
    * Whether a broker of a cluster waits until it knows the topics that it has created. If not, this
    * is noted for the races.
    */
-  shouldAwaitTopics(createdTopics: readonly string[]): boolean {
+  shouldWaitToSeeCreatedTopics(createdTopics: readonly string[]): boolean {
     if (this.#suspensionCount > 0) return true;
 
     for (const topic of createdTopics) {
       setAndEvictOldest(
         this.races.creationMsByTopic,
-        truncateForStorage(topic),
+        truncateToLimitMemory(topic),
         this.#clock.monotonic(),
       );
     }
@@ -133,7 +133,7 @@ export class WorstCase {
    * Starts the countdown of the delays for which test functions wait. They keep their length, so a
    * wait hides no race.
    */
-  startAwaitedCountdowns(): void {
+  startTimersOfAwaitedDelays(): void {
     for (const step of this.#pendingSteps.activeSteps) {
       if (DELAYS_AWAITED_BY_TESTS.has(step.delay)) step.startCountdown(this);
     }
@@ -157,15 +157,15 @@ export class WorstCase {
     const plainDispatch = buildDispatch(services);
     const internalDispatch = this.createInternalDispatch(services, plainDispatch);
 
-    return (header, connection, isLate) => {
+    return (header, connection, isDuringShutdown) => {
       if (!isOtherBroker(header.clientId, services)) {
-        return delayedDispatch(header, connection, isLate);
+        return delayedDispatch(header, connection, isDuringShutdown);
       }
       if (
         header.servedApi.name !== 'fetch' ||
         !isInterBrokerRequest(header, decodeRequestBody(header))
       ) {
-        return internalDispatch(header, connection, isLate);
+        return internalDispatch(header, connection, isDuringShutdown);
       }
 
       // A follower that knows a partition before its leader would back off, which never ends on a
@@ -173,7 +173,7 @@ export class WorstCase {
       const steps = [...this.#pendingSteps.activeSteps].filter(({ delay }) => delay === 'topics');
       const isUnknownPartition = ({ topic = '', partition }: MessageResource): boolean =>
         partition !== undefined && services.image.partition(topic, partition) === undefined;
-      const forward = () => plainDispatch(header, connection, isLate);
+      const forward = () => plainDispatch(header, connection, isDuringShutdown);
       const mustWait =
         steps.length > 0 && extractRequestedResources(header, services).some(isUnknownPartition);
       return mustWait ? this.#waitForSteps(steps).then(forward) : forward();
@@ -185,7 +185,7 @@ export class WorstCase {
    * once.
    */
   createInternalDispatch(services: BrokerServices, dispatch: Dispatch): Dispatch {
-    return async (header, connection, isLate) => {
+    return async (header, connection, isDuringShutdown) => {
       const { api, name } = header.servedApi;
       const resources =
         this.#pendingSteps.activeSteps.size === 0
@@ -207,7 +207,7 @@ export class WorstCase {
         name === 'findCoordinator';
       const resume = mayChangeMetadata ? this.#suspendNewDelays() : undefined;
       try {
-        return await dispatch(header, connection, isLate);
+        return await dispatch(header, connection, isDuringShutdown);
       } finally {
         resume?.();
       }
