@@ -59,7 +59,7 @@ export interface BlockedPartition extends TopicPartition {
  * Returns the partitions in which consumers with isolation.level=read_committed wait for a
  * transaction.
  */
-export async function findBlockedPartitions(
+export async function findPartitionsWithOpenTransaction(
   partitions: readonly TopicPartition[],
   kafka: Kafka,
 ): Promise<readonly BlockedPartition[]> {

@@ -4,7 +4,7 @@
  */
 import { describeGroups, type GroupDescription } from '../admin/group-kinds.ts';
 import { listGroups } from '../admin/groups.ts';
-import { findBlockedPartitions } from '../admin/transactions.ts';
+import { findPartitionsWithOpenTransaction } from '../admin/transactions.ts';
 import type { Broker } from '../library/broker.ts';
 import type { Kafka } from '../client/kafka.ts';
 import { fetchTopics } from '../client/metadata.ts';
@@ -64,7 +64,7 @@ export async function measureBacklog(
   const hasCommittedInput = partitions.some(
     (partition) => isInput(partition) && lagByPartition.has(toPartitionKey(partition)),
   );
-  const blockedPartitions = await findBlockedPartitions(partitions, kafka);
+  const blockedPartitions = await findPartitionsWithOpenTransaction(partitions, kafka);
 
   return {
     ...lag,

@@ -1,6 +1,6 @@
 /** Writes the input of a service, as its producers would. */
 import { alterConfigs } from '../admin/configs.ts';
-import { abortTransaction, findBlockedPartitions } from '../admin/transactions.ts';
+import { abortTransaction, findPartitionsWithOpenTransaction } from '../admin/transactions.ts';
 import { groupBy } from '../basics/grouped-by.ts';
 import type { Kafka } from '../client/kafka.ts';
 import { fetchTopics } from '../client/metadata.ts';
@@ -105,7 +105,7 @@ export async function produceAbortedTransaction(
   // Many clients never commit past a marker at the end of a partition, so the next records have to
   // follow the markers.
   await withRetries(async () => {
-    const blockedPartitions = await findBlockedPartitions(batches, kafka);
+    const blockedPartitions = await findPartitionsWithOpenTransaction(batches, kafka);
     if (blockedPartitions.length > 0) {
       throw new Refusal('unavailable', 'the transaction for the input is still open');
     }

@@ -3,7 +3,7 @@ import { type Static, Type } from 'typebox';
 import { fetchTopic } from '../../client/metadata.ts';
 import {
   abortTransaction,
-  findBlockedPartitions,
+  findPartitionsWithOpenTransaction,
   findBlockingTransactions,
 } from '../../admin/transactions.ts';
 import { defineKafkaOperation } from '../operation.ts';
@@ -54,7 +54,7 @@ export const TRANSACTION_OPERATIONS = [
         partition: partitionIndex,
       }));
 
-      const allBlockedPartitions = await findBlockedPartitions(partitions, kafka);
+      const allBlockedPartitions = await findPartitionsWithOpenTransaction(partitions, kafka);
       const openTransactions = await findBlockingTransactions(allBlockedPartitions, kafka);
 
       return {

@@ -4,7 +4,10 @@
  */
 import type { GroupDescription } from '../../admin/group-kinds.ts';
 import { findGroup, fetchGroupProgress } from '../../admin/groups.ts';
-import { type BlockedPartition, findBlockedPartitions } from '../../admin/transactions.ts';
+import {
+  type BlockedPartition,
+  findPartitionsWithOpenTransaction,
+} from '../../admin/transactions.ts';
 import { sleep } from '../../basics/sleep.ts';
 import { toPartitionKey } from '../../client/partition-offsets.ts';
 import { correctLag } from '../messages/unread.ts';
@@ -149,7 +152,7 @@ async function observeGroup(
   const initialProgressByPartition = new Map(
     initialProgress.map((entry) => [toPartitionKey(entry), entry]),
   );
-  const initiallyBlockedPartitions = await findBlockedPartitions(
+  const initiallyBlockedPartitions = await findPartitionsWithOpenTransaction(
     [...initialProgressByPartition.values()],
     kafka,
   );
@@ -167,7 +170,10 @@ async function observeGroup(
   const currentProgress = await correctLag(group, await fetchGroupProgress(group, kafka), kafka);
 
   // A last stable offset that has moved belongs to a later transaction, which is ordinary traffic.
-  const stillBlockedPartitions = await findBlockedPartitions(initiallyBlockedPartitions, kafka);
+  const stillBlockedPartitions = await findPartitionsWithOpenTransaction(
+    initiallyBlockedPartitions,
+    kafka,
+  );
   const blockedPartitions = stillBlockedPartitions.filter((entry) =>
     initiallyBlockedPartitions.some(
       (initialEntry) =>

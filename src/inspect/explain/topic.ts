@@ -1,7 +1,7 @@
 /** Finds out why consumers get no records from a topic, or producers cannot write to it. */
 import { formatCountWithNoun } from '../../basics/plural.ts';
 import { type Topic, fetchTopics } from '../../client/metadata.ts';
-import { findBlockedPartitions } from '../../admin/transactions.ts';
+import { findPartitionsWithOpenTransaction } from '../../admin/transactions.ts';
 import { findClosestName } from '../../basics/nearest-name.ts';
 import { throwOnErrorCode } from '../../client/protocol-errors.ts';
 import { ErrorCode } from '../../wire/generated/errors.ts';
@@ -150,7 +150,7 @@ export async function diagnoseTopic(
     partition: partitionIndex,
   }));
   const unavailabilityCauses = await explainUnavailablePartitions(topic, configs, context);
-  const blockedPartitions = await findBlockedPartitions(topicPartitions, kafka);
+  const blockedPartitions = await findPartitionsWithOpenTransaction(topicPartitions, kafka);
   const transactionCauses = await explainOpenTransactions(blockedPartitions, kafka);
 
   const partitions = await openReadablePartitions(name, undefined, kafka);

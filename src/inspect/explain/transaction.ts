@@ -7,7 +7,7 @@ import type { Kafka } from '../../client/kafka.ts';
 import { toPartitionKey, type TopicPartition } from '../../client/partition-offsets.ts';
 import {
   type BlockedPartition,
-  findBlockedPartitions,
+  findPartitionsWithOpenTransaction,
   isTransactionOpen,
   type OpenTransaction,
   findTransaction,
@@ -76,7 +76,7 @@ async function explainOpenTransaction(
     ...(transaction && {
       action: buildAbortAction(
         transaction.transactionalId,
-        await findBlockedPartitions(listTransactionPartitions(transaction), kafka),
+        await findPartitionsWithOpenTransaction(listTransactionPartitions(transaction), kafka),
       ),
     }),
   };
@@ -164,7 +164,7 @@ export async function diagnoseTransaction(
   }
 
   const writtenPartitions = listTransactionPartitions(transaction);
-  const blockedPartitions = await findBlockedPartitions(writtenPartitions, kafka);
+  const blockedPartitions = await findPartitionsWithOpenTransaction(writtenPartitions, kafka);
   const blockedConsumersNote =
     blockedPartitions.length === 0
       ? ''
