@@ -29,7 +29,7 @@ import { ERROR_NAMES, ErrorCode } from '../wire/generated/errors.ts';
 import { ClientTelemetry } from './client-telemetry.ts';
 import { checkCompactionSettings, startCompaction } from './storage/compaction.ts';
 import { isConnectionLimitConfig } from '../server/connection-limits.ts';
-import { checkCordons } from './storage/cordons.ts';
+import { checkCordonedLogDirs } from './storage/cordons.ts';
 import { createEndpointLookup } from '../server/endpoints.ts';
 import type { TopicToCreate } from './settings/environment.ts';
 import type { ControllerListener } from './cluster-node/controller-listener.ts';
@@ -43,7 +43,7 @@ import { Listeners, type ListenersOptions } from '../server/listeners.ts';
 import { createNodeServices } from './node-services.ts';
 import { createProducerIdAllocator } from './producer-ids.ts';
 import { createBrokerMutationQuota } from '../server/quotas.ts';
-import { checkRequirements } from './settings/requirements.ts';
+import { checkSettingCombinations } from './settings/requirements.ts';
 import {
   checkRoles,
   findUnusedListenerWarnings,
@@ -100,8 +100,8 @@ export async function composeBroker(options: CompositionOptions): Promise<Runnin
   const { settings, world, loggers, olderRelease, worstCase, eventLoopMeter } = options;
   checkRoles(settings);
   checkCompactionSettings(settings);
-  checkCordons(settings);
-  checkRequirements(settings);
+  checkCordonedLogDirs(settings);
+  checkSettingCombinations(settings);
 
   const configuredListeners = parseListenerConfigs(settings);
   for (const warning of findUnusedListenerWarnings(settings, configuredListeners)) {
@@ -177,14 +177,14 @@ export async function composeBroker(options: CompositionOptions): Promise<Runnin
       authorizerFactory === undefined &&
       clientListeners.every(({ name }) => !securityByListener.has(name));
     const onWaiting = (reason: string | undefined): void => {
-      options.onWaiting?.(reason);
+      options.onControllerWaitReason?.(reason);
       if (canRevealWaitReason) listeners.waitReason = reason;
     };
 
     let slowStopReporter: SlowStopReporter | undefined;
     const optionsWithCallbacks = {
       ...options,
-      onWaiting,
+      onControllerWaitReason: onWaiting,
       onStopStep: (step: string) => slowStopReporter?.beginStep(step),
     };
 

@@ -102,8 +102,8 @@ export class Loggers implements LoggerLevels {
     const log = this.getLogger(REQUEST_LOGGER);
     const ranks = this.#rankByComponent;
 
-    return (header, connection, isLate) => {
-      if (ranks[REQUEST_LOGGER] < DEBUG_RANK) return dispatch(header, connection, isLate);
+    return (header, connection, isDuringShutdown) => {
+      if (ranks[REQUEST_LOGGER] < DEBUG_RANK) return dispatch(header, connection, isDuringShutdown);
 
       const startedMs = clock.monotonic();
       const logResponse = (response: ResponseChunks): ResponseChunks => {
@@ -122,7 +122,7 @@ export class Loggers implements LoggerLevels {
         return response;
       };
 
-      const response = dispatch(header, connection, isLate);
+      const response = dispatch(header, connection, isDuringShutdown);
       return response instanceof Promise ? response.then(logResponse) : logResponse(response);
     };
   }

@@ -45,9 +45,9 @@ export class EventLoopStallMonitor {
   /** Wraps `dispatch` to find the slowest request of each turn. */
   wrapDispatch(dispatch: Dispatch): Dispatch {
     const { meter } = this.#options;
-    return (header, connection, isLate) => {
+    return (header, connection, isDuringShutdown) => {
       const startedMs = meter.monotonic();
-      const response = dispatch(header, connection, isLate);
+      const response = dispatch(header, connection, isDuringShutdown);
 
       const elapsedMs = meter.monotonic() - startedMs;
       if (elapsedMs > this.#slowestMs) {

@@ -38,10 +38,12 @@ export function adaptTopicsToSingleBroker(
     );
   }
 
-  return withOneReplica(topics);
+  return withOneReplicaWhereAllowed(topics);
 }
 
-export const withOneReplica = (topics: readonly TopicToCreate[]): readonly TopicToCreate[] =>
+export const withOneReplicaWhereAllowed = (
+  topics: readonly TopicToCreate[],
+): readonly TopicToCreate[] =>
   topics.map((topic) =>
     topic.mayHaveFewerReplicas === true ? { ...topic, replicationFactor: 1 } : topic,
   );

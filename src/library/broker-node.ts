@@ -34,7 +34,7 @@ import {
 import type { ControlConfig, ControlServer } from './laboratory/control-config.ts';
 import type { ForkOptions } from './laboratory/fork.ts';
 import type { BrokerSources } from './options.ts';
-import { createTopics, withOneReplica } from '../broker/topics.ts';
+import { createTopics, withOneReplicaWhereAllowed } from '../broker/topics.ts';
 import { createTestClock } from './laboratory/time.ts';
 import { Settings, type SettingsSource } from '../broker/settings/settings.ts';
 import {
@@ -85,7 +85,7 @@ function listInitialTopics({
   topicsOfCluster = [],
   imitation,
 }: BrokerSources): BrokerSources['topics'] {
-  const configuredTopics = [...withOneReplica(topics), ...topicsOfCluster];
+  const configuredTopics = [...withOneReplicaWhereAllowed(topics), ...topicsOfCluster];
   return imitation?.mergeTopics(configuredTopics) ?? configuredTopics;
 }
 
@@ -294,7 +294,7 @@ export class BrokerNode implements BrokerTarget, InProcessTarget {
           clusterId: options.clusterId,
           formatOptions,
           onFatal: options.onFatal ?? stopOnFatalError,
-          onWaiting: (reason) => {
+          onControllerWaitReason: (reason) => {
             waitReason = reason;
           },
           onTransactionStep: options.onTransactionStep,

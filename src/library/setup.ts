@@ -25,7 +25,7 @@ import { Loggers } from '../broker/loggers.ts';
 import type { BrokerSources } from './options.ts';
 import type { Settings, SettingsSource } from '../broker/settings/settings.ts';
 import { createWorkerThreads } from '../broker/storage/worker-threads.ts';
-import { serveThread } from '../broker/storage/thread.ts';
+import { registerWorkerJobHandlers } from '../broker/storage/thread.ts';
 import { SettingsError } from '../config/settings-error.ts';
 import { bracketIpv6Host } from '../basics/host-and-port.ts';
 
@@ -84,7 +84,7 @@ export function createWorld(options: BrokerSources): Omit<World, 'network'> {
   const threads =
     files === undefined
       ? createWorkerThreads()
-      : createInlineThreads(clock, (parent) => serveThread(parent, files));
+      : createInlineThreads(clock, (parent) => registerWorkerJobHandlers(parent, files));
   const disk = files ?? (isEphemeral(options) ? new NodeUnsyncedFiles() : new NodeFiles());
 
   return { clock, files: disk, random, threads: world.threads ?? threads };

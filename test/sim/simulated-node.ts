@@ -2,7 +2,7 @@
 import { Broker } from '../../src/library/broker.ts';
 import { parseBrokerOptions } from '../../src/library/options.ts';
 import type { Facts } from '../../src/server/logger.ts';
-import { serveThread } from '../../src/broker/storage/thread.ts';
+import { registerWorkerJobHandlers } from '../../src/broker/storage/thread.ts';
 import { OtherHistory } from '../../src/host/quorum/history.ts';
 import { isDeletedFileName } from '../../src/log/segment-names.ts';
 import { StorageFailure } from '../../src/world/files.ts';
@@ -161,7 +161,7 @@ export class SimulatedNode {
         files,
         network: this.process,
         random: random.fork(),
-        threads: createInlineThreads(clock.ofThread(), (parent) => serveThread(parent, files)),
+        threads: createInlineThreads(clock.ofThread(), (parent) => registerWorkerJobHandlers(parent, files)),
       },
       log: { error: report, warn, info: say, debug: () => undefined },
       onFatal: exit,

@@ -1,5 +1,5 @@
 /** Worker threads on the event loop, whose work a test can count and delay. */
-import { serveThread } from '../../src/broker/storage/thread.ts';
+import { registerWorkerJobHandlers } from '../../src/broker/storage/thread.ts';
 import { createInlineThreads } from '../../src/world/inline-threads.ts';
 import { NodeClock } from '../../src/world/node-clock.ts';
 import { NodeFiles } from '../../src/world/node-files.ts';
@@ -8,7 +8,7 @@ import type { Thread, Threads } from '../../src/world/threads.ts';
 export class GatedThreads implements Threads {
   /** The number of messages that were sent to threads. */
   posted = 0;
-  readonly #inline = createInlineThreads(new NodeClock(), (port) => serveThread(port, new NodeFiles()));
+  readonly #inline = createInlineThreads(new NodeClock(), (port) => registerWorkerJobHandlers(port, new NodeFiles()));
   #onNext: ((held: HeldWork) => void) | undefined;
 
   start(): Thread {

@@ -22,7 +22,7 @@ import { NodeNetwork } from '../../src/world/node-network.ts';
 import { NodeRandom } from '../../src/world/node-random.ts';
 import { NodeUnsyncedFiles } from '../../src/world/node-unsynced-files.ts';
 import { InterNodeTrafficTracker } from '../../src/world/inter-node-traffic.ts';
-import { serveThread } from '../../src/broker/storage/thread.ts';
+import { registerWorkerJobHandlers } from '../../src/broker/storage/thread.ts';
 import { NoAnswer, PlainClient } from './plain-client.ts';
 
 export type Variables = Readonly<Record<string, string>>;
@@ -132,7 +132,7 @@ export class VotingCluster {
     });
     const clock = new NodeClock();
     const files = this.#layout.files?.(id) ?? new NodeUnsyncedFiles();
-    const threads = createInlineThreads(clock, (parent) => serveThread(parent, files));
+    const threads = createInlineThreads(clock, (parent) => registerWorkerJobHandlers(parent, files));
     const world = new KillableWorld(
       { clock, files, threads, network: new LoopbackNetwork(), random: new NodeRandom() },
       new InterNodeTrafficTracker(),

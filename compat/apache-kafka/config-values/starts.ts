@@ -3,9 +3,9 @@
  * Apache Kafka only validates the settings here, and does not start.
  */
 import { checkCompactionSettings } from '../../../src/broker/storage/compaction.ts';
-import { checkCordons } from '../../../src/broker/storage/cordons.ts';
+import { checkCordonedLogDirs } from '../../../src/broker/storage/cordons.ts';
 import { parseListenerConfigs } from '../../../src/server/listener-config.ts';
-import { checkRequirements } from '../../../src/broker/settings/requirements.ts';
+import { checkSettingCombinations } from '../../../src/broker/settings/requirements.ts';
 import { checkRoles } from '../../../src/broker/roles.ts';
 import { Settings } from '../../../src/broker/settings/settings.ts';
 import { SettingsError } from '../../../src/config/settings-error.ts';
@@ -65,8 +65,8 @@ function refusal(values: Readonly<Record<string, string>>): string | null {
     });
     checkRoles(settings);
     checkCompactionSettings(settings);
-    checkCordons(settings);
-    checkRequirements(settings);
+    checkCordonedLogDirs(settings);
+    checkSettingCombinations(settings);
     parseListenerConfigs(settings);
     return null;
   } catch (error) {

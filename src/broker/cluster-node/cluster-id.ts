@@ -19,7 +19,7 @@ import {
   type OtherVoter,
   warnWhileWaiting,
   formatVoters,
-  withOtherVoters,
+  withOtherVoterConnections,
 } from './other-voters.ts';
 import { ignoreConnectionFailure } from './peers.ts';
 
@@ -87,7 +87,7 @@ export function negotiateClusterId(
     return `this node has no data, and waits for the cluster id from ${formatVoters(unresponsiveVoters)}: the quorum needs a majority of its ${voters.length} controllers; start these controllers, or set the same CLUSTER_ID on all nodes`;
   };
 
-  return withOtherVoters(options, voters, async (otherVoters) => {
+  return withOtherVoterConnections(options, voters, async (otherVoters) => {
     try {
       return await warnWhileWaiting(
         options,

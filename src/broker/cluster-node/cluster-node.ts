@@ -31,7 +31,7 @@ export interface StorageOptions {
    * Called with the reason while this node waits for its controllers, and with undefined
    * afterwards.
    */
-  onWaiting?(reason: string | undefined): void;
+  onControllerWaitReason?(reason: string | undefined): void;
   /** Called with what the node does next while it stops. */
   onStopStep?(step: string): void;
 }
@@ -51,7 +51,7 @@ export interface ClusterNode {
   readonly remoteBrokers?: RemoteBrokerClient;
   /** Blocks metadata changes until `run` has finished. */
   withMetadataFrozen<T>(run: () => Promise<T>): Promise<T>;
-  serve(): Promise<unknown>;
+  unfenceBroker(): Promise<unknown>;
   /** Controlled shutdown: moves this broker's leaderships to other brokers before it stops. */
   readonly runControlledShutdown?: (() => Promise<void>) | undefined;
   /**

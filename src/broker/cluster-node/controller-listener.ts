@@ -205,8 +205,8 @@ export class ControllerListener {
     const isFirst = this.#dispatch === undefined;
     this.#dispatch = dispatch;
     if (isFirst) {
-      this.#listeners.serve((header, connection, isLate) =>
-        this.#dispatch?.(header, connection, isLate),
+      this.#listeners.serve((header, connection, isDuringShutdown) =>
+        this.#dispatch?.(header, connection, isDuringShutdown),
       );
     }
   }

@@ -29,7 +29,7 @@ import {
   describeLostMajority,
   warnWhileWaiting,
   findUnresponsiveVoters,
-  withOtherVoters,
+  withOtherVoterConnections,
 } from './other-voters.ts';
 import { buildControllerConnectionOptions } from './peers.ts';
 import type { StorageOptions } from './cluster-node.ts';
@@ -133,7 +133,7 @@ interface DescribeClusterResult {
 
 function describeClusterAsBroker(options: StorageOptions): Promise<DescribeClusterResult> {
   const voters = listConfiguredVoters(options.settings);
-  return withOtherVoters(options, voters, (otherVoters) =>
+  return withOtherVoterConnections(options, voters, (otherVoters) =>
     warnWhileWaiting(options, describeCluster(options), async () => {
       const unresponsiveVoters = await findUnresponsiveVoters(otherVoters);
       const reason =

@@ -65,7 +65,7 @@ export function listQuorumVoters(metadata: MetadataLog): readonly ConfiguredVote
 }
 
 /** The connections close when `callback` has finished. */
-export async function withOtherVoters<T>(
+export async function withOtherVoterConnections<T>(
   options: StorageOptions,
   voters: readonly ConfiguredVoter[],
   callback: (otherVoters: readonly OtherVoter[]) => Promise<T>,
@@ -141,7 +141,7 @@ export async function warnWhileWaiting<T>(
     const message = [await formatWaitReason(), ...describePortMismatch(options)].join('. ');
     if (isSettled()) return true;
 
-    options.onWaiting?.(message);
+    options.onControllerWaitReason?.(message);
     const isReminderDue = pollCount % POLLS_PER_REPEATED_WARNING === 0;
     pollCount++;
     if (isReminderDue || message !== lastMessage) {
@@ -151,7 +151,7 @@ export async function warnWhileWaiting<T>(
     return false;
   });
 
-  if (lastMessage !== undefined) options.onWaiting?.(undefined);
+  if (lastMessage !== undefined) options.onControllerWaitReason?.(undefined);
   return work;
 }
 
@@ -201,7 +201,7 @@ export function waitForLeader(options: StorageOptions, metadata: MetadataLog): P
     return `waiting for the controllers to elect a leader: ${reachabilityText}; check that they are upgraded, have the same cluster id and voters, have different node ids, and have the permission CLUSTER_ACTION`;
   };
 
-  return withOtherVoters(options, voters, (otherVoters) =>
+  return withOtherVoterConnections(options, voters, (otherVoters) =>
     warnWhileWaiting(options, metadata.waitUntilCaughtUp(), () => formatWaitReason(otherVoters)),
   );
 }
@@ -214,7 +214,7 @@ export function waitWhileMajorityRuns(
   voters: readonly ConfiguredVoter[],
   work: Promise<void>,
 ): Promise<void> {
-  return withOtherVoters(options, voters, (otherVoters) => {
+  return withOtherVoterConnections(options, voters, (otherVoters) => {
     const isMajorityLost = async (): Promise<boolean> => {
       const unresponsiveVoters = await findUnresponsiveVoters(otherVoters);
       return !isMajority(voters.length - unresponsiveVoters.length, voters);

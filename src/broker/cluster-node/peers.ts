@@ -23,7 +23,7 @@ import type { ClusterNode, StorageOptions } from './cluster-node.ts';
 import { logElections } from './election-log.ts';
 import { resolveSecurityProtocol } from '../../server/listener-config.ts';
 import type { PeerSecurity } from '../security/peer-security.ts';
-import { formatBlockedWritesWarning, watchReplicas } from './replica-watch.ts';
+import { formatBlockedWritesWarning, startLoggingReplicaHealth } from './replica-watch.ts';
 import { RACK_AWARE_SELECTOR_CLASS } from '../settings/requirements.ts';
 import { getControllerAddresses } from '../roles.ts';
 import type { Settings } from '../settings/settings.ts';
@@ -108,7 +108,12 @@ export async function createPeerServices(
     }
   });
   logElections(controller, log, (brokerId) => brokerId === nodeId && !controller.isActive);
-  const stopReplicaWatch = watchReplicas({ clock, metadata: controller, configs: settings, log });
+  const stopReplicaWatch = startLoggingReplicaHealth({
+    clock,
+    metadata: controller,
+    configs: settings,
+    log,
+  });
 
   return {
     replication,

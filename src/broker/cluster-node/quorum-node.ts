@@ -99,7 +99,7 @@ export async function openQuorumNode(
       withMetadataFrozen: controller.withMetadataFrozen.bind(controller),
       close: () => runCleanups(cleanups),
     };
-    if (brokerLifecycle === undefined) return { ...node, serve: () => Promise.resolve() };
+    if (brokerLifecycle === undefined) return { ...node, unfenceBroker: () => Promise.resolve() };
 
     cleanups.push(() => brokerLifecycle.kill());
     await joinAsBroker(brokerLifecycle, metadata);
@@ -118,7 +118,12 @@ export async function openQuorumNode(
         : shutdownPromise;
     };
 
-    return { ...node, ...peers, serve: () => brokerLifecycle.serve(), runControlledShutdown };
+    return {
+      ...node,
+      ...peers,
+      unfenceBroker: () => brokerLifecycle.serve(),
+      runControlledShutdown,
+    };
   } catch (error) {
     await runCleanups(cleanups);
     // OtherHistory: the leader's metadata log has other records than this node's committed ones.
@@ -169,7 +174,7 @@ export function discoverClusterIdAsVoter(
 }
 
 /** Warns if `controller.quorum.voters` promises a controller more votes than its quorum has. */
-export function checkListedVoters(
+export function warnOfConfiguredVoterMismatch(
   { settings, loggers }: StorageOptions,
   metadata: MetadataLog,
 ): void {

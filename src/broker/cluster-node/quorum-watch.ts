@@ -21,7 +21,7 @@ import {
   formatVoters,
   findUnresponsiveVoters,
   listQuorumVoters,
-  withOtherVoters,
+  withOtherVoterConnections,
 } from './other-voters.ts';
 
 const POLL_INTERVAL_MS = 1000;
@@ -74,7 +74,7 @@ export function watchQuorum(
     let loggedReason: string | undefined;
     if (await conditions.waitUntil(isHealthyOrStopping, POLL_INTERVAL_MS)) return;
 
-    await withOtherVoters(options, voters, async (otherVoters) => {
+    await withOtherVoterConnections(options, voters, async (otherVoters) => {
       for (;;) {
         const reason = await Promise.race([
           recoveryPromise,
@@ -83,7 +83,7 @@ export function watchQuorum(
         if (reason === true) return;
 
         outageReason = reason ? `${NO_ACTIVE_CONTROLLER_MESSAGE}: ${reason}` : undefined;
-        options.onWaiting?.(outageReason);
+        options.onControllerWaitReason?.(outageReason);
         if (outageReason !== undefined && outageReason !== loggedReason) {
           loggedReason = outageReason;
           log.warn(outageReason);
@@ -98,7 +98,7 @@ export function watchQuorum(
     });
 
     outageReason = undefined;
-    options.onWaiting?.(undefined);
+    options.onControllerWaitReason?.(undefined);
     if (loggedReason === undefined || quorum.isStopped || state.isStopping) return;
 
     const outageSeconds = (clock.monotonic() - outageStartMs) / 1000;

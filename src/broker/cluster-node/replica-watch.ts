@@ -46,7 +46,12 @@ export interface ReplicaWatchOptions {
   readonly log: Logger;
 }
 
-export function watchReplicas({ clock, metadata, configs, log }: ReplicaWatchOptions): () => void {
+export function startLoggingReplicaHealth({
+  clock,
+  metadata,
+  configs,
+  log,
+}: ReplicaWatchOptions): () => void {
   const { image, nodeId } = metadata;
   /**
    * The affected partitions for each kind of trouble, with the brokers whose replicas are missing.

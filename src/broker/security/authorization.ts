@@ -88,7 +88,7 @@ const ENFORCEMENT_MARKER_FILE = '.acls-are-enforced';
 function warnIfNewlyEnforced(
   image: MetadataImage,
   files: Files,
-  { metadata, areNew }: DataDirectories,
+  { metadata, wereEmptyAtStartup }: DataDirectories,
   { superUsers, allowsWithoutAcl }: AuthorizerSettings,
   log: Logger,
 ): void {
@@ -101,7 +101,7 @@ function warnIfNewlyEnforced(
   if (files.stat(markerPath) === undefined) {
     files.writeFile(markerPath, '');
     const affectedCount = image.acls.size + (allowsWithoutAcl ? 0 : image.topicsByName.size);
-    if (!areNew && affectedCount > 0) {
+    if (!wereEmptyAtStartup && affectedCount > 0) {
       log.warn(
         `ACLs are now enforced (authorizer.class.name); before this start, every request was allowed; ${superUsersText}`,
       );

@@ -83,7 +83,7 @@ export function isReleaseBefore(
  * For releases before 4.0: sets today's two limits of timestamps by the former one, unless they are
  * set.
  */
-export function withTimestampLimits(
+export function withLegacyTimestampLimitApplied(
   values: ReadonlyMap<string, string>,
 ): ReadonlyMap<string, string> {
   const toSettingName = (limit: string): string => `log.message.timestamp.${limit}.max.ms`;

@@ -18,7 +18,7 @@ export function createStartupConfigLayers(settings: BrokerConfigs): ConfigLayers
 }
 
 /** Throws SettingsError for an invalid combination of settings. */
-export function checkRequirements(settings: BrokerConfigs): void {
+export function checkSettingCombinations(settings: BrokerConfigs): void {
   const problem = findBrokerRequirementProblem(createStartupConfigLayers(settings));
   if (problem !== null) throw new SettingsError(problem.replace(REQUIREMENT_FAILED_PREFIX, ''));
 

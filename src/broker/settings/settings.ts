@@ -12,7 +12,7 @@ import {
   isReleaseBefore,
   translateLegacyValue,
   explainRemovedConfig,
-  withTimestampLimits,
+  withLegacyTimestampLimitApplied,
 } from './older-releases.ts';
 import { SettingsError } from '../../config/settings-error.ts';
 import {
@@ -141,7 +141,9 @@ export class Settings extends ConfigValues {
     );
 
     for (const source of sources) {
-      const values = this.isBeforeKafka4 ? withTimestampLimits(source.values) : source.values;
+      const values = this.isBeforeKafka4
+        ? withLegacyTimestampLimitApplied(source.values)
+        : source.values;
       applySource(
         { ...source, values },
         { explicitSettings, lenientOriginByName, warningCollector, systemProperties },

@@ -4,6 +4,6 @@
  */
 import { NodeFiles } from '../../world/node-files.ts';
 import { getParentPort } from '../../world/node-threads.ts';
-import { serveThread } from './thread.ts';
+import { registerWorkerJobHandlers } from './thread.ts';
 
-serveThread(getParentPort(), new NodeFiles());
+registerWorkerJobHandlers(getParentPort(), new NodeFiles());

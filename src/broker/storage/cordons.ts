@@ -20,7 +20,7 @@ import { createStartupConfigLayers } from '../settings/requirements.ts';
 import { SettingsError } from '../../config/settings-error.ts';
 
 /** Throws SettingsError for values with which Apache Kafka refuses to start. */
-export function checkCordons(settings: BrokerConfigs): void {
+export function checkCordonedLogDirs(settings: BrokerConfigs): void {
   const problem = findCordonedDirsProblem(createStartupConfigLayers(settings));
   if (problem !== null) {
     throw new SettingsError(`${problem}; use the paths of log.dirs, or only * for all`);

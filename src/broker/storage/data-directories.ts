@@ -31,7 +31,7 @@ export interface DataDirectories {
   readonly metadata: LogDirectory;
   readonly clusterId: string;
   /** All directories were empty before this startup. */
-  readonly areNew: boolean;
+  readonly wereEmptyAtStartup: boolean;
   /** Paths that were formatted although other directories already contained data. */
   readonly newlyFormattedPaths: readonly string[];
   /**
@@ -163,7 +163,7 @@ export async function openDirectories(
     logDirs,
     metadata: getDirectory(metadataPath),
     clusterId: resolvedClusterId,
-    areNew: existingMeta === undefined,
+    wereEmptyAtStartup: existingMeta === undefined,
     newlyFormattedPaths: newDirectories.map(({ path }) => path),
     previousBrokerEpoch: findCommonBrokerEpoch(logDirs),
     namingRules: {

@@ -118,8 +118,8 @@ export async function openStorage(
   });
 
   if (!isBrokerOnly(settings) && parseQuorumVoters(settings).length > 1) {
-    const { checkListedVoters } = await import('../cluster-node/quorum-node.ts');
-    checkListedVoters(options, node.metadata);
+    const { warnOfConfiguredVoterMismatch } = await import('../cluster-node/quorum-node.ts');
+    warnOfConfiguredVoterMismatch(options, node.metadata);
   }
 
   const { image, nodeId } = controller;
@@ -182,7 +182,7 @@ export async function openStorage(
 
   // Directory assignments are recorded before the broker may lead, as in Kafka.
   await assignments.waitUntilSent();
-  await node.serve();
+  await node.unfenceBroker();
 
   const runControlledShutdown = settings.boolean('controlled.shutdown.enable')
     ? node.runControlledShutdown
@@ -238,7 +238,7 @@ async function openNode(
     metadata: controller,
     controller,
     withMetadataFrozen: (run) => run(),
-    serve: async () => {
+    unfenceBroker: async () => {
       if (hasBrokerRole) await controller.submit('unfenceBroker', { brokerId: controller.nodeId });
     },
   };

@@ -13,7 +13,7 @@ import { serveSchemaWork } from '../../registry/schemas/thread.ts';
 import type { Files } from '../../world/files.ts';
 import type { Port } from '../../world/threads.ts';
 
-export function serveThread(port: Port, files: Files): void {
+export function registerWorkerJobHandlers(port: Port, files: Files): void {
   serveCompaction(port, files);
   serveBatchWork(port);
   serveFilterWork(port);

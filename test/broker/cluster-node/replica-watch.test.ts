@@ -2,7 +2,7 @@
 import { expect } from 'chai';
 import { Cluster } from '../../../src/library/cluster.ts';
 import type { Logger } from '../../../src/server/logger.ts';
-import { watchReplicas } from '../../../src/broker/cluster-node/replica-watch.ts';
+import { startLoggingReplicaHealth } from '../../../src/broker/cluster-node/replica-watch.ts';
 import { Settings } from '../../../src/broker/settings/settings.ts';
 import type { MetadataListener } from '../../../src/host/metadata/controller.ts';
 import { buildBatch } from '../../../src/wire/record-batch-builder.ts';
@@ -18,7 +18,7 @@ describe('A broker that is still fenced', () => {
     const said: string[] = [];
     const take = (sentence: string): void => void said.push(sentence);
     let tell: MetadataListener = () => undefined;
-    const end = watchReplicas({
+    const end = startLoggingReplicaHealth({
       clock,
       metadata: { image: controller.image, nodeId: 1, onChange: (listener) => void (tell = listener) },
       configs: new Settings([]),
@@ -46,7 +46,7 @@ describe('Topics of groups and transactions with one replica', () => {
       const take = (sentence: string): void => void said.push(sentence);
       let tell: MetadataListener = () => undefined;
       const watch = () =>
-        watchReplicas({
+        startLoggingReplicaHealth({
           clock: new VirtualClock(),
           metadata: { image: controller.image, nodeId: 1, onChange: (listener) => void (tell = listener) },
           configs: new Settings([]),
