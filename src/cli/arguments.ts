@@ -8,7 +8,7 @@ import type { Flags, FlagValues } from './flags.ts';
 /** What a command takes and does. Its name is in `commands.ts`. */
 export interface CommandSyntax<F extends Flags = Flags> {
   /** The words that may stand at each of the first positions, beginning with the subcommands. */
-  readonly choices?: readonly (readonly string[])[];
+  readonly positionalChoices?: readonly (readonly string[])[];
   /** The other arguments, as the help shows them. */
   readonly usage: string;
   /** One sentence in Markdown. */

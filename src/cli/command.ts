@@ -28,7 +28,7 @@ const describeErrorWithPrefix = (error: unknown) => ({
 });
 
 /** The commands that work on files print only the message. */
-export const describeErrorWithoutPrefix = (error: unknown) => ({
+export const describeErrorAsMessageOnly = (error: unknown) => ({
   line: getErrorMessage(error),
   exitCode: 1,
 });

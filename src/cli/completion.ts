@@ -7,7 +7,7 @@ const SHELLS = ['bash', 'zsh'];
 
 interface Completion {
   readonly command: string;
-  readonly choices: readonly (readonly string[])[];
+  readonly positionalChoices: readonly (readonly string[])[];
   readonly flags: readonly string[];
 }
 
@@ -33,14 +33,14 @@ function buildCompletions(syntaxByCommand: ReadonlyMap<string, CommandSyntax>): 
   const tools = Object.entries({ ...TOOL_FLAGS, 'kafka-storage': STORAGE_FLAGS }).map(
     ([command, { commands, options }]) => ({
       command,
-      choices: commands === undefined ? [] : [Object.keys(commands)],
+      positionalChoices: commands === undefined ? [] : [Object.keys(commands)],
       flags: listSupportedOptions({ ...options, help: 'flag' }).map((name) => `--${name}`),
     }),
   );
 
-  const commands = [...syntaxByCommand].map(([command, { choices = [], flags }]) => ({
+  const commands = [...syntaxByCommand].map(([command, { positionalChoices = [], flags }]) => ({
     command,
-    choices,
+    positionalChoices,
     flags: [...listVisibleFlags(flags).map(([name]) => `--${name}`), '--help'],
   }));
   return [...commands, ...tools];
@@ -60,8 +60,10 @@ function formatCaseBranches(
   const lines = [
     `1:*) ${formatAssignment(firstWords)} ;;`,
     `2:completion:*) ${formatAssignment(SHELLS)} ;;`,
-    ...commandCompletions.flatMap(({ command, choices }) =>
-      choices.map((words, index) => `${index + 2}:${command}:*) ${formatAssignment(words)} ;;`),
+    ...commandCompletions.flatMap(({ command, positionalChoices }) =>
+      positionalChoices.map(
+        (words, index) => `${index + 2}:${command}:*) ${formatAssignment(words)} ;;`,
+      ),
     ),
     ...commandCompletions.map(
       ({ command, flags }) => `*:${command}:-*) ${formatAssignment(flags)} ;;`,

@@ -26,7 +26,7 @@ const LABEL_BY_CONFIG_SOURCE = new Map<number, string>([
 ]);
 
 export const CONFIG_COMMAND = defineClientCommand({
-  choices: [['describe', 'set', 'unset'], Object.keys(RESOURCE_TYPE_BY_NAME)],
+  positionalChoices: [['describe', 'set', 'unset'], Object.keys(RESOURCE_TYPE_BY_NAME)],
   usage: 'NAME [CONFIG[=VALUE]...]',
   description: 'manages configs of any Kafka cluster; `broker all`: the defaults of all brokers',
   flags: {

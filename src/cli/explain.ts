@@ -53,7 +53,7 @@ interface SourcedExplanation extends Explanation {
 }
 
 export const EXPLAIN_COMMAND = defineCommand({
-  choices: [Object.keys(QUESTION_FIELD_BY_KIND)],
+  positionalChoices: [Object.keys(QUESTION_FIELD_BY_KIND)],
   usage: 'NAME',
   description:
     'explains why a consumer gets nothing, a group keeps rebalancing or a transaction stays open, in any Kafka cluster',

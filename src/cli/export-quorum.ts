@@ -25,7 +25,7 @@ import type { Files } from '../world/files.ts';
 import { NodeClock } from '../world/node-clock.ts';
 import { NodeFiles } from '../world/node-files.ts';
 import { NodeRandom } from '../world/node-random.ts';
-import { defineCommand, describeErrorWithoutPrefix } from './command.ts';
+import { defineCommand, describeErrorAsMessageOnly } from './command.ts';
 import { valueFlag } from './flags.ts';
 import { assertDirectoryNotInUse } from './verify/verify.ts';
 
@@ -55,7 +55,7 @@ export const EXPORT_QUORUM_COMMAND = defineCommand({
       default: 'CONTROLLER',
     }),
   },
-  describeError: describeErrorWithoutPrefix,
+  describeError: describeErrorAsMessageOnly,
   async run({ values, positionals }) {
     const [sourceDir, ...extraArgs] = positionals;
     const {

@@ -39,13 +39,13 @@ const FLAGS = {
 };
 
 export const GROUP_COMMAND = defineClientCommand({
-  choices: [['list', 'describe', 'reset', 'delete']],
+  positionalChoices: [['list', 'describe', 'reset', 'delete']],
   usage: '[NAME...]',
   description: 'manages groups of any Kafka cluster: members, offsets and lag',
   flags: FLAGS,
   // If `delete` ignored a flag of `reset`, it would delete more than the user asked for.
-  rejectsFlag: (subcommand) => subcommand === 'delete',
-  mayBePartial: true,
+  rejectsOtherSubcommandFlag: (subcommand) => subcommand === 'delete',
+  warnsOfUnreachableBrokers: true,
   createAction(values, [subcommand, ...names]) {
     if (subcommand === 'list' && names.length > 0) {
       throw new Error('blumfeld group list takes no names');

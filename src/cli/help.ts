@@ -63,9 +63,9 @@ function formatFlagEntry([name, flag]: [string, Flag]): string {
 
 function formatCommandEntry(
   name: string,
-  { choices = [], usage, description }: CommandSyntax,
+  { positionalChoices = [], usage, description }: CommandSyntax,
 ): string {
-  const choiceTexts = choices.map((words) => words.join('|'));
+  const choiceTexts = positionalChoices.map((words) => words.join('|'));
   const synopsis = [name, ...choiceTexts, usage].join(' ');
   return formatHelpEntry(`  blumfeld ${synopsis}`, description);
 }

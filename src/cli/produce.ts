@@ -154,7 +154,7 @@ export const PRODUCE_COMMAND = defineClientCommand({
         topic,
         encoders,
         schemas,
-        prefersDecoded,
+        shouldEncodeDecodedField: prefersDecoded,
         keepsTimestamps: !values.now,
       });
       const parseRecord: RecordParser = (rawRecord, lineNumber) =>

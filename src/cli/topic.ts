@@ -53,13 +53,13 @@ const FLAGS_REJECTED_BY_DELETE: readonly (keyof typeof FLAGS)[] = [
 ];
 
 export const TOPIC_COMMAND = defineClientCommand({
-  choices: [['list', 'create', 'describe', 'delete']],
+  positionalChoices: [['list', 'create', 'describe', 'delete']],
   usage: '[NAME...]',
   description: 'manages topics of any Kafka cluster',
   flags: FLAGS,
-  rejectsFlag: (subcommand, flag) =>
+  rejectsOtherSubcommandFlag: (subcommand, flag) =>
     subcommand === 'delete' && FLAGS_REJECTED_BY_DELETE.includes(flag),
-  mayBePartial: true,
+  warnsOfUnreachableBrokers: true,
   createAction(values, [subcommand, ...names]) {
     if (subcommand === 'list' && names.length === 0) {
       return (session) => printTopicList(session, values.internal);

@@ -6,7 +6,7 @@ import { repeatableFlag, valueFlag, booleanFlag, createIntegerParser } from '../
 import { formatCommandHelp, formatMainHelp } from '../../src/cli/help.ts';
 
 const PAINT = {
-  choices: [['wall', 'door']],
+  positionalChoices: [['wall', 'door']],
   usage: 'ROOM',
   description: 'paints a `ROOM`',
   flags: {
@@ -53,9 +53,9 @@ describe('the declaration of a command', () => {
   });
 
   it('assigns flags only to subcommands that exist', async () => {
-    const unknown = [...(await loadAllCommands())].flatMap(([name, { flags, choices }]) =>
+    const unknown = [...(await loadAllCommands())].flatMap(([name, { flags, positionalChoices }]) =>
       Object.values(flags).flatMap(({ onlyForSubcommand }) =>
-        onlyForSubcommand === undefined || choices?.[0]?.includes(onlyForSubcommand) === true
+        onlyForSubcommand === undefined || positionalChoices?.[0]?.includes(onlyForSubcommand) === true
           ? []
           : [`${name} ${onlyForSubcommand}`],
       ),

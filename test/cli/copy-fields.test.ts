@@ -34,9 +34,9 @@ async function copyOf({ value, key = 'k', header = 'h', schema }: Given, flag: '
     value: bytes,
     headers: [{ key: 'from', value: Buffer.from(header) }],
   };
-  const { copy, traces } = await copier.copyRecord({ topic: 't', partition: 0, record });
+  const { copy, maskingFindings } = await copier.copyRecord({ topic: 't', partition: 0, record });
   const report = new MaskReport('t', fields);
-  report.add(traces);
+  report.add(maskingFindings);
   const data = copy.value ?? Buffer.alloc(0);
   return {
     all: [copy.key, data, ...copy.headers.flat()].join('\n'),

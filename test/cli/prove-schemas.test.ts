@@ -2,8 +2,8 @@
 import { expect } from 'chai';
 import { Broker } from '../../src/library/broker.ts';
 import {
-  parseDecodedMember,
-  findFormatDecodedParts,
+  parseDecodedProperty,
+  findPartsDecodedByFormatFlag,
   SchemaMapping,
   JSON_ONLY_PLACEHOLDER_BYTES,
 } from '../../src/cli/prove/schemas.ts';
@@ -56,11 +56,11 @@ describe('The schemas of a proof', () => {
 
   it('leave a value alone that has a format without a registry', async () => {
     await register('orders-value', avro(ID));
-    const plainParts = findFormatDecodedParts('{"value":"","formats":{"value":"msgpack"}}');
+    const plainParts = findPartsDecodedByFormatFlag('{"value":"","formats":{"value":"msgpack"}}');
     expect(await bytesOf(new SchemaMapping(undefined, false), { ...order(90), partsWithoutSchemaId: plainParts })).to.deep.equal([
       [0, 0, 0, 0, 90, 14],
     ]);
-    expect(() => findFormatDecodedParts('{"formats":{"key":"long"},"decoded":{"key":1}}')).to.throw('without its bytes');
+    expect(() => findPartsDecodedByFormatFlag('{"formats":{"key":"long"},"decoded":{"key":1}}')).to.throw('without its bytes');
   });
 
   it('are those of the run, by which records are encoded anew if their bytes do not fit', async () => {
@@ -69,7 +69,7 @@ describe('The schemas of a proof', () => {
     const jsonOnly = {
       ...order(1),
       value: JSON_ONLY_PLACEHOLDER_BYTES,
-      decoded: parseDecodedMember('{"decoded": {"value": {"id": 7}}}'),
+      decoded: parseDecodedProperty('{"decoded": {"value": {"id": 7}}}'),
     };
     const changed = { ...order(90, '{"id":7}'), value: Buffer.from([0, 0, 0, 0, 90, 2, 55]) };
     const all = await bytesOf(mapping, order(90), order(90, '{"id":7}'), jsonOnly, changed);

@@ -38,9 +38,9 @@ interface ClientCommandDeclaration<F extends Flags> extends CommandSyntax<F> {
    */
   readEnvProperties?(environment: Environment): ReadonlyMap<string, string>;
   /** Whether a flag of another subcommand is an error. By default, it causes a warning. */
-  rejectsFlag?(subcommand: string, flag: keyof F): boolean;
+  rejectsOtherSubcommandFlag?(subcommand: string, flag: keyof F): boolean;
   /** Whether the output leaves out the data of brokers that do not answer. */
-  readonly mayBePartial?: boolean;
+  readonly warnsOfUnreachableBrokers?: boolean;
   /** Throws an Error whose message is one sentence. */
   createAction(
     values: FlagValues<F> & FlagValues<typeof CLIENT_FLAGS>,
@@ -54,7 +54,7 @@ function checkSubcommand(
   declaration: ClientCommandDeclaration<Flags>,
   { positionals, givenFlags }: ParsedArguments<Flags>,
 ): void {
-  const [subcommands] = declaration.choices ?? [];
+  const [subcommands] = declaration.positionalChoices ?? [];
   if (subcommands === undefined) return;
 
   const [subcommand = ''] = positionals;
@@ -74,7 +74,7 @@ function checkSubcommand(
     }));
 
   const rejectedFlag = misplacedFlags.find(({ flag }) =>
-    declaration.rejectsFlag?.(subcommand, flag),
+    declaration.rejectsOtherSubcommandFlag?.(subcommand, flag),
   );
   if (rejectedFlag !== undefined) {
     throw new Error(
@@ -132,7 +132,7 @@ export function defineClientCommand<F extends Flags>(
         output: new CommandOutput(process.stdout),
         isJson: values.json,
       };
-      return runAction(action, session, declaration.mayBePartial);
+      return runAction(action, session, declaration.warnsOfUnreachableBrokers);
     },
   });
 }
@@ -141,11 +141,11 @@ export function defineClientCommand<F extends Flags>(
 async function runAction(
   action: CommandAction,
   session: CommandSession,
-  mayBePartial = false,
+  warnsOfUnreachableBrokers = false,
 ): Promise<number> {
   try {
     await action(session);
-    if (mayBePartial) session.client.warnAboutUnreachableBrokers();
+    if (warnsOfUnreachableBrokers) session.client.warnAboutUnreachableBrokers();
     return EXIT_CODE.success;
   } catch (caughtError) {
     const error = toCommandFailure(caughtError);

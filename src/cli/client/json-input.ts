@@ -19,7 +19,7 @@ interface JsonInputOptions {
   readonly encoders: KeyValueEncoders;
   /** Undefined with --raw. */
   readonly schemas: RecordSchemas | undefined;
-  readonly prefersDecoded: boolean;
+  readonly shouldEncodeDecodedField: boolean;
   readonly keepsTimestamps: boolean;
 }
 
@@ -34,12 +34,12 @@ export class JsonInput {
   }
 
   read(line: string, lineNumber: number): JsonRecord {
-    const { encoders, prefersDecoded, keepsTimestamps } = this.#options;
+    const { encoders, shouldEncodeDecodedField, keepsTimestamps } = this.#options;
     const record = parseJsonRecord(
       line,
       encoders,
       this.#createWarnForLine(`Line ${lineNumber}`),
-      prefersDecoded,
+      shouldEncodeDecodedField,
     );
 
     this.#uncheckedRecords.push([record, lineNumber]);
@@ -62,13 +62,13 @@ export class JsonInput {
   async #warnAboutSchemaMismatch(
     records: readonly (readonly [JsonRecord, number])[],
   ): Promise<boolean> {
-    const { topic, schemas, prefersDecoded } = this.#options;
+    const { topic, schemas, shouldEncodeDecodedField } = this.#options;
     for (const [record, lineNumber] of records) {
       for (const part of RECORD_PARTS) {
         const expectedJson = record.expectedJsonByPart[part];
         // Binary numbers in keys look like ids.
         const lacksDecodedValue =
-          prefersDecoded && part === 'value' && part in record.expectedJsonByPart;
+          shouldEncodeDecodedField && part === 'value' && part in record.expectedJsonByPart;
         if (expectedJson === undefined && !lacksDecodedValue) continue;
 
         const headers = record.headers.map(([key, value]) => ({ key: key.toString(), value }));

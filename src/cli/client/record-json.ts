@@ -124,13 +124,13 @@ interface ParsedJsonLine {
 
 /**
  * The message of an Error, and each warning, completes a sentence that begins with `Line 7`. With
- * `prefersDecoded`, `decoded` is encoded even if the line has the bytes.
+ * `shouldEncodeDecodedField`, `decoded` is encoded even if the line has the bytes.
  */
 export function parseJsonRecord(
   text: string,
   encoders: KeyValueEncoders,
   warn: ParsedJsonLine['warn'],
-  prefersDecoded = false,
+  shouldEncodeDecodedField = false,
 ): JsonRecord {
   const members = toJsonObject(parseJsonLine(text));
   const line: ParsedJsonLine = { members, warn, extractJson: (path) => extractJson(text, path) };
@@ -154,7 +154,7 @@ export function parseJsonRecord(
     const encoder = encoders[part];
     const hasFormat = toJsonObject(members['formats'])[part] !== undefined;
     // The bytes of a format name no schema, so they are valid in any cluster.
-    const shouldReencode = prefersDecoded && (encoder !== undefined || !hasFormat);
+    const shouldReencode = shouldEncodeDecodedField && (encoder !== undefined || !hasFormat);
     const mayUseDecoded = members[part] === undefined || shouldReencode;
     const usesDecoded = mayUseDecoded && decodedMembers[part] !== undefined;
     const bytes = usesDecoded ? undefined : parseJsonBytes(part, members[part], warn);

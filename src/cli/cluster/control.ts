@@ -29,7 +29,7 @@ import { NodeRandom } from '../../world/node-random.ts';
 import { removeUnlessInUse } from '../../world/files-in-use.ts';
 import type { ClusterCommandOptions } from './options.ts';
 import { formatControlUrl } from '../start/control-options.ts';
-import { readNodeControl, writeNodeControl } from './node-control.ts';
+import { readNodeControlFile, writeNodeControlFile } from './node-control.ts';
 import type { ValidatedInput } from '../../control/operation.ts';
 import type { InspectionSource } from '../../lab/sources/source.ts';
 
@@ -103,7 +103,7 @@ export class ClusterControl implements Restorable {
     const file = getPropertiesPath(this.#options, id);
     // The settings may contain passwords.
     await files.replaceFile(file, properties, 'owner');
-    await writeNodeControl(files, file, { token: this.#token });
+    await writeNodeControlFile(files, file, { token: this.#token });
     return file;
   }
 
@@ -165,7 +165,7 @@ export class ClusterControl implements Restorable {
     const findControlEndpoint = (id: number): { url: string; token: string } | undefined => {
       const url =
         this.#controlUrlByNodeId.get(id) ??
-        readNodeControl(files, getPropertiesPath(this.#options, id))?.url;
+        readNodeControlFile(files, getPropertiesPath(this.#options, id))?.url;
       return url === undefined ? undefined : { url, token: this.#token };
     };
 

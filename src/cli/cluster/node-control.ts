@@ -15,7 +15,7 @@ const getControlFilePath = (propertiesPath: string): string =>
   propertiesPath.replace(/\.properties$/, '.control');
 
 /** Only the owner can read the file. */
-export const writeNodeControl = (
+export const writeNodeControlFile = (
   files: Files,
   propertiesPath: string,
   control: NodeControlEndpoint,
@@ -23,7 +23,7 @@ export const writeNodeControl = (
   files.replaceFile(getControlFilePath(propertiesPath), `${JSON.stringify(control)}\n`, 'owner');
 
 /** Returns undefined if the node does not belong to a cluster. */
-export function readNodeControl(
+export function readNodeControlFile(
   files: Files,
   propertiesPath: string,
 ): NodeControlEndpoint | undefined {

@@ -306,8 +306,8 @@ async function requireMaskedFieldsExist(
       recordCount += nextBatch.value.length;
       for (const topicRecord of nextBatch.value) {
         try {
-          const { traces } = await copier.copyRecord(topicRecord);
-          for (const field of traces.matchedFields) unmatchedFields.delete(field);
+          const { maskingFindings } = await copier.copyRecord(topicRecord);
+          for (const field of maskingFindings.matchedFields) unmatchedFields.delete(field);
         } catch (error) {
           rethrowUnlessUnmaskable(error);
           if (firstMaskError === '') {
@@ -352,9 +352,9 @@ async function copyTopic(
       const copiedRecords: InputRecord[] = [];
       for (const topicRecord of batch) {
         try {
-          const { copy, traces } = await copier.copyRecord(topicRecord);
+          const { copy, maskingFindings } = await copier.copyRecord(topicRecord);
           copiedRecords.push(copy);
-          report.add(traces);
+          report.add(maskingFindings);
         } catch (error) {
           // A record that cannot be masked is left out, because its copy would reveal the data.
           rethrowUnlessUnmaskable(error);

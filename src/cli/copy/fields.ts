@@ -70,13 +70,13 @@ export interface ValueShape {
   /** For bytes: how the string encodes them. */
   readonly encoding?: 'latin1' | 'base64';
   /** The value says how to read other values, so only a mask with its own path changes it. */
-  readonly isFixed?: boolean;
+  readonly isMaskedOnlyByOwnPath?: boolean;
   /**
    * The text that the decoder prints for a field that is not set. It is no data, so it cannot leak.
    */
-  readonly unsetText?: string | undefined;
+  readonly textOfUnsetField?: string | undefined;
   /** What the value is, if paths cannot find the fields within it. */
-  readonly opaqueDescription?: string;
+  readonly unaddressableDescription?: string;
 }
 
 export const ANY_SHAPE: ValueShape = {};
@@ -99,13 +99,13 @@ class TextsByPath extends Map<string, Set<string>> {
 }
 
 /** What the masks have done to one record. */
-export class MaskingTrace {
+export class MaskingFindings {
   readonly matchedFields = new Set<MaskedField>();
   /** The values before they were masked. */
   readonly maskedTexts = new TextsByPath();
   readonly readableTexts = new TextsByPath();
   /** Readable names that can be data. */
-  readonly readableNames = new TextsByPath();
+  readonly readableFieldNames = new TextsByPath();
   /** Masked fields that contain readable names which could be the keys of a map. */
   readonly pathsWithReadableNames = new Set<string>();
   isKeyMasked = false;
@@ -135,7 +135,7 @@ const JSON_START_PATTERN = /^\s*(?:\{\s*"|\[\s*[[{"]|"\s*[[{])/;
 
 /** Masks the parts of one record. */
 export class RecordMasker {
-  readonly traces = new MaskingTrace();
+  readonly maskingFindings = new MaskingFindings();
   readonly #fields: readonly MaskedField[];
   readonly #valueMasker: ValueMasker;
   #maskedCount = 0;
@@ -156,7 +156,7 @@ export class RecordMasker {
       return value;
     }
 
-    this.traces.readableNames.add('the names of headers', name);
+    this.maskingFindings.readableFieldNames.add('the names of headers', name);
     const location = this.#descendToMember(this.#createRootLocation('header'), name, name);
     return value === null ? null : this.#maskBytes(value, location);
   }
@@ -166,7 +166,7 @@ export class RecordMasker {
     if (this.#fields.length === 0) return bytes;
 
     const location = this.#createRootLocation(part);
-    if (this.lacksFields(part, () => tryDecodeUtf8(bytes))) {
+    if (this.hasFieldMaskButNoFields(part, () => tryDecodeUtf8(bytes))) {
       throw new Unmaskable(
         `the ${part} has no fields, because it is neither JSON nor data with a schema; name its format with --${part}-format`,
       );
@@ -176,7 +176,7 @@ export class RecordMasker {
   }
 
   /** Whether a mask names a field of the part, which is not JSON with fields. */
-  lacksFields(part: RecordPart, getText: () => string | undefined): boolean {
+  hasFieldMaskButNoFields(part: RecordPart, getText: () => string | undefined): boolean {
     return (
       !isMasked(this.#createRootLocation(part)) &&
       this.hasMasksForPart(part) &&
@@ -195,7 +195,7 @@ export class RecordMasker {
   #trackKeyMasking<T>(part: RecordPart, applyMask: () => T): T {
     const maskedCountBefore = this.#maskedCount;
     const maskedValue = applyMask();
-    if (part === 'key') this.traces.isKeyMasked = this.#maskedCount > maskedCountBefore;
+    if (part === 'key') this.maskingFindings.isKeyMasked = this.#maskedCount > maskedCountBefore;
     return maskedValue;
   }
 
@@ -235,7 +235,7 @@ export class RecordMasker {
       .map(({ field }) => field);
     if (matchedFields.length === 0) return location;
 
-    for (const field of matchedFields) this.traces.matchedFields.add(field);
+    for (const field of matchedFields) this.maskingFindings.matchedFields.add(field);
     return {
       path: location.path,
       searches: location.searches.filter(({ pathSegments }) => pathSegments.length > 0),
@@ -248,7 +248,7 @@ export class RecordMasker {
 
   /** Notes a value, and returns whether it has to be masked. */
   #traceAndShouldMask(location: ValueLocation, ...texts: string[]): boolean {
-    const { maskedTexts, readableTexts } = this.traces;
+    const { maskedTexts, readableTexts } = this.maskingFindings;
     if (!isMasked(location)) {
       for (const text of texts) readableTexts.add(location.path, text);
       return false;
@@ -286,17 +286,18 @@ export class RecordMasker {
   #maskJson(json: Json, location: ValueLocation, shape: ValueShape): Json {
     if (json === null) return json;
     if (
-      shape.isFixed === true &&
+      shape.isMaskedOnlyByOwnPath === true &&
       !isSameFieldName(location.coveringMask?.text ?? '', location.path)
     ) {
       return json;
     }
 
     const mayHideMaskedField =
-      shape.opaqueDescription !== undefined &&
+      shape.unaddressableDescription !== undefined &&
       !isMasked(location) &&
       location.searches.some(({ field }) => !field.staysReadable);
-    if (mayHideMaskedField) throw new Unmaskable(`${location.path} is ${shape.opaqueDescription}`);
+    if (mayHideMaskedField)
+      throw new Unmaskable(`${location.path} is ${shape.unaddressableDescription}`);
 
     if (isArray(json)) {
       const itemShape = shape.getItemShape?.() ?? ANY_SHAPE;
@@ -310,7 +311,7 @@ export class RecordMasker {
     if (isObject(json)) return this.#maskObject(json, location, shape);
 
     const traceAndShouldMask = (text: string): boolean =>
-      this.#traceAndShouldMask(location, text === shape.unsetText ? '' : text);
+      this.#traceAndShouldMask(location, text === shape.textOfUnsetField ? '' : text);
     if (json instanceof JsonNumber) {
       return traceAndShouldMask(json.text)
         ? new JsonNumber(this.#valueMasker.maskText(json.text))
@@ -370,9 +371,9 @@ export class RecordMasker {
           childLocation.searches.some(({ field }) => field.staysReadable));
       const isNameMasked = isMapKey && !isOnKeptPath && this.#traceAndShouldMask(location, name);
       if (!isNameMasked && (isMapKey || kind === 'unknown')) {
-        this.traces.readableNames.add(`the names within ${location.path}`, name);
+        this.maskingFindings.readableFieldNames.add(`the names within ${location.path}`, name);
         if (isMasked(location) && !isOnKeptPath) {
-          this.traces.pathsWithReadableNames.add(
+          this.maskingFindings.pathsWithReadableNames.add(
             location.coveringMask?.text ?? location.path.split('.', 1).join(),
           );
         }

@@ -18,7 +18,7 @@ const FLOAT_SHAPE: ValueShape = { mask: (text) => text };
 /** JSON has integers of 64 bits as strings. */
 const INTEGER_SHAPE: ValueShape = {
   mask: (text, valueMasker) => valueMasker.maskText(text),
-  unsetText: '0',
+  textOfUnsetField: '0',
 };
 
 const STRUCT_SHAPE: ValueShape = {
@@ -29,8 +29,8 @@ const STRUCT_SHAPE: ValueShape = {
 /** Types whose JSON is not an object of their fields. */
 const SPECIAL_SHAPE_BY_TYPE = new Map<string, ValueShape>([
   ['bytes', BYTES_SHAPE],
-  ['float', { ...FLOAT_SHAPE, unsetText: '0' }],
-  ['double', { ...FLOAT_SHAPE, unsetText: '0' }],
+  ['float', { ...FLOAT_SHAPE, textOfUnsetField: '0' }],
+  ['double', { ...FLOAT_SHAPE, textOfUnsetField: '0' }],
   ...['int', 'uint', 'sint', 'fixed', 'sfixed'].flatMap((name) =>
     [32, 64].map((bits) => [`${name}${bits}`, INTEGER_SHAPE] as const),
   ),
@@ -59,7 +59,7 @@ export function createProtobufShapeResolver({
 
   const anyMessageShape: ValueShape = {
     describeMember(name, object) {
-      if (name === '@type') return ['field', { isFixed: true }];
+      if (name === '@type') return ['field', { isMaskedOnlyByOwnPath: true }];
 
       const url = object.get('@type');
       const type = typeof url === 'string' ? url.slice(url.lastIndexOf('/') + 1) : '';
@@ -82,7 +82,7 @@ export function createProtobufShapeResolver({
       const symbols = enumType?.constants.map((constant) => constant.name) ?? [];
       return {
         mask: (text, valueMasker) => valueMasker.maskEnumSymbol(text, symbols),
-        unsetText: symbols[0],
+        textOfUnsetField: symbols[0],
       };
     }
 

@@ -18,7 +18,7 @@ import {
   type MaskedField,
   RecordMasker,
   type ValueShape,
-  type MaskingTrace,
+  type MaskingFindings,
   Unmaskable,
 } from './fields.ts';
 import type { ValueMasker } from './masks.ts';
@@ -57,7 +57,7 @@ export class RecordCopier {
   /** Throws Unmaskable. */
   async copyRecord(
     topicRecord: TopicRecord,
-  ): Promise<{ readonly copy: InputRecord; readonly traces: MaskingTrace }> {
+  ): Promise<{ readonly copy: InputRecord; readonly maskingFindings: MaskingFindings }> {
     const { partition, record } = topicRecord;
     const masker = new RecordMasker(this.#options.fields, this.#options.valueMasker);
     const headers: Headers = record.headers.map(({ key, value }) => [
@@ -67,7 +67,7 @@ export class RecordCopier {
     const key = await this.#copyPart('key', topicRecord, headers, masker);
     const value = await this.#copyPart('value', topicRecord, headers, masker);
 
-    const { traces } = masker;
+    const { maskingFindings } = masker;
     // Joins and compaction need all records of a key in the partition where producers put it.
     return {
       copy: {
@@ -75,9 +75,9 @@ export class RecordCopier {
         value,
         headers,
         timestamp: record.timestamp,
-        ...(traces.isKeyMasked ? {} : { partition }),
+        ...(maskingFindings.isKeyMasked ? {} : { partition }),
       },
-      traces,
+      maskingFindings,
     };
   }
 
@@ -189,7 +189,7 @@ function maskWithFormat(
     throw new Unmaskable(`the ${part} does not fit ${flag}`);
   }
   if (json === undefined) return masker.maskSchemalessPart(part, bytes);
-  if (masker.lacksFields(part, () => json)) {
+  if (masker.hasFieldMaskButNoFields(part, () => json)) {
     throw new Unmaskable(`the ${part} has no fields with ${flag}`);
   }
 

@@ -4,7 +4,7 @@
  */
 import { unescape } from 'node:querystring';
 import { formatCountWithNoun } from '../../basics/plural.ts';
-import { isSameFieldName, type MaskedField, type MaskingTrace } from './fields.ts';
+import { isSameFieldName, type MaskedField, type MaskingFindings } from './fields.ts';
 
 /**
  * Values of fewer bytes occur within other text by chance. They count only as whole words, and
@@ -31,7 +31,7 @@ export class MaskReport {
     this.#recordCountByField = new Map(fields.map((field) => [field, 0]));
   }
 
-  add(traces: MaskingTrace): void {
+  add(traces: MaskingFindings): void {
     this.#recordCount++;
     this.#hasMaskedKeys ||= traces.isKeyMasked;
     for (const field of traces.matchedFields) {
@@ -101,7 +101,7 @@ export class MaskReport {
     ];
   }
 
-  *#findSameNamedReadablePaths({ readableTexts }: MaskingTrace): Generator<string> {
+  *#findSameNamedReadablePaths({ readableTexts }: MaskingFindings): Generator<string> {
     for (const { text, pathSegments, staysReadable } of this.#recordCountByField.keys()) {
       const name = pathSegments.at(-1);
       if (staysReadable || name === undefined) continue;
@@ -119,11 +119,11 @@ export class MaskReport {
 function* findLeakedValues({
   maskedTexts,
   readableTexts,
-  readableNames,
-}: MaskingTrace): Generator<string> {
+  readableFieldNames,
+}: MaskingFindings): Generator<string> {
   if (maskedTexts.size === 0) return;
 
-  const readableLocations = [...readableTexts, ...readableNames].map(([path, texts]) => ({
+  const readableLocations = [...readableTexts, ...readableFieldNames].map(([path, texts]) => ({
     path,
     contains: createValueMatcher(texts),
   }));
@@ -164,7 +164,7 @@ function createValueMatcher(texts: ReadonlySet<string>): (value: string) => bool
 const normalizeSpelling = (text: string): string =>
   text.toLowerCase().replaceAll(/[^\p{L}\p{N}\n]+/gu, '');
 
-const describeUnmaskedNames = ({ pathsWithReadableNames }: MaskingTrace): readonly string[] =>
+const describeUnmaskedNames = ({ pathsWithReadableNames }: MaskingFindings): readonly string[] =>
   [...pathsWithReadableNames].map(
     (path) =>
       `the names within ${path} are not masked, because they look like fields and no schema describes them`,

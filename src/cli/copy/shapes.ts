@@ -28,7 +28,7 @@ export async function getSchemaShape(
   return resolveShape(message);
 }
 
-const FIXED_SHAPE: ValueShape = { isFixed: true };
+const FIXED_SHAPE: ValueShape = { isMaskedOnlyByOwnPath: true };
 const BASE64_SHAPE: ValueShape = { encoding: 'base64' };
 /** The only strings are `NaN` and the infinities. */
 const FLOAT_SHAPE: ValueShape = { mask: (text) => text };
@@ -51,7 +51,7 @@ const SHAPE_BY_MSGPACK_TAG = new Map<string, ValueShape>([
     '$map',
     {
       getItemShape: () => MSGPACK_SHAPE,
-      opaqueDescription: 'a map whose keys are not distinct texts',
+      unaddressableDescription: 'a map whose keys are not distinct texts',
     },
   ],
 ]);

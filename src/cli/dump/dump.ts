@@ -22,7 +22,7 @@ import type { DumpItem } from './item.ts';
 import { dumpLog } from './log-file.ts';
 import { dumpJson, dumpLeaderEpochs, dumpOffsetCheckpoint, dumpProperties } from './text.ts';
 import { booleanFlag } from '../flags.ts';
-import { defineCommand, describeErrorWithoutPrefix } from '../command.ts';
+import { defineCommand, describeErrorAsMessageOnly } from '../command.ts';
 import { CLUSTER_METADATA_TOPIC } from '../../wire/topic-name.ts';
 import { CLEAN_SHUTDOWN_FILE } from '../../log/clean-shutdown.ts';
 import {
@@ -94,7 +94,7 @@ export const DUMP_COMMAND = defineCommand({
   flags: {
     json: booleanFlag('prints one JSON value per line, with keys and values in hexadecimal'),
   },
-  describeError: describeErrorWithoutPrefix,
+  describeError: describeErrorAsMessageOnly,
   async run({ values: { json: asJson }, positionals: [path, ...extraArgs] }) {
     if (path === undefined || extraArgs.length > 0) {
       throw new Error('blumfeld dump FILE [--json] takes one file');

@@ -109,7 +109,7 @@ export async function deleteGroupsAndReport(
 }
 
 /** Errors that concern a whole group. */
-export const GROUP_ERROR_CODES: readonly number[] = [
+export const GROUP_LEVEL_ERROR_CODES: readonly number[] = [
   ErrorCode.INVALID_GROUP_ID,
   ErrorCode.GROUP_ID_NOT_FOUND,
   ErrorCode.GROUP_AUTHORIZATION_FAILED,

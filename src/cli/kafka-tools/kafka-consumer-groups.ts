@@ -38,7 +38,7 @@ import {
   parseToDatetimeOption,
   deleteGroupsAndReport,
   printGroupState,
-  GROUP_ERROR_CODES,
+  GROUP_LEVEL_ERROR_CODES,
   formatGroupTable,
   matchesListFilter,
   MISSING_CELL,
@@ -376,7 +376,7 @@ async function runDeleteOffsets({ client, options, output }: ToolInvocation): Pr
     ([...response.partitions.values()].find((code) => code !== ErrorCode.NONE) ?? ErrorCode.NONE);
   if (firstErrorCode === ErrorCode.NONE) {
     await output.write(`Request succeeded for deleting offsets from group ${group}.\n`);
-  } else if (GROUP_ERROR_CODES.includes(firstErrorCode)) {
+  } else if (GROUP_LEVEL_ERROR_CODES.includes(firstErrorCode)) {
     await output.write(`\nError: ${getJavaErrorMessage(firstErrorCode)}\n`);
   } else {
     await output.write(

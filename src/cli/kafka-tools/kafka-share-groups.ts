@@ -17,7 +17,7 @@ import {
   parseToDatetimeOption,
   deleteGroupsAndReport,
   printGroupState,
-  GROUP_ERROR_CODES,
+  GROUP_LEVEL_ERROR_CODES,
   formatGroupTable,
   matchesListFilter,
   requireSingleAction,
@@ -259,7 +259,7 @@ async function runDeleteOffsets({ client, options, output }: ToolInvocation): Pr
     topics,
     client,
   );
-  if (GROUP_ERROR_CODES.includes(errorCode)) {
+  if (GROUP_LEVEL_ERROR_CODES.includes(errorCode)) {
     await output.write(`\nError: ${getJavaErrorMessage(errorCode, errorMessage)}\n`);
   }
 

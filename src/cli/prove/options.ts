@@ -29,12 +29,12 @@ import { createLineWarningReporter, parseJsonRecord } from '../client/record-jso
 import { decodeUtf8Line, TextLineSplitter } from '../client/record-lines.ts';
 import { createSourceRegistry } from '../client/registry.ts';
 import {
-  parseDecodedMember,
-  findFormatDecodedParts,
+  parseDecodedProperty,
+  findPartsDecodedByFormatFlag,
   SchemaMapping,
   JSON_ONLY_PLACEHOLDER_BYTES,
 } from './schemas.ts';
-import { parseRunOptions, PROGRAM_FLAGS, type RunOptions } from '../run/options.ts';
+import { parseRunOptions, COMMON_RUN_AND_PROVE_FLAGS, type RunOptions } from '../run/options.ts';
 
 export const PROVE_FLAGS = {
   input: repeatableFlag(
@@ -126,7 +126,7 @@ export const PROVE_FLAGS = {
     'DIR',
     "keeps the application's output and files in DIR, in a directory for each run",
   ),
-  ...PROGRAM_FLAGS,
+  ...COMMON_RUN_AND_PROVE_FLAGS,
 };
 
 /** The flags that select events or the form of the report. */
@@ -149,7 +149,7 @@ export interface ProveOptions extends RunOptions {
   readonly events: readonly ProofEvent[];
   /** Whether `--only` names the events. */
   readonly hasExplicitEvents: boolean;
-  readonly betweenCommand: string | undefined;
+  readonly beforeEachRunCommand: string | undefined;
   readonly checkCommand: string | undefined;
   /** Undefined: exactly-once if the application writes in transactions. */
   readonly isExactlyOnce: boolean | undefined;
@@ -162,10 +162,10 @@ export interface ProveOptions extends RunOptions {
   readonly json: boolean;
   /** The file for a JUnit report. */
   readonly junitFile: string | undefined;
-  readonly acceptedFindings: AcceptedFailures;
+  readonly acceptedFailures: AcceptedFailures;
   /** The command line that repeats only this event. */
   formatRerunCommand(event: string): string;
-  readonly keepDir: string | undefined;
+  readonly keptRunsDirectory: string | undefined;
 }
 
 /** Throws an Error whose message is one sentence. */
@@ -215,7 +215,7 @@ export function parseProveOptions(
     ),
     events: input.length > 0 ? events : dropEventsNeedingInput(events, values.only.length > 0),
     hasExplicitEvents: values.only.length > 0,
-    betweenCommand: values.between,
+    beforeEachRunCommand: values.between,
     checkCommand: values.check,
     isExactlyOnce:
       deliveryGuarantee === undefined ? undefined : deliveryGuarantee === 'exactly-once',
@@ -227,13 +227,13 @@ export function parseProveOptions(
     unorderedTopics: new Set(values['ignore-order'].flatMap((text) => text.split(','))),
     json: values.json,
     junitFile: values.junit,
-    acceptedFindings:
+    acceptedFailures:
       values.accept === undefined ? new Map() : readAcceptFile(values.accept, files),
     formatRerunCommand(event) {
       const flags = ['--only', event, ...toRerunArgs(givenFlags)];
       return formatShellCommand('blumfeld', 'prove', ...flags, '--', ...command);
     },
-    keepDir: values.keep,
+    keptRunsDirectory: values.keep,
   };
 }
 
@@ -320,8 +320,8 @@ function parseInputRecord(
       value,
       timestamp,
       headers: headers.map(([name, content]) => ({ key: name.toString(), value: content })),
-      decoded: { ...parseDecodedMember(line), ...sourceJsonByPart },
-      partsWithoutSchemaId: findFormatDecodedParts(line),
+      decoded: { ...parseDecodedProperty(line), ...sourceJsonByPart },
+      partsWithoutSchemaId: findPartsDecodedByFormatFlag(line),
       partition: typeof partition === 'number' ? partition : undefined,
     };
   } catch (error) {

@@ -101,7 +101,7 @@ async function proveAllEvents(
   files: Files,
   progress: ProgressReporter,
 ): Promise<number> {
-  const { json, junitFile, acceptedFindings, command, formatRerunCommand } = options;
+  const { json, junitFile, acceptedFailures, command, formatRerunCommand } = options;
   if (junitFile !== undefined) files.makeDirectory(dirname(junitFile));
 
   const startedMs = setup.clock.monotonic();
@@ -126,7 +126,7 @@ async function proveAllEvents(
 
   const totalMs = setup.clock.monotonic() - startedMs;
   const isAcceptedOutcome = (outcome: EventOutcome): boolean =>
-    isAcceptedFailure(outcome, acceptedFindings);
+    isAcceptedFailure(outcome, acceptedFailures);
   const proof = {
     baseline,
     outcomes,

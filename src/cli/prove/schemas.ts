@@ -33,7 +33,7 @@ export const JSON_ONLY_PLACEHOLDER_BYTES = Buffer.from([0, 0x7f, 0xff, 0xff, 0xf
  * Returns the JSON that `blumfeld consume --json` prints beside the bytes. This parser keeps all
  * digits of integers.
  */
-export function parseDecodedMember(line: string): InputRecord['decoded'] {
+export function parseDecodedProperty(line: string): InputRecord['decoded'] {
   const decodedJson = line.includes('"decoded"')
     ? (parseJson(line) as ReadonlyMap<string, Json>).get('decoded')
     : undefined;
@@ -48,7 +48,7 @@ export function parseDecodedMember(line: string): InputRecord['decoded'] {
  * The parts that `--key-format` or `--value-format` has decoded. Their JSON cannot replace their
  * bytes here.
  */
-export function findFormatDecodedParts(line: string): readonly RecordPart[] {
+export function findPartsDecodedByFormatFlag(line: string): readonly RecordPart[] {
   const members = JSON.parse(line) as Partial<Record<RecordPart, unknown>> & {
     formats?: Partial<Record<RecordPart, unknown>>;
   };

@@ -61,8 +61,8 @@ export function createProofSetup(
     seed,
     strikeCount,
     strikeAtFraction,
-    keepDir,
-    betweenCommand,
+    keptRunsDirectory,
+    beforeEachRunCommand,
     checkCommand,
   } = options;
 
@@ -113,9 +113,9 @@ export function createProofSetup(
 
     async prepareRun(runName) {
       const folder =
-        keepDir === undefined
+        keptRunsDirectory === undefined
           ? reserveTemporaryPath(`blumfeld-prove-${process.pid}-${runName}`)
-          : join(keepDir, runName);
+          : join(keptRunsDirectory, runName);
 
       // With `--keep`, the folder may hold files of an earlier proof, which would affect this run.
       // `removeLater` is the asynchronous removal; it starts at once.
@@ -127,9 +127,9 @@ export function createProofSetup(
       const ports = await findFreePorts(new NodeNetwork(), '127.0.0.1', INSTANCE_NUMBERS.length);
       portsByFolder.set(folder, ports);
 
-      if (betweenCommand !== undefined) {
+      if (beforeEachRunCommand !== undefined) {
         await runBetweenCommand(
-          betweenCommand,
+          beforeEachRunCommand,
           buildRunEnvironment(folder),
           folder,
           machineContext,
@@ -164,7 +164,7 @@ export function createProofSetup(
       readLastLines(files, join(folder, OUTPUT_FILE_BY_INSTANCE[instance])),
     getOutputSizeBytes: (folder) => files.stat(join(folder, OUTPUT_FILE_BY_INSTANCE[1]))?.size ?? 0,
     async removeRunFolder(folder) {
-      if (keepDir === undefined) await removeTemporaryDirectory(files, folder);
+      if (keptRunsDirectory === undefined) await removeTemporaryDirectory(files, folder);
     },
   };
 }

@@ -25,7 +25,7 @@ import {
 } from '../start/options.ts';
 
 /** Flags of `blumfeld run` and `blumfeld prove`. */
-export const PROGRAM_FLAGS = {
+export const COMMON_RUN_AND_PROVE_FLAGS = {
   env: repeatableFlag(
     'NAME',
     "another variable for the broker's address, or several that are separated by commas",
@@ -35,7 +35,7 @@ export const PROGRAM_FLAGS = {
 };
 
 export const RUN_FLAGS = {
-  ...PROGRAM_FLAGS,
+  ...COMMON_RUN_AND_PROVE_FLAGS,
   // These flags make the broker take each step as late as Apache Kafka may, to expose races.
   ...WORST_CASE_FLAGS,
   brokers: valueFlag('N', 'starts [a cluster](cluster.md) with this number of brokers', {
@@ -74,7 +74,7 @@ export interface RunOptions {
 /** Throws an Error whose message is one sentence. */
 export function parseRunOptions(
   subcommandName: string,
-  values: FlagValues<typeof PROGRAM_FLAGS> & Partial<FlagValues<typeof RUN_FLAGS>>,
+  values: FlagValues<typeof COMMON_RUN_AND_PROVE_FLAGS> & Partial<FlagValues<typeof RUN_FLAGS>>,
   command: readonly string[],
   environment: Environment,
 ): RunOptions {

@@ -55,12 +55,12 @@ const SUBCOMMANDS: Readonly<Record<string, Subcommand>> = {
 const MAX_CONCURRENT_REQUESTS = 8;
 
 export const SCHEMA_COMMAND = defineClientCommand({
-  choices: [Object.keys(SUBCOMMANDS)],
+  positionalChoices: [Object.keys(SUBCOMMANDS)],
   usage: '[SUBJECT] [VERSION|FILE]',
   description:
     'manages the schemas of any schema registry; `list SUBJECT` prints its versions, and `show ID` a schema',
   flags: FLAGS,
-  rejectsFlag: () => true,
+  rejectsOtherSubcommandFlag: () => true,
   createAction(values, [subcommand = '', ...args]) {
     const takesFile = ['register', 'check', 'diff'].includes(subcommand);
     if (!takesFile && (values.type !== undefined || values.reference.length > 0)) {

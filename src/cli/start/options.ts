@@ -44,7 +44,7 @@ import {
   parseBuiltInRegistryConfig,
 } from './control-options.ts';
 import { findDataDirectory, buildVolumeWarnings } from './data-volumes.ts';
-import { readNodeControl } from '../cluster/node-control.ts';
+import { readNodeControlFile } from '../cluster/node-control.ts';
 import { readFormatOptionsFromEnv } from './format-variables.ts';
 import { SECURITY_FLAGS, parseSecurityOptions } from './security-options.ts';
 
@@ -165,11 +165,11 @@ export type StartOptions = BrokerSources & {
    * The properties file of a manually restarted node of `blumfeld cluster`. The cluster finds the
    * node's control interface through a file next to it.
    */
-  readonly clusterFile: string | undefined;
+  readonly clusterNodePropertiesFile: string | undefined;
   readonly isInContainer: boolean;
   readonly stopAtEof: boolean;
   /** If defined, the command writes the settings to this file and does not start a broker. */
-  readonly settingsFile: string | undefined;
+  readonly settingsOutputFile: string | undefined;
 };
 
 /** Throws an Error whose message is one sentence. */
@@ -207,14 +207,17 @@ export function parseStartOptions(
       ? parsePublishedAddress(values.published ?? 'localhost')
       : undefined;
 
-  const isExposed = isInContainer && !isLoopback(values.host ?? '');
-  const control = parseControlConfig(values, environment, { isExposed, publishedAddress });
+  const isReachableFromOutside = isInContainer && !isLoopback(values.host ?? '');
+  const control = parseControlConfig(values, environment, {
+    isExposed: isReachableFromOutside,
+    publishedAddress,
+  });
   const [propertiesFile] = positionals;
   const nodeControl =
-    propertiesFile === undefined ? undefined : readNodeControl(files, propertiesFile);
+    propertiesFile === undefined ? undefined : readNodeControlFile(files, propertiesFile);
   const { schemaRegistry } = parseBuiltInRegistryConfig(values, environment, {
     isInContainer,
-    isExposed,
+    isExposed: isReachableFromOutside,
   });
 
   // A manually restarted node of `blumfeld cluster` uses the token of the cluster.
@@ -234,7 +237,7 @@ export function parseStartOptions(
     readyFile: values['ready-file'],
     isInContainer,
     stopAtEof: values['stop-at-eof'],
-    settingsFile: values['write-settings'],
+    settingsOutputFile: values['write-settings'],
     formatting: readFormatOptionsFromEnv(environment),
     ...parseSecurityOptions(values, environment, files),
     ...(schemaRegistry && {
@@ -243,7 +246,7 @@ export function parseStartOptions(
     ...(publishedAddress === undefined ? {} : { published: publishedAddress }),
     ...(port === undefined ? {} : { port }),
     ...(effectiveControl === undefined ? {} : { control: effectiveControl }),
-    clusterFile: usesClusterToken ? propertiesFile : undefined,
+    clusterNodePropertiesFile: usesClusterToken ? propertiesFile : undefined,
     ...(clusterId === undefined ? {} : { clusterId }),
   };
 }

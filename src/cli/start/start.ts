@@ -13,7 +13,7 @@ import { NodeNetwork } from '../../world/node-network.ts';
 import { formatKafkaReadyLines } from './container.ts';
 import { formatControlUrl, DEFAULT_REGISTRY_PORT } from './control-options.ts';
 import { defineCommand } from '../command.ts';
-import { BROKER_COUNT_ENV_VARIABLE, writeNodeControl } from '../cluster/node-control.ts';
+import { BROKER_COUNT_ENV_VARIABLE, writeNodeControlFile } from '../cluster/node-control.ts';
 import { type ReadyMessageInfo, formatReadyMessage } from './ready-message.ts';
 import { onEndOfInput, onShutdownSignals } from '../signals.ts';
 import { START_FLAGS, type StartOptions, parseStartOptions } from './options.ts';
@@ -35,16 +35,22 @@ export const START_COMMAND = defineCommand({
   async run(args) {
     const parsedOptions = parseStartOptions(args, process.env);
     const brokerCountText =
-      parsedOptions.clusterFile === undefined ? process.env[BROKER_COUNT_ENV_VARIABLE] : '0';
+      parsedOptions.clusterNodePropertiesFile === undefined
+        ? process.env[BROKER_COUNT_ENV_VARIABLE]
+        : '0';
     // `like` names what to imitate: a Kafka release, or a profile file that describes a cluster.
     const options = await (brokerCountText === undefined
       ? withProfile(parsedOptions, { port: DEFAULT_REGISTRY_PORT, isOptional: true })
       : withProfile({ ...parsedOptions, brokersOfCluster: Number(brokerCountText) }));
 
-    if (options.settingsFile !== undefined) {
+    if (options.settingsOutputFile !== undefined) {
       const values = new Map(options.sources.flatMap((source) => [...source.values]));
       // Only the file's owner may read it.
-      await new NodeFiles().replaceFile(options.settingsFile, formatProperties(values), 'owner');
+      await new NodeFiles().replaceFile(
+        options.settingsOutputFile,
+        formatProperties(values),
+        'owner',
+      );
       return 0;
     }
 
@@ -102,10 +108,10 @@ function createDeferred<T>(): {
 }
 
 async function reportReady(broker: Broker, options: StartOptions): Promise<void> {
-  const { readyFile, isInContainer, clock, tls, users, clusterFile } = options;
+  const { readyFile, isInContainer, clock, tls, users, clusterNodePropertiesFile } = options;
   const { controlUrl: url, controlToken: token } = broker;
-  if (clusterFile !== undefined && token !== undefined) {
-    await writeNodeControl(new NodeFiles(), clusterFile, { token, url });
+  if (clusterNodePropertiesFile !== undefined && token !== undefined) {
+    await writeNodeControlFile(new NodeFiles(), clusterNodePropertiesFile, { token, url });
   }
   if (readyFile !== undefined) {
     await new NodeFiles().replaceFile(readyFile, `${broker.bootstrapServers}\n`);

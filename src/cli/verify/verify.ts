@@ -11,7 +11,7 @@ import type { Files } from '../../world/files.ts';
 import { NodeFiles } from '../../world/node-files.ts';
 import { type Finding, VerifyFindings } from './findings.ts';
 import { booleanFlag } from '../flags.ts';
-import { defineCommand, describeErrorWithoutPrefix } from '../command.ts';
+import { defineCommand, describeErrorAsMessageOnly } from '../command.ts';
 import { verifyDirectory } from './directory.ts';
 import { isDirectoryLocked } from '../../log/directory-lock.ts';
 import { LOCK_FILE } from '../../log/log-directory.ts';
@@ -47,7 +47,7 @@ export const VERIFY_COMMAND = defineCommand({
   usage: 'DIR [--json]',
   description: 'reports damage in a data directory, without changing anything',
   flags: { json: booleanFlag('prints one JSON value for each problem, for programs') },
-  describeError: describeErrorWithoutPrefix,
+  describeError: describeErrorAsMessageOnly,
   async run({ values: { json }, positionals: [path, ...extraArgs] }) {
     if (path === undefined || extraArgs.length > 0) {
       throw new Error('blumfeld verify DIR [--json] takes one data directory');
