@@ -27,7 +27,12 @@ export async function produce(
     throw createMissingPartitionError(topicName, targetPartition, partitions.length);
   }
 
-  const target = { topic: topicName, partition: targetPartition, leader, awaitsLeader: true };
+  const target = {
+    topic: topicName,
+    partition: targetPartition,
+    leader,
+    retriesUntilLeaderIsReady: true,
+  };
   const offset = await produceBatch(target, [record], kafka);
   return { partition: targetPartition, offset };
 }

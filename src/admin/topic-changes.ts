@@ -224,7 +224,7 @@ export async function deleteRecords(
     }));
     const request = { topics: [{ name, partitions: partitionRequests }], timeoutMs: TIMEOUT_MS };
     const { topics } = await kafka.sendToBroker(leader, 'deleteRecords', request, {
-      awaitsLeader: true,
+      retriesUntilLeaderIsReady: true,
     });
 
     return topics.flatMap((topic) =>

@@ -163,11 +163,12 @@ export class KafkaClient implements Kafka {
     request: ApiRequest<N>,
     options: RequestOptions = {},
   ): Promise<ApiResponse<N>> {
-    if (options.awaitsLeader === true) {
+    if (options.retriesUntilLeaderIsReady === true) {
       const sendOnce = () =>
-        this.sendToBroker(nodeId, name, request, { ...options, awaitsLeader: false }) as Promise<
-          ApiResponse<N> & LeaderResponse
-        >;
+        this.sendToBroker(nodeId, name, request, {
+          ...options,
+          retriesUntilLeaderIsReady: false,
+        }) as Promise<ApiResponse<N> & LeaderResponse>;
       return retryUntilLeaderReady(this, nodeId, sendOnce);
     }
 

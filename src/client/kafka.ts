@@ -48,7 +48,7 @@ export interface RequestOptions {
    * For ListOffsets, DeleteRecords, and Produce with one batch: repeats the request while a new
    * leader is not ready.
    */
-  readonly awaitsLeader?: boolean | undefined;
+  readonly retriesUntilLeaderIsReady?: boolean | undefined;
 }
 
 export interface Kafka {

@@ -96,7 +96,7 @@ export async function listOffsetsFromLeaders<P extends TopicPartition>(
       })),
     };
     const { topics } = await kafka.sendToBroker(leader, 'listOffsets', request, {
-      awaitsLeader: true,
+      retriesUntilLeaderIsReady: true,
     });
 
     for (const { name, partitions: partitionResponses } of topics) {

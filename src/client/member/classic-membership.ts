@@ -230,7 +230,7 @@ export class ClassicMembership implements Membership {
   }: ApiResponse<'joinGroup'>): Promise<ApiRequest<'syncGroup'>['assignments']> {
     const assignor = protocolName as AssignorName;
     const subscribers = members.map((member) => decodeSubscriber(assignor, member));
-    await this.#subscription.watchGroup(subscribers.flatMap(({ topics }) => [...topics]));
+    await this.#subscription.watchGroupTopics(subscribers.flatMap(({ topics }) => [...topics]));
     this.#assignedCountsFingerprint = this.#partitionCountsFingerprint;
     if (skipAssignment || subscribers.length === 0) return [];
 
@@ -247,13 +247,13 @@ export class ClassicMembership implements Membership {
 
   /** Sends heartbeats until the next rebalance has begun and the partitions are given up. */
   async #heartbeatUntilRebalance(): Promise<void> {
-    const { kafka, signal, spawn } = this.#group;
+    const { kafka, signal, runInBackground } = this.#group;
     const generationController = new AbortController();
     const rejoinTrigger = new WakeableSleeper(kafka.clock);
     this.#rejoinTrigger = rejoinTrigger;
 
     this.onMetadata();
-    spawn(this.#sendHeartbeats(rejoinTrigger, generationController.signal));
+    runInBackground(this.#sendHeartbeats(rejoinTrigger, generationController.signal));
 
     try {
       await rejoinTrigger.sleep(Infinity, signal);

@@ -68,7 +68,7 @@ export class ConsumerMembership implements Membership {
   }
 
   async run(): Promise<void> {
-    const { kafka, signal, spawn } = this.#group;
+    const { kafka, signal, runInBackground } = this.#group;
     const isSupported = await new RetryBackoff(kafka, Infinity).run(
       () => kafka.supportsApi('consumerGroupHeartbeat'),
       signal,
@@ -80,7 +80,7 @@ export class ConsumerMembership implements Membership {
       );
     }
 
-    spawn(this.#reconcile());
+    runInBackground(this.#reconcile());
     while (!signal.aborted) {
       const intervalMs = await new RetryBackoff(kafka, Infinity).run(
         () => this.#sendHeartbeat(),

@@ -71,7 +71,7 @@ export class GroupMember {
       instanceId: options.instanceId ?? null,
       rebalanceTimeoutMs: options.rebalanceTimeoutMs ?? REBALANCE_TIMEOUT_MS,
       signal: this.#shutdownController.signal,
-      spawn: (task) => void task.catch((error: unknown) => this.#fail(error)),
+      runInBackground: (task) => void task.catch((error: unknown) => this.#fail(error)),
       warn: options.warn ?? (() => undefined),
     };
     this.#group = group;
@@ -110,12 +110,12 @@ export class GroupMember {
    * refuses the member or the last commit.
    */
   async read(write: RecordSink): Promise<void> {
-    const { kafka, groupId, spawn, warn } = this.#group;
+    const { kafka, groupId, runInBackground, warn } = this.#group;
     const { signal } = this.#stopController;
     if (signal.aborted) return;
 
-    spawn(this.#runMembership());
-    spawn(this.#commitPeriodically());
+    runInBackground(this.#runMembership());
+    runInBackground(this.#commitPeriodically());
     const readTask = this.#ownedPartitions
       .read(write, signal)
       .catch((error: unknown) => this.#fail(error));
@@ -158,7 +158,7 @@ export class GroupMember {
     await this.#subscription.refresh();
     if (this.#stopController.signal.aborted) return;
 
-    this.#group.spawn(this.#subscription.watch(() => this.#membership.onMetadata()));
+    this.#group.runInBackground(this.#subscription.watch(() => this.#membership.onMetadata()));
     await this.#membership.run();
   }
 

@@ -10,7 +10,7 @@ export interface GroupContext {
   /** Aborts after the last commit. */
   readonly signal: AbortSignal;
   /** Runs a task in the background. Its failure ends the member. */
-  readonly spawn: (task: Promise<void>) => void;
+  readonly runInBackground: (task: Promise<void>) => void;
   readonly warn: (text: string) => void;
 }
 

@@ -135,7 +135,7 @@ export class OwnedPartitions {
       this.#ownedByKey.set(toPartitionKey(ownedPartition), ownedPartition);
     }
 
-    this.#group.spawn(this.#startReading(addedPartitions));
+    this.#group.runInBackground(this.#startReading(addedPartitions));
     this.#lastRevokedByKey = new Map();
     this.#options.onAssignment?.(this.topicPartitions);
   }

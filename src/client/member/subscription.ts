@@ -54,7 +54,7 @@ export class Subscription {
     return matchingTopics.map(({ name }) => name).toSorted();
   }
 
-  /** The counts for the topics of `watchGroup`, in the order of their names. */
+  /** The counts for the topics of `watchGroupTopics`, in the order of their names. */
   get groupPartitionCounts(): PartitionCounts {
     const topics = new Set(this.#groupTopics);
     const knownGroupTopics = this.#knownTopics
@@ -68,7 +68,7 @@ export class Subscription {
   }
 
   /** Also watches these topics of the group's members, instead of earlier ones. */
-  async watchGroup(topics: readonly string[]): Promise<void> {
+  async watchGroupTopics(topics: readonly string[]): Promise<void> {
     this.#groupTopics = topics;
     if (topics.length === 0) return;
     await this.refresh();

@@ -8,7 +8,7 @@ import { Refusal } from '../../wire/refusal.ts';
 import { ZERO_UUID } from '../../wire/uuid.ts';
 import type { Kafka } from '../kafka.ts';
 import {
-  contradictsKnownLeader,
+  cannotBeLaterStateOfPartition,
   hasOlderEpoch,
   isSameTopic,
   isStaleLeader,
@@ -176,7 +176,7 @@ export class AssignedPartition implements TopicPartition {
    * Whether this metadata could cost the position or its epoch, so that all brokers have to confirm
    * it.
    */
-  needsConfirmation(reportedLeader: PartitionLeader | number): boolean {
+  needsAllBrokersToConfirm(reportedLeader: PartitionLeader | number): boolean {
     if (typeof reportedLeader === 'number') {
       return (
         reportedLeader === ErrorCode.UNKNOWN_TOPIC_OR_PARTITION && this.#lastEpoch !== undefined
@@ -185,7 +185,7 @@ export class AssignedPartition implements TopicPartition {
 
     const isUnexpected =
       !isSameTopic(reportedLeader.topicId, this.topicId) &&
-      contradictsKnownLeader(reportedLeader, this.#lastLeaderSeenByClient);
+      cannotBeLaterStateOfPartition(reportedLeader, this.#lastLeaderSeenByClient);
     if (this.#isStale(reportedLeader)) return false;
     return (
       isUnexpected ||
@@ -200,7 +200,7 @@ export class AssignedPartition implements TopicPartition {
    */
   updateLeader(reportedLeader: PartitionLeader | number): void {
     if (typeof reportedLeader === 'number') {
-      this.#wasMissing ||= this.needsConfirmation(reportedLeader);
+      this.#wasMissing ||= this.needsAllBrokersToConfirm(reportedLeader);
       throw createReadError(this, reportedLeader);
     }
     if (this.#isStale(reportedLeader)) {
@@ -260,7 +260,7 @@ export class AssignedPartition implements TopicPartition {
    */
   #isNewTopic(reportedLeader: PartitionLeader): boolean {
     if (isSameTopic(reportedLeader.topicId, this.topicId)) return false;
-    return this.#wasMissing || contradictsKnownLeader(reportedLeader, this.#knownLeader);
+    return this.#wasMissing || cannotBeLaterStateOfPartition(reportedLeader, this.#knownLeader);
   }
 
   #hasOlderEpochThanPosition(reportedLeader: PartitionLeader): boolean {
@@ -286,7 +286,7 @@ export class AssignedPartition implements TopicPartition {
    * `epochEndOffset`: where the epoch of the position ends in the leader's log. Returns true if the
    * position has moved back.
    */
-  validate(position: OffsetAndEpoch, epochEndOffset: OffsetResult): boolean {
+  rewindIfTruncated(position: OffsetAndEpoch, epochEndOffset: OffsetResult): boolean {
     if (epochEndOffset.offset < 0 || epochEndOffset.leaderEpoch < 0) {
       this.#resetOffset(`the log was truncated before offset ${position.offset}`);
       return false;

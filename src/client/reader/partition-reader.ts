@@ -344,7 +344,7 @@ export class PartitionReader {
     const leaderOf = await fetchLeaderLookup(kafka, partitions);
     const unconfirmedPartitions = new Set(
       partitions.filter((assignedPartition) =>
-        assignedPartition.needsConfirmation(leaderOf(assignedPartition)),
+        assignedPartition.needsAllBrokersToConfirm(leaderOf(assignedPartition)),
       ),
     );
 
@@ -355,7 +355,7 @@ export class PartitionReader {
         sendRequest,
       );
       return [...unconfirmedPartitions].every((assignedPartition) =>
-        assignedPartition.needsConfirmation(getReportedLeader(assignedPartition)),
+        assignedPartition.needsAllBrokersToConfirm(getReportedLeader(assignedPartition)),
       );
     };
     if (unconfirmedPartitions.size > 0 && (await confirmWithAllBrokers(kafka, checkBroker))) {
@@ -421,7 +421,7 @@ export class PartitionReader {
         throw createReadError(assignedPartition, epochEndOffset.errorCode);
       }
 
-      if (assignedPartition.validate(assignedPartition.position, epochEndOffset)) {
+      if (assignedPartition.rewindIfTruncated(assignedPartition.position, epochEndOffset)) {
         this.#reportPositionChange(assignedPartition, assignedPartition.position);
       }
     };

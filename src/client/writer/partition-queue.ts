@@ -48,7 +48,7 @@ export interface ProducerBatch {
 }
 
 export interface QueueOwner {
-  readonly timing: RetryTiming;
+  readonly retryTiming: RetryTiming;
   readonly topic: string;
   readonly options: WriterOptions;
   /** The records of a batch have got their outcomes. */
@@ -141,7 +141,7 @@ export class PartitionQueue {
       }
     }
 
-    const batch = createBatch([record], this.#owner.timing.clock.monotonic());
+    const batch = createBatch([record], this.#owner.retryTiming.clock.monotonic());
     batch.sizeBytes += sizeOfRecord(record, 0, 0);
     this.#batches.push(batch);
   }
@@ -241,7 +241,7 @@ export class PartitionQueue {
       this.#handleBatchError(batch, refusal, hasLogStartOffset);
     }
 
-    if (this.#stopReason !== undefined) this.failWaiting(this.#stopReason);
+    if (this.#stopReason !== undefined) this.failBatchesNotInFlight(this.#stopReason);
     return !this.#wasLastAckInOrder && isTransient(this.#lastRefusal);
   }
 
@@ -264,7 +264,7 @@ export class PartitionQueue {
   }
 
   /** Fails all batches that are not in flight. */
-  failWaiting(refusal: Refusal): void {
+  failBatchesNotInFlight(refusal: Refusal): void {
     const allBatches = this.#batches.splice(0);
     this.#batches.push(...allBatches.filter(({ isInFlight }) => isInFlight));
     for (const batch of allBatches) {
@@ -386,10 +386,10 @@ export class PartitionQueue {
   }
 
   #retry(batch: ProducerBatch, refusal: Refusal): void {
-    const { timing, options } = this.#owner;
+    const { retryTiming, options } = this.#owner;
     this.#lastRefusal = refusal;
-    this.#backoff ??= new RetryBackoff(timing, Infinity);
-    this.#retryAtMs = timing.clock.monotonic() + this.#backoff.nextPauseMs();
+    this.#backoff ??= new RetryBackoff(retryTiming, Infinity);
+    this.#retryAtMs = retryTiming.clock.monotonic() + this.#backoff.nextPauseMs();
 
     batch.failureCount++;
     if (batch.failureCount > (options.retries ?? Infinity)) this.#failFirst(refusal);
@@ -397,7 +397,7 @@ export class PartitionQueue {
 
   #failFirst(refusal: Refusal): void {
     this.#fail(this.#batches.shift() as ProducerBatch, refusal);
-    if (this.#stopReason !== undefined) this.failWaiting(this.#stopReason);
+    if (this.#stopReason !== undefined) this.failBatchesNotInFlight(this.#stopReason);
   }
 
   #fail(

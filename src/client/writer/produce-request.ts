@@ -26,7 +26,7 @@ export interface ProducerState {
   readonly transactionalId?: string | undefined;
 }
 
-export interface ProduceTarget extends Pick<RequestOptions, 'awaitsLeader'> {
+export interface ProduceTarget extends Pick<RequestOptions, 'retriesUntilLeaderIsReady'> {
   readonly topic: string;
   /**
    * If negative, any broker gets the request, and its error tells why the partition has no leader.
@@ -65,7 +65,7 @@ export async function sendBatches(
     acks = ACKS_ALL,
     requestTimeoutMs = REQUEST_TIMEOUT_MS,
     transactionalId = null,
-    awaitsLeader,
+    retriesUntilLeaderIsReady,
   }: ProduceTarget,
   partitionData: readonly { readonly index: number; readonly records: Buffer }[],
 ): Promise<(partition: number) => PartitionProduceResult> {
@@ -82,7 +82,10 @@ export async function sendBatches(
   const response =
     leader < 0
       ? await kafka.sendToAnyBroker('produce', request)
-      : await kafka.sendToBroker(leader, 'produce', request, { awaitsLeader, connectionKey });
+      : await kafka.sendToBroker(leader, 'produce', request, {
+          retriesUntilLeaderIsReady,
+          connectionKey,
+        });
   if (acks === 0) return () => UNACKNOWLEDGED_RESULT;
 
   const resultByPartition = new Map(
@@ -100,8 +103,8 @@ export async function produceBatch(
     topic,
     partition,
     leader,
-    awaitsLeader,
-  }: TopicPartition & Pick<ProduceTarget, 'leader' | 'awaitsLeader'>,
+    retriesUntilLeaderIsReady,
+  }: TopicPartition & Pick<ProduceTarget, 'leader' | 'retriesUntilLeaderIsReady'>,
   records: readonly NewRecord[],
   kafka: Kafka,
   state?: ProducerState,
@@ -124,7 +127,7 @@ export async function produceBatch(
 
   const getPartitionResult = await sendBatches(
     kafka,
-    { topic, leader, transactionalId, awaitsLeader },
+    { topic, leader, transactionalId, retriesUntilLeaderIsReady },
     [{ index: partition, records: batch }],
   );
 

@@ -94,7 +94,7 @@ export class RecordWriter {
     this.#partitioner = new Partitioner(kafka.random, options);
 
     this.#queueOwner = {
-      timing: kafka,
+      retryTiming: kafka,
       topic,
       options,
       onBatchFinished: (records) => this.#releaseBufferSpace(records),
@@ -366,7 +366,7 @@ export class RecordWriter {
     } catch (error) {
       this.#metadataError = toRefusal(error);
       if (!isTransient(error)) {
-        for (const queue of this.#nonEmptyQueues) queue.failWaiting(this.#metadataError);
+        for (const queue of this.#nonEmptyQueues) queue.failBatchesNotInFlight(this.#metadataError);
       }
     }
 

@@ -8,7 +8,7 @@ import { Refusal } from '../../wire/refusal.ts';
 import type { ApiResponse, SendRequest, Kafka } from '../kafka.ts';
 import {
   confirmWithAllBrokers,
-  contradictsKnownLeader,
+  cannotBeLaterStateOfPartition,
   isSameTopic,
   type PartitionLeader,
   extractPartitionLeaders,
@@ -79,7 +79,8 @@ export async function fetchCurrentLeaders(
   const contradictsKnownLeaders = (leaders: PartitionLeaders): boolean =>
     knownLeaders.some(
       (knownLeader, partition) =>
-        leaders[partition] === undefined || contradictsKnownLeader(leaders[partition], knownLeader),
+        leaders[partition] === undefined ||
+        cannotBeLaterStateOfPartition(leaders[partition], knownLeader),
     );
 
   const reportedLeaders = await fetchLeaders(kafka.sendToAnyBroker, true);
