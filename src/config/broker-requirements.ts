@@ -9,7 +9,7 @@ import { getEffectiveBrokerValue, getEffectiveTopicDefault } from './effective-v
 import { type ConfigLayers, getExplicitBrokerConfig } from './sources.ts';
 import { parseConnectionOverrides } from './connection-overrides.ts';
 import { findCordonedDirsProblem } from './cordoned-directories.ts';
-import { findGroupRequirementProblem } from './group-requirements.ts';
+import { findGroupSettingsProblem } from './group-requirements.ts';
 
 /** Apache Kafka begins most of the messages in this file with this prefix. */
 export const REQUIREMENT_FAILED_PREFIX = 'requirement failed: ';
@@ -29,7 +29,7 @@ export function findBrokerRequirementProblem(layers: ConfigLayers): string | nul
     problem === null ? null : REQUIREMENT_FAILED_PREFIX + problem;
 
   return (
-    findGroupRequirementProblem(layers) ??
+    findGroupSettingsProblem(layers) ??
     withRequirementPrefix(findLogConfigProblem(layers)) ??
     findCleanerProblem(layers) ??
     withRequirementPrefix(findReplicaFetchProblem(layers)) ??

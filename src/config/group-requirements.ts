@@ -113,7 +113,7 @@ const BUILT_IN_ASSIGNORS: readonly (readonly [config: string, builtInNames: read
 
 const KAFKA_CLASS_PATTERN = /^org\.apache\.kafka\.[\w.$]+$/;
 
-export function findGroupRequirementProblem(layers: ConfigLayers): string | null {
+export function findGroupSettingsProblem(layers: ConfigLayers): string | null {
   return (
     findProtocolsProblem(layers) ??
     findCodecProblem(layers, 'offsets.topic.compression.codec') ??

@@ -6,7 +6,7 @@ import { describeConfigsOfResources } from '../../admin/configs.ts';
 import { groupBy } from '../../basics/grouped-by.ts';
 import type { Kafka } from '../../client/kafka.ts';
 import { throwOnErrorCode } from '../../client/protocol-errors.ts';
-import { findGroupRequirementProblem } from '../../config/group-requirements.ts';
+import { findGroupSettingsProblem } from '../../config/group-requirements.ts';
 import { normalizeToMilliseconds } from '../../config/millisecond-settings.ts';
 import { toConfigDisplayValue } from '../../config/value.ts';
 import { ConfigResourceType } from '../../wire/config-resource.ts';
@@ -145,7 +145,7 @@ export function deriveProfileSettings(
 function removeContradictions(settings: Map<string, string>, gaps: ProfileGaps): void {
   for (const prefix of ['group.consumer.', 'group.share.', 'group.streams.']) {
     const properties = new Map([...settings].filter(([name]) => name.startsWith(prefix)));
-    const problem = findGroupRequirementProblem({
+    const problem = findGroupSettingsProblem({
       properties,
       perBroker: new Map(),
       clusterDefault: new Map(),
