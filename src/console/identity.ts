@@ -28,9 +28,9 @@ const POLL_INTERVAL_MS = 10_000;
 export const getFirstBootstrapAddress = (identity: ClusterIdentity | undefined): string =>
   identity?.bootstrapServers.split(',')[0] ?? '';
 
-export function useIdentity(
+export function useClusterIdentity(
   intervalMs = POLL_INTERVAL_MS,
-): Omit<PolledResource<ClusterIdentity>, 'freshValue'> {
+): Omit<PolledResource<ClusterIdentity>, 'uncachedValue'> {
   const resource = usePolledResource<BrokerIdentityResponse>('broker', intervalMs);
   return {
     ...resource,

@@ -4,9 +4,9 @@ import { installLinkNavigation } from './navigation.ts';
 import { installKeyboardShortcuts } from './shell/keys.ts';
 import { Shell } from './shell/shell.tsx';
 import { applyTheme } from './shell/theme.ts';
-import { scheduleRendering } from './rendering.ts';
+import { installRenderScheduler } from './rendering.ts';
 
-scheduleRendering();
+installRenderScheduler();
 applyTheme();
 installLinkNavigation();
 installKeyboardShortcuts();

@@ -8,7 +8,7 @@ export interface PolledResource<T> {
    * The value, unless it is from the cache. A rate needs the time of a response, and that of a
    * cached one is unknown.
    */
-  readonly freshValue: T | undefined;
+  readonly uncachedValue: T | undefined;
   readonly error: Error | undefined;
   /** Polls at once, for example after a change. */
   refresh(): void;
@@ -101,7 +101,7 @@ export function usePolledResource<T>(
 
   return {
     value: freshValue ?? (path === undefined ? undefined : (cache.get(path) as T | undefined)),
-    freshValue,
+    uncachedValue: freshValue,
     error: isCurrent ? lastResult.error : undefined,
     refresh: () => pollNowRef.current(),
   };

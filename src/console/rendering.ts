@@ -9,7 +9,7 @@ const USER_EVENTS = ['keydown', 'input', 'change', 'click', 'submit', 'pointermo
  * keys can be pressed within a frame, and the second key must reach the dialog or row that the
  * first key opened.
  */
-export function scheduleRendering(): void {
+export function installRenderScheduler(): void {
   let pendingRender: (() => void) | undefined;
   const flushRender = (): void => {
     const render = pendingRender;

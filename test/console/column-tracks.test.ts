@@ -19,7 +19,7 @@ describe('the columns of a list', () => {
       computeGridTemplateColumns(
         [
           { contentWidth: 900, growFactor: 1 },
-          { contentWidth: 900, growFactor: 4, isLowPriority: true },
+          { contentWidth: 900, growFactor: 4, isHiddenOnNarrowPages: true },
         ],
         400,
       ),

@@ -76,7 +76,7 @@ const COLUMNS: readonly Column<Acl>[] = [
   {
     title: 'Host',
     growFactor: 1,
-    isLowPriority: true,
+    isHiddenOnNarrowPages: true,
     renderCell: ({ host }) => (host === '*' ? 'any' : host),
   },
 ];

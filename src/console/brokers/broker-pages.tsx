@@ -2,7 +2,7 @@
 import type { JSX } from 'preact';
 import { buildPageUrl } from '../address.ts';
 import { currentLocation } from '../navigation.ts';
-import { useIdentity } from '../identity.ts';
+import { useClusterIdentity } from '../identity.ts';
 import { Page, buildTabs } from '../parts/page.tsx';
 import { SettingsView } from '../settings/settings-view.tsx';
 import { Acls } from './acls.tsx';
@@ -23,7 +23,7 @@ const TITLES: Readonly<Record<keyof typeof VIEWS, string>> = {
 const IDENTITY_POLL_INTERVAL_MS = 3_600_000;
 
 export function BrokerPages(): JSX.Element {
-  const { value: identity } = useIdentity(IDENTITY_POLL_INTERVAL_MS);
+  const { value: identity } = useClusterIdentity(IDENTITY_POLL_INTERVAL_MS);
   const pathSegment = currentLocation.value.path[1] ?? '';
 
   if (/^\d+$/.test(pathSegment)) {

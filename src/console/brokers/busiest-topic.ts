@@ -28,14 +28,14 @@ export function useBusiestTopic(isNeeded: boolean): string | undefined {
     remainingPolls: MAX_POLLS,
     previousTopicsByName: new Map(),
   });
-  const { freshValue } = usePolledResource<TopicList>(
+  const { uncachedValue } = usePolledResource<TopicList>(
     isNeeded && search.remainingPolls > 0 ? 'topics' : undefined,
     POLL_INTERVAL_MS,
   );
 
   useLayoutEffect(() => {
-    if (freshValue !== undefined) setSearch(applyTopicList(search, freshValue));
-  }, [freshValue]);
+    if (uncachedValue !== undefined) setSearch(applyTopicList(search, uncachedValue));
+  }, [uncachedValue]);
 
   return search.name;
 }

@@ -10,7 +10,7 @@ import { isExternalCluster } from '../served-as.ts';
 import { polledClusterState } from '../shell/cluster-state.tsx';
 import { usePolledResource } from '../polled-resource.ts';
 import { Nodes } from './nodes.tsx';
-import { WritePath } from './write-path.tsx';
+import { TopicReplicationView } from './write-path.tsx';
 
 export function ClusterView(): JSX.Element {
   const { value: cluster, error, refresh } = polledClusterState.value ?? {};
@@ -39,7 +39,7 @@ export function ClusterView(): JSX.Element {
         </>
       )}
       {error !== undefined && <ErrorAlert error={error} />}
-      <WritePath cluster={cluster} />
+      <TopicReplicationView cluster={cluster} />
     </div>
   );
 }

@@ -23,7 +23,7 @@ const TOPIC_NAMES_POLL_INTERVAL_MS = 10_000;
 const REPLICAS_POLL_INTERVAL_MS = 1000;
 const INITIAL_PARTITION_LIMIT = 50;
 
-export function WritePath({
+export function TopicReplicationView({
   cluster,
 }: {
   readonly cluster: ClusterState | undefined;

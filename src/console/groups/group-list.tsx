@@ -78,14 +78,14 @@ const COLUMNS: readonly Column<GroupSummary>[] = [
   },
   {
     title: 'Type',
-    isLowPriority: true,
+    isHiddenOnNarrowPages: true,
     sortBy: ({ type }) => type,
     renderCell: ({ type }) => type.toLowerCase(),
   },
   {
     title: 'Members',
     isNumber: true,
-    isLowPriority: true,
+    isHiddenOnNarrowPages: true,
     sortBy: ({ members }) => members,
     renderCell: ({ members }) => formatNumber(members),
   },
@@ -99,7 +99,7 @@ const COLUMNS: readonly Column<GroupSummary>[] = [
   {
     title: 'Topics',
     growFactor: 2,
-    isLowPriority: true,
+    isHiddenOnNarrowPages: true,
     renderCell: ({ topics }) => topics.join(', '),
   },
 ];

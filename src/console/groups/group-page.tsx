@@ -25,13 +25,13 @@ interface GroupPageProps {
 export function GroupPage({ groupId, view }: GroupPageProps): JSX.Element {
   const {
     value: group,
-    freshValue,
+    uncachedValue,
     error,
     refresh,
   } = usePolledResource<GroupDescription>(encodeApiPath`group?group=${groupId}`);
   const [isResetting, setResetting] = useState(false);
   const [resetAtMs, setResetAtMs] = useState<number>();
-  const history = useHistory(freshValue, resetAtMs);
+  const history = useHistory(uncachedValue, resetAtMs);
 
   const onReset = (): void => {
     setResetAtMs(Date.now());

@@ -31,7 +31,7 @@ const toSentence = (text: string): string => sanitizeText(/[.!?]$/.test(text) ? 
 
 export function LikelyCauses({ groupId }: { readonly groupId: string }): JSX.Element {
   const {
-    freshValue: explanation,
+    uncachedValue: explanation,
     error,
     refresh,
   } = usePolledResource<Explanation>(
@@ -184,7 +184,7 @@ function RemedyDialog({ action, groupId, onClose, onDone }: RemedyDialogProps): 
         label={sanitizeLine(label)}
         lostRecordCount={lostRecords}
         isDangerous={lostRecords > 0}
-        confirmationName={groupId}
+        nameToTypeToConfirm={groupId}
         onSubmit={applyRemedy}
         onClose={onClose}
       >

@@ -47,14 +47,14 @@ const COLUMNS: readonly Column<GroupMember>[] = [
   {
     title: 'Address',
     growFactor: 1,
-    isLowPriority: true,
+    isHiddenOnNarrowPages: true,
     sortBy: ({ clientHost }) => clientHost,
     renderCell: ({ clientHost }) => sanitizeLine(formatClientHost(clientHost)),
   },
   {
     title: 'Instance id',
     growFactor: 1,
-    isLowPriority: true,
+    isHiddenOnNarrowPages: true,
     sortBy: ({ groupInstanceId }) => groupInstanceId,
     renderCell: ({ groupInstanceId }) =>
       groupInstanceId === null ? (
@@ -86,13 +86,13 @@ const STREAMS_COLUMNS: readonly Column<GroupMember>[] = [
   {
     title: 'Standby',
     growFactor: 2,
-    isLowPriority: true,
+    isHiddenOnNarrowPages: true,
     renderCell: ({ standby = [] }) => renderAssignment(standby),
   },
   {
     title: 'Warm-up',
     growFactor: 2,
-    isLowPriority: true,
+    isHiddenOnNarrowPages: true,
     renderCell: ({ warmup = [] }) => renderAssignment(warmup),
   },
 ];

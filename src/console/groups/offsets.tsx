@@ -22,7 +22,7 @@ export function GroupOffsetsTable({ group }: { readonly group: GroupDescription 
   const memberColumn: Column<GroupOffset> = {
     title: 'Member',
     growFactor: 2,
-    isLowPriority: true,
+    isHiddenOnNarrowPages: true,
     sortBy: ({ memberId }) => memberId && (clientLabelByMemberId.get(memberId) ?? memberId),
     renderCell: ({ memberId }) =>
       memberId === null ? (
@@ -86,7 +86,7 @@ const COLUMNS: readonly Column<GroupOffset>[] = [
     title: 'End offset',
     growFactor: 1,
     isNumber: true,
-    isLowPriority: true,
+    isHiddenOnNarrowPages: true,
     sortBy: ({ endOffset }) => endOffset,
     renderCell: ({ endOffset }) => formatOrDash(endOffset, formatNumber),
   },

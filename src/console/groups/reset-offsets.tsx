@@ -148,7 +148,7 @@ export function ResetOffsets({ group, onClose, onReset }: ResetOffsetsProps): JS
         label="Reset"
         lostRecordCount={skippedRecords}
         isDangerous={skippedRecords > 0}
-        confirmationName={group.groupId}
+        nameToTypeToConfirm={group.groupId}
         onSubmit={applyReset}
         onClose={onClose}
         isDisabled={changedOffsets.length === 0 || error !== undefined}

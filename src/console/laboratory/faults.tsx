@@ -4,7 +4,7 @@ import { useState } from 'preact/hooks';
 import type { FaultList } from '../../control/operations/faults.ts';
 import { requestApi, encodeApiPath, type RequestOptions } from '../control-client.ts';
 import { formatCountWithNoun, formatDuration } from '../formatting.ts';
-import { useIdentity } from '../identity.ts';
+import { useClusterIdentity } from '../identity.ts';
 import { ChangeForm, notify } from '../parts/change.tsx';
 import { SelectField, TextField } from '../parts/fields.tsx';
 import { sanitizeLine } from '../sanitize.ts';
@@ -70,7 +70,7 @@ const INITIAL_FORM_VALUES: FaultFormValues = {
 
 export function Faults(): JSX.Element {
   const { value: faultList, refresh } = usePolledResource<FaultList>('faults');
-  const isCluster = useIdentity().value?.isCluster === true;
+  const isCluster = useClusterIdentity().value?.isCluster === true;
   const [formValues, setFormValues] = useState(INITIAL_FORM_VALUES);
   const { api, effect, error, delayMs, timing, repetition, topic } = formValues;
 

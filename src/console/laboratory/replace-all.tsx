@@ -6,7 +6,7 @@ import type { GroupList, GroupSummary } from '../../control/operations/groups.ts
 import type { TopicList, TopicSummary } from '../../control/operations/topics.ts';
 import { requestApi, encodeApiPath } from '../control-client.ts';
 import { formatBytes, formatCountWithNoun, formatDateTime } from '../formatting.ts';
-import { getFirstBootstrapAddress, useIdentity } from '../identity.ts';
+import { getFirstBootstrapAddress, useClusterIdentity } from '../identity.ts';
 import { notify } from '../parts/change.tsx';
 import { Dialog } from '../parts/dialog.tsx';
 import { DestructiveChangeForm } from '../parts/destructive-change.tsx';
@@ -58,7 +58,7 @@ export function ReplaceStateDialog({ replacement, onClose }: ReplaceStateDialogP
     topics: usePolledResource<TopicList>('topics'),
     groups: usePolledResource<GroupList>('groups'),
   };
-  const address = getFirstBootstrapAddress(useIdentity().value);
+  const address = getFirstBootstrapAddress(useClusterIdentity().value);
 
   const topics = resources.topics.value && filterUserTopics(resources.topics.value);
   const groups = resources.groups.value?.groups;
@@ -100,7 +100,7 @@ export function ReplaceStateDialog({ replacement, onClose }: ReplaceStateDialogP
       <DestructiveChangeForm
         label={operation.label}
         lostRecordCount={isLoaded ? estimateMaxRecords(topics) : undefined}
-        confirmationName={operation.name}
+        nameToTypeToConfirm={operation.name}
         onSubmit={replaceState}
         onClose={onClose}
       >

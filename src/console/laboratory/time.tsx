@@ -3,7 +3,7 @@ import type { JSX } from 'preact';
 import { useState } from 'preact/hooks';
 import { requestApi, encodeApiPath } from '../control-client.ts';
 import { formatDateTime, formatDuration } from '../formatting.ts';
-import { getFirstBootstrapAddress, useIdentity } from '../identity.ts';
+import { getFirstBootstrapAddress, useClusterIdentity } from '../identity.ts';
 import { ChangeForm, notify } from '../parts/change.tsx';
 import { useExpiringRecords } from '../parts/expiring.tsx';
 import { DestructiveChangeForm } from '../parts/destructive-change.tsx';
@@ -17,7 +17,7 @@ export function ClockPanel(): JSX.Element {
   const { recordCount, note } = useExpiringRecords(
     duration === '' ? undefined : encodeApiPath`expiring?after=${duration}`,
   );
-  const address = getFirstBootstrapAddress(useIdentity().value);
+  const address = getFirstBootstrapAddress(useClusterIdentity().value);
 
   const advanceClock = async (): Promise<void> => {
     const { advancedMs } = await requestApi<{ readonly advancedMs: number }>('time/advance', {
@@ -48,7 +48,7 @@ export function ClockPanel(): JSX.Element {
         label="Advance"
         lostRecordCount={recordCount}
         isDangerous={note !== null}
-        confirmationName={address}
+        nameToTypeToConfirm={address}
         onSubmit={advanceClock}
         isDisabled={duration === ''}
       >

@@ -19,7 +19,7 @@ export interface ChosenFormat {
   /** Undefined if the user has chosen none, or if it cannot be used. */
   readonly format?: DataFormat;
   /** The format of an address whose schema this browser does not have. */
-  readonly formatMissingSchema?: DataFormat;
+  readonly formatWithMissingSchema?: DataFormat;
   /** Why the address names no format. */
   readonly problem?: string;
 }
@@ -62,7 +62,7 @@ function resolveChosenFormat(topic: string, formatText: string | undefined): Cho
 
     const { schema, references } = loadStoredFormats(topic).get(format.file) ?? {};
     return schema === undefined
-      ? { formatMissingSchema: format }
+      ? { formatWithMissingSchema: format }
       : { format: { ...format, schema, references } };
   } catch (error) {
     return { problem: getErrorMessage(error) };

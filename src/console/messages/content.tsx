@@ -44,8 +44,8 @@ export function RecordContent({
   const sectionRef = useRef<HTMLElement>(null);
   const isWide = useIsWide(sectionRef, WIDE_HEX_DUMP_MIN_WIDTH_PX);
 
-  const { base64, schemaHeader, format } = encodedContent;
-  const content = useMemo(() => detectFormat(base64, schemaHeader), [base64, schemaHeader]);
+  const { base64, schemaIdHeader, format } = encodedContent;
+  const content = useMemo(() => detectFormat(base64, schemaIdHeader), [base64, schemaIdHeader]);
   const { bytes, schema } = content;
   const numericHeaderText =
     headerName === undefined ? undefined : decodeNumericHeader(headerName, bytes);

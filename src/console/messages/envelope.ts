@@ -7,7 +7,8 @@ import { isConnectEnvelope } from '../../inspect/filter/field-paths.ts';
 const STRING_OR_PUNCTUATION_PATTERN = /"(?:[^"\\]|\\.)*"?|[{}[\],]/g;
 const JSON_MEMBER_PATTERN = /^\s*"(\w+)"\s*:(.*)/s;
 
-export const beginsWithSchema = (text: string): boolean => /^\s*\{\s*"schema"\s*:\s*\{/.test(text);
+export const startsLikeConnectEnvelope = (text: string): boolean =>
+  /^\s*\{\s*"schema"\s*:\s*\{/.test(text);
 
 /**
  * Returns undefined for other texts. The text may be truncated, and the payload is then truncated,

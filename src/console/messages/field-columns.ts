@@ -105,11 +105,14 @@ export const findHeaderByPath = <Header extends { readonly key: string }>(
 export function formatFieldValue(
   json: string,
   path: FieldPath,
-  jsonNames?: JsonNamePairs,
+  protobufJsonNames?: JsonNamePairs,
 ): string | undefined {
   try {
     // `jsonNames` pairs the names of Protobuf fields with their names in JSON.
-    const record = { [path.root]: parseExactJson(json), jsonNames: { [path.root]: jsonNames } };
+    const record = {
+      [path.root]: parseExactJson(json),
+      jsonNames: { [path.root]: protobufJsonNames },
+    };
     const fieldValue = resolveFieldPath(record, path);
     const values = fieldValue instanceof MultiValue ? fieldValue.values : [fieldValue];
     if (values.every((value) => value === undefined)) return undefined;

@@ -6,7 +6,7 @@ import { fromDateTimeInput, toDateTimeInput } from '../formatting.ts';
 import { updateQueryParams, currentLocation } from '../navigation.ts';
 import { isReadOnly } from '../served-as.ts';
 import { Select } from '../parts/fields.tsx';
-import { isNarrow } from '../parts/width.ts';
+import { isNarrowScreen } from '../parts/width.ts';
 import { ChosenColumns } from './chosen-columns.tsx';
 import type { FieldColumn } from './field-columns.ts';
 import { PartitionChoice } from './partition-choice.tsx';
@@ -32,14 +32,14 @@ export function MessageFilters(props: MessageFiltersProps): JSX.Element {
   const isLive = live !== undefined;
 
   const [isOpen, setOpen] = useState(false);
-  const isCollapsed = isNarrow.value && !isOpen;
+  const isCollapsed = isNarrowScreen.value && !isOpen;
   const activeFilterCount = countActiveFilters(messageQuery);
 
   return (
     <>
       {/* A style hides these controls, because a notice can open the dialog of a folded one. */}
       <div class={`filters can-fold${isCollapsed ? ' is-folded' : ''}`}>
-        {isNarrow.value && (
+        {isNarrowScreen.value && (
           <button
             class={`fold${activeFilterCount > 0 ? ' is-active' : ''}`}
             aria-expanded={isOpen}

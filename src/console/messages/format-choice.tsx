@@ -44,7 +44,7 @@ interface FormatProps {
 export function FormatChoice({
   topic,
   part,
-  chosenFormat: { format, formatMissingSchema },
+  chosenFormat: { format, formatWithMissingSchema },
 }: FormatProps): JSX.Element {
   const currentFormatText = format === undefined ? '' : stringifyDataFormat(format);
   const formatTexts = new Set([
@@ -84,7 +84,7 @@ export function FormatChoice({
         <FormatDialog
           topic={topic}
           part={part}
-          initialFormat={format ?? formatMissingSchema}
+          initialFormat={format ?? formatWithMissingSchema}
           onClose={closeDialog}
         />
       )}
@@ -108,7 +108,7 @@ export function FormatNotices({
   const filters = { key: key ?? exactKey, value };
 
   const notices = RECORD_PARTS.map((part) => {
-    const { format, formatMissingSchema, problem } = chosenFormats[part];
+    const { format, formatWithMissingSchema, problem } = chosenFormats[part];
     if (format !== undefined) return null;
 
     const guess = guesses?.[part];
@@ -134,11 +134,11 @@ export function FormatNotices({
       );
     }
 
-    if (formatMissingSchema !== undefined) {
+    if (formatWithMissingSchema !== undefined) {
       return renderNotice(
         part,
         true,
-        `The link names ${formatMissingSchema.file}, which this browser does not have. ${fallbackNote}`,
+        `The link names ${formatWithMissingSchema.file}, which this browser does not have. ${fallbackNote}`,
         renderDialogButton('Choose the file'),
       );
     }

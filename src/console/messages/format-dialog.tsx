@@ -112,7 +112,7 @@ export function FormatDialog({
 
   const format = testResult?.testedFormat === candidateFormat ? testResult.format : undefined;
   const messageNames = testResult?.messageNames ?? [];
-  const shownMessage =
+  const shownMessageName =
     messageNames.find((messageName) => messageName === message) ??
     testResult?.format?.message ??
     '';
@@ -121,7 +121,7 @@ export function FormatDialog({
     <Dialog title={`Format of the ${part}s of ${topic}`} class="wide" onClose={onClose}>
       <ChangeForm
         label="Use this format"
-        isLocal
+        changesOnlyBrowser
         isDisabled={format === undefined}
         onSubmit={async () => chooseFormat(topic, part, format)}
         onClose={onClose}
@@ -143,8 +143,8 @@ export function FormatDialog({
         {messageNames.length > 1 && (
           <SelectField
             label="Message"
-            hint={sanitizeLine(shownMessage)}
-            value={shownMessage}
+            hint={sanitizeLine(shownMessageName)}
+            value={shownMessageName}
             options={messageNames.map(
               (messageName) => [messageName, formatMessageName(messageName)] as const,
             )}

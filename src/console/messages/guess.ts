@@ -57,7 +57,9 @@ async function guessPartFormat(
   samples: readonly EncodedContent[],
   part: RecordPart,
 ): Promise<FormatGuess | undefined> {
-  const contents = samples.map(({ base64, schemaHeader }) => detectFormat(base64, schemaHeader));
+  const contents = samples.map(({ base64, schemaIdHeader }) =>
+    detectFormat(base64, schemaIdHeader),
+  );
   const binaryContents = contents.filter(
     ({ format }) => format === 'binary' || format === 'schema',
   );

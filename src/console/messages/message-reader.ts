@@ -94,8 +94,8 @@ export class MessageReader {
   }
 
   /** Applies to the pages and streams that are requested from now on. */
-  setHasColumns(hasColumns: boolean): void {
-    this.#query = { ...this.#query, hasColumns };
+  setHasValueFieldColumns(hasValueFieldColumns: boolean): void {
+    this.#query = { ...this.#query, hasValueFieldColumns };
   }
 
   get maxValueBytes(): number {
@@ -106,7 +106,7 @@ export class MessageReader {
    * Whether a row was truncated at a lower limit than the current one. The limits differ by more
    * than base64 adds.
    */
-  get hasValuesCutAtLowerLimit(): boolean {
+  get hasValuesTruncatedAtOldLimit(): boolean {
     return this.#shortestTruncatedLength < this.maxValueBytes;
   }
 

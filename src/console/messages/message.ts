@@ -30,7 +30,7 @@ export type RecordFormats = { readonly [Part in RecordPart]?: DataFormat | undef
 export interface EncodedContent {
   readonly base64: string | null;
   readonly format?: DataFormat | undefined;
-  readonly schemaHeader?: string | null | undefined;
+  readonly schemaIdHeader?: string | null | undefined;
   /** Selects the context of the schema's id. */
   readonly subject?: string | undefined;
   /** Only if the bytes are truncated. */
@@ -49,7 +49,7 @@ export const toEncodedContent = (
 ): EncodedContent => ({
   base64: message[part],
   format: formats?.[part],
-  schemaHeader: findSchemaHeader(message, part),
+  schemaIdHeader: findSchemaHeader(message, part),
   subject: `${topic}-${part}`,
   fullSizeBytes: part === 'value' ? message.valueSize : undefined,
 });

@@ -106,11 +106,13 @@ export function MessagesView({ topic }: { readonly topic: TopicDescription }): J
     () => new MessageReader(messageQuery, isLive, () => forceRender(undefined)),
     [messageQuery, reloadCount],
   );
-  reader.setHasColumns(fieldColumns.some(({ parsedPath }) => parsedPath?.root === 'value'));
+  reader.setHasValueFieldColumns(
+    fieldColumns.some(({ parsedPath }) => parsedPath?.root === 'value'),
+  );
 
   useEffect(() => {
-    if (reader.hasValuesCutAtLowerLimit) reload(undefined);
-  }, [reader, reader.hasValuesCutAtLowerLimit]);
+    if (reader.hasValuesTruncatedAtOldLimit) reload(undefined);
+  }, [reader, reader.hasValuesTruncatedAtOldLimit]);
   useEffect(() => setPaused(false), [isLive]);
   useEffect(() => {
     if (!isLive) void reader.loadMore();
@@ -323,13 +325,13 @@ const buildColumns = (
   {
     title: 'Partition',
     isNumber: true,
-    isLowPriority: true,
+    isHiddenOnNarrowPages: true,
     renderCell: ({ partition }) => partition,
   },
   {
     title: 'Offset',
     isNumber: true,
-    isLowPriority: true,
+    isHiddenOnNarrowPages: true,
     renderCell: ({ offset }) => <span class="mono">{offset}</span>,
   },
   {
@@ -372,7 +374,7 @@ const buildColumns = (
   {
     title: 'Value',
     growFactor: 4,
-    isLowPriority: fieldColumns.length > 0,
+    isHiddenOnNarrowPages: fieldColumns.length > 0,
     renderCell: (message) => (
       <>
         {message.transaction !== undefined && <span class="tag before">{message.transaction}</span>}

@@ -23,9 +23,9 @@ interface PreviewProps {
 }
 
 export function Preview({ encoded, decodedByBroker, isWide = false }: PreviewProps): JSX.Element {
-  const { base64, schemaHeader, format } = encoded;
+  const { base64, schemaIdHeader, format } = encoded;
   // `encoded.fullSizeBytes` is set only if the bytes are truncated.
-  const content = useMemo(() => detectFormat(base64, schemaHeader), [base64, schemaHeader]);
+  const content = useMemo(() => detectFormat(base64, schemaIdHeader), [base64, schemaIdHeader]);
   const payload = useMemo(
     () => extractConnectPayload(content.text, encoded.fullSizeBytes === undefined),
     [content],
@@ -54,11 +54,15 @@ export function FieldPreview({
   readonly encoded: EncodedContent;
   readonly path: FieldPath;
 }): JSX.Element | null {
-  const { base64, schemaHeader, format, fullSizeBytes } = encoded;
-  const content = useMemo(() => detectFormat(base64, schemaHeader), [base64, schemaHeader]);
-  const { text: json = content.text, jsonNames, problem } = useDecodedContent(encoded, content);
+  const { base64, schemaIdHeader, format, fullSizeBytes } = encoded;
+  const content = useMemo(() => detectFormat(base64, schemaIdHeader), [base64, schemaIdHeader]);
+  const {
+    text: json = content.text,
+    jsonNames: protobufJsonNames,
+    problem,
+  } = useDecodedContent(encoded, content);
   // A Protobuf field may have another name in JSON, so the lookup gets the pairs of names.
-  const text = useMemo(() => formatFieldValue(json, path, jsonNames), [json, path]);
+  const text = useMemo(() => formatFieldValue(json, path, protobufJsonNames), [json, path]);
 
   if (text !== undefined) return <Text text={text} />;
   if (fullSizeBytes !== undefined) {

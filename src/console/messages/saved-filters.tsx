@@ -71,7 +71,7 @@ export function SavedFilters({ topic }: { readonly topic: string }): JSX.Element
         <Dialog title="Save these filters" onClose={() => setNameDialogOpen(false)}>
           <ChangeForm
             label="Save"
-            isLocal
+            changesOnlyBrowser
             onSubmit={async () => storeFilters(new Map([...filtersByName, [name, filters]]))}
             onClose={() => setNameDialogOpen(false)}
             isDisabled={name.trim() === ''}

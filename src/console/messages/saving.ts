@@ -205,16 +205,21 @@ interface DecodedPart {
   toText(): string;
 }
 
-async function decodePart(encoded: EncodedContent, isReadable: boolean): Promise<DecodedPart> {
-  const content = detectFormat(encoded.base64, encoded.schemaHeader);
-  const { json, jsonNames, text, problem } = await decodeContent(encoded, { content, isReadable });
+async function decodePart(encoded: EncodedContent, isHumanReadable: boolean): Promise<DecodedPart> {
+  const content = detectFormat(encoded.base64, encoded.schemaIdHeader);
+  const {
+    json,
+    jsonNames: protobufJsonNames,
+    text,
+    problem,
+  } = await decodeContent(encoded, { content, isHumanReadable });
   const isUndecoded =
     problem !== undefined && (encoded.format !== undefined || content.format === 'schema');
 
   const { bytes } = content;
   return {
     json,
-    jsonNames,
+    jsonNames: protobufJsonNames,
     problem,
     isUndecoded,
     toText: () =>

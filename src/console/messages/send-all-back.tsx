@@ -40,7 +40,7 @@ export function ResendDeadLettersDialog({
   const [searchResult, setSearchResult] = useState<DeadLetterSearchResult | undefined>();
   const [includeAlreadySent, setIncludeAlreadySent] = useState(false);
   const [sentCount, setSentCount] = useState(0);
-  const lostCount = useRef(0);
+  const deletedOriginalCount = useRef(0);
   const [error, setError] = useState<Error | undefined>();
   const unmountController = useRef(new AbortController());
 
@@ -87,7 +87,7 @@ export function ResendDeadLettersDialog({
       } catch (caughtError) {
         // LostRecord: the dead letter has no copy of its record, and the original is deleted.
         if (!(caughtError instanceof LostRecord)) throw caughtError;
-        lostCount.current++;
+        deletedOriginalCount.current++;
       }
 
       // Marked only now, so that a record whose request has failed is offered again.
@@ -95,10 +95,11 @@ export function ResendDeadLettersDialog({
       setSentCount(index + 1);
     }
 
-    const lostText = formatCountWithNoun(lostCount.current, 'record');
-    const verb = pluralize(lostCount.current, 'exists', 'exist');
-    const lostRecordsNote = lostCount.current === 0 ? '' : `. ${lostText} no longer ${verb}`;
-    const sentText = formatCountWithNoun(deadLetterCount - lostCount.current, 'record');
+    const lostText = formatCountWithNoun(deletedOriginalCount.current, 'record');
+    const verb = pluralize(deletedOriginalCount.current, 'exists', 'exist');
+    const lostRecordsNote =
+      deletedOriginalCount.current === 0 ? '' : `. ${lostText} no longer ${verb}`;
+    const sentText = formatCountWithNoun(deadLetterCount - deletedOriginalCount.current, 'record');
     notify(`Sent ${sentText} back${lostRecordsNote}`);
   };
 

@@ -5,7 +5,7 @@ import type { MessageFilterOptions } from '../../inspect/filter/message-filter.t
 import { requestApi, encodeApiPath } from '../control-client.ts';
 import { streamFromAllBrokers } from '../live-streams.ts';
 import { hasRegistry } from '../schemas/registry.ts';
-import { beginsWithSchema } from './envelope.ts';
+import { startsLikeConnectEnvelope } from './envelope.ts';
 import { detectFormat } from './format.ts';
 import {
   type RecordToProduce,
@@ -27,7 +27,7 @@ export interface MessageQuery extends MessageFilterOptions, TopicWithFormats {
   /** Whether the list also contains records of open and aborted transactions. */
   readonly isUncommitted?: boolean;
   /** Whether the list shows fields of the values, which it can read only in whole values. */
-  readonly hasColumns?: boolean;
+  readonly hasValueFieldColumns?: boolean;
 }
 
 type MessagePage = Omit<MessageList, 'messages' | 'missingFields'> &
@@ -54,8 +54,8 @@ const topicsWithSchemas = new Set<string>();
 /** Topics with the JSON of Kafka Connect, in which a schema comes before the payload. */
 const topicsWithEnvelopes = new Set<string>();
 
-const needsLongValues = ({ topic, formats, hasColumns }: MessageQuery): boolean =>
-  formats?.value !== undefined || hasColumns === true || topicsWithEnvelopes.has(topic);
+const needsLongValues = ({ topic, formats, hasValueFieldColumns }: MessageQuery): boolean =>
+  formats?.value !== undefined || hasValueFieldColumns === true || topicsWithEnvelopes.has(topic);
 
 const buildQueryParams = async (messageQuery: MessageQuery) => {
   const {
@@ -178,7 +178,7 @@ function detectUnreadableTruncation(topic: string, messages: readonly Message[])
     if (message.valueSize === undefined) continue;
     const { schema, text } = detectFormat(message.value, findSchemaHeader(message, 'value'));
     if (schema !== undefined) topicsWithSchemas.add(topic);
-    else if (beginsWithSchema(text)) topicsWithEnvelopes.add(topic);
+    else if (startsLikeConnectEnvelope(text)) topicsWithEnvelopes.add(topic);
   }
 
   return topicsWithSchemas.size + topicsWithEnvelopes.size > previousTopicCount;

@@ -114,7 +114,7 @@ async function decodePart(
   if (message[part] === null || !filtersReadPart(search, part)) return {};
 
   const encoded = toEncodedContent(message, part, search);
-  const content = detectFormat(encoded.base64, encoded.schemaHeader);
+  const content = detectFormat(encoded.base64, encoded.schemaIdHeader);
   const decoded = await decodeContent(encoded, { content });
 
   const needsDecoding = encoded.format !== undefined || content.format === 'schema';

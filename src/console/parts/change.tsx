@@ -28,7 +28,7 @@ interface ChangeFormProps {
   readonly isSecondary?: boolean;
   readonly isDisabled?: boolean;
   /** Whether the form changes only this browser. */
-  readonly isLocal?: boolean;
+  readonly changesOnlyBrowser?: boolean;
   onSubmit(form: FormData): Promise<void>;
   onClose?(): void;
   readonly children?: ComponentChildren;
@@ -39,7 +39,7 @@ export function ChangeForm({
   isDangerous,
   isSecondary,
   isDisabled,
-  isLocal,
+  changesOnlyBrowser,
   onSubmit,
   onClose,
   children,
@@ -73,7 +73,7 @@ export function ChangeForm({
     }
   };
 
-  if (isReadOnly && isLocal !== true) {
+  if (isReadOnly && changesOnlyBrowser !== true) {
     return (
       <div class="form" inert>
         {children}

@@ -9,7 +9,7 @@ export interface ColumnSize {
   /** Numbers are never cut. */
   readonly isNumber?: boolean;
   /** Hidden on narrow pages, and cut more than other columns. */
-  readonly isLowPriority?: boolean;
+  readonly isHiddenOnNarrowPages?: boolean;
 }
 
 export interface MeasuredColumn extends ColumnSize {
@@ -19,7 +19,8 @@ export interface MeasuredColumn extends ColumnSize {
 
 const MIN_COLUMN_WIDTH_PX = 48;
 
-const weightOf = ({ isLowPriority }: ColumnSize): number => (isLowPriority === true ? 1 : 3);
+const weightOf = ({ isHiddenOnNarrowPages }: ColumnSize): number =>
+  isHiddenOnNarrowPages === true ? 1 : 3;
 
 const sum = (numbers: readonly number[]): number =>
   numbers.reduce((total, value) => total + value, 0);

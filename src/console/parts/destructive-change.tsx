@@ -12,7 +12,7 @@ interface DestructiveChangeFormProps {
   /** Number of records that will be lost; undefined while it is unknown. */
   readonly lostRecordCount: number | undefined;
   /** The name to type, for example of the topic. */
-  readonly confirmationName: string;
+  readonly nameToTypeToConfirm: string;
   readonly isDisabled?: boolean;
   /** Default: true. */
   readonly isDangerous?: boolean;
@@ -25,7 +25,7 @@ interface DestructiveChangeFormProps {
 
 export function DestructiveChangeForm({
   lostRecordCount,
-  confirmationName,
+  nameToTypeToConfirm,
   isDisabled,
   isDangerous = true,
   children,
@@ -35,7 +35,7 @@ export function DestructiveChangeForm({
   const needsName =
     lostRecordCount !== undefined && lostRecordCount >= CONFIRMATION_THRESHOLD_RECORDS;
   const isUnconfirmed =
-    lostRecordCount === undefined || (needsName && typedName !== confirmationName);
+    lostRecordCount === undefined || (needsName && typedName !== nameToTypeToConfirm);
 
   return (
     <ChangeForm
@@ -46,7 +46,7 @@ export function DestructiveChangeForm({
       {children}
       {needsName && (
         <TextField
-          label={`Type ${confirmationName} to confirm`}
+          label={`Type ${nameToTypeToConfirm} to confirm`}
           value={typedName}
           onChange={setTypedName}
         />

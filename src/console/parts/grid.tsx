@@ -15,7 +15,7 @@ import {
   type SortableColumn,
   sortRows,
 } from './sorting.ts';
-import { isNarrow } from './width.ts';
+import { isNarrowScreen } from './width.ts';
 
 export interface Column<T> extends SortableColumn<T>, ColumnSize {
   /** Appears when the user points at the title. */
@@ -78,9 +78,9 @@ export function Grid<T>(props: GridProps<T>): JSX.Element {
   };
 
   const id = useId();
-  const rowHeight = isNarrow.value ? ROW_HEIGHT.narrow : ROW_HEIGHT.wide;
-  const columns = isNarrow.value
-    ? props.columns.filter(({ isLowPriority }) => isLowPriority !== true)
+  const rowHeight = isNarrowScreen.value ? ROW_HEIGHT.narrow : ROW_HEIGHT.wide;
+  const columns = isNarrowScreen.value
+    ? props.columns.filter(({ isHiddenOnNarrowPages }) => isHiddenOnNarrowPages !== true)
     : props.columns;
   const columnTitles = columns.map(({ title }) => title).join();
   useColumnWidths(scrollContainerRef, columns, `${columnTitles} ${getViewKey()}`);

@@ -6,10 +6,10 @@ import { useLayoutEffect, useState } from 'preact/hooks';
 const NARROW_MEDIA_QUERY = matchMedia('(max-width: 700px)');
 
 /** True while the page is as narrow as on a phone. */
-export const isNarrow = signal(NARROW_MEDIA_QUERY.matches);
+export const isNarrowScreen = signal(NARROW_MEDIA_QUERY.matches);
 
 NARROW_MEDIA_QUERY.addEventListener('change', () => {
-  isNarrow.value = NARROW_MEDIA_QUERY.matches;
+  isNarrowScreen.value = NARROW_MEDIA_QUERY.matches;
 });
 
 /** Returns whether the element has at least `minWidth` pixels. */

@@ -4,7 +4,7 @@ import type { RequestDetails, RequestSummary } from '../../control/operations/re
 import { usePolledResource } from '../polled-resource.ts';
 import { buildClientAdvice } from './advice.ts';
 import { toRequestKey } from './request-log.ts';
-import { useRequestPath } from './request-path.ts';
+import { useRequestDetailsApiPath } from './request-path.ts';
 
 const NO_POLLING_INTERVAL_MS = 2 ** 31 - 1;
 
@@ -17,7 +17,7 @@ export function AdviceList({
   // oldest one, so that new requests do not change the choice.
   const produceRequest = requests.findLast(({ api }) => api === 'Produce');
   const requestKey = produceRequest === undefined ? undefined : toRequestKey(produceRequest);
-  const requestPath = useRequestPath(requestKey);
+  const requestPath = useRequestDetailsApiPath(requestKey);
   const { value: produceDetails } = usePolledResource<RequestDetails>(
     requestPath,
     NO_POLLING_INTERVAL_MS,

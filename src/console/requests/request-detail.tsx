@@ -1,6 +1,6 @@
 /** Shows a decoded request and its response. */
 import type { JSX } from 'preact';
-import { useRequestPath } from './request-path.ts';
+import { useRequestDetailsApiPath } from './request-path.ts';
 import { Detail } from '../parts/detail.tsx';
 import { JsonTree } from '../parts/json-tree.tsx';
 import type { RequestDetails } from '../../control/operations/requests.ts';
@@ -12,7 +12,7 @@ const NO_POLLING_INTERVAL_MS = 2 ** 31 - 1;
 
 export function RequestDetail({ id }: { readonly id: string }): JSX.Element {
   const { value: details, error } = usePolledResource<RequestDetails>(
-    useRequestPath(id),
+    useRequestDetailsApiPath(id),
     NO_POLLING_INTERVAL_MS,
   );
   const advice = getErrorAdvice(details?.error ?? '');

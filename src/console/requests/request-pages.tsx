@@ -130,14 +130,14 @@ const CONNECTION_COLUMNS: readonly Column<Connection>[] = [
   {
     title: 'Address',
     growFactor: 1,
-    isLowPriority: true,
+    isHiddenOnNarrowPages: true,
     sortBy: ({ rows }) => rows.first?.clientAddress ?? null,
     renderCell: ({ rows }) => rows.first?.clientAddress,
   },
   {
     title: 'Library',
     growFactor: 1,
-    isLowPriority: true,
+    isHiddenOnNarrowPages: true,
     sortBy: ({ rows }) => rows.first?.clientSoftware ?? null,
     renderCell: ({ rows }) => <bdi>{sanitizeLine(rows.first?.clientSoftware || '–')}</bdi>,
   },
@@ -157,7 +157,7 @@ const CONNECTION_COLUMNS: readonly Column<Connection>[] = [
   {
     title: 'APIs',
     growFactor: 3,
-    isLowPriority: true,
+    isHiddenOnNarrowPages: true,
     renderCell: ({ apis }) => [...apis].sort().join(', '),
   },
 ];
@@ -176,13 +176,13 @@ const REQUEST_COLUMNS: readonly Column<RequestSummary>[] = [
   {
     title: 'Request',
     isNumber: true,
-    isLowPriority: true,
+    isHiddenOnNarrowPages: true,
     renderCell: ({ requestBytes }) => formatBytes(requestBytes),
   },
   {
     title: 'Response',
     isNumber: true,
-    isLowPriority: true,
+    isHiddenOnNarrowPages: true,
     renderCell: ({ responseBytes }) => formatBytes(responseBytes),
   },
   {
@@ -193,7 +193,7 @@ const REQUEST_COLUMNS: readonly Column<RequestSummary>[] = [
   {
     title: 'Error',
     growFactor: 2,
-    isLowPriority: true,
+    isHiddenOnNarrowPages: true,
     renderCell: (request) =>
       hasFailed(request) ? <span class="bad">{request.error}</span> : <span class="dim">–</span>,
   },

@@ -1,13 +1,13 @@
 /** The API path of one request. In a cluster, it names the broker that served the request. */
 import { encodeApiPath } from '../control-client.ts';
-import { useIdentity } from '../identity.ts';
+import { useClusterIdentity } from '../identity.ts';
 
 /**
  * The key is a node id and a request id, such as `1-17`. Returns undefined until the page knows
  * whether it shows a cluster.
  */
-export function useRequestPath(requestKey: string | undefined): string | undefined {
-  const { value: identity } = useIdentity();
+export function useRequestDetailsApiPath(requestKey: string | undefined): string | undefined {
+  const { value: identity } = useClusterIdentity();
   if (requestKey === undefined || identity === undefined) return undefined;
 
   const [broker = '', id = ''] = requestKey.split('-');

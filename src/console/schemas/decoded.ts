@@ -40,9 +40,9 @@ export function useDecodedContent(
   encoded: EncodedContent,
   content: DetectedContent,
 ): DecodedContent {
-  const { base64, format, schemaHeader, subject, fullSizeBytes } = encoded;
+  const { base64, format, schemaIdHeader, subject, fullSizeBytes } = encoded;
   const codecId = format && getCodecId(format);
-  const cacheKey = `${codecId} ${subject} ${schemaHeader ?? ''} ${fullSizeBytes} ${base64}`;
+  const cacheKey = `${codecId} ${subject} ${schemaIdHeader ?? ''} ${fullSizeBytes} ${base64}`;
   const [lastResult, setLastResult] = useState<{
     readonly cacheKey: string;
     readonly content: DecodedContent;
@@ -74,22 +74,22 @@ interface DecodingOptions {
   /** The detected format, if the caller already has it. */
   readonly content?: DetectedContent;
   /** False for the JSON that programs read. */
-  readonly isReadable?: boolean;
+  readonly isHumanReadable?: boolean;
 }
 
 export async function decodeContent(
   encoded: EncodedContent,
   options: DecodingOptions = {},
 ): Promise<DecodedContent> {
-  const { base64, format, schemaHeader, subject, fullSizeBytes } = encoded;
-  const { content = detectFormat(base64, schemaHeader), isReadable = true } = options;
+  const { base64, format, schemaIdHeader, subject, fullSizeBytes } = encoded;
+  const { content = detectFormat(base64, schemaIdHeader), isHumanReadable = true } = options;
   if (base64 === null) return EMPTY_CONTENT;
 
   try {
     if (format !== undefined) {
       // The beginning of a Protobuf message may look like a whole one.
       if (fullSizeBytes !== undefined) return EMPTY_CONTENT;
-      const decoded = await decode(format, content.bytes, isReadable);
+      const decoded = await decode(format, content.bytes, isHumanReadable);
       return { ...decoded, text: jsonToDisplayText(format, decoded.json) };
     }
 
@@ -101,7 +101,7 @@ export async function decodeContent(
     const decoded =
       schema.schemaType === 'JSON'
         ? { json: UTF8_DECODER.decode(data) }
-        : await decode(schema, data, isReadable);
+        : await decode(schema, data, isHumanReadable);
     return { ...decoded, text: decoded.json };
   } catch (error) {
     return { problem: getErrorMessage(error) };

@@ -29,9 +29,12 @@ const resolverByTaskId = new Map<number, (result: Omit<DecoderResult, 'id'>) => 
 export const decode = (
   encoding: Encoding,
   bytes: Uint8Array<ArrayBuffer>,
-  isReadable: boolean,
+  isHumanReadable: boolean,
 ): Promise<DecodedRecord> =>
-  runCodecOperation(encoding, { decode: bytes, isReadable }) as Promise<DecodedRecord>;
+  runCodecOperation(encoding, {
+    decode: bytes,
+    isReadable: isHumanReadable,
+  }) as Promise<DecodedRecord>;
 
 /** Rejects with an error that names the wrong field. */
 export const encode = (

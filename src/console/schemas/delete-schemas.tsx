@@ -85,7 +85,7 @@ export function DeleteSchemas({
       <DestructiveChangeForm
         label="Delete"
         lostRecordCount={isPermanent ? affectedRecordCount : 0}
-        confirmationName={subject}
+        nameToTypeToConfirm={subject}
         onSubmit={deleteVersions}
         onClose={onClose}
       >

@@ -132,7 +132,7 @@ const COLUMNS: readonly Column<Subject>[] = [
   {
     title: 'Type',
     growFactor: 1,
-    isLowPriority: true,
+    isHiddenOnNarrowPages: true,
     renderCell: ({ subject }) => <SubjectFieldCell subject={subject} field="type" />,
   },
   {

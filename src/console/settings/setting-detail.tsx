@@ -3,7 +3,7 @@ import type { JSX } from 'preact';
 import { useState } from 'preact/hooks';
 import { requestApi, encodeApiPath } from '../control-client.ts';
 import { updateQueryParams } from '../navigation.ts';
-import { useIdentity } from '../identity.ts';
+import { useClusterIdentity } from '../identity.ts';
 import { notify } from '../parts/change.tsx';
 import { Detail } from '../parts/detail.tsx';
 import { useExpiringRecords } from '../parts/expiring.tsx';
@@ -56,7 +56,7 @@ export function SettingDetail({
   const expiringOnRemoval = useExpiringRecords(isRemovable ? expiringRecordsPath : undefined);
 
   const replacesAllConfigs =
-    useIdentity().value?.unsupported.includes('incremental-configs') === true;
+    useClusterIdentity().value?.unsupported.includes('incremental-configs') === true;
 
   const closeDetail = (): void => updateQueryParams({ open: undefined });
   const updateSettings = async (body: object, notification: string): Promise<void> => {
@@ -79,7 +79,7 @@ export function SettingDetail({
             label="Change"
             lostRecordCount={expiringOnChange.recordCount}
             isDangerous={expiringOnChange.note !== null}
-            confirmationName={resourceName}
+            nameToTypeToConfirm={resourceName}
             onSubmit={() =>
               updateSettings(
                 { set: { [name]: value } },
@@ -143,7 +143,7 @@ export function SettingDetail({
             lostRecordCount={expiringOnRemoval.recordCount}
             isDangerous={expiringOnRemoval.note !== null}
             isSecondary
-            confirmationName={resourceName}
+            nameToTypeToConfirm={resourceName}
             onSubmit={() =>
               updateSettings({ remove: [name] }, `Removed the value of ${name}`).then(closeDetail)
             }

@@ -124,7 +124,7 @@ const COLUMNS: readonly Column<Setting>[] = [
   {
     title: 'Source',
     growFactor: 1,
-    isLowPriority: true,
+    isHiddenOnNarrowPages: true,
     sortBy: (setting) => describeSettingOrigin(setting).text,
     renderCell: (setting) => {
       const { text, isOverridden } = describeSettingOrigin(setting);
@@ -134,7 +134,7 @@ const COLUMNS: readonly Column<Setting>[] = [
   {
     title: 'Description',
     growFactor: 4,
-    isLowPriority: true,
+    isHiddenOnNarrowPages: true,
     renderCell: (setting) => <span class="dim">{getSettingHelp(setting)}</span>,
   },
 ];

@@ -16,7 +16,7 @@ const buildClusterBasePath = (name: string): string => `/clusters/${encodeURICom
 /** The name of the cluster; empty if the console shows only one. */
 export const clusterName = decodeURIComponent(basePath.replace('/clusters/', ''));
 
-export function ClusterChoice(): JSX.Element {
+export function ClusterSwitcher(): JSX.Element {
   const { value } = usePolledResource<ClusterNames>('clusters', POLL_INTERVAL_MS);
   const clusters = value?.clusters ?? [{ name: clusterName }];
   const colour = clusters.find(({ name }) => name === clusterName)?.colour;

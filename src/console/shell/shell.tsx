@@ -5,13 +5,13 @@ import { buildPageUrl } from '../address.ts';
 import { unreachableSinceMs, ControlError } from '../control-client.ts';
 import { getTimeZone } from '../formatting.ts';
 import { currentLocation } from '../navigation.ts';
-import { type ClusterIdentity, useIdentity } from '../identity.ts';
+import { type ClusterIdentity, useClusterIdentity } from '../identity.ts';
 import { notificationText } from '../parts/note.ts';
 import { createLazyComponent } from '../parts/on-demand.tsx';
 import { EmptyState } from '../parts/states.tsx';
 import { sanitizeLine } from '../sanitize.ts';
 import { isReadOnly } from '../served-as.ts';
-import { ClusterChoice, clusterName } from './cluster-choice.tsx';
+import { ClusterSwitcher, clusterName } from './cluster-choice.tsx';
 import { ClusterStatusBadge, polledClusterState } from './cluster-state.tsx';
 import { activeShellDialog } from './keys.ts';
 import { ConnectionWarning } from './connection-warning.tsx';
@@ -30,7 +30,7 @@ export function Shell(): JSX.Element {
   );
 
   const isUnreachable = unreachableSinceMs.value !== undefined;
-  const { value: identity, error } = useIdentity();
+  const { value: identity, error } = useClusterIdentity();
   const needsToken = error instanceof ControlError && error.status === 401;
 
   const titleSegments = path.slice(1).map(sanitizeLine);
@@ -109,7 +109,7 @@ function TopBar({ identity }: { readonly identity: ClusterIdentity | undefined }
         </svg>
         Blumfeld
       </a>
-      {clusterName !== '' && <ClusterChoice />}
+      {clusterName !== '' && <ClusterSwitcher />}
       <ClusterStatusBadge />
       {isReadOnly && (
         <span

@@ -13,7 +13,7 @@ export function SignIn(): JSX.Element {
   return (
     <section class="first">
       <h2>This broker requires a token</h2>
-      <ChangeForm label="Sign in" isLocal onSubmit={submit}>
+      <ChangeForm label="Sign in" changesOnlyBrowser onSubmit={submit}>
         <TokenField />
       </ChangeForm>
     </section>

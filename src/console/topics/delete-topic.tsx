@@ -36,7 +36,7 @@ export function DeleteTopic({
       <DestructiveChangeForm
         label="Delete the topic"
         lostRecordCount={estimateMaxRecords([topic])}
-        confirmationName={name}
+        nameToTypeToConfirm={name}
         onSubmit={deleteTopic}
         onClose={onClose}
       >

@@ -4,14 +4,14 @@
  */
 import type { JSX } from 'preact';
 import { useState } from 'preact/hooks';
-import { useIdentity } from '../identity.ts';
+import { useClusterIdentity } from '../identity.ts';
 import { CopyButton } from '../parts/copy.tsx';
 import { LANGUAGES } from './languages.ts';
 
 const LANGUAGE_STORAGE_KEY = 'blumfeld.language';
 
-export function FirstRecord(): JSX.Element {
-  const { value: identity } = useIdentity();
+export function FirstRecordGuide(): JSX.Element {
+  const { value: identity } = useClusterIdentity();
   const [selectedLanguage, setSelectedLanguage] = useState(
     localStorage.getItem(LANGUAGE_STORAGE_KEY),
   );

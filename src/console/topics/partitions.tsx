@@ -37,7 +37,7 @@ const COLUMNS: readonly Column<PartitionState>[] = [
     title: 'Start offset',
     growFactor: 1,
     isNumber: true,
-    isLowPriority: true,
+    isHiddenOnNarrowPages: true,
     sortBy: ({ startOffset }) => startOffset,
     renderCell: ({ startOffset }) => formatOrDash(startOffset, formatNumber),
   },
@@ -52,7 +52,7 @@ const COLUMNS: readonly Column<PartitionState>[] = [
     title: 'Size',
     growFactor: 1,
     isNumber: true,
-    isLowPriority: true,
+    isHiddenOnNarrowPages: true,
     sortBy: (partition) => partition.bytes,
     renderCell: (partition) => formatOrDash(partition.bytes, formatBytes),
   },
@@ -65,13 +65,13 @@ const COLUMNS: readonly Column<PartitionState>[] = [
   {
     title: 'Replicas',
     growFactor: 0.5,
-    isLowPriority: true,
+    isHiddenOnNarrowPages: true,
     renderCell: ({ replicas }) => replicas.join(', '),
   },
   {
     title: 'In-sync replicas',
     growFactor: 1.5,
-    isLowPriority: true,
+    isHiddenOnNarrowPages: true,
     renderCell: ({ replicas, isr }) => (
       <>
         {isr.join(', ')}

@@ -65,7 +65,7 @@ export function DeleteRecords({ topic, onClose }: TopicDialogProps): JSX.Element
       <DestructiveChangeForm
         label="Delete the records"
         lostRecordCount={lostRecordCount}
-        confirmationName={name}
+        nameToTypeToConfirm={name}
         isDisabled={lostRecordCount === 0}
         onSubmit={deleteRecords}
         onClose={onClose}

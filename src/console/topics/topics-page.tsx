@@ -19,10 +19,10 @@ import { formatOrDash } from '../parts/or-dash.tsx';
 import { Page } from '../parts/page.tsx';
 import { Sparkline } from '../parts/spark.tsx';
 import { EmptyState, ErrorAlert } from '../parts/states.tsx';
-import { isNarrow } from '../parts/width.ts';
+import { isNarrowScreen } from '../parts/width.ts';
 import { isExternalCluster } from '../served-as.ts';
 import { usePolledResource } from '../polled-resource.ts';
-import { FirstRecord } from './first-record.tsx';
+import { FirstRecordGuide } from './first-record.tsx';
 import { TopicRateTracker } from './rates.ts';
 import { RecordCount, RECORD_COUNT_TOOLTIP } from './record-count.tsx';
 
@@ -51,7 +51,7 @@ function useTopicNames(isNeeded: boolean): TopicNames | undefined {
 export function TopicsPage(): JSX.Element {
   const {
     value: detailedList,
-    freshValue,
+    uncachedValue,
     error,
     refresh,
   } = usePolledResource<TopicList>('topics');
@@ -60,10 +60,10 @@ export function TopicsPage(): JSX.Element {
 
   useMemo(() => {
     // `endOffsets` is the sum of the end offsets of the topic's partitions.
-    for (const { name, endOffsets } of freshValue?.topics ?? []) {
+    for (const { name, endOffsets } of uncachedValue?.topics ?? []) {
       rateTracker.addSample(name, endOffsets, Date.now());
     }
-  }, [freshValue]);
+  }, [uncachedValue]);
 
   const names = useTopicNames(isExternalCluster && detailedList === undefined);
   const topicList = detailedList ?? names;
@@ -95,7 +95,7 @@ export function TopicsPage(): JSX.Element {
         <CheckboxFilter name="internal" label="Internal topics" />
       </div>
       {showsGettingStarted ? (
-        <FirstRecord />
+        <FirstRecordGuide />
       ) : (
         topicList !== undefined && (
           <Grid
@@ -140,14 +140,14 @@ const COLUMNS: readonly Column<TopicRow>[] = [
         </span>
         {leaderless > 0 && (
           <span class="tag bad">
-            {isNarrow.value
+            {isNarrowScreen.value
               ? 'no leader'
               : `${formatCountWithNoun(leaderless, 'partition')} without a leader`}
           </span>
         )}
         {leaderless === 0 && underReplicated > 0 && (
           <span class="tag warn">
-            {!isNarrow.value && `${formatNumber(underReplicated)} `}under-replicated
+            {!isNarrowScreen.value && `${formatNumber(underReplicated)} `}under-replicated
           </span>
         )}
       </>
@@ -156,7 +156,7 @@ const COLUMNS: readonly Column<TopicRow>[] = [
   {
     title: 'Partitions',
     isNumber: true,
-    isLowPriority: true,
+    isHiddenOnNarrowPages: true,
     sortBy: ({ partitions = null }) => partitions,
     renderCell: ({ partitions = null }) => formatOrDash(partitions, formatNumber),
   },
@@ -183,21 +183,21 @@ const COLUMNS: readonly Column<TopicRow>[] = [
   {
     title: 'Rate',
     isNumber: true,
-    isLowPriority: true,
+    isHiddenOnNarrowPages: true,
     sortBy: ({ name }) => rateTracker.getRates(name).at(-1) ?? 0,
     renderCell: ({ name }) => <Rate name={name} />,
   },
   {
     title: 'Replication factor',
     isNumber: true,
-    isLowPriority: true,
+    isHiddenOnNarrowPages: true,
     sortBy: ({ replicationFactor = null }) => replicationFactor,
     renderCell: ({ replicationFactor = null }) => formatOrDash(replicationFactor, formatNumber),
   },
   {
     title: 'Cleanup',
     growFactor: 1,
-    isLowPriority: true,
+    isHiddenOnNarrowPages: true,
     sortBy: formatCleanupPolicy,
     renderCell: formatCleanupPolicy,
   },
