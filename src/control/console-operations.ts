@@ -112,8 +112,8 @@ const ClusterNames = Type.Object({
 });
 
 // `restorable` operations need a whole Blumfeld cluster or broker, as resets and snapshots do.
-const isAvailableInConsole = ({ runsOn, isForTests }: Operation): boolean =>
-  runsOn !== 'broker' && runsOn !== 'restorable' && isForTests !== true;
+const isAvailableInConsole = ({ runsOn, isOmittedByConsoleCommand }: Operation): boolean =>
+  runsOn !== 'broker' && runsOn !== 'restorable' && isOmittedByConsoleCommand !== true;
 
 const isOverridden = ({ method, path }: Operation): boolean =>
   EXTERNAL_CLUSTER_OPERATIONS.some(
@@ -166,7 +166,8 @@ export function createExternalControlledBroker(kafka: Kafka, byteRate: number): 
         return operation.run(source, input);
       }
       if (operation.runsOn === 'kafka') return operation.run(cluster, input);
-      if (operation.runsOn === 'broker or kafka') return operation.runOnKafka(cluster, input);
+      if (operation.runsOn === 'broker or kafka')
+        return operation.runOnExternalKafka(cluster, input);
 
       throw new Failure('missing', `only brokers of Blumfeld have ${operation.path}`);
     },

@@ -13,7 +13,7 @@ import {
   selectBrokers,
   runOnAllBrokers,
   waitForMetadataCatchUp,
-  settleBrokers,
+  waitForBrokersPendingWork,
 } from './controlled-broker.ts';
 import { checkBody, parseParameters } from './validation.ts';
 import { buildOpenApiDocument } from './document.ts';
@@ -40,7 +40,7 @@ import {
   servePage,
   type ConsoleFileReader,
 } from './pages.ts';
-import { parseSilenceTimeout, withPartialTimeout } from './silence-timeout.ts';
+import { parseUnresponsiveNodeTimeout, waitForFractionOfTimeout } from './silence-timeout.ts';
 import { createOperationRouter } from './routing.ts';
 import { listExternalKafkaOperations } from './console-operations.ts';
 import type { SchemaRegistry } from '../registry/client/schema-registry.ts';
@@ -261,7 +261,10 @@ async function handleOperationRequest(
 
   const timeout =
     operation.method === 'GET'
-      ? parseSilenceTimeout(request.headers['prefer'], operation.silenceTimeoutSeconds)
+      ? parseUnresponsiveNodeTimeout(
+          request.headers['prefer'],
+          operation.unresponsiveNodeTimeoutSeconds,
+        )
       : undefined;
   const input: ValidatedInput = {
     parameters: validatedParameters,
@@ -295,13 +298,13 @@ function settleBeforeOperation(
   requestedBrokerId: string | undefined,
   options: ControlOptions,
 ) {
-  const { waitsForPendingWork = worksWithAnyKafka(operation) } = operation;
+  const { waitsForAckedChanges = worksWithAnyKafka(operation) } = operation;
   if (options.externalKafka !== undefined) return undefined;
 
   const shouldWait =
-    typeof waitsForPendingWork === 'boolean'
-      ? waitsForPendingWork
-      : waitsForPendingWork(parameters);
+    typeof waitsForAckedChanges === 'boolean'
+      ? waitsForAckedChanges
+      : waitsForAckedChanges(parameters);
   if (!shouldWait) return undefined;
 
   const brokers = selectBrokers(options.brokers, requestedBrokerId).map((broker) =>
@@ -309,10 +312,10 @@ function settleBeforeOperation(
   );
   const { topic } = parameters as { readonly topic?: string };
   const isWholeCluster = options.isCluster && requestedBrokerId === undefined;
-  const pendingWarning = settleBrokers(brokers, isWholeCluster, topic, timeout);
+  const pendingWarning = waitForBrokersPendingWork(brokers, isWholeCluster, topic, timeout);
   if (timeout === undefined) return pendingWarning;
 
-  return withPartialTimeout(
+  return waitForFractionOfTimeout(
     'settling',
     timeout,
     pendingWarning,

@@ -73,7 +73,9 @@ function runOnBroker(operation: Operation, laboratory: Laboratory, input: Valida
 const LIVENESS_PROBE_TIMEOUT_MS = 60_000;
 
 /** A request with a limited wait treats a suspended process like one that is not running. */
-export function withSuspensionCheck(controlledBroker: ControlledBroker): ControlledBroker {
+export function withSuspendedProcessDetection(
+  controlledBroker: ControlledBroker,
+): ControlledBroker {
   const { id } = controlledBroker;
   const livenessProbes = new SharedProbes<BrokerResult>();
   const probeLiveness = (): Promise<BrokerResult> =>
@@ -131,9 +133,10 @@ export async function runOnAllBrokers(
   operation: Operation,
   input: ValidatedInput,
 ): Promise<unknown> {
-  const { runsOnce = false } = operation;
-  const runsPerProcess = runsOnce === 'in each process' && brokers.some(({ isRemote }) => isRemote);
-  if (runsOnce !== false && !runsPerProcess) {
+  const { runsOnOneBroker = false } = operation;
+  const runsPerProcess =
+    runsOnOneBroker === 'in each process' && brokers.some(({ isRemote }) => isRemote);
+  if (runsOnOneBroker !== false && !runsPerProcess) {
     return runOnFirstAvailableBroker(brokers, operation, input);
   }
 
@@ -193,7 +196,7 @@ export async function waitForMetadataCatchUp(
  * Waits for the brokers' pending work, and resolves with a warning if some is unfinished.
  * `isWholeCluster`: `brokers` are all brokers of a cluster.
  */
-export async function settleBrokers(
+export async function waitForBrokersPendingWork(
   brokers: readonly ControlledBroker[],
   isWholeCluster: boolean,
   topic: string | undefined,

@@ -130,7 +130,7 @@ function describeOperation(operation: Operation, { isCluster, isSecured }: OpenA
  * merges them.
  */
 function buildResponseSchema(
-  { responseSchema, format, merge, runsOnce, runsOn, runAcrossBrokers }: Operation,
+  { responseSchema, format, merge, runsOnOneBroker, runsOn, runAcrossBrokers }: Operation,
   isCluster: boolean,
 ): TSchema {
   if (isCluster && format === 'lines') {
@@ -144,7 +144,7 @@ function buildResponseSchema(
     runsOn === 'source' ||
     runAcrossBrokers !== undefined ||
     merge !== undefined ||
-    (runsOnce ?? false) !== false ||
+    (runsOnOneBroker ?? false) !== false ||
     format === 'text';
   if (hasSingleResponse) return responseSchema;
 

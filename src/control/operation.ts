@@ -50,22 +50,22 @@ interface BaseOperationDefinition<TParameters extends TProperties, TBody extends
    * visible on the brokers (`lab/settling.ts`). Default: true for the operations that work with any
    * Kafka cluster, since they read its state.
    */
-  readonly waitsForPendingWork?: boolean | ((parameters: object) => boolean);
+  readonly waitsForAckedChanges?: boolean | ((parameters: object) => boolean);
   /**
    * True if `blumfeld console` leaves the operation out, although it works with any Kafka cluster.
    */
-  readonly isForTests?: boolean;
+  readonly isOmittedByConsoleCommand?: boolean;
   /**
    * The wait for a silent node if the request has no `Prefer: wait`. Default: until the requests to
    * that node time out.
    */
-  readonly silenceTimeoutSeconds?: number;
+  readonly unresponsiveNodeTimeoutSeconds?: number;
   /**
    * Which brokers of a cluster run the operation. `true`: only one, for example to change the
    * metadata, which the controller does for all. `in each process`: one broker of each process, for
    * example to advance the clock. Default: all brokers.
    */
-  readonly runsOnce?: boolean | 'in each process';
+  readonly runsOnOneBroker?: boolean | 'in each process';
   /** More parameters for the brokers if all brokers of a cluster run the operation. */
   createSharedParameters?(): Readonly<Record<string, unknown>>;
   /** Parameters in the path and in the query. Strings are converted to the types of the schemas. */
@@ -179,7 +179,7 @@ interface BrokerOperationDefinition<
     input: OperationInput<TParameters, TBody>,
   ): ResponseValue<Static<TResponse>> | Promise<ResponseValue<Static<TResponse>>>;
   /** Does the same with any Kafka cluster. */
-  runOnKafka?(
+  runOnExternalKafka?(
     kafka: Kafka,
     input: OperationInput<TParameters, TBody>,
   ): Promise<ResponseValue<Static<TResponse>>>;
@@ -235,7 +235,7 @@ type OperationRunner =
   | {
       readonly runsOn: 'broker or kafka';
       run(laboratory: Laboratory, input: ValidatedInput): unknown;
-      runOnKafka(kafka: Kafka, input: ValidatedInput): unknown;
+      runOnExternalKafka(kafka: Kafka, input: ValidatedInput): unknown;
     }
   /** The partitions and groups of a broker, a whole cluster or any Kafka. */
   | { readonly runsOn: 'source'; run(source: InspectionSource, input: ValidatedInput): unknown }
@@ -274,14 +274,14 @@ const NDJSON_FORMAT = { format: 'lines', contentType: 'application/x-ndjson' } a
 const selectRunner = <F>(runOnKafka: F | undefined) =>
   runOnKafka === undefined
     ? ({ runsOn: 'broker' } as const)
-    : ({ runsOn: 'broker or kafka', runOnKafka } as const);
+    : ({ runsOn: 'broker or kafka', runOnExternalKafka: runOnKafka } as const);
 
 export function defineOperation<
   TResponse extends TSchema,
   TParameters extends TProperties = TProperties,
   TBody extends TSchema = TSchema,
 >(definition: BrokerOperationDefinition<TParameters, TBody, TResponse>): Operation {
-  return { ...definition, ...JSON_FORMAT, ...selectRunner(definition.runOnKafka) };
+  return { ...definition, ...JSON_FORMAT, ...selectRunner(definition.runOnExternalKafka) };
 }
 
 /** An operation that only uses Kafka's protocol. */
@@ -361,7 +361,10 @@ export const defineSourceStreamOperation = <
   runsOn: 'source',
 });
 
-export const defineSourceOperation = <TResponse extends TSchema, TParameters extends TProperties>(
+export const defineInspectionOperation = <
+  TResponse extends TSchema,
+  TParameters extends TProperties,
+>(
   definition: JsonOperationDefinition<TParameters, TSchema, TResponse> & {
     run(
       source: InspectionSource,

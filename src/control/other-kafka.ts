@@ -70,7 +70,7 @@ export function createExternalKafkaControlHandler(
     if (operation.runsOn === 'source') {
       return operation.run(createExternalKafkaSource(kafka), input);
     }
-    if (operation.runsOn === 'broker or kafka') return operation.runOnKafka(kafka, input);
+    if (operation.runsOn === 'broker or kafka') return operation.runOnExternalKafka(kafka, input);
 
     const response = operation.runsOn === 'kafka' ? await operation.run(kafka, input) : undefined;
     if (operation.changesMetadata === true) await cluster.waitForPropagation();

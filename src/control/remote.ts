@@ -1,6 +1,6 @@
 /** A broker in another process: sends operations to its own control interface. */
 import type { HttpClient } from '../world/http.ts';
-import { type ControlledBroker, withSuspensionCheck } from './controlled-broker.ts';
+import { type ControlledBroker, withSuspendedProcessDetection } from './controlled-broker.ts';
 import { Failure, type FailureCode, FAILURES_BY_CODE } from './failure.ts';
 import type { ValidatedInput, Operation, TextResponse } from './operation.ts';
 import { getOperationPath } from './routing.ts';
@@ -18,7 +18,7 @@ export function createRemoteControlledBroker(
   findEndpoint: () => ControlEndpoint | undefined,
   callHttp: HttpClient,
 ): ControlledBroker {
-  return withSuspensionCheck({
+  return withSuspendedProcessDetection({
     id,
     isRemote: true,
     runOperation: async (operation, input) => {

@@ -17,7 +17,7 @@ export interface SilenceTimeout {
 const PREFER_WAIT_PATTERN = /(?:^|,)\s*wait\s*=\s*"?([1-9]\d{0,3})"?\s*(?:[,;]|$)/i;
 
 /** As RFC 7240 demands, a preference that is not understood is ignored. */
-export function parseSilenceTimeout(
+export function parseUnresponsiveNodeTimeout(
   preferHeader: string | undefined,
   defaultSeconds?: number,
 ): SilenceTimeout | undefined {
@@ -55,7 +55,7 @@ const REAL_CLOCK: Pick<Clock, 'after'> = {
 };
 
 /** Settles as `work` does, or resolves with `fallback` after a share of the wait. */
-export const withPartialTimeout = <T>(
+export const waitForFractionOfTimeout = <T>(
   phase: keyof typeof TIMEOUT_FRACTIONS,
   { waitMs }: SilenceTimeout,
   work: Promise<T>,
@@ -79,7 +79,7 @@ export class SharedProbes<T> {
         this.#overdueKeys.delete(key);
       });
 
-      const response = await withPartialTimeout<T | undefined>(
+      const response = await waitForFractionOfTimeout<T | undefined>(
         'answer',
         timeout,
         pendingResponse,
@@ -109,12 +109,12 @@ export async function detectUnresponsiveNode(
   isSilent: () => Promise<boolean>,
 ): Promise<boolean> {
   const completion = Promise.allSettled([work]).then(() => true);
-  let isComplete = await withPartialTimeout('slow', timeout, completion, false);
+  let isComplete = await waitForFractionOfTimeout('slow', timeout, completion, false);
 
   while (!isComplete) {
     const isUnresponsive = await Promise.race([completion.then(() => false), isSilent()]);
     if (isUnresponsive) return true;
-    isComplete = await withPartialTimeout('again', timeout, completion, false);
+    isComplete = await waitForFractionOfTimeout('again', timeout, completion, false);
   }
 
   return false;

@@ -9,7 +9,7 @@ import {
   type SilenceTimeout,
   SharedProbes,
   detectUnresponsiveNode,
-  withPartialTimeout,
+  waitForFractionOfTimeout,
 } from './silence-timeout.ts';
 
 /** What the requests to one cluster share. */
@@ -120,7 +120,8 @@ export function withSilenceTimeout(
     // 'slow' selects the fraction of the timeout. `false` is the result if that time passes.
     const isStillResponsive =
       quorumBrokerId !== undefined &&
-      (await withPartialTimeout('slow', timeout, probeBroker(quorumBrokerId), false)) === true;
+      (await waitForFractionOfTimeout('slow', timeout, probeBroker(quorumBrokerId), false)) ===
+        true;
     const nodeId = isStillResponsive ? quorumBrokerId : await findResponsiveBrokerId();
     probeState.quorumBrokerId = nodeId;
 
@@ -141,7 +142,12 @@ export function withSilenceTimeout(
     // for a recovery.
     const { outage } = probeState;
     if (outage !== undefined && outage.untilMs > clock.monotonic()) {
-      const freshResponse = await withPartialTimeout('slow', timeout, pendingResponse, undefined);
+      const freshResponse = await waitForFractionOfTimeout(
+        'slow',
+        timeout,
+        pendingResponse,
+        undefined,
+      );
       return freshResponse ?? outage.response;
     }
 
@@ -171,7 +177,12 @@ export function withSilenceTimeout(
         signal: abortController.signal,
         ...options,
       });
-      const response = await withPartialTimeout('coordinator', timeout, pendingResponse, undefined);
+      const response = await waitForFractionOfTimeout(
+        'coordinator',
+        timeout,
+        pendingResponse,
+        undefined,
+      );
       if (response !== undefined) return response;
 
       abortController.abort();

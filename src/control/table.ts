@@ -8,7 +8,7 @@ import { BROKER_IDENTITY_OPERATIONS } from './operations/broker.ts';
 import { BROKERS_OPERATIONS } from './operations/brokers.ts';
 import { CLUSTER_OPERATIONS } from './operations/cluster.ts';
 import { SNAPSHOT_OPERATIONS } from './operations/snapshots.ts';
-import { EXPIRING_OPERATIONS } from './operations/expiring.ts';
+import { EXPIRING_RECORDS_OPERATIONS } from './operations/expiring.ts';
 import { EXPLAIN_OPERATIONS } from './operations/explain.ts';
 import { FAULT_OPERATIONS } from './operations/faults.ts';
 import { GROUP_OPERATIONS } from './operations/groups.ts';
@@ -42,7 +42,7 @@ export const CONTROL_OPERATIONS: readonly Operation[] = [
   WAITING_OPERATIONS,
   TIME_OPERATIONS,
   EXPLAIN_OPERATIONS,
-  EXPIRING_OPERATIONS,
+  EXPIRING_RECORDS_OPERATIONS,
   SETTINGS_OPERATIONS,
   BROKERS_OPERATIONS,
   CLUSTER_OPERATIONS,

@@ -3,7 +3,7 @@ import { expect } from 'chai';
 import { Cluster } from '../../src/library/cluster.ts';
 import type { ClusterState, TopicReplicas } from '../../src/control/operations/cluster.ts';
 import type { FaultList } from '../../src/control/operations/faults.ts';
-import { parseSilenceTimeout, SharedProbes, detectUnresponsiveNode } from '../../src/control/silence-timeout.ts';
+import { parseUnresponsiveNodeTimeout, SharedProbes, detectUnresponsiveNode } from '../../src/control/silence-timeout.ts';
 import { type ChildBroker, runCommand } from '../support/child-broker.ts';
 import { type ConsoleCommand, startConsole } from '../support/console-command.ts';
 import { type Control, controlOf } from '../support/control.ts';
@@ -171,7 +171,7 @@ describe('a request with Prefer: wait', function () {
 describe('the timeout of a request', () => {
   it('comes from the preference wait, if that is valid', () => {
     const headers = ['wait=2', 'respond-async, WAIT = 10; a=b', 'wait=0', 'wait=soon', 'await=2', 'wait=1e9', undefined];
-    expect(headers.map((header) => parseSilenceTimeout(header)?.waitMs)).to.deep.equal([
+    expect(headers.map((header) => parseUnresponsiveNodeTimeout(header)?.waitMs)).to.deep.equal([
       2000,
       10_000,
       ...Array<undefined>(5).fill(undefined),

@@ -53,7 +53,7 @@ export const ACL_OPERATIONS = [
     path: 'acls',
     summary: 'List all ACLs',
     isMutating: false,
-    runsOnce: true,
+    runsOnOneBroker: true,
     responseSchema: AclList,
     run: async (kafka) => {
       const acls = await listAcls(kafka);
@@ -66,7 +66,7 @@ export const ACL_OPERATIONS = [
     summary: 'Create an ACL',
     isMutating: true,
     changesMetadata: true,
-    runsOnce: true,
+    runsOnOneBroker: true,
     body: Type.Object(ACL_PROPERTIES),
     example: { body: EXAMPLE_ACL },
     responseSchema: EmptyResponse,
@@ -81,7 +81,7 @@ export const ACL_OPERATIONS = [
     summary: 'Delete an ACL',
     isMutating: true,
     changesMetadata: true,
-    runsOnce: true,
+    runsOnOneBroker: true,
     parameters: ACL_PROPERTIES,
     example: { parameters: EXAMPLE_ACL },
     responseSchema: EmptyResponse,

@@ -65,7 +65,7 @@ export const BROKERS_OPERATIONS = [
       'Give either `group` or `transactionalId`. Others that are stored in the same partition move, too.',
     isMutating: true,
     changesMetadata: true,
-    runsOnce: true,
+    runsOnOneBroker: true,
     parameters: {
       group: Type.Optional(Type.String()),
       transactionalId: Type.Optional(Type.String()),
@@ -142,7 +142,7 @@ export const BROKERS_OPERATIONS = [
     summary: 'List all brokers with the number and size of their replicas',
     isMutating: false,
     // The libraries ask whether a broker runs, which must not wait for an election.
-    waitsForPendingWork: false,
+    waitsForAckedChanges: false,
     responseSchema: BrokerList,
     run: (kafka) => summarizeCluster(kafka),
     merge: (responses) => {

@@ -102,7 +102,7 @@ const EMPTY_CLUSTER_STATE: ClusterState = {
   affectedTopics: [],
 };
 
-const SILENCE_TIMEOUT_SECONDS = 2;
+const UNRESPONSIVE_NODE_TIMEOUT_SECONDS = 2;
 
 export const CLUSTER_OPERATIONS = [
   defineKafkaOperation({
@@ -111,8 +111,8 @@ export const CLUSTER_OPERATIONS = [
     summary:
       'Get the state of all known nodes, and count the partitions that lack a leader or replicas',
     isMutating: false,
-    waitsForPendingWork: false,
-    silenceTimeoutSeconds: SILENCE_TIMEOUT_SECONDS,
+    waitsForAckedChanges: false,
+    unresponsiveNodeTimeoutSeconds: UNRESPONSIVE_NODE_TIMEOUT_SECONDS,
     responseSchema: ClusterState,
     run: (kafka) => fetchClusterState(kafka),
     respondWhileDown: () => EMPTY_CLUSTER_STATE,
@@ -123,9 +123,9 @@ export const CLUSTER_OPERATIONS = [
     path: 'topics/{topic}/replicas',
     summary: 'Get the end offset of each replica of a topic, and the high watermarks',
     isMutating: false,
-    waitsForPendingWork: false,
-    runsOnce: true,
-    silenceTimeoutSeconds: SILENCE_TIMEOUT_SECONDS,
+    waitsForAckedChanges: false,
+    runsOnOneBroker: true,
+    unresponsiveNodeTimeoutSeconds: UNRESPONSIVE_NODE_TIMEOUT_SECONDS,
     parameters: { topic: Type.String() },
     example: { parameters: { topic: 'orders' } },
     responseSchema: TopicReplicas,

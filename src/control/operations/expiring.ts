@@ -32,7 +32,7 @@ const toConfigChange = ({
     ? undefined
     : { type: RESOURCE_TYPE_BY_KIND[kind], resource: name, config: setting, value };
 
-export const EXPIRING_OPERATIONS = [
+export const EXPIRING_RECORDS_OPERATIONS = [
   defineOperation({
     method: 'GET',
     path: 'expiring',
@@ -76,7 +76,7 @@ export const EXPIRING_OPERATIONS = [
       const change = toConfigChange(parameters);
       return { topics: await countExpiringRecords({ atMs, change }, services) };
     },
-    runOnKafka: async (kafka, { parameters }) => {
+    runOnExternalKafka: async (kafka, { parameters }) => {
       if (parameters.after !== undefined) {
         throw new Failure('invalid', 'only brokers of Blumfeld have a clock for after');
       }

@@ -131,7 +131,7 @@ export const EXPLAIN_OPERATIONS = [
       }
       return laboratory.explain(parameters);
     },
-    runOnKafka: (kafka, { parameters }) => {
+    runOnExternalKafka: (kafka, { parameters }) => {
       requireSingleParameter(parameters);
       return explainWithKafka(parameters, kafka);
     },
@@ -163,8 +163,8 @@ export const EXPLAIN_OPERATIONS = [
       'Why a test may have failed: faults, races, the last errors of clients, and the most likely cause',
     description: 'Starts the recording of requests.',
     isMutating: false,
-    silenceTimeoutSeconds: 10,
-    waitsForPendingWork: ({ explainMs }: ReportOptions) => explainMs !== 0,
+    unresponsiveNodeTimeoutSeconds: 10,
+    waitsForAckedChanges: ({ explainMs }: ReportOptions) => explainMs !== 0,
     parameters: {
       sinceMs: Type.Optional(
         Type.Integer({

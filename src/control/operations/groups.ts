@@ -160,7 +160,7 @@ export const GROUP_OPERATIONS = [
     summary: 'Describe a group with its members and offsets',
     description: 'Includes assigned partitions without a committed offset.',
     isMutating: false,
-    runsOnce: true,
+    runsOnOneBroker: true,
     parameters: { group: groupIdSchema },
     example: { parameters: { group: 'billing' } },
     responseSchema: GroupDescription,
@@ -171,7 +171,7 @@ export const GROUP_OPERATIONS = [
     path: 'group',
     summary: 'Delete a group and its offsets',
     isMutating: true,
-    runsOnce: true,
+    runsOnOneBroker: true,
     parameters: { group: groupIdSchema },
     example: { parameters: { group: 'billing' } },
     responseSchema: EmptyResponse,
@@ -187,7 +187,7 @@ export const GROUP_OPERATIONS = [
     description:
       'The group must have no members. Offsets outside the log are moved to its start or end. `timeMs` means the first record with this timestamp or a later one, else the end.',
     isMutating: true,
-    runsOnce: true,
+    runsOnOneBroker: true,
     parameters: { group: groupIdSchema },
     body: Type.Object({
       to: OffsetResetTarget,
@@ -216,7 +216,7 @@ export const GROUP_OPERATIONS = [
     path: 'group/offsets',
     summary: 'Delete the offsets of a group in one topic',
     isMutating: true,
-    runsOnce: true,
+    runsOnOneBroker: true,
     parameters: { group: groupIdSchema, topic: Type.String() },
     example: { parameters: { group: 'billing', topic: 'orders' } },
     responseSchema: EmptyResponse,
@@ -231,7 +231,7 @@ export const GROUP_OPERATIONS = [
     summary: 'Remove members from a group, as if their sessions had expired',
     description: 'The members find out with their next request, and usually join again.',
     isMutating: true,
-    runsOnce: true,
+    runsOnOneBroker: true,
     parameters: {
       group: groupIdSchema,
       member: Type.Optional(
@@ -251,7 +251,7 @@ export const GROUP_OPERATIONS = [
     path: 'group/rebalance',
     summary: 'Start a rebalance of a group, whose members stay',
     isMutating: true,
-    runsOnce: true,
+    runsOnOneBroker: true,
     parameters: { group: groupIdSchema },
     example: { parameters: { group: 'billing' } },
     responseSchema: Type.Object({

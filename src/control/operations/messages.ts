@@ -21,8 +21,8 @@ import {
   needsClientSideFiltering,
 } from '../../inspect/filter/record-filter.ts';
 import { filtersReadPart } from '../../inspect/filter/message-filter.ts';
-import { defineSourceOperation, defineSourceStreamOperation } from '../operation.ts';
-import { parseSilenceTimeout } from '../silence-timeout.ts';
+import { defineInspectionOperation, defineSourceStreamOperation } from '../operation.ts';
+import { parseUnresponsiveNodeTimeout } from '../silence-timeout.ts';
 import { type TimeSlicer, ClockTimeSlicer } from '../../world/slices.ts';
 
 const Count = Type.Integer({ minimum: 0 });
@@ -184,7 +184,7 @@ const MAX_PAUSE_MS = 2000;
 const SILENCE_TIMEOUT_SECONDS = 3;
 
 export const MESSAGE_OPERATIONS = [
-  defineSourceOperation({
+  defineInspectionOperation({
     method: 'GET',
     path: 'topics/{topic}/messages',
     summary: 'Read the messages of a topic',
@@ -241,7 +241,7 @@ export const MESSAGE_OPERATIONS = [
       const {
         parameters,
         signal,
-        timeout = parseSilenceTimeout(undefined, SILENCE_TIMEOUT_SECONDS),
+        timeout = parseUnresponsiveNodeTimeout(undefined, SILENCE_TIMEOUT_SECONDS),
       } = input;
       const source = await createSource({ ...input, timeout });
 

@@ -20,7 +20,7 @@ export const PRODUCING_OPERATIONS = [
     summary: 'Produce a record',
     description: 'Without `partition`, the key determines the partition, as in Kafka clients.',
     isMutating: true,
-    runsOnce: true,
+    runsOnOneBroker: true,
     parameters: { topic: Type.String() },
     body: Type.Object({
       key: Type.Optional(Bytes),

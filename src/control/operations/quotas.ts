@@ -25,7 +25,7 @@ export const QUOTA_OPERATIONS = [
     path: 'quotas',
     summary: 'List all quotas',
     isMutating: false,
-    runsOnce: true,
+    runsOnOneBroker: true,
     responseSchema: QuotaList,
     run: async (kafka) => ({ quotas: await listQuotas(kafka) }),
   }),
@@ -35,7 +35,7 @@ export const QUOTA_OPERATIONS = [
     summary: 'Change the quota of a user, client id or IP address',
     isMutating: true,
     changesMetadata: true,
-    runsOnce: true,
+    runsOnOneBroker: true,
     body: Type.Object({
       entity: Entity,
       set: Type.Optional(

@@ -49,7 +49,7 @@ export const SETTINGS_OPERATIONS = [
     path: 'settings',
     summary: 'List all settings of a topic, broker or group',
     isMutating: false,
-    runsOnce: true,
+    runsOnOneBroker: true,
     parameters: RESOURCE_PARAMETERS,
     example: { parameters: EXAMPLE_RESOURCE },
     responseSchema: SettingsList,
@@ -64,7 +64,7 @@ export const SETTINGS_OPERATIONS = [
     description: 'Applies all changes or none.',
     isMutating: true,
     changesMetadata: true,
-    runsOnce: true,
+    runsOnOneBroker: true,
     parameters: RESOURCE_PARAMETERS,
     body: Type.Object({
       set: Type.Optional(Type.Record(Type.String(), Type.String({ writeOnly: true }))),

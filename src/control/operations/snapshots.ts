@@ -28,7 +28,7 @@ export const SNAPSHOT_OPERATIONS = [
       'Offsets go on, and all groups move to the end. Removes faults and recorded requests, and resets the clock. ' +
       'Topics, members, producers, open transactions, schemas and the changelogs of Kafka Streams stay.',
     isMutating: true,
-    waitsForPendingWork: true,
+    waitsForAckedChanges: true,
     responseSchema: EmptyResponse,
     run: async (cluster) => {
       await cluster.clear();
@@ -57,7 +57,7 @@ export const SNAPSHOT_OPERATIONS = [
       'The copy has all data of the original, its own ports and data directory, and a control interface with the same token. ' +
       'It stops when the original stops or is reset.',
     isMutating: true,
-    waitsForPendingWork: true,
+    waitsForAckedChanges: true,
     responseSchema: Type.Object({
       id: Type.Integer(),
       bootstrapServers: Type.String(),
@@ -113,7 +113,7 @@ export const SNAPSHOT_OPERATIONS = [
     path: 'snapshots/{name}',
     summary: 'Take a snapshot',
     isMutating: true,
-    waitsForPendingWork: true,
+    waitsForAckedChanges: true,
     parameters: SNAPSHOT_PARAMETERS,
     example: { parameters: { name: 'seeded' } },
     responseSchema: EmptyResponse,

@@ -14,7 +14,7 @@ export const TIME_OPERATIONS = [
     summary: "Get the time of the broker's clock",
     isMutating: false,
     // In a cluster, only one broker runs the operation, instead of all.
-    runsOnce: true,
+    runsOnOneBroker: true,
     responseSchema: Type.Object({ now: nowSchema }),
     run: ({ time }) => ({ now: time.now() }),
   }),
@@ -27,7 +27,7 @@ export const TIME_OPERATIONS = [
       'Requests that arrive during the advance are processed after it. In a cluster, the clocks of all running brokers advance together.',
     isMutating: true,
     // Brokers in one process share a clock, so only one of them advances it.
-    runsOnce: 'in each process',
+    runsOnOneBroker: 'in each process',
     body: Type.Object({
       by: Type.Union([Type.String(), Type.Number()], {
         description: 'Milliseconds, or a duration like 7d, 90s or 1h30m',
@@ -55,7 +55,7 @@ export const TIME_OPERATIONS = [
     summary: "Undo all advances of the broker's clock",
     description: 'Sessions and timers continue. A reset of the broker includes this.',
     isMutating: true,
-    runsOnce: 'in each process',
+    runsOnOneBroker: 'in each process',
     responseSchema: Type.Object({ now: nowSchema }),
     run: ({ time }) => {
       time.reset();

@@ -95,7 +95,7 @@ export const TOPIC_OPERATIONS = [
     description:
       'The leader epoch rises. A batch is lost as a whole, so `endOffset` may be lower than `offset`.',
     isMutating: true,
-    waitsForPendingWork: true,
+    waitsForAckedChanges: true,
     parameters: { topic: topicNameSchema, partition: Count },
     body: Type.Object({
       offset: Type.Integer({ minimum: 0, description: 'The first offset that is lost' }),
@@ -126,7 +126,7 @@ export const TOPIC_OPERATIONS = [
     summary: 'List the names of all topics',
     description: 'With thousands of topics, this is much faster than the list with sizes.',
     isMutating: false,
-    runsOnce: true,
+    runsOnOneBroker: true,
     responseSchema: TopicNames,
     run: async (kafka) => {
       const topics = await fetchTopics(kafka);
@@ -172,7 +172,7 @@ export const TOPIC_OPERATIONS = [
       'Missing values have the defaults of the broker. The response is sent when the topic can be used.',
     isMutating: true,
     changesMetadata: true,
-    runsOnce: true,
+    runsOnOneBroker: true,
     body: Type.Object({
       name: Type.String(),
       partitions: Type.Optional(Type.Integer({ minimum: 1, maximum: 2 ** 31 - 1 })),
@@ -194,7 +194,7 @@ export const TOPIC_OPERATIONS = [
     summary: 'Delete a topic and all its records',
     isMutating: true,
     changesMetadata: true,
-    runsOnce: true,
+    runsOnOneBroker: true,
     parameters: { topic: topicNameSchema },
     example: { parameters: EXAMPLE_TOPIC },
     responseSchema: EmptyResponse,
@@ -211,7 +211,7 @@ export const TOPIC_OPERATIONS = [
       'Afterwards, new records of a key may go to another partition. Partitions cannot be removed.',
     isMutating: true,
     changesMetadata: true,
-    runsOnce: true,
+    runsOnOneBroker: true,
     parameters: { topic: topicNameSchema },
     body: Type.Object({
       count: Type.Integer({
@@ -234,7 +234,7 @@ export const TOPIC_OPERATIONS = [
     description: 'The broker needs a replica that is in sync.',
     isMutating: true,
     changesMetadata: true,
-    runsOnce: true,
+    runsOnOneBroker: true,
     parameters: { topic: topicNameSchema, partition: Count },
     body: Type.Object({ broker: Type.Integer() }),
     example: { parameters: { ...EXAMPLE_TOPIC, partition: 0 }, body: { broker: 1 } },

@@ -43,7 +43,7 @@ export const TRANSACTION_OPERATIONS = [
     path: 'topics/{topic}/transactions',
     summary: 'List the open transactions that hold back the records of a topic',
     isMutating: false,
-    runsOnce: true,
+    runsOnOneBroker: true,
     parameters: { topic: Type.String() },
     example: { parameters: { topic: 'orders' } },
     responseSchema: OpenTransactions,

@@ -6,7 +6,7 @@ import { checkJsonLength } from '../../inspect/messages/response-memory.ts';
 import { Failure, toFailure } from '../failure.ts';
 import type { Fault } from '../../lab/faults.ts';
 import type { FaultHit as Hit } from '../../lab/faults/fault.ts';
-import { type BrokerRunner, type OperationInput, defineSourceOperation } from '../operation.ts';
+import { type BrokerRunner, type OperationInput, defineInspectionOperation } from '../operation.ts';
 import { DecodedRecordSchema, DECODED_PARAMETER } from './messages.ts';
 import { FaultHit, toFaultHitJson } from './faults.ts';
 import type { InspectionSource } from '../../lab/sources/source.ts';
@@ -152,7 +152,7 @@ function parseCondition({ timeoutMs: _timeoutMs, ...parameters }: WaitParameters
 const SILENCE_TIMEOUT_MS = 5000;
 
 export const WAITING_OPERATIONS = [
-  defineSourceOperation({
+  defineInspectionOperation({
     method: 'GET',
     path: 'wait',
     summary: 'Wait for messages, a group or a request',
@@ -160,8 +160,8 @@ export const WAITING_OPERATIONS = [
       'Responds as soon as the condition is met. After `timeoutMs`, responds with status 409 and describes the current state. ' +
       'Also responds with 409 if the messages are too large for the heap of the broker: read such a topic page by page.',
     isMutating: false,
-    isForTests: true,
-    waitsForPendingWork: waitsForStateNotEvent,
+    isOmittedByConsoleCommand: true,
+    waitsForAckedChanges: waitsForStateNotEvent,
     parameters: WAIT_PARAMETERS,
     example: { parameters: { topic: 'orders', messages: 1 } },
     responseSchema: WaitResponse,
