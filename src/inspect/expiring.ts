@@ -30,7 +30,7 @@ export interface RetentionRules {
 }
 
 /** The partitions of a topic that one broker leads. */
-export interface LocallyLedTopic {
+export interface TopicExpiryCounter {
   readonly topic: string;
   /** The rules of this broker for the topic. */
   resolveRetentionRules(configs: ConfigsByResource): RetentionRules;
@@ -43,7 +43,7 @@ export interface LocallyLedTopic {
 
 /** Returns the topics with such records. */
 export async function countExpiringRecordsByTopic(
-  topics: Iterable<LocallyLedTopic>,
+  topics: Iterable<TopicExpiryCounter>,
   configs: ConfigsByResource,
   { atMs, change }: ExpiryScenario,
 ) {

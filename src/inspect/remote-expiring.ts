@@ -22,7 +22,7 @@ import { Refusal } from '../wire/refusal.ts';
 import {
   type ExpiryScenario,
   countExpiringRecordsByTopic,
-  type LocallyLedTopic,
+  type TopicExpiryCounter,
   type RetentionRules,
 } from './expiring.ts';
 
@@ -60,7 +60,7 @@ export async function countExpiringRecordsInCluster(scenario: ExpiryScenario, ka
   const partitionsPerLeaderAndTopic = [
     ...groupBy(partitionsWithLeader, ({ topic, leader }) => `${leader} ${topic}`).values(),
   ];
-  const topicCounters = partitionsPerLeaderAndTopic.map((partitions): LocallyLedTopic => {
+  const topicCounters = partitionsPerLeaderAndTopic.map((partitions): TopicExpiryCounter => {
     const { topic, leader } = partitions[0] ?? { topic: '', leader: -1 };
     return {
       topic,

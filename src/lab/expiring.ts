@@ -8,7 +8,7 @@ import { resolveTopicLogConfig } from '../host/metadata/topic-log-config.ts';
 import {
   type ExpiryScenario,
   countExpiringRecordsByTopic,
-  type LocallyLedTopic,
+  type TopicExpiryCounter,
 } from '../inspect/expiring.ts';
 import type { LogConfig } from '../log/log-config.ts';
 import { findSegmentsOverRetentionSize } from '../log/retention.ts';
@@ -18,7 +18,7 @@ import { listLeaderPartitions } from './sources/own-source.ts';
 /** Counts the records in the partitions that this broker leads. */
 export function countExpiringRecords(expiry: ExpiryScenario, services: BrokerServices) {
   const { image, nodeId, settings } = services;
-  const topics = [...image.topicsByName.keys()].map((topic): LocallyLedTopic => {
+  const topics = [...image.topicsByName.keys()].map((topic): TopicExpiryCounter => {
     const resolveTopicConfig = (configs: ConfigsByResource): LogConfig =>
       resolveTopicLogConfig(configs, nodeId, settings, topic);
 

@@ -5,9 +5,9 @@
 import {
   type FieldPath,
   resolveFieldPath,
-  ARRAY_PROPERTY_PATTERN,
+  ARRAY_INDEX_OR_LENGTH_PATTERN,
   formatFieldPath,
-  MultiValue,
+  ArrayItemValues,
 } from '../../inspect/filter/field-paths.ts';
 import { extractFieldPaths } from '../../inspect/filter/message-filter.ts';
 import type { JsonNamePairs } from '../../registry/records/codec.ts';
@@ -57,7 +57,7 @@ export function buildColumnPath(
   pathSegments: readonly (string | number)[],
 ): string {
   const needsIndexes = pathSegments.some(
-    (segment) => typeof segment === 'string' && ARRAY_PROPERTY_PATTERN.test(segment),
+    (segment) => typeof segment === 'string' && ARRAY_INDEX_OR_LENGTH_PATTERN.test(segment),
   );
   const names = pathSegments
     .filter((segment) => needsIndexes || typeof segment === 'string')
@@ -114,7 +114,7 @@ export function formatFieldValue(
       jsonNames: { [path.root]: protobufJsonNames },
     };
     const fieldValue = resolveFieldPath(record, path);
-    const values = fieldValue instanceof MultiValue ? fieldValue.values : [fieldValue];
+    const values = fieldValue instanceof ArrayItemValues ? fieldValue.values : [fieldValue];
     if (values.every((value) => value === undefined)) return undefined;
 
     return values

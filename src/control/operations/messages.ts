@@ -20,7 +20,7 @@ import {
   createRecordFilter,
   needsClientSideFiltering,
 } from '../../inspect/filter/record-filter.ts';
-import { filtersReadPart } from '../../inspect/filter/message-filter.ts';
+import { isPartReadByFilters } from '../../inspect/filter/message-filter.ts';
 import { defineInspectionOperation, defineSourceStreamOperation } from '../operation.ts';
 import { parseUnresponsiveNodeTimeout } from '../silence-timeout.ts';
 import { type TimeSlicer, ClockTimeSlicer } from '../../world/slices.ts';
@@ -450,7 +450,7 @@ function toMessageJson(
   const isTruncated =
     value !== null &&
     value.length > maxValueBytes &&
-    !(isUndecided && filtersReadPart(parameters, 'value'));
+    !(isUndecided && isPartReadByFilters(parameters, 'value'));
 
   const encodeBytes = (buffer: Buffer | null): Message['key'] => {
     if (buffer === null) return null;

@@ -40,7 +40,7 @@ export async function explainUnknownGroup(
   groupId: string,
   context: DiagnosisContext,
 ): Promise<Cause> {
-  const existingGroups = await context.runCheck('the other group ids', () =>
+  const existingGroups = await context.readIfAvailable('the other group ids', () =>
     listGroups(context.kafka),
   );
   const similarGroupId = findClosestName(

@@ -24,14 +24,17 @@ async function fetchConfigs(
   resourceLabel: string,
   context: DiagnosisContext,
 ): Promise<ConfigValues> {
-  const configEntries = await context.runCheck(`the configs of ${resourceLabel}`, async () => {
-    const { configs, errorCode, errorMessage } = await describeConfigs(
-      { type, name },
-      context.kafka,
-    );
-    throwOnErrorCode('they', 'cannot be read', errorCode, errorMessage);
-    return configs;
-  });
+  const configEntries = await context.readIfAvailable(
+    `the configs of ${resourceLabel}`,
+    async () => {
+      const { configs, errorCode, errorMessage } = await describeConfigs(
+        { type, name },
+        context.kafka,
+      );
+      throwOnErrorCode('they', 'cannot be read', errorCode, errorMessage);
+      return configs;
+    },
+  );
 
   return new Map(
     configEntries?.flatMap((entry) =>
@@ -197,7 +200,7 @@ export async function guessQuotaCauses(
 ): Promise<readonly Cause[]> {
   if (context.brokerDiagnostics !== undefined) return [];
 
-  const quotas = (await context.runCheck('quotas', () => listQuotas(context.kafka))) ?? [];
+  const quotas = (await context.readIfAvailable('quotas', () => listQuotas(context.kafka))) ?? [];
   const limits = quotas.flatMap(({ entity: { user, clientId }, values }) => {
     if (typeof clientId === 'string' && !members.some((member) => member.clientId === clientId)) {
       return [];

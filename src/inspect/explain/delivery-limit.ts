@@ -14,7 +14,7 @@ import { SHARE_STATE_TOPIC } from '../../wire/topic-name.ts';
 import { type Cause, formatNameList } from './cause.ts';
 import { fetchBrokerConfigs, fetchGroupConfigs } from './cluster.ts';
 import {
-  HISTORY_TAIL_OFFSETS,
+  MAX_HISTORY_OFFSETS_TO_READ,
   getRecentWindowStartMs,
   readRecentCoordinatorRecords,
 } from './history.ts';
@@ -44,7 +44,7 @@ export async function explainDroppedRecords(
   const startedPartitions = progress.filter(({ committedOffset }) => committedOffset >= 0);
   if (type !== 'share' || startedPartitions.length === 0) return [];
 
-  const archivedRanges = await context.runCheck(
+  const archivedRanges = await context.readIfAvailable(
     `the latest deliveries in ${SHARE_STATE_TOPIC}`,
     () => readArchivedRanges(groupId, startedPartitions, context),
   );
@@ -126,7 +126,7 @@ async function readArchivedRanges(
     ),
   );
   const offsetsPerPartition = Math.floor(
-    HISTORY_TAIL_OFFSETS / Math.min(statePartitionIndexes.size, MAX_SAMPLED_PARTITIONS),
+    MAX_HISTORY_OFFSETS_TO_READ / Math.min(statePartitionIndexes.size, MAX_SAMPLED_PARTITIONS),
   );
 
   let archivedRanges: ArchivedRange[] = [];

@@ -9,7 +9,7 @@ export interface MemberFetchPosition {
   readonly clientId: string;
   readonly fetchOffset: number;
   /** Whether the member has fetched the same records repeatedly. */
-  readonly isRepeated: boolean;
+  readonly refetchesSameRecords: boolean;
 }
 
 /** What the members of a group have sent to the broker. */
@@ -62,7 +62,7 @@ export interface DiagnosisFindings {
   /** Whether a client is missing, so that a failure of an unknown client may be the reason. */
   readonly isClientMissing?: boolean;
   /** What to report if there is no problem. */
-  readonly healthyState?: Cause;
+  readonly findingIfHealthy?: Cause;
 }
 
 /** What resets and clears have removed. */
@@ -91,7 +91,7 @@ export class DiagnosisContext {
   /**
    * Returns undefined if the cluster is too old for the check, or does not allow it to this user.
    */
-  async runCheck<T>(description: string, read: () => Promise<T>): Promise<T | undefined> {
+  async readIfAvailable<T>(description: string, read: () => Promise<T>): Promise<T | undefined> {
     try {
       const result = await read();
       this.completedChecks.add(description);

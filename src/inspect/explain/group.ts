@@ -10,7 +10,7 @@ import {
 } from '../../admin/transactions.ts';
 import { sleep } from '../../basics/sleep.ts';
 import { toPartitionKey } from '../../client/partition-offsets.ts';
-import { correctLag } from '../messages/unread.ts';
+import { excludeMarkersAndAbortedFromLag } from '../messages/unread.ts';
 import { isManuallyAssigned, explainNoMembers, explainUnknownGroup } from './absence.ts';
 import { buildSummary, type Cause, formatSeconds } from './cause.ts';
 import { checkCoordinator, guessQuotaCauses } from './cluster.ts';
@@ -31,13 +31,13 @@ import {
   countPreJoinRecords,
   guessOffByOneCommit,
   explainStall,
-  isWaitingAtEnd,
+  hasWaitedAtLogEndSinceJoin,
 } from './lag.ts';
 import {
   explainMemberChurn,
   listDepartures,
   hasNoConsumer,
-  guessMissedDeadlines,
+  guessMemberTimeouts,
   explainRebalance,
   explainIdleMembers,
   explainUnconsumedPartitions,
@@ -124,19 +124,21 @@ function addDroppedRecordCauses(
   findings: DiagnosisFindings,
   droppedRecordCauses: readonly Cause[] | undefined,
 ): DiagnosisFindings {
-  const { causes, healthyState } = findings;
-  if (droppedRecordCauses === undefined && healthyState !== undefined) {
+  const { causes, findingIfHealthy } = findings;
+  if (droppedRecordCauses === undefined && findingIfHealthy !== undefined) {
     const summary = buildSummary(
-      findings.summary ?? healthyState.cause,
+      findings.summary ?? findingIfHealthy.cause,
       '; I cannot see whether records are dropped at the delivery limit',
     );
-    return { ...findings, summary, healthyState: { ...healthyState, cause: summary.text } };
+    return { ...findings, summary, findingIfHealthy: { ...findingIfHealthy, cause: summary.text } };
   }
 
   if (droppedRecordCauses === undefined || droppedRecordCauses.length === 0) return findings;
   return {
     ...findings,
-    ...(healthyState && { summary: buildSummary('The group does not process all of its records') }),
+    ...(findingIfHealthy && {
+      summary: buildSummary('The group does not process all of its records'),
+    }),
     causes: [...droppedRecordCauses, ...causes],
   };
 }
@@ -167,7 +169,11 @@ async function observeGroup(
   const observedMs = Math.max(minDurationMs, kafka.clock.monotonic() - startMs);
 
   const group = (await findGroup(initialGroup.groupId, kafka)) ?? initialGroup;
-  const currentProgress = await correctLag(group, await fetchGroupProgress(group, kafka), kafka);
+  const currentProgress = await excludeMarkersAndAbortedFromLag(
+    group,
+    await fetchGroupProgress(group, kafka),
+    kafka,
+  );
 
   // A last stable offset that has moved belongs to a later transaction, which is ordinary traffic.
   const stillBlockedPartitions = await findPartitionsWithOpenTransaction(
@@ -196,7 +202,9 @@ async function observeGroup(
       initialProgress: initialProgressByPartition.get(toPartitionKey(entry)) ?? entry,
       preJoinRecordCount: preJoinRecordsByPartition.get(toPartitionKey(entry)) ?? 0,
     }))
-    .map((entry) => (isWaitingAtEnd(entry, { memberActivity }) ? { ...entry, lag: 0 } : entry));
+    .map((entry) =>
+      hasWaitedAtLogEndSinceJoin(entry, { memberActivity }) ? { ...entry, lag: 0 } : entry,
+    );
   const commitRateByMember = await measureCommitRates(progress, history, kafka);
 
   return {
@@ -238,7 +246,7 @@ function findGeneralProblems(
   const evictions = context.brokerDiagnostics?.explainEvictions(group.groupId) ?? [];
   const minOccurrences = isStalled ? 1 : 2;
   const timeoutGuesses =
-    evictions.length > 0 ? [] : guessMissedDeadlines(departures, history, minOccurrences);
+    evictions.length > 0 ? [] : guessMemberTimeouts(departures, history, minOccurrences);
   const [churnCause] =
     evictions.length > 0
       ? []
@@ -260,7 +268,7 @@ async function explainStalledRecords(
 ): Promise<readonly Cause[]> {
   if (stalledPartitions.length === 0) return [];
 
-  const causes = await context.runCheck('the records at the committed offsets', async () => {
+  const causes = await context.readIfAvailable('the records at the committed offsets', async () => {
     const recordWindows = [];
     for (const entry of stalledPartitions.slice(0, MAX_SAMPLED_PARTITIONS)) {
       recordWindows.push(await readRecordWindow(entry, getNextUnreadOffset(entry), context.kafka));
@@ -362,7 +370,7 @@ async function diagnoseActiveGroup(
       causes,
       symptom: churnCause,
       guesses: timeoutGuesses,
-      healthyState: describeHealthyGroup(summary, observation),
+      findingIfHealthy: describeHealthyGroup(summary, observation),
     };
   }
 
@@ -433,7 +441,7 @@ async function diagnoseEmptyGroup(
       'The group commits offsets without members, as a consumer with assign() does',
       buildLagClause(progress),
     );
-    return { summary, causes, healthyState: describeHealthyGroup(summary, observation) };
+    return { summary, causes, findingIfHealthy: describeHealthyGroup(summary, observation) };
   }
 
   const hasConsumed = progress.some((entry) => entry.committedOffset > (entry.startOffset ?? 0));
@@ -444,7 +452,7 @@ async function diagnoseEmptyGroup(
       causes,
       symptom: churnCause,
       guesses: timeoutGuesses,
-      healthyState: describeHealthyGroup(summary, observation),
+      findingIfHealthy: describeHealthyGroup(summary, observation),
     };
   }
 

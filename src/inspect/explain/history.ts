@@ -12,7 +12,7 @@ import { OFFSETS_TOPIC, formatPartitionName, TRANSACTION_TOPIC } from '../../wir
 import type { DiagnosisContext } from './diagnosis-context.ts';
 import { openReadablePartitions, readRecordRange } from './samples.ts';
 
-export const HISTORY_TAIL_OFFSETS = 5000;
+export const MAX_HISTORY_OFFSETS_TO_READ = 5000;
 /** The first member raises the epoch of a consumer group to 1 or 2, depending on the release. */
 const MAX_INITIAL_GROUP_EPOCH = 2;
 
@@ -43,16 +43,16 @@ export interface GroupHistory {
   /** By `toPartitionKey`. Omits commits that repeat the previous offset. */
   readonly commits: ReadonlyMap<string, readonly OffsetCommitEvent[]>;
   /** When committed offsets were deleted, by `toPartitionKey`. */
-  readonly deletions: ReadonlyMap<string, number>;
+  readonly offsetDeletionMsByPartition: ReadonlyMap<string, number>;
   /** Whether it begins with the first members of the group. */
-  readonly isComplete: boolean;
+  readonly startsAtGroupCreation: boolean;
 }
 
 export const NO_HISTORY: GroupHistory = {
   memberships: [],
   commits: new Map(),
-  deletions: new Map(),
-  isComplete: false,
+  offsetDeletionMsByPartition: new Map(),
+  startsAtGroupCreation: false,
 };
 
 export async function* readRecentCoordinatorRecords(
@@ -60,7 +60,7 @@ export async function* readRecentCoordinatorRecords(
   topic: string,
   partitionIndex: number,
   kafka: Kafka,
-  tailOffsetCount = HISTORY_TAIL_OFFSETS,
+  tailOffsetCount = MAX_HISTORY_OFFSETS_TO_READ,
 ) {
   const [partition] = await openReadablePartitions(topic, [partitionIndex], kafka);
   if (partition === undefined) {
@@ -89,7 +89,7 @@ export async function readGroupHistory(
 ): Promise<GroupHistory | undefined> {
   if (partition === undefined) return undefined;
 
-  return context.runCheck(`the latest members and commits in ${OFFSETS_TOPIC}`, async () => {
+  return context.readIfAvailable(`the latest members and commits in ${OFFSETS_TOPIC}`, async () => {
     const memberships: MembershipPeriod[] = [];
     const activeMembershipById = new Map<string, MembershipPeriod>();
     const commits = new Map<string, OffsetCommitEvent[]>();
@@ -189,7 +189,12 @@ export async function readGroupHistory(
       }
     }
 
-    return { memberships, commits, deletions, isComplete };
+    return {
+      memberships,
+      commits,
+      offsetDeletionMsByPartition: deletions,
+      startsAtGroupCreation: isComplete,
+    };
   });
 }
 
@@ -218,7 +223,7 @@ export async function readTransactionChanges(
   const changes: TransactionChange[] = [];
   if (partition === undefined) return changes;
 
-  await context.runCheck(`the latest transactions in ${TRANSACTION_TOPIC}`, async () => {
+  await context.readIfAvailable(`the latest transactions in ${TRANSACTION_TOPIC}`, async () => {
     const logRecords = readRecentCoordinatorRecords(
       transactionalId,
       TRANSACTION_TOPIC,

@@ -54,14 +54,14 @@ export function explainOutOfRangeOffsets({
 
 /** `consumedPartitions`: the partitions that the group still reads, if it exists. */
 export function explainDeletedOffsets(
-  { deletions }: GroupHistory,
+  { offsetDeletionMsByPartition }: GroupHistory,
   fromMs: number,
   consumedPartitions?: readonly Progress[],
 ): readonly Cause[] {
   const isConsumed = (partitionLabel: string): boolean =>
     consumedPartitions === undefined ||
     consumedPartitions.map(toPartitionKey).includes(partitionLabel);
-  const recentDeletions = [...deletions].filter(
+  const recentDeletions = [...offsetDeletionMsByPartition].filter(
     ([partitionLabel, timeMs]) => timeMs > fromMs && isConsumed(partitionLabel),
   );
   const lastDeletion = recentDeletions.at(-1);
@@ -110,14 +110,14 @@ export function explainOffsetRewinds({ commits }: GroupHistory, fromMs: number):
  */
 export async function countPreJoinRecords(
   progress: readonly Progress[],
-  { memberships, commits, isComplete }: GroupHistory,
+  { memberships, commits, startsAtGroupCreation }: GroupHistory,
   kafka: Kafka,
 ) {
   const recordCountByPartition = new Map<string, number>();
   const findMembership = (partition: Progress) =>
     memberships.findLast(({ memberId }) => memberId === (partition.memberId ?? memberId));
 
-  const partitionsByMembership = groupBy(isComplete ? progress : [], findMembership);
+  const partitionsByMembership = groupBy(startsAtGroupCreation ? progress : [], findMembership);
   for (const [membership, memberPartitions] of partitionsByMembership) {
     if (membership === undefined) continue;
 
@@ -155,7 +155,7 @@ const hasOnlyPreJoinRecords = ({
   preJoinRecordCount > 0 && preJoinRecordCount === (endOffset ?? 0) - (startOffset ?? 0);
 
 /** Whether the member asked for the end of the partition, and has waited there since it joined. */
-export const isWaitingAtEnd = (
+export const hasWaitedAtLogEndSinceJoin = (
   partition: ObservedPartition,
   { memberActivity }: Pick<GroupObservation, 'memberActivity'>,
 ): boolean =>
@@ -176,7 +176,8 @@ export function explainStartedAtEnd(observation: GroupObservation): readonly Can
   const nonEmptyPartitions = progress.filter(
     ({ startOffset, endOffset }) => startOffset !== endOffset,
   );
-  if (!nonEmptyPartitions.every((partition) => isWaitingAtEnd(partition, observation))) return [];
+  if (!nonEmptyPartitions.every((partition) => hasWaitedAtLogEndSinceJoin(partition, observation)))
+    return [];
 
   const [partition] = nonEmptyPartitions;
   if (partition === undefined) return [];
@@ -224,7 +225,7 @@ export function explainStall(
     remedy: `${checkLogRemedy}. If there is none, check that the consumer polls and commits. If it is only slow, explain the group again later`,
   } as const;
 
-  if (position?.isRepeated === true) {
+  if (position?.refetchesSameRecords === true) {
     return {
       ...baseCause,
       cause: `A consumer reads the same records of ${partitionList} again and again`,

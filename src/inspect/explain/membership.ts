@@ -236,7 +236,7 @@ const DEADLINES = [
  * Finds members that left just when a timeout had passed since they joined, or since the latest
  * commit.
  */
-export function guessMissedDeadlines(
+export function guessMemberTimeouts(
   departures: readonly EndedMembership[],
   { commits }: GroupHistory,
   minOccurrences: number,

@@ -8,14 +8,14 @@ import { groupBy } from '../../basics/grouped-by.ts';
 import { formatCountWithNoun } from '../../basics/plural.ts';
 import type { Kafka } from '../../client/kafka.ts';
 import { listOffsetsAtTimestamp, toPartitionKey } from '../../client/partition-offsets.ts';
-import type { CorrectedProgress } from '../messages/unread.ts';
+import type { ProgressWithDeliverableLag } from '../messages/unread.ts';
 import { buildSummary, type Cause, type Summary, formatSeconds, formatNameList } from './cause.ts';
 import type { GroupHistory } from './history.ts';
 import type { MemberActivity } from './diagnosis-context.ts';
 import { buildOffsetResetAction, buildOffsetResetCommand } from './offset-actions.ts';
 
 /** A partition of a group, at the end of an observation. */
-export interface ObservedPartition extends CorrectedProgress {
+export interface ObservedPartition extends ProgressWithDeliverableLag {
   /** The same partition at the start. */
   readonly initialProgress: Progress;
   /**
@@ -45,11 +45,11 @@ interface CommitRate {
 export const hasLag = ({ lag }: Progress): boolean => (lag ?? 0) > 0;
 
 export const getNextUnreadOffset = ({
-  firstUnread,
+  firstUnreadOffset,
   committedOffset,
   startOffset,
-}: CorrectedProgress): number =>
-  firstUnread ?? (committedOffset < 0 ? (startOffset ?? 0) : committedOffset);
+}: ProgressWithDeliverableLag): number =>
+  firstUnreadOffset ?? (committedOffset < 0 ? (startOffset ?? 0) : committedOffset);
 
 export const formatPartitionList = (partitions: readonly Progress[]): string =>
   formatNameList(partitions.map(toPartitionKey));
@@ -65,7 +65,7 @@ export const hasBacklog = (partition: ObservedPartition): boolean =>
   hasLag(partition) && getNextUnreadOffset(partition) < (partition.initialProgress.endOffset ?? 0);
 
 export const isFetchRepeated = (partition: Progress, memberActivity: MemberActivity): boolean =>
-  memberActivity.positions.get(toPartitionKey(partition))?.isRepeated === true;
+  memberActivity.positions.get(toPartitionKey(partition))?.refetchesSameRecords === true;
 
 export const measureCommitAdvance = ({
   committedOffset,
@@ -112,7 +112,7 @@ export async function measureCommitRates(
     const getPreviousOffset = (partition: Progress): number => {
       const previousCommit = getCommits(partition).findLast(({ timeMs }) => timeMs <= previousMs);
       if (previousCommit !== undefined) return previousCommit.offset;
-      if (history.isComplete) return partition.startOffset ?? 0;
+      if (history.startsAtGroupCreation) return partition.startOffset ?? 0;
       return getCommits(partition)[0]?.offset ?? 0;
     };
 

@@ -87,7 +87,7 @@ export async function runDiagnosis(
     symptom,
     guesses = [],
     isClientMissing = false,
-    healthyState,
+    findingIfHealthy,
   } = await collectFindings(question, context);
 
   const observedCauses = [...causes, ...guesses.filter((cause) => !isGuess(cause))];
@@ -115,8 +115,12 @@ export async function runDiagnosis(
   const caveats = skippedChecks.length > 0 ? { unseen: skippedChecks } : {};
 
   const revisedCauses = (await errorHistory?.reviseCauses(candidateCauses)) ?? candidateCauses;
-  if (revisedCauses.length === 0 && healthyState !== undefined) {
-    return buildExplanation([healthyState], caveats, summary ?? buildSummary(healthyState.cause));
+  if (revisedCauses.length === 0 && findingIfHealthy !== undefined) {
+    return buildExplanation(
+      [findingIfHealthy],
+      caveats,
+      summary ?? buildSummary(findingIfHealthy.cause),
+    );
   }
   if (certainCauses.length > 0 || revisedCauses.some((cause) => !candidateCauses.includes(cause))) {
     return buildExplanation(revisedCauses, caveats, summary);

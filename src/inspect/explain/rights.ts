@@ -92,7 +92,7 @@ async function fetchAcls(
     resourceName === undefined
       ? { resourceType }
       : { resourceType, resourceName, patternType: PatternType.MATCH };
-  return context.runCheck('ACLs', async () => {
+  return context.readIfAvailable('ACLs', async () => {
     try {
       return await listMatchingAcls(filter, context.kafka);
     } catch (error) {

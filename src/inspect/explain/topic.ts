@@ -166,8 +166,9 @@ export async function diagnoseTopic(
   context.skippedChecks.add('the consumers of the topic: explain their group');
 
   const latestRecords =
-    (await context.runCheck('the latest records', () => readLatestRecords(partitions, kafka))) ??
-    [];
+    (await context.readIfAvailable('the latest records', () =>
+      readLatestRecords(partitions, kafka),
+    )) ?? [];
   if (configs.size > 0) {
     const limits = LIMITING_CONFIGS.map((configName) => formatSetting(configs, configName));
     context.completedChecks.add(`its limits: ${limits.join(', ')}`);
@@ -214,7 +215,7 @@ export async function findCausesInTopics(
   for (const { name } of existingTopics.slice(0, MAX_TOPICS)) {
     const partitions = await openReadablePartitions(name, undefined, context.kafka);
     const latestRecords =
-      (await context.runCheck('the latest records', () =>
+      (await context.readIfAvailable('the latest records', () =>
         readLatestRecords(partitions, context.kafka),
       )) ?? [];
     causes.push(...explainAbortedRecords(name, latestRecords));

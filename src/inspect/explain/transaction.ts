@@ -160,7 +160,7 @@ export async function diagnoseTransaction(
       remedy: 'If the producer fails, look for the error in its log',
     };
     if (state === 'CompleteAbort') return { ...findings, symptom: noTransactionCause };
-    return { ...findings, healthyState: noTransactionCause };
+    return { ...findings, findingIfHealthy: noTransactionCause };
   }
 
   const writtenPartitions = listTransactionPartitions(transaction);

@@ -17,7 +17,7 @@ import {
   flattenArrays,
   FIELD_NAME_PATTERN,
   FIELD_ROOTS,
-  MultiValue,
+  ArrayItemValues,
 } from './field-paths.ts';
 
 /** The message describes the error and its position, for people to read. */
@@ -242,13 +242,13 @@ function unquote(text: string): string {
 }
 
 const isTruthy = (value: unknown): boolean =>
-  value instanceof MultiValue ? value.values.some(Boolean) : Boolean(value);
+  value instanceof ArrayItemValues ? value.values.some(Boolean) : Boolean(value);
 
 type NumericValue = number | bigint;
 type Comparison = (left: unknown, right: unknown) => boolean;
 
 const toValueList = (value: unknown): readonly unknown[] =>
-  value instanceof MultiValue ? value.values : [value];
+  value instanceof ArrayItemValues ? value.values : [value];
 
 const matchAnyValue =
   (compare: Comparison): Comparison =>

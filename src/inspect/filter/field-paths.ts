@@ -23,7 +23,7 @@ export interface FieldPath {
 }
 
 /** What a path finds in the items of an array. An item without the field has undefined. */
-export class MultiValue {
+export class ArrayItemValues {
   readonly values: readonly unknown[];
 
   constructor(values: readonly unknown[]) {
@@ -32,24 +32,28 @@ export class MultiValue {
 }
 
 /** These names belong to an array itself. All others are looked up in its items. */
-export const ARRAY_PROPERTY_PATTERN = /^(?:\d+|length)$/;
+export const ARRAY_INDEX_OR_LENGTH_PATTERN = /^(?:\d+|length)$/;
 
-/** Returns undefined for a missing field, and `MultiValue` if the path leads through an array. */
+/** Returns undefined for a missing field, and `ArrayItemValues` if the path leads through an array. */
 export function resolveFieldPath(fields: MessageFields, { root, names }: FieldPath): unknown {
-  const jsonNames = root === 'key' || root === 'value' ? fields.jsonNames?.[root] : undefined;
+  const protobufJsonNames =
+    root === 'key' || root === 'value' ? fields.jsonNames?.[root] : undefined;
 
   let fieldValue = fields[root];
   for (const name of names) {
-    const appliesToItems = !ARRAY_PROPERTY_PATTERN.test(name);
-    if (fieldValue instanceof MultiValue || (appliesToItems && Array.isArray(fieldValue))) {
-      const currentValues = fieldValue instanceof MultiValue ? fieldValue.values : [fieldValue];
+    const appliesToItems = !ARRAY_INDEX_OR_LENGTH_PATTERN.test(name);
+    if (fieldValue instanceof ArrayItemValues || (appliesToItems && Array.isArray(fieldValue))) {
+      const currentValues =
+        fieldValue instanceof ArrayItemValues ? fieldValue.values : [fieldValue];
       const parents = appliesToItems ? flattenArrays(currentValues) : currentValues;
       fieldValue =
         parents.length === 0
           ? undefined
-          : new MultiValue(parents.map((parent) => getOwnMember(parent, name, jsonNames)));
+          : new ArrayItemValues(
+              parents.map((parent) => getOwnMember(parent, name, protobufJsonNames)),
+            );
     } else {
-      fieldValue = getOwnMember(fieldValue, name, jsonNames);
+      fieldValue = getOwnMember(fieldValue, name, protobufJsonNames);
     }
   }
   return fieldValue;
@@ -74,12 +78,16 @@ export function flattenArrays(values: readonly unknown[]): readonly unknown[] {
 }
 
 /** Only own properties, so that `value.constructor` is a field like any other. */
-function getOwnMember(value: unknown, name: string, jsonNames: JsonNamePairs = []): unknown {
+function getOwnMember(
+  value: unknown,
+  name: string,
+  protobufJsonNames: JsonNamePairs = [],
+): unknown {
   if (value === null || value === undefined) return undefined;
   const parent = Object(value) as Readonly<Record<string, unknown>>;
   if (Object.hasOwn(parent, name)) return parent[name];
 
-  const namePair = jsonNames.find(
+  const namePair = protobufJsonNames.find(
     ([declaredName, jsonName]) => declaredName === name && Object.hasOwn(parent, jsonName),
   );
   return namePair && parent[namePair[1]];
@@ -163,7 +171,7 @@ export class MissingFieldTracker {
 
     this.#unseenPaths = this.#unseenPaths.filter((path) => {
       const fieldValue = resolveFieldPath(fields, path);
-      return fieldValue instanceof MultiValue
+      return fieldValue instanceof ArrayItemValues
         ? fieldValue.values.every((itemValue) => itemValue === undefined)
         : fieldValue === undefined;
     });

@@ -15,7 +15,7 @@ import {
   createMessagePredicate,
   type MessageFilterOptions,
   hasFilter,
-  filtersReadPart,
+  isPartReadByFilters,
 } from './message-filter.ts';
 
 export interface RecordFilterOptions extends MessageFilterOptions {
@@ -177,7 +177,7 @@ export const needsClientSideFiltering = (
 ): boolean =>
   filterOptions.undecided !== undefined &&
   RECORD_PARTS.some(
-    (part) => filtersReadPart(filterOptions, part) && isEncoded(record, part, filterOptions),
+    (part) => isPartReadByFilters(filterOptions, part) && isEncoded(record, part, filterOptions),
   );
 
 const RECORD_PARTS = ['key', 'value'] as const;

@@ -13,20 +13,20 @@ import { openRemotePartitions } from './remote-partitions.ts';
 /** After this number of unread records in a partition, each further offset counts as a record. */
 const MAX_COUNTED_RECORDS = 100;
 
-export interface CorrectedProgress extends Progress {
+export interface ProgressWithDeliverableLag extends Progress {
   /** The offset of the first unread record, if it is known. */
-  readonly firstUnread?: number | undefined;
+  readonly firstUnreadOffset?: number | undefined;
 }
 
-export async function correctLag(
+export async function excludeMarkersAndAbortedFromLag(
   { type }: GroupDescription,
   progress: readonly Progress[],
   kafka: Kafka,
-): Promise<readonly CorrectedProgress[]> {
+): Promise<readonly ProgressWithDeliverableLag[]> {
   // The broker itself computes the lag of a share group.
   if (type === 'share') return progress;
 
-  const correctedByOriginal = new Map<Progress, CorrectedProgress>();
+  const correctedByOriginal = new Map<Progress, ProgressWithDeliverableLag>();
   // `readRate` is a limiter for the bytes of records that are read.
   const readOptions = { signal: new AbortController().signal, rate: kafka.readRate };
   const laggingPartitions = progress.filter(({ lag }) => (lag ?? 0) > 0);
@@ -71,20 +71,24 @@ export function correctLagExcludingDeleted(
       committedOffset < 0 ? 0 : Math.max(0, (startOffset ?? 0) - committedOffset);
     return { ...partitionProgress, lag: lag === null ? null : Math.max(0, lag - deletedCount) };
   });
-  return correctLag(group, group.type === 'share' ? progress : progressWithoutDeleted, kafka);
+  return excludeMarkersAndAbortedFromLag(
+    group,
+    group.type === 'share' ? progress : progressWithoutDeleted,
+    kafka,
+  );
 }
 
 async function correctPartitionLag(
   progress: Progress,
   partition: ReadablePartition,
-): Promise<CorrectedProgress> {
+): Promise<ProgressWithDeliverableLag> {
   const fromOffset = Math.max(progress.committedOffset, progress.startOffset ?? 0);
   const toOffset = progress.endOffset ?? fromOffset;
   const getTransactionState = partition.createTransactionLookup(fromOffset, toOffset);
 
   let lag = progress.lag ?? 0;
   let unreadRecordCount = 0;
-  let firstUnread: number | undefined;
+  let firstUnreadOffset: number | undefined;
   for await (const batch of partition.log.readBatches(fromOffset)) {
     if (batch.baseOffset >= toOffset) break;
 
@@ -93,11 +97,11 @@ async function correctPartitionLag(
     if (batch.isControl || getTransactionState(batch) === 'aborted') {
       lag -= offsetCount;
     } else {
-      firstUnread ??= firstOffset;
+      firstUnreadOffset ??= firstOffset;
       unreadRecordCount += offsetCount;
       if (unreadRecordCount >= MAX_COUNTED_RECORDS) break;
     }
   }
 
-  return { ...progress, lag, firstUnread };
+  return { ...progress, lag, firstUnreadOffset };
 }

@@ -176,7 +176,12 @@ export async function watchMembers(
     for (const { topic = '', topicId, index, fetchOffset } of sessionPartitions) {
       const key = toPartitionKey({ topic: resolveTopicName(topic, topicId), partition: index });
       if (!positionsByPartition.has(key)) {
-        positionsByPartition.set(key, { clientId, fetchOffset, isRepeated: false, connectionId });
+        positionsByPartition.set(key, {
+          clientId,
+          fetchOffset,
+          refetchesSameRecords: false,
+          connectionId,
+        });
       }
     }
 
@@ -196,9 +201,14 @@ export async function watchMembers(
         // At the end of a partition, consumers repeat the same fetch offset until a record arrives.
         const hasRecords = offset < (stableOffsets.get(key) ?? 0);
         const isRepeated =
-          previousPosition?.isRepeated === true ||
+          previousPosition?.refetchesSameRecords === true ||
           (previousPosition !== undefined && offset <= previousPosition.fetchOffset && hasRecords);
-        positionsByPartition.set(key, { clientId, fetchOffset: offset, isRepeated, connectionId });
+        positionsByPartition.set(key, {
+          clientId,
+          fetchOffset: offset,
+          refetchesSameRecords: isRepeated,
+          connectionId,
+        });
       }
     }
   }
