@@ -20,7 +20,7 @@ import type { RegistryHost } from './registry/registry-access.ts';
 import { resolveConfigProviders } from '../broker/settings/config-providers.ts';
 import type { Settings } from '../broker/settings/settings.ts';
 import { TestKafka } from './test-kafka.ts';
-import { withProfile } from './like-option.ts';
+import { withLoadedClusterProfile } from './like-option.ts';
 
 export type { RestartOptions } from './broker-node.ts';
 export type { BrokerOptions, BrokerSources } from './options.ts';
@@ -71,7 +71,10 @@ export class Broker extends TestKafka {
 
     const defaultRegistryConfig = options.schemaRegistry === false ? undefined : { port: 0 };
     if (externalKafkaAddress === '') {
-      const brokerSources = await withProfile({ ...parsedOptions, sources }, defaultRegistryConfig);
+      const brokerSources = await withLoadedClusterProfile(
+        { ...parsedOptions, sources },
+        defaultRegistryConfig,
+      );
       return Broker.startFrom(brokerSources);
     }
 
@@ -83,7 +86,7 @@ export class Broker extends TestKafka {
 
   /** Starts from parsed options, whose settings are listed by their source. */
   static async startFrom(options: BrokerSources): Promise<Broker> {
-    const sources = await withProfile(options);
+    const sources = await withLoadedClusterProfile(options);
     return new Broker(await BrokerNode.start(sources));
   }
 

@@ -16,7 +16,7 @@ export const isProfilePath = (like: string | undefined): like is string =>
  * do not read the file again. `registry` serves the profile's schemas, unless the options have a
  * registry. Rejects with SettingsError.
  */
-export async function withProfile<
+export async function withLoadedClusterProfile<
   Options extends Pick<
     BrokerSources,
     'like' | 'imitation' | 'schemaRegistry' | 'clock' | 'worstCase'

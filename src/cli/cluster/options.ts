@@ -32,7 +32,7 @@ import {
   parseNodeOptions,
   parseSettingFlags,
 } from '../start/options.ts';
-import { withProfile } from '../../library/like-option.ts';
+import { withLoadedClusterProfile } from '../../library/like-option.ts';
 import type { BrokerSources } from '../../library/options.ts';
 
 const DEFAULT_DATA_DIR = './cluster';
@@ -128,7 +128,7 @@ export async function parseClusterOptions({
     like: imitatedSystem,
     imitation,
     schemaRegistry,
-  }: Pick<BrokerSources, 'like' | 'imitation' | 'schemaRegistry'> = await withProfile(
+  }: Pick<BrokerSources, 'like' | 'imitation' | 'schemaRegistry'> = await withLoadedClusterProfile(
     { ...nodeOptions, ...parseBuiltInRegistryConfig(values, process.env) },
     { port: port === 0 ? 0 : DEFAULT_REGISTRY_PORT },
   );

@@ -1,6 +1,6 @@
 /** Adapts the topics of a profile (a description of a real cluster) for `blumfeld prove`. */
 import type { BrokerSources } from '../../library/broker.ts';
-import { withProfile } from '../../library/like-option.ts';
+import { withLoadedClusterProfile } from '../../library/like-option.ts';
 import { parseTopicSpec } from '../../broker/settings/environment.ts';
 
 /**
@@ -11,7 +11,7 @@ export async function applyProfileForProof(
   baseSources: BrokerSources,
   topicFlagValues: readonly string[],
 ): Promise<BrokerSources> {
-  const sources = await withProfile(baseSources);
+  const sources = await withLoadedClusterProfile(baseSources);
   const profileTopics = sources.imitation?.profile.topics;
   if (profileTopics === undefined) return sources;
 

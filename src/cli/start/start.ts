@@ -17,7 +17,7 @@ import { BROKER_COUNT_ENV_VARIABLE, writeNodeControlFile } from '../cluster/node
 import { type ReadyMessageInfo, formatReadyMessage } from './ready-message.ts';
 import { onEndOfInput, onShutdownSignals } from '../signals.ts';
 import { START_FLAGS, type StartOptions, parseStartOptions } from './options.ts';
-import { withProfile } from '../../library/like-option.ts';
+import { withLoadedClusterProfile } from '../../library/like-option.ts';
 
 /**
  * If a signal arrives or the disk fails during startup, the process waits this long for the startup
@@ -40,8 +40,8 @@ export const START_COMMAND = defineCommand({
         : '0';
     // `like` names what to imitate: a Kafka release, or a profile file that describes a cluster.
     const options = await (brokerCountText === undefined
-      ? withProfile(parsedOptions, { port: DEFAULT_REGISTRY_PORT, isOptional: true })
-      : withProfile({ ...parsedOptions, brokersOfCluster: Number(brokerCountText) }));
+      ? withLoadedClusterProfile(parsedOptions, { port: DEFAULT_REGISTRY_PORT, isOptional: true })
+      : withLoadedClusterProfile({ ...parsedOptions, brokersOfCluster: Number(brokerCountText) }));
 
     if (options.settingsOutputFile !== undefined) {
       const values = new Map(options.sources.flatMap((source) => [...source.values]));

@@ -74,7 +74,7 @@ import { createTopics } from '../../broker/topics.ts';
 import type { InspectionSource } from '../../lab/sources/source.ts';
 import type { TestTarget } from '../test-kafka.ts';
 import { createClusterTarget } from './cluster-target.ts';
-import { withProfile } from '../like-option.ts';
+import { withLoadedClusterProfile } from '../like-option.ts';
 
 interface ClusterComponents {
   readonly brokers: readonly ClusterBroker[];
@@ -110,7 +110,7 @@ export async function startCluster(options: ClusterOptions): Promise<RunningClus
   const registry = options.schemaRegistry === false ? undefined : { port: 0 };
   return startClusterFromSources({
     ...sources,
-    sharedSources: await withProfile(sources.sharedSources, registry),
+    sharedSources: await withLoadedClusterProfile(sources.sharedSources, registry),
   });
 }
 

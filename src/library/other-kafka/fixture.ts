@@ -68,7 +68,7 @@ const connect = (brokers: readonly Address[]): KafkaClient =>
 export async function openFixture(
   envValue: string,
   options: BrokerSources,
-  lockWaiter: LockRequester,
+  clusterLockRequester: LockRequester,
 ): Promise<ExternalKafkaFixture> {
   const addresses = parseKafkaAddresses(envValue);
   checkOptions(options, addresses);
@@ -124,7 +124,7 @@ export async function openFixture(
       kafka,
       acceptedCluster,
       { topics, settings, registerSchemas },
-      lockWaiter,
+      clusterLockRequester,
     );
     closers.push(
       () => cluster.release(),
