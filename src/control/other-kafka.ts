@@ -65,7 +65,7 @@ export function createExternalKafkaControlHandler(
     if (runOverride !== undefined) return (await runOverride(input)) ?? {};
     if (!worksWithAnyKafka(operation)) throw createUnsupportedError(operation);
 
-    await cluster.waitForPropagation();
+    await cluster.waitUntilChangesVisible();
     const kafka = operation.isMutating ? cluster.kafka : cluster.readOnlyKafka;
     if (operation.runsOn === 'source') {
       return operation.run(createExternalKafkaSource(kafka), input);
@@ -73,7 +73,7 @@ export function createExternalKafkaControlHandler(
     if (operation.runsOn === 'broker or kafka') return operation.runOnExternalKafka(kafka, input);
 
     const response = operation.runsOn === 'kafka' ? await operation.run(kafka, input) : undefined;
-    if (operation.changesMetadata === true) await cluster.waitForPropagation();
+    if (operation.changesMetadata === true) await cluster.waitUntilChangesVisible();
     return response;
   };
 

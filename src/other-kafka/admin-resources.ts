@@ -11,7 +11,7 @@ import { deletePassword, listScramUsers } from '../admin/users.ts';
 import type { Kafka } from '../client/kafka.ts';
 import { throwOnErrorCode } from '../client/protocol-errors.ts';
 import { ConfigResourceType, ConfigSource } from '../wire/config-resource.ts';
-import { NOTE_CLIENT_ID_PREFIX } from './notes.ts';
+import { FIXTURE_NOTE_CLIENT_ID_PREFIX } from './notes.ts';
 
 interface AdminResource {
   readonly key: string;
@@ -54,7 +54,7 @@ export async function restoreAdminResources(
 async function listQuotaResources(kafka: Kafka): Promise<readonly AdminResource[]> {
   // Test fixtures store notes, such as their lock, as quotas. Restoring them would break the lock.
   const quotas = (await listQuotas(kafka)).filter(
-    ({ entity }) => entity.clientId?.startsWith(NOTE_CLIENT_ID_PREFIX) !== true,
+    ({ entity }) => entity.clientId?.startsWith(FIXTURE_NOTE_CLIENT_ID_PREFIX) !== true,
   );
 
   return quotas.flatMap(({ entity, values }) =>

@@ -14,7 +14,7 @@ export interface FixtureNote {
 
 export type FixtureNotesByName = ReadonlyMap<string, FixtureNote>;
 
-export const NOTE_CLIENT_ID_PREFIX = 'blumfeld-fixtures-';
+export const FIXTURE_NOTE_CLIENT_ID_PREFIX = 'blumfeld-fixtures-';
 const VALUE_QUOTA = 'producer_byte_rate';
 const HEARTBEAT_QUOTA = 'consumer_byte_rate';
 
@@ -28,9 +28,9 @@ export async function fetchFixtureNotes(
 
   const notes = new Map<string, FixtureNote>();
   for (const { entity, values } of quotas) {
-    if (entity.clientId?.startsWith(NOTE_CLIENT_ID_PREFIX) !== true) continue;
+    if (entity.clientId?.startsWith(FIXTURE_NOTE_CLIENT_ID_PREFIX) !== true) continue;
 
-    const name = entity.clientId.slice(NOTE_CLIENT_ID_PREFIX.length);
+    const name = entity.clientId.slice(FIXTURE_NOTE_CLIENT_ID_PREFIX.length);
     notes.set(name, { value: values[VALUE_QUOTA], heartbeat: values[HEARTBEAT_QUOTA] });
   }
   return notes;
@@ -57,7 +57,7 @@ export const withoutFixtureNotes =
     const { entries } = response as ApiResponse<'describeClientQuotas'>;
     const nonNoteEntries = entries?.filter(
       ({ entity }) =>
-        !entity.some(({ entityName }) => entityName?.startsWith(NOTE_CLIENT_ID_PREFIX)),
+        !entity.some(({ entityName }) => entityName?.startsWith(FIXTURE_NOTE_CLIENT_ID_PREFIX)),
     );
     return { ...response, entries: nonNoteEntries ?? null };
   };
@@ -73,13 +73,16 @@ export function writeFixtureNote(
     ...(heartbeat === undefined ? {} : { [HEARTBEAT_QUOTA]: heartbeat }),
   };
   return changeQuota(
-    { entity: { clientId: NOTE_CLIENT_ID_PREFIX + name }, set: quotaValues },
+    { entity: { clientId: FIXTURE_NOTE_CLIENT_ID_PREFIX + name }, set: quotaValues },
     kafka,
   );
 }
 
 export const removeFixtureNote = (name: string, kafka: Kafka): Promise<void> =>
   changeQuota(
-    { entity: { clientId: NOTE_CLIENT_ID_PREFIX + name }, remove: [VALUE_QUOTA, HEARTBEAT_QUOTA] },
+    {
+      entity: { clientId: FIXTURE_NOTE_CLIENT_ID_PREFIX + name },
+      remove: [VALUE_QUOTA, HEARTBEAT_QUOTA],
+    },
     kafka,
   );

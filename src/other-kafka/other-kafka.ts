@@ -44,7 +44,7 @@ export interface FixtureRequirements {
 }
 
 interface ClusterSnapshot extends SeedData {
-  readonly administered: AdminResourceSnapshot;
+  readonly adminResources: AdminResourceSnapshot;
 }
 
 export class OtherKafka {
@@ -86,7 +86,7 @@ export class OtherKafka {
       topics: requirements.topics,
       batches: [],
       groups: [],
-      administered: adminResources,
+      adminResources,
     };
   }
 
@@ -166,7 +166,7 @@ export class OtherKafka {
    * Waits until all brokers show what clients have been told is done. Throws if the cluster must
    * not be changed any more.
    */
-  async waitForPropagation(): Promise<void> {
+  async waitUntilChangesVisible(): Promise<void> {
     // A broker shows a change in its metadata first, and has opened the new partitions when it
     // shows the next one.
     await this.#lock.assertHeldOnAllBrokers();
@@ -190,7 +190,7 @@ export class OtherKafka {
   }
 
   async explain(question: Question): Promise<Explanation> {
-    await this.waitForPropagation();
+    await this.waitUntilChangesVisible();
     return explainWithKafka(question, this.readOnlyKafka, {
       sinceMs: this.#lastResetAtMs,
       getClearedOffsetSum: (topic) => this.#clearedRecordCountByTopic.get(topic) ?? 0,
@@ -205,7 +205,7 @@ export class OtherKafka {
     return this.#enqueueChange(async () => {
       const seedData = await captureSeedData(this.kafka);
       const adminResources = await snapshotAdminResources(this.kafka);
-      const state: ClusterSnapshot = { ...seedData, administered: adminResources };
+      const state: ClusterSnapshot = { ...seedData, adminResources };
       this.#snapshotsByName.set(name, { state, createdMs: this.kafka.clock.now() });
     });
   }
@@ -213,8 +213,8 @@ export class OtherKafka {
   restore(name: string): Promise<void> {
     return this.#enqueueChange(async () => {
       const { state } = this.#snapshotsByName.get(name) ?? {};
-      if (state === undefined || state.obstacle !== undefined) {
-        throw createSeedRestoreError(state?.obstacle ?? 'it was not saved');
+      if (state === undefined || state.unrestorableReason !== undefined) {
+        throw createSeedRestoreError(state?.unrestorableReason ?? 'it was not saved');
       }
       await this.#restoreState(state);
     });
@@ -224,7 +224,7 @@ export class OtherKafka {
   async release(): Promise<void> {
     try {
       await this.#enqueueChange(async () => {
-        await restoreAdminResources(this.#initialState.administered, this.kafka);
+        await restoreAdminResources(this.#initialState.adminResources, this.kafka);
         const unclosedClients = await wipeCluster([], this.kafka);
         if (unclosedClients.length > 0) {
           this.#log(
@@ -251,7 +251,7 @@ export class OtherKafka {
     // Serializers cache the ids of schemas.
     const previousSchemaRecords = buildPreResetRecords(await createRegistry().readState());
 
-    await restoreAdminResources(state.administered, kafka);
+    await restoreAdminResources(state.adminResources, kafka);
     const interruptedClients = await wipeCluster(state.topics, kafka);
     this.#lastResetAtMs = kafka.clock.now();
     this.#clearedRecordCountByTopic = new Map();
@@ -261,7 +261,7 @@ export class OtherKafka {
     this.interruptedClientsWarning = warning;
     if (warning !== '' && warning !== previousWarning) this.#log(warning);
 
-    await this.waitForPropagation();
+    await this.waitUntilChangesVisible();
     await writeSeedData(state, kafka);
 
     const registry = createRegistry();
@@ -274,7 +274,7 @@ export class OtherKafka {
   /** Runs the changes one after another. */
   #enqueueChange(applyChange: () => Promise<void>): Promise<void> {
     const changePromise = this.#pendingChange
-      .then(() => this.waitForPropagation())
+      .then(() => this.waitUntilChangesVisible())
       .then(applyChange);
     this.#pendingChange = changePromise.catch(() => undefined);
     return changePromise;

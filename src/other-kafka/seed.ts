@@ -36,7 +36,7 @@ export interface SeedData {
   /**
    * Why the records cannot be written again at the same offsets. The first test does not need that.
    */
-  readonly obstacle?: string | undefined;
+  readonly unrestorableReason?: string | undefined;
 }
 
 export async function captureSeedData(kafka: Kafka): Promise<SeedData> {
@@ -102,7 +102,7 @@ export async function captureSeedData(kafka: Kafka): Promise<SeedData> {
     topics,
     batches,
     groups: await Promise.all(groupPromises),
-    obstacle: unrestorableReason,
+    unrestorableReason,
   };
 }
 

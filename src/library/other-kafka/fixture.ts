@@ -141,7 +141,7 @@ export async function openFixture(
           return (request) =>
             request.method === 'GET'
               ? handle(request)
-              : cluster.waitForPropagation().then(() => handle(request));
+              : cluster.waitUntilChangesVisible().then(() => handle(request));
         },
       ));
     closers.push(() => registryServer?.close());

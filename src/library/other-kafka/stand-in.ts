@@ -73,7 +73,7 @@ export async function createExternalKafkaTarget(
       ...createExternalKafkaSource(requireCluster().readOnlyKafka),
       shutdownSignal: stopController.signal,
     }),
-    settle: () => requireCluster().waitForPropagation(),
+    settle: () => requireCluster().waitUntilChangesVisible(),
     reset: () => requireCluster().reset(),
     clear: () => requireCluster().clear(),
     explain: (question) => requireCluster().explain(question),
