@@ -9,7 +9,7 @@ import { compileRe2Pattern } from '../wire/re2-pattern.ts';
 import { Refusal } from '../wire/refusal.ts';
 import type { Profile } from './profile.ts';
 import { readAllBrokerConfigs, deriveProfileSettings } from './reading/brokers.ts';
-import type { ProfileGaps } from './reading/gaps.ts';
+import type { ReasonByUnreadablePart } from './reading/gaps.ts';
 import { type ReleaseCapabilities, readRelease } from './reading/release.ts';
 import { readAcls, readQuotas } from './reading/rights.ts';
 import { readSchemas, parseSubjectTopic } from './reading/schemas.ts';
@@ -48,7 +48,7 @@ export async function readClusterProfile(
   const matchesTopicPattern = (topic: string): boolean => pattern?.matches(topic) ?? false;
 
   // The parts of the profile that could not be read, each with the reason.
-  const gaps: ProfileGaps = new Map();
+  const gaps: ReasonByUnreadablePart = new Map();
   const { release, features } = await readRelease(kafka, getReleaseCapabilities, gaps);
   const { topics, inheritedSettings, brokerCount } = await readTopics(
     kafka,

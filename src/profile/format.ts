@@ -100,11 +100,11 @@ const SETTINGS_SHAPE = createConfigsShape(PROFILE_SETTINGS, (name) =>
     : undefined,
 );
 
-export const isOwnedByBrokers = (topic: string): boolean =>
+export const isBrokerManagedTopic = (topic: string): boolean =>
   INTERNAL_TOPICS.has(topic) || topic === CLUSTER_METADATA_TOPIC;
 
 const TOPIC_NAME_SHAPE = withValidation(STRING_SHAPE, (name) =>
-  isOwnedByBrokers(name)
+  isBrokerManagedTopic(name)
     ? 'brokers create this topic themselves; remove it'
     : findTopicNameError(name),
 );

@@ -11,7 +11,7 @@ import { normalizeToMilliseconds } from '../../config/millisecond-settings.ts';
 import { toConfigDisplayValue } from '../../config/value.ts';
 import { ConfigResourceType } from '../../wire/config-resource.ts';
 import { AUTHORIZER_SETTINGS, PROFILE_SETTINGS, findProfileValueProblem } from '../settings.ts';
-import { type ProfileGaps, UNSUPPORTED_REASON, explainGapFromError } from './gaps.ts';
+import { type ReasonByUnreadablePart, UNSUPPORTED_REASON, explainGapFromError } from './gaps.ts';
 import type { ReleaseCapabilities } from './release.ts';
 
 /** Null if a config is not set, or if its value is hidden. */
@@ -20,7 +20,7 @@ export type BrokerConfigs = ReadonlyMap<string, string | null>;
 /** Returns the configs of the brokers that show them, in the order of their ids. */
 export async function readAllBrokerConfigs(
   kafka: Kafka,
-  gaps: ProfileGaps,
+  gaps: ReasonByUnreadablePart,
 ): Promise<readonly BrokerConfigs[]> {
   const readConfigs = async (id: number): Promise<BrokerConfigs> => {
     const [result] = await describeConfigsOfResources(
@@ -67,12 +67,18 @@ const PLUGIN_SETTINGS = [
 const APACHE_CLASS_PATTERN =
   /^(?:org\.apache\.kafka\.(?:common\.security|metadata\.authorizer)\.|kafka\.security\.|$)/;
 
-export const hasPlugIn = (configsPerBroker: readonly BrokerConfigs[], name: string): boolean =>
+export const usesNonApacheClass = (
+  configsPerBroker: readonly BrokerConfigs[],
+  name: string,
+): boolean =>
   configsPerBroker.some((configs) => !APACHE_CLASS_PATTERN.test(configs.get(name) ?? ''));
 
-function recordPluginGaps(configsPerBroker: readonly BrokerConfigs[], gaps: ProfileGaps): void {
+function recordPluginGaps(
+  configsPerBroker: readonly BrokerConfigs[],
+  gaps: ReasonByUnreadablePart,
+): void {
   for (const name of PLUGIN_SETTINGS) {
-    if (hasPlugIn(configsPerBroker, name)) {
+    if (usesNonApacheClass(configsPerBroker, name)) {
       gaps.set(`settings.${name}`, 'the cluster has a plug-in, which Blumfeld cannot imitate');
     }
   }
@@ -98,7 +104,7 @@ export function deriveProfileSettings(
   configsPerBroker: readonly BrokerConfigs[],
   inheritedSettings: BrokerConfigs,
   release: ReleaseCapabilities,
-  gaps: ProfileGaps,
+  gaps: ReasonByUnreadablePart,
 ): Map<string, string> {
   const settingsPerBroker = configsPerBroker.map((configs) =>
     selectClientVisibleSettings(configs, release, gaps),
@@ -142,7 +148,7 @@ export function deriveProfileSettings(
  * A value may be outside of its limits if the cluster hides these, or if its release has none. A
  * broker would not start.
  */
-function removeContradictions(settings: Map<string, string>, gaps: ProfileGaps): void {
+function removeContradictions(settings: Map<string, string>, gaps: ReasonByUnreadablePart): void {
   for (const prefix of ['group.consumer.', 'group.share.', 'group.streams.']) {
     const properties = new Map([...settings].filter(([name]) => name.startsWith(prefix)));
     const problem = findGroupSettingsProblem({
@@ -162,7 +168,7 @@ function removeContradictions(settings: Map<string, string>, gaps: ProfileGaps):
 function selectClientVisibleSettings(
   configs: BrokerConfigs,
   release: ReleaseCapabilities,
-  gaps: ProfileGaps,
+  gaps: ReasonByUnreadablePart,
 ): Map<string, string> {
   const settings = new Map<string, string>();
   for (const [name, value] of configs) {

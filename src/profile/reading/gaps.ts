@@ -8,7 +8,7 @@ import { ERROR_NAMES, ErrorCode } from '../../wire/generated/errors.ts';
 import { getBrokerResponseError, Refusal } from '../../wire/refusal.ts';
 import { type Shape, WrongValue } from '../shape.ts';
 
-export type ProfileGaps = Map<string, string>;
+export type ReasonByUnreadablePart = Map<string, string>;
 
 export const NO_RESPONSE_REASON = 'the connection failed, was closed or timed out';
 export const UNSUPPORTED_REASON = 'Blumfeld cannot imitate this';

@@ -7,7 +7,7 @@ import { APIS } from '../../wire/generated/apis.ts';
 import { FEATURES } from '../../wire/generated/features.ts';
 import { OLDER_RELEASES } from '../../wire/generated/older/releases.ts';
 import { METADATA_VERSION } from '../../wire/special-values.ts';
-import { type ProfileGaps, UNSUPPORTED_REASON } from './gaps.ts';
+import { type ReasonByUnreadablePart, UNSUPPORTED_REASON } from './gaps.ts';
 
 /** What Blumfeld has when it imitates a release. */
 export interface ReleaseCapabilities {
@@ -38,7 +38,7 @@ const MAX_LISTED_NAMES = 5;
 export async function readRelease(
   kafka: Kafka,
   getReleaseCapabilities: (release: string) => ReleaseCapabilities,
-  gaps: ProfileGaps,
+  gaps: ReasonByUnreadablePart,
 ) {
   const throwOnError = (response: AdvertisedApiVersions): AdvertisedApiVersions => {
     throwOnErrorCode('the versions of APIs', 'cannot be read', response.errorCode);
@@ -134,7 +134,7 @@ const KRAFT_VERSION_FEATURE = 'kraft.version';
 function extractFeatureLevels(
   { finalizedFeatures, finalizedFeaturesEpoch }: AdvertisedApiVersions,
   release: ReleaseCapabilities,
-  gaps: ProfileGaps,
+  gaps: ReasonByUnreadablePart,
 ): Map<string, number> {
   const features = new Map<string, number>();
   if (finalizedFeaturesEpoch < 0n || finalizedFeatures.length === 0) {

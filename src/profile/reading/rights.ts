@@ -8,10 +8,10 @@ import type { Kafka } from '../../client/kafka.ts';
 import { ACL_SHAPE, QUOTA_SHAPE } from '../format.ts';
 import type { ProfileQuota } from '../profile.ts';
 import { AUTHORIZER_SETTINGS } from '../settings.ts';
-import { type BrokerConfigs, hasPlugIn } from './brokers.ts';
+import { type BrokerConfigs, usesNonApacheClass } from './brokers.ts';
 import {
   tryParseWithShape,
-  type ProfileGaps,
+  type ReasonByUnreadablePart,
   UNSUPPORTED_REASON,
   explainGapFromError,
 } from './gaps.ts';
@@ -26,7 +26,7 @@ export async function readAcls(
   kafka: Kafka,
   brokers: readonly BrokerConfigs[],
   usesIam: boolean,
-  gaps: ProfileGaps,
+  gaps: ReasonByUnreadablePart,
 ): Promise<NamedAcl[] | undefined> {
   const describeResult = usesIam
     ? IAM_GAP_REASON
@@ -36,7 +36,7 @@ export async function readAcls(
 
   // Another authorizer may keep its rules elsewhere, so its lack of ACLs says nothing about who has
   // access.
-  const hasCustomAuthorizer = hasPlugIn(brokers, 'authorizer.class.name');
+  const hasCustomAuthorizer = usesNonApacheClass(brokers, 'authorizer.class.name');
   const aclsOrGapReason =
     hasCustomAuthorizer && (describeResult ?? []).length === 0
       ? CUSTOM_AUTHORIZER_GAP_REASON
@@ -71,7 +71,10 @@ export async function readAcls(
   return acls;
 }
 
-export async function readQuotas(kafka: Kafka, gaps: ProfileGaps): Promise<ProfileQuota[]> {
+export async function readQuotas(
+  kafka: Kafka,
+  gaps: ReasonByUnreadablePart,
+): Promise<ProfileQuota[]> {
   const quotasOrGapReason = await listQuotas(kafka).catch((error: unknown) =>
     explainGapFromError(error, 'DESCRIBE_CONFIGS on the cluster'),
   );

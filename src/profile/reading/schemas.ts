@@ -7,7 +7,7 @@ import type { SchemaRegistry } from '../../registry/client/schema-registry.ts';
 import { parseSubject, resolveRelativeSubject } from '../../registry/subject.ts';
 import { COMPATIBILITY_LEVEL_SHAPE, SUBJECT_SHAPE } from '../format.ts';
 import type { ProfileSchemas, ProfileSubject } from '../profile.ts';
-import { tryParseWithShape, type ProfileGaps, UNSUPPORTED_REASON } from './gaps.ts';
+import { tryParseWithShape, type ReasonByUnreadablePart, UNSUPPORTED_REASON } from './gaps.ts';
 
 const MAX_CONCURRENT_SUBJECTS = 8;
 const { signal } = new AbortController();
@@ -25,7 +25,7 @@ export const parseSubjectTopic = (subject: string): string | undefined =>
 export async function readSchemas(
   registry: SchemaRegistry,
   isSelected: (subject: string) => boolean,
-  gaps: ProfileGaps,
+  gaps: ReasonByUnreadablePart,
 ): Promise<ProfileSchemas | undefined> {
   // `false` leaves out soft-deleted subjects.
   const allSubjects = await registry
@@ -60,7 +60,7 @@ export async function readSchemas(
 }
 
 const createGapRecorder =
-  (gapPath: string, gaps: ProfileGaps) =>
+  (gapPath: string, gaps: ReasonByUnreadablePart) =>
   (error: unknown): undefined => {
     if (!(error instanceof RegistryRefusal) || error.kind === 'unavailable') throw error;
 
@@ -75,7 +75,7 @@ const createGapRecorder =
 async function readCompatibilityLevel(
   registry: SchemaRegistry,
   subject: string | undefined,
-  gaps: ProfileGaps,
+  gaps: ReasonByUnreadablePart,
 ) {
   const parentPath = subject === undefined ? 'schemas' : toGapPath(subject);
   const gapPath = `${parentPath}.compatibility`;
@@ -99,7 +99,7 @@ async function readCompatibilityLevel(
 async function readSubject(
   registry: SchemaRegistry,
   subject: string,
-  gaps: ProfileGaps,
+  gaps: ReasonByUnreadablePart,
 ): Promise<ProfileSubject | undefined> {
   const versions = [];
   for (const { version, isDeleted } of await registry.listVersions(subject, signal)) {
@@ -135,7 +135,10 @@ const listReferences = (name: string, { versions }: ProfileSubject) =>
   );
 
 /** A registry refuses a schema without its references. */
-function removeUnresolvedSubjects(subjects: Map<string, ProfileSubject>, gaps: ProfileGaps): void {
+function removeUnresolvedSubjects(
+  subjects: Map<string, ProfileSubject>,
+  gaps: ReasonByUnreadablePart,
+): void {
   const initialCount = subjects.size;
   for (const [name, profileSubject] of subjects) {
     const isResolved = listReferences(name, profileSubject).every(({ subject, version }) =>

@@ -6,11 +6,11 @@ import { toConfigDisplayValue } from '../../config/value.ts';
 import { ConfigResourceType, ConfigSource } from '../../wire/config-resource.ts';
 import { ErrorCode } from '../../wire/generated/errors.ts';
 import { SCHEMAS_TOPIC, findTopicNameError } from '../../wire/topic-name.ts';
-import { findTopicNameCollisions, isOwnedByBrokers } from '../format.ts';
+import { findTopicNameCollisions, isBrokerManagedTopic } from '../format.ts';
 import type { ProfileTopic } from '../profile.ts';
 import { PROFILE_TOPIC_CONFIGS, getBrokerSynonyms, findProfileValueProblem } from '../settings.ts';
 import {
-  type ProfileGaps,
+  type ReasonByUnreadablePart,
   UNSUPPORTED_REASON,
   explainGapFromError,
   explainGapFromErrorCode,
@@ -44,7 +44,7 @@ export async function readTopics(
   kafka: Kafka,
   selection: TopicSelection,
   release: ReleaseCapabilities,
-  gaps: ProfileGaps,
+  gaps: ReasonByUnreadablePart,
 ) {
   const cluster = await kafka.sendToAnyBroker('metadata', {
     topics: null,
@@ -71,7 +71,7 @@ export async function readTopics(
       for (const id of replicaNodes) brokerIds.add(id);
     }
 
-    if (name === null || isInternal || isOwnedByBrokers(name)) continue;
+    if (name === null || isInternal || isBrokerManagedTopic(name)) continue;
     if (errorCode === ErrorCode.UNKNOWN_TOPIC_OR_PARTITION) continue;
     if (!isTopicSelected(name, selection)) continue;
 
@@ -136,7 +136,7 @@ function isTopicSelected(name: string, selection: TopicSelection): boolean {
 async function* describeTopicConfigs(
   names: readonly string[],
   kafka: Kafka,
-  gaps: ProfileGaps,
+  gaps: ReasonByUnreadablePart,
 ): AsyncGenerator<[string, readonly DescribedConfig[]]> {
   for (let index = 0; index < names.length; index += TOPICS_PER_REQUEST) {
     const batchNames = names.slice(index, index + TOPICS_PER_REQUEST);
@@ -176,7 +176,7 @@ function extractTopicOverrides(
   topic: string,
   configs: readonly DescribedConfig[],
   release: ReleaseCapabilities,
-  gaps: ProfileGaps,
+  gaps: ReasonByUnreadablePart,
 ): Map<string, string> {
   const overridingConfigs = configs.filter(
     (config) => isTopicOverride(config) && !TRANSIENT_CONFIG_PATTERN.test(config.name),
