@@ -40,7 +40,11 @@ import {
   type EncodingIssue,
   detectEncodingIssues,
 } from './client/encoding-issues.ts';
-import { canEncode, type DataFormat, isText } from '../registry/records/plain/data-format.ts';
+import {
+  canEncode,
+  type DataFormat,
+  isPlainTextFormat,
+} from '../registry/records/plain/data-format.ts';
 import { CODEC_NAMES, type CompressionCodec } from '../wire/compression/codec.ts';
 import { getErrorMessage } from '../basics/thrown.ts';
 import {
@@ -181,7 +185,8 @@ function openStdinInput(
   const delimiter = parseBackslashEscapes(values.delimiter);
   const format = values['value-format'];
   // Text may be empty. Other values are written as JSON, for which empty lines are skipped.
-  const hasJsonValues = encoders.value !== undefined && (format === undefined || !isText(format));
+  const hasJsonValues =
+    encoders.value !== undefined && (format === undefined || !isPlainTextFormat(format));
   const isJson = values.json || hasJsonValues;
 
   if (!isJson && !values.text) {

@@ -16,7 +16,7 @@ export async function withRegistrySilenceTimeout(
   const livenessProbes = getOrAdd(probesByRegistry, registry, () => new SharedProbes());
   // An error is a sign of life, too. The probe outlives this request, because others share it.
   const probeLiveness = () =>
-    Promise.allSettled([registry.getLevel(undefined, new AbortController().signal)]);
+    Promise.allSettled([registry.getCompatibilityLevel(undefined, new AbortController().signal)]);
   // Probes are shared by node id. The registry counts as a single node, 0.
   const isSilent = async (): Promise<boolean> =>
     (await livenessProbes.probe(0, timeout, probeLiveness)) === undefined;

@@ -11,7 +11,10 @@ import type { Explanation } from '../inspect/explain/cause.ts';
 import type { Question } from '../inspect/explain/question.ts';
 import { explainWithKafka } from '../inspect/explain/with-kafka.ts';
 import { Registry } from '../registry/registry.ts';
-import { buildPreResetRecords, filterMissingRecords } from '../registry/schemas/pre-reset-ids.ts';
+import {
+  buildIdPreservingRecords,
+  filterMissingRecords,
+} from '../registry/schemas/pre-reset-ids.ts';
 import { SCHEMAS_TOPIC } from '../wire/topic-name.ts';
 import {
   type AdminResourceSnapshot,
@@ -249,7 +252,7 @@ export class OtherKafka {
     const { kafka } = this;
     const createRegistry = () => new Registry({ kafka, formats: [], topic: SCHEMAS_TOPIC });
     // Serializers cache the ids of schemas.
-    const previousSchemaRecords = buildPreResetRecords(await createRegistry().readState());
+    const previousSchemaRecords = buildIdPreservingRecords(await createRegistry().readState());
 
     await restoreAdminResources(state.adminResources, kafka);
     const interruptedClients = await wipeCluster(state.topics, kafka);

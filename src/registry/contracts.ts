@@ -178,7 +178,7 @@ type Contract = Pick<SchemaContent, 'metadata' | 'ruleSet'>;
  * Completes the contract of a schema: the configured defaults, then its own values or else those of
  * the previous version, then the configured overrides.
  */
-export function completeContract(
+export function resolveMetadataAndRuleSet(
   contract: Contract,
   previousContract: Contract | undefined,
   config: RegistryConfig,

@@ -15,7 +15,7 @@ export interface OpenRegistry {
   /** Handles the requests of clients. */
   readonly handle: HttpHandler;
   /** Handles requests from this process, which has all permissions. */
-  readonly handleInternal: HttpHandler;
+  readonly handleInProcessRequest: HttpHandler;
   /** Whether a registry of another vendor writes to the topic. */
   hasForeignWriter(): Promise<boolean>;
   /** Ends the thread for large schemas. */
@@ -31,7 +31,7 @@ export function openRegistry({
   const registry = new Registry({ ...options, topic, formats: SCHEMA_FORMATS });
   return {
     handle: createRegistryHandler({ registry, authenticator, log }),
-    handleInternal: createRegistryHandler({ registry, log }),
+    handleInProcessRequest: createRegistryHandler({ registry, log }),
     hasForeignWriter: () => registry.hasForeignWriter(),
     close: () => registry.close(),
   };

@@ -17,7 +17,7 @@ import {
   canReadSubject,
   type PermissionCheck,
 } from './permissions.ts';
-import { BareText, QueryParameters, type RegistryRoute } from './routes/route.ts';
+import { RawTextResponse, QueryParameters, type RegistryRoute } from './routes/route.ts';
 import { splitPath, findRegistryRoute } from './routes/table.ts';
 import { RegistryState } from './state/registry-state.ts';
 import {
@@ -67,7 +67,7 @@ export function createRegistryHandler(options: RegistryHttpOptions): HttpHandler
       const { status, value } = await handleRequest(request, options);
       if (value === undefined) return { status, headers: {}, body: '' };
 
-      const body = value instanceof BareText ? value.text : JSON.stringify(value);
+      const body = value instanceof RawTextResponse ? value.text : JSON.stringify(value);
       return buildResponse(status, mediaType, body);
     } catch (error) {
       const { status, code, message } = toRegistryError(error, options);

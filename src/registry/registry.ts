@@ -10,7 +10,7 @@ import type { Kafka } from '../client/kafka.ts';
 import type { Threads } from '../world/threads.ts';
 import type { CompatibilityLevel } from './entities.ts';
 import type { SchemaFormat } from './formats/format.ts';
-import type { MismatchCache } from './schemas/matching.ts';
+import type { NonMatchingVersionCache } from './schemas/matching.ts';
 import { SchemaParser } from './schemas/parsing.ts';
 import {
   type RegistryChange,
@@ -27,7 +27,7 @@ export interface RegistryOptions {
   readonly formats: readonly SchemaFormat[];
   readonly topic: string;
   readonly getTopicEnd?: SchemasTopicOptions['getTopicEnd'];
-  readonly yieldsToForeignWriter?: SchemasTopicOptions['yieldsToForeignWriter'];
+  readonly isReadOnlyIfForeignWriter?: SchemasTopicOptions['isReadOnlyIfForeignWriter'];
   /** Process large schemas. Without threads, the event loop processes them. */
   readonly threads?: Threads | undefined;
   /** The compatibility level of subjects without a config. The default is BACKWARD. */
@@ -46,7 +46,7 @@ export class Registry {
     formats,
     topic,
     getTopicEnd,
-    yieldsToForeignWriter,
+    isReadOnlyIfForeignWriter,
     threads,
     defaultLevel,
   }: RegistryOptions) {
@@ -54,7 +54,7 @@ export class Registry {
     this.kafka = kafka;
     this.parser = new SchemaParser({ formats, clock: kafka.clock, threads });
     this.#topic = new SchemasTopic(
-      { kafka, name: topic, getTopicEnd, yieldsToForeignWriter },
+      { kafka, name: topic, getTopicEnd, isReadOnlyIfForeignWriter },
       {
         apply: (record) => this.#state.apply(record),
         restart: () => {
@@ -107,17 +107,17 @@ export class Registry {
   async register(registration: Registration): Promise<RegisteredVersion> {
     // Serializers mostly register schemas that exist already, which need not wait for other
     // changes.
-    const mismatchCache: MismatchCache = new Map();
+    const nonMatchingVersions: NonMatchingVersionCache = new Map();
     const existingVersion = await findExistingRegistration(
       await this.readState(),
       registration,
       this.parser,
-      mismatchCache,
+      nonMatchingVersions,
     );
     if (existingVersion !== undefined) return existingVersion;
 
     return this.applyChange((state) =>
-      planRegistration(state, registration, this.parser, mismatchCache),
+      planRegistration(state, registration, this.parser, nonMatchingVersions),
     );
   }
 

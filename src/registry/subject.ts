@@ -6,7 +6,7 @@
 export const DEFAULT_CONTEXT = '.';
 /** Settings of this context apply to all contexts that have none of their own. */
 const GLOBAL_CONTEXT = '.__GLOBAL';
-export const GLOBAL_PREFIX = `:${GLOBAL_CONTEXT}:`;
+export const GLOBAL_CONTEXT_PREFIX = `:${GLOBAL_CONTEXT}:`;
 /** A prefix that matches subjects of all contexts. */
 export const ALL_CONTEXTS_PREFIX = ':*:';
 
@@ -74,10 +74,10 @@ export function parseContextName(text: string): string | undefined {
 const ID_SUBJECT_PATTERN = /^__id-(\d+)$/;
 
 /** The unlisted subject, with one version, by which schemas from before a reset refer to an id. */
-export const toIdSubject = (context: string, id: number): string =>
+export const toSyntheticSubjectForId = (context: string, id: number): string =>
   formatSubject({ context, name: `__id-${id}` });
 
-export function parseIdSubject(subject: string): number | undefined {
+export function parseIdFromSyntheticSubject(subject: string): number | undefined {
   const [, digits] = ID_SUBJECT_PATTERN.exec(parseSubject(subject).name) ?? [];
   return digits === undefined ? undefined : Number(digits);
 }

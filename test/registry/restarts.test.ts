@@ -56,7 +56,7 @@ const contentOf = (state: RegistryState): unknown => ({
     .flatMap((name) =>
       state.getVersions(name).map(({ version, id, schema, isDeleted }) => ({ name, version, id, schema, isDeleted })),
     ),
-  highest: ['.', '.other'].map((context) => state.getIds(context).highestId),
+  highest: ['.', '.other'].map((context) => state.getSchemaIdIndex(context).highestId),
 });
 
 describe('a restarted schema registry', () => {

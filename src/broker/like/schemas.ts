@@ -91,7 +91,7 @@ export async function prepareSchemaImport(
       );
     }
 
-    const ids = state.getIds(getSubjectContext(subject));
+    const ids = state.getSchemaIdIndex(getSubjectContext(subject));
     let id = explicitId ?? ids.findIdByGuid(formatGuid(hashSchemaContent(content)));
     if (id === undefined) {
       highestId++;
@@ -136,7 +136,7 @@ async function writeMissingSchemas(
     const { subject, version, id, guid } = expectedVersion;
     const existingVersion = state.getVersion(subject, version);
     const versionWithSameId =
-      existingVersion ?? state.getIds(getSubjectContext(subject)).getFirstVersion(id);
+      existingVersion ?? state.getSchemaIdIndex(getSubjectContext(subject)).getFirstVersion(id);
 
     const hasOtherSchemaOrId =
       existingVersion !== undefined && (existingVersion.guid !== guid || existingVersion.id !== id);

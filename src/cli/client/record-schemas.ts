@@ -294,7 +294,7 @@ export class RecordSchemas {
     try {
       const registry = await this.#findClusterRegistry(this.#client);
       // Reads the topic, so that its errors appear here.
-      await registry?.getLevel(undefined, new AbortController().signal);
+      await registry?.getCompatibilityLevel(undefined, new AbortController().signal);
       return registry;
     } catch (error) {
       this.unknownSchemaReason = `the schemas of the cluster cannot be read (${getErrorMessage(error)})`;

@@ -141,13 +141,13 @@ async function openEmbeddedRegistry(client: KafkaClient) {
     process.stderr.write(`blumfeld: ${text}\n`);
   };
 
-  const { handleInternal, hasForeignWriter } = openRegistry({
+  const { handleInProcessRequest, hasForeignWriter } = openRegistry({
     kafka: client,
-    yieldsToForeignWriter: true,
+    isReadOnlyIfForeignWriter: true,
     log,
   });
 
-  const httpClient = createInProcessHttpCaller(handleInternal);
+  const httpClient = createInProcessHttpCaller(handleInProcessRequest);
   return {
     registry: new SchemaRegistry(formatKafkaUrl(client), httpClient),
     httpClient,

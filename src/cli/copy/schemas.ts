@@ -71,7 +71,7 @@ export class SchemaCopier implements TargetSchemas {
     }
 
     for (const subject of this.#createdSubjects) {
-      const { level } = await this.#sourceRegistry.getLevel(subject, signal);
+      const { level } = await this.#sourceRegistry.getCompatibilityLevel(subject, signal);
       await this.#targetRegistry.setLevel(subject, level, signal);
     }
   }
@@ -79,7 +79,7 @@ export class SchemaCopier implements TargetSchemas {
   async #copy(id: number | string, preferredSubject: string): Promise<number | string | undefined> {
     const fetchSubjectVersions = () =>
       typeof id === 'number'
-        ? this.#sourceRegistry.listVersionsOfRecord(id, preferredSubject, signal)
+        ? this.#sourceRegistry.listVersionsByRecordSchemaId(id, preferredSubject, signal)
         : this.#sourceRegistry.listVersionsByGuid(id, signal);
     const subjectVersions = (await ignoreNotFound(fetchSubjectVersions)) ?? [];
     const chosenVersion =

@@ -2,7 +2,7 @@
  * What a schema says about a value that is masked: which names in it are data, and which masks its
  * type allows.
  */
-import { type AvroType, toBranchKey } from '../../registry/formats/avro/types.ts';
+import { type AvroType, getUnionBranchName } from '../../registry/formats/avro/types.ts';
 import {
   isArray,
   isObject,
@@ -112,7 +112,7 @@ function buildAvroShape(type: AvroType | undefined): ValueShape {
       return {
         describeMember: (name) => [
           'branch',
-          buildAvroShape(type.branches.find((branch) => toBranchKey(branch) === name)),
+          buildAvroShape(type.branches.find((branch) => getUnionBranchName(branch) === name)),
         ],
       };
     case 'record':

@@ -244,7 +244,7 @@ async function requireCompatible(
   const { registry, signal, output, isJson } = session;
   const [messages, { level }] = await Promise.all([
     registry.findIncompatibilities(subject, schema, signal),
-    registry.getLevel(subject, signal),
+    registry.getCompatibilityLevel(subject, signal),
   ]);
   if (messages.length === 0) return level;
 

@@ -10,7 +10,7 @@ import {
   ArrayItemValues,
 } from '../../inspect/filter/field-paths.ts';
 import { extractFieldPaths } from '../../inspect/filter/message-filter.ts';
-import type { JsonNamePairs } from '../../registry/records/codec.ts';
+import type { FieldAndJsonNamePairs } from '../../registry/records/codec.ts';
 import type { RecordPart } from '../../registry/records/schema-id.ts';
 import { parseExactJson, stringifyExactJson } from '../parts/exact-json.ts';
 
@@ -105,7 +105,7 @@ export const findHeaderByPath = <Header extends { readonly key: string }>(
 export function formatFieldValue(
   json: string,
   path: FieldPath,
-  protobufJsonNames?: JsonNamePairs,
+  protobufJsonNames?: FieldAndJsonNamePairs,
 ): string | undefined {
   try {
     // `jsonNames` pairs the names of Protobuf fields with their names in JSON.

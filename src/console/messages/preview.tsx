@@ -2,7 +2,7 @@
 import type { JSX } from 'preact';
 import { useMemo } from 'preact/hooks';
 import type { FieldPath } from '../../inspect/filter/field-paths.ts';
-import { isText } from '../../registry/records/plain/data-format.ts';
+import { isPlainTextFormat } from '../../registry/records/plain/data-format.ts';
 import { decodeNumericHeader } from '../../registry/records/plain/known-headers.ts';
 import { formatBytes } from '../formatting.ts';
 import { sanitizeLine } from '../sanitize.ts';
@@ -137,7 +137,9 @@ function DecodedPreview({
   }
 
   const isReadable =
-    content.text !== '' && format !== undefined && (isText(format) || format.name === 'json');
+    content.text !== '' &&
+    format !== undefined &&
+    (isPlainTextFormat(format) || format.name === 'json');
   if (fullSizeBytes === undefined || isReadable) return <DetectedPreview content={content} />;
   return <span class="dim">{formatBytes(fullSizeBytes)}: open the record to decode it</span>;
 }

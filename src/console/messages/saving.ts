@@ -4,7 +4,7 @@
  */
 import { base64ToBytes } from '../../basics/browser-base64.ts';
 import { tryParseJson } from '../../basics/json.ts';
-import type { JsonNamePairs } from '../../registry/records/codec.ts';
+import type { FieldAndJsonNamePairs } from '../../registry/records/codec.ts';
 import { stringifyDataFormat } from '../../registry/records/plain/data-format.ts';
 import { decodeNumericHeader } from '../../registry/records/plain/known-headers.ts';
 import { tryDecodeUtf8 } from '../../registry/records/utf8.ts';
@@ -199,7 +199,7 @@ const toJsonBytes = (base64: string | null): string | null | { readonly base64: 
 interface DecodedPart {
   readonly json: string | undefined;
   /** Protobuf field names, each with its name in JSON, where the two differ. */
-  readonly jsonNames: JsonNamePairs | undefined;
+  readonly jsonNames: FieldAndJsonNamePairs | undefined;
   readonly problem: string | undefined;
   readonly isUndecoded: boolean;
   toText(): string;

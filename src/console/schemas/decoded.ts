@@ -4,7 +4,7 @@
  */
 import { useEffect, useState } from 'preact/hooks';
 import { getErrorMessage } from '../../basics/thrown.ts';
-import type { JsonNamePairs } from '../../registry/records/codec.ts';
+import type { FieldAndJsonNamePairs } from '../../registry/records/codec.ts';
 import { jsonToDisplayText } from '../../registry/records/plain/data-format.ts';
 import { detectFormat, type DetectedContent } from '../messages/format.ts';
 import type { EncodedContent } from '../messages/message.ts';
@@ -17,7 +17,7 @@ export interface DecodedContent {
   /** What people read and search for: the JSON, but a single text without quotation marks. */
   readonly text?: string;
   /** Pairs of a Protobuf field's name in the schema and its name in JSON, where they differ. */
-  readonly jsonNames?: JsonNamePairs | undefined;
+  readonly jsonNames?: FieldAndJsonNamePairs | undefined;
   readonly problem?: string;
 }
 

@@ -8,7 +8,7 @@ import { getOrAdd } from '../../basics/map-entries.ts';
 import { getErrorMessage } from '../../basics/thrown.ts';
 import type {
   DecodeOptions,
-  JsonNamePairs,
+  FieldAndJsonNamePairs,
   RecordCodec,
   SchemaWithReferences,
 } from '../../registry/records/codec.ts';
@@ -41,7 +41,7 @@ export type DecoderTask = DecoderRequest & { readonly id: number };
 export interface DecodedRecord {
   readonly json: string;
   /** Each Protobuf field's name in the schema and in JSON, where the two differ. */
-  readonly jsonNames: JsonNamePairs | undefined;
+  readonly jsonNames: FieldAndJsonNamePairs | undefined;
 }
 
 export type SchemaOutline = Awaited<ReturnType<typeof loadProtoOutline>>;
@@ -67,7 +67,7 @@ export interface DecoderResult {
 const REPORT_INTERVAL_MS = 50;
 
 const codecsById = new Map<number, Promise<RecordCodec>>();
-const jsonNamesByCodec = new Map<RecordCodec, JsonNamePairs | undefined>();
+const jsonNamesByCodec = new Map<RecordCodec, FieldAndJsonNamePairs | undefined>();
 
 addEventListener('message', ({ data }: MessageEvent<readonly DecoderTask[]>) => {
   void processTasks(data);

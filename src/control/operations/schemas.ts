@@ -162,7 +162,7 @@ export const SCHEMA_OPERATIONS = [
     run: async (registry, { parameters: { deleted: includesDeleted = false }, signal }) => {
       const [subjects, { level }] = await Promise.all([
         registry.listSubjects(includesDeleted, signal),
-        registry.getLevel(undefined, signal),
+        registry.getCompatibilityLevel(undefined, signal),
       ]);
       return { registry: registry.address, level, subjects };
     },
@@ -178,7 +178,7 @@ export const SCHEMA_OPERATIONS = [
     run: async (registry, { parameters: { subject }, signal }) => {
       const [versions, { level, isDefault }] = await Promise.all([
         registry.listVersions(subject, signal),
-        registry.getLevel(subject, signal),
+        registry.getCompatibilityLevel(subject, signal),
       ]);
 
       const latestVersion = versions.at(-1)?.version ?? 'latest';

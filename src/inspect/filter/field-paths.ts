@@ -3,13 +3,13 @@
  * no message has.
  */
 import { findClosestName } from '../../basics/nearest-name.ts';
-import type { JsonNamePairs } from '../../registry/records/codec.ts';
+import type { FieldAndJsonNamePairs } from '../../registry/records/codec.ts';
 
 export const FIELD_ROOTS = ['key', 'value', 'headers', 'partition', 'offset', 'timestamp'] as const;
 
 /** With these names, `value.order_id` finds the member `orderId` of a Protobuf message. */
 export type JsonNamesByRecordPart = {
-  readonly [Part in 'key' | 'value']?: JsonNamePairs | undefined;
+  readonly [Part in 'key' | 'value']?: FieldAndJsonNamePairs | undefined;
 };
 
 export type MessageFields = { readonly [Root in (typeof FIELD_ROOTS)[number]]?: unknown } & {
@@ -81,7 +81,7 @@ export function flattenArrays(values: readonly unknown[]): readonly unknown[] {
 function getOwnMember(
   value: unknown,
   name: string,
-  protobufJsonNames: JsonNamePairs = [],
+  protobufJsonNames: FieldAndJsonNamePairs = [],
 ): unknown {
   if (value === null || value === undefined) return undefined;
   const parent = Object(value) as Readonly<Record<string, unknown>>;

@@ -4,7 +4,7 @@
  */
 import { Registry } from '../../registry/registry.ts';
 import {
-  buildPreResetRecords,
+  buildIdPreservingRecords,
   filterMissingRecords,
 } from '../../registry/schemas/pre-reset-ids.ts';
 import { createSchemasTopic, type NewRecord } from '../../registry/topic/schemas-topic.ts';
@@ -24,7 +24,7 @@ const createRegistry = (broker: LocalBroker): Registry =>
 
 /** Only the leader of the topic can do this, because the other brokers hold its requests. */
 export async function captureSchemaRecords(broker: LocalBroker): Promise<readonly NewRecord[]> {
-  return buildPreResetRecords(await createRegistry(broker).readState());
+  return buildIdPreservingRecords(await createRegistry(broker).readState());
 }
 
 /** The leader of the topic writes the records, after it has called `writeInitialSchemas`. */

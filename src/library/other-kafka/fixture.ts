@@ -110,7 +110,9 @@ export async function openFixture(
 
   const registryClient = new SchemaRegistry(
     'http://localhost',
-    createInProcessHttpCaller(async (request) => (await loadRegistry()).handleInternal(request)),
+    createInProcessHttpCaller(async (request) =>
+      (await loadRegistry()).handleInProcessRequest(request),
+    ),
   );
 
   try {

@@ -105,7 +105,7 @@ export async function openEmbeddedRegistry(
       return new SchemaRegistryClass(
         url,
         createInProcessHttpCaller(async (request) =>
-          (await loadRegistryOnce()).handleInternal(request),
+          (await loadRegistryOnce()).handleInProcessRequest(request),
         ),
       );
     };

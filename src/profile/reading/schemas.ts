@@ -80,7 +80,7 @@ async function readCompatibilityLevel(
   const parentPath = subject === undefined ? 'schemas' : toGapPath(subject);
   const gapPath = `${parentPath}.compatibility`;
   const compatibility = await registry
-    .getLevel(subject, signal)
+    .getCompatibilityLevel(subject, signal)
     .catch(createGapRecorder(gapPath, gaps));
   if (compatibility === undefined) return undefined;
 

@@ -124,7 +124,7 @@ export class SchemaRegistry {
    * All versions with the schema of a record, also deleted ones. `subject` is the one that
    * serializers derive from its topic.
    */
-  listVersionsOfRecord(
+  listVersionsByRecordSchemaId(
     id: number,
     subject: string,
     signal: AbortSignal,
@@ -146,7 +146,7 @@ export class SchemaRegistry {
       );
 
     const versionLists = await Promise.all(
-      ids.map(({ context, id }) => this.listVersionsOfRecord(id, `:${context}:`, signal)),
+      ids.map(({ context, id }) => this.listVersionsByRecordSchemaId(id, `:${context}:`, signal)),
     );
     return versionLists.flat();
   }
@@ -239,7 +239,10 @@ export class SchemaRegistry {
   }
 
   /** Without a subject, returns the default level. */
-  async getLevel(subject: string | undefined, signal: AbortSignal): Promise<SubjectLevel> {
+  async getCompatibilityLevel(
+    subject: string | undefined,
+    signal: AbortSignal,
+  ): Promise<SubjectLevel> {
     const fetchLevel = async (path: string): Promise<CompatibilityLevel | undefined> => {
       const config = await this.#http.requestOptional<{ compatibilityLevel?: CompatibilityLevel }>({
         path,

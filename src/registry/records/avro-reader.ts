@@ -2,7 +2,7 @@
 import { getErrorMessage } from '../../basics/thrown.ts';
 import {
   type AvroType,
-  toBranchKey,
+  getUnionBranchName,
   type FixedType,
   type PrimitiveType,
   type UnionType,
@@ -87,7 +87,7 @@ export class AvroReader {
       case 'enum': {
         const symbol = type.symbols[this.#readSize()];
         if (symbol === undefined) {
-          throw new Error(`the data contains an unknown symbol of ${toBranchKey(type)}`);
+          throw new Error(`the data contains an unknown symbol of ${getUnionBranchName(type)}`);
         }
         return JSON.stringify(symbol);
       }
@@ -138,7 +138,7 @@ export class AvroReader {
     const text = this.#readValue(branch);
     return this.#isHumanReadable || branch.kind === 'null'
       ? text
-      : `{${JSON.stringify(toBranchKey(branch))}:${text}}`;
+      : `{${JSON.stringify(getUnionBranchName(branch))}:${text}}`;
   }
 
   /** Arrays and maps consist of blocks. A negative count is followed by the size of the block. */

@@ -6,7 +6,7 @@
 import { getOrAdd } from '../../basics/map-entries.ts';
 import {
   type AvroType,
-  toBranchKey,
+  getUnionBranchName,
   type AvroField,
   type FixedType,
   type PrimitiveType,
@@ -131,13 +131,13 @@ export class AvroWriter {
 
   #writeRecord(type: RecordType, json: Json, path: string): void {
     if (!isObject(json)) {
-      throw createMismatchError(path, `an object for ${toBranchKey(type)}`, json);
+      throw createMismatchError(path, `an object for ${getUnionBranchName(type)}`, json);
     }
 
     const names = type.fields.map(({ name }) => name);
     const unknownName = [...json.keys()].find((name) => !names.includes(name));
     if (unknownName !== undefined && !this.#isWritingDefault) {
-      throw createUnknownFieldError(path, unknownName, toBranchKey(type), names);
+      throw createUnknownFieldError(path, unknownName, getUnionBranchName(type), names);
     }
 
     for (const field of type.fields) {
@@ -302,7 +302,7 @@ function findCandidateBranches(
   const allBranches = branches.map((type, index) => ({ type, index, json }));
   const nonNullBranches = allBranches.filter(({ type }) => type.kind !== 'null');
   const namedBranches = nonNullBranches
-    .filter(({ type }) => toBranchKey(type) === name)
+    .filter(({ type }) => getUnionBranchName(type) === name)
     .map(({ index }) => ({ index, json: wrappedValue, isNamed: true }));
   const matchingBranches = allBranches.filter(({ type }) => canHoldValue(type, json));
 
@@ -500,7 +500,7 @@ function describeExpectedValue(type: AvroType): string {
     case 'enum':
       return formatAlternatives(type.symbols);
     case 'record':
-      return `an object for ${toBranchKey(type)}`;
+      return `an object for ${getUnionBranchName(type)}`;
     case 'union':
       return formatAlternatives(type.branches.map(describeExpectedValue));
     case 'null':

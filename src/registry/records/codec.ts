@@ -22,7 +22,7 @@ export interface DecodeOptions {
 }
 
 /** Pairs of a field's name in a Protobuf schema and its name in JSON, where the two differ. */
-export type JsonNamePairs = readonly (readonly [string, string])[];
+export type FieldAndJsonNamePairs = readonly (readonly [string, string])[];
 
 /**
  * An example leaves out parts after this number of fields, because types that contain each other
@@ -48,7 +48,7 @@ export interface RecordCodec {
    */
   buildExample(messageName?: string): string;
   /** Only Protobuf's fields have two names. */
-  listJsonNames?(): JsonNamePairs;
+  listJsonNames?(): FieldAndJsonNamePairs;
   /** Only Protobuf schemas have several types of messages. */
   readonly messages?: {
     /** The full names in the order of the schema. */

@@ -20,7 +20,7 @@ import {
 import { getWellKnownTypes } from '../formats/protobuf/known-types.ts';
 import { parseProtoFile } from '../formats/protobuf/parser.ts';
 import { qualifyName, TypeScope } from '../formats/protobuf/scope.ts';
-import type { JsonNamePairs, SchemaWithReferences } from './codec.ts';
+import type { FieldAndJsonNamePairs, SchemaWithReferences } from './codec.ts';
 import { createPathError } from './mismatch.ts';
 
 /** The values of the fields that are set, by their names in the schema. */
@@ -91,7 +91,7 @@ export class ProtobufTypes {
     return this.getMessageType(declaredType.name);
   }
 
-  listJsonNames(): JsonNamePairs {
+  listJsonNames(): FieldAndJsonNamePairs {
     return collectJsonNames(this.#root);
   }
 
@@ -240,7 +240,7 @@ export class ProtobufTypes {
   }
 }
 
-function collectJsonNames(namespace: NamespaceBase): JsonNamePairs {
+function collectJsonNames(namespace: NamespaceBase): FieldAndJsonNamePairs {
   const fields = namespace instanceof protobuf.Type ? namespace.fieldsArray : [];
   return [
     ...fields

@@ -54,7 +54,9 @@ export class RegistrySchemas {
   find(id: number | string, subject: string): SchemaVersion | undefined {
     if (typeof id === 'number') return findSchemaById(this.#state, id, subject);
     const [contextAndId] = findIdsByGuid(this.#state, id);
-    return contextAndId && this.#state.getIds(contextAndId.context).resolve(contextAndId.id);
+    return (
+      contextAndId && this.#state.getSchemaIdIndex(contextAndId.context).resolve(contextAndId.id)
+    );
   }
 
   withReferences({ subject, schemaType, schema, references }: SchemaVersion): SchemaWithReferences {

@@ -153,7 +153,7 @@ class RecordPartCheck {
         ? id
         : findIdsByGuid(this.#state, id).find((candidate) => candidate.context === context)?.id;
 
-    const ids = this.#state.getIds(context);
+    const ids = this.#state.getSchemaIdIndex(context);
     return numericId === undefined
       ? []
       : [...ids.getVersions(numericId), ...ids.getPreResetVersions(numericId)];

@@ -3,7 +3,7 @@ import type { SchemaVersion } from '../entities.ts';
 import { invalidSchemaError, versionNotFoundError } from '../errors.ts';
 import { findSubjectIncompatibilities } from '../schemas/compatibility.ts';
 import { LATEST_VERSION } from '../schemas/look-ups.ts';
-import { buildCandidate } from '../schemas/matching.ts';
+import { buildCandidateSchema } from '../schemas/matching.ts';
 import { isInvalidSchema } from '../schemas/parsing.ts';
 import { getEffectiveConfig, shouldValidateNewSchemas } from '../schemas/settings.ts';
 import { type RouteRequest, type RegistryRoute, parseVersionParameter } from './route.ts';
@@ -34,7 +34,7 @@ async function collectIncompatibilityMessages(
   const parsedSchema = await parser.parse(state, subject, content, {
     isNew: shouldValidateNewSchemas(config),
   });
-  const candidate = await buildCandidate(
+  const candidate = await buildCandidateSchema(
     parser,
     state,
     subject,

@@ -32,12 +32,12 @@ export interface RegistryRoute {
   readonly requiredPermission?: Permission;
   /** Defaults to 200. */
   readonly status?: number;
-  /** Returns the value of the response. A `BareText` is sent as it is, other values as JSON. */
+  /** Returns the value of the response. A `RawTextResponse` is sent as it is, other values as JSON. */
   handle(request: RouteRequest): unknown;
 }
 
 /** The text of a schema, which is the whole response. */
-export class BareText {
+export class RawTextResponse {
   readonly text: string;
 
   constructor(text: string) {
@@ -112,7 +112,7 @@ export function formatSchemaText(
 }
 
 /** With `referenceFormat=qualified`, the subjects of references name their context. */
-export function withReferenceFormat(
+export function qualifyReferencesIfRequested(
   { query }: RouteRequest,
   version: SchemaVersion,
 ): SchemaVersion {

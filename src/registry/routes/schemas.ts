@@ -13,13 +13,13 @@ import {
 import type { SchemaVersion } from '../entities.ts';
 import { getSubjectContext, toContextPrefix, resolveRelativeSubject } from '../subject.ts';
 import {
-  BareText,
+  RawTextResponse,
   type RouteRequest,
   toSchemaResponse,
   toVersionResponse,
   formatSchemaText,
   type RegistryRoute,
-  withReferenceFormat,
+  qualifyReferencesIfRequested,
 } from './route.ts';
 
 /** The most schemas in one response, as in Confluent's registry. */
@@ -96,11 +96,11 @@ export const SCHEMA_ROUTES: readonly RegistryRoute[] = [
         subject: hasSubjectParameter ? subject : undefined,
         version: hasSubjectParameter ? version : undefined,
         ...toSchemaResponse(
-          withReferenceFormat(request, schemaVersion),
+          qualifyReferencesIfRequested(request, schemaVersion),
           await formatSchemaText(request, schemaVersion),
         ),
         maxId: query.getBoolean('fetchMaxId')
-          ? state.getIds(getSubjectContext(subject)).highestId
+          ? state.getSchemaIdIndex(getSubjectContext(subject)).highestId
           : undefined,
       };
     },
@@ -109,7 +109,7 @@ export const SCHEMA_ROUTES: readonly RegistryRoute[] = [
     method: 'GET',
     path: '/schemas/ids/{id}/schema',
     handle: async (request) =>
-      new BareText(await formatSchemaText(request, findRequestedSchema(request))),
+      new RawTextResponse(await formatSchemaText(request, findRequestedSchema(request))),
   },
   {
     method: 'GET',

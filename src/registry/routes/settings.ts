@@ -14,7 +14,7 @@ import {
   getExplicitConfig,
 } from '../schemas/settings.ts';
 import { parseConfig } from '../state/record-value.ts';
-import { GLOBAL_PREFIX, isContext, isValidSubject } from '../subject.ts';
+import { GLOBAL_CONTEXT_PREFIX, isContext, isValidSubject } from '../subject.ts';
 import type { RouteRequest, RegistryRoute } from './route.ts';
 
 /** Undefined for the default context. */
@@ -43,7 +43,7 @@ const CONFIG_ROUTES: readonly Omit<RegistryRoute, 'path'>[] = [
       const { state, query } = request;
       const scope = requireReadableScope(request);
 
-      const isGlobal = scope === GLOBAL_PREFIX;
+      const isGlobal = scope === GLOBAL_CONTEXT_PREFIX;
       const config =
         query.getBoolean('defaultToGlobal') || isGlobal
           ? getEffectiveConfig(state, scope)
@@ -84,7 +84,7 @@ const MODE_ROUTES: readonly Omit<RegistryRoute, 'path'>[] = [
       const { state, query } = request;
       const scope = requireReadableScope(request);
 
-      const hasDefaultMode = scope === undefined || scope === GLOBAL_PREFIX;
+      const hasDefaultMode = scope === undefined || scope === GLOBAL_CONTEXT_PREFIX;
       const scopeMode = state.getMode(scope) ?? (hasDefaultMode ? DEFAULT_MODE : undefined);
       const mode = query.getBoolean('defaultToGlobal') ? getEffectiveMode(state, scope) : scopeMode;
       if (mode === undefined) throw subjectModeNotConfiguredError(request.subject);

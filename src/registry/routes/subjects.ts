@@ -12,7 +12,7 @@ import { asInteger, isObject, asString } from '../json.ts';
 import { forbiddenError } from '../permissions.ts';
 import { deleteSubject, deleteVersion } from '../schemas/deletion.ts';
 import {
-  listCandidateSubjects,
+  expandSubjectAcrossContexts,
   hasVersions,
   listSubjectsWithPrefix,
   requireVersion,
@@ -28,14 +28,14 @@ import {
   resolveRelativeSubject,
 } from '../subject.ts';
 import {
-  BareText,
+  RawTextResponse,
   type RouteRequest,
   toSchemaResponse,
   toVersionResponse,
   formatSchemaText,
   type RegistryRoute,
   parseVersionParameter,
-  withReferenceFormat,
+  qualifyReferencesIfRequested,
 } from './route.ts';
 
 /**
@@ -115,7 +115,7 @@ export const SUBJECT_ROUTES: readonly RegistryRoute[] = [
         throw schemaOrSubjectNotFoundError(request, includesDeleted);
       }
 
-      for (const subject of listCandidateSubjects(state, request.subject)) {
+      for (const subject of expandSubjectAcrossContexts(state, request.subject)) {
         const lookup = {
           subject,
           content,
@@ -212,7 +212,7 @@ export const SUBJECT_ROUTES: readonly RegistryRoute[] = [
       );
 
       return toVersionResponse(
-        withReferenceFormat(request, schemaVersion),
+        qualifyReferencesIfRequested(request, schemaVersion),
         await formatSchemaText(request, schemaVersion),
       );
     },
@@ -239,7 +239,7 @@ export const SUBJECT_ROUTES: readonly RegistryRoute[] = [
         parseVersionParameter(request),
         request.query.getBoolean('deleted'),
       );
-      return new BareText(await formatSchemaText(request, schemaVersion));
+      return new RawTextResponse(await formatSchemaText(request, schemaVersion));
     },
   },
   {

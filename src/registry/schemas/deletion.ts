@@ -134,4 +134,4 @@ export function buildRemovalRecords(
 }
 
 export const buildKeyTombstones = (state: RegistryState, key: RecordKey): readonly NewRecord[] =>
-  state.listKeySpellings(key).map((spelling) => ({ key: spelling, value: null }));
+  state.listStoredKeySerializations(key).map((spelling) => ({ key: spelling, value: null }));

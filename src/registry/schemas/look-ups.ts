@@ -18,7 +18,10 @@ export const LATEST_VERSION = -1;
 /**
  * The subject itself, and if it names no context, the subjects of this name in all other contexts.
  */
-export function listCandidateSubjects(state: RegistryState, subject: string): readonly string[] {
+export function expandSubjectAcrossContexts(
+  state: RegistryState,
+  subject: string,
+): readonly string[] {
   const { context, name } = parseSubject(subject);
   if (context !== DEFAULT_CONTEXT) return [subject];
   return [
@@ -33,7 +36,7 @@ export const hasVersions = (
   includesDeleted: boolean,
 ): boolean =>
   state
-    .listSubjectsInScope(subject)
+    .expandSubjectOrContext(subject)
     .some((scopedSubject) =>
       state.getVersions(scopedSubject).some(({ isDeleted }) => includesDeleted || !isDeleted),
     );
@@ -44,7 +47,7 @@ export function requireVersion(
   version: number,
   includesDeleted: boolean,
 ): SchemaVersion {
-  for (const candidate of listCandidateSubjects(state, subject)) {
+  for (const candidate of expandSubjectAcrossContexts(state, subject)) {
     const match =
       version === LATEST_VERSION
         ? state.getVersions(candidate).findLast(({ isDeleted }) => !isDeleted)
@@ -70,11 +73,11 @@ export function findSchemaById(
   subject: string,
 ): SchemaVersion | undefined {
   const { context, name } = parseSubject(subject);
-  if (name === '') return state.getIds(context).resolve(id);
+  if (name === '') return state.getSchemaIdIndex(context).resolve(id);
 
-  for (const candidate of listCandidateSubjects(state, subject)) {
+  for (const candidate of expandSubjectAcrossContexts(state, subject)) {
     const match = state
-      .getIds(getSubjectContext(candidate))
+      .getSchemaIdIndex(getSubjectContext(candidate))
       .getVersions(id)
       .findLast((schemaVersion) => schemaVersion.subject === candidate);
     if (match !== undefined) return match;
@@ -92,7 +95,7 @@ export function findSchemaById(
 
   // Only a subject without a context may mean one in another context.
   if (context !== DEFAULT_CONTEXT) return undefined;
-  return preResetVersions[0] ?? state.getIds(context).resolve(id);
+  return preResetVersions[0] ?? state.getSchemaIdIndex(context).resolve(id);
 }
 
 /** The newest version of each subject that has the same id as the given one. */
@@ -101,7 +104,7 @@ export function listVersionsSharingId(
   { id, subject }: SchemaVersion,
   includesDeleted: boolean,
 ): readonly SchemaVersion[] {
-  const versions = state.getIds(getSubjectContext(subject)).getVersions(id);
+  const versions = state.getSchemaIdIndex(getSubjectContext(subject)).getVersions(id);
   const newestBySubject = new Map(
     versions
       .toSorted((a, b) => a.version - b.version)
@@ -117,7 +120,7 @@ export function findIdsByGuid(
 ): readonly { readonly context: string; readonly id: number }[] {
   const normalizedGuid = guid.toLowerCase();
   const currentIds = [DEFAULT_CONTEXT, ...state.listContexts()].flatMap((context) => {
-    const id = state.getIds(context).findIdByGuid(normalizedGuid);
+    const id = state.getSchemaIdIndex(context).findIdByGuid(normalizedGuid);
     return id === undefined ? [] : [{ context, id }];
   });
 

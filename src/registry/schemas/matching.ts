@@ -1,11 +1,15 @@
 /** Finds the version of a subject that contains a given schema. */
 import { compareStrings } from '../../basics/compare-texts.ts';
-import { completeContract, getConfluentVersion, withConfluentVersion } from '../contracts.ts';
+import {
+  resolveMetadataAndRuleSet,
+  getConfluentVersion,
+  withConfluentVersion,
+} from '../contracts.ts';
 import type { RegistryConfig, SchemaContent, SchemaReference, SchemaVersion } from '../entities.ts';
 import { formatGuid, hashSchemaContent } from '../guid.ts';
 import type { RegistryState } from '../state/registry-state.ts';
 import { getSubjectContext } from '../subject.ts';
-import { toIdReferences } from './pre-reset-ids.ts';
+import { toReferencesBySchemaId } from './pre-reset-ids.ts';
 import type { ParsedContent, SchemaParser } from './parsing.ts';
 
 const areEqual = (a: unknown, b: unknown): boolean => JSON.stringify(a) === JSON.stringify(b);
@@ -27,7 +31,7 @@ export interface CandidateSchema extends ParsedContent {
   readonly guid: string;
 }
 
-export async function buildCandidate(
+export async function buildCandidateSchema(
   parser: SchemaParser,
   state: RegistryState,
   subject: string,
@@ -49,10 +53,13 @@ export function findExistingId(
   subject: string,
   { guid, content }: CandidateSchema,
 ): number | undefined {
-  const ids = state.getIds(getSubjectContext(subject));
+  const ids = state.getSchemaIdIndex(getSubjectContext(subject));
   const isEqual = (preResetVersion: SchemaVersion): boolean =>
     preResetVersion.guid === guid &&
-    areEqual(preResetVersion.references, toIdReferences(state, subject, content.references));
+    areEqual(
+      preResetVersion.references,
+      toReferencesBySchemaId(state, subject, content.references),
+    );
   return ids.findIdByGuid(guid) ?? ids.listPreResetVersions().find(isEqual)?.id;
 }
 
@@ -102,7 +109,7 @@ function hasSameMetadata({ metadata }: SchemaContent, storedVersion: SchemaVersi
  * The versions that differ from a schema, with its GUID. Registrations search twice, but compare
  * each version only once.
  */
-export type MismatchCache = Map<SchemaVersion, string>;
+export type NonMatchingVersionCache = Map<SchemaVersion, string>;
 
 /** `versions`: the versions to search, the preferred one first. */
 export async function findMatchingVersion(
@@ -110,7 +117,7 @@ export async function findMatchingVersion(
   versions: readonly SchemaVersion[],
   parser: SchemaParser,
   state: RegistryState,
-  mismatchCache: MismatchCache = new Map(),
+  mismatchCache: NonMatchingVersionCache = new Map(),
 ): Promise<SchemaVersion | undefined> {
   const exactMatch = versions.find(({ guid }) => guid === candidate.guid);
   if (exactMatch !== undefined) return exactMatch;
@@ -150,7 +157,13 @@ export async function lookUpSchema(
     searchedContent: SchemaContent,
   ): Promise<SchemaVersion | undefined> => {
     const parsedSchema = await parser.parse(state, subject, searchedContent);
-    const candidate = await buildCandidate(parser, state, subject, parsedSchema, shouldNormalize);
+    const candidate = await buildCandidateSchema(
+      parser,
+      state,
+      subject,
+      parsedSchema,
+      shouldNormalize,
+    );
     return findMatchingVersion(candidate, versions, parser, state);
   };
 
@@ -158,7 +171,7 @@ export async function lookUpSchema(
   const latestVersion = versions.find(({ isDeleted }) => !isDeleted);
   if (match !== undefined || latestVersion === undefined) return match;
 
-  const fullContract = completeContract(content, latestVersion, config);
+  const fullContract = resolveMetadataAndRuleSet(content, latestVersion, config);
   const hasContractChanged = !areEqual(
     [fullContract.metadata, fullContract.ruleSet],
     [content.metadata, content.ruleSet],

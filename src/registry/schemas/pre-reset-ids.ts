@@ -8,10 +8,10 @@ import type { SchemaReference, SchemaVersion } from '../entities.ts';
 import { serializePreResetKey, HIGHEST_IDS_KEY } from '../state/record-key.ts';
 import { parsePreResetValue, serializePreResetValue } from '../state/record-value.ts';
 import type { RegistryState } from '../state/registry-state.ts';
-import { getSubjectContext, resolveRelativeSubject, toIdSubject } from '../subject.ts';
+import { getSubjectContext, resolveRelativeSubject, toSyntheticSubjectForId } from '../subject.ts';
 import type { NewRecord } from '../topic/schemas-topic.ts';
 
-export function toIdReferences(
+export function toReferencesBySchemaId(
   state: RegistryState,
   subject: string,
   references: readonly SchemaReference[],
@@ -25,14 +25,14 @@ export function toIdReferences(
 
     return {
       name: reference.name,
-      subject: toIdSubject(getSubjectContext(target.subject), target.id),
+      subject: toSyntheticSubjectForId(getSubjectContext(target.subject), target.id),
       version: 1,
     };
   });
 }
 
 /** Records for all ids that this state has assigned. */
-export function buildPreResetRecords(state: RegistryState): readonly NewRecord[] {
+export function buildIdPreservingRecords(state: RegistryState): readonly NewRecord[] {
   if (!state.hasAssignedIds) return [];
 
   const currentVersions = state
@@ -41,7 +41,7 @@ export function buildPreResetRecords(state: RegistryState): readonly NewRecord[]
     .map(
       (version): SchemaVersion => ({
         ...version,
-        references: toIdReferences(state, version.subject, version.references),
+        references: toReferencesBySchemaId(state, version.subject, version.references),
       }),
     );
 
@@ -76,7 +76,7 @@ export function filterMissingRecords(
       return raisesHighestIds ? [{ ...record, value: highestIdsJson }] : [];
     }
 
-    const ids = state.getIds(getSubjectContext(preResetVersion.subject));
+    const ids = state.getSchemaIdIndex(getSubjectContext(preResetVersion.subject));
     const knownVersions = [
       ...ids.getVersions(preResetVersion.id),
       ...ids.getPreResetVersions(preResetVersion.id),

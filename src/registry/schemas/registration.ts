@@ -1,5 +1,9 @@
 /** Decides which records register a schema. */
-import { completeContract, getConfluentVersion, withConfluentVersion } from '../contracts.ts';
+import {
+  resolveMetadataAndRuleSet,
+  getConfluentVersion,
+  withConfluentVersion,
+} from '../contracts.ts';
 import type { RegistryConfig, SchemaContent, SchemaVersion } from '../entities.ts';
 import {
   incompatibleSchemaError,
@@ -14,8 +18,8 @@ import { getSubjectContext, DEFAULT_CONTEXT, toContextPrefix } from '../subject.
 import { findSubjectIncompatibilities } from './compatibility.ts';
 import {
   type CandidateSchema,
-  buildCandidate,
-  type MismatchCache,
+  buildCandidateSchema,
+  type NonMatchingVersionCache,
   findExistingId,
   findMatchingVersion,
 } from './matching.ts';
@@ -62,7 +66,7 @@ export async function findExistingRegistration(
   state: RegistryState,
   registration: Registration,
   parser: SchemaParser,
-  mismatchCache: MismatchCache,
+  mismatchCache: NonMatchingVersionCache,
 ): Promise<SchemaVersion | undefined> {
   const { subject, content, id, version, shouldNormalize } = registration;
   if (content.schema.trim() === '' || hasDefaults(getEffectiveConfig(state, subject))) {
@@ -74,7 +78,13 @@ export async function findExistingRegistration(
   if (versionsToSearch.length === 0) return undefined;
 
   const parsedSchema = await parser.parse(state, subject, content);
-  const candidate = await buildCandidate(parser, state, subject, parsedSchema, shouldNormalize);
+  const candidate = await buildCandidateSchema(
+    parser,
+    state,
+    subject,
+    parsedSchema,
+    shouldNormalize,
+  );
   const match = await findMatchingVersion(
     candidate,
     versionsToSearch,
@@ -97,7 +107,7 @@ export async function planRegistration(
   state: RegistryState,
   registration: Registration,
   parser: SchemaParser,
-  mismatchCache: MismatchCache,
+  mismatchCache: NonMatchingVersionCache,
 ): Promise<RegistryChange<RegisteredVersion>> {
   const { subject, shouldNormalize } = registration;
   const mode = requireRegistrable(state, subject, registration.id !== undefined);
@@ -117,7 +127,7 @@ export async function planRegistration(
     isNew,
     isRegistered: isImporting(mode),
   });
-  const candidate = await buildCandidate(
+  const candidate = await buildCandidateSchema(
     parser,
     state,
     subject,
@@ -156,7 +166,9 @@ export async function planRegistration(
   }
 
   const id =
-    registration.id ?? existingId ?? state.getIds(getSubjectContext(subject)).highestId + 1;
+    registration.id ??
+    existingId ??
+    state.getSchemaIdIndex(getSubjectContext(subject)).highestId + 1;
   requireSameContent(state, subject, id, candidate);
   const newVersion = {
     subject,
@@ -198,7 +210,7 @@ function completeContent(
   const { content, version } = registration;
   const { schema, schemaType, references } =
     content.schema.trim() === '' && previousVersion !== undefined ? previousVersion : content;
-  const { metadata, ruleSet } = completeContract(content, previousVersion, config);
+  const { metadata, ruleSet } = resolveMetadataAndRuleSet(content, previousVersion, config);
   const isNumbered = version !== 0 || getConfluentVersion(metadata) !== undefined;
 
   return {
@@ -218,7 +230,7 @@ function requireSameContent(
   { guid }: CandidateSchema,
 ): void {
   const context = getSubjectContext(subject);
-  const existingSchema = state.getIds(context).getFirstVersion(id);
+  const existingSchema = state.getSchemaIdIndex(context).getFirstVersion(id);
   if (existingSchema !== undefined && existingSchema.guid !== guid) {
     throw operationNotPermittedError(
       `Overwrite new schema with id ${id} in context ${toContextPrefix(context)} is not permitted.`,
@@ -254,5 +266,5 @@ export const buildVersionTombstones = (
   { subject, version }: Pick<SchemaVersion, 'subject' | 'version'>,
 ): readonly NewRecord[] =>
   state
-    .listKeySpellings({ keytype: 'SCHEMA', subject, version })
+    .listStoredKeySerializations({ keytype: 'SCHEMA', subject, version })
     .map((key) => ({ key, value: null }));

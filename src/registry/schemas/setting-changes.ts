@@ -17,7 +17,7 @@ import {
   parseMode,
 } from '../state/record-value.ts';
 import type { RegistryState } from '../state/registry-state.ts';
-import { GLOBAL_PREFIX, isContext, isSubjectInScope } from '../subject.ts';
+import { GLOBAL_CONTEXT_PREFIX, isContext, isSubjectInScope } from '../subject.ts';
 import type { NewRecord } from '../topic/schemas-topic.ts';
 import { buildKeyTombstones, buildRemovalRecords } from './deletion.ts';
 import type { RegistryChange } from './registration.ts';
@@ -81,7 +81,7 @@ export function changeMode(
 ): RegistryChange<RegistryMode | null> {
   const mode = requestedMode === null ? null : parseMode(requestedMode);
   if (mode === undefined) throw invalidModeError();
-  if (mode === 'FORWARD' && subject !== GLOBAL_PREFIX) {
+  if (mode === 'FORWARD' && subject !== GLOBAL_CONTEXT_PREFIX) {
     throw invalidModeError('Forward mode only supported on global level');
   }
 
@@ -98,7 +98,7 @@ export function changeMode(
  * its soft-deleted versions.
  */
 function buildClearRecords(state: RegistryState, scope: string): readonly NewRecord[] {
-  const subjects = state.listSubjectsInScope(scope);
+  const subjects = state.expandSubjectOrContext(scope);
   const versions = subjects.flatMap((subject) => state.getVersions(subject));
   if (versions.some(({ isDeleted }) => !isDeleted)) {
     throw operationNotPermittedError('Cannot import since found existing subjects');

@@ -18,8 +18,8 @@ import { asInteger, isObject, asString } from '../json.ts';
 import {
   getSubjectContext,
   DEFAULT_CONTEXT,
-  GLOBAL_PREFIX,
-  parseIdSubject,
+  GLOBAL_CONTEXT_PREFIX,
+  parseIdFromSyntheticSubject,
   isSubjectInScope,
   parseSubject,
   toContextPrefix,
@@ -202,7 +202,7 @@ export class RegistryState {
   }
 
   #purgeSoftDeleted(scope: string): void {
-    for (const subject of this.listSubjectsInScope(scope)) {
+    for (const subject of this.expandSubjectOrContext(scope)) {
       for (const version of this.getVersions(subject)) {
         if (version.isDeleted) this.#remove(version, true);
       }
@@ -222,9 +222,9 @@ export class RegistryState {
     const versions = this.#versionsBySubject.get(subject);
     if (versions !== undefined) return versions.get(version);
 
-    const id = parseIdSubject(subject);
+    const id = parseIdFromSyntheticSubject(subject);
     if (id === undefined || version !== 1) return undefined;
-    const schemaVersion = this.getIds(getSubjectContext(subject)).resolve(id);
+    const schemaVersion = this.getSchemaIdIndex(getSubjectContext(subject)).resolve(id);
     return schemaVersion && { ...schemaVersion, subject, version, isDeleted: false };
   }
 
@@ -234,12 +234,12 @@ export class RegistryState {
   }
 
   /** The subject itself, or all subjects of a context. */
-  listSubjectsInScope(scope: string): readonly string[] {
+  expandSubjectOrContext(scope: string): readonly string[] {
     if (parseSubject(scope).name !== '') return this.#versionsBySubject.has(scope) ? [scope] : [];
     return this.listSubjects().filter((subject) => isSubjectInScope(scope, subject));
   }
 
-  getIds(context: string): Omit<SchemaIdIndex, 'add' | 'addPreResetVersion' | 'remove'> {
+  getSchemaIdIndex(context: string): Omit<SchemaIdIndex, 'add' | 'addPreResetVersion' | 'remove'> {
     return this.#idsByContext.get(context) ?? new SchemaIdIndex();
   }
 
@@ -299,7 +299,7 @@ export class RegistryState {
   }
 
   /** All spellings of a key in the topic. A deletion needs a tombstone for each of them. */
-  listKeySpellings(key: RecordKey): readonly string[] {
+  listStoredKeySerializations(key: RecordKey): readonly string[] {
     const canonicalKey = serializeRecordKey(key);
     return [canonicalKey, ...(this.#spellingsByCanonicalKey.get(canonicalKey) ?? [])];
   }
@@ -319,7 +319,7 @@ const toVersionKey = (subject: string, reference: SchemaReference): string =>
  * all contexts.
  */
 export function listSettingScopes(subject: string | undefined): readonly (string | undefined)[] {
-  if (subject === undefined) return [undefined, GLOBAL_PREFIX];
+  if (subject === undefined) return [undefined, GLOBAL_CONTEXT_PREFIX];
   const context = toContextPrefix(getSubjectContext(subject));
-  return [...new Set([subject, context === '' ? undefined : context, GLOBAL_PREFIX])];
+  return [...new Set([subject, context === '' ? undefined : context, GLOBAL_CONTEXT_PREFIX])];
 }

@@ -38,7 +38,7 @@ export interface SchemasTopicOptions {
   /** Returns the end of the topic without a request, if this process knows it. */
   readonly getTopicEnd?: ((topic: string) => TopicEnd | undefined) | undefined;
   /** Writes only to a topic that no other vendor's registry uses. */
-  readonly yieldsToForeignWriter?: boolean | undefined;
+  readonly isReadOnlyIfForeignWriter?: boolean | undefined;
 }
 
 /** Receives the records of the topic in order. */
@@ -127,7 +127,7 @@ export class SchemasTopic {
    * Whether a registry of another vendor writes to the topic, as far as its records are applied.
    */
   get hasForeignWriter(): boolean {
-    return this.#nextOffset > this.#startOffset && !this.#writer.hasKnownWriter;
+    return this.#nextOffset > this.#startOffset && !this.#writer.hasSeenBlumfeldWriter;
   }
 
   /**
@@ -141,8 +141,8 @@ export class SchemasTopic {
   }
 
   async #takeOver(): Promise<void> {
-    const { yieldsToForeignWriter = false, kafka, name } = this.#options;
-    if (yieldsToForeignWriter && this.hasForeignWriter) {
+    const { isReadOnlyIfForeignWriter = false, kafka, name } = this.#options;
+    if (isReadOnlyIfForeignWriter && this.hasForeignWriter) {
       throw new RegistryError(
         409,
         `another registry writes to topic ${name}; name it with --schema-registry URL`,

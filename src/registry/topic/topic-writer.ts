@@ -70,7 +70,7 @@ export class TopicWriter {
   }
 
   /** Whether a registry that follows this protocol has written to the topic. */
-  get hasKnownWriter(): boolean {
+  get hasSeenBlumfeldWriter(): boolean {
     return this.#currentWriter !== undefined;
   }
 

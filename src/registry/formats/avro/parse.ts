@@ -18,7 +18,7 @@ import { printDefinition, printDouble, printSchema } from './print.ts';
 import {
   type ArrayType,
   type AvroType,
-  toBranchKey,
+  getUnionBranchName,
   type AvroField,
   toFullName,
   isNamed,
@@ -424,7 +424,7 @@ function checkBranches(union: UnionType): void {
       throw new InvalidSchema(`Nested union: ${toExcerpt(printSchema(union))}`);
     }
 
-    const key = toBranchKey(branch);
+    const key = getUnionBranchName(branch);
     if (seenNames.has(key)) throw new InvalidSchema(`Duplicate in union:${key}`);
     seenNames.add(key);
   }

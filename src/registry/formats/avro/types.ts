@@ -83,5 +83,5 @@ export type AvroType = PrimitiveType | ArrayType | MapType | UnionType | NamedTy
 export const isNamed = (type: AvroType): type is NamedType => 'name' in type;
 
 /** A union cannot contain two types with the same key. */
-export const toBranchKey = (type: AvroType): string =>
+export const getUnionBranchName = (type: AvroType): string =>
   isNamed(type) ? toFullName(type.name) : type.kind;

@@ -150,7 +150,7 @@ class Loader {
     const [firstPart] = parts;
     const schema =
       parts.length > 1
-        ? { ...createCombinedSchema('allOf', parts, source.commonFields), isImplied: true }
+        ? { ...createCombinedSchema('allOf', parts, source.commonFields), isImplicitAllOf: true }
         : (firstPart ?? createPlainSchema('any', source.commonFields));
 
     const connectType = json.get('connect.type');
@@ -403,7 +403,7 @@ const createCombinedSchema = (
   commonFields: CommonFields,
 ): CombinedSchema => ({
   kind: 'combined',
-  isImplied: false,
+  isImplicitAllOf: false,
   criterion,
   schemas,
   ...commonFields,
@@ -415,7 +415,7 @@ const createCombinedSchema = (
  * schemas.
  */
 const flattenImplied = (schema: JsonSchema): readonly JsonSchema[] =>
-  schema.kind === 'combined' && schema.isImplied ? schema.schemas : [schema];
+  schema.kind === 'combined' && schema.isImplicitAllOf ? schema.schemas : [schema];
 
 function loadEnumAndConst({
   json,

@@ -82,7 +82,7 @@ export interface CombinedSchema extends SchemaBase {
   readonly kind: 'combined';
   readonly criterion: 'allOf' | 'anyOf' | 'oneOf';
   /** Whether the schema has no such keyword, but keywords for several types of values. */
-  readonly isImplied: boolean;
+  readonly isImplicitAllOf: boolean;
   readonly schemas: readonly JsonSchema[];
 }
 

@@ -33,7 +33,7 @@ export interface ProtoField {
   readonly type: string;
   readonly name: string;
   readonly number: number;
-  /** As `orderFieldOptions` returns them. */
+  /** As `moveDefaultAndJsonNameLast` returns them. */
   readonly options: readonly ProtoOption[];
   /** A group declares a message and a field at once. */
   readonly group?: ProtoMessage;
@@ -152,7 +152,7 @@ export function findOptionText(options: readonly ProtoOption[], name: string): s
 const PSEUDO_OPTION_NAMES: ReadonlySet<string> = new Set(['default', 'json_name']);
 
 /** The options of a field: the default value and the JSON name follow all others. */
-export function orderFieldOptions(
+export function moveDefaultAndJsonNameLast(
   type: string,
   options: readonly ProtoOption[],
 ): readonly ProtoOption[] {

@@ -12,7 +12,7 @@ import {
   type FieldLabel,
   type ProtoMessage,
   type ProtoOption,
-  orderFieldOptions,
+  moveDefaultAndJsonNameLast,
   type ProtoFile,
   type NumberRange,
   type ReservedStatement,
@@ -208,7 +208,7 @@ class DescriptorReader {
       type,
       name: descriptor.getString('name'),
       number: descriptor.getNumber('number'),
-      options: orderFieldOptions(type, options),
+      options: moveDefaultAndJsonNameLast(type, options),
     };
   }
 

@@ -12,7 +12,7 @@ import {
   type Method,
   type Oneof,
   type ProtoOption,
-  orderFieldOptions,
+  moveDefaultAndJsonNameLast,
   type ProtoFile,
   type NumberRange,
   type ReservedStatement,
@@ -213,7 +213,7 @@ class Parser {
 
     scanner.expect('=');
     const number = scanner.readInteger();
-    const options = orderFieldOptions(type, parseBracketedOptions(scanner));
+    const options = moveDefaultAndJsonNameLast(type, parseBracketedOptions(scanner));
 
     if (type === 'group') {
       return { type, name, number, options, group: this.#parseMessage(name, depth + 1) };

@@ -49,10 +49,12 @@ function toMessageFields(content: DescriptorFields): MessageFields {
   return new Map(entries);
 }
 
-const toLiteral = (text: string): ProtoValue => ({ word: text });
+const toUnquotedLiteral = (text: string): ProtoValue => ({ word: text });
 
 const buildVisibility = (visibility: ProtoMessage['visibility']): ProtoValue | undefined =>
-  visibility === undefined ? undefined : toLiteral(`VISIBILITY_${visibility.toUpperCase()}`);
+  visibility === undefined
+    ? undefined
+    : toUnquotedLiteral(`VISIBILITY_${visibility.toUpperCase()}`);
 
 class DescriptorBuilder {
   readonly #file: ProtoFile;
@@ -81,14 +83,16 @@ class DescriptorBuilder {
       name: FILE_NAME,
       package: this.#file.package,
       dependency: [...imports, ...publicImports],
-      public_dependency: publicImports.map((_, index) => toLiteral(String(imports.length + index))),
+      public_dependency: publicImports.map((_, index) =>
+        toUnquotedLiteral(String(imports.length + index)),
+      ),
       message_type: messages.map((message) => this.#buildMessage(message, scopeName)),
       enum_type: enums.map((enumType) => this.#buildEnum(enumType, scopeName)),
       service: services.map((service) => this.#buildService(service, scopeName)),
       extension: this.#buildExtensions(this.#file.extends, scopeName),
       options: this.#buildOptions('FileOptions', options, scopeName),
       syntax: edition === undefined ? syntax : 'editions',
-      edition: edition === undefined ? undefined : toLiteral(`EDITION_${edition}`),
+      edition: edition === undefined ? undefined : toUnquotedLiteral(`EDITION_${edition}`),
       option_dependency: optionImports,
     });
   }
@@ -174,10 +178,13 @@ class DescriptorBuilder {
     return toMessageFields({
       name: group === undefined ? name : name.toLowerCase(),
       number,
-      label: toLiteral(`LABEL_${effectiveLabel.toUpperCase()}`),
+      label: toUnquotedLiteral(`LABEL_${effectiveLabel.toUpperCase()}`),
       ...(map === undefined
         ? this.#buildTypeFields(field, scopeName)
-        : { type: toLiteral('TYPE_MESSAGE'), type_name: `.${scopeName}.${toMapEntryName(name)}` }),
+        : {
+            type: toUnquotedLiteral('TYPE_MESSAGE'),
+            type_name: `.${scopeName}.${toMapEntryName(name)}`,
+          }),
       default_value:
         defaultValue === undefined ? undefined : formatDefault(defaultValue, field.type),
       json_name: findOptionText(options, 'json_name'),
@@ -191,15 +198,19 @@ class DescriptorBuilder {
     scopeName: string,
   ): DescriptorFields {
     if (group !== undefined) {
-      return { type: toLiteral('TYPE_GROUP'), type_name: `.${qualifyName(scopeName, group.name)}` };
+      return {
+        type: toUnquotedLiteral('TYPE_GROUP'),
+        type_name: `.${qualifyName(scopeName, group.name)}`,
+      };
     }
-    if (SCALAR_TYPE_PATTERN.test(type)) return { type: toLiteral(`TYPE_${type.toUpperCase()}`) };
+    if (SCALAR_TYPE_PATTERN.test(type))
+      return { type: toUnquotedLiteral(`TYPE_${type.toUpperCase()}`) };
 
     const declaredType = this.#types.resolveType(type, scopeName);
     // Libraries determine whether an unknown type is a message or an enum.
     if (declaredType === undefined) return { type_name: type };
     return {
-      type: toLiteral(declaredType.enum === undefined ? 'TYPE_MESSAGE' : 'TYPE_ENUM'),
+      type: toUnquotedLiteral(declaredType.enum === undefined ? 'TYPE_MESSAGE' : 'TYPE_ENUM'),
       type_name: `.${declaredType.name}`,
     };
   }

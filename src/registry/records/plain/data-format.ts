@@ -115,7 +115,8 @@ const isScalar = ({ wrappers, name }: DataFormat): boolean =>
   wrappers.every((wrapper) => wrapper === 'gzip') &&
   ['text', 'uuid', ...NUMBER_FORMAT_NAMES].includes(name);
 
-export const isText = (format: DataFormat): boolean => format.name === 'text' && isScalar(format);
+export const isPlainTextFormat = (format: DataFormat): boolean =>
+  format.name === 'text' && isScalar(format);
 
 /** What people read and search for, from the JSON that the format's codec has decoded. */
 export const jsonToDisplayText = (format: DataFormat, json: string): string =>
