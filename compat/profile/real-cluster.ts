@@ -1,5 +1,5 @@
 /** Starts Apache Kafka with the settings of a random cluster, and creates its topics, ACLs and quotas. */
-import { formatJaasConfig, LOGIN_MODULES, toUserOptions } from '../../src/security/login-modules.ts';
+import { formatJaasConfig, LOGIN_MODULES, toJaasUserOptions } from '../../src/security/login-modules.ts';
 import { ConfigOperation, ConfigResourceType } from '../../src/wire/config-resource.ts';
 import type { ApiName } from '../../src/wire/generated/apis.ts';
 import { PASSWORD } from '../apache-kafka/differential/stream/user-client.ts';
@@ -30,7 +30,7 @@ const propertiesOf = ({ brokers, settings, hidden }: RandomCluster): string[] =>
   'broker.session.timeout.ms=60000',
   'listener.security.protocol.map=PLAINTEXT:PLAINTEXT,CLIENT:SASL_PLAINTEXT,CONTROLLER:PLAINTEXT',
   'sasl.enabled.mechanisms=PLAIN',
-  `listener.name.client.plain.sasl.jaas.config=${formatJaasConfig(LOGIN_MODULES.PLAIN, toUserOptions(USERS.map((user) => [user, PASSWORD])))}`,
+  `listener.name.client.plain.sasl.jaas.config=${formatJaasConfig(LOGIN_MODULES.PLAIN, toJaasUserOptions(USERS.map((user) => [user, PASSWORD])))}`,
   ...settings.map(({ name, value }) => `${name}=${value}`),
   ...Object.entries(hidden).map((pair) => pair.join('=')),
 ];

@@ -104,7 +104,7 @@ export class AclIndex {
    * The keys for which there is an ACL. Most requesters have only one or two, which makes it cheap
    * to check many patterns.
    */
-  filterUsedKeys(keys: readonly string[]): readonly string[] {
+  filterKeysThatHaveAcls(keys: readonly string[]): readonly string[] {
     return keys.filter((key) => this.#aclsByKey.has(key));
   }
 

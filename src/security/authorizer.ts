@@ -259,7 +259,7 @@ export class StandardAuthorizer {
     if (patterns.length === 0) return allowsWithoutAcl ? 'DefaultAllow' : 'DefaultDeny';
 
     // Once a resource has an ACL, even one for someone else, it is no longer open to everyone.
-    const keys = index?.filterUsedKeys(identity.keys) ?? [];
+    const keys = index?.filterKeysThatHaveAcls(identity.keys) ?? [];
     if (keys.length === 0) return 'DefaultDeny';
     if (patterns.length <= MAX_UNCACHED_PATTERNS) {
       return evaluatePatterns(patterns, keys, identity.host, operation);

@@ -53,7 +53,7 @@ export function selectLoginModule(
 const USER_OPTION_PREFIX = 'user_';
 
 /** Converts users and their passwords to options of a login module. */
-export const toUserOptions = (users: Iterable<readonly [string, string]>): [string, string][] =>
+export const toJaasUserOptions = (users: Iterable<readonly [string, string]>): [string, string][] =>
   [...users].map(([user, password]) => [USER_OPTION_PREFIX + user, password]);
 
 /** Returns the passwords by user name. A module of another mechanism has no users. */
@@ -74,7 +74,7 @@ export function readModuleUsers(
 /**
  * For a mechanism that has no other source of users. Throws SettingsError if the module is missing.
  */
-export function requireModuleUsers(
+export function requirePasswordsByUser(
   module: JaasModule | undefined,
   mechanism: Mechanism,
   listenerName: string,

@@ -17,7 +17,7 @@ describe('SCRAM credentials of delegation tokens', () => {
       const { image, ...broker } = await withToken();
       const of = createScramCredentialLookup({ id, name: hash, sizeInBytes: bytes }, new Map(), 'sesame');
       const credential = await of({ user: broker.tokenId, isDelegationToken: true }, { image, random });
-      expect(credential).to.include({ owner: 'alice', expiresAtMs: 86_400_000, iterations: 4096 });
+      expect(credential).to.include({ delegationTokenOwner: 'alice', expiresAtMs: 86_400_000, iterations: 4096 });
       const { salt = Buffer.alloc(0), storedKey } = credential ?? {};
       const salted = pbkdf2Sync(broker.hmac.toString('base64'), salt, 4096, bytes, hash);
       expect(storedKey).to.deep.equal(deriveScramKeys(hash, salted).storedKey);

@@ -41,7 +41,7 @@ export function bearerMechanism({
     loginModule: { className, options: new Map(Object.entries(options)) },
     getConfig: (name) => configs[name] ?? BROKER_CONFIGS_BY_NAME.get(name)?.default ?? undefined,
     getSystemProperty: (name) => configs[name],
-    documents,
+    documentFetcher: documents,
     files: new NodeFiles(),
     machineClock: new VirtualClock(NOW_MS),
   };

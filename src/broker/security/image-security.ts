@@ -15,7 +15,7 @@ import {
   formatJaasConfig,
   LOGIN_MODULES,
   selectLoginModule,
-  toUserOptions,
+  toJaasUserOptions,
 } from '../../security/login-modules.ts';
 import { type Files, StorageFailure } from '../../world/files.ts';
 import type { SettingsSource } from '../settings/settings.ts';
@@ -217,7 +217,10 @@ function addUsers(
 
     for (const mechanism of splitCommaList(enabledMechanisms ?? BITNAMI_MECHANISMS)) {
       if (!isMechanism(mechanism) || mechanism === 'OAUTHBEARER') continue;
-      const text = formatJaasConfig(LOGIN_MODULES[mechanism], [...login, ...toUserOptions(users)]);
+      const text = formatJaasConfig(LOGIN_MODULES[mechanism], [
+        ...login,
+        ...toJaasUserOptions(users),
+      ]);
       values.set(`listener.name.${listener}.${mechanism.toLowerCase()}.sasl.jaas.config`, text);
     }
   }

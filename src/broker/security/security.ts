@@ -22,7 +22,7 @@ export function createListenerSecurity(
 ): ListenerSecurity {
   const files = new NodeFiles();
   const saslDependencies = {
-    documents: new NodeDocumentFetcher(),
+    documentFetcher: new NodeDocumentFetcher(),
     files,
     // The real time of this computer, even if the broker has a virtual clock.
     machineClock: new NodeClock(),

@@ -4,7 +4,11 @@
  * where they authenticate as a super user. Loaded only by secured clusters.
  */
 import { SettingsError } from '../../config/settings-error.ts';
-import { formatJaasConfig, LOGIN_MODULES, toUserOptions } from '../../security/login-modules.ts';
+import {
+  formatJaasConfig,
+  LOGIN_MODULES,
+  toJaasUserOptions,
+} from '../../security/login-modules.ts';
 import { buildSecurityOverrides } from '../../security/auto/secured-settings.ts';
 import {
   type StoredCertificates,
@@ -108,7 +112,7 @@ function* generateLoginSettings(
   const options = [
     ['username', NODE_USER] as const,
     ['password', password] as const,
-    ...toUserOptions([[NODE_USER, password]]),
+    ...toJaasUserOptions([[NODE_USER, password]]),
   ];
 
   yield [`${prefix}.sasl.enabled.mechanisms`, 'PLAIN'];

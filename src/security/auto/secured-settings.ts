@@ -4,7 +4,12 @@
 import { splitCommaList } from '../../config/list.ts';
 import { parseSecurityProtocolMap } from '../../config/listener-protocols.ts';
 import { SettingsError } from '../../config/settings-error.ts';
-import { IAM_MECHANISM, formatJaasConfig, LOGIN_MODULES, toUserOptions } from '../login-modules.ts';
+import {
+  IAM_MECHANISM,
+  formatJaasConfig,
+  LOGIN_MODULES,
+  toJaasUserOptions,
+} from '../login-modules.ts';
 import type { StoredCertificates } from './stored-certificates.ts';
 
 export interface AutoSecurityOptions {
@@ -149,7 +154,7 @@ function* buildListenerSettings(
   const mechanisms = usesIam ? ([...MECHANISMS, IAM_MECHANISM] as const) : MECHANISMS;
   yield [`${prefix}.${ENABLED_MECHANISMS_CONFIG}`, mechanisms.join(',')];
   for (const mechanism of mechanisms) {
-    const text = formatJaasConfig(LOGIN_MODULES[mechanism], toUserOptions(users));
+    const text = formatJaasConfig(LOGIN_MODULES[mechanism], toJaasUserOptions(users));
     yield [`${prefix}.${mechanism.toLowerCase()}.sasl.jaas.config`, text];
   }
 }

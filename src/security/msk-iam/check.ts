@@ -14,7 +14,7 @@ import {
   DATE_PARAMETER,
   formatAmzDate,
   EXPIRES_PARAMETER,
-  FIXED_PARAMETERS,
+  CONSTANT_QUERY_PARAMETERS,
   buildCredentialScope,
   computeSignature,
   type SignedRequest,
@@ -94,7 +94,7 @@ const parseAmzDate = (date = ''): number =>
 
 function findFormatProblem(request: SignedRequest): string | undefined {
   const { query, signature } = request;
-  for (const [name, value] of FIXED_PARAMETERS) {
+  for (const [name, value] of CONSTANT_QUERY_PARAMETERS) {
     if (query.get(name) !== value) return `${name} is not ${value}`;
   }
 

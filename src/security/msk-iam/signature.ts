@@ -20,7 +20,7 @@ export interface SignedRequest {
 const ALGORITHM = 'AWS4-HMAC-SHA256';
 const LIFETIME_SECONDS = 900;
 
-export const FIXED_PARAMETERS: ReadonlyMap<string, string> = new Map([
+export const CONSTANT_QUERY_PARAMETERS: ReadonlyMap<string, string> = new Map([
   ['Action', 'kafka-cluster:Connect'],
   ['X-Amz-Algorithm', ALGORITHM],
   ['X-Amz-SignedHeaders', 'host'],
@@ -45,7 +45,7 @@ export function signRequest(
   nowMs: number,
 ): SignedRequest {
   const date = formatAmzDate(nowMs);
-  const query = new Map(FIXED_PARAMETERS)
+  const query = new Map(CONSTANT_QUERY_PARAMETERS)
     .set(CREDENTIAL_PARAMETER, `${keys.accessKeyId}/${buildCredentialScope(date, region)}`)
     .set(DATE_PARAMETER, date)
     .set(EXPIRES_PARAMETER, String(LIFETIME_SECONDS));

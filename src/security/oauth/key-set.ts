@@ -73,7 +73,7 @@ export class KeySet {
   /**
    * Requests the keys again in the background. The next token with this key id can then be checked.
    */
-  reportMissing(keyId: string): void {
+  refreshForMissingKey(keyId: string): void {
     const nowMs = this.#options.clock.monotonic();
     if (keyId.length > MAX_KEY_ID_LENGTH) return;
     const retryAtMs = this.#retryTimeByMissingKeyId.get(keyId) ?? 0;

@@ -36,7 +36,7 @@ export async function checkSignedToken(
     const key = findKey(header, keys) ?? findKey(header, await keySet.getKeysAfterRefresh());
     if (key !== undefined) return key;
 
-    keySet.reportMissing(header.kid ?? '');
+    keySet.refreshForMissingKey(header.kid ?? '');
     throw new TokenRefused(
       keySet.lastFetchProblem ??
         `the token server has no key ${header.kid ?? 'for it'} (${header.alg})`,

@@ -12,7 +12,7 @@ import type { JaasModule } from '../jaas.ts';
 
 /** Access to the files and URLs that settings may refer to, and to the machine's time. */
 export interface SaslResources {
-  readonly documents: DocumentFetcher;
+  readonly documentFetcher: DocumentFetcher;
   readonly files: Files;
   /** Clients sign with this time, even if the broker has a virtual clock. */
   readonly machineClock: Pick<Clock, 'now'>;

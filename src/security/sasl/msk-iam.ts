@@ -2,13 +2,13 @@
  * Amazon MSK's IAM login, as AWS_MSK_IAM and as OAUTHBEARER. The first client that uses it loads
  * the check.
  */
-import { IAM_MECHANISM, requireModuleUsers } from '../login-modules.ts';
+import { IAM_MECHANISM, requirePasswordsByUser } from '../login-modules.ts';
 import type { MechanismSetup } from './mechanism.ts';
 
 const createIamSetup =
   (checkName: 'checkJson' | 'checkBearer'): MechanismSetup =>
   ({ listenerName, loginModule, machineClock }) => {
-    const secrets = requireModuleUsers(loginModule, IAM_MECHANISM, listenerName);
+    const secrets = requirePasswordsByUser(loginModule, IAM_MECHANISM, listenerName);
 
     return ({ random }) => ({
       evaluateResponse: async (token) => {

@@ -3,13 +3,13 @@
  * PlainSaslServer.
  */
 import { createHash, timingSafeEqual } from 'node:crypto';
-import { requireModuleUsers } from '../login-modules.ts';
+import { requirePasswordsByUser } from '../login-modules.ts';
 import type { SaslExchange, MechanismSetup, SaslStep } from './mechanism.ts';
 
 const refuse = (message: string): SaslStep => ({ kind: 'refused', message });
 
 export const setUpPlain: MechanismSetup = ({ listenerName, loginModule }) => {
-  const users = requireModuleUsers(loginModule, 'PLAIN', listenerName);
+  const users = requirePasswordsByUser(loginModule, 'PLAIN', listenerName);
   const passwordDigestByUser = new Map(
     [...users].map(([user, password]) => [user, hashPassword(password)]),
   );

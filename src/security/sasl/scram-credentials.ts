@@ -17,7 +17,7 @@ export interface ScramCredential extends ScramKeys {
   readonly salt: Buffer;
   readonly iterations: number;
   /** Set for a delegation token: its owner, and when it expires, as a time of `clock.now()`. */
-  readonly owner?: string;
+  readonly delegationTokenOwner?: string;
   readonly expiresAtMs?: number;
 }
 
@@ -84,7 +84,7 @@ export function createScramCredentialLookup(
     const owner = parsePrincipal(token.owner)?.name ?? token.owner;
     return tokenCredential.then((keys) => ({
       ...keys,
-      owner,
+      delegationTokenOwner: owner,
       expiresAtMs: Number(token.expirationTimestamp),
     }));
   };

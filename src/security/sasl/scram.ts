@@ -104,7 +104,7 @@ function verifyProof(
 ): SaslStep {
   if (finalMessage === undefined || !finalMessage.nonce.endsWith(nonce)) return REFUSED_STEP;
 
-  const { storedKey, serverKey, owner, expiresAtMs } = credential;
+  const { storedKey, serverKey, delegationTokenOwner, expiresAtMs } = credential;
   const authMessage = `${clientFirstMessage.bareMessage},${serverFirstMessage},${finalMessage.messageWithoutProof}`;
   const sign = (key: Buffer): Buffer => createHmac(hashName, key).update(authMessage).digest();
 
@@ -118,7 +118,7 @@ function verifyProof(
   const token = Buffer.from(`v=${serverSignature}`);
   const principal = {
     type: 'User',
-    name: owner ?? clientFirstMessage.user,
+    name: delegationTokenOwner ?? clientFirstMessage.user,
     tokenAuthenticated: clientFirstMessage.isDelegationToken,
   };
   return { kind: 'done', token, principal, expiresAtMs };
