@@ -27,7 +27,7 @@ import { ErrorCode } from '../wire/generated/errors.ts';
 import { writeFetchResponse } from '../wire/generated/fetch.ts';
 import { ZERO_UUID } from '../wire/uuid.ts';
 import { Writer } from '../wire/writer.ts';
-import { fillsTimeSlice, yieldFairly } from '../world/slices.ts';
+import { hasEnoughItemsToYield, yieldFairly } from '../world/slices.ts';
 import type {
   RequestContext,
   FetchContext,
@@ -231,7 +231,9 @@ function yieldIfManyPartitions(
   count: number,
   { clock, partitions }: RequestContext,
 ): Promise<void> | undefined {
-  return fillsTimeSlice(clock, count) ? partitions.trackPendingWork(yieldFairly(clock)) : undefined;
+  return hasEnoughItemsToYield(clock, count)
+    ? partitions.trackPendingWork(yieldFairly(clock))
+    : undefined;
 }
 
 function countPartitions(topics: Request<'fetch'>['topics']): number {

@@ -413,7 +413,7 @@ export class KafkaClient implements Kafka {
         const failure = failures.get(channel);
         return failure === undefined
           ? []
-          : explainConnectionRefused(failure, channel, this.#network.notices);
+          : explainConnectionRefused(failure, channel, this.#network.udpPortNotices);
       });
       throw createUnavailableError((await Promise.all(causes)).flat());
     }

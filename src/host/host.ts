@@ -211,7 +211,7 @@ export class Host<Input, Record, Reply, CommitAction, Effect = never> {
    */
   async #replay(incarnation: number): Promise<boolean> {
     const { clock, partition } = this.#options;
-    const slicer = new ClockTimeSlicer(clock, { areItemsLarge: true });
+    const slicer = new ClockTimeSlicer(clock, { mayItemsBeSlow: true });
 
     for await (const batch of partition.log.readBatches()) {
       const records = decodeBatchRecords(batch);

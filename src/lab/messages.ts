@@ -107,7 +107,7 @@ export async function readPartitionMessages(
     from,
     to: endOffset = Number.POSITIVE_INFINITY,
   } = options;
-  const timeSlicer = new ClockTimeSlicer(source.clock, { areItemsLarge: true });
+  const timeSlicer = new ClockTimeSlicer(source.clock, { mayItemsBeSlow: true });
   const memoryTracker = new MessageListMemoryTracker(topic);
 
   const toEntry = (locatedRecord: RecordEntry): MessageEntry => {

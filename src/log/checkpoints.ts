@@ -8,7 +8,7 @@
  * Apache Kafka's LogManager and ReplicaManager.checkpointHighWatermarks.
  */
 import type { Files } from '../world/files.ts';
-import { runInSlices, type SliceClock, ClockTimeSlicer } from '../world/slices.ts';
+import { runInSlices, type TimeSlicerClock, ClockTimeSlicer } from '../world/slices.ts';
 import { forEachStepwise } from '../basics/stepwise.ts';
 import { formatCheckpoint, formatOffsetLine, readOffsetCheckpoint } from './checkpoint-file.ts';
 import type { Log } from './log.ts';
@@ -21,7 +21,7 @@ export const CLEANER_CHECKPOINT_FILE = 'cleaner-offset-checkpoint';
 
 export interface CheckpointsOptions {
   readonly files: Files;
-  readonly clock: SliceClock;
+  readonly clock: TimeSlicerClock;
   readonly path: string;
   /** False if the disk has failed, so that the files cannot be read. */
   readonly isReadable: boolean;

@@ -57,7 +57,7 @@ export class JobScheduler {
 
   /** Calls `run` for each element, in slices. After `stop`, the remaining elements are skipped. */
   async forEach<T>(items: Iterable<T>, run: (item: T) => void): Promise<void> {
-    const timeSlicer = new ClockTimeSlicer(this.#options.clock, { areItemsLarge: true });
+    const timeSlicer = new ClockTimeSlicer(this.#options.clock, { mayItemsBeSlow: true });
     for (const item of [...items]) {
       if (this.#isStopped) return;
       run(item);

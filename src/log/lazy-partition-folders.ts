@@ -13,7 +13,7 @@
  * write to it.)
  */
 import type { Files, FileStat, OpenFile, OpenMode } from '../world/files.ts';
-import { type TimeSlicer, type SliceClock, ClockTimeSlicer } from '../world/slices.ts';
+import { type TimeSlicer, type TimeSlicerClock, ClockTimeSlicer } from '../world/slices.ts';
 import { LEADER_EPOCH_FILE } from './leader-epochs.ts';
 import { syncFile } from './opened-file.ts';
 import { PARTITION_METADATA_FILE, writePartitionMetadata } from './partition-metadata.ts';
@@ -56,14 +56,14 @@ export class LazyPartitionFolders implements Files {
   #requestedFolderCount = 0;
   /** Whether a directory was requested since `#createPendingInBackground` last gave way. */
   #hasNewRequest = false;
-  readonly #clock: SliceClock;
+  readonly #clock: TimeSlicerClock;
   /** Calls `run` and returns true, unless the log directory is closed. */
   readonly #runUnlessClosed: (run: () => void) => boolean;
 
   constructor(
     files: Files,
     path: string,
-    clock: SliceClock,
+    clock: TimeSlicerClock,
     runUnlessClosed: (run: () => void) => boolean,
   ) {
     this.#files = files;

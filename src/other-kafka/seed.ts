@@ -43,7 +43,7 @@ export async function captureSeedData(kafka: Kafka): Promise<SeedData> {
   const topics: NewTopic[] = [];
   const batches: SeedBatch[] = [];
   let unrestorableReason: string | undefined;
-  const timeSlicer = new ClockTimeSlicer(kafka.clock, { areItemsLarge: true });
+  const timeSlicer = new ClockTimeSlicer(kafka.clock, { mayItemsBeSlow: true });
 
   for (const { name, partitions } of await listNonInternalTopics(kafka)) {
     const replicationFactor = partitions[0]?.replicaNodes.length;

@@ -7,7 +7,7 @@
  * deadline or a closed connection. After that, no partition wakes it.
  */
 import { ErrorCode } from '../wire/generated/errors.ts';
-import { fillsTimeSlice, ClockTimeSlicer } from '../world/slices.ts';
+import { hasEnoughItemsToYield, ClockTimeSlicer } from '../world/slices.ts';
 import type { Deadline, Deadlines } from './deadlines.ts';
 import type { FetchedData, FetchedPartition } from './fetch-sessions.ts';
 import { Partition } from './partition.ts';
@@ -125,7 +125,7 @@ class DelayedFetch {
     if (this.#hasEnded) return;
 
     const { minBytes, scheduler } = this.#options;
-    const timeSlicer = fillsTimeSlice(scheduler.clock, this.#partitionsToCheck.size)
+    const timeSlicer = hasEnoughItemsToYield(scheduler.clock, this.#partitionsToCheck.size)
       ? new ClockTimeSlicer(scheduler.clock)
       : undefined;
 

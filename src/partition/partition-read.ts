@@ -21,7 +21,7 @@ import { ErrorCode } from '../wire/generated/errors.ts';
 import type { FetchResponsePartitionDataDraft } from '../wire/generated/fetch.ts';
 import { ZERO_UUID } from '../wire/uuid.ts';
 import { StorageFailure } from '../world/files.ts';
-import { fillsTimeSlice, type SliceClock, ClockTimeSlicer } from '../world/slices.ts';
+import { hasEnoughItemsToYield, type TimeSlicerClock, ClockTimeSlicer } from '../world/slices.ts';
 import type { FetchedData, FetchedPartition } from './fetch-sessions.ts';
 import type { RackAwareClient } from './nearest-replica.ts';
 import type { Partition } from './partition.ts';
@@ -79,7 +79,7 @@ export interface MultiPartitionReadRequest {
  * the fetch.
  */
 export interface YieldScheduler {
-  readonly clock: SliceClock;
+  readonly clock: TimeSlicerClock;
   trackPendingWork(pause: Promise<void>): Promise<void>;
 }
 
@@ -139,7 +139,7 @@ export class MultiPartitionRead {
 
       if (index === length - 1) continue;
       // Checking the time would add much to the cost of a read that finds no records.
-      if (result.sizeInBytes === 0 && !fillsTimeSlice(clock, length)) continue;
+      if (result.sizeInBytes === 0 && !hasEnoughItemsToYield(clock, length)) continue;
 
       this.#timeSlicer ??= new ClockTimeSlicer(clock);
       if (this.#timeSlicer.shouldYield()) {

@@ -190,7 +190,7 @@ export class Listeners {
     port.socket = undefined;
     await socket.close();
 
-    const { notices: startupNotices } = this.#options.network;
+    const { udpPortNotices: startupNotices } = this.#options.network;
     try {
       port.startupNoticeSocket = await startupNotices?.post(
         listener.host,

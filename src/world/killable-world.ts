@@ -222,11 +222,11 @@ export class KillableWorld implements GivenWorld {
     };
 
     // Notices are short texts that say why a port refuses connections.
-    const { notices } = network;
+    const { udpPortNotices } = network;
     return {
-      notices: notices && {
-        post: (...notice) => this.#trackOperation(notices.post(...notice).then(trackSocket)),
-        read: (...address) => this.#trackOperation(notices.read(...address)),
+      udpPortNotices: udpPortNotices && {
+        post: (...notice) => this.#trackOperation(udpPortNotices.post(...notice).then(trackSocket)),
+        read: (...address) => this.#trackOperation(udpPortNotices.read(...address)),
       },
       addressOf: (host) => this.#trackOperation(network.addressOf(host)),
       lookUp: (host) => this.#trackOperation(network.lookUp(host)),

@@ -117,7 +117,7 @@ export function untrackFile(file: SuspendableFile): void {
   openFiles.delete(file);
 }
 
-export function trackSocket(socket: Socket): void {
+export function countSocketDescriptor(socket: Socket): void {
   suspendExcessFiles();
   openSockets.add(socket);
   socket.once('close', () => openSockets.delete(socket));
@@ -128,15 +128,15 @@ export function trackSocket(socket: Socket): void {
  * `close`.
  */
 export function replaceTrackedSocket(oldSocket: Socket, newSocket: Socket): void {
-  if (openSockets.delete(oldSocket)) trackSocket(newSocket);
+  if (openSockets.delete(oldSocket)) countSocketDescriptor(newSocket);
 }
 
 /**
  * Counts an accepted connection. Closes it and returns false if its descriptor is needed for files.
  */
-export function admitSocket(socket: Socket): boolean {
+export function admitWithinDescriptorLimit(socket: Socket): boolean {
   if (openSockets.size < getMaxSockets()) {
-    trackSocket(socket);
+    countSocketDescriptor(socket);
     return true;
   }
 

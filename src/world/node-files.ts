@@ -32,7 +32,7 @@ import {
   createStorageFailure,
   runFsOperationAsync,
 } from './node-failures.ts';
-import { assertDirectoryOwned, tryScheduleRemovalOnUnlock, lockFile } from './node-lock.ts';
+import { assertDirectoryLockNotLost, tryScheduleRemovalOnUnlock, lockFile } from './node-lock.ts';
 import { getSystemCalls } from './node-system-calls.ts';
 
 /**
@@ -53,7 +53,7 @@ const CHUNKS_PER_WRITE = 1024;
 
 /** Works like `runFsOperation`, for operations that change the disk. */
 function runMutatingFsOperation<T>(operation: string, path: string, run: () => T): T {
-  assertDirectoryOwned(operation, path);
+  assertDirectoryLockNotLost(operation, path);
   return runFsOperation(operation, path, run);
 }
 
@@ -579,7 +579,7 @@ export class NodeFiles implements Files {
   }
 
   hardLink(oldPath: string, newPath: string): boolean {
-    assertDirectoryOwned('link', newPath);
+    assertDirectoryLockNotLost('link', newPath);
     // In Wine, a removed name stays while the file is open under another name, and so does its
     // folder. Windows is untested.
     if (process.platform === 'win32') return false;
@@ -600,7 +600,7 @@ export class NodeFiles implements Files {
   }
 
   remove(path: string): void {
-    assertDirectoryOwned('remove', path);
+    assertDirectoryLockNotLost('remove', path);
     for (const file of findOpenFiles(path)) file.pin();
 
     retryWhileInUse(() => {
@@ -615,7 +615,7 @@ export class NodeFiles implements Files {
   }
 
   async removeLater(path: string): Promise<void> {
-    assertDirectoryOwned('remove', path);
+    assertDirectoryLockNotLost('remove', path);
     for (const file of findOpenFiles(path)) file.pin();
     await runFsOperationAsync('remove', path, (callback) => removeTree(path, callback));
   }

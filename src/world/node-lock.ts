@@ -192,7 +192,7 @@ const heldLocks = new Set<HeldLock>();
  * Called before each write to `path`. Throws StorageFailure if another broker has taken over the
  * directory.
  */
-export function assertDirectoryOwned(operation: string, path: string): void {
+export function assertDirectoryLockNotLost(operation: string, path: string): void {
   for (const lock of heldLocks) lock.assertOwned(operation, path);
 }
 

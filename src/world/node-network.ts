@@ -26,7 +26,7 @@ import {
   getConnectionAddresses,
   NodeConnection,
 } from './node-connection.ts';
-import { admitSocket, trackSocket } from './node-descriptors.ts';
+import { admitWithinDescriptorLimit, countSocketDescriptor } from './node-descriptors.ts';
 import { listenOnAddress } from './node-listening.ts';
 
 /**
@@ -63,7 +63,7 @@ export interface NodeNetworkOptions {
 
 export class NodeNetwork implements Network {
   /** Texts with which a starting node tells clients why its port is not open yet. */
-  readonly notices: PortNotices = {
+  readonly udpPortNotices: PortNotices = {
     post: async (...notice) => (await import('./node-notices.ts')).servePortNotice(...notice),
     read: async (...address) => (await import('./node-notices.ts')).readPortNotice(...address),
   };
@@ -117,7 +117,7 @@ export class NodeNetwork implements Network {
     addresses?: readonly string[],
   ): Promise<Connection> {
     const socket = new Socket({ pauseOnCreate: true } as ConstructorParameters<typeof Socket>[0]);
-    trackSocket(socket);
+    countSocketDescriptor(socket);
 
     await new Promise<void>((resolve, reject) => {
       signal?.addEventListener('abort', () => {
@@ -146,7 +146,7 @@ export class NodeNetwork implements Network {
   ): Promise<ListeningSocket> {
     const isWildcardListener = WILDCARD_ADDRESSES.includes(address);
     const server = createServer({ pauseOnConnect: true }, (socket) => {
-      if (admitSocket(socket)) {
+      if (admitWithinDescriptorLimit(socket)) {
         accept(socket, getConnectionAddresses(socket, isWildcardListener, this.#publishedAddress));
       }
     });

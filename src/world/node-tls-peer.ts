@@ -3,7 +3,7 @@
  */
 import type { DetailedPeerCertificate, TLSSocket } from 'node:tls';
 import type { TlsPeer, TlsServerTerms } from './network.ts';
-import { BAD_CERTIFICATE, CERTIFICATE_UNKNOWN } from './node-tls-alert.ts';
+import { BAD_CERTIFICATE_ALERT, CERTIFICATE_UNKNOWN_ALERT } from './node-tls-alert.ts';
 
 const NO_CERTIFICATE_MESSAGE =
   'the client sends no certificate, but ssl.client.auth=required; set ssl.keystore.location in it';
@@ -39,7 +39,7 @@ export function findClientCertificateProblem(
   const certificate = socket.getPeerX509Certificate();
   if (certificate === undefined) {
     return clientAuth === 'required'
-      ? { reason: NO_CERTIFICATE_MESSAGE, alert: BAD_CERTIFICATE }
+      ? { reason: NO_CERTIFICATE_MESSAGE, alert: BAD_CERTIFICATE_ALERT }
       : undefined;
   }
 
@@ -52,7 +52,7 @@ export function findClientCertificateProblem(
     REMEDY_BY_ERROR_PATTERN.find(([pattern]) => pattern.test(code))?.[1] ?? 'use another one';
   const subject = certificate.subject.replaceAll('\n', ', ');
   const reason = `the client's certificate ${subject} is not accepted: ${message}; ${remedy}`;
-  return { reason, alert: CERTIFICATE_UNKNOWN };
+  return { reason, alert: CERTIFICATE_UNKNOWN_ALERT };
 }
 
 export function readTlsPeer(socket: TLSSocket): TlsPeer {

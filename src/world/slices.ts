@@ -15,7 +15,7 @@
 import type { StepwiseTask } from '../basics/stepwise.ts';
 import type { Clock } from './clock.ts';
 
-export type SliceClock = Pick<Clock, 'monotonic' | 'endOfTurn' | 'maxItemsPerSlice'>;
+export type TimeSlicerClock = Pick<Clock, 'monotonic' | 'endOfTurn' | 'maxItemsPerSlice'>;
 
 /**
  * Use it as `if (timeSlicer.shouldYield()) await timeSlicer.yieldToEventLoop()`.
@@ -31,7 +31,7 @@ export interface TimeSlicer {
 export interface SliceOptions {
   readonly sliceMs?: number;
   /** True if a single item may take milliseconds. The time then counts from the first item. */
-  readonly areItemsLarge?: boolean;
+  readonly mayItemsBeSlow?: boolean;
 }
 
 const DEFAULT_SLICE_MS = 3;
@@ -41,25 +41,25 @@ const ITEMS_BEFORE_TIMING = 16;
 const MAX_CONCURRENCY = 8;
 
 /** Whether one pass over this many items is a whole slice, however cheap each item is. */
-export const fillsTimeSlice = (clock: SliceClock, itemCount: number): boolean =>
+export const hasEnoughItemsToYield = (clock: TimeSlicerClock, itemCount: number): boolean =>
   itemCount >= (clock.maxItemsPerSlice ?? MAX_ITEMS_PER_SLICE);
 
 /** Times the slices of one piece of work. */
 export class ClockTimeSlicer implements TimeSlicer {
-  readonly #clock: SliceClock;
+  readonly #clock: TimeSlicerClock;
   readonly #sliceMs: number;
   #itemCount = 0;
   #endMs: number | undefined;
 
-  constructor(clock: SliceClock, options?: SliceOptions) {
+  constructor(clock: TimeSlicerClock, options?: SliceOptions) {
     this.#clock = clock;
     this.#sliceMs = options?.sliceMs ?? DEFAULT_SLICE_MS;
-    if (options?.areItemsLarge === true) this.#startSliceTimer();
+    if (options?.mayItemsBeSlow === true) this.#startSliceTimer();
   }
 
   shouldYield(itemCount = 1): boolean {
     this.#itemCount += itemCount;
-    if (fillsTimeSlice(this.#clock, this.#itemCount)) return true;
+    if (hasEnoughItemsToYield(this.#clock, this.#itemCount)) return true;
     if (this.#endMs !== undefined) return this.#clock.monotonic() >= this.#endMs;
     if (this.#itemCount >= ITEMS_BEFORE_TIMING) this.#startSliceTimer();
     return false;
@@ -106,12 +106,12 @@ async function runRemainingSlices<T>(work: StepwiseTask<T>, timeSlicer: TimeSlic
  */
 export async function forEachConcurrently<T>(
   items: readonly T[],
-  clock: SliceClock,
+  clock: TimeSlicerClock,
   run: (item: T) => Promise<unknown>,
 ): Promise<void> {
   let nextIndex = 0;
   const runWorker = async (): Promise<void> => {
-    const timeSlicer = new ClockTimeSlicer(clock, { areItemsLarge: true });
+    const timeSlicer = new ClockTimeSlicer(clock, { mayItemsBeSlow: true });
     while (nextIndex < items.length) {
       await run(items[nextIndex++] as T);
       if (nextIndex < items.length && timeSlicer.shouldYield()) await timeSlicer.yieldToEventLoop();

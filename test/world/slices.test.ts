@@ -44,7 +44,7 @@ describe('work in slices', () => {
   it('gives way after a few milliseconds', async () => {
     const clock = new HandClock();
     const work = forEachStepwise(numbers(9), () => clock.ms++);
-    const done = runInSlices(work, new ClockTimeSlicer(clock, { areItemsLarge: true }));
+    const done = runInSlices(work, new ClockTimeSlicer(clock, { mayItemsBeSlow: true }));
     expect(await clock.growthOf(() => clock.ms)).to.deep.equal([3, 3, 3, 0]);
     await done;
   });

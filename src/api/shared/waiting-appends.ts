@@ -5,7 +5,7 @@
  * never wait, and get no promise.
  */
 import { ErrorCode } from '../../wire/generated/errors.ts';
-import { fillsTimeSlice, yieldFairly, ClockTimeSlicer } from '../../world/slices.ts';
+import { hasEnoughItemsToYield, yieldFairly, ClockTimeSlicer } from '../../world/slices.ts';
 import type {
   AppendResult,
   RequestContext,
@@ -83,7 +83,7 @@ export function tryAppend(
 
 /** The decoding of a request for thousands of partitions takes a slice by itself. */
 export function yieldIfManyBatches({ batches, context }: BatchQueue): Promise<void> | undefined {
-  return fillsTimeSlice(context.clock, batches.length)
+  return hasEnoughItemsToYield(context.clock, batches.length)
     ? context.partitions.trackPendingWork(yieldFairly(context.clock))
     : undefined;
 }
@@ -104,7 +104,7 @@ function appendFromIndex<Q extends BatchQueue>(
 ): Promise<void> | undefined {
   const { batches, context } = queue;
   const { eventLoopBudget } = context.connection;
-  const sliceOptions = fillsTimeSlice(context.clock, batches.length)
+  const sliceOptions = hasEnoughItemsToYield(context.clock, batches.length)
     ? MANY_PARTITIONS_TIME_SLICE
     : DEFAULT_TIME_SLICE;
 

@@ -23,7 +23,7 @@ import type { OutageReporter } from './outages.ts';
 import { requestApiVersions, findCommonVersion, type ApiVersionRanges } from './versions.ts';
 
 export interface ChannelOptions {
-  readonly network: Pick<Network, 'connectTo' | 'lookUp' | 'notices'>;
+  readonly network: Pick<Network, 'connectTo' | 'lookUp' | 'udpPortNotices'>;
   readonly clock: Clock;
   readonly address: Address;
   /** The client id that appears in the other side's logs. */

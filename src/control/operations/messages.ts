@@ -321,7 +321,7 @@ async function* streamLiveMessages(
     // restart.
     const matches = createFilterForSource(source, parameters)?.matches;
     const matchingRecords: RecordEntry[] = [];
-    const timeSlicer = new ClockTimeSlicer(clock, { areItemsLarge: true });
+    const timeSlicer = new ClockTimeSlicer(clock, { mayItemsBeSlow: true });
     for (const recordEntry of records) {
       const isMatch = (await matches?.(recordEntry)) ?? true;
       if (isMatch) matchingRecords.push(recordEntry);

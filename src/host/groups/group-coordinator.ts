@@ -219,7 +219,7 @@ export class GroupCoordinator {
   async #assign(host: GroupHost, { groupId, group }: ComputeAssignmentEffect): Promise<void> {
     const job = await runInSlices(
       encodeAssignmentJob(group, this.#topics),
-      new ClockTimeSlicer(this.#options.clock, { areItemsLarge: true }),
+      new ClockTimeSlicer(this.#options.clock, { mayItemsBeSlow: true }),
     );
     const changes = await this.#thread.run({ kind: 'assign', job });
     await host.submit({ kind: 'assigned', groupId, group, outcome: changes && { job, changes } });

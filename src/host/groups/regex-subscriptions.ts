@@ -25,7 +25,7 @@ export async function resolveRegexSubscriptions(
       topicsByExpression.set(expression, await matchInWorker(thread, expression, topicNames));
     } else {
       const matchSteps = matchInline(expression, topicNames);
-      const slicer = new ClockTimeSlicer(clock, { areItemsLarge: true });
+      const slicer = new ClockTimeSlicer(clock, { mayItemsBeSlow: true });
       topicsByExpression.set(expression, await runInSlices(matchSteps, slicer));
     }
   }

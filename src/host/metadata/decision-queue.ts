@@ -3,7 +3,7 @@
  * one runs synchronously.
  */
 import type { StepwiseTask } from '../../basics/stepwise.ts';
-import { runInSlices, type SliceClock, ClockTimeSlicer } from '../../world/slices.ts';
+import { runInSlices, type TimeSlicerClock, ClockTimeSlicer } from '../../world/slices.ts';
 
 interface QueuedOperation {
   readonly work: StepwiseTask;
@@ -11,11 +11,11 @@ interface QueuedOperation {
 }
 
 export class DecisionQueue {
-  readonly #clock: SliceClock;
+  readonly #clock: TimeSlicerClock;
   /** The first one is running. */
   readonly #operations: QueuedOperation[] = [];
 
-  constructor(clock: SliceClock) {
+  constructor(clock: TimeSlicerClock) {
     this.#clock = clock;
   }
 

@@ -133,7 +133,7 @@ export class MetadataSnapshots {
       log.directory,
       contents,
       clock.now(),
-      new ClockTimeSlicer(clock, { areItemsLarge: true }),
+      new ClockTimeSlicer(clock, { mayItemsBeSlow: true }),
       onWritten,
     );
     this.#isWritingSnapshot = false;

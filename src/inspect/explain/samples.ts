@@ -37,7 +37,7 @@ export const readRecordRange = (
     partition,
     { from: fromOffset, to: toOffset },
     'read_uncommitted',
-    new ClockTimeSlicer(clock, { areItemsLarge: true }),
+    new ClockTimeSlicer(clock, { mayItemsBeSlow: true }),
   );
 
 async function readSample(

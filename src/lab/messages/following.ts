@@ -309,7 +309,7 @@ async function readNextBatch(
     maxRecordsPerPart = Number.POSITIVE_INFINITY,
     shouldGroupByLeader = false,
   } = options;
-  const timeSlicer = new ClockTimeSlicer(clock, { areItemsLarge: true });
+  const timeSlicer = new ClockTimeSlicer(clock, { mayItemsBeSlow: true });
   const startedMs = clock.monotonic();
   let batchBytes = 0;
 

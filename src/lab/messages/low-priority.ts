@@ -34,7 +34,7 @@ export async function runAtLowPriority<T>(
 
   const timeSlicer = new ClockTimeSlicer(source.clock, {
     sliceMs: BUSY_SLICE_MS,
-    areItemsLarge: true,
+    mayItemsBeSlow: true,
   });
   const yieldToClients = async (): Promise<void> => {
     await timeSlicer.yieldToEventLoop();

@@ -7,7 +7,7 @@ import { formatDirectoryName } from '../../log/partition-directory-name.ts';
 import { ErrorCode } from '../../wire/generated/errors.ts';
 import type { MetadataRecordDraft } from '../../wire/metadata-record.ts';
 import type { Files } from '../../world/files.ts';
-import { forEachConcurrently, type SliceClock } from '../../world/slices.ts';
+import { forEachConcurrently, type TimeSlicerClock } from '../../world/slices.ts';
 import { Refusal } from '../../wire/refusal.ts';
 import type { CopiedPartition } from './snapshot-folder.ts';
 import { formatPartitionName } from '../../wire/topic-name.ts';
@@ -54,7 +54,7 @@ interface LogCopy {
 export interface LogCopyContext {
   readonly listLogs: () => readonly LogToCopy[];
   readonly files: Files;
-  readonly clock: SliceClock;
+  readonly clock: TimeSlicerClock;
   readonly folders: readonly string[];
 }
 

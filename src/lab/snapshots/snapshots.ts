@@ -6,7 +6,7 @@
 import { runToCompletion, type StepwiseTask } from '../../basics/stepwise.ts';
 import { Refusal } from '../../wire/refusal.ts';
 import type { Files } from '../../world/files.ts';
-import { runInSlices, type SliceClock, ClockTimeSlicer } from '../../world/slices.ts';
+import { runInSlices, type TimeSlicerClock, ClockTimeSlicer } from '../../world/slices.ts';
 import { removeUnlessInUse } from '../../world/files-in-use.ts';
 import type {
   SnapshotPart,
@@ -47,7 +47,7 @@ const COPY_ORDER: readonly SnapshotPart[] = ['transactions', 'others'];
 export class Snapshots implements SnapshotStore {
   readonly #files: Files;
   /** Absent if no broker with other clients shares the event loop. */
-  readonly #clock: SliceClock | undefined;
+  readonly #clock: TimeSlicerClock | undefined;
   readonly #dataDirs: readonly string[];
   readonly #getNodes: () => Promise<SnapshotClusterNodes>;
   #lastOperation: Promise<unknown>;
@@ -61,7 +61,7 @@ export class Snapshots implements SnapshotStore {
     files: Files,
     dataDirs: readonly string[],
     getNodes: () => Promise<SnapshotClusterNodes>,
-    clock?: SliceClock,
+    clock?: TimeSlicerClock,
   ) {
     this.#files = files;
     this.#clock = clock;

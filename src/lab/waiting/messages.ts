@@ -57,7 +57,7 @@ export function createMessagesWatcher(
       if (!isLastCheck) return { actualState: '' };
 
       let messageCount = 0;
-      const timeSlicer = new ClockTimeSlicer(source.clock, { areItemsLarge: true });
+      const timeSlicer = new ClockTimeSlicer(source.clock, { mayItemsBeSlow: true });
       const wholeLog = { from: 0, to: Number.POSITIVE_INFINITY };
       for (const readablePartition of partitions) {
         const records = readRecords(readablePartition, wholeLog, isolation, timeSlicer);

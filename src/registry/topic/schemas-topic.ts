@@ -318,7 +318,7 @@ export class SchemasTopic {
   /** Returns the number of batches. */
   async #apply({ batches }: FetchedPartition): Promise<number> {
     const { clock } = this.#options.kafka;
-    const timeSlicer = new ClockTimeSlicer(clock, { areItemsLarge: true });
+    const timeSlicer = new ClockTimeSlicer(clock, { mayItemsBeSlow: true });
 
     for (const batch of batches) {
       const records = batch.isControl ? [] : decodeBatchRecords(batch);
