@@ -54,7 +54,7 @@ describe('the parts of the package', function () {
       'RegistryState',
       'RegistryError',
       'SchemasTopic',
-      'BareText',
+      'RawTextResponse',
       'ProtobufSchema',
       'SchemaWorker',
       'InvalidSchema',

@@ -26,7 +26,7 @@ export const MISTAKES: Readonly<Record<string, Mistake>> = {
   },
   'empty-voters-elect-each-other': {
     workload: 'quorum',
-    changes: [['machine/quorum/election.js', '!awaitOtherVoters(quorum)', 'true']],
+    changes: [['machine/quorum/election.js', '!deferBootstrapForOtherVoters(quorum)', 'true']],
   },
   'leader-with-hanging-sync-stays': {
     workload: 'records',
@@ -34,7 +34,7 @@ export const MISTAKES: Readonly<Record<string, Mistake>> = {
   },
   'stalled-broker-sends-heartbeats': {
     workload: 'records',
-    changes: [['host/metadata/broker-lifecycle.js', 'this.#options.isStalled?.() === true', 'false']],
+    changes: [['host/metadata/broker-lifecycle.js', 'this.#options.isDiskStalled?.() === true', 'false']],
   },
   'each-connection-looks-up-its-name': {
     workload: 'records',

@@ -166,8 +166,9 @@ export function createExternalControlledBroker(kafka: Kafka, byteRate: number): 
         return operation.run(source, input);
       }
       if (operation.runsOn === 'kafka') return operation.run(cluster, input);
-      if (operation.runsOn === 'broker or kafka')
+      if (operation.runsOn === 'broker or kafka') {
         return operation.runOnExternalKafka(cluster, input);
+      }
 
       throw new Failure('missing', `only brokers of Blumfeld have ${operation.path}`);
     },

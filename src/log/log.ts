@@ -1,7 +1,7 @@
 /**
  * The log of one partition, in Apache Kafka's file format.
  *
- * Invariants (`checkInvariants` verifies them):
+ * Invariants (`checkLogInvariants` verifies them):
  * 1. Offsets rise from batch to batch, across segments. Gaps come only from compaction, from
  *    replication, and from a power failure that removed the unsynced end of a segment but not the
  *    next segment.

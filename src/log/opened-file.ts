@@ -1,5 +1,5 @@
 /**
- * Reads, syncs and copies files that are opened only for this. `FileHandles` keeps other files
+ * Reads, syncs and copies files that are opened only for this. `FileHandleCache` keeps other files
  * open.
  */
 import type { Files, OpenFile, OpenMode } from '../world/files.ts';

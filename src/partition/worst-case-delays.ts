@@ -35,8 +35,8 @@ export interface WorstCaseDelays {
     partitions: TopicPartitions,
   ): StepDelay | undefined;
   /**
-   * Returns how far the high watermark may advance towards `offset` now. `isAwaitedByAcksAll`: a write with
-   * acks=all waits for it.
+   * Returns how far the high watermark may advance towards `offset` now. `isAwaitedByAcksAll`: a
+   * write with acks=all waits for it.
    */
   limitHighWatermark(
     partition: DelayablePartition,

@@ -106,8 +106,9 @@ export class CommitTimer {
       if (records.length === 0) return INPUT_TOO_SHORT_REASON;
 
       const resumeAtMs = commitDueMs - suspensionLeadMs + SUSPENSION_MS;
-      if (shouldSuspend)
+      if (shouldSuspend) {
         await trial.suspendApplicationWhile(() => this.#waitUntil(resumeAtMs, fault));
+      }
       const resumedLateMs = shouldSuspend ? this.#clock.now() - resumeAtMs : 0;
 
       const produceAtMs = commitDueMs - leadTimeMs;

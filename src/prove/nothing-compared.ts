@@ -66,8 +66,9 @@ export function explainNothingToCompare(
 
 function findRowsProblem({ checkCommandRows }: RunResult, runIndex: number): string | undefined {
   // The rows are what the `--check` command printed before and after the run.
-  if (checkCommandRows === undefined || findChangedRows(checkCommandRows).length > 0)
+  if (checkCommandRows === undefined || findChangedRows(checkCommandRows).length > 0) {
     return undefined;
+  }
   if (parseRows(checkCommandRows.afterInput).length === 0) {
     return '--check printed no row after a run without an event. It has to print what the application has stored or sent';
   }

@@ -61,8 +61,9 @@ function withPreKafka4Behaviour(handlers: HandlerTable, release: OlderRelease): 
     release.behaviourFlags;
 
   let offsetCommit = handlers.offsetCommit && withoutGroupNotFoundError(handlers.offsetCommit);
-  if (offsetCommit && !checksMembersFirst)
+  if (offsetCommit && !checksMembersFirst) {
     offsetCommit = withRebalanceCheckedBeforeMember(offsetCommit);
+  }
 
   let { heartbeat } = handlers;
   // Early heartbeats are those between JoinGroup and SyncGroup.

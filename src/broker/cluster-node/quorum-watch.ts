@@ -161,7 +161,7 @@ async function watchVote(
   const { quorum, nodeId } = metadata;
   const log = loggers.getLogger('kafka.server.BrokerServer');
   const findLocalVoter = () => metadata.voters().find(({ voterId }) => voterId === nodeId);
-  // `checkListedVoters` warns of a node that only `controller.quorum.voters` names.
+  // `warnOfConfiguredVoterMismatch` warns of a node that only `controller.quorum.voters` names.
   const hasStaticVoters = parseQuorumVoters(settings).length > 1;
   const lacksVote = (): boolean =>
     quorum.kraftVersion > 0 &&

@@ -74,8 +74,9 @@ function findMissingInDirectory(
   for (const topic of image.topicsByName.values()) {
     for (const partition of topic.partitions.values()) {
       const name = formatDirectoryName(topic.name, partition.index);
-      if (!partition.replicas.includes(nodeId) || !directory.checkpointsSuggestRecords(name))
+      if (!partition.replicas.includes(nodeId) || !directory.checkpointsSuggestRecords(name)) {
         continue;
+      }
       if (!isDirectoryOnline(directoryOf(partition, nodeId), [directory.directoryId])) continue;
 
       folderByPartition ??= mapLogFolders(files, directory, onlineDirectories);

@@ -296,8 +296,9 @@ export class RecordMasker {
       shape.unaddressableDescription !== undefined &&
       !isMasked(location) &&
       location.searches.some(({ field }) => !field.staysReadable);
-    if (mayHideMaskedField)
+    if (mayHideMaskedField) {
       throw new Unmaskable(`${location.path} is ${shape.unaddressableDescription}`);
+    }
 
     if (isArray(json)) {
       const itemShape = shape.getItemShape?.() ?? ANY_SHAPE;

@@ -126,8 +126,9 @@ export class QuorumNetwork implements QuorumRemote {
       return this.#buildUnavailableResponse();
     }
 
-    if (driver.isAwaitingStart)
+    if (driver.isAwaitingStart) {
       await driver.conditions.waitUntil(() => !driver.isAwaitingStart || this.#isLeaving);
+    }
     const isOverloaded = driver.state.messagesAwaitingStateSync.length >= MAX_DEFERRED_REPLIES;
     if (driver.isStopped || this.#isLeaving || isOverloaded) {
       return this.#buildUnavailableResponse();

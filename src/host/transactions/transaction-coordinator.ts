@@ -270,7 +270,10 @@ export class TransactionCoordinator {
     return toProducerIdentityResult(result);
   }
 
-  /** `clientTransactionVersion`: 2 for clients whose epoch is bumped by every transaction, otherwise 0. */
+  /**
+   * `clientTransactionVersion`: 2 for clients whose epoch is bumped by every transaction, otherwise
+   * 0.
+   */
   async addPartitions(
     producer: TransactionalProducer,
     partitions: TopicPartitions,

@@ -176,8 +176,11 @@ export function explainStartedAtEnd(observation: GroupObservation): readonly Can
   const nonEmptyPartitions = progress.filter(
     ({ startOffset, endOffset }) => startOffset !== endOffset,
   );
-  if (!nonEmptyPartitions.every((partition) => hasWaitedAtLogEndSinceJoin(partition, observation)))
+  if (
+    !nonEmptyPartitions.every((partition) => hasWaitedAtLogEndSinceJoin(partition, observation))
+  ) {
     return [];
+  }
 
   const [partition] = nonEmptyPartitions;
   if (partition === undefined) return [];

@@ -34,7 +34,9 @@ export class ArrayItemValues {
 /** These names belong to an array itself. All others are looked up in its items. */
 export const ARRAY_INDEX_OR_LENGTH_PATTERN = /^(?:\d+|length)$/;
 
-/** Returns undefined for a missing field, and `ArrayItemValues` if the path leads through an array. */
+/**
+ * Returns undefined for a missing field, and `ArrayItemValues` if the path leads through an array.
+ */
 export function resolveFieldPath(fields: MessageFields, { root, names }: FieldPath): unknown {
   const protobufJsonNames =
     root === 'key' || root === 'value' ? fields.jsonNames?.[root] : undefined;

@@ -88,8 +88,9 @@ export async function watchMembers(
     if (header.servedApi.name === 'fetch' && isMember(header.clientId, connection.remoteHost)) {
       const request = decodeRequestBody(header);
       fetchingConnectionIds.add(connection.id);
-      if (!isInterBrokerRequest(header, request))
+      if (!isInterBrokerRequest(header, request)) {
         trackFetch(header.clientId, connection.id, request);
+      }
     }
     return next(header, connection, isDuringShutdown);
   });

@@ -140,8 +140,9 @@ export const createTopicIdTranslationLayer =
 
       // The new ids are known only when the replacement has ended.
       const pendingReplacement = getPendingTopicReplacement(services);
-      if (pendingReplacement === undefined)
+      if (pendingReplacement === undefined) {
         return dispatchTranslated(header, connection, isDuringShutdown);
+      }
       return pendingReplacement.then(() =>
         dispatchTranslated(header, connection, isDuringShutdown),
       );

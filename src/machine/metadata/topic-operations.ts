@@ -115,8 +115,9 @@ export function* createTopics(
 
 /** An error message too long for the response makes the whole request fail. */
 function failAllIfMessageTooLong(results: TopicResult[]): TopicResult[] {
-  if (results.every(({ errorMessage }) => fitsInProtocolString(errorMessage ?? null)))
+  if (results.every(({ errorMessage }) => fitsInProtocolString(errorMessage ?? null))) {
     return results;
+  }
   return results.map(({ name }) =>
     buildTopicErrorResult(name, { error: ErrorCode.UNKNOWN_SERVER_ERROR, message: null }),
   );
@@ -234,8 +235,9 @@ function validateNameForFileSystem(
     );
   }
 
-  if (fileSystemNameRules?.hasReservedDeviceNames !== true || !isWindowsDeviceName(name))
+  if (fileSystemNameRules?.hasReservedDeviceNames !== true || !isWindowsDeviceName(name)) {
     return null;
+  }
   return buildInvalidTopicError(
     `Topic name is invalid: '${name}' is the name of a device on the broker's system`,
   );

@@ -232,8 +232,9 @@ function updateFollowerHighWatermark(quorum: Quorum, highWatermark: number): voi
   const localCommittedOffset = Math.min(highWatermark, quorum.log.endOffset);
   quorum.highWatermark = Math.max(quorum.highWatermark, localCommittedOffset);
 
-  if (highWatermark > 0 && quorum.highWatermark >= highWatermark)
+  if (highWatermark > 0 && quorum.highWatermark >= highWatermark) {
     stopAbstainingFromElections(quorum);
+  }
   // The legacy leader is the voter that committed records alone in earlier releases.
   clearLegacyLeaderIfElectionSeen(quorum);
 }

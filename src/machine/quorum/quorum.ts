@@ -64,8 +64,8 @@ export interface RequestChannel {
 }
 
 /**
- * The host reads `role`, `epoch`, `highWatermark`, `wakeAtMs`, `legacyLeaderId` and `isDiskStalled`,
- * and changes nothing.
+ * The host reads `role`, `epoch`, `highWatermark`, `wakeAtMs`, `legacyLeaderId` and
+ * `isDiskStalled`, and changes nothing.
  */
 export interface Quorum {
   readonly options: QuorumOptions;

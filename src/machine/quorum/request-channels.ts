@@ -59,8 +59,9 @@ export function maybeSendRequest(
   }
 
   if (channel.inFlight !== undefined) return;
-  if (channel.nextSendAllowedAtMs > quorum.nowMs)
+  if (channel.nextSendAllowedAtMs > quorum.nowMs) {
     return scheduleWakeUp(quorum, channel.nextSendAllowedAtMs);
+  }
 
   quorum.lastRequestId++;
   const requestId = quorum.lastRequestId;

@@ -99,8 +99,9 @@ export class TransactionMachine
       }
 
       for (const [transactionalId, transaction] of transactions) {
-        if (isPreparingCommitOrAbort(transaction))
+        if (isPreparingCommitOrAbort(transaction)) {
           resumeCompletion(context, transactionalId, transaction);
+        }
       }
     });
   }

@@ -32,7 +32,9 @@ export interface RegistryRoute {
   readonly requiredPermission?: Permission;
   /** Defaults to 200. */
   readonly status?: number;
-  /** Returns the value of the response. A `RawTextResponse` is sent as it is, other values as JSON. */
+  /**
+   * Returns the value of the response. A `RawTextResponse` is sent as it is, other values as JSON.
+   */
   handle(request: RouteRequest): unknown;
 }
 

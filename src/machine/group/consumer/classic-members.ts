@@ -249,8 +249,9 @@ function validateClassicMember(
 ): ConsumerMember | GroupRequestError {
   const member = getMemberOrError(group, request.memberId, request.groupInstanceId);
   if (isGroupRequestError(member)) return member;
-  if (member.classicProtocolMetadata === null)
+  if (member.classicProtocolMetadata === null) {
     return buildUnknownMemberError(group.groupId, request.memberId);
+  }
 
   return member.epoch === request.generationId
     ? member

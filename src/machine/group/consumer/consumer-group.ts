@@ -69,8 +69,9 @@ export function applyToConsumerGroup(
   group: ConsumerGroup,
   { kind, key, value }: GroupRecord,
 ): void {
-  if (kind === 'ConsumerGroupPartitionMetadata')
+  if (kind === 'ConsumerGroupPartitionMetadata') {
     group.hasLegacyPartitionMetadataRecord = value !== null;
+  }
   if (kind !== 'ConsumerGroupRegularExpression') return;
 
   const { regularExpression } = key;

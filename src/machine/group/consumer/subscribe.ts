@@ -93,8 +93,9 @@ export function updateSubscriptionMetadata(
     context.records.push(buildGroupEpochRecord('consumer', groupId, epoch, { metadataHash }));
   }
   context.volatile.topics.metadataRefreshEpochByGroupId.set(groupId, epoch);
-  if (group.hasLegacyPartitionMetadataRecord)
+  if (group.hasLegacyPartitionMetadataRecord) {
     context.records.push(buildPartitionMetadataTombstone(groupId));
+  }
 
   return {
     epoch,

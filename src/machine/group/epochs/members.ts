@@ -133,8 +133,8 @@ export function getOrCreateMember<Member extends EpochMember, Target>(
 }
 
 /**
- * Rejects a wrong member epoch. The previous epoch is accepted if `ownsOnlyAssignedPartitions` returns true:
- * the member has missed the last response.
+ * Rejects a wrong member epoch. The previous epoch is accepted if `ownsOnlyAssignedPartitions`
+ * returns true: the member has missed the last response.
  */
 export function validateMemberEpoch(
   type: EpochGroupType,

@@ -203,8 +203,9 @@ class DescriptorBuilder {
         type_name: `.${qualifyName(scopeName, group.name)}`,
       };
     }
-    if (SCALAR_TYPE_PATTERN.test(type))
+    if (SCALAR_TYPE_PATTERN.test(type)) {
       return { type: toUnquotedLiteral(`TYPE_${type.toUpperCase()}`) };
+    }
 
     const declaredType = this.#types.resolveType(type, scopeName);
     // Libraries determine whether an unknown type is a message or an enum.
