@@ -16,6 +16,7 @@ import { bundleLibrary } from './library.ts';
 import { bundledNotices, inputsOf, NOTICES } from './notices.ts';
 import { originOf } from './origin.ts';
 import { bundleParts } from './parts.ts';
+import { PLAIN_MEMBERS } from './plain-members.ts';
 import { bundleRunners } from './runners.ts';
 
 const here = fileURLToPath(new URL('.', import.meta.url));
@@ -68,7 +69,7 @@ const ofParts = await bundleParts(
     ...COMMON,
     entryPoints,
     define: { buildOrigin: JSON.stringify(origin) },
-    plugins: [CODEC_HALVES, deferredApis()],
+    plugins: [CODEC_HALVES, deferredApis(), PLAIN_MEMBERS],
   },
   { first: 'start', second: 'client' },
   parts,

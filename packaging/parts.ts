@@ -9,7 +9,8 @@ import { createHash } from 'node:crypto';
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { build, type BuildOptions, type Metafile, type Plugin } from 'esbuild';
+import { build, type BuildOptions, type Metafile, type Plugin, transform } from 'esbuild';
+import { minifySync } from 'rolldown/utils';
 import { inputsOf } from './notices.ts';
 
 interface Chunk {
@@ -116,16 +117,32 @@ async function partOf(options: BuildOptions, chunks: Chunks, places: FilesByChun
     entryPoints: [],
     stdin: { contents: contents.join(''), resolveDir: '.' },
     write: false,
-    // Node.js prints the source line of an uncaught error, so lines must not be too long.
-    lineLimit: 200,
     // `import()` is not available in code that the launcher compiles, so this uses `require`.
     supported: { 'dynamic-import': false },
     inject: [LOADED_PART],
-    banner: { js: BEGIN + IMPORT_META_URL },
-    footer: { js: END },
     plugins: [joining(chunks, places, new Set(own))],
   });
-  return outputFiles[0]?.text ?? '';
+  return `${BEGIN}${IMPORT_META_URL}\n${await shortenLocalNames(outputFiles[0]?.text ?? '')}${END}\n`;
+}
+
+/** V8 keeps the text of a part in memory. Functions and classes keep their names, for stack traces. */
+async function shortenLocalNames(code: string): Promise<string> {
+  const { code: shortened, errors } = minifySync('part.cjs', code, {
+    compress: false,
+    codegen: { removeWhitespace: true, legalComments: 'inline' },
+    mangle: { toplevel: false, keepNames: true },
+  });
+  if (errors.length > 0) throw new Error(`A part of the bundle cannot be minified: ${errors[0]?.message}`);
+
+  // Node.js prints the source line of an uncaught error, so lines must not be too long.
+  const wrapped = await transform(shortened, {
+    lineLimit: 200,
+    minifyWhitespace: true,
+    minifySyntax: true,
+    charset: 'ascii',
+    target: 'node20',
+  });
+  return wrapped.code;
 }
 
 /** The name of a chunk's function: the chunk's name without characters that are invalid in identifiers. */

@@ -57,7 +57,7 @@ export const formatPartitionList = (partitions: readonly Progress[]): string =>
 const sumBy = <T>(items: readonly T[], getValue: (item: T) => number): number =>
   items.reduce((sum, item) => sum + getValue(item), 0);
 
-export const sumKnownLag = (partitions: readonly Progress[]): number =>
+const sumKnownLag = (partitions: readonly Progress[]): number =>
   sumBy(partitions, ({ lag }) => lag ?? 0);
 
 /** Whether a record was unread during the whole observation. Newer ones are merely on their way. */
