@@ -26,6 +26,7 @@ export async function findLostReplicas(
     topics: [],
     allowAutoTopicCreation: false,
   });
+  // The last argument is a warning to put before the remedy; there is none yet.
   const lostReplicas = diagnoseLostReplicas(name, leaderlessPartitions, brokers, '');
   if (lostReplicas === undefined) return undefined;
 

@@ -21,6 +21,7 @@ export const addOffsetsToTxn: Handler<'addOffsetsToTxn'> = async (request, conte
 
   // Create the topic first, since partitions that this broker does not know get no transaction
   // marker. Offsets that were committed through another broker would then stay pending.
+  // `groups.topic` is the offsets topic, which the look-up of a coordinator creates.
   if (!groups.topic.exists) await groups.topic.coordinatorOf(request.groupId);
   // The controller's response may arrive before the topic is in this broker's metadata.
   if (!groups.topic.exists) {

@@ -198,6 +198,7 @@ function buildFetchResponse(
 
   let throttleTimeMs = 0;
   if (quotaCharge !== undefined) {
+    // `preview` selects the results to send as `answer` does, without updating the session.
     const previewedResults = fetchSessions.preview(session, results);
     throttleTimeMs = quotaCharge.chargeFetchedBytes(
       measureResponseSize(previewedResults, apiVersion),
@@ -351,6 +352,7 @@ function endsInLaterSegment(
   context: RequestContext,
 ): boolean {
   const partition = context.partitions.find(topic, index);
+  // `failure` is the error code of a replica that is offline or deleted.
   if (partition?.failure !== ErrorCode.NONE) return false;
 
   const { log } = partition;

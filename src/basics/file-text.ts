@@ -43,6 +43,7 @@ export function decodeTextFile(bytes: Buffer, encoding: 'utf8' | 'latin1' = 'utf
  */
 export function decodeTextFileStrictly(bytes: Buffer): string {
   const encoding = detectUtf16Encoding(bytes);
+  // `true`: these bytes are the last chunk.
   const utf8Bytes =
     encoding === undefined ? bytes : new Utf16Converter(encoding).convert(bytes, true);
   if (isUtf8(utf8Bytes)) return decodeTextFile(bytes);

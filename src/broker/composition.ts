@@ -128,6 +128,7 @@ export async function composeBroker(options: CompositionOptions): Promise<Runnin
 
   const cleanups: Cleanup[] = [];
   try {
+    // Lets test tools observe and alter requests, for example to inject faults.
     const interception = new Interception(world.clock);
     const listeners = new Listeners({
       network: world.network,

@@ -88,7 +88,7 @@ export async function createLayeredDispatches(
     // Here `createDispatch` forwards the request to the controller, or decodes it and applies the
     // quotas.
     aclModule && { wrapHandlers: aclModule.wrapHandlersInGuards },
-    // Notes what the client has asked, for explanations.
+    // Remembers what the client has asked, so that `blumfeld explain` can diagnose problems.
     { wrapHandlers: (next) => interception.wrapHandlers(next) },
     olderClusterModule && {
       wrapHandlers: (next) => olderClusterModule.withPeerApiVersionsHandler(next, HANDLERS),

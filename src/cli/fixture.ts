@@ -28,6 +28,7 @@ export async function runFixtureCommand([
   onEndOfInput(() => stopController.abort());
 
   try {
+    // `NeedsBlumfeld` is the error for a feature that the external Kafka lacks.
     if (command !== 'start') throw new NeedsBlumfeld('a cluster');
     const parsedArgs = parseArguments(
       command,
@@ -37,6 +38,7 @@ export async function runFixtureCommand([
     const { clock: _clock, ...options } = parseStartOptions(parsedArgs, process.env);
     if (!parsedArgs.values.temporary) throw new NeedsBlumfeld('the option dataDir');
 
+    // Identifies this fixture while it waits for its turn to use the shared Kafka.
     const waiter = {
       threadId,
       label: formatProcessName(process.ppid),

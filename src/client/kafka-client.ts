@@ -201,6 +201,7 @@ export class KafkaClient implements Kafka {
     } catch (error) {
       const clientError = toClientError(error);
       if (isSent || !(clientError instanceof Refusal)) throw clientError;
+      // NotSent tells the caller that the broker has certainly not received the request.
       throw new NotSent(clientError.kind, clientError.message, clientError.error);
     }
   }
@@ -536,6 +537,7 @@ export class KafkaClient implements Kafka {
       return response;
     } catch (error) {
       if (error instanceof ConnectionFailure && error.errorCode === ErrorCode.UNSUPPORTED_VERSION) {
+        // The kind `conflict` means that the request is valid, but this cluster cannot serve it.
         throw new Refusal(
           'conflict',
           `This release of Kafka does not support ${APIS[name].name} requests`,

@@ -147,6 +147,7 @@ const POLL_INTERVAL_MS = 1000;
 /** `byteRate`: the maximum number of bytes that messages are read with in a second. */
 export function createExternalControlledBroker(kafka: Kafka, byteRate: number): ControlledBroker {
   const rateLimiter = new ByteRateLimiter(byteRate, kafka.clock);
+  // This client limits reads, caches configs, and avoids creating `__consumer_offsets`.
   const { client: throttledKafka, clearCache } = createLowImpactClient(kafka, rateLimiter);
 
   return {
@@ -158,6 +159,7 @@ export function createExternalControlledBroker(kafka: Kafka, byteRate: number): 
         ? kafka
         : withSilenceTimeout(throttledKafka, kafka, input.timeout);
 
+      // `runsOn` names what `run` receives. A `source` gives read access to topics and records.
       if (operation.runsOn === 'source') {
         const source = createRemoteClusterSource(cluster, {
           pollIntervalMs: POLL_INTERVAL_MS,

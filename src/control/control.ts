@@ -193,6 +193,7 @@ async function routeRequest(
   if (isRead && isPage(path)) return servePage(path, options.readPageFile, externalKafka);
 
   rejectCrossSiteRequest(request);
+  // `isSecured`: reading needs the token, too.
   if (access.isSecured) requireToken(request, access);
 
   if (isRead && path === '/openapi.json') {
@@ -315,6 +316,7 @@ function settleBeforeOperation(
   const pendingWarning = waitForBrokersPendingWork(brokers, isWholeCluster, topic, timeout);
   if (timeout === undefined) return pendingWarning;
 
+  // 'settling' selects the share of the timeout that the wait for pending work may take.
   return waitForFractionOfTimeout(
     'settling',
     timeout,
@@ -416,6 +418,7 @@ async function runOnCluster(
     cluster?.getDataSource(sourceInput, brokers) ??
     Promise.reject(new Error('there is no cluster'));
 
+  // 'source' marks operations that inspect partitions and groups through a data source.
   if (operation.runsOn === 'source' && operation.runAcrossBrokers === undefined) {
     return operation.run(await createSource(input), input);
   }

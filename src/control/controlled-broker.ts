@@ -38,6 +38,7 @@ export interface BrokerResult {
 /** A broker in this process. `getLaboratory` returns undefined while the broker is not running. */
 export function createLocalControlledBroker(
   id: number,
+  // A `Laboratory` holds the test functions of one running broker, such as snapshots.
   getLaboratory: () => Promise<Laboratory> | undefined,
   getStartupBlocker?: () => string | undefined,
 ): ControlledBroker {
@@ -61,6 +62,7 @@ function runOnBroker(operation: Operation, laboratory: Laboratory, input: Valida
     throw new Error(`${operation.path} needs the schema registry, not a broker`);
   }
 
+  // 'source' operations inspect partitions and groups. 'kafka' ones use only Kafka's protocol.
   if (operation.runsOn === 'source') return operation.run(laboratory.inspectionSource, input);
   if (operation.runsOn !== 'kafka') return operation.run(laboratory, input);
   return operation.run(withSilenceTimeout(laboratory.kafka, laboratory, input.timeout), input);
@@ -288,6 +290,7 @@ async function runOnFirstAvailableBroker(
  */
 function explainUnavailability(results: readonly BrokerResult[]): string {
   for (const { error } of results) {
+    // A referral names the broker that can do the operation.
     const referral = error?.referral;
     const referredResult = results.find(({ broker }) => broker === referral?.brokerId);
     if (referredResult?.error !== undefined) {

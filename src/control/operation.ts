@@ -3,7 +3,7 @@
  * function that runs it. Validation and the OpenAPI document use the same schemas.
  *
  *     export const TOPIC_OPERATIONS = [
- *       defineSourceOperation({
+ *       defineInspectionOperation({
  *         method: 'GET',
  *         path: 'topics/{topic}/messages',
  *         summary: 'The messages of a topic',
@@ -174,6 +174,7 @@ interface BrokerOperationDefinition<
   TBody extends TSchema,
   TResponse extends TSchema,
 > extends JsonOperationDefinition<TParameters, TBody, TResponse> {
+  /** The laboratory is the API through which tests inspect and control one broker. */
   run(
     laboratory: Laboratory,
     input: OperationInput<TParameters, TBody>,

@@ -34,12 +34,14 @@ const createOverrides = (
   cluster: OtherKafka,
 ): Readonly<Record<string, (input: ValidatedInput) => unknown>> => ({
   'POST reset': () => cluster.reset(),
+  // Unlike a reset, this keeps the topics, and deletes their records.
   'POST clear': () => cluster.clear(),
   'GET snapshots': () => ({
     snapshots: cluster.savedSnapshots.map((snapshot) => ({ ...snapshot, sizeBytes: 0 })),
   }),
   'PUT snapshots/{name}': (input) => cluster.save(requireSeedSnapshotName(input)),
   'POST snapshots/{name}/restore': (input) => cluster.restore(requireSeedSnapshotName(input)),
+  // With Blumfeld, this removes faults and recorded requests, and resets the clock.
   'POST undo': () => ({}),
   'GET faults': () => ({ faults: [] }),
   'DELETE faults': () => ({ removed: 0 }),
@@ -67,6 +69,7 @@ export function createExternalKafkaControlHandler(
 
     await cluster.waitUntilChangesVisible();
     const kafka = operation.isMutating ? cluster.kafka : cluster.readOnlyKafka;
+    // `runsOn` names what an operation takes. A 'source' reads partitions and groups.
     if (operation.runsOn === 'source') {
       return operation.run(createExternalKafkaSource(kafka), input);
     }

@@ -30,6 +30,7 @@ const MAX_CODEC_ID = 4;
 export const toCompressionCodec = (id: number): CompressionCodec =>
   id >= 0 && id <= MAX_CODEC_ID ? (id as CompressionCodec) : 0;
 
+/** A host runs the coordinator's state machine for one partition. It is not a network host. */
 export interface ClosableHost {
   readonly state: 'loading' | 'active' | 'closed';
   close(error: ErrorCode): void;

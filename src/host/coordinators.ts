@@ -102,6 +102,7 @@ export function startCoordinators(options: CoordinatorsOptions): Coordinators {
   });
   const transactions = new TransactionCoordinator({ ...options, markers: transactionMarkers });
 
+  // `topic` manages a coordinator's partitions as this broker gains and loses their leadership.
   partitions.onLeadership(OFFSETS_TOPIC, groups.topic);
   partitions.onLeadership(TRANSACTION_TOPIC, transactions.topic);
 

@@ -85,6 +85,7 @@ export function createLowImpactClient(
       return kafka.sendToCoordinator(groupId, name, request, options);
     },
     listBrokerIds: () => kafka.listBrokerIds(),
+    // Sends the next requests to another broker, because this one may have stale metadata.
     markMetadataSuspect: () => kafka.markMetadataSuspect?.(),
     supportsApi: (name, version) => kafka.supportsApi(name, version),
   };

@@ -117,6 +117,7 @@ interface PartitionWithLeader extends TopicPartition {
 
 /** A count without this partition would make a change look safer than it is. */
 function throwNotReported(partition: PartitionWithLeader, missingValue: string): never {
+  // 'conflict': the current state of the cluster does not allow the operation.
   throw new Refusal(
     'conflict',
     `the leader of ${toPartitionKey(partition)} does not report its ${missingValue}; check the broker and the ACLs`,

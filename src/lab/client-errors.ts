@@ -152,7 +152,7 @@ export class ClientErrors {
     }
   }
 
-  /** `head` has to be positioned before the body of the request. */
+  /** The reader `header.body` has to be positioned at the start of the request's body. */
   recordResponse(
     header: ParsedRequestHeader,
     peer: Peer,
@@ -336,7 +336,7 @@ export function extractResponseErrors(response: Struct, request: Struct): readon
 }
 
 /**
- * Goes by the names of fields, because the generated table of places is too large to load for the
+ * Goes by the names of fields, because the generated table of fields is too large to load for the
  * errors of healthy clients. Ends when `onError` returns false.
  */
 function visitErrors(

@@ -152,6 +152,7 @@ export class Faults {
       listeners,
       callCount: 0,
       sharedCounter,
+      // A fault is over when it can hit no further request.
       get isOver() {
         return (
           this.callCount >= lastCall ||

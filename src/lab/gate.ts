@@ -4,7 +4,7 @@ import type { ParsedRequestHeader } from '../wire/header.ts';
 
 export interface RequestGate {
   readonly middleware: DispatchMiddleware;
-  /** Lets the held requests continue, in their order. Remove the layer first. */
+  /** Lets the held requests continue, in their order. Remove the middleware first. */
   open(): void;
 }
 

@@ -55,6 +55,7 @@ export class Interception implements Interceptor {
     };
 
     return (header, connection, isDuringShutdown) => {
+      // Any request other than those for bootstrapping counts as a use of the advertised address.
       trackAdvertisedAddressUse(connection, header.servedApi.name);
       return outermostDispatch(header, connection, isDuringShutdown);
     };

@@ -205,6 +205,7 @@ export class Laboratory {
 
   stopNode(): Promise<never> {
     const alternatives = 'restart it with a pause, or end its process';
+    // 'conflict': the request is valid, but not possible for this broker.
     throw new Refusal(
       'conflict',
       `a single broker stops together with its control interface; ${alternatives}`,
@@ -284,6 +285,7 @@ export class Laboratory {
   async close(): Promise<void> {
     this.#shutdownController.abort();
 
+    // `release` lets requests continue that a snapshot or restore holds, and drops unused copies.
     const nodeSnapshots = await this.#nodeSnapshots;
     await nodeSnapshots?.release();
 
@@ -319,6 +321,7 @@ export class Laboratory {
     yield* tailTopic(this.inspectionSource, topic, () => this.settle(topic), options);
   }
 
+  /** `Met<C>` is the result once the condition is met, such as the awaited messages. */
   async waitFor<C extends Condition>(condition: C, options?: WaitOptions): Promise<Met<C>> {
     const { waitFor } = await import('./waiting.ts');
     return waitFor(this.inspectionSource, condition, options);

@@ -83,6 +83,7 @@ export async function removeAllGroupMembers(runningBroker: RunningBroker): Promi
 export async function waitForCoordinatorsToLoad({
   services: { clock, groups, transactions },
 }: RunningBroker): Promise<void> {
+  // Each host runs the state machine of one partition of a coordinator's internal topic.
   const isLoading = (): boolean =>
     [...groups.topic.hosts(), ...transactions.topic.hosts()].some(
       ({ state }) => state === 'loading',

@@ -105,6 +105,7 @@ async function collectReportParts(
   clusterFaults: readonly Fault[],
   settleWarningPromise: Promise<string | undefined> | undefined,
 ): Promise<readonly Partial<ReportParts>[]> {
+  // A laboratory holds the test tools of one broker: faults, recorded requests, explanations.
   const laboratory = await laboratoryPromise;
   const { running: runningBroker, services } = laboratory;
   const { sinceMs: startMs = 0, explainMs } = options;

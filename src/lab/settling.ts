@@ -214,6 +214,7 @@ const createLeaderCheck: CheckFactory =
   };
 
 const createCoordinatorCheck: CheckFactory = (services) => () => {
+  // Each host runs a coordinator for one partition of its internal topic.
   const hosts = [...services.groups.topic.hosts(), ...services.transactions.topic.hosts()];
   return hosts.some(({ state }) => state === 'loading')
     ? [`a coordinator on broker ${services.nodeId} is loading`]

@@ -5,6 +5,7 @@
 import type { AdvanceOptions, Advanced, VirtualClock } from '../world/virtual-clock.ts';
 import { Refusal } from '../wire/refusal.ts';
 
+/** Resolves with `Advanced`, the clock's report on the time that has passed. */
 export const advanceVirtualClock = (
   clock: VirtualClock,
   duration: string | number,

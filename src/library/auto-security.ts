@@ -34,6 +34,7 @@ export async function createAutoSecurity(
   sources: readonly SettingsSource[],
   files: Files,
 ): Promise<AutoSecurity> {
+  // `BrokerSources` are a broker's start options; `sources` are its layers of settings.
   const explicitSettings = new Map([
     ['listeners', DEFAULT_LISTENERS],
     ...sources.flatMap(({ values }) => [...values]),

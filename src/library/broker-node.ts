@@ -164,6 +164,7 @@ export class BrokerNode implements BrokerTarget, InProcessTarget {
   }
 
   static async start(options: BrokerSources): Promise<BrokerNode> {
+    // `BrokerSources` are the resolved start options; their `sources` are layers of settings.
     const { imitation, brokersOfCluster } = options;
     const world = createWorld(options);
     const loggers = createLoggers(options, world.clock);
@@ -215,6 +216,7 @@ export class BrokerNode implements BrokerTarget, InProcessTarget {
       const buildSettings = (extraSources: readonly SettingsSource[]): Settings => {
         const securitySources = autoSecurity === undefined ? [] : [autoSecurity.source];
         const newSettings = new Settings([...sources, ...securitySources, ...extraSources], {
+          // Selects Apache Kafka's defaults instead of those for development.
           likeProduction: options.likeProduction === true,
           like: options.like,
         });
@@ -274,6 +276,7 @@ export class BrokerNode implements BrokerTarget, InProcessTarget {
       const stopOnFatalError = (reason: Error): void => {
         if (!(reason instanceof StorageFailure)) broker?.stop().catch(() => undefined);
       };
+      // `ownsProcess`: the broker is the main program, not embedded in another one.
       const eventLoopMeter = options.ownsProcess === true ? createNodeEventLoopMeter() : undefined;
 
       const assembleBroker: AssembleBroker = (extraSources = []) =>
@@ -556,6 +559,7 @@ export class BrokerNode implements BrokerTarget, InProcessTarget {
       this.#detachByFaults.set(faults, faults.holdIn(this.runningBroker));
     }
 
+    // Notifies the test tools that a new broker runs.
     await laboratory.restarted();
     this.#isDown = false;
   }

@@ -25,6 +25,7 @@ import { withLoadedClusterProfile } from './like-option.ts';
 export type { RestartOptions } from './broker-node.ts';
 export type { BrokerOptions, BrokerSources } from './options.ts';
 
+/** Inherits from `TestKafka` the functions for tests that `Broker` and `Cluster` share. */
 export class Broker extends TestKafka {
   /** `host:port` of each listener, separated by commas. */
   readonly bootstrapServers: string;
@@ -99,6 +100,7 @@ export class Broker extends TestKafka {
   }
 
   get dataDirs(): readonly string[] {
+    // For an external Kafka, `requireInProcess` throws an error that names the given feature.
     return this.#target.requireInProcess('dataDirs').dataDirs;
   }
 

@@ -55,6 +55,7 @@ export class Cluster extends TestKafka {
   static async start(options: ClusterOptions = {}): Promise<Cluster> {
     if (process.env['BLUMFELD_KAFKA']?.trim()) {
       const { NeedsBlumfeld } = await import('../other-kafka/needs-blumfeld.ts');
+      // The variable selects an external Kafka. This error names a feature that only Blumfeld has.
       throw new NeedsBlumfeld('a cluster');
     }
 

@@ -22,6 +22,7 @@ export async function withLoadedClusterProfile<
     'like' | 'imitation' | 'schemaRegistry' | 'clock' | 'worstCase'
   >,
 >(options: Options, registry?: OwnRegistryConfig): Promise<Options> {
+  // `BrokerSources` are a broker's start options. Its own registry is the embedded one.
   if (!isProfilePath(options.like)) return options;
 
   // `worstCase` delays each step as long as Apache Kafka may, to expose races.

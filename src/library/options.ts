@@ -137,6 +137,7 @@ export interface BrokerOptions {
   readonly onTransactionStep?: ((step: TransactionStepName) => void) | undefined;
 }
 
+/** The parsed options of a broker, with the sources of its settings. */
 export interface BrokerSources
   extends Omit<
     BrokerOptions,

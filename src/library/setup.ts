@@ -33,6 +33,7 @@ import { bracketIpv6Host } from '../basics/host-and-port.ts';
  * Returns certificates and settings for the options `tls` and `users`; undefined if neither is set.
  */
 export async function loadAutoSecurity(
+  // The parsed options of a broker, with the sources of its settings.
   options: BrokerSources,
   sources: readonly SettingsSource[],
   files: Files,
@@ -67,6 +68,7 @@ export function createNetwork(
   });
 }
 
+/** A `World` is the broker's access to the machine: clock, files, network, randomness, threads. */
 export function createWorld(options: BrokerSources): Omit<World, 'network'> {
   // `time` is the shared virtual clock, which only the nodes of an in-process cluster have.
   const { clock: clockOption, world = {}, time } = options;

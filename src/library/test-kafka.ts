@@ -21,7 +21,7 @@ import type { ReportOptions } from '../lab/report.ts';
 /** What a broker, a cluster or another Kafka supplies. */
 export interface TestTarget
   extends Pick<TestKafka, 'faults' | 'time' | 'reset' | 'clear' | 'explain' | 'stop'> {
-  /** Waits until the brokers show all that their clients have been told is done. */
+  /** Waits until every change that was acknowledged to a client is visible on the brokers. */
   settle(topic?: string): Promise<unknown>;
   getDataSource(): Promise<InspectionSource>;
   report(options?: ReportOptions): Promise<{ readonly text: string }>;
@@ -32,6 +32,7 @@ export interface TestTarget
 }
 
 export interface InProcessTarget extends Pick<TestKafka, 'requests'> {
+  /** Returns the test tools of the broker that coordinates the group. */
   findCoordinator(groupId: string): Promise<Laboratory>;
   getSnapshotStore(): Promise<SnapshotStore>;
 }
@@ -128,6 +129,7 @@ export abstract class TestKafka {
    * `timeoutMs`, rejects with an error that describes the current state.
    */
   async waitFor<C extends Condition>(condition: C, options?: WaitOptions): Promise<Met<C>> {
+    // `Met<C>` is the value with which a condition of type `C` resolves.
     return withRequestsBufferedWhileLoading(
       this.#target.listRunningBrokers(),
       condition,

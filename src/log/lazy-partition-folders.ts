@@ -308,10 +308,12 @@ export class LazyPartitionFolders implements Files {
     this.#ensureFolderAndGetFiles(path).remove(path);
   }
 
+  // Removes a file or a directory tree asynchronously.
   removeLater(path: string): Promise<void> {
     return this.#ensureFolderAndGetFiles(path).removeLater(path);
   }
 
+  // The total and usable bytes of the disk.
   space(path: string): ReturnType<Files['space']> {
     return this.#files.space(path);
   }

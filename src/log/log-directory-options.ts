@@ -44,9 +44,9 @@ export interface LogDirectoryOptions extends FileRemovalOptions {
   readonly dynamicSettings?: DynamicLogSettings;
   /** producer.id.expiration.check.interval.ms */
   readonly producerIdExpirationCheckIntervalMs?: number;
-  /** Shared by all directories of a broker. */
+  /** The memory budget for caching the newest batches. Shared by all directories of a broker. */
   readonly tailCacheMemory?: TailCacheMemory;
-  /** Shared by all directories of a broker. */
+  /** The worker thread for large batches. Shared by all directories of a broker. */
   readonly batchThread?: BatchThread;
   /** Called before the folder of a partition is renamed to `-stray`. */
   readonly onStrayPartition?: (folder: string, reason?: string) => void;

@@ -302,6 +302,7 @@ export class LogDirectory {
 
   /** Returns a promise if the directory of the log cannot be renamed now. */
   #waitIfBusy(log: Log): Promise<void> | undefined {
+    // `files.busy` returns a promise while reads or syncs in the directory are running.
     return log.leaderEpochs.isSaving
       ? log.leaderEpochs.waitUntilSaved()
       : this.#options.files.busy(log.directory);

@@ -158,10 +158,12 @@ function assembleLogState(
     directory: options.directory,
     startOffset: logStartOffset,
     highWatermark: logStartOffset,
+    // Where a power failure may have left a gap in the records.
     gapOffset: recoveredLog.gapOffset,
     writeListeners: NO_LISTENERS,
     failure: undefined,
     isClosed: false,
+    // Lets other work pause and resume the compaction of this log.
     compactionGate: new CompactionGate(),
     removalTimers: NO_REMOVAL_TIMERS,
     pendingRemoval: undefined,

@@ -349,6 +349,7 @@ export class LogWriter {
   abort(): void {
     this.#queue = [];
     this.#queuedBytes = 0;
+    // 'use' names the operation in the message: "use of PATH failed: closed".
     this.#failure ??= new StorageFailure('use', this.#options.getDirectory(), 'closed');
     for (const waiter of this.#flushWaiters) waiter.reject(this.#failure);
     this.#flushWaiters = [];

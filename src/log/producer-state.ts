@@ -51,6 +51,7 @@ export interface StagedAppend {
   readonly transactions: readonly (StartedTransaction | CompletedTransaction)[];
 }
 
+/** `sound`: the batches are valid, and may be appended. */
 export type ProducerCheckResult =
   | { readonly kind: 'sound'; readonly stagedAppend: StagedAppend | undefined }
   | { readonly kind: 'duplicate'; readonly batch: ProducerBatch }

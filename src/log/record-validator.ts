@@ -56,6 +56,7 @@ export function validateRecords(
 function toValidationFailure(error: unknown): RecordValidationFailure {
   if (!(error instanceof Rejected)) throw error;
 
+  // The records exceed a limit of this broker that Apache Kafka does not have.
   if (error instanceof OverOwnLimit) {
     return {
       ok: false,

@@ -39,6 +39,7 @@ export function* writePartitionMetrics(
 
   for (const partition of partitions.listAll()) {
     yield;
+    // `failure` is the error code of a replica that is deleted or offline.
     const { topic, index, failure, isLeader } = partition;
     if (failure === ErrorCode.UNKNOWN_TOPIC_OR_PARTITION) continue;
 

@@ -86,6 +86,7 @@ async function fetchClearableEndsOfTopic(
 
   const isCompactOnly = policy.includes('compact') && !policy.includes('delete');
   if (isCompactOnly && partitionEnds.some(({ hasRecords }) => hasRecords)) {
+    // Arguments: what only Blumfeld can do, a hint, and the label for counting skipped tests.
     throw new NeedsBlumfeld(
       `clearing the compacted topic ${topic}`,
       'Kafka does that only with cleanup.policy=compact,delete',

@@ -113,6 +113,7 @@ export class ClusterLock {
 
   #assertHeldInNotes(notes: FixtureNotesByName): void {
     if (!notes.has(this.#clusterMarkerName)) {
+      // The kind `conflict` means that the cluster's current state does not allow the operation.
       throw new Refusal(
         'conflict',
         'BLUMFELD_KAFKA no longer leads to a cluster with the mark of fixtures; start the tests again',
@@ -192,6 +193,7 @@ export class ClusterLock {
     }
 
     if (isSameThread && pollCount >= POLL_COUNT_LIMITS.forOwnThread) {
+      // This error skips a test that needs something which an external Kafka cannot provide.
       throw new NeedsBlumfeld(
         'a second broker at the same time',
         `${holder} was not stopped within ${pollsToSeconds(pollCount)} s`,

@@ -53,6 +53,7 @@ interface ClusterSnapshot extends SeedData {
 export class OtherKafka {
   readonly kafka: Kafka;
   readonly #lock: ClusterLock;
+  // Tracks which data in the cluster comes from tests.
   readonly #inventory: TestDataInventory;
   readonly #requirements: FixtureRequirements;
   readonly #log: LockRequester['log'];

@@ -7,6 +7,7 @@ import { NeedsBlumfeld } from './needs-blumfeld.ts';
 export const EXTERNAL_KAFKA_POLL_INTERVAL_MS = 25;
 
 function rejectEventWait(kind: 'request' | 'fault'): never {
+  // Arguments: what only Blumfeld can do, a hint, and the label for counting skipped tests.
   throw new NeedsBlumfeld(
     'waiting for a request',
     undefined,

@@ -75,7 +75,7 @@ export interface MultiPartitionReadRequest {
 }
 
 /**
- * Lets a fetch yield to other clients. It passes each pause to `track`, so that a reset waits for
+ * Lets a fetch yield to other clients. Each pause is tracked, so that a reset waits for
  * the fetch.
  */
 export interface YieldScheduler {

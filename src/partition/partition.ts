@@ -58,8 +58,11 @@ export interface PartitionAppendOptions {
   readonly verificationGuard?: VerificationGuard | undefined;
   /** The transaction.version whose rules apply to an end marker. */
   readonly transactionVersion?: number;
+  /** A check beyond the protocol's rules, such as that of schema ids. */
   readonly recordCheck?: RecordCheck | undefined;
+  /** Limits validation on the event loop. Work beyond it moves to a worker thread. */
   readonly eventLoopBudget?: EventLoopBudget | undefined;
+  /** The result of that thread, if it has validated the records already. */
   readonly prevalidation?: PrevalidationResult | undefined;
 }
 

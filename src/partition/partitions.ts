@@ -224,6 +224,7 @@ export class Partitions {
     if (directory.failure !== undefined) return;
 
     // A future log in the partition's own directory is left from an earlier move, and has no use.
+    // `retire` closes a log and schedules its deletion.
     if (this.#replicaDirectories.get(partition) === directory) await directory.retire(futureLog);
     else this.#moves.begin(partition, directory, futureLog);
   }

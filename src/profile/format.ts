@@ -1,5 +1,6 @@
 /**
  * The format of a profile's file. Both its validation and its JSON Schema come from these shapes.
+ * A profile describes a real cluster to imitate. A shape is a JSON value's schema with its parser.
  */
 import { ACL_NAMES, type NamedAcl } from '../admin/acls.ts';
 import { getOrAdd } from '../basics/map-entries.ts';

@@ -128,6 +128,7 @@ function mergeReleaseDefinitions(
   return [...removedDefinitions, ...widenedDefinitions];
 }
 
+/** A `ConfigFact` is the generated definition of one of Kafka's configs. */
 export type ConfigDefinitionsByName = ReadonlyMap<string, ConfigFact>;
 
 const indexByName = (definitions: readonly ConfigFact[]): ConfigDefinitionsByName =>

@@ -2,6 +2,7 @@
 import { tryParseJsonObjectOrArray } from '../basics/json.ts';
 import type { EventOutcome } from './proof.ts';
 
+/** Output records that are missing, have another value, are out of order, or are duplicates. */
 const FAILURE_KINDS = ['lost', 'wrong', 'order', 'doubled'] as const;
 
 /** The kinds of failures that are known, by event. */
@@ -45,6 +46,7 @@ function parseOutcomeLine(line: string): SerializedOutcome | undefined {
 /** `ended` stands for tests that fail without any difference in the records. */
 function listFailureKinds(outcome: SerializedOutcome): string[] {
   const kinds: string[] = FAILURE_KINDS.filter((kind) => outcome[kind].length > 0);
+  // `stuck` counts the input records that the application never committed.
   if (outcome.stuck !== undefined && outcome.stuck !== null) kinds.push('stuck');
   return kinds.length === 0 ? ['ended'] : kinds;
 }

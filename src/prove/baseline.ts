@@ -45,6 +45,7 @@ export function runApplicationOnce(
   plan?: StrikePlan,
 ): Promise<RunResult> {
   // An event is a disturbance, such as a crash. A strike is one occurrence of it in a run.
+  // The worst case is a broker that delays its steps as long as Kafka may, to expose races.
   const setup = { ...baseSetup, startBroker: () => baseSetup.startBroker(plan?.event.isWorstCase) };
   const runApplication = setup.input.length > 0 ? runService : runTests;
   const planWithStrikes = plan?.strikes.length === 0 ? undefined : plan;

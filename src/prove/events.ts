@@ -26,8 +26,11 @@ const ABORTED_RECORD_COUNT = 3;
 /** No decoder accepts these bytes: no text, no JSON, no schema id, no message of Protobuf. */
 const UNDECODABLE_VALUE = Buffer.from([0xff, 0xfe, 0x00, 0xff, 0x80, 0xc1, 0x00, 0xff]);
 
+/** A strike is one injection of an event, such as a crash, into the application under test. */
 export interface StrikeContext {
+  /** One run of the application, with a broker of its own. */
   readonly trial: Trial;
+  /** What the application did in the runs without any event. */
   readonly baselineStats: BaselineStats;
   readonly strikePoint: StrikePoint;
   /** The records that a service got before the strike. */

@@ -22,6 +22,7 @@ const REQUESTS_AFTER_STRIKE = 6;
 const isCommit = ({ api }: RecordedRequest): boolean => COMMIT_APIS.includes(api);
 
 const MAX_REPORTED_RACES = 3;
+/** A race's `suspicion` says how likely it is to have caused the failure. */
 const SCORE_BY_SUSPICION = { likely: 4, possible: 1, unlikely: 0 };
 
 /**

@@ -26,6 +26,7 @@ import {
   collectValuesByPath,
 } from './varying.ts';
 
+// An event is an injected failure. Rows are results outside Kafka, which `--check` prints.
 /** The name of the rows in `--ignore`. */
 export const CHECK_ROWS_NAME_IN_IGNORE_FLAG = 'check';
 

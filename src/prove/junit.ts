@@ -5,6 +5,7 @@ import { describeOutcomeImpact, formatOutcomeDetails, type ProofResult } from '.
 const MS_PER_SECOND = 1000;
 
 type JunitReportInput = Pick<ProofResult, 'outcomes' | 'isKnownFailure'> & {
+  /** The baseline is the result of the runs without an injected event. */
   readonly baseline: Pick<ProofResult['baseline'], 'notes'>;
 };
 
@@ -28,6 +29,7 @@ export function formatJunitReport(
   const failureCount = outcomes.filter(isFailure).length;
   const skippedCount = outcomes.filter(isSkipped).length;
   const countAttributes = `tests="${outcomes.length}" failures="${failureCount}" skipped="${skippedCount}"`;
+  // `not-judged`: there is no evidence whether the application survives the event.
   const errorCount = outcomes.filter(({ verdict }) => verdict === 'not-judged').length;
 
   return [

@@ -37,6 +37,7 @@ export function buildStrikePlans(
   baselineStats: BaselineStats,
   { seed, strikeAtFraction, strikeCount, input }: ProofSetup,
 ): StrikePlan[] {
+  // A strike point is a kind of request at which the event can be injected.
   const strikePoints = listReachableStrikePoints(event, baselineStats);
   const hasFixedPosition =
     strikeAtFraction !== undefined ||
@@ -155,6 +156,7 @@ export function installStrikeFault(
   baselineStats: BaselineStats,
   skippedFraction = 0,
 ): Fault | undefined {
+  // A trial is one run of the application. `traffic` tracks the requests that it sends.
   const { broker, traffic } = trial;
   const api = selectStrikeApi(strikePoint, baselineStats.requestCountByApi);
   if (api === undefined) return undefined;

@@ -21,6 +21,7 @@ import type { Judgement } from './verdict.ts';
 import { ACKS_ALL } from '../wire/special-values.ts';
 
 export function suggestRemedy(event: ProofEvent, judgement: Judgement, run: RunResult): string {
+  // `halt` tells how a service has stopped before the end of its input.
   const {
     halt: haltReason,
     lost: lostRecords,

@@ -17,6 +17,7 @@ const ROW_LABEL_WIDTH = 11;
 const MS_PER_SECOND = 1000;
 
 export interface ProofResult {
+  /** The result of the runs without an injected event. */
   readonly baseline: Baseline;
   readonly outcomes: readonly EventOutcome[];
   readonly totalMs: number;
@@ -99,6 +100,7 @@ function formatVerdictRows(
 ): string[] {
   const survivedNames = formatEventNames(filterByVerdict(outcomes, 'survived'));
   const missedNames = formatEventNames(filterByVerdict(outcomes, 'missed'));
+  // `twice`: the application has only written some results more than once.
   const duplicateRows = filterByVerdict(outcomes, 'twice').flatMap((outcome) =>
     formatRow('twice', `${summarizeOutcome(outcome)}   fine for at-least-once`),
   );

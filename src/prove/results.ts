@@ -40,6 +40,7 @@ export class ResultsMonitor {
    * command of `--check`.
    */
   async poll(): Promise<boolean> {
+    // An application that has read everything is done once it is idle for `settleTimeMs`.
     const { clock, settleTimeMs } = this.#setup;
     if (clock.monotonic() - this.#lastPollMs < settleTimeMs) return false;
 

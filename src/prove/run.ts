@@ -91,6 +91,7 @@ export interface RunResult {
   readonly isProducer?: boolean;
 }
 
+/** A `Trial` is one run of the application under test, with its broker and its processes. */
 export async function collectRunResult(
   trial: Trial,
   durationMs: number,

@@ -18,6 +18,7 @@ const JOIN_TIMEOUT_FACTOR = 2;
 /** Even a correct process may exit because of the rebalance. */
 const MAX_STARTS = 2;
 
+/** A `Trial` is one run of the application under test, with its broker and its processes. */
 export async function startSecondInstance(
   trial: Trial,
   releaseHeldRequest: () => void,
@@ -43,6 +44,7 @@ async function waitForSecondInstance(
   initialMembers: readonly GroupMemberDescription[],
   releaseHeldRequest: () => void,
 ): Promise<void> {
+  // A service that has input left and commits nothing for `stuckTimeoutMs` counts as stuck.
   const { clock, reportProgress, stuckTimeoutMs } = trial.setup;
   const initialFetcherCount = countFetchingConnections(trial);
   const startedMs = clock.monotonic();

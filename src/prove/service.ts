@@ -48,6 +48,10 @@ const STRIKE_TIME_BUDGET_FACTOR = 1 / 4;
  */
 const FIRST_CHUNK_FRACTION = 0.53;
 
+/**
+ * An event is a kind of failure, such as a crash. A strike injects it once, at a strike point: a
+ * request, or a moment between requests. Baseline runs have no `plan`, and so no strikes.
+ */
 export async function runService(
   setup: ProofSetup,
   runName: string,
@@ -60,6 +64,7 @@ export async function runService(
     record.key === null ? { ...record, partition: record.partition ?? index } : record,
   );
 
+  // A `Trial` is one run of the application under test, with its broker and its processes.
   const trial = await Trial.open(setup, runName);
   try {
     await allowAnyTimestamps((topic) => trial.isInput(topic), trial.kafka);

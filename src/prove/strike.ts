@@ -1,7 +1,7 @@
 /** A strike is one injection of a fault: its place, its plan, and the request that it has hit. */
 import type { FaultFrequency, FaultHit, FaultPoint } from '../lab/faults/fault.ts';
 
-/** Where an event strikes, and what happens to the request there. */
+/** Where a failure scenario (an event) injects its fault, and what happens to the request. */
 export interface StrikePoint {
   /**
    * The first of these APIs that the application uses. Empty for a moment between requests, while
@@ -16,7 +16,10 @@ export interface StrikePoint {
   readonly description?: string;
   /** Gets the strikes of this place if the application uses none of its APIs. */
   readonly fallback?: StrikePoint;
-  /** `usesAcksAll`: whether producers wait until the leader's followers have the record, too. */
+  /**
+   * Chooses the effect on the fault builder `point`, and returns the builder's next stage, which
+   * sets how often it happens. `usesAcksAll`: whether producers wait for the followers, too.
+   */
   configureFault(point: FaultPoint, usesAcksAll: boolean): FaultFrequency;
 }
 

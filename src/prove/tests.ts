@@ -38,6 +38,8 @@ export async function runTests(
   plan?: StrikePlan,
 ): Promise<RunResult> {
   const { clock } = setup;
+  // A trial is one run of the application, with a broker of its own. An event is a disturbance,
+  // such as a crash, and a strike is one injection of it.
   const trial = await Trial.open(setup, runName);
 
   try {

@@ -6,6 +6,7 @@ import { mayBeDeadLetterTopic } from './side-topics.ts';
 import { detectVaryingFields } from './varying.ts';
 
 export interface TopicComparison {
+  // Compares all records, the last one of each key, or none.
   readonly mode: ComparisonMode;
   /** Completes "because". Undefined for the usual way. */
   readonly reason?: string;

@@ -114,6 +114,7 @@ export class Trial {
     const folder = await setup.prepareRun(runName);
     const broker = await setup.startBroker();
 
+    // The laboratory holds the broker's test tools, such as the recorder of `requests()`.
     const laboratory = await broker.laboratory;
     const traffic = new TrafficMonitor(
       await laboratory.requests(),

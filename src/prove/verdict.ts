@@ -288,6 +288,7 @@ function withoutPendingResults(
     remainingLag.size === 0 ? Infinity : sumLag({ lagByPartition: remainingLag });
   if (uncommittedCount === 0) return defects;
 
+  // The mode 'last' compares only the last value of each key.
   const wrongRecords = defects.wrong.filter(
     ({ found: actual }) =>
       !isRow(actual) && expected.comparisons.get(actual.topic)?.mode !== 'last',

@@ -59,6 +59,7 @@ async function* pollServiceStatus(
   shouldStop = (): boolean => false,
 ): AsyncGenerator<ServiceStatus> {
   const { clock } = setup;
+  // A `Trial` is one run of the application under test, with its broker and its processes.
   const { traffic } = trial;
 
   let commitCount = traffic.commits.length;
@@ -156,6 +157,7 @@ export async function waitUntilCaughtUp(
   baselineStats: BaselineStats | undefined,
   shouldStop?: () => boolean,
 ): Promise<boolean> {
+  // A service that has read everything is done after `settleTimeMs` without writes and commits.
   const { settleTimeMs, stuckTimeoutMs } = setup;
   const maxStallMs =
     baselineStats === undefined

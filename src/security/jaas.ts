@@ -87,6 +87,7 @@ class JaasParser {
 
   tryConsume(symbol: string): boolean {
     const token = this.#tokens[this.#index];
+    // A 'sign' token is one character of punctuation.
     if (token?.kind !== 'sign' || token.text !== symbol) return false;
 
     this.#index++;

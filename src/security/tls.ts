@@ -88,6 +88,7 @@ export class ListenerTls {
    */
   findConfigProblem(brokerConfigs: Pick<BrokerConfigs, 'explicit'>): string | undefined {
     const configs = createListenerConfigReader(brokerConfigs, this.#listenerName);
+    // `optional` returns the value of a config, or null if it has none.
     const hasKeys =
       configs.optional('ssl.keystore.location') !== null ||
       configs.optional('ssl.keystore.key') !== null;
@@ -102,6 +103,7 @@ export class ListenerTls {
     entries,
     trusted: trustedCertificates,
   }: ListenerTlsOptions): string | undefined {
+    // `entries` are those of the key store.
     const problem = findKeyStoreChangeProblem(
       this.#tlsOptions.entries,
       entries,

@@ -419,6 +419,7 @@ export class ClientConnection implements SessionClient {
     const isSilent =
       this.#inFlightRequests.length === 0 &&
       clock.monotonic() - this.lastActiveMs > SILENCE_THRESHOLD_MS;
+    // `whenQuiet` calls back once the peer has sent nothing for a moment.
     this.#shutdown = {
       bytesSinceShutdown: 0,
       onDrained,

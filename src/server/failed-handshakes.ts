@@ -2,6 +2,7 @@
 import type { TlsListener } from '../world/network.ts';
 import type { Logger } from './logger.ts';
 
+/** Returns the callback `failed`, which a TLS listener calls for each failed handshake. */
 export const createHandshakeFailureLogger =
   (log: Logger, listener: string): TlsListener['failed'] =>
   ({ remoteHost, remotePort }, reason) => {

@@ -67,6 +67,7 @@ interface ListenerPort {
   readonly isFixed: boolean;
   /** Undefined while the port refuses connections. */
   socket?: ListeningSocket | undefined;
+  /** While the TCP port is closed, tells over UDP why the node is not ready. */
   startupNoticeSocket?: ListeningSocket | undefined;
 }
 
@@ -222,10 +223,12 @@ export class Listeners {
         warnIfExpiring();
         return tls.terms;
       },
+      // Called when a handshake has failed.
       failed: (peer, reason) => {
         logFailure(peer, reason);
         const explanation =
           reason ?? 'the client ended the handshake; it may not trust the certificate';
+        // The empty string is the client id, which is not known yet.
         this.#options.interceptor?.onConnectionRejected(
           { remoteHost: peer.remoteHost, listenerName: name },
           '',
@@ -233,6 +236,7 @@ export class Listeners {
           explanation,
         );
       },
+      // Called if the listener's own certificate is cryptographically weak.
       weak: (reason) =>
         log.warn(
           `The certificate of listener ${name} is signed with SHA-1, or has a short key (${reason}): some clients refuse it. It is served, as by Java, and this listener accepts such certificates of clients; renew it`,

@@ -26,6 +26,7 @@ export interface GivenClock {
   readonly maxItemsPerSlice?: number | undefined;
 }
 
+/** A `GivenClock` is what a caller gives to the broker, which fills in `steady`. */
 export interface Clock extends GivenClock {
   readonly steady: Clock;
 }

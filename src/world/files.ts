@@ -46,6 +46,7 @@ export interface GivenFiles {
   /** Removes a file or tree, if it exists. Asynchronous, since removing gigabytes takes long. */
   removeLater(path: string): Promise<void>;
   syncDirectory(path: string): Promise<void>;
+  /** The size and the free space of the disk that contains `path`. */
   space(path: string): { readonly totalBytes: number; readonly usableBytes: number };
   /**
    * Locks the file. Creates it if it is missing, and leaves it empty in the end. Resolves to a

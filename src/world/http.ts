@@ -47,6 +47,6 @@ export type HttpClient = (request: HttpClientRequest) => Promise<{
 
 /** Small documents at URLs from the settings, such as the keys of a token server. */
 export interface DocumentFetcher {
-  /** The text at an http, https or file URL. Rejects with an Error that names the reason. */
+  /** Reads an http, https or file URL, or rejects with the reason. `TlsTerms` are TLS options. */
   read(url: string, tls?: TlsTerms): Promise<string>;
 }

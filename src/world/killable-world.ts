@@ -228,6 +228,7 @@ export class KillableWorld implements GivenWorld {
         post: (...notice) => this.#trackOperation(udpPortNotices.post(...notice).then(trackSocket)),
         read: (...address) => this.#trackOperation(udpPortNotices.read(...address)),
       },
+      // Both resolve a host name: `addressOf` to one address, `lookUp` to all of them.
       addressOf: (host) => this.#trackOperation(network.addressOf(host)),
       lookUp: (host) => this.#trackOperation(network.lookUp(host)),
       connectTo: (...args) =>
@@ -271,6 +272,7 @@ export class KillableWorld implements GivenWorld {
           drain: () => {
             if (!isKilled()) events.drain();
           },
+          // `ended`: the peer has closed its sending side.
           ...(events.ended !== undefined && {
             ended: () => {
               if (!isKilled()) events.ended?.();

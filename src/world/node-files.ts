@@ -614,6 +614,7 @@ export class NodeFiles implements Files {
     });
   }
 
+  // Removes a file or a directory tree asynchronously.
   async removeLater(path: string): Promise<void> {
     assertDirectoryLockNotLost('remove', path);
     for (const file of findOpenFiles(path)) file.pin();

@@ -40,6 +40,7 @@ export class HttpTls {
     };
 
     const fail = (reason: string | undefined): void => {
+      // `failed` reports the failed handshake to the listener.
       if (finishHandshake()) this.#listener.failed(client, reason);
       socket.destroy();
     };

@@ -222,6 +222,7 @@ export async function lockFile(
   const openedFile = runFsOperation('open', path, () => lockFunctions.open(path));
   if (openedFile === undefined) return undefined;
 
+  // `systemLock` is 'held' by this process, 'taken' by another, or 'unknown' without lock support.
   const { descriptor, systemLock } = openedFile;
   const cleanupSteps: (() => unknown)[] = [() => fs.closeSync(descriptor)];
   const unlock = (): void => {
@@ -241,6 +242,7 @@ export async function lockFile(
       const claimant = {
         ...lockFunctions.describeCurrentProcess(),
         hasSystemLock: systemLock === 'held',
+        // Whether the disk is known to be used by this machine alone.
         hasOwnDisk: lockFunctions.isLocalDisk(path),
       };
 
@@ -295,6 +297,7 @@ async function tryClaim(
     ? 'free'
     : determineLockStatus(parseClaim(readText(path) ?? ''), claimant, lockFunctions.isRunning);
   if (status === 'taken') return undefined;
+  // 'doubtful': the claim alone does not show whether its owner is alive.
   if (status === 'doubtful') {
     const isOwnerAlive = await probeOwner(path, lockFunctions.maxOwnerPolls);
     if (isOwnerAlive) return undefined;

@@ -112,6 +112,7 @@ export class NodeNetwork implements Network {
   async connectTo(
     host: string,
     port: number,
+    // The TLS options and the failure callback of the connecting side.
     tls?: TlsCaller,
     signal?: AbortSignal,
     addresses?: readonly string[],

@@ -390,6 +390,7 @@ export class SocketSendQueue {
       file instanceof NodeFile &&
       getSystemCalls() !== null;
     const size = Math.min(shouldOnlyCache ? MAX_SENDFILE_BYTES : READ_CHUNK_BYTES, end - position);
+    // `cacheLater` and `readLater` work asynchronously, in another thread.
     const pendingRead = shouldOnlyCache
       ? file.cacheLater(position, size).then(() => undefined)
       : readFileChunk(file, position, size);

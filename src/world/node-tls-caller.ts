@@ -40,6 +40,7 @@ function performHandshake(
   addresses: ConnectionAddresses,
   signal?: AbortSignal,
 ): Promise<Connection> {
+  // A `TlsCaller` configures the connecting side. Its `failed` callback reports failures.
   const { terms: tlsSettings, checksHost } = clientConfig;
   return new Promise((resolve, reject) => {
     const socket = connect({
@@ -81,6 +82,7 @@ function performHandshake(
       // With TLS 1.3, the server verifies this node's certificate only after the handshake.
       socket.on('error', (error: TlsError) => {
         if (/ALERT/.test(error.code ?? '')) {
+          // `true`: this is a rejection, and not a lost connection.
           clientConfig.failed(addresses, explainTlsError(error, clientConfig), true);
         }
       });

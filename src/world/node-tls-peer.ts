@@ -32,6 +32,7 @@ interface TlsSocketInternals {
  */
 export function findClientCertificateProblem(
   socket: TLSSocket,
+  // `TlsServerTerms` are a listener's TLS options. This one is `ssl.client.auth`.
   clientAuth: TlsServerTerms['clientAuth'],
 ) {
   if (clientAuth === 'none') return undefined;
@@ -57,6 +58,7 @@ export function findClientCertificateProblem(
 
 export function readTlsPeer(socket: TLSSocket): TlsPeer {
   const certificates: Buffer[] = [];
+  // `true`: with the chain of issuers.
   let certificate: DetailedPeerCertificate | undefined = socket.getPeerCertificate(true);
   while (certificate?.raw !== undefined) {
     const derBytes = certificate.raw;

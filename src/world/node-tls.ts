@@ -196,6 +196,7 @@ class TlsConnection implements Connection {
       if (firstChunk[0] !== HANDSHAKE_RECORD_TYPE) {
         return this.#fail('the client does not speak TLS; set security.protocol=SSL in it', () => {
           socket.write(INTERNAL_ERROR_ALERT);
+          // undefined: the socket has no send queue yet.
           endGracefully(socket, undefined);
         });
       }

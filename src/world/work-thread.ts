@@ -26,6 +26,7 @@ interface WorkRequest {
   /** The request id, which the report repeats. */
   readonly number: number;
   readonly work: unknown;
+  /** The buffers whose ownership moves to the receiving thread. */
   readonly moved: TransferredBuffers;
 }
 

@@ -18,6 +18,7 @@ export function findUnreadableFetchTopics(
     return findTopicsWithoutReadAccess(partitions, context);
   }
 
+  // `allowed` returns those of the resource names on which the operation is permitted.
   const allowedNames = authorizer.allowed(
     requester,
     AclOperation.CLUSTER_ACTION,

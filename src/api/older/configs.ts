@@ -24,6 +24,7 @@ export const isReleaseInRange = (
   { since: sinceRelease, before: beforeRelease }: Span,
   isReleaseAtLeast: ReleaseAtLeastCheck,
 ): boolean =>
+  // A `Span` is a range of Apache Kafka releases. Either end may be open.
   (sinceRelease === undefined || isReleaseAtLeast(sinceRelease)) &&
   (beforeRelease === undefined || !isReleaseAtLeast(beforeRelease));
 
@@ -120,6 +121,7 @@ export function toCurrentReleaseConfigs<C extends NamedValue>(
   configs: OlderConfigs,
 ): C[] {
   const olderDefinition: OlderConfig = configs.get(config.name) ?? { name: config.name };
+  // Only configs that no longer exist have a `type` here.
   const { type, now: successorNames = [], least: formerMin } = olderDefinition;
   const isRemovedConfig = type !== undefined;
   if (isRemovedConfig) {

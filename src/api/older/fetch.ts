@@ -87,6 +87,7 @@ async function downConvertPartition(
   }
   if (partitionResponse.errorCode !== ErrorCode.NONE) return partitionResponse;
 
+  // `olderRelease` is the Kafka release that this broker imitates. A torn batch is one cut short.
   const { apiVersion, olderRelease } = context;
   const { partitionMaxBytes: maxBytes, fetchOffset } = partitionRequest;
   const canTruncateBatch =

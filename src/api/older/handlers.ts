@@ -40,6 +40,7 @@ export function buildOlderHandlers(
     : currentHandlers;
   const { alterConfigs, createTopics, describeConfigs, incrementalAlterConfigs } = handlers;
 
+  // `servesOldestVersions`: the release has the API versions that Kafka 4.0 has removed.
   return {
     ...(release.behaviourFlags.servesOldestVersions
       ? withPreKafka4Behaviour(handlers, release)

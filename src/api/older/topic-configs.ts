@@ -109,6 +109,7 @@ function validateTopicCounts(
   topic: NewTopic,
   { behaviourFlags }: OlderRelease,
 ): ValidationProblem | undefined {
+  // Default counts: -1 as the number of partitions or as the replication factor.
   if (behaviourFlags.acceptsDefaultCounts || topic.assignments.length > 0) return undefined;
 
   if (topic.numPartitions === -1) {
@@ -299,6 +300,7 @@ export function adaptDescribeConfigsToRelease(
     const reply = await handler({ ...request, resources }, context);
     if (reply === NO_REPLY) return reply;
 
+    // `showsDefaults`: the release sets `isDefault` in version 0 of the response.
     const shouldFlagDefaults = context.apiVersion === 0 && release.behaviourFlags.showsDefaults;
     const results = reply.results.map((result, index) => {
       if (result.resourceType === ConfigResourceType.GROUP && hasGroupConfigs(release)) {

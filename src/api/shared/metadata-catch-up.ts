@@ -13,6 +13,7 @@ export function waitForMetadataCatchUp({
   controller,
   clock,
 }: Pick<BrokerServices, 'controller' | 'clock'>): Promise<boolean> | undefined {
+  // `upToDate` resolves when this broker has applied all acknowledged changes.
   const catchUpPromise = controller.upToDate?.().then(() => true);
   if (catchUpPromise === undefined) return undefined;
 

@@ -38,6 +38,7 @@ export function negotiateClusterId(
   options: StorageOptions,
   voters: readonly ConfiguredVoter[],
 ): Promise<string> {
+  // `world` provides the clock and random numbers, real or simulated.
   const { settings, world } = options;
   const nodeId = settings.int('node.id');
   const lowestId = Math.min(...voters.map(({ id }) => id));

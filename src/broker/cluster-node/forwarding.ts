@@ -102,6 +102,7 @@ export function createForwarder(
       );
 
       await recordAuthorizationFailures(header, response, connection, services);
+      // `olderRelease` is set if the broker imitates an earlier release of Apache Kafka.
       if (services.olderRelease?.hasZooKeeper === true) await waitForMetadataCatchUp(services);
       return response;
     } catch (error) {
@@ -114,6 +115,7 @@ export function createForwarder(
       }
 
       // Not all responses have an error message, and the caller is in this process.
+      // 'conflict' means that the cluster's current state does not allow the operation.
       throw new Refusal('conflict', `${errorMessage}; ${MAY_TAKE_EFFECT_MESSAGE}`, {
         subject: header.servedApi.api.name,
         errorCode: error.error,
@@ -174,6 +176,7 @@ function describeOutage(
     return outageReason;
   }
 
+  // With 'filter', a denial is not logged as an unauthorized attempt.
   const auditContext = { apiName: 'DescribeQuorum', kind: 'filter' } as const;
   const isAllowed =
     authorizer.allowed(

@@ -142,6 +142,7 @@ async function joinAsBroker(
   brokerLifecycle: BrokerLifecycle,
   { quorum }: MetadataLog,
 ): Promise<void> {
+  // `conditions` checks the waiting predicates again after each step of the quorum.
   const { conditions } = quorum;
   await Promise.race([brokerLifecycle.join(), conditions.waitUntil(() => quorum.isStopped)]);
   await conditions.waitUntil(
@@ -288,6 +289,7 @@ function loadStoredImage(
 
   const image = new MetadataImage();
   const replay = new MetadataReplay(image);
+  // The 1 is the default of min.insync.replicas.
   for (const draft of loadBootstrapRecords(files, directories.metadata.path, log.directory, 1)) {
     const record = readMetadataRecord(writeMetadataRecord(draft, 0));
     replay.replay(record, new MetadataChanges());

@@ -36,6 +36,7 @@ export function watchQuorum(
   metadata: MetadataLog,
 ): () => string | undefined {
   const { quorum } = metadata;
+  // Tests do not advance the steady clock, which measures timeouts between nodes.
   const { state, conditions, steadyClock: clock } = quorum;
   const log = options.loggers.getLogger('kafka.server.BrokerServer');
   const isHealthyOrStopping = (): boolean =>

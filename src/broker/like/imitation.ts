@@ -22,6 +22,7 @@ const STANDARD_AUTHORIZER_CLASS = 'org.apache.kafka.metadata.authorizer.Standard
 const DEFAULT_MAX_MESSAGE_BYTES = 1_048_588;
 const SCHEMAS_REPLICATION_FACTOR = 3;
 
+// A profile is a file that describes a cluster to imitate.
 export interface LoadedProfile extends ProfileFile {
   readonly file: string;
   readonly release: OlderRelease | undefined;

@@ -92,6 +92,7 @@ export async function applyProfile(
     ?.write(localBroker)
     .catch((error: unknown) => {
       // The leader of the topic may wait for this broker's start.
+      // A Refusal is the error for an operation that cannot be done.
       if (!hadSchemas || !(error instanceof Refusal) || error.kind !== 'unavailable') throw error;
       return [`the schemas were neither compared nor completed: ${error.message}`];
     });

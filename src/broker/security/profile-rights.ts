@@ -18,6 +18,7 @@ import { usesSasl, usesTls } from '../../wire/security-protocol.ts';
 const MAX_LISTED_NAMES = 5;
 
 export function* generateAclWarnings(profile: Profile, settings: BrokerConfigs): Iterable<string> {
+  // A profile describes a real cluster that this broker imitates.
   const hasAuthorizer = settings.string('authorizer.class.name') !== '';
   yield* getUncheckedAclWarnings(profile, hasAuthorizer);
 

@@ -31,6 +31,7 @@ const REFERENCE_PATTERN = /\$\{([^}]*?):(?:([^}]*?):)?([^}]*?)\}/g;
 export function resolveConfigProviders(
   sources: readonly SettingsSource[],
   environment: Environment,
+  // The file system, which a caller of the library may have replaced.
   files: GivenFiles,
   onUnresolved?: (setting: string, warning: string) => void,
 ): readonly SettingsSource[] {

@@ -36,6 +36,7 @@ function suggestClusterSettings(settings: Settings): (readonly [name: string, va
     addedSettings.push(['listeners', [...listeners, `${name}://:${port}`].join()]);
   }
 
+  // `explicit()` has the settings that were set, without Kafka's defaults.
   const protocols = parseSecurityProtocolMap(settings.explicit());
   if (protocols.size > 0 && !protocols.has(name)) {
     protocols.set(name, 'PLAINTEXT');

@@ -108,8 +108,9 @@ export class Settings extends ConfigValues {
   readonly developmentDefaults: ReadonlyMap<string, string>;
   readonly systemProperties: ReadonlyMap<string, string>;
   readonly isBeforeKafka4: boolean;
+  /** Whether the imitated release accepts smaller log segments than Kafka 4.1 does. */
   readonly allowsSmallSegments: boolean;
-  /** @internal */
+  /** @internal The brokers of the real cluster whose profile this broker imitates. */
   imitatedBrokers: ImitatedBrokers | undefined;
   /** @internal Why a broker that is configured for ZooKeeper forms no cluster with others. */
   readonly whyAlone: string | undefined;

@@ -119,6 +119,7 @@ export async function openDirectories(
   const resolvedClusterId =
     existingMeta?.clusterId ?? (await resolveClusterId()) ?? randomUuid(world.random);
 
+  // All directories share one memory budget for caching the newest bytes of their logs.
   const tailMemory = new TailCacheMemory();
   const directoryByPath = new Map<string, LogDirectory>();
   try {
@@ -198,6 +199,7 @@ function inspectDirectory(
       throw withRemedy(path, error);
     }
 
+    // 'use' names the operation in the message: "use of PATH failed".
     const failure =
       error instanceof StorageFailure ? error : new StorageFailure('use', path, error.message);
     return {

@@ -14,6 +14,7 @@ import type { Files } from '../../world/files.ts';
 import type { Port } from '../../world/threads.ts';
 
 export function registerWorkerJobHandlers(port: Port, files: Files): void {
+  // Each call listens for one kind of task on the thread's message port.
   serveCompaction(port, files);
   serveBatchWork(port);
   serveFilterWork(port);

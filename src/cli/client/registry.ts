@@ -129,6 +129,7 @@ export async function openBuiltInRegistry(
 
 async function openEmbeddedRegistry(client: KafkaClient) {
   if ((await fetchSchemasTopicErrorCode(client)) === ErrorCode.TOPIC_AUTHORIZATION_FAILED) {
+    // 'conflict' means that the cluster's current state does not allow the operation.
     throw new Refusal(
       'conflict',
       `You may not read topic ${SCHEMAS_TOPIC}; name the schema registry with --schema-registry URL`,

@@ -37,6 +37,7 @@ import type { InspectionSource } from '../../lab/sources/source.ts';
 const CONTROL_URL_PATTERN = /; control at (\S+)\/$/;
 const REGISTRY_URL_PATTERN = /; schema registry on ([^\s;]+)/;
 
+// A fork is an independent cluster that starts with a copy of this cluster's data.
 /** The operations that need the parent process of the nodes. */
 interface NodeProcessManager {
   /** `token`: the token of the fork's control interface. */
@@ -261,6 +262,7 @@ export class ClusterControl implements Restorable {
     await forks?.stopAll();
   }
 
+  // Unlike `reset`, this keeps the topics, and deletes their records.
   async clear(): Promise<void> {
     const snapshotStore = await this.snapshotStore;
     await snapshotStore.clear();

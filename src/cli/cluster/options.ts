@@ -84,7 +84,7 @@ export interface ClusterCommandOptions extends ClusterSecurityOptions, NodeCount
   readonly logLevel: string;
   /** The HTTP interface for tests and the console. */
   readonly control: ControlConfig | undefined;
-  /** The first broker has the schema registry of the cluster. */
+  /** The first broker runs the cluster's own, built-in schema registry. */
   readonly schemaRegistry?: OwnRegistryConfig;
 }
 
@@ -141,6 +141,7 @@ export async function parseClusterOptions({
   // Validates the settings here, so that an error is reported once and not by each process.
   const settings = new Settings(sources, { ...nodeOptions, like: imitatedSystem });
   // These warnings depend on the listeners and the authorizer, which the cluster adds later.
+  // `explicit()` returns the configs that were set, without Kafka's defaults.
   const prematureWarnings = findIneffectiveSecuritySettings(settings.explicit());
 
   const security = parseSecurityOptions(values, process.env, new NodeFiles());

@@ -232,6 +232,7 @@ export class ClusterProcesses {
       return processes;
     };
 
+    // The HTTP control interface, through which tests restart, stop and copy (fork) the nodes.
     const control = new ClusterControl(options, {
       fork: (store, token) => forkCluster(options, store, token),
       restart: async (nodeId, restartOptions) => requireStarted().restart(nodeId, restartOptions),
@@ -448,6 +449,7 @@ function buildSettingsByNodeId(
   security: ClusterSecurity | undefined,
 ): ReadonlyMap<number, NodeSettings> {
   const { brokers, dataDir, overrides, nodeOptions } = options;
+  // `likeProduction` selects Apache Kafka's defaults instead of those for development.
   const defaults = buildClusterDefaults({
     brokers,
     sessionTimeoutMs: nodeOptions.likeProduction ? undefined : BROKER_SESSION_TIMEOUT_MS,

@@ -93,6 +93,7 @@ async function filterRunningBrokers(
 
 async function keepIfRunning(node: SnapshotNode): Promise<readonly SnapshotNode[]> {
   try {
+    // Asks how much metadata the node has applied, only to see whether it responds.
     await node.metadataOffset();
     return [node];
   } catch (error) {

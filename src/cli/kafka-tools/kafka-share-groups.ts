@@ -43,6 +43,7 @@ export const KAFKA_SHARE_GROUPS: KafkaTool = {
     }
     if (options.has('reset-offsets')) checkResetOptions(options);
 
+    // The last argument ends the error message.
     const action = requireSingleAction(options, ACTIONS, '.');
     if (action === 'list') await runList(call);
     else if (action === 'describe') await runDescribe(call);
@@ -155,6 +156,7 @@ async function describeOffsets(
     'LAG',
   ];
   const minWidths = [15, 15, 10, ...(isVerbose ? [13] : []), 13, 0];
+  // The callback selects the columns that grow to fit their longest cell.
   await output.write(
     rows.length === 0
       ? `\nShare group '${groupId}' has no offset information.\n`

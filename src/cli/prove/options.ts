@@ -304,6 +304,7 @@ function parseInputRecord(
   try {
     const line = decodeUtf8Line(bytes);
     const encoder = {
+      // For a part that has only JSON, a placeholder stands in until its schema is known.
       encodeJson: () => JSON_ONLY_PLACEHOLDER_BYTES,
       encodeText: (json: string) => Buffer.from(json),
     };

@@ -12,6 +12,7 @@ export async function applyProfileForProof(
   topicFlagValues: readonly string[],
 ): Promise<BrokerSources> {
   const sources = await withLoadedClusterProfile(baseSources);
+  // The sources are the broker's start options; `imitation` holds the loaded profile.
   const profileTopics = sources.imitation?.profile.topics;
   if (profileTopics === undefined) return sources;
 

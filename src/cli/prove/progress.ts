@@ -1,4 +1,4 @@
-/** Tells the user what a proof is doing, so that it is never silent for long. */
+/** Tells the user what `blumfeld prove` is doing, so that it is never silent for long. */
 import { escapeMultilineText } from '../../basics/control-characters.ts';
 import type { Clock } from '../../world/clock.ts';
 import { formatWholeSeconds } from '../../prove/waiting.ts';

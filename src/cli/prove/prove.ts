@@ -107,6 +107,7 @@ async function proveAllEvents(
   const startedMs = setup.clock.monotonic();
   progress.begin('without an event');
   if (!json) progress.show('Two runs without an event');
+  // The baseline is what the application does without an injected failure.
   const baseline = await recordBaseline(setup, options.isExactlyOnce);
 
   const outcomes: EventOutcome[] = [];

@@ -50,6 +50,7 @@ interface MachineContext {
 export function createProofSetup(
   options: ProveOptions,
   { clock, files, abortController, reportProgress }: MachineContext,
+  // `BrokerSources` are the parsed options of a broker, with the sources of its settings.
   startBroker: (sources: BrokerSources) => Promise<Broker>,
 ): ProofSetup {
   const {

@@ -65,6 +65,7 @@ export const RUN_FLAGS = {
 const BOOTSTRAP_SERVERS_VARIABLE = 'KAFKA_BOOTSTRAP_SERVERS';
 
 export interface RunOptions {
+  /** The options to start the broker with, including the sources of its settings. */
   readonly broker: BrokerSources;
   /** Environment variables that will contain the broker's address. */
   readonly addressVariables: readonly string[];

@@ -203,7 +203,7 @@ async function registerSchema(
     if (isJson) await output.writeJson({ subject, version, id });
     else await output.writeLine(`Version ${version} of ${subject} has id ${id}`);
   } catch (error) {
-    // The reasons of a check are easier to read.
+    // 'conflict' may mean an incompatible schema. A compatibility check gives clearer reasons.
     if (error instanceof RegistryRefusal && error.kind === 'conflict') {
       await requireCompatible(session, subject, file, schema);
     }

@@ -82,6 +82,7 @@ export function parseControlConfig(
   return {
     port: flags.control,
     host: isExposed ? '' : undefined,
+    // Further host names that requests may have in their Host header.
     names: [
       ...(flags['control-host'] ?? []).flatMap((names) => names.split(',')),
       ...(publishedAddress === undefined ? [] : [publishedAddress.host]),

@@ -8,6 +8,7 @@ import type { BrokerSources } from '../../library/options.ts';
 import { splitShellWords } from '../../basics/shell-words.ts';
 import { SettingsError } from '../../config/settings-error.ts';
 
+/** The result is the broker's option that plans what a new metadata log starts with. */
 export function readFormatOptionsFromEnv(environment: Environment): BrokerSources['formatting'] {
   const apacheFormatArgs = splitShellWords(environment['STORAGE_FORMAT_ARGS'] ?? '');
   const bitnamiInitialControllers = environment['KAFKA_INITIAL_CONTROLLERS']?.trim() ?? '';

@@ -157,6 +157,7 @@ export const START_FLAGS = {
   ),
 };
 
+/** `BrokerSources` are the parsed options of a broker, with the sources of its settings. */
 export type StartOptions = BrokerSources & {
   readonly clock: NodeClock;
   /** The path of a file that exists while the broker serves clients. */

@@ -304,6 +304,7 @@ export class BrokerConnection {
         if (!this.#handleFrame(frame)) return;
       }
     } catch (error) {
+      // ImpossibleSize: the size prefix of a frame is out of range.
       if (!(error instanceof ImpossibleSize)) throw error;
       this.#closeForWrongProtocol();
     }

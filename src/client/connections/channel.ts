@@ -23,6 +23,7 @@ import type { OutageReporter } from './outages.ts';
 import { requestApiVersions, findCommonVersion, type ApiVersionRanges } from './versions.ts';
 
 export interface ChannelOptions {
+  // `lookUp` resolves host names. `udpPortNotices` tell why a starting node's port is closed.
   readonly network: Pick<Network, 'connectTo' | 'lookUp' | 'udpPortNotices'>;
   readonly clock: Clock;
   readonly address: Address;

@@ -85,6 +85,7 @@ export function decodeSubscriber(
 ): Subscriber {
   const subscription = decodeSubscription(metadata);
   if (subscription === null) {
+    // A Refusal is an error with a kind, and a message for the user.
     throw new Refusal('invalid', `the subscription of member ${memberId} cannot be decoded`);
   }
 

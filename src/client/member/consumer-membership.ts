@@ -69,11 +69,13 @@ export class ConsumerMembership implements Membership {
 
   async run(): Promise<void> {
     const { kafka, signal, runInBackground } = this.#group;
+    // Retries without a time limit.
     const isSupported = await new RetryBackoff(kafka, Infinity).run(
       () => kafka.supportsApi('consumerGroupHeartbeat'),
       signal,
     );
     if (!isSupported) {
+      // 'conflict': the request is valid, but the cluster cannot serve it as it is.
       throw new Refusal(
         'conflict',
         'This cluster does not support group.protocol=consumer; use group.protocol=classic',

@@ -78,6 +78,7 @@ export class GroupMember {
 
     this.#reader = new PartitionReader(kafka, {
       ...options.reader,
+      // This protocol assigns partitions by topic id, so the reader must stay with those ids.
       keepsTopicIds: options.protocol === 'consumer',
     });
     this.#subscription = new Subscription(group, options);
@@ -173,6 +174,7 @@ export class GroupMember {
     for (;;) {
       await sleeper.sleep(intervalMs, signal);
       if (signal.aborted) return;
+      // A timeout of 0 ms: a commit that fails is left to the next interval.
       await this.#ownedPartitions.tryToCommit(0);
     }
   }

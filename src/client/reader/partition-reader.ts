@@ -342,6 +342,7 @@ export class PartitionReader {
   async #findLeaders(partitions: readonly AssignedPartition[]) {
     const kafka = this.#kafka;
     const leaderOf = await fetchLeaderLookup(kafka, partitions);
+    // A reported leader that contradicts earlier metadata counts only if all brokers report it.
     const unconfirmedPartitions = new Set(
       partitions.filter((assignedPartition) =>
         assignedPartition.needsAllBrokersToConfirm(leaderOf(assignedPartition)),

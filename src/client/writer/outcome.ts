@@ -19,6 +19,7 @@ export interface StoredOutcome {
 
 export interface FailedOutcome {
   readonly status: 'not stored' | 'unknown';
+  /** The error with which the write has failed. */
   readonly refusal: Refusal;
 }
 
@@ -67,6 +68,7 @@ export const isRecordLevelError = (refusal: Refusal): boolean =>
  * the new leader may have it.
  */
 export function mayHaveStored(refusal: Refusal, acks = ACKS_ALL): boolean {
+  // `NotSent`: the client could not connect, so the request never reached the broker.
   if (refusal instanceof NotSent) return false;
 
   const errorCode = getRefusalErrorCode(refusal);

@@ -188,6 +188,7 @@ export class RecordWriter {
 
   /** Fails all records that have no outcome yet. */
   close(): void {
+    // The kind `conflict` means that the current state does not allow the operation.
     this.#stopReason ??= new Refusal('conflict', `the writer for topic ${this.#topic} is closed`);
     for (const queue of this.#nonEmptyQueues) queue.failAll(this.#stopReason);
     this.#nonEmptyQueues.clear();
@@ -244,6 +245,7 @@ export class RecordWriter {
   #scheduleProcessing(): void {
     if (this.#isScheduled) return;
     this.#isScheduled = true;
+    // Records that are written in the same turn of the event loop can then share a batch.
     this.#kafka.clock.endOfTurn(() => {
       this.#isScheduled = false;
       this.#processQueues();

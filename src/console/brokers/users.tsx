@@ -164,6 +164,7 @@ function UserDetail({
   const deletePassword = async (): Promise<void> => {
     await requestApi('users', { method: 'DELETE', query: { name, mechanism: mechanismToDelete } });
     notify(`Deleted the ${mechanismToDelete} password of ${sanitizeLine(name)}`);
+    // The URL parameter `open` names the user whose details are shown.
     if (remainingMechanisms.length === 0) updateQueryParams({ open: undefined });
     onChanged();
   };

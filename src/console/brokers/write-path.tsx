@@ -37,6 +37,7 @@ export function TopicReplicationView({
     .toSorted((a, b) => Number(isSystemTopic(a)) - Number(isSystemTopic(b)));
 
   const selectedTopic = currentLocation.value.query['topic'];
+  // The busiest topic is looked up only while none is selected.
   const busiestTopic = useBusiestTopic(selectedTopic === undefined);
   const topic =
     selectedTopic ?? topicNames?.find((name) => name === busiestTopic) ?? topicNames?.[0];

@@ -42,6 +42,7 @@ export function LikelyCauses({ groupId }: { readonly groupId: string }): JSX.Ele
   const [selectedAction, setSelectedAction] = useState<Action | undefined>();
 
   // The page of the group has a newer lag and newer rates than the summary.
+  // `withoutFigures` is the summary's text without these numbers.
   const summary = explanation?.summary;
   const [topCause, ...otherCauses] = (explanation?.causes ?? []).map((cause) =>
     cause.cause === summary?.text ? { ...cause, cause: summary.withoutFigures } : cause,

@@ -29,6 +29,8 @@ export function SavedFilters({ topic }: { readonly topic: string }): JSX.Element
   const { path, query } = currentLocation.value;
   // These parts of the address are not filters. They stay as they are when saved filters are
   // applied.
+  // `from` is where reading starts, `live` shows new messages as they arrive, and `open` names the
+  // message whose details are shown.
   const { from, live, keyFormat, valueFormat, columns, open: _, ...filters } = query;
   const activeName = [...filtersByName.keys()].find((savedName) =>
     areFiltersEqual(filtersByName.get(savedName) ?? {}, filters),

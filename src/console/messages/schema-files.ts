@@ -145,6 +145,7 @@ export async function resolveSchemaReferences(
   otherFiles: readonly SchemaFile[],
 ): Promise<readonly SchemaFile[]> {
   if (schema === undefined) return [];
+  // `true`: the files contain Avro.
   if (name === 'avro') return sortByDependencies(await outlineFiles(otherFiles, true));
 
   const references: SchemaFile[] = [];

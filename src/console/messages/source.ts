@@ -83,6 +83,7 @@ const buildQueryParams = async (messageQuery: MessageQuery) => {
     // The broker also returns the records that it cannot compare with the filters, and the console
     // decodes and compares them.
     undecided: needsDecoding ? 'include' : undefined,
+    // The parts of the records that are in a format that the user has chosen.
     encoded: needsDecoding && partsWithFormat.length > 0 ? partsWithFormat.join() : undefined,
     bytes: 'base64',
   };
@@ -165,6 +166,7 @@ export async function fetchMessagePage(
   return {
     ...page,
     ...filterResult,
+    // The fields in the filter expression that none of the searched messages has.
     missingFields: intersectMissingFields([page.missingFields, filterResult.missingFields]),
   };
 }

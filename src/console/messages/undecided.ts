@@ -48,6 +48,7 @@ export async function filterUndecidedMessages(
     matchesExactKey(record) && matchesOtherFilters(record);
   const fieldTracker = createMissingFieldTracker(search);
 
+  // `isUndecided`: the broker could not apply the filters, which need the decoded key or value.
   const outcomes = await Promise.all(
     messages.map((message) =>
       message.isUndecided === true

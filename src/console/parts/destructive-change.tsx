@@ -16,6 +16,7 @@ interface DestructiveChangeFormProps {
   readonly isDisabled?: boolean;
   /** Default: true. */
   readonly isDangerous?: boolean;
+  /** Styles the submit button as a secondary action. */
   readonly isSecondary?: boolean;
   onSubmit(): Promise<void>;
   onClose?(): void;

@@ -29,6 +29,7 @@ interface DetailProps {
 export function Detail({ label, title, actions, error, children }: DetailProps): JSX.Element {
   const pane = useRef<HTMLElement>(null);
 
+  // The query parameter `open` names the row whose details are shown.
   return (
     <aside
       ref={pane}

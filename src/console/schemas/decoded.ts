@@ -40,6 +40,7 @@ export function useDecodedContent(
   encoded: EncodedContent,
   content: DetectedContent,
 ): DecodedContent {
+  // `fullSizeBytes` is set only if the bytes are truncated.
   const { base64, format, schemaIdHeader, subject, fullSizeBytes } = encoded;
   const codecId = format && getCodecId(format);
   const cacheKey = `${codecId} ${subject} ${schemaIdHeader ?? ''} ${fullSizeBytes} ${base64}`;

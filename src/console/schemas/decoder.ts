@@ -100,6 +100,7 @@ async function runTask(task: DecoderTask): Promise<DecoderResult> {
     }
 
     const { codecId, encoding, work: operation } = task;
+    // Only a DataFormat has `wrappers`: the outer encodings around its data.
     const codecPromise = getOrAdd(codecsById, codecId, () =>
       'wrappers' in encoding ? loadFormatCodec(encoding) : loadSchemaCodec(encoding),
     );

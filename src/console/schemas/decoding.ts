@@ -52,6 +52,7 @@ export const createRecordDraft = (
 ): Promise<RecordDraft> =>
   runCodecOperation(encoding, { draft: data, message }) as Promise<RecordDraft>;
 
+// An outline lists the names of a schema's message types and imports.
 export const parseSchemaOutline = (schema: string, isAvro = false): Promise<SchemaOutline> =>
   sendToWorker({ outline: schema, isAvro }) as Promise<SchemaOutline>;
 

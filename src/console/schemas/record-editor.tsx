@@ -120,6 +120,7 @@ export function RecordEditor({
     };
   }, []);
 
+  // The names of the Protobuf message types in the schema, and the selected one.
   const { messages = [], message, schemaId } = loadedDraft ?? {};
   const validStatusText = schemaId === undefined ? 'Valid' : `Valid for schema ${schemaId}`;
 

@@ -49,6 +49,7 @@ function useTopicNames(isNeeded: boolean): TopicNames | undefined {
 }
 
 export function TopicsPage(): JSX.Element {
+  // `uncachedValue` is undefined while the list comes from the cache, whose age is unknown.
   const {
     value: detailedList,
     uncachedValue,

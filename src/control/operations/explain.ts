@@ -51,6 +51,7 @@ const Report = Type.Object({
   reset: Type.String({ description: 'The text of `explain/reset`' }),
   /** The injected faults, each with the number of requests that it has hit. */
   faults: Type.Array(Type.Object({ text: Type.String(), hits: Type.Integer() })),
+  // The worst-case mode delays the broker's steps. A race is a client that met such a delay.
   races: Type.Array(
     Type.Object({
       timeMs: Type.Number(),
@@ -123,6 +124,7 @@ export const EXPLAIN_OPERATIONS = [
         Type.Array(Type.String(), { description: 'What could not be checked' }),
       ),
     }),
+    // A laboratory holds one broker's test tools, such as its faults and recorded requests.
     run: (laboratory, { parameters }) => {
       requireSingleParameter(parameters);
       if (isCoordinatedByOtherBroker(parameters, laboratory.services)) {

@@ -313,6 +313,7 @@ async function* streamLiveMessages(
   const hasFilter = createFilterForSource(source, parameters) !== undefined;
   const maxRecordsPerPart = hasFilter ? MAX_FILTERED_MESSAGES : MAX_MESSAGES_PER_LINE;
   const shouldGroupByLeader = brokerIds !== undefined;
+  // Whether each broker of the cluster streams the partitions that it leads.
   const isTailedPerBroker =
     !shouldGroupByLeader && source.getBrokers()[0]?.remoteBrokers !== undefined;
 

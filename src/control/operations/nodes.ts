@@ -39,6 +39,7 @@ function defineNodeStep<B extends TSchema, A extends TSchema>(
     body,
     responseSchema,
     run: async (laboratory, input) => {
+      // The laboratory holds a broker's test tools; `nodeSnapshots` runs this node's steps.
       const node = await laboratory.nodeSnapshots;
       const response = await run(node, input.body, laboratory);
       return (response ?? {}) as never;
@@ -59,6 +60,7 @@ const resolveClusterSnapshotFolders = (
 
 const EmptyObject = Type.Object({});
 const SnapshotRequest = Type.Object({ snapshot: Type.String() });
+// The partitions to copy: those of the transaction log, or all others.
 const SnapshotPart = Type.Union([Type.Literal('transactions'), Type.Literal('others')]);
 // The id of the log directory of each replica.
 const LogLocationsSchema = Type.Record(Type.String(), Type.String());

@@ -28,6 +28,7 @@ export const SNAPSHOT_OPERATIONS = [
       'Offsets go on, and all groups move to the end. Removes faults and recorded requests, and resets the clock. ' +
       'Topics, members, producers, open transactions, schemas and the changelogs of Kafka Streams stay.',
     isMutating: true,
+    // First waits until all changes that were acknowledged to clients are visible on the brokers.
     waitsForAckedChanges: true,
     responseSchema: EmptyResponse,
     run: async (cluster) => {

@@ -108,6 +108,10 @@ const REGEX_TOO_LARGE_MESSAGE = 'expression too large';
 
 const NO_ERRORS: ReadonlyMap<string, ErrorCode> = new Map();
 
+/**
+ * Runs the state machine of one partition. A follow-up is work that waits until records are
+ * committed, and an effect is work that the machine asks this coordinator to do.
+ */
 type GroupHost = Host<GroupInput, GroupRecord, GroupReply, GroupFollowUp, GroupEffect>;
 type GroupResult<K extends GroupReply['kind']> = CoordinatorResult<GroupReply, K>;
 
@@ -233,6 +237,7 @@ export class GroupCoordinator {
     this.#options.onDisabledGroupProtocol?.(protocol);
   }
 
+  /** The operations of share groups. Like those of streams groups, they load on first use. */
   share(): Promise<ShareGroups> {
     return this.#lazyProtocols.share();
   }

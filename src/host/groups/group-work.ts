@@ -44,4 +44,5 @@ export function doGroupWork(work: GroupWork): GroupWorkResults[GroupWork['kind']
   }
 }
 
+/** Runs in the worker thread. `port` exchanges messages with the main thread. */
 export const serveGroupWork = (port: Port): void => serveWork(port, GROUP_WORK, doGroupWork);

@@ -140,6 +140,7 @@ export class MetadataLog implements Controller, Metadata {
         random,
         configs,
         clusterId: directory.clusterId,
+        // Passes on the quorum's log messages.
         report: (...args) => options.report?.(...args),
       },
       log,

@@ -152,6 +152,7 @@ export class HistoryCheck {
 
   async #verifyLeader(leader: Address, epoch: number): Promise<HistoryComparison> {
     const address = formatHostAndPort(leader);
+    // `steadyClock` is the clock for timeouts, which tests do not move.
     const sinceMs = this.#driver.steadyClock.monotonic();
     const comparison = await this.#compare(leader, epoch);
 

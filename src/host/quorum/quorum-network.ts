@@ -63,6 +63,7 @@ const isFetchRequest = ({ kind }: QuorumRequest): boolean =>
 export class QuorumNetwork implements QuorumRemote {
   readonly #driver: QuorumDriver;
   readonly #download: SnapshotDownload;
+  /** Detects a leader whose metadata log has another history than this node's. */
   readonly #historyCheck: HistoryCheck;
   readonly #peers = new Map<string, Peer>();
   /** The requests of other nodes that have no reply yet. */

@@ -157,6 +157,7 @@ export class DeadLetterWriter {
 
     // With `--worst-case`, which delays metadata on purpose, the topic is not in the image yet.
     if (!image.topicsByName.has(name)) {
+      // Either call waits until this broker has applied the committed metadata.
       await (controller.upToDate?.() ?? controller.waitUntilPublished?.());
     }
     return name;

@@ -42,6 +42,7 @@ export interface ShareCoordinatorOptions {
   onLoadFailure?(partition: Partition, failure: unknown): void;
 }
 
+/** Runs the state machine of one partition: loads its log, and writes its records. */
 type ShareHost = Host<ShareInput, ShareRecord, ShareReply, never, ShareEffect>;
 
 /** Apache Kafka's messages for coordinator errors. */
@@ -73,6 +74,7 @@ export class ShareCoordinator extends BaseSharePersister {
 
   #openHost(partition: Partition): ShareHost {
     const { clock, image } = this.#options;
+    // `machine` has the settings of the state machine.
     const config = { ...this.#settings.machine, topics: createTopicLookup(image) };
 
     return new Host({

@@ -38,6 +38,7 @@ function createShareConfigs(options: ShareDeliveryOptions): ShareConfigs {
     // through another broker.
     loadOffsetReset: async (groupId) => {
       try {
+        // Waits until this broker has applied all committed metadata.
         await controller.upToDate?.();
       } catch (error) {
         if (error instanceof ControllerUnavailable) return undefined;

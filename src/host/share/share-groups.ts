@@ -40,6 +40,7 @@ export class ShareGroups {
     this.protocol = createShareProtocol(readShareGroupConfig(services.configs, services.image));
   }
 
+  // Runs an effect that the group machine has requested: it initializes share state.
   carryOut({ request }: ShareEffect, submit: (input: GroupInput) => Promise<unknown>): void {
     void this.#initialize(request, (input) => submit({ kind: 'share', input }));
   }

@@ -60,6 +60,7 @@ export interface TransactionCoordinatorOptions {
   onStep?: ((step: TransactionStepName) => void) | undefined;
 }
 
+// A host runs the state machine of one partition, and stores its records there.
 type TransactionHost = Host<
   TransactionInput,
   TransactionRecord,

@@ -45,6 +45,7 @@ export interface VerificationResult {
  */
 export interface VerificationCoordinator
   extends Pick<TransactionCoordinator, 'addPartitions' | 'verifyPartitions' | 'onCompleted'> {
+  /** The topic `__transaction_state`. */
   readonly topic: { readonly exists: boolean };
 }
 

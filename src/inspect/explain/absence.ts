@@ -23,6 +23,7 @@ export function isManuallyAssigned(
     return false;
   }
 
+  // From time 0 on, so all departures count.
   const sinceMs = Math.max(fromMs, ...listDepartures(history, 0).map(({ endMs }) => endMs));
   return progress.some((partitionProgress) => {
     const commitTimesMs = (history.commits.get(toPartitionKey(partitionProgress)) ?? [])

@@ -41,6 +41,7 @@ export async function explainDroppedRecords(
   progress: readonly Progress[],
   context: DiagnosisContext,
 ): Promise<readonly Cause[] | undefined> {
+  // `progress` has the offsets of the group in each of its partitions.
   const startedPartitions = progress.filter(({ committedOffset }) => committedOffset >= 0);
   if (type !== 'share' || startedPartitions.length === 0) return [];
 

@@ -64,6 +64,7 @@ export async function* readRecentCoordinatorRecords(
 ) {
   const [partition] = await openReadablePartitions(topic, [partitionIndex], kafka);
   if (partition === undefined) {
+    // 'conflict': the request is valid, but the cluster's present state prevents it.
     throw new Refusal(
       'conflict',
       `the leader of ${formatPartitionName(topic, partitionIndex)} does not respond`,

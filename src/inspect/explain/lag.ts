@@ -15,6 +15,7 @@ import {
   type ObservedPartition,
 } from './progress.ts';
 
+/** A `Progress` has the committed offset of a group in one partition, and the range of its log. */
 export const isOffsetOutOfRange = ({
   committedOffset,
   startOffset,
@@ -43,6 +44,7 @@ export function explainOutOfRangeOffsets({
       // The basis `seen` means that the state of the cluster shows the cause.
       basis: 'seen',
       error: 'OFFSET_OUT_OF_RANGE',
+      // The consumer does not continue where it was.
       isPositionLost: true,
       cause: `The group has committed an offset of ${formatPartitionList(outOfRangePartitions)} that does not exist`,
       evidence: `It committed ${committedOffset}, and the partition has offsets ${startOffset} to ${endOffset}, so it is out of range. ${reason}`,

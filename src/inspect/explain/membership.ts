@@ -75,6 +75,7 @@ export function explainUnconsumedPartitions(
   );
 }
 
+/** `standby`: the partitions of standby tasks, in a streams group. */
 const hasPartitions = ({ assignment, standby = [] }: GroupMemberDescription): boolean =>
   [...assignment, ...standby].some(({ partitions }) => partitions.length > 0);
 
@@ -176,6 +177,7 @@ export function explainRebalance({
   const awaitedMemberGuess = `An earlier member (${formatClientIds(earlierMembers)}) ${killedText}${busyText}`;
   const mayAwaitMember = earlierMembers.length > 0 && state === 'PreparingRebalance';
 
+  // `possibilities` are guessed reasons for what was seen.
   return {
     basis: 'seen',
     cause: SYMPTOM_MESSAGES.rebalancing(groupId),

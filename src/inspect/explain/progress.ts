@@ -183,6 +183,7 @@ function formatRecordRate(perSecond: number): string {
 
 const describeLag = (progress: readonly Progress[]): Summary => ({
   text: formatCountWithNoun(sumKnownLag(progress), 'unread record'),
+  // The same text without the lag and the rates, for a page that shows newer ones.
   withoutFigures: 'a lag',
 });
 

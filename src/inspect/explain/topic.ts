@@ -225,6 +225,7 @@ export async function findCausesInTopics(
       names.length === 1
         ? explainEmptyTopic(name, partitions, topics, new Map(), context)
         : undefined;
+    // `possibilities` has the guessed reasons, here the misspelling.
     if (emptyTopicCause?.possibilities !== undefined) causes.push(emptyTopicCause);
   }
 

@@ -43,7 +43,7 @@ function explainAuthorizationFailure(error: unknown): Cause | undefined {
   }
 
   return {
-    // Observed in the cluster, not guessed. `what` is the resource, such as `topic orders`.
+    // Observed in the cluster, not guessed. `subject` is the resource, such as `topic orders`.
     basis: 'seen',
     cause: `The user of this connection has no right to see the ${error.error?.subject}`,
     evidence: 'The broker refuses to describe it, and a client with the same login cannot use it',

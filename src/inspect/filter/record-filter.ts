@@ -251,6 +251,7 @@ class DecodedText implements FilterableMessage {
 
     const decoded = this.#decodedRecord?.[part];
     if (decoded === undefined) return decodeUtf8(record[part]);
+    // 'fetch' names the API whose rules for hiding secrets apply.
     const redactedJson = toRedactedJson('fetch', { decoded }) as { readonly decoded: unknown };
     return JSON.stringify(redactedJson.decoded);
   }

@@ -164,6 +164,7 @@ class LaggingConsumers {
       (outOfRangeFetches) =>
         outOfRangeFetches.some(({ connection }) => connection === client.connection),
     );
+    // Notes that `clear()` causes this request's error, and not the client.
     if (isOutOfRange) annotateErrorSource(client.connection, header, 'clear');
   }
 
@@ -173,6 +174,7 @@ class LaggingConsumers {
    */
   #isRecovering(key: string, { clientId, connection }: OutOfRangeFetch): boolean {
     const { clock } = this.#runningBroker.services;
+    // `steady` is a clock that tests cannot advance.
     const nowMs = clock.steady.monotonic();
     const outOfRangeFetches = (this.#outOfRangeFetchesByPartition.get(key) ?? []).filter(
       (outOfRangeFetch) =>

@@ -81,6 +81,7 @@ export function findUnreachableAddressCauses(
   sinceMs: number,
   isRelevantClient: (client: ClientDescription) => boolean,
 ): readonly Cause[] {
+  // `api` is undefined until the connection has sent a request.
   const connectedClients = [...listConnections()]
     .filter(({ api }) => api !== undefined)
     .map((connection) => ({

@@ -14,6 +14,7 @@ export function withRaceConditionCauses(
   { worstCase, services }: RunningBroker,
 ): Explanation {
   const sinceMs = services.clock.now() - MAX_RACE_AGE_MS;
+  // In a race, a client has run into one of the delays that `--worst-case` injects.
   const races = (worstCase?.races.list() ?? []).filter(
     (race) => race.timeMs >= sinceMs && matchesQuestion(race, question),
   );
@@ -26,6 +27,7 @@ export function withRaceConditionCauses(
   } = explanation;
   const certainCauses = causes.filter(({ basis }) => basis !== 'guess');
 
+  // `suspicion` rates how likely the race is to have made a test fail.
   const likelyRace = races.find(({ outcome }) => outcome.suspicion === 'likely');
   if (likelyRace !== undefined) {
     // 'told': a client received an error. 'seen': only the cluster shows the problem.

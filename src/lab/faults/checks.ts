@@ -63,6 +63,7 @@ export function validateFaultScope(name: ApiName, scope: FaultScope): void {
       throw createInvalidArgumentError(`${key} takes a ${expectedType}, not ${String(value)}`);
     }
 
+    // For each API, SCOPES has its filters and the first version with an error code.
     const [supportedFilters] = SCOPES[name];
     if (PLURAL_NOUN_BY_FILTER[key] !== undefined && !supportedFilters.split(' ').includes(key)) {
       throw createInvalidArgumentError(

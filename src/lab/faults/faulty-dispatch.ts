@@ -73,6 +73,7 @@ export class FaultyDispatch {
 
     const forward: ForwardRequest = (forwardedHeader) =>
       this.#applyFaults(remainingFaults, forwardedHeader, connection, next);
+    // A fault is over when it can hit no further request.
     if (fault.isOver || !matchesClientAndVersion(fault, header)) return forward(header);
 
     const request = decodeRequestBody(header);
@@ -158,6 +159,7 @@ export class FaultyDispatch {
     call: InterceptedCall,
     connection: MutableConnection,
   ): ResponseChunks | Promise<ResponseChunks> {
+    // `isAfter`: the broker processes the request before the fault acts.
     const { isAfter, effect } = fault;
     const { header } = call;
     const forward = (): ResponseChunks | Promise<ResponseChunks> => call.forward(header);

@@ -45,6 +45,7 @@ export function findLikelyCause(
 }
 
 export const toReportGap = (error: unknown): Partial<ReportParts> => ({
+  // The reasons why the report may be incomplete.
   gaps: [getErrorMessage(error)],
 });
 
@@ -89,6 +90,7 @@ async function searchBestCause(
 
 function rankCause({ basis }: Cause, explanation: Explanation, isTopicUsed: boolean): number {
   const isHealthy = hasOnlySummary(explanation);
+  // 'seen': the cluster's state shows the cause. `doubt` is set if no cause is certain.
   if (basis !== 'seen' || (explanation.doubt === undefined && !isHealthy)) {
     return CAUSE_RANKS[basis];
   }

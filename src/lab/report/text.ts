@@ -36,6 +36,7 @@ export interface TestFailureReport extends ReportParts {
   readonly text: string;
 }
 
+/** How likely it is that a race has caused the test to fail. */
 export const SUSPICION_LEVELS: readonly RaceOutcome['suspicion'][] = [
   'likely',
   'possible',

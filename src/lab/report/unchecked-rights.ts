@@ -8,6 +8,7 @@ export function getUncheckedAclWarnings(
   { acls, unknown: unknownSections }: Profile,
   hasAuthorizer: boolean,
 ): readonly string[] {
+  // A profile describes a real cluster that the broker imitates.
   if (acls === undefined && unknownSections.has('acls')) {
     return [
       'rights are NOT checked, because the ACLs of the cluster are unknown; write "acls" into the profile',

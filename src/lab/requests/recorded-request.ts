@@ -27,7 +27,7 @@ const LARGE_RECORDS_BYTES = 2048;
 
 /**
  * A message: either its bytes, with the size of each record set in place of its contents, or the
- * decoded message.
+ * decoded message. `Shown` is plain JSON without secrets.
  */
 type StoredMessage = readonly (Buffer | number)[] | { readonly message: Shown } | undefined;
 
@@ -97,7 +97,7 @@ export class RecordedRequest {
 
     // The frames of requests with records are too large to keep.
     if (servedApi.name === 'produce' || hasSecrets(servedApi.name)) {
-      // The result has the type `Shown`: plain JSON without secrets.
+      // Only the redacted JSON is kept.
       this.#request = { message: toRedactedJson(servedApi.name, request) };
     } else if (body.remaining <= MAX_STORED_MESSAGE_BYTES) {
       this.#request = [Buffer.from(body.buffer.subarray(body.position, body.end))];

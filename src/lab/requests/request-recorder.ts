@@ -122,6 +122,7 @@ export class RequestRecorder {
     const startedMs = services.clock.monotonic();
     return tapResponse(forward(), (response) => {
       const previousSizeBytes = request.keptBytes;
+      // Stores the response, which adds to `keptBytes`, the request's size in memory.
       request.answered(response, services.clock.monotonic() - startedMs);
       deleteRequestAnnotations(connection, request.correlationId);
       this.#recentRequests.addBytesAndEvict(request.keptBytes - previousSizeBytes);

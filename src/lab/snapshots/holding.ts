@@ -3,7 +3,7 @@
  * state or the new one.
  *
  * The change also waits for the work that earlier requests have begun, so a handler whose work
- * continues in a later turn has to pass it to `partitions.track`.
+ * continues in a later turn has to pass it to `partitions.trackPendingWork`.
  */
 import { ControllerUnavailable } from '../../host/metadata/controller.ts';
 import { MetadataLog } from '../../host/metadata/metadata-log.ts';
@@ -86,7 +86,7 @@ async function waitForPendingWrites({
     await yieldFairly(clock);
   }
 
-  // The reply to a decision waits for all earlier ones.
+  // The reply to this empty metadata change waits for all earlier changes.
   if (controller instanceof MetadataLog) {
     await controller.decide(() => ({ records: [], reply: null }));
   } else {

@@ -51,6 +51,7 @@ export function prepareClientRecovery(
     const clientsByKey = new Map<string, SurvivingClient>();
     for (const connection of runningBroker.listConnections()) {
       const { clientId, id, requester } = connection;
+      // `api` is the API of the latest request, so this connection has sent none.
       if (connection.api === undefined) continue;
 
       const previousSurvivor = findSurvivingClient(recovery.survivors, clientId, connection);

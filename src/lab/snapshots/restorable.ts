@@ -27,7 +27,9 @@ export interface NodeRestartOptions {
 }
 
 export interface Restorable {
+  /** Returns to the state at startup. */
   reset(): Promise<void>;
+  /** Deletes the records, but keeps topics and groups. */
   clear(): Promise<void>;
   /** Stops a node of a cluster until `restart`, which then does not wait for its pause. */
   stopNode(nodeId: number, options: Pick<NodeRestartOptions, 'kill'>): Promise<void>;

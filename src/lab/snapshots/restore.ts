@@ -47,6 +47,7 @@ export async function copyLogFromSnapshot(
   const sourceFolder = `${folders[folderIndex]}/${formatDirectoryName(topic, index)}`;
   const storedTopicId = readPartitionMetadata(files, sourceFolder) ?? topicId;
   if (storedTopicId !== topicId) {
+    // A Refusal is an error for users. 'conflict': the current state prevents the operation.
     throw new Refusal(
       'conflict',
       `${sourceFolder} belongs to topic id ${storedTopicId}, not ${topicId}; take the snapshot again`,

@@ -182,6 +182,7 @@ function readContentsFile(files: Files, folder: string) {
     readonly records: readonly string[];
   };
   if (storedContents.format !== FORMAT_VERSION) {
+    // 'conflict': the request is valid, but the stored state does not allow it.
     throw new Refusal(
       'conflict',
       `${path} was written by another release of Blumfeld; take the snapshot again`,

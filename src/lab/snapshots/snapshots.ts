@@ -86,6 +86,7 @@ export class Snapshots implements SnapshotStore {
       const startState = await this.#findEarliestStartState(nodes);
 
       await runAndReleaseBrokers(nodes, async () => {
+        // `empty` restores the topics, configs, quotas, ACLs and users that existed at startup.
         await replaceClusterState(
           nodes,
           (unusedPartitions) => nodes.controller.empty(startState, unusedPartitions),
@@ -122,6 +123,7 @@ export class Snapshots implements SnapshotStore {
       const brokerIds = brokers.map(({ id }) => id);
       await runOnAllNodes(brokers, (broker) => broker.undo());
 
+      // `ends` lists the end offsets of led partitions; `clear` deletes the records below them.
       const endOffsets = await Promise.all(brokers.map((broker) => broker.ends(brokerIds)));
       await runOnAllNodes(brokers, (broker) => broker.clear(endOffsets.flat()));
     });
@@ -149,7 +151,7 @@ export class Snapshots implements SnapshotStore {
               : undefined;
           await singleBroker?.copyEarly?.(folders);
 
-          // `false`: no topics will be replaced during this hold.
+          // `hold` pauses client requests until `release`. `false`: no topics will be replaced.
           await runOnAllNodes(nodes.brokers, (broker) => broker.hold(false));
           // A broker that lags may still have the logs of an earlier topic with the same name.
           await waitForMetadataSync(nodes);
@@ -157,6 +159,7 @@ export class Snapshots implements SnapshotStore {
           for (const part of COPY_ORDER) {
             await runOnAllNodes(nodes.brokers, (broker) => broker.copy(folders, part));
           }
+          // `finish` completes the snapshot from the brokers' copies and the metadata.
           await Promise.all([nodes.controller.finish(folders), singleBroker?.release()]);
         });
       } catch (error) {
@@ -192,6 +195,7 @@ export class Snapshots implements SnapshotStore {
 
         const directoryIds: DirectoryIdsByReplica = {};
         await runOnAllNodes(nodes.brokers, async (broker) => {
+          // `receive` copies the snapshot's logs of the partitions that this broker will host.
           Object.assign(directoryIds, await broker.receive(folders));
         });
 
@@ -226,7 +230,7 @@ export class Snapshots implements SnapshotStore {
       const nodes = await this.#getNodes();
       return runAndReleaseBrokers(nodes, async () => {
         await runOnAllNodes(nodes.brokers, (broker) => broker.hold(false));
-        // Validate first, or followers would lose records at an offset that the leader refuses.
+        // `true` only validates, so followers lose no records at an offset that the leader refuses.
         await runOnAllNodes(nodes.brokers, (broker) => broker.truncate(truncation, true));
 
         const endOffsets: number[] = [];
@@ -265,6 +269,7 @@ async function replaceClusterState(
 ): Promise<void> {
   // `true`: the topics will be replaced during this hold.
   await runOnAllNodes(nodes.brokers, (broker) => broker.hold(true));
+  // `former` returns the groups, producers and schemas that exist before the replacement.
   const clientStates = await Promise.all(nodes.brokers.map((broker) => broker.former()));
   const clientState = {
     groups: clientStates.flatMap(({ groups }) => groups),
@@ -290,6 +295,7 @@ async function replaceClusterState(
 
   const writesAfter = await collectOpenWrites();
   const producers = markInterruptedTransactions(clientState.producers, writesBefore, writesAfter);
+  // `resume` lets clients continue with the producer ids and schema ids that they had.
   await runOnAllNodes(nodes.brokers, (broker) =>
     broker.resume({ ...clientState, producers, isReset }),
   );
@@ -320,6 +326,7 @@ async function waitForMetadataSync({ controller, brokers }: SnapshotClusterNodes
   const nodes = [...new Set([controller, ...brokers])];
   const metadataOffsets = await Promise.all(nodes.map((node) => node.metadataOffset()));
   const metadataOffset = Math.max(...metadataOffsets);
+  // `settle` waits until the node has applied the metadata below this offset.
   await runOnAllNodes(nodes, (node) => node.settle(metadataOffset));
 }
 

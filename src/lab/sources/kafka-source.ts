@@ -1,4 +1,4 @@
-/** Any Kafka cluster as a source. Kafka reports no changes, so it is polled. */
+/** Lets test tools read topics of any Kafka cluster. Kafka reports no changes, so it is polled. */
 import type { Kafka } from '../../client/kafka.ts';
 import { fetchTopic, fetchTopics } from '../../client/metadata.ts';
 import { RetryBackoff } from '../../client/retries.ts';

@@ -146,6 +146,7 @@ function findReadableTopic(
 }
 
 function createNotLeaderError(partitionName: string, leaderId: number, nodeId: number): Refusal {
+  // 'conflict': the cluster's state prevents the read. `referral` names the broker to ask.
   if (leaderId < 0 || leaderId === nodeId) {
     return new Refusal('conflict', `${partitionName} has no leader; check that all brokers run`);
   }

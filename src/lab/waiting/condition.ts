@@ -37,7 +37,9 @@ export interface GroupMember {
   readonly groupInstanceId: string | null;
   readonly clientId: string;
   readonly clientHost: string;
+  /** The names of the topics that the member subscribes to. */
   readonly subscribed: readonly string[];
+  /** The member's partitions, grouped by topic. */
   readonly assigned: readonly Assigned[];
 }
 
@@ -116,7 +118,7 @@ export interface ConditionWatcher {
   check(isLastCheck: boolean): CheckResult | Promise<CheckResult>;
   /** Whether an open transaction in this topic can be the reason for a timeout. Default: no. */
   isBlockableByTransactionIn?(topic: string): boolean;
-  /** Replaces that of the source. */
+  /** Overrides the poll interval of the broker or cluster that is watched. */
   readonly pollIntervalMs?: number;
   /**
    * Called before each check. Reports what may affect the condition, until the returned function is

@@ -13,6 +13,7 @@ import type { EarlyRequest, TakeEarlyRequests } from './early-requests.ts';
 export function createRequestWatcher(
   brokers: readonly RunningBroker[],
   condition: RequestCondition,
+  // Returns the requests that arrived after the wait began, while this module was loading.
   takeEarlyRequests?: TakeEarlyRequests,
 ): ConditionWatcher {
   const { request, ...scope } = condition;

@@ -30,6 +30,7 @@ const GROUP_CONDITION_PROPERTIES: PropertySet<GroupCondition> = {
   autoOffsetReset: true,
 };
 
+/** `hits` is the number of requests that the injected fault has to affect. */
 const FAULT_CONDITION_PROPERTIES: PropertySet<FaultCondition> = { fault: true, hits: true };
 
 /**

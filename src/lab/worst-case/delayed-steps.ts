@@ -138,6 +138,7 @@ export class DelayedSteps implements WorstCaseDelays {
     const step =
       this.#replicationStepByPartition.get(partition) ?? this.#delayReplication(partition, offset);
     if (step === undefined) return offset;
+    // The time of the delay counts only once a client is affected by it.
     if (partition.hasWaitingConsumer) step.startCountdown(partition);
     return allowedOffset;
   }

@@ -20,6 +20,7 @@ export interface RequestedResource extends MessageResource {
   readonly clientId: string;
 }
 
+/** What has begun a delay: a description, or changes of the metadata. */
 export type DelayEvent = string | readonly MetadataChange[];
 
 interface Timing {
@@ -33,7 +34,7 @@ interface Timing {
 }
 
 export interface Delay extends Timing {
-  /** The request meets a delay that has this subject. */
+  /** The subject is what is delayed, such as a partition. A request for it meets the delay. */
   getSubject(resource: RequestedResource): string | undefined;
   readonly advice: string;
 }

@@ -61,6 +61,7 @@ export class PendingSteps {
     if (this.#suspensionCount > 0) return undefined;
 
     const clock = this.#clock;
+    // A subject is the key of what the delay applies to, such as a topic or a partition.
     const timing = getDelayTiming(delay, event);
     const { durationMs } = timing;
     const maxWaitMs = timing.maxWaitMs * this.#timeScale;

@@ -31,6 +31,7 @@ const FETCH_STARTED_OUTCOME: RaceOutcome = {
   evidence: 'It has begun to fetch',
 };
 
+/** A request that has met a delay, with the topic, partition, group or transaction it names. */
 interface Attempt extends MessageResource {
   readonly api: ApiName;
   readonly hasFailed: boolean;

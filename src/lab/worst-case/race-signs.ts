@@ -28,6 +28,7 @@ export const AUTHORIZATION_ERRORS: readonly number[] = [
 /** These delays cause only a wait. `race-watch.ts` notes each in its own way. */
 const WAIT_ONLY_SYMPTOMS: DelaySymptoms = { errors: [] };
 
+/** The keys name what the broker delays on purpose, such as the `loading` of a coordinator. */
 export const SYMPTOMS_BY_DELAY: Readonly<Record<DelayName, DelaySymptoms>> = {
   topics: {
     errors: [

@@ -102,7 +102,7 @@ export class RaceDetector {
     forward: () => ResponseChunks | Promise<ResponseChunks>,
   ): ResponseChunks | Promise<ResponseChunks> {
     const { header, resources } = request;
-    // The controller has all changes.
+    // FORWARDABLE has the keys of the APIs that go to the controller, which has all changes.
     if (FORWARDABLE.has(header.servedApi.api.key)) return forward();
 
     this.#races.updateOutcomes(truncateToLimitMemory(header.clientId), resources);

@@ -1,4 +1,4 @@
-/** Remembers which clients have met a delay, and what they did next. */
+/** Remembers which clients have met an injected delay (a race), and what they did next. */
 import { getOrAdd } from '../../basics/map-entries.ts';
 import type { MessageResource } from '../faults/message-resources.ts';
 import type { RequestedResource, DelayName } from './delays.ts';

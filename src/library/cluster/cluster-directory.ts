@@ -39,6 +39,7 @@ export async function inspectClusterDirectory(
     );
   }
 
+  // In FAULT_COUNTERS_FOLDER, the brokers jointly count the requests for injected faults.
   const folders = files
     .list(path)
     .filter(({ directory, name }) => directory && name !== FAULT_COUNTERS_FOLDER);

@@ -85,6 +85,7 @@ interface ClusterComponents {
   /** The cluster's `time`, with which tests advance the clock. */
   readonly time: VirtualClock;
   readonly certificates: StoredCertificates | undefined;
+  // The parsed options of `Cluster.start`.
   readonly sources: ClusterSources;
   readonly dataDir: string;
   readonly files: NodeFiles;
@@ -162,6 +163,7 @@ async function startClusterFromSources(sources: ClusterSources): Promise<Running
     origin: 'default',
     values: buildClusterDefaults({ brokers: brokerCount, sessionTimeoutMs }),
   };
+  // `imitation` is the loaded profile of a real cluster, which the option `like` has named.
   const commonSources = [
     defaults,
     sharedSources.imitation?.getSettingsNotOverridden(sharedSources.sources) ?? [],
@@ -198,6 +200,7 @@ async function startClusterFromSources(sources: ClusterSources): Promise<Running
       clusterId,
       dataDir,
       topics: [],
+      // The topics that the controller creates again after a reset.
       topicsOfCluster: sharedSources.topics,
       // The number of brokers that start together with this node.
       brokersOfCluster: hasStarted ? 0 : brokerCount,
@@ -538,6 +541,7 @@ export class RunningCluster implements Restorable {
       ({ Snapshots: SnapshotsClass }) => {
         const { dataDir, files, controllers, brokers } = this.components;
 
+        // `laboratory` has a node's test tools, and `nodeSnapshots` its save and restore steps.
         const getNodeSnapshots = async (nodes: readonly ClusterBroker[]) =>
           Promise.all(
             nodes.flatMap(

@@ -15,9 +15,11 @@ export function createClusterTarget(cluster: TargetCluster): TestTarget {
   const { brokers, faults, time } = cluster.components;
   let stopPromise: Promise<void> | undefined;
 
+  // A laboratory has the test and diagnostic functions of one running broker.
   const listLaboratories = () => brokers.flatMap(({ laboratory }) => laboratory ?? []);
   const waitUntilSettled = async (topic?: string): Promise<void> => {
     const [firstLaboratory, ...otherLaboratories] = await Promise.all(listLaboratories());
+    // `settle` waits until the brokers show all acknowledged changes, and may return a warning.
     emitBlumfeldWarning(await firstLaboratory?.settle(topic, otherLaboratories));
   };
 
@@ -55,6 +57,7 @@ export function createClusterTarget(cluster: TargetCluster): TestTarget {
       return buildBrokersReport(listLaboratories(), options, faults.list());
     },
     reset: () => cluster.reset(),
+    // Unlike `reset`, this keeps the topics, and deletes their records.
     clear: () => waitUntilSettled().then(() => cluster.clear()),
     stop: () => {
       stopPromise ??= cluster.stop();

@@ -56,6 +56,7 @@ function toAdvanceableClock(
   return new MovableSystemClock(clock, {
     isBusy: () => getBrokers().some(({ services }) => isDiskBusy(services.partitions)),
     pauseRequests: () => {
+      // The middleware holds requests back until `open` is called.
       const { middleware, open } = createRequestGate(({ servedApi }) =>
         exemptApis.has(servedApi.name),
       );

@@ -205,6 +205,7 @@ function checkOptions(options: BrokerSources, addresses: readonly Address[]): vo
     throw new NeedsBlumfeld(
       `the port ${port}`,
       'choose the port 0, and give clients the address of the fixture',
+      // The label under which the summary of a run counts the skipped tests.
       'another port',
     );
   }

@@ -61,6 +61,7 @@ export async function createExternalKafkaTarget(
   const urls = { controlUrl: control?.url, controlToken: control?.token, schemaRegistryUrl };
   return {
     addresses: { bootstrapServers, ca: undefined, caFile: undefined, ...urls },
+    // The node id and the cluster id.
     ids: fixture,
     faults: new UnsupportedFaults(),
     time: new UnsupportedClock(),
@@ -75,6 +76,7 @@ export async function createExternalKafkaTarget(
     }),
     settle: () => requireCluster().waitUntilChangesVisible(),
     reset: () => requireCluster().reset(),
+    // Unlike `reset`, this keeps the topics, and deletes their records.
     clear: () => requireCluster().clear(),
     explain: (question) => requireCluster().explain(question),
     report: (reportOptions) =>

@@ -53,6 +53,7 @@ export class PasswordLogin {
     }
 
     if (this.#cachedLoginByHeader.size >= MAX_CACHED_LOGINS) this.#cachedLoginByHeader.clear();
+    // `endsAtMs` is when the SASL session expires.
     const { principal, endsAtMs = Infinity } = identity;
     this.#cachedLoginByHeader.set(header, {
       principal,

@@ -44,6 +44,7 @@ export function createRegistryAccess(
   const loginByHost = new WeakMap<RegistryHost, PasswordLogin>();
   const authenticateRequest = async (request: HttpRequest): Promise<Principal> => {
     const broker = getHost();
+    // `securities` has the TLS and SASL setup of each listener.
     const { tls, sasl } = broker.securities.get(listenerName) ?? {};
     if (sasl === undefined) {
       return tls?.resolvePrincipal(request.tlsPeer?.()) ?? ANONYMOUS_PRINCIPAL;

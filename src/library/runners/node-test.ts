@@ -17,6 +17,7 @@ type TestFunction = (this: unknown, ...args: unknown[]) => unknown;
 /** The fixtures that have begun to start, and have not stopped. */
 const activeFixtures = new Set<SuiteFixture>();
 
+/** A fixture has a `skipError` if it needs a feature that the external Kafka lacks. */
 const findSkipError = () =>
   [...activeFixtures].find((fixture) => fixture.skipError !== undefined)?.skipError;
 

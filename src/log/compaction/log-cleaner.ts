@@ -233,6 +233,7 @@ export class LogCleaner {
       return completion;
     };
 
+    // Through the gate, other work on the log can abort this compaction, and pause later ones.
     log.compactionGate.begin({ abort });
     this.#abortCallbacks.add(abort);
 

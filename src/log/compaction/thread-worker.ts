@@ -34,6 +34,7 @@ export function serveCompaction(port: Port, files: Files): void {
     if (readCount % READS_PER_REPORT !== 0) return;
 
     unacknowledgedReports++;
+    // 'worked' is a progress report.
     postReport({ kind: 'worked', bytes: unreportedBytes });
     unreportedBytes = 0;
 

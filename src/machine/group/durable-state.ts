@@ -31,6 +31,7 @@ interface DeferredGroup {
   readonly records: Map<string, GroupRecord>;
 }
 
+/** An `EpochGroup` is a consumer, share or streams group. */
 export type StoredGroup = StoredClassicGroup | EpochGroup | DeferredGroup;
 
 /** Undefined while the code of this type of group is not loaded. */

@@ -131,6 +131,7 @@ export class GroupMachine
   readonly #findLoadedProtocol = (type: EpochGroupType) =>
     type === 'consumer' ? CONSUMER_PROTOCOL : this.protocols[type];
 
+  /** The epoch group types are consumer, share and streams. */
   #getProtocol(type: EpochGroupType): EpochGroupProtocol {
     return type === 'consumer' ? CONSUMER_PROTOCOL : requireGroupProtocol(this.protocols, type);
   }
@@ -163,6 +164,7 @@ export class GroupMachine
   onLoaded(now: Instant): GroupStep {
     replayDeferredGroups(this.durable, (type) => requireGroupProtocol(this.protocols, type));
 
+    // `false`: the records of this step need not be appended as one atomic batch.
     return this.#runStep(now, false, (context) => {
       scheduleExpiryCheck(context);
       removeOffsetsOfDeletedTopics(context);

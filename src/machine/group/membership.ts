@@ -88,6 +88,7 @@ function storeAssignment(
   );
 
   context.records.push(record);
+  // A follow-up comes back to the state machine once the append has succeeded or failed.
   context.followUps.push({
     kind: 'assignment',
     groupId: group.groupId,
@@ -140,6 +141,7 @@ function findGroupAwaitingAssignment(
   context: GroupStepContext,
   followUp: AssignmentFollowUp,
 ): ClassicGroup | undefined {
+  // Volatile state is kept in memory only.
   const group = context.volatile.groups.get(followUp.groupId);
   return group?.phase.state === 'CompletingRebalance' && group.generation === followUp.generation
     ? group
@@ -265,6 +267,7 @@ function removeLeavingMember(
   if (error !== ErrorCode.NONE || member === undefined) return error;
 
   if (identity.reason?.includes(POLL_TIMEOUT_REASON) === true) {
+    // 'poll' is the reason of the eviction: the member has exceeded max.poll.interval.ms.
     context.effects.push(buildEvictionEffect(context, group, member, 'poll'));
   }
   removeMemberAndFailRequests(context, group, member);

@@ -17,6 +17,7 @@ export function getEffectiveInstanceId(
   group: ClassicGroup | undefined,
   { groupInstanceId }: Pick<CommitRequest, 'groupInstanceId'>,
 ): string | null {
+  // Before 3.0, only JoinGroup refused an instance id that the group did not know.
   const isIgnored =
     config.olderReleaseBehaviour?.ignoresUnknownInstances &&
     group?.staticMembers.has(groupInstanceId ?? '') === false;
@@ -29,6 +30,7 @@ export function checkCommitAsOlderRelease(
   group: Group | undefined,
   request: CommitRequest,
 ): ErrorCode | undefined {
+  // From 3.0 to 3.2, even an empty group checked the ids in a commit without a generation.
   if (!config.olderReleaseBehaviour?.checksCommitsToEmptyGroups) return undefined;
   if (group?.isEmpty === false) return undefined;
 

@@ -86,6 +86,7 @@ function setJoinAlarm(context: GroupStepContext, group: ClassicGroup, delayMs: n
 }
 
 export function onJoinAlarm(context: GroupStepContext, groupId: string): void {
+  // An alarm is a deadline that has passed. `volatile` is the coordinator's in-memory state.
   const group = context.volatile.groups.get(groupId);
   if (group?.phase.state !== 'PreparingRebalance') return;
 

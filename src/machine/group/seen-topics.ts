@@ -22,6 +22,7 @@ export function isTopicMetadataFresh(
   context: GroupStepContext,
   group: Pick<EpochGroup, 'groupId' | 'epoch'>,
 ): boolean {
+  // `volatile` is the state that is only in memory, and not in the log.
   const refreshEpoch = context.volatile.topics.metadataRefreshEpochByGroupId.get(group.groupId);
   return refreshEpoch !== undefined && group.epoch >= refreshEpoch;
 }

@@ -214,6 +214,7 @@ export function cancelMemberDeadlines(
   groupId: string,
   memberId: string,
 ): void {
+  // 'rejoin' and 'resync': a consumer group's classic member has to send JoinGroup or SyncGroup.
   for (const kind of ['session', 'revocation', 'rejoin', 'resync'] as const) {
     cancelDeadline(context, kind, groupId, memberId);
   }

@@ -6,7 +6,7 @@
 import { type TopicNames, isLargeSet, areTopicNamesEqual } from './topic-names.ts';
 
 export interface Subscriptions {
-  /** Number of members that name each topic, without the members in `memberCountByLargeSet`. */
+  /** Number of members that name each topic, without those that name a large set. */
   readonly memberCountByTopic: Map<string, number>;
   /**
    * Number of members that name all topics of a large set. Counting each of a hundred thousand

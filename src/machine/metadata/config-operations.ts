@@ -139,6 +139,7 @@ function toStoredConfigs(
   { resourceType, configs }: Resource,
   { brokerConfigs }: ConfigValidationContext,
 ): Resource['configs'] {
+  // An imitated older release accepts a smaller segment.bytes, which needs an internal config.
   return brokerConfigs.allowsSmallSegments && resourceType === ConfigResourceType.TOPIC
     ? rewriteSmallSegmentChanges(configs)
     : configs;

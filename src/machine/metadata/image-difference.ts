@@ -38,6 +38,7 @@ export function diffMetadataRecords(
   const additions: MetadataRecordDraft[] = [];
   for (const [key, record] of newRecordsByKey) {
     const oldRecord = oldRecordsByKey.get(key);
+    // The 0 is the version for records that do not specify their own.
     const isNewOrChanged =
       oldRecord === undefined ||
       !writeMetadataRecord(oldRecord, 0).equals(writeMetadataRecord(record, 0));

@@ -280,6 +280,7 @@ export function handleBeginQuorumEpoch(
 
   adoptLeaderAndEpoch(quorum, leader);
   quorum.lastEpochWithElectedLeader = quorum.epoch;
+  // `untried`: so far, this node has only been told about the leader.
   if (quorum.leaderContact === 'untried') quorum.leaderContact = 'alive';
 
   return isForThisNode(quorum, voter)

@@ -86,6 +86,7 @@ function buildNextFetchRequest(
 /** A static voter reports to each leader, which needs its directory id to raise kraft.version. */
 function maybeSendUpdateVoter(quorum: Quorum, leaderAddress: Address): void {
   const loggedVoters = quorum.log.voters;
+  // `hasAgreedByVoterId` has an entry for each voter that has responded to this role's request.
   const isNeeded =
     loggedVoters === undefined
       ? !quorum.hasAgreedByVoterId.has(quorum.leaderId)

@@ -66,6 +66,7 @@ export function maybeSendRequest(
   quorum.lastRequestId++;
   const requestId = quorum.lastRequestId;
   channel.inFlight = { requestId, request, sentAtMs: quorum.nowMs };
+  // Messages leave only once the election state is stored.
   quorum.messagesAwaitingStateSync.push({
     kind: 'send',
     requestId,

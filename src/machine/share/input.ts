@@ -63,5 +63,6 @@ export interface ShareEffect {
 }
 
 export interface ShareAlarm {
+  /** `snapshotCold`: write new snapshots of share partitions whose last one is old. */
   readonly kind: 'snapshotCold' | 'prune';
 }

@@ -207,6 +207,7 @@ function mergeDeliveryCompleteCount(change: DeliveryProgress, state: DeliveryPro
   return Math.max(change.deliveryCompleteCount, state.deliveryCompleteCount);
 }
 
+/** `durable` is the state that is built from the records of the log. */
 const findStoredPartition = (
   { durable }: ShareStepContext,
   key: SharePartitionKey,

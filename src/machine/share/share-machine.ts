@@ -114,6 +114,7 @@ export class ShareMachine
     });
   }
 
+  /** A follow-up is work that waits until records are committed. This machine has none. */
   onStored(_followUp: never, now: Instant): ShareStep {
     return this.#runStep(now, () => undefined);
   }

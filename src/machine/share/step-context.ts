@@ -74,6 +74,7 @@ export function replyWithError(
 
 export function appendShareRecord(context: ShareStepContext, record: ShareRecord): void {
   context.records.push(record);
+  // 'prune' deletes redundant records, and 'snapshotCold' writes snapshots of idle partitions.
   schedulePeriodicAlarm(context, 'prune', context.config.pruneIntervalMs);
   schedulePeriodicAlarm(context, 'snapshotCold', context.config.coldSnapshotIntervalMs);
 }

@@ -119,6 +119,7 @@ export function completeTransaction(
 
   const completedTransaction = transitionTransaction(transaction, state, changes);
   appendTransactionRecord(context, transactionalId, completedTransaction);
+  // The machine gets a follow-up back once this step's records are stored, or have failed.
   context.followUps.push({ kind: 'completed', transactionalId });
 }
 
@@ -134,6 +135,7 @@ function scheduleCompletion(
   transactionalId: string,
   delayMs: number,
 ): void {
+  // Alarms are the machine's timers. Like all volatile state, they exist only in memory.
   volatile.alarms.set(`complete ${transactionalId}`, now.monotonicMs + delayMs, {
     kind: 'complete',
     transactionalId,

@@ -34,6 +34,7 @@ export function endTransaction(
   requestId: number,
   input: EndInput,
 ): void {
+  // `durable` is the state that is built from the records of the log.
   const transaction = context.durable.transactions.get(input.transactionalId);
   if (transaction === undefined) {
     return replyWithError(context, requestId, ErrorCode.INVALID_PRODUCER_ID_MAPPING);
@@ -66,6 +67,7 @@ function endWithoutEpochBump(
   if (transaction.state === 'Ongoing') {
     const preparedTransaction = transitionTransaction(transaction, toPrepareState(isCommit), {
       lastUpdateMs: context.now.timeMs,
+      // The transaction.version that the client uses.
       clientVersion: 0,
     });
     appendPrepareRecord(context, transactionalId, preparedTransaction);
@@ -228,6 +230,7 @@ export function appendPrepareRecord(
 ): void {
   const { producerId, producerEpoch } = preparedTransaction;
   appendTransactionRecord(context, transactionalId, preparedTransaction);
+  // A follow-up is handled once the record is committed. Only then may the markers be written.
   context.followUps.push({ kind: 'prepared', transactionalId, producerId, producerEpoch });
 }
 

@@ -108,6 +108,10 @@ export type TransactionEffect =
   /** Notifies callers that wait for the end of the transaction. */
   | { readonly kind: 'completed'; readonly transactionalId: string };
 
+/**
+ * Timers. `timeouts` aborts transactions that are open for too long, `expiry` removes expired
+ * transactional ids, and `complete` completes one prepared transaction.
+ */
 export type TransactionAlarm =
   | { readonly kind: 'timeouts' }
   | { readonly kind: 'expiry' }

@@ -35,6 +35,7 @@ export function explainGapFromError(error: unknown, requiredPermission: string):
   if (responseError !== undefined) {
     return explainGapFromErrorCode(responseError.errorCode, requiredPermission);
   }
+  // The client reports an unsupported API as a Refusal of the kind `conflict`.
   return error.kind === 'conflict'
     ? 'the cluster does not support the request'
     : NO_RESPONSE_REASON;

@@ -64,6 +64,7 @@ export async function readAcls(
     gaps.set(`settings.${name}`, `${reason} write it into "settings"`);
   }
 
+  // A shape validates a value in a profile file, so this drops ACLs that no profile can hold.
   const acls = aclsOrGapReason.flatMap((acl) => tryParseWithShape(ACL_SHAPE, acl) ?? []);
   if (acls.length < aclsOrGapReason.length) {
     gaps.set('acls.others', 'some ACLs have resources or operations that Blumfeld does not know');

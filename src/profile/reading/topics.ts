@@ -40,6 +40,7 @@ const TRANSIENT_CONFIG_PATTERN = /\.replication\.throttled\.replicas$/;
 const UNSUPPORTED_CONFIG_PATTERN =
   /^(?:remote\..*=true|message\.format\.version=.*|message\.downconversion\.enable=false)$/;
 
+/** `gaps` collects a reason for each part of the cluster that the profile cannot capture. */
 export async function readTopics(
   kafka: Kafka,
   selection: TopicSelection,

@@ -33,6 +33,7 @@ export function createAvroCodec(
 
     encode(json) {
       const writer = new AvroWriter();
+      // The empty string is the path of the root value, for error messages.
       if (isRawBytes) writer.writeRawBytes(type, parseRecordJson(json), '');
       else writer.writeValue(type, parseRecordJson(json), '');
       return writer.toBytes();

@@ -18,6 +18,7 @@ type SchemaError = ReturnType<typeof Errors>[1][number];
 const META_REFERENCE_PATTERN = /"\$ref"\s*:\s*"https?:\/\/json-schema\.org\//;
 
 export function createJsonSchemaCodec({ schema, references }: SchemaWithReferences): RecordCodec {
+  // The validator gets a small substitute for each number, since JavaScript would lose digits.
   const substitutes = new NumberSubstitutes();
   const draft = detectDraft(parseJson(schema)) ?? 7;
   const prepareSchema = (text: string): Schema =>

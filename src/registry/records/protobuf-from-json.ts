@@ -30,8 +30,10 @@ export function parseMessageJson(
 ): MessageValues {
   switch (getJsonForm(type)) {
     case 'text':
+      // A Timestamp, Duration or FieldMask.
       return parseTextForm(type, json, path);
     case 'only field': {
+      // A type such as StringValue or Struct, whose JSON is that of its single field.
       const field = type.fieldsArray[0] as Field;
       return { [field.name]: parseField(types, field, json, path) };
     }

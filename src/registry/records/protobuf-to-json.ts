@@ -54,6 +54,7 @@ export class ProtobufPrinter {
   }
 
   #printMessage(type: Type, message: MessageValues, path: string): string {
+    // Well-known types appear as a string ('text'), as their only field, as a Value or as an Any.
     const jsonForm = getJsonForm(type);
     const unknownFields = (message['$unknowns'] ?? []) as readonly Uint8Array[];
     // JSON that is meant to be encoded again must not lose fields unnoticed.

@@ -227,6 +227,7 @@ export function collectTransitiveReferences(
       );
     }
 
+    // `false`: a reference to a deleted version is accepted.
     const version = resolveReference(state, parentSubject, reference, false);
     totalLength += version.schema.length;
     if (totalLength > MAX_REFERENCED_LENGTH) {

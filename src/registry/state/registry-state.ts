@@ -222,6 +222,7 @@ export class RegistryState {
     const versions = this.#versionsBySubject.get(subject);
     if (versions !== undefined) return versions.get(version);
 
+    // Schemas from before a reset refer to an id by an unlisted subject, such as `__id-7`.
     const id = parseIdFromSyntheticSubject(subject);
     if (id === undefined || version !== 1) return undefined;
     const schemaVersion = this.getSchemaIdIndex(getSubjectContext(subject)).resolve(id);

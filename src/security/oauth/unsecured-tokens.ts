@@ -45,6 +45,7 @@ export function createUnsecuredTokenCheck(
     const scope = parseScope(claims.get(scopeClaim));
     const missingScope = requiredScope.find((item) => !scope.has(item));
     if (missingScope !== undefined) {
+      // The message is only logged. The second argument is the scope that the client is told of.
       throw new TokenRefused(`its scope lacks ${missingScope}`, `[${requiredScope.join(', ')}]`);
     }
 

@@ -5,6 +5,7 @@
 import { IAM_MECHANISM, requirePasswordsByUser } from '../login-modules.ts';
 import type { MechanismSetup } from './mechanism.ts';
 
+/** `checkJson` verifies the signed JSON of AWS_MSK_IAM, `checkBearer` an OAUTHBEARER token. */
 const createIamSetup =
   (checkName: 'checkJson' | 'checkBearer'): MechanismSetup =>
   ({ listenerName, loginModule, machineClock }) => {

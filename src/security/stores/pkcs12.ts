@@ -61,6 +61,7 @@ export function readPkcs12(
   const hasEncryptedContent = contentInfos.some(isEncrypted);
   const shouldCheckMac = !hasEncryptedContent && mac !== undefined && storePassword !== undefined;
   if (shouldCheckMac && !isMacValid(authenticatedSafe, mac, storePassword)) {
+    // The second argument names the password at fault: that of the store, or that of a key.
     throw new StoreProblem('is damaged, or its password is wrong', 'store');
   }
 

@@ -7,7 +7,7 @@
  * eight bytes of the block's end or twelve bytes of `outputLimit`. Like the reference, it reads an
  * offset of zero as a run of zeros.
  *
- * Invariants: before `outputStart` it reads only the block. It may read up to SLACK_BYTES after
+ * Invariants: before `outputStart` it reads only the block. It may read up to 16 bytes after
  * block and output, and write that much after `outputLimit`.
  *
  * Source: LZ4 block format.

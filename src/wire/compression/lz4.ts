@@ -130,6 +130,7 @@ interface Lz4Decoder extends WasmDecoder {
   unpackBlock(start: number, end: number, outputStart: number, outputLimit: number): number;
 }
 
+/** `LZ4_BLOCK` is the WebAssembly module that is compiled from lz4-block.as.ts. */
 const withDecoder = createWasmDecoderRunner<Lz4Decoder>(LZ4_BLOCK);
 
 /** `canReuseOutputBuffer`: the result is valid only until the next call, which saves a copy. */

@@ -62,6 +62,7 @@ export function decodeOrRefuse<T>(error: ErrorCode, decode: () => T): T {
   try {
     return decode();
   } catch (cause) {
+    // ExpansionError: the decompressed records exceed the size limit.
     if (cause instanceof ExpansionError) throw new Refused(ErrorCode.MESSAGE_TOO_LARGE);
     if (cause instanceof DecodeError) throw new Refused(error);
     throw cause;

@@ -4,6 +4,7 @@ import { type EpochMember, newEpochMember } from '../epoch-group.ts';
 import { NO_OWNED_PARTITIONS, type OwnedPartitionEpochs } from '../epochs/owned.ts';
 import type { Subscriber } from '../subscriptions.ts';
 
+/** `EpochMember` has the fields that members of consumer, share and streams groups all have. */
 export interface ConsumerMember extends EpochMember, Subscriber {
   readonly assignor: string | null;
   readonly assignedPartitions: OwnedPartitionEpochs;

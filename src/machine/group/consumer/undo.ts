@@ -10,6 +10,7 @@ import { revertUpgrade } from './upgrade.ts';
 export function rollBackStep(context: GroupStepContext): void {
   context.records.length = 0;
   context.effects.length = 0;
+  // A step handles one input. Its follow-ups depend on whether its records get stored.
   for (const followUp of context.followUps.splice(0)) rollBackFollowUp(context, followUp);
 }
 

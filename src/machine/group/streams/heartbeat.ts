@@ -94,6 +94,7 @@ function rollBackAndBuildErrorResult(
   { error, message }: GroupRequestError,
 ): HeartbeatResult {
   context.records.length = 0;
+  // Follow-ups are the actions to run once the records are committed.
   context.followUps.length = 0;
 
   return {
@@ -252,6 +253,7 @@ function processHeartbeat(
         };
 
   // A new group starts to count endpoint epochs with the next heartbeat.
+  // `durable` is the state that the log's records build, without those of this step.
   const endpointInformationEpoch = context.durable.groups.has(groupId)
     ? liveState.endpointEpoch
     : 0;

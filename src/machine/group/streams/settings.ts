@@ -7,6 +7,7 @@ export interface StreamsGroupConfig {
   getGroupSettings(groupId: string): StreamsGroupSettings;
 }
 
+/** `EpochGroupSettings` are those that consumer, share and streams groups have in common. */
 export interface StreamsGroupSettings extends EpochGroupSettings {
   readonly initialRebalanceDelayMs: number;
   /** How often members report the offsets of their tasks. */

@@ -20,6 +20,7 @@ export const avroFormat: SchemaFormat = {
   findIncompatibilities,
 };
 
+/** `isNew` asks for stricter checks. `isRegistered`: some registry has accepted the schema. */
 const shouldValidate = ({ isNew = false, isRegistered = false }: ParseOptions): boolean =>
   isNew && !isRegistered;
 
@@ -61,6 +62,7 @@ function findIncompatibilities(
     const differences = findAvroDifferences(readerType, writerType, hasWorkLimit);
     return differences.map((difference) => formatDifference(difference, roleLabels));
   } catch (error) {
+    // `LongComparison`: the comparison has exceeded its work limit.
     if (error instanceof LongComparison) throw error;
     return [`Unexpected exception during compatibility check: ${getErrorMessage(error)}`];
   }

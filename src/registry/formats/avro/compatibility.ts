@@ -81,6 +81,7 @@ class Comparison {
     if (cachedDifferences !== undefined) return cachedDifferences;
 
     if (this.#hasWorkLimit && this.#pairCount > MAX_PAIRS_WITH_WORK_LIMIT) {
+      // Tells the caller that this comparison takes more than a few milliseconds.
       throw new LongComparison();
     }
     this.#pairCount++;

@@ -186,6 +186,7 @@ class Comparison {
       ];
     }
 
+    // The kind 'any' accepts every value, and 'none' accepts no value.
     if (reader.kind === writer.kind || reader.kind === 'any' || writer.kind === 'none') return [];
     // Decimals of Kafka Connect may be written as strings or numbers.
     if (reader.connectType === 'bytes' && writer.connectType === 'bytes') return [];

@@ -60,6 +60,7 @@ function findIncompatibilities(
     );
     return schemaDifferences.map((difference) => describeDifference(difference, options));
   } catch (error) {
+    // LongComparison: the comparison has exceeded its work limit.
     if (error instanceof LongComparison) throw error;
     return [`Unexpected exception during compatibility check: ${getErrorMessage(error)}`];
   }

@@ -49,6 +49,7 @@ function parseInteger(json: Json, bits: number): bigint {
   const limit = 1n << BigInt(bits - 1);
   const value = /^[+-]?\d{1,100}$/.test(digits) ? BigInt(digits) : undefined;
   if (value === undefined || value < -limit || value >= limit) {
+    // The empty JSON path stands for the whole value.
     throw createMismatchError('', `an integer from ${-limit} to ${limit - 1n}`, json);
   }
   return value;

@@ -13,6 +13,7 @@ const encodeUtf8 = (text: string): Uint8Array<ArrayBuffer> => new TextEncoder().
 
 const TEXT_CODEC: RecordCodec = {
   decode: (data) => JSON.stringify(decodeUtf8Strictly(data)),
+  // The empty string is the path of the root value, for error messages.
   encode: (json) => encodeUtf8(requireString(parseRecordJson(json), '')),
   buildExample: () => '""',
 };

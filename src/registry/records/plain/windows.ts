@@ -89,6 +89,7 @@ export function createWindowCodec(name: keyof typeof LAYOUTS, keyCodec: RecordCo
     encode(text) {
       const json = parseRecordJson(text);
       if (!isObject(json)) {
+        // The empty JSON path stands for the whole value.
         throw createMismatchError('', `an object with ${memberNames.join(', ')}`, json);
       }
 
