@@ -11,7 +11,7 @@ import {
 import type { Files } from '../world/files.ts';
 import { NodeClock } from '../world/node-clock.ts';
 import { listLocalHosts } from '../world/node-addresses.ts';
-import { isWildcard } from '../server/listener-config.ts';
+import { isWildcardHost } from '../server/listener-config.ts';
 import type { BrokerSources } from './options.ts';
 import type { SettingsSource } from '../broker/settings/settings.ts';
 
@@ -49,8 +49,8 @@ export async function createAutoSecurity(
 
   // `publishedAddress` is where clients reach a container through its published port.
   const hosts = new Set([
-    ...listLocalHosts(listenerHosts.some(isWildcard)),
-    ...listenerHosts.filter((host) => !isWildcard(host)),
+    ...listLocalHosts(listenerHosts.some(isWildcardHost)),
+    ...listenerHosts.filter((host) => !isWildcardHost(host)),
     ...(publishedAddress === undefined ? [] : [publishedAddress.host]),
   ]);
 

@@ -19,7 +19,7 @@ import type { World } from '../world/world.ts';
 import type { AutoSecurity } from './auto-security.ts';
 import { createDataDirSource } from '../broker/storage/data-dir-option.ts';
 import { resolveClockOption } from './laboratory/clock-option.ts';
-import { isWildcard } from '../server/listener-config.ts';
+import { isWildcardHost } from '../server/listener-config.ts';
 import { createLogger } from '../server/logger.ts';
 import { Loggers } from '../broker/loggers.ts';
 import type { BrokerSources } from './options.ts';
@@ -132,5 +132,5 @@ export function buildOptionOverrides(
 }
 
 export function formatConnectableHost(host: string): string {
-  return isWildcard(host) ? 'localhost' : bracketIpv6Host(host);
+  return isWildcardHost(host) ? 'localhost' : bracketIpv6Host(host);
 }

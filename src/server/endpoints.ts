@@ -10,7 +10,12 @@ import type { ConnectionInfo, Endpoint } from '../api/context.ts';
 import { unmapIpv4Address } from '../basics/java-address.ts';
 import type { ListenerEndpoint } from '../machine/metadata/broker-image.ts';
 import type { MetadataImage } from '../machine/metadata/image.ts';
-import { isLoopback, isWildcard, type Listener, type ListenerAddress } from './listener-config.ts';
+import {
+  isLoopback,
+  isWildcardHost,
+  type Listener,
+  type ListenerAddress,
+} from './listener-config.ts';
 
 /**
  * The concrete addresses that this broker registers for other nodes and tools. `boundListeners`
@@ -24,7 +29,7 @@ export function buildRegistrationEndpoints(
     const advertisedAddress = advertisedByListener.get(name);
     return {
       name,
-      host: advertisedAddress?.host || (isWildcard(host) ? 'localhost' : host),
+      host: advertisedAddress?.host || (isWildcardHost(host) ? 'localhost' : host),
       port:
         advertisedAddress === undefined || advertisedAddress.port === 0
           ? port

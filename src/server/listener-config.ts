@@ -79,7 +79,7 @@ export function parseListenerConfigs(settings: BrokerConfigs): ListenerConfigs {
   };
 }
 
-export function isWildcard(host: string): boolean {
+export function isWildcardHost(host: string): boolean {
   return WILDCARD_HOSTS.has(toAddressKey(host));
 }
 
@@ -128,7 +128,7 @@ function requireDistinctListeners(
 
 function areDistinctHosts(listeners: readonly ListenerAddress[]): boolean {
   const hosts = listeners.map(({ host }) => toAddressKey(host));
-  return !hosts.some(isWildcard) && new Set(hosts).size === hosts.length;
+  return !hosts.some(isWildcardHost) && new Set(hosts).size === hosts.length;
 }
 
 /**
@@ -246,7 +246,7 @@ function parseAdvertisedListeners(
 ): Map<string, ListenerAddress> {
   const advertisedByListener = new Map<string, ListenerAddress>();
   for (const address of parseAddresses(settings, 'advertised.listeners')) {
-    if (address.host !== '' && isWildcard(address.host)) {
+    if (address.host !== '' && isWildcardHost(address.host)) {
       // Brokers get the controller address to which they connected.
       if (controllerNames.has(address.name)) continue;
       throw new SettingsError(

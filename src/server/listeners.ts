@@ -99,7 +99,7 @@ export class Listeners {
   readonly #options: ListenersOptions;
   readonly #limits = new ConnectionLimits();
   readonly #rates: ConnectionRates;
-  readonly #memory: RequestMemory;
+  readonly #requestMemory: RequestMemory;
   readonly #closedConnectionLogger: ClosedConnectionLogger;
   readonly #ports: ListenerPort[] = [];
   readonly #connections = new Set<ClientConnection>();
@@ -135,7 +135,7 @@ export class Listeners {
     this.#options = options;
     this.#rates = new ConnectionRates(network, readQuotaWindows(settings));
     this.#closedConnectionLogger = new ClosedConnectionLogger(options.log, options.clock);
-    this.#memory = new RequestMemory(settings.long('queued.max.request.bytes'));
+    this.#requestMemory = new RequestMemory(settings.long('queued.max.request.bytes'));
     this.#maxRequestBytes = settings.int('socket.request.max.bytes');
     this.#maxIdleMs = settings.long('connections.max.idle.ms');
     this.#backlog = settings.int('socket.listen.backlog.size');
@@ -384,7 +384,7 @@ export class Listeners {
       dispatch,
       apis: this.#options.apis,
       maxRequestBytes: this.#maxRequestBytes,
-      memory: this.#memory,
+      memory: this.#requestMemory,
       log,
       closedConnectionLogger: this.#closedConnectionLogger,
       interceptor: this.#options.interceptor,

@@ -1,7 +1,7 @@
 import { expect } from 'chai';
 import type { ConnectionInfo } from '../../src/api/context.ts';
 import { createEndpointLookup, buildRegistrationEndpoints } from '../../src/server/endpoints.ts';
-import { isWildcard, parseListenerConfigs } from '../../src/server/listener-config.ts';
+import { isWildcardHost, parseListenerConfigs } from '../../src/server/listener-config.ts';
 import { Settings } from '../../src/broker/settings/settings.ts';
 import { SettingsError } from '../../src/config/settings-error.ts';
 import type { BrokerImage } from '../../src/machine/metadata/broker-image.ts';
@@ -55,8 +55,8 @@ describe('Listeners', () => {
 
   it('recognise every notation of a wildcard address', () => {
     for (const host of ['', '0.0.0.0', '::', '0:0:0:0:0:0:0:0', '0::0', '::ffff:0.0.0.0'])
-      expect(isWildcard(host), host).to.equal(true);
-    for (const host of ['localhost', '::1', '10.0.0.0']) expect(isWildcard(host), host).to.equal(false);
+      expect(isWildcardHost(host), host).to.equal(true);
+    for (const host of ['localhost', '::1', '10.0.0.0']) expect(isWildcardHost(host), host).to.equal(false);
   });
 
   const wrong: Record<string, readonly [Record<string, string>, string]> = {

@@ -15,7 +15,7 @@ import type { DataDirectories } from '../storage/data-directories.ts';
 import { buildRegistrationEndpoints } from '../../server/endpoints.ts';
 import {
   isLoopback,
-  isWildcard,
+  isWildcardHost,
   type Listener,
   type ListenerConfigs,
 } from '../../server/listener-config.ts';
@@ -235,7 +235,7 @@ function resolveWildcardHosts(
   return endpoints.map((endpoint, i) => {
     const lacksHost =
       (advertisedByListener.get(endpoint.name)?.host ?? '') === '' &&
-      isWildcard(clientListeners[i]?.host ?? '');
+      isWildcardHost(clientListeners[i]?.host ?? '');
     return lacksHost ? { ...endpoint, host: localHost } : endpoint;
   });
 }

@@ -24,7 +24,7 @@ import { MetadataChanges } from '../../machine/metadata/metadata-change.ts';
 import { MetadataReplay } from '../../machine/metadata/replay.ts';
 import { readMetadataRecord, writeMetadataRecord } from '../../wire/metadata-record.ts';
 import { usesSasl } from '../../wire/security-protocol.ts';
-import { isWildcard, type ListenerConfigs } from '../../server/listener-config.ts';
+import { isWildcardHost, type ListenerConfigs } from '../../server/listener-config.ts';
 import { createNodeServices } from '../node-services.ts';
 import { isBroker, isBrokerOnly, parseQuorumVoters } from '../roles.ts';
 import type { DataDirectories } from '../storage/data-directories.ts';
@@ -220,7 +220,7 @@ function resolveControllerEndpoint(
     listQuorumVoters(metadata).find(({ id }) => id === metadata.nodeId),
   ];
   const concreteAddress = candidates.find(
-    (candidate) => candidate !== undefined && !isWildcard(candidate.host),
+    (candidate) => candidate !== undefined && !isWildcardHost(candidate.host),
   );
 
   return {

@@ -28,7 +28,7 @@ import {
 import { buildRegistrationEndpoints } from '../../server/endpoints.ts';
 import { findEmptiedReplicas, describeMissingDirectories } from './known-directories.ts';
 import { findMissingLogs, findRestoredLogs } from './missing-logs.ts';
-import { isWildcard } from '../../server/listener-config.ts';
+import { isWildcardHost } from '../../server/listener-config.ts';
 import type { Logger } from '../../server/logger.ts';
 import { isBroker, isBrokerOnly, parseQuorumVoters, hasMultipleControllers } from '../roles.ts';
 import type { ClusterNode, StorageOptions } from '../cluster-node/cluster-node.ts';
@@ -369,10 +369,10 @@ function openMetadata(
     onLoaded: (image) => warnOfMissingDirectories(options, directories, image),
     controllerEndpoint: {
       name: controllerName,
-      host: isWildcard(host) ? 'localhost' : host,
+      host: isWildcardHost(host) ? 'localhost' : host,
       port: advertisedAddress?.port || controllerListener?.port || Math.min(clientPort + 1, 65535),
     },
-    isEndpointGuessed: isWildcard(host),
+    isEndpointGuessed: isWildcardHost(host),
     onFailure: (error) => {
       // The data directory reports its own failures.
       if (!(error instanceof StorageFailure)) {

@@ -1,6 +1,6 @@
 /** Finds free ports for the nodes of a cluster. */
 import { reserveFreePort } from '../../library/cluster/cluster-ports.ts';
-import { isWildcard } from '../../server/listener-config.ts';
+import { isWildcardHost } from '../../server/listener-config.ts';
 import { SettingsError } from '../../config/settings-error.ts';
 import { formatHostAndPort } from '../../basics/host-and-port.ts';
 import { getErrorMessage } from '../../basics/thrown.ts';
@@ -34,7 +34,7 @@ export async function findFreeAddresses({
 }: ClusterCommandOptions): Promise<ClusterAddresses> {
   const network = new NodeNetwork();
   // The empty name resolves to the address of this computer.
-  const advertisedHost = isWildcard(host) ? await network.addressOf('') : host;
+  const advertisedHost = isWildcardHost(host) ? await network.addressOf('') : host;
   const sockets: ListeningSocket[] = [];
   const getNextPort = (): number => (firstPort === 0 ? 0 : firstPort + sockets.length);
   const controllerLabel = controllers === 1 ? 'of the controller' : 'of a controller';

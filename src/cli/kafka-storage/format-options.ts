@@ -2,7 +2,7 @@
  * The options of `kafka-storage format` that determine a new cluster: feature levels, users and
  * voters.
  */
-import { isWildcard, parseListenerConfigs } from '../../server/listener-config.ts';
+import { isWildcardHost, parseListenerConfigs } from '../../server/listener-config.ts';
 import { parseHostAndPort, parseQuorumVoters, hasMultipleControllers } from '../../broker/roles.ts';
 import type { StorageFormatOptions, InitialVoter } from '../../broker/storage/formatting.ts';
 import { splitCommaList } from '../../config/list.ts';
@@ -115,7 +115,7 @@ function createLocalVoter(settings: BrokerConfigs): InitialVoter {
   const advertisedListener = advertisedByListener.get(listener.name);
   const host = advertisedListener?.host || listener.host;
   const address = {
-    host: isWildcard(host) ? 'localhost' : host,
+    host: isWildcardHost(host) ? 'localhost' : host,
     port: advertisedListener?.port || listener.port,
   };
   return { id: settings.int('node.id'), ...address, directoryId: randomUuid(new NodeRandom()) };

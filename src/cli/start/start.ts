@@ -3,7 +3,7 @@
  * stops cleanly on SIGTERM, SIGINT and SIGHUP.
  */
 import { Broker } from '../../library/broker.ts';
-import { isWildcard, parseListenerConfigs } from '../../server/listener-config.ts';
+import { isWildcardHost, parseListenerConfigs } from '../../server/listener-config.ts';
 import { replaceUnresolvableHosts } from '../../broker/settings/older-listeners.ts';
 import { formatProperties } from '../../broker/settings/properties.ts';
 import { SecurityProtocol, usesSasl } from '../../wire/security-protocol.ts';
@@ -152,7 +152,7 @@ function collectReadyInfo(broker: Broker, options: StartOptions): ReadyMessageIn
     // The mode that delays each step as long as Apache Kafka may, to expose races.
     worstCase: options.worstCase,
     isOpenToNetwork: clientListeners.some(
-      ({ host, securityProtocol }) => isWildcard(host) && !usesSasl(securityProtocol),
+      ({ host, securityProtocol }) => isWildcardHost(host) && !usesSasl(securityProtocol),
     ),
     controlUrl: formatControlUrl(broker, options.control),
     schemaRegistryUrl: broker.schemaRegistryUrl,

@@ -19,7 +19,7 @@ import { NodeClock } from '../../world/node-clock.ts';
 import { listLocalHosts } from '../../world/node-addresses.ts';
 import type { Random } from '../../world/random.ts';
 import type { ClusterSecurityOptions } from './cluster-settings.ts';
-import { isWildcard } from '../../server/listener-config.ts';
+import { isWildcardHost } from '../../server/listener-config.ts';
 
 export interface ClusterSecurity {
   readonly certificates: StoredCertificates | undefined;
@@ -56,7 +56,10 @@ export async function createClusterSecurity(
     );
   }
 
-  const hosts = new Set([...listLocalHosts(isWildcard(host)), ...(isWildcard(host) ? [] : [host])]);
+  const hosts = new Set([
+    ...listLocalHosts(isWildcardHost(host)),
+    ...(isWildcardHost(host) ? [] : [host]),
+  ]);
   // Clients check certificates by the machine's clock, even if the cluster has a virtual one.
   const now = new NodeClock().now();
   const certificates =
