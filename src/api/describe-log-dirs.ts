@@ -19,7 +19,7 @@ type DescribeLogDirsResult = Response<'describeLogDirs'>['results'][number];
 type PartitionInDirectory = DescribeLogDirsResult['topics'][number]['partitions'][number];
 
 /** The lag of a future replica whose current replica is offline. */
-const NO_LAG = -1;
+const UNKNOWN_LAG = -1;
 
 export const describeLogDirs = createTimeSlicedHandler<'describeLogDirs'>(
   function* (request, context) {
@@ -84,7 +84,7 @@ function* describeLogDir(
     const lag =
       partition?.failure === ErrorCode.NONE
         ? partition.log.logEndOffset - futureLog.logEndOffset
-        : NO_LAG;
+        : UNKNOWN_LAG;
     replicas.push({
       topic,
       partitionIndex: index,

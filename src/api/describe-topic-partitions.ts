@@ -13,7 +13,7 @@ import { ErrorCode } from '../wire/generated/errors.ts';
 import { INTERNAL_TOPICS, findTopicNameError } from '../wire/topic-name.ts';
 import { ALL_TOPIC_OPERATIONS } from './shared/authorized-operations.ts';
 import type { RequestContext, Handler, Request, Response } from './context.ts';
-import { BrokerView } from './shared/partition-view.ts';
+import { BrokerLivenessLookup } from './shared/partition-view.ts';
 import { NO_BROKER } from '../wire/special-values.ts';
 
 type TopicResponse = Response<'describeTopicPartitions'>['topics'][number];
@@ -58,7 +58,7 @@ function buildPage(
   context: RequestContext,
   isForAllTopics: boolean,
 ): Response<'describeTopicPartitions'> {
-  const brokerView = new BrokerView(context);
+  const brokerView = new BrokerLivenessLookup(context);
   const topics: TopicResponse[] = [];
   const maxPartitions = context.configs.int('max.request.partition.size.limit');
   let remainingPartitions = Math.max(Math.min(maxPartitions, request.responsePartitionLimit), 1);
@@ -92,7 +92,7 @@ function describePartitions(
   topic: TopicImage,
   startIndex: number,
   limit: number,
-  brokerView: BrokerView,
+  brokerView: BrokerLivenessLookup,
 ): PartitionResponse[] {
   const partitionResponses: PartitionResponse[] = [];
   const endIndex = Math.min(topic.partitions.size, startIndex + limit);

@@ -161,7 +161,9 @@ function readPartitions(
     isReplicaEpochStale: isFollower && isStaleBrokerEpoch(replicaId, replicaEpoch, context),
     canReadFromAnyReplica: context.apiVersion >= ANY_REPLICA_FROM_VERSION,
     rackAwareConsumer:
-      isFollower || request.rackId === '' ? undefined : createRackClient(request.rackId, context),
+      isFollower || request.rackId === ''
+        ? undefined
+        : createRackAwareClient(request.rackId, context),
     maxBytes,
     minBytes,
     maxWaitMs: request.maxWaitMs,
@@ -256,7 +258,7 @@ function isStaleBrokerEpoch(
   return brokerEpoch !== NO_EPOCH && broker?.fenced === false && brokerEpoch < broker.epoch;
 }
 
-function createRackClient(rackId: string, context: RequestContext): RackAwareClient {
+function createRackAwareClient(rackId: string, context: RequestContext): RackAwareClient {
   return {
     rackId,
     isReachable: (brokerId) => context.endpointOf(brokerId, context.connection) !== undefined,

@@ -27,7 +27,7 @@ import {
 import { createTopicsInBackground } from './shared/auto-topic-creation.ts';
 import type { RequestContext, Request, Response } from './context.ts';
 import {
-  BrokerView,
+  BrokerLivenessLookup,
   listAliveBrokers,
   chooseAdvertisedControllerId,
 } from './shared/partition-view.ts';
@@ -57,7 +57,7 @@ export const metadata = createTimeSlicedHandler<'metadata'>(function* (request, 
   // Brokers and existing topics are read in one step, so that they show one state of the cluster.
   const brokers = listAliveBrokers(context);
   const controllerId = chooseAdvertisedControllerId(context);
-  const brokerView = new BrokerView(context);
+  const brokerView = new BrokerLivenessLookup(context);
   const describeTopic = (topic: TopicImage): TopicMetadata =>
     buildTopicMetadata(topic, brokerView, apiVersion, getTopicAuthorizedOperations(request));
 
@@ -202,7 +202,7 @@ function buildUnknownNameMetadata(
 
 function buildTopicMetadata(
   topic: TopicImage,
-  brokerView: BrokerView,
+  brokerView: BrokerLivenessLookup,
   apiVersion: number,
   authorizedOperations: number,
 ): TopicMetadata {
@@ -245,7 +245,7 @@ function buildTopicMetadata(
 
 function getUnreachableLeaderError(
   leader: number,
-  brokerView: BrokerView,
+  brokerView: BrokerLivenessLookup,
   apiVersion: number,
 ): number {
   return brokerView.isRegistered(leader) && apiVersion >= 6

@@ -39,7 +39,7 @@ import {
   buildVerificationError,
   finishWithoutResponse,
 } from './shared/produce-responses.ts';
-import { getVerificationSupport, readTransactionalBatch } from './shared/transactional-produce.ts';
+import { getTxnVerificationMode, readTransactionalBatch } from './shared/transactional-produce.ts';
 import {
   type AppendAttempt,
   appendInOrder,
@@ -266,7 +266,7 @@ function verifyTransaction({
   // The version tells whether the broker adds the partitions, and which errors the client knows.
   const verifications = context.transactionVerifier.verify(
     { transactionalId, ...producer },
-    getVerificationSupport(context.apiVersion),
+    getTxnVerificationMode(context.apiVersion),
     partitionsToVerify,
   );
   return verifications instanceof Promise
@@ -304,7 +304,7 @@ function appendBatch(
   }
   if (verification !== undefined && verification.error !== ErrorCode.NONE) {
     return toCompletedAttempt(
-      buildVerificationError(index, verification.error, getVerificationSupport(context.apiVersion)),
+      buildVerificationError(index, verification.error, getTxnVerificationMode(context.apiVersion)),
     );
   }
 

@@ -105,13 +105,13 @@ async function createInternalTopics(
     validateOnly: false,
   };
   // `true`: the quota is strict, so it refuses changes once it is exceeded.
-  const mayChangePartitions = context.quotaCharge?.createMutationQuota(true).tryConsume;
+  const tryConsumeMutationQuota = context.quotaCharge?.createMutationQuota(true).tryConsume;
 
   const finishedNames = new Set<string>();
   try {
     const results = await context.controller.submit('createTopics', request, {
       requester: context.requester,
-      mayChangePartitions,
+      mayChangePartitions: tryConsumeMutationQuota,
     });
 
     for (const { name = '', errorCode, errorMessage } of results) {

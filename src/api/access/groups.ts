@@ -259,7 +259,8 @@ export const guardFindCoordinator: AuthorizationGuard<'findCoordinator'> = (requ
   const { apiVersion } = access.context;
   const aclResource = ACL_RESOURCES_BY_KEY_TYPE.get(request.keyType);
   if (aclResource === undefined) {
-    const isShareKey = request.keyType === SHARE_KEY_TYPE && apiVersion >= SHARE_FROM_VERSION;
+    const isShareKey =
+      request.keyType === SHARE_KEY_TYPE && apiVersion >= MIN_VERSION_WITH_SHARE_KEYS;
     const isAuthorized = !isShareKey || access.isAllowedOnCluster(AclOperation.CLUSTER_ACTION);
     return isAuthorized
       ? access.handle(request)
@@ -291,7 +292,7 @@ export const guardFindCoordinator: AuthorizationGuard<'findCoordinator'> = (requ
 };
 
 const BATCHED_FROM_VERSION = 4;
-const SHARE_FROM_VERSION = 6;
+const MIN_VERSION_WITH_SHARE_KEYS = 6;
 
 const ACL_RESOURCES_BY_KEY_TYPE = new Map([
   [0, { resourceType: GROUP, errorCode: GROUP_AUTHORIZATION_FAILED }],

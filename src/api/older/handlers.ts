@@ -24,7 +24,7 @@ import {
 } from './messages.ts';
 import { createOlderOffsetHandlers } from './offsets.ts';
 import { handleOlderProduce, withoutInvalidRecordError } from './produce.ts';
-import { withZeroTimeoutError } from './timeouts.ts';
+import { withErrorIfTimeoutIsZero } from './timeouts.ts';
 import {
   adaptAlterConfigsToRelease,
   adaptCreateTopicsToRelease,
@@ -97,7 +97,7 @@ function withZooKeeperBehaviour(
 ): HandlerTable {
   const createTopics = withRewrittenMessages(
     toZooKeeperMessage,
-    withZeroTimeoutError('createTopics', handlers.createTopics),
+    withErrorIfTimeoutIsZero('createTopics', handlers.createTopics),
   );
   const describeAcls = withMetadataCatchUp(handlers.describeAcls);
   const describeConfigs = withMetadataCatchUp(handlers.describeConfigs);
@@ -111,12 +111,12 @@ function withZooKeeperBehaviour(
     ...handlers,
     createPartitions: withRewrittenMessages(
       toZooKeeperMessage,
-      withZeroTimeoutError('createPartitions', handlers.createPartitions),
+      withErrorIfTimeoutIsZero('createPartitions', handlers.createPartitions),
     ),
     createTopics: behaviourFlags.hasLowerCaseMessages
       ? withRewrittenMessages(toLowerCaseMessage, createTopics)
       : createTopics,
-    deleteTopics: withZeroTimeoutError('deleteTopics', handlers.deleteTopics),
+    deleteTopics: withErrorIfTimeoutIsZero('deleteTopics', handlers.deleteTopics),
     describeAcls,
     describeClientQuotas: withMetadataCatchUp(handlers.describeClientQuotas),
     describeConfigs: behaviourFlags.hasNullConfigMessages

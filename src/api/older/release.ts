@@ -34,12 +34,12 @@ const RELEASE_PATTERN = /^(?:kafka:)?v?(\d+\.\d+)(?:\.\d+)*(?:-(kraft|zookeeper)
 
 /** Where the user has named the release, for the error about an unknown one. */
 interface ReleaseOrigin {
-  readonly noun: 'option' | 'member';
+  readonly sourceNounInError: 'option' | 'member';
   readonly createError: (problem: string) => SettingsError;
 }
 
 const LIKE_OPTION: ReleaseOrigin = {
-  noun: 'option',
+  sourceNounInError: 'option',
   createError: (problem) => new SettingsError(`like: ${problem}`),
 };
 
@@ -50,7 +50,7 @@ const LIKE_OPTION: ReleaseOrigin = {
 export function parseOlderRelease(
   text: string,
   featureLevels: Readonly<Record<string, number>> = {},
-  { noun, createError }: ReleaseOrigin = LIKE_OPTION,
+  { sourceNounInError, createError }: ReleaseOrigin = LIKE_OPTION,
 ): OlderRelease {
   const [, version = '', mode] = RELEASE_PATTERN.exec(text.trim()) ?? [];
   const releaseIndex = RELEASE_NAMES.indexOf(`kafka:${version}`);
@@ -60,7 +60,7 @@ export function parseOlderRelease(
   const isKraft = mode === undefined ? hasOnlyKraft : mode === 'kraft';
   const apiVersionRows = isKraft ? releaseEntry?.kraft : releaseEntry?.zooKeeper;
   if (releaseEntry === undefined || apiVersionRows === undefined) {
-    throw createError(explainUnknownRelease(text, noun));
+    throw createError(explainUnknownRelease(text, sourceNounInError));
   }
 
   const isReleaseAtLeast = (release: string): boolean => {
@@ -105,7 +105,7 @@ export function parseOlderRelease(
   return release;
 }
 
-function explainUnknownRelease(text: string, noun: ReleaseOrigin['noun']): string {
+function explainUnknownRelease(text: string, noun: ReleaseOrigin['sourceNounInError']): string {
   const releaseRanges = formatReleaseRanges(RELEASE_NAMES);
   const firstKraftRelease = RELEASE_NAMES[RELEASES.findIndex(({ kraft }) => kraft !== undefined)];
   const newestRelease = RELEASES.at(-1)?.release;

@@ -16,7 +16,7 @@ interface TopicResult {
   readonly errorCode: number;
 }
 
-export function withZeroTimeoutError<N extends keyof typeof RESULTS_FIELD_BY_API>(
+export function withErrorIfTimeoutIsZero<N extends keyof typeof RESULTS_FIELD_BY_API>(
   name: N,
   handler: Handler<N> | null,
 ): Handler<N> | null {

@@ -390,12 +390,12 @@ function translateToOlderConfigs<C extends PartialDescribedConfig>(
 
   const commonConfigs = configs
     .filter(({ name = '' }) => olderConfigs.has(name.replace(LISTENER_PREFIX_PATTERN, '')))
-    .map((config) => withOlderSource(config, ownerType, defaults));
+    .map((config) => withOlderConfigSource(config, ownerType, defaults));
   return [...commonConfigs, ...removedConfigs];
 }
 
 /** This broker sets the defaults of the older release as static configs. */
-function withOlderSource<C extends PartialDescribedConfig>(
+function withOlderConfigSource<C extends PartialDescribedConfig>(
   config: C,
   ownerType: ConfigOwnerType,
   defaults: OlderRelease['defaults'],

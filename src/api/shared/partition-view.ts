@@ -20,7 +20,7 @@ export function chooseAdvertisedControllerId(context: RequestContext): number {
 }
 
 /** Looks up each broker only once per request. */
-export class BrokerView {
+export class BrokerLivenessLookup {
   readonly #context: RequestContext;
   readonly #isAliveByBrokerId = new Map<number, boolean>();
 

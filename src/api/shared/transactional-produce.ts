@@ -14,7 +14,7 @@ export function readTransactionalBatch(records: Buffer | null): RecordBatch | un
   return batch.isTransactional ? batch : undefined;
 }
 
-export function getVerificationSupport(apiVersion: number): VerificationSupport {
+export function getTxnVerificationMode(apiVersion: number): VerificationSupport {
   // 'adds': the broker adds the partitions. 'abortable': the client knows TRANSACTION_ABORTABLE.
   if (apiVersion >= IMPLICIT_ADD_PARTITION_FROM_VERSION) return 'adds';
   return apiVersion >= ABORTABLE_ERROR_FROM_VERSION ? 'abortable' : 'none';

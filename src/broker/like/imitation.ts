@@ -85,7 +85,7 @@ async function resolveProfileRelease({
 
   const { parseOlderRelease } = await import('../../api/older/release.ts');
   return parseOlderRelease(release ?? RELEASE, Object.fromEntries(features), {
-    noun: 'member',
+    sourceNounInError: 'member',
     createError: (problem) => createErrorAtPath(['release'], problem),
   });
 }

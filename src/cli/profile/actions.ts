@@ -127,7 +127,11 @@ function readExpectedProfile(file: string): Profile {
   if (!profile.release) return profile;
 
   const createError = (reason: string) => createErrorAtPath(['release'], reason);
-  const release = parseOlderRelease(profile.release, {}, { noun: 'option', createError });
+  const release = parseOlderRelease(
+    profile.release,
+    {},
+    { sourceNounInError: 'option', createError },
+  );
   return { ...profile, release: release.name };
 }
 
