@@ -65,7 +65,7 @@ function* describeLogDir(
   for (const partition of Array.from(context.partitions.listInDirectory(directory))) {
     yield;
     const { topic, index } = partition;
-    if (partition.failure !== ErrorCode.NONE || !isRequested(topic, index)) continue;
+    if (partition.unavailabilityError !== ErrorCode.NONE || !isRequested(topic, index)) continue;
 
     replicas.push({
       topic,
@@ -82,7 +82,7 @@ function* describeLogDir(
 
     const partition = context.partitions.find(topic, index);
     const lag =
-      partition?.failure === ErrorCode.NONE
+      partition?.unavailabilityError === ErrorCode.NONE
         ? partition.log.logEndOffset - futureLog.logEndOffset
         : UNKNOWN_LAG;
     replicas.push({

@@ -355,7 +355,7 @@ function endsInLaterSegment(
 ): boolean {
   const partition = context.partitions.find(topic, index);
   // `failure` is the error code of a replica that is offline or deleted.
-  if (partition?.failure !== ErrorCode.NONE) return false;
+  if (partition?.unavailabilityError !== ErrorCode.NONE) return false;
 
   const { log } = partition;
   const endOffset = isReadCommitted ? log.lastStableOffset : log.highWatermark;

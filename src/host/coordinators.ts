@@ -103,8 +103,8 @@ export function startCoordinators(options: CoordinatorsOptions): Coordinators {
   const transactions = new TransactionCoordinator({ ...options, markers: transactionMarkers });
 
   // `topic` manages a coordinator's partitions as this broker gains and loses their leadership.
-  partitions.onLeadership(OFFSETS_TOPIC, groups.topic);
-  partitions.onLeadership(TRANSACTION_TOPIC, transactions.topic);
+  partitions.addLeadershipListener(OFFSETS_TOPIC, groups.topic);
+  partitions.addLeadershipListener(TRANSACTION_TOPIC, transactions.topic);
 
   const transactionVerifier = new TransactionVerifier({
     clock,

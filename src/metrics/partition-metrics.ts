@@ -40,11 +40,11 @@ export function* writePartitionMetrics(
   for (const partition of partitions.listAll()) {
     yield;
     // `failure` is the error code of a replica that is deleted or offline.
-    const { topic, index, failure, isLeader } = partition;
-    if (failure === ErrorCode.UNKNOWN_TOPIC_OR_PARTITION) continue;
+    const { topic, index, unavailabilityError, isLeader } = partition;
+    if (unavailabilityError === ErrorCode.UNKNOWN_TOPIC_OR_PARTITION) continue;
 
     totals.partitions++;
-    if (failure !== ErrorCode.NONE) {
+    if (unavailabilityError !== ErrorCode.NONE) {
       totals.offline++;
       continue;
     }

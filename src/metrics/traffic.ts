@@ -1,7 +1,7 @@
 /** Counts appends and fetches by topic, like Apache Kafka's BrokerTopicMetrics. */
 import type { AppendResult } from '../log/log-contract.ts';
 import type { FetchedData } from '../partition/fetch-sessions.ts';
-import type { TrafficHooks } from '../partition/traffic.ts';
+import type { TrafficMetricsHooks } from '../partition/traffic.ts';
 import { ErrorCode } from '../wire/generated/errors.ts';
 import { type MetricsExposition, formatLabels } from './exposition.ts';
 import { REPLICATION_BYTES_OUT, TRAFFIC_METRICS } from './names.ts';
@@ -47,7 +47,7 @@ export class TopicTrafficCounters {
   readonly #totalCounts = createZeroCounts();
   #replicationBytesOut = 0;
 
-  installHooks(hooks: TrafficHooks): void {
+  installHooks(hooks: TrafficMetricsHooks): void {
     hooks.onAppend = (topic, sizeInBytes, result) => this.#recordAppend(topic, sizeInBytes, result);
     hooks.onFetch = (replicaId, results) => {
       const countResults = (fetchResults: readonly FetchedData[]): void =>

@@ -23,7 +23,7 @@ interface DeadlineEntry extends Deadline {
 
 const MIN_HEAP_SIZE_TO_COMPACT = 64;
 
-export class Deadlines {
+export class DeadlineQueue {
   readonly #clock: Clock;
   #heap: DeadlineEntry[] = [];
   #cancelledCount = 0;

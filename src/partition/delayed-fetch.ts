@@ -8,7 +8,7 @@
  */
 import { ErrorCode } from '../wire/generated/errors.ts';
 import { hasEnoughItemsToYield, ClockTimeSlicer } from '../world/slices.ts';
-import type { Deadline, Deadlines } from './deadlines.ts';
+import type { Deadline, DeadlineQueue } from './deadlines.ts';
 import type { FetchedData, FetchedPartition } from './fetch-sessions.ts';
 import { Partition } from './partition.ts';
 import {
@@ -22,7 +22,7 @@ import {
 } from './partition-read.ts';
 
 export interface DelayedFetchScheduler extends YieldScheduler {
-  readonly deadlines: Deadlines;
+  readonly deadlines: DeadlineQueue;
 }
 
 export interface ClosableConnection {
@@ -163,7 +163,7 @@ class DelayedFetch {
   ): number | undefined {
     const { fetcher, minBytes } = this.#options;
     const hasReadableRecords =
-      partition.failure === ErrorCode.NONE &&
+      partition.unavailabilityError === ErrorCode.NONE &&
       partitionRequest.fetchOffset < getReadableEndOffset(partition, fetcher) &&
       !isFollowerThrottled(partition, fetcher);
     if (hasReadableRecords && minBytes <= 1) return 1;

@@ -15,14 +15,14 @@ import type { TimeSlicer } from '../world/slices.ts';
 import { Partition, type ReplicaControl } from './partition.ts';
 import type { WorstCaseDelays } from './worst-case-delays.ts';
 import type { ReplicaDirectories } from './replica-directories.ts';
-import type { TrafficHooks } from './traffic.ts';
+import type { TrafficMetricsHooks } from './traffic.ts';
 
 export interface NewReplicasOptions {
   readonly nodeId: number;
   readonly replicaDirectories: ReplicaDirectories;
   /** Connects partitions to the replication between brokers. Undefined on a single node. */
   readonly replicaControl: ReplicaControl | undefined;
-  readonly trafficHooks: TrafficHooks;
+  readonly trafficHooks: TrafficMetricsHooks;
   /** The artificial delays of `--worst-case`. */
   readonly worstCaseDelays: WorstCaseDelays | undefined;
   /**

@@ -295,7 +295,7 @@ function validateRead(
   replica: Partition,
   fetcher: FetcherInfo,
 ): ErrorCode {
-  if (replica.failure !== ErrorCode.NONE) return replica.failure;
+  if (replica.unavailabilityError !== ErrorCode.NONE) return replica.unavailabilityError;
   if (partitionRequest.topicId !== ZERO_UUID && partitionRequest.topicId !== replica.topicId) {
     return ErrorCode.INCONSISTENT_TOPIC_ID;
   }

@@ -31,7 +31,7 @@ import {
 import type { WorstCaseDelays } from './worst-case-delays.ts';
 import { type OffsetLookupResult, lookUpOffset } from './offset-lookup.ts';
 import { OffsetWaiters, type OffsetReachedCallback } from './offset-waiters.ts';
-import type { TrafficHooks } from './traffic.ts';
+import type { TrafficMetricsHooks } from './traffic.ts';
 import { ACKS_ALL, NO_EPOCH } from '../wire/special-values.ts';
 
 export interface ReplicaControl {
@@ -84,7 +84,7 @@ export interface PartitionOptions {
   readonly log: Log | ErrorCode;
   /** Undefined on a single node, where every partition has one replica. */
   readonly replicaControl?: ReplicaControl | undefined;
-  readonly trafficHooks?: TrafficHooks | undefined;
+  readonly trafficHooks?: TrafficMetricsHooks | undefined;
   readonly worstCaseDelays?: WorstCaseDelays | undefined;
 }
 
@@ -114,7 +114,7 @@ export class Partition {
    */
   readonly #lowWatermarkWaiters = new OffsetWaiters();
   readonly #replicaControl: ReplicaControl | undefined;
-  readonly #trafficHooks: TrafficHooks | undefined;
+  readonly #trafficHooks: TrafficMetricsHooks | undefined;
   /** Defined only while this broker leads the partition and has followers. */
   #isrTracker: IsrTracker | undefined;
   #leaderAndIsr: LeaderAndIsr = {
@@ -231,7 +231,7 @@ export class Partition {
    * KAFKA_STORAGE_ERROR if the log directory is offline; UNKNOWN_TOPIC_OR_PARTITION if the
    * partition was deleted.
    */
-  get failure(): ErrorCode {
+  get unavailabilityError(): ErrorCode {
     return this.#failure;
   }
 

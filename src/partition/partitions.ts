@@ -21,7 +21,7 @@ import { directoryOf } from '../wire/directory-id.ts';
 import { ErrorCode } from '../wire/generated/errors.ts';
 import type { Clock } from '../world/clock.ts';
 import { StorageFailure } from '../world/files.ts';
-import { Deadlines } from './deadlines.ts';
+import { DeadlineQueue } from './deadlines.ts';
 import { createDeletedTopicCheck } from './deleted-topics.ts';
 import type { FetchedData } from './fetch-sessions.ts';
 import { type FetchOptions, fetchPartitions, type ReadPartitions } from './fetch.ts';
@@ -38,7 +38,7 @@ import type { Partition } from './partition.ts';
 import { ReplicaDirectories } from './replica-directories.ts';
 import { type ReplicaAssignment, ReplicaMoves } from './replica-moves.ts';
 import type { Replication } from './replication.ts';
-import type { TrafficHooks } from './traffic.ts';
+import type { TrafficMetricsHooks } from './traffic.ts';
 import { ConfigResourceType } from '../wire/config-resource.ts';
 import { formatPartitionName } from '../wire/topic-name.ts';
 import { type TimeSlicer, ClockTimeSlicer } from '../world/slices.ts';
@@ -76,9 +76,9 @@ const NEW_PARTITIONS_PER_STEP = 100;
 
 export class Partitions {
   readonly clock: Clock;
-  readonly deadlines: Deadlines;
+  readonly deadlines: DeadlineQueue;
   readonly nodeId: number;
-  readonly trafficHooks: TrafficHooks = {};
+  readonly trafficHooks: TrafficMetricsHooks = {};
   /** Set only with `--worst-case`, which delays steps as long as Kafka may, to expose races. */
   readonly worstCaseDelays: WorstCaseDelays | undefined;
   readonly #replicaDirectories: ReplicaDirectories;
@@ -99,7 +99,7 @@ export class Partitions {
 
   constructor(options: PartitionsOptions) {
     this.clock = options.clock;
-    this.deadlines = new Deadlines(options.clock);
+    this.deadlines = new DeadlineQueue(options.clock);
     this.nodeId = options.nodeId;
     this.worstCaseDelays = options.worstCaseDelays;
 
@@ -186,7 +186,7 @@ export class Partitions {
   }
 
   /** Adds a listener, and calls it immediately for partitions that this broker already leads. */
-  onLeadership(topic: string, listener: LeadershipListener): void {
+  addLeadershipListener(topic: string, listener: LeadershipListener): void {
     appendToMultiMap(this.#listenersByTopic, topic, listener);
     for (const partition of this.#leaderPartitions) {
       if (partition.topic === topic) listener.onLeader(partition);
@@ -220,7 +220,7 @@ export class Partitions {
 
   async #resumeMove({ futureLog, directory }: ExistingFutureLog): Promise<void> {
     const partition = this.find(futureLog.topic, futureLog.partition);
-    if (partition === undefined || partition.failure !== ErrorCode.NONE) return;
+    if (partition === undefined || partition.unavailabilityError !== ErrorCode.NONE) return;
     if (directory.failure !== undefined) return;
 
     // A future log in the partition's own directory is left from an earlier move, and has no use.
@@ -277,7 +277,8 @@ export class Partitions {
     if (destination.isCordoned) return ErrorCode.INVALID_REPLICA_ASSIGNMENT;
 
     const partition = this.find(topic, index);
-    if (partition?.failure === ErrorCode.KAFKA_STORAGE_ERROR) return ErrorCode.KAFKA_STORAGE_ERROR;
+    if (partition?.unavailabilityError === ErrorCode.KAFKA_STORAGE_ERROR)
+      return ErrorCode.KAFKA_STORAGE_ERROR;
 
     const currentDirectory =
       partition === undefined ? undefined : this.#replicaDirectories.get(partition);
@@ -291,7 +292,7 @@ export class Partitions {
     const needsMove = currentDirectory !== destination && activeMoveDestination !== destination;
     if (needsMove) this.#replicaDirectories.setPreferredDirectory(topic, index, destination);
 
-    if (partition === undefined || partition.failure !== ErrorCode.NONE) {
+    if (partition === undefined || partition.unavailabilityError !== ErrorCode.NONE) {
       return ErrorCode.NOT_LEADER_OR_FOLLOWER;
     }
     if (!needsMove) return ErrorCode.NONE;
@@ -639,7 +640,7 @@ export class Partitions {
     const partitions =
       topic === undefined ? this.listAll() : (this.#partitionsByTopicName.get(topic) ?? []);
     for (const partition of partitions) {
-      if (partition === undefined || partition.failure !== ErrorCode.NONE) continue;
+      if (partition === undefined || partition.unavailabilityError !== ErrorCode.NONE) continue;
 
       const config = this.#logConfigs.get(partition.topic);
       if (config.compressionType === 'zstd') await prepareToCompress(ZSTD);

@@ -231,7 +231,7 @@ export class ReplicaFetcher {
 
       const isReady =
         fetchState.backoffUntilMs <= nowMs &&
-        partition.failure === ErrorCode.NONE &&
+        partition.unavailabilityError === ErrorCode.NONE &&
         (canFetch?.(partition) ?? true);
       if (!isReady) {
         if (fetchState.lastSentRequest !== undefined) this.#forgottenPartitions.set(key, partition);
@@ -431,7 +431,8 @@ export class ReplicaFetcher {
     data: FetchResponsePartitionData,
   ): Promise<void> {
     await waitUntilWritten(partition);
-    if (partition.failure !== ErrorCode.NONE || partition.leaderEpoch !== leaderEpoch) return;
+    if (partition.unavailabilityError !== ErrorCode.NONE || partition.leaderEpoch !== leaderEpoch)
+      return;
 
     const { log } = partition;
     partition.adoptLeaderHighWatermark(Number(data.highWatermark));
@@ -532,7 +533,8 @@ function isResponseApplicable({
   leaderEpoch,
   fetchOffset,
 }: PartitionFetchState): boolean {
-  if (partition.failure !== ErrorCode.NONE || partition.leaderEpoch !== leaderEpoch) return false;
+  if (partition.unavailabilityError !== ErrorCode.NONE || partition.leaderEpoch !== leaderEpoch)
+    return false;
 
   const currentFetchOffset = partition.log.gapOffset ?? partition.log.logEndOffset;
   return currentFetchOffset === fetchOffset;
@@ -559,7 +561,7 @@ const readBaseOffset = (records: Buffer): number => new RecordBatch(records, 0).
 
 /** Resolves once the appended batches are written or have failed to be written. */
 function waitUntilWritten(partition: Partition): Promise<void> {
-  if (partition.failure !== ErrorCode.NONE) return Promise.resolve();
+  if (partition.unavailabilityError !== ErrorCode.NONE) return Promise.resolve();
 
   const { log } = partition;
   if (log.writtenOffset >= log.logEndOffset) return Promise.resolve();

@@ -141,7 +141,7 @@ export class ReplicaMoves {
     if (move === undefined) return;
 
     this.#end(move);
-    if (partition.failure === ErrorCode.NONE) this.#restoreAssignment(move);
+    if (partition.unavailabilityError === ErrorCode.NONE) this.#restoreAssignment(move);
     // `retire` closes the log and renames its folder to `-delete`, for later removal.
     await runIgnoringDiskFailure(() => move.destination.retire(move.futureLog));
   }

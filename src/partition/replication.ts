@@ -179,13 +179,13 @@ export class Replication implements ReplicaControl {
     const currentLeader = this.#leaderByPartition.get(partition);
     // If only the ISR has changed, the fetcher is not affected.
     const hasSameLeader = currentLeader?.id === leaderId && currentLeader.epoch === leaderEpoch;
-    if (hasSameLeader && partition.failure === ErrorCode.NONE) return;
+    if (hasSameLeader && partition.unavailabilityError === ErrorCode.NONE) return;
 
     this.#stopFetching(partition);
     if (leaderId < 0 || leaderId === this.#options.nodeId) return;
 
     const fetcher = this.#getOrCreateFetcher(leaderId);
-    if (fetcher === undefined || partition.failure !== ErrorCode.NONE) return;
+    if (fetcher === undefined || partition.unavailabilityError !== ErrorCode.NONE) return;
 
     this.#leaderByPartition.set(partition, { id: leaderId, epoch: leaderEpoch });
     fetcher.addPartition(partition);

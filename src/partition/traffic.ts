@@ -5,7 +5,7 @@
 import type { AppendResult } from '../log/log-contract.ts';
 import type { FetchedData } from './fetch-sessions.ts';
 
-export interface TrafficHooks {
+export interface TrafficMetricsHooks {
   /** Called when a leader appends records from a client or from a coordinator on this broker. */
   onAppend?: ((topic: string, sizeInBytes: number, result: AppendResult) => void) | undefined;
   /**

@@ -48,8 +48,8 @@ const refuseRecords: Handler<'produce'> = (request, { partitions }) => {
 
   const getErrorCode = (name: string, topicId: string, index: number): ErrorCode => {
     const partition = partitions.find(name, index) ?? partitions.findById(topicId, index);
-    return partition?.failure === ErrorCode.KAFKA_STORAGE_ERROR
-      ? partition.failure
+    return partition?.unavailabilityError === ErrorCode.KAFKA_STORAGE_ERROR
+      ? partition.unavailabilityError
       : ErrorCode.NOT_LEADER_OR_FOLLOWER;
   };
 

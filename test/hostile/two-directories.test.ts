@@ -186,8 +186,10 @@ async function theOtherServes(world: SmallWorld, owed: Owed): Promise<void> {
   ]);
   const metadata = await world.ask('metadata', 12, { topics: [{ name: TOPIC }], allowAutoTopicCreation: false });
   for (const { partitionIndex, leaderId, offlineReplicas } of metadata?.topics[0]?.partitions ?? []) {
-    const { failure } = world.broker.services.partitions.find(TOPIC, partitionIndex) ?? { failure: ErrorCode.NONE };
-    const expected = failure === ErrorCode.NONE ? [1, []] : [-1, [1]];
-    expect([leaderId, offlineReplicas], `${TOPIC}-${partitionIndex} with ${failure}`).to.deep.equal(expected);
+    const { unavailabilityError } = world.broker.services.partitions.find(TOPIC, partitionIndex) ?? {
+      unavailabilityError: ErrorCode.NONE,
+    };
+    const expected = unavailabilityError === ErrorCode.NONE ? [1, []] : [-1, [1]];
+    expect([leaderId, offlineReplicas], `${TOPIC}-${partitionIndex} with ${unavailabilityError}`).to.deep.equal(expected);
   }
 }

@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import { Deadlines } from '../../src/partition/deadlines.ts';
+import { DeadlineQueue } from '../../src/partition/deadlines.ts';
 import type { Clock, Timer } from '../../src/world/clock.ts';
 import { VirtualClock } from '../../src/world/virtual-clock.ts';
 import { randomOf, SEED } from '../support/property.ts';
@@ -39,7 +39,7 @@ class CountingClock implements Clock {
 describe('Deadlines', () => {
   it('run in order, and share one timer', async () => {
     const clock = new CountingClock();
-    const deadlines = new Deadlines(clock);
+    const deadlines = new DeadlineQueue(clock);
     const seen: number[] = [];
     for (const ms of [30, 10, 50, 20, 40]) deadlines.after(ms, () => seen.push(ms));
     expect(clock.timers).to.equal(1);
@@ -53,7 +53,7 @@ describe('Deadlines', () => {
 
   it('do not run if they are cancelled, and free their memory', async () => {
     const clock = new CountingClock();
-    const deadlines = new Deadlines(clock);
+    const deadlines = new DeadlineQueue(clock);
     const seen: string[] = [];
     const cancelled = Array.from({ length: 1000 }, (_, n) => deadlines.after(10 + n, () => seen.push('cancelled')));
     deadlines.after(500, () => seen.push('kept'));
@@ -67,7 +67,7 @@ describe('Deadlines', () => {
 
   it('keep their timer for the next ones, until they are stopped', async () => {
     const clock = new CountingClock();
-    const deadlines = new Deadlines(clock);
+    const deadlines = new DeadlineQueue(clock);
     const seen: number[] = [];
     for (let n = 0; n < 5; n++) {
       deadlines.after(10, () => seen.push(-1)).cancel();
@@ -85,7 +85,7 @@ describe('Deadlines', () => {
 
   it('may add new deadlines when they run', async () => {
     const clock = new CountingClock();
-    const deadlines = new Deadlines(clock);
+    const deadlines = new DeadlineQueue(clock);
     const seen: number[] = [];
     const again = (): void => {
       seen.push(clock.monotonic());
@@ -98,7 +98,7 @@ describe('Deadlines', () => {
 
   it('do not run after `stop`', async () => {
     const clock = new CountingClock();
-    const deadlines = new Deadlines(clock);
+    const deadlines = new DeadlineQueue(clock);
     const seen: number[] = [];
     deadlines.after(10, () => seen.push(1));
     deadlines.stop();
@@ -111,7 +111,7 @@ describe('Deadlines', () => {
     const random = randomOf(SEED);
     const below = (bound: number): number => Math.floor(random() * bound);
     const clock = new CountingClock();
-    const deadlines = new Deadlines(clock);
+    const deadlines = new DeadlineQueue(clock);
     const seen: number[] = [];
     const expected: number[] = [];
     for (let n = 0; n < 2000; n++) {

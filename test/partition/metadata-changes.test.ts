@@ -22,7 +22,7 @@ describe('A metadata change', () => {
   }
 
   function listen(): void {
-    fixture.partitions.onLeadership('orders', {
+    fixture.partitions.addLeadershipListener('orders', {
       onLeader: ({ name, leaderEpoch }) => events.push(`leads ${name} in ${leaderEpoch}`),
       onResigned: ({ name }) => events.push(`resigns ${name}`),
     });
@@ -124,7 +124,7 @@ describe('A metadata change', () => {
     await fixture.apply(changeOf(REASSIGNMENT));
     await fixture.apply(changeOf({ leader: -1 }));
     assert.deepEqual(
-      [partition.failure, fixture.folders, [...fixture.partitions.listAll()].length],
+      [partition.unavailabilityError, fixture.folders, [...fixture.partitions.listAll()].length],
       [ErrorCode.NOT_LEADER_OR_FOLLOWER, 'a/0-delete a/1', 1],
     );
 

@@ -310,7 +310,7 @@ describe('A partition', () => {
       const oldLog = partition.log;
       partition.replaceLog(await fixture.createLog());
       oldLog.fail(DISK_FAILURE);
-      assert.deepEqual([partition.failure, partition.log.leaderEpochs.latestEpoch], [NONE, latestEpoch]);
+      assert.deepEqual([partition.unavailabilityError, partition.log.leaderEpochs.latestEpoch], [NONE, latestEpoch]);
     });
   }
 });

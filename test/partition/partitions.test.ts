@@ -119,7 +119,7 @@ describe('Partitions', () => {
     await broker.createTopic('__consumer_offsets', 2);
     const events: string[] = [];
     const note = (what: string) => (partition: Partition) => void events.push(`${what} ${partition.index}`);
-    broker.partitions.onLeadership('__consumer_offsets', { onLeader: note('leads'), onResigned: note('resigned') });
+    broker.partitions.addLeadershipListener('__consumer_offsets', { onLeader: note('leads'), onResigned: note('resigned') });
     expect(events).to.deep.equal(['leads 0', 'leads 1']);
     await broker.applyRecords([partitionRecord('__consumer_offsets', 2, [1])]);
     await broker.applyRecords([

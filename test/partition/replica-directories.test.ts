@@ -26,7 +26,7 @@ describe('A new replica', () => {
       for (const name of cordoned) fixture.directory(name).isCordoned = true;
       await fixture.apply(...topicRecords('orders', [assigned]));
 
-      assert.equal(fixture.partition().failure || fixture.folders.charAt(0), expected);
+      assert.equal(fixture.partition().unavailabilityError || fixture.folders.charAt(0), expected);
       assert.deepEqual(fixture.assigned, typeof expected === 'string' && expected !== assigned ? [expected] : []);
 
       await fixture.apply(removalOf('orders'));
@@ -54,7 +54,7 @@ describe('A new replica', () => {
       return Promise.reject(DISK_FAILURE);
     };
     await fixture.apply(...topicRecords('orders', ['']));
-    assert.deepEqual([fixture.partition().failure, fixture.assigned], [KAFKA_STORAGE_ERROR, ['lost']]);
+    assert.deepEqual([fixture.partition().unavailabilityError, fixture.assigned], [KAFKA_STORAGE_ERROR, ['lost']]);
 
     fixture.directory('b').create = () => Promise.reject(new Error('a defect'));
     await assert.rejects(fixture.apply(...topicRecords('other', [''])), /a defect/);

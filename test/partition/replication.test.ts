@@ -298,7 +298,7 @@ describe('Replication', () => {
         return append(records, options);
       };
       await fixture.respond([{ records: batchAt(0) }]);
-      assert.deepEqual([partition.failure, fixture.logged], [KAFKA_STORAGE_ERROR, []]);
+      assert.deepEqual([partition.unavailabilityError, fixture.logged], [KAFKA_STORAGE_ERROR, []]);
     });
 
     describe('ignores a response', () => {

@@ -46,7 +46,9 @@ const topicsIn = (image: MetadataImage | undefined): string =>
     .join(', ');
 
 const ledBy = (brokers: readonly BrokerServices[]): Partition[] =>
-  brokers.flatMap(({ partitions }) => [...partitions.listAll()].filter((one) => one.isLeader && !one.isInternal && !one.failure));
+  brokers.flatMap(({ partitions }) =>
+    [...partitions.listAll()].filter((one) => one.isLeader && !one.isInternal && !one.unavailabilityError),
+  );
 
 function contentOf({ log }: Partition): SavedLog {
   const batches = [...batchesBetween(log, log.logStartOffset, Infinity)].filter((one) => one.count > 0 && !one.isControl);

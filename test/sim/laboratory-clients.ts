@@ -66,7 +66,7 @@ export async function consume(client: Client, checker: LaboratoryChecker, topic?
   if (leader === undefined) return;
   const see = checker.watch();
   const partition = leader.broker?.services.partitions.find(name, partitionIndex);
-  const fetchOffset = partition?.failure === 0 ? partition.log.logStartOffset : 0;
+  const fetchOffset = partition?.unavailabilityError === 0 ? partition.log.logStartOffset : 0;
   const topics = [{ topic: name, partitions: [{ partition: partitionIndex, fetchOffset, partitionMaxBytes: 100_000 }] }];
   const fetched = await client.askNode(leader, 'fetch', 11, { maxWaitMs: 100, minBytes: 1, maxBytes: 100_000, topics });
   see(parseBatches(trimIncompleteBatch(fetched?.responses[0]?.partitions[0]?.records ?? Buffer.alloc(0))).map(nameOfBatch));

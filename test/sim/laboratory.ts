@@ -176,7 +176,7 @@ async function clear(lab: Lab): Promise<void> {
   };
   if (!(await attempt(lab, 'clear', use))) return;
   for (const [partition, offset] of ends) {
-    const isExempt = partition.isInternal || partition.failure !== 0 || !partition.isLeader;
+    const isExempt = partition.isInternal || partition.unavailabilityError !== 0 || !partition.isLeader;
     demand(isExempt || partition.log.logStartOffset >= offset, () => `clear has left ${partition.name} below offset ${offset}`);
   }
 }

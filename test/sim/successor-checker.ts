@@ -64,7 +64,8 @@ export class SuccessorChecker extends Observer implements Checker {
       const found = node.state === 'up' && !node.isFailing ? node.broker?.services.partitions : undefined;
       for (const [index, { deletedTo }] of partitions.entries()) {
         const partition = found?.findById(id, index);
-        if (partition?.failure !== 0 || partition.truncating !== undefined || partition.log.gapOffset !== undefined) continue;
+        if (partition?.unavailabilityError !== 0 || partition.truncating !== undefined || partition.log.gapOffset !== undefined)
+          continue;
         const place = `${name}-${index} on node ${node.id}`;
         const { log } = partition;
         demand(found?.find(name, index) === partition, () => `${place} is not found by its name`);

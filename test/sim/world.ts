@@ -80,7 +80,7 @@ export class SimulatedWorld extends Environment {
     for (const node of this.brokers) {
       if (node.broker === undefined || node.isFailing) continue;
       for (const partition of node.broker.services.partitions.listAll())
-        if (partition.failure === 0) replicas.push({ node, partition });
+        if (partition.unavailabilityError === 0) replicas.push({ node, partition });
     }
     return replicas;
   }

@@ -9,7 +9,9 @@ export function findHostedPartitionOrError(
 ): Partition | ErrorCode {
   const partition = context.partitions.find(topic, index);
   if (partition !== undefined) {
-    return partition.failure === ErrorCode.NONE ? partition : partition.failure;
+    return partition.unavailabilityError === ErrorCode.NONE
+      ? partition
+      : partition.unavailabilityError;
   }
 
   return context.image.partition(topic, index) === undefined

@@ -16,7 +16,7 @@ export function getInSyncTopicEnd(
   partition: Partition | undefined,
   nodeId: number,
 ): TopicEnd | undefined {
-  if (partition === undefined || partition.failure !== ErrorCode.NONE) return undefined;
+  if (partition === undefined || partition.unavailabilityError !== ErrorCode.NONE) return undefined;
 
   const leaderEnd = getLeaderTopicEnd(partition);
   if (leaderEnd !== undefined) return leaderEnd;

@@ -173,7 +173,7 @@ export function findRestoredLogs(
     const partition = image.partition(replica.topic, replica.index);
     if (partition === undefined || !isDirectoryReportedLost(partition, nodeId)) continue;
     if (findLastKnownLeader(partition) !== nodeId) continue;
-    if (replica.failure !== ErrorCode.NONE || replica.log.logEndOffset === 0) continue;
+    if (replica.unavailabilityError !== ErrorCode.NONE || replica.log.logEndOffset === 0) continue;
 
     assignments.push({
       topicId: replica.topicId,

@@ -33,7 +33,7 @@ function createShareConfigs(options: ShareDeliveryOptions): ShareConfigs {
     image.configsOf(ConfigResourceType.GROUP, groupId);
 
   return {
-    limitsOf: (groupId) => new GroupLimits(getGroupConfigs(groupId), options),
+    getGroupLimits: (groupId) => new GroupLimits(getGroupConfigs(groupId), options),
     // The start offset of a group is determined only once, and the config may have just been set
     // through another broker.
     loadOffsetReset: async (groupId) => {

@@ -72,7 +72,7 @@ export class TransactionMarkers {
   async write(topic: string, index: number, marker: EndTransactionMarker): Promise<ErrorCode> {
     const { partitions, clock } = this.#options;
     const partition = partitions.find(topic, index);
-    if (partition === undefined || partition.failure !== ErrorCode.NONE) {
+    if (partition === undefined || partition.unavailabilityError !== ErrorCode.NONE) {
       return ErrorCode.UNKNOWN_TOPIC_OR_PARTITION;
     }
     if (topic === OFFSETS_TOPIC) return this.#options.writeOffsetsTopicMarker(index, marker);

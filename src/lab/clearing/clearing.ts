@@ -57,8 +57,8 @@ export async function collectEndOffsets(
   const leaderPartitions = Array.from(partitions.listAll()).filter(
     (partition) => partition.isLeader,
   );
-  for (const { name, failure } of leaderPartitions) {
-    throwOnErrorCode(`partition ${name}`, 'cannot be cleared', failure);
+  for (const { name, unavailabilityError } of leaderPartitions) {
+    throwOnErrorCode(`partition ${name}`, 'cannot be cleared', unavailabilityError);
   }
 
   const endOffsetPromises = leaderPartitions.map(async (partition) => {

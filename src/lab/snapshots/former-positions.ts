@@ -116,8 +116,8 @@ class FormerPositions {
     this.#survivors = survivors;
 
     const { partitions } = survivors.runningBroker.services;
-    for (const { topic, index, failure, log } of partitions.listAll()) {
-      if (failure === ErrorCode.NONE && log.logEndOffset > 0) {
+    for (const { topic, index, unavailabilityError, log } of partitions.listAll()) {
+      if (unavailabilityError === ErrorCode.NONE && log.logEndOffset > 0) {
         this.#endOffsetsAtReset.set(toPartitionName({ topic, partition: index }), log.logEndOffset);
       }
     }

@@ -140,7 +140,7 @@ export async function resumeProducers(
     continuingProducers.map(({ producerId, producerEpoch }) => [producerId, producerEpoch]),
   );
   for (const partition of partitions.listAll()) {
-    if (partition.failure === ErrorCode.NONE) {
+    if (partition.unavailabilityError === ErrorCode.NONE) {
       partition.log.producerState.allowSequenceGap(epochByProducerId);
     }
   }

@@ -107,7 +107,7 @@ function rethrowAsConflict(error: unknown): never {
 /** Producers get the response to their last write before the partition is deleted. */
 const waitForPartitionWrites = (partition: Partition): Promise<void> =>
   new Promise((resolve) => {
-    if (partition.failure === ErrorCode.NONE) {
+    if (partition.unavailabilityError === ErrorCode.NONE) {
       partition.onWritten(partition.log.logEndOffset, () => resolve());
     } else {
       resolve();

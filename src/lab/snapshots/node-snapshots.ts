@@ -181,7 +181,7 @@ const MAX_HOLD_MS = 600_000;
 const PART_FILE_PATTERN = /^\d+-(?:transactions|others)\.json$/;
 
 const flushPartition = async (partition: Partition): Promise<void> => {
-  if (partition.failure !== ErrorCode.NONE) return;
+  if (partition.unavailabilityError !== ErrorCode.NONE) return;
   const { log } = partition;
   await log.flush().catch((error: unknown) => {
     // Clients are not held yet, and may delete the partition.

@@ -32,7 +32,7 @@ export function beginTopicReplacement({ services }: LocalBroker): () => void {
     resetNumbers.set(services, resetCount);
 
     for (const partition of services.partitions.listAll()) {
-      if (partition.failure === ErrorCode.NONE) {
+      if (partition.unavailabilityError === ErrorCode.NONE) {
         endOffsets.set(partition, partition.log.logEndOffset);
       }
       resetEpochByPartition.set(partition, partition.leaderEpoch);

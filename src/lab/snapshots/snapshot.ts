@@ -30,8 +30,8 @@ export interface LogToCopy {
   readonly folderIndex: number;
 }
 
-export function assertPartitionOnline({ failure, name }: Partition): void {
-  if (failure !== ErrorCode.NONE) {
+export function assertPartitionOnline({ unavailabilityError, name }: Partition): void {
+  if (unavailabilityError !== ErrorCode.NONE) {
     throw new Refusal(
       'conflict',
       `the log directory of ${name} is offline; a snapshot needs all log directories`,

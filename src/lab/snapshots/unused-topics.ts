@@ -14,7 +14,7 @@ export function findUnusedPartitions({ partitions }: BrokerServices): readonly s
   return Array.from(partitions.listAll())
     .filter(
       (partition) =>
-        partition.failure === ErrorCode.NONE &&
+        partition.unavailabilityError === ErrorCode.NONE &&
         partition.isLeader &&
         partition.log.logEndOffset === 0 &&
         !partition.hasWaitingConsumer,

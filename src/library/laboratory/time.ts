@@ -76,7 +76,7 @@ export const createClusterTestClock = (
 
 function isDiskBusy(partitions: Partitions): boolean {
   for (const partition of partitions.listAll()) {
-    if (partition.failure !== ErrorCode.NONE) continue;
+    if (partition.unavailabilityError !== ErrorCode.NONE) continue;
 
     const { log } = partition;
     if (log.writtenOffset < log.logEndOffset || log.compactionGate.isCompacting) return true;

@@ -66,7 +66,11 @@ export function acquireRecords(
   // Compaction has removed the records before the first batch. No member can acknowledge them, so
   // they would hold the start offset back forever.
   if (options.fetchOffset < firstBatch.baseOffset) {
-    inFlight.archive(options.fetchOffset, firstBatch.baseOffset - 1, RecordState.AVAILABLE);
+    inFlight.archiveRecordsInState(
+      options.fetchOffset,
+      firstBatch.baseOffset - 1,
+      RecordState.AVAILABLE,
+    );
   }
 
   const acquisition = new Acquisition(
@@ -79,7 +83,7 @@ export function acquireRecords(
 
   const deliverableRecords = excludeBatches(acquiredRecords, options.abortedBatches);
   for (const { baseOffset, lastOffset } of options.abortedBatches) {
-    inFlight.archive(baseOffset, lastOffset, RecordState.ACQUIRED);
+    inFlight.archiveRecordsInState(baseOffset, lastOffset, RecordState.ACQUIRED);
   }
 
   // Records of aborted transactions need no acknowledgement, so the start offset may now advance

@@ -106,7 +106,7 @@ export function commitOrRollBackChanges(
   // would try to read below the log start offset.
   const [firstBatch] = inFlight.batches;
   if (firstBatch !== undefined && firstBatch.firstOffset < inFlight.startOffset) {
-    inFlight.archive(0, inFlight.startOffset - 1, RecordState.AVAILABLE);
+    inFlight.archiveRecordsInState(0, inFlight.startOffset - 1, RecordState.AVAILABLE);
   }
 }
 
@@ -133,7 +133,7 @@ export function completeArchiving(
   inFlight: InFlightRecords,
   { firstOffset, lastOffset }: RecordStateChange,
 ): void {
-  inFlight.archive(firstOffset, lastOffset, RecordState.ARCHIVING);
+  inFlight.archiveRecordsInState(firstOffset, lastOffset, RecordState.ARCHIVING);
 }
 
 /**

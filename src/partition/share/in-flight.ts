@@ -153,7 +153,7 @@ export class InFlightRecords {
   }
 
   /** Archives those records of the range that are in `state`. */
-  archive(firstOffset: number, lastOffset: number, state: RecordState): void {
+  archiveRecordsInState(firstOffset: number, lastOffset: number, state: RecordState): void {
     for (const batch of this.findOverlappingBatches(firstOffset, lastOffset)) {
       if (!batch.ranges.some((range) => range.state === state)) continue;
       for (const range of splitAndSelectRanges(batch, firstOffset, lastOffset)) {
@@ -169,7 +169,7 @@ export class InFlightRecords {
   applyLogStartOffset(logStartOffset: number): void {
     if (logStartOffset <= this.#startOffset) return;
 
-    this.archive(0, logStartOffset - 1, RecordState.AVAILABLE);
+    this.archiveRecordsInState(0, logStartOffset - 1, RecordState.AVAILABLE);
     this.#startOffset = logStartOffset;
     this.#endOffset = Math.max(this.#endOffset, logStartOffset);
     this.advanceStartOffset();

@@ -7,7 +7,7 @@
  */
 import type { LogReadResult, ReadBound } from '../../log/log-contract.ts';
 import { ErrorCode } from '../../wire/generated/errors.ts';
-import type { Deadline, Deadlines } from '../deadlines.ts';
+import type { Deadline, DeadlineQueue } from '../deadlines.ts';
 import type { ClosableConnection } from '../delayed-fetch.ts';
 import type { WaitingFetch } from '../partition.ts';
 import { toReadErrorCode } from '../partition-read.ts';
@@ -45,7 +45,7 @@ const RESOLVED_PROMISE = Promise.resolve();
 
 export function runShareFetch(
   options: ShareFetchOptions,
-  deadlines: Deadlines,
+  deadlines: DeadlineQueue,
 ): ShareFetchResults | Promise<ShareFetchResults> {
   const fetch = new ShareFetch(options);
   return fetch.tryDeliver(options.maxWaitMs <= 0) ?? fetch.wait(deadlines);
@@ -88,7 +88,7 @@ class ShareFetch implements WaitingFetch {
     return this.#readPartitions(partitions, []);
   }
 
-  wait(deadlines: Deadlines): Promise<ShareFetchResults> {
+  wait(deadlines: DeadlineQueue): Promise<ShareFetchResults> {
     const { connection, maxWaitMs, partitions } = this.#options;
     return new Promise((resolve) => {
       if (connection.closed) return;

@@ -12,7 +12,7 @@
 import { EARLIEST_TIMESTAMP, LATEST_TIMESTAMP } from '../../wire/list-offsets-timestamp.ts';
 import { ErrorCode } from '../../wire/generated/errors.ts';
 import type { Clock } from '../../world/clock.ts';
-import type { Deadline, Deadlines } from '../deadlines.ts';
+import type { Deadline, DeadlineQueue } from '../deadlines.ts';
 import type { WaitingFetch, Partition } from '../partition.ts';
 import {
   applyAcknowledgements,
@@ -39,7 +39,7 @@ import { NO_START_OFFSET } from '../../wire/special-values.ts';
 export type OffsetReset = 'earliest' | 'latest' | { readonly timestamp: number };
 
 export interface ShareConfigs {
-  limitsOf(groupId: string): ShareLimits;
+  getGroupLimits(groupId: string): ShareLimits;
   /**
    * Includes every change that was made before the call, on any broker. Resolves with undefined if
    * no controller responds.
@@ -55,7 +55,7 @@ export interface SharePartitionOptions {
   readonly partition: Partition;
   readonly store: StateStore;
   readonly clock: Clock;
-  readonly deadlines: Deadlines;
+  readonly deadlines: DeadlineQueue;
   readonly configs: ShareConfigs;
   /** Writes records to the dead-letter queue. Resolves even if the write fails. */
   sendToDeadLetterQueue(
@@ -113,7 +113,7 @@ export class SharePartition {
   }
 
   get limits(): ShareLimits {
-    return this.#options.configs.limitsOf(this.groupId);
+    return this.#options.configs.getGroupLimits(this.groupId);
   }
 
   /**

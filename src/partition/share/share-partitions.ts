@@ -77,7 +77,7 @@ export class SharePartitions {
   }
 
   getLockDurationMs(groupId: string): number {
-    return this.#options.configs.limitsOf(groupId).lockDurationMs;
+    return this.#options.configs.getGroupLimits(groupId).lockDurationMs;
   }
 
   fetch(

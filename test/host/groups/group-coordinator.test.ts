@@ -47,7 +47,7 @@ class Coordinated {
         if (this.creatable) await this.broker.createTopic(name, count);
       },
     });
-    partitions.onLeadership(OFFSETS_TOPIC, groups.topic);
+    partitions.addLeadershipListener(OFFSETS_TOPIC, groups.topic);
     return groups;
   }
 

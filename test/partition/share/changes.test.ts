@@ -84,8 +84,8 @@ describe('Records in flight', () => {
     const inFlight = parseInFlight(
       '0-1 available 1, 2-3 acquired 1 anna, 4 acknowledged 1 | 5-9 acknowledged 1 | 10-14 available 1',
     );
-    inFlight.archive(0, 7, RecordState.ACQUIRED);
-    inFlight.archive(12, 20, RecordState.ACQUIRED);
+    inFlight.archiveRecordsInState(0, 7, RecordState.ACQUIRED);
+    inFlight.archiveRecordsInState(12, 20, RecordState.ACQUIRED);
     assert.equal(
       formatInFlight(inFlight),
       '0-1 available 1, 2-3 archived 1, 4-4 acknowledged 1 | 5-9 acknowledged 1 | 10-14 available 1',

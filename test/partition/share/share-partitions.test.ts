@@ -70,7 +70,7 @@ class Group {
     store: this.coordinator,
     maxSessions: 10,
     configs: {
-      limitsOf: () => this.limits,
+      getGroupLimits: () => this.limits,
       loadOffsetReset: async () => this.reset,
       latestOffsetOf: () => this.latestOffset,
       isReadCommitted: () => this.isReadCommitted,
