@@ -26,7 +26,7 @@ const copyBatch = (batch: RecordBatch, position: number): PositionedBatch => ({
   position,
 });
 
-export interface BatchPlacementListener {
+export interface BatchBaseOffsetListener {
   onValidBatch(batch: RecordBatch, position: number): void;
   /**
    * Called before `onValidBatch`, with the restored base offset. The caller has to write it to the
@@ -37,10 +37,10 @@ export interface BatchPlacementListener {
   onMisplacedBatch(batch: RecordBatch): void;
 }
 
-export class BatchPlacementChecker {
+export class BatchBaseOffsetChecker {
   readonly #baseOffset: number;
   readonly #nextSegmentBaseOffset: number;
-  readonly #listener: BatchPlacementListener;
+  readonly #listener: BatchBaseOffsetListener;
   #nextOffset: number;
   #validBytes = 0;
   /** A batch after a gap. The next batch shows whether it is misplaced. */
@@ -48,7 +48,11 @@ export class BatchPlacementChecker {
   #misplacedBatch: PositionedBatch | undefined;
 
   /** `nextSegmentBaseOffset` is infinity if there is no next segment. */
-  constructor(baseOffset: number, nextSegmentBaseOffset: number, listener: BatchPlacementListener) {
+  constructor(
+    baseOffset: number,
+    nextSegmentBaseOffset: number,
+    listener: BatchBaseOffsetListener,
+  ) {
     this.#baseOffset = baseOffset;
     this.#nextSegmentBaseOffset = nextSegmentBaseOffset;
     this.#listener = listener;

@@ -21,7 +21,7 @@ import { hasManyRecords, getMaxInlineDecompressionBytes } from './event-loop-bud
 import { runRecordCheck } from './record-validator.ts';
 import type { PrevalidationResult, ValidationOptions } from './validator-contract.ts';
 
-export class BatchThread {
+export class RecordBatchWorkerThread {
   readonly #thread: WorkThread<BatchWork, BatchWorkOutcome>;
 
   constructor(threads: Threads, clock: Clock) {

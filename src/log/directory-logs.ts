@@ -67,7 +67,7 @@ export class DirectoryLogs {
 
   promoteFutureLog(futureLog: Log): void {
     this.unregister(futureLog);
-    futureLog.setTailMemory(this.#tailMemory);
+    futureLog.setTailCacheMemory(this.#tailMemory);
 
     const key = formatDirectoryName(futureLog.topic, futureLog.partition);
     this.#currentLogsByPartition.set(key, futureLog);

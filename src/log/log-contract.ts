@@ -5,7 +5,7 @@ import type { Clock } from '../world/clock.ts';
 import type { FileRange, StorageFailure } from '../world/files.ts';
 import type { Random } from '../world/random.ts';
 import type { FileRemovalOptions } from './deleted-files.ts';
-import type { BatchThread } from './batch-thread.ts';
+import type { RecordBatchWorkerThread } from './batch-thread.ts';
 import type { FileHandleCache } from './file-handles.ts';
 import type { LogConfig } from './log-config.ts';
 import type { EventLoopBudget } from './event-loop-budget.ts';
@@ -45,7 +45,7 @@ export interface LogOptions extends FileRemovalOptions {
   /** Shared by all logs of a broker. */
   readonly handles?: FileHandleCache;
   /** Shared by all logs of a broker. Without it, the event loop also processes large batches. */
-  readonly batchThread?: BatchThread | undefined;
+  readonly batchThread?: RecordBatchWorkerThread | undefined;
   /** Called once if the disk fails; the log then refuses all operations. */
   readonly onFailure?: (failure: StorageFailure) => void;
   /** Called after each truncation with the first removed offset. */

@@ -3,7 +3,7 @@ import type { Clock } from '../world/clock.ts';
 import type { StorageFailure } from '../world/files.ts';
 import type { Random } from '../world/random.ts';
 import type { FileRemovalOptions } from './deleted-files.ts';
-import type { BatchThread } from './batch-thread.ts';
+import type { RecordBatchWorkerThread } from './batch-thread.ts';
 import type { MetaProperties } from './meta-properties.ts';
 import type { TailCacheMemory } from './tail-cache.ts';
 
@@ -47,7 +47,7 @@ export interface LogDirectoryOptions extends FileRemovalOptions {
   /** The memory budget for caching the newest batches. Shared by all directories of a broker. */
   readonly tailCacheMemory?: TailCacheMemory;
   /** The worker thread for large batches. Shared by all directories of a broker. */
-  readonly batchThread?: BatchThread;
+  readonly batchThread?: RecordBatchWorkerThread;
   /** Called before the folder of a partition is renamed to `-stray`. */
   readonly onStrayPartition?: (folder: string, reason?: string) => void;
   /** Called once if the disk fails; all logs of the directory then refuse all operations. */

@@ -12,7 +12,7 @@ import type { RecordBatch } from '../wire/record-batch.ts';
 import { iterateBatchRecords } from '../wire/record.ts';
 import { scanBatchChunks } from './batch-scanner.ts';
 import { isBatchInOffsetRange, assertEndOfFileOrTornBatch } from './batch-search.ts';
-import type { BatchThread } from './batch-thread.ts';
+import type { RecordBatchWorkerThread } from './batch-thread.ts';
 import { findFirstMatchingRecord, type RecordSearchCriteria } from './batch-work.ts';
 import { prefetchBatchHeaders, prefetchOffsetIndex } from './cached-lookup.ts';
 import { CorruptBatch } from './corrupt-batch.ts';
@@ -75,7 +75,7 @@ const createEmptyRead = (offset: number): BatchReadResult => ({
 export class LogReader {
   readonly #segments: LogSegments;
   readonly #writer: WriterProgress;
-  readonly #batchThread: BatchThread | undefined;
+  readonly #batchThread: RecordBatchWorkerThread | undefined;
   /**
    * Remembered positions of batches, by the offset at which an earlier read has ended. Most logs
    * are never read.
@@ -96,7 +96,7 @@ export class LogReader {
     segments: LogSegments,
     writer: WriterProgress,
     recentBytes: number,
-    batchThread?: BatchThread,
+    batchThread?: RecordBatchWorkerThread,
   ) {
     this.#batchThread = batchThread;
     this.#segments = segments;
@@ -624,7 +624,7 @@ async function findRecordInBatch(
   endPosition: number,
   batch: RecordBatch,
   criteria: RecordSearchCriteria,
-  batchThread: BatchThread | undefined,
+  batchThread: RecordBatchWorkerThread | undefined,
 ): Promise<TimestampedOffset | undefined> {
   const searchResult =
     batchThread === undefined

@@ -358,7 +358,7 @@ export class Log {
   }
 
   /** Uses another memory budget for the cache of the newest batches, and empties the cache. */
-  setTailMemory(memory: TailCacheMemory): void {
+  setTailCacheMemory(memory: TailCacheMemory): void {
     this.#state.tailCache.switchMemory(memory);
   }
 

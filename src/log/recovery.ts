@@ -19,7 +19,7 @@ import type { RecordBatch } from '../wire/record-batch.ts';
 import type { Clock } from '../world/clock.ts';
 import type { Files } from '../world/files.ts';
 import { removeFileUnlessInUse } from '../world/files-in-use.ts';
-import { BatchPlacementChecker } from './batch-placement.ts';
+import { BatchBaseOffsetChecker } from './batch-placement.ts';
 import { scanBatchChunks } from './batch-scanner.ts';
 import { findSegmentFileEnd } from './batch-search.ts';
 import type { FileHandleCache } from './file-handles.ts';
@@ -415,7 +415,7 @@ async function recoverSegment(context: RecoveryContext, segment: Segment): Promi
   const nextSegmentBaseOffset =
     context.segments.higherSegment(segment.baseOffset)?.baseOffset ?? Number.POSITIVE_INFINITY;
   const replayContext = { ...context, producerState };
-  const placementChecker = new BatchPlacementChecker(segment.baseOffset, nextSegmentBaseOffset, {
+  const baseOffsetChecker = new BatchBaseOffsetChecker(segment.baseOffset, nextSegmentBaseOffset, {
     onValidBatch(batch, batchPosition) {
       segment.indexBatch(
         batch.lastOffset,
@@ -436,11 +436,11 @@ async function recoverSegment(context: RecoveryContext, segment: Segment): Promi
   scan: for await (const { position, batches } of scanBatchChunks(segment, 0, segment.size)) {
     for (const batch of batches) {
       if (!batch.isValid) break scan;
-      placementChecker.add(batch, position + batch.position);
+      baseOffsetChecker.add(batch, position + batch.position);
     }
   }
 
-  const validBytes = placementChecker.finish();
+  const validBytes = baseOffsetChecker.finish();
   const isTruncated = validBytes < segment.size;
   if (isTruncated) {
     // Batches that were appended after invalid bytes could not be found again. A copy of the log

@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import { BatchPlacementChecker } from '../../src/log/batch-placement.ts';
+import { BatchBaseOffsetChecker } from '../../src/log/batch-placement.ts';
 import { RecordBatch } from '../../src/wire/record-batch.ts';
 import { legacyBatch } from '../support/legacy-batch.ts';
 import { batch, storedAt } from './log-fixture.ts';
@@ -7,7 +7,7 @@ import { batch, storedAt } from './log-fixture.ts';
 /** Places batches of two records in a segment at offset 10. Returns what happens to them, and how many stay in the file. */
 function place(baseOffsets: readonly number[], nextSegmentOffset: number): [string, number] {
   const events: string[] = [];
-  const placement = new BatchPlacementChecker(10, nextSegmentOffset, {
+  const placement = new BatchBaseOffsetChecker(10, nextSegmentOffset, {
     onValidBatch: ({ baseOffset }) => void events.push(String(baseOffset)),
     onRepairedBatch: () => void events.push('repaired'),
     onMisplacedBatch: ({ baseOffset }) => void events.push(`(${baseOffset})`),
@@ -44,7 +44,7 @@ describe('The placement of recovered batches', () => {
 
   it('neither repairs nor applies a misplaced message of magic 1', () => {
     const fail = (): never => expect.fail('the message is placed');
-    const placement = new BatchPlacementChecker(10, 11, { onValidBatch: fail, onRepairedBatch: fail, onMisplacedBatch: fail });
+    const placement = new BatchBaseOffsetChecker(10, 11, { onValidBatch: fail, onRepairedBatch: fail, onMisplacedBatch: fail });
     const bytes = legacyBatch([0]);
     placement.add(new RecordBatch(bytes), 0);
     expect(placement.finish()).to.equal(bytes.length);

@@ -1,7 +1,7 @@
 /** A worker thread has the same results as the event loop, for any batch. */
 import { expect } from 'chai';
 import { createWorkerThreads } from '../../src/broker/storage/worker-threads.ts';
-import { BatchThread } from '../../src/log/batch-thread.ts';
+import { RecordBatchWorkerThread } from '../../src/log/batch-thread.ts';
 import { DEFAULT_LOG_CONFIG } from '../../src/log/log-config.ts';
 import { finalizePrevalidatedBatch, validateRecords } from '../../src/log/record-validator.ts';
 import type { ValidationOptions } from '../../src/log/validator-contract.ts';
@@ -68,10 +68,10 @@ const randomOptions = (below: Below): ValidationOptions => ({
 });
 
 describe('the thread for large batches', () => {
-  let thread: BatchThread;
+  let thread: RecordBatchWorkerThread;
   before(async () => {
     await prepareToCompress(ZSTD);
-    thread = new BatchThread(createWorkerThreads(), new VirtualClock());
+    thread = new RecordBatchWorkerThread(createWorkerThreads(), new VirtualClock());
   });
   after(() => thread.end());
 

@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import { BatchThread } from '../../src/log/batch-thread.ts';
+import { RecordBatchWorkerThread } from '../../src/log/batch-thread.ts';
 import { findFirstMatchingRecord, serveBatchWork } from '../../src/log/batch-work.ts';
 import { EventLoopBudget } from '../../src/log/event-loop-budget.ts';
 import { GZIP } from '../../src/wire/compression/codec.ts';
@@ -14,9 +14,9 @@ import { options, produced, record } from './validator-fixture.ts';
 
 const MIB = 1024 * 1024;
 
-function inlineThread(): BatchThread {
+function inlineThread(): RecordBatchWorkerThread {
   const clock = new VirtualClock();
-  return new BatchThread(createInlineThreads(clock, serveBatchWork), clock);
+  return new RecordBatchWorkerThread(createInlineThreads(clock, serveBatchWork), clock);
 }
 
 describe('Work on a large batch', () => {

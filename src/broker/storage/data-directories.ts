@@ -14,7 +14,7 @@ import { type MetaProperties, readMetaProperties } from '../../log/meta-properti
 import { METADATA_DIRECTORY } from '../../log/metadata-topic.ts';
 import { parseDirectoryName } from '../../log/partition-directory-name.ts';
 import type { FileSystemNameRules } from '../../machine/metadata/topic-operations.ts';
-import type { BatchThread } from '../../log/batch-thread.ts';
+import type { RecordBatchWorkerThread } from '../../log/batch-thread.ts';
 import { TailCacheMemory } from '../../log/tail-cache.ts';
 import { DIRECTORY_LOST } from '../../wire/directory-id.ts';
 import { randomUuid } from '../../wire/uuid.ts';
@@ -102,7 +102,7 @@ export async function openDirectories(
   world: World,
   settings: BrokerConfigs,
   { resolveClusterId, metadataDirectoryId }: NewDirectoryIdentity,
-  batchThread: BatchThread,
+  batchThread: RecordBatchWorkerThread,
   events: DirectoryEvents,
 ): Promise<DataDirectories> {
   const { logDirs: paths, metadata: metadataPath } = resolveDirectoryPaths(settings);

@@ -14,7 +14,7 @@ import { ReplicaAssignments } from '../../host/metadata/replica-assignments.ts';
 import { resolveTopicLogConfig } from '../../host/metadata/topic-log-config.ts';
 import type { LogDirectory } from '../../log/log-directory.ts';
 import type { MetadataImage } from '../../machine/metadata/image.ts';
-import { BatchThread } from '../../log/batch-thread.ts';
+import { RecordBatchWorkerThread } from '../../log/batch-thread.ts';
 import { Partitions } from '../../partition/partitions.ts';
 import type { Replication } from '../../partition/replication.ts';
 import { StorageFailure } from '../../world/files.ts';
@@ -57,7 +57,7 @@ export async function openStorage(
   };
 
   const { world, settings } = options;
-  const batchThread = new BatchThread(world.threads, world.clock);
+  const batchThread = new RecordBatchWorkerThread(world.threads, world.clock);
   cleanups.push(() => batchThread.end());
 
   const directories = await openDirectories(
