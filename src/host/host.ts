@@ -17,7 +17,7 @@ import { appendEndMarker, type EndTransactionMarker } from '../partition/transac
 import type { CompressionCodec } from '../wire/compression/codec.ts';
 import { readControlRecord } from '../wire/control-record.ts';
 import { ErrorCode } from '../wire/generated/errors.ts';
-import { type RecordBatch, RECORDS_POSITION } from '../wire/record-batch.ts';
+import { type RecordBatch, BATCH_HEADER_BYTES } from '../wire/record-batch.ts';
 import { buildBatch } from '../wire/record-batch-builder.ts';
 import { type KafkaRecord, decodeBatchRecords } from '../wire/record.ts';
 import type { Clock, Timer } from '../world/clock.ts';
@@ -334,7 +334,7 @@ export class Host<Input, Record, Reply, CommitAction, Effect = never> {
       const lastBatch = batches.at(-1);
       if (lastBatch === undefined || batchBytes + recordBytes > maxBatchBytes) {
         batches.push([encodedRecord]);
-        batchBytes = RECORDS_POSITION + recordBytes;
+        batchBytes = BATCH_HEADER_BYTES + recordBytes;
       } else {
         lastBatch.push(encodedRecord);
         batchBytes += recordBytes;

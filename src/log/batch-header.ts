@@ -3,10 +3,10 @@
  * buffer must contain the complete header.
  */
 import { readInt64 } from '../wire/int64.ts';
-import { LOG_OVERHEAD, RECORDS_POSITION } from '../wire/record-batch.ts';
+import { LOG_OVERHEAD, BATCH_HEADER_BYTES } from '../wire/record-batch.ts';
 
 /** Header size of a magic 2 batch. */
-export const BATCH_OVERHEAD = RECORDS_POSITION;
+export const BATCH_OVERHEAD = BATCH_HEADER_BYTES;
 /** Smallest valid length field: a magic 0 message with null key and value. */
 const MIN_LENGTH_FIELD_VALUE = 14;
 /**

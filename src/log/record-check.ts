@@ -13,7 +13,7 @@ import {
   BASE_TIMESTAMP_POSITION,
   MAX_TIMESTAMP_POSITION,
   NO_TIMESTAMP,
-  RECORDS_POSITION,
+  BATCH_HEADER_BYTES,
   type RecordBatch,
 } from '../wire/record-batch.ts';
 import { DEFAULT_MAX_DECOMPRESSED_BYTES } from '../wire/record.ts';
@@ -64,7 +64,7 @@ export function checkRecords(
   const uncompressedBytes = isCompressed
     ? (options.decompressedRecords ?? decompressRecords(batch, isAppendedInPlace, options))
     : batch.buffer;
-  const startPosition = isCompressed ? 0 : batch.position + RECORDS_POSITION;
+  const startPosition = isCompressed ? 0 : batch.position + BATCH_HEADER_BYTES;
   const endPosition = isCompressed ? uncompressedBytes.length : batch.position + batch.sizeInBytes;
   const maxRecordBytes = isCompressed
     ? options.config.maxDecompressedMessageBytes
@@ -160,7 +160,7 @@ function decompressRecords(
 
   try {
     const compressedBytes = batch.buffer.subarray(
-      batch.position + RECORDS_POSITION,
+      batch.position + BATCH_HEADER_BYTES,
       batch.position + batch.sizeInBytes,
     );
     const uncompressedBytes = decompress(batch.codec, compressedBytes, maxBytes, {

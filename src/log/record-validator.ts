@@ -18,7 +18,7 @@ import {
   NO_TIMESTAMP,
   PRODUCER_ID_POSITION,
   RecordBatch,
-  RECORDS_POSITION,
+  BATCH_HEADER_BYTES,
 } from '../wire/record-batch.ts';
 import { assembleBatch, buildBatch } from '../wire/record-batch-builder.ts';
 import { decodeRecordSection } from '../wire/record.ts';
@@ -307,7 +307,7 @@ function recompressBatch(
   const recordBytes =
     batch.codec === NO_COMPRESSION
       ? uncompressedBytes.subarray(
-          batch.position + RECORDS_POSITION,
+          batch.position + BATCH_HEADER_BYTES,
           batch.position + batch.sizeInBytes,
         )
       : uncompressedBytes;

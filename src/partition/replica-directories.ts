@@ -5,7 +5,7 @@
  * LogManager.getOrCreateLog and nextLogDirs.
  */
 import type { LogDirectory } from '../log/log-directory.ts';
-import { isAssignedDirectory } from '../wire/directory-id.ts';
+import { isRealDirectoryId } from '../wire/directory-id.ts';
 import { ErrorCode } from '../wire/generated/errors.ts';
 import type { Partition } from './partition.ts';
 import { formatPartitionName } from '../wire/topic-name.ts';
@@ -73,7 +73,7 @@ export class ReplicaDirectories {
       (directory) => directory.directoryId === directoryId && directory.failure === undefined,
     );
     const isAssignedDirectoryMissing =
-      isAssignedDirectory(directoryId) && assignedDirectory === undefined;
+      isRealDirectoryId(directoryId) && assignedDirectory === undefined;
     if (isAssignedDirectoryMissing && this.hasOfflineDirectory) {
       return ErrorCode.NOT_LEADER_OR_FOLLOWER;
     }

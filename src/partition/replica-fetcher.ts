@@ -20,7 +20,7 @@ import type { Log } from '../log/log.ts';
 import { ErrorCode } from '../wire/generated/errors.ts';
 import type { FetchResponse, FetchResponsePartitionData } from '../wire/generated/fetch.ts';
 import { getErrorMessage } from '../basics/thrown.ts';
-import { RecordBatch, RECORDS_POSITION } from '../wire/record-batch.ts';
+import { RecordBatch, BATCH_HEADER_BYTES } from '../wire/record-batch.ts';
 import { releaseBuffer } from '../wire/recycled-memory.ts';
 import type { Clock, Timer } from '../world/clock.ts';
 import { StorageFailure } from '../world/files.ts';
@@ -552,7 +552,7 @@ function isLogStartInsideFirstBatch(
   const isEffectivelyEmpty = logEndOffset <= Math.max(logStartOffset, leaderStartOffset);
   return (
     isEffectivelyEmpty &&
-    records.length >= RECORDS_POSITION &&
+    records.length >= BATCH_HEADER_BYTES &&
     readBaseOffset(records) < logEndOffset
   );
 }

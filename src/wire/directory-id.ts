@@ -14,7 +14,7 @@ export const DIRECTORY_UNASSIGNED = 'AAAAAAAAAAAAAAAAAAAAAQ';
 export const DIRECTORY_LOST = 'AAAAAAAAAAAAAAAAAAAAAg';
 
 /** Whether the id names an actual directory and is not one of the reserved values. */
-export function isAssignedDirectory(directory: string): boolean {
+export function isRealDirectoryId(directory: string): boolean {
   return (
     directory !== DIRECTORY_MIGRATING &&
     directory !== DIRECTORY_UNASSIGNED &&

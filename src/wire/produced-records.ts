@@ -9,7 +9,7 @@ import {
   MAGIC_POSITION,
   PRODUCER_ID_POSITION,
   RecordBatch,
-  RECORDS_POSITION,
+  BATCH_HEADER_BYTES,
   readCompleteBatchSize,
 } from './record-batch.ts';
 
@@ -55,7 +55,7 @@ export function checkProducedRecords(
         'are only allowed to contain record batches with magic version 2',
       );
     }
-    if (size < RECORDS_POSITION) {
+    if (size < BATCH_HEADER_BYTES) {
       return buildRejection(
         apiVersion,
         ErrorCode.CORRUPT_MESSAGE,
@@ -115,6 +115,6 @@ function buildRejection(
 
 /** Whether the first batch has a producer id. It creates no object, since each request needs it. */
 export const isIdempotent = (records: Buffer): boolean =>
-  records.length >= RECORDS_POSITION &&
+  records.length >= BATCH_HEADER_BYTES &&
   records[MAGIC_POSITION] === 2 &&
   records.readInt8(PRODUCER_ID_POSITION) >= 0;

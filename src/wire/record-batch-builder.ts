@@ -100,7 +100,7 @@ function prependHeader(
   header: CallerHeaderFields,
   derivedFields: DerivedHeaderFields,
 ): Buffer {
-  const batch = Buffer.allocUnsafe(layout.RECORDS_POSITION + records.length);
+  const batch = Buffer.allocUnsafe(layout.BATCH_HEADER_BYTES + records.length);
   writeInt64(batch, header.baseOffset, layout.BASE_OFFSET_POSITION);
   batch.writeInt32BE(batch.length - layout.LOG_OVERHEAD, layout.LENGTH_POSITION);
   batch.writeInt32BE(header.partitionLeaderEpoch, layout.PARTITION_LEADER_EPOCH_POSITION);
@@ -119,7 +119,7 @@ function prependHeader(
   batch.writeInt32BE(header.baseSequence ?? layout.NO_SEQUENCE, layout.BASE_SEQUENCE_POSITION);
 
   batch.writeInt32BE(derivedFields.count, layout.RECORD_COUNT_POSITION);
-  records.copy(batch, layout.RECORDS_POSITION);
+  records.copy(batch, layout.BATCH_HEADER_BYTES);
   batch.writeUInt32BE(crc32c(batch, layout.ATTRIBUTES_POSITION), layout.CRC_POSITION);
   return batch;
 }

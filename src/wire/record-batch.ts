@@ -30,7 +30,7 @@ export const PRODUCER_EPOCH_POSITION = 51;
 export const BASE_SEQUENCE_POSITION = 53;
 export const RECORD_COUNT_POSITION = 57;
 /** Position of the first record in a batch of magic 2, which is the size of the header. */
-export const RECORDS_POSITION = 61;
+export const BATCH_HEADER_BYTES = 61;
 
 /** Size of base offset and length, which the length field does not count. */
 export const LOG_OVERHEAD = 12;
@@ -204,7 +204,7 @@ export class RecordBatch {
 
   /** Whether the size covers the header and the checksum is right. */
   get isValid(): boolean {
-    const hasCompleteHeader = this.magic < 2 || this.sizeInBytes >= RECORDS_POSITION;
+    const hasCompleteHeader = this.magic < 2 || this.sizeInBytes >= BATCH_HEADER_BYTES;
     return hasCompleteHeader && this.crc === this.computeCrc();
   }
 
@@ -262,7 +262,7 @@ export function readCompleteBatchSize(
 
 /** For magic 0 and 1, the header includes the lengths of the key and the value. */
 function getHeaderBytes(magic: number): number {
-  if (magic === 2) return RECORDS_POSITION;
+  if (magic === 2) return BATCH_HEADER_BYTES;
   return magic === 1 ? 34 : 26;
 }
 

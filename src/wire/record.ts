@@ -8,7 +8,7 @@
 import { decompress } from './compression/codec.ts';
 import { DecodeError } from './decode-error.ts';
 import { decodeLegacyRecords } from './legacy-message-set.ts';
-import { RECORDS_POSITION, type RecordBatch } from './record-batch.ts';
+import { BATCH_HEADER_BYTES, type RecordBatch } from './record-batch.ts';
 import { RecordCursor } from './record-cursor.ts';
 
 export interface RecordHeader {
@@ -33,7 +33,7 @@ export const DEFAULT_MAX_DECOMPRESSED_BYTES = 256 * 1024 * 1024;
  */
 export function decompressRecordSection(batch: RecordBatch, maxBytes: number): Buffer {
   const bytes = batch.buffer.subarray(
-    batch.position + RECORDS_POSITION,
+    batch.position + BATCH_HEADER_BYTES,
     batch.position + batch.sizeInBytes,
   );
   return batch.codec === 0 ? bytes : decompress(batch.codec, bytes, maxBytes);

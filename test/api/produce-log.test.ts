@@ -3,7 +3,7 @@ import { randomBytes } from 'node:crypto';
 import { expect } from 'chai';
 import { Broker } from '../../src/library/broker.ts';
 import { ErrorCode } from '../../src/wire/generated/errors.ts';
-import { CRC_POSITION, RECORDS_POSITION, RecordBatch } from '../../src/wire/record-batch.ts';
+import { CRC_POSITION, BATCH_HEADER_BYTES, RecordBatch } from '../../src/wire/record-batch.ts';
 import { buildBatch } from '../../src/wire/record-batch-builder.ts';
 import { handlersOf } from '../support/handlers.ts';
 import { ask } from '../support/one-question.ts';
@@ -35,7 +35,7 @@ describe('Produce of a damaged batch with a valid checksum', function () {
   });
   after(() => broker.stop());
 
-  const noGzip = (batch: Buffer): void => void batch.writeUInt16BE(0, RECORDS_POSITION);
+  const noGzip = (batch: Buffer): void => void batch.writeUInt16BE(0, BATCH_HEADER_BYTES);
   const noCodec = (batch: Buffer): void => void batch.writeInt16BE(7, ATTRIBUTES_AT);
   const tooFew = (batch: Buffer): void => {
     batch.writeInt32BE(2, COUNT_AT);

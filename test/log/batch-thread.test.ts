@@ -8,7 +8,7 @@ import type { ValidationOptions } from '../../src/log/validator-contract.ts';
 import { type CompressionCodec, compress, prepareToCompress, ZSTD } from '../../src/wire/compression/codec.ts';
 import { DecodeError } from '../../src/wire/decode-error.ts';
 import { assembleBatch, buildBatch } from '../../src/wire/record-batch-builder.ts';
-import { RecordBatch, RECORDS_POSITION } from '../../src/wire/record-batch.ts';
+import { RecordBatch, BATCH_HEADER_BYTES } from '../../src/wire/record-batch.ts';
 import type { RecordCheck } from '../../src/wire/record-cursor.ts';
 import { VirtualClock } from '../../src/world/virtual-clock.ts';
 import { numbersFrom, SEED, THOROUGH } from '../support/property.ts';
@@ -39,7 +39,7 @@ function randomBatch(below: Below): Buffer {
   };
   const codec = below(5) as CompressionCodec;
   const { count, baseTimestamp, maxTimestamp } = whole;
-  return assembleBatch(damage(Buffer.from(compress(codec, damage(whole.bytes.subarray(RECORDS_POSITION))))), {
+  return assembleBatch(damage(Buffer.from(compress(codec, damage(whole.bytes.subarray(BATCH_HEADER_BYTES))))), {
     baseOffset: 0,
     partitionLeaderEpoch: -1,
     codec,
@@ -105,7 +105,7 @@ describe('the thread for large batches', () => {
     expect(later).to.be.instanceOf(Promise);
     const isSame = Array.from(await later, ({ value }, index) => value !== null && records[index]?.value.equals(value));
     expect(isSame).to.deep.equal([true, true, true]);
-    bytes[RECORDS_POSITION] = 0;
+    bytes[BATCH_HEADER_BYTES] = 0;
     const failure = await thread.findRecord(batch, wanted).catch((error: unknown) => error);
     expect(failure).to.be.instanceOf(DecodeError).with.property('message', 'zstd: not a frame of zstd at byte 0');
   });

@@ -2,7 +2,7 @@ import { expect } from 'chai';
 import { EventLoopBudget, getMaxInlineDecompressionBytes } from '../../src/log/event-loop-budget.ts';
 import { validateRecords } from '../../src/log/record-validator.ts';
 import { CODEC_NAMES, GZIP, LZ4, NO_COMPRESSION, SNAPPY, ZSTD } from '../../src/wire/compression/codec.ts';
-import { RECORDS_POSITION } from '../../src/wire/record-batch.ts';
+import { BATCH_HEADER_BYTES } from '../../src/wire/record-batch.ts';
 import { altered, options, produced, record } from './validator-fixture.ts';
 
 const MIB = 1024 * 1024;
@@ -63,7 +63,7 @@ describe('Work on the event loop', () => {
       bytes.writeInt32BE(300_000, 57);
     });
     const expanding = produced({ codec: GZIP, level: 1, records: [record(null, 'x'.repeat(2 * MIB))] });
-    const damaged = altered(produced({ codec: GZIP }), (bytes) => bytes.fill(0, RECORDS_POSITION));
+    const damaged = altered(produced({ codec: GZIP }), (bytes) => bytes.fill(0, BATCH_HEADER_BYTES));
     const isLeft = (bytes: Buffer): boolean =>
       givesUp((loopWork) => validateRecords(bytes, options({}, { eventLoopBudget: loopWork })));
     expect([produced({ codec: GZIP }), many, expanding, damaged].map(isLeft)).to.deep.equal([false, true, true, true]);

@@ -1,7 +1,7 @@
 import { expect } from 'chai';
 import fc from 'fast-check';
 import { fastScanMaxTimestampDelta } from '../../src/log/ordinary-records.ts';
-import { RECORDS_POSITION } from '../../src/wire/record-batch.ts';
+import { BATCH_HEADER_BYTES } from '../../src/wire/record-batch.ts';
 import { RecordCursor } from '../../src/wire/record-cursor.ts';
 import { NOW, produced } from './validator-fixture.ts';
 
@@ -41,7 +41,9 @@ function walked(bytes: Buffer, count: number): { newest: number; keys: boolean; 
 
 describe('Ordinary records', () => {
   const sectionOf = (records: readonly { delta: number; key: Buffer | null; value: Buffer | null }[]): Buffer =>
-    produced({ records: records.map(({ delta, ...rest }) => ({ timestamp: NOW + delta, ...rest })) }).subarray(RECORDS_POSITION);
+    produced({ records: records.map(({ delta, ...rest }) => ({ timestamp: NOW + delta, ...rest })) }).subarray(
+      BATCH_HEADER_BYTES,
+    );
 
   it('are recognised with and without keys, up to a mebibyte', () => {
     const records = [0, 5, 3].map((delta) => ({ delta, key: null, value: Buffer.alloc(100) }));

@@ -5,7 +5,7 @@ import { parseOlderRelease } from '../../src/api/older/release.ts';
 import { ErrorCode } from '../../src/wire/generated/errors.ts';
 import { downConvertRecords } from '../../src/wire/record/down-conversion.ts';
 import { upConvertMessageSet } from '../../src/wire/record/up-conversion.ts';
-import { RECORDS_POSITION, type RecordBatch } from '../../src/wire/record-batch.ts';
+import { BATCH_HEADER_BYTES, type RecordBatch } from '../../src/wire/record-batch.ts';
 import { decodeBatchRecords } from '../../src/wire/record.ts';
 import { fetchedBatches } from './fetched-batches.ts';
 
@@ -48,7 +48,7 @@ const hex = (bytes: Buffer | null): string | null => bytes?.toString('hex') ?? n
 function viewOf(batch: RecordBatch): object {
   const { magic, codec, timestampType, baseOffset, lastOffset, maxTimestamp, baseTimestamp, count, producerId } = batch;
   const records = decodeBatchRecords(batch).map((one) => ({ ...one, key: hex(one.key), value: hex(one.value) }));
-  const plain = codec === 0 ? { bytes: hex(batch.bytes.subarray(magic === 2 ? RECORDS_POSITION : 0)) } : {};
+  const plain = codec === 0 ? { bytes: hex(batch.bytes.subarray(magic === 2 ? BATCH_HEADER_BYTES : 0)) } : {};
   const header = magic === 0 ? {} : { timestampType, maxTimestamp, baseTimestamp };
   return { magic, codec, baseOffset, lastOffset, count, producerId, ...header, records, ...plain };
 }

@@ -3,7 +3,7 @@ import {
   DIRECTORY_LOST,
   DIRECTORY_MIGRATING,
   DIRECTORY_UNASSIGNED,
-  isAssignedDirectory,
+  isRealDirectoryId,
   isDirectoryOnline,
   isReservedDirectory,
 } from '../../src/wire/directory-id.ts';
@@ -15,7 +15,7 @@ describe('directory ids', () => {
   const ids = [DIRECTORY_MIGRATING, DIRECTORY_UNASSIGNED, DIRECTORY_LOST, idOf(100n), idOf(101n)];
 
   it('are assigned unless they are special', () => {
-    expect(ids.map(isAssignedDirectory)).to.deep.equal([false, false, false, true, true]);
+    expect(ids.map(isRealDirectoryId)).to.deep.equal([false, false, false, true, true]);
   });
 
   it('are reserved below 100', () => {

@@ -1,5 +1,5 @@
 /** Reads what a Produce request says about its transaction (KIP-98, KIP-890). */
-import { RECORDS_POSITION, RecordBatch, readCompleteBatchSize } from '../../wire/record-batch.ts';
+import { BATCH_HEADER_BYTES, RecordBatch, readCompleteBatchSize } from '../../wire/record-batch.ts';
 import type { VerificationSupport } from '../context.ts';
 
 const IMPLICIT_ADD_PARTITION_FROM_VERSION = 12;
@@ -7,7 +7,7 @@ const ABORTABLE_ERROR_FROM_VERSION = 11;
 
 /** Returns undefined for a truncated batch, since its header cannot be trusted. */
 export function readTransactionalBatch(records: Buffer | null): RecordBatch | undefined {
-  if (records === null || records.length < RECORDS_POSITION) return undefined;
+  if (records === null || records.length < BATCH_HEADER_BYTES) return undefined;
   if (readCompleteBatchSize(records, 0) === undefined) return undefined;
 
   const batch = new RecordBatch(records);

@@ -11,7 +11,7 @@ import { META_PROPERTIES_FILE } from '../../log/meta-properties.ts';
 import { listPartitionFolders } from '../../log/partition-directory-name.ts';
 import type { MetadataImage } from '../../machine/metadata/image.ts';
 import type { ReplicaAssignment } from '../../partition/replica-moves.ts';
-import { DIRECTORY_LOST, directoryOf, isAssignedDirectory } from '../../wire/directory-id.ts';
+import { DIRECTORY_LOST, directoryOf, isRealDirectoryId } from '../../wire/directory-id.ts';
 import { CLUSTER_METADATA_TOPIC, formatPartitionName } from '../../wire/topic-name.ts';
 import type { Files } from '../../world/files.ts';
 
@@ -31,7 +31,7 @@ export function groupPartitionsByDirectory(
   for (const { name, partitions } of image.topicsByName.values()) {
     for (const partition of partitions.values()) {
       const id = directoryOf(partition, nodeId);
-      if (!partition.replicas.includes(nodeId) || !isAssignedDirectory(id)) continue;
+      if (!partition.replicas.includes(nodeId) || !isRealDirectoryId(id)) continue;
       appendToMultiMap(partitionsByDirectory, id, formatPartitionName(name, partition.index));
     }
   }

@@ -11,7 +11,7 @@
 import { ERROR_TEXTS } from '../../wire/generated/error-texts.ts';
 import { ERROR_NAMES, ErrorCode } from '../../wire/generated/errors.ts';
 import { buildBatch, type RecordDraft, sizeOfRecord } from '../../wire/record-batch-builder.ts';
-import { RECORDS_POSITION } from '../../wire/record-batch.ts';
+import { BATCH_HEADER_BYTES } from '../../wire/record-batch.ts';
 import { Refusal } from '../../wire/refusal.ts';
 import { isTransient, RetryBackoff, type RetryTiming } from '../retries.ts';
 import {
@@ -66,7 +66,7 @@ const SEQUENCE_MODULUS = 2 ** 31;
 const createBatch = (records: QueuedRecord[], createdAtMs: number): ProducerBatch => ({
   records,
   createdAtMs,
-  sizeBytes: RECORDS_POSITION,
+  sizeBytes: BATCH_HEADER_BYTES,
   wasSent: false,
   isInFlight: false,
   mayBeStored: false,

@@ -6,7 +6,7 @@
 import { prepareToCompress } from '../../wire/compression/codec.ts';
 import { ErrorCode } from '../../wire/generated/errors.ts';
 import { sizeOfRecord } from '../../wire/record-batch-builder.ts';
-import { RECORDS_POSITION } from '../../wire/record-batch.ts';
+import { BATCH_HEADER_BYTES } from '../../wire/record-batch.ts';
 import { Refusal } from '../../wire/refusal.ts';
 import { getErrorMessage } from '../../basics/thrown.ts';
 import type { Timer } from '../../world/clock.ts';
@@ -157,7 +157,7 @@ export class RecordWriter {
     const partition = record.partition ?? this.#partitioner.choosePartition(key, bytes);
 
     const refusal =
-      this.#stopReason ?? this.#findRecordProblem(partition, RECORDS_POSITION + bytes);
+      this.#stopReason ?? this.#findRecordProblem(partition, BATCH_HEADER_BYTES + bytes);
     if (refusal !== undefined) {
       if (shouldStopWriter(refusal, this.#options)) this.#stopReason = refusal;
       onOutcome({ status: 'not stored', refusal });

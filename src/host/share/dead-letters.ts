@@ -18,7 +18,7 @@ import { ConfigResourceType } from '../../wire/config-resource.ts';
 import { ERROR_NAMES, ErrorCode } from '../../wire/generated/errors.ts';
 import type { ProduceRequestDraft, ProduceResponse } from '../../wire/generated/produce.ts';
 import { buildBatch, encodeRecord, type RecordDraft } from '../../wire/record-batch-builder.ts';
-import { parseBatches, RECORDS_POSITION } from '../../wire/record-batch.ts';
+import { parseBatches, BATCH_HEADER_BYTES } from '../../wire/record-batch.ts';
 import type { KafkaRecord } from '../../wire/record.ts';
 import { getErrorMessage } from '../../basics/thrown.ts';
 import { Writer } from '../../wire/writer.ts';
@@ -181,7 +181,7 @@ export class DeadLetterWriter {
 
       const timestamp = this.#options.clock.now();
       const records: RecordDraft[] = [];
-      let remainingBytes = maxBytes - RECORDS_POSITION;
+      let remainingBytes = maxBytes - BATCH_HEADER_BYTES;
       const endOffset = originals?.endOffset ?? change.lastOffset + 1;
       for (; nextOffset < endOffset; nextOffset++) {
         const { key = null, value = null } = originals?.records.get(nextOffset) ?? {};
@@ -192,7 +192,7 @@ export class DeadLetterWriter {
           headers: buildHeaders(range, nextOffset),
         };
         const fullRecord = { ...headersOnlyRecord, key, value };
-        const fitsInEmptyBatch = measureRecordBytes(fullRecord, 0) <= maxBytes - RECORDS_POSITION;
+        const fitsInEmptyBatch = measureRecordBytes(fullRecord, 0) <= maxBytes - BATCH_HEADER_BYTES;
         const record = fitsInEmptyBatch ? fullRecord : headersOnlyRecord;
 
         const size = measureRecordBytes(record, records.length);

@@ -17,7 +17,7 @@
  * Source: LZ4 block format; Lz4BlockOutputStream for the levels.
  */
 
-export const HC_BLOCK_BYTES = 64 * 1024;
+export const HIGH_COMPRESSION_BLOCK_BYTES = 64 * 1024;
 
 const MIN_MATCH = 4;
 /** The longest match whose length fits in the token. */
@@ -53,16 +53,18 @@ const createWorkspace = () => ({
    * For each position, the distance to the previous position with the same hash; 0 if there is
    * none.
    */
-  chainDistances: new Uint16Array(HC_BLOCK_BYTES),
+  chainDistances: new Uint16Array(HIGH_COMPRESSION_BLOCK_BYTES),
   /**
    * For each position, the length of the longest match, later of the chosen match; 0 for a literal.
    */
-  lengths: new Uint16Array(HC_BLOCK_BYTES),
-  distances: new Uint16Array(HC_BLOCK_BYTES),
+  lengths: new Uint16Array(HIGH_COMPRESSION_BLOCK_BYTES),
+  distances: new Uint16Array(HIGH_COMPRESSION_BLOCK_BYTES),
   /** For each position, the compressed size of the rest of the block. */
-  costs: new Int32Array(HC_BLOCK_BYTES + 1),
+  costs: new Int32Array(HIGH_COMPRESSION_BLOCK_BYTES + 1),
   /** Large enough for a block that does not compress. */
-  compressed: Buffer.alloc(HC_BLOCK_BYTES + Math.ceil(HC_BLOCK_BYTES / 255) + 16),
+  compressed: Buffer.alloc(
+    HIGH_COMPRESSION_BLOCK_BYTES + Math.ceil(HIGH_COMPRESSION_BLOCK_BYTES / 255) + 16,
+  ),
   /** Remaining budget, see WORK_BUDGET_PER_POSITION. */
   remainingWork: 0,
 });
@@ -72,9 +74,11 @@ type Workspace = ReturnType<typeof createWorkspace>;
 let sharedWorkspace: Workspace | undefined;
 
 /** The compressed block, which may be larger than `data`. `level` starts at 1. */
-export function compressBlockHc(data: Buffer, level: number): Buffer {
-  if (data.length > HC_BLOCK_BYTES) {
-    throw new Error(`lz4: a block of ${data.length} bytes, more than ${HC_BLOCK_BYTES}`);
+export function compressBlockHighCompression(data: Buffer, level: number): Buffer {
+  if (data.length > HIGH_COMPRESSION_BLOCK_BYTES) {
+    throw new Error(
+      `lz4: a block of ${data.length} bytes, more than ${HIGH_COMPRESSION_BLOCK_BYTES}`,
+    );
   }
 
   sharedWorkspace ??= createWorkspace();

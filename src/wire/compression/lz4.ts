@@ -19,7 +19,7 @@ import {
   createWasmDecoderRunner,
   OVERRUN_PADDING_BYTES,
 } from './block-reader.ts';
-import { compressBlockHc, HC_BLOCK_BYTES } from './lz4-hc.ts';
+import { compressBlockHighCompression, HIGH_COMPRESSION_BLOCK_BYTES } from './lz4-hc.ts';
 import { createNativeModuleLoader } from './native-module.ts';
 import { xxhash32 } from './xxhash32.ts';
 
@@ -44,7 +44,7 @@ const RESERVED_FLAGS = 0x03;
  * block size.
  */
 const FRAME_HEADER = Buffer.from('04224d18604082', 'hex');
-const BLOCK_BYTES = HC_BLOCK_BYTES;
+const BLOCK_BYTES = HIGH_COMPRESSION_BLOCK_BYTES;
 /** This level selects the fast compressor, although it is not the lowest level. */
 const DEFAULT_LEVEL = 9;
 
@@ -53,7 +53,10 @@ const FALLBACK_LEVEL = 1;
 
 const loadNativeLz4 = createNativeModuleLoader<NativeLz4>('lz4-napi', () => ({
   compressSync: (block) =>
-    Buffer.concat([Buffer.alloc(SIZE_PREFIX_BYTES), compressBlockHc(block, FALLBACK_LEVEL)]),
+    Buffer.concat([
+      Buffer.alloc(SIZE_PREFIX_BYTES),
+      compressBlockHighCompression(block, FALLBACK_LEVEL),
+    ]),
 }));
 
 const compressBlockFast = (block: Buffer): Buffer =>
@@ -64,7 +67,9 @@ export function compressLz4(data: Buffer, level = DEFAULT_LEVEL): Buffer {
   for (let position = 0; position < data.length; position += BLOCK_BYTES) {
     const block = data.subarray(position, position + BLOCK_BYTES);
     const compressed =
-      level === DEFAULT_LEVEL ? compressBlockFast(block) : compressBlockHc(block, level);
+      level === DEFAULT_LEVEL
+        ? compressBlockFast(block)
+        : compressBlockHighCompression(block, level);
 
     const sizeField = Buffer.allocUnsafe(4);
     const isUncompressed = compressed.length >= block.length;

@@ -248,13 +248,13 @@ function readBits(stream: usize, bitPosition: isize, bits: u32): u32 {
   return <u32>(peekBits(stream, bitPosition) & (((<u64>1) << bits) - 1));
 }
 
-function decodeStream(start: usize, end: usize, output: usize, outEnd: usize): bool {
+function decodeStream(start: usize, end: usize, output: usize, outputEnd: usize): bool {
   let bitsLeft = countStreamBits(start, end);
   if (bitsLeft < 0) return false;
 
   // Four codes take at most 48 bits, so one load is enough for four literals.
   const indexShift: u64 = 64 - huffmanLog;
-  while (bitsLeft >= 56 && output + 4 <= outEnd) {
+  while (bitsLeft >= 56 && output + 4 <= outputEnd) {
     let bits = peekBits(start, bitsLeft - 56) << 8;
     const entry1: u32 = load<u16>(huffmanTable + ((<usize>(bits >> indexShift)) << 1));
     bits <<= entry1 >> 8;
@@ -272,7 +272,7 @@ function decodeStream(start: usize, end: usize, output: usize, outEnd: usize): b
     output += 4;
   }
 
-  for (; output < outEnd; output++) {
+  for (; output < outputEnd; output++) {
     const state: u32 = load<u16>(
       huffmanTable + (readBits(start, bitsLeft - huffmanLog, huffmanLog) << 1),
     );

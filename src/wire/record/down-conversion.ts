@@ -19,7 +19,7 @@ import {
   LENGTH_POSITION,
   LOG_OVERHEAD,
   type RecordBatch,
-  RECORDS_POSITION,
+  BATCH_HEADER_BYTES,
   trimIncompleteBatch,
 } from '../record-batch.ts';
 import { decodeBatchRecords } from '../record.ts';
@@ -126,7 +126,7 @@ function buildPaddingMessage(size: number): Buffer {
   const bytes = Buffer.alloc(size + LOG_OVERHEAD);
   for (let position = 0; position < size; position += CONVERSION_GROUP_BYTES) {
     bytes.writeBigInt64BE(-1n, position);
-    const declaredLength = Math.max(size - position + 1, RECORDS_POSITION);
+    const declaredLength = Math.max(size - position + 1, BATCH_HEADER_BYTES);
     bytes.writeInt32BE(declaredLength, position + LENGTH_POSITION);
   }
   return bytes.subarray(0, size);

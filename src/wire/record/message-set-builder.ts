@@ -35,7 +35,7 @@ export interface MessageSetDraft {
   readonly messages: readonly LegacyMessage[];
 }
 
-const FIELDS_POSITION = 18;
+const AFTER_ATTRIBUTES_POSITION = 18;
 const TIMESTAMP_BYTES = 8;
 const LENGTH_BYTES = 4;
 
@@ -81,7 +81,7 @@ export function buildMessageSet({
 
 function sizeOfMessage({ key, value }: LegacyMessage, magic: 0 | 1): number {
   const fieldsBytes = 2 * LENGTH_BYTES + (key?.length ?? 0) + (value?.length ?? 0);
-  return FIELDS_POSITION + (magic === 1 ? TIMESTAMP_BYTES : 0) + fieldsBytes;
+  return AFTER_ATTRIBUTES_POSITION + (magic === 1 ? TIMESTAMP_BYTES : 0) + fieldsBytes;
 }
 
 /** Returns the position after the message. */
@@ -98,7 +98,7 @@ function writeMessage(
   target.writeInt8(magic, start + MAGIC_POSITION);
   target.writeUInt8(attributes, start + LEGACY_ATTRIBUTES_POSITION);
 
-  let position = start + FIELDS_POSITION;
+  let position = start + AFTER_ATTRIBUTES_POSITION;
   if (magic === 1) {
     target.writeBigInt64BE(BigInt(toWritableInt64(message.timestamp)), position);
     position += TIMESTAMP_BYTES;

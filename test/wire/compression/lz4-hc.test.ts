@@ -2,7 +2,7 @@ import { createRequire } from 'node:module';
 import { expect } from 'chai';
 import * as fc from 'fast-check';
 import { compress, decompress, LZ4 } from '../../../src/wire/compression/codec.ts';
-import { compressBlockHc, HC_BLOCK_BYTES } from '../../../src/wire/compression/lz4-hc.ts';
+import { compressBlockHighCompression, HIGH_COMPRESSION_BLOCK_BYTES } from '../../../src/wire/compression/lz4-hc.ts';
 import { checked, randomOf, SEED } from '../../support/property.ts';
 
 const native = createRequire(import.meta.url)('lz4-napi') as { uncompressSync(data: Buffer): Buffer };
@@ -54,7 +54,7 @@ function sequencesOf(block: Buffer): Sequence[] {
 }
 
 function checkBlock(data: Buffer, level: number): Buffer {
-  const block = compressBlockHc(data, level);
+  const block = compressBlockHighCompression(data, level);
   const context = `level ${level}, ${data.length} bytes ${data.subarray(0, 40).toString('hex')}, seed ${SEED}`;
   expect(decompressed(block, data.length).equals(data), context).to.equal(true);
   const sequences = sequencesOf(block);
@@ -90,7 +90,7 @@ const fewLetters = fc.array(fc.integer({ min: 0, max: 2 }), { maxLength: 3000 })
 describe('lz4 blocks compressed by level', () => {
   it('are readable by the native decoder, and follow the rules for the end of a block', () => {
     const level = fc.constantFrom(...LEVELS);
-    const data = fc.oneof(pieces, fewLetters).map((bytes) => bytes.subarray(0, HC_BLOCK_BYTES));
+    const data = fc.oneof(pieces, fewLetters).map((bytes) => bytes.subarray(0, HIGH_COMPRESSION_BLOCK_BYTES));
     checked(
       fc.property(data, level, (bytes, atLevel) => {
         checkBlock(bytes, atLevel);
@@ -116,29 +116,29 @@ describe('lz4 blocks compressed by level', () => {
 
   it('work at the largest size: with one repeated byte, with noise, and with matches at the largest distance', () => {
     const random = randomOf(SEED);
-    const noise = Buffer.from(Array.from({ length: HC_BLOCK_BYTES }, () => Math.floor(random() * 256)));
-    expect(checkBlock(Buffer.alloc(HC_BLOCK_BYTES), 12).length).to.be.lessThan(300);
-    expect(checkBlock(noise, 12).length).to.be.greaterThan(HC_BLOCK_BYTES);
+    const noise = Buffer.from(Array.from({ length: HIGH_COMPRESSION_BLOCK_BYTES }, () => Math.floor(random() * 256)));
+    expect(checkBlock(Buffer.alloc(HIGH_COMPRESSION_BLOCK_BYTES), 12).length).to.be.lessThan(300);
+    expect(checkBlock(noise, 12).length).to.be.greaterThan(HIGH_COMPRESSION_BLOCK_BYTES);
     const far = Buffer.from(noise);
-    far.copy(far, HC_BLOCK_BYTES - 100, 0, 60);
-    expect(sequencesOf(checkBlock(far, 1)).map(({ match }) => match?.distance)).to.include(HC_BLOCK_BYTES - 100);
-    expect(() => compressBlockHc(Buffer.alloc(HC_BLOCK_BYTES + 1), 1)).to.throw('65537 bytes');
+    far.copy(far, HIGH_COMPRESSION_BLOCK_BYTES - 100, 0, 60);
+    expect(sequencesOf(checkBlock(far, 1)).map(({ match }) => match?.distance)).to.include(HIGH_COMPRESSION_BLOCK_BYTES - 100);
+    expect(() => compressBlockHighCompression(Buffer.alloc(HIGH_COMPRESSION_BLOCK_BYTES + 1), 1)).to.throw('65537 bytes');
   });
 
   it('work for data with long chains of similar candidates', () => {
     const random = randomOf(SEED);
     const letters = (count: number): Buffer =>
-      Buffer.from(Array.from({ length: HC_BLOCK_BYTES }, () => Math.floor(random() * count)));
+      Buffer.from(Array.from({ length: HIGH_COMPRESSION_BLOCK_BYTES }, () => Math.floor(random() * count)));
     const runs = Buffer.concat(
       Array.from({ length: 500 }, (_, i) => Buffer.concat([Buffer.alloc((i * 7) % 250), Buffer.from('x')])),
     );
-    for (const data of [letters(2), letters(4), runs.subarray(0, HC_BLOCK_BYTES)])
+    for (const data of [letters(2), letters(4), runs.subarray(0, HIGH_COMPRESSION_BLOCK_BYTES)])
       for (const level of [1, 17]) checkBlock(data, level);
   });
 
   it('of two random letters end the search early, since a full search would block the event loop for half a second', () => {
     const random = randomOf(SEED);
-    const tosses = Buffer.from(Array.from({ length: HC_BLOCK_BYTES }, () => Math.floor(random() * 2)));
+    const tosses = Buffer.from(Array.from({ length: HIGH_COMPRESSION_BLOCK_BYTES }, () => Math.floor(random() * 2)));
     expect(checkBlock(tosses, 17).length, `seed ${SEED}`).to.be.within(16_000, 20_000);
   });
 
@@ -165,7 +165,7 @@ describe('the matches in a tight lz4 block', () => {
 
   /** Returns the text of each match. */
   function matchesIn(content: string, level = 10): string[] {
-    const block = compressBlockHc(Buffer.from(content, 'latin1'), level);
+    const block = compressBlockHighCompression(Buffer.from(content, 'latin1'), level);
     expect(decompressed(block, content.length).toString('latin1')).to.equal(content);
     return sequencesOf(block).flatMap(({ match }) => (match ? content.slice(match.at, match.at + match.length) : []));
   }
@@ -203,7 +203,7 @@ describe('the matches in a tight lz4 block', () => {
   it('are the longest that exist at a high level, and shorter at a low one', () => {
     const random = randomOf(1);
     const content = Array.from({ length: 1500 }, () => 'ab'[Math.floor(random() * 2)]).join('') + END;
-    const tight = compressBlockHc(Buffer.from(content), 10);
+    const tight = compressBlockHighCompression(Buffer.from(content), 10);
 
     for (const { at, length } of sequencesOf(tight).flatMap(({ match }) => match ?? []))
       if (length < 18) expect(content.indexOf(content.slice(at, at + length + 1)), `match at ${at}`).to.equal(at);
@@ -216,7 +216,7 @@ describe('the matches in a tight lz4 block', () => {
   });
 
   it('are the nearest of equal length', () => {
-    const block = compressBlockHc(Buffer.from(`-abcde.abcde,abcde${END}`), 10);
+    const block = compressBlockHighCompression(Buffer.from(`-abcde.abcde,abcde${END}`), 10);
     expect(sequencesOf(block).flatMap(({ match }) => match?.distance ?? [])).to.deep.equal([6, 6]);
   });
 
@@ -226,7 +226,7 @@ describe('the matches in a tight lz4 block', () => {
   });
 
   it('need a block of at most 64 KiB', () => {
-    expect(compressBlockHc(Buffer.alloc(HC_BLOCK_BYTES), 1).length).to.be.below(300);
-    expect(() => compressBlockHc(Buffer.alloc(HC_BLOCK_BYTES + 1), 1)).to.throw('more than 65536');
+    expect(compressBlockHighCompression(Buffer.alloc(HIGH_COMPRESSION_BLOCK_BYTES), 1).length).to.be.below(300);
+    expect(() => compressBlockHighCompression(Buffer.alloc(HIGH_COMPRESSION_BLOCK_BYTES + 1), 1)).to.throw('more than 65536');
   });
 });

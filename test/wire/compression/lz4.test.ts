@@ -1,7 +1,7 @@
 import { expect } from 'chai';
 import { compressFrameSync } from 'lz4-napi';
 import { compress, decompress, LZ4 } from '../../../src/wire/compression/codec.ts';
-import { compressBlockHc } from '../../../src/wire/compression/lz4-hc.ts';
+import { compressBlockHighCompression } from '../../../src/wire/compression/lz4-hc.ts';
 import { xxhash32 } from '../../../src/wire/compression/xxhash32.ts';
 import { DecodeError } from '../../../src/wire/decode-error.ts';
 import { fromHex } from '../../support/wire-bytes.ts';
@@ -82,13 +82,13 @@ describe('lz4 levels', () => {
   it('select the tight compressor, except for the default', () => {
     const content = Buffer.from('-abcd.bcdefghi,abcdefghiMNOPQRSTUVWX');
     const blockAt = (level: number) => compress(LZ4, content, level).subarray(11, -4);
-    for (const level of [8, 10]) expect(blockAt(level)).to.deep.equal(compressBlockHc(content, level));
+    for (const level of [8, 10]) expect(blockAt(level)).to.deep.equal(compressBlockHighCompression(content, level));
     expect(blockAt(9).length).to.be.above(blockAt(10).length);
   });
 
   it('store a block whose compressed size is the same', () => {
     const content = Buffer.from('-abcd.abcdMNOPQRSTUVWX');
-    expect(compressBlockHc(content, 1)).to.have.length(content.length);
+    expect(compressBlockHighCompression(content, 1)).to.have.length(content.length);
     expect(compress(LZ4, content, 1).subarray(11, -4)).to.deep.equal(content);
   });
 });

@@ -2,7 +2,7 @@ import { expect } from 'chai';
 import { compress, GZIP, LZ4, ZSTD } from '../../../src/wire/compression/codec.ts';
 import { DecodeError, ExpansionError } from '../../../src/wire/decode-error.ts';
 import { ErrorCode } from '../../../src/wire/generated/errors.ts';
-import { RecordBatch, RECORDS_POSITION, TIMESTAMP_TYPE_BIT } from '../../../src/wire/record-batch.ts';
+import { RecordBatch, BATCH_HEADER_BYTES, TIMESTAMP_TYPE_BIT } from '../../../src/wire/record-batch.ts';
 import { decompressRecordSection, decodeBatchRecords } from '../../../src/wire/record.ts';
 import {
   runConversion,
@@ -88,7 +88,7 @@ describe('a produced message set', () => {
   it('is compressed with the level of the topic', () => {
     const { records } = upConvertMessageSet(message, { ...TOPIC, compressionType: 'gzip' });
     const section = decompressRecordSection(new RecordBatch(records), 1000);
-    expect(records.subarray(RECORDS_POSITION)).to.deep.equal(compress(GZIP, section, 1));
+    expect(records.subarray(BATCH_HEADER_BYTES)).to.deep.equal(compress(GZIP, section, 1));
   });
 
   it('is refused only for errors of its bytes', () => {

@@ -3,7 +3,7 @@
  * ways.
  */
 import { decodeBatchRecords } from '../../../../../src/wire/record.ts';
-import { RECORDS_POSITION, RecordBatch } from '../../../../../src/wire/record-batch.ts';
+import { BATCH_HEADER_BYTES, RecordBatch } from '../../../../../src/wire/record-batch.ts';
 import { assembleBatch } from '../../../../../src/wire/record-batch-builder.ts';
 import { type Case, many } from '../../case.ts';
 import { produce, fetched, CODECS, sent } from './acts.ts';
@@ -49,7 +49,7 @@ export const repacked = (codec: keyof typeof LEVELS): readonly Case[] =>
  */
 const endedBlock = (name: string, ended: (before: Buffer) => Buffer): Case =>
   sent(`a block of lz4 that ${name}`, (x) => {
-    const section = Buffer.from(x.batch(['='.repeat(60)]).subarray(RECORDS_POSITION));
+    const section = Buffer.from(x.batch(['='.repeat(60)]).subarray(BATCH_HEADER_BYTES));
     // The last byte of a record is the number of headers.
     const block = ended(section.subarray(0, -11));
     const size = Buffer.alloc(4);
