@@ -13,7 +13,7 @@ export interface Topic {
 
 export interface TopicLookup {
   /** Grows with every change of the metadata. */
-  readonly version: number;
+  readonly metadataRevision: number;
   getByName(name: string): Topic | undefined;
   getById(id: string): Topic | undefined;
 }

@@ -69,7 +69,7 @@ function question(): Question {
     return partitions === undefined ? undefined : { id: name, name, partitions, racksOf: () => [] };
   };
   const found = configureTopology(fromTopologyValue({ epoch: 0, subtopologies: own }), {
-    version: 1,
+    metadataRevision: 1,
     getByName: named,
     getById: named,
   });

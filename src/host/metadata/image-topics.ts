@@ -15,7 +15,7 @@ export function createTopicLookup(image: MetadataImage): TopicLookup {
   });
 
   return {
-    get version() {
+    get metadataRevision() {
       return image.offset;
     },
     getByName: (name) => {

@@ -12,7 +12,7 @@ import { METADATA_DIRECTORY } from '../../log/metadata-topic.ts';
 import type { Address } from '../../machine/quorum/contract.ts';
 import { getVoterResponseTimeoutMs } from '../../machine/quorum/empty-voter.ts';
 import { selectListenerAddress, listOtherVoters } from '../../machine/quorum/request-channels.ts';
-import type { EpochEnd } from '../../machine/quorum/messages.ts';
+import type { EndOffsetAndEpoch } from '../../machine/quorum/messages.ts';
 import { isVoter } from '../../machine/quorum/quorum.ts';
 import { getCheckQuorumTimeoutMs, estimateRoundTripMs } from '../../machine/quorum/roles.ts';
 import { ErrorCode } from '../../wire/generated/errors.ts';
@@ -28,7 +28,7 @@ export class OtherHistory extends Error {}
 type FetchBatch = (
   peerAddress: Address,
   epoch: number,
-  logEnd: EpochEnd,
+  logEnd: EndOffsetAndEpoch,
 ) => Promise<QuorumRequestResult>;
 
 /** `behind`: the leader lacks committed records, as a former leader does until it resigns. */
@@ -36,12 +36,12 @@ type HistoryComparison = 'same' | 'other' | 'behind' | 'unanswered';
 
 /** A batch of this log. All records before it are committed. */
 interface LogSample {
-  readonly precedingEnd: EpochEnd;
+  readonly precedingEnd: EndOffsetAndEpoch;
   readonly batch: RecordBatch | undefined;
   readonly isCommitted: boolean;
 }
 
-const LOG_START: EpochEnd = { epoch: 0, endOffset: 0 };
+const LOG_START: EndOffsetAndEpoch = { epoch: 0, endOffset: 0 };
 
 export class HistoryCheck {
   readonly #driver: QuorumDriver;

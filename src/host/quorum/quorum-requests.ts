@@ -7,7 +7,7 @@ import { METADATA_TOPIC_ID } from '../../log/metadata-topic.ts';
 import type {
   BeginQuorumEpochRequest,
   EndQuorumEpochRequest,
-  EpochEnd,
+  EndOffsetAndEpoch,
   FetchRequest,
   FetchSnapshotRequest,
   Leader,
@@ -168,7 +168,7 @@ function toElectionResult(
  * A fetch of one batch that returns at once. It names no replica, so that the leader does not count
  * it as progress.
  */
-export function buildSingleBatchFetch(epoch: number, logEnd: EpochEnd): FetchRequest {
+export function buildSingleBatchFetch(epoch: number, logEnd: EndOffsetAndEpoch): FetchRequest {
   return {
     kind: 'fetch',
     epoch,
@@ -333,7 +333,7 @@ export const toEpochEnd = ({
 }: {
   readonly epoch: number;
   readonly endOffset: bigint;
-}): EpochEnd => ({
+}): EndOffsetAndEpoch => ({
   epoch,
   endOffset: Number(endOffset),
 });

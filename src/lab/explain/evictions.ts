@@ -31,7 +31,7 @@ export function explainEvictions(
 ): readonly Cause[] {
   return Object.entries(ADVICE_BY_DEADLINE).flatMap(([deadline, { cause, setting, remedy }]) => {
     const recentEvictions = evictions.filter(
-      ({ missed: missedDeadline, timeMs }) =>
+      ({ missedDeadline, timeMs }) =>
         missedDeadline === deadline && nowMs - timeMs <= MAX_EVICTION_AGE_MS,
     );
     const lastEviction = recentEvictions.at(-1);

@@ -193,7 +193,8 @@ function invalidateTopicMetadata(
 ): void {
   const { volatile, topics } = context;
   const { metadataRefreshEpochByGroupId, hashByTopicName } = volatile.topics;
-  if (createdOrExpandedTopics.length > 0) volatile.topics.lastTopicCreationVersion = topics.version;
+  if (createdOrExpandedTopics.length > 0)
+    volatile.topics.lastTopicCreationVersion = topics.metadataRevision;
 
   const changedTopicNames = [...deletedTopics, ...createdOrExpandedTopics, ...reassignedTopics].map(
     ({ name }) => name,

@@ -168,7 +168,7 @@ export class GroupMachine
     return this.#runStep(now, false, (context) => {
       scheduleExpiryCheck(context);
       removeOffsetsOfDeletedTopics(context);
-      context.volatile.topics.lastTopicCreationVersion = context.topics.version;
+      context.volatile.topics.lastTopicCreationVersion = context.topics.metadataRevision;
 
       for (const [groupId, storedGroup] of this.durable.groups) {
         this.#restoreDeadlines(context, groupId);

@@ -205,7 +205,7 @@ export interface MemberEvictedEffect {
    * The deadline: for heartbeats, for taking part in a rebalance, or for the next poll, which the
    * client reports itself.
    */
-  readonly missed: 'session' | 'rebalance' | 'poll';
+  readonly missedDeadline: 'session' | 'rebalance' | 'poll';
   /** The client's timeout; undefined if the broker's configs set it. */
   readonly timeoutMs: number | undefined;
 }

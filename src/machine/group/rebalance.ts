@@ -263,7 +263,7 @@ export function buildEvictionEffect(
   context: GroupStepContext,
   { groupId }: ClassicGroup,
   member: ClassicMember,
-  missedDeadline: MemberEvictedEffect['missed'],
+  missedDeadline: MemberEvictedEffect['missedDeadline'],
 ): MemberEvictedEffect {
   const timeoutMs =
     missedDeadline === 'session' ? member.sessionTimeoutMs : member.rebalanceTimeoutMs;
@@ -272,7 +272,7 @@ export function buildEvictionEffect(
     groupId,
     clientId: member.clientId,
     timeMs: context.now.timeMs,
-    missed: missedDeadline,
+    missedDeadline,
     timeoutMs,
   };
 }

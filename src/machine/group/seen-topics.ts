@@ -37,7 +37,7 @@ export function computeMetadataHash(
   const isPrecomputed =
     precomputedHash !== undefined &&
     precomputedHash.names === additionalTopics &&
-    precomputedHash.version === topics.version;
+    precomputedHash.version === topics.metadataRevision;
   if (isPrecomputed && hasNoSubscribedTopics(subscriptions)) return precomputedHash.hash;
 
   const subscribedTopicHashes = new Map<string, bigint>();
@@ -85,7 +85,7 @@ export function precomputeTopicHashes(
   if (allTopicNames !== undefined) {
     volatile.topics.precomputedHash = {
       names: allTopicNames,
-      version: topics.version,
+      version: topics.metadataRevision,
       hash: computeMetadataHash(context, createEmptySubscriptions(), allTopicNames),
     };
   }

@@ -12,7 +12,7 @@ import { fenceBroker, unfenceBroker } from './broker-operations.ts';
 import type { BrokerSessions } from './broker-sessions.ts';
 import type { ControllerResult, ControllerContext } from './decision.ts';
 import { cordonDirectories, handleDirectoriesOffline } from './directory-operations.ts';
-import { NO_BROKER_EVENT, buildPartitionChangeRecords } from './partition-change.ts';
+import { NO_BROKER_STATE_CHANGE, buildPartitionChangeRecords } from './partition-change.ts';
 
 type BrokerControlState = 'fenced' | 'unfenced' | 'shuttingDown' | 'shutDownNow';
 
@@ -130,7 +130,7 @@ function buildTransitionRecords(
       };
       const elections = buildPartitionChangeRecords(
         context,
-        { ...NO_BROKER_EVENT, leavingBrokerId: brokerId },
+        { ...NO_BROKER_STATE_CHANGE, leavingBrokerId: brokerId },
         ({ isr }) => isr.includes(brokerId),
       );
       return [...(inControlledShutdown ? [] : [change]), ...elections];

@@ -5,7 +5,7 @@ import { type FeatureRange, type ListenerEndpoint, toFeatureRangeList } from './
 import { ErrorCode } from '../../wire/generated/errors.ts';
 import type { ApiError } from '../../wire/api-error.ts';
 import type { ControllerResult, ControllerContext } from './decision.ts';
-import { NO_BROKER_EVENT, buildPartitionChangeRecords } from './partition-change.ts';
+import { NO_BROKER_STATE_CHANGE, buildPartitionChangeRecords } from './partition-change.ts';
 import { isElrEnabled, getRecordVersions } from './record-versions.ts';
 import type { PartitionImage } from './topic-image.ts';
 import { NO_LEADER } from '../../wire/special-values.ts';
@@ -96,12 +96,12 @@ function buildShutdownRecords(
   return [
     ...buildPartitionChangeRecords(
       context,
-      { ...NO_BROKER_EVENT, leavingBrokerId: brokerId },
+      { ...NO_BROKER_STATE_CHANGE, leavingBrokerId: brokerId },
       (partition) => isInSync(partition) && !mayLackRecords(partition),
     ),
     ...buildPartitionChangeRecords(
       context,
-      { ...NO_BROKER_EVENT, uncleanShutdownBrokerId: brokerId },
+      { ...NO_BROKER_STATE_CHANGE, uncleanShutdownBrokerId: brokerId },
       (partition) => isEligible(partition) && mayLackRecords(partition),
     ),
   ];
@@ -125,7 +125,7 @@ export function unfenceBroker(
   };
   const elections = buildPartitionChangeRecords(
     context,
-    { ...NO_BROKER_EVENT, joiningBrokerId: brokerId },
+    { ...NO_BROKER_STATE_CHANGE, joiningBrokerId: brokerId },
     ({ leader }) => leader === NO_LEADER,
   );
 
@@ -146,7 +146,7 @@ export function fenceBroker(
 
   const elections = buildPartitionChangeRecords(
     context,
-    { ...NO_BROKER_EVENT, leavingBrokerId: brokerId },
+    { ...NO_BROKER_STATE_CHANGE, leavingBrokerId: brokerId },
     ({ isr }) => isr.includes(brokerId),
   );
   const change: MetadataRecordDraft = {
@@ -174,7 +174,7 @@ export function unregisterBroker(
 
   const elections = buildPartitionChangeRecords(
     context,
-    { ...NO_BROKER_EVENT, leavingBrokerId: brokerId },
+    { ...NO_BROKER_STATE_CHANGE, leavingBrokerId: brokerId },
     ({ isr }) => isr.includes(brokerId),
   );
   const removal: MetadataRecordDraft = {

@@ -10,7 +10,7 @@ import {
   mustWaitUntilOthersReportedLost,
 } from './lost-replicas.ts';
 import {
-  NO_BROKER_EVENT,
+  NO_BROKER_STATE_CHANGE,
   buildPartitionChangeRecord,
   buildPartitionChangeRecords,
 } from './partition-change.ts';
@@ -83,7 +83,7 @@ export function assignReplicasToDirs(
     records.push(
       ...buildPartitionChangeRecords(
         context,
-        { ...NO_BROKER_EVENT, leavingBrokerId: brokerId },
+        { ...NO_BROKER_STATE_CHANGE, leavingBrokerId: brokerId },
         (partition) => offlinePartitions.has(partition),
       ),
     );
@@ -95,7 +95,7 @@ export function assignReplicasToDirs(
     records.push(
       ...buildPartitionChangeRecords(
         context,
-        { ...NO_BROKER_EVENT, uncleanShutdownBrokerId: brokerId },
+        { ...NO_BROKER_STATE_CHANGE, uncleanShutdownBrokerId: brokerId },
         (partition) => lostPartitions.has(partition),
       ),
     );
@@ -120,7 +120,7 @@ export function handleDirectoriesOffline(
   const failedDirectories = logDirs.filter((directory) => request.directoryIds.includes(directory));
   if (failedDirectories.length === 0) return { records: [], reply: null };
 
-  const event = { ...NO_BROKER_EVENT, leavingBrokerId: brokerId };
+  const event = { ...NO_BROKER_STATE_CHANGE, leavingBrokerId: brokerId };
   const change: MetadataRecordDraft = {
     kind: 'BrokerRegistrationChangeRecord',
     value: {

@@ -37,7 +37,7 @@ import { NO_LEADER } from '../../wire/special-values.ts';
  * The broker that caused a change. Its id is in the field that describes the event, and the other
  * fields are NO_LEADER.
  */
-export interface BrokerEvent {
+export interface BrokerStateChange {
   /** This broker may no longer be a leader or in an ISR. */
   readonly leavingBrokerId: number;
   /** This broker may lead, although it is still fenced in the image. */
@@ -49,7 +49,7 @@ export interface BrokerEvent {
 /** The replicas of one partition, and which of them are being added or removed. */
 export type PartitionAssignment = Omit<PartitionTarget, 'recovering'>;
 
-export const NO_BROKER_EVENT: BrokerEvent = {
+export const NO_BROKER_STATE_CHANGE: BrokerStateChange = {
   leavingBrokerId: NO_LEADER,
   joiningBrokerId: NO_LEADER,
   uncleanShutdownBrokerId: NO_LEADER,
@@ -67,7 +67,7 @@ interface TopicElectionConfig {
  */
 export function buildPartitionChangeRecords(
   context: ControllerContext,
-  event: BrokerEvent,
+  event: BrokerStateChange,
   isAffected: (partition: PartitionImage) => boolean,
 ): MetadataRecordDraft[] {
   const layers = getConfigLayers(context);
@@ -121,7 +121,7 @@ export function buildPartitionChangeRecord(
   const electionRules = buildChangeRules(
     context,
     restoredPartition,
-    NO_BROKER_EVENT,
+    NO_BROKER_STATE_CHANGE,
     election ?? getDefaultElectionMode(topicConfig),
     topicConfig,
   );
@@ -184,7 +184,7 @@ function toChangeRecord(
 function buildChangeRules(
   context: ControllerContext,
   partition: PartitionImage,
-  event: BrokerEvent,
+  event: BrokerStateChange,
   election: ElectionMode,
   { minInsyncReplicas }: TopicElectionConfig,
 ): PartitionChangeRules {
@@ -205,7 +205,7 @@ function buildChangeRules(
  */
 function createLeaderPredicate(
   { image }: ControllerContext,
-  event: BrokerEvent,
+  event: BrokerStateChange,
   partition: PartitionImage,
   election: ElectionMode,
 ): (broker: number) => boolean {
@@ -214,9 +214,9 @@ function createLeaderPredicate(
     if (id !== event.joiningBrokerId && !isBrokerActive(image.brokers.get(id))) return false;
     if (hasOnlineDirectory(image, partition, id)) return true;
 
-    const mayBeEmpty = election === 'unclean' || id === partition.leader;
+    const allowsEmptyReplica = election === 'unclean' || id === partition.leader;
     return (
-      mayBeEmpty &&
+      allowsEmptyReplica &&
       isDirectoryReportedLost(partition, id) &&
       hasLostAllDirectories(image, partition)
     );

@@ -9,7 +9,7 @@
  */
 import type {
   Endpoint,
-  EpochEnd,
+  EndOffsetAndEpoch,
   QuorumRequest,
   QuorumResponse,
   ReplicaKey,
@@ -92,7 +92,7 @@ export interface QuorumLog {
    */
   readonly syncedOffset: number;
   /** The newest snapshot, but never the bootstrap checkpoint. */
-  readonly snapshot: EpochEnd | undefined;
+  readonly snapshot: EndOffsetAndEpoch | undefined;
   /**
    * The last Voters record of the log, or else of the snapshot or the bootstrap checkpoint. It
    * counts as soon as it is appended, and a truncation restores the one before it. Undefined means
@@ -205,7 +205,7 @@ export type WriteEffect =
    */
   | {
       readonly kind: 'writeSnapshot';
-      readonly snapshot: EpochEnd;
+      readonly snapshot: EndOffsetAndEpoch;
       readonly position: number;
       readonly isLast: boolean;
     };

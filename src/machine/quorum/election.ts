@@ -28,7 +28,7 @@ import {
 import type {
   BeginQuorumEpochRequest,
   EndQuorumEpochRequest,
-  EpochEnd,
+  EndOffsetAndEpoch,
   QuorumResponse,
   ReplicaKey,
   Voter,
@@ -53,7 +53,7 @@ import {
   estimateRoundTripMs,
 } from './roles.ts';
 
-const compareLogEnds = (a: EpochEnd, b: EpochEnd): number =>
+const compareLogEnds = (a: EndOffsetAndEpoch, b: EndOffsetAndEpoch): number =>
   a.epoch - b.epoch || a.endOffset - b.endOffset;
 
 const isForThisNode = (quorum: Quorum, voter: ReplicaKey): boolean =>

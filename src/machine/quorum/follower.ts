@@ -14,7 +14,12 @@ import {
   listOtherVoters,
   maybeSendRequest,
 } from './request-channels.ts';
-import type { EpochEnd, FetchRequest, FetchSnapshotRequest, QuorumResponse } from './messages.ts';
+import type {
+  EndOffsetAndEpoch,
+  FetchRequest,
+  FetchSnapshotRequest,
+  QuorumResponse,
+} from './messages.ts';
 import {
   getCurrentLeader,
   isVoterEntryOutdated,
@@ -135,7 +140,7 @@ export function handleFetchResponse(
     leader.epoch === quorum.epoch && leader.id >= 0 && leader.id !== quorum.options.self.id;
   if (errorCode !== ErrorCode.NONE || !isFromLeader) {
     // A node that has only just named the leader has not failed as that leader.
-    if (quorum.channels.includes(channel)) handleFetchFailure(quorum, channel);
+    if (quorum.requestChannels.includes(channel)) handleFetchFailure(quorum, channel);
     return;
   }
 
@@ -146,7 +151,7 @@ export function handleFetchResponse(
   quorum.leaderAddress = channel.destination;
 
   // Other fetches in flight describe the log as it was before this response.
-  quorum.channels = quorum.channels.filter(
+  quorum.requestChannels = quorum.requestChannels.filter(
     ({ kind }) => kind !== 'fetch' && kind !== 'fetchSnapshot',
   );
 
@@ -174,7 +179,7 @@ function applyFetchResult(
   }
 }
 
-function computeTruncationOffset(quorum: Quorum, divergingEpoch: EpochEnd): number {
+function computeTruncationOffset(quorum: Quorum, divergingEpoch: EndOffsetAndEpoch): number {
   const localEpochEnd = quorum.log.endOffsetForEpoch(divergingEpoch.epoch);
   const offset =
     localEpochEnd.leaderEpoch < 0
@@ -214,7 +219,9 @@ function applySnapshotChunk(
 /** The leader has deleted the snapshot. The next Fetch returns a newer one. */
 function abortSnapshotDownload(quorum: Quorum, channel: RequestChannel): void {
   quorum.snapshotDownload = undefined;
-  quorum.channels = quorum.channels.filter((otherChannel) => otherChannel.kind !== channel.kind);
+  quorum.requestChannels = quorum.requestChannels.filter(
+    (otherChannel) => otherChannel.kind !== channel.kind,
+  );
 }
 
 function startWrite(quorum: Quorum, effect: WriteEffect, highWatermark: number): void {

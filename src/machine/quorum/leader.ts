@@ -15,7 +15,7 @@ import {
   scheduleWakeUp,
 } from './request-channels.ts';
 import type {
-  EpochEnd,
+  EndOffsetAndEpoch,
   FetchRequest,
   FetchSnapshotRequest,
   ReplicaKey,
@@ -31,7 +31,7 @@ import {
   type ReplicaProgress,
   findReplicaProgress,
   type Quorum,
-  computeMajorityValue,
+  computeValueReachedByMajority,
   votersOf,
   withVoter,
 } from './quorum.ts';
@@ -101,7 +101,7 @@ const buildFetchResponse = (quorum: Quorum, { logEnd }: FetchRequest): QuorumRes
  */
 function findLogDivergence(
   { log }: Quorum,
-  { epoch, endOffset }: EpochEnd,
+  { epoch, endOffset }: EndOffsetAndEpoch,
 ): Pick<QuorumResponseBody, 'divergingEpoch' | 'snapshot'> | undefined {
   const { snapshot, startOffset } = log;
   if (endOffset === 0) return snapshot && { snapshot };
@@ -237,7 +237,7 @@ function validateVoterUpdate(quorum: Quorum, { epoch, voter }: UpdateRaftVoterRe
 export function pollLeader(quorum: Quorum, leadership: LeaderState): void {
   // A leader that is cut off from the majority cannot commit, and may have been replaced. Unless it
   // resigns, the nodes that still reach it go on following it.
-  const majorityContactMs = computeMajorityValue(quorum, (voter) =>
+  const majorityContactMs = computeValueReachedByMajority(quorum, (voter) =>
     voter.id === quorum.leaderId
       ? Infinity
       : (findReplicaProgress(leadership, voter)?.lastContactMs ?? leadership.startedAtMs),

@@ -27,7 +27,7 @@ export interface Voter extends ReplicaKey {
 }
 
 /** The end of a log, of an epoch or of a snapshot, with the epoch of the last record before it. */
-export interface EpochEnd {
+export interface EndOffsetAndEpoch {
   readonly epoch: number;
   readonly endOffset: number;
 }
@@ -49,7 +49,7 @@ export interface VoteRequest {
   readonly epoch: number;
   readonly candidate: ReplicaKey;
   readonly voter: ReplicaKey;
-  readonly logEnd: EpochEnd;
+  readonly logEnd: EndOffsetAndEpoch;
   /**
    * Needs version 2. If the receiver has only older versions, the host sends nothing and reports
    * `lacksPreVote`.
@@ -75,7 +75,7 @@ export interface FetchRequest {
   readonly epoch: number;
   readonly replica: ReplicaKey;
   /** `lastFetchedEpoch` and `fetchOffset`. */
-  readonly logEnd: EpochEnd;
+  readonly logEnd: EndOffsetAndEpoch;
   /** -1 if the sender knows none. Before version 18, any number above all offsets. */
   readonly highWatermark: number;
   readonly maxWaitMs: number;
@@ -85,7 +85,7 @@ export interface FetchSnapshotRequest {
   readonly kind: 'fetchSnapshot';
   readonly epoch: number;
   readonly replica: ReplicaKey;
-  readonly snapshot: EpochEnd;
+  readonly snapshot: EndOffsetAndEpoch;
   readonly position: number;
 }
 
@@ -113,9 +113,9 @@ export interface QuorumResponse {
   /** Fetch. -1 until the leader has committed a record of its epoch. */
   readonly highWatermark?: number;
   /** Fetch: the follower has to truncate its log. */
-  readonly divergingEpoch?: EpochEnd;
+  readonly divergingEpoch?: EndOffsetAndEpoch;
   /** Fetch: the follower has to fetch this snapshot. */
-  readonly snapshot?: EpochEnd;
+  readonly snapshot?: EndOffsetAndEpoch;
   /**
    * Fetch. In a reply, the host adds the records from the fetch offset on, committed or not. If the
    * epoch has changed by the time it has read them, it adds none. In a response, the host sets this

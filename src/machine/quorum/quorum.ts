@@ -15,7 +15,7 @@ import type {
 } from './contract.ts';
 import type {
   Endpoint,
-  EpochEnd,
+  EndOffsetAndEpoch,
   FetchRequest,
   Leader,
   QuorumRequest,
@@ -115,7 +115,7 @@ export interface Quorum {
   /** When the role times out. */
   deadlineMs: number;
   isStopping: boolean;
-  channels: RequestChannel[];
+  requestChannels: RequestChannel[];
   lastRequestId: number;
   /** The voters that have answered the requests of this role, and whether they agreed. */
   readonly hasAgreedByVoterId: Map<number, boolean>;
@@ -134,8 +134,8 @@ export interface Quorum {
    * The follower's write in progress: the end of the log before it, and the high watermark after
    * it.
    */
-  pendingWrite: { readonly logEnd: EpochEnd; readonly highWatermark: number } | undefined;
-  snapshotDownload: { readonly snapshot: EpochEnd; readonly position: number } | undefined;
+  pendingWrite: { readonly logEnd: EndOffsetAndEpoch; readonly highWatermark: number } | undefined;
+  snapshotDownload: { readonly snapshot: EndOffsetAndEpoch; readonly position: number } | undefined;
 }
 
 /** `storedState` is undefined if there is no `quorum-state`. */
@@ -172,7 +172,7 @@ export function newQuorum(
     nowMs: 0,
     deadlineMs: Infinity,
     isStopping: false,
-    channels: [],
+    requestChannels: [],
     lastRequestId: 0,
     hasAgreedByVoterId: new Map(),
     successors: [],
@@ -263,7 +263,7 @@ export function enterEpoch(quorum: Quorum, epoch: number): void {
   quorum.leaderAddress = undefined;
   quorum.votedFor = undefined;
   quorum.pendingStateWrite = 'urgent';
-  quorum.channels = [];
+  quorum.requestChannels = [];
   quorum.snapshotDownload = undefined;
 }
 
@@ -330,7 +330,10 @@ export const findReplicaProgress = (
 ): ReplicaProgress | undefined => replicas.find((replica) => matchesReplica(voter, replica));
 
 /** The largest value that a majority of the voters has reached. */
-export function computeMajorityValue(quorum: Quorum, getValue: (voter: Voter) => number): number {
+export function computeValueReachedByMajority(
+  quorum: Quorum,
+  getValue: (voter: Voter) => number,
+): number {
   const values = votersOf(quorum).map(getValue);
   values.sort((a, b) => b - a);
   return values[values.length >> 1] ?? -1;
@@ -340,7 +343,7 @@ export function advanceHighWatermark(quorum: Quorum): void {
   const { leadership, log, options } = quorum;
   if (leadership === undefined || log.syncedOffset <= quorum.highWatermark) return;
 
-  const replicatedOffset = computeMajorityValue(quorum, (voter) =>
+  const replicatedOffset = computeValueReachedByMajority(quorum, (voter) =>
     voter.id === options.self.id
       ? log.syncedOffset
       : (findReplicaProgress(leadership, voter)?.endOffset ?? -1),

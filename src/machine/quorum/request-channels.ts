@@ -27,7 +27,7 @@ export const findRequestChannel = (
   kind: RequestChannel['kind'],
   destination: Address | undefined,
 ): RequestChannel | undefined =>
-  quorum.channels.find(
+  quorum.requestChannels.find(
     (channel) => channel.kind === kind && isSameAddress(channel.destination, destination),
   );
 
@@ -55,7 +55,7 @@ export function maybeSendRequest(
       nextSendAllowedAtMs: quorum.nowMs,
       retries: 0,
     };
-    quorum.channels.push(channel);
+    quorum.requestChannels.push(channel);
   }
 
   if (channel.inFlight !== undefined) return;

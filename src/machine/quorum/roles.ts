@@ -3,7 +3,7 @@ import { computeBackoffMs } from '../../basics/backoff.ts';
 import { ErrorCode } from '../../wire/generated/errors.ts';
 import type { QuorumRole } from './contract.ts';
 import { queueResponse } from './request-channels.ts';
-import type { EpochEnd, Leader } from './messages.ts';
+import type { EndOffsetAndEpoch, Leader } from './messages.ts';
 import { getCurrentLeader, enterEpoch, isVoter, type Quorum } from './quorum.ts';
 
 /**
@@ -15,7 +15,7 @@ export class QuorumFailure extends Error {}
 export const canStartElection = (quorum: Quorum): boolean => !quorum.isStopping && isVoter(quorum);
 
 /** A write in progress may show any state of the log, so elections use the state before it. */
-export const getLogEndBeforePendingWrite = ({ pendingWrite, log }: Quorum): EpochEnd =>
+export const getLogEndBeforePendingWrite = ({ pendingWrite, log }: Quorum): EndOffsetAndEpoch =>
   pendingWrite?.logEnd ?? { epoch: log.lastEpoch, endOffset: log.endOffset };
 
 export const isLogSynced = ({ pendingWrite, log }: Quorum): boolean =>
@@ -115,7 +115,7 @@ export function adoptLeaderAndEpoch(quorum: Quorum, { id, epoch, endpoints }: Le
   quorum.leaderId = id;
   // 'lazy': the new leader is stored, but messages to other nodes do not wait for that.
   if (quorum.pendingStateWrite === 'nothing') quorum.pendingStateWrite = 'lazy';
-  quorum.channels = [];
+  quorum.requestChannels = [];
   quorum.electionAttempts = 0;
   quorum.leaderContact = 'untried';
   quorum.lastContactMs = quorum.nowMs;

@@ -155,7 +155,9 @@ function completeInFlightRequest(
   quorum: Quorum,
   input: Extract<QuorumInput, { kind: 'response' | 'failure' }>,
 ): void {
-  const channel = quorum.channels.find(({ inFlight }) => inFlight?.requestId === input.requestId);
+  const channel = quorum.requestChannels.find(
+    ({ inFlight }) => inFlight?.requestId === input.requestId,
+  );
   if (channel?.inFlight === undefined) return;
   const { request } = channel.inFlight;
   channel.inFlight = undefined;

@@ -126,7 +126,7 @@ export class RequestQuotaUsage {
     return Math.max(requestThrottleTimeMs, fetchThrottleTimeMs);
   }
 
-  createMutationQuota(isStrict: boolean): RequestMutationQuota {
-    return this.#quotas.mutation.createRequestQuota(this.#client, isStrict, this.#now);
+  createMutationQuota(rejectsWhenExceeded: boolean): RequestMutationQuota {
+    return this.#quotas.mutation.createRequestQuota(this.#client, rejectsWhenExceeded, this.#now);
   }
 }

@@ -45,19 +45,19 @@ export const CONSUMER_CONFIG: ConsumerGroupConfig = {
 /** Topics that a test creates and deletes. */
 export class TestTopics implements TopicLookup {
   readonly #byName = new Map<string, Topic>();
-  version = 1;
+  metadataRevision = 1;
 
   /** Creates or replaces a topic. By default, the topic's id is its name, padded. */
   put(name: string, partitions: number, id = name.padEnd(22, 'A')): Topic {
     const topic = { id, name, partitions, racksOf: () => [] };
     this.#byName.set(name, topic);
-    this.version++;
+    this.metadataRevision++;
     return topic;
   }
 
   remove(name: string): void {
     this.#byName.delete(name);
-    this.version++;
+    this.metadataRevision++;
   }
 
   names(): readonly string[] {

@@ -78,7 +78,7 @@ describe('The join phase of a classic group', () => {
 });
 
 describe('Deadlines of classic members', () => {
-  const missedIn = ({ evictions }: Groups) => evictions.map(({ missed, timeoutMs }) => `${missed} ${timeoutMs}`);
+  const missedIn = ({ evictions }: Groups) => evictions.map(({ missedDeadline, timeoutMs }) => `${missedDeadline} ${timeoutMs}`);
 
   it('do not end the session of a member that waits for its assignment', () => {
     const { groups, follower } = classicGroupIn('CompletingRebalance');

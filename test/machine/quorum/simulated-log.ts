@@ -1,6 +1,6 @@
 /** A metadata log in memory, which loses unsynced records in a power failure. */
 import type { LoggedVoters, QuorumLog } from '../../../src/machine/quorum/contract.ts';
-import type { EpochEnd, Voter } from '../../../src/machine/quorum/messages.ts';
+import type { EndOffsetAndEpoch, Voter } from '../../../src/machine/quorum/messages.ts';
 
 /** One object stands for a record in all logs, so two logs agree up to an offset if they have the same object there. */
 export interface Entry {
@@ -18,7 +18,7 @@ export class SimulatedLog implements QuorumLog {
   entries: Entry[] = [];
   startOffset = 0;
   syncedOffset = 0;
-  snapshot: EpochEnd | undefined;
+  snapshot: EndOffsetAndEpoch | undefined;
   /** While a snapshot replaces the log, the log looks empty. */
   isReplacing = false;
   readonly #formatted: LoggedVoters | undefined;

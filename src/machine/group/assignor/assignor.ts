@@ -37,7 +37,7 @@ export interface AssignorGroup {
   /** All members subscribe to the same topics. */
   readonly isHomogeneous: boolean;
   /** The number of the topic's partitions. */
-  getPartitionCount(topicId: string): number;
+  listAssignablePartitions(topicId: string): number;
 }
 
 /**

@@ -164,7 +164,8 @@ export function runAssignmentJob(job: AssignmentJob): ChangedAssignments {
   const assignments = assign({
     members,
     isHomogeneous: job.isHomogeneous,
-    getPartitionCount: (topicId) => job.partitionCounts[topicIndexById.get(topicId) ?? -1] ?? 0,
+    listAssignablePartitions: (topicId) =>
+      job.partitionCounts[topicIndexById.get(topicId) ?? -1] ?? 0,
   });
 
   const changes: number[] = [];

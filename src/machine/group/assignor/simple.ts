@@ -11,7 +11,7 @@ export type ShareAssignorMember = Pick<AssignorMember, 'topicIds' | 'assignment'
 export interface ShareAssignorGroup extends Pick<AssignorGroup, 'isHomogeneous'> {
   readonly members: ReadonlyMap<string, ShareAssignorMember>;
   /** The partitions of a topic whose records can be delivered. */
-  getPartitionCount(topicId: string): readonly number[];
+  listAssignablePartitions(topicId: string): readonly number[];
 }
 
 interface TopicIdPartition {
@@ -22,7 +22,7 @@ interface TopicIdPartition {
 export function assignShareGroupPartitions({
   members,
   isHomogeneous,
-  getPartitionCount,
+  listAssignablePartitions,
 }: ShareAssignorGroup): ReadonlyMap<string, Assignment> {
   const assignments = new Map(
     [...members.keys()].map((memberId) => [memberId, new Map<string, Set<number>>()]),
@@ -30,7 +30,9 @@ export function assignShareGroupPartitions({
 
   const assignTopics = (topicIds: Iterable<string>, memberIds: readonly string[]): void => {
     const topicPartitions = [...topicIds].flatMap((topicId) =>
-      getPartitionCount(topicId).map((partition): TopicIdPartition => ({ topicId, partition })),
+      listAssignablePartitions(topicId).map(
+        (partition): TopicIdPartition => ({ topicId, partition }),
+      ),
     );
     const wasAssignedByMember = memberIds.map((memberId) => {
       const previousAssignment = members.get(memberId)?.assignment;

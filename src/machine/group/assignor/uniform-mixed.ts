@@ -54,7 +54,9 @@ function collectSubscribedTopics(
       if (topic !== undefined) {
         topic.subscribers.push(memberIndex);
       } else {
-        const ownerByPartition = new Int32Array(group.getPartitionCount(topicId)).fill(NO_INDEX);
+        const ownerByPartition = new Int32Array(group.listAssignablePartitions(topicId)).fill(
+          NO_INDEX,
+        );
         topics.set(topicId, { topicId, ownerByPartition, subscribers: [memberIndex] });
       }
     }

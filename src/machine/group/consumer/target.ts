@@ -109,7 +109,7 @@ export function getOrComputeTargetAssignment(
   const assignments = assign({
     members: memberSpecs,
     isHomogeneous,
-    getPartitionCount: (topicId) => context.topics.getById(topicId)?.partitions ?? 0,
+    listAssignablePartitions: (topicId) => context.topics.getById(topicId)?.partitions ?? 0,
   });
 
   for (const [memberId, { assignment: target }] of memberSpecs) {

@@ -125,7 +125,7 @@ export function collectTimedOutMembers<
       groupId: alarm.groupId,
       clientId,
       timeMs: context.now.timeMs,
-      missed: missedDeadline,
+      missedDeadline,
       timeoutMs,
     });
   }

@@ -82,7 +82,7 @@ export function getOrComputeShareTarget(
   const assignments = assignShareGroupPartitions({
     members,
     isHomogeneous: areSubscriptionsHomogeneous(subscriptions, members.size),
-    getPartitionCount: (topicId) => {
+    listAssignablePartitions: (topicId) => {
       const partitionCount = context.topics.getById(topicId)?.partitions ?? 0;
       const initializedPartitions =
         group.partitionStates?.initializedTopics.get(topicId)?.partitions ?? [];

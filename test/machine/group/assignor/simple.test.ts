@@ -18,7 +18,7 @@ describe('The assignor of share groups', () => {
         const group = {
           members: new Map(members),
           isHomogeneous: below(2) === 0,
-          getPartitionCount: () => [...Array(partitions).keys()],
+          listAssignablePartitions: () => [...Array(partitions).keys()],
         };
         assignments = new Map(assignShareGroupPartitions(group));
         const own = [...assignments.values()].map((assignment) => assignment.get('t') ?? new Set<number>());
@@ -43,7 +43,7 @@ describe('The assignor of share groups', () => {
     return plain(
       assignShareGroupPartitions({
         ...group,
-        getPartitionCount: (topicId) => [...Array(group.getPartitionCount(topicId)).keys()],
+        listAssignablePartitions: (topicId) => [...Array(group.listAssignablePartitions(topicId)).keys()],
       }),
     );
   }

@@ -15,7 +15,7 @@ describe('Regular expressions of a consumer group', () => {
   function resolve(matches: Record<string, string[]>, groupId = 'g'): string[] {
     const resolved = mapOf(matches, (topics) => ({
       topics: new Set(topics),
-      version: groups.topics.version,
+      version: groups.topics.metadataRevision,
       timestampMs: groups.now.timeMs,
     }));
     return groups.writtenBy(() => groups.ask({ kind: 'expressionsResolved', groupId, resolvedRegexes: resolved }));

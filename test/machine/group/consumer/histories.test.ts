@@ -130,12 +130,12 @@ class History {
   }
 
   #resolve({ groupId, expressions }: ResolveRegexesEffect): void {
-    const { version } = this.groups.topics;
+    const { metadataRevision } = this.groups.topics;
     const resolved = new Map(
       expressions.map((expression) => {
         const pattern = new RegExp(`^(?:${expression})$`);
         const topics = new Set(this.groups.topics.names().filter((name) => pattern.test(name)));
-        return [expression, { topics, version, timestampMs: this.groups.now.timeMs }];
+        return [expression, { topics, version: metadataRevision, timestampMs: this.groups.now.timeMs }];
       }),
     );
     this.groups.ask({ kind: 'expressionsResolved', groupId, resolvedRegexes: resolved });

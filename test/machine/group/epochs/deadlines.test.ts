@@ -2,7 +2,7 @@ import { expect } from 'chai';
 import type { Groups } from '../groups.ts';
 import { ConsumerGroups, owning } from '../consumer/consumer-groups.ts';
 
-const missedIn = ({ evictions }: Groups) => evictions.map(({ missed, timeoutMs }) => [missed, timeoutMs]);
+const missedIn = ({ evictions }: Groups) => evictions.map(({ missedDeadline, timeoutMs }) => [missedDeadline, timeoutMs]);
 
 describe('Deadlines in groups with epochs', () => {
   for (const restarts of [false, true]) {
