@@ -36,7 +36,7 @@ async function processHeartbeat(
 
   return topicsToCreate.length === 0
     ? response
-    : startInternalTopicCreation(response, topicsToCreate, groups.topicCreations, context);
+    : startInternalTopicCreation(response, topicsToCreate, groups.topicCreationTracker, context);
 }
 
 interface ValidationProblem {

@@ -10,7 +10,9 @@ import type { RequestContext, Response } from './context.ts';
 import { getDefaultErrorMessage } from './shared/error-text.ts';
 
 type StreamsResponse = Response<'streamsGroupHeartbeat'>;
-type TopicCreations = Awaited<ReturnType<RequestContext['groups']['streams']>>['topicCreations'];
+type TopicCreations = Awaited<
+  ReturnType<RequestContext['groups']['streams']>
+>['topicCreationTracker'];
 
 const MISSING_INTERNAL_TOPICS_STATUS = 3;
 const MAX_LISTED_FAILURES = 3;

@@ -109,7 +109,7 @@ export class CoordinatedTopic<H extends ClosableHost> implements LeadershipListe
     this.#hostByIndex.delete(index);
   }
 
-  hosts(): Iterable<H> {
+  listPartitionHosts(): Iterable<H> {
     return this.#hostByIndex.values();
   }
 

@@ -85,7 +85,7 @@ export async function waitForCoordinatorsToLoad({
 }: RunningBroker): Promise<void> {
   // Each host runs the state machine of one partition of a coordinator's internal topic.
   const isLoading = (): boolean =>
-    [...groups.topic.hosts(), ...transactions.topic.hosts()].some(
+    [...groups.topic.listPartitionHosts(), ...transactions.topic.listPartitionHosts()].some(
       ({ state }) => state === 'loading',
     );
   while (isLoading()) await waitForEndOfTurn(clock);

@@ -215,7 +215,10 @@ const createLeaderCheck: CheckFactory =
 
 const createCoordinatorCheck: CheckFactory = (services) => () => {
   // Each host runs a coordinator for one partition of its internal topic.
-  const hosts = [...services.groups.topic.hosts(), ...services.transactions.topic.hosts()];
+  const hosts = [
+    ...services.groups.topic.listPartitionHosts(),
+    ...services.transactions.topic.listPartitionHosts(),
+  ];
   return hosts.some(({ state }) => state === 'loading')
     ? [`a coordinator on broker ${services.nodeId} is loading`]
     : [];

@@ -50,7 +50,7 @@ export class QuorumWorld extends SimulatedWorld {
   async increment(metadata: MetadataLog, more: readonly MetadataRecordDraft[] = []): Promise<boolean> {
     const writer = `${++this.writes}`;
     try {
-      const count = await metadata.decide(({ image }) => {
+      const count = await metadata.submitInternalChange(({ image }) => {
         const next = Number(configOf(image, 'count')?.split(' ')[0] ?? 0) + 1;
         return { records: [...more, configRecord('count', `${next} ${writer}`)], reply: next };
       });

@@ -69,7 +69,9 @@ describe('three simulated controllers', function () {
         await (await world.agree()).stop();
         await world.agree();
       }
-      expect(await former.decide(({ image }) => ({ records: [], reply: configOf(image, 'lost') }))).to.equal(undefined);
+      expect(await former.submitInternalChange(({ image }) => ({ records: [], reply: configOf(image, 'lost') }))).to.equal(
+        undefined,
+      );
       expect(events).to.deep.equal(['starts', 'ends', 'starts']);
       await world.checkCounts();
     }));
@@ -101,7 +103,7 @@ describe('three simulated controllers', function () {
         seen.push(image.topicsByName.has('orders'), configOf(image, 'count'));
       });
       const value = { name: 'orders', topicId: 'BBBBBBBBBBBBBBBBBBBBBQ' };
-      await leader.decide(() => ({ records: [{ kind: 'TopicRecord', value }], reply: null }));
+      await leader.submitInternalChange(() => ({ records: [{ kind: 'TopicRecord', value }], reply: null }));
       expect(seen).to.deep.equal([true, undefined]);
     }));
 
@@ -109,7 +111,7 @@ describe('three simulated controllers', function () {
     inWorld({ 'controller.quorum.fetch.max.bytes': '1' }, async (world) => {
       const node = await world.agree();
       const begin = { kind: 'BeginTransactionRecord', value: {}, version: 0 } as const;
-      await logOf(node).decide(() => ({ records: [begin, configRecord('half', 'yes')], reply: null }));
+      await logOf(node).submitInternalChange(() => ({ records: [begin, configRecord('half', 'yes')], reply: null }));
       node.die('kill');
       await world.until(() => world.activeNodes.length > 0);
       const leader = logOf(await world.agree());

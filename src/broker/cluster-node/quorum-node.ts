@@ -143,9 +143,9 @@ async function joinAsBroker(
   { quorum }: MetadataLog,
 ): Promise<void> {
   // `conditions` checks the waiting predicates again after each step of the quorum.
-  const { conditions } = quorum;
-  await Promise.race([brokerLifecycle.join(), conditions.waitUntil(() => quorum.isStopped)]);
-  await conditions.waitUntil(
+  const { conditionWaiters } = quorum;
+  await Promise.race([brokerLifecycle.join(), conditionWaiters.waitUntil(() => quorum.isStopped)]);
+  await conditionWaiters.waitUntil(
     () => quorum.isStopped || quorum.firstKnownHighWatermark !== undefined,
   );
   if (quorum.failure !== undefined) throw quorum.failure;

@@ -37,7 +37,7 @@ export function watchQuorum(
 ): () => string | undefined {
   const { quorum } = metadata;
   // Tests do not advance the steady clock, which measures timeouts between nodes.
-  const { state, conditions, steadyClock: clock } = quorum;
+  const { state, conditionWaiters, steadyClock: clock } = quorum;
   const log = options.loggers.getLogger('kafka.server.BrokerServer');
   const isHealthyOrStopping = (): boolean =>
     quorum.isStopped ||
@@ -70,10 +70,10 @@ export function watchQuorum(
 
   const reportOutageUntilResolved = async (): Promise<void> => {
     const outageStartMs = clock.monotonic();
-    const recoveryPromise = conditions.waitUntil(isHealthyOrStopping);
+    const recoveryPromise = conditionWaiters.waitUntil(isHealthyOrStopping);
     const voters = resolveKnownVoters(options, metadata);
     let loggedReason: string | undefined;
-    if (await conditions.waitUntil(isHealthyOrStopping, POLL_INTERVAL_MS)) return;
+    if (await conditionWaiters.waitUntil(isHealthyOrStopping, POLL_INTERVAL_MS)) return;
 
     await withOtherVoterConnections(options, voters, async (otherVoters) => {
       for (;;) {
@@ -92,7 +92,7 @@ export function watchQuorum(
 
         const hasRecovered = await Promise.race([
           recoveryPromise,
-          conditions.waitUntil(isHealthyOrStopping, POLL_INTERVAL_MS),
+          conditionWaiters.waitUntil(isHealthyOrStopping, POLL_INTERVAL_MS),
         ]);
         if (hasRecovered) return;
       }
@@ -108,7 +108,7 @@ export function watchQuorum(
 
   const watch = async (): Promise<void> => {
     while (!quorum.isStopped) {
-      await conditions.waitUntil(() => quorum.isStopped || !isHealthyOrStopping());
+      await conditionWaiters.waitUntil(() => quorum.isStopped || !isHealthyOrStopping());
       await reportOutageUntilResolved();
     }
   };
@@ -171,10 +171,10 @@ async function watchVote(
   const hasVoteOrIsStopped = (): boolean => quorum.isStopped || !lacksVote();
 
   for (;;) {
-    await quorum.conditions.waitUntil(() => quorum.isStopped || lacksVote());
+    await quorum.conditionWaiters.waitUntil(() => quorum.isStopped || lacksVote());
     while (!hasVoteOrIsStopped()) {
       log.warn(formatNoVoteWarning(metadata, findLocalVoter()?.voterDirectoryId));
-      await quorum.conditions.waitUntil(hasVoteOrIsStopped, NO_VOTE_WARNING_INTERVAL_MS);
+      await quorum.conditionWaiters.waitUntil(hasVoteOrIsStopped, NO_VOTE_WARNING_INTERVAL_MS);
     }
 
     if (quorum.isStopped) return;

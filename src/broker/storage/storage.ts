@@ -359,7 +359,7 @@ function openMetadata(
         .filter(({ failure }) => failure === undefined)
         .map(({ directoryId }) => directoryId),
     nodeId: settings.int('node.id'),
-    listedVoters: parseQuorumVoters(settings),
+    configuredVoters: parseQuorumVoters(settings),
     joinsQuorum: hasMultipleControllers(settings),
     isController: !isBrokerOnly(settings),
     isBroker: isBroker(settings),

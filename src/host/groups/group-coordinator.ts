@@ -36,10 +36,10 @@ import { readConsumerGroupConfig } from './consumer-settings.ts';
 import { resolveRegexSubscriptions } from './regex-subscriptions.ts';
 import { readRecord, writeRecord } from './group-records.ts';
 import { type GroupServices, describeGroupsOfType } from './group-services.ts';
-import { GroupThread } from './group-thread.ts';
+import { GroupWorkerThread } from './group-thread.ts';
 import { createTopicLookup } from '../metadata/image-topics.ts';
 import { LazyGroupProtocols } from './lazy-group-protocols.ts';
-import type { OffsetSources } from './latest-offsets.ts';
+import type { LatestOffsetDependencies } from './latest-offsets.ts';
 import type { ShareGroups } from '../share/share-groups.ts';
 import type { SharePersister } from '../share/share-persister.ts';
 import type { StreamsGroups } from './streams-groups.ts';
@@ -72,7 +72,7 @@ export interface GroupCoordinatorOptions {
   readonly image: MetadataImage;
   /** Needed for the offsets of share groups. */
   readonly partitions?: Pick<Partitions, 'nodeId' | 'find'> | undefined;
-  readonly remoteBrokers?: Pick<OffsetSources, 'listOffsets'> | undefined;
+  readonly remoteBrokers?: Pick<LatestOffsetDependencies, 'listOffsets'> | undefined;
   /** The client of the share coordinators. Share groups need it. */
   shareState?(): Promise<SharePersister>;
   /**
@@ -119,7 +119,7 @@ export class GroupCoordinator {
   readonly #options: GroupCoordinatorOptions;
   readonly #settings: GroupSettings;
   readonly #topics: TopicLookup;
-  readonly #thread: GroupThread;
+  readonly #thread: GroupWorkerThread;
   readonly #lazyProtocols: LazyGroupProtocols;
   /** `__consumer_offsets`, keyed by group id. */
   readonly topic: CoordinatedTopic<GroupHost>;
@@ -139,7 +139,7 @@ export class GroupCoordinator {
   constructor(options: GroupCoordinatorOptions) {
     this.#options = options;
     const { image, threads, clock } = options;
-    this.#thread = new GroupThread(threads, clock);
+    this.#thread = new GroupWorkerThread(threads, clock);
     this.#settings = readGroupSettings(
       options.settings,
       readConsumerGroupConfig(options.configs, image, threads !== undefined),
@@ -247,7 +247,8 @@ export class GroupCoordinator {
   }
 
   onTopicsChanged(change: TopicsChange): void {
-    for (const host of this.topic.hosts()) void host.submit({ kind: 'topicsChanged', change });
+    for (const host of this.topic.listPartitionHosts())
+      void host.submit({ kind: 'topicsChanged', change });
   }
 
   /**
@@ -257,7 +258,7 @@ export class GroupCoordinator {
   async expire(groupId?: string): Promise<void> {
     const hosts =
       groupId === undefined
-        ? this.topic.hosts()
+        ? this.topic.listPartitionHosts()
         : [this.topic.getOrOpenHost(this.topic.partitionOf(groupId))];
     await Promise.all(
       [...hosts].flatMap((host) =>
@@ -286,7 +287,7 @@ export class GroupCoordinator {
    * clients are gone.
    */
   extendMemberSessions(extensionMs: number, disconnectedMembers: ReadonlySet<string>): void {
-    for (const host of this.topic.hosts()) {
+    for (const host of this.topic.listPartitionHosts()) {
       void host.submit({
         kind: 'keepMembers',
         durationMs: extensionMs,

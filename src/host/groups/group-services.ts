@@ -6,10 +6,10 @@ import { ErrorCode } from '../../wire/generated/errors.ts';
 import type { Clock } from '../../world/clock.ts';
 import type { Random } from '../../world/random.ts';
 import type { CoordinatorResult } from '../coordinator-result.ts';
-import type { OffsetSources } from './latest-offsets.ts';
+import type { LatestOffsetDependencies } from './latest-offsets.ts';
 import type { SharePersister } from '../share/share-persister.ts';
 
-export interface GroupServices extends OffsetSources {
+export interface GroupServices extends LatestOffsetDependencies {
   readonly clock: Clock;
   readonly random: Random;
   readonly configs: Pick<ConfigReader, 'int' | 'long' | 'string' | 'list' | 'boolean'>;

@@ -5,13 +5,18 @@
 import type { Clock } from '../../world/clock.ts';
 import type { Threads } from '../../world/threads.ts';
 import { WorkThread } from '../../world/work-thread.ts';
-import { doGroupWork, GROUP_WORK, type GroupWork, type GroupWorkResults } from './group-work.ts';
+import {
+  doGroupWork,
+  GROUP_WORK_MESSAGE_KIND,
+  type GroupWork,
+  type GroupWorkResults,
+} from './group-work.ts';
 
-export class GroupThread {
+export class GroupWorkerThread {
   readonly #thread: WorkThread<GroupWork, unknown> | undefined;
 
   constructor(threads: Threads | undefined, clock: Clock) {
-    this.#thread = threads && new WorkThread(GROUP_WORK, threads, clock);
+    this.#thread = threads && new WorkThread(GROUP_WORK_MESSAGE_KIND, threads, clock);
   }
 
   /** Resolves with undefined if the thread fails or is ended. */

@@ -25,7 +25,7 @@ export interface GroupWorkResults {
 }
 
 /** The kind of these messages to a worker thread. */
-export const GROUP_WORK = 'groupWork';
+export const GROUP_WORK_MESSAGE_KIND = 'groupWork';
 
 export function doGroupWork(work: GroupWork): GroupWorkResults[GroupWork['kind']] {
   switch (work.kind) {
@@ -45,4 +45,5 @@ export function doGroupWork(work: GroupWork): GroupWorkResults[GroupWork['kind']
 }
 
 /** Runs in the worker thread. `port` exchanges messages with the main thread. */
-export const serveGroupWork = (port: Port): void => serveWork(port, GROUP_WORK, doGroupWork);
+export const serveGroupWork = (port: Port): void =>
+  serveWork(port, GROUP_WORK_MESSAGE_KIND, doGroupWork);

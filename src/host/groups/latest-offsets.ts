@@ -14,7 +14,7 @@ import { groupBy } from '../../basics/grouped-by.ts';
 import { LATEST_TIMESTAMP } from '../../wire/list-offsets-timestamp.ts';
 import { CONSUMER_REPLICA_ID, READ_UNCOMMITTED } from '../../wire/special-values.ts';
 
-export interface OffsetSources {
+export interface LatestOffsetDependencies {
   readonly image: MetadataImage;
   readonly partitions: Pick<Partitions, 'nodeId' | 'find'>;
   /**
@@ -42,7 +42,7 @@ interface TopicPartitionRef {
 
 /** The latest offsets by `topic/index`. */
 export async function fetchLatestOffsets(
-  sources: OffsetSources,
+  sources: LatestOffsetDependencies,
   requestedPartitions: readonly TopicPartitionRef[],
 ): Promise<ReadonlyMap<string, LatestOffset>> {
   const offsetByPartition = new Map<string, LatestOffset>();
@@ -76,7 +76,7 @@ export async function fetchLatestOffsets(
 }
 
 async function readLocalLatestOffset(
-  { partitions }: OffsetSources,
+  { partitions }: LatestOffsetDependencies,
   { topic, index }: TopicPartitionRef,
 ): Promise<LatestOffset> {
   const partition = partitions.find(topic, index);
@@ -91,7 +91,7 @@ async function readLocalLatestOffset(
 }
 
 async function fetchRemoteLatestOffsets(
-  sources: OffsetSources,
+  sources: LatestOffsetDependencies,
   brokerId: number,
   requestedPartitions: readonly TopicPartitionRef[],
   offsetByPartition: Map<string, LatestOffset>,

@@ -7,13 +7,13 @@ import type { MetadataImage } from '../../machine/metadata/image.ts';
 import { isLargePattern, compileRe2Pattern } from '../../wire/re2-pattern.ts';
 import type { Clock } from '../../world/clock.ts';
 import { runInSlices, ClockTimeSlicer } from '../../world/slices.ts';
-import type { GroupThread } from './group-thread.ts';
+import type { GroupWorkerThread } from './group-thread.ts';
 
 export async function resolveRegexSubscriptions(
   { expressions, client }: ResolveRegexesEffect,
   image: MetadataImage,
   clock: Clock,
-  thread: GroupThread,
+  thread: GroupWorkerThread,
 ): Promise<ReadonlyMap<string, ResolvedRegex>> {
   const timestampMs = clock.now();
   const version = image.offset;
@@ -47,7 +47,7 @@ export async function resolveRegexSubscriptions(
 }
 
 async function matchInWorker(
-  thread: GroupThread,
+  thread: GroupWorkerThread,
   expression: string,
   topicNames: readonly string[],
 ): Promise<readonly string[]> {

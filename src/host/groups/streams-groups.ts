@@ -25,12 +25,12 @@ export interface StreamsHeartbeatResult {
 
 export class StreamsGroups {
   readonly protocol: StreamsProtocol;
-  readonly topicCreations: TopicCreationTracker;
+  readonly topicCreationTracker: TopicCreationTracker;
   readonly #services: GroupServices;
 
   constructor(services: GroupServices) {
     this.#services = services;
-    this.topicCreations = new TopicCreationTracker();
+    this.topicCreationTracker = new TopicCreationTracker();
     this.protocol = createStreamsProtocol(readStreamsGroupConfig(services.configs, services.image));
   }
 

@@ -143,7 +143,7 @@ export class ActiveController {
     const { quorum, publisher, state, clock } = this.#options;
     this.#checkActive();
     if (kraftVersion !== undefined) quorum.upgradeKraftVersion();
-    if (drafts.length === 0) return publisher.settleAfterPending(settle);
+    if (drafts.length === 0) return publisher.settleAfterEarlierOperations(settle);
 
     const batchHeader = { baseOffset: 0, leaderEpoch: this.epoch, nowMs: clock.now() };
     const batches: EncodedBatch[] = [];

@@ -65,7 +65,7 @@ export interface MetadataLoadOptions {
    * `controller.quorum.voters`, in the listed order. With them, a new log has kraft.version 0 and
    * contains no voters.
    */
-  readonly listedVoters?: readonly ConfiguredVoter[];
+  readonly configuredVoters?: readonly ConfiguredVoter[];
   /**
    * True if the settings name other controllers. A node that is no voter then observes them, and
    * founds no quorum of its own.
@@ -167,10 +167,12 @@ const hasBootstrapServers = ({ brokerConfigs }: MetadataLoadOptions): boolean =>
 const hasOtherNodesConfigured = ({
   isController,
   joinsQuorum,
-  listedVoters = [],
+  configuredVoters = [],
   nodeId,
 }: MetadataLoadOptions): boolean =>
-  isController === false || joinsQuorum === true || listedVoters.some(({ id }) => id !== nodeId);
+  isController === false ||
+  joinsQuorum === true ||
+  configuredVoters.some(({ id }) => id !== nodeId);
 
 /**
  * A power failure can take the end of a segment and leave the next segment. No record after such a
@@ -280,7 +282,7 @@ function resolveMembership(
     directory,
     controllerEndpoint,
     isController = true,
-    listedVoters = [],
+    configuredVoters = [],
   } = options;
   const listenerName = controllerEndpoint.name;
   const storedElection = isController ? readQuorumState(files, log.log.directory) : undefined;
@@ -293,14 +295,14 @@ function resolveMembership(
   const isMultiNode =
     hasOtherNodesConfigured(options) || (needsOtherVoters && hasBootstrapServers(options));
 
-  let staticVoters = listedVoters.map(({ id, host, port }) =>
+  let staticVoters = configuredVoters.map(({ id, host, port }) =>
     createVoter(id, ZERO_UUID, [{ name: listenerName, host, port }]),
   );
   if (!isMultiNode) {
     checkOnlyVoter(options, log, storedElection);
     staticVoters = [createLocalVoter(ZERO_UUID, [controllerEndpoint])];
 
-    const isDynamicQuorum = kraftVersion > 0 || (isNew && listedVoters.length === 0);
+    const isDynamicQuorum = kraftVersion > 0 || (isNew && configuredVoters.length === 0);
     if (log.voters === undefined && isDynamicQuorum) {
       log.setInitialVoters([createLocalVoter(directory.directoryId, [controllerEndpoint])]);
     }

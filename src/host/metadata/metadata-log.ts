@@ -246,18 +246,19 @@ export class MetadataLog implements Controller, Metadata {
     request: ControllerOperations[K]['request'],
     origin?: RequestOrigin,
   ): Promise<ControllerOperations[K]['reply']> {
-    const { isControllerListener, mayChangePartitions = () => true } = origin ?? {};
-    return this.decide((context) =>
+    const { isControllerListener, mayChangePartitions: tryConsumeMutationQuota = () => true } =
+      origin ?? {};
+    return this.submitInternalChange((context) =>
       startControllerOperation(operation, request, {
         ...context,
         isControllerListener,
-        tryConsumeMutationQuota: mayChangePartitions,
+        tryConsumeMutationQuota,
       }),
     );
   }
 
   /** Like `submit`, for decisions that no client requests. */
-  decide<Reply>(decision: DecisionFunction<Reply>): Promise<Reply> {
+  submitInternalChange<Reply>(decision: DecisionFunction<Reply>): Promise<Reply> {
     if (this.#controller === undefined || this.isClosed) {
       return Promise.reject(this.#createInactiveError());
     }
@@ -305,10 +306,10 @@ export class MetadataLog implements Controller, Metadata {
    * decisions of that time.
    */
   waitUntilImageUpdatesResume(): Promise<unknown> | undefined {
-    const { conditions, state } = this.quorum;
+    const { conditionWaiters, state } = this.quorum;
     if (!this.isActive || !this.#publisher.isFrozen) return undefined;
 
-    return conditions
+    return conditionWaiters
       .waitUntil(() => !this.isActive || !this.#publisher.isFrozen)
       .then(() => this.waitUntilApplied(state.highWatermark));
   }
@@ -319,7 +320,7 @@ export class MetadataLog implements Controller, Metadata {
    */
   waitUntilApplied(offset: number, timeoutMs?: number): Promise<boolean> {
     const { quorum } = this;
-    return quorum.conditions.waitUntil(
+    return quorum.conditionWaiters.waitUntil(
       () => quorum.isStopped || this.#publisher.appliedOffset >= offset,
       timeoutMs,
     );
@@ -339,7 +340,7 @@ export class MetadataLog implements Controller, Metadata {
     const isReached = (): boolean =>
       this.image.features.size > 0 &&
       this.#publisher.appliedOffset >= (quorum.firstKnownHighWatermark ?? Infinity);
-    await quorum.conditions.waitUntil(() => quorum.isStopped || isReached());
+    await quorum.conditionWaiters.waitUntil(() => quorum.isStopped || isReached());
   }
 
   /**
@@ -391,8 +392,8 @@ export class MetadataLog implements Controller, Metadata {
       quorum.start();
 
       // An empty decision resolves once the first records of the epoch are committed.
-      await this.decide(() => ({ records: [], reply: null }));
-      await quorum.conditions.waitUntil(
+      await this.submitInternalChange(() => ({ records: [], reply: null }));
+      await quorum.conditionWaiters.waitUntil(
         () => quorum.isStopped || quorum.state.quorumStateWriteInFlight === 'nothing',
       );
       if (this.failure !== undefined) throw this.failure;
@@ -451,7 +452,7 @@ export class MetadataLog implements Controller, Metadata {
     controller.begin(initialDecisions);
 
     if (this.isActive) this.#taskStopCallbacks = this.#tasks.map((task) => task());
-    quorum.conditions.check();
+    quorum.conditionWaiters.check();
   }
 
   #deactivate(): void {
@@ -511,7 +512,7 @@ export class MetadataLog implements Controller, Metadata {
    * supports directory ids.
    */
   #amendRegistration(): void {
-    const amendmentPromise = this.decide((context): ControllerResult<unknown> => {
+    const amendmentPromise = this.submitInternalChange((context): ControllerResult<unknown> => {
       const localBroker = context.image.brokers.get(this.#options.nodeId);
       const lacksLogDirs = localBroker !== undefined && localBroker.logDirs.length === 0;
       if (!lacksLogDirs || !supportsDirectoryAssignment(context.image)) {

@@ -87,8 +87,8 @@ export class MetadataPublisher {
       options.bytesSinceSnapshot,
     );
 
-    quorum.track(this.#runReadLoop());
-    quorum.track(this.#runPublishLoop());
+    quorum.trackBackgroundWork(this.#runReadLoop());
+    quorum.trackBackgroundWork(this.#runPublishLoop());
   }
 
   /** The listeners have processed all changes below this offset. */
@@ -128,7 +128,7 @@ export class MetadataPublisher {
 
     const upcomingChanges = yield* this.#options.state.append(chunk);
     entry.upcomingChanges ??= upcomingChanges;
-    this.#options.quorum.conditions.check();
+    this.#options.quorum.conditionWaiters.check();
   }
 
   /**
@@ -143,7 +143,7 @@ export class MetadataPublisher {
   }
 
   /** Calls `settle` after all operations so far. */
-  settleAfterPending(settle: SettleCallback): void {
+  settleAfterEarlierOperations(settle: SettleCallback): void {
     const areAllSettled =
       this.#delayedPublication?.endOffset === this.#nextOffset &&
       !this.#delayedPublication.delay.hasElapsed();
@@ -157,7 +157,7 @@ export class MetadataPublisher {
     });
 
     this.replyToCommittedBeforeApply();
-    this.#options.quorum.conditions.check();
+    this.#options.quorum.conditionWaiters.check();
   }
 
   /**
@@ -185,7 +185,7 @@ export class MetadataPublisher {
 
     // An image cannot undo records, so it is rebuilt from `committedImage` and the remaining
     // entries.
-    state.rewind();
+    state.rewindToCommittedImage();
     for (const entry of this.#pendingEntries) {
       if (entry.chunk !== undefined) {
         entry.upcomingChanges = runToCompletion(state.append(entry.chunk));
@@ -203,7 +203,7 @@ export class MetadataPublisher {
       return await run();
     } finally {
       this.#freezeCount--;
-      this.#options.quorum.conditions.check();
+      this.#options.quorum.conditionWaiters.check();
     }
   }
 
@@ -225,7 +225,7 @@ export class MetadataPublisher {
   async #waitUntil(isMet: () => boolean): Promise<boolean> {
     const { quorum } = this.#options;
     while (!quorum.isStopped && !isMet()) {
-      await quorum.conditions.waitUntil(() => quorum.isStopped || isMet());
+      await quorum.conditionWaiters.waitUntil(() => quorum.isStopped || isMet());
     }
     return !quorum.isStopped;
   }
@@ -287,7 +287,7 @@ export class MetadataPublisher {
       } else {
         // Wait only for the write: a sync that hangs must not stop the controller of a cluster.
         await new Promise<void>((resolve) =>
-          quorum.track(this.#takeSnapshot(resolve).finally(resolve)),
+          quorum.trackBackgroundWork(this.#takeSnapshot(resolve).finally(resolve)),
         );
       }
     }
@@ -300,7 +300,7 @@ export class MetadataPublisher {
 
   #checkSnapshotDue(): void {
     this.#isSnapshotDue = this.#areSnapshotsEnabled && this.#snapshots.isDue;
-    this.#options.quorum.conditions.check();
+    this.#options.quorum.conditionWaiters.check();
   }
 
   #isPublishable(entry: PendingEntry | undefined): boolean {

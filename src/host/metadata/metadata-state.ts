@@ -182,7 +182,7 @@ export class MetadataState {
   }
 
   /** Makes `latestImage` equal to `committedImage`. */
-  rewind(): void {
+  rewindToCommittedImage(): void {
     this.#latestReplay = this.#committedReplay.copy();
   }
 

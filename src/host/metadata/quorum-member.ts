@@ -38,7 +38,7 @@ async function trackLeaderAddress(quorum: QuorumDriver, channel: ControllerChann
     const knownAddress = quorum.leaderAddress;
     channel.setLeader(knownAddress);
 
-    await quorum.conditions.waitUntil(() => {
+    await quorum.conditionWaiters.waitUntil(() => {
       const currentAddress = quorum.leaderAddress;
       return (
         quorum.isStopped ||
@@ -61,7 +61,7 @@ export function registerWithLeader(
   keepRegistered(metadata, channel, listeners).catch((error: unknown) => quorum.fail(error));
   return () => {
     channel.stop();
-    quorum.conditions.check();
+    quorum.conditionWaiters.check();
   };
 }
 
@@ -85,7 +85,7 @@ async function keepRegistered(
     image.controllers.get(controllerId)?.incarnationId !== incarnationId;
 
   for (;;) {
-    await quorum.conditions.waitUntil(
+    await quorum.conditionWaiters.waitUntil(
       () => isStopped() || (isUnregistered() && quorum.leaderAddress !== undefined),
     );
     if (isStopped()) return;
@@ -95,7 +95,7 @@ async function keepRegistered(
     );
 
     const isRetriable = response === undefined || response.errorCode === ErrorCode.NOT_CONTROLLER;
-    await quorum.conditions.waitUntil(
+    await quorum.conditionWaiters.waitUntil(
       () => isStopped() || !isUnregistered(),
       isRetriable ? REGISTRATION_RETRY_MS : REGISTRATION_TIMEOUT_MS,
     );

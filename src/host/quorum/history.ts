@@ -43,7 +43,7 @@ interface LogSample {
 
 const LOG_START: EndOffsetAndEpoch = { epoch: 0, endOffset: 0 };
 
-export class HistoryCheck {
+export class LogHistoryCheck {
   readonly #driver: QuorumDriver;
   readonly #fetchBatch: FetchBatch;
   /**
@@ -70,7 +70,7 @@ export class HistoryCheck {
    */
   async verifyBeforeVoting(): Promise<void> {
     const driver = this.#driver;
-    const { state, conditions } = driver;
+    const { state, conditionWaiters } = driver;
     const addresses = listOtherVoters(state).flatMap(
       ({ endpoints }) => selectListenerAddress(state, endpoints) ?? [],
     );
@@ -92,12 +92,12 @@ export class HistoryCheck {
         leaderlessCount++;
       } else {
         while (!isDone() && (await this.#verifyLeader(address, leader.epoch)) === 'behind') {
-          await conditions.waitUntil(isDone, estimateRoundTripMs(state));
+          await conditionWaiters.waitUntil(isDone, estimateRoundTripMs(state));
         }
       }
 
       pendingCount--;
-      conditions.check();
+      conditionWaiters.check();
     };
 
     for (const address of addresses) {
@@ -105,7 +105,7 @@ export class HistoryCheck {
     }
 
     do {
-      await conditions.waitUntil(isDone, getVoterResponseTimeoutMs(state.options.timeouts));
+      await conditionWaiters.waitUntil(isDone, getVoterResponseTimeoutMs(state.options.timeouts));
     } while (!isDone() && this.#laggingLeaderByAddress.size > 0);
   }
 

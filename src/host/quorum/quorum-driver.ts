@@ -77,7 +77,7 @@ export class QuorumDriver {
   /** For timeouts. Tests do not move this clock. */
   readonly steadyClock: Clock;
   /** Checked after every step. */
-  readonly conditions: ConditionWaiters;
+  readonly conditionWaiters: ConditionWaiters;
   remote: QuorumRemote | undefined;
   /**
    * The first high watermark that a leader has reported to this node, or that it has reached as
@@ -121,7 +121,7 @@ export class QuorumDriver {
 
     this.isOnlyVoter = isOnlyVoter(this.state);
     this.steadyClock = clock.steady;
-    this.conditions = new ConditionWaiters(this.steadyClock);
+    this.conditionWaiters = new ConditionWaiters(this.steadyClock);
     log.log.setHighWatermark(this.state.highWatermark);
   }
 
@@ -229,7 +229,7 @@ export class QuorumDriver {
   }
 
   /** Lets `waitUntilIdle` wait for the work. Its failure stops the driver. */
-  track(work: Promise<void>): void {
+  trackBackgroundWork(work: Promise<void>): void {
     const trackedTask = work
       .catch((error: unknown) => this.fail(error))
       .finally(() => this.#pendingTasks.delete(trackedTask));
@@ -262,7 +262,7 @@ export class QuorumDriver {
 
   #notifyChange(): void {
     this.#listener.onChange();
-    this.conditions.check();
+    this.conditionWaiters.check();
   }
 
   #handleInput(input: LocalInput): void {
@@ -275,7 +275,7 @@ export class QuorumDriver {
     if (effect.kind === 'fail') throw new Error(effect.message);
 
     if (effect.kind === 'store') {
-      this.track(this.#storeElectionState(effect.state));
+      this.trackBackgroundWork(this.#storeElectionState(effect.state));
     } else if (effect.kind === 'appendVoters') {
       this.#appendControlRecords([buildVotersRecord(effect.voters)]);
     } else if (effect.kind === 'lead') {
@@ -318,7 +318,7 @@ export class QuorumDriver {
   #scheduleSync(): void {
     if (this.#isSyncing) return;
     this.#isSyncing = true;
-    this.options.clock.endOfTurn(() => this.track(this.#sync()));
+    this.options.clock.endOfTurn(() => this.trackBackgroundWork(this.#sync()));
   }
 
   /** Records that are appended during a sync wait for the next one. */

@@ -16,7 +16,7 @@ import { CLUSTER_METADATA_TOPIC } from '../../wire/topic-name.ts';
 import { ZERO_UUID } from '../../wire/uuid.ts';
 import type { QuorumDriver } from './quorum-driver.ts';
 import { QuorumNetwork } from './quorum-network.ts';
-import { toEpochEnd } from './quorum-requests.ts';
+import { toEpochAndEndOffset } from './quorum-requests.ts';
 import type { QuorumApi, QuorumRequestContext, QuorumService } from './quorum-service.ts';
 import { readSnapshotChunk } from './snapshot-transfer.ts';
 
@@ -279,7 +279,7 @@ const handleFetchSnapshot: QuorumHandler<'fetchSnapshot'> = async (request, cont
     return buildResponse(ErrorCode.UNKNOWN_TOPIC_OR_PARTITION, getCurrentLeader(driver.state));
   }
 
-  const snapshot = toEpochEnd(snapshotId);
+  const snapshot = toEpochAndEndOffset(snapshotId);
   const position = Number(requestedPartition.position);
   const replica = { id: request.replicaId, directoryId: requestedPartition.replicaDirectoryId };
   const { errorCode, leader } = await submitToQuorum(context, {

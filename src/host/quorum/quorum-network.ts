@@ -19,7 +19,7 @@ import { getCheckQuorumTimeoutMs } from '../../machine/quorum/roles.ts';
 import { stepQuorum } from '../../machine/quorum/step.ts';
 import { ERROR_NAMES, ErrorCode } from '../../wire/generated/errors.ts';
 import type { Timer } from '../../world/clock.ts';
-import { HistoryCheck, formatRestoreInstructions } from './history.ts';
+import { LogHistoryCheck, formatRestoreInstructions } from './history.ts';
 import type { QuorumDriver, QuorumRemote } from './quorum-driver.ts';
 import { buildSingleBatchFetch, type QuorumRequestResult, sendRequest } from './quorum-requests.ts';
 import { SnapshotDownload } from './snapshot-transfer.ts';
@@ -64,7 +64,7 @@ export class QuorumNetwork implements QuorumRemote {
   readonly #driver: QuorumDriver;
   readonly #download: SnapshotDownload;
   /** Detects a leader whose metadata log has another history than this node's. */
-  readonly #historyCheck: HistoryCheck;
+  readonly #historyCheck: LogHistoryCheck;
   readonly #peers = new Map<string, Peer>();
   /** The requests of other nodes that have no reply yet. */
   readonly #resolverByRequestId = new Map<number, (response: QuorumResponse) => void>();
@@ -82,7 +82,7 @@ export class QuorumNetwork implements QuorumRemote {
   private constructor(driver: QuorumDriver) {
     this.#driver = driver;
     this.#download = new SnapshotDownload(driver.log);
-    this.#historyCheck = new HistoryCheck(driver, (peerAddress, epoch, logEnd) =>
+    this.#historyCheck = new LogHistoryCheck(driver, (peerAddress, epoch, logEnd) =>
       this.#request(peerAddress, buildSingleBatchFetch(epoch, logEnd)),
     );
   }
@@ -115,7 +115,9 @@ export class QuorumNetwork implements QuorumRemote {
     if (skipsHistoryCheck) {
       driver.start(bootstrap);
     } else {
-      driver.track(this.#historyCheck.verifyBeforeVoting().then(() => driver.start(bootstrap)));
+      driver.trackBackgroundWork(
+        this.#historyCheck.verifyBeforeVoting().then(() => driver.start(bootstrap)),
+      );
     }
   }
 
@@ -128,7 +130,7 @@ export class QuorumNetwork implements QuorumRemote {
     }
 
     if (driver.isAwaitingStart) {
-      await driver.conditions.waitUntil(() => !driver.isAwaitingStart || this.#isLeaving);
+      await driver.conditionWaiters.waitUntil(() => !driver.isAwaitingStart || this.#isLeaving);
     }
     const isOverloaded = driver.state.messagesAwaitingStateSync.length >= MAX_DEFERRED_REPLIES;
     if (driver.isStopped || this.#isLeaving || isOverloaded) {
@@ -173,7 +175,10 @@ export class QuorumNetwork implements QuorumRemote {
       this.handleInput({ kind: 'resign', isStopping: true });
       const isHandoverDone = (): boolean =>
         driver.isAwaitingStart || driver.isStopped || driver.state.role !== 'resigned';
-      await driver.conditions.waitUntil(isHandoverDone, this.#connectionOptions?.requestTimeoutMs);
+      await driver.conditionWaiters.waitUntil(
+        isHandoverDone,
+        this.#connectionOptions?.requestTimeoutMs,
+      );
     }
     this.#refuseRequests();
   }
@@ -188,7 +193,7 @@ export class QuorumNetwork implements QuorumRemote {
     this.#isLeaving = true;
     for (const reply of this.#resolverByRequestId.values()) reply(this.#buildUnavailableResponse());
     this.#resolverByRequestId.clear();
-    this.#driver.conditions.check();
+    this.#driver.conditionWaiters.check();
   }
 
   #buildUnavailableResponse(): QuorumResponse {
@@ -211,7 +216,7 @@ export class QuorumNetwork implements QuorumRemote {
       effect.kind === 'truncate' ||
       effect.kind === 'writeSnapshot'
     ) {
-      this.#driver.track(
+      this.#driver.trackBackgroundWork(
         this.#write(effect, bytes).then(() => this.handleInput({ kind: 'written' })),
       );
     }

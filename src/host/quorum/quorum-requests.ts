@@ -245,8 +245,8 @@ async function sendFetch(
     leader: toLeader(currentLeader, [...nodeEndpoints, ...responder], sender),
     highWatermark: Number(partitionData.highWatermark),
     hasRecords: bytes.length > 0,
-    ...(divergingEpoch.epoch >= 0 && { divergingEpoch: toEpochEnd(divergingEpoch) }),
-    ...(hasSnapshot && { snapshot: toEpochEnd(snapshotId) }),
+    ...(divergingEpoch.epoch >= 0 && { divergingEpoch: toEpochAndEndOffset(divergingEpoch) }),
+    ...(hasSnapshot && { snapshot: toEpochAndEndOffset(snapshotId) }),
   };
   return { kind: 'response', response, bytes };
 }
@@ -327,7 +327,7 @@ function toLeader(
   return { id: leaderId, epoch: leaderEpoch, endpoints };
 }
 
-export const toEpochEnd = ({
+export const toEpochAndEndOffset = ({
   epoch,
   endOffset,
 }: {

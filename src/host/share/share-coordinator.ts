@@ -92,7 +92,7 @@ export class ShareCoordinator extends BaseSharePersister {
 
   /** Deletes the state of topics that are no longer in the image. */
   onTopicsDeleted(): void {
-    for (const host of this.topic.hosts()) void host.submit({ kind: 'topicsDeleted' });
+    for (const host of this.topic.listPartitionHosts()) void host.submit({ kind: 'topicsDeleted' });
   }
 
   stop(): void {

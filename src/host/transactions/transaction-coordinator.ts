@@ -384,7 +384,7 @@ export class TransactionCoordinator {
       return { error: ErrorCode.COORDINATOR_NOT_AVAILABLE, transactions: [] };
     }
 
-    const hosts = [...this.topic.hosts()];
+    const hosts = [...this.topic.listPartitionHosts()];
     const results = await Promise.all(
       hosts.map((host) => this.#submitTo('list', host, { kind: 'list', filter })),
     );

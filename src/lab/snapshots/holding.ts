@@ -88,7 +88,7 @@ async function waitForPendingWrites({
 
   // The reply to this empty metadata change waits for all earlier changes.
   if (controller instanceof MetadataLog) {
-    await controller.decide(() => ({ records: [], reply: null }));
+    await controller.submitInternalChange(() => ({ records: [], reply: null }));
   } else {
     await controller.waitForAbandonedRequests?.().catch(rethrowAsConflict);
   }

@@ -498,7 +498,7 @@ export class NodeSnapshots implements SnapshotNode {
     // seen.
     startLeaderEpochsAbove(controller, controller.image);
     // Submits all changes at once, so that no other change comes between them.
-    const removal = controller.decide((context) => ({
+    const removal = controller.submitInternalChange((context) => ({
       records: buildResetRecords(context.image, keptTopics, adminRecords),
       reply: null,
     }));
@@ -533,7 +533,7 @@ export class NodeSnapshots implements SnapshotNode {
   }
 
   async raiseLeaderEpoch({ topic, partition: index }: Omit<Truncation, 'offset'>): Promise<void> {
-    const epochBump = this.#controller.decide(({ image }) => {
+    const epochBump = this.#controller.submitInternalChange(({ image }) => {
       const topicImage = image.topicsByName.get(topic);
       const partition = topicImage?.partitions.get(index);
       if (topicImage === undefined || partition === undefined) {

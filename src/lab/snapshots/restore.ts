@@ -84,11 +84,11 @@ export async function replaceTopics(
 
   // `decide` runs a function on the controller's state, and commits the records that it returns.
   await Promise.all([
-    controller.decide(({ image }) => ({
+    controller.submitInternalChange(({ image }) => ({
       records: buildResetRecords(image, new Set(), collectConfigAndAccessRecords(snapshotImage)),
       reply: null,
     })),
-    controller.decide((context) => ({
+    controller.submitInternalChange((context) => ({
       records: [
         ...generateTopicRecords(snapshotImage, selectReplicas, directoryIds, context),
         ...buildProducerIdsRecords(snapshotImage, controller.brokerEpoch, context),

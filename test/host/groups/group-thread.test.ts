@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import { GroupThread } from '../../../src/host/groups/group-thread.ts';
+import { GroupWorkerThread } from '../../../src/host/groups/group-thread.ts';
 import { serveGroupWork } from '../../../src/host/groups/group-work.ts';
 import { createInlineThreads } from '../../../src/world/inline-threads.ts';
 import type { Thread } from '../../../src/world/threads.ts';
@@ -18,7 +18,7 @@ describe('GroupThread', () => {
         return { ...thread, end: () => (ended++, thread.end()) };
       },
     };
-    const thread = new GroupThread(counted, clock);
+    const thread = new GroupWorkerThread(counted, clock);
     const invalid = thread.run({ kind: 'check', expression: '(' });
     const matched = thread.run({ kind: 'match', expression: 'a+', topics: 'a\naa\nb' });
     await clock.advance(1);
@@ -38,7 +38,7 @@ describe('GroupThread', () => {
       onEnd: (listener) => void (fail = listener),
       end: () => Promise.resolve(),
     };
-    const thread = new GroupThread({ start: () => (started++, dead) }, new VirtualClock());
+    const thread = new GroupWorkerThread({ start: () => (started++, dead) }, new VirtualClock());
     const lost = thread.run({ kind: 'check', expression: 'a' });
     fail(new Error('out of memory'));
     expect(await lost).to.equal(undefined);

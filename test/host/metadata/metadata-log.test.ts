@@ -199,7 +199,7 @@ describe('the metadata log', () => {
       const { log, stop } = await open();
       const outcomes = await Promise.allSettled([
         log.submit('createTopics', large(100)),
-        log.decide(() => expect.fail('a broken invariant')),
+        log.submitInternalChange(() => expect.fail('a broken invariant')),
         log.submit('createTopics', creation('a')),
       ]);
       expect(outcomes.map(({ status }) => status)).to.deep.equal(['fulfilled', 'rejected', 'fulfilled']);

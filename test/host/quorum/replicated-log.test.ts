@@ -38,7 +38,15 @@ async function open(files: FakeFiles, segmentBytes = 1e6): Promise<ReplicatedLog
   const segments = { segmentBytes, segmentMs: 1e9 };
   const brokerConfigs = new BrokerProperties();
   return (
-    await loadMetadata({ files, directory, nodeId: 1, brokerConfigs, controllerEndpoint: ENDPOINT, listedVoters, segments })
+    await loadMetadata({
+      files,
+      directory,
+      nodeId: 1,
+      brokerConfigs,
+      controllerEndpoint: ENDPOINT,
+      configuredVoters: listedVoters,
+      segments,
+    })
   ).log;
 }
 
