@@ -13,7 +13,7 @@ import type { Clock } from '../world/clock.ts';
 import { fetchEndOffsets } from './lag.ts';
 import { parseCommitRequest } from './requests.ts';
 import type { InputRecord } from './setup.ts';
-import type { Trial } from './trial.ts';
+import type { ApplicationTrialRun } from './trial.ts';
 
 /** Once to twice this time is enough to fetch records, but not to finish their work. */
 const MIN_LEAD_TIME_MS = 40;
@@ -40,7 +40,7 @@ const INPUT_TOO_SHORT_REASON = 'the input was too short. Give it more input';
 
 export class CommitTimer {
   /** The current run of the application under test. */
-  readonly #trial: Trial;
+  readonly #trial: ApplicationTrialRun;
   readonly #clock: Clock;
   readonly #intervalMs: number;
   /** The index of the first lead time of the next strike: the last one that was too short. */
@@ -51,7 +51,7 @@ export class CommitTimer {
    */
   #recentTimerDelaysMs: readonly number[] = [];
 
-  constructor(trial: Trial, clock: Clock, intervalMs: number) {
+  constructor(trial: ApplicationTrialRun, clock: Clock, intervalMs: number) {
     this.#trial = trial;
     this.#clock = clock;
     this.#intervalMs = intervalMs;

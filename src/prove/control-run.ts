@@ -25,7 +25,7 @@ export function buildControlPlan(
       description,
       defaultStrikeCount,
       strikePoints,
-      verifyOccurred: () => true,
+      verifyEventOccurred: () => true,
       ...(forbidsApplicationErrorExit && { forbidsApplicationErrorExit }),
     },
     strikes: strikes

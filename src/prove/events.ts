@@ -7,7 +7,7 @@ import type { BaselineStats, RunResult } from './run.ts';
 import { verifySecondInstanceSharedWork, startSecondInstance } from './second-instance.ts';
 import type { InputRecord } from './setup.ts';
 import type { StrikePoint } from './strike.ts';
-import type { Trial } from './trial.ts';
+import type { ApplicationTrialRun } from './trial.ts';
 
 /** A commit that comes before its write gets through in this time. */
 const EARLY_COMMIT_WAIT_MS = 700;
@@ -29,7 +29,7 @@ const UNDECODABLE_VALUE = Buffer.from([0xff, 0xfe, 0x00, 0xff, 0x80, 0xc1, 0x00,
 /** A strike is one injection of an event, such as a crash, into the application under test. */
 export interface StrikeContext {
   /** One run of the application, with a broker of its own. */
-  readonly trial: Trial;
+  readonly trial: ApplicationTrialRun;
   /** What the application did in the runs without any event. */
   readonly baselineStats: BaselineStats;
   readonly strikePoint: StrikePoint;
@@ -53,7 +53,7 @@ export interface ProofEvent {
    * Returns true if the run shows that the event took place, or else what is missing. Without it, a
    * run has no verdict.
    */
-  verifyOccurred(run: RunResult): true | string;
+  verifyEventOccurred(run: RunResult): true | string;
   /** Whether the event only happens to services. */
   readonly needsInput?: true;
   /** The signal with which the event ends the process. Such events do not happen to tests. */
@@ -67,7 +67,7 @@ export interface ProofEvent {
   findSkipReason?(baselineStats: BaselineStats): string | undefined;
   /** Runs before a service gets its input. */
   onBeforeInput?(
-    trial: Trial,
+    trial: ApplicationTrialRun,
     baselineStats: BaselineStats,
     input: readonly InputRecord[],
   ): Promise<unknown>;
@@ -92,10 +92,10 @@ export interface ProofEvent {
   readonly forbidsApplicationErrorExit?: true;
 }
 
-const verifyRequestHit: ProofEvent['verifyOccurred'] = ({ strikeHits }) =>
+const verifyRequestHit: ProofEvent['verifyEventOccurred'] = ({ strikeHits }) =>
   strikeHits.some(({ hit }) => hit !== undefined) || 'no request was hit';
 
-const verifyExtraRecord: ProofEvent['verifyOccurred'] = ({ observations }) =>
+const verifyExtraRecord: ProofEvent['verifyEventOccurred'] = ({ observations }) =>
   observations.extraInputRecordCount > 0 || INPUT_TOO_SHORT_REASON;
 
 const INPUT_TOO_SHORT_REASON = 'no input record was left for the event. Give it more input';
@@ -138,7 +138,7 @@ const BETWEEN_REQUESTS_POINT: StrikePoint = {
 
 const AFTER_COMMIT_POINT: StrikePoint = {
   ...DURING_COMMIT_POINT,
-  isAfterProcessing: true,
+  isAfterBrokerStoresRequest: true,
   description: 'right after the broker had stored a commit',
 };
 
@@ -159,7 +159,7 @@ const listAllStrikePoints = (sinkFallback: StrikePoint): readonly StrikePoint[] 
   DURING_COMMIT_POINT,
   {
     ...DURING_WRITE_POINT,
-    isAfterProcessing: true,
+    isAfterBrokerStoresRequest: true,
     description: 'right after the broker had stored a write',
     fallback: sinkFallback,
   },
@@ -175,7 +175,7 @@ export const PROOF_EVENTS: readonly ProofEvent[] = [
   {
     name: 'killed',
     description: 'the process ended, and was started again',
-    verifyOccurred: (run) => verifySignalReceived('SIGKILL', run),
+    verifyEventOccurred: (run) => verifySignalReceived('SIGKILL', run),
     defaultStrikeCount: 8,
     strikePoints: listAllStrikePoints(AFTER_COMMIT_POINT),
     stopSignal: 'SIGKILL',
@@ -185,7 +185,7 @@ export const PROOF_EVENTS: readonly ProofEvent[] = [
   {
     name: 'deployed',
     description: 'the process got SIGTERM, and was started again',
-    verifyOccurred: (run) => verifySignalReceived('SIGTERM', run),
+    verifyEventOccurred: (run) => verifySignalReceived('SIGTERM', run),
     defaultStrikeCount: 5,
     strikePoints: listAllStrikePoints(AFTER_FETCH_POINT),
     stopSignal: 'SIGTERM',
@@ -194,7 +194,7 @@ export const PROOF_EVENTS: readonly ProofEvent[] = [
   {
     name: 'session-ends',
     description: 'the group removed its members, as after a long pause',
-    verifyOccurred: ({ observations }) =>
+    verifyEventOccurred: ({ observations }) =>
       observations.expelledMembers > 0 || 'no group had a member to remove',
     defaultStrikeCount: 2,
     strikePoints: [DURING_WRITE_POINT, DURING_COMMIT_POINT],
@@ -205,7 +205,7 @@ export const PROOF_EVENTS: readonly ProofEvent[] = [
   {
     name: 'lost-answer',
     description: 'a write was stored, but its connection broke before the answer',
-    verifyOccurred: verifyRequestHit,
+    verifyEventOccurred: verifyRequestHit,
     makesStoredWriteSeemFailed: true,
     defaultStrikeCount: 4,
     // `after()`: the fault acts once the broker has processed the request.
@@ -215,7 +215,7 @@ export const PROOF_EVENTS: readonly ProofEvent[] = [
   {
     name: 'record-twice',
     description: 'an input record arrived a second time',
-    verifyOccurred: verifyExtraRecord,
+    verifyEventOccurred: verifyExtraRecord,
     defaultStrikeCount: 3,
     strikePoints: WRITE_OR_COMMIT_POINTS,
     needsInput: true,
@@ -226,7 +226,8 @@ export const PROOF_EVENTS: readonly ProofEvent[] = [
   {
     name: 'aborted-input',
     description: 'input records arrived in an aborted transaction, and then again',
-    verifyOccurred: ({ observations }) => observations.abortedRecords > 0 || INPUT_TOO_SHORT_REASON,
+    verifyEventOccurred: ({ observations }) =>
+      observations.abortedRecords > 0 || INPUT_TOO_SHORT_REASON,
     defaultStrikeCount: 2,
     strikePoints: WRITE_OR_COMMIT_POINTS,
     needsInput: true,
@@ -236,7 +237,7 @@ export const PROOF_EVENTS: readonly ProofEvent[] = [
   {
     name: 'bad-record',
     description: 'an input record arrived that cannot be decoded',
-    verifyOccurred: verifyExtraRecord,
+    verifyEventOccurred: verifyExtraRecord,
     defaultStrikeCount: 2,
     strikePoints: WRITE_OR_COMMIT_POINTS,
     needsInput: true,
@@ -253,7 +254,7 @@ export const PROOF_EVENTS: readonly ProofEvent[] = [
   {
     name: 'tombstone',
     description: 'a record without a value arrived in a compacted input topic',
-    verifyOccurred: verifyExtraRecord,
+    verifyEventOccurred: verifyExtraRecord,
     defaultStrikeCount: 1,
     strikePoints: WRITE_OR_COMMIT_POINTS,
     needsInput: true,
@@ -274,7 +275,7 @@ export const PROOF_EVENTS: readonly ProofEvent[] = [
   {
     name: 'refused-write',
     description: 'the broker refused a write with TOPIC_AUTHORIZATION_FAILED',
-    verifyOccurred: verifyRequestHit,
+    verifyEventOccurred: verifyRequestHit,
     defaultStrikeCount: 3,
     strikePoints: createWriteStrikePoints((point) => point.error('TOPIC_AUTHORIZATION_FAILED')),
     requiresAppToReportError: true,
@@ -283,7 +284,7 @@ export const PROOF_EVENTS: readonly ProofEvent[] = [
   {
     name: 'more-partitions',
     description: 'the input topic got one more partition, with records in it',
-    verifyOccurred: ({ observations }) =>
+    verifyEventOccurred: ({ observations }) =>
       observations.recordsInNewPartitions > 0 || INPUT_TOO_SHORT_REASON,
     defaultStrikeCount: 1,
     strikePoints: WRITE_OR_COMMIT_POINTS,
@@ -297,7 +298,7 @@ export const PROOF_EVENTS: readonly ProofEvent[] = [
   {
     name: 'leader-dies',
     description: 'the leader died after a write, before its followers had the records',
-    verifyOccurred: verifyRequestHit,
+    verifyEventOccurred: verifyRequestHit,
     defaultStrikeCount: 4,
     // With acks=all, the producer gets no acknowledgement and can retry. Otherwise, the leader
     // acknowledges records that die with it: `pretend` confirms a write without storing it.
@@ -309,7 +310,7 @@ export const PROOF_EVENTS: readonly ProofEvent[] = [
   {
     name: 'broker-restarts',
     description: 'the connection of a write broke, and the broker was away for half a second',
-    verifyOccurred: ({ observations }) =>
+    verifyEventOccurred: ({ observations }) =>
       observations.brokerRestarts > 0 || 'the broker has not restarted',
     defaultStrikeCount: 2,
     strikePoints: [
@@ -320,7 +321,7 @@ export const PROOF_EVENTS: readonly ProofEvent[] = [
   {
     name: 'second-instance',
     description: 'a second process of the application joined while the first one worked',
-    verifyOccurred: verifySecondInstanceSharedWork,
+    verifyEventOccurred: verifySecondInstanceSharedWork,
     defaultStrikeCount: 1,
     strikePoints: WRITE_OR_COMMIT_POINTS,
     needsInput: true,
@@ -329,7 +330,7 @@ export const PROOF_EVENTS: readonly ProofEvent[] = [
   {
     name: 'idle-week',
     description: 'nothing arrived for eight days, so that transactional ids expired',
-    verifyOccurred: ({ requests, strikeHits }) =>
+    verifyEventOccurred: ({ requests, strikeHits }) =>
       strikeHits.some(({ timeMs }) =>
         requests.some((request) => request.timeMs > timeMs + WEEK_MS),
       ) || 'the application sent no request after the eight days',
@@ -344,7 +345,7 @@ export const PROOF_EVENTS: readonly ProofEvent[] = [
   {
     name: 'rough-weather',
     description: 'leaders and coordinators moved, and answers were late or lost',
-    verifyOccurred: verifyRequestHit,
+    verifyEventOccurred: verifyRequestHit,
     defaultStrikeCount: 5,
     strikePoints: [
       {
@@ -377,7 +378,7 @@ export const PROOF_EVENTS: readonly ProofEvent[] = [
   {
     name: 'worst-case',
     description: 'nothing failed, but the broker took each step as late as a healthy cluster may',
-    verifyOccurred: ({ observations, requests }) =>
+    verifyEventOccurred: ({ observations, requests }) =>
       (observations.races !== undefined && requests.length > 0) ||
       'no request has reached a broker with delays',
     defaultStrikeCount: 1,
@@ -398,7 +399,7 @@ const withValue = (record: InputRecord, value: Buffer | null): InputRecord => ({
  * error during a rebalance, and some of them only read the partitions after a rebalance.
  */
 async function forceMetadataRefresh(
-  { broker }: Trial,
+  { broker }: ApplicationTrialRun,
   topic: string,
   groups: readonly string[],
 ): Promise<void> {
@@ -418,7 +419,7 @@ async function forceMetadataRefresh(
 
 /** Adds a partition to each input topic, and moves the records of some keys there. */
 async function addInputPartitions(
-  trial: Trial,
+  trial: ApplicationTrialRun,
   recordsAfter: readonly InputRecord[],
 ): Promise<readonly InputRecord[]> {
   const partitionCountByTopic = new Map<string, number>();
@@ -506,5 +507,5 @@ async function restartProcess(
   // The broker may not have noticed yet that the connection is closed.
   // `drop` closes the connections of the requests that a fault holds.
   for (const fault of trial.broker.faults.list()) fault.drop();
-  await trial.startAgain();
+  await trial.restartApplication();
 }

@@ -69,7 +69,7 @@ export function formatEvidence(run: RunResult): string[] {
 
   const formatLine = (request: RecordedRequest): string => {
     const isHit = request === hitRequest;
-    const isStored = isHit && strike?.strikePoint.isAfterProcessing === true;
+    const isStored = isHit && strike?.strikePoint.isAfterBrokerStoresRequest === true;
     const line = `${formatTimeOfDay(request.timeMs)}  ${describeRequest(request, isStored)}`;
     return isHit ? `${line}   <- here` : line;
   };

@@ -19,8 +19,8 @@ import { type TopicComparison, selectComparedRecords, chooseTopicComparisons } f
 import {
   mergeFieldPaths,
   detectVaryingFields,
-  listRecordLeaves,
-  MASK,
+  listRecordLeafFields,
+  MASKED_VALUE,
   maskRecords,
   type FieldPathsByTopic,
   collectValuesByPath,
@@ -45,7 +45,7 @@ export interface ExpectedResults {
    * Topics that differ even between runs without an event, with the kinds of differences. They
    * prove nothing.
    */
-  readonly uncheckedKindsByTopic: ReadonlyMap<string, ReadonlySet<DifferenceKind>>;
+  readonly ignoredDifferenceKindsByTopic: ReadonlyMap<string, ReadonlySet<DifferenceKind>>;
   /**
    * Topics whose values are ignored so far that only the keys and the number of records are left.
    */
@@ -119,7 +119,7 @@ export function deriveExpectedResults(
     outputCountByTopic: new Map([...initialCounts, ...countByTopic(firstResults)]),
     varyingFields: new Map([...varyingFields].filter(([name]) => isTopicName(name))),
     normalizeTopicName,
-    uncheckedKindsByTopic: collectUncheckedKinds(remainingDifference),
+    ignoredDifferenceKindsByTopic: collectUncheckedKinds(remainingDifference),
     countOnlyTopics: findCountOnlyTopics(outputs, varyingFields),
     unorderedTopics: usesShareGroup ? new Set(comparisons.keys()) : options.unorderedTopics,
     intermediateTopics,
@@ -218,7 +218,7 @@ export const isPathWithinField = (path: string, field: string): boolean =>
 
 function collectUncheckedKinds(
   difference: RecordDifference,
-): ExpectedResults['uncheckedKindsByTopic'] {
+): ExpectedResults['ignoredDifferenceKindsByTopic'] {
   const uncheckedKindsByTopic = new Map<string, Set<DifferenceKind>>();
   const markUnchecked = (
     kinds: readonly DifferenceKind[],
@@ -250,9 +250,9 @@ function findCountOnlyTopics(
 
     const values = records
       .filter(({ value }) => value !== null)
-      .flatMap(listRecordLeaves)
+      .flatMap(listRecordLeafFields)
       .filter(([path]) => isPathWithinField(path, 'value'));
-    const isMasked = values.length > 0 && values.every(([, leaf]) => leaf === MASK);
+    const isMasked = values.length > 0 && values.every(([, leaf]) => leaf === MASKED_VALUE);
     if (isMasked || (records.length > 1 && countDistinctRecords(records) === 1)) topics.add(topic);
   }
 
@@ -265,10 +265,10 @@ export const toTopicLabel = (topic: string): string =>
 /** The topics in which a lost record shows. */
 export const listCheckedTopics = ({
   outputs,
-  uncheckedKindsByTopic,
+  ignoredDifferenceKindsByTopic,
 }: ExpectedResults): [topic: string, count: number][] =>
   [...countByTopic(outputs)].filter(
-    ([topic]) => uncheckedKindsByTopic.get(topic)?.has('lost') !== true,
+    ([topic]) => ignoredDifferenceKindsByTopic.get(topic)?.has('lost') !== true,
   );
 
 /** Names all that a verdict rests on. */

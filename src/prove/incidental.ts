@@ -7,7 +7,7 @@ import { groupBy } from '../basics/grouped-by.ts';
 import { compareRecords, type OutputRecord } from './comparison.ts';
 import { CHECK_OUTPUT_PSEUDO_TOPIC } from './rows.ts';
 import {
-  listRecordLeaves,
+  listRecordLeafFields,
   maskRecords,
   type FieldPathsByTopic,
   collectValuesByPath,
@@ -91,7 +91,7 @@ function findSerialIdColumns(
   actual: readonly OutputRecord[],
 ): string[] {
   const toTableKey = (row: OutputRecord): string =>
-    [...new Set(listRecordLeaves(row).map(([path]) => path))].join();
+    [...new Set(listRecordLeafFields(row).map(([path]) => path))].join();
   const actualByTable = groupBy(actual, toTableKey);
 
   const serialColumns = [...groupBy(expected, toTableKey)].flatMap(([table, rows]) => {

@@ -55,8 +55,8 @@ export function buildComparisonNotes(
   ];
 }
 
-function explainUncheckedKinds({ uncheckedKindsByTopic }: ExpectedResults): string[] {
-  return [...uncheckedKindsByTopic].map(([topic, kinds]) => {
+function explainUncheckedKinds({ ignoredDifferenceKindsByTopic }: ExpectedResults): string[] {
+  return [...ignoredDifferenceKindsByTopic].map(([topic, kinds]) => {
     const labels = [...kinds].map((kind) => LABEL_BY_DIFFERENCE_KIND[kind]);
     return `${toTopicLabel(topic)} differs between two runs without an event. Not checked there: ${labels.join(', ')}`;
   });

@@ -19,7 +19,7 @@ export function explainNothingToCompare(
   const [firstRun] = runs;
   const rowsProblem = runs.map(findRowsProblem).find((reason) => reason !== undefined);
   if (rowsProblem !== undefined) return rowsProblem;
-  if (expected.uncheckedKindsByTopic.get(CHECK_OUTPUT_PSEUDO_TOPIC)?.has('lost') === true) {
+  if (expected.ignoredDifferenceKindsByTopic.get(CHECK_OUTPUT_PSEUDO_TOPIC)?.has('lost') === true) {
     return '--check prints other rows after each run without an event. Leave out the columns that vary, or empty the state with --between';
   }
   if (firstRun.checkCommandRows !== undefined || expected.printsTestResults) return undefined;
@@ -69,7 +69,7 @@ function findRowsProblem({ checkCommandRows }: RunResult, runIndex: number): str
   if (checkCommandRows === undefined || findChangedRows(checkCommandRows).length > 0) {
     return undefined;
   }
-  if (parseRows(checkCommandRows.afterInput).length === 0) {
+  if (parseRows(checkCommandRows.linesAfterInput).length === 0) {
     return '--check printed no row after a run without an event. It has to print what the application has stored or sent';
   }
 

@@ -6,7 +6,7 @@ import { COMMIT_APIS } from './requests.ts';
 import type { BaselineStats } from './run.ts';
 import type { ProofSetup } from './setup.ts';
 import type { StrikePoint, Strike, StrikeHit } from './strike.ts';
-import type { Trial } from './trial.ts';
+import type { ApplicationTrialRun } from './trial.ts';
 
 /**
  * With a single strike, the share of the work before it if `--at` is 1, and the share in which it
@@ -121,8 +121,8 @@ function buildPlan(
 
   const strikes = strikePoints.map((strikePoint, index) => ({
     strikePoint,
-    startFraction: getBoundaryFraction(index),
-    endFraction: getBoundaryFraction(index + 1),
+    startWorkFraction: getBoundaryFraction(index),
+    endWorkFraction: getBoundaryFraction(index + 1),
     randomFraction: getRandomFraction(index),
   }));
   return { event, strikes };
@@ -134,8 +134,8 @@ export const buildTopicStrikePlan = (topic: string, event: ProofEvent): StrikePl
   strikes: event.strikePoints.slice(0, 1).map((strikePoint) => ({
     strikePoint,
     topic,
-    startFraction: 0,
-    endFraction: 1,
+    startWorkFraction: 0,
+    endWorkFraction: 1,
     randomFraction: 0,
   })),
 });
@@ -150,9 +150,9 @@ export const countWritesHit = (event: ProofEvent, strikeHits: readonly StrikeHit
  * Sets the fault of a strike. `skippedFraction`: the share of all work whose requests pass first.
  */
 export function installStrikeFault(
-  trial: Trial,
+  trial: ApplicationTrialRun,
   { stopSignal }: ProofEvent,
-  { strikePoint, topic, startFraction, endFraction, randomFraction }: Strike,
+  { strikePoint, topic, startWorkFraction, endWorkFraction, randomFraction }: Strike,
   baselineStats: BaselineStats,
   skippedFraction = 0,
 ): Fault | undefined {
@@ -165,11 +165,12 @@ export function installStrikeFault(
   // to come.
   const usualRequestCount = baselineStats.requestCountByApi.get(api) ?? 0;
   const fractionBeforeStrike =
-    skippedFraction + (randomFraction * (endFraction - startFraction)) / 2;
+    skippedFraction + (randomFraction * (endWorkFraction - startWorkFraction)) / 2;
   const callNumber = 1 + Math.floor(usualRequestCount * fractionBeforeStrike);
 
   const requestPoint = broker.faults.on(api, topic === undefined ? {} : { topic });
-  const faultPoint = strikePoint.isAfterProcessing === true ? requestPoint.after() : requestPoint;
+  const faultPoint =
+    strikePoint.isAfterBrokerStoresRequest === true ? requestPoint.after() : requestPoint;
   const fault = strikePoint
     .configureFault(faultPoint, baselineStats.usesAcksAll)
     .onCall(callNumber);
@@ -182,7 +183,7 @@ export function installStrikeFault(
   }
 
   // Work that a commit has overtaken may be done a few milliseconds later.
-  if (stopSignal !== undefined && strikePoint.isAfterProcessing === true) {
+  if (stopSignal !== undefined && strikePoint.isAfterBrokerStoresRequest === true) {
     fault.onHit(() => void trial.kill(stopSignal));
   }
 

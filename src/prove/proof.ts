@@ -237,7 +237,7 @@ export function selectOutputLines(
 }
 
 const isWriteTo = (name: string, { hit, strike: { strikePoint } }: StrikeHit): boolean =>
-  strikePoint.isAfterProcessing !== true &&
+  strikePoint.isAfterBrokerStoresRequest !== true &&
   hit?.api === 'Produce' &&
   hit.partitions.some(({ topic }) => matchesNormalizedName(topic, name));
 
@@ -356,7 +356,7 @@ async function runAndJudge(
   const judgement = judgeRun(run, event, expected);
 
   if (run.strikeHits.length > 0 || strikes.length === 0) {
-    const verification = event.verifyOccurred(run);
+    const verification = event.verifyEventOccurred(run);
     if (verification === true) return { plan, run, judgement };
     return { plan, run, judgement: withoutVerdict(judgement, verification) };
   }
@@ -366,14 +366,14 @@ async function runAndJudge(
     return { plan, run, judgement: withoutVerdict(judgement, note) };
   }
 
-  if (stats.kind === 'service' || strikes.every((strike) => strike.startFraction === 0)) {
+  if (stats.kind === 'service' || strikes.every((strike) => strike.startWorkFraction === 0)) {
     return { plan, run, judgement: NEVER_STRUCK_JUDGEMENT };
   }
 
   // The command sent fewer, larger requests than before. Its first one is certain to come.
   // The fractions place a strike: where its share of the work starts, and where within that share.
   const earliestStrikes = strikes.map(
-    (strike): Strike => ({ ...strike, startFraction: 0, randomFraction: 0 }),
+    (strike): Strike => ({ ...strike, startWorkFraction: 0, randomFraction: 0 }),
   );
   return runAndJudge(setup, { event, strikes: earliestStrikes }, baseline, name);
 }

@@ -4,7 +4,7 @@
  */
 import type { BaselineStats } from './run.ts';
 import type { ProofSetup } from './setup.ts';
-import type { Trial } from './trial.ts';
+import type { ApplicationTrialRun } from './trial.ts';
 
 /**
  * An application that has written this many times its usual results writes the same ones again and
@@ -13,7 +13,7 @@ import type { Trial } from './trial.ts';
 const MAX_RESULT_COUNT_FACTOR = 2;
 
 export class ResultsMonitor {
-  readonly #trial: Trial;
+  readonly #trial: ApplicationTrialRun;
   readonly #setup: ProofSetup;
   readonly #baselineStats: BaselineStats | undefined;
   #lastPollMs = Number.NEGATIVE_INFINITY;
@@ -24,7 +24,11 @@ export class ResultsMonitor {
   /** Whether there are far more of them than without injected failures. */
   isFarAboveBaselineCount = false;
 
-  constructor(trial: Trial, setup: ProofSetup, baselineStats: BaselineStats | undefined) {
+  constructor(
+    trial: ApplicationTrialRun,
+    setup: ProofSetup,
+    baselineStats: BaselineStats | undefined,
+  ) {
     this.#trial = trial;
     this.#setup = setup;
     this.#baselineStats = baselineStats;
@@ -49,12 +53,12 @@ export class ResultsMonitor {
     const rows = await this.#trial.tryReadRows();
     this.#lastPollMs = clock.monotonic();
 
-    const fingerprint = JSON.stringify([outputs.length, rows?.afterInput.toSorted()]);
+    const fingerprint = JSON.stringify([outputs.length, rows?.linesAfterInput.toSorted()]);
     if (fingerprint !== this.#lastFingerprint) this.#lastChangeMs = this.#lastPollMs;
     this.#lastFingerprint = fingerprint;
 
     this.isComplete = this.#baselineStats?.isComplete(outputs, rows) === true;
-    const resultCount = outputs.length + (rows?.afterInput.length ?? 0);
+    const resultCount = outputs.length + (rows?.linesAfterInput.length ?? 0);
     this.isFarAboveBaselineCount =
       this.#baselineStats !== undefined &&
       resultCount > MAX_RESULT_COUNT_FACTOR * this.#baselineStats.resultCount;

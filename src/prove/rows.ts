@@ -4,7 +4,7 @@
  */
 import { tryParseJsonObjectOrArray } from '../basics/json.ts';
 import { type OutputRecord, subtractRecords } from './comparison.ts';
-import type { CheckRows } from './setup.ts';
+import type { CheckCommandOutput } from './setup.ts';
 
 /** Stands for the topic of rows. No topic can have this name. */
 export const CHECK_OUTPUT_PSEUDO_TOPIC = '(check)';
@@ -20,10 +20,13 @@ const COLUMN_NAME_PATTERN = /^(value\.)?(\d+)\/(\d+)/;
 const CSV_CELL_PATTERN = /(?:^|,)((?:"[^"]*"|[^,])*)/g;
 
 /** Returns the rows that are new or have changed during the run. */
-export const findChangedRows = (checkOutput: CheckRows | undefined): OutputRecord[] =>
+export const findChangedRows = (checkOutput: CheckCommandOutput | undefined): OutputRecord[] =>
   checkOutput === undefined
     ? []
-    : subtractRecords(parseRows(checkOutput.afterInput), parseRows(checkOutput.beforeInput));
+    : subtractRecords(
+        parseRows(checkOutput.linesAfterInput),
+        parseRows(checkOutput.linesBeforeInput),
+      );
 
 export function parseRows(lines: readonly string[]): OutputRecord[] {
   const jsonDocument = tryParseJsonObjectOrArray(lines.join('\n'));

@@ -9,10 +9,10 @@ import {
   GROUP_MEMBERSHIP_APIS,
   getProduceFields,
 } from './requests.ts';
-import type { CheckRows } from './setup.ts';
+import type { CheckCommandOutput } from './setup.ts';
 import { findTopicsWrittenAndRead } from './side-topics.ts';
 import type { StrikeHit } from './strike.ts';
-import type { ProcessExit, Trial } from './trial.ts';
+import type { ProcessExit, ApplicationTrialRun } from './trial.ts';
 import { ACKS_ALL } from '../wire/special-values.ts';
 
 export const NOT_CONNECTED_MESSAGE =
@@ -53,7 +53,7 @@ export interface BaselineStats {
   readonly longestPauseMs: number;
   readonly durationMs: number;
   /** Whether these outputs contain all that the application should write. */
-  isComplete(outputs: readonly OutputRecord[], rows?: CheckRows): boolean;
+  isComplete(outputs: readonly OutputRecord[], rows?: CheckCommandOutput): boolean;
 }
 
 export interface RunResult {
@@ -61,7 +61,7 @@ export interface RunResult {
   /** The number of outputs that the application wrote before it got any input. */
   readonly outputCountBeforeInput: number;
   /** Undefined without `--check`. */
-  readonly checkCommandRows?: CheckRows | undefined;
+  readonly checkCommandRows?: CheckCommandOutput | undefined;
   /** For each input topic, the number of partitions that got records. */
   readonly inputPartitionCountByTopic: ReadonlyMap<string, number>;
   readonly requests: readonly RecordedRequest[];
@@ -69,7 +69,7 @@ export interface RunResult {
   readonly durationMs: number;
   readonly subscriptions: readonly GroupSubscription[];
   readonly compactedTopics: ReadonlySet<string>;
-  readonly inputChunks: Trial['inputChunks'];
+  readonly inputChunks: ApplicationTrialRun['inputChunks'];
   /** The strikes that took effect. A strike is one attempt to inject a failure. */
   readonly strikeHits: readonly StrikeHit[];
   readonly observations: RunObservations;
@@ -93,7 +93,7 @@ export interface RunResult {
 
 /** A `Trial` is one run of the application under test, with its broker and its processes. */
 export async function collectRunResult(
-  trial: Trial,
+  trial: ApplicationTrialRun,
   durationMs: number,
   remainingLag: RunResult['remainingLag'],
 ): Promise<RunResult> {
@@ -153,11 +153,11 @@ export function computeBaselineStats(
     compactedInputs: runs[0] === undefined ? [] : listCompactedInputs(runs[0]),
     subscriptions: runs[0]?.subscriptions ?? [],
     checkPrintsRowsBeforeInput: runs.some(
-      ({ checkCommandRows }) => (checkCommandRows?.beforeInput.length ?? 0) > 0,
+      ({ checkCommandRows }) => (checkCommandRows?.linesBeforeInput.length ?? 0) > 0,
     ),
     resultCount: maxOverRuns(
       ({ outputs, checkCommandRows }) =>
-        outputs.length + (checkCommandRows?.afterInput.length ?? 0),
+        outputs.length + (checkCommandRows?.linesAfterInput.length ?? 0),
     ),
     ...measureCommitTiming(runs[0]),
     longestPauseMs: maxOverRuns(({ longestPauseMs }) => longestPauseMs),

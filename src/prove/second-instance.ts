@@ -3,7 +3,7 @@ import type { GroupMemberDescription } from '../admin/group-kinds.ts';
 import type { SecondInstanceState } from './observed.ts';
 import type { RunResult } from './run.ts';
 import { extractFailureLines } from './test-output.ts';
-import type { Trial } from './trial.ts';
+import type { ApplicationTrialRun } from './trial.ts';
 
 const POLL_INTERVAL_MS = 100;
 /**
@@ -20,7 +20,7 @@ const MAX_STARTS = 2;
 
 /** A `Trial` is one run of the application under test, with its broker and its processes. */
 export async function startSecondInstance(
-  trial: Trial,
+  trial: ApplicationTrialRun,
   releaseHeldRequest: () => void,
 ): Promise<void> {
   const initialMembers = await trial.listGroupMembers();
@@ -39,7 +39,7 @@ export async function startSecondInstance(
 }
 
 async function waitForSecondInstance(
-  trial: Trial,
+  trial: ApplicationTrialRun,
   secondInstance: SecondInstanceState,
   initialMembers: readonly GroupMemberDescription[],
   releaseHeldRequest: () => void,
@@ -70,9 +70,9 @@ async function waitForSecondInstance(
 }
 
 /** A process without a group shows only by its connection. */
-function countFetchingConnections(trial: Trial): number {
+function countFetchingConnections(trial: ApplicationTrialRun): number {
   const fetches = trial.traffic.requests.filter(
-    ({ api, topics }) => api === 'Fetch' && topics.some((topic) => trial.isInput(topic)),
+    ({ api, topics }) => api === 'Fetch' && topics.some((topic) => trial.isInputTopic(topic)),
   );
   return new Set(fetches.map(({ connectionId }) => connectionId)).size;
 }

@@ -19,7 +19,7 @@ import type { InputRecord, ProofSetup } from './setup.ts';
 import type { Strike } from './strike.ts';
 import { extractFailureLines } from './test-output.ts';
 import { allowAnyTimestamps } from './timestamps.ts';
-import { Trial } from './trial.ts';
+import { ApplicationTrialRun } from './trial.ts';
 import { waitUntilCaughtUp, waitUntilFinished, UNTIL_COMMITTED } from './waiting.ts';
 
 const POLL_INTERVAL_MS = 50;
@@ -65,12 +65,12 @@ export async function runService(
   );
 
   // A `Trial` is one run of the application under test, with its broker and its processes.
-  const trial = await Trial.open(setup, runName);
+  const trial = await ApplicationTrialRun.open(setup, runName);
   try {
-    await allowAnyTimestamps((topic) => trial.isInput(topic), trial.kafka);
+    await allowAnyTimestamps((topic) => trial.isInputTopic(topic), trial.kafka);
     if (baselineStats !== undefined) {
       await trial.commitInitialOffsets(
-        baselineStats.subscriptions.filter(({ topic }) => trial.isInput(topic)),
+        baselineStats.subscriptions.filter(({ topic }) => trial.isInputTopic(topic)),
       );
     }
 
@@ -101,7 +101,7 @@ export async function runService(
  * because it may refer to the others.
  */
 async function produceBaselineInput(
-  trial: Trial,
+  trial: ApplicationTrialRun,
   setup: ProofSetup,
   baselineStats: BaselineStats | undefined,
   input: readonly InputRecord[],
@@ -135,7 +135,7 @@ async function produceBaselineInput(
 }
 
 async function produceInputWithStrikes(
-  trial: Trial,
+  trial: ApplicationTrialRun,
   setup: ProofSetup,
   baselineStats: BaselineStats,
   { event, strikes }: StrikePlan,
@@ -163,7 +163,8 @@ async function produceInputWithStrikes(
       clock.monotonic() - startedMs > STRIKE_TIME_BUDGET_FACTOR * stuckTimeoutMs;
     if (isOverTimeBudget && index >= listReachableStrikePoints(event, baselineStats).length) break;
 
-    if (event.onBeforeInput === undefined) await trial.produceInput(takeUpTo(strike.startFraction));
+    if (event.onBeforeInput === undefined)
+      await trial.produceInput(takeUpTo(strike.startWorkFraction));
     if (trial.inputChunks.length > 0) {
       // If the first process ended before any commit, the next one would read all input again. That
       // would hide the loss of state that was only in memory.
@@ -178,11 +179,11 @@ async function produceInputWithStrikes(
     // of this one.
     const remainingStrikeCount = strikes.length - index;
     const computeChunkSize = (): number => {
-      const plannedSize = input.length * (strike.endFraction - strike.startFraction);
+      const plannedSize = input.length * (strike.endWorkFraction - strike.startWorkFraction);
       const availableSize = remainingInput.length / (remainingStrikeCount + 1);
       return Math.max(1, Math.floor(Math.min(plannedSize, availableSize)));
     };
-    const recordsBefore = takeUpTo(strike.endFraction, computeChunkSize());
+    const recordsBefore = takeUpTo(strike.endWorkFraction, computeChunkSize());
 
     // Each further chunk takes a commit interval, and only a kill is sure to end the work at once.
     const isKill = event.stopSignal === 'SIGKILL';
@@ -247,7 +248,7 @@ interface StrikeInput {
 
 /** Produces the chunk of a strike, and waits for its moment. */
 async function produceUntilHit(
-  trial: Trial,
+  trial: ApplicationTrialRun,
   setup: ProofSetup,
   baselineStats: BaselineStats,
   { strikePoint, randomFraction }: Strike,
@@ -281,7 +282,7 @@ async function produceUntilHit(
   // The broker cannot hold a write to a database, so the input has to arrive just before a commit.
   const needsCommitTimer =
     strikePoint.apis === COMMIT_APIS &&
-    strikePoint.isAfterProcessing === true &&
+    strikePoint.isAfterBrokerStoresRequest === true &&
     setup.runCheckCommand !== undefined &&
     commitIntervalMs > 0;
   if (needsCommitTimer && !timer.canPredictNextCommit && remainingRecords.length > 1) {
@@ -313,7 +314,7 @@ async function produceUntilHit(
  * false if it fetches none.
  */
 async function produceAndAwaitProcessing(
-  trial: Trial,
+  trial: ApplicationTrialRun,
   { clock, stuckTimeoutMs }: ProofSetup,
   { timePerRecordMs }: BaselineStats,
   chunk: readonly InputRecord[],
@@ -343,7 +344,7 @@ async function produceAndAwaitProcessing(
 
 /** Waits until the application reads all partitions, because it may start at their end. */
 async function waitUntilReadingInput(
-  trial: Trial,
+  trial: ApplicationTrialRun,
   { clock, input, reportProgress }: ProofSetup,
 ): Promise<void> {
   const deadlineMs = clock.monotonic() + MAX_STARTUP_MS;
@@ -370,7 +371,7 @@ async function waitUntilReadingInput(
 }
 
 function explainUnreadInput(
-  { hasExhaustedRestarts, exits, traffic: { requests, fetchedPartitions } }: Trial,
+  { hasExhaustedRestarts, exits, traffic: { requests, fetchedPartitions } }: ApplicationTrialRun,
   partitionName = '',
 ): string {
   const problem = hasExhaustedRestarts

@@ -46,13 +46,13 @@ export const BROKER_SETTINGS = {
 };
 
 /** What the command of `--check` has printed, one row on each line. */
-export interface CheckRows {
+export interface CheckCommandOutput {
   /**
    * Before the application got any input. Empty if the command failed then, for example because a
    * table was missing.
    */
-  readonly beforeInput: readonly string[];
-  readonly afterInput: readonly string[];
+  readonly linesBeforeInput: readonly string[];
+  readonly linesAfterInput: readonly string[];
 }
 
 /** The running application. */

@@ -9,7 +9,7 @@ export interface StrikePoint {
    */
   readonly apis: readonly string[];
   /** Whether the broker stores the request first. */
-  readonly isAfterProcessing?: true;
+  readonly isAfterBrokerStoresRequest?: true;
   /** Whether the moment between requests comes early in the batch that a fetch has delivered. */
   readonly followsFetch?: true;
   /** Describes the place, if the event has several. */
@@ -28,8 +28,8 @@ export interface Strike {
   /** Only writes to this topic count. */
   readonly topic?: string | undefined;
   /** The portion of the work in which it strikes, as shares of all work. */
-  readonly startFraction: number;
-  readonly endFraction: number;
+  readonly startWorkFraction: number;
+  readonly endWorkFraction: number;
   /** From 0 to 1. Selects the request or the time within the portion. */
   readonly randomFraction: number;
 }

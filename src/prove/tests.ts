@@ -8,7 +8,7 @@ import { ResultsMonitor } from './results.ts';
 import { type BaselineStats, type RunResult, collectRunResult } from './run.ts';
 import type { ProofSetup } from './setup.ts';
 import { haveTestsPassed, hasTestResults } from './test-output.ts';
-import { Trial } from './trial.ts';
+import { ApplicationTrialRun } from './trial.ts';
 import { formatWholeSeconds, computeStuckTimeoutMs } from './waiting.ts';
 
 const POLL_INTERVAL_MS = 50;
@@ -40,7 +40,7 @@ export async function runTests(
   const { clock } = setup;
   // A trial is one run of the application, with a broker of its own. An event is a disturbance,
   // such as a crash, and a strike is one injection of it.
-  const trial = await Trial.open(setup, runName);
+  const trial = await ApplicationTrialRun.open(setup, runName);
 
   try {
     // A `job` and a `relay` write without input. A job ends by itself, and a relay runs for ever.
@@ -83,7 +83,7 @@ export async function runTests(
       const hasJobFailed =
         baselineStats?.kind === 'job' && !trial.isRunning && trial.exits.at(-1)?.exitCode !== 0;
       if (hasJobFailed && !trial.hasExhaustedRestarts) {
-        await trial.startAgain();
+        await trial.restartApplication();
         startedMs = clock.monotonic();
       }
 
@@ -109,7 +109,7 @@ export async function runTests(
  * says whether there were any. The command chooses its own pace, so all faults are set at once.
  */
 function installStrikes(
-  trial: Trial,
+  trial: ApplicationTrialRun,
   { clock }: ProofSetup,
   baselineStats: BaselineStats,
   { event, strikes }: StrikePlan,
@@ -117,7 +117,7 @@ function installStrikes(
   const pendingFaultByStrike = new Map(
     strikes.map((strike) => [
       strike,
-      installStrikeFault(trial, event, strike, baselineStats, strike.startFraction),
+      installStrikeFault(trial, event, strike, baselineStats, strike.startWorkFraction),
     ]),
   );
   trial.attemptedStrikeCount = strikes.length;
@@ -146,7 +146,10 @@ function installStrikes(
 }
 
 /** Whether the command writes records, and nothing shows that it is a test or a consumer. */
-function mayBeProducer({ traffic, outputTail }: Trial, { isTestCommand }: ProofSetup): boolean {
+function mayBeProducer(
+  { traffic, outputTail }: ApplicationTrialRun,
+  { isTestCommand }: ProofSetup,
+): boolean {
   if (isTestCommand || traffic.writeCount === 0) return false;
 
   const isGroupMember = traffic.requests.some(({ api }) => GROUP_MEMBERSHIP_APIS.includes(api));
@@ -154,7 +157,7 @@ function mayBeProducer({ traffic, outputTail }: Trial, { isTestCommand }: ProofS
 }
 
 /** A command that reads what it wrote, and then ends, checks something. */
-function isJob(trial: Trial, setup: ProofSetup): boolean {
+function isJob(trial: ApplicationTrialRun, setup: ProofSetup): boolean {
   trial.traffic.processNewRequests();
   return trial.traffic.fetchedPartitions.size === 0 && mayBeProducer(trial, setup);
 }
@@ -164,7 +167,7 @@ function isJob(trial: Trial, setup: ProofSetup): boolean {
  * does or prints something.
  */
 function detectFirstRunEnd(
-  trial: Trial,
+  trial: ApplicationTrialRun,
   setup: ProofSetup,
   elapsedMs: number,
 ): EndReason | undefined {
@@ -189,7 +192,7 @@ function detectFirstRunEnd(
 }
 
 function detectTestRunEnd(
-  trial: Trial,
+  trial: ApplicationTrialRun,
   setup: ProofSetup,
   baselineStats: BaselineStats,
   elapsedMs: number,
@@ -212,7 +215,7 @@ function detectTestRunEnd(
 }
 
 async function detectRelayEnd(
-  trial: Trial,
+  trial: ApplicationTrialRun,
   setup: ProofSetup,
   baselineStats: BaselineStats,
   results: ResultsMonitor,

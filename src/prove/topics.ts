@@ -32,7 +32,9 @@ export function chooseTopicComparisons(
   const hasOtherResults = [...firstByTopic.keys()].some(
     (topic) => !context.readBackTopics.has(topic) && !mayBeDeadLetterTopic(topic),
   );
-  const hasState = [...context.readBackTopics].some((topic) => context.compactedTopics.has(topic));
+  const keepsStateInTopics = [...context.readBackTopics].some((topic) =>
+    context.compactedTopics.has(topic),
+  );
 
   const chooseComparison = (topic: string): TopicComparison => {
     const mode = context.comparisonModeByTopic.get(topic);
@@ -51,7 +53,14 @@ export function chooseTopicComparisons(
 
     const firstTopicRecords = firstByTopic.get(topic) ?? [];
     const secondTopicRecords = secondByTopic.get(topic) ?? [];
-    if (holdsUpdatesByKey(firstTopicRecords, secondTopicRecords, context.inputCount, hasState)) {
+    if (
+      holdsUpdatesByKey(
+        firstTopicRecords,
+        secondTopicRecords,
+        context.inputCount,
+        keepsStateInTopics,
+      )
+    ) {
       return {
         mode: 'last',
         reason: 'the earlier values differ between two runs without an event',
@@ -77,7 +86,7 @@ function holdsUpdatesByKey(
   firstRecords: readonly OutputRecord[],
   secondRecords: readonly OutputRecord[],
   inputCount: number,
-  hasState: boolean,
+  keepsStateInTopics: boolean,
 ): boolean {
   const firstLatestByKey = new Map(firstRecords.map((record) => [record.key, record]));
   const secondLatestByKey = new Map(secondRecords.map((record) => [record.key, record]));
@@ -89,7 +98,7 @@ function holdsUpdatesByKey(
   if (!hasSameKeys) return false;
 
   // A state store combines the updates between two commits, however many an input record causes.
-  if (hasState && hasDifferentKeyCounts(firstRecords, secondRecords)) return true;
+  if (keepsStateInTopics && hasDifferentKeyCounts(firstRecords, secondRecords)) return true;
 
   // Another application that combines updates writes far fewer records than it reads. Otherwise, it
   // has lost some.

@@ -20,7 +20,7 @@ import { type InputBatch, buildInputBatches, produceAbortedTransaction } from '.
 import { type ConsumerLag, measureLag, type GroupSubscription } from './lag.ts';
 import { createEmptyObservations, type SecondInstanceState } from './observed.ts';
 import { toOutputRecord } from './outputs.ts';
-import type { InputRecord, LaunchedProcess, CheckRows, ProofSetup } from './setup.ts';
+import type { InputRecord, LaunchedProcess, CheckCommandOutput, ProofSetup } from './setup.ts';
 import type { StrikeHit } from './strike.ts';
 import { TrafficMonitor } from './traffic.ts';
 import { ConfigResourceType } from '../wire/config-resource.ts';
@@ -62,7 +62,7 @@ const toRecordId = (partitionLabel: string, offset: number): string =>
 /** Returns `orders` for `orders-3`. */
 const stripPartitionIndex = (partitionLabel: string): string => partitionLabel.replace(/-\d+$/, '');
 
-export class Trial {
+export class ApplicationTrialRun {
   readonly setup: ProofSetup;
   readonly #folder: string;
   readonly broker: Broker;
@@ -109,7 +109,7 @@ export class Trial {
     this.isExpectedToExit = setup.input.length === 0;
   }
 
-  static async open(setup: ProofSetup, runName: string): Promise<Trial> {
+  static async open(setup: ProofSetup, runName: string): Promise<ApplicationTrialRun> {
     setup.reportProgress('preparing the run');
     const folder = await setup.prepareRun(runName);
     const broker = await setup.startBroker();
@@ -131,7 +131,7 @@ export class Trial {
       }
     }
 
-    return new Trial(setup, folder, broker, laboratory, traffic);
+    return new ApplicationTrialRun(setup, folder, broker, laboratory, traffic);
   }
 
   get kafka(): Kafka {
@@ -142,7 +142,7 @@ export class Trial {
     return [...new Set(this.setup.input.map(({ topic }) => topic))];
   }
 
-  isInput(topic: string): boolean {
+  isInputTopic(topic: string): boolean {
     return this.setup.input.some((record) => record.topic === topic);
   }
 
@@ -158,7 +158,7 @@ export class Trial {
     if (!this.isRunning) return false;
 
     const { fetchedPartitions } = this.traffic;
-    return [...fetchedPartitions].some((label) => this.isInput(stripPartitionIndex(label)));
+    return [...fetchedPartitions].some((label) => this.isInputTopic(stripPartitionIndex(label)));
   }
 
   get hasWrittenSinceInput(): boolean {
@@ -246,7 +246,7 @@ export class Trial {
 
     if (this.isExpectedToExit || this.hasExhaustedRestarts) return;
     await sleep(this.setup.clock, RESTART_DELAY_MS);
-    await this.startAgain();
+    await this.restartApplication();
   }
 
   /**
@@ -259,7 +259,7 @@ export class Trial {
   }
 
   /** Starts a process in place of one that has ended, unless another one runs already. */
-  startAgain(): Promise<void> {
+  restartApplication(): Promise<void> {
     return this.#runExclusively(async () => {
       if (this.#isClosed || this.#program !== undefined) return;
       await this.#expireSessionsAndTransactions();
@@ -402,7 +402,7 @@ export class Trial {
   measureBacklog(): Promise<Backlog> {
     return this.#retryWhileRefused(async () => {
       const backlog = await measureBacklog(this.#inputTopics, this.broker, this.kafka);
-      if (backlog.uncommittedSubscriptions.every(({ topic }) => this.isInput(topic))) {
+      if (backlog.uncommittedSubscriptions.every(({ topic }) => this.isInputTopic(topic))) {
         return backlog;
       }
 
@@ -411,7 +411,7 @@ export class Trial {
       return {
         ...backlog,
         uncommittedSubscriptions: backlog.uncommittedSubscriptions.filter(
-          ({ topic }) => this.isInput(topic) || !compactedTopics.has(topic),
+          ({ topic }) => this.isInputTopic(topic) || !compactedTopics.has(topic),
         ),
       };
     });
@@ -479,13 +479,13 @@ export class Trial {
    * Remembers what is there before the application works. Throws an Error if there are rows, but
    * `--check` keeps failing.
    */
-  async captureInitialState(hasRows = false): Promise<void> {
+  async captureInitialState(expectsCheckRows = false): Promise<void> {
     this.outputCountBeforeInput = (await this.readOutputs()).length;
     let rows = await this.tryReadRows();
 
     // The application may create its table only with the first row. But rows that a lock hides
     // would later count as new ones.
-    for (let tries = 1; rows === undefined && hasRows; tries++) {
+    for (let tries = 1; rows === undefined && expectsCheckRows; tries++) {
       if (tries === MAX_CHECK_ATTEMPTS) {
         throw new Error(`--check failed ${tries} times before the application got any work`);
       }
@@ -493,18 +493,18 @@ export class Trial {
       rows = await this.tryReadRows();
     }
 
-    this.#initialRows = rows?.afterInput ?? [];
+    this.#initialRows = rows?.linesAfterInput ?? [];
   }
 
   /** Runs the command of `--check`. Returns undefined if there is none, or if it fails. */
-  async tryReadRows(): Promise<CheckRows | undefined> {
+  async tryReadRows(): Promise<CheckCommandOutput | undefined> {
     const currentRows = await this.setup.runCheckCommand?.(this.broker, this.#folder);
     if (currentRows === undefined || currentRows instanceof Error) return undefined;
-    return { beforeInput: this.#initialRows, afterInput: currentRows };
+    return { linesBeforeInput: this.#initialRows, linesAfterInput: currentRows };
   }
 
   /** The same at the end of the run. Throws an Error if the command fails. */
-  async readFinalRows(): Promise<CheckRows | undefined> {
+  async readFinalRows(): Promise<CheckCommandOutput | undefined> {
     const { runCheckCommand } = this.setup;
     const rows = await this.tryReadRows();
     if (runCheckCommand === undefined || rows !== undefined) return rows;
@@ -513,7 +513,7 @@ export class Trial {
     await this.#stopAll();
     const currentRows = await runCheckCommand(this.broker, this.#folder);
     if (currentRows instanceof Error) throw currentRows;
-    return { beforeInput: this.#initialRows, afterInput: currentRows };
+    return { linesBeforeInput: this.#initialRows, linesAfterInput: currentRows };
   }
 
   /** The last lines that the application printed. */

@@ -13,7 +13,7 @@ import { compareRecords, type RecordDifference, type OutputRecord } from './comp
  */
 export type FieldPathsByTopic = ReadonlyMap<string, ReadonlySet<string>>;
 
-export const MASK = '*';
+export const MASKED_VALUE = '*';
 /** Pairs of records with the same key can reveal further fields each time. */
 const MAX_DETECTION_ROUNDS = 4;
 
@@ -144,7 +144,7 @@ export function collectValuesByPath(
   };
 
   for (const record of records) {
-    for (const [path, leaf] of listRecordLeaves(record)) addValue(path, leaf);
+    for (const [path, leaf] of listRecordLeafFields(record)) addValue(path, leaf);
   }
   return valuesByPath;
 }
@@ -176,14 +176,14 @@ function maskText(
   paths: ReadonlySet<string>,
 ): string | null {
   if (text === null) return null;
-  if (paths.has(rootPath)) return MASK;
+  if (paths.has(rootPath)) return MASKED_VALUE;
 
   const content = tryParseJsonObjectOrArray(text);
   return content === undefined ? text : JSON.stringify(maskJson(content, rootPath, paths));
 }
 
 function maskJson(content: unknown, path: string, paths: ReadonlySet<string>): unknown {
-  if (paths.has(path)) return MASK;
+  if (paths.has(path)) return MASKED_VALUE;
   if (Array.isArray(content)) {
     return (content as unknown[]).map((child) => maskJson(child, `${path}.*`, paths));
   }
@@ -195,7 +195,7 @@ function maskJson(content: unknown, path: string, paths: ReadonlySet<string>): u
     .filter((maskedPath) => maskedPath.startsWith(`${path}.`))
     .map((maskedPath) => maskedPath.slice(path.length + 1));
   const placeholderFields = Object.fromEntries(
-    ignoredFields.filter((field) => !/[.*/]/.test(field)).map((field) => [field, MASK]),
+    ignoredFields.filter((field) => !/[.*/]/.test(field)).map((field) => [field, MASKED_VALUE]),
   );
 
   const fields = Object.entries({ ...placeholderFields, ...content }).sort(([a], [b]) =>
@@ -208,7 +208,7 @@ function maskJson(content: unknown, path: string, paths: ReadonlySet<string>): u
 
 type Leaf = readonly [path: string, value: unknown];
 
-export const listRecordLeaves = ({ key, value }: OutputRecord): Leaf[] => [
+export const listRecordLeafFields = ({ key, value }: OutputRecord): Leaf[] => [
   ...listTextLeaves(key, 'key'),
   ...listTextLeaves(value, 'value'),
 ];

@@ -156,9 +156,9 @@ function filterCheckedDifferences(
   expected: ExpectedResults,
   mayBeReordered: boolean,
 ): RecordDifference {
-  const { uncheckedKindsByTopic, unorderedTopics, inputCountByTopic } = expected;
+  const { ignoredDifferenceKindsByTopic, unorderedTopics, inputCountByTopic } = expected;
   const isChecked = (kind: DifferenceKind, { topic }: OutputRecord): boolean =>
-    uncheckedKindsByTopic.get(topic)?.has(kind) !== true;
+    ignoredDifferenceKindsByTopic.get(topic)?.has(kind) !== true;
   const isOrdered = ({ topic }: OutputRecord): boolean =>
     !mayBeReordered && !unorderedTopics.has(topic) && inputCountByTopic.size <= 1;
 

@@ -7,7 +7,7 @@ import { sumLag } from './lag.ts';
 import { ResultsMonitor } from './results.ts';
 import type { BaselineStats, RunResult } from './run.ts';
 import type { ProofSetup } from './setup.ts';
-import type { Trial } from './trial.ts';
+import type { ApplicationTrialRun } from './trial.ts';
 
 const POLL_INTERVAL_MS = 50;
 /**
@@ -53,7 +53,7 @@ interface ServiceStatus {
  * not end.
  */
 async function* pollServiceStatus(
-  trial: Trial,
+  trial: ApplicationTrialRun,
   setup: ProofSetup,
   baselineStats: BaselineStats | undefined,
   shouldStop = (): boolean => false,
@@ -113,7 +113,7 @@ async function* pollServiceStatus(
 
 function assessBacklog(
   backlog: Backlog,
-  trial: Trial,
+  trial: ApplicationTrialRun,
   baselineStats: BaselineStats | undefined,
 ): Pick<ServiceStatus, 'isDrained' | 'isOnlyCommitPending'> {
   // A commit that never came without an event is not waited for.
@@ -126,7 +126,7 @@ function assessBacklog(
   const isBusy =
     backlog.hasLagInNonInputTopics ||
     backlog.hasOpenTransaction ||
-    pendingSubscriptions.some(({ topic }) => !trial.isInput(topic));
+    pendingSubscriptions.some(({ topic }) => !trial.isInputTopic(topic));
   if (isBusy) return { isDrained: false, isOnlyCommitPending: false };
 
   return {
@@ -136,7 +136,10 @@ function assessBacklog(
   };
 }
 
-function findBlockedReason(trial: Trial, { isRebalancing }: Backlog): string | undefined {
+function findBlockedReason(
+  trial: ApplicationTrialRun,
+  { isRebalancing }: Backlog,
+): string | undefined {
   if (!trial.isReadingInput) return 'the application has been started again, and does not read yet';
   return isRebalancing ? 'the group is still rebalancing' : undefined;
 }
@@ -152,7 +155,7 @@ export const UNTIL_COMMITTED = (): boolean => false;
  * Returns false if it has stalled.
  */
 export async function waitUntilCaughtUp(
-  trial: Trial,
+  trial: ApplicationTrialRun,
   setup: ProofSetup,
   baselineStats: BaselineStats | undefined,
   shouldStop?: () => boolean,
@@ -199,7 +202,7 @@ const mayCommit = (
  * Throws an Error if the time runs out while it still works.
  */
 export async function waitUntilFinished(
-  trial: Trial,
+  trial: ApplicationTrialRun,
   setup: ProofSetup,
   baselineStats: BaselineStats | undefined,
 ): Promise<RunResult['remainingLag']> {

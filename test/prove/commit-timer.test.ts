@@ -5,7 +5,7 @@ import { produceBatch } from '../../src/client/writer/produce-request.ts';
 import type { Fault } from '../../src/lab/faults.ts';
 import { CommitTimer } from '../../src/prove/commit-timer.ts';
 import { explainMistimedStrikes, type StrikeHit } from '../../src/prove/strike.ts';
-import type { Trial } from '../../src/prove/trial.ts';
+import type { ApplicationTrialRun } from '../../src/prove/trial.ts';
 import type { Clock } from '../../src/world/clock.ts';
 
 const INTERVAL_MS = 5000;
@@ -60,7 +60,7 @@ async function struck(
       await wait();
       isSuspended = false;
     },
-  } as unknown as Trial;
+  } as unknown as ApplicationTrialRun;
   const timer = new CommitTimer(trial, { now: () => sink.nowMs } as Clock, INTERVAL_MS);
   const misplaced = await timer.produceBeforeCommit(PORTION, () => more, { hits } as unknown as Fault, phaseMs / collectMs);
   await pause(2 * INTERVAL_MS);

@@ -14,7 +14,7 @@ import { recordBaseline } from '../../src/prove/baseline.ts';
 import { type ProofEvent, PROOF_EVENTS } from '../../src/prove/events.ts';
 import { type EventOutcome, proveEvent } from '../../src/prove/proof.ts';
 import type { ProofSetup } from '../../src/prove/setup.ts';
-import { Trial } from '../../src/prove/trial.ts';
+import { ApplicationTrialRun } from '../../src/prove/trial.ts';
 import { NodeClock } from '../../src/world/node-clock.ts';
 import { NodeFiles } from '../../src/world/node-files.ts';
 import { address, PlainClient } from '../support/plain-client.ts';
@@ -92,7 +92,7 @@ describe('Proving a process', () => {
       name: 'errors',
       description: 'four commits failed',
       defaultStrikeCount: 4,
-      verifyOccurred: ({ strikeHits }) => strikeHits.length === 4 || 'too few',
+      verifyEventOccurred: ({ strikeHits }) => strikeHits.length === 4 || 'too few',
       strikePoints: [commit],
     };
     const setup = sink('exits-at-errors');
@@ -192,7 +192,7 @@ describe('The evidence for a verdict', () => {
   });
 
   it('does not come from a restarting broker that lists no broker', async () => {
-    const trial = await Trial.open(program('totals'), 'restart');
+    const trial = await ApplicationTrialRun.open(program('totals'), 'restart');
     const client = new PlainClient(address(trial.broker.bootstrapServers));
     const counts = new Set<number>();
     const ask = async () => counts.add((await client.call('metadata', { topics: [] }, 8, 'producer')).brokers.length);

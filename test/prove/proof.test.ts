@@ -8,7 +8,7 @@ import { recordBaseline } from '../../src/prove/baseline.ts';
 import { type EventOutcome, proveEvent } from '../../src/prove/proof.ts';
 import { sumLag } from '../../src/prove/lag.ts';
 import { BROKER_SETTINGS, type ProofSetup } from '../../src/prove/setup.ts';
-import { Trial } from '../../src/prove/trial.ts';
+import { ApplicationTrialRun } from '../../src/prove/trial.ts';
 import { ConfigResourceType } from '../../src/wire/config-resource.ts';
 import { ErrorCode } from '../../src/wire/generated/errors.ts';
 import { client, eventually, join } from '../support/kafkajs.ts';
@@ -136,7 +136,7 @@ describe('Proving an application', () => {
   });
 
   it('does not wait for a commit in a compacted topic, which a group reads as its state', async () => {
-    const trial = await Trial.open(setupFor(bill, { idempotent: true }), 'state');
+    const trial = await ApplicationTrialRun.open(setupFor(bill, { idempotent: true }), 'state');
     const kafka = client(trial.broker.bootstrapServers);
     const admin = kafka.admin();
     const configEntries = [{ name: 'cleanup.policy', value: 'compact' }];
@@ -234,7 +234,7 @@ describe('Proving an application', () => {
   });
 
   it('shows a new partition even to clients that ignore an error because they are rebalancing', async () => {
-    const trial = await Trial.open(setupFor(bill, { idempotent: true }), 'widened');
+    const trial = await ApplicationTrialRun.open(setupFor(bill, { idempotent: true }), 'widened');
     const consumer = new PlainClient(address(trial.broker.bootstrapServers));
     const input = await eventNamed('more-partitions').onCaughtUp?.({
       trial,
@@ -258,7 +258,7 @@ describe('Proving an application', () => {
   });
 
   it('follows members of share groups, which use other requests and report their lag', async () => {
-    const trial = await Trial.open(setupFor(bill, { idempotent: true }), 'shared');
+    const trial = await ApplicationTrialRun.open(setupFor(bill, { idempotent: true }), 'shared');
     const member = new PlainClient(address(trial.broker.bootstrapServers));
     const ids = { groupId: 'billing', memberId: 'member' };
     await member.call('findCoordinator', { keyType: 0, coordinatorKeys: ['billing'] }, 4, 'member');

@@ -43,7 +43,7 @@ const records = (orders: readonly number[], topic = 'invoices', more: object = {
   orders.map((order) => ({ topic, key: keyOf(order), value: JSON.stringify({ order, ...more }) }));
 const written = (...outputs: readonly OutputRecord[][]): Partial<RunResult> => ({ outputs: outputs.flat() });
 const printed = (after: readonly string[], before: readonly string[] = []): Partial<RunResult> => ({
-  checkCommandRows: { beforeInput: before, afterInput: after },
+  checkCommandRows: { linesBeforeInput: before, linesAfterInput: after },
 });
 const reading = (...topics: readonly string[]): Partial<RunResult> =>
   ({ requests: [{ api: 'Fetch', topics }] }) as unknown as RunResult;
@@ -357,7 +357,7 @@ describe('A verdict', () => {
 
   it('has no evidence for any event in a run that shows nothing', () => {
     const run = runOf({ strikeHits: [], observations: createEmptyObservations() });
-    expect(PROOF_EVENTS.filter((event) => event.verifyOccurred(run) === true)).to.deep.equal([]);
+    expect(PROOF_EVENTS.filter((event) => event.verifyEventOccurred(run) === true)).to.deep.equal([]);
   });
 
   it('rests on the last values if updates are combined', () => {
