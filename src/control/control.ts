@@ -6,7 +6,7 @@ import { tryParseJson } from '../basics/json.ts';
 import type { Router } from '../basics/router.ts';
 import { isError } from '../basics/thrown.ts';
 import { formatPendingWorkWarning } from '../lab/settling.ts';
-import type { Restorable } from '../lab/snapshots/restorable.ts';
+import type { RestorableKafka } from '../lab/snapshots/restorable.ts';
 import type { HttpResponse, HttpHandler, HttpRequest } from '../world/http.ts';
 import {
   type ControlledBroker,
@@ -62,7 +62,7 @@ export interface SharedControlOptions {
 }
 
 /** What applies to the whole cluster: resets, snapshots, forks, messages and groups. */
-export interface ControlledCluster extends Restorable {
+export interface ControlledCluster extends RestorableKafka {
   getDataSource(
     input: ValidatedInput,
     brokers: readonly ControlledBroker[],

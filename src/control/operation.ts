@@ -18,7 +18,7 @@
  */
 import { type Static, type TObject, type TProperties, type TSchema, Type } from 'typebox';
 import type { Kafka } from '../client/kafka.ts';
-import type { Restorable } from '../lab/snapshots/restorable.ts';
+import type { RestorableKafka } from '../lab/snapshots/restorable.ts';
 import type { Laboratory } from '../lab/laboratory.ts';
 import { Failure } from './failure.ts';
 import type { SilenceTimeout } from './silence-timeout.ts';
@@ -241,7 +241,7 @@ type OperationRunner =
   /** The partitions and groups of a broker, a whole cluster or any Kafka. */
   | { readonly runsOn: 'source'; run(source: InspectionSource, input: ValidatedInput): unknown }
   /** A single broker or a whole cluster, but not one broker of a cluster. */
-  | { readonly runsOn: 'restorable'; run(target: Restorable, input: ValidatedInput): unknown }
+  | { readonly runsOn: 'restorable'; run(target: RestorableKafka, input: ValidatedInput): unknown }
   /** The schema registry, without a broker. */
   | {
       readonly runsOn: 'registry';
@@ -303,7 +303,7 @@ export function defineClusterWideOperation<
   definition: BaseOperationDefinition<TParameters, TBody> & {
     readonly responseSchema: TResponse;
     run(
-      target: Restorable,
+      target: RestorableKafka,
       input: OperationInput<TParameters, TBody>,
     ): Promise<ResponseValue<Static<TResponse>>>;
   },

@@ -1,12 +1,12 @@
 /** A node in another process: sends the steps of resets and snapshots to its control interface. */
 import { basename } from 'node:path';
-import type { PartitionEnd } from '../lab/clearing/clearing.ts';
-import type { OpenWrite } from '../lab/snapshots/former-producers.ts';
+import type { PartitionEndOffset } from '../lab/clearing/clearing.ts';
+import type { OpenTransactionWrite } from '../lab/snapshots/former-producers.ts';
 import type {
   PreResetClientState,
   DirectoryIdsByReplica,
   SnapshotNode,
-  StartState,
+  StartupAdminState,
 } from '../lab/snapshots/node-snapshots.ts';
 import type { ControlledBroker } from './controlled-broker.ts';
 import { NODE_OPERATIONS } from './operations/nodes.ts';
@@ -40,7 +40,7 @@ export function createRemoteSnapshotNode(
     // Captures the groups, producers and schemas before the topics are replaced.
     former: () => runStep<PreResetClientState>('former'),
     listOpenTransactionWrites: async () =>
-      (await runStep<{ readonly writes: readonly OpenWrite[] }>('open-writes')).writes,
+      (await runStep<{ readonly writes: readonly OpenTransactionWrite[] }>('open-writes')).writes,
     // Lets clients continue with their previous producer ids and schema ids.
     resume: (previousState) => runStep('resume', previousState),
     // Lets the held requests continue.
@@ -56,7 +56,7 @@ export function createRemoteSnapshotNode(
     raiseNewPartitionLeaderEpoch: async (epoch) =>
       (await runStep<{ readonly epoch: number }>('first-leader-epoch', { epoch })).epoch,
     // Returns the configs, quotas, ACLs and users that the node had at startup.
-    startState: () => runStep<StartState>('start-state'),
+    getStartupAdminState: () => runStep<StartupAdminState>('start-state'),
     // Replaces all topics with those that the node was started with.
     empty: (startState, unusedPartitionNames) =>
       runStep('empty', { start: startState, unused: unusedPartitionNames }),
@@ -68,12 +68,13 @@ export function createRemoteSnapshotNode(
     raiseLeaderEpoch: ({ topic, partition }) => runStep('raise-leader-epoch', { topic, partition }),
     // Returns the end offsets of the node's partitions, below which `clear` deletes the records.
     ends: async (brokerIds) =>
-      (await runStep<{ readonly ends: readonly PartitionEnd[] }>('ends', { brokerIds })).ends,
+      (await runStep<{ readonly ends: readonly PartitionEndOffset[] }>('ends', { brokerIds })).ends,
     clear: (endOffsets) => runStep('clear', { ends: endOffsets }),
     // Removes faults and recorded requests, and resets the clock.
     undo: () => runStep('undo'),
     // Returns the epoch in which the node is the active controller, or -1.
-    activeEpoch: async () => (await runStep<{ readonly epoch: number }>('active-epoch')).epoch,
+    getActiveControllerEpoch: async () =>
+      (await runStep<{ readonly epoch: number }>('active-epoch')).epoch,
     metadataOffset: async () =>
       (await runStep<{ readonly metadataOffset: number }>('metadata-offset')).metadataOffset,
     // Waits until the node has applied the metadata below this offset.

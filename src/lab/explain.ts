@@ -69,7 +69,7 @@ export async function explain(
  * The answer of a broker that is not the coordinator: only the errors that it has sent to clients,
  * and their races.
  */
-export async function explainErrors(
+export async function explainErrorsSentToClients(
   question: Question,
   runningBroker: RunningBroker,
 ): Promise<Explanation> {

@@ -184,8 +184,11 @@ async function summarizeRecordedRequests(
       !ROUTINE_ERROR_NAMES.has(error) && annotations.errorSource !== 'race',
   );
   try {
-    const { text, causes, recoveries } = await explainReset(runningBroker, recordedRequests);
-    const recoveryRequestIds = new Set(recoveries.map(({ id }) => id));
+    const { text, causes, requestsFailedInRecovery } = await explainReset(
+      runningBroker,
+      recordedRequests,
+    );
+    const recoveryRequestIds = new Set(requestsFailedInRecovery.map(({ id }) => id));
     return {
       faults,
       reset: text,

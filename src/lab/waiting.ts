@@ -150,7 +150,7 @@ function createConditionWatcher(
   }
 
   if (!('request' in condition) && !('fault' in condition)) throw createUnknownConditionError();
-  source.assertEventSupported?.('request' in condition ? 'request' : 'fault');
+  source.assertWaitConditionSupported?.('request' in condition ? 'request' : 'fault');
   return 'request' in condition
     ? createRequestWatcher(source.getBrokers(), condition, takeEarlyRequests)
     : createFaultWatcher(condition);

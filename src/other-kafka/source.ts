@@ -19,7 +19,7 @@ export const createExternalKafkaSource = (kafka: Kafka): InspectionSource =>
   createRemoteClusterSource(kafka, {
     pollIntervalMs: EXTERNAL_KAFKA_POLL_INTERVAL_MS,
     leaderTimeoutMs: 10_000,
-    assertEventSupported: rejectEventWait,
+    assertWaitConditionSupported: rejectEventWait,
   });
 
 export const fetchReadablePartitions = async (kafka: Kafka, topic: string) =>

@@ -23,7 +23,7 @@ describe('sampled requests', () => {
     const { running } = await broker.laboratory;
     const watch = new RequestSampler(() => running);
     const ended = new AbortController();
-    const seen = watch.follow(ended.signal);
+    const seen = watch.streamSampledBatches(ended.signal);
     const first = seen.next();
     await metadata(50);
     let requests = 0;

@@ -21,7 +21,7 @@ import {
   toControllerStates,
 } from '../../lab/controllers.ts';
 import type { Fork, Forks } from '../../lab/snapshots/forks.ts';
-import type { Restorable } from '../../lab/snapshots/restorable.ts';
+import type { RestorableKafka } from '../../lab/snapshots/restorable.ts';
 import type { Snapshots } from '../../lab/snapshots/snapshots.ts';
 import { NodeClock } from '../../world/node-clock.ts';
 import { NodeFiles } from '../../world/node-files.ts';
@@ -42,8 +42,8 @@ const REGISTRY_URL_PATTERN = /; schema registry on ([^\s;]+)/;
 interface NodeProcessManager {
   /** `token`: the token of the fork's control interface. */
   fork(store: Snapshots, token: string | undefined): Promise<Fork>;
-  restart: Restorable['restart'];
-  stopNode: Restorable['stopNode'];
+  restart: RestorableKafka['restart'];
+  stopNode: RestorableKafka['stopNode'];
   /** `isAlive`: whether the latest process that this command started for the node still runs. */
   getNode(nodeId: number): { readonly address: string; readonly isAlive: boolean };
 }
@@ -55,7 +55,7 @@ export const getForksDirectory = ({ dataDir }: Pick<ClusterCommandOptions, 'data
 const getPropertiesPath = ({ dataDir }: ClusterCommandOptions, id: number): string =>
   `${dataDir}/${getNodeFolderName(id)}.properties`;
 
-export class ClusterControl implements Restorable {
+export class ClusterControl implements RestorableKafka {
   /**
    * The token for the control interfaces of the nodes and for the schema registry, which only this
    * process uses.
@@ -232,11 +232,11 @@ export class ClusterControl implements Restorable {
     );
   }
 
-  stopNode(...args: Parameters<Restorable['stopNode']>): Promise<void> {
+  stopNode(...args: Parameters<RestorableKafka['stopNode']>): Promise<void> {
     return this.#processes.stopNode(...args);
   }
 
-  restart(...args: Parameters<Restorable['restart']>): Promise<void> {
+  restart(...args: Parameters<RestorableKafka['restart']>): Promise<void> {
     return this.#processes.restart(...args);
   }
 

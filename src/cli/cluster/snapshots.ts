@@ -25,7 +25,7 @@ const CONTROLLER_RESPONSE_TIMEOUT_MS = 1000;
 /** Returns -1 for a controller that is not active, and undefined for one that does not respond. */
 export const fetchActiveEpoch = (controller: ControlledBroker): Promise<number | undefined> =>
   createRemoteSnapshotNode(controller, AbortSignal.timeout(CONTROLLER_RESPONSE_TIMEOUT_MS))
-    .activeEpoch()
+    .getActiveControllerEpoch()
     .catch(() => undefined);
 
 export class ProcessSnapshots extends Snapshots {

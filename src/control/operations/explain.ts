@@ -2,7 +2,11 @@
  * Explains why a consumer gets no records, a group keeps rebalancing, or a transaction stays open.
  */
 import { Type } from 'typebox';
-import { explainErrors, isCoordinatedByOtherBroker, mergeExplanations } from '../../lab/explain.ts';
+import {
+  explainErrorsSentToClients,
+  isCoordinatedByOtherBroker,
+  mergeExplanations,
+} from '../../lab/explain.ts';
 import { explainReset, mergeResetExplanations } from '../../lab/explain/reset.ts';
 import { explainWithKafka } from '../../inspect/explain/with-kafka.ts';
 import { buildBrokersReport, type ReportOptions } from '../../lab/report.ts';
@@ -129,7 +133,7 @@ export const EXPLAIN_OPERATIONS = [
       requireSingleParameter(parameters);
       if (isCoordinatedByOtherBroker(parameters, laboratory.services)) {
         // `running` is the current instance of the broker, which a restart replaces.
-        return explainErrors(parameters, laboratory.running);
+        return explainErrorsSentToClients(parameters, laboratory.running);
       }
       return laboratory.explain(parameters);
     },
@@ -150,9 +154,12 @@ export const EXPLAIN_OPERATIONS = [
         description: 'The causes and the clients in one paragraph. Empty if no client was affected',
       }),
       causes: Type.Array(Cause, { description: 'The problems from which clients do not recover' }),
-      recoveries: Type.Array(Type.Object({ nodeId: Type.Integer(), id: Type.Integer() }), {
-        description: 'The recorded requests that failed because of the reset or the clear',
-      }),
+      requestsFailedInRecovery: Type.Array(
+        Type.Object({ nodeId: Type.Integer(), id: Type.Integer() }),
+        {
+          description: 'The recorded requests that failed because of the reset or the clear',
+        },
+      ),
     }),
     run: async (laboratory) =>
       explainReset(laboratory.running, (await laboratory.requests()).list()),

@@ -9,7 +9,7 @@ import type { Laboratory } from '../../lab/laboratory.ts';
 import type {
   PreResetClientState,
   SnapshotNode,
-  StartState,
+  StartupAdminState,
 } from '../../lab/snapshots/node-snapshots.ts';
 import {
   getPendingTopicReplacement,
@@ -90,7 +90,7 @@ const PartitionEndOffsets = Type.Object({
 const MetadataOffset = Type.Object({ metadataOffset: Type.Integer() });
 const Epoch = Type.Object({ epoch: Type.Integer() });
 
-const StartStateSchema = Type.Unsafe<StartState>(
+const StartStateSchema = Type.Unsafe<StartupAdminState>(
   Type.Object({ metadataOffset: Type.Integer(), records: Type.Array(Type.String()) }),
 );
 
@@ -259,7 +259,7 @@ export const NODE_OPERATIONS: readonly Operation[] = [
     'start-state',
     'Get the configs, quotas, ACLs and users of the start',
     EmptyObject,
-    (node) => node.startState(),
+    (node) => node.getStartupAdminState(),
     StartStateSchema,
   ),
   {
@@ -316,7 +316,7 @@ export const NODE_OPERATIONS: readonly Operation[] = [
     'active-epoch',
     'Get the epoch in which the node is the active controller',
     EmptyObject,
-    async (node) => ({ epoch: await node.activeEpoch() }),
+    async (node) => ({ epoch: await node.getActiveControllerEpoch() }),
     Epoch,
   ),
 ];

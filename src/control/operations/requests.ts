@@ -150,7 +150,7 @@ export const REQUEST_OPERATIONS = [
     isMutating: false,
     responseSchema: RequestSample,
     run: async function* (laboratory, { signal }) {
-      const samples = getOrCreateSampler(laboratory).follow(signal);
+      const samples = getOrCreateSampler(laboratory).streamSampledBatches(signal);
       for await (const { requests, unsampledCounts } of samples) {
         yield { requests: requests.map(toRequestSummary), counted: unsampledCounts };
         await laboratory.pause(1000 / SAMPLES_PER_SECOND);

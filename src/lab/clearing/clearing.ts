@@ -17,7 +17,7 @@ import { createInProcessClient } from '../own-broker.ts';
 import { waitForEndOfTurn } from '../../world/slices.ts';
 import { moveConsumersToClearedOffsets } from './lagging-consumers.ts';
 
-export interface PartitionEnd extends TopicPartition {
+export interface PartitionEndOffset extends TopicPartition {
   readonly topicId: string;
   readonly offset: number;
 }
@@ -37,7 +37,7 @@ const isExemptFromClearing = ({ isInternal, topic, log }: Partition): boolean =>
 export async function collectEndOffsets(
   broker: BrokerAccess,
   brokerIds: readonly number[],
-): Promise<readonly PartitionEnd[]> {
+): Promise<readonly PartitionEndOffset[]> {
   const { clock, image, partitions } = broker.getRunningBroker().services;
   for (const { name, partitions: topicPartitions } of image.topicsById.values()) {
     for (const { index, leader } of topicPartitions.values()) {
@@ -77,7 +77,7 @@ export async function collectEndOffsets(
 /** `endOffsets`: those of all brokers. */
 export async function clearUpToOffsets(
   broker: BrokerAccess,
-  endOffsets: readonly PartitionEnd[],
+  endOffsets: readonly PartitionEndOffset[],
 ): Promise<void> {
   const runningBroker = broker.getRunningBroker();
   const endsByPartition = new Map(
@@ -106,7 +106,7 @@ export async function clearUpToOffsets(
  */
 async function deleteRecords(
   broker: BrokerAccess,
-  { topic, topicId, partition: index, offset }: PartitionEnd,
+  { topic, topicId, partition: index, offset }: PartitionEndOffset,
 ): Promise<void> {
   const partition = broker.getRunningBroker().services.partitions.find(topic, index);
   if (
@@ -155,7 +155,7 @@ async function waitForReplication(
 async function advanceGroupOffsets(
   runningBroker: RunningBroker,
   group: GroupDescription,
-  endsByPartition: ReadonlyMap<string, PartitionEnd>,
+  endsByPartition: ReadonlyMap<string, PartitionEndOffset>,
 ): Promise<void> {
   const { groupId, type } = group;
   const groupProgress = await fetchGroupProgress(group, createInProcessClient(runningBroker));
@@ -185,7 +185,7 @@ async function advanceGroupOffsets(
 async function advanceStartOffset(
   { services }: RunningBroker,
   groupId: string,
-  partitionEnd: PartitionEnd,
+  partitionEnd: PartitionEndOffset,
 ): Promise<number> {
   const { topicId, partition, offset: startOffset } = partitionEnd;
   const persister = await services.shareState();

@@ -29,7 +29,7 @@ export interface ResetExplanation extends Pick<Explanation, 'text' | 'causes'> {
   /**
    * The recorded requests that failed while their clients recovered from the reset or the clear.
    */
-  readonly recoveries: readonly { readonly nodeId: number; readonly id: number }[];
+  readonly requestsFailedInRecovery: readonly { readonly nodeId: number; readonly id: number }[];
 }
 
 interface Client {
@@ -353,10 +353,12 @@ export async function explainReset(
   return {
     ...explanation,
     text,
-    recoveries: [...recoveryRequests, ...outOfRangeRequests].map(({ nodeId, id }) => ({
-      nodeId,
-      id,
-    })),
+    requestsFailedInRecovery: [...recoveryRequests, ...outOfRangeRequests].map(
+      ({ nodeId, id }) => ({
+        nodeId,
+        id,
+      }),
+    ),
   };
 }
 
@@ -424,7 +426,9 @@ export function mergeResetExplanations(
   return {
     text,
     causes,
-    recoveries: explanations.flatMap(({ recoveries: recoveryRequests }) => recoveryRequests),
+    requestsFailedInRecovery: explanations.flatMap(
+      ({ requestsFailedInRecovery: recoveryRequests }) => recoveryRequests,
+    ),
   };
 }
 

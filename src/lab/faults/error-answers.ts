@@ -192,9 +192,9 @@ async function respondWithPartialError(
       removeResources(matchedResources, request, name, messageContext));
   let encodedResponse: ResponseChunks;
   if (remainingRequest !== undefined) {
-    const remainingHead =
+    const remainingHeader =
       remainingRequest === request ? header : withReplacedRequestBody(header, remainingRequest);
-    encodedResponse = await forward(remainingHead);
+    encodedResponse = await forward(remainingHeader);
   }
   if (request['acks'] === 0) return encodeErrorResponse(header, request, errorCode);
 

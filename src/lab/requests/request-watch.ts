@@ -60,7 +60,7 @@ export class RequestSampler {
   }
 
   /** Yields the requests since the previous batch, until `signal` is aborted. */
-  async *follow(signal: AbortSignal): AsyncGenerator<SampledRequestBatch> {
+  async *streamSampledBatches(signal: AbortSignal): AsyncGenerator<SampledRequestBatch> {
     const watcher: Watcher = {
       changeSignal: new ChangeSignal(signal),
       requests: [],

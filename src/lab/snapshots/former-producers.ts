@@ -19,7 +19,7 @@ export interface FormerProducer extends Omit<Transaction, 'partitions'> {
 }
 
 /** The latest write of an open transaction to a partition. */
-export interface OpenWrite {
+export interface OpenTransactionWrite {
   readonly producerId: number;
   /** A fingerprint that distinguishes this write from all others. */
   readonly mark: string;
@@ -77,7 +77,9 @@ export async function captureTransactionalProducers(
 }
 
 /** The writes in the partitions that this broker leads. */
-export function listOpenTransactionWrites({ partitions }: BrokerServices): readonly OpenWrite[] {
+export function listOpenTransactionWrites({
+  partitions,
+}: BrokerServices): readonly OpenTransactionWrite[] {
   return Array.from(partitions.listAll()).flatMap((partition) => {
     if (!partition.isLeader) return [];
 
@@ -100,10 +102,13 @@ export function listOpenTransactionWrites({ partitions }: BrokerServices): reado
 /** An open transaction stays whole only if the restored snapshot has exactly its writes. */
 export function markInterruptedTransactions(
   producers: readonly FormerProducer[],
-  writesBefore: readonly OpenWrite[],
-  writesAfter: readonly OpenWrite[],
+  writesBefore: readonly OpenTransactionWrite[],
+  writesAfter: readonly OpenTransactionWrite[],
 ): readonly FormerProducer[] {
-  const computeWritesFingerprint = (writes: readonly OpenWrite[], producerId: number): string =>
+  const computeWritesFingerprint = (
+    writes: readonly OpenTransactionWrite[],
+    producerId: number,
+  ): string =>
     writes
       .flatMap((write) => (write.producerId === producerId ? [write.mark] : []))
       .sort()

@@ -19,13 +19,13 @@ import { formatPartitionName, SCHEMAS_TOPIC } from '../../wire/topic-name.ts';
 import { forEachConcurrently, runInSlices, ClockTimeSlicer } from '../../world/slices.ts';
 import { removeFileUnlessInUse, removeUnlessInUse } from '../../world/files-in-use.ts';
 import type { BrokerAccess } from '../broker-access.ts';
-import type { PartitionEnd } from '../clearing/clearing.ts';
+import type { PartitionEndOffset } from '../clearing/clearing.ts';
 import { removeAllGroupMembers } from '../members.ts';
 import type { Truncation } from './restorable.ts';
 import {
   type FormerProducer,
   captureTransactionalProducers,
-  type OpenWrite,
+  type OpenTransactionWrite,
   listOpenTransactionWrites,
   resumeProducers,
   type WaitUntil,
@@ -81,7 +81,7 @@ export interface PreResetClientState {
 }
 
 /** The configs, quotas, ACLs and users that existed when a node became ready. */
-export interface StartState {
+export interface StartupAdminState {
   readonly metadataOffset: number;
   /** Metadata records in Base64. */
   readonly records: readonly string[];
@@ -102,7 +102,7 @@ export interface SnapshotNode {
    */
   former(): Promise<PreResetClientState>;
   /** The latest writes of open transactions in the partitions that this broker leads. */
-  listOpenTransactionWrites(): Promise<readonly OpenWrite[]>;
+  listOpenTransactionWrites(): Promise<readonly OpenTransactionWrite[]>;
   /**
    * Lets clients continue with the producer ids and schema ids that they had on any broker before
    * the topics were replaced.
@@ -137,13 +137,13 @@ export interface SnapshotNode {
    * which they start.
    */
   raiseNewPartitionLeaderEpoch(epoch: number): Promise<number>;
-  startState(): Promise<StartState>;
+  getStartupAdminState(): Promise<StartupAdminState>;
   /**
    * Replaces all topics with those that the node was started with, and returns to `startState`, by
    * default the node's own start state. An unchanged topic stays if all its partitions are in
    * `unusedPartitionNames`. Only the controller can do this.
    */
-  empty(startState?: StartState, unusedPartitionNames?: readonly string[]): Promise<void>;
+  empty(startState?: StartupAdminState, unusedPartitionNames?: readonly string[]): Promise<void>;
   /**
    * Removes the newest records from this broker's replica. Returns the end of its log, or -1 if
    * there is no replica. With `validateOnly`, the leader only checks the offset.
@@ -155,13 +155,13 @@ export interface SnapshotNode {
    * The ends of the partitions that this broker leads, except those that `clear` keeps.
    * `brokerIds`: the running brokers.
    */
-  ends(brokerIds: readonly number[]): Promise<readonly PartitionEnd[]>;
+  ends(brokerIds: readonly number[]): Promise<readonly PartitionEndOffset[]>;
   /** Deletes this broker's records below the ends of all brokers, and moves its groups there. */
-  clear(endOffsets: readonly PartitionEnd[]): Promise<void>;
+  clear(endOffsets: readonly PartitionEndOffset[]): Promise<void>;
   /** Removes faults and recorded requests, and resets the clock. */
   undo(): Promise<void>;
   /** The epoch in which this node is the active controller; -1 if it is not. */
-  activeEpoch(): Promise<number>;
+  getActiveControllerEpoch(): Promise<number>;
   /** The end of the metadata that this node has applied. */
   metadataOffset(): Promise<number>;
   /**
@@ -276,7 +276,7 @@ export class NodeSnapshots implements SnapshotNode {
     };
   }
 
-  listOpenTransactionWrites(): Promise<readonly OpenWrite[]> {
+  listOpenTransactionWrites(): Promise<readonly OpenTransactionWrite[]> {
     return Promise.resolve(listOpenTransactionWrites(this.#services));
   }
 
@@ -454,7 +454,7 @@ export class NodeSnapshots implements SnapshotNode {
     return Promise.resolve(controller.firstLeaderEpoch);
   }
 
-  startState(): Promise<StartState> {
+  getStartupAdminState(): Promise<StartupAdminState> {
     const { startupAdminRecords: adminRecords, startupMetadataOffset: metadataOffset } =
       this.#broker;
     const records = adminRecords.map((record) => writeMetadataRecord(record, 0).toString('base64'));
@@ -467,7 +467,7 @@ export class NodeSnapshots implements SnapshotNode {
    * records are deleted.
    */
   async empty(
-    startState?: StartState,
+    startState?: StartupAdminState,
     unusedPartitionNames: readonly string[] = [],
   ): Promise<void> {
     const controller = this.#controller;
@@ -560,17 +560,17 @@ export class NodeSnapshots implements SnapshotNode {
     }
   }
 
-  async ends(brokerIds: readonly number[]): Promise<readonly PartitionEnd[]> {
+  async ends(brokerIds: readonly number[]): Promise<readonly PartitionEndOffset[]> {
     const { collectEndOffsets } = await import('../clearing/clearing.ts');
     return collectEndOffsets(this.#broker, brokerIds);
   }
 
-  async clear(endOffsets: readonly PartitionEnd[]): Promise<void> {
+  async clear(endOffsets: readonly PartitionEndOffset[]): Promise<void> {
     const { clearUpToOffsets } = await import('../clearing/clearing.ts');
     await clearUpToOffsets(this.#broker, endOffsets);
   }
 
-  activeEpoch(): Promise<number> {
+  getActiveControllerEpoch(): Promise<number> {
     const { isActive, leaderEpoch } = this.#services.controller;
     return Promise.resolve(isActive ? leaderEpoch : -1);
   }

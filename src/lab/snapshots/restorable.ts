@@ -26,7 +26,7 @@ export interface NodeRestartOptions {
   readonly kill?: boolean | undefined;
 }
 
-export interface Restorable {
+export interface RestorableKafka {
   /** Returns to the state at startup. */
   reset(): Promise<void>;
   /** Deletes the records, but keeps topics and groups. */

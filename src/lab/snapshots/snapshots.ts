@@ -12,7 +12,7 @@ import type {
   SnapshotPart,
   DirectoryIdsByReplica,
   SnapshotNode,
-  StartState,
+  StartupAdminState,
 } from './node-snapshots.ts';
 import { markInterruptedTransactions } from './former-producers.ts';
 import { buildSnapshotImage, getReplicasAfterReassignment } from './restore.ts';
@@ -51,7 +51,7 @@ export class Snapshots implements SnapshotStore {
   readonly #dataDirs: readonly string[];
   readonly #getNodes: () => Promise<SnapshotClusterNodes>;
   #lastOperation: Promise<unknown>;
-  #startState: StartState | undefined;
+  #startState: StartupAdminState | undefined;
 
   /**
    * `dataDirs`: those of the broker, or the directory of the whole cluster. The snapshots are in
@@ -104,12 +104,12 @@ export class Snapshots implements SnapshotStore {
     controller,
     standbys,
     brokers,
-  }: SnapshotClusterNodes): Promise<StartState | undefined> {
+  }: SnapshotClusterNodes): Promise<StartupAdminState | undefined> {
     if (standbys === undefined) return undefined;
 
     if (this.#startState === undefined) {
       const startStates = await Promise.all(
-        [controller, ...standbys, ...brokers].map((node) => node.startState()),
+        [controller, ...standbys, ...brokers].map((node) => node.getStartupAdminState()),
       );
       [this.#startState] = startStates.sort((a, b) => a.metadataOffset - b.metadataOffset);
     }

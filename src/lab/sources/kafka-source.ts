@@ -8,7 +8,7 @@ import { errorCodeOf, Refusal } from '../../wire/refusal.ts';
 import type { InspectionSource } from './source.ts';
 
 interface KafkaSourceOptions
-  extends Pick<InspectionSource, 'pollIntervalMs' | 'assertEventSupported'> {
+  extends Pick<InspectionSource, 'pollIntervalMs' | 'assertWaitConditionSupported'> {
   readonly signal?: AbortSignal;
   /** If set, a partition that has no leader for this long is an error. Otherwise it is left out. */
   readonly leaderTimeoutMs?: number;

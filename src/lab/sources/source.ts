@@ -48,7 +48,7 @@ export interface InspectionSource {
     changeSignal: ChangeSignal,
   ): () => void;
   /** Throws if such a condition can never be met. */
-  assertEventSupported?(kind: 'request' | 'fault'): void;
+  assertWaitConditionSupported?(kind: 'request' | 'fault'): void;
 }
 
 export interface ReadableTopic {

@@ -94,7 +94,7 @@ export class ClientRequestDelayer {
 
       let holdPromise: Promise<void> | undefined;
       for (const step of this.#pendingSteps.findAffectingSteps(resources).keys()) {
-        step.startCountdown(connection);
+        step.startDelayCountdown(connection);
         if (step.delay === 'offsets') {
           holdPromise = step.whenElapsed;
         } else if (firstResource.api === 'metadata' && step.isOverdue()) {
@@ -123,13 +123,13 @@ export class ClientRequestDelayer {
       DELAYS['producer-ids'].getSubject(resource) === WILDCARD_SUBJECT;
     if (needsFirstProducerIds) {
       this.#hasRequestedProducerIds = true;
-      this.#pendingSteps.begin('producer-ids', 'the broker asked for its first producer ids', [
+      this.#pendingSteps.beginDelay('producer-ids', 'the broker asked for its first producer ids', [
         WILDCARD_SUBJECT,
       ]);
     }
 
     if (api === 'syncGroup' || (api === 'consumerGroupHeartbeat' && request['memberEpoch'] === 0)) {
-      this.#pendingSteps.begin('offsets', `it joined ${groupId}`, [toMemberSubject(resource)]);
+      this.#pendingSteps.beginDelay('offsets', `it joined ${groupId}`, [toMemberSubject(resource)]);
     }
   }
 
@@ -170,7 +170,7 @@ export class ClientRequestDelayer {
       results = await read(options);
       if (!results.some(hasRecords)) return results;
       // A consumer that keeps up would still get the records in the order of their writes.
-      await this.#pendingSteps.begin('partitions', event, [])?.whenElapsed;
+      await this.#pendingSteps.beginDelay('partitions', event, [])?.whenElapsed;
       results = await read(immediateOptions);
     }
 

@@ -56,13 +56,13 @@ export class DelayedSteps implements WorstCaseDelays {
     const topics = changes.flatMap((change) => ('topic' in change ? [change.topic.name] : []));
     if (topics.length > 0) {
       // Requests find a delay by its subjects. The wildcard is for those that name no topic.
-      return this.#pendingSteps.begin('topics', changes, [WILDCARD_SUBJECT, ...topics], () =>
+      return this.#pendingSteps.beginDelay('topics', changes, [WILDCARD_SUBJECT, ...topics], () =>
         this.#delayLeaders(changes),
       );
     }
 
     if (this.#hasZooKeeper) return undefined;
-    return this.#pendingSteps.begin('configs', changes, changes.flatMap(getDelaySubjects));
+    return this.#pendingSteps.beginDelay('configs', changes, changes.flatMap(getDelaySubjects));
   }
 
   #delayLeaders(changes: readonly MetadataChange[]): void {
@@ -72,15 +72,15 @@ export class DelayedSteps implements WorstCaseDelays {
       const { name } = change.topic;
       if (name === OFFSETS_TOPIC || name === TRANSACTION_TOPIC) {
         const beginLoadingDelay = (): void =>
-          void this.#pendingSteps.begin('loading', 'the coordinator was elected', [name]);
-        this.#pendingSteps.begin('election', `${name} was created`, [name], beginLoadingDelay);
+          void this.#pendingSteps.beginDelay('loading', 'the coordinator was elected', [name]);
+        this.#pendingSteps.beginDelay('election', `${name} was created`, [name], beginLoadingDelay);
       } else if (!INTERNAL_TOPICS.has(name)) {
         const addedPartitions =
           change.kind === 'topicCreated' ? change.topic.partitions.values() : change.partitions;
         const partitionNames = Array.from(addedPartitions, ({ index }) =>
           formatPartitionName(name, index),
         );
-        this.#pendingSteps.begin('leader', [change], partitionNames);
+        this.#pendingSteps.beginDelay('leader', [change], partitionNames);
       }
     }
   }
@@ -104,7 +104,7 @@ export class DelayedSteps implements WorstCaseDelays {
     );
 
     const event = `the transaction of ${transactionalId} ended`;
-    return this.#pendingSteps.begin('markers', event, [
+    return this.#pendingSteps.beginDelay('markers', event, [
       toTransactionSubject(transactionalId),
       ...partitionSubjects,
     ]);
@@ -139,12 +139,12 @@ export class DelayedSteps implements WorstCaseDelays {
       this.#replicationStepByPartition.get(partition) ?? this.#delayReplication(partition, offset);
     if (step === undefined) return offset;
     // The time of the delay counts only once a client is affected by it.
-    if (partition.hasWaitingConsumer) step.startCountdown(partition);
+    if (partition.hasWaitingConsumer) step.startDelayCountdown(partition);
     return allowedOffset;
   }
 
   #delayReplication(partition: DelayablePartition, offset: number): PendingStep | undefined {
-    const step = this.#pendingSteps.begin(
+    const step = this.#pendingSteps.beginDelay(
       'high-watermark',
       'a write without acks=all',
       [partition.name],

@@ -19,7 +19,7 @@ export interface PendingStep extends StepDelay {
    * Starts the countdown. It starts again for each connection, so that the requests that one has in
    * flight fare alike.
    */
-  startCountdown(connection: object): void;
+  startDelayCountdown(connection: object): void;
   /** Whether a fixed length has passed, although its timer has not run yet. */
   isOverdue(): boolean;
 }
@@ -52,7 +52,7 @@ export class PendingSteps {
   /**
    * Returns undefined while delays are suspended. `onEnd` runs in the turn in which the delay ends.
    */
-  begin(
+  beginDelay(
     delay: DelayName,
     event: DelayEvent,
     subjects: readonly string[],
@@ -81,7 +81,7 @@ export class PendingSteps {
         resolveCompletion = resolve;
       }),
       hasElapsed: () => !this.#activeSteps.has(step),
-      startCountdown: (connection) => {
+      startDelayCountdown: (connection) => {
         if (durationMs === undefined || seenConnections.has(connection)) return;
         // New connections could otherwise prolong the delay for ever.
         if (clock.monotonic() - step.beganAtMs >= maxWaitMs) return;

@@ -135,14 +135,14 @@ export class WorstCase {
    */
   startTimersOfAwaitedDelays(): void {
     for (const step of this.#pendingSteps.activeSteps) {
-      if (DELAYS_AWAITED_BY_TESTS.has(step.delay)) step.startCountdown(this);
+      if (DELAYS_AWAITED_BY_TESTS.has(step.delay)) step.startDelayCountdown(this);
     }
   }
 
   async #waitForSteps(steps: readonly PendingStep[]): Promise<void> {
     if (steps.length === 0) return;
 
-    for (const step of steps) step.startCountdown(this);
+    for (const step of steps) step.startDelayCountdown(this);
     await Promise.all(steps.map(({ whenElapsed }) => whenElapsed));
     // The broker takes the steps in this turn.
     await new Promise<void>((resolve) => this.#clock.endOfTurn(resolve));

@@ -1,6 +1,6 @@
 /** Queries of a whole cluster: coordinators and partition leaders return explanations. */
 import {
-  explainErrors,
+  explainErrorsSentToClients,
   type Explanation,
   isCoordinatedByOtherBroker,
   type Question,
@@ -65,7 +65,7 @@ export async function explainCluster(
   );
   // `running` holds the internals of the laboratory's running broker.
   const errorExplanations = await Promise.all(
-    otherLaboratories.map(({ running }) => explainErrors(question, running)),
+    otherLaboratories.map(({ running }) => explainErrorsSentToClients(question, running)),
   );
   return mergeExplanations([...errorExplanations, ...explanations]);
 }

@@ -19,7 +19,7 @@ import { Faults } from '../../lab/faults.ts';
 import type { Forks } from '../../lab/snapshots/forks.ts';
 import type {
   NodeRestartOptions,
-  Restorable,
+  RestorableKafka,
   SnapshotStore,
 } from '../../lab/snapshots/restorable.ts';
 import type { Snapshots } from '../../lab/snapshots/snapshots.ts';
@@ -339,7 +339,7 @@ function isReplicating(
   );
 }
 
-export class RunningCluster implements Restorable {
+export class RunningCluster implements RestorableKafka {
   readonly components: ClusterComponents;
   readonly target: TestTarget;
   control: ControlServer | undefined;

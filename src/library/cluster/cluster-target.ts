@@ -1,9 +1,9 @@
 /** What a cluster in this process supplies to the test functions. */
-import type { Restorable } from '../../lab/snapshots/restorable.ts';
+import type { RestorableKafka } from '../../lab/snapshots/restorable.ts';
 import { type InProcessTarget, type TestTarget, emitBlumfeldWarning } from '../test-kafka.ts';
 import type { ClusterBroker } from './cluster-broker.ts';
 
-interface TargetCluster extends Restorable, Pick<TestTarget, 'getDataSource' | 'stop'> {
+interface TargetCluster extends RestorableKafka, Pick<TestTarget, 'getDataSource' | 'stop'> {
   readonly components: Pick<TestTarget, 'faults' | 'time'> & {
     readonly brokers: readonly ClusterBroker[];
   };
