@@ -23,7 +23,7 @@ const listNames = <T extends object>(idByName: T): (keyof T & string)[] =>
   Object.keys(idByName) as (keyof T & string)[];
 
 /** The valid names for each part of an ACL. */
-export const ACL_NAMES = {
+export const VALID_NAMES_BY_ACL_FIELD = {
   resourceType: listNames(ResourceType),
   patternType: listNames(PATTERN_TYPES),
   operation: listNames(OPERATIONS),

@@ -66,7 +66,7 @@ const CHECK_FACTORIES_BY_API: {
     [response, ...response.results].every(isSuccess) ? featureUpdates.map(createFeatureCheck) : [],
 };
 
-export const waitForPropagation: ResponseHook = async (kafka, name, request, response) => {
+export const waitForMetadataPropagation: ResponseHook = async (kafka, name, request, response) => {
   if ('validateOnly' in request && request.validateOnly) return;
   const checks = CHECK_FACTORIES_BY_API[name]?.(request, response) ?? [];
   if (checks.length === 0) return;

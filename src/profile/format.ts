@@ -2,7 +2,7 @@
  * The format of a profile's file. Both its validation and its JSON Schema come from these shapes.
  * A profile describes a real cluster to imitate. A shape is a JSON value's schema with its parser.
  */
-import { ACL_NAMES, type NamedAcl } from '../admin/acls.ts';
+import { VALID_NAMES_BY_ACL_FIELD, type NamedAcl } from '../admin/acls.ts';
 import { getOrAdd } from '../basics/map-entries.ts';
 import { BROKER_CONFIGS_BY_NAME } from '../config/sources.ts';
 import { toConfigDisplayValue } from '../config/value.ts';
@@ -159,7 +159,7 @@ export const ACL_SHAPE = withValidation(
     ),
     resourceType: withDescription(
       'The type of the resource.',
-      createEnumShape(ACL_NAMES.resourceType),
+      createEnumShape(VALID_NAMES_BY_ACL_FIELD.resourceType),
     ),
     resourceName: withDescription(
       `A name, a prefix, or * for all. The cluster has the name ${CLUSTER_RESOURCE_NAME}.`,
@@ -167,16 +167,16 @@ export const ACL_SHAPE = withValidation(
     ),
     patternType: withDefault(
       'Default: LITERAL.',
-      createEnumShape(ACL_NAMES.patternType),
+      createEnumShape(VALID_NAMES_BY_ACL_FIELD.patternType),
       'LITERAL',
     ),
     operation: withDescription(
       'The operation that is allowed or denied.',
-      createEnumShape(ACL_NAMES.operation),
+      createEnumShape(VALID_NAMES_BY_ACL_FIELD.operation),
     ),
     permissionType: withDefault(
       'Default: ALLOW.',
-      createEnumShape(ACL_NAMES.permissionType),
+      createEnumShape(VALID_NAMES_BY_ACL_FIELD.permissionType),
       'ALLOW',
     ),
     host: withDefault('The address of the client. Default: * for all.', NAME_SHAPE, WILDCARD),

@@ -1,7 +1,7 @@
 import { expect } from 'chai';
 import { OPERATIONS_BY_RESOURCE_TYPE, formatAclRule } from '../../src/console/brokers/acl-words.ts';
 import { computeQuotaChanges, formatQuotaEntity } from '../../src/console/brokers/quota-words.ts';
-import { ACL_NAMES } from '../../src/admin/acls.ts';
+import { VALID_NAMES_BY_ACL_FIELD } from '../../src/admin/acls.ts';
 
 const ACL = {
   resourceType: 'TOPIC',
@@ -25,8 +25,8 @@ describe("the console's texts for ACLs and quotas", () => {
   });
 
   it('cover every resource type and operation', () => {
-    expect(Object.keys(OPERATIONS_BY_RESOURCE_TYPE)).to.have.members(ACL_NAMES.resourceType);
-    expect([...new Set(Object.values(OPERATIONS_BY_RESOURCE_TYPE).flat())]).to.have.members(ACL_NAMES.operation);
+    expect(Object.keys(OPERATIONS_BY_RESOURCE_TYPE)).to.have.members(VALID_NAMES_BY_ACL_FIELD.resourceType);
+    expect([...new Set(Object.values(OPERATIONS_BY_RESOURCE_TYPE).flat())]).to.have.members(VALID_NAMES_BY_ACL_FIELD.operation);
   });
 
   it('describe the changes of a quota', () => {

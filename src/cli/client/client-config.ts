@@ -4,7 +4,7 @@
  * fail later with an obscure error. Ignores unknown configs, as Java clients do.
  */
 import { escapeMultilineText } from '../../basics/control-characters.ts';
-import { waitForPropagation } from '../../admin/change-propagation.ts';
+import { waitForMetadataPropagation } from '../../admin/change-propagation.ts';
 import type { Environment } from '../../basics/environment.ts';
 import type { Address } from '../../client/connections/broker-connection.ts';
 import { type ClientConfig, KafkaClient } from '../../client/kafka-client.ts';
@@ -167,7 +167,7 @@ export const createKafkaClient = (config: ClientConfig): KafkaClient =>
       random: new NodeRandom(),
       warn: warnOfOutage,
     },
-    waitForPropagation,
+    waitForMetadataPropagation,
   );
 
 /** The system properties in KAFKA_OPTS, which the scripts of Apache Kafka's tools pass to Java. */

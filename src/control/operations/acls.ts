@@ -1,6 +1,6 @@
 /** Lists, creates and deletes ACLs. */
 import { type Static, Type } from 'typebox';
-import { ACL_NAMES, listAcls, createAcl, deleteAcl } from '../../admin/acls.ts';
+import { VALID_NAMES_BY_ACL_FIELD, listAcls, createAcl, deleteAcl } from '../../admin/acls.ts';
 import { defineKafkaOperation } from '../operation.ts';
 
 export type AclList = Static<typeof AclList>;
@@ -23,16 +23,16 @@ export const AclList = Type.Object({
 });
 
 const ACL_PROPERTIES = {
-  resourceType: Type.Enum(ACL_NAMES.resourceType),
+  resourceType: Type.Enum(VALID_NAMES_BY_ACL_FIELD.resourceType),
   resourceName: Type.String({
     description:
       '`*` with the pattern type LITERAL means all resources of the type; the cluster is named `kafka-cluster`',
   }),
-  patternType: Type.Enum(ACL_NAMES.patternType),
+  patternType: Type.Enum(VALID_NAMES_BY_ACL_FIELD.patternType),
   principal: Type.String({ description: 'For example `User:alice`' }),
   host: Type.String({ description: 'An IP address, or `*` for all' }),
-  operation: Type.Enum(ACL_NAMES.operation),
-  permissionType: Type.Enum(ACL_NAMES.permissionType),
+  operation: Type.Enum(VALID_NAMES_BY_ACL_FIELD.operation),
+  permissionType: Type.Enum(VALID_NAMES_BY_ACL_FIELD.permissionType),
 };
 
 const EmptyResponse = Type.Object({});
