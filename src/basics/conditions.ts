@@ -34,7 +34,7 @@ export class ConditionWaiters {
     });
   }
 
-  check(): void {
+  recheckAll(): void {
     for (const waiter of this.#waiters) {
       if (waiter.isMet()) waiter.settle(true);
     }

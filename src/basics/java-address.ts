@@ -18,7 +18,7 @@ export function formatJavaAddress(text: string): string {
 }
 
 /** The same key for all spellings of one address. As in Java, the zone (`%eth0`) is ignored. */
-export function toAddressKey(text: string): string {
+export function toNormalizedAddressKey(text: string): string {
   const address = formatJavaAddress(text);
   return address.includes(':') ? (address.split('%', 1)[0] as string) : address;
 }

@@ -7,7 +7,7 @@
  *
  * `max.connection.creation.rate` is read here too, and enforced in connection-rates.ts.
  */
-import { toAddressKey } from '../basics/java-address.ts';
+import { toNormalizedAddressKey } from '../basics/java-address.ts';
 import type { ConfigReader } from '../config/reader.ts';
 import { parseConnectionOverrides } from '../config/connection-overrides.ts';
 import type { Network } from '../world/network.ts';
@@ -17,7 +17,7 @@ export interface ConnectionLimitSettings {
   readonly maxConnections: number;
   readonly maxPerSecond: number;
   readonly maxPerAddress: number;
-  /** Limits for individual addresses. The keys come from `toAddressKey`. */
+  /** Limits for individual addresses. The keys come from `toNormalizedAddressKey`. */
   readonly overrides: ReadonlyMap<string, number>;
 }
 
@@ -59,7 +59,7 @@ async function resolveOverrides(text: string, network: Network): Promise<Map<str
         `${name}=${text} names ${host}, which cannot be resolved; write its address`,
       );
     }
-    overrides.set(toAddressKey(address), count);
+    overrides.set(toNormalizedAddressKey(address), count);
   }
 
   return overrides;
@@ -83,7 +83,9 @@ export class ConnectionLimits {
   }
 
   getAddressLimit(address: string): number {
-    return this.#limits.overrides.get(toAddressKey(address)) ?? this.#limits.maxPerAddress;
+    return (
+      this.#limits.overrides.get(toNormalizedAddressKey(address)) ?? this.#limits.maxPerAddress
+    );
   }
 
   /**
@@ -91,7 +93,7 @@ export class ConnectionLimits {
    * is called.
    */
   tryAcquire(address: string): boolean {
-    const key = toAddressKey(address);
+    const key = toNormalizedAddressKey(address);
     const count = this.#countsByAddress.get(key) ?? 0;
     if (count >= this.getAddressLimit(address)) return false;
 
@@ -101,7 +103,7 @@ export class ConnectionLimits {
   }
 
   release(address: string): void {
-    const key = toAddressKey(address);
+    const key = toNormalizedAddressKey(address);
     const count = (this.#countsByAddress.get(key) ?? 0) - 1;
     if (count > 0) this.#countsByAddress.set(key, count);
     else this.#countsByAddress.delete(key);

@@ -6,7 +6,7 @@
  * the connection. Above the total rate, the next connection and all connections behind it wait
  * before they are accepted. Neither delay exceeds `quota.window.size.seconds`.
  */
-import { toAddressKey } from '../basics/java-address.ts';
+import { toNormalizedAddressKey } from '../basics/java-address.ts';
 import type { ClientQuotaImage } from '../machine/metadata/image.ts';
 import { QuotaLimits } from '../machine/quota/quota-limits.ts';
 import { RateQuota } from '../machine/quota/rate-quota.ts';
@@ -46,7 +46,7 @@ export class ConnectionRates {
       const address =
         host === null
           ? null
-          : await this.#network.addressOf(host).then(toAddressKey, () => undefined);
+          : await this.#network.addressOf(host).then(toNormalizedAddressKey, () => undefined);
       if (address === undefined) {
         unresolvedHosts.push(host ?? '');
       } else {
@@ -80,7 +80,7 @@ export class ConnectionRates {
    * it may be accepted now.
    */
   recordAndGetThrottleTimeMs(address: string, nowMs: number): number {
-    const client = { user: '', clientId: toAddressKey(address) };
+    const client = { user: '', clientId: toNormalizedAddressKey(address) };
     const throttleTimeMs = this.#addressQuota.record(client, 1, nowMs);
     if (throttleTimeMs > 0) {
       // This connection will be closed. If it counted, a client that keeps reconnecting would stay

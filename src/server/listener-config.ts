@@ -1,5 +1,5 @@
 /** Parses and validates the configs of listeners. Error messages are close to Kafka's. */
-import { toAddressKey } from '../basics/java-address.ts';
+import { toNormalizedAddressKey } from '../basics/java-address.ts';
 import { appendToMultiMap } from '../basics/map-entries.ts';
 import type { BrokerConfigs } from '../config/reader.ts';
 import { splitCommaList } from '../config/list.ts';
@@ -35,7 +35,7 @@ export interface ListenerConfigs {
 }
 
 const ADDRESS_PATTERN = /^([A-Za-z0-9_-]+):\/\/(?:\[([0-9A-Fa-f:.%\w]*)\]|([\w\-%.]*)):(-?\d+)$/;
-const WILDCARD_HOSTS = new Set(['', '0.0.0.0', toAddressKey('::')]);
+const WILDCARD_HOSTS = new Set(['', '0.0.0.0', toNormalizedAddressKey('::')]);
 const LOOPBACK_PATTERN = /^(?:localhost|127\.\d+\.\d+\.\d+|::1)$/;
 const SECURITY_PROTOCOLS = Object.keys(SecurityProtocol);
 
@@ -80,7 +80,7 @@ export function parseListenerConfigs(settings: BrokerConfigs): ListenerConfigs {
 }
 
 export function isWildcardHost(host: string): boolean {
-  return WILDCARD_HOSTS.has(toAddressKey(host));
+  return WILDCARD_HOSTS.has(toNormalizedAddressKey(host));
 }
 
 export const isLoopback = (host: string): boolean => LOOPBACK_PATTERN.test(host);
@@ -127,7 +127,7 @@ function requireDistinctListeners(
 }
 
 function areDistinctHosts(listeners: readonly ListenerAddress[]): boolean {
-  const hosts = listeners.map(({ host }) => toAddressKey(host));
+  const hosts = listeners.map(({ host }) => toNormalizedAddressKey(host));
   return !hosts.some(isWildcardHost) && new Set(hosts).size === hosts.length;
 }
 

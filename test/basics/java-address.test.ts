@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import { toAddressKey, formatJavaAddress, unmapIpv4Address } from '../../src/basics/java-address.ts';
+import { toNormalizedAddressKey, formatJavaAddress, unmapIpv4Address } from '../../src/basics/java-address.ts';
 
 /** Spellings with the result of Java's `InetAddress.getByName(spelling).getHostAddress()`. */
 const SAID_BY_JAVA: Record<string, string> = {
@@ -27,9 +27,9 @@ describe("addresses in Java's spelling", () => {
   }
 
   it('have one key for all spellings, without the zone', () => {
-    expect(toAddressKey('fe80::1%eth0')).to.equal(toAddressKey('[FE80:0::0:1]'));
-    expect(toAddressKey('::ffff:10.0.0.1')).to.equal('10.0.0.1');
-    expect(toAddressKey('fe80::1')).not.to.equal(toAddressKey('fe80::2'));
+    expect(toNormalizedAddressKey('fe80::1%eth0')).to.equal(toNormalizedAddressKey('[FE80:0::0:1]'));
+    expect(toNormalizedAddressKey('::ffff:10.0.0.1')).to.equal('10.0.0.1');
+    expect(toNormalizedAddressKey('fe80::1')).not.to.equal(toNormalizedAddressKey('fe80::2'));
   });
 
   it('are converted to IPv4 only if they are IPv4-mapped IPv6 addresses', () => {

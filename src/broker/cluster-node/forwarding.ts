@@ -8,7 +8,7 @@
 import type { BrokerServices } from '../../api/context.ts';
 import { buildErrorResponse } from '../../api/refusals/table.ts';
 import { waitForMetadataCatchUp } from '../../api/shared/metadata-catch-up.ts';
-import { toAddressKey } from '../../basics/java-address.ts';
+import { toNormalizedAddressKey } from '../../basics/java-address.ts';
 import type { BrokerConfigs } from '../../config/reader.ts';
 import {
   ControllerUnavailable,
@@ -347,7 +347,7 @@ function decodePrincipal(bytes: Buffer): Requester['principal'] {
 
 /** Converts an address to the format of Java's InetAddress: 4 or 16 bytes. */
 function encodeAddress(host: string): Buffer {
-  const address = toAddressKey(host);
+  const address = toNormalizedAddressKey(host);
   if (!address.includes(':')) return Buffer.from(address.split('.').map(Number));
 
   const bytes = Buffer.alloc(16);

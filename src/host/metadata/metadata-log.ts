@@ -452,7 +452,7 @@ export class MetadataLog implements Controller, Metadata {
     controller.begin(initialDecisions);
 
     if (this.isActive) this.#taskStopCallbacks = this.#tasks.map((task) => task());
-    quorum.conditionWaiters.check();
+    quorum.conditionWaiters.recheckAll();
   }
 
   #deactivate(): void {

@@ -128,7 +128,7 @@ export class MetadataPublisher {
 
     const upcomingChanges = yield* this.#options.state.append(chunk);
     entry.upcomingChanges ??= upcomingChanges;
-    this.#options.quorum.conditionWaiters.check();
+    this.#options.quorum.conditionWaiters.recheckAll();
   }
 
   /**
@@ -157,7 +157,7 @@ export class MetadataPublisher {
     });
 
     this.replyToCommittedBeforeApply();
-    this.#options.quorum.conditionWaiters.check();
+    this.#options.quorum.conditionWaiters.recheckAll();
   }
 
   /**
@@ -203,7 +203,7 @@ export class MetadataPublisher {
       return await run();
     } finally {
       this.#freezeCount--;
-      this.#options.quorum.conditionWaiters.check();
+      this.#options.quorum.conditionWaiters.recheckAll();
     }
   }
 
@@ -300,7 +300,7 @@ export class MetadataPublisher {
 
   #checkSnapshotDue(): void {
     this.#isSnapshotDue = this.#areSnapshotsEnabled && this.#snapshots.isDue;
-    this.#options.quorum.conditionWaiters.check();
+    this.#options.quorum.conditionWaiters.recheckAll();
   }
 
   #isPublishable(entry: PendingEntry | undefined): boolean {

@@ -61,7 +61,7 @@ export function registerWithLeader(
   keepRegistered(metadata, channel, listeners).catch((error: unknown) => quorum.fail(error));
   return () => {
     channel.stop();
-    quorum.conditionWaiters.check();
+    quorum.conditionWaiters.recheckAll();
   };
 }
 

@@ -97,7 +97,7 @@ export class LogHistoryCheck {
       }
 
       pendingCount--;
-      conditionWaiters.check();
+      conditionWaiters.recheckAll();
     };
 
     for (const address of addresses) {

@@ -262,7 +262,7 @@ export class QuorumDriver {
 
   #notifyChange(): void {
     this.#listener.onChange();
-    this.conditionWaiters.check();
+    this.conditionWaiters.recheckAll();
   }
 
   #handleInput(input: LocalInput): void {

@@ -193,7 +193,7 @@ export class QuorumNetwork implements QuorumRemote {
     this.#isLeaving = true;
     for (const reply of this.#resolverByRequestId.values()) reply(this.#buildUnavailableResponse());
     this.#resolverByRequestId.clear();
-    this.#driver.conditionWaiters.check();
+    this.#driver.conditionWaiters.recheckAll();
   }
 
   #buildUnavailableResponse(): QuorumResponse {
