@@ -170,7 +170,7 @@ export async function composeBroker(options: CompositionOptions): Promise<Runnin
       clientListeners,
       controllerListener,
       authorizerFactory,
-      refuseClients: () => listeners.refuseConnections(),
+      refuseClientsUntilReady: () => listeners.refuseConnections(),
     };
 
     // Until the node has its metadata, it knows no users and no ACLs.

@@ -10,5 +10,5 @@ export interface NodeListeners {
   readonly controllerListener: ControllerListener | undefined;
   readonly authorizerFactory: AuthorizerFactory | undefined;
   /** Refuses the connections of clients until the node is ready. */
-  refuseClients(): Promise<void>;
+  refuseClientsUntilReady(): Promise<void>;
 }

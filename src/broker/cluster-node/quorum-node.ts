@@ -56,7 +56,7 @@ export async function openQuorumNode(
   const { logEndOffset } = metadata.log;
 
   try {
-    await nodeListeners.refuseClients();
+    await nodeListeners.refuseClientsUntilReady();
     const brokerLocalHost = isBrokerOnly(settings)
       ? await discoverBrokerLocalHost(options)
       : undefined;

@@ -76,7 +76,7 @@ export function describeMissingDirectories(
  * see that loss. A used directory may lack the partitions that were created while its node was
  * down, but nothing is created without the only voter.
  */
-export function findEmptiedReplicas(
+export function findReplicasOnEmptiedDisks(
   files: Files,
   directories: readonly LogDirectory[],
   {

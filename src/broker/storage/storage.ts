@@ -26,7 +26,7 @@ import {
   openDirectories,
 } from './data-directories.ts';
 import { buildRegistrationEndpoints } from '../../server/endpoints.ts';
-import { findEmptiedReplicas, describeMissingDirectories } from './known-directories.ts';
+import { findReplicasOnEmptiedDisks, describeMissingDirectories } from './known-directories.ts';
 import { findMissingLogs, findRestoredLogs } from './missing-logs.ts';
 import { isWildcardHost } from '../../server/listener-config.ts';
 import type { Logger } from '../../server/logger.ts';
@@ -147,7 +147,7 @@ export async function openStorage(
 
   // Lost replicas are reported before the partitions are opened. Once the empty logs exist, nothing
   // shows that they replace others, and an empty replica could be elected.
-  const emptiedAssignments = findEmptiedReplicas(world.files, directories.logDirs, {
+  const emptiedAssignments = findReplicasOnEmptiedDisks(world.files, directories.logDirs, {
     image,
     nodeId,
     isOnlyVoter: node.metadata.isOnlyVoter,
@@ -208,7 +208,7 @@ function createNewDirectoryIdentity(
     const isOnlyController = isVoter ? voters.length === 1 : !hasOtherNodes;
     if (options.clusterId !== undefined || isOnlyController) return options.clusterId;
 
-    await nodeListeners.refuseClients();
+    await nodeListeners.refuseClientsUntilReady();
     if (!isVoter) {
       const { fetchClusterId } = await import('../cluster-node/member.ts');
       return fetchClusterId(options);
