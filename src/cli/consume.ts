@@ -91,7 +91,7 @@ export const CONSUME_COMMAND = defineClientCommand({
         });
 
         await readRecords(session, printer);
-        decoder.end();
+        decoder.throwIfAnyRecordFailed();
       };
 
     const { group } = values;

@@ -26,7 +26,7 @@ import {
 import {
   decodeUtf8Line,
   splitByDelimiter,
-  requireTextLine,
+  requireValidTextLine,
   TextLineSplitter,
 } from './client/record-lines.ts';
 import {
@@ -220,7 +220,7 @@ function withInputWarnings(
   let shouldWarnAboutEmptyLine = storesLinesVerbatim;
 
   return (rawRecord, lineNumber) => {
-    if (values.text) withErrorPrefix(`Line ${lineNumber}`, () => requireTextLine(rawRecord));
+    if (values.text) withErrorPrefix(`Line ${lineNumber}`, () => requireValidTextLine(rawRecord));
 
     if (shouldWarnAboutCarriageReturn && rawRecord.at(-1) === 0x0d) {
       shouldWarnAboutCarriageReturn = false;

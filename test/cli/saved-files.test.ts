@@ -3,7 +3,7 @@ import { Readable } from 'node:stream';
 import { expect } from 'chai';
 import { Broker } from '../../src/library/broker.ts';
 import { parseJsonRecord } from '../../src/cli/client/record-json.ts';
-import { splitLinesLikeJava, decodeUtf8Line, requireTextLine, TextLineSplitter } from '../../src/cli/client/record-lines.ts';
+import { splitLinesLikeJava, decodeUtf8Line, requireValidTextLine, TextLineSplitter } from '../../src/cli/client/record-lines.ts';
 import { detectEncodingIssues } from '../../src/cli/client/encoding-issues.ts';
 import { runClient } from '../support/client-command.ts';
 
@@ -62,7 +62,10 @@ describe('a saved file', () => {
       expect(problems).to.have.lengthOf(cause === undefined ? 0 : 1);
       if (cause !== undefined) expect(problems[0]).to.match(cause);
       for (const size of [1, 3, Infinity]) {
-        const texts = await textsOf(new TextLineSplitter(LF, 'text').readStream(chunksOf(save(TEXT), size)), requireTextLine);
+        const texts = await textsOf(
+          new TextLineSplitter(LF, 'text').readStream(chunksOf(save(TEXT), size)),
+          requireValidTextLine,
+        );
         if (UNREADABLE.includes(name))
           expect(texts)
             .to.be.a('string')

@@ -175,7 +175,7 @@ export class FormatDecoder {
   }
 
   /** Throws a Failure if a record did not fit. */
-  end(): void {
+  throwIfAnyRecordFailed(): void {
     if (this.#undecodableCount > 0) {
       const records = formatCountWithNoun(this.#undecodableCount, 'record');
       const verb = pluralize(this.#undecodableCount, 'does', 'do');

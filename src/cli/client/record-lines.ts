@@ -190,7 +190,7 @@ export const NUL_BYTES_MESSAGE =
   'has NUL bytes, so the file is binary or partly UTF-16; save it as UTF-8';
 
 /** Returns a line of a text file. Throws like `decodeUtf8Line`. */
-export function requireTextLine(line: Buffer): Buffer {
+export function requireValidTextLine(line: Buffer): Buffer {
   if (line.includes(0)) throw new Error(NUL_BYTES_MESSAGE);
   if (!isUtf8(line)) throw new Error(describeEncodingProblem(line));
   return line;

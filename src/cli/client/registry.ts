@@ -179,17 +179,17 @@ export async function mayHaveSubjects(client: KafkaClient, topic: string): Promi
   const { SchemasTopic } = await import('../../registry/topic/schemas-topic.ts');
   // The keys are JSON, so a quotation mark ends the name of a subject.
   const subjects = [`${topic}-key"`, `${topic}-value"`];
-  let isFound = false;
+  let hasMatchingSubject = false;
   const recordHandler = {
     apply: ({ key }: { readonly key: string }) => {
-      isFound ||= subjects.some((subject) => key.includes(subject));
+      hasMatchingSubject ||= subjects.some((subject) => key.includes(subject));
     },
     restart: () => undefined,
   };
 
   // The registry explains why the topic cannot be read.
   return new SchemasTopic({ kafka: client, name: SCHEMAS_TOPIC }, recordHandler).catchUp().then(
-    () => isFound,
+    () => hasMatchingSubject,
     () => true,
   );
 }

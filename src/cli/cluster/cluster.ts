@@ -32,7 +32,7 @@ async function runCluster(options: ClusterCommandOptions): Promise<number> {
 
   try {
     processes = await ClusterProcesses.start(options);
-    const { ready, ended, control } = processes;
+    const { ready, allProcessesExited, control } = processes;
     const startupOutcome = await Promise.race([ready, stopRequested]);
     if (startupOutcome !== 'stopped') {
       process.stdout.write(formatReadyMessage(options, processes, control, process.stdout.isTTY));
@@ -41,7 +41,7 @@ async function runCluster(options: ClusterCommandOptions): Promise<number> {
       }
     }
 
-    const outcome = await Promise.race([ended, stopRequested]);
+    const outcome = await Promise.race([allProcessesExited, stopRequested]);
     return outcome === 'stopped' ? 0 : 1;
   } finally {
     await processes?.stop();

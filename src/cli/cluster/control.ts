@@ -196,11 +196,11 @@ export class ClusterControl implements RestorableKafka {
   }
 
   async controllers(): Promise<readonly ControllerState[]> {
-    const { fetchActiveEpoch } = await import('./snapshots.ts');
+    const { fetchActiveControllerEpoch } = await import('./snapshots.ts');
     const nodeClients = await this.#createNodeClients(listControllerIds(this.#options));
 
     const reports = nodeClients.map(async (nodeClient) => {
-      const epoch = await fetchActiveEpoch(nodeClient);
+      const epoch = await fetchActiveControllerEpoch(nodeClient);
       const { address, isAlive } = this.#processes.getNode(nodeClient.id);
       // A controller that was restarted manually is known only by its response.
       return {

@@ -85,7 +85,7 @@ export class ClusterProcesses {
   /** Resolves when the cluster is ready for clients. Rejects if a process ends before that. */
   readonly ready: Promise<void>;
   /** Resolves when all processes have ended. */
-  readonly ended: Promise<void>;
+  readonly allProcessesExited: Promise<void>;
   readonly #options: ClusterCommandOptions;
   readonly #unlock: () => void;
   #isStopping = false;
@@ -102,7 +102,9 @@ export class ClusterProcesses {
     this.control = control;
     this.security = security;
 
-    this.ended = Promise.all(nodes.map((node) => this.#watchNodeExit(node))).then(() => undefined);
+    this.allProcessesExited = Promise.all(nodes.map((node) => this.#watchNodeExit(node))).then(
+      () => undefined,
+    );
     this.ready = Promise.all(nodes.map(waitUntilReady)).then(() => control.registerSchemas());
     // Avoids an unhandled rejection if a signal ends the process during startup.
     this.ready.catch(() => undefined);

@@ -23,7 +23,9 @@ interface ClusterNodeClients {
 const CONTROLLER_RESPONSE_TIMEOUT_MS = 1000;
 
 /** Returns -1 for a controller that is not active, and undefined for one that does not respond. */
-export const fetchActiveEpoch = (controller: ControlledBroker): Promise<number | undefined> =>
+export const fetchActiveControllerEpoch = (
+  controller: ControlledBroker,
+): Promise<number | undefined> =>
   createRemoteSnapshotNode(controller, AbortSignal.timeout(CONTROLLER_RESPONSE_TIMEOUT_MS))
     .getActiveControllerEpoch()
     .catch(() => undefined);
@@ -77,7 +79,7 @@ export class ProcessSnapshots extends Snapshots {
 async function filterResponsiveControllers(
   controllers: readonly ControlledBroker[],
 ): Promise<readonly SnapshotNode[]> {
-  const epochs = await Promise.all(controllers.map(fetchActiveEpoch));
+  const epochs = await Promise.all(controllers.map(fetchActiveControllerEpoch));
   return controllers.flatMap((controller, index) =>
     epochs[index] === undefined ? [] : [createRemoteSnapshotNode(controller)],
   );

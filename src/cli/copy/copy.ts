@@ -36,7 +36,7 @@ import { resolveCopyRanges, type RangeReader, type CopyStart } from './ranges.ts
 import { type MaskableFormat, type CopyOptions, RecordCopier } from './records.ts';
 import { MaskReport } from './report.ts';
 import { SchemaCopier, type TargetSchemas } from './schemas.ts';
-import { getFormatShape } from './shapes.ts';
+import { loadValueShapeForMasking } from './shapes.ts';
 import {
   prepareTargetTopic,
   planTopicCopy,
@@ -206,8 +206,8 @@ async function loadCopyFormats(
 ): Promise<ByRecordPart<MaskableFormat>> {
   const { key, value } = await loadFormats(requestedFormats);
   return {
-    key: key && { ...key, shape: await getFormatShape(key.format) },
-    value: value && { ...value, shape: await getFormatShape(value.format) },
+    key: key && { ...key, shape: await loadValueShapeForMasking(key.format) },
+    value: value && { ...value, shape: await loadValueShapeForMasking(value.format) },
   };
 }
 
@@ -322,7 +322,7 @@ async function requireMaskedFieldsExist(
   for (const topicReader of topicReaders) await topicReader.return();
   if (recordCount === 0 || unmatchedFields.size === 0) return;
 
-  const names = [...unmatchedFields].map(({ text }) => text).join(' or ');
+  const names = [...unmatchedFields].map(({ pathText }) => pathText).join(' or ');
   if (firstMaskError === '') {
     throw new Failure(`No record has ${names}, so nothing was copied; check the name`);
   }

@@ -20,7 +20,7 @@ type MaskablePart = (typeof MASKABLE_PARTS)[number];
 
 /** A `--mask` or a `--mask-all-except` of the user. */
 export interface MaskedField {
-  readonly text: string;
+  readonly pathText: string;
   readonly part: MaskablePart;
   readonly pathSegments: readonly string[];
   /** Whether all other fields are masked instead. */
@@ -41,7 +41,7 @@ export function parseMaskedField(flag: 'mask' | 'mask-all-except', text: string)
     );
   }
 
-  return { text, part, pathSegments, staysReadable: flag === 'mask-all-except' };
+  return { pathText: text, part, pathSegments, staysReadable: flag === 'mask-all-except' };
 }
 
 /** Whether anything within the part has to be masked. */
@@ -255,7 +255,8 @@ export class RecordMasker {
     }
 
     this.#maskedCount++;
-    for (const text of texts) maskedTexts.add(location.coveringMask?.text ?? location.path, text);
+    for (const text of texts)
+      maskedTexts.add(location.coveringMask?.pathText ?? location.path, text);
     return true;
   }
 
@@ -287,7 +288,7 @@ export class RecordMasker {
     if (json === null) return json;
     if (
       shape.isMaskedOnlyByOwnPath === true &&
-      !isSameFieldName(location.coveringMask?.text ?? '', location.path)
+      !isSameFieldName(location.coveringMask?.pathText ?? '', location.path)
     ) {
       return json;
     }
@@ -375,7 +376,7 @@ export class RecordMasker {
         this.maskingFindings.readableFieldNames.add(`the names within ${location.path}`, name);
         if (isMasked(location) && !isOnKeptPath) {
           this.maskingFindings.pathsWithReadableNames.add(
-            location.coveringMask?.text ?? location.path.split('.', 1).join(),
+            location.coveringMask?.pathText ?? location.path.split('.', 1).join(),
           );
         }
       }

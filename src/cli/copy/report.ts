@@ -31,17 +31,17 @@ export class MaskReport {
     this.#recordCountByField = new Map(fields.map((field) => [field, 0]));
   }
 
-  add(traces: MaskingFindings): void {
+  add(maskingFindings: MaskingFindings): void {
     this.#recordCount++;
-    this.#hasMaskedKeys ||= traces.isKeyMasked;
-    for (const field of traces.matchedFields) {
+    this.#hasMaskedKeys ||= maskingFindings.isKeyMasked;
+    for (const field of maskingFindings.matchedFields) {
       this.#recordCountByField.set(field, (this.#recordCountByField.get(field) ?? 0) + 1);
     }
 
     const findings = new Set([
-      ...findLeakedValues(traces),
-      ...this.#findSameNamedReadablePaths(traces),
-      ...describeUnmaskedNames(traces),
+      ...findLeakedValues(maskingFindings),
+      ...this.#findSameNamedReadablePaths(maskingFindings),
+      ...describeUnmaskedNames(maskingFindings),
     ]);
     for (const finding of findings) {
       const count = this.#recordCountByFinding.get(finding);
@@ -58,7 +58,7 @@ export class MaskReport {
     const listCounts = (isKept: boolean) =>
       [...this.#recordCountByField]
         .filter(([field]) => field.staysReadable === isKept)
-        .map(([{ text }, count]) => [text, count] as const);
+        .map(([{ pathText }, count]) => [pathText, count] as const);
 
     const maskedCounts = listCounts(false);
     const keptCounts = listCounts(true);
@@ -70,9 +70,9 @@ export class MaskReport {
 
   formatLines(): readonly string[] {
     const totalText = formatCountWithNoun(this.#recordCount, 'record');
-    const countLines = [...this.#recordCountByField].map(([{ text, staysReadable }, count]) => {
+    const countLines = [...this.#recordCountByField].map(([{ pathText, staysReadable }, count]) => {
       const verb = staysReadable ? 'kept' : 'masked';
-      return `  ${text}: ${verb} in ${count} of ${totalText}`;
+      return `  ${pathText}: ${verb} in ${count} of ${totalText}`;
     });
 
     return this.#hasMaskedKeys
@@ -88,8 +88,8 @@ export class MaskReport {
 
     return [
       ...unmatchedFields.map(
-        ([{ text }]) =>
-          `No record of topic ${this.#topic} has ${text}, so this mask has changed nothing there`,
+        ([{ pathText }]) =>
+          `No record of topic ${this.#topic} has ${pathText}, so this mask has changed nothing there`,
       ),
       ...[...this.#recordCountByFinding].map(
         ([finding, count]) =>
@@ -102,14 +102,14 @@ export class MaskReport {
   }
 
   *#findSameNamedReadablePaths({ readableTexts }: MaskingFindings): Generator<string> {
-    for (const { text, pathSegments, staysReadable } of this.#recordCountByField.keys()) {
+    for (const { pathText, pathSegments, staysReadable } of this.#recordCountByField.keys()) {
       const name = pathSegments.at(-1);
       if (staysReadable || name === undefined) continue;
 
       for (const path of readableTexts.keys()) {
         const lastSegment = path.slice(path.lastIndexOf('.') + 1);
         if (isSameFieldName(lastSegment, name)) {
-          yield `${path} is readable, and has the same name as ${text}; add --mask ${path}`;
+          yield `${path} is readable, and has the same name as ${pathText}; add --mask ${path}`;
         }
       }
     }

@@ -57,10 +57,10 @@ const SHAPE_BY_MSGPACK_TAG = new Map<string, ValueShape>([
 ]);
 
 /** The times of a window stay, like the timestamp of the record. */
-export async function getFormatShape(format: DataFormat): Promise<ValueShape> {
+export async function loadValueShapeForMasking(format: DataFormat): Promise<ValueShape> {
   const [wrapper, ...innerWrappers] = format.wrappers;
   if (wrapper !== undefined) {
-    const innerShape = await getFormatShape({ ...format, wrappers: innerWrappers });
+    const innerShape = await loadValueShapeForMasking({ ...format, wrappers: innerWrappers });
     return wrapper === 'gzip'
       ? innerShape
       : { describeMember: (name) => ['field', name === 'key' ? innerShape : FIXED_SHAPE] };

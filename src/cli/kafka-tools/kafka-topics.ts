@@ -31,22 +31,22 @@ const ACTIONS_BY_OPTION: Readonly<Record<string, readonly string[]>> = {
 const DEFAULT_PARTITIONS_PER_RESPONSE = 2000;
 
 export const KAFKA_TOPICS: KafkaTool = {
-  async run(call) {
-    const { options, output } = call;
+  async run(invocation) {
+    const { options, output } = invocation;
     checkOptions(options);
 
     if (options.has('list')) {
-      const topics = await findMatchingTopics(call);
+      const topics = await findMatchingTopics(invocation);
       const names = topics.map(({ name }) => name);
       await output.write(`${names.join('\n')}\n`);
     } else if (options.has('create')) {
-      await runCreate(call);
+      await runCreate(invocation);
     } else if (options.has('describe')) {
-      await runDescribe(call);
+      await runDescribe(invocation);
     } else if (options.has('alter')) {
-      await runAlter(call);
+      await runAlter(invocation);
     } else {
-      await runDelete(call);
+      await runDelete(invocation);
     }
     return 0;
   },
@@ -100,10 +100,10 @@ async function findMatchingTopics({ client, options }: ToolInvocation): Promise<
   return topics.filter((topic) => isRequested(topic) && !isExcluded(topic));
 }
 
-async function requireMatchingTopics(call: ToolInvocation): Promise<Topic[]> {
-  const topics = await findMatchingTopics(call);
-  const name = call.options.value('topic');
-  if (topics.length === 0 && name !== undefined && !call.options.has('if-exists')) {
+async function requireMatchingTopics(invocation: ToolInvocation): Promise<Topic[]> {
+  const topics = await findMatchingTopics(invocation);
+  const name = invocation.options.value('topic');
+  if (topics.length === 0 && name !== undefined && !invocation.options.has('if-exists')) {
     throw new Error(`Topic '${name}' does not exist as expected`);
   }
   return topics;
@@ -166,12 +166,12 @@ async function runCreate({ client, options, output }: ToolInvocation): Promise<v
   await output.write(`Created topic ${name}.\n`);
 }
 
-async function runAlter(call: ToolInvocation): Promise<void> {
-  const partitionCount = call.options.getInt('partitions') ?? 0;
-  const names = (await requireMatchingTopics(call)).map(({ name }) => name);
-  const assignments = parseReplicaAssignments(call.options);
+async function runAlter(invocation: ToolInvocation): Promise<void> {
+  const partitionCount = invocation.options.getInt('partitions') ?? 0;
+  const names = (await requireMatchingTopics(invocation)).map(({ name }) => name);
+  const assignments = parseReplicaAssignments(invocation.options);
 
-  const results = await createPartitions(names, partitionCount, call.client, assignments);
+  const results = await createPartitions(names, partitionCount, invocation.client, assignments);
   for (const { name, errorCode, errorMessage } of results) {
     if (errorCode !== 0) {
       throw new Error(errorMessage ?? failureFromErrorCode(name, errorCode).message);
@@ -179,11 +179,11 @@ async function runAlter(call: ToolInvocation): Promise<void> {
   }
 }
 
-async function runDelete(call: ToolInvocation): Promise<void> {
-  const names = (await requireMatchingTopics(call)).map(({ name }) => name);
+async function runDelete(invocation: ToolInvocation): Promise<void> {
+  const names = (await requireMatchingTopics(invocation)).map(({ name }) => name);
   if (names.length === 0) return;
 
-  for (const { name, errorCode, errorMessage } of await deleteTopics(names, call.client)) {
+  for (const { name, errorCode, errorMessage } of await deleteTopics(names, invocation.client)) {
     if (errorCode !== 0) {
       throw new Error(errorMessage ?? failureFromErrorCode(name ?? '', errorCode).message);
     }
@@ -196,9 +196,9 @@ type DescribedPartition =
 type Partition = Topic['partitions'][number] &
   Partial<Pick<DescribedPartition, 'eligibleLeaderReplicas' | 'lastKnownElr'>>;
 
-async function runDescribe(call: ToolInvocation): Promise<void> {
-  const { client, options, output } = call;
-  const topics = await requireMatchingTopics(call);
+async function runDescribe(invocation: ToolInvocation): Promise<void> {
+  const { client, options, output } = invocation;
+  const topics = await requireMatchingTopics(invocation);
   if (topics.length === 0) return;
 
   const limit =

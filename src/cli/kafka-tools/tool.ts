@@ -31,14 +31,18 @@ export interface KafkaTool {
   /** Whether protocol errors are printed with Java's class and message. */
   readonly printsJavaExceptions?: boolean;
   /** Returns the exit code. If this function throws, the exit code is 1. */
-  run(call: ToolInvocation): Promise<number>;
+  run(invocation: ToolInvocation): Promise<number>;
   /** Errors are printed to standard output after this prefix. */
   readonly errorFormat?: { readonly prefix: string; readonly exitCode: number };
   /**
    * Prints an error in the format of this tool, and returns the exit code. `isBrokerError`: a
    * broker returned the error. Default: prints the message to standard error, and returns 1.
    */
-  reportError?(message: string, call: ToolInvocation, isBrokerError: boolean): Promise<number>;
+  reportError?(
+    message: string,
+    invocation: ToolInvocation,
+    isBrokerError: boolean,
+  ): Promise<number>;
 }
 
 export interface ToolInvocation {
@@ -79,9 +83,9 @@ export async function runTool(
     }
 
     client = createToolClient(name, tool, options);
-    const call = { options, client, output, args };
+    const invocation = { options, client, output, args };
     try {
-      const exitCode = await tool.run(call);
+      const exitCode = await tool.run(invocation);
       client.warnAboutUnreachableBrokers();
       return exitCode;
     } catch (caughtError) {
@@ -101,7 +105,7 @@ export async function runTool(
         return tool.errorFormat.exitCode;
       }
       if (tool.reportError !== undefined) {
-        return await tool.reportError(message, call, error instanceof Failure);
+        return await tool.reportError(message, invocation, error instanceof Failure);
       }
       printToStderr(`${message}\n`);
       return 1;

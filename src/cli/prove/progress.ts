@@ -13,25 +13,25 @@ export class ProgressReporter {
   #startedMs = 0;
   #timer: { cancel(): void } | undefined;
   /** What the present step is waiting for. */
-  state = '';
+  waitStatusText = '';
 
   constructor(clock: Clock, write: (text: string) => void) {
     this.#clock = clock;
     this.#write = write;
   }
 
-  begin(step: string): void {
+  beginStep(step: string): void {
     this.#step = step;
     this.#startedMs = this.#clock.monotonic();
     if (this.#timer === undefined) this.#scheduleReport();
   }
 
-  show(line: string): void {
+  printLine(line: string): void {
     this.#write(escapeMultilineText(`${line}\n`));
     this.#scheduleReport();
   }
 
-  end(): void {
+  stopReporting(): void {
     this.#timer?.cancel();
   }
 
@@ -39,7 +39,7 @@ export class ProgressReporter {
     this.#timer?.cancel();
     this.#timer = this.#clock.after(REPORT_INTERVAL_MS, () => {
       const elapsedText = formatWholeSeconds(this.#clock.monotonic() - this.#startedMs);
-      this.show(`    ...  ${this.#step}, ${elapsedText}: ${this.state}`);
+      this.printLine(`    ...  ${this.#step}, ${elapsedText}: ${this.waitStatusText}`);
     });
   }
 }

@@ -80,7 +80,7 @@ export const PROVE_COMMAND = defineCommand({
       files,
       abortController,
       reportProgress: (state: string) => {
-        progress.state = state;
+        progress.waitStatusText = state;
       },
     };
 
@@ -90,7 +90,7 @@ export const PROVE_COMMAND = defineCommand({
       );
       return await proveAllEvents(options, setup, files, progress);
     } finally {
-      progress.end();
+      progress.stopReporting();
     }
   },
 });
@@ -105,15 +105,15 @@ async function proveAllEvents(
   if (junitFile !== undefined) files.makeDirectory(dirname(junitFile));
 
   const startedMs = setup.clock.monotonic();
-  progress.begin('without an event');
-  if (!json) progress.show('Two runs without an event');
+  progress.beginStep('without an event');
+  if (!json) progress.printLine('Two runs without an event');
   // The baseline is what the application does without an injected failure.
   const baseline = await recordBaseline(setup, options.isExactlyOnce);
 
   const outcomes: EventOutcome[] = [];
   const events = baseline.stats.kind === 'tests' ? selectEventsForTests(options) : options.events;
   for (const event of events) {
-    progress.begin(event.name);
+    progress.beginStep(event.name);
     const outcome = await proveEvent(setup, event, baseline);
     outcomes.push(outcome);
 
@@ -121,7 +121,7 @@ async function proveAllEvents(
       const outcomeJson = formatOutcomeJson(outcome, baseline.notes);
       process.stdout.write(`${escapeJsonControlCharacters(outcomeJson)}\n`);
     } else {
-      progress.show(formatProgressLine(outcome));
+      progress.printLine(formatProgressLine(outcome));
     }
   }
 

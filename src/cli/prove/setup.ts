@@ -13,7 +13,7 @@ import type { Files } from '../../world/files.ts';
 import { NodeNetwork } from '../../world/node-network.ts';
 import { runInBackground } from '../../world/node-program.ts';
 import { removeTemporaryDirectory, reserveTemporaryPath } from '../../world/node-temporary.ts';
-import { readLastLines, runCheckCommand, runBetweenCommand } from './user-commands.ts';
+import { readLastLines, runCheckCommand, runBeforeEachRunCommand } from './user-commands.ts';
 import type { ProveOptions } from './options.ts';
 import { buildCommandEnvironment } from '../run/environment.ts';
 
@@ -129,7 +129,7 @@ export function createProofSetup(
       portsByFolder.set(folder, ports);
 
       if (beforeEachRunCommand !== undefined) {
-        await runBetweenCommand(
+        await runBeforeEachRunCommand(
           beforeEachRunCommand,
           buildRunEnvironment(folder),
           folder,

@@ -24,7 +24,7 @@ interface MachineContext {
 }
 
 /** Throws an Error if the command fails. */
-export async function runBetweenCommand(
+export async function runBeforeEachRunCommand(
   command: string,
   environment: Environment,
   folder: string,
