@@ -230,7 +230,7 @@ async function consume(
     isolationLevel,
     autoOffsetReset: 'earliest',
     timeoutMs,
-    requiresTopics: true,
+    failsIfTopicIsDeleted: true,
     warn,
   });
 

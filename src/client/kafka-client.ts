@@ -72,7 +72,7 @@ export const CLIENT_SOFTWARE = {
   clientSoftwareVersion: '1',
 };
 
-const CLIENT_ROLE = { apis: APIS, software: CLIENT_SOFTWARE, isClient: true };
+const CLIENT_ROLE = { apis: APIS, clientSoftwareInfo: CLIENT_SOFTWARE, isClient: true };
 
 /** The coordinator has moved, or is being elected. */
 const COORDINATOR_MOVED_ERRORS: readonly number[] = [
@@ -177,10 +177,10 @@ export class KafkaClient implements Kafka {
       isSent = true;
       try {
         const response = await this.#request(channel, name, request, options);
-        if (collectErrorCodes(response).some(isSignOfStaleMetadata)) this.markMetadataSuspect();
+        if (collectErrorCodes(response).some(isSignOfStaleMetadata)) this.switchMetadataBroker();
         return response;
       } catch (error) {
-        if (error instanceof ConnectionFailure) this.markMetadataSuspect(channel);
+        if (error instanceof ConnectionFailure) this.switchMetadataBroker(channel);
         throw error;
       }
     };
@@ -261,7 +261,7 @@ export class KafkaClient implements Kafka {
         const errors = collectErrorCodes(response);
         const hasMoved = errors.some((errorCode) => COORDINATOR_MOVED_ERRORS.includes(errorCode));
         if (hasMoved) this.#coordinatorByGroupId.delete(groupId);
-        if (errors.some(isSignOfStaleMetadata)) this.markMetadataSuspect();
+        if (errors.some(isSignOfStaleMetadata)) this.switchMetadataBroker();
 
         if (retries.isExpired) return response;
         const shouldRetry = hasMoved || errors.includes(ErrorCode.COORDINATOR_LOAD_IN_PROGRESS);
@@ -270,7 +270,7 @@ export class KafkaClient implements Kafka {
         if (!(error instanceof ConnectionFailure)) throw error;
 
         this.#coordinatorByGroupId.delete(groupId);
-        this.markMetadataSuspect(channel);
+        this.switchMetadataBroker(channel);
         if (!isRepeatable || !isRetriable(error.errorCode) || retries.isExpired) {
           throw toClientError(error);
         }
@@ -436,7 +436,7 @@ export class KafkaClient implements Kafka {
     this.#suspectAddresses.add(channel.name);
   }
 
-  markMetadataSuspect(failedChannel?: ClientChannel): void {
+  switchMetadataBroker(failedChannel?: ClientChannel): void {
     this.#markSuspect(this.#listCandidateChannels()[0]);
     this.#markSuspect(failedChannel);
   }
@@ -483,7 +483,7 @@ export class KafkaClient implements Kafka {
         throw error;
       }
       failure = error;
-      this.markMetadataSuspect(cachedChannel);
+      this.switchMetadataBroker(cachedChannel);
     }
 
     const refreshedChannel = findChannel(await this.#refreshMetadata());

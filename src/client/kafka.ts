@@ -89,13 +89,13 @@ export interface Kafka {
    * Sends the next requests of `sendToAnyBroker` to another broker, because an isolated broker
    * stays out of date.
    */
-  markMetadataSuspect?(): void;
+  switchMetadataBroker?(): void;
   /** `retry.backoff.ms` and `retry.backoff.max.ms`. */
   readonly backoff?:
     | { readonly initialMs: number | undefined; readonly maxMs: number | undefined }
     | undefined;
   /** Limits the bytes of records that are read. Undefined: no limit. */
-  readonly readRate?: ReadRateLimiter;
+  readonly readRateLimiter?: ReadRateLimiter;
   /** Whether the brokers support this API in at least the given version. */
   supportsApi(name: ApiName, version?: number): Promise<boolean>;
 }

@@ -87,7 +87,7 @@ export function withSilenceTimeout(
     );
     if (!isUnresponsive) return pendingResponse;
 
-    kafka.markMetadataSuspect?.();
+    kafka.switchMetadataBroker?.();
     return Promise.race([pendingResponse, findResponsiveBrokerId().then(retryOnBroker)]);
   };
 
@@ -158,7 +158,7 @@ export function withSilenceTimeout(
   return {
     clock: kafka.clock,
     random: kafka.random,
-    ...(kafka.readRate && { readRate: kafka.readRate }),
+    ...(kafka.readRateLimiter && { readRateLimiter: kafka.readRateLimiter }),
     sendToAnyBroker: <N extends ApiName>(
       name: N,
       request: ApiRequest<N>,

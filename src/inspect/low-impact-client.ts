@@ -74,7 +74,7 @@ export function createLowImpactClient(
   const client: Kafka = {
     clock: kafka.clock,
     random: kafka.random,
-    readRate,
+    readRateLimiter: readRate,
     sendToAnyBroker,
     sendToController: (name, request) => kafka.sendToController(name, request),
     sendToBroker: (nodeId, name, request, options) =>
@@ -86,7 +86,7 @@ export function createLowImpactClient(
     },
     listBrokerIds: () => kafka.listBrokerIds(),
     // Sends the next requests to another broker, because this one may have stale metadata.
-    markMetadataSuspect: () => kafka.markMetadataSuspect?.(),
+    switchMetadataBroker: () => kafka.switchMetadataBroker?.(),
     supportsApi: (name, version) => kafka.supportsApi(name, version),
   };
   return { client, clearCache: () => configsCache.clear() };

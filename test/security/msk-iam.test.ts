@@ -299,7 +299,7 @@ describe("a client with MSK's file", () => {
       for (const name of ['awsRoleArn', 'awsProfileName'])
         expect(() => configOf(form, 'localhost', {}, `${name}="x"`)).to.throw(new RegExp(`has ${name}.*${remedy}`));
       expect(() => configOf(form, 'localhost', { AWS_REGION: '' })).to.throw('set AWS_REGION');
-      expect(configOf(form, 'localhost', {}, 'awsMaxRetries="7"').login).to.include({ mechanism: form, isIam: true });
+      expect(configOf(form, 'localhost', {}, 'awsMaxRetries="7"').login).to.include({ mechanism: form, usesAwsIam: true });
     });
 
     it(`hides its secrets if a broker quotes the message of ${form}`, async () => {

@@ -60,7 +60,7 @@ export function createIamLogin(
 
   return {
     mechanism,
-    isIam: true,
+    usesAwsIam: true,
     createResponder: async (host) => {
       const { createIamResponder } = await import('../../security/msk-iam/responder.ts');
       return createIamResponder(

@@ -242,7 +242,7 @@ function createRangeReader(source: KafkaClient): RangeReader {
     isolationLevel: READ_COMMITTED,
     autoOffsetReset: 'earliest',
     timeoutMs: source.config.timeoutMs,
-    requiresTopics: true,
+    failsIfTopicIsDeleted: true,
     maxBytes: Math.min(limits.maxBytes ?? Infinity, MAX_BYTES_PER_SECOND),
     rateLimiter: new ByteRateLimiter(MAX_BYTES_PER_SECOND, source.clock),
     warn,

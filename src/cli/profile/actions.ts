@@ -31,7 +31,11 @@ export async function fetchProfileWithNewClient(
   const kafka = createKafkaClient({ ...config, apis: APIS_WITH_ALL_VERSIONS });
   try {
     return await readClusterProfile(
-      { kafka, isIam: config.login?.isIam === true, getReleaseCapabilities: parseOlderRelease },
+      {
+        kafka,
+        isIam: config.login?.usesAwsIam === true,
+        getReleaseCapabilities: parseOlderRelease,
+      },
       selection,
     );
   } finally {

@@ -49,7 +49,7 @@ export interface ChannelRole<Names extends ApiName> {
   readonly apis: {
     readonly [N in Names | 'apiVersions' | 'saslHandshake' | 'saslAuthenticate']: Api<N>;
   };
-  readonly software: ApiRequest<'apiVersions'>;
+  readonly clientSoftwareInfo: ApiRequest<'apiVersions'>;
   /**
    * A client asks for the versions on every connection, obeys throttling, and replaces idle
    * connections.
@@ -409,7 +409,7 @@ export class Channel<Names extends ApiName> {
     return requestApiVersions(
       connection,
       this.#role.apis.apiVersions,
-      this.#role.software,
+      this.#role.clientSoftwareInfo,
       this.#options.requestTimeoutMs,
     );
   }

@@ -21,7 +21,7 @@ export interface SaslLogin {
    * True for Amazon MSK's IAM login, with either mechanism. On MSK, Kafka's ACLs have no effect on
    * such a user.
    */
-  readonly isIam?: boolean;
+  readonly usesAwsIam?: boolean;
   /**
    * Called for each authentication, so that it can use a new token. `host`: the name of the other
    * side.

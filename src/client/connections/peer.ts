@@ -9,7 +9,7 @@ export type PeerOptions = ChannelOptions;
 
 const CLUSTER_NODE_ROLE = {
   apis: PEER_APIS,
-  software: { clientSoftwareName: 'blumfeld', clientSoftwareVersion: '1' },
+  clientSoftwareInfo: { clientSoftwareName: 'blumfeld', clientSoftwareVersion: '1' },
   // Only clients negotiate versions on every connection, and obey throttling.
   isClient: false,
 };

@@ -34,7 +34,7 @@ export interface ReaderOptions extends FetchOptions {
   /** How long a partition may be unreadable. Default: no limit, as in Java. */
   readonly timeoutMs?: number | undefined;
   /** Fails if a topic is deleted. By default, the reader waits until the topic exists again. */
-  readonly requiresTopics?: boolean | undefined;
+  readonly failsIfTopicIsDeleted?: boolean | undefined;
   /**
    * Does not go on with a new topic of the same name, because a coordinator assigns partitions by
    * topic id.
@@ -332,7 +332,7 @@ export class AssignedPartition implements TopicPartition {
     const isMissing =
       errorCode === ErrorCode.UNKNOWN_TOPIC_OR_PARTITION && this.leader === undefined;
     const isDeleted = isMissing && nowMs - outage.errorSinceMs >= MISSING_TOPIC_GRACE_MS;
-    if (outage.retries.isExpired || (isDeleted && this.#options.requiresTopics === true)) {
+    if (outage.retries.isExpired || (isDeleted && this.#options.failsIfTopicIsDeleted === true)) {
       throw error;
     }
 

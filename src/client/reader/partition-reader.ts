@@ -82,7 +82,7 @@ export class PartitionReader {
     this.#options = {
       ...options,
       maxWaitMs: options.maxWaitMs ?? MAX_WAIT_MS,
-      rateLimiter: options.rateLimiter ?? kafka.readRate,
+      rateLimiter: options.rateLimiter ?? kafka.readRateLimiter,
     };
   }
 
@@ -276,7 +276,7 @@ export class PartitionReader {
   #invalidateLeaders(): void {
     this.#metadataExpiresAtMs = Infinity;
     // The client then asks another broker for metadata.
-    this.#kafka.markMetadataSuspect?.();
+    this.#kafka.switchMetadataBroker?.();
     for (const assignedPartition of this.#assignedPartitions.values()) {
       assignedPartition.invalidateLeader();
     }
@@ -380,7 +380,7 @@ export class PartitionReader {
         }
         assignedPartition.updateLeader(leaderOf(assignedPartition));
       } catch (error) {
-        if (!isMetadataMarkedSuspect) kafka.markMetadataSuspect?.();
+        if (!isMetadataMarkedSuspect) kafka.switchMetadataBroker?.();
         isMetadataMarkedSuspect = true;
         throw error;
       }

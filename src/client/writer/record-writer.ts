@@ -374,7 +374,7 @@ export class RecordWriter {
 
     if (this.#leaders === previousLeaders || this.#leaders.some(({ nodeId }) => nodeId < 0)) {
       // Asks another broker next time, because an isolated one stays out of date.
-      kafka.markMetadataSuspect?.();
+      kafka.switchMetadataBroker?.();
     } else if (this.#metadataError === undefined) {
       this.#refreshBackoff = undefined;
     }

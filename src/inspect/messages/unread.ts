@@ -27,8 +27,8 @@ export async function excludeMarkersAndAbortedFromLag(
   if (type === 'share') return progress;
 
   const correctedByOriginal = new Map<Progress, ProgressWithDeliverableLag>();
-  // `readRate` is a limiter for the bytes of records that are read.
-  const readOptions = { signal: new AbortController().signal, rate: kafka.readRate };
+  // `readRateLimiter` is a limiter for the bytes of records that are read.
+  const readOptions = { signal: new AbortController().signal, rate: kafka.readRateLimiter };
   const laggingPartitions = progress.filter(({ lag }) => (lag ?? 0) > 0);
   const progressByTopic = groupBy(laggingPartitions, ({ topic }) => topic);
 

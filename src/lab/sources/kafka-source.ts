@@ -40,8 +40,8 @@ export function createRemoteClusterSource(
         });
         if (topic === undefined) return undefined;
 
-        // `readRate` is the client's limiter for the bytes of records that it reads.
-        const readOptions = { signal, rate: kafka.readRate };
+        // `readRateLimiter` is the client's limiter for the bytes of records that it reads.
+        const readOptions = { signal, rate: kafka.readRateLimiter };
         const { isComplete, ...leaderPartitions } = await openRemotePartitionsOfTopic(
           kafka,
           topic,

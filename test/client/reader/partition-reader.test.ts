@@ -300,7 +300,7 @@ describe('the reader of partitions', () => {
   it('reads a topic anew that was deleted and created again, unless it requires its topics', async () => {
     const cluster = clusterWith([batch(0, 2)]);
     const seen = reading(cluster);
-    const strict = reading(cluster, [{}], { requiresTopics: true });
+    const strict = reading(cluster, [{}], { failsIfTopicIsDeleted: true });
     const late = reading(cluster, [{ start: 'latest' }], { autoOffsetReset: 'latest' });
     await cluster.pass(0);
     cluster.partitions = [];

@@ -69,7 +69,7 @@ export class ScriptedCluster {
       sendToBroker: broker,
       sendToCoordinator: (_groupId, name, request) => askFirst(name, request),
       listBrokerIds: () => Promise.resolve([1, 2]),
-      markMetadataSuspect: () => void (this.#anyId = 3 - this.#anyId),
+      switchMetadataBroker: () => void (this.#anyId = 3 - this.#anyId),
       supportsApi: () => Promise.resolve(true),
     };
   }
