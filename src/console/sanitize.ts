@@ -12,4 +12,5 @@ export const sanitizeText = (text: string): string =>
   text.replaceAll(INVISIBLE_CHARACTER_PATTERN, escapeCharacter);
 
 /** Like `sanitizeText`, but on one line. */
-export const sanitizeLine = (text: string): string => sanitizeText(text).replaceAll(/\s+/g, ' ');
+export const sanitizeToSingleLine = (text: string): string =>
+  sanitizeText(text).replaceAll(/\s+/g, ' ');

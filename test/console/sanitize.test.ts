@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import { sanitizeLine, sanitizeText } from '../../src/console/sanitize.ts';
+import { sanitizeToSingleLine, sanitizeText } from '../../src/console/sanitize.ts';
 
 describe('untrusted text', () => {
   it('makes invisible and bidirectional characters visible', () => {
@@ -12,6 +12,6 @@ describe('untrusted text', () => {
   });
 
   it('fits on one line', () => {
-    expect(sanitizeLine('{\n  "id": 1\n}')).to.equal('{ "id": 1 }');
+    expect(sanitizeToSingleLine('{\n  "id": 1\n}')).to.equal('{ "id": 1 }');
   });
 });

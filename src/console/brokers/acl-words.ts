@@ -1,6 +1,6 @@
 /** Describes ACLs in sentences, and lists the operations of each resource type. */
 import type { AclList } from '../../control/operations/acls.ts';
-import { sanitizeLine } from '../sanitize.ts';
+import { sanitizeToSingleLine } from '../sanitize.ts';
 
 export type Acl = AclList['acls'][number];
 
@@ -55,9 +55,9 @@ export function formatAclResource({ resourceType, resourceName, patternType }: A
   if (resourceType === 'CLUSTER') return 'the cluster';
   const kind = formatAclTerm(resourceType);
   if (patternType === 'PREFIXED') {
-    return `any ${kind} whose name starts with ${sanitizeLine(resourceName)}`;
+    return `any ${kind} whose name starts with ${sanitizeToSingleLine(resourceName)}`;
   }
-  return resourceName === '*' ? `any ${kind}` : `${kind} ${sanitizeLine(resourceName)}`;
+  return resourceName === '*' ? `any ${kind}` : `${kind} ${sanitizeToSingleLine(resourceName)}`;
 }
 
 export function formatAclRule(acl: Acl): string {
@@ -65,8 +65,8 @@ export function formatAclRule(acl: Acl): string {
   const wildcardSubject = isDenied ? 'No user can' : 'Every user can';
   const verb = isDenied ? 'cannot' : 'can';
   const subject =
-    acl.principal === 'User:*' ? wildcardSubject : `${sanitizeLine(acl.principal)} ${verb}`;
+    acl.principal === 'User:*' ? wildcardSubject : `${sanitizeToSingleLine(acl.principal)} ${verb}`;
 
-  const hostText = acl.host === '*' ? '' : ` from ${sanitizeLine(acl.host)}`;
+  const hostText = acl.host === '*' ? '' : ` from ${sanitizeToSingleLine(acl.host)}`;
   return `${subject} ${formatAclTerm(acl.operation)} ${formatAclResource(acl)}${hostText}`;
 }

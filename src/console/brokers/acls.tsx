@@ -4,12 +4,12 @@ import { useState } from 'preact/hooks';
 import type { AclList } from '../../control/operations/acls.ts';
 import { requestApi } from '../control-client.ts';
 import { updateQueryParams } from '../navigation.ts';
-import { ChangeForm, notify } from '../parts/change.tsx';
-import { Detail } from '../parts/detail.tsx';
+import { MutationForm, showToast } from '../parts/change.tsx';
+import { DetailPanel } from '../parts/detail.tsx';
 import { Dialog } from '../parts/dialog.tsx';
 import { SelectField, TextField } from '../parts/fields.tsx';
 import type { Column } from '../parts/grid.tsx';
-import { sanitizeLine } from '../sanitize.ts';
+import { sanitizeToSingleLine } from '../sanitize.ts';
 import { usePolledResource } from '../polled-resource.ts';
 import { AccessList, type AccessFormCallbacks } from './access-list.tsx';
 import {
@@ -55,7 +55,7 @@ const COLUMNS: readonly Column<Acl>[] = [
     title: 'Principal',
     growFactor: 1,
     sortBy: ({ principal }) => principal,
-    renderCell: ({ principal }) => <bdi class="name">{sanitizeLine(principal)}</bdi>,
+    renderCell: ({ principal }) => <bdi class="name">{sanitizeToSingleLine(principal)}</bdi>,
   },
   {
     title: 'Permission',
@@ -132,13 +132,13 @@ function CreateAcl({ acls, isEnabled, onClose, onChanged }: CreateAclProps): JSX
 
   const createAcl = async (): Promise<void> => {
     await requestApi('acls', { method: 'POST', body: acl });
-    notify(formatAclRule(acl));
+    showToast(formatAclRule(acl));
     onChanged();
   };
 
   return (
     <Dialog title="Create an ACL" class="wide" onClose={onClose}>
-      <ChangeForm label="Create" onSubmit={createAcl} onClose={onClose} isDisabled={!isComplete}>
+      <MutationForm label="Create" onSubmit={createAcl} onClose={onClose} isDisabled={!isComplete}>
         <div class="fields wraps">
           <TextField
             label="User"
@@ -201,7 +201,7 @@ function CreateAcl({ acls, isEnabled, onClose, onChanged }: CreateAclProps): JSX
             authorizer.
           </p>
         )}
-      </ChangeForm>
+      </MutationForm>
     </Dialog>
   );
 }
@@ -218,16 +218,16 @@ function AclDetail({ acl, isEnabled, onChanged }: AclDetailProps): JSX.Element {
 
   const deleteAcl = async (): Promise<void> => {
     await requestApi('acls', { method: 'DELETE', query: acl });
-    notify(`Deleted: ${formatAclRule(acl)}`);
+    showToast(`Deleted: ${formatAclRule(acl)}`);
     // The query parameter `open` names the row whose details are shown.
     updateQueryParams({ open: undefined });
     onChanged();
   };
 
   return (
-    <Detail
+    <DetailPanel
       label="ACL"
-      title={<bdi>{sanitizeLine(acl.principal)}</bdi>}
+      title={<bdi>{sanitizeToSingleLine(acl.principal)}</bdi>}
       actions={<button onClick={() => setDeleting(true)}>Delete</button>}
     >
       <div class="detail-body prose">
@@ -236,14 +236,14 @@ function AclDetail({ acl, isEnabled, onChanged }: AclDetailProps): JSX.Element {
       </div>
       {isDeleting && (
         <Dialog title="Delete the ACL" onClose={closeDialog}>
-          <ChangeForm label="Delete" isDangerous onSubmit={deleteAcl} onClose={closeDialog}>
+          <MutationForm label="Delete" isDangerous onSubmit={deleteAcl} onClose={closeDialog}>
             <p>
               This deletes the rule “<strong>{formatAclRule(acl)}</strong>”, from the next request
               on. Another ACL can still have the same effect.
             </p>
-          </ChangeForm>
+          </MutationForm>
         </Dialog>
       )}
-    </Detail>
+    </DetailPanel>
   );
 }

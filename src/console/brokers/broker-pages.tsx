@@ -6,7 +6,7 @@ import { useClusterIdentity } from '../identity.ts';
 import { Page, buildTabs } from '../parts/page.tsx';
 import { SettingsView } from '../settings/settings-view.tsx';
 import { Acls } from './acls.tsx';
-import { ClusterFacts, ClusterView } from './cluster-view.tsx';
+import { ClusterSummaryLine, ClusterView } from './cluster-view.tsx';
 import { Quotas } from './quotas.tsx';
 import { Users } from './users.tsx';
 
@@ -47,7 +47,7 @@ export function BrokerPages(): JSX.Element {
   return (
     <Page
       title="Cluster"
-      summary={<ClusterFacts />}
+      summary={<ClusterSummaryLine />}
       tabs={buildTabs(['brokers'], activeView, titles)}
     >
       <View />

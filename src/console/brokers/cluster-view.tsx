@@ -44,7 +44,7 @@ export function ClusterView(): JSX.Element {
   );
 }
 
-export function ClusterFacts(): JSX.Element | null {
+export function ClusterSummaryLine(): JSX.Element | null {
   const cluster = polledClusterState.value?.value;
   if (cluster === undefined || cluster.clusterId === '') return null;
 

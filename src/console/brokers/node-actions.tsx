@@ -2,7 +2,7 @@
 import type { JSX } from 'preact';
 import { useState } from 'preact/hooks';
 import { requestApi, ControlError, signIn } from '../control-client.ts';
-import { ChangeForm, notify } from '../parts/change.tsx';
+import { MutationForm, showToast } from '../parts/change.tsx';
 import { Dialog } from '../parts/dialog.tsx';
 import { TokenField } from '../parts/token-field.tsx';
 import type { ClusterNode } from './known-nodes.ts';
@@ -54,7 +54,7 @@ export function NodeActions({
     setRunningAction(action);
     try {
       await requestApi(`brokers/${nodeId}/${path}`, { method: 'POST', body: { kill } });
-      notify(`${successLabel} ${name}`);
+      showToast(`${successLabel} ${name}`);
       onDone(undefined);
     } catch (error) {
       if (error instanceof ControlError && error.status === 401) setUnauthorizedAction(action);
@@ -85,7 +85,7 @@ export function NodeActions({
           title={`${unauthorizedAction} ${name}`}
           onClose={() => setUnauthorizedAction(undefined)}
         >
-          <ChangeForm
+          <MutationForm
             label={unauthorizedAction}
             onSubmit={(form) =>
               signIn(String(form.get('token'))).then(() => void runAction(unauthorizedAction))
@@ -93,7 +93,7 @@ export function NodeActions({
             onClose={() => setUnauthorizedAction(undefined)}
           >
             <TokenField />
-          </ChangeForm>
+          </MutationForm>
         </Dialog>
       )}
     </>

@@ -7,7 +7,7 @@ import { buildPageUrl } from '../address.ts';
 import { formatBytes, formatNumber } from '../formatting.ts';
 import { formatOrDash } from '../parts/or-dash.tsx';
 import { ErrorAlert } from '../parts/states.tsx';
-import { sanitizeLine } from '../sanitize.ts';
+import { sanitizeToSingleLine } from '../sanitize.ts';
 import { usePolledResource } from '../polled-resource.ts';
 import { type ClusterNode, mergeKnownNodes } from './known-nodes.ts';
 import { NodeActions } from './node-actions.tsx';
@@ -110,8 +110,10 @@ export function Nodes({ cluster, controllers, onChanged }: NodesProps): JSX.Elem
                     {state}
                   </span>
                 </td>
-                <td class="extra">{address === null ? DASH : sanitizeLine(address)}</td>
-                {hasRacks && <td class="extra">{rack === null ? DASH : sanitizeLine(rack)}</td>}
+                <td class="extra">{address === null ? DASH : sanitizeToSingleLine(address)}</td>
+                {hasRacks && (
+                  <td class="extra">{rack === null ? DASH : sanitizeToSingleLine(rack)}</td>
+                )}
                 <td class="number extra">{isBroker && formatNumber(leaders)}</td>
                 <td class="number extra">{isBroker && formatNumber(replicas)}</td>
                 <td class="number extra">

@@ -1,7 +1,7 @@
 /** Describes quotas, and the changes that a form makes to them. */
 import type { QuotaList } from '../../control/operations/quotas.ts';
 import { formatBytes, formatNumber } from '../formatting.ts';
-import { sanitizeLine } from '../sanitize.ts';
+import { sanitizeToSingleLine } from '../sanitize.ts';
 
 export type Quota = QuotaList['quotas'][number];
 export type QuotaEntity = Quota['entity'];
@@ -48,7 +48,7 @@ export const formatQuotaEntity = (entity: QuotaEntity): string =>
   ENTITY_FIELD_LABELS.flatMap(([field, label]) => {
     const name = entity[field];
     if (name === undefined) return [];
-    return [name === null ? `every other ${label}` : `${label} ${sanitizeLine(name)}`];
+    return [name === null ? `every other ${label}` : `${label} ${sanitizeToSingleLine(name)}`];
   }).join(', ');
 
 export function formatQuotaValue(name: string, value: number): string {

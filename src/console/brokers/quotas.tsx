@@ -4,8 +4,8 @@ import { useState } from 'preact/hooks';
 import type { QuotaList } from '../../control/operations/quotas.ts';
 import { requestApi } from '../control-client.ts';
 import { updateQueryParams } from '../navigation.ts';
-import { ChangeForm, notify } from '../parts/change.tsx';
-import { Detail } from '../parts/detail.tsx';
+import { MutationForm, showToast } from '../parts/change.tsx';
+import { DetailPanel } from '../parts/detail.tsx';
 import { Dialog } from '../parts/dialog.tsx';
 import { SelectField, TextField } from '../parts/fields.tsx';
 import type { Column } from '../parts/grid.tsx';
@@ -39,7 +39,7 @@ export function Quotas(): JSX.Element {
       emptyState={{ title: 'No quotas' }}
       renderAddForm={(callbacks) => <SetQuota quotas={quotas ?? []} {...callbacks} />}
       renderDetail={({ entity, values }: Quota, onChanged) => (
-        <Detail
+        <DetailPanel
           key={getQuotaId({ entity })}
           label="Quota"
           title={<bdi>{formatQuotaEntity(entity)}</bdi>}
@@ -47,7 +47,7 @@ export function Quotas(): JSX.Element {
           <div class="detail-body prose">
             <LimitsForm entity={entity} values={values} onChanged={onChanged} />
           </div>
-        </Detail>
+        </DetailPanel>
       )}
     />
   );
@@ -147,7 +147,7 @@ function LimitsForm({ entity, values, onChanged, onClose }: LimitsFormProps): JS
       method: 'PUT',
       body: { entity, set: limitsToSet, remove: limitsToRemove },
     });
-    notify(`Changed the quota of ${formatQuotaEntity(entity)}`);
+    showToast(`Changed the quota of ${formatQuotaEntity(entity)}`);
     setEditedTexts({});
 
     // An entity without limits leaves the list, so there is nothing left to show in the panel.
@@ -159,7 +159,7 @@ function LimitsForm({ entity, values, onChanged, onClose }: LimitsFormProps): JS
   };
 
   return (
-    <ChangeForm
+    <MutationForm
       label="Change the quota"
       onSubmit={saveQuota}
       isDisabled={changeDescriptions.length === 0}
@@ -186,6 +186,6 @@ function LimitsForm({ entity, values, onChanged, onClose }: LimitsFormProps): JS
           throttles clients above a limit, and rejects nothing.
         </p>
       )}
-    </ChangeForm>
+    </MutationForm>
   );
 }

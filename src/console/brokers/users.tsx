@@ -6,12 +6,12 @@ import { requestApi } from '../control-client.ts';
 import { formatCountWithNoun } from '../formatting.ts';
 import { updateQueryParams } from '../navigation.ts';
 import { isReadOnly } from '../served-as.ts';
-import { ChangeForm, notify } from '../parts/change.tsx';
-import { Detail } from '../parts/detail.tsx';
+import { MutationForm, showToast } from '../parts/change.tsx';
+import { DetailPanel } from '../parts/detail.tsx';
 import { Dialog } from '../parts/dialog.tsx';
 import { SelectField, TextField } from '../parts/fields.tsx';
 import type { Column } from '../parts/grid.tsx';
-import { sanitizeLine } from '../sanitize.ts';
+import { sanitizeToSingleLine } from '../sanitize.ts';
 import { usePolledResource } from '../polled-resource.ts';
 import { AccessList, type AccessFormCallbacks } from './access-list.tsx';
 
@@ -54,7 +54,7 @@ const COLUMNS: readonly Column<User>[] = [
     title: 'User',
     growFactor: 1,
     sortBy: ({ name }) => name,
-    renderCell: ({ name }) => <bdi class="name">{sanitizeLine(name)}</bdi>,
+    renderCell: ({ name }) => <bdi class="name">{sanitizeToSingleLine(name)}</bdi>,
   },
   {
     title: 'Mechanisms',
@@ -113,12 +113,12 @@ function PasswordForm({
   const savePassword = async (): Promise<void> => {
     await requestApi('users', { method: 'PUT', body: { name, password, mechanism } });
     setPassword('');
-    notify(`Set the password of ${sanitizeLine(name)}`);
+    showToast(`Set the password of ${sanitizeToSingleLine(name)}`);
     onChanged();
   };
 
   return (
-    <ChangeForm
+    <MutationForm
       label={label}
       onSubmit={savePassword}
       isDisabled={name === '' || password === ''}
@@ -142,11 +142,11 @@ function PasswordForm({
       </div>
       {name !== '' && (
         <p>
-          <bdi>{sanitizeLine(name)}</bdi> will log in with {mechanism} and this password
+          <bdi>{sanitizeToSingleLine(name)}</bdi> will log in with {mechanism} and this password
           {replacesPassword ? ', which replaces the current one.' : '.'}
         </p>
       )}
-    </ChangeForm>
+    </MutationForm>
   );
 }
 
@@ -163,14 +163,14 @@ function UserDetail({
 
   const deletePassword = async (): Promise<void> => {
     await requestApi('users', { method: 'DELETE', query: { name, mechanism: mechanismToDelete } });
-    notify(`Deleted the ${mechanismToDelete} password of ${sanitizeLine(name)}`);
+    showToast(`Deleted the ${mechanismToDelete} password of ${sanitizeToSingleLine(name)}`);
     // The URL parameter `open` names the user whose details are shown.
     if (remainingMechanisms.length === 0) updateQueryParams({ open: undefined });
     onChanged();
   };
 
   return (
-    <Detail label="User" title={<bdi>{sanitizeLine(name)}</bdi>}>
+    <DetailPanel label="User" title={<bdi>{sanitizeToSingleLine(name)}</bdi>}>
       <div class="detail-body prose">
         <h3>{formatCountWithNoun(mechanisms.length, 'password')}</h3>
         <ul class="rows">
@@ -203,26 +203,26 @@ function UserDetail({
       </div>
       {mechanismToDelete !== undefined && (
         <Dialog
-          title={`Delete a password of ${sanitizeLine(name)}`}
+          title={`Delete a password of ${sanitizeToSingleLine(name)}`}
           onClose={() => setMechanismToDelete(undefined)}
         >
-          <ChangeForm
+          <MutationForm
             label="Delete"
             isDangerous
             onSubmit={deletePassword}
             onClose={() => setMechanismToDelete(undefined)}
           >
             <p>
-              <bdi>{sanitizeLine(name)}</bdi> will no longer be able to log in with{' '}
+              <bdi>{sanitizeToSingleLine(name)}</bdi> will no longer be able to log in with{' '}
               {mechanismToDelete}
               {remainingMechanisms.length === 0
                 ? ' and has no other password.'
                 : `, only with ${remainingMechanisms[0]?.mechanism}.`}{' '}
               The user's ACLs and quotas remain.
             </p>
-          </ChangeForm>
+          </MutationForm>
         </Dialog>
       )}
-    </Detail>
+    </DetailPanel>
   );
 }

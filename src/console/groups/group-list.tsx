@@ -9,7 +9,7 @@ import { buildPageUrl } from '../address.ts';
 import { formatNumber, formatCountWithNoun } from '../formatting.ts';
 import { type Column, Grid } from '../parts/grid.tsx';
 import { formatOrDash } from '../parts/or-dash.tsx';
-import { sanitizeLine } from '../sanitize.ts';
+import { sanitizeToSingleLine } from '../sanitize.ts';
 import { polledClusterState } from '../shell/cluster-state.tsx';
 import { GroupState } from './group-state.tsx';
 
@@ -67,7 +67,7 @@ const COLUMNS: readonly Column<GroupSummary>[] = [
     sortBy: ({ groupId }) => groupId,
     renderCell: ({ groupId }) => (
       <bdi class="name" title={groupId}>
-        {sanitizeLine(groupId)}
+        {sanitizeToSingleLine(groupId)}
       </bdi>
     ),
   },

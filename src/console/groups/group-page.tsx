@@ -7,7 +7,7 @@ import { encodeApiPath } from '../control-client.ts';
 import { formatNumber, formatCountWithNoun } from '../formatting.ts';
 import { Page, buildTabs } from '../parts/page.tsx';
 import { ErrorAlert } from '../parts/states.tsx';
-import { sanitizeLine } from '../sanitize.ts';
+import { sanitizeToSingleLine } from '../sanitize.ts';
 import { usePolledResource } from '../polled-resource.ts';
 import { type GroupSample, appendSample } from './group-history.ts';
 import { GroupState } from './group-state.tsx';
@@ -44,7 +44,7 @@ export function GroupPage({ groupId, view }: GroupPageProps): JSX.Element {
 
   return (
     <Page
-      title={sanitizeLine(groupId)}
+      title={sanitizeToSingleLine(groupId)}
       parentLink={{ title: 'Groups', url: buildPageUrl(['groups']) }}
       summary={
         group !== undefined && (
@@ -52,7 +52,7 @@ export function GroupPage({ groupId, view }: GroupPageProps): JSX.Element {
             <GroupState state={group.state} />
             {group.offsets.length > 0 && <span>lag {formatTotalLag(group)}</span>}
             <span>{group.type.toLowerCase()} group</span>
-            {group.protocol !== '' && <span>assignor {sanitizeLine(group.protocol)}</span>}
+            {group.protocol !== '' && <span>assignor {sanitizeToSingleLine(group.protocol)}</span>}
           </>
         )
       }

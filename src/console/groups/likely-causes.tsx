@@ -7,11 +7,11 @@ import { useEffect, useMemo, useState } from 'preact/hooks';
 import type { Action, Explanation } from '../../inspect/explain/cause.ts';
 import { requestApi, encodeApiPath } from '../control-client.ts';
 import { formatNumber } from '../formatting.ts';
-import { notify } from '../parts/change.tsx';
+import { showToast } from '../parts/change.tsx';
 import { Dialog } from '../parts/dialog.tsx';
 import { DestructiveChangeForm } from '../parts/destructive-change.tsx';
 import { ErrorAlert } from '../parts/states.tsx';
-import { sanitizeLine, sanitizeText } from '../sanitize.ts';
+import { sanitizeToSingleLine, sanitizeText } from '../sanitize.ts';
 import { isExternalCluster, isReadOnly } from '../served-as.ts';
 import { usePolledResource } from '../polled-resource.ts';
 
@@ -155,7 +155,9 @@ function CauseLine({
         ))}
         <p class="remedy">{toSentence(remedy)}</p>
         {action !== undefined && !isReadOnly && (
-          <button onClick={() => onSelectAction(action)}>{sanitizeLine(action.label)}</button>
+          <button onClick={() => onSelectAction(action)}>
+            {sanitizeToSingleLine(action.label)}
+          </button>
         )}
         {children}
       </div>
@@ -175,14 +177,14 @@ function RemedyDialog({ action, groupId, onClose, onDone }: RemedyDialogProps): 
 
   const applyRemedy = async (): Promise<void> => {
     await requestApi(path, { method, body });
-    notify(`Done: ${sanitizeLine(label)}`);
+    showToast(`Done: ${sanitizeToSingleLine(label)}`);
     onDone();
   };
 
   return (
-    <Dialog title={sanitizeLine(label)} onClose={onClose}>
+    <Dialog title={sanitizeToSingleLine(label)} onClose={onClose}>
       <DestructiveChangeForm
-        label={sanitizeLine(label)}
+        label={sanitizeToSingleLine(label)}
         lostRecordCount={lostRecords}
         isDangerous={lostRecords > 0}
         nameToTypeToConfirm={groupId}

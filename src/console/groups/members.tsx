@@ -4,7 +4,7 @@ import type { GroupDescription } from '../../control/operations/groups.ts';
 import { formatNumber } from '../formatting.ts';
 import { type Column, Grid } from '../parts/grid.tsx';
 import { EmptyState } from '../parts/states.tsx';
-import { sanitizeLine } from '../sanitize.ts';
+import { sanitizeToSingleLine } from '../sanitize.ts';
 
 /** Brokers write an address as Java does, with a slash before it. */
 export const formatClientHost = (clientHost: string): string => clientHost.replace(/^\//, '');
@@ -12,7 +12,7 @@ export const formatClientHost = (clientHost: string): string => clientHost.repla
 export function Members({ group }: { readonly group: GroupDescription }): JSX.Element {
   return (
     <Grid
-      label={`Members of ${sanitizeLine(group.groupId)}`}
+      label={`Members of ${sanitizeToSingleLine(group.groupId)}`}
       columns={group.type === 'streams' ? [...COLUMNS, ...STREAMS_COLUMNS] : COLUMNS}
       rows={group.members}
       getRowKey={({ memberId }) => memberId}
@@ -39,8 +39,8 @@ const COLUMNS: readonly Column<GroupMember>[] = [
     growFactor: 1,
     sortBy: ({ clientId }) => clientId,
     renderCell: ({ clientId, memberId }) => (
-      <bdi class="name" title={sanitizeLine(memberId)}>
-        {sanitizeLine(clientId)}
+      <bdi class="name" title={sanitizeToSingleLine(memberId)}>
+        {sanitizeToSingleLine(clientId)}
       </bdi>
     ),
   },
@@ -49,7 +49,7 @@ const COLUMNS: readonly Column<GroupMember>[] = [
     growFactor: 1,
     isHiddenOnNarrowPages: true,
     sortBy: ({ clientHost }) => clientHost,
-    renderCell: ({ clientHost }) => sanitizeLine(formatClientHost(clientHost)),
+    renderCell: ({ clientHost }) => sanitizeToSingleLine(formatClientHost(clientHost)),
   },
   {
     title: 'Instance id',
@@ -60,7 +60,7 @@ const COLUMNS: readonly Column<GroupMember>[] = [
       groupInstanceId === null ? (
         <span class="dim">–</span>
       ) : (
-        <bdi>{sanitizeLine(groupInstanceId)}</bdi>
+        <bdi>{sanitizeToSingleLine(groupInstanceId)}</bdi>
       ),
   },
   {

@@ -6,7 +6,7 @@ import { formatNumber } from '../formatting.ts';
 import { formatOrDash } from '../parts/or-dash.tsx';
 import { type Column, Grid } from '../parts/grid.tsx';
 import { EmptyState } from '../parts/states.tsx';
-import { sanitizeLine } from '../sanitize.ts';
+import { sanitizeToSingleLine } from '../sanitize.ts';
 import { formatClientHost } from './members.tsx';
 
 type GroupOffset = GroupDescription['offsets'][number];
@@ -28,13 +28,15 @@ export function GroupOffsetsTable({ group }: { readonly group: GroupDescription 
       memberId === null ? (
         <span class="dim">none</span>
       ) : (
-        <bdi title={memberId}>{sanitizeLine(clientLabelByMemberId.get(memberId) ?? memberId)}</bdi>
+        <bdi title={memberId}>
+          {sanitizeToSingleLine(clientLabelByMemberId.get(memberId) ?? memberId)}
+        </bdi>
       ),
   };
 
   return (
     <Grid
-      label={`Offsets of ${sanitizeLine(group.groupId)}`}
+      label={`Offsets of ${sanitizeToSingleLine(group.groupId)}`}
       columns={[...(group.type === 'share' ? SHARE_COLUMNS : COLUMNS), memberColumn]}
       rows={group.offsets}
       getRowKey={({ topic, partition }) => `${topic}-${partition}`}

@@ -8,13 +8,13 @@ import type {
 } from '../../control/operations/groups.ts';
 import { requestApi, ControlError, signIn } from '../control-client.ts';
 import { formatNumber, formatCountWithNoun } from '../formatting.ts';
-import { ChangeForm, notify } from '../parts/change.tsx';
+import { MutationForm, showToast } from '../parts/change.tsx';
 import { Dialog } from '../parts/dialog.tsx';
 import { SelectField, TextField } from '../parts/fields.tsx';
 import { DestructiveChangeForm } from '../parts/destructive-change.tsx';
 import { TokenField } from '../parts/token-field.tsx';
 import { ErrorAlert } from '../parts/states.tsx';
-import { sanitizeLine } from '../sanitize.ts';
+import { sanitizeToSingleLine } from '../sanitize.ts';
 
 interface ResetOffsetsProps {
   readonly group: GroupDescription;
@@ -101,16 +101,16 @@ export function ResetOffsets({ group, onClose, onReset }: ResetOffsetsProps): JS
 
   const applyReset = async (): Promise<void> => {
     const { offsets } = await requestReset(false);
-    notify(
-      `Reset ${formatCountWithNoun(offsets.length, 'partition')} of ${sanitizeLine(group.groupId)}`,
+    showToast(
+      `Reset ${formatCountWithNoun(offsets.length, 'partition')} of ${sanitizeToSingleLine(group.groupId)}`,
     );
     onReset();
   };
 
   if (error instanceof ControlError && error.status === 401) {
     return (
-      <Dialog title={`Reset offsets of ${sanitizeLine(group.groupId)}`} onClose={onClose}>
-        <ChangeForm
+      <Dialog title={`Reset offsets of ${sanitizeToSingleLine(group.groupId)}`} onClose={onClose}>
+        <MutationForm
           label="Continue"
           onSubmit={async (form) => {
             await signIn(String(form.get('token')));
@@ -118,7 +118,7 @@ export function ResetOffsets({ group, onClose, onReset }: ResetOffsetsProps): JS
           }}
         >
           <TokenField />
-        </ChangeForm>
+        </MutationForm>
       </Dialog>
     );
   }
@@ -133,7 +133,7 @@ export function ResetOffsets({ group, onClose, onReset }: ResetOffsetsProps): JS
 
   return (
     <Dialog
-      title={`Reset offsets of ${sanitizeLine(group.groupId)}`}
+      title={`Reset offsets of ${sanitizeToSingleLine(group.groupId)}`}
       class="wide"
       onClose={onClose}
     >

@@ -5,9 +5,9 @@ import type { FaultList } from '../../control/operations/faults.ts';
 import { requestApi, encodeApiPath, type RequestOptions } from '../control-client.ts';
 import { formatCountWithNoun, formatDuration } from '../formatting.ts';
 import { useClusterIdentity } from '../identity.ts';
-import { ChangeForm, notify } from '../parts/change.tsx';
+import { MutationForm, showToast } from '../parts/change.tsx';
 import { SelectField, TextField } from '../parts/fields.tsx';
-import { sanitizeLine } from '../sanitize.ts';
+import { sanitizeToSingleLine } from '../sanitize.ts';
 import { usePolledResource } from '../polled-resource.ts';
 
 /** `isOver`: it can hit no further request. `held`: the number of requests that it holds now. */
@@ -93,7 +93,7 @@ export function Faults(): JSX.Element {
       },
     });
 
-    notify('The fault applies from the next request on');
+    showToast('The fault applies from the next request on');
     refresh();
   };
 
@@ -134,24 +134,24 @@ export function Faults(): JSX.Element {
                 : `${formatCountWithNoun(fault.hits.length, 'request')} hit`}
             </small>
             {fault.held > 0 && (
-              <ChangeForm
+              <MutationForm
                 label="Release"
                 onSubmit={() => resolveHeldRequests(fault, 'release')}
                 isSecondary
               />
             )}
             {fault.held > 0 && (
-              <ChangeForm
+              <MutationForm
                 label="Drop"
                 onSubmit={() => resolveHeldRequests(fault, 'drop')}
                 isSecondary
               />
             )}
-            <ChangeForm label="Remove" onSubmit={() => removeFault(fault)} isSecondary />
+            <MutationForm label="Remove" onSubmit={() => removeFault(fault)} isSecondary />
           </li>
         ))}
       </ul>
-      <ChangeForm label="Add the fault" onSubmit={addFault}>
+      <MutationForm label="Add the fault" onSubmit={addFault}>
         <div class="fields wraps">
           <TextField
             label="Request"
@@ -198,7 +198,7 @@ export function Faults(): JSX.Element {
             placeholder="any"
           />
         </div>
-      </ChangeForm>
+      </MutationForm>
     </section>
   );
 }
@@ -215,5 +215,5 @@ function formatFault({ api, effect, error, delayMs, when: timing, scope }: Fault
   const scopeText = scopeLabels.length === 0 ? '' : ` (${scopeLabels.join(', ')})`;
   const timingText = timing === 'after' ? ', after processing' : '';
 
-  return sanitizeLine(`${api} ${effectText}${timingText}${scopeText}`);
+  return sanitizeToSingleLine(`${api} ${effectText}${timingText}${scopeText}`);
 }

@@ -7,12 +7,12 @@ import type { TopicList, TopicSummary } from '../../control/operations/topics.ts
 import { requestApi, encodeApiPath } from '../control-client.ts';
 import { formatBytes, formatCountWithNoun, formatDateTime } from '../formatting.ts';
 import { getFirstBootstrapAddress, useClusterIdentity } from '../identity.ts';
-import { notify } from '../parts/change.tsx';
+import { showToast } from '../parts/change.tsx';
 import { Dialog } from '../parts/dialog.tsx';
 import { DestructiveChangeForm } from '../parts/destructive-change.tsx';
 import { ErrorAlert } from '../parts/states.tsx';
-import { sanitizeLine } from '../sanitize.ts';
-import { estimateMaxRecords, formatMaxRecords } from '../topics/record-count.tsx';
+import { sanitizeToSingleLine } from '../sanitize.ts';
+import { estimateMaxRecords, formatRecordCountUpperBound } from '../topics/record-count.tsx';
 import { usePolledResource } from '../polled-resource.ts';
 
 export interface Snapshot {
@@ -84,18 +84,18 @@ export function ReplaceStateDialog({ replacement, onClose }: ReplaceStateDialogP
     // since the last poll would be lost unseen.
     if (newlyCreatedNames.length > 0) {
       for (const { refresh } of Object.values(resources)) refresh();
-      const nameList = newlyCreatedNames.map(sanitizeLine).join(', ');
+      const nameList = newlyCreatedNames.map(sanitizeToSingleLine).join(', ');
       throw new Error(
         `Nothing was deleted, because ${nameList} did not exist before. Check the list again.`,
       );
     }
 
     await requestApi(operation.path, { method: 'POST' });
-    notify(`${operation.successLabel} ${sanitizeLine(operation.name)}`);
+    showToast(`${operation.successLabel} ${sanitizeToSingleLine(operation.name)}`);
   };
 
   return (
-    <Dialog title={`${operation.label} ${sanitizeLine(operation.name)}`} onClose={onClose}>
+    <Dialog title={`${operation.label} ${sanitizeToSingleLine(operation.name)}`} onClose={onClose}>
       {error !== undefined && <ErrorAlert error={error} />}
       <DestructiveChangeForm
         label={operation.label}
@@ -136,7 +136,7 @@ function DataLossSummary({ topics, groups }: DataLossSummaryProps): JSX.Element 
       <p>
         This deletes{' '}
         <strong>
-          {formatMaxRecords(estimateMaxRecords(topics))} in{' '}
+          {formatRecordCountUpperBound(estimateMaxRecords(topics))} in{' '}
           {formatCountWithNoun(topics.length, 'topic')}
         </strong>{' '}
         and the offsets of <strong>{formatCountWithNoun(groups.length, 'group')}</strong>, including
@@ -158,7 +158,7 @@ function DataLossSummary({ topics, groups }: DataLossSummaryProps): JSX.Element 
             {groups.map(({ groupId, topics: consumedTopics }) => (
               <tr key={`group ${groupId}`}>
                 <td>
-                  <bdi>{sanitizeLine(groupId)}</bdi>
+                  <bdi>{sanitizeToSingleLine(groupId)}</bdi>
                 </td>
                 <td class="number">
                   offsets of {formatCountWithNoun(consumedTopics.length, 'topic')}

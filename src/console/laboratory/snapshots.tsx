@@ -3,8 +3,8 @@ import type { JSX } from 'preact';
 import { useState } from 'preact/hooks';
 import { requestApi, encodeApiPath } from '../control-client.ts';
 import { formatBytes, formatDateTime } from '../formatting.ts';
-import { ChangeForm, notify } from '../parts/change.tsx';
-import { sanitizeLine } from '../sanitize.ts';
+import { MutationForm, showToast } from '../parts/change.tsx';
+import { sanitizeToSingleLine } from '../sanitize.ts';
 import { usePolledResource } from '../polled-resource.ts';
 import { ReplaceStateDialog, type StateReplacement, type Snapshot } from './replace-all.tsx';
 
@@ -17,7 +17,7 @@ export function Snapshots(): JSX.Element {
 
   const takeSnapshot = async (): Promise<void> => {
     await requestApi(encodeApiPath`snapshots/${name}`, { method: 'PUT' });
-    notify(`Took the snapshot ${sanitizeLine(name)}`);
+    showToast(`Took the snapshot ${sanitizeToSingleLine(name)}`);
     setName('');
     refresh();
   };
@@ -32,7 +32,7 @@ export function Snapshots(): JSX.Element {
         <ul class="rows">
           {(snapshotList?.snapshots ?? []).map((snapshot) => (
             <li key={snapshot.name}>
-              <bdi class="name">{sanitizeLine(snapshot.name)}</bdi>
+              <bdi class="name">{sanitizeToSingleLine(snapshot.name)}</bdi>
               <small>
                 {formatDateTime(snapshot.createdMs).slice(0, 19)}, {formatBytes(snapshot.sizeBytes)}
               </small>
@@ -48,14 +48,14 @@ export function Snapshots(): JSX.Element {
             <button onClick={() => setPendingReplacement('reset')}>Reset</button>
           </li>
         </ul>
-        <ChangeForm label="Take a snapshot" onSubmit={takeSnapshot} isDisabled={name === ''}>
+        <MutationForm label="Take a snapshot" onSubmit={takeSnapshot} isDisabled={name === ''}>
           <input
             aria-label="Name of the snapshot"
             placeholder="Name"
             value={name}
             onInput={(event) => setName(event.currentTarget.value)}
           />
-        </ChangeForm>
+        </MutationForm>
       </section>
       {pendingReplacement !== undefined && (
         <ReplaceStateDialog

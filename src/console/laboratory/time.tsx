@@ -4,7 +4,7 @@ import { useState } from 'preact/hooks';
 import { requestApi, encodeApiPath } from '../control-client.ts';
 import { formatDateTime, formatDuration } from '../formatting.ts';
 import { getFirstBootstrapAddress, useClusterIdentity } from '../identity.ts';
-import { ChangeForm, notify } from '../parts/change.tsx';
+import { MutationForm, showToast } from '../parts/change.tsx';
 import { useExpiringRecords } from '../parts/expiring.tsx';
 import { DestructiveChangeForm } from '../parts/destructive-change.tsx';
 import { usePolledResource } from '../polled-resource.ts';
@@ -24,13 +24,13 @@ export function ClockPanel(): JSX.Element {
       method: 'POST',
       body: { by: duration },
     });
-    notify(`Advanced the broker's clock by ${formatDuration(advancedMs)}`);
+    showToast(`Advanced the broker's clock by ${formatDuration(advancedMs)}`);
     refresh();
   };
 
   const resetClock = async (): Promise<void> => {
     await requestApi('time/reset', { method: 'POST' });
-    notify("The broker uses the machine's time again");
+    showToast("The broker uses the machine's time again");
     refresh();
   };
 
@@ -74,7 +74,7 @@ export function ClockPanel(): JSX.Element {
         </div>
         {note}
       </DestructiveChangeForm>
-      <ChangeForm label="Use the machine's time" onSubmit={resetClock} isSecondary />
+      <MutationForm label="Use the machine's time" onSubmit={resetClock} isSecondary />
     </section>
   );
 }

@@ -5,7 +5,7 @@
 import type { JSX } from 'preact';
 import { useLayoutEffect, useMemo } from 'preact/hooks';
 import { updateQueryParams, currentLocation } from '../navigation.ts';
-import { sanitizeLine } from '../sanitize.ts';
+import { sanitizeToSingleLine } from '../sanitize.ts';
 import { basePath } from '../served-as.ts';
 import { parseFieldColumns, type FieldColumn } from './field-columns.ts';
 
@@ -56,10 +56,10 @@ export function ChosenColumns({ topic, columns }: ChosenColumnsProps): JSX.Eleme
       {columns.map(({ columnPath, parsedPath }) => (
         <button
           key={columnPath}
-          aria-label={`Hide the column ${sanitizeLine(columnPath)}`}
+          aria-label={`Hide the column ${sanitizeToSingleLine(columnPath)}`}
           onClick={() => toggleColumn(topic, columnPath)}
         >
-          <bdi class="mono name">{sanitizeLine(columnPath)}</bdi>
+          <bdi class="mono name">{sanitizeToSingleLine(columnPath)}</bdi>
           {parsedPath === undefined && <span class="bad">is neither a field nor a header</span>}
           <span class="dim">✕</span>
         </button>

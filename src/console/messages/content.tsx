@@ -7,7 +7,7 @@ import { buildPageUrl } from '../address.ts';
 import { formatBytes, formatDateTime, getTimeZone } from '../formatting.ts';
 import { CopyButton } from '../parts/copy.tsx';
 import { useIsWide } from '../parts/width.ts';
-import { sanitizeLine, sanitizeText } from '../sanitize.ts';
+import { sanitizeToSingleLine, sanitizeText } from '../sanitize.ts';
 import { useDecodedContent } from '../schemas/decoded.ts';
 import { detectFormat, formatHexDump, isJson } from './format.ts';
 import type { EncodedContent } from './message.ts';
@@ -94,7 +94,7 @@ export function RecordContent({
         <span class="dim">{isEmpty ? content.format : formatBytes(bytes.length)}</span>
         {hasSchema && <SchemaTag id={schema?.id} />}
         {format !== undefined && decodedContent.json !== undefined && (
-          <bdi class="dim">{sanitizeLine(stringifyDataFormat(format))}</bdi>
+          <bdi class="dim">{sanitizeToSingleLine(stringifyDataFormat(format))}</bdi>
         )}
         {!isEmpty && (
           <>

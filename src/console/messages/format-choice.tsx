@@ -10,7 +10,7 @@ import {
 import type { RecordPart } from '../../registry/records/schema-id.ts';
 import { Select } from '../parts/fields.tsx';
 import { createLazyComponent } from '../parts/on-demand.tsx';
-import { sanitizeLine } from '../sanitize.ts';
+import { sanitizeToSingleLine } from '../sanitize.ts';
 import { type ChosenFormat, chooseFormat } from './chosen-formats.ts';
 import { detectFormat } from './format.ts';
 import { FORMAT_TITLES, buildFormatTitle } from './format-titles.ts';
@@ -177,7 +177,7 @@ const renderNotice = (
   action: JSX.Element,
 ): JSX.Element => (
   <div key={part} class={isWarning ? 'notice warn' : 'notice'} role="status">
-    <span>{sanitizeLine(text)}</span>
+    <span>{sanitizeToSingleLine(text)}</span>
     {action}
   </div>
 );

@@ -7,12 +7,12 @@ import { getErrorMessage } from '../../basics/thrown.ts';
 import type { DataFormat, WrapperName } from '../../registry/records/plain/data-format.ts';
 import type { RecordPart } from '../../registry/records/schema-id.ts';
 import { formatNumber, formatCountWithNoun } from '../formatting.ts';
-import { ChangeForm } from '../parts/change.tsx';
+import { MutationForm } from '../parts/change.tsx';
 import { Dialog } from '../parts/dialog.tsx';
 import { Field, LongTextField, SelectField } from '../parts/fields.tsx';
-import { sanitizeLine } from '../sanitize.ts';
+import { sanitizeToSingleLine } from '../sanitize.ts';
 import { decodeContent } from '../schemas/decoded.ts';
-import { createRecordDraft } from '../schemas/decoding.ts';
+import { buildInitialRecordJson } from '../schemas/decoding.ts';
 import { chooseFormat } from './chosen-formats.ts';
 import { FORMAT_TITLES, WRAPPER_TITLES } from './format-titles.ts';
 import { fetchSamples } from './guess.ts';
@@ -120,9 +120,9 @@ export function FormatDialog({
 
   return (
     <Dialog title={`Format of the ${part}s of ${topic}`} class="wide" onClose={onClose}>
-      <ChangeForm
+      <MutationForm
         label="Use this format"
-        changesOnlyBrowser
+        changesOnlyBrowserStorage
         isDisabled={format === undefined}
         onSubmit={async () => chooseFormat(topic, part, format)}
         onClose={onClose}
@@ -144,7 +144,7 @@ export function FormatDialog({
         {messageNames.length > 1 && (
           <SelectField
             label="Message"
-            hint={sanitizeLine(shownMessageName)}
+            hint={sanitizeToSingleLine(shownMessageName)}
             value={shownMessageName}
             options={messageNames.map(
               (messageName) => [messageName, formatMessageName(messageName)] as const,
@@ -179,10 +179,10 @@ export function FormatDialog({
                   <button
                     key={schemaFile.name}
                     type="button"
-                    aria-label={`Remove ${sanitizeLine(schemaFile.name || file)}`}
+                    aria-label={`Remove ${sanitizeToSingleLine(schemaFile.name || file)}`}
                     onClick={() => setFiles(files.filter((otherFile) => otherFile !== schemaFile))}
                   >
-                    <bdi class="mono name">{sanitizeLine(schemaFile.name || file)}</bdi>
+                    <bdi class="mono name">{sanitizeToSingleLine(schemaFile.name || file)}</bdi>
                     <span class="dim">✕</span>
                   </button>
                 ))}
@@ -191,10 +191,11 @@ export function FormatDialog({
             {importedFiles.length > 0 && (
               <SelectField
                 label="Main file"
-                hint={sanitizeLine(file)}
+                hint={sanitizeToSingleLine(file)}
                 value="0"
                 options={files.map(
-                  (schemaFile, index) => [String(index), sanitizeLine(schemaFile.name)] as const,
+                  (schemaFile, index) =>
+                    [String(index), sanitizeToSingleLine(schemaFile.name)] as const,
                 )}
                 onChange={selectMainFile}
               />
@@ -211,16 +212,16 @@ export function FormatDialog({
           </>
         )}
         <p class={testResult?.isError === true ? 'verdict error' : 'verdict'} role="status">
-          {sanitizeLine(testResult?.verdict ?? '')}
+          {sanitizeToSingleLine(testResult?.verdict ?? '')}
         </p>
-      </ChangeForm>
+      </MutationForm>
     </Dialog>
   );
 }
 
 /** The name comes before the package, because a narrow field cuts off the end. */
 const formatMessageName = (fullName: string): string =>
-  sanitizeLine(fullName.replace(/^(.*)\.(.*)$/, '$2 ($1)'));
+  sanitizeToSingleLine(fullName.replace(/^(.*)\.(.*)$/, '$2 ($1)'));
 
 const NO_SAMPLES: readonly EncodedContent[] = [];
 
@@ -261,7 +262,7 @@ async function testFormat(
       references: await resolveSchemaReferences(candidateFormat, importedFiles),
     };
     // Only the error matters: this finds a broken schema even if the topic has no records.
-    await createRecordDraft(format);
+    await buildInitialRecordJson(format);
     if (samples.length === 0) return { format, messageNames, verdict: '', isError: false };
 
     const decodedSamples = await Promise.all(

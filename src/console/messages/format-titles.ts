@@ -4,7 +4,7 @@ import type {
   SCHEMALESS_FORMAT_NAMES,
   WrapperName,
 } from '../../registry/records/plain/data-format.ts';
-import { sanitizeLine } from '../sanitize.ts';
+import { sanitizeToSingleLine } from '../sanitize.ts';
 
 export const FORMAT_TITLES: Readonly<Record<(typeof SCHEMALESS_FORMAT_NAMES)[number], string>> = {
   text: 'text',
@@ -33,7 +33,7 @@ export function buildFormatTitle({ wrappers, name, file = '', message }: DataFor
   // `file` is the schema's file name, and `message` the full name of a Protobuf message.
   const innerTitle =
     name === 'avro' || name === 'protobuf'
-      ? sanitizeLine(message?.split('.').at(-1) ?? file)
+      ? sanitizeToSingleLine(message?.split('.').at(-1) ?? file)
       : FORMAT_TITLES[name];
   const truncatedTitle =
     innerTitle.length > MAX_TITLE_CHARS ? `${innerTitle.slice(0, MAX_TITLE_CHARS)}…` : innerTitle;

@@ -2,7 +2,7 @@
 import type { JSX } from 'preact';
 import { useEffect, useState } from 'preact/hooks';
 import { formatCountWithNoun, formatDateTime, getTimeZone } from '../formatting.ts';
-import { Detail } from '../parts/detail.tsx';
+import { DetailPanel } from '../parts/detail.tsx';
 import { type FieldSelection, JsonTree } from '../parts/json-tree.tsx';
 import { sanitizeText } from '../sanitize.ts';
 import { isColumnSelected, toggleColumn } from './chosen-columns.tsx';
@@ -59,7 +59,7 @@ export function MessageDetail({
   });
 
   return (
-    <Detail
+    <DetailPanel
       label="Record"
       title={
         <>
@@ -130,7 +130,7 @@ export function MessageDetail({
           onClose={() => setProducing(false)}
         />
       )}
-    </Detail>
+    </DetailPanel>
   );
 }
 

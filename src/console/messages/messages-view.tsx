@@ -9,7 +9,7 @@ import { type Column, Grid, type ListPauseReason } from '../parts/grid.tsx';
 import { Timestamp } from '../parts/timestamp.tsx';
 import { EmptyState, ErrorAlert } from '../parts/states.tsx';
 import { PendingRowsNotice } from '../parts/pending-rows.tsx';
-import { sanitizeLine } from '../sanitize.ts';
+import { sanitizeToSingleLine } from '../sanitize.ts';
 import { useChosenColumns } from './chosen-columns.tsx';
 import { useChosenFormat } from './chosen-formats.ts';
 import { type FieldColumn, findHeaderByPath, buildColumnTitle } from './field-columns.ts';
@@ -364,8 +364,8 @@ const buildColumns = (
 
     return [
       {
-        title: sanitizeLine(buildColumnTitle(field, fieldColumns, BUILT_IN_COLUMN_TITLES)),
-        hint: sanitizeLine(field.columnPath),
+        title: sanitizeToSingleLine(buildColumnTitle(field, fieldColumns, BUILT_IN_COLUMN_TITLES)),
+        hint: sanitizeToSingleLine(field.columnPath),
         growFactor: 1,
         renderCell,
       },

@@ -2,7 +2,7 @@
 import type { JSX } from 'preact';
 import { pluralize } from '../../basics/plural.ts';
 import { updateQueryParams, currentLocation } from '../navigation.ts';
-import { CheckField } from '../parts/fields.tsx';
+import { CheckboxField } from '../parts/fields.tsx';
 
 export function PartitionChoice({
   partitions,
@@ -45,13 +45,13 @@ export function PartitionChoice({
       <summary class="button">{title}</summary>
       <div role="group" aria-label="Partitions">
         {partitions.map(({ partition }) => (
-          <CheckField
+          <CheckboxField
             key={partition}
             isChecked={selectedPartitions.includes(String(partition))}
             onChange={(isChecked) => togglePartition(String(partition), isChecked)}
           >
             Partition {partition}
-          </CheckField>
+          </CheckboxField>
         ))}
         <button
           class="quiet"

@@ -5,7 +5,7 @@ import type { FieldPath } from '../../inspect/filter/field-paths.ts';
 import { isPlainTextFormat } from '../../registry/records/plain/data-format.ts';
 import { decodeNumericHeader } from '../../registry/records/plain/known-headers.ts';
 import { formatBytes } from '../formatting.ts';
-import { sanitizeLine } from '../sanitize.ts';
+import { sanitizeToSingleLine } from '../sanitize.ts';
 import { useDecodedContent } from '../schemas/decoded.ts';
 import { extractConnectPayload } from './envelope.ts';
 import { formatFieldValue } from './field-columns.ts';
@@ -93,7 +93,8 @@ export function HeaderPreview({
   return text === undefined ? <DetectedPreview content={content} /> : <Text text={text} />;
 }
 
-const truncateForPreview = (text: string): string => sanitizeLine(text.slice(0, MAX_PREVIEW_CHARS));
+const truncateForPreview = (text: string): string =>
+  sanitizeToSingleLine(text.slice(0, MAX_PREVIEW_CHARS));
 
 const Text = ({ text }: { readonly text: string }): JSX.Element => (
   <bdi class="mono">{truncateForPreview(text)}</bdi>

@@ -4,12 +4,12 @@ import { useMemo, useState } from 'preact/hooks';
 import { bytesToBase64 } from '../../basics/browser-base64.ts';
 import type { SubjectList } from '../../control/operations/schemas.ts';
 import { canEncode, type DataFormat } from '../../registry/records/plain/data-format.ts';
-import { ChangeForm, notify } from '../parts/change.tsx';
+import { MutationForm, showToast } from '../parts/change.tsx';
 import { Dialog } from '../parts/dialog.tsx';
 import { LongTextField, Select, TextField } from '../parts/fields.tsx';
 import { createLazyComponent } from '../parts/on-demand.tsx';
 import { buildPartitionOptions } from '../parts/partition-options.ts';
-import { sanitizeLine } from '../sanitize.ts';
+import { sanitizeToSingleLine } from '../sanitize.ts';
 import { usePolledResource } from '../polled-resource.ts';
 import { detectFormat } from './format.ts';
 import { buildFormatTitle } from './format-titles.ts';
@@ -64,7 +64,7 @@ export function Produce(props: ProduceProps): JSX.Element {
       partition: selectedPartition,
     });
 
-    notify(
+    showToast(
       `Produced to ${topic.name}, partition ${recordMetadata.partition}, offset ${recordMetadata.offset}`,
     );
     onProduced?.();
@@ -72,7 +72,7 @@ export function Produce(props: ProduceProps): JSX.Element {
 
   return (
     <Dialog title={title} class="wide" onClose={onClose}>
-      <ChangeForm
+      <MutationForm
         label="Produce"
         onSubmit={produce}
         onClose={onClose}
@@ -126,7 +126,7 @@ export function Produce(props: ProduceProps): JSX.Element {
             />
           )}
         </div>
-      </ChangeForm>
+      </MutationForm>
     </Dialog>
   );
 }
@@ -196,7 +196,7 @@ function KeyOrValueField({
   if (hasOriginalSchema) {
     schemaOptions.push([ORIGINAL_SCHEMA_OPTION, `Schema ${originalContent.schema?.id}`]);
   }
-  for (const name of listedSubjects) schemaOptions.push([name, sanitizeLine(name)]);
+  for (const name of listedSubjects) schemaOptions.push([name, sanitizeToSingleLine(name)]);
 
   const schemaSelect = (listedSubjects.length > 0 || hasOriginalSchema || hasEncodableFormat) && (
     <Select

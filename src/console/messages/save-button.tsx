@@ -3,7 +3,7 @@ import type { JSX } from 'preact';
 import { useEffect, useRef, useState } from 'preact/hooks';
 import { getErrorMessage } from '../../basics/thrown.ts';
 import { formatNumber, formatCountWithNoun } from '../formatting.ts';
-import { notify } from '../parts/change.tsx';
+import { showToast } from '../parts/change.tsx';
 import { Dialog } from '../parts/dialog.tsx';
 import { Menu } from '../parts/menu.tsx';
 import type { FieldColumn } from './field-columns.ts';
@@ -36,7 +36,7 @@ export function SaveButton({ messageQuery, columns }: SaveButtonProps): JSX.Elem
       );
       if (result.omittedCount + result.undecodedCount > 0) setIncompleteResult(result);
     } catch (error) {
-      if (!abortController.signal.aborted) notify(getErrorMessage(error));
+      if (!abortController.signal.aborted) showToast(getErrorMessage(error));
     }
 
     setSavedCount(undefined);

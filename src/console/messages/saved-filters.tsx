@@ -3,7 +3,7 @@ import type { JSX } from 'preact';
 import { useState } from 'preact/hooks';
 import { buildPageUrl } from '../address.ts';
 import { navigate, currentLocation } from '../navigation.ts';
-import { ChangeForm } from '../parts/change.tsx';
+import { MutationForm } from '../parts/change.tsx';
 import { Dialog } from '../parts/dialog.tsx';
 import { TextField } from '../parts/fields.tsx';
 import { Menu, type MenuItem } from '../parts/menu.tsx';
@@ -71,9 +71,9 @@ export function SavedFilters({ topic }: { readonly topic: string }): JSX.Element
       <Menu title={activeName ?? 'Saved filters'} label="Saved filters" items={items} />
       {isNameDialogOpen && (
         <Dialog title="Save these filters" onClose={() => setNameDialogOpen(false)}>
-          <ChangeForm
+          <MutationForm
             label="Save"
-            changesOnlyBrowser
+            changesOnlyBrowserStorage
             onSubmit={async () => storeFilters(new Map([...filtersByName, [name, filters]]))}
             onClose={() => setNameDialogOpen(false)}
             isDisabled={name.trim() === ''}
@@ -88,7 +88,7 @@ export function SavedFilters({ topic }: { readonly topic: string }): JSX.Element
                   : `Saved only in this browser, for ${topic}`
               }
             />
-          </ChangeForm>
+          </MutationForm>
         </Dialog>
       )}
     </>

@@ -7,7 +7,7 @@ import type { MissingField } from '../../inspect/filter/field-paths.ts';
 import { buildPageUrl } from '../address.ts';
 import { formatNumber, formatCountWithNoun } from '../formatting.ts';
 import { updateQueryParams, currentLocation } from '../navigation.ts';
-import { sanitizeLine } from '../sanitize.ts';
+import { sanitizeToSingleLine } from '../sanitize.ts';
 import { toMessageId } from './message.ts';
 import type { MessageReader } from './message-reader.ts';
 import type { UndecodableMessage } from './undecided.ts';
@@ -70,7 +70,7 @@ export function UndecodableNotice({
           The {firstUndecodable.part} in partition {firstUndecodable.partition} at offset{' '}
           {firstUndecodable.offset}
         </a>
-        : <bdi>{sanitizeLine(firstUndecodable.problem).slice(0, MAX_PROBLEM_CHARS)}</bdi>
+        : <bdi>{sanitizeToSingleLine(firstUndecodable.problem).slice(0, MAX_PROBLEM_CHARS)}</bdi>
       </span>
     </div>
   );
@@ -92,11 +92,12 @@ export function MissingFields({
         return (
           <div key={field} class="notice warn" role="status">
             <span>
-              No searched record has the field <bdi class="mono">{sanitizeLine(field)}</bdi>.
+              No searched record has the field <bdi class="mono">{sanitizeToSingleLine(field)}</bdi>
+              .
               {closestField !== undefined && (
                 <>
                   {' '}
-                  The nearest one is <bdi class="mono">{sanitizeLine(closestField)}</bdi>.
+                  The nearest one is <bdi class="mono">{sanitizeToSingleLine(closestField)}</bdi>.
                 </>
               )}
             </span>

@@ -7,9 +7,9 @@ import { useEffect, useRef, useState } from 'preact/hooks';
 import { pluralize } from '../../basics/plural.ts';
 import type { TopicDescription } from '../../control/operations/topics.ts';
 import { formatNumber, formatCountWithNoun } from '../formatting.ts';
-import { ChangeForm, notify } from '../parts/change.tsx';
+import { MutationForm, showToast } from '../parts/change.tsx';
 import { Dialog } from '../parts/dialog.tsx';
-import { CheckField } from '../parts/fields.tsx';
+import { CheckboxField } from '../parts/fields.tsx';
 import { ErrorAlert } from '../parts/states.tsx';
 import { findDeadLetterOrigin } from './dead-letter.ts';
 import type { Message } from './message.ts';
@@ -100,7 +100,7 @@ export function ResendDeadLettersDialog({
     const lostRecordsNote =
       deletedOriginalCount.current === 0 ? '' : `. ${lostText} no longer ${verb}`;
     const sentText = formatCountWithNoun(deadLetterCount - deletedOriginalCount.current, 'record');
-    notify(`Sent ${sentText} back${lostRecordsNote}`);
+    showToast(`Sent ${sentText} back${lostRecordsNote}`);
   };
 
   const handleSubmit = (): Promise<void> => {
@@ -112,7 +112,7 @@ export function ResendDeadLettersDialog({
   return (
     <Dialog title={`Send the dead letters of ${name} back`} onClose={onClose}>
       {error !== undefined && <ErrorAlert error={error} />}
-      <ChangeForm
+      <MutationForm
         label={`Send ${formatCountWithNoun(deadLetterCount - sentCount, 'record')} back`}
         isDisabled={deadLetterCount === 0}
         onSubmit={handleSubmit}
@@ -129,20 +129,20 @@ export function ResendDeadLettersDialog({
           </p>
         )}
         {(alreadySentCount > 0 || includeAlreadySent) && (
-          <CheckField
+          <CheckboxField
             isChecked={includeAlreadySent}
             isDisabled={sentCount > 0}
             onChange={setIncludeAlreadySent}
           >
             Also send the records that were sent back earlier
-          </CheckField>
+          </CheckboxField>
         )}
         {sentCount > 0 && (
           <p role="status">
             Sent {formatNumber(sentCount)} of {formatNumber(deadLetterCount)}
           </p>
         )}
-      </ChangeForm>
+      </MutationForm>
     </Dialog>
   );
 }

@@ -10,7 +10,7 @@ import {
 import type { RecordToProduce, RecordFormats, Message } from './message.ts';
 import { fetchFullMessage } from './source.ts';
 import { LazyProduceDialog } from './produce-dialog.ts';
-import { notify } from '../parts/change.tsx';
+import { showToast } from '../parts/change.tsx';
 
 /** Renders nothing if the record is not a dead letter. */
 export function ResendDeadLetterButton({
@@ -28,7 +28,7 @@ export function ResendDeadLetterButton({
     try {
       setRecord(await restoreOriginalRecord(deadLetter, origin));
     } catch (error) {
-      notify(getErrorMessage(error));
+      showToast(getErrorMessage(error));
     }
   };
 

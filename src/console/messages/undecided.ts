@@ -14,7 +14,7 @@ import {
 } from '../../inspect/filter/message-filter.ts';
 import type { RecordPart } from '../../registry/records/schema-id.ts';
 import { type DecodedContent, decodeContent } from '../schemas/decoded.ts';
-import { decode, encode } from '../schemas/decoding.ts';
+import { decode, encodeJsonToBytes } from '../schemas/decoding.ts';
 import { decodeHeaderValue } from './dead-letter.ts';
 import { detectFormat } from './format.ts';
 import { toEncodedContent, type TopicWithFormats, type Message } from './message.ts';
@@ -138,7 +138,7 @@ async function createExactKeyMatcher({
   const acceptedKeys = new Set([exactKey]);
   try {
     // Encoding and decoding the key yields the spelling that decoded records have.
-    const keyBytes = await encode(format, displayTextToJson(format, exactKey));
+    const keyBytes = await encodeJsonToBytes(format, displayTextToJson(format, exactKey));
     // `true` selects the human-readable JSON.
     const { json } = await decode(format, keyBytes, true);
     acceptedKeys.add(jsonToDisplayText(format, json));

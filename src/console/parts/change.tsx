@@ -12,7 +12,7 @@ import { TokenField } from './token-field.tsx';
 const NOTIFICATION_DURATION_MS = 5000;
 let notificationTimer: ReturnType<typeof setTimeout> | undefined;
 
-export function notify(text: string): void {
+export function showToast(text: string): void {
   notificationText.value = text;
   clearTimeout(notificationTimer);
   notificationTimer = setTimeout(() => {
@@ -28,18 +28,18 @@ interface ChangeFormProps {
   readonly isSecondary?: boolean;
   readonly isDisabled?: boolean;
   /** Whether the form changes only this browser. */
-  readonly changesOnlyBrowser?: boolean;
+  readonly changesOnlyBrowserStorage?: boolean;
   onSubmit(form: FormData): Promise<void>;
   onClose?(): void;
   readonly children?: ComponentChildren;
 }
 
-export function ChangeForm({
+export function MutationForm({
   label,
   isDangerous,
   isSecondary,
   isDisabled,
-  changesOnlyBrowser,
+  changesOnlyBrowserStorage,
   onSubmit,
   onClose,
   children,
@@ -73,7 +73,7 @@ export function ChangeForm({
     }
   };
 
-  if (isReadOnly && changesOnlyBrowser !== true) {
+  if (isReadOnly && changesOnlyBrowserStorage !== true) {
     return (
       <div class="form" inert>
         {children}

@@ -1,7 +1,7 @@
 /** A form for a change that loses data. The user has to type a name if much is lost. */
 import type { ComponentChildren, JSX } from 'preact';
 import { useState } from 'preact/hooks';
-import { ChangeForm } from './change.tsx';
+import { MutationForm } from './change.tsx';
 import { TextField } from './fields.tsx';
 
 const CONFIRMATION_THRESHOLD_RECORDS = 1000;
@@ -39,7 +39,7 @@ export function DestructiveChangeForm({
     lostRecordCount === undefined || (needsName && typedName !== nameToTypeToConfirm);
 
   return (
-    <ChangeForm
+    <MutationForm
       {...formProps}
       isDangerous={isDangerous}
       isDisabled={isDisabled === true || isUnconfirmed}
@@ -52,6 +52,6 @@ export function DestructiveChangeForm({
           onChange={setTypedName}
         />
       )}
-    </ChangeForm>
+    </MutationForm>
   );
 }

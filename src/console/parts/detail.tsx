@@ -26,7 +26,7 @@ interface DetailProps {
   readonly children?: ComponentChildren;
 }
 
-export function Detail({ label, title, actions, error, children }: DetailProps): JSX.Element {
+export function DetailPanel({ label, title, actions, error, children }: DetailProps): JSX.Element {
   const pane = useRef<HTMLElement>(null);
 
   // The query parameter `open` names the row whose details are shown.

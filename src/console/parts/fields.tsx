@@ -146,7 +146,7 @@ interface CheckFieldProps {
 // Fields listen to the first event of a change. After it, the page may render received data, which
 // would restore the old value.
 
-export function CheckField({
+export function CheckboxField({
   isChecked,
   isDisabled = false,
   onChange,

@@ -1,7 +1,7 @@
 /** Filters of lists. Their values are in the page's address, which can therefore be shared. */
 import type { JSX } from 'preact';
 import { updateQueryParams, currentLocation } from '../navigation.ts';
-import { CheckField } from './fields.tsx';
+import { CheckboxField } from './fields.tsx';
 
 /** Filters the list while the user types. The key `/` focuses this field. */
 export function FilterField({ label }: { readonly label: string }): JSX.Element {
@@ -25,11 +25,11 @@ export function CheckboxFilter({
   readonly label: string;
 }): JSX.Element {
   return (
-    <CheckField
+    <CheckboxField
       isChecked={currentLocation.value.query[name] !== undefined}
       onChange={(isChecked) => updateQueryParams({ [name]: isChecked ? 'yes' : undefined })}
     >
       {label}
-    </CheckField>
+    </CheckboxField>
   );
 }

@@ -1,7 +1,7 @@
 /** Shows a decoded request and its response. */
 import type { JSX } from 'preact';
 import { useRequestDetailsApiPath } from './request-path.ts';
-import { Detail } from '../parts/detail.tsx';
+import { DetailPanel } from '../parts/detail.tsx';
 import { JsonTree } from '../parts/json-tree.tsx';
 import type { RequestDetails } from '../../control/operations/requests.ts';
 import { getErrorAdvice } from '../../inspect/explain/errors.ts';
@@ -19,7 +19,7 @@ export function RequestDetail({ id }: { readonly id: string }): JSX.Element {
 
   // `race` says how a delay that `--worst-case` injected affected the request, and the remedy.
   return (
-    <Detail
+    <DetailPanel
       label="Request"
       title={
         <>
@@ -47,6 +47,6 @@ export function RequestDetail({ id }: { readonly id: string }): JSX.Element {
           <JsonTree value={details.response} />
         </div>
       )}
-    </Detail>
+    </DetailPanel>
   );
 }

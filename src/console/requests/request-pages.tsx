@@ -13,7 +13,7 @@ import { formatOrDash } from '../parts/or-dash.tsx';
 import { Page } from '../parts/page.tsx';
 import { EmptyState, ErrorAlert } from '../parts/states.tsx';
 import { PendingRowsNotice } from '../parts/pending-rows.tsx';
-import { sanitizeLine } from '../sanitize.ts';
+import { sanitizeToSingleLine } from '../sanitize.ts';
 import type { RequestSummary } from '../../control/operations/requests.ts';
 import { RowBuffer } from '../rows.ts';
 import { AdviceList } from './advice-list.tsx';
@@ -72,7 +72,9 @@ export function RequestPages(): JSX.Element {
 
   return (
     <Page
-      title={newestRequest === undefined ? connectionId : sanitizeLine(newestRequest.clientId)}
+      title={
+        newestRequest === undefined ? connectionId : sanitizeToSingleLine(newestRequest.clientId)
+      }
       parentLink={{ title: 'Requests', url: buildPageUrl(['requests']) }}
       summary={newestRequest !== undefined && <span>{newestRequest.clientAddress}</span>}
     >
@@ -125,7 +127,9 @@ const CONNECTION_COLUMNS: readonly Column<Connection>[] = [
     title: 'Client',
     growFactor: 2,
     sortBy: ({ rows }) => rows.first?.clientId ?? '',
-    renderCell: ({ rows }) => <bdi class="name">{sanitizeLine(rows.first?.clientId ?? '')}</bdi>,
+    renderCell: ({ rows }) => (
+      <bdi class="name">{sanitizeToSingleLine(rows.first?.clientId ?? '')}</bdi>
+    ),
   },
   {
     title: 'Address',
@@ -139,7 +143,7 @@ const CONNECTION_COLUMNS: readonly Column<Connection>[] = [
     growFactor: 1,
     isHiddenOnNarrowPages: true,
     sortBy: ({ rows }) => rows.first?.clientSoftware ?? null,
-    renderCell: ({ rows }) => <bdi>{sanitizeLine(rows.first?.clientSoftware || '–')}</bdi>,
+    renderCell: ({ rows }) => <bdi>{sanitizeToSingleLine(rows.first?.clientSoftware || '–')}</bdi>,
   },
   {
     title: 'Requests',

@@ -2,10 +2,10 @@
 import type { JSX } from 'preact';
 import { useState } from 'preact/hooks';
 import { requestApi } from '../control-client.ts';
-import { ChangeForm, notify } from '../parts/change.tsx';
+import { MutationForm, showToast } from '../parts/change.tsx';
 import { Dialog } from '../parts/dialog.tsx';
 import { SelectField } from '../parts/fields.tsx';
-import { sanitizeLine } from '../sanitize.ts';
+import { sanitizeToSingleLine } from '../sanitize.ts';
 import { COMPATIBILITY_LEVEL_LABELS } from './types.ts';
 
 interface CompatibilityLevelDialogProps {
@@ -27,7 +27,7 @@ export function CompatibilityLevelDialog({
   const title =
     subject === undefined
       ? 'Default compatibility level'
-      : `Compatibility level of ${sanitizeLine(subject)}`;
+      : `Compatibility level of ${sanitizeToSingleLine(subject)}`;
 
   const saveLevel = async (): Promise<void> => {
     await requestApi('compatibility-level', {
@@ -36,12 +36,12 @@ export function CompatibilityLevelDialog({
       body: { level: selectedLevel || null },
     });
     onChanged();
-    notify(`${title}: ${selectedLevel || 'default'}`);
+    showToast(`${title}: ${selectedLevel || 'default'}`);
   };
 
   return (
     <Dialog title={title} onClose={onClose}>
-      <ChangeForm
+      <MutationForm
         label="Change"
         onSubmit={saveLevel}
         onClose={onClose}
@@ -57,7 +57,7 @@ export function CompatibilityLevelDialog({
           onChange={setSelectedLevel}
           hint="The registry refuses new schemas that are not compatible. Registered schemas stay as they are."
         />
-      </ChangeForm>
+      </MutationForm>
     </Dialog>
   );
 }

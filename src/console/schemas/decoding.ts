@@ -37,20 +37,25 @@ export const decode = (
   }) as Promise<DecodedRecord>;
 
 /** Rejects with an error that names the wrong field. */
-export const encode = (
+export const encodeJsonToBytes = (
   encoding: Encoding,
   json: string,
-  message?: string,
+  protobufMessageName?: string,
 ): Promise<Uint8Array<ArrayBuffer>> =>
-  runCodecOperation(encoding, { encode: json, message }) as Promise<Uint8Array<ArrayBuffer>>;
+  runCodecOperation(encoding, { encode: json, message: protobufMessageName }) as Promise<
+    Uint8Array<ArrayBuffer>
+  >;
 
 /** Returns the JSON with which a form begins: that of `data`, or an example. */
-export const createRecordDraft = (
+export const buildInitialRecordJson = (
   encoding: Encoding,
   data?: Uint8Array<ArrayBuffer>,
-  message?: string,
+  protobufMessageName?: string,
 ): Promise<RecordDraft> =>
-  runCodecOperation(encoding, { draft: data, message }) as Promise<RecordDraft>;
+  runCodecOperation(encoding, {
+    draft: data,
+    message: protobufMessageName,
+  }) as Promise<RecordDraft>;
 
 // An outline lists the names of a schema's message types and imports.
 export const parseSchemaOutline = (schema: string, isAvro = false): Promise<SchemaOutline> =>

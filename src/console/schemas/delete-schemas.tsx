@@ -7,13 +7,13 @@ import { buildPageUrl } from '../address.ts';
 import { requestApi, encodeApiPath } from '../control-client.ts';
 import { formatCountWithNoun } from '../formatting.ts';
 import { updateQueryParams, navigate } from '../navigation.ts';
-import { notify } from '../parts/change.tsx';
+import { showToast } from '../parts/change.tsx';
 import { Dialog } from '../parts/dialog.tsx';
-import { CheckField } from '../parts/fields.tsx';
+import { CheckboxField } from '../parts/fields.tsx';
 import { DestructiveChangeForm } from '../parts/destructive-change.tsx';
 import { ErrorAlert } from '../parts/states.tsx';
-import { sanitizeLine } from '../sanitize.ts';
-import { estimateMaxRecords, formatMaxRecords } from '../topics/record-count.tsx';
+import { sanitizeToSingleLine } from '../sanitize.ts';
+import { estimateMaxRecords, formatRecordCountUpperBound } from '../topics/record-count.tsx';
 import { usePolledResource } from '../polled-resource.ts';
 
 interface DeleteSchemasProps {
@@ -45,8 +45,8 @@ export function DeleteSchemas({
   );
   const name =
     version === undefined
-      ? sanitizeLine(subject)
-      : `version ${version} of ${sanitizeLine(subject)}`;
+      ? sanitizeToSingleLine(subject)
+      : `version ${version} of ${sanitizeToSingleLine(subject)}`;
 
   const referrerCountBySubject = new Map<string, number>();
   for (const referrer of referencedBy) {
@@ -55,7 +55,7 @@ export function DeleteSchemas({
   }
   const referrerTexts = [...referrerCountBySubject].map(
     ([referrerSubject, count]) =>
-      `${formatCountWithNoun(count, 'version')} of ${sanitizeLine(referrerSubject)}`,
+      `${formatCountWithNoun(count, 'version')} of ${sanitizeToSingleLine(referrerSubject)}`,
   );
   const isBlockedByReferences =
     referencedBy.length > 0 &&
@@ -66,7 +66,7 @@ export function DeleteSchemas({
       method: 'DELETE',
       query: { version, permanent: isPermanent },
     });
-    notify(`Deleted ${name}`);
+    showToast(`Deleted ${name}`);
 
     const isSubjectDeleted = version === undefined || (isPermanent && versions.length === 1);
     if (isSubjectDeleted) return navigate(buildPageUrl(['schemas']));
@@ -97,7 +97,8 @@ export function DeleteSchemas({
         </p>
         {topic !== undefined && topicRecordCount > 0 && (
           <p>
-            The topic {topic.name} has <strong>{formatMaxRecords(topicRecordCount)}</strong>
+            The topic {topic.name} has{' '}
+            <strong>{formatRecordCountUpperBound(topicRecordCount)}</strong>
             {isPermanent ? ', which may need these schemas.' : '.'}
           </p>
         )}
@@ -108,9 +109,9 @@ export function DeleteSchemas({
             {referrerTexts.join(', ')}.
           </p>
         )}
-        <CheckField isChecked={isPermanent} isDisabled={isDeleted} onChange={setPermanent}>
+        <CheckboxField isChecked={isPermanent} isDisabled={isDeleted} onChange={setPermanent}>
           Delete permanently
-        </CheckField>
+        </CheckboxField>
       </DestructiveChangeForm>
     </Dialog>
   );

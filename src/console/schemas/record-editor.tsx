@@ -18,7 +18,7 @@ import { detectFormat, isJson } from '../messages/format.ts';
 import { LongTextField, Select } from '../parts/fields.tsx';
 import { sanitizeText } from '../sanitize.ts';
 import type { RecordDraft, Encoding } from './decoder.ts';
-import { createRecordDraft, encode } from './decoding.ts';
+import { buildInitialRecordJson, encodeJsonToBytes } from './decoding.ts';
 import { fetchSchema } from './registry.ts';
 
 interface RecordEditorProps {
@@ -65,7 +65,7 @@ export function RecordEditor({
   const updateAndEncode = (
     { schemaId, encoding }: LoadedDraft,
     inputText: string,
-    message: string | undefined,
+    protobufMessageName: string | undefined,
   ): void => {
     setText(inputText);
     latestText.current = inputText;
@@ -73,7 +73,7 @@ export function RecordEditor({
 
     const isLatest = (): boolean => latestText.current === inputText;
     const json = format === undefined ? inputText : displayTextToJson(format, inputText);
-    encode(encoding, json, message).then(
+    encodeJsonToBytes(encoding, json, protobufMessageName).then(
       (data) => {
         if (!isLatest()) return;
         setProblem(undefined);
@@ -85,10 +85,14 @@ export function RecordEditor({
     );
   };
 
-  const loadDraft = async (message?: string): Promise<void> => {
+  const loadDraft = async (protobufMessageName?: string): Promise<void> => {
     const { schemaId, encoding, existingData } = await resolveEncoding(source, base64);
-    const data = message === undefined ? existingData : undefined;
-    const draft = { ...(await createRecordDraft(encoding, data, message)), schemaId, encoding };
+    const data = protobufMessageName === undefined ? existingData : undefined;
+    const draft = {
+      ...(await buildInitialRecordJson(encoding, data, protobufMessageName)),
+      schemaId,
+      encoding,
+    };
     if (latestText.current === undefined) return;
 
     const inputText = toEditableText(draft.json, format);

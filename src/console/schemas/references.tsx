@@ -5,7 +5,7 @@ import { resolveRelativeSubject } from '../../registry/subject.ts';
 import { buildPageUrl } from '../address.ts';
 import { type Column, Grid } from '../parts/grid.tsx';
 import { EmptyState } from '../parts/states.tsx';
-import { sanitizeLine } from '../sanitize.ts';
+import { sanitizeToSingleLine } from '../sanitize.ts';
 
 interface Reference {
   readonly subject: string;
@@ -26,7 +26,7 @@ export function References({ version }: { readonly version: VersionDescription }
 
   return (
     <Grid
-      label={`References of ${sanitizeLine(subject)}`}
+      label={`References of ${sanitizeToSingleLine(subject)}`}
       columns={COLUMNS}
       rows={rows}
       getRowKey={(reference) => `${reference.name ?? ''} ${reference.subject} ${reference.version}`}
@@ -49,7 +49,7 @@ const COLUMNS: readonly Column<Reference>[] = [
     sortBy: ({ subject }) => subject,
     renderCell: ({ subject }) => (
       <bdi class="name" title={subject}>
-        {sanitizeLine(subject)}
+        {sanitizeToSingleLine(subject)}
       </bdi>
     ),
   },
@@ -68,7 +68,7 @@ const COLUMNS: readonly Column<Reference>[] = [
         'refers to this schema'
       ) : (
         <>
-          used here as <bdi class="mono">{sanitizeLine(name)}</bdi>
+          used here as <bdi class="mono">{sanitizeToSingleLine(name)}</bdi>
         </>
       ),
   },

@@ -7,10 +7,10 @@ import { prettyPrintSchema } from '../../registry/schema-text.ts';
 import { buildPageUrl } from '../address.ts';
 import { requestApi, encodeApiPath } from '../control-client.ts';
 import { navigate } from '../navigation.ts';
-import { ChangeForm, notify } from '../parts/change.tsx';
+import { MutationForm, showToast } from '../parts/change.tsx';
 import { Dialog } from '../parts/dialog.tsx';
 import { Field, SelectField, TextField } from '../parts/fields.tsx';
-import { sanitizeLine, sanitizeText } from '../sanitize.ts';
+import { sanitizeToSingleLine, sanitizeText } from '../sanitize.ts';
 import { parseSchemaProblems } from '../../registry/schema-problems.ts';
 import { SCHEMA_TYPE_LABELS } from './types.ts';
 
@@ -69,7 +69,7 @@ export function RegisterSchemaDialog({
       },
     );
 
-    notify(`Registered version ${version} of ${sanitizeLine(subject)}`);
+    showToast(`Registered version ${version} of ${sanitizeToSingleLine(subject)}`);
     onRegistered?.();
     navigate(buildPageUrl(['schemas', subject], { version }));
   };
@@ -91,12 +91,12 @@ export function RegisterSchemaDialog({
       title={
         baseVersion === undefined
           ? 'Register a schema'
-          : `Register a version of ${sanitizeLine(subject)}`
+          : `Register a version of ${sanitizeToSingleLine(subject)}`
       }
       class="wide"
       onClose={onClose}
     >
-      <ChangeForm
+      <MutationForm
         label="Register"
         onSubmit={registerSchema}
         onClose={onClose}
@@ -163,7 +163,7 @@ export function RegisterSchemaDialog({
             Add a reference
           </button>
         </div>
-      </ChangeForm>
+      </MutationForm>
     </Dialog>
   );
 }

@@ -9,7 +9,7 @@ import { currentLocation } from '../navigation.ts';
 import { Menu } from '../parts/menu.tsx';
 import { Page, buildTabs } from '../parts/page.tsx';
 import { ErrorAlert } from '../parts/states.tsx';
-import { sanitizeLine } from '../sanitize.ts';
+import { sanitizeToSingleLine } from '../sanitize.ts';
 import { usePolledResource } from '../polled-resource.ts';
 import { CompatibilityLevelDialog } from './change-level.tsx';
 import { DeleteSchemas } from './delete-schemas.tsx';
@@ -70,7 +70,7 @@ export function SubjectPage({ subject, view }: SubjectPageProps): JSX.Element {
   const shownError = error ?? versionError;
   return (
     <Page
-      title={sanitizeLine(subject)}
+      title={sanitizeToSingleLine(subject)}
       parentLink={{ title: 'Schemas', url: buildPageUrl(['schemas']) }}
       summary={
         description !== undefined && (

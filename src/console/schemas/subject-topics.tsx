@@ -10,7 +10,7 @@ import { requestApi } from '../control-client.ts';
 import { formatNumber, formatCountWithNoun } from '../formatting.ts';
 import { type Column, Grid } from '../parts/grid.tsx';
 import { EmptyState, ErrorAlert } from '../parts/states.tsx';
-import { sanitizeLine } from '../sanitize.ts';
+import { sanitizeToSingleLine } from '../sanitize.ts';
 import { SAMPLED_RECORD_COUNT, type SubjectUsage, findSubjectUsesInTopic } from './topic-use.ts';
 
 /** Topics with similar names come first, so that the others seldom matter. */
@@ -48,7 +48,7 @@ export function SubjectTopics({
     <>
       {error !== undefined && <ErrorAlert error={error} />}
       <Grid
-        label={`Topics of ${sanitizeLine(subject)}`}
+        label={`Topics of ${sanitizeToSingleLine(subject)}`}
         columns={COLUMNS}
         rows={uses}
         getRowKey={({ topic, part }) => `${topic} ${part}`}

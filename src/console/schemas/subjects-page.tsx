@@ -9,7 +9,7 @@ import { CheckboxFilter, FilterField } from '../parts/filters.tsx';
 import { type Column, Grid } from '../parts/grid.tsx';
 import { Page } from '../parts/page.tsx';
 import { EmptyState, ErrorAlert } from '../parts/states.tsx';
-import { sanitizeLine } from '../sanitize.ts';
+import { sanitizeToSingleLine } from '../sanitize.ts';
 import { usePolledResource } from '../polled-resource.ts';
 import { CompatibilityLevelDialog } from './change-level.tsx';
 import { RegisterSchemaDialog } from './register.tsx';
@@ -123,7 +123,7 @@ const COLUMNS: readonly Column<Subject>[] = [
     renderCell: ({ subject, isDeleted }) => (
       <>
         <bdi class="name" title={subject}>
-          {sanitizeLine(subject)}
+          {sanitizeToSingleLine(subject)}
         </bdi>
         {isDeleted && <span class="tag warn">deleted</span>}
       </>

@@ -4,8 +4,8 @@ import { useState } from 'preact/hooks';
 import { requestApi, encodeApiPath } from '../control-client.ts';
 import { updateQueryParams } from '../navigation.ts';
 import { useClusterIdentity } from '../identity.ts';
-import { notify } from '../parts/change.tsx';
-import { Detail } from '../parts/detail.tsx';
+import { showToast } from '../parts/change.tsx';
+import { DetailPanel } from '../parts/detail.tsx';
 import { useExpiringRecords } from '../parts/expiring.tsx';
 import { TextField } from '../parts/fields.tsx';
 import { DestructiveChangeForm } from '../parts/destructive-change.tsx';
@@ -65,12 +65,12 @@ export function SettingDetail({
       method: 'PUT',
       body,
     });
-    notify(notification);
+    showToast(notification);
     onChanged();
   };
 
   return (
-    <Detail label={name} title={<span class="mono">{name}</span>}>
+    <DetailPanel label={name} title={<span class="mono">{name}</span>}>
       <div class="detail-body prose">
         <p>{getSettingHelp(setting)}</p>
         {isReadOnly ? (
@@ -153,6 +153,6 @@ export function SettingDetail({
           </DestructiveChangeForm>
         )}
       </div>
-    </Detail>
+    </DetailPanel>
   );
 }

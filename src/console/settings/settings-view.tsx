@@ -6,7 +6,7 @@ import { currentLocation } from '../navigation.ts';
 import { CheckboxFilter, FilterField } from '../parts/filters.tsx';
 import { type Column, Grid } from '../parts/grid.tsx';
 import { EmptyState, ErrorAlert } from '../parts/states.tsx';
-import { sanitizeLine } from '../sanitize.ts';
+import { sanitizeToSingleLine } from '../sanitize.ts';
 import type { SettingsList } from '../../control/operations/settings.ts';
 import type { Setting } from './setting.ts';
 import { usePolledResource } from '../polled-resource.ts';
@@ -104,7 +104,9 @@ function renderSettingValue({ name, value, isSensitive }: Setting): JSX.Element 
   return (
     <>
       {humanizedValue}{' '}
-      <bdi class={humanizedValue === undefined ? 'mono' : 'mono dim'}>{sanitizeLine(value)}</bdi>
+      <bdi class={humanizedValue === undefined ? 'mono' : 'mono dim'}>
+        {sanitizeToSingleLine(value)}
+      </bdi>
     </>
   );
 }

@@ -7,7 +7,7 @@ import { buildPageUrl } from '../address.ts';
 import { requestApi } from '../control-client.ts';
 import { isExternalCluster } from '../served-as.ts';
 import { createLazyComponent } from '../parts/on-demand.tsx';
-import { sanitizeLine } from '../sanitize.ts';
+import { sanitizeToSingleLine } from '../sanitize.ts';
 import { TopicPages } from '../topics/topic-pages.tsx';
 import type { SearchItem } from './ranking.ts';
 import { activeShellDialog } from './keys.ts';
@@ -17,7 +17,7 @@ interface Section {
   readonly title: string;
   /** First word of the section's paths. */
   readonly pathSegment: string;
-  readonly pages: FunctionComponent;
+  readonly pageComponent: FunctionComponent;
   /** Whether the section needs brokers of Blumfeld. */
   readonly requiresBlumfeld?: true;
   /** Items of the section for the search. */
@@ -28,7 +28,7 @@ const SECTIONS: readonly Section[] = [
   {
     title: 'Topics',
     pathSegment: 'topics',
-    pages: TopicPages,
+    pageComponent: TopicPages,
     loadSearchItems: async () => {
       const { topics } = await requestApi<TopicNames>('topic-names');
       return topics.map(({ name }) => ({
@@ -41,12 +41,14 @@ const SECTIONS: readonly Section[] = [
   {
     title: 'Groups',
     pathSegment: 'groups',
-    pages: createLazyComponent(async () => (await import('../groups/group-pages.tsx')).GroupPages),
+    pageComponent: createLazyComponent(
+      async () => (await import('../groups/group-pages.tsx')).GroupPages,
+    ),
     loadSearchItems: async () => {
       const { groups } = await requestApi<GroupList>('groups');
       return groups.map(({ groupId }) => ({
         kind: 'group',
-        name: sanitizeLine(groupId),
+        name: sanitizeToSingleLine(groupId),
         url: buildPageUrl(['groups', groupId]),
       }));
     },
@@ -54,14 +56,14 @@ const SECTIONS: readonly Section[] = [
   {
     title: 'Schemas',
     pathSegment: 'schemas',
-    pages: createLazyComponent(
+    pageComponent: createLazyComponent(
       async () => (await import('../schemas/schema-pages.tsx')).SchemaPages,
     ),
     loadSearchItems: async () => {
       const { subjects } = await requestApi<SubjectList>('subjects');
       return subjects.map(({ subject }) => ({
         kind: 'subject',
-        name: sanitizeLine(subject),
+        name: sanitizeToSingleLine(subject),
         url: buildPageUrl(['schemas', subject]),
       }));
     },
@@ -70,14 +72,14 @@ const SECTIONS: readonly Section[] = [
     title: 'Requests',
     pathSegment: 'requests',
     requiresBlumfeld: true,
-    pages: createLazyComponent(
+    pageComponent: createLazyComponent(
       async () => (await import('../requests/request-pages.tsx')).RequestPages,
     ),
   },
   {
     title: 'Cluster',
     pathSegment: 'brokers',
-    pages: createLazyComponent(
+    pageComponent: createLazyComponent(
       async () => (await import('../brokers/broker-pages.tsx')).BrokerPages,
     ),
   },
@@ -85,7 +87,7 @@ const SECTIONS: readonly Section[] = [
     title: 'Laboratory',
     pathSegment: 'laboratory',
     requiresBlumfeld: true,
-    pages: createLazyComponent(
+    pageComponent: createLazyComponent(
       async () => (await import('../laboratory/laboratory-page.tsx')).LaboratoryPage,
     ),
   },

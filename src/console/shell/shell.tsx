@@ -9,7 +9,7 @@ import { type ClusterIdentity, useClusterIdentity } from '../identity.ts';
 import { notificationText } from '../parts/note.ts';
 import { createLazyComponent } from '../parts/on-demand.tsx';
 import { EmptyState } from '../parts/states.tsx';
-import { sanitizeLine } from '../sanitize.ts';
+import { sanitizeToSingleLine } from '../sanitize.ts';
 import { isReadOnly } from '../served-as.ts';
 import { ClusterSwitcher, clusterName } from './cluster-choice.tsx';
 import { ClusterStatusBadge, polledClusterState } from './cluster-state.tsx';
@@ -33,7 +33,7 @@ export function Shell(): JSX.Element {
   const { value: identity, error } = useClusterIdentity();
   const needsToken = error instanceof ControlError && error.status === 401;
 
-  const titleSegments = path.slice(1).map(sanitizeLine);
+  const titleSegments = path.slice(1).map(sanitizeToSingleLine);
   const title = [
     ...titleSegments.toReversed(),
     section?.title ?? 'Not found',
@@ -50,7 +50,7 @@ export function Shell(): JSX.Element {
 
   const renderPage = (): JSX.Element => {
     if (needsToken) return <SignIn />;
-    if (section !== undefined) return <section.pages />;
+    if (section !== undefined) return <section.pageComponent />;
 
     return (
       <EmptyState title="Page not found">

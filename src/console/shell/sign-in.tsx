@@ -1,7 +1,7 @@
 /** The page that requests the token: a secured broker shows no data without it. */
 import type { JSX } from 'preact';
 import { signIn } from '../control-client.ts';
-import { ChangeForm } from '../parts/change.tsx';
+import { MutationForm } from '../parts/change.tsx';
 import { TokenField } from '../parts/token-field.tsx';
 
 export function SignIn(): JSX.Element {
@@ -13,9 +13,9 @@ export function SignIn(): JSX.Element {
   return (
     <section class="first">
       <h2>This broker requires a token</h2>
-      <ChangeForm label="Sign in" changesOnlyBrowser onSubmit={submit}>
+      <MutationForm label="Sign in" changesOnlyBrowserStorage onSubmit={submit}>
         <TokenField />
-      </ChangeForm>
+      </MutationForm>
     </section>
   );
 }

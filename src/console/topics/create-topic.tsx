@@ -4,7 +4,7 @@ import { useState } from 'preact/hooks';
 import { buildPageUrl } from '../address.ts';
 import { requestApi } from '../control-client.ts';
 import { navigate } from '../navigation.ts';
-import { ChangeForm, notify } from '../parts/change.tsx';
+import { MutationForm, showToast } from '../parts/change.tsx';
 import { Dialog } from '../parts/dialog.tsx';
 import { SelectField, TextField } from '../parts/fields.tsx';
 
@@ -38,13 +38,18 @@ export function CreateTopic({ onClose, onCreated }: CreateTopicProps): JSX.Eleme
     });
 
     onCreated();
-    notify(`Created ${name}`);
+    showToast(`Created ${name}`);
     navigate(buildPageUrl(['topics', name]));
   };
 
   return (
     <Dialog title="Create a topic" onClose={onClose}>
-      <ChangeForm label="Create" onSubmit={createTopic} onClose={onClose} isDisabled={name === ''}>
+      <MutationForm
+        label="Create"
+        onSubmit={createTopic}
+        onClose={onClose}
+        isDisabled={name === ''}
+      >
         <TextField
           label="Name"
           value={name}
@@ -76,7 +81,7 @@ export function CreateTopic({ onClose, onCreated }: CreateTopicProps): JSX.Eleme
           options={CLEANUP_POLICY_LABELS}
           onChange={setPolicy}
         />
-      </ChangeForm>
+      </MutationForm>
     </Dialog>
   );
 }

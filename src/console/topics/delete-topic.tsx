@@ -6,10 +6,10 @@ import { buildPageUrl } from '../address.ts';
 import { requestApi, encodeApiPath } from '../control-client.ts';
 import { formatBytes, formatCountWithNoun } from '../formatting.ts';
 import { navigate } from '../navigation.ts';
-import { notify } from '../parts/change.tsx';
+import { showToast } from '../parts/change.tsx';
 import { Dialog } from '../parts/dialog.tsx';
 import { DestructiveChangeForm } from '../parts/destructive-change.tsx';
-import { sanitizeLine } from '../sanitize.ts';
+import { sanitizeToSingleLine } from '../sanitize.ts';
 import { usePolledResource } from '../polled-resource.ts';
 import { estimateMaxRecords } from './record-count.tsx';
 
@@ -27,7 +27,7 @@ export function DeleteTopic({
 
   const deleteTopic = async (): Promise<void> => {
     await requestApi(encodeApiPath`topics/${name}`, { method: 'DELETE' });
-    notify(`Deleted ${name}`);
+    showToast(`Deleted ${name}`);
     navigate(buildPageUrl(['topics']));
   };
 
@@ -64,7 +64,8 @@ export function DeleteTopic({
         {groups.length > 0 && (
           <p>
             <strong>{formatCountWithNoun(groups.length, 'group')}</strong> will lose the committed
-            offsets of this topic: {groups.map(({ groupId }) => sanitizeLine(groupId)).join(', ')}.
+            offsets of this topic:{' '}
+            {groups.map(({ groupId }) => sanitizeToSingleLine(groupId)).join(', ')}.
           </p>
         )}
         {omittedGroupsReason !== undefined && (

@@ -16,7 +16,7 @@ export const estimateMaxRecords = (topics: readonly TopicRecordCounts[]): number
     0,
   );
 
-export function formatMaxRecords(records: number): string {
+export function formatRecordCountUpperBound(records: number): string {
   if (records === Number.POSITIVE_INFINITY) return 'an unknown number of records';
 
   const text = formatCountWithNoun(records, 'record');
@@ -28,5 +28,9 @@ export function RecordCount({
 }: {
   readonly topics: readonly TopicRecordCounts[];
 }): JSX.Element {
-  return <span title={RECORD_COUNT_TOOLTIP}>{formatMaxRecords(estimateMaxRecords(topics))}</span>;
+  return (
+    <span title={RECORD_COUNT_TOOLTIP}>
+      {formatRecordCountUpperBound(estimateMaxRecords(topics))}
+    </span>
+  );
 }

@@ -5,12 +5,12 @@ import { pluralize } from '../../basics/plural.ts';
 import type { TopicDescription } from '../../control/operations/topics.ts';
 import { requestApi, encodeApiPath } from '../control-client.ts';
 import { formatCountWithNoun } from '../formatting.ts';
-import { ChangeForm, notify } from '../parts/change.tsx';
+import { MutationForm, showToast } from '../parts/change.tsx';
 import { Dialog } from '../parts/dialog.tsx';
 import { SelectField, TextField } from '../parts/fields.tsx';
 import { DestructiveChangeForm } from '../parts/destructive-change.tsx';
 import { buildPartitionOptions } from '../parts/partition-options.ts';
-import { formatMaxRecords } from './record-count.tsx';
+import { formatRecordCountUpperBound } from './record-count.tsx';
 
 interface TopicDialogProps {
   readonly topic: TopicDescription;
@@ -57,7 +57,7 @@ export function DeleteRecords({ topic, onClose }: TopicDialogProps): JSX.Element
       method: 'POST',
       body: { offsets },
     });
-    notify(`Deleted ${formatMaxRecords(lostRecordCount)} of ${name}`);
+    showToast(`Deleted ${formatRecordCountUpperBound(lostRecordCount)} of ${name}`);
   };
 
   return (
@@ -89,7 +89,7 @@ export function DeleteRecords({ topic, onClose }: TopicDialogProps): JSX.Element
         {rangesToDelete.length > 0 && (
           <p>
             The topic remains, and permanently loses{' '}
-            <strong>{formatMaxRecords(lostRecordCount)}</strong>.
+            <strong>{formatRecordCountUpperBound(lostRecordCount)}</strong>.
           </p>
         )}
         {unavailablePartitions.length > 0 && (
@@ -113,12 +113,12 @@ export function AddPartitions({ topic, onClose }: TopicDialogProps): JSX.Element
       method: 'POST',
       body: { count: Number(newPartitionCount) },
     });
-    notify(`${name} has ${formatCountWithNoun(Number(newPartitionCount), 'partition')}`);
+    showToast(`${name} has ${formatCountWithNoun(Number(newPartitionCount), 'partition')}`);
   };
 
   return (
     <Dialog title={`Add partitions to ${name}`} onClose={onClose}>
-      <ChangeForm
+      <MutationForm
         label="Add"
         onSubmit={addPartitions}
         onClose={onClose}
@@ -132,7 +132,7 @@ export function AddPartitions({ topic, onClose }: TopicDialogProps): JSX.Element
           onChange={setNewPartitionCount}
           hint="Partitions cannot be removed later. New records may go to a different partition than older ones with the same key."
         />
-      </ChangeForm>
+      </MutationForm>
     </Dialog>
   );
 }
