@@ -7,7 +7,7 @@ import type { Kafka } from '../client/kafka.ts';
 import type { HttpResponse, HttpHandler, HttpRequest } from '../world/http.ts';
 import { FAILURES_BY_CODE } from './failure.ts';
 import { type SharedControlOptions, createControlHandler } from './control.ts';
-import { isPage, type ClusterLabel } from './pages.ts';
+import { isConsolePath, type ClusterLabel } from './pages.ts';
 import { createExternalControlledBroker } from './console-operations.ts';
 import type { SchemaRegistry } from '../registry/client/schema-registry.ts';
 
@@ -76,7 +76,7 @@ function createMultiClusterHandler(
 
     if (SHARED_PATH_PATTERN.test(target)) return defaultHandler(request);
     const pagePath = encodedName === undefined ? target.replace(/\?.*/s, '') : path;
-    if (!isPage(pagePath)) return buildMissingClusterResponse();
+    if (!isConsolePath(pagePath)) return buildMissingClusterResponse();
 
     const response = await defaultHandler(request);
     // The other responses are errors, and the redirection that follows a sign-in.

@@ -8,7 +8,7 @@ import { ByteRateLimiter } from '../client/reader/read-rate.ts';
 import { formatHostAndPort } from '../basics/host-and-port.ts';
 import type { ControlledBroker } from './controlled-broker.ts';
 import { Failure } from './failure.ts';
-import { withSilenceTimeout } from './silent-brokers.ts';
+import { withUnresponsiveBrokerTimeout } from './silent-brokers.ts';
 import { type Operation, defineKafkaOperation } from './operation.ts';
 import type { ExternalKafkaConsoleOptions } from './pages.ts';
 import { CONTROL_OPERATIONS } from './table.ts';
@@ -96,7 +96,7 @@ const EXTERNAL_CLUSTER_OPERATIONS = [
         return { isReady: false, reasons: [getErrorMessage(error)] };
       }
     },
-    isUnavailable: ({ isReady }) => !isReady,
+    shouldRespondWith503: ({ isReady }) => !isReady,
   }),
 ];
 
@@ -157,7 +157,7 @@ export function createExternalControlledBroker(kafka: Kafka, byteRate: number): 
       if (operation.isMutating) clearCache();
       const cluster = operation.isMutating
         ? kafka
-        : withSilenceTimeout(throttledKafka, kafka, input.timeout);
+        : withUnresponsiveBrokerTimeout(throttledKafka, kafka, input.timeout);
 
       // `runsOn` names what `run` receives. A `source` gives read access to topics and records.
       if (operation.runsOn === 'source') {

@@ -25,7 +25,7 @@ import {
   requireToken,
   handleTokenSignIn,
 } from './guard.ts';
-import { withRegistrySilenceTimeout } from './silent-registry.ts';
+import { withUnresponsiveRegistryTimeout } from './silent-registry.ts';
 import {
   type BrokerRunner,
   type ValidatedInput,
@@ -36,7 +36,7 @@ import {
 } from './operation.ts';
 import {
   type ExternalKafkaConsoleOptions,
-  isPage,
+  isConsolePath,
   servePage,
   type ConsoleFileReader,
 } from './pages.ts';
@@ -190,7 +190,7 @@ async function routeRequest(
   const isRead = method === 'GET' || method === 'HEAD';
   if (isRead && query.has('token')) return handleTokenSignIn(request, path, query, access);
   // Pages contain no data, so links from other sites may open them.
-  if (isRead && isPage(path)) return servePage(path, options.readPageFile, externalKafka);
+  if (isRead && isConsolePath(path)) return servePage(path, options.readPageFile, externalKafka);
 
   rejectCrossSiteRequest(request);
   // `isSecured`: reading needs the token, too.
@@ -337,7 +337,7 @@ async function dispatchOperation(
 ): Promise<HttpResponse> {
   if (operation.runsOn === 'registry') {
     const pendingResponse = operation.run(options.registry, input);
-    const response = await withRegistrySilenceTimeout(
+    const response = await withUnresponsiveRegistryTimeout(
       pendingResponse,
       options.registry,
       input.timeout,
@@ -390,7 +390,7 @@ async function dispatchOperation(
   }
 
   if (operation.format === 'text') return buildTextResponse(response as TextResponse);
-  const status = operation.isUnavailable?.(response) === true ? 503 : 200;
+  const status = operation.shouldRespondWith503?.(response) === true ? 503 : 200;
   return buildJsonResponse(status, response);
 }
 

@@ -8,14 +8,18 @@ import {
   formatPendingWorkWarning,
 } from '../lab/settling.ts';
 import { Failure, type FailureCode, toFailure } from './failure.ts';
-import { withSilenceTimeout } from './silent-brokers.ts';
+import { withUnresponsiveBrokerTimeout } from './silent-brokers.ts';
 import type { ValidatedInput, Operation } from './operation.ts';
 import {
   CATCH_UP_OPERATION,
   FINISH_WORK_OPERATION,
   METADATA_OFFSET_OPERATION,
 } from './operations/nodes.ts';
-import { type SilenceTimeout, SharedProbes, detectUnresponsiveNode } from './silence-timeout.ts';
+import {
+  type UnresponsiveNodeTimeout,
+  SharedProbes,
+  detectUnresponsiveNode,
+} from './silence-timeout.ts';
 import type { ErrorFields } from '../wire/refusal.ts';
 
 /** A broker that the interface controls, in this process or another. */
@@ -65,7 +69,10 @@ function runOnBroker(operation: Operation, laboratory: Laboratory, input: Valida
   // 'source' operations inspect partitions and groups. 'kafka' ones use only Kafka's protocol.
   if (operation.runsOn === 'source') return operation.run(laboratory.inspectionSource, input);
   if (operation.runsOn !== 'kafka') return operation.run(laboratory, input);
-  return operation.run(withSilenceTimeout(laboratory.kafka, laboratory, input.timeout), input);
+  return operation.run(
+    withUnresponsiveBrokerTimeout(laboratory.kafka, laboratory, input.timeout),
+    input,
+  );
 }
 
 /**
@@ -202,7 +209,7 @@ export async function waitForBrokersPendingWork(
   brokers: readonly ControlledBroker[],
   isWholeCluster: boolean,
   topic: string | undefined,
-  timeout?: SilenceTimeout,
+  timeout?: UnresponsiveNodeTimeout,
 ): Promise<string | undefined> {
   const runWithTimeout = (
     controlledBroker: ControlledBroker,

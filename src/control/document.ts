@@ -119,7 +119,7 @@ function describeOperation(operation: Operation, { isCluster, isSecured }: OpenA
       : { requestBody: { required: true, content: { 'application/json': requestContent } } }),
     responses: {
       200: successResponse,
-      ...(operation.isUnavailable === undefined ? {} : { 503: successResponse }),
+      ...(operation.shouldRespondWith503 === undefined ? {} : { 503: successResponse }),
       default: { description: 'The operation failed', content: PROBLEM_CONTENT },
     },
   };

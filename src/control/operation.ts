@@ -21,7 +21,7 @@ import type { Kafka } from '../client/kafka.ts';
 import type { RestorableKafka } from '../lab/snapshots/restorable.ts';
 import type { Laboratory } from '../lab/laboratory.ts';
 import { Failure } from './failure.ts';
-import type { SilenceTimeout } from './silence-timeout.ts';
+import type { UnresponsiveNodeTimeout } from './silence-timeout.ts';
 import type { SchemaRegistry } from '../registry/client/schema-registry.ts';
 import type { InspectionSource } from '../lab/sources/source.ts';
 
@@ -99,7 +99,7 @@ export interface ValidatedInput {
   /** The Accept header of the request. */
   readonly accept: string | undefined;
   /** Only for operations that change nothing. */
-  readonly timeout?: SilenceTimeout | undefined;
+  readonly timeout?: UnresponsiveNodeTimeout | undefined;
 }
 
 export interface OperationInput<TParameters extends TProperties, TBody extends TSchema>
@@ -166,7 +166,7 @@ interface JsonOperationDefinition<
    */
   readonly respondWhileDown?: (startupBlocker?: string) => ResponseValue<Static<TResponse>>;
   /** True: respond with status 503. */
-  isUnavailable?(response: Static<TResponse>): boolean;
+  shouldRespondWith503?(response: Static<TResponse>): boolean;
 }
 
 interface BrokerOperationDefinition<
@@ -263,7 +263,7 @@ interface UntypedOperationDefinition extends BaseOperationDefinition<TProperties
     input: ValidatedInput,
     createSource: ClusterSourceFactory,
   ): Promise<unknown>;
-  isUnavailable?(response: unknown): boolean;
+  shouldRespondWith503?(response: unknown): boolean;
 }
 
 /** Any operation in the table. */
@@ -351,7 +351,7 @@ export function defineStreamOperation<
   return { ...definition, ...NDJSON_FORMAT, runsOn: 'broker' };
 }
 
-export const defineSourceStreamOperation = <
+export const defineInspectionStreamOperation = <
   TResponse extends TSchema,
   TParameters extends TProperties,
 >(

@@ -55,7 +55,7 @@ function buildHtmlAttributes({ allowsChanges, clusters }: ExternalKafkaConsoleOp
 
 const API_PATH_PATTERN = /^\/(?:api|health|metrics|openapi\.json)(?:\/|$)/;
 
-export const isPage = (path: string): boolean => !API_PATH_PATTERN.test(path);
+export const isConsolePath = (path: string): boolean => !API_PATH_PATTERN.test(path);
 
 const ASSET_PATH_PATTERN = /^\/(assets\/[\w-]+(?:\.[\w-]+)*\.(css|js|svg))$/;
 

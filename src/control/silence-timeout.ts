@@ -8,7 +8,7 @@ import type { Clock } from '../world/clock.ts';
 import { withTimeoutFallback } from '../world/pause.ts';
 
 /** Belongs to one request. */
-export interface SilenceTimeout {
+export interface UnresponsiveNodeTimeout {
   readonly waitMs: number;
   /** Gets the ids of the brokers that the request has given up on. */
   readonly unresponsiveBrokerIds: Set<number>;
@@ -20,7 +20,7 @@ const PREFER_WAIT_PATTERN = /(?:^|,)\s*wait\s*=\s*"?([1-9]\d{0,3})"?\s*(?:[,;]|$
 export function parseUnresponsiveNodeTimeout(
   preferHeader: string | undefined,
   defaultSeconds?: number,
-): SilenceTimeout | undefined {
+): UnresponsiveNodeTimeout | undefined {
   const seconds = PREFER_WAIT_PATTERN.exec(preferHeader ?? '')?.[1] ?? defaultSeconds;
   return seconds === undefined
     ? undefined
@@ -57,7 +57,7 @@ const REAL_CLOCK: Pick<Clock, 'after'> = {
 /** Settles as `work` does, or resolves with `fallback` after a share of the wait. */
 export const waitForFractionOfTimeout = <T>(
   phase: keyof typeof TIMEOUT_FRACTIONS,
-  { waitMs }: SilenceTimeout,
+  { waitMs }: UnresponsiveNodeTimeout,
   work: Promise<T>,
   fallback: T,
 ): Promise<T> => withTimeoutFallback(REAL_CLOCK, TIMEOUT_FRACTIONS[phase] * waitMs, work, fallback);
@@ -71,7 +71,11 @@ export class SharedProbes<T> {
   readonly #overdueKeys = new Set<string>();
 
   /** Resolves with undefined if the response is overdue. */
-  probe(nodeId: number, timeout: SilenceTimeout, send: () => Promise<T>): Promise<T | undefined> {
+  probe(
+    nodeId: number,
+    timeout: UnresponsiveNodeTimeout,
+    send: () => Promise<T>,
+  ): Promise<T | undefined> {
     const key = toProbeKey(nodeId, timeout);
     return getOrAdd(this.#pendingByKey, key, async () => {
       const pendingResponse = send().finally(() => {
@@ -92,12 +96,13 @@ export class SharedProbes<T> {
     });
   }
 
-  isOverdue(nodeId: number, timeout: SilenceTimeout): boolean {
+  isOverdue(nodeId: number, timeout: UnresponsiveNodeTimeout): boolean {
     return this.#overdueKeys.has(toProbeKey(nodeId, timeout));
   }
 }
 
-const toProbeKey = (nodeId: number, { waitMs }: SilenceTimeout): string => `${nodeId} ${waitMs}`;
+const toProbeKey = (nodeId: number, { waitMs }: UnresponsiveNodeTimeout): string =>
+  `${nodeId} ${waitMs}`;
 
 /**
  * Asks `isSilent` while `work` is slow. Resolves with false when the work has ended, and with true
@@ -105,7 +110,7 @@ const toProbeKey = (nodeId: number, { waitMs }: SilenceTimeout): string => `${no
  */
 export async function detectUnresponsiveNode(
   work: Promise<unknown>,
-  timeout: SilenceTimeout,
+  timeout: UnresponsiveNodeTimeout,
   isSilent: () => Promise<boolean>,
 ): Promise<boolean> {
   const completion = Promise.allSettled([work]).then(() => true);

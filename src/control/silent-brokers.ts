@@ -6,7 +6,7 @@ import type { ApiName } from '../wire/generated/apis.ts';
 import { ErrorCode } from '../wire/generated/errors.ts';
 import { Refusal } from '../wire/refusal.ts';
 import {
-  type SilenceTimeout,
+  type UnresponsiveNodeTimeout,
   SharedProbes,
   detectUnresponsiveNode,
   waitForFractionOfTimeout,
@@ -36,10 +36,10 @@ const createNoResponseError = (subject: string, verb = 'does'): Refusal =>
   });
 
 /** `owner`: any object that is the same for all requests to this cluster. */
-export function withSilenceTimeout(
+export function withUnresponsiveBrokerTimeout(
   kafka: Kafka,
   owner: object,
-  timeout: SilenceTimeout | undefined,
+  timeout: UnresponsiveNodeTimeout | undefined,
 ): Kafka {
   if (timeout === undefined) return kafka;
 

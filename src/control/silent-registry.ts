@@ -2,14 +2,18 @@
 import { getOrAdd } from '../basics/map-entries.ts';
 import type { SchemaRegistry } from '../registry/client/schema-registry.ts';
 import { Failure } from './failure.ts';
-import { type SilenceTimeout, SharedProbes, detectUnresponsiveNode } from './silence-timeout.ts';
+import {
+  type UnresponsiveNodeTimeout,
+  SharedProbes,
+  detectUnresponsiveNode,
+} from './silence-timeout.ts';
 
 const probesByRegistry = new WeakMap<SchemaRegistry, SharedProbes<unknown>>();
 
-export async function withRegistrySilenceTimeout(
+export async function withUnresponsiveRegistryTimeout(
   pendingResponse: unknown,
   registry: SchemaRegistry | undefined,
-  timeout: SilenceTimeout | undefined,
+  timeout: UnresponsiveNodeTimeout | undefined,
 ) {
   if (registry === undefined || timeout === undefined) return pendingResponse;
 

@@ -1,7 +1,7 @@
 import { expect } from 'chai';
 import type { Kafka } from 'kafkajs';
 import { Broker } from '../../src/library/broker.ts';
-import type { GroupDescription, GroupList, ResetOffsets } from '../../src/control/operations/groups.ts';
+import type { GroupDescription, GroupList, ResetOffsetsResponse } from '../../src/control/operations/groups.ts';
 import { controlOf } from '../support/control.ts';
 import { client, join, type Member } from '../support/kafkajs.ts';
 import { address, PlainClient } from '../support/plain-client.ts';
@@ -103,7 +103,7 @@ describe('groups in the control interface', () => {
     expect(await lagOf()).to.equal(4);
     await member.consumer.commitOffsets([{ topic: 'orders', partition: 0, offset: '3' }]);
     await member.stop();
-    const { offsets } = await ask<ResetOffsets>('POST', at('mailing', 'group/offsets'), { to: 'earliest' });
+    const { offsets } = await ask<ResetOffsetsResponse>('POST', at('mailing', 'group/offsets'), { to: 'earliest' });
     expect(offsets).to.deep.equal([
       { topic: 'orders', partition: 0, committedOffset: 3, newOffset: 0 },
       { topic: 'orders', partition: 1, committedOffset: -1, newOffset: 0 },
@@ -134,7 +134,7 @@ describe('groups in the control interface', () => {
     it(`are reset to ${name}, after a preview`, async () => {
       await commit('reports', 1);
       const path = at('reports', 'group/offsets');
-      const { offsets } = await ask<ResetOffsets>('POST', path, { to, topic: 'orders', validateOnly: true });
+      const { offsets } = await ask<ResetOffsetsResponse>('POST', path, { to, topic: 'orders', validateOnly: true });
       expect(offsets.map(({ newOffset }) => String(newOffset))).to.deep.equal(expected);
       expect((await committed('reports'))[0]).to.equal('1');
       await ask('POST', path, { to, topic: 'orders' });

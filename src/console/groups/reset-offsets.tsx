@@ -2,10 +2,7 @@
 import type { JSX } from 'preact';
 import { useEffect, useReducer, useState } from 'preact/hooks';
 import { pluralize } from '../../basics/plural.ts';
-import type {
-  GroupDescription,
-  ResetOffsets as ResetOffsetsResponse,
-} from '../../control/operations/groups.ts';
+import type { GroupDescription, ResetOffsetsResponse } from '../../control/operations/groups.ts';
 import { requestApi, ControlError, signIn } from '../control-client.ts';
 import { formatNumber, formatCountWithNoun } from '../formatting.ts';
 import { MutationForm, showToast } from '../parts/change.tsx';

@@ -111,9 +111,9 @@ export const GroupDescription = Type.Object({
   offsets: Type.Array(GroupOffset),
 });
 
-export type ResetOffsets = Static<typeof ResetOffsets>;
+export type ResetOffsetsResponse = Static<typeof ResetOffsetsResponse>;
 
-export const ResetOffsets = Type.Object({
+export const ResetOffsetsResponse = Type.Object({
   offsets: Type.Array(
     Type.Object({
       topic: Type.String(),
@@ -205,7 +205,7 @@ export const GROUP_OPERATIONS = [
       ),
     }),
     example: { parameters: { group: 'billing' }, body: { to: 'earliest' } },
-    responseSchema: ResetOffsets,
+    responseSchema: ResetOffsetsResponse,
     run: async (kafka, { parameters, body }) => {
       const resetOptions = { ...body, validateOnly: body.validateOnly ?? false };
       return { offsets: await resetOffsets(parameters.group, resetOptions, kafka) };

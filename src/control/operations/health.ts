@@ -29,6 +29,6 @@ export const HEALTH_OPERATIONS = [
           'the broker is not running, or still starting: it may be recovering its logs',
       ],
     }),
-    isUnavailable: ({ isReady }) => !isReady,
+    shouldRespondWith503: ({ isReady }) => !isReady,
   }),
 ];

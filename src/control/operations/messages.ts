@@ -21,7 +21,7 @@ import {
   needsClientSideFiltering,
 } from '../../inspect/filter/record-filter.ts';
 import { isPartReadByFilters } from '../../inspect/filter/message-filter.ts';
-import { defineInspectionOperation, defineSourceStreamOperation } from '../operation.ts';
+import { defineInspectionOperation, defineInspectionStreamOperation } from '../operation.ts';
 import { parseUnresponsiveNodeTimeout } from '../silence-timeout.ts';
 import { type TimeSlicer, ClockTimeSlicer } from '../../world/slices.ts';
 
@@ -218,7 +218,7 @@ export const MESSAGE_OPERATIONS = [
     run: (source, { parameters }) =>
       runAtLowPriority(source, (timeSlicer) => listMessages(source, parameters, timeSlicer)),
   }),
-  defineSourceStreamOperation({
+  defineInspectionStreamOperation({
     method: 'GET',
     path: 'topics/{topic}/messages/live',
     summary: 'Stream new messages of a topic',

@@ -14,7 +14,7 @@ import { defineKafkaOperation, defineClusterWideOperation } from '../operation.t
 const Count = Type.Integer({ minimum: 0 });
 const NullableCount = Type.Union([Count, Type.Null()]);
 
-const createRestrictedIntegerSchema = (description: string) =>
+const createIntegerOrNullIfDenied = (description: string) =>
   Type.Union([Type.Integer(), Type.Null()], {
     description: `${description}. Null only from \`blumfeld console\`, if its user may not see it`,
   });
@@ -33,9 +33,9 @@ const SUMMARY_PROPERTIES = {
   endOffsets: Type.Integer({
     description: 'The sum of the log end offsets. It grows with each record written',
   }),
-  bytes: createRestrictedIntegerSchema('Size on the disks of the leaders'),
+  bytes: createIntegerOrNullIfDenied('Size on the disks of the leaders'),
   cleanupPolicy: Type.String(),
-  retentionMs: createRestrictedIntegerSchema('-1 means no limit'),
+  retentionMs: createIntegerOrNullIfDenied('-1 means no limit'),
   leaderless: Type.Integer({ description: 'Number of partitions without a leader' }),
   underReplicated: Type.Integer({ description: 'Number of under-replicated partitions' }),
   uncounted: Type.Optional(

@@ -149,7 +149,7 @@ function parseCondition({ timeoutMs: _timeoutMs, ...parameters }: WaitParameters
   );
 }
 
-const SILENCE_TIMEOUT_MS = 5000;
+const UNRESPONSIVE_BROKER_TIMEOUT_MS = 5000;
 
 export const WAITING_OPERATIONS = [
   defineInspectionOperation({
@@ -176,7 +176,7 @@ export const WAITING_OPERATIONS = [
       const groupTimeout =
         parameters.group === undefined
           ? undefined
-          : { waitMs: SILENCE_TIMEOUT_MS, unresponsiveBrokerIds: new Set<number>() };
+          : { waitMs: UNRESPONSIVE_BROKER_TIMEOUT_MS, unresponsiveBrokerIds: new Set<number>() };
       const source = await createSource({ ...input, timeout: input.timeout ?? groupTimeout });
       return waitOnSource(source, parameters, signal);
     },
