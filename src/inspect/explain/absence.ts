@@ -6,7 +6,7 @@ import { toPartitionKey } from '../../client/partition-offsets.ts';
 import { type Cause, formatSeconds, SYMPTOM_MESSAGES } from './cause.ts';
 import { getRecentWindowStartMs } from './history.ts';
 import type { DiagnosisContext } from './diagnosis-context.ts';
-import { listDepartures, formatDepartures } from './membership.ts';
+import { listMembersDepartedSince, formatDepartures } from './membership.ts';
 import { measureCommitAdvance, type GroupObservation } from './progress.ts';
 
 const RECENT_COMMIT_WINDOW_MS = 60_000;
@@ -24,7 +24,10 @@ export function isManuallyAssigned(
   }
 
   // From time 0 on, so all departures count.
-  const sinceMs = Math.max(fromMs, ...listDepartures(history, 0).map(({ endMs }) => endMs));
+  const sinceMs = Math.max(
+    fromMs,
+    ...listMembersDepartedSince(history, 0).map(({ endMs }) => endMs),
+  );
   return progress.some((partitionProgress) => {
     const commitTimesMs = (history.commits.get(toPartitionKey(partitionProgress)) ?? [])
       .map(({ timeMs }) => timeMs)
@@ -67,7 +70,7 @@ export function explainNoMembers(
   { group, progress, history, nowMs }: GroupObservation,
   context: DiagnosisContext,
 ): Cause {
-  const departures = listDepartures(history, getRecentWindowStartMs(context));
+  const departures = listMembersDepartedSince(history, getRecentWindowStartMs(context));
   if (departures.length > 0 && progress.length === 0 && group.protocolType === 'consumer') {
     return {
       basis: 'seen',

@@ -37,7 +37,7 @@ export interface Cause {
 /** A cause with what only the diagnosis needs. An explanation leaves that out. */
 export interface CandidateCause extends Cause {
   /** Whether a consumer does not continue where it was, which a reset can also bring about. */
-  readonly isPositionLost?: boolean;
+  readonly isConsumerPositionLost?: boolean;
 }
 
 /** The progress of a group, or the state of something healthy. A sentence without a full stop. */
@@ -129,7 +129,7 @@ export function buildExplanation(
   caveats: ExplanationCaveats = {},
   summary?: Summary,
 ): Explanation {
-  const causes = candidates.map(({ isPositionLost: _dropped, ...cause }) => cause);
+  const causes = candidates.map(({ isConsumerPositionLost: _dropped, ...cause }) => cause);
   const distinctCauses = causes.filter(
     (candidate, index) =>
       candidate.cause !== summary?.text &&

@@ -35,7 +35,7 @@ import {
 } from './lag.ts';
 import {
   explainMemberChurn,
-  listDepartures,
+  listMembersDepartedSince,
   hasNoConsumer,
   guessMemberTimeouts,
   explainRebalance,
@@ -45,7 +45,7 @@ import {
 import { guessPoisonRecord } from './poison-record.ts';
 import {
   measureCommitAdvance,
-  hasBacklog,
+  hasLagThroughoutObservation,
   buildLagClause,
   describeHealthyGroup,
   hasLag,
@@ -228,7 +228,7 @@ function isInconclusive({ group, memberActivity, progress }: ObservationWithTran
   if (!isStableOrEmpty(group)) return true;
 
   return progress.some((entry) => {
-    if (!hasBacklog(entry)) return false;
+    if (!hasLagThroughoutObservation(entry)) return false;
     return measureCommitAdvance(entry) > 0 || !isFetchRepeated(entry, memberActivity);
   });
 }
@@ -241,7 +241,7 @@ function findGeneralProblems(
 ) {
   const { group, progress, history } = observation;
   const fromMs = getRecentWindowStartMs(context);
-  const departures = listDepartures(history, fromMs);
+  const departures = listMembersDepartedSince(history, fromMs);
 
   const evictions = context.brokerDiagnostics?.explainEvictions(group.groupId) ?? [];
   const minOccurrences = isStalled ? 1 : 2;
@@ -301,7 +301,7 @@ async function diagnoseActiveGroup(
   if (!isStableOrEmpty(group) && !isProgressing) {
     const { causes, timeoutGuesses, churnCause } = findGeneralProblems(
       observation,
-      progress.some(hasBacklog),
+      progress.some(hasLagThroughoutObservation),
       context,
     );
     const summary = buildSummary('The group makes no progress');
@@ -310,7 +310,8 @@ async function diagnoseActiveGroup(
     }
 
     const symptom = churnCause ?? explainRebalance(observation);
-    const partitionsToSample = churnCause === undefined ? [] : progress.filter(hasBacklog);
+    const partitionsToSample =
+      churnCause === undefined ? [] : progress.filter(hasLagThroughoutObservation);
     const recordGuesses = await explainStalledRecords(group, partitionsToSample, context);
     const guesses = [...timeoutGuesses, ...recordGuesses];
     return {
@@ -397,7 +398,7 @@ async function explainMissingTopicsOfFormerMembers(
   history: GroupHistory,
   context: DiagnosisContext,
 ): Promise<readonly Cause[]> {
-  const formerMembers = listDepartures(history, getRecentWindowStartMs(context));
+  const formerMembers = listMembersDepartedSince(history, getRecentWindowStartMs(context));
   const topics = await findSubscribedTopics(undefined, formerMembers, context.kafka);
   return explainMissingTopics(groupId, topics, context);
 }

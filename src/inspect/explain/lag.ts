@@ -45,7 +45,7 @@ export function explainOutOfRangeOffsets({
       basis: 'seen',
       error: 'OFFSET_OUT_OF_RANGE',
       // The consumer does not continue where it was.
-      isPositionLost: true,
+      isConsumerPositionLost: true,
       cause: `The group has committed an offset of ${formatPartitionList(outOfRangePartitions)} that does not exist`,
       evidence: `It committed ${committedOffset}, and the partition has offsets ${startOffset} to ${endOffset}, so it is out of range. ${reason}`,
       remedy: `auto.offset.reset decides where the group continues: latest skips all remaining records, and none fails. To start at the beginning: ${buildOffsetResetCommand(group, topic)}`,
@@ -192,7 +192,7 @@ export function explainStartedAtEnd(observation: GroupObservation): readonly Can
   return [
     {
       basis: 'seen',
-      isPositionLost: true,
+      isConsumerPositionLost: true,
       cause: STARTED_AT_END_ADVICE.formatCause(formatPartitionList(nonEmptyPartitions)),
       evidence: `${clientId} asked for the latest offset, and waits at offset ${partition.endOffset}, although the partition already had ${recordsText}`,
       remedy: STARTED_AT_END_ADVICE.remedy,

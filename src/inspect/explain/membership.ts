@@ -198,7 +198,7 @@ const MAX_REJOIN_DELAY_MS = 20_000;
 type EndedMembership = MembershipPeriod & { readonly endMs: number };
 
 /** The members that have left since `fromMs`. */
-export const listDepartures = (
+export const listMembersDepartedSince = (
   { memberships }: GroupHistory,
   fromMs: number,
 ): readonly EndedMembership[] =>

@@ -61,7 +61,7 @@ const sumKnownLag = (partitions: readonly Progress[]): number =>
   sumBy(partitions, ({ lag }) => lag ?? 0);
 
 /** Whether a record was unread during the whole observation. Newer ones are merely on their way. */
-export const hasBacklog = (partition: ObservedPartition): boolean =>
+export const hasLagThroughoutObservation = (partition: ObservedPartition): boolean =>
   hasLag(partition) && getNextUnreadOffset(partition) < (partition.initialProgress.endOffset ?? 0);
 
 export const isFetchRepeated = (partition: Progress, memberActivity: MemberActivity): boolean =>
@@ -160,7 +160,7 @@ export function findStalledPartitions({
   const partitionsByMember = groupBy(progress, ({ memberId }) => memberId);
   return [...partitionsByMember].flatMap(([memberId, memberPartitions]) => {
     const idlePartitionsWithBacklog = memberPartitions.filter(
-      (partition) => hasBacklog(partition) && !hasAdvanced(partition),
+      (partition) => hasLagThroughoutObservation(partition) && !hasAdvanced(partition),
     );
     if (memberPartitions.some(hasReadNewRecords)) return idlePartitionsWithBacklog;
     if (memberId !== null && memberPartitions.some(hasAdvanced)) return [];
@@ -240,7 +240,7 @@ export function describeProgress(
     );
   }
 
-  if (progress.some(hasBacklog)) {
+  if (progress.some(hasLagThroughoutObservation)) {
     const producersClause = writeRate > 0 ? buildRateClause('; producers add', writeRate) : '';
     return buildSummary(readingClause, buildLagClause(progress), producersClause);
   }
@@ -284,7 +284,7 @@ export function describeHealthyGroup(
   { group, progress }: GroupObservation,
 ): Cause {
   const examplePartition =
-    progress.find(hasBacklog) ??
+    progress.find(hasLagThroughoutObservation) ??
     progress.find(({ startOffset, endOffset }) => startOffset !== endOffset);
   if (examplePartition === undefined) {
     const evidence = `There are no records in ${formatPartitionList(progress) || 'its partitions'}`;

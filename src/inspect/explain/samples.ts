@@ -21,7 +21,7 @@ export async function openReadablePartitions(
   kafka: Kafka,
 ) {
   // `readRateLimiter` is the client's limiter for the bytes of records that it reads.
-  const options = { signal: new AbortController().signal, rate: kafka.readRateLimiter };
+  const options = { signal: new AbortController().signal, rateLimiter: kafka.readRateLimiter };
   const { partitions } = await openRemotePartitions(kafka, topic, partitionIndexes, options);
   return partitions;
 }

@@ -36,7 +36,7 @@ export interface RemoteReadOptions {
   /** Ends the reading, also in the middle of a page. */
   readonly signal: AbortSignal;
   /** Undefined: as fast as the cluster responds. */
-  readonly rate: ReadRateLimiter | undefined;
+  readonly rateLimiter: ReadRateLimiter | undefined;
 }
 
 /**
@@ -223,12 +223,12 @@ class RemotePartition implements ReadablePartition {
 
   async #fetch(fetchOffset: number, isolationLevel: number): Promise<FetchedPartition> {
     const { topic, partition, leader } = this.#state;
-    const { signal, rate } = this.#readOptions;
+    const { signal, rateLimiter } = this.#readOptions;
     const options = {
       isolationLevel,
       maxBytes: FETCH_MAX_BYTES,
       partitionMaxBytes: FETCH_MAX_BYTES,
-      rateLimiter: rate,
+      rateLimiter,
     };
     return fetchOnce(this.#kafka, leader, { topic, partition, fetchOffset }, options, signal);
   }

@@ -28,7 +28,7 @@ export async function excludeMarkersAndAbortedFromLag(
 
   const correctedByOriginal = new Map<Progress, ProgressWithDeliverableLag>();
   // `readRateLimiter` is a limiter for the bytes of records that are read.
-  const readOptions = { signal: new AbortController().signal, rate: kafka.readRateLimiter };
+  const readOptions = { signal: new AbortController().signal, rateLimiter: kafka.readRateLimiter };
   const laggingPartitions = progress.filter(({ lag }) => (lag ?? 0) > 0);
   const progressByTopic = groupBy(laggingPartitions, ({ topic }) => topic);
 

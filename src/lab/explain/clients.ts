@@ -9,7 +9,7 @@ import type { Kafka } from '../../client/kafka.ts';
 import { CLIENT_SOFTWARE } from '../../client/kafka-client.ts';
 import { readGroupHistory, type MembershipPeriod } from '../../inspect/explain/history.ts';
 import { DiagnosisContext } from '../../inspect/explain/diagnosis-context.ts';
-import { listDepartures } from '../../inspect/explain/membership.ts';
+import { listMembersDepartedSince } from '../../inspect/explain/membership.ts';
 import {
   isStreamsInternalTopic,
   findSubscribedTopics,
@@ -289,7 +289,7 @@ async function findDepartedMembers(
     getLastReset(runningBroker)?.timeMs ?? 0,
     getLastClearTimeMs(runningBroker),
   );
-  return history === undefined ? [] : listDepartures(history, fromMs);
+  return history === undefined ? [] : listMembersDepartedSince(history, fromMs);
 }
 
 /** The errors of clients matter most when the coordinator does not answer. */

@@ -79,7 +79,7 @@ export async function explainConsumersStartedAtEnd(
     {
       // The cluster shows this cause, so it is not a guess.
       basis: 'seen',
-      isPositionLost: true,
+      isConsumerPositionLost: true,
       cause: STARTED_AT_END_ADVICE.formatCause(formatNameList(partitionNames)),
       evidence: `${firstPosition.clientId} read from offset ${firstPosition.fetchOffset} on; the partition already had ${formatCountWithNoun(skippedCount, 'record')}`,
       remedy: STARTED_AT_END_ADVICE.remedy,

@@ -270,7 +270,7 @@ export async function withEffectsOfReset(
 function attributeCauseToReset(
   groupId: string,
   members: readonly Member[],
-  { cause, evidence, isPositionLost = false }: CandidateCause,
+  { cause, evidence, isConsumerPositionLost = false }: CandidateCause,
 ): Cause | undefined {
   const absentMembers = members.filter(({ hasRejoined }) => !hasRejoined);
   const membershipSymptoms = [
@@ -286,7 +286,7 @@ function attributeCauseToReset(
     };
   }
 
-  if (members.length === 0 || !isPositionLost) return undefined;
+  if (members.length === 0 || !isConsumerPositionLost) return undefined;
 
   return {
     basis: 'seen',

@@ -41,7 +41,7 @@ export function createRemoteClusterSource(
         if (topic === undefined) return undefined;
 
         // `readRateLimiter` is the client's limiter for the bytes of records that it reads.
-        const readOptions = { signal, rate: kafka.readRateLimiter };
+        const readOptions = { signal, rateLimiter: kafka.readRateLimiter };
         const { isComplete, ...leaderPartitions } = await openRemotePartitionsOfTopic(
           kafka,
           topic,
