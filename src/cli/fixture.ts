@@ -6,7 +6,7 @@
  * only Blumfeld has) and `settings`.
  */
 import { getErrorMessage } from '../basics/thrown.ts';
-import { openFixture } from '../library/other-kafka/fixture.ts';
+import { openExternalKafkaFixture } from '../library/other-kafka/fixture.ts';
 import { NeedsBlumfeld, NeedsSettings } from '../other-kafka/needs-blumfeld.ts';
 import { formatProcessName } from '../world/node-claimant.ts';
 import { parseArguments } from './arguments.ts';
@@ -45,16 +45,20 @@ export async function runFixtureCommand([
       log: (notice: string) => printJsonLine({ notice }),
       signal,
     };
-    const kafkaFixture = await openFixture(process.env['BLUMFELD_KAFKA'] ?? '', options, waiter);
+    const kafkaFixture = await openExternalKafkaFixture(
+      process.env['BLUMFELD_KAFKA'] ?? '',
+      options,
+      waiter,
+    );
 
     // `announcement` tells people which Kafka the tests use.
-    const { bootstrapServers, control, schemaRegistryUrl, announcement } = kafkaFixture;
+    const { bootstrapServers, control, schemaRegistryUrl, kafkaInUseNotice } = kafkaFixture;
     printJsonLine({
       bootstrapServers,
       controlUrl: control?.url,
       controlToken: control?.token,
       schemaRegistryUrl,
-      announcement,
+      announcement: kafkaInUseNotice,
     });
 
     await stopRequested;

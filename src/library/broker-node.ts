@@ -248,7 +248,7 @@ export class BrokerNode implements BrokerTarget, InProcessTarget {
       if (options.schemaRegistry !== undefined) {
         servers.registry = await openEmbeddedRegistry(options.schemaRegistry, {
           settings,
-          hostReady: startPromise.then(
+          hostBrokerReady: startPromise.then(
             (runningBroker) => () => broker?.runningBroker ?? runningBroker,
           ),
           threads: world.threads,

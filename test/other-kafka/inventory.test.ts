@@ -8,7 +8,7 @@ import { listGroups } from '../../src/admin/groups.ts';
 import { produce } from '../../src/admin/producing.ts';
 import { createTopic, deleteTopic, type NewTopic } from '../../src/admin/topic-changes.ts';
 import type { Broker } from '../../src/library/broker.ts';
-import { openFixture } from '../../src/library/other-kafka/fixture.ts';
+import { openExternalKafkaFixture } from '../../src/library/other-kafka/fixture.ts';
 import { parseBrokerOptions } from '../../src/library/options.ts';
 import type { KafkaClient } from '../../src/client/kafka-client.ts';
 import { wipeCluster, listNonInternalTopics } from '../../src/other-kafka/emptying.ts';
@@ -80,7 +80,11 @@ describe('the data in the Kafka of BLUMFELD_KAFKA', () => {
   async function run(test?: () => Promise<void>): Promise<readonly string[]> {
     const said: string[] = [];
     const waiter = { threadId: 'one', label: 'process one', log: (sentence: string) => void said.push(sentence) };
-    const fixture = await openFixture(address, parseBrokerOptions({ port: 0, topics: test ? { orders: 1 } : {} }), waiter);
+    const fixture = await openExternalKafkaFixture(
+      address,
+      parseBrokerOptions({ port: 0, topics: test ? { orders: 1 } : {} }),
+      waiter,
+    );
     try {
       await test?.();
     } finally {

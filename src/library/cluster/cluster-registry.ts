@@ -31,7 +31,7 @@ export async function openClusterRegistry(
   return openEmbeddedRegistry(schemaRegistry, {
     clock,
     settings: getRegistryHost().services.settings,
-    hostReady: Promise.resolve(getRegistryHost),
+    hostBrokerReady: Promise.resolve(getRegistryHost),
     threads: createWorkerThreads(),
     log: log ?? createLogger(clock, (line) => void process.stderr.write(line)),
   });

@@ -37,7 +37,7 @@ export interface ExternalKafkaFixture {
   readonly control: ControlServer | undefined;
   readonly schemaRegistryUrl: string | undefined;
   /** Tells people which Kafka the tests use. */
-  readonly announcement: string;
+  readonly kafkaInUseNotice: string;
   /** Leaves the cluster empty. Call it once. */
   stop(): Promise<void>;
 }
@@ -65,7 +65,7 @@ const connect = (brokers: readonly Address[]): KafkaClient =>
  * Rejects with NeedsBlumfeld for options that another Kafka cannot have, and with SettingsError if
  * it is no throwaway cluster. `options` are those of `Broker.start`, parsed.
  */
-export async function openFixture(
+export async function openExternalKafkaFixture(
   envValue: string,
   options: BrokerSources,
   clusterLockRequester: LockRequester,
@@ -178,7 +178,7 @@ export async function openFixture(
       nodeId,
       control,
       schemaRegistryUrl: registryServer?.url,
-      announcement,
+      kafkaInUseNotice: announcement,
       stop,
     };
   } catch (error) {

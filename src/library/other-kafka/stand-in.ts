@@ -8,7 +8,7 @@ import { formatProcessName } from '../../world/node-claimant.ts';
 import { NodeRandom } from '../../world/node-random.ts';
 import { VirtualClock } from '../../world/virtual-clock.ts';
 import type { BrokerSources } from '../options.ts';
-import { type ExternalKafkaFixture, openFixture } from './fixture.ts';
+import { type ExternalKafkaFixture, openExternalKafkaFixture } from './fixture.ts';
 import type { BrokerTarget } from '../broker-node.ts';
 import { buildBrokersReport, buildExternalClusterReport } from '../../lab/report.ts';
 
@@ -39,16 +39,16 @@ export async function createExternalKafkaTarget(
   envValue: string,
   options: BrokerSources,
 ): Promise<BrokerTarget> {
-  const fixture = await openFixture(envValue, options, {
+  const fixture = await openExternalKafkaFixture(envValue, options, {
     threadId: THREAD_ID,
     label: formatProcessName(process.pid),
     log: printNotice,
   });
 
-  if (Reflect.get(process.stderr, LAST_ANNOUNCEMENT_KEY) !== fixture.announcement) {
-    printNotice(fixture.announcement);
+  if (Reflect.get(process.stderr, LAST_ANNOUNCEMENT_KEY) !== fixture.kafkaInUseNotice) {
+    printNotice(fixture.kafkaInUseNotice);
   }
-  Reflect.set(process.stderr, LAST_ANNOUNCEMENT_KEY, fixture.announcement);
+  Reflect.set(process.stderr, LAST_ANNOUNCEMENT_KEY, fixture.kafkaInUseNotice);
 
   const { bootstrapServers, control, schemaRegistryUrl } = fixture;
   const stopController = new AbortController();

@@ -37,7 +37,7 @@ interface EmbeddedRegistryContext {
    * Resolves when the broker runs. In a cluster, the function returns another broker if the
    * previous one has stopped.
    */
-  readonly hostReady: Promise<() => RegistryHost>;
+  readonly hostBrokerReady: Promise<() => RegistryHost>;
   readonly log: Logger;
   readonly threads: Threads;
   /** Default: the clock of the broker, which stops with it. */
@@ -53,14 +53,14 @@ export async function openEmbeddedRegistry(
   { port, host, schemas, isOptional = false, token }: OwnRegistryConfig,
   context: EmbeddedRegistryContext,
 ): Promise<EmbeddedRegistry | undefined> {
-  context.hostReady.catch(() => undefined);
+  context.hostBrokerReady.catch(() => undefined);
 
   const [listener] = parseListenerConfigs(context.settings).clientListeners;
   if (!isBroker(context.settings) || listener === undefined) return undefined;
 
   const address = host ?? (isLoopback(listener.host) ? 'localhost' : listener.host);
   const createTlsListener = async (): Promise<TlsListener> => {
-    const getHost = await context.hostReady;
+    const getHost = await context.hostBrokerReady;
     return {
       // The current TLS options, such as the certificate. They are read for each new connection.
       get terms() {
@@ -116,7 +116,7 @@ export async function openEmbeddedRegistry(
 
       // This is the last step of a reset, so the registry must not wait for its end.
       const { endTopicReplacement } = await import('../../lab/snapshots/replacing.ts');
-      const getHost = await context.hostReady;
+      const getHost = await context.hostBrokerReady;
       endTopicReplacement(getHost());
 
       await schemaRegistrar(await createClient());
@@ -132,7 +132,7 @@ export async function openEmbeddedRegistry(
 
 async function loadRegistry(
   listener: Listener,
-  { hostReady, log, clock, threads }: EmbeddedRegistryContext,
+  { hostBrokerReady, log, clock, threads }: EmbeddedRegistryContext,
   token: string | undefined,
 ): Promise<OpenRegistry> {
   const [
@@ -148,7 +148,7 @@ async function loadRegistry(
     import('../../lab/snapshots/replacing.ts'),
     import('./registry-access.ts'),
     import('../../world/with-real-time.ts'),
-    hostReady,
+    hostBrokerReady,
   ]);
 
   const baseClock = clock ?? getHost().services.clock;

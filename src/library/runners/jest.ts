@@ -66,7 +66,7 @@ export function fixturesOf(jest: Jest) {
 
   const testOnBlumfeld: Test = (...declaration) => {
     if (getExternalKafkaAddress() === '') return jest.test(...declaration);
-    latestFixture?.countSkipped('Blumfeld');
+    latestFixture?.countTestsSkippedForLackOf('Blumfeld');
     jest.test.skip(...declaration);
   };
 

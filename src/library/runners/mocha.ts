@@ -66,7 +66,7 @@ async function startFixture(context: Context, fixture: SuiteFixture): Promise<vo
   if (fixture.skipError === undefined) return;
 
   // `need` names the feature of Blumfeld that the external Kafka lacks.
-  fixture.countSkipped(fixture.skipError.need, suite.total());
+  fixture.countTestsSkippedForLackOf(fixture.skipError.need, suite.total());
   context.skip();
 }
 

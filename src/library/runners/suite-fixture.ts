@@ -115,7 +115,7 @@ export class SuiteFixture {
     if (sinceMs === undefined) return '';
 
     // `need` names the feature that the other Kafka lacks, such as `faults`.
-    if (typeof outcome === 'object') this.countSkipped(outcome.need);
+    if (typeof outcome === 'object') this.countTestsSkippedForLackOf(outcome.need);
     else if (outcome !== 'skipped' && this.skipError === undefined) this.#executedCount++;
 
     const report = outcome === 'failed' ? await this.#buildReport(sinceMs) : '';
@@ -123,7 +123,7 @@ export class SuiteFixture {
     return report;
   }
 
-  countSkipped(requiredCapability: string, testCount = 1): void {
+  countTestsSkippedForLackOf(requiredCapability: string, testCount = 1): void {
     for (let count = 0; count < testCount; count++) this.#skipReasons.push(requiredCapability);
   }
 
