@@ -71,7 +71,7 @@ export class TestDataInventory {
    * Needs the lock. Throws SettingsError unless tests have written all contents, which the caller
    * then has to delete.
    */
-  static async examine(
+  static async openIfOnlyTestData(
     kafka: Kafka,
     lock: ClusterLock,
     address: string,

@@ -128,7 +128,7 @@ export class OtherKafka {
         requester.log(`removing what earlier tests have set: ${removedSettings.join(', ')}`);
       }
 
-      const inventory = await TestDataInventory.examine(
+      const inventory = await TestDataInventory.openIfOnlyTestData(
         kafka,
         lock,
         bootstrapServers,
