@@ -25,7 +25,7 @@ export interface ProfileSelection {
 export interface ProfileSource {
   readonly kafka: Kafka;
   /** Whether the client logs in with AWS IAM. */
-  readonly isIam: boolean;
+  readonly usesAwsIam: boolean;
   readonly getReleaseCapabilities: (release: string) => ReleaseCapabilities;
 }
 
@@ -37,7 +37,7 @@ const MIN_METADATA_VERSION = 4;
  * a gap.
  */
 export async function readClusterProfile(
-  { kafka, isIam, getReleaseCapabilities }: ProfileSource,
+  { kafka, usesAwsIam, getReleaseCapabilities }: ProfileSource,
   { topicPattern, expectedProfile, registry }: ProfileSelection,
 ): Promise<Profile> {
   if (!(await kafka.supportsApi('metadata', MIN_METADATA_VERSION))) {
@@ -60,7 +60,7 @@ export async function readClusterProfile(
 
   const configs = await readAllBrokerConfigs(kafka, gaps);
   const settings = deriveProfileSettings(configs, inheritedSettings, release, gaps);
-  const acls = await readAcls(kafka, configs, isIam, gaps);
+  const acls = await readAcls(kafka, configs, usesAwsIam, gaps);
   const quotas = await readQuotas(kafka, gaps);
 
   // A cluster that has gone away meanwhile must not look like one that refuses requests.

@@ -48,7 +48,7 @@ import {
   toOptionalShape,
   throwWrongValue,
   withDescription,
-  type Shape,
+  type JsonShape,
   createKnownKeysShape,
   STRING_SHAPE,
   withDefault,
@@ -62,7 +62,7 @@ const POSITIVE_INT_SHAPE = createNumberShape('integer', 1, MAX_INT32);
 const BROKER_COUNT_SHAPE = createNumberShape('integer', 1, 2 ** 15 - 1);
 const NAME_SHAPE = createPatternShape(/[\s\S]/, 'a name');
 
-const CONFIG_VALUE_SHAPE: Shape<string> = {
+const CONFIG_VALUE_SHAPE: JsonShape<string> = {
   schema: { type: ['string', 'number', 'boolean'] },
   read(json, path) {
     if (typeof json === 'boolean' || json instanceof JsonNumber) return printJson(json);
@@ -77,7 +77,7 @@ function createConfigsShape(
   definitions: ConfigDefinitionsByName,
   explainUnknownName?: (name: string) => string | undefined,
 ) {
-  const createValueShape = (definition: ConfigFact): Shape<string> => {
+  const createValueShape = (definition: ConfigFact): JsonShape<string> => {
     const validatedShape = withValidation(CONFIG_VALUE_SHAPE, (text) =>
       findProfileValueProblem(definition, text),
     );
@@ -193,7 +193,7 @@ const ENTITY_NAME_SHAPE = createUnionShape(
   NAME_SHAPE,
 );
 
-function createQuotaValueShape({ type }: ConfigFact): Shape<number> {
+function createQuotaValueShape({ type }: ConfigFact): JsonShape<number> {
   if (type !== 'DOUBLE') {
     return type === 'INT' ? POSITIVE_INT_SHAPE : createNumberShape('integer', 1, 2 ** 63);
   }
@@ -366,7 +366,7 @@ const ROOT_OBJECT_SHAPE = createObjectShape<
   ),
 });
 
-export const PROFILE_SHAPE: Shape<Profile> = {
+export const PROFILE_SHAPE: JsonShape<Profile> = {
   schema: {
     $schema: 'http://json-schema.org/draft-07/schema#',
     title: 'A profile of a Kafka cluster, for blumfeld --like',

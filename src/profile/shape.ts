@@ -26,7 +26,7 @@ export class WrongValue extends Error {
   }
 }
 
-export interface Shape<T> {
+export interface JsonShape<T> {
   readonly schema: object;
   /** The value of a member that is left out. Without it, the member is required. */
   readonly fallback?: { readonly value: T };
@@ -54,12 +54,12 @@ function suggestValidName(name: string, validNames: readonly string[]): string {
     : `use ${formatListWithConjunction(validNames, MAX_LISTED_NAMES, ' or ')}`;
 }
 
-export const STRING_SHAPE: Shape<string> = {
+export const STRING_SHAPE: JsonShape<string> = {
   schema: { type: 'string' },
   read: (json, path) => (typeof json === 'string' ? json : throwWrongValue(json, path, 'a string')),
 };
 
-export const createPatternShape = (pattern: RegExp, expected: string): Shape<string> => ({
+export const createPatternShape = (pattern: RegExp, expected: string): JsonShape<string> => ({
   schema: { type: 'string', pattern: pattern.source },
   read: (json, path) =>
     typeof json === 'string' && pattern.test(json) ? json : throwWrongValue(json, path, expected),
@@ -69,7 +69,7 @@ export const createNumberShape = (
   type: 'integer' | 'number',
   minimum: number,
   maximum: number,
-): Shape<number> => ({
+): JsonShape<number> => ({
   schema: { type, minimum, maximum },
   read(json, path) {
     const value = json instanceof JsonNumber ? Number(json.text) : Number.NaN;
@@ -84,7 +84,7 @@ export const createNumberShape = (
   },
 });
 
-export const createEnumShape = <Name extends string>(names: readonly Name[]): Shape<Name> => ({
+export const createEnumShape = <Name extends string>(names: readonly Name[]): JsonShape<Name> => ({
   schema: { enum: names },
   read(json, path) {
     const text = STRING_SHAPE.read(json, path);
@@ -99,26 +99,26 @@ export const createEnumShape = <Name extends string>(names: readonly Name[]): Sh
 /** Reads a value with `firstShape` if `isFirst` says so. */
 export const createUnionShape = <A, B>(
   isFirst: (json: Json) => boolean,
-  firstShape: Shape<A>,
-  secondShape: Shape<B>,
-): Shape<A | B> => ({
+  firstShape: JsonShape<A>,
+  secondShape: JsonShape<B>,
+): JsonShape<A | B> => ({
   schema: { anyOf: [firstShape.schema, secondShape.schema] },
   read: (json, path) => (isFirst(json) ? firstShape : secondShape).read(json, path),
 });
 
 export const withConversion = <A, B>(
-  shape: Shape<A>,
+  shape: JsonShape<A>,
   convert: (value: A, path: JsonPath) => B,
-): Shape<B> => ({
+): JsonShape<B> => ({
   schema: shape.schema,
   read: (json, path) => convert(shape.read(json, path), path),
 });
 
 /** Adds a rule that JSON Schema cannot express. */
 export const withValidation = <T>(
-  shape: Shape<T>,
+  shape: JsonShape<T>,
   findProblem: (value: T) => string | null | undefined,
-): Shape<T> =>
+): JsonShape<T> =>
   withConversion(shape, (value, path) => {
     const problem = findProblem(value);
     if (typeof problem === 'string') throw new WrongValue(path, problem);
@@ -126,24 +126,24 @@ export const withValidation = <T>(
   });
 
 /** Editors show the description. */
-export const withDescription = <T>(description: string, shape: Shape<T>): Shape<T> => ({
+export const withDescription = <T>(description: string, shape: JsonShape<T>): JsonShape<T> => ({
   ...shape,
   schema: { description, ...shape.schema },
 });
 
 export const withDefault = <T>(
   description: string,
-  shape: Shape<T>,
+  shape: JsonShape<T>,
   value: NoInfer<T>,
-): Shape<T> => ({
+): JsonShape<T> => ({
   ...withDescription(description, shape),
   fallback: { value },
 });
 
-export const toOptionalShape = <T>(description: string, shape: Shape<T>) =>
+export const toOptionalShape = <T>(description: string, shape: JsonShape<T>) =>
   withDefault<T | undefined>(description, shape, undefined);
 
-export const createListShape = <T>(itemShape: Shape<T>): Shape<readonly T[]> => ({
+export const createListShape = <T>(itemShape: JsonShape<T>): JsonShape<readonly T[]> => ({
   schema: { type: 'array', items: itemShape.schema },
   read: (json, path) =>
     isArray(json)
@@ -156,9 +156,9 @@ const requireObject = (json: Json, path: JsonPath): JsonObject =>
 
 /** An object whose names the user chooses. */
 export const createMapShape = <T>(
-  keyShape: Shape<string>,
-  valueShape: Shape<T>,
-): Shape<ReadonlyMap<string, T>> => ({
+  keyShape: JsonShape<string>,
+  valueShape: JsonShape<T>,
+): JsonShape<ReadonlyMap<string, T>> => ({
   schema: {
     type: 'object',
     propertyNames: keyShape.schema,
@@ -179,9 +179,9 @@ export const createMapShape = <T>(
  * otherwise counts as misspelt.
  */
 export const createKnownKeysShape = <T>(
-  shapes: ReadonlyMap<string, Shape<T>>,
+  shapes: ReadonlyMap<string, JsonShape<T>>,
   explainUnknownName?: (name: string) => string | undefined,
-): Shape<ReadonlyMap<string, T>> => ({
+): JsonShape<ReadonlyMap<string, T>> => ({
   schema: {
     type: 'object',
     properties: Object.fromEntries([...shapes].map(([name, { schema }]) => [name, schema])),
@@ -206,9 +206,9 @@ export const createKnownKeysShape = <T>(
 
 /** The result has its members in the order of `members`, and none that is undefined. */
 export function createObjectShape<T>(
-  members: { readonly [Name in keyof T]-?: Shape<T[Name]> },
-): Shape<T> {
-  const shapes = Object.entries<Shape<unknown>>(members);
+  members: { readonly [Name in keyof T]-?: JsonShape<T[Name]> },
+): JsonShape<T> {
+  const shapes = Object.entries<JsonShape<unknown>>(members);
   const requiredNames = shapes
     .filter(([, { fallback }]) => fallback === undefined)
     .map(([name]) => name);

@@ -318,7 +318,9 @@ describe('blumfeld profile', function () {
       supportsApi: (name, version) => admin.supportsApi(name, version),
     };
     return parsed(
-      formatProfile(await readClusterProfile({ kafka: kafka as Kafka, isIam, getReleaseCapabilities: parseOlderRelease }, ALL)),
+      formatProfile(
+        await readClusterProfile({ kafka: kafka as Kafka, usesAwsIam: isIam, getReleaseCapabilities: parseOlderRelease }, ALL),
+      ),
     );
   }
 

@@ -33,7 +33,7 @@ export async function fetchProfileWithNewClient(
     return await readClusterProfile(
       {
         kafka,
-        isIam: config.login?.usesAwsIam === true,
+        usesAwsIam: config.login?.usesAwsIam === true,
         getReleaseCapabilities: parseOlderRelease,
       },
       selection,

@@ -6,7 +6,7 @@ import { parseJson } from '../../registry/formats/json-text.ts';
 import { DecodeError } from '../../wire/decode-error.ts';
 import { ERROR_NAMES, ErrorCode } from '../../wire/generated/errors.ts';
 import { getBrokerResponseError, Refusal } from '../../wire/refusal.ts';
-import { type Shape, WrongValue } from '../shape.ts';
+import { type JsonShape, WrongValue } from '../shape.ts';
 
 export type ReasonByUnreadablePart = Map<string, string>;
 
@@ -45,7 +45,7 @@ export function explainGapFromError(error: unknown, requiredPermission: string):
  * Passes a value of the cluster through the validation of files. Returns undefined if a file cannot
  * contain it.
  */
-export function tryParseWithShape<T>(shape: Shape<T>, value: unknown): T | undefined {
+export function tryParseWithShape<T>(shape: JsonShape<T>, value: unknown): T | undefined {
   try {
     return shape.read(parseJson(JSON.stringify(value)), []);
   } catch (error) {
