@@ -11,7 +11,7 @@ interface OpenRegistryOptions
   readonly topic?: string | undefined;
 }
 
-export interface OpenRegistry {
+export interface RunningRegistry {
   /** Handles the requests of clients. */
   readonly handle: HttpHandler;
   /** Handles requests from this process, which has all permissions. */
@@ -27,7 +27,7 @@ export function openRegistry({
   log,
   topic = SCHEMAS_TOPIC,
   ...options
-}: OpenRegistryOptions): OpenRegistry {
+}: OpenRegistryOptions): RunningRegistry {
   const registry = new Registry({ ...options, topic, formats: SCHEMA_FORMATS });
   return {
     handle: createRegistryHandler({ registry, authenticator, log }),

@@ -31,7 +31,7 @@ export interface RegistryOptions {
   /** Process large schemas. Without threads, the event loop processes them. */
   readonly threads?: Threads | undefined;
   /** The compatibility level of subjects without a config. The default is BACKWARD. */
-  readonly defaultLevel?: CompatibilityLevel | undefined;
+  readonly defaultCompatibilityLevel?: CompatibilityLevel | undefined;
 }
 
 export class Registry {
@@ -48,9 +48,9 @@ export class Registry {
     getTopicEnd,
     isReadOnlyIfForeignWriter,
     threads,
-    defaultLevel,
+    defaultCompatibilityLevel,
   }: RegistryOptions) {
-    this.#state = new RegistryState(defaultLevel);
+    this.#state = new RegistryState(defaultCompatibilityLevel);
     this.kafka = kafka;
     this.parser = new SchemaParser({ formats, clock: kafka.clock, threads });
     this.#topic = new SchemasTopic(
@@ -58,7 +58,7 @@ export class Registry {
       {
         apply: (record) => this.#state.apply(record),
         restart: () => {
-          this.#state = new RegistryState(defaultLevel);
+          this.#state = new RegistryState(defaultCompatibilityLevel);
         },
       },
     );
@@ -85,7 +85,7 @@ export class Registry {
   ): Promise<T> {
     return this.#runExclusively(async () => {
       for (let attempt = 1; ; attempt++) {
-        await this.#topic.open();
+        await this.#topic.prepareForWriting();
         const { records, result } = await planChange(this.#state);
         if (records.length === 0) return result;
 

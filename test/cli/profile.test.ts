@@ -101,7 +101,7 @@ describe('blumfeld profile', function () {
     await register('prices-value', 'Price', 'long');
     await register('salaries-value', 'Salary', 'long');
     await register('orders-value', 'Order', 'Price', [{ name: 'Price', subject: 'prices-value', version: 1 }]);
-    await registry.setLevel('orders-value', 'FULL', signal);
+    await registry.setCompatibilityLevel('orders-value', 'FULL', signal);
     whole = saved('whole.json', formatProfile(await fetchProfileWithNewClient(admin.config, ALL)));
   });
 

@@ -72,7 +72,7 @@ export class SchemaCopier implements TargetSchemas {
 
     for (const subject of this.#createdSubjects) {
       const { level } = await this.#sourceRegistry.getCompatibilityLevel(subject, signal);
-      await this.#targetRegistry.setLevel(subject, level, signal);
+      await this.#targetRegistry.setCompatibilityLevel(subject, level, signal);
     }
   }
 
@@ -155,7 +155,7 @@ export class SchemaCopier implements TargetSchemas {
     }
 
     if (targetVersions === undefined) {
-      await this.#targetRegistry.setLevel(subject, 'NONE', signal);
+      await this.#targetRegistry.setCompatibilityLevel(subject, 'NONE', signal);
       this.#createdSubjects.push(subject);
     }
 

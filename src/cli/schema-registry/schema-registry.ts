@@ -89,7 +89,7 @@ export const SCHEMA_REGISTRY_COMMAND = defineClientCommand({
         topic,
         authenticator,
         log: logError,
-        defaultLevel,
+        defaultCompatibilityLevel: defaultLevel,
         threads: createWorkerThreads(),
       });
       const server = await openRegistryServer({ ...listenAddress, tls: loadTlsOptions }, () =>

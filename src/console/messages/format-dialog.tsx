@@ -4,7 +4,7 @@
 import type { JSX } from 'preact';
 import { useEffect, useMemo, useState } from 'preact/hooks';
 import { getErrorMessage } from '../../basics/thrown.ts';
-import type { DataFormat, WrapperName } from '../../registry/records/plain/data-format.ts';
+import type { DataFormat, WrapperFormatName } from '../../registry/records/plain/data-format.ts';
 import type { RecordPart } from '../../registry/records/schema-id.ts';
 import { formatNumber, formatCountWithNoun } from '../formatting.ts';
 import { MutationForm } from '../parts/change.tsx';
@@ -134,7 +134,7 @@ export function FormatDialog({
             options={FORMAT_LABELS}
             onChange={setName}
           />
-          <SelectField<WrapperName | ''>
+          <SelectField<WrapperFormatName | ''>
             label="Inside"
             value={wrappers[0] ?? ''}
             options={{ '': 'nothing', ...WRAPPER_TITLES }}

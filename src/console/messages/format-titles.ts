@@ -2,7 +2,7 @@
 import type {
   DataFormat,
   SCHEMALESS_FORMAT_NAMES,
-  WrapperName,
+  WrapperFormatName,
 } from '../../registry/records/plain/data-format.ts';
 import { sanitizeToSingleLine } from '../sanitize.ts';
 
@@ -19,7 +19,7 @@ export const FORMAT_TITLES: Readonly<Record<(typeof SCHEMALESS_FORMAT_NAMES)[num
   'raw-protobuf': 'raw Protobuf',
 };
 
-export const WRAPPER_TITLES: Readonly<Record<WrapperName, string>> = {
+export const WRAPPER_TITLES: Readonly<Record<WrapperFormatName, string>> = {
   'time-window': 'time window',
   'session-window': 'session window',
   'window-store': 'window store',

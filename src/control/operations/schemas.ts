@@ -278,7 +278,7 @@ export const SCHEMA_OPERATIONS = [
     example: { parameters: EXAMPLE_SUBJECT, body: { level: 'FULL' } },
     responseSchema: Type.Object({}),
     run: async (registry, { parameters, body, signal }) => {
-      await registry.setLevel(parameters.subject, body.level, signal);
+      await registry.setCompatibilityLevel(parameters.subject, body.level, signal);
       return {};
     },
   }),

@@ -8,7 +8,7 @@
 import type { Address } from '../../client/connections/broker-connection.ts';
 import { KafkaClient } from '../../client/kafka-client.ts';
 import { SchemaRegistry } from '../../registry/client/schema-registry.ts';
-import type { OpenRegistry } from '../../registry/open-registry.ts';
+import type { RunningRegistry } from '../../registry/open-registry.ts';
 import { verifyThrowawayCluster } from '../../other-kafka/guard.ts';
 import { NeedsBlumfeld } from '../../other-kafka/needs-blumfeld.ts';
 import { OtherKafka } from '../../other-kafka/other-kafka.ts';
@@ -96,8 +96,8 @@ export async function openExternalKafkaFixture(
     if (failures.length > 0) throw failures[0];
   };
 
-  let registryPromise: Promise<OpenRegistry> | undefined;
-  const loadRegistry = (): Promise<OpenRegistry> => {
+  let registryPromise: Promise<RunningRegistry> | undefined;
+  const loadRegistry = (): Promise<RunningRegistry> => {
     registryPromise ??= import('../../registry/open-registry.ts').then(({ openRegistry }) =>
       openRegistry({
         kafka,

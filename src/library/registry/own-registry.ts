@@ -4,7 +4,7 @@
  */
 import type { BrokerConfigs } from '../../config/reader.ts';
 import type { SchemaRegistry } from '../../registry/client/schema-registry.ts';
-import type { OpenRegistry } from '../../registry/open-registry.ts';
+import type { RunningRegistry } from '../../registry/open-registry.ts';
 import { usesTls } from '../../wire/security-protocol.ts';
 import { getErrorMessage } from '../../basics/thrown.ts';
 import type { Clock } from '../../world/clock.ts';
@@ -74,8 +74,8 @@ export async function openEmbeddedRegistry(
   const schemaRegistrar =
     schemas && (await import('./start-schemas.ts')).createSchemaRegistrar(schemas, new NodeFiles());
 
-  let registryPromise: Promise<OpenRegistry> | undefined;
-  const loadRegistryOnce = (): Promise<OpenRegistry> => {
+  let registryPromise: Promise<RunningRegistry> | undefined;
+  const loadRegistryOnce = (): Promise<RunningRegistry> => {
     registryPromise ??= loadRegistry(listener, context, token);
     return registryPromise;
   };
@@ -134,7 +134,7 @@ async function loadRegistry(
   listener: Listener,
   { hostBrokerReady, log, clock, threads }: EmbeddedRegistryContext,
   token: string | undefined,
-): Promise<OpenRegistry> {
+): Promise<RunningRegistry> {
   const [
     { openRegistry },
     { createDelegatingClient },

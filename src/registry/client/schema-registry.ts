@@ -268,7 +268,7 @@ export class SchemaRegistry {
    * Without a subject, sets the default level. Without a level, the default level applies to the
    * subject again.
    */
-  async setLevel(
+  async setCompatibilityLevel(
     subject: string | undefined,
     level: CompatibilityLevel | null,
     signal: AbortSignal,

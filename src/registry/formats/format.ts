@@ -50,7 +50,7 @@ export interface SchemaFormat {
   parse(text: string, referencedSchemas: ReferencedSchemas, options?: ParseOptions): ParsedSchema;
   /**
    * The reasons why a reader with one schema cannot read data written with the other, as
-   * Confluent's registry words them. With `hasWorkLimit`, throws `LongComparison` after a few
+   * Confluent's registry words them. With `hasWorkLimit`, throws `ComparisonWorkLimitExceeded` after a few
    * milliseconds of work.
    */
   findIncompatibilities(
@@ -64,4 +64,4 @@ export interface SchemaFormat {
 export class InvalidSchema extends Error {}
 
 /** Even short schemas can have very many pairs of parts to compare. */
-export class LongComparison extends Error {}
+export class ComparisonWorkLimitExceeded extends Error {}

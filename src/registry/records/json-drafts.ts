@@ -3,7 +3,7 @@
  * only JavaScript's numbers.
  */
 import { getOrAdd } from '../../basics/map-entries.ts';
-import { compareNumbers, isMultiple, toReducedDecimal } from '../formats/json/decimal.ts';
+import { compareNumbers, isMultipleOf, toReducedDecimal } from '../formats/json/decimal.ts';
 import { type JsonSchemaDraft, detectDraft } from '../formats/json/documents.ts';
 import { isArray, isObject, type Json, JsonNumber, type JsonObject } from '../formats/json-text.ts';
 import { compileSchemaPattern } from './json-patterns.ts';
@@ -117,7 +117,7 @@ const LIMIT_CHECKS = new Map<
   ['maximum', ['<=', (value, limit) => compareNumbers(value, limit) <= 0]],
   ['exclusiveMinimum', ['>', (value, limit) => compareNumbers(value, limit) > 0]],
   ['exclusiveMaximum', ['<', (value, limit) => compareNumbers(value, limit) < 0]],
-  ['multipleOf', ['multiple of', isMultiple]],
+  ['multipleOf', ['multiple of', isMultipleOf]],
 ]);
 
 /** `defaultDraft`: the draft of a schema that names none. */

@@ -49,7 +49,7 @@ export class ProtobufPrinter {
     this.#isHumanReadable = isHumanReadable;
   }
 
-  printEncoded(type: Type, data: Uint8Array, path: string): string {
+  decodeToJson(type: Type, data: Uint8Array, path: string): string {
     return this.#printMessage(type, decodeMessage(type, data, path), path);
   }
 
@@ -108,7 +108,7 @@ export class ProtobufPrinter {
     if (this.#anyDepth > MAX_ANY_DEPTH) {
       throw createPathError(path, `more than ${MAX_ANY_DEPTH} messages of type Any are nested`);
     }
-    const text = this.printEncoded(type, data, path);
+    const text = this.decodeToJson(type, data, path);
     this.#anyDepth--;
 
     const prefix = `{"@type":${JSON.stringify(url)}`;

@@ -19,10 +19,14 @@ export function createProtobufCodec({ schema, references }: SchemaWithReferences
   const types = new ProtobufTypes(file, references);
 
   return {
-    decode(data, { isReadable = false } = {}) {
+    decode(data, { isReadable: isHumanReadable = false } = {}) {
       const { indexes, position } = readMessageIndexes(data);
       const type = types.getMessageType(resolveMessageName(file, indexes));
-      return new ProtobufPrinter(types, isReadable).printEncoded(type, data.subarray(position), '');
+      return new ProtobufPrinter(types, isHumanReadable).decodeToJson(
+        type,
+        data.subarray(position),
+        '',
+      );
     },
 
     encode(text, message) {
@@ -72,8 +76,8 @@ export function createProtobufMessageCodec(
   const type = types.getMessageType(resolveMessageName(file, indexes));
 
   return {
-    decode: (data, { isReadable = false } = {}) =>
-      new ProtobufPrinter(types, isReadable).printEncoded(type, data, ''),
+    decode: (data, { isReadable: isHumanReadable = false } = {}) =>
+      new ProtobufPrinter(types, isHumanReadable).decodeToJson(type, data, ''),
     encode(text) {
       const content = parseMessageJson(types, type, parseRecordJson(text), '');
       return Uint8Array.from(type.encode(content).finish());

@@ -109,7 +109,7 @@ export function formatSchemaText(
 
   const { parser } = registry;
   return parser
-    .format(parser.toStoredSource(state, version), format)
+    .format(parser.toParserInput(state, version), format)
     .then((text) => text ?? version.schema);
 }
 

@@ -86,7 +86,7 @@ async function compareWithVersion(
 ): Promise<readonly string[]> {
   if (version.schemaType !== candidate.content.schemaType) return [DIFFERENT_TYPE_MESSAGE];
 
-  const storedSchema = parser.toStoredSource(state, version);
+  const storedSchema = parser.toParserInput(state, version);
   const policy = config.compatibilityPolicy === 'LENIENT' ? 'LENIENT' : 'STRICT';
 
   const allMessages: string[] = [];

@@ -81,7 +81,7 @@ async function isSameSchema(
     return false;
   }
 
-  return parser.areSame(schema, parser.toStoredSource(state, version));
+  return parser.areSame(schema, parser.toParserInput(state, version));
 }
 
 const hasSameReferences = (

@@ -87,7 +87,7 @@ export class SchemaParser {
   }
 
   /** A registered schema, which is parsed when it is used. */
-  toStoredSource(state: RegistryState, version: SchemaVersion): SchemaSource {
+  toParserInput(state: RegistryState, version: SchemaVersion): SchemaSource {
     return buildSource(state, version.subject, version, { isRegistered: true });
   }
 

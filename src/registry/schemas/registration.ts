@@ -27,7 +27,7 @@ import type { SchemaParser } from './parsing.ts';
 import {
   getEffectiveConfig,
   isImporting,
-  requireRegistrable,
+  requireModeAllowingRegistration,
   shouldValidateNewSchemas,
 } from './settings.ts';
 
@@ -110,7 +110,7 @@ export async function planRegistration(
   mismatchCache: NonMatchingVersionCache,
 ): Promise<RegistryChange<RegisteredVersion>> {
   const { subject, shouldNormalize } = registration;
-  const mode = requireRegistrable(state, subject, registration.id !== undefined);
+  const mode = requireModeAllowingRegistration(state, subject, registration.id !== undefined);
   const config = getEffectiveConfig(state, subject);
   const allVersions = state.getVersions(subject);
   const liveVersions = allVersions.filter(({ isDeleted }) => !isDeleted);
@@ -211,14 +211,14 @@ function completeContent(
   const { schema, schemaType, references } =
     content.schema.trim() === '' && previousVersion !== undefined ? previousVersion : content;
   const { metadata, ruleSet } = resolveMetadataAndRuleSet(content, previousVersion, config);
-  const isNumbered = version !== 0 || getConfluentVersion(metadata) !== undefined;
+  const storesVersionInMetadata = version !== 0 || getConfluentVersion(metadata) !== undefined;
 
   return {
     schema,
     schemaType,
     references,
     ruleSet,
-    metadata: isNumbered ? withConfluentVersion(metadata, nextVersion) : metadata,
+    metadata: storesVersionInMetadata ? withConfluentVersion(metadata, nextVersion) : metadata,
   };
 }
 

@@ -7,7 +7,7 @@ import { getErrorMessage } from '../../basics/thrown.ts';
 import {
   type ComparisonOptions,
   InvalidSchema,
-  LongComparison,
+  ComparisonWorkLimitExceeded,
   type ParsedSchema,
   type ParseOptions,
   type ReferencedSchemas,
@@ -82,7 +82,7 @@ export class SchemaWorker {
     try {
       return this.run(work, true);
     } catch (error) {
-      if (error instanceof LongComparison) return undefined;
+      if (error instanceof ComparisonWorkLimitExceeded) return undefined;
       throw error;
     }
   }

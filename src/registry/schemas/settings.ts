@@ -75,7 +75,7 @@ export function requireWritable(state: RegistryState, subject: string): Registry
   return mode;
 }
 
-export function requireRegistrable(
+export function requireModeAllowingRegistration(
   state: RegistryState,
   subject: string,
   hasId: boolean,

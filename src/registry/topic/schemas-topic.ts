@@ -134,7 +134,7 @@ export class SchemasTopic {
    * Prepares the topic for writing: creates it, or checks that it keeps its records, and makes this
    * registry its only writer. All earlier records are then applied.
    */
-  async open(): Promise<void> {
+  async prepareForWriting(): Promise<void> {
     await this.catchUp();
     if (!this.#writer.isActiveWriter) await this.#takeOver();
     this.#endOffsetAtOpen = this.#nextOffset;
@@ -325,7 +325,7 @@ export class SchemasTopic {
       for (const { offset, key, value, timestamp } of records) {
         if (key === null || offset < this.#nextOffset) continue;
         const record = { key: key.toString(), value: value?.toString() ?? null, timestamp };
-        this.#writer.observe(record.key, record.value);
+        this.#writer.onRecordRead(record.key, record.value);
         this.#listener.apply(record);
       }
 

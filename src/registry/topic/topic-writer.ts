@@ -45,7 +45,7 @@ export class TopicWriter {
   }
 
   /** Receives all records of the topic. */
-  observe(key: string, value: string | null): void {
+  onRecordRead(key: string, value: string | null): void {
     if (key !== WRITER_RECORD_KEY || value === null) return;
     const writer = tryParseJson(value);
     if (!isObject(writer)) return;

@@ -2,7 +2,7 @@
 import { getErrorMessage } from '../../../basics/thrown.ts';
 import {
   type ComparisonOptions,
-  LongComparison,
+  ComparisonWorkLimitExceeded,
   type ParsedSchema,
   type ParseOptions,
   type SchemaFormat,
@@ -62,8 +62,8 @@ function findIncompatibilities(
     const differences = findAvroDifferences(readerType, writerType, hasWorkLimit);
     return differences.map((difference) => formatDifference(difference, roleLabels));
   } catch (error) {
-    // `LongComparison`: the comparison has exceeded its work limit.
-    if (error instanceof LongComparison) throw error;
+    // `ComparisonWorkLimitExceeded`: the comparison has exceeded its work limit.
+    if (error instanceof ComparisonWorkLimitExceeded) throw error;
     return [`Unexpected exception during compatibility check: ${getErrorMessage(error)}`];
   }
 }

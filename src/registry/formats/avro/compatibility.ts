@@ -3,7 +3,7 @@
  * Java.
  */
 import { appendToMultiMap, getOrAdd } from '../../../basics/map-entries.ts';
-import { LongComparison } from '../format.ts';
+import { ComparisonWorkLimitExceeded } from '../format.ts';
 import { printSchema } from './print.ts';
 import {
   type AvroType,
@@ -82,7 +82,7 @@ class Comparison {
 
     if (this.#hasWorkLimit && this.#pairCount > MAX_PAIRS_WITH_WORK_LIMIT) {
       // Tells the caller that this comparison takes more than a few milliseconds.
-      throw new LongComparison();
+      throw new ComparisonWorkLimitExceeded();
     }
     this.#pairCount++;
     if (this.#pairCount > MAX_PAIRS || this.#depth > MAX_NESTED_PAIRS) {

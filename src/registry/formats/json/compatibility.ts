@@ -5,7 +5,7 @@
  */
 import { getOrAdd } from '../../../basics/map-entries.ts';
 import { isLargePattern, type Re2Pattern, compileRe2Pattern } from '../../../wire/re2-pattern.ts';
-import { type ComparisonOptions, LongComparison } from '../format.ts';
+import { type ComparisonOptions, ComparisonWorkLimitExceeded } from '../format.ts';
 import { sortNamesLikeJavaHashMap, sortLikeJavaHashSet } from '../set-order.ts';
 import {
   type Difference,
@@ -132,7 +132,8 @@ class Comparison {
   #spendSteps(steps: number): void {
     this.#budget.remainingSteps -= steps;
     // LongComparison tells the caller that the comparison needs more than the work limit.
-    if (this.#budget.remainingSteps < 0 && this.#budget.hasWorkLimit) throw new LongComparison();
+    if (this.#budget.remainingSteps < 0 && this.#budget.hasWorkLimit)
+      throw new ComparisonWorkLimitExceeded();
     if (this.#budget.remainingSteps < 0 || this.#depth > MAX_NESTED_PAIRS) {
       throw new Error('the schemas are too complex to be compared');
     }
@@ -144,13 +145,13 @@ class Comparison {
 
   #findDifferences(reader: JsonSchema, writer: JsonSchema): Differences {
     if (reader.kind === 'combined' && writer.kind !== 'combined') {
-      const isOneMatchEnough = reader.schemas.length === 1 || reader.criterion !== 'allOf';
+      const isOneMatchEnough = reader.schemas.length === 1 || reader.combiningKeyword !== 'allOf';
       if (isOneMatchEnough && reader.schemas.some((schema) => this.#canRead(schema, writer))) {
         return [];
       }
     }
     if (writer.kind === 'combined' && reader.kind !== 'combined') {
-      const isOneMatchEnough = writer.schemas.length === 1 || writer.criterion === 'allOf';
+      const isOneMatchEnough = writer.schemas.length === 1 || writer.combiningKeyword === 'allOf';
       if (isOneMatchEnough && writer.schemas.some((schema) => this.#canRead(reader, schema))) {
         return [];
       }
@@ -197,20 +198,20 @@ class Comparison {
     const hasSingleReaderSchema = reader.schemas.length === 1;
     const hasSingleWriterSchema = writer.schemas.length === 1;
     const isExtended =
-      reader.criterion === 'anyOf' ||
-      (hasSingleReaderSchema && (hasSingleWriterSchema || writer.criterion === 'allOf')) ||
-      (hasSingleWriterSchema && reader.criterion === 'oneOf');
-    if (reader.criterion !== writer.criterion && !isExtended) {
+      reader.combiningKeyword === 'anyOf' ||
+      (hasSingleReaderSchema && (hasSingleWriterSchema || writer.combiningKeyword === 'allOf')) ||
+      (hasSingleWriterSchema && reader.combiningKeyword === 'oneOf');
+    if (reader.combiningKeyword !== writer.combiningKeyword && !isExtended) {
       return [createDifference('COMBINED_TYPE_CHANGED')];
     }
 
     const readerSchemas = dedupeSchemas(reader.schemas);
     const writerSchemas = dedupeSchemas(writer.schemas);
     const differences: Difference[] = [];
-    if (writerSchemas.length < readerSchemas.length && reader.criterion === 'allOf') {
+    if (writerSchemas.length < readerSchemas.length && reader.combiningKeyword === 'allOf') {
       differences.push(createDifference('PRODUCT_TYPE_EXTENDED'));
     }
-    if (writerSchemas.length > readerSchemas.length && writer.criterion !== 'allOf') {
+    if (writerSchemas.length > readerSchemas.length && writer.combiningKeyword !== 'allOf') {
       differences.push(createDifference('SUM_TYPE_NARROWED'));
     }
 

@@ -1,7 +1,7 @@
 /** Exact decimal arithmetic. With floating-point numbers, 0.3 is not a multiple of 0.1. */
 import type { JsonNumber } from '../json-text.ts';
 
-export function isMultiple(number: JsonNumber, divisor: JsonNumber): boolean {
+export function isMultipleOf(number: JsonNumber, divisor: JsonNumber): boolean {
   const dividendDecimal = parseDecimal(number);
   const divisorDecimal = parseDecimal(divisor);
   const exponent = Math.min(dividendDecimal.exponent, divisorDecimal.exponent);

@@ -2,7 +2,7 @@
 import { getErrorMessage } from '../../../basics/thrown.ts';
 import {
   type ComparisonOptions,
-  LongComparison,
+  ComparisonWorkLimitExceeded,
   type ParsedSchema,
   type ReferencedSchemas,
   type SchemaFormat,
@@ -61,7 +61,7 @@ function findIncompatibilities(
     return schemaDifferences.map((difference) => describeDifference(difference, options));
   } catch (error) {
     // LongComparison: the comparison has exceeded its work limit.
-    if (error instanceof LongComparison) throw error;
+    if (error instanceof ComparisonWorkLimitExceeded) throw error;
     return [`Unexpected exception during compatibility check: ${getErrorMessage(error)}`];
   }
 }

@@ -1,5 +1,5 @@
 /** Compares the keywords that limit strings, numbers and sizes. */
-import { isMultiple } from './decimal.ts';
+import { isMultipleOf } from './decimal.ts';
 import { type Difference, createDifference } from './differences.ts';
 import type { NumberSchema, StringSchema } from './model.ts';
 
@@ -69,9 +69,9 @@ function compareMultiples(
 ): readonly Difference[] {
   if (readerMultiple === undefined) return [];
   if (writerMultiple === undefined) return [createDifference('MULTIPLE_OF_ADDED', 'multipleOf')];
-  if (isMultiple(writerMultiple, readerMultiple)) return [];
+  if (isMultipleOf(writerMultiple, readerMultiple)) return [];
 
-  const isExpanded = isMultiple(readerMultiple, writerMultiple);
+  const isExpanded = isMultipleOf(readerMultiple, writerMultiple);
   const type = isExpanded ? 'MULTIPLE_OF_EXPANDED' : 'MULTIPLE_OF_CHANGED';
   return [createDifference(type, 'multipleOf')];
 }

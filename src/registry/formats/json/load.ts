@@ -180,7 +180,7 @@ class Loader {
     const combiningKeywords = COMBINING_KEYWORDS.filter((keyword) => json.has(keyword));
     const combinations = combiningKeywords.map((keyword) => {
       const listedSchemas = this.#loadSchemaList(source, keyword);
-      const schemas = isModernDraft ? listedSchemas.flatMap(flattenImplied) : listedSchemas;
+      const schemas = isModernDraft ? listedSchemas.flatMap(flattenImplicitAllOf) : listedSchemas;
       return createCombinedSchema(keyword, schemas, commonFields);
     });
     const negation: readonly JsonSchema[] = json.has('not')
@@ -398,13 +398,13 @@ const createPlainSchema = (kind: PlainSchema['kind'], commonFields: CommonFields
 });
 
 const createCombinedSchema = (
-  criterion: CombinedSchema['criterion'],
+  criterion: CombinedSchema['combiningKeyword'],
   schemas: readonly JsonSchema[],
   commonFields: CommonFields,
 ): CombinedSchema => ({
   kind: 'combined',
   isImplicitAllOf: false,
-  criterion,
+  combiningKeyword: criterion,
   schemas,
   ...commonFields,
   getKey: () => `${criterion} ${commonFields.getKey()}`,
@@ -414,7 +414,7 @@ const createCombinedSchema = (
  * For the latest drafts, Confluent's registry counts the parts of such a schema as separate
  * schemas.
  */
-const flattenImplied = (schema: JsonSchema): readonly JsonSchema[] =>
+const flattenImplicitAllOf = (schema: JsonSchema): readonly JsonSchema[] =>
   schema.kind === 'combined' && schema.isImplicitAllOf ? schema.schemas : [schema];
 
 function loadEnumAndConst({

@@ -80,7 +80,7 @@ export interface NotSchema extends SchemaBase {
 
 export interface CombinedSchema extends SchemaBase {
   readonly kind: 'combined';
-  readonly criterion: 'allOf' | 'anyOf' | 'oneOf';
+  readonly combiningKeyword: 'allOf' | 'anyOf' | 'oneOf';
   /** Whether the schema has no such keyword, but keywords for several types of values. */
   readonly isImplicitAllOf: boolean;
   readonly schemas: readonly JsonSchema[];

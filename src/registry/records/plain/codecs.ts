@@ -1,6 +1,6 @@
 /** The codec for each format of data that names no schema. */
 import type { RecordCodec, SchemaWithReferences } from '../codec.ts';
-import type { DataFormat, WrapperName } from './data-format.ts';
+import type { DataFormat, WrapperFormatName } from './data-format.ts';
 
 /** Loads only the code for this format. Rejects if the format's schema cannot be used. */
 export async function loadFormatCodec(format: DataFormat): Promise<RecordCodec> {
@@ -45,7 +45,10 @@ async function loadInnerCodec(format: DataFormat): Promise<RecordCodec> {
   }
 }
 
-async function wrapCodec(wrapper: WrapperName, innerCodec: RecordCodec): Promise<RecordCodec> {
+async function wrapCodec(
+  wrapper: WrapperFormatName,
+  innerCodec: RecordCodec,
+): Promise<RecordCodec> {
   if (wrapper === 'gzip') return (await import('./gzip.ts')).createGzipCodec(innerCodec);
   return (await import('./windows.ts')).createWindowCodec(wrapper, innerCodec);
 }

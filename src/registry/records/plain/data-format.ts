@@ -21,11 +21,11 @@ export const SCHEMALESS_FORMAT_NAMES = [
 const WRAPPER_NAMES = ['time-window', 'session-window', 'window-store', 'gzip'] as const;
 
 export type NumberFormatName = (typeof NUMBER_FORMAT_NAMES)[number];
-export type WrapperName = (typeof WRAPPER_NAMES)[number];
+export type WrapperFormatName = (typeof WRAPPER_NAMES)[number];
 
 export interface DataFormat {
   /** From the outside to the inside. */
-  readonly wrappers: readonly WrapperName[];
+  readonly wrappers: readonly WrapperFormatName[];
   /** The format within all wrappers. */
   readonly name: (typeof SCHEMALESS_FORMAT_NAMES)[number] | 'protobuf' | 'avro';
   /**
@@ -55,7 +55,7 @@ const FORMAT_ALIASES: ReadonlyMap<string, string> = new Map([
  */
 export function parseDataFormat(text: string): DataFormat {
   const parts = text.split(':');
-  const wrappers: WrapperName[] = [];
+  const wrappers: WrapperFormatName[] = [];
   for (const part of parts) {
     const wrapper = WRAPPER_NAMES.find((candidate) => candidate === part.toLowerCase());
     if (wrapper === undefined) break;

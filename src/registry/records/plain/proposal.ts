@@ -1,7 +1,7 @@
 /** Proposes a format for binary keys or values, where a sample of them leaves little doubt. */
 import { readProtobufFields, GROUP_START } from '../../../wire/protobuf-fields.ts';
 import { tryDecodePrintable } from '../utf8.ts';
-import type { DataFormat, WrapperName } from './data-format.ts';
+import type { DataFormat, WrapperFormatName } from './data-format.ts';
 
 type Samples = readonly Uint8Array[];
 
@@ -74,7 +74,7 @@ function readPlausibleTime(bytes: Uint8Array, bytesFromEnd: number): number {
 }
 
 interface WindowDetector {
-  readonly wrapper: WrapperName;
+  readonly wrapper: WrapperFormatName;
   /** The size of what Kafka Streams appends to the key. */
   readonly suffixBytes: number;
   readonly matchesKey: (key: Uint8Array) => boolean;

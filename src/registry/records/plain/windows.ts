@@ -13,7 +13,7 @@ import {
   createUnknownFieldError,
   createPathError,
 } from '../mismatch.ts';
-import type { WrapperName } from './data-format.ts';
+import type { WrapperFormatName } from './data-format.ts';
 
 type WindowMember = 'start' | 'end' | 'sequence';
 
@@ -26,7 +26,7 @@ interface WindowLayout {
 /**
  * The end of a time window is not stored, because the application knows the size of its windows.
  */
-const LAYOUTS: Readonly<Record<Exclude<WrapperName, 'gzip'>, WindowLayout>> = {
+const LAYOUTS: Readonly<Record<Exclude<WrapperFormatName, 'gzip'>, WindowLayout>> = {
   'time-window': { sizeBytes: 8, members: [['start', 0]] },
   'session-window': {
     sizeBytes: 16,
