@@ -22,7 +22,8 @@ type Mechanism = keyof typeof LOGIN_MODULES;
 const JDK_MODULE_PREFIX = 'com.sun.security.auth.module.';
 const KNOWN_MODULE_CLASSES: ReadonlySet<string> = new Set(Object.values(LOGIN_MODULES));
 
-export const isMechanism = (name: string): name is Mechanism => Object.hasOwn(LOGIN_MODULES, name);
+export const isSupportedSaslMechanism = (name: string): name is Mechanism =>
+  Object.hasOwn(LOGIN_MODULES, name);
 
 /**
  * Throws SettingsError, as Java does, for a module of an unknown class, with which no client could
@@ -33,7 +34,7 @@ export function selectLoginModule(
   modules: readonly JaasModule[],
   origin: string,
 ): JaasModule | undefined {
-  if (!isMechanism(mechanism)) return undefined;
+  if (!isSupportedSaslMechanism(mechanism)) return undefined;
 
   const expectedClass = LOGIN_MODULES[mechanism];
   const matchingModule = modules.find(({ className }) => className === expectedClass);

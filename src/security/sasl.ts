@@ -42,17 +42,17 @@ export function createListenerSasl(
   const hasOwnBearerModule = (): boolean =>
     names.includes(BEARER_MECHANISM) &&
     readLoginModule(settings, listenerName, BEARER_MECHANISM) !== undefined;
-  const hasIamTokens = names.includes(IAM_MECHANISM) && !hasOwnBearerModule();
+  const offersAwsIamOverOAuthBearer = names.includes(IAM_MECHANISM) && !hasOwnBearerModule();
 
   const setUpByName = (name: string): OfferedMechanism => {
-    if (name === BEARER_MECHANISM && hasIamTokens) {
+    if (name === BEARER_MECHANISM && offersAwsIamOverOAuthBearer) {
       return setUpMechanism(IAM_MECHANISM, setUpIamBearer, listenerName, settings, resources);
     }
     const setup = name === IAM_MECHANISM ? setUpIam : SETUP_BY_MECHANISM.get(name);
     return setUpMechanism(name, setup, listenerName, settings, resources);
   };
 
-  const offeredNames = new Set(hasIamTokens ? [...names, BEARER_MECHANISM] : names);
+  const offeredNames = new Set(offersAwsIamOverOAuthBearer ? [...names, BEARER_MECHANISM] : names);
   const orderedNames = sortLikeJavaHashMap([...offeredNames], (name) => name);
   if (orderedNames.length === 0) {
     throw new SettingsError(

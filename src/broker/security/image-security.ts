@@ -11,7 +11,7 @@ import { splitShellWords } from '../../basics/shell-words.ts';
 import { SettingsError } from '../../config/settings-error.ts';
 import { parseJaasSections } from '../../security/jaas.ts';
 import {
-  isMechanism,
+  isSupportedSaslMechanism,
   formatJaasConfig,
   LOGIN_MODULES,
   selectLoginModule,
@@ -216,7 +216,7 @@ function addUsers(
         : [['username', name] as const, ['password', password] as const];
 
     for (const mechanism of splitCommaList(enabledMechanisms ?? BITNAMI_MECHANISMS)) {
-      if (!isMechanism(mechanism) || mechanism === 'OAUTHBEARER') continue;
+      if (!isSupportedSaslMechanism(mechanism) || mechanism === 'OAUTHBEARER') continue;
       const text = formatJaasConfig(LOGIN_MODULES[mechanism], [
         ...login,
         ...toJaasUserOptions(users),
