@@ -24,7 +24,7 @@ import {
   throwOnErrorCode,
 } from '../client/protocol-errors.ts';
 import { GROUP_KEY_TYPE } from '../wire/special-values.ts';
-import { yieldFairly } from '../world/slices.ts';
+import { yieldToEventLoopFairly } from '../world/slices.ts';
 
 export interface ListedGroup {
   readonly groupId: string;
@@ -113,7 +113,7 @@ export async function listGroupSummaries(kafka: Kafka, topic?: string) {
         deniedGroupIds,
       );
       summaries.push(...batchSummaries);
-      await yieldFairly(kafka.clock);
+      await yieldToEventLoopFairly(kafka.clock);
     }
     return summaries;
   });

@@ -13,7 +13,7 @@ import {
   toPartitionKey,
   type TopicPartition,
 } from '../client/partition-offsets.ts';
-import { yieldFairly } from '../world/slices.ts';
+import { yieldToEventLoopFairly } from '../world/slices.ts';
 import { fetchReplicaSizes } from './replica-sizes.ts';
 
 /**
@@ -37,7 +37,7 @@ export async function listTopicSummaries(kafka: Kafka) {
     // process.
     summaries.catch(() => undefined);
     pendingBatches.push(summaries);
-    await yieldFairly(kafka.clock);
+    await yieldToEventLoopFairly(kafka.clock);
   }
 
   return (await Promise.all(pendingBatches)).flat();

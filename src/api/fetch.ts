@@ -27,7 +27,7 @@ import { ErrorCode } from '../wire/generated/errors.ts';
 import { writeFetchResponse } from '../wire/generated/fetch.ts';
 import { ZERO_UUID } from '../wire/uuid.ts';
 import { Writer } from '../wire/writer.ts';
-import { hasEnoughItemsToYield, yieldFairly } from '../world/slices.ts';
+import { hasEnoughItemsToYield, yieldToEventLoopFairly } from '../world/slices.ts';
 import type {
   RequestContext,
   FetchContext,
@@ -235,7 +235,7 @@ function yieldIfManyPartitions(
   { clock, partitions }: RequestContext,
 ): Promise<void> | undefined {
   return hasEnoughItemsToYield(clock, count)
-    ? partitions.trackPendingWork(yieldFairly(clock))
+    ? partitions.trackPendingWork(yieldToEventLoopFairly(clock))
     : undefined;
 }
 

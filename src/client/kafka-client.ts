@@ -414,7 +414,7 @@ export class KafkaClient implements Kafka {
         const failure = failures.get(channel);
         return failure === undefined
           ? []
-          : explainConnectionRefused(failure, channel, this.#network.udpPortNotices);
+          : explainConnectionRefused(failure, channel, this.#network.udpStartupNotices);
       });
       throw createUnavailableError((await Promise.all(causes)).flat());
     }

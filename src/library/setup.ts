@@ -9,7 +9,7 @@ import { adaptCustomClock, adaptCustomNetwork } from '../world/given-world.ts';
 import { createInlineThreads } from '../world/inline-threads.ts';
 import type { Network } from '../world/network.ts';
 import { NodeClock } from '../world/node-clock.ts';
-import { onDescriptorShortage } from '../world/node-descriptors.ts';
+import { onFileDescriptorShortage } from '../world/node-descriptors.ts';
 import { NodeFiles } from '../world/node-files.ts';
 import { NodeNetwork } from '../world/node-network.ts';
 import { NodeRandom } from '../world/node-random.ts';
@@ -46,7 +46,9 @@ export async function loadAutoSecurity(
 export function createLoggers({ log, logLevel }: BrokerSources, clock: Clock): Loggers {
   const sink = log ?? createLogger(clock, (line) => void process.stderr.write(line));
   const loggers = new Loggers(sink, logLevel ?? (log === undefined ? 'warn' : 'debug'));
-  onDescriptorShortage((message) => loggers.getLogger('kafka.server.BrokerServer').warn(message));
+  onFileDescriptorShortage((message) =>
+    loggers.getLogger('kafka.server.BrokerServer').warn(message),
+  );
   return loggers;
 }
 

@@ -13,7 +13,7 @@ import {
   decompressRecordSection,
 } from '../wire/record.ts';
 import type { Port } from '../world/threads.ts';
-import { serveWork } from '../world/work-thread.ts';
+import { serveWorkerRequests } from '../world/work-thread.ts';
 import { validateRecords } from './record-validator.ts';
 import type {
   RecordValidationFailure,
@@ -72,7 +72,7 @@ export function findFirstMatchingRecord(
 
 /** An error does not end the thread, because other clients may wait for their batches. */
 export function serveBatchWork(port: Port): void {
-  serveWork(
+  serveWorkerRequests(
     port,
     BATCH_WORK_MESSAGE_KIND,
     async (work: BatchWork, buffers): Promise<BatchWorkOutcome> => {

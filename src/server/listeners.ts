@@ -191,7 +191,7 @@ export class Listeners {
     port.socket = undefined;
     await socket.close();
 
-    const { udpPortNotices: startupNotices } = this.#options.network;
+    const { udpStartupNotices: startupNotices } = this.#options.network;
     try {
       port.startupNoticeSocket = await startupNotices?.post(
         listener.host,

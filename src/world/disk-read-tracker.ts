@@ -35,7 +35,7 @@ export class DiskReadTracker {
     if (position <= this.#loadedEnd) this.#loadedEnd = Math.max(this.#loadedEnd, position + size);
   }
 
-  mayBePending(position: number, size: number): boolean {
+  mayStillBeLoading(position: number, size: number): boolean {
     return position < this.#loadedStart || position + size > this.#loadedEnd;
   }
 

@@ -40,7 +40,7 @@ export const adaptCustomNetwork = (customNetwork: GivenNetwork): Network => ({
   listen: (...args) => customNetwork.listen(...args),
   // `notices` serves and reads short texts that say why a port refuses connections.
   // The nodes of a cluster in this process get their network in the same way as a program's broker.
-  udpPortNotices: (customNetwork as Network).udpPortNotices,
+  udpStartupNotices: (customNetwork as Network).udpStartupNotices,
   // `addressOf` resolves a host name to one address, and `lookUp` to all of them.
   addressOf: (host) => customNetwork.addressOf(host),
   lookUp: async (host) => customNetwork.lookUp?.(host) ?? [],

@@ -222,11 +222,12 @@ export class KillableWorld implements GivenWorld {
     };
 
     // Notices are short texts that say why a port refuses connections.
-    const { udpPortNotices } = network;
+    const { udpStartupNotices } = network;
     return {
-      udpPortNotices: udpPortNotices && {
-        post: (...notice) => this.#trackOperation(udpPortNotices.post(...notice).then(trackSocket)),
-        read: (...address) => this.#trackOperation(udpPortNotices.read(...address)),
+      udpStartupNotices: udpStartupNotices && {
+        post: (...notice) =>
+          this.#trackOperation(udpStartupNotices.post(...notice).then(trackSocket)),
+        read: (...address) => this.#trackOperation(udpStartupNotices.read(...address)),
       },
       // Both resolve a host name: `addressOf` to one address, `lookUp` to all of them.
       addressOf: (host) => this.#trackOperation(network.addressOf(host)),

@@ -38,7 +38,7 @@ export async function moveClock(
   clock: NodeClock,
   ms: number,
   { isBusy, pauseRequests }: ClockMoveOptions,
-  onRealTime: (ms: number) => void,
+  onRealTimeElapsed: (ms: number) => void,
 ): Promise<void> {
   const deadlineMs = Date.now() + DISK_WAIT_TIMEOUT_MS;
   const isWorking = (): boolean => isBusy() && Date.now() < deadlineMs;
@@ -49,7 +49,7 @@ export async function moveClock(
     for (let skippedMs = 0; skippedMs < ms; ) {
       const realMs = Math.floor(clock.monotonic() - skippedMs - reportedUntilMs);
       if (realMs >= MIN_REPORT_INTERVAL_MS) {
-        onRealTime(realMs);
+        onRealTimeElapsed(realMs);
         reportedUntilMs += realMs;
       }
 

@@ -41,7 +41,7 @@ export interface GivenNetwork {
 
 /** The result of `lookUp` is empty if `connectTo` looks the name up itself. */
 export type Network = Required<GivenNetwork> & {
-  readonly udpPortNotices?: PortNotices | undefined;
+  readonly udpStartupNotices?: PortNotices | undefined;
 };
 
 /** Short texts that say why a port refuses connections. Kafka's clients do not see them. */

@@ -28,7 +28,7 @@ export function startChild(
   args: readonly string[],
   environment: Environment,
   onStderrLine: (line: string) => void,
-  shouldForward: (earlyLine: string) => boolean,
+  shouldForwardStartupLine: (earlyLine: string) => boolean,
 ): ChildHandle {
   const child = fork(process.argv[1] ?? '', [...args], {
     env: environment,
@@ -56,7 +56,7 @@ export function startChild(
   const firstLine = new Promise<string | undefined>((resolve) => {
     forEachLine(child.stdout, (line) => {
       if (!isReady) {
-        for (const earlyLine of startupStderr.split('\n').filter(shouldForward)) {
+        for (const earlyLine of startupStderr.split('\n').filter(shouldForwardStartupLine)) {
           onStderrLine(earlyLine);
         }
       }

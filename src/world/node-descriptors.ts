@@ -72,7 +72,7 @@ const getMaxSockets = (): number =>
   Math.max(getDescriptorBudget() - MIN_OPEN_FILES, getDescriptorBudget() / 2);
 
 /** `listener` is called once, at the next shortage. It replaces the previous listener. */
-export function onDescriptorShortage(listener: (message: string) => void): void {
+export function onFileDescriptorShortage(listener: (message: string) => void): void {
   shortageListener = listener;
 }
 

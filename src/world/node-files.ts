@@ -267,7 +267,7 @@ export class NodeFile implements OpenFile, SuspendableFile {
     if (this.readTracker?.isIdle(performance.now()) === true) this.readTracker = undefined;
     const { descriptor } = this;
     const readTracker = this.readTracker;
-    if (readTracker?.mayBePending(position, size) !== true) {
+    if (readTracker?.mayStillBeLoading(position, size) !== true) {
       return syscalls.isInMemory(descriptor, position, size);
     }
 

@@ -63,7 +63,7 @@ export interface NodeNetworkOptions {
 
 export class NodeNetwork implements Network {
   /** Texts with which a starting node tells clients why its port is not open yet. */
-  readonly udpPortNotices: PortNotices = {
+  readonly udpStartupNotices: PortNotices = {
     post: async (...notice) => (await import('./node-notices.ts')).servePortNotice(...notice),
     read: async (...address) => (await import('./node-notices.ts')).readPortNotice(...address),
   };

@@ -66,7 +66,7 @@ export class ClockTimeSlicer implements TimeSlicer {
   }
 
   async yieldToEventLoop(): Promise<void> {
-    await yieldFairly(this.#clock);
+    await yieldToEventLoopFairly(this.#clock);
     this.#itemCount = 0;
     this.#startSliceTimer();
   }
@@ -130,7 +130,7 @@ const resumeQueueByClock = new WeakMap<object, (() => void)[]>();
  * Ends a slice unconditionally. Without the queue, fifty pieces of work would block the loop for
  * fifty slices.
  */
-export function yieldFairly(clock: Pick<Clock, 'endOfTurn'>): Promise<void> {
+export function yieldToEventLoopFairly(clock: Pick<Clock, 'endOfTurn'>): Promise<void> {
   return new Promise((resolve) => {
     const existingQueue = resumeQueueByClock.get(clock);
     if (existingQueue !== undefined) {
@@ -152,7 +152,7 @@ export function yieldFairly(clock: Pick<Clock, 'endOfTurn'>): Promise<void> {
 
 /**
  * Waits for work that others have scheduled for the end of this turn. Long work uses
- * `ClockTimeSlicer` or `yieldFairly` instead.
+ * `ClockTimeSlicer` or `yieldToEventLoopFairly` instead.
  */
 export function waitForEndOfTurn(clock: Pick<Clock, 'endOfTurn'>): Promise<void> {
   return new Promise((resolve) => clock.endOfTurn(resolve));

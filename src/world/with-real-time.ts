@@ -8,7 +8,7 @@ import { NodeClock } from './node-clock.ts';
 /**
  * A timer of the result fires when its time has passed on `virtualClock` or on the machine's clock.
  */
-export function withRealTime(virtualClock: Clock): Clock {
+export function withRealTimeTimerFallback(virtualClock: Clock): Clock {
   const systemClock = new NodeClock();
   return {
     now: () => virtualClock.now(),

@@ -73,7 +73,7 @@ export class WorkThread<Work, Result> {
   #failure: Error | undefined;
   #onFailure: (reason: Error) => void = () => undefined;
 
-  /** The thread has to call `serveWork` with the same `kind`. */
+  /** The thread has to call `serveWorkerRequests` with the same `kind`. */
   constructor(kind: string, threads: Threads, clock: Clock) {
     this.#kind = kind;
     this.#threads = threads;
@@ -181,7 +181,7 @@ export class WorkThread<Work, Result> {
  * Serves computations until the thread ends. Ignores other kinds of messages, which have their own
  * listeners.
  */
-export function serveWork<Work, Result>(
+export function serveWorkerRequests<Work, Result>(
   port: Port,
   kind: string,
   compute: (work: Work, bytes: WorkBuffers) => Result | Promise<Result>,

@@ -5,7 +5,7 @@ describe('Bytes that the disk may still be delivering', () => {
   it('are all bytes except those that consecutive reads have returned', () => {
     const arrivals = new DiskReadTracker();
     arrivals.onReadStarted(100);
-    expect(arrivals.mayBePending(100, 1)).to.equal(true);
+    expect(arrivals.mayStillBeLoading(100, 1)).to.equal(true);
     arrivals.onReadFinished(100, 100, 0);
     arrivals.markLoaded(200, 100);
     arrivals.markLoaded(350, 100);
@@ -16,7 +16,7 @@ describe('Bytes that the disk may still be delivering', () => {
       [299, 2],
       [350, 1],
     ] as const;
-    expect(ranges.map(([position, size]) => arrivals.mayBePending(position, size))).to.deep.equal([false, true, true, true]);
+    expect(ranges.map(([position, size]) => arrivals.mayStillBeLoading(position, size))).to.deep.equal([false, true, true, true]);
   });
 
   it('include bytes that are read again, since they may have left the page cache', () => {
@@ -24,7 +24,7 @@ describe('Bytes that the disk may still be delivering', () => {
     arrivals.onReadStarted(0);
     arrivals.onReadFinished(0, 1000, 0);
     arrivals.onReadStarted(100);
-    expect(arrivals.mayBePending(500, 1)).to.equal(true);
+    expect(arrivals.mayStillBeLoading(500, 1)).to.equal(true);
   });
 
   it('have arrived some time after the last read has ended', () => {

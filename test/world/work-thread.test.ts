@@ -2,7 +2,7 @@ import { expect } from 'chai';
 import { createInlineThreads } from '../../src/world/inline-threads.ts';
 import type { Thread } from '../../src/world/threads.ts';
 import { VirtualClock } from '../../src/world/virtual-clock.ts';
-import { serveWork, WorkThread } from '../../src/world/work-thread.ts';
+import { serveWorkerRequests, WorkThread } from '../../src/world/work-thread.ts';
 
 describe('WorkThread', () => {
   it('leaves neither a thread nor a timer after its end, which would keep the process alive', async () => {
@@ -43,7 +43,7 @@ describe('WorkThread', () => {
     const clock = new VirtualClock();
     let heldBytes = 0;
     const threads = createInlineThreads(clock, (port) =>
-      serveWork({ ...port, heldBytes: () => heldBytes }, 'test', () => 'done'),
+      serveWorkerRequests({ ...port, heldBytes: () => heldBytes }, 'test', () => 'done'),
     );
     const worker = new WorkThread<string, string>('test', threads, clock);
     const idleMsAfter = async (mebibytes: number): Promise<number> => {

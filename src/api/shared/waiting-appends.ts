@@ -5,7 +5,11 @@
  * never wait, and get no promise.
  */
 import { ErrorCode } from '../../wire/generated/errors.ts';
-import { hasEnoughItemsToYield, yieldFairly, ClockTimeSlicer } from '../../world/slices.ts';
+import {
+  hasEnoughItemsToYield,
+  yieldToEventLoopFairly,
+  ClockTimeSlicer,
+} from '../../world/slices.ts';
 import type {
   AppendResult,
   RequestContext,
@@ -84,7 +88,7 @@ export function tryAppend(
 /** The decoding of a request for thousands of partitions takes a slice by itself. */
 export function yieldIfManyBatches({ batches, context }: BatchQueue): Promise<void> | undefined {
   return hasEnoughItemsToYield(context.clock, batches.length)
-    ? context.partitions.trackPendingWork(yieldFairly(context.clock))
+    ? context.partitions.trackPendingWork(yieldToEventLoopFairly(context.clock))
     : undefined;
 }
 
@@ -138,7 +142,7 @@ async function appendAfterWait<Q extends BatchQueue>(
   const batch = queue.batches[batchIndex] as QueuedBatch;
 
   if (wait.kind === 'turn') {
-    await yieldFairly(clock);
+    await yieldToEventLoopFairly(clock);
   } else if (wait.kind === 'read') {
     await wait.pendingRead;
   } else {

@@ -20,7 +20,7 @@ import type { NewRecord } from '../../registry/topic/schemas-topic.ts';
 import { SCHEMAS_TOPIC } from '../../wire/topic-name.ts';
 import { NodeClock } from '../../world/node-clock.ts';
 import { VirtualClock } from '../../world/virtual-clock.ts';
-import { withRealTime } from '../../world/with-real-time.ts';
+import { withRealTimeTimerFallback } from '../../world/with-real-time.ts';
 
 export interface SchemaImport {
   /**
@@ -126,7 +126,7 @@ async function writeMissingSchemas(
   const { clock } = broker.services;
   const kafka = {
     ...createInProcessClient(broker),
-    clock: clock instanceof VirtualClock ? withRealTime(clock) : clock,
+    clock: clock instanceof VirtualClock ? withRealTimeTimerFallback(clock) : clock,
   };
   const registry = new Registry({ kafka, formats: [], topic: SCHEMAS_TOPIC });
   const state = await registry.readState();

@@ -59,7 +59,7 @@ import type { Request, Response } from '../../wire/message-types.ts';
 import { isLargePattern } from '../../wire/re2-pattern.ts';
 import { randomUuid, randomCanonicalUuid } from '../../wire/uuid.ts';
 import type { Behaviour } from '../../wire/generated/older/behaviour.ts';
-import { yieldFairly, runInSlices, ClockTimeSlicer } from '../../world/slices.ts';
+import { yieldToEventLoopFairly, runInSlices, ClockTimeSlicer } from '../../world/slices.ts';
 
 export interface GroupCoordinatorOptions {
   readonly clock: Clock;
@@ -464,29 +464,29 @@ export class GroupCoordinator {
    */
   async #prepareTopicNames(names: readonly string[], index: number): Promise<string[]> {
     const { clock } = this.#options;
-    await yieldFairly(clock);
+    await yieldToEventLoopFairly(clock);
     const sortedNames = names.toSorted();
 
-    await yieldFairly(clock);
+    await yieldToEventLoopFairly(clock);
     const topicNameSet = toTopicNameSet(sortedNames);
 
     // `lookAhead` computes the hashes of the topics before the heartbeat needs them.
     for (let startIndex = 0; startIndex < sortedNames.length; startIndex += TOPIC_CHUNK_SIZE) {
-      await yieldFairly(clock);
+      await yieldToEventLoopFairly(clock);
       await this.#submit('lookAhead', index, {
         kind: 'lookAhead',
         topicNames: sortedNames.slice(startIndex, startIndex + TOPIC_CHUNK_SIZE),
       });
     }
 
-    await yieldFairly(clock);
+    await yieldToEventLoopFairly(clock);
     await this.#submit('lookAhead', index, {
       kind: 'lookAhead',
       topicNames: [],
       allTopicNames: topicNameSet,
     });
 
-    await yieldFairly(clock);
+    await yieldToEventLoopFairly(clock);
     return sortedNames;
   }
 

@@ -6,7 +6,7 @@ import {
 } from '../../machine/group/assignor/job.ts';
 import { findPatternError, compileRe2Pattern } from '../../wire/re2-pattern.ts';
 import type { Port } from '../../world/threads.ts';
-import { serveWork } from '../../world/work-thread.ts';
+import { serveWorkerRequests } from '../../world/work-thread.ts';
 
 export type GroupWork =
   | { readonly kind: 'assign'; readonly job: AssignmentJob }
@@ -46,4 +46,4 @@ export function doGroupWork(work: GroupWork): GroupWorkResults[GroupWork['kind']
 
 /** Runs in the worker thread. `port` exchanges messages with the main thread. */
 export const serveGroupWork = (port: Port): void =>
-  serveWork(port, GROUP_WORK_MESSAGE_KIND, doGroupWork);
+  serveWorkerRequests(port, GROUP_WORK_MESSAGE_KIND, doGroupWork);

@@ -4,14 +4,14 @@
  */
 import { Refusal } from '../../wire/refusal.ts';
 import type { Port } from '../../world/threads.ts';
-import { serveWork } from '../../world/work-thread.ts';
+import { serveWorkerRequests } from '../../world/work-thread.ts';
 import type { FilterOutcome, FilterWork } from './record-filter.ts';
 
 /** The kind of these messages to a worker thread. */
 export const FILTER_WORK_MESSAGE_KIND = 'filterWork';
 
 export function serveFilterWork(port: Port): void {
-  serveWork(
+  serveWorkerRequests(
     port,
     FILTER_WORK_MESSAGE_KIND,
     async (work: FilterWork, { inputs: inputBuffers }): Promise<FilterOutcome> => {

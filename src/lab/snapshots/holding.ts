@@ -11,7 +11,7 @@ import type { Partition } from '../../partition/partition.ts';
 import { ErrorCode } from '../../wire/generated/errors.ts';
 import type { ParsedRequestHeader } from '../../wire/header.ts';
 import { Refusal } from '../../wire/refusal.ts';
-import { yieldFairly } from '../../world/slices.ts';
+import { yieldToEventLoopFairly } from '../../world/slices.ts';
 import type { RunningBroker } from '../broker-access.ts';
 import { decodeRequestBody } from '../decoding.ts';
 import { isInterBrokerRequest, isOtherBroker } from '../faults/fetches.ts';
@@ -83,7 +83,7 @@ async function waitForPendingWrites({
   while (partitions.pendingWork.size > 0) {
     await Promise.allSettled(partitions.pendingWork);
     // The work may have started further work.
-    await yieldFairly(clock);
+    await yieldToEventLoopFairly(clock);
   }
 
   // The reply to this empty metadata change waits for all earlier changes.

@@ -4,7 +4,7 @@
  */
 import type { GroupDescription } from '../../admin/group-kinds.ts';
 import type { MemberEvictedEffect } from '../../machine/group/input.ts';
-import { yieldFairly } from '../../world/slices.ts';
+import { yieldToEventLoopFairly } from '../../world/slices.ts';
 import type { ClientConnection, RunningBroker } from '../broker-access.ts';
 import { getConnectionActivity } from '../client-notes.ts';
 
@@ -69,7 +69,7 @@ export const formatClientSoftware = ({
  */
 export async function waitForSocketCloseEvents(runningBroker: RunningBroker): Promise<void> {
   for (let turn = 0; turn < SOCKET_CLOSE_EVENT_LOOP_TURNS; turn++) {
-    await yieldFairly(runningBroker.services.clock);
+    await yieldToEventLoopFairly(runningBroker.services.clock);
   }
 }
 

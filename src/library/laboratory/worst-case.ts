@@ -4,7 +4,7 @@ import { WorstCase, buildWorstCaseSettings } from '../../lab/worst-case/worst-ca
 import type { Clock } from '../../world/clock.ts';
 import { SharedVirtualClock } from '../../world/shared-time.ts';
 import { VirtualClock } from '../../world/virtual-clock.ts';
-import { withRealTime } from '../../world/with-real-time.ts';
+import { withRealTimeTimerFallback } from '../../world/with-real-time.ts';
 import type { BrokerSources } from '../options.ts';
 import type { SettingsSource } from '../../broker/settings/settings.ts';
 import { isVirtualClockOption } from './clock-option.ts';
@@ -37,6 +37,10 @@ export function createWorstCaseSetup(
       values: hasVirtualClock ? new Map() : buildWorstCaseSettings(scale),
     },
     create: () =>
-      new WorstCase({ clock: hasVirtualClock ? withRealTime(clock) : clock, scale, hasZooKeeper }),
+      new WorstCase({
+        clock: hasVirtualClock ? withRealTimeTimerFallback(clock) : clock,
+        scale,
+        hasZooKeeper,
+      }),
   };
 }

@@ -140,7 +140,7 @@ async function loadRegistry(
     { createDelegatingClient },
     { withRequestsHeldDuringReset },
     { createRegistryAccess },
-    { withRealTime },
+    { withRealTimeTimerFallback },
     getHost,
   ] = await Promise.all([
     import('../../registry/open-registry.ts'),
@@ -155,7 +155,7 @@ async function loadRegistry(
   return openRegistry({
     kafka: {
       ...createDelegatingClient(getHost, withRequestsHeldDuringReset),
-      clock: baseClock instanceof VirtualClock ? withRealTime(baseClock) : baseClock,
+      clock: baseClock instanceof VirtualClock ? withRealTimeTimerFallback(baseClock) : baseClock,
     },
     authenticator: createRegistryAccess(listener, getHost, token),
     threads,

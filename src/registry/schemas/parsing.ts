@@ -11,7 +11,7 @@ import { invalidSchemaError, RegistryError, schemaTooLargeError } from '../error
 import type { ComparisonOptions, ParseOptions, SchemaFormat } from '../formats/format.ts';
 import type { RegistryState } from '../state/registry-state.ts';
 import { resolveRelativeSubject } from '../subject.ts';
-import { yieldFairly } from '../../world/slices.ts';
+import { yieldToEventLoopFairly } from '../../world/slices.ts';
 import {
   type SchemaOutcome,
   type SchemaSource,
@@ -145,7 +145,7 @@ export class SchemaParser {
    * Lets other work of the process run between two comparisons: a subject may have many versions.
    */
   #yieldToEventLoop(): Promise<void> {
-    return yieldFairly(this.#clock);
+    return yieldToEventLoopFairly(this.#clock);
   }
 
   close(): void {

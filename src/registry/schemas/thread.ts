@@ -1,6 +1,6 @@
 /** Processes schemas in a worker thread. */
 import type { Port } from '../../world/threads.ts';
-import { serveWork } from '../../world/work-thread.ts';
+import { serveWorkerRequests } from '../../world/work-thread.ts';
 import type { SchemaOutcome, SchemaWork, SchemaWorker } from './schema-work.ts';
 
 /** The kind of messages to a worker thread that contain schemas. */
@@ -12,16 +12,20 @@ export const SCHEMA_WORK_MESSAGE_KIND = 'schemaWork';
  */
 export function serveSchemaWork(port: Port): void {
   let workerPromise: Promise<SchemaWorker> | undefined;
-  serveWork(port, SCHEMA_WORK_MESSAGE_KIND, async (work: SchemaWork): Promise<SchemaOutcome> => {
-    workerPromise ??= loadWorker();
-    const loadedWorker = await workerPromise;
+  serveWorkerRequests(
+    port,
+    SCHEMA_WORK_MESSAGE_KIND,
+    async (work: SchemaWork): Promise<SchemaOutcome> => {
+      workerPromise ??= loadWorker();
+      const loadedWorker = await workerPromise;
 
-    try {
-      return loadedWorker.run(work);
-    } catch (failure) {
-      return { failure };
-    }
-  });
+      try {
+        return loadedWorker.run(work);
+      } catch (failure) {
+        return { failure };
+      }
+    },
+  );
 }
 
 async function loadWorker(): Promise<SchemaWorker> {

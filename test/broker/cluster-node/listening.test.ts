@@ -29,7 +29,7 @@ describe('The client port of a node that waits for its controllers', function ()
   afterEach(() => Promise.all([cluster.end(), otherSocket?.close()]));
 
   const start = (...ids: number[]): Promise<string> => cluster.start(...ids).then(() => 'ready', getErrorMessage);
-  const readNotice = (): Promise<string | undefined> => network.udpPortNotices.read(HOST, port);
+  const readNotice = (): Promise<string | undefined> => network.udpStartupNotices.read(HOST, port);
   const listTopics = () => runClient(`${HOST}:${port}`, ['topic', 'list']);
   const inUse = (): string => `Port ${port} (listener PLAINTEXT) is in use`;
 
