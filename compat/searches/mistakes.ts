@@ -34,7 +34,7 @@ export const MISTAKES: Readonly<Record<string, Mistake>> = {
   },
   'stalled-broker-sends-heartbeats': {
     workload: 'records',
-    changes: [['host/metadata/broker-lifecycle.js', 'this.#options.isDiskStalled?.() === true', 'false']],
+    changes: [['host/metadata/broker-lifecycle.js', 'this.#options.isStalled?.() === true', 'false']],
   },
   'each-connection-looks-up-its-name': {
     workload: 'records',

@@ -10,6 +10,7 @@ import type { RequestContext, Response } from './context.ts';
 import { getDefaultErrorMessage } from './shared/error-text.ts';
 
 type StreamsResponse = Response<'streamsGroupHeartbeat'>;
+
 type TopicCreations = Awaited<
   ReturnType<RequestContext['groups']['streams']>
 >['topicCreationTracker'];

@@ -84,7 +84,8 @@ async function readResponse(
   { status, contentType, body }: RemoteResponse,
   operation: Operation,
 ): Promise<unknown> {
-  // An operation that defines `shouldRespondWith503` may send its ordinary response with status 503.
+  // An operation that defines `shouldRespondWith503` may send its ordinary response with status
+  // 503.
   const isSuccess =
     status === 200 || (status === 503 && operation.shouldRespondWith503 !== undefined);
   if (isSuccess && operation.format === 'lines') return parseJsonLines(body);

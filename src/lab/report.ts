@@ -184,11 +184,8 @@ async function summarizeRecordedRequests(
       !ROUTINE_ERROR_NAMES.has(error) && annotations.errorSource !== 'race',
   );
   try {
-    const { text, causes, requestsFailedInRecovery } = await explainReset(
-      runningBroker,
-      recordedRequests,
-    );
-    const recoveryRequestIds = new Set(requestsFailedInRecovery.map(({ id }) => id));
+    const { text, causes, recoveries } = await explainReset(runningBroker, recordedRequests);
+    const recoveryRequestIds = new Set(recoveries.map(({ id }) => id));
     return {
       faults,
       reset: text,

@@ -277,8 +277,9 @@ export class Partitions {
     if (destination.isCordoned) return ErrorCode.INVALID_REPLICA_ASSIGNMENT;
 
     const partition = this.find(topic, index);
-    if (partition?.unavailabilityError === ErrorCode.KAFKA_STORAGE_ERROR)
+    if (partition?.unavailabilityError === ErrorCode.KAFKA_STORAGE_ERROR) {
       return ErrorCode.KAFKA_STORAGE_ERROR;
+    }
 
     const currentDirectory =
       partition === undefined ? undefined : this.#replicaDirectories.get(partition);

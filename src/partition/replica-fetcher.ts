@@ -431,8 +431,9 @@ export class ReplicaFetcher {
     data: FetchResponsePartitionData,
   ): Promise<void> {
     await waitUntilWritten(partition);
-    if (partition.unavailabilityError !== ErrorCode.NONE || partition.leaderEpoch !== leaderEpoch)
+    if (partition.unavailabilityError !== ErrorCode.NONE || partition.leaderEpoch !== leaderEpoch) {
       return;
+    }
 
     const { log } = partition;
     partition.adoptLeaderHighWatermark(Number(data.highWatermark));
@@ -533,8 +534,9 @@ function isResponseApplicable({
   leaderEpoch,
   fetchOffset,
 }: PartitionFetchState): boolean {
-  if (partition.unavailabilityError !== ErrorCode.NONE || partition.leaderEpoch !== leaderEpoch)
+  if (partition.unavailabilityError !== ErrorCode.NONE || partition.leaderEpoch !== leaderEpoch) {
     return false;
+  }
 
   const currentFetchOffset = partition.log.gapOffset ?? partition.log.logEndOffset;
   return currentFetchOffset === fetchOffset;

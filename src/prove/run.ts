@@ -91,7 +91,10 @@ export interface RunResult {
   readonly isProducer?: boolean;
 }
 
-/** A `Trial` is one run of the application under test, with its broker and its processes. */
+/**
+ * A `ApplicationTrialRun` is one run of the application under test, with its broker and its
+ * processes.
+ */
 export async function collectRunResult(
   trial: ApplicationTrialRun,
   durationMs: number,

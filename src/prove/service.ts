@@ -64,7 +64,8 @@ export async function runService(
     record.key === null ? { ...record, partition: record.partition ?? index } : record,
   );
 
-  // A `Trial` is one run of the application under test, with its broker and its processes.
+  // A `ApplicationTrialRun` is one run of the application under test, with its broker and its
+  // processes.
   const trial = await ApplicationTrialRun.open(setup, runName);
   try {
     await allowAnyTimestamps((topic) => trial.isInputTopic(topic), trial.kafka);
@@ -163,8 +164,9 @@ async function produceInputWithStrikes(
       clock.monotonic() - startedMs > STRIKE_TIME_BUDGET_FACTOR * stuckTimeoutMs;
     if (isOverTimeBudget && index >= listReachableStrikePoints(event, baselineStats).length) break;
 
-    if (event.onBeforeInput === undefined)
+    if (event.onBeforeInput === undefined) {
       await trial.produceInput(takeUpTo(strike.startWorkFraction));
+    }
     if (trial.inputChunks.length > 0) {
       // If the first process ended before any commit, the next one would read all input again. That
       // would hide the loss of state that was only in memory.

@@ -59,7 +59,8 @@ async function* pollServiceStatus(
   shouldStop = (): boolean => false,
 ): AsyncGenerator<ServiceStatus> {
   const { clock } = setup;
-  // A `Trial` is one run of the application under test, with its broker and its processes.
+  // A `ApplicationTrialRun` is one run of the application under test, with its broker and its
+  // processes.
   const { traffic } = trial;
 
   let commitCount = traffic.commits.length;

@@ -148,8 +148,8 @@ describe('explain after a reset', function () {
     await metadata(plain, 'paymnets');
     await metadata(await connected(), 'typo');
     const requests = await broker.requests({ topic: 'payments' });
-    const { requestsFailedInRecovery, text } = await ofReset();
-    expect(requestsFailedInRecovery)
+    const { recoveries, text } = await ofReset();
+    expect(recoveries)
       .to.eql(requests.map(({ nodeId, id }) => ({ nodeId, id })))
       .and.have.length(1);
     expect(text).to.include('Because of the reset, the clients received UNKNOWN_TOPIC_OR_PARTITION');
@@ -179,8 +179,8 @@ describe('explain after a reset', function () {
       await broker[how]();
       broker.faults.on('Fetch').error('OFFSET_OUT_OF_RANGE').once();
       expect(await fetchAt(plain, 0)).to.equal(ErrorCode.OFFSET_OUT_OF_RANGE);
-      const { requestsFailedInRecovery, text } = await ofReset();
-      expect(requestsFailedInRecovery).to.eql([]);
+      const { recoveries, text } = await ofReset();
+      expect(recoveries).to.eql([]);
       expect(text).to.not.include('OFFSET_OUT_OF_RANGE');
     });
 
@@ -190,8 +190,8 @@ describe('explain after a reset', function () {
     await broker.clear();
     for (const offset of [0, 7]) expect(await fetchAt(plain, offset)).to.equal(ErrorCode.OFFSET_OUT_OF_RANGE);
     const [behind] = await broker.requests({ api: 'Fetch' });
-    const { requestsFailedInRecovery, text } = await ofReset();
-    expect(requestsFailedInRecovery).to.eql([{ nodeId: behind?.nodeId, id: behind?.id }]);
+    const { recoveries, text } = await ofReset();
+    expect(recoveries).to.eql([{ nodeId: behind?.nodeId, id: behind?.id }]);
     expect(text).to.match(/^Because of clear\(\), till \(shop 1.2\) received OFFSET_OUT_OF_RANGE/);
   });
 
@@ -218,6 +218,6 @@ describe('explain after a reset', function () {
     expect(await textOf({ group: 'billing' }))
       .to.include('There is no topic payments. A reset has deleted it')
       .and.not.match(/before the reset|correct its name/);
-    expect(await ofReset()).to.eql({ text: '', causes: [], requestsFailedInRecovery: [] });
+    expect(await ofReset()).to.eql({ text: '', causes: [], recoveries: [] });
   });
 });

@@ -255,8 +255,9 @@ export class RecordMasker {
     }
 
     this.#maskedCount++;
-    for (const text of texts)
+    for (const text of texts) {
       maskedTexts.add(location.coveringMask?.pathText ?? location.path, text);
+    }
     return true;
   }
 

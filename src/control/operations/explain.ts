@@ -154,12 +154,9 @@ export const EXPLAIN_OPERATIONS = [
         description: 'The causes and the clients in one paragraph. Empty if no client was affected',
       }),
       causes: Type.Array(Cause, { description: 'The problems from which clients do not recover' }),
-      requestsFailedInRecovery: Type.Array(
-        Type.Object({ nodeId: Type.Integer(), id: Type.Integer() }),
-        {
-          description: 'The recorded requests that failed because of the reset or the clear',
-        },
-      ),
+      recoveries: Type.Array(Type.Object({ nodeId: Type.Integer(), id: Type.Integer() }), {
+        description: 'The recorded requests that failed because of the reset or the clear',
+      }),
     }),
     run: async (laboratory) =>
       explainReset(laboratory.running, (await laboratory.requests()).list()),

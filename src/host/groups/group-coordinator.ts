@@ -247,8 +247,9 @@ export class GroupCoordinator {
   }
 
   onTopicsChanged(change: TopicsChange): void {
-    for (const host of this.topic.listPartitionHosts())
+    for (const host of this.topic.listPartitionHosts()) {
       void host.submit({ kind: 'topicsChanged', change });
+    }
   }
 
   /**

@@ -113,7 +113,7 @@ export class MetadataState {
   #latestReplay = new MetadataReplay(new MetadataImage());
   #committedReplay = new MetadataReplay(this.committedImage);
 
-  /** Another object after `rewind`. */
+  /** Another object after `rewindToCommittedImage`. */
   get latestImage(): MetadataImage {
     return this.#latestReplay.image;
   }

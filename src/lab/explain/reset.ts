@@ -29,7 +29,7 @@ export interface ResetExplanation extends Pick<Explanation, 'text' | 'causes'> {
   /**
    * The recorded requests that failed while their clients recovered from the reset or the clear.
    */
-  readonly requestsFailedInRecovery: readonly { readonly nodeId: number; readonly id: number }[];
+  readonly recoveries: readonly { readonly nodeId: number; readonly id: number }[];
 }
 
 interface Client {
@@ -353,12 +353,10 @@ export async function explainReset(
   return {
     ...explanation,
     text,
-    requestsFailedInRecovery: [...recoveryRequests, ...outOfRangeRequests].map(
-      ({ nodeId, id }) => ({
-        nodeId,
-        id,
-      }),
-    ),
+    recoveries: [...recoveryRequests, ...outOfRangeRequests].map(({ nodeId, id }) => ({
+      nodeId,
+      id,
+    })),
   };
 }
 
@@ -426,9 +424,7 @@ export function mergeResetExplanations(
   return {
     text,
     causes,
-    requestsFailedInRecovery: explanations.flatMap(
-      ({ requestsFailedInRecovery: recoveryRequests }) => recoveryRequests,
-    ),
+    recoveries: explanations.flatMap(({ recoveries: recoveryRequests }) => recoveryRequests),
   };
 }
 

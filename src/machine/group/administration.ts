@@ -193,8 +193,9 @@ function invalidateTopicMetadata(
 ): void {
   const { volatile, topics } = context;
   const { metadataRefreshEpochByGroupId, hashByTopicName } = volatile.topics;
-  if (createdOrExpandedTopics.length > 0)
+  if (createdOrExpandedTopics.length > 0) {
     volatile.topics.lastTopicCreationVersion = topics.metadataRevision;
+  }
 
   const changedTopicNames = [...deletedTopics, ...createdOrExpandedTopics, ...reassignedTopics].map(
     ({ name }) => name,

@@ -50,8 +50,8 @@ export interface SchemaFormat {
   parse(text: string, referencedSchemas: ReferencedSchemas, options?: ParseOptions): ParsedSchema;
   /**
    * The reasons why a reader with one schema cannot read data written with the other, as
-   * Confluent's registry words them. With `hasWorkLimit`, throws `ComparisonWorkLimitExceeded` after a few
-   * milliseconds of work.
+   * Confluent's registry words them. With `hasWorkLimit`, throws `ComparisonWorkLimitExceeded`
+   * after a few milliseconds of work.
    */
   findIncompatibilities(
     reader: ParsedSchema,

@@ -178,7 +178,8 @@ export class SchemasTopic {
 
   /**
    * Writes all records or none, and resolves when they are applied. Returns false if the topic has
-   * changed since `open`: another registry has written to it, or it was deleted or restored.
+   * changed since `prepareForWriting`: another registry has written to it, or it was deleted or
+   * restored.
    */
   async write(records: readonly NewRecord[]): Promise<boolean> {
     await this.catchUp();

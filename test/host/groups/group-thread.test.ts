@@ -5,7 +5,7 @@ import { createInlineThreads } from '../../../src/world/inline-threads.ts';
 import type { Thread } from '../../../src/world/threads.ts';
 import { VirtualClock } from '../../../src/world/virtual-clock.ts';
 
-describe('GroupThread', () => {
+describe('GroupWorkerThread', () => {
   it('starts a thread for the first computation, and ends the thread after an idle minute', async () => {
     const clock = new VirtualClock();
     const threads = createInlineThreads(clock, serveGroupWork);

@@ -132,8 +132,9 @@ class Comparison {
   #spendSteps(steps: number): void {
     this.#budget.remainingSteps -= steps;
     // LongComparison tells the caller that the comparison needs more than the work limit.
-    if (this.#budget.remainingSteps < 0 && this.#budget.hasWorkLimit)
+    if (this.#budget.remainingSteps < 0 && this.#budget.hasWorkLimit) {
       throw new ComparisonWorkLimitExceeded();
+    }
     if (this.#budget.remainingSteps < 0 || this.#depth > MAX_NESTED_PAIRS) {
       throw new Error('the schemas are too complex to be compared');
     }
