@@ -49,7 +49,7 @@ function assigned(assignor: string, group: RandomGroup): Question {
   const asked = {
     assignor,
     isHomogeneous,
-    partitions: Object.fromEntries(group.topicIds.map((topicId) => [topicId, group.listAssignablePartitions(topicId)])),
+    partitions: Object.fromEntries(group.topicIds.map((topicId) => [topicId, group.getPartitionCount(topicId)])),
     members: [...members].map(([memberId, { instanceId, topicIds, assignment }]) => ({
       memberId,
       instanceId,

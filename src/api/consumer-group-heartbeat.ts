@@ -89,8 +89,7 @@ function createDescribableTopicsFilter({
 }: RequestContext): ((topics: readonly string[]) => ReadonlySet<string>) | undefined {
   if (authorizer === undefined || authorizer.allowsAll) return undefined;
 
-  // With 'filter', a denial is not logged as an unauthorized attempt.
-  const logContext = { apiName: 'ConsumerGroupHeartbeat', kind: 'filter' } as const;
+  const logContext = { apiName: 'ConsumerGroupHeartbeat', kind: 'denialIsExpected' } as const;
   return (topics) =>
     authorizer.allowed(requester, AclOperation.DESCRIBE, ResourceType.TOPIC, topics, logContext);
 }

@@ -61,8 +61,7 @@ function findDeniedTopics(
 ): readonly string[] {
   if (authorizer === undefined || authorizer.allowsAll) return [];
 
-  // With the kinds 'filter' and 'unlogged', a denial is not logged as an unauthorized attempt.
-  const logContext = { apiName: 'StreamsGroupHeartbeat', kind: 'filter' } as const;
+  const logContext = { apiName: 'StreamsGroupHeartbeat', kind: 'denialIsExpected' } as const;
   const { CREATE } = AclOperation;
   const allowedClusterNames = authorizer.allowed(
     requester,
@@ -76,7 +75,7 @@ function findDeniedTopics(
   const names = topics.map(({ name }) => name);
   const allowedNames = authorizer.allowed(requester, CREATE, ResourceType.TOPIC, names, {
     ...logContext,
-    kind: 'unlogged',
+    kind: 'denialRefusesQuietly',
   });
   return names.filter((name) => !allowedNames.has(name));
 }

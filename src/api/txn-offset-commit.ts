@@ -85,9 +85,8 @@ async function verifyTransaction(
 }
 
 function getVerificationSupport(apiVersion: number): VerificationSupport {
-  // 'adds': the broker adds the partition. 'abortable': the client knows TRANSACTION_ABORTABLE.
-  if (apiVersion >= IMPLICIT_ADD_PARTITION_FROM_VERSION) return 'adds';
-  return apiVersion >= ABORTABLE_ERROR_FROM_VERSION ? 'abortable' : 'none';
+  if (apiVersion >= IMPLICIT_ADD_PARTITION_FROM_VERSION) return 'implicitAddPartitions';
+  return apiVersion >= ABORTABLE_ERROR_FROM_VERSION ? 'abortableError' : 'none';
 }
 
 function adaptErrorToVersion(errorCode: number, apiVersion: number): number {

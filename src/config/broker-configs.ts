@@ -51,11 +51,10 @@ export function validateDynamicBrokerConfigs(
     const definition = BROKER_CONFIGS_BY_NAME.get(getListenerConfigBaseName(name) ?? name);
     if (definition === undefined || UNVALIDATED_CONFIG_NAMES.has(name)) continue;
 
-    // `refused`: a list with duplicates is invalid.
     const parseResult = parseConfig(
       isBeforeKafka4 ? withLegacyMinSegmentBytes(definition) : definition,
       text,
-      'refused',
+      'rejectDuplicates',
     );
     if (!parseResult.ok) return parseResult.message;
   }

@@ -42,7 +42,7 @@ const RESET_BY_DURATION_PATTERN =
 export function parseConfig(
   definition: ConfigFact,
   text: string,
-  duplicatePolicy: 'refused' | 'dropped' = 'dropped',
+  duplicatePolicy: 'rejectDuplicates' | 'dropDuplicates' = 'dropDuplicates',
 ): ParsedConfig {
   if (definition.type === 'CLASS' && !KNOWN_CLASS_PATTERN.test(text.trim())) {
     return {
@@ -53,7 +53,7 @@ export function parseConfig(
 
   const typedValue = parseTypedValue(definition, text);
   const value =
-    typeof typedValue === 'object' && duplicatePolicy === 'dropped'
+    typeof typedValue === 'object' && duplicatePolicy === 'dropDuplicates'
       ? deduplicateListConfig(definition, typedValue)
       : typedValue;
   if (value === undefined) {

@@ -111,9 +111,8 @@ const ClusterNames = Type.Object({
   ),
 });
 
-// `restorable` operations need a whole Blumfeld cluster or broker, as resets and snapshots do.
 const isAvailableInConsole = ({ runsOn, isOmittedByConsoleCommand }: Operation): boolean =>
-  runsOn !== 'broker' && runsOn !== 'restorable' && isOmittedByConsoleCommand !== true;
+  runsOn !== 'broker' && runsOn !== 'wholeCluster' && isOmittedByConsoleCommand !== true;
 
 const isOverridden = ({ method, path }: Operation): boolean =>
   EXTERNAL_CLUSTER_OPERATIONS.some(
@@ -159,8 +158,7 @@ export function createExternalControlledBroker(kafka: Kafka, byteRate: number): 
         ? kafka
         : withUnresponsiveBrokerTimeout(throttledKafka, kafka, input.timeout);
 
-      // `runsOn` names what `run` receives. A `source` gives read access to topics and records.
-      if (operation.runsOn === 'source') {
+      if (operation.runsOn === 'inspectionSource') {
         const source = createRemoteClusterSource(cluster, {
           pollIntervalMs: POLL_INTERVAL_MS,
           signal: input.signal,
@@ -168,7 +166,7 @@ export function createExternalControlledBroker(kafka: Kafka, byteRate: number): 
         return operation.run(source, input);
       }
       if (operation.runsOn === 'kafka') return operation.run(cluster, input);
-      if (operation.runsOn === 'broker or kafka') {
+      if (operation.runsOn === 'brokerOrKafka') {
         return operation.runOnExternalKafka(cluster, input);
       }
 

@@ -316,9 +316,8 @@ function settleBeforeOperation(
   const pendingWarning = waitForBrokersPendingWork(brokers, isWholeCluster, topic, timeout);
   if (timeout === undefined) return pendingWarning;
 
-  // 'settling' selects the share of the timeout that the wait for pending work may take.
   return waitForFractionOfTimeout(
-    'settling',
+    'pendingWork',
     timeout,
     pendingWarning,
     formatPendingWorkWarning(['the brokers are still working on them']),
@@ -345,8 +344,7 @@ async function dispatchOperation(
     return buildJsonResponse(200, response);
   }
 
-  // 'restorable' marks operations on the cluster as a whole, such as resets and snapshots.
-  if (options.cluster !== undefined && operation.runsOn === 'restorable') {
+  if (options.cluster !== undefined && operation.runsOn === 'wholeCluster') {
     if (requestedBrokerId !== undefined) {
       throw new Failure(
         'conflict',
@@ -418,8 +416,7 @@ async function runOnCluster(
     cluster?.getDataSource(sourceInput, brokers) ??
     Promise.reject(new Error('there is no cluster'));
 
-  // 'source' marks operations that inspect partitions and groups through a data source.
-  if (operation.runsOn === 'source' && operation.runAcrossBrokers === undefined) {
+  if (operation.runsOn === 'inspectionSource' && operation.runAcrossBrokers === undefined) {
     return operation.run(await createSource(input), input);
   }
 

@@ -66,8 +66,9 @@ function runOnBroker(operation: Operation, laboratory: Laboratory, input: Valida
     throw new Error(`${operation.path} needs the schema registry, not a broker`);
   }
 
-  // 'source' operations inspect partitions and groups. 'kafka' ones use only Kafka's protocol.
-  if (operation.runsOn === 'source') return operation.run(laboratory.inspectionSource, input);
+  if (operation.runsOn === 'inspectionSource') {
+    return operation.run(laboratory.inspectionSource, input);
+  }
   if (operation.runsOn !== 'kafka') return operation.run(laboratory, input);
   return operation.run(
     withUnresponsiveBrokerTimeout(laboratory.kafka, laboratory, input.timeout),

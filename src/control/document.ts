@@ -104,7 +104,6 @@ function describeOperation(operation: Operation, { isCluster, isSecured }: OpenA
     content: { [contentType]: { schema: buildResponseSchema(operation, isCluster) } },
   };
 
-  // An operation on a `restorable` acts on a whole cluster, never on one of its brokers.
   return {
     operationId: toOperationId(operation),
     summary,
@@ -112,7 +111,7 @@ function describeOperation(operation: Operation, { isCluster, isSecured }: OpenA
     ...(isMutating || isSecured ? { security: [{ token: [] }] } : {}),
     parameters: [
       ...describeParameters(operation),
-      ...(isCluster && operation.runsOn !== 'restorable' ? [BROKER_PARAMETER] : []),
+      ...(isCluster && operation.runsOn !== 'wholeCluster' ? [BROKER_PARAMETER] : []),
     ],
     ...(body === undefined
       ? {}
@@ -137,11 +136,10 @@ function buildResponseSchema(
     return Type.Intersect([responseSchema, Type.Object({ broker: Type.Optional(Type.Integer()) })]);
   }
 
-  // An operation on a `source` reads the partitions and groups of the whole cluster.
   const hasSingleResponse =
     !isCluster ||
-    runsOn === 'restorable' ||
-    runsOn === 'source' ||
+    runsOn === 'wholeCluster' ||
+    runsOn === 'inspectionSource' ||
     runAcrossBrokers !== undefined ||
     merge !== undefined ||
     (runsOnOneBroker ?? false) !== false ||

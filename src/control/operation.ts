@@ -234,14 +234,20 @@ type OperationRunner =
   | { readonly runsOn: 'kafka'; run(kafka: Kafka, input: ValidatedInput): unknown }
   /** A broker of Blumfeld, or any Kafka cluster in another way. */
   | {
-      readonly runsOn: 'broker or kafka';
+      readonly runsOn: 'brokerOrKafka';
       run(laboratory: Laboratory, input: ValidatedInput): unknown;
       runOnExternalKafka(kafka: Kafka, input: ValidatedInput): unknown;
     }
   /** The partitions and groups of a broker, a whole cluster or any Kafka. */
-  | { readonly runsOn: 'source'; run(source: InspectionSource, input: ValidatedInput): unknown }
+  | {
+      readonly runsOn: 'inspectionSource';
+      run(source: InspectionSource, input: ValidatedInput): unknown;
+    }
   /** A single broker or a whole cluster, but not one broker of a cluster. */
-  | { readonly runsOn: 'restorable'; run(target: RestorableKafka, input: ValidatedInput): unknown }
+  | {
+      readonly runsOn: 'wholeCluster';
+      run(target: RestorableKafka, input: ValidatedInput): unknown;
+    }
   /** The schema registry, without a broker. */
   | {
       readonly runsOn: 'registry';
@@ -275,7 +281,7 @@ const NDJSON_FORMAT = { format: 'lines', contentType: 'application/x-ndjson' } a
 const selectRunner = <F>(runOnKafka: F | undefined) =>
   runOnKafka === undefined
     ? ({ runsOn: 'broker' } as const)
-    : ({ runsOn: 'broker or kafka', runOnExternalKafka: runOnKafka } as const);
+    : ({ runsOn: 'brokerOrKafka', runOnExternalKafka: runOnKafka } as const);
 
 export function defineOperation<
   TResponse extends TSchema,
@@ -308,7 +314,7 @@ export function defineClusterWideOperation<
     ): Promise<ResponseValue<Static<TResponse>>>;
   },
 ): Operation {
-  return { ...definition, ...JSON_FORMAT, runsOn: 'restorable' };
+  return { ...definition, ...JSON_FORMAT, runsOn: 'wholeCluster' };
 }
 
 /** An operation that uses only the schema registry, and no broker. */
@@ -359,7 +365,7 @@ export const defineInspectionStreamOperation = <
 ): Operation => ({
   ...definition,
   ...NDJSON_FORMAT,
-  runsOn: 'source',
+  runsOn: 'inspectionSource',
 });
 
 export const defineInspectionOperation = <
@@ -372,10 +378,10 @@ export const defineInspectionOperation = <
       input: OperationInput<TParameters, TSchema>,
     ): Promise<ResponseValue<Static<TResponse>>>;
   },
-): Operation => ({ ...definition, ...JSON_FORMAT, runsOn: 'source' });
+): Operation => ({ ...definition, ...JSON_FORMAT, runsOn: 'inspectionSource' });
 
 export const worksWithAnyKafka = ({ runsOn }: Operation): boolean =>
-  ['kafka', 'broker or kafka', 'source'].includes(runsOn);
+  ['kafka', 'brokerOrKafka', 'inspectionSource'].includes(runsOn);
 
 /** An operation whose response has a format other than JSON. */
 export function defineTextOperation<

@@ -69,11 +69,10 @@ export function createExternalKafkaControlHandler(
 
     await cluster.waitUntilChangesVisible();
     const kafka = operation.isMutating ? cluster.kafka : cluster.readOnlyKafka;
-    // `runsOn` names what an operation takes. A 'source' reads partitions and groups.
-    if (operation.runsOn === 'source') {
+    if (operation.runsOn === 'inspectionSource') {
       return operation.run(createExternalKafkaSource(kafka), input);
     }
-    if (operation.runsOn === 'broker or kafka') return operation.runOnExternalKafka(kafka, input);
+    if (operation.runsOn === 'brokerOrKafka') return operation.runOnExternalKafka(kafka, input);
 
     const response = operation.runsOn === 'kafka' ? await operation.run(kafka, input) : undefined;
     if (operation.changesMetadata === true) await cluster.waitUntilChangesVisible();

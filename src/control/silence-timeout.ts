@@ -28,20 +28,20 @@ export function parseUnresponsiveNodeTimeout(
 }
 
 /**
- * Shares of the wait. One request may go through `settling`, `slow` and `answer`, so their sum is
- * below 1.
+ * Shares of the wait. One request may go through `pendingWork`, `slowRequestThreshold` and
+ * `probeResponse`, so their sum is below 1.
  */
 const TIMEOUT_FRACTIONS = {
   /** For the brokers' pending work, before the operation begins. */
-  settling: 0.2,
+  pendingWork: 0.2,
   /** Until a request counts as slow, and its node is probed. */
-  slow: 0.1,
+  slowRequestThreshold: 0.1,
   /** For the response to a probe. */
-  answer: 0.6,
+  probeResponse: 0.6,
   /** Between two probes. */
-  again: 0.25,
+  probeInterval: 0.25,
   /** For the response of a group coordinator. */
-  coordinator: 0.7,
+  coordinatorResponse: 0.7,
 };
 
 /** Tests move the clock of a broker, but not this one. */
@@ -84,7 +84,7 @@ export class SharedProbes<T> {
       });
 
       const response = await waitForFractionOfTimeout<T | undefined>(
-        'answer',
+        'probeResponse',
         timeout,
         pendingResponse,
         undefined,
@@ -114,12 +114,17 @@ export async function detectUnresponsiveNode(
   isSilent: () => Promise<boolean>,
 ): Promise<boolean> {
   const completion = Promise.allSettled([work]).then(() => true);
-  let isComplete = await waitForFractionOfTimeout('slow', timeout, completion, false);
+  let isComplete = await waitForFractionOfTimeout(
+    'slowRequestThreshold',
+    timeout,
+    completion,
+    false,
+  );
 
   while (!isComplete) {
     const isUnresponsive = await Promise.race([completion.then(() => false), isSilent()]);
     if (isUnresponsive) return true;
-    isComplete = await waitForFractionOfTimeout('again', timeout, completion, false);
+    isComplete = await waitForFractionOfTimeout('probeInterval', timeout, completion, false);
   }
 
   return false;

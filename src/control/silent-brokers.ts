@@ -117,11 +117,15 @@ export function withUnresponsiveBrokerTimeout(
     request: ApiRequest<'describeQuorum'>,
   ): Promise<ApiResponse<'describeQuorum'>> => {
     const { quorumBrokerId } = probeState;
-    // 'slow' selects the fraction of the timeout. `false` is the result if that time passes.
+    // `false` is the result if the time passes.
     const isStillResponsive =
       quorumBrokerId !== undefined &&
-      (await waitForFractionOfTimeout('slow', timeout, probeBroker(quorumBrokerId), false)) ===
-        true;
+      (await waitForFractionOfTimeout(
+        'slowRequestThreshold',
+        timeout,
+        probeBroker(quorumBrokerId),
+        false,
+      )) === true;
     const nodeId = isStillResponsive ? quorumBrokerId : await findResponsiveBrokerId();
     probeState.quorumBrokerId = nodeId;
 
@@ -143,7 +147,7 @@ export function withUnresponsiveBrokerTimeout(
     const { outage } = probeState;
     if (outage !== undefined && outage.untilMs > clock.monotonic()) {
       const freshResponse = await waitForFractionOfTimeout(
-        'slow',
+        'slowRequestThreshold',
         timeout,
         pendingResponse,
         undefined,
@@ -178,7 +182,7 @@ export function withUnresponsiveBrokerTimeout(
         ...options,
       });
       const response = await waitForFractionOfTimeout(
-        'coordinator',
+        'coordinatorResponse',
         timeout,
         pendingResponse,
         undefined,

@@ -48,7 +48,7 @@ export class LazyPartitionFolders implements Files {
    * Directories whose small files may be unsynced, because the process was killed or because they
    * are copies.
    */
-  readonly #unsyncedReasonByFolder = new Map<string, 'killed' | 'received'>();
+  readonly #unsyncedReasonByFolder = new Map<string, 'crash' | 'copy'>();
   /** First syncs that are running, by directory. */
   readonly #firstSyncByFolder = new Map<string, Promise<unknown>>();
   readonly #pendingFolders = new Map<string, PendingFolder>();
@@ -155,12 +155,12 @@ export class LazyPartitionFolders implements Files {
    * may not be.
    */
   markUnsyncedAfterCrash(folder: string): void {
-    this.#unsyncedReasonByFolder.set(folder, 'killed');
+    this.#unsyncedReasonByFolder.set(folder, 'crash');
   }
 
   /** Notes a directory with the copy of a log. Neither its name nor its small files are synced. */
   markUnsyncedCopy(folder: string): void {
-    this.#unsyncedReasonByFolder.set(folder, 'received');
+    this.#unsyncedReasonByFolder.set(folder, 'copy');
   }
 
   stopTracking(folder: string): void {
@@ -201,7 +201,7 @@ export class LazyPartitionFolders implements Files {
 
     const firstSync =
       deferredReplacements === undefined
-        ? this.#syncExistingFolder(path, unsyncedReason === 'received')
+        ? this.#syncExistingFolder(path, unsyncedReason === 'copy')
         : this.#syncNewFolder(path, deferredReplacements);
     this.#firstSyncByFolder.set(path, firstSync);
     await firstSync.finally(() => this.#firstSyncByFolder.delete(path));

@@ -51,9 +51,8 @@ export interface StagedAppend {
   readonly transactions: readonly (StartedTransaction | CompletedTransaction)[];
 }
 
-/** `sound`: the batches are valid, and may be appended. */
 export type ProducerCheckResult =
-  | { readonly kind: 'sound'; readonly stagedAppend: StagedAppend | undefined }
+  | { readonly kind: 'valid'; readonly stagedAppend: StagedAppend | undefined }
   | { readonly kind: 'duplicate'; readonly batch: ProducerBatch }
   | { readonly kind: 'refused'; readonly error: ErrorCode; readonly message: string };
 
@@ -68,7 +67,7 @@ const NO_PRODUCERS = new Map<number, never>();
 
 const NO_TRANSACTIONS: StagedAppend['transactions'] = [];
 
-const VALID_WITHOUT_PRODUCERS: ProducerCheckResult = { kind: 'sound', stagedAppend: undefined };
+const VALID_WITHOUT_PRODUCERS: ProducerCheckResult = { kind: 'valid', stagedAppend: undefined };
 
 const isValidationError = (
   result: StartedTransaction | ProducerValidationError,
@@ -267,7 +266,7 @@ export class ProducerState {
 
     if (appends === undefined) return VALID_WITHOUT_PRODUCERS;
     const stagedAppend = { producers: appends, transactions: transactions ?? NO_TRANSACTIONS };
-    return { kind: 'sound', stagedAppend };
+    return { kind: 'valid', stagedAppend };
   }
 
   /**
@@ -358,7 +357,7 @@ export class ProducerState {
         transactionVersion: 0,
         verificationGuard: undefined,
       });
-      if (result.kind === 'sound' && result.stagedAppend !== undefined) {
+      if (result.kind === 'valid' && result.stagedAppend !== undefined) {
         this.apply(result.stagedAppend, onCompleted ?? (() => undefined));
       }
     }

@@ -84,8 +84,8 @@ export function checkRecords(
 
   const cursor = new RecordCursor();
   if (isCompressed) {
-    // `skim` ignores the declared size of each record, as Kafka does. `whole` checks it.
-    const readMode = isAppendedInPlace ? 'skim' : 'whole';
+    // Kafka, too, ignores the declared record sizes of a batch that it appends in place.
+    const readMode = isAppendedInPlace ? 'ignoreDeclaredSize' : 'enforceDeclaredSize';
     cursor.open(uncompressedBytes, startPosition, endPosition, readMode, maxRecordBytes);
   } else {
     cursor.open(uncompressedBytes, startPosition, endPosition);

@@ -57,10 +57,9 @@ const isAllowed = (rule: AuthorizationRule): boolean =>
 const aclOf = (rule: AuthorizationRule): Acl | undefined =>
   typeof rule === 'string' ? undefined : rule;
 
-// `kind` is undefined if the client named the resource. `unlogged` refuses it too, but is logged at
-// TRACE. `filter` only narrows a list, and `question` asks for the authorized operations.
+// `kind` is undefined if the client named the resource.
 const shouldReportDenial = (auditContext: AuthorizationLogContext | undefined): boolean =>
-  auditContext?.kind === undefined || auditContext.kind === 'unlogged';
+  auditContext?.kind === undefined || auditContext.kind === 'denialRefusesQuietly';
 
 const { READ, WRITE, DELETE, ALTER, DESCRIBE, DESCRIBE_CONFIGS, ALTER_CONFIGS } = AclOperation;
 
@@ -199,7 +198,10 @@ export class StandardAuthorizer {
     resourceType: ResourceType,
     auditContext?: AuthorizationLogContext,
   ): boolean {
-    const filterContext = { apiName: auditContext?.apiName ?? 'unknown', kind: 'filter' } as const;
+    const filterContext = {
+      apiName: auditContext?.apiName ?? 'unknown',
+      kind: 'denialIsExpected',
+    } as const;
     const allowedNames = this.allowed(
       requester,
       operation,
@@ -357,7 +359,7 @@ function selectLogLevel(
   isGranted: boolean,
   kind: AuthorizationLogContext['kind'],
 ): 'INFO' | 'DEBUG' | 'TRACE' {
-  if (kind === 'question') return 'TRACE';
+  if (kind === 'permissionQuery') return 'TRACE';
   if (isGranted) return 'DEBUG';
   return kind === undefined ? 'INFO' : 'TRACE';
 }

@@ -4,8 +4,7 @@
  * a quoted string ends at the end of its line.
  */
 export interface JaasToken {
-  /** `sign`: a single character of punctuation, such as `=` or `;`. */
-  readonly kind: 'text' | 'number' | 'sign';
+  readonly kind: 'text' | 'number' | 'punctuation';
   /** The text without quotes; escapes are resolved. */
   readonly text: string;
   readonly line: number;
@@ -68,7 +67,7 @@ export function tokenizeJaas(text: string): readonly JaasToken[] {
       continue;
     }
 
-    tokens.push({ kind: 'sign', text: text.charAt(position), line: tokenLine });
+    tokens.push({ kind: 'punctuation', text: text.charAt(position), line: tokenLine });
     position++;
   }
 

@@ -87,8 +87,7 @@ class JaasParser {
 
   tryConsume(symbol: string): boolean {
     const token = this.#tokens[this.#index];
-    // A 'sign' token is one character of punctuation.
-    if (token?.kind !== 'sign' || token.text !== symbol) return false;
+    if (token?.kind !== 'punctuation' || token.text !== symbol) return false;
 
     this.#index++;
     return true;
@@ -131,7 +130,7 @@ class JaasParser {
    */
   #parseOption(options: Map<string, string>, lastOptionName: string): string {
     const [key, equalsSign, value] = this.#tokens.slice(this.#index, this.#index + 3);
-    if (key?.kind !== 'text' || equalsSign?.kind !== 'sign' || equalsSign.text !== '=') {
+    if (key?.kind !== 'text' || equalsSign?.kind !== 'punctuation' || equalsSign.text !== '=') {
       this.fail(
         `what follows ${lastOptionName} is not an option (name="value"); put the value of ${lastOptionName} into quotes, and a ; after the last option`,
       );

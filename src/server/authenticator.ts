@@ -142,11 +142,10 @@ export class Authenticator {
   ): AuthenticationStepResult {
     const { failureMode, failureReason } = this.authentication;
 
-    // `reported`: the client gets an error. `abrupt`: the connection closes without the delay.
     if (failureMode !== undefined) {
       return {
-        response: failureMode === 'reported' ? response : undefined,
-        failure: { reason: failureReason, isDelayed: failureMode !== 'abrupt' },
+        response: failureMode === 'respondAfterDelay' ? response : undefined,
+        failure: { reason: failureReason, isDelayed: failureMode !== 'closeImmediately' },
       };
     }
 

@@ -64,12 +64,12 @@ export interface AuthorizationLogContext {
   /** Kafka's name of the request. */
   readonly apiName: string;
   /**
-   * `filter`: the client requested all resources that it may see, so a denial is not an
-   * unauthorized attempt. `question`: the client only asked which operations are allowed (KIP-430).
-   * `unlogged`: a denial refuses the client, but is logged like that of a filter. Undefined: the
-   * client named the resource in its request.
+   * `denialIsExpected`: the client requested all resources that it may see, so a denial is not an
+   * unauthorized attempt. `permissionQuery`: the client only asked which operations are allowed
+   * (KIP-430). `denialRefusesQuietly`: a denial refuses the client, but is logged like an expected
+   * one. Undefined: the client named the resource in its request.
    */
-  readonly kind?: 'filter' | 'question' | 'unlogged';
+  readonly kind?: 'denialIsExpected' | 'permissionQuery' | 'denialRefusesQuietly';
 }
 
 /** A decision of the authorizer that refuses a client. */

@@ -15,11 +15,8 @@ import { Reader } from './reader.ts';
 const MAX_INT32 = 0x7fff_ffff;
 const EMPTY_BUFFER = Buffer.alloc(0);
 
-/**
- * `whole`: a record must have exactly its declared size. `skim`: as in Kafka's validation of
- * compressed batches, the declared size is ignored.
- */
-export type RecordReadMode = 'whole' | 'skim';
+/** Kafka ignores the declared size of a record when it validates a compressed batch. */
+export type RecordReadMode = 'enforceDeclaredSize' | 'ignoreDeclaredSize';
 
 export class RecordCursor {
   /** Start of the record, at its size field. */
@@ -37,7 +34,7 @@ export class RecordCursor {
   headersPosition = 0;
 
   #bytes: Buffer = EMPTY_BUFFER;
-  #readMode: RecordReadMode = 'whole';
+  #readMode: RecordReadMode = 'enforceDeclaredSize';
   #readPosition = 0;
   #end = 0;
   #readLimit = 0;
@@ -51,7 +48,7 @@ export class RecordCursor {
     bytes: Buffer,
     position = 0,
     end = bytes.length,
-    readMode: RecordReadMode = 'whole',
+    readMode: RecordReadMode = 'enforceDeclaredSize',
     maxBodyBytes = MAX_INT32,
   ): void {
     this.#bytes = bytes;
@@ -93,7 +90,7 @@ export class RecordCursor {
       );
     }
 
-    if (this.#readMode === 'whole') {
+    if (this.#readMode === 'enforceDeclaredSize') {
       if (size > this.#end - start) {
         throw new DecodeError(`record of ${size} bytes, ${this.#end - start} left`, start);
       }
@@ -114,7 +111,7 @@ export class RecordCursor {
     this.#skip(this.valueLength);
 
     this.#skipHeaders();
-    if (this.#readMode === 'whole' && this.#readPosition !== this.#readLimit) {
+    if (this.#readMode === 'enforceDeclaredSize' && this.#readPosition !== this.#readLimit) {
       throw new DecodeError(
         `record of ${size} bytes ends after ${this.#readPosition - start}`,
         this.#readPosition,

@@ -31,10 +31,10 @@ export interface LockClaim extends LockClaimant {
 }
 
 /**
- * `free`: the owner is dead. `taken`: the owner is alive. `doubtful`: only a response from the
- * owner can tell.
+ * `free`: the owner is dead. `taken`: the owner is alive. `ownerMayBeAlive`: only a response from
+ * the owner can tell.
  */
-export type LockStatus = 'free' | 'taken' | 'doubtful';
+export type LockStatus = 'free' | 'taken' | 'ownerMayBeAlive';
 
 export const formatClaim = (claim: LockClaim): string => `${JSON.stringify(claim)}\n`;
 
@@ -72,5 +72,5 @@ export function determineLockStatus(
     !isSameSystem && typeof claim.boot === 'string' && currentProcess.boot !== null;
   if (isFromOtherBoot && claim.hasOwnDisk === true && currentProcess.hasOwnDisk) return 'free';
 
-  return 'doubtful';
+  return 'ownerMayBeAlive';
 }

@@ -222,7 +222,6 @@ export async function lockFile(
   const openedFile = runFsOperation('open', path, () => lockFunctions.open(path));
   if (openedFile === undefined) return undefined;
 
-  // `systemLock` is 'held' by this process, 'taken' by another, or 'unknown' without lock support.
   const { descriptor, systemLock } = openedFile;
   const cleanupSteps: (() => unknown)[] = [() => fs.closeSync(descriptor)];
   const unlock = (): void => {
@@ -233,7 +232,7 @@ export async function lockFile(
     // Other processes cannot have locked a new file. Reading the kernel's list of locks takes
     // milliseconds.
     const isTaken =
-      systemLock === 'taken' ||
+      systemLock === 'heldByOther' ||
       (systemLock === 'unknown' && !isNew && (await hasRecordLock(descriptor)));
     const release = isTaken ? undefined : await lockFunctions.bindAbstractSocket(descriptor);
 
@@ -241,7 +240,7 @@ export async function lockFile(
       cleanupSteps.push(release);
       const claimant = {
         ...lockFunctions.describeCurrentProcess(),
-        hasSystemLock: systemLock === 'held',
+        hasSystemLock: systemLock === 'acquired',
         // Whether the disk is known to be used by this machine alone.
         hasOwnDisk: lockFunctions.isLocalDisk(path),
       };
@@ -297,8 +296,7 @@ async function tryClaim(
     ? 'free'
     : determineLockStatus(parseClaim(readText(path) ?? ''), claimant, lockFunctions.isRunning);
   if (status === 'taken') return undefined;
-  // 'doubtful': the claim alone does not show whether its owner is alive.
-  if (status === 'doubtful') {
+  if (status === 'ownerMayBeAlive') {
     const isOwnerAlive = await probeOwner(path, lockFunctions.maxOwnerPolls);
     if (isOwnerAlive) return undefined;
   }
@@ -363,7 +361,7 @@ function openLocked(
   }
 
   try {
-    return { descriptor: open(flags), systemLock: 'held' };
+    return { descriptor: open(flags), systemLock: 'acquired' };
   } catch (error) {
     if (['EAGAIN', 'EBUSY'].includes(getSystemErrorCode(error) ?? '')) return undefined;
     if (LOCK_UNSUPPORTED_CODES.has(getSystemErrorCode(error) ?? '')) {

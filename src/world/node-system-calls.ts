@@ -52,8 +52,8 @@ export interface SystemCalls {
   reserve(fileDescriptor: number, position: number, size: number): void;
 }
 
-/** `held`: by the caller. `taken`: by someone else. `unknown`: locks are not supported here. */
-export type SystemLockState = 'held' | 'taken' | 'unknown';
+/** `unknown`: locks are not supported here. */
+export type SystemLockState = 'acquired' | 'heldByOther' | 'unknown';
 
 type NativeArgument = number | Buffer | null;
 
@@ -120,8 +120,8 @@ export function lockOpenFile(fileDescriptor: number): SystemLockState {
   lockFields[0] = F_WRLCK;
   const request = Buffer.from(lockFields.buffer);
 
-  if (fcntl(fileDescriptor, F_OFD_SETLK, request) !== -1) return 'held';
-  return [EAGAIN, EACCES].includes(koffiModule.errno()) ? 'taken' : 'unknown';
+  if (fcntl(fileDescriptor, F_OFD_SETLK, request) !== -1) return 'acquired';
+  return [EAGAIN, EACCES].includes(koffiModule.errno()) ? 'heldByOther' : 'unknown';
 }
 
 const F_OFD_SETLK = 37;

@@ -9,14 +9,15 @@ import { CONTROL_OPERATIONS } from '../../src/control/table.ts';
 import { createRemoteClusterSource } from '../../src/lab/sources/kafka-source.ts';
 
 const ADMINISTRATION = CONTROL_OPERATIONS.filter(
-  (one) => one.runsOn === 'kafka' || one.runsOn === 'broker or kafka' || one.runsOn === 'source',
+  (one) => one.runsOn === 'kafka' || one.runsOn === 'brokerOrKafka' || one.runsOn === 'inspectionSource',
 ).filter(({ isOmittedByConsoleCommand }) => isOmittedByConsoleCommand !== true);
 const CHANGES = ADMINISTRATION.filter(({ isMutating, path }) => isMutating && path !== 'acls');
 
 function run(kafka: Kafka, operation: (typeof ADMINISTRATION)[number]): unknown {
   const { parameters = {}, body } = operation.example ?? {};
   const input = { parameters, body, signal: new AbortController().signal, accept: undefined };
-  if (operation.runsOn === 'source') return operation.run(createRemoteClusterSource(kafka, { pollIntervalMs: 1000 }), input);
+  if (operation.runsOn === 'inspectionSource')
+    return operation.run(createRemoteClusterSource(kafka, { pollIntervalMs: 1000 }), input);
   return operation.runsOn === 'kafka' ? operation.run(kafka, input) : operation.runOnExternalKafka(kafka, input);
 }
 

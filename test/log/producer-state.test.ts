@@ -381,7 +381,7 @@ describe('Producer state: membership in a transaction', () => {
     const batches = fetched.map((bytes, offset) => new RecordBatch(storedAt(offset, bytes)));
     const result = state.validateBatches(batches, { origin: 'replication', transactionVersion: 0, verificationGuard: undefined });
     const completed: number[][] = [];
-    if (result.kind !== 'sound' || result.stagedAppend === undefined) throw new Error('nothing is staged');
+    if (result.kind !== 'valid' || result.stagedAppend === undefined) throw new Error('nothing is staged');
 
     state.apply(
       result.stagedAppend,

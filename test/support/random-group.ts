@@ -37,7 +37,7 @@ export class RandomGroup implements AssignorGroup {
     return [...this.#partitions.keys()];
   }
 
-  listAssignablePartitions = (topicId: string): number => {
+  getPartitionCount = (topicId: string): number => {
     const partitions = this.#partitions.get(topicId);
     if (partitions === undefined) throw new Error(`an assignor asks for topic ${topicId}, which does not exist`);
     return partitions;
@@ -96,8 +96,7 @@ export class RandomGroup implements AssignorGroup {
   #changeTopic(event: number): void {
     const topicId = this.#oneOf(this.topicIds);
     if (event < 0.8 || topicId === undefined) this.#createTopic();
-    else if (event < 0.9)
-      this.#partitions.set(topicId, this.listAssignablePartitions(topicId) + this.#upTo(this.#most.partitions));
+    else if (event < 0.9) this.#partitions.set(topicId, this.getPartitionCount(topicId) + this.#upTo(this.#most.partitions));
     else this.#partitions.delete(topicId);
     for (const [memberId, member] of this.members) {
       const topicIds = this.#isMixed

@@ -4,7 +4,7 @@ import { RecordCursor, type RecordReadMode } from '../../src/wire/record-cursor.
 import { fromHex } from '../support/wire-bytes.ts';
 
 /** The fields are the size, attributes, timestamp delta, offset delta, key, value and headers. */
-function cursorAt(hex: string, reading: RecordReadMode = 'whole', maxBodyBytes?: number): RecordCursor {
+function cursorAt(hex: string, reading: RecordReadMode = 'enforceDeclaredSize', maxBodyBytes?: number): RecordCursor {
   const cursor = new RecordCursor();
   cursor.open(fromHex(hex), 0, undefined, reading, maxBodyBytes);
   cursor.next();
@@ -14,13 +14,16 @@ function cursorAt(hex: string, reading: RecordReadMode = 'whole', maxBodyBytes?:
 describe('a record cursor', () => {
   it('ignores the declared size when it skims, except for its limits', () => {
     for (const size of ['00', '0a', '0e'])
-      expect(cursorAt(`${size} 00 00 00 01 01 00 ff`, 'skim', 7)).to.include({ sizeInBytes: 7, isAtEnd: false });
-    expect(() => cursorAt('10 00 00 00 01 01 00', 'skim', 7)).to.throw(DecodeError, 'at most 7');
-    expect(() => cursorAt('01 00 00 00 01 01 00', 'skim')).to.throw(DecodeError, 'record of -1 bytes');
+      expect(cursorAt(`${size} 00 00 00 01 01 00 ff`, 'ignoreDeclaredSize', 7)).to.include({ sizeInBytes: 7, isAtEnd: false });
+    expect(() => cursorAt('10 00 00 00 01 01 00', 'ignoreDeclaredSize', 7)).to.throw(DecodeError, 'at most 7');
+    expect(() => cursorAt('01 00 00 00 01 01 00', 'ignoreDeclaredSize')).to.throw(DecodeError, 'record of -1 bytes');
   });
 
   it('finds the last header with a key', () => {
-    const cursor = cursorAt('00 00 00 00 01 01 0c  0262 0231  0262 0232  0261 01  0263 00  046262 0233  00 0234', 'skim');
+    const cursor = cursorAt(
+      '00 00 00 00 01 01 0c  0262 0231  0262 0232  0261 01  0263 00  046262 0233  00 0234',
+      'ignoreDeclaredSize',
+    );
     const values = ['a', 'b', 'c', 'bb', '', 'd'].map((key) => cursor.findHeaderValue(Buffer.from(key)));
     expect(values).to.deep.equal([null, Buffer.from('2'), Buffer.alloc(0), Buffer.from('3'), Buffer.from('4'), undefined]);
     expect(cursor.readHeaders().map(({ key, value }) => `${key}=${String(value)}`)).to.deep.equal([

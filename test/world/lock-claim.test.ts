@@ -41,11 +41,11 @@ describe('The claim in a lock file', () => {
   });
 
   it('is doubtful between containers without file locks, between machines, and if its format is unknown', () => {
-    expect(verdict(left, { pidNamespace: 'container', hasSystemLock: false })).to.equal('doubtful');
-    expect(verdict({ ...left, hasSystemLock: false }, { pidNamespace: 'container' })).to.equal('doubtful');
-    expect(verdict({ ...left, boot: 'other' }, { hasOwnDisk: false })).to.equal('doubtful');
-    expect(verdict({ ...left, boot: 'other', hasOwnDisk: false })).to.equal('doubtful');
-    expect(verdict({ ...left, boot: null }, { boot: null })).to.equal('doubtful');
-    expect(verdict({})).to.equal('doubtful');
+    expect(verdict(left, { pidNamespace: 'container', hasSystemLock: false })).to.equal('ownerMayBeAlive');
+    expect(verdict({ ...left, hasSystemLock: false }, { pidNamespace: 'container' })).to.equal('ownerMayBeAlive');
+    expect(verdict({ ...left, boot: 'other' }, { hasOwnDisk: false })).to.equal('ownerMayBeAlive');
+    expect(verdict({ ...left, boot: 'other', hasOwnDisk: false })).to.equal('ownerMayBeAlive');
+    expect(verdict({ ...left, boot: null }, { boot: null })).to.equal('ownerMayBeAlive');
+    expect(verdict({})).to.equal('ownerMayBeAlive');
   });
 });

@@ -152,9 +152,8 @@ export class RequestAccess<N extends ApiName> {
 
   /** The operations that the requester is authorized to perform on the resource (KIP-430). */
   getAuthorizedOperations(resourceType: ResourceType, resourceName: string): number {
-    // 'question': the client only asks what is allowed, so a denial refuses nothing.
     return buildOperationsBitField(resourceType, (operation) =>
-      this.isAllowed(operation, resourceType, resourceName, 'question'),
+      this.isAllowed(operation, resourceType, resourceName, 'permissionQuery'),
     );
   }
 

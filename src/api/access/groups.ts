@@ -66,8 +66,9 @@ export const guardDescribeGroups: AuthorizationGuard<'describeGroups'> = (reques
 };
 
 export const guardListGroups: AuthorizationGuard<'listGroups'> = (request, access) => {
-  // With 'filter', a denial only hides results, and is not logged as an unauthorized attempt.
-  if (access.isAllowedOnCluster(AclOperation.DESCRIBE, 'filter')) return access.handle(request);
+  if (access.isAllowedOnCluster(AclOperation.DESCRIBE, 'denialIsExpected')) {
+    return access.handle(request);
+  }
 
   return access.handleAndTransform(request, (response) => ({
     ...response,
@@ -76,7 +77,7 @@ export const guardListGroups: AuthorizationGuard<'listGroups'> = (request, acces
       GROUP,
       response.groups,
       ({ groupId }) => groupId,
-      'filter',
+      'denialIsExpected',
     ).allowed,
   }));
 };

@@ -237,7 +237,7 @@ export function repeatAuthorizationChecks<N extends ApiName>(
       authorizer.allowed(requester, operation, type, names, {
         apiName: name,
         // A denial still refuses the client, but is not logged as an unauthorized attempt.
-        kind: 'unlogged',
+        kind: 'denialRefusesQuietly',
         ...logContext,
       }),
     allowsAny: (...args) => authorizer.allowsAny(...args),

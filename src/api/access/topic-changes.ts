@@ -27,8 +27,7 @@ export const guardCreateTopics: AuthorizationGuard<'createTopics'> = (request, a
   const unrepeatedTopics = filterUnrepeatedTopics(request.topics).filter(
     ({ name }) => name !== CLUSTER_METADATA_TOPIC,
   );
-  // With 'filter', a denial is not logged as an unauthorized attempt.
-  const deniedTopics = access.isAllowedOnCluster(AclOperation.CREATE, 'filter')
+  const deniedTopics = access.isAllowedOnCluster(AclOperation.CREATE, 'denialIsExpected')
     ? []
     : access.splitByPermission(AclOperation.CREATE, TOPIC, unrepeatedTopics, getTopicName).denied;
 
@@ -37,7 +36,7 @@ export const guardCreateTopics: AuthorizationGuard<'createTopics'> = (request, a
     TOPIC,
     unrepeatedTopics,
     getTopicName,
-    'filter',
+    'denialIsExpected',
   );
   const topicsWithHiddenConfigs = new Set(describeConfigsSplit.denied.map(getTopicName));
 
@@ -123,7 +122,9 @@ export const guardDeleteTopics: AuthorizationGuard<'deleteTopics'> = (request, a
   // `olderRelease` is the older Kafka release that this broker imitates, if any.
   const { image, settings, olderRelease } = access.context;
   if (!settings.boolean('delete.topic.enable')) return access.handle(request);
-  if (access.isAllowedOnCluster(AclOperation.DELETE, 'filter')) return access.handle(request);
+  if (access.isAllowedOnCluster(AclOperation.DELETE, 'denialIsExpected')) {
+    return access.handle(request);
+  }
 
   const requestedNames = [
     ...request.topicNames,

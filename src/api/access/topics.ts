@@ -118,8 +118,7 @@ export const guardOffsetForLeaderEpoch: AuthorizationGuard<'offsetForLeaderEpoch
   request,
   access,
 ) => {
-  // With `filter`, a denial is not logged as an unauthorized attempt.
-  if (access.isAllowedOnCluster(AclOperation.CLUSTER_ACTION, 'filter')) {
+  if (access.isAllowedOnCluster(AclOperation.CLUSTER_ACTION, 'denialIsExpected')) {
     return access.handle(request);
   }
 
@@ -203,7 +202,7 @@ export const guardMetadata: AuthorizationGuard<'metadata'> = (request, access) =
     request.allowAutoTopicCreation &&
     settings.boolean('auto.create.topics.enable');
   const uncreatableTopics =
-    shouldAutoCreate && !access.isAllowedOnCluster(AclOperation.CREATE, 'filter')
+    shouldAutoCreate && !access.isAllowedOnCluster(AclOperation.CREATE, 'denialIsExpected')
       ? access.splitByPermission(AclOperation.CREATE, TOPIC, missingTopics, getTopicName).denied
       : [];
 
@@ -246,7 +245,7 @@ function guardAllTopicsMetadata(request: Request<'metadata'>, access: RequestAcc
       TOPIC,
       response.topics,
       ({ name }) => name ?? '',
-      'filter',
+      'denialIsExpected',
     );
     return withAuthorizedOperations({ ...response, topics: allowed }, access, []);
   });

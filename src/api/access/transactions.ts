@@ -13,9 +13,8 @@ const BATCHED_FROM_VERSION = 4;
 export const guardInitProducerId: AuthorizationGuard<'initProducerId'> = (request, access) => {
   const { transactionalId } = request;
   if (transactionalId === null) {
-    // With 'filter', a denial is not logged as an unauthorized attempt.
     const canWrite =
-      access.isAllowedOnCluster(AclOperation.IDEMPOTENT_WRITE, 'filter') ||
+      access.isAllowedOnCluster(AclOperation.IDEMPOTENT_WRITE, 'denialIsExpected') ||
       access.isAllowedOnAnyResource(AclOperation.WRITE, TOPIC);
     return canWrite
       ? access.handle(request)
@@ -96,7 +95,7 @@ export const guardTxnOffsetCommit: AuthorizationGuard<'txnOffsetCommit'> = (requ
  */
 export const guardWriteTxnMarkers: AuthorizationGuard<'writeTxnMarkers'> = (request, access) => {
   const canEndTransactions =
-    access.isAllowedOnCluster(AclOperation.ALTER, 'filter') ||
+    access.isAllowedOnCluster(AclOperation.ALTER, 'denialIsExpected') ||
     access.isAllowedOnCluster(AclOperation.CLUSTER_ACTION);
   return canEndTransactions
     ? access.handle(request)

@@ -98,8 +98,7 @@ export function buildVerificationError(
     case ErrorCode.INVALID_TXN_STATE:
       return buildProduceError(index, error, 'Partition was not added to the transaction');
     case ErrorCode.CONCURRENT_TRANSACTIONS:
-      // 'adds': the client relies on the broker to add partitions to its transaction.
-      return verificationSupport === 'adds'
+      return verificationSupport === 'implicitAddPartitions'
         ? buildProduceError(index, error)
         : buildRetriableVerificationError(index, error);
     case ErrorCode.NETWORK_EXCEPTION:

@@ -15,7 +15,6 @@ export function readTransactionalBatch(records: Buffer | null): RecordBatch | un
 }
 
 export function getTxnVerificationMode(apiVersion: number): VerificationSupport {
-  // 'adds': the broker adds the partitions. 'abortable': the client knows TRANSACTION_ABORTABLE.
-  if (apiVersion >= IMPLICIT_ADD_PARTITION_FROM_VERSION) return 'adds';
-  return apiVersion >= ABORTABLE_ERROR_FROM_VERSION ? 'abortable' : 'none';
+  if (apiVersion >= IMPLICIT_ADD_PARTITION_FROM_VERSION) return 'implicitAddPartitions';
+  return apiVersion >= ABORTABLE_ERROR_FROM_VERSION ? 'abortableError' : 'none';
 }

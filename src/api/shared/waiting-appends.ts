@@ -21,10 +21,10 @@ import type {
 import { type ProducePartitionResponse, buildProduceError } from './produce-responses.ts';
 
 type AppendWait =
-  | { readonly kind: 'turn' }
-  | { readonly kind: 'read'; readonly pendingRead: Promise<void> }
+  | { readonly kind: 'nextEventLoopTurn' }
+  | { readonly kind: 'pendingRead'; readonly pendingRead: Promise<void> }
   | {
-      readonly kind: 'thread';
+      readonly kind: 'workerValidation';
       readonly partition: Partition;
       readonly records: Buffer;
       /** A further check that can reject single records. */
@@ -54,7 +54,7 @@ type BatchAppender<Q extends BatchQueue> = (
   queue: Q,
 ) => AppendAttempt<ProducePartitionResponse>;
 
-const WAIT_FOR_NEXT_TURN: AppendWait = { kind: 'turn' };
+const WAIT_FOR_NEXT_TURN: AppendWait = { kind: 'nextEventLoopTurn' };
 const THREAD_ENDED_MESSAGE = 'The thread that validates large batches has ended';
 /** The write at the end of the turn takes about as long as the append. */
 const WORK_ITEMS_PER_BATCH = 2;
@@ -75,13 +75,13 @@ export function tryAppend(
   const pendingRead = partition.isLeader
     ? partition.log.loadEarlierProducerBatches(records)
     : undefined;
-  if (pendingRead !== undefined) return { kind: 'read', pendingRead };
+  if (pendingRead !== undefined) return { kind: 'pendingRead', pendingRead };
 
   try {
     return toCompletedAttempt(partition.append(records, options));
   } catch (error) {
     if (options.eventLoopBudget?.isLargeBatchError(error) !== true) throw error;
-    return { kind: 'thread', partition, records, recordCheck: options.recordCheck };
+    return { kind: 'workerValidation', partition, records, recordCheck: options.recordCheck };
   }
 }
 
@@ -141,9 +141,9 @@ async function appendAfterWait<Q extends BatchQueue>(
   const { clock, connection } = queue.context;
   const batch = queue.batches[batchIndex] as QueuedBatch;
 
-  if (wait.kind === 'turn') {
+  if (wait.kind === 'nextEventLoopTurn') {
     await yieldToEventLoopFairly(clock);
-  } else if (wait.kind === 'read') {
+  } else if (wait.kind === 'pendingRead') {
     await wait.pendingRead;
   } else {
     const { partition, records, recordCheck } = wait;

@@ -176,8 +176,7 @@ function describeOutage(
     return outageReason;
   }
 
-  // With 'filter', a denial is not logged as an unauthorized attempt.
-  const auditContext = { apiName: 'DescribeQuorum', kind: 'filter' } as const;
+  const auditContext = { apiName: 'DescribeQuorum', kind: 'denialIsExpected' } as const;
   const isAllowed =
     authorizer.allowed(
       requester,

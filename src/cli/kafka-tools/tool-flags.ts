@@ -5,16 +5,17 @@
 
 /**
  * The values that an option takes. `flag`: none. `value`: one, and the option may not be repeated.
- * `repeatable`: one each time. `latest`: one, and the last one applies, as in those tools of Apache
- * Kafka that use argparse4j. `optional`: none or one. `values`: several. `alternative` says what to
- * use in place of an unsupported option. `aliasOf` names the option that a short option stands for.
+ * `repeatable`: one each time. `lastValueWins`: one, and the last one applies, as in those tools of
+ * Apache Kafka that use argparse4j. `optionalValue`: none or one. `values`: several. `alternative`
+ * says what to use in place of an unsupported option. `aliasOf` names the option that a short
+ * option stands for.
  */
 export type OptionKind =
   | 'flag'
   | 'value'
   | 'repeatable'
-  | 'latest'
-  | 'optional'
+  | 'lastValueWins'
+  | 'optionalValue'
   | 'values'
   | { readonly alternative: string }
   | { readonly aliasOf: string };
@@ -70,10 +71,10 @@ const GROUP_OPTIONS = {
   ...defineOptions('flag', 'execute dry-run to-earliest to-latest'),
   ...defineOptions('value', 'timeout to-datetime'),
   ...defineOptions('repeatable', 'group topic'),
-  state: 'optional',
+  state: 'optionalValue',
 } as const;
 
-const LAST_WINS_CLIENT_OPTIONS = defineOptions('latest', 'bootstrap-server command-config');
+const LAST_WINS_CLIENT_OPTIONS = defineOptions('lastValueWins', 'bootstrap-server command-config');
 
 const TOOLS = {
   'kafka-topics': {
@@ -110,7 +111,7 @@ const TOOLS = {
       ...defineOptions('value', 'line-reader socket-buffer-size reader-config producer.config'),
       ...defineOptions('repeatable', 'property reader-property producer-property command-property'),
       sync: 'flag',
-      'compression-codec': 'optional',
+      'compression-codec': 'optionalValue',
     },
     requiredOptions: ['topic'],
   },
@@ -147,7 +148,7 @@ const TOOLS = {
       ...GROUP_OPTIONS,
       ...defineOptions('value', 'validate-regex from-file to-offset by-duration shift-by'),
       ...defineOptions('flag', 'export to-current'),
-      type: 'optional',
+      type: 'optionalValue',
     },
   },
   'kafka-share-groups': {
@@ -193,7 +194,7 @@ const TOOLS = {
       ),
       ...defineOptions('repeatable', 'allow-principal deny-principal allow-host deny-host'),
       'resource-pattern-type': 'value',
-      principal: 'optional',
+      principal: 'optionalValue',
     },
   },
   'kafka-get-offsets': {
@@ -215,7 +216,7 @@ const TOOLS = {
       ...LAST_WINS_CLIENT_OPTIONS,
       ...UNSUPPORTED_CONTROLLER_OPTION,
       ...defineOptions('flag', 'status replication human-readable dry-run unregister'),
-      ...defineOptions('latest', 'controller-id controller-directory-id'),
+      ...defineOptions('lastValueWins', 'controller-id controller-directory-id'),
       h: { aliasOf: 'help' },
       i: { aliasOf: 'controller-id' },
       d: { aliasOf: 'controller-directory-id' },
@@ -232,7 +233,7 @@ const TOOLS = {
     options: {
       ...LAST_WINS_CLIENT_OPTIONS,
       ...UNSUPPORTED_CONTROLLER_OPTION,
-      ...defineOptions('latest', 'config id'),
+      ...defineOptions('lastValueWins', 'config id'),
       b: { aliasOf: 'bootstrap-server' },
       c: { aliasOf: 'command-config' },
       C: { aliasOf: 'bootstrap-controller' },
@@ -254,7 +255,7 @@ const TOOLS = {
     options: {
       ...LAST_WINS_CLIENT_OPTIONS,
       ...UNSUPPORTED_CONTROLLER_OPTION,
-      ...defineOptions('latest', 'node-id metadata release-version'),
+      ...defineOptions('lastValueWins', 'node-id metadata release-version'),
       ...defineOptions('flag', 'unsafe dry-run'),
       feature: 'repeatable',
     },
@@ -289,10 +290,10 @@ const TOOLS = {
     options: {
       ...LAST_WINS_CLIENT_OPTIONS,
       ...defineOptions(
-        'latest',
+        'lastValueWins',
         'topic num-records throughput warmup-records reporting-interval record-size payload-file',
       ),
-      ...defineOptions('latest', 'payload-delimiter producer.config'),
+      ...defineOptions('lastValueWins', 'payload-delimiter producer.config'),
       ...defineOptions('values', 'producer-props command-property'),
       'payload-monotonic': 'flag',
       'print-metrics': {
@@ -318,15 +319,15 @@ export const STORAGE_FLAGS = {
     'random-uuid': [],
   },
   options: {
-    config: 'latest',
-    'cluster-id': 'latest',
+    config: 'lastValueWins',
+    'cluster-id': 'lastValueWins',
     'ignore-formatted': 'flag',
-    'release-version': 'latest',
+    'release-version': 'lastValueWins',
     feature: 'repeatable',
     'add-scram': 'repeatable',
     standalone: 'flag',
     'no-initial-controllers': 'flag',
-    'initial-controllers': 'latest',
+    'initial-controllers': 'lastValueWins',
     help: 'flag',
     version: 'flag',
   },

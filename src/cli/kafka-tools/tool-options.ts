@@ -41,12 +41,15 @@ export class ToolOptions {
       this.#orderedOptions.push([name, optionValue ?? '']);
       if (kind === 'flag') continue;
 
-      if (optionValue !== undefined) values.push(optionValue);
-      else if (kind !== 'optional') throw new UsageError(`Option ${name} requires an argument`);
+      if (optionValue !== undefined) {
+        values.push(optionValue);
+      } else if (kind !== 'optionalValue') {
+        throw new UsageError(`Option ${name} requires an argument`);
+      }
 
-      // `value` may not be repeated, `latest` keeps the last repetition, `values` takes several.
+      // `value` may not be repeated, and `values` takes several.
       if (kind === 'value' && values.length > 1) throw createMultipleValuesError(name);
-      if (kind === 'latest') values.splice(0, values.length - 1);
+      if (kind === 'lastValueWins') values.splice(0, values.length - 1);
       if (kind === 'values') {
         for (
           let extraValue = takeNextValue();

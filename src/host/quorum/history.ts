@@ -31,8 +31,8 @@ type FetchBatch = (
   logEnd: EndOffsetAndEpoch,
 ) => Promise<QuorumRequestResult>;
 
-/** `behind`: the leader lacks committed records, as a former leader does until it resigns. */
-type HistoryComparison = 'same' | 'other' | 'behind' | 'unanswered';
+/** `leaderBehind`: the leader lacks committed records, as a former leader does until it resigns. */
+type HistoryComparison = 'same' | 'diverged' | 'leaderBehind' | 'noResponse';
 
 /** A batch of this log. All records before it are committed. */
 interface LogSample {
@@ -91,7 +91,7 @@ export class LogHistoryCheck {
       if (leader === undefined || leader.id < 0 || leader.id === state.options.self.id) {
         leaderlessCount++;
       } else {
-        while (!isDone() && (await this.#verifyLeader(address, leader.epoch)) === 'behind') {
+        while (!isDone() && (await this.#verifyLeader(address, leader.epoch)) === 'leaderBehind') {
           await conditionWaiters.waitUntil(isDone, estimateRoundTripMs(state));
         }
       }
@@ -157,13 +157,13 @@ export class LogHistoryCheck {
     const comparison = await this.#compare(leader, epoch);
 
     const hasOtherHistory =
-      comparison === 'other' ||
-      (comparison === 'behind' && this.#isPersistentlyBehind(address, epoch));
+      comparison === 'diverged' ||
+      (comparison === 'leaderBehind' && this.#isPersistentlyBehind(address, epoch));
     // Following this leader could destroy the only copy of the cluster's real metadata.
     if (hasOtherHistory) throw new OtherHistory(formatDivergenceMessage(this.#driver, address));
 
     if (comparison === 'same') this.#trust(address, epoch, sinceMs);
-    if (comparison === 'unanswered') this.#laggingLeaderByAddress.delete(address);
+    if (comparison === 'noResponse') this.#laggingLeaderByAddress.delete(address);
     return comparison;
   }
 
@@ -203,7 +203,7 @@ export class LogHistoryCheck {
       if (comparison !== undefined) return comparison;
     }
 
-    return isBehind ? 'behind' : 'same';
+    return isBehind ? 'leaderBehind' : 'same';
   }
 }
 
@@ -213,24 +213,24 @@ function compareSample(
   result: QuorumRequestResult,
 ): HistoryComparison | undefined {
   if (result.kind === 'failure' || result.response.errorCode !== ErrorCode.NONE) {
-    return 'unanswered';
+    return 'noResponse';
   }
 
   const { divergingEpoch, snapshot, leader } = result.response;
   if (divergingEpoch !== undefined) {
-    return isCommitted || leader.epoch === precedingEnd.epoch ? 'other' : 'behind';
+    return isCommitted || leader.epoch === precedingEnd.epoch ? 'diverged' : 'leaderBehind';
   }
   if (snapshot !== undefined || batch === undefined) return undefined;
 
   const [leaderBatch] = readValidBatches(result.bytes ?? Buffer.alloc(0));
   if (leaderBatch === undefined) {
-    return isCommitted || leader.epoch === batch.partitionLeaderEpoch ? 'behind' : undefined;
+    return isCommitted || leader.epoch === batch.partitionLeaderEpoch ? 'leaderBehind' : undefined;
   }
 
   if (leaderBatch.bytes.equals(batch.bytes)) return 'same';
   // A leader may replace an uncommitted batch, but only with one of another epoch.
   return isCommitted || leaderBatch.partitionLeaderEpoch === batch.partitionLeaderEpoch
-    ? 'other'
+    ? 'diverged'
     : undefined;
 }
 

@@ -21,9 +21,9 @@ import type { TransactionalProducer, TransactionCoordinator } from './transactio
 /** What the client supports, according to the version of its request. */
 export type VerificationSupport =
   /** The client relies on the broker to add its partitions. */
-  | 'adds'
+  | 'implicitAddPartitions'
   /** The client understands TRANSACTION_ABORTABLE. */
-  | 'abortable'
+  | 'abortableError'
   | 'none';
 
 /** The request's first batch for one partition. */
@@ -84,7 +84,9 @@ export class TransactionVerifier {
     clientSupport: VerificationSupport,
     batches: readonly BatchToVerify[],
   ): readonly VerificationResult[] | Promise<readonly VerificationResult[]> {
-    if (clientSupport !== 'adds' && !this.#options.isEnabled()) return batches.map(() => ACCEPTED);
+    if (clientSupport !== 'implicitAddPartitions' && !this.#options.isEnabled()) {
+      return batches.map(() => ACCEPTED);
+    }
 
     const previousVerification = this.#pendingByProducerId.get(producer.producerId);
     if (previousVerification === undefined) {
@@ -121,7 +123,7 @@ export class TransactionVerifier {
       // The previous transaction may still wait for its markers. A retry here spares the client its
       // own backoff.
       const mayRetry =
-        clientSupport === 'adds' &&
+        clientSupport === 'implicitAddPartitions' &&
         results.some(({ error }) => error === ErrorCode.CONCURRENT_TRANSACTIONS);
       if (!mayRetry || clock.monotonic() >= retryUntilMs) return results;
 
@@ -176,7 +178,7 @@ export class TransactionVerifier {
     if (!coordinator.topic.exists) return () => ErrorCode.COORDINATOR_NOT_AVAILABLE;
 
     const topicPartitions = toTopicPartitions(partitions);
-    if (clientSupport === 'adds') {
+    if (clientSupport === 'implicitAddPartitions') {
       const error = asPartitionError(
         await coordinator.addPartitions(producer, topicPartitions, EPOCH_BUMP_TRANSACTION_VERSION),
       );
@@ -187,7 +189,9 @@ export class TransactionVerifier {
     if (reply === undefined) return () => asPartitionError(error);
 
     const missingPartitionError =
-      clientSupport === 'abortable' ? ErrorCode.TRANSACTION_ABORTABLE : ErrorCode.INVALID_TXN_STATE;
+      clientSupport === 'abortableError'
+        ? ErrorCode.TRANSACTION_ABORTABLE
+        : ErrorCode.INVALID_TXN_STATE;
     return (topic, index) =>
       reply.missingPartitions.get(topic)?.has(index) === true
         ? missingPartitionError
@@ -206,7 +210,7 @@ function startVerifications(
       producerId,
       producerEpoch,
       baseSequence,
-      supportsEpochBump: clientSupport === 'adds',
+      supportsEpochBump: clientSupport === 'implicitAddPartitions',
     };
 
     const startResult = partition.startVerification(batch);

@@ -26,7 +26,7 @@ export class InvalidExpression extends Error {}
 type Evaluator = (fields: MessageFields) => unknown;
 
 interface Token {
-  readonly kind: 'name' | 'text' | 'number' | 'sign' | 'end';
+  readonly kind: 'name' | 'text' | 'number' | 'punctuation' | 'end';
   readonly text: string;
   readonly position: number;
 }
@@ -43,7 +43,7 @@ const MAX_NESTING_DEPTH = 100;
 const MAX_COMPARED_ITEMS = 1000;
 
 const TOKEN_PATTERN = new RegExp(
-  String.raw`\s*(?:(?<name>${FIELD_NAME_PATTERN.source})|(?<number>-?\d+(?:\.\d+)?(?:[eE][+-]?\d+)?)|(?<text>"(?:[^"\\]|\\.)*"|'(?:[^'\\]|\\.)*')|(?<sign>===?|!==?|<=|>=|&&|\|\||[<>!().[\]]))`,
+  String.raw`\s*(?:(?<name>${FIELD_NAME_PATTERN.source})|(?<number>-?\d+(?:\.\d+)?(?:[eE][+-]?\d+)?)|(?<text>"(?:[^"\\]|\\.)*"|'(?:[^'\\]|\\.)*')|(?<punctuation>===?|!==?|<=|>=|&&|\|\||[<>!().[\]]))`,
   'uy',
 );
 
@@ -172,7 +172,7 @@ class Parser {
       return innerEvaluator;
     }
 
-    if (kind === 'end' || kind === 'sign') this.#throwExpected('a field or a value');
+    if (kind === 'end' || kind === 'punctuation') this.#throwExpected('a field or a value');
     this.#index++;
     if (kind === 'text') return createConstant(unquote(text));
     if (kind === 'number') return createConstant(parseExactNumber(text));
@@ -212,7 +212,7 @@ class Parser {
 
   #consumeIf(symbol: string): boolean {
     const { kind, text } = this.#nextToken;
-    if (kind !== 'sign' || text !== symbol) return false;
+    if (kind !== 'punctuation' || text !== symbol) return false;
     this.#index++;
     return true;
   }

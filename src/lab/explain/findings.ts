@@ -206,8 +206,7 @@ function diagnoseAuthorizationFailure(
 
   const allowedNames = authorizer.allowed(requester, denial.operation, type, [name], {
     apiName: 'explain',
-    // Only asks what is allowed, so a denial does not count as a client's attempt.
-    kind: 'question',
+    kind: 'permissionQuery',
   });
   if (allowedNames.size > 0) return RESOLVED_DIAGNOSIS;
 

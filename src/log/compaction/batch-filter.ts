@@ -92,8 +92,7 @@ function findRetainedRecords(
 ): { positionDeltaPairs: number[]; hasTombstone: boolean } {
   const { count, baseOffset } = batch;
   const cursor = new RecordCursor();
-  // `whole`: each record must have exactly its declared size.
-  cursor.open(recordBytes, 0, recordBytes.length, 'whole', filter.maxRecordBytes);
+  cursor.open(recordBytes, 0, recordBytes.length, 'enforceDeclaredSize', filter.maxRecordBytes);
 
   const positionDeltaPairs: number[] = [];
   let hasTombstone = false;

@@ -38,7 +38,7 @@ export class CompactionThread {
   #isAborting = false;
   /** The time at which the throttle allows the thread to continue. */
   #waitUntilMs = 0;
-  /** Timers of `goOn` messages that the throttle delays. */
+  /** Timers of `acknowledgeProgress` messages that the throttle delays. */
   readonly #throttleTimers = new Set<Timer>();
 
   constructor(options: CleanerThreadOptions) {
@@ -46,7 +46,7 @@ export class CompactionThread {
   }
 
   buildOffsetMap(job: OffsetMapJob): Promise<OffsetMapResult> {
-    return this.#run({ kind: 'map', job }) as Promise<OffsetMapResult>;
+    return this.#run({ kind: 'buildOffsetMap', job }) as Promise<OffsetMapResult>;
   }
 
   clean(job: CompactionJob): Promise<CompactionJobResult> {
@@ -86,11 +86,10 @@ export class CompactionThread {
   }
 
   #handleReport(thread: Thread, report: CompactionReport): void {
-    // The thread reports its progress with 'worked', and 'goOn' allows it to continue.
     switch (report.kind) {
-      case 'worked':
+      case 'progress':
         return this.#resumeAfterThrottle(thread, report.bytes);
-      case 'mapped':
+      case 'offsetMapBuilt':
       case 'cleaned':
         return this.#settlePendingJob((pendingJob) => pendingJob.resolve(report.result));
       case 'aborted':
@@ -115,11 +114,11 @@ export class CompactionThread {
       Math.max(this.#waitUntilMs, now) + throttle.recordAndGetDelayMs(processedBytes);
 
     const delayMs = this.#waitUntilMs - now;
-    if (delayMs <= 0 || this.#isAborting) return thread.post({ kind: 'goOn' });
+    if (delayMs <= 0 || this.#isAborting) return thread.post({ kind: 'acknowledgeProgress' });
 
     const timer = clock.after(delayMs, () => {
       this.#throttleTimers.delete(timer);
-      thread.post({ kind: 'goOn' });
+      thread.post({ kind: 'acknowledgeProgress' });
     });
     this.#throttleTimers.add(timer);
   }
@@ -144,7 +143,7 @@ export class CompactionThread {
     const thread = this.#thread;
     thread?.post({ kind: 'abort' });
     // The thread counts unacknowledged reports across jobs, so each one still needs its reply.
-    this.#cancelThrottleTimers(() => thread?.post({ kind: 'goOn' }));
+    this.#cancelThrottleTimers(() => thread?.post({ kind: 'acknowledgeProgress' }));
   }
 
   /** Ends the thread, even during a job. */

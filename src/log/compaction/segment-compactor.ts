@@ -326,8 +326,7 @@ function addRecordsToOffsetMap(
 
   const recordBytes = decompressRecordSection(batch, MAX_DECOMPRESSED_BATCH_BYTES);
   const cursor = new RecordCursor();
-  // `whole`: each record must have exactly its declared size.
-  cursor.open(recordBytes, 0, recordBytes.length, 'whole', maxRecordBytes);
+  cursor.open(recordBytes, 0, recordBytes.length, 'enforceDeclaredSize', maxRecordBytes);
 
   for (let i = 0; i < count; i++) {
     cursor.next();

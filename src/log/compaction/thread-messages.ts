@@ -73,17 +73,16 @@ export interface CompactionJobResult {
 }
 
 export type CompactionRequest =
-  | { readonly kind: 'map'; readonly job: OffsetMapJob }
+  | { readonly kind: 'buildOffsetMap'; readonly job: OffsetMapJob }
   | { readonly kind: 'clean'; readonly job: CompactionJob }
-  /** Acknowledges one `worked` report. */
-  | { readonly kind: 'goOn' }
+  | { readonly kind: 'acknowledgeProgress' }
   | { readonly kind: 'abort' };
 
 export type CompactionReport =
-  | { readonly kind: 'mapped'; readonly result: OffsetMapResult }
+  | { readonly kind: 'offsetMapBuilt'; readonly result: OffsetMapResult }
   | { readonly kind: 'cleaned'; readonly result: CompactionJobResult }
   /** Bytes read or written since the last report. */
-  | { readonly kind: 'worked'; readonly bytes: number }
+  | { readonly kind: 'progress'; readonly bytes: number }
   | { readonly kind: 'aborted' }
   | {
       readonly kind: 'failed';

@@ -34,8 +34,7 @@ export function serveCompaction(port: Port, files: Files): void {
     if (readCount % READS_PER_REPORT !== 0) return;
 
     unacknowledgedReports++;
-    // 'worked' is a progress report.
-    postReport({ kind: 'worked', bytes: unreportedBytes });
+    postReport({ kind: 'progress', bytes: unreportedBytes });
     unreportedBytes = 0;
 
     while (unacknowledgedReports >= MAX_UNACKNOWLEDGED_REPORTS && !isAborted) {
@@ -54,16 +53,16 @@ export function serveCompaction(port: Port, files: Files): void {
   port.onMessage((message) => {
     const request = message as CompactionRequest;
     switch (request.kind) {
-      case 'goOn':
+      case 'acknowledgeProgress':
         // The main thread has acknowledged a progress report.
         unacknowledgedReports--;
         return resume();
       case 'abort':
         isAborted = true;
         return resume();
-      case 'map':
+      case 'buildOffsetMap':
         return runAndReport(async () => ({
-          kind: 'mapped',
+          kind: 'offsetMapBuilt',
           result: await compactor.buildOffsetMap(request.job),
         }));
       case 'clean':

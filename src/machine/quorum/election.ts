@@ -144,7 +144,7 @@ function tryGrantVote(quorum: Quorum, request: VoteRequest): boolean {
 
   // The response waits until the vote is on disk, or this node could vote again after a crash.
   quorum.votedFor = { id: request.candidate.id, directoryId: request.candidate.directoryId };
-  quorum.pendingStateWrite = 'urgent';
+  quorum.pendingStateWrite = 'blocksMessages';
   transitionToRole(quorum, 'unattached', pickElectionTimeoutMs(quorum));
   return true;
 }
@@ -280,8 +280,7 @@ export function handleBeginQuorumEpoch(
 
   adoptLeaderAndEpoch(quorum, leader);
   quorum.lastEpochWithElectedLeader = quorum.epoch;
-  // `untried`: so far, this node has only been told about the leader.
-  if (quorum.leaderContact === 'untried') quorum.leaderContact = 'alive';
+  if (quorum.leaderContact === 'notYetContacted') quorum.leaderContact = 'alive';
 
   return isForThisNode(quorum, voter)
     ? SUCCESS_RESPONSE

@@ -57,5 +57,5 @@ export const lacksLeaderChangeRecord = ({ legacyLeaderId, log, epoch }: Quorum):
 function clearLegacyLeader(quorum: Quorum): void {
   quorum.legacyLeaderId = -1;
   // Messages to other nodes wait until this change is stored.
-  quorum.pendingStateWrite = 'urgent';
+  quorum.pendingStateWrite = 'blocksMessages';
 }

@@ -102,9 +102,8 @@ export interface Quorum {
   effects: QuorumEffect[];
   /** Messages that wait for the election state to be stored. */
   messagesAwaitingStateSync: QuorumEffect[];
-  /** `urgent`: messages wait for the change. */
-  pendingStateWrite: 'nothing' | 'lazy' | 'urgent';
-  quorumStateWriteInFlight: 'nothing' | 'lazy' | 'urgent';
+  pendingStateWrite: 'nothing' | 'background' | 'blocksMessages';
+  quorumStateWriteInFlight: 'nothing' | 'background' | 'blocksMessages';
   stateWriteStartedAtMs: number;
   /** Since when the log has waited for the disk at this synced offset. */
   pendingSync: { readonly startedAtMs: number; readonly syncedOffset: number } | undefined;
@@ -123,8 +122,8 @@ export interface Quorum {
   successors: readonly ReplicaKey[];
   /** Elections that this node has started since it last knew a leader. */
   electionAttempts: number;
-  /** `untried`: this node has only been told about the leader. */
-  leaderContact: 'untried' | 'alive' | 'lost';
+  /** `notYetContacted`: this node has only been told about the leader. */
+  leaderContact: 'notYetContacted' | 'alive' | 'lost';
   lastContactMs: number;
   /** The address at which the leader of this epoch has answered. */
   leaderAddress: Address | undefined;
@@ -164,7 +163,7 @@ export function newQuorum(
     effects: [],
     messagesAwaitingStateSync: [],
     // The records with this epoch may not be synced yet.
-    pendingStateWrite: log.lastEpoch > (storedState?.epoch ?? 0) ? 'urgent' : 'nothing',
+    pendingStateWrite: log.lastEpoch > (storedState?.epoch ?? 0) ? 'blocksMessages' : 'nothing',
     quorumStateWriteInFlight: 'nothing',
     stateWriteStartedAtMs: 0,
     pendingSync: undefined,
@@ -177,7 +176,7 @@ export function newQuorum(
     hasAgreedByVoterId: new Map(),
     successors: [],
     electionAttempts: 0,
-    leaderContact: 'untried',
+    leaderContact: 'notYetContacted',
     lastContactMs: 0,
     leaderAddress: undefined,
     lastEpochWithElectedLeader: -1,
@@ -262,7 +261,7 @@ export function enterEpoch(quorum: Quorum, epoch: number): void {
   quorum.leaderEndpoints = [];
   quorum.leaderAddress = undefined;
   quorum.votedFor = undefined;
-  quorum.pendingStateWrite = 'urgent';
+  quorum.pendingStateWrite = 'blocksMessages';
   quorum.requestChannels = [];
   quorum.snapshotDownload = undefined;
 }
@@ -283,8 +282,8 @@ export function becomeLeader(quorum: Quorum, grantingVoterIds: readonly number[]
     reportedVotersById: new Map(),
   };
 
-  if (quorum.legacyLeaderId >= 0) quorum.pendingStateWrite = 'urgent';
-  else if (quorum.pendingStateWrite === 'nothing') quorum.pendingStateWrite = 'lazy';
+  if (quorum.legacyLeaderId >= 0) quorum.pendingStateWrite = 'blocksMessages';
+  else if (quorum.pendingStateWrite === 'nothing') quorum.pendingStateWrite = 'background';
   quorum.legacyLeaderId = -1;
 
   // Followers never fetch the bootstrap checkpoint (offset -1), so its voters go into the log.
@@ -395,7 +394,8 @@ export function drainEffects(quorum: Quorum): readonly QuorumEffect[] {
   // If a vote or an epoch were announced before it is stored, this node could contradict it after a
   // crash.
   const mustHoldMessages =
-    quorum.pendingStateWrite === 'urgent' || quorum.quorumStateWriteInFlight === 'urgent';
+    quorum.pendingStateWrite === 'blocksMessages' ||
+    quorum.quorumStateWriteInFlight === 'blocksMessages';
   if (quorum.messagesAwaitingStateSync.length > 0 && !mustHoldMessages) {
     effects.push(...quorum.messagesAwaitingStateSync.splice(0));
   }

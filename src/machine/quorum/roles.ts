@@ -113,11 +113,10 @@ export function adoptLeaderAndEpoch(quorum: Quorum, { id, epoch, endpoints }: Le
   if (quorum.leaderId >= 0) return;
 
   quorum.leaderId = id;
-  // 'lazy': the new leader is stored, but messages to other nodes do not wait for that.
-  if (quorum.pendingStateWrite === 'nothing') quorum.pendingStateWrite = 'lazy';
+  if (quorum.pendingStateWrite === 'nothing') quorum.pendingStateWrite = 'background';
   quorum.requestChannels = [];
   quorum.electionAttempts = 0;
-  quorum.leaderContact = 'untried';
+  quorum.leaderContact = 'notYetContacted';
   quorum.lastContactMs = quorum.nowMs;
   transitionToRole(quorum, 'follower', quorum.options.timeouts.fetchTimeoutMs);
 }

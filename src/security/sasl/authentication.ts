@@ -45,11 +45,7 @@ export class Authentication {
   identity: SaslIdentity | undefined;
   /** Whether tokens are wrapped in SaslAuthenticate requests (KIP-152). */
   usesSaslAuthenticate = false;
-  /**
-   * `reported`: an error after a delay. `silent`: the connection closes after a delay. `abrupt`: it
-   * closes immediately.
-   */
-  failureMode: 'reported' | 'silent' | 'abrupt' | undefined;
+  failureMode: 'respondAfterDelay' | 'closeAfterDelay' | 'closeImmediately' | undefined;
   /** Why the authentication failed. Only logged. */
   failureReason = '';
 
@@ -73,7 +69,8 @@ export class Authentication {
 
     const selectedMechanism = this.#offeredMechanisms.get(mechanism);
     if (selectedMechanism === undefined) {
-      this.failureMode = this.#previousIdentity === undefined ? 'reported' : 'abrupt';
+      this.failureMode =
+        this.#previousIdentity === undefined ? 'respondAfterDelay' : 'closeImmediately';
       this.failureReason = `the client's SASL mechanism is not one of ${mechanisms.join(', ')}`;
       return { errorCode: ErrorCode.UNSUPPORTED_SASL_MECHANISM, mechanisms };
     }
@@ -94,7 +91,7 @@ export class Authentication {
   ): SaslAuthenticateResponseDraft | Promise<SaslAuthenticateResponseDraft> {
     // There is no exchange if the client has not selected a mechanism, or has selected one that it
     // must not use.
-    if (this.#exchange === undefined) return this.#refuse('silent', undefined);
+    if (this.#exchange === undefined) return this.#refuse('closeAfterDelay', undefined);
 
     const step = this.#exchange.evaluateResponse(authBytes);
     return step instanceof Promise
@@ -104,11 +101,17 @@ export class Authentication {
 
   #buildResponse(step: SaslStep, { clock }: AuthenticationServices): SaslAuthenticateResponseDraft {
     if (step.kind === 'refused') {
-      if (this.usesSaslAuthenticate) return this.#refuse('reported', step.message, step.reason);
+      if (this.usesSaslAuthenticate) {
+        return this.#refuse('respondAfterDelay', step.message, step.reason);
+      }
 
       // Raw tokens have no field for an error, so the client only sees its connection close.
       const isReasonHidden = step.message === undefined;
-      return this.#refuse(isReasonHidden ? 'abrupt' : 'silent', step.message, step.reason);
+      return this.#refuse(
+        isReasonHidden ? 'closeImmediately' : 'closeAfterDelay',
+        step.message,
+        step.reason,
+      );
     }
     if (step.kind === 'challenge') {
       return { errorCode: ErrorCode.NONE, errorMessage: '', authBytes: step.token };
@@ -121,7 +124,7 @@ export class Authentication {
       (previousPrincipal.name !== principal.name || previousPrincipal.type !== principal.type);
     if (changesPrincipal) {
       return this.#refuse(
-        this.usesSaslAuthenticate ? 'reported' : 'silent',
+        this.usesSaslAuthenticate ? 'respondAfterDelay' : 'closeAfterDelay',
         `Cannot change principals during re-authentication from ${previousPrincipal.type}.${previousPrincipal.name}: ${principal.type}.${principal.name}`,
       );
     }

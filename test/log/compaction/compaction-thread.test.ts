@@ -54,17 +54,17 @@ describe('CompactionThread', () => {
     expect(starts()).to.equal(0);
     const mapped = cleaner.buildOffsetMap(JOB);
     await clock.advance(1000);
-    say({ kind: 'worked', bytes: 900 });
-    expect(posted).to.deep.equal(['map', 'goOn']);
+    say({ kind: 'progress', bytes: 900 });
+    expect(posted).to.deep.equal(['buildOffsetMap', 'acknowledgeProgress']);
     await clock.advance(400);
-    say({ kind: 'worked', bytes: 2000 });
-    expect(posted).to.deep.equal(['map', 'goOn']);
+    say({ kind: 'progress', bytes: 2000 });
+    expect(posted).to.deep.equal(['buildOffsetMap', 'acknowledgeProgress']);
     await clock.advance(1599);
-    expect(posted).to.deep.equal(['map', 'goOn']);
+    expect(posted).to.deep.equal(['buildOffsetMap', 'acknowledgeProgress']);
     await clock.advance(1);
-    expect(posted).to.deep.equal(['map', 'goOn', 'goOn']);
+    expect(posted).to.deep.equal(['buildOffsetMap', 'acknowledgeProgress', 'acknowledgeProgress']);
     const result = { latestOffset: 3, bytesRead: 2900 };
-    say({ kind: 'mapped', result });
+    say({ kind: 'offsetMapBuilt', result });
     expect(await mapped).to.deep.equal(result);
     expect(starts()).to.equal(1);
     await cleaner.end();
@@ -74,10 +74,10 @@ describe('CompactionThread', () => {
     const { clock, posted, cleaner, say } = scripted(1);
     const fate = fateOf(cleaner.buildOffsetMap(JOB));
     await clock.advance(1000);
-    say({ kind: 'worked', bytes: 1_000_000 });
-    expect(posted).to.deep.equal(['map']);
+    say({ kind: 'progress', bytes: 1_000_000 });
+    expect(posted).to.deep.equal(['buildOffsetMap']);
     cleaner.abort();
-    expect(posted).to.deep.equal(['map', 'abort', 'goOn']);
+    expect(posted).to.deep.equal(['buildOffsetMap', 'abort', 'acknowledgeProgress']);
     say({ kind: 'aborted' });
     expect(await fate).to.be.instanceOf(CompactionAborted);
     expect(clock.nextAt()).to.equal(undefined);
@@ -110,8 +110,8 @@ describe('CompactionThread after an abort or its end', () => {
     void cleaner.buildOffsetMap(JOB);
     await clock.advance(1000);
     cleaner.abort();
-    say({ kind: 'worked', bytes: 1_000_000 });
-    expect(posted).to.deep.equal(['map', 'abort', 'goOn']);
+    say({ kind: 'progress', bytes: 1_000_000 });
+    expect(posted).to.deep.equal(['buildOffsetMap', 'abort', 'acknowledgeProgress']);
   });
 
   it('ignores late events of the old thread', async () => {

@@ -27,9 +27,9 @@ describe('The worker of a compaction thread', () => {
       maxRecordBytes: 100,
     };
 
-    const worked = { kind: 'worked', bytes: 4 * BATCH_BYTES };
-    expect(await reportsAfter({ kind: 'map', job })).to.deep.equal([worked, worked, worked, worked]);
-    expect(await reportsAfter({ kind: 'goOn' })).to.deep.equal([worked]);
+    const worked = { kind: 'progress', bytes: 4 * BATCH_BYTES };
+    expect(await reportsAfter({ kind: 'buildOffsetMap', job })).to.deep.equal([worked, worked, worked, worked]);
+    expect(await reportsAfter({ kind: 'acknowledgeProgress' })).to.deep.equal([worked]);
     expect(await reportsAfter({ kind: 'abort' })).to.deep.equal([{ kind: 'aborted' }]);
   });
 });

@@ -36,8 +36,7 @@ export interface AssignorGroup {
   readonly members: ReadonlyMap<string, AssignorMember>;
   /** All members subscribe to the same topics. */
   readonly isHomogeneous: boolean;
-  /** The number of the topic's partitions. */
-  listAssignablePartitions(topicId: string): number;
+  getPartitionCount(topicId: string): number;
 }
 
 /**

@@ -164,8 +164,7 @@ export function runAssignmentJob(job: AssignmentJob): ChangedAssignments {
   const assignments = assign({
     members,
     isHomogeneous: job.isHomogeneous,
-    listAssignablePartitions: (topicId) =>
-      job.partitionCounts[topicIndexById.get(topicId) ?? -1] ?? 0,
+    getPartitionCount: (topicId) => job.partitionCounts[topicIndexById.get(topicId) ?? -1] ?? 0,
   });
 
   const changes: number[] = [];

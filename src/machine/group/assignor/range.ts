@@ -73,7 +73,7 @@ function collectSubscribedTopics(
       } else {
         topics.set(topicId, {
           topicId,
-          partitionCount: group.listAssignablePartitions(topicId),
+          partitionCount: group.getPartitionCount(topicId),
           subscriberCount: 1,
           nextRangeStart: 0,
           assignedSubscriberCount: 0,

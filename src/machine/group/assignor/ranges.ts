@@ -38,7 +38,7 @@ export function assignAllToSingleMember(group: AssignorGroup): ReadonlyMap<strin
   const assignments = new Map<string, Assignment>();
   for (const [memberId, { topicIds, assignment }] of group.members) {
     const hasAllPartitions = (topicId: string): boolean =>
-      isPartitionRange(assignment.get(topicId), 0, group.listAssignablePartitions(topicId));
+      isPartitionRange(assignment.get(topicId), 0, group.getPartitionCount(topicId));
 
     if (assignment.size === topicIds.size && [...topicIds].every(hasAllPartitions)) {
       assignments.set(memberId, assignment);
@@ -46,7 +46,7 @@ export function assignAllToSingleMember(group: AssignorGroup): ReadonlyMap<strin
       const rangeCache = new PartitionRangeCache();
       const newAssignment = new Map<string, ReadonlySet<number>>();
       for (const topicId of topicIds) {
-        newAssignment.set(topicId, rangeCache.getRange(0, group.listAssignablePartitions(topicId)));
+        newAssignment.set(topicId, rangeCache.getRange(0, group.getPartitionCount(topicId)));
       }
       assignments.set(memberId, newAssignment);
     }

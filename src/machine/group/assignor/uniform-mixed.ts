@@ -54,9 +54,7 @@ function collectSubscribedTopics(
       if (topic !== undefined) {
         topic.subscribers.push(memberIndex);
       } else {
-        const ownerByPartition = new Int32Array(group.listAssignablePartitions(topicId)).fill(
-          NO_INDEX,
-        );
+        const ownerByPartition = new Int32Array(group.getPartitionCount(topicId)).fill(NO_INDEX);
         topics.set(topicId, { topicId, ownerByPartition, subscribers: [memberIndex] });
       }
     }

@@ -30,7 +30,7 @@ export function assignUniformly(group: AssignorGroup): ReadonlyMap<string, Assig
   let totalPartitionCount = 0;
   const [topicIds = []] = [...group.members.values()].map((member) => member.topicIds);
   for (const topicId of topicIds) {
-    const partitionCount = group.listAssignablePartitions(topicId);
+    const partitionCount = group.getPartitionCount(topicId);
     topics.set(topicId, { topicId, partitionCount, firstGlobalIndex: totalPartitionCount });
     totalPartitionCount += partitionCount;
   }

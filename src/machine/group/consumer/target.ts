@@ -109,7 +109,7 @@ export function getOrComputeTargetAssignment(
   const assignments = assign({
     members: memberSpecs,
     isHomogeneous,
-    listAssignablePartitions: (topicId) => context.topics.getById(topicId)?.partitions ?? 0,
+    getPartitionCount: (topicId) => context.topics.getById(topicId)?.partitions ?? 0,
   });
 
   for (const [memberId, { assignment: target }] of memberSpecs) {

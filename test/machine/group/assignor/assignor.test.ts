@@ -24,7 +24,7 @@ function assign({ assignor, isHomogeneous, partitions, members: listed }: Input)
   const assignments = findAssignor(assignor)?.({
     members,
     isHomogeneous,
-    listAssignablePartitions: (topicId) => partitions[topicId] ?? 0,
+    getPartitionCount: (topicId) => partitions[topicId] ?? 0,
   });
 
   return listed.map(({ memberId, assignment: before }) => {

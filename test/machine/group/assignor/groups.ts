@@ -18,7 +18,7 @@ export function groupOf(
   return {
     members: new Map(members),
     isHomogeneous: new Set(Object.values(subscriptions).map((topicIds) => topicIds.join())).size < 2,
-    listAssignablePartitions: (topicId) => partitions[topicId] ?? 0,
+    getPartitionCount: (topicId) => partitions[topicId] ?? 0,
   };
 }
 

@@ -43,7 +43,7 @@ describe('The assignor of share groups', () => {
     return plain(
       assignShareGroupPartitions({
         ...group,
-        listAssignablePartitions: (topicId) => [...Array(group.listAssignablePartitions(topicId)).keys()],
+        listAssignablePartitions: (topicId) => [...Array(group.getPartitionCount(topicId)).keys()],
       }),
     );
   }

@@ -25,7 +25,7 @@ function assigned(group: RandomGroup, assignments: ReadonlyMap<string, Assignmen
 function subscribed(group: RandomGroup): string[] {
   const topicIds = new Set([...group.members.values()].flatMap((member) => [...member.topicIds]));
   const partitionsOf = (topicId: string): string[] =>
-    Array.from({ length: group.listAssignablePartitions(topicId) }, (_, index) => `${topicId}-${index}`);
+    Array.from({ length: group.getPartitionCount(topicId) }, (_, index) => `${topicId}-${index}`);
   return [...topicIds].flatMap(partitionsOf).sort();
 }
 
