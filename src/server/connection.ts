@@ -53,13 +53,15 @@ import {
 } from './closed-clients.ts';
 import type { Logger } from './logger.ts';
 import type { RequestMemory } from './request-memory.ts';
-import type { SaslSession, SessionClient, SessionOptions } from './sasl-session.ts';
+import type { SaslSession, SaslSessionConnection, SaslSessionOptions } from './sasl-session.ts';
 import type { ConnectionCloseReason, Interceptor } from './interceptor.ts';
 
 export interface ListenerSecurity {
   readonly tls: ListenerTls | undefined;
   readonly sasl: ListenerSasl | undefined;
-  readonly createSaslSession: ((options: Omit<SessionOptions, 'sasl'>) => SaslSession) | undefined;
+  readonly createSaslSession:
+    | ((options: Omit<SaslSessionOptions, 'sasl'>) => SaslSession)
+    | undefined;
 }
 
 /** This is enough to notice a closed connection, and to have the next small requests ready. */
@@ -147,7 +149,7 @@ export interface ClientConnectionOptions {
   readonly quotas: { readonly hasAnyQuota: boolean };
 }
 
-export class ClientConnection implements SessionClient {
+export class ClientConnection implements SaslSessionConnection {
   readonly id: number;
   readonly listenerName: string;
   readonly localHost: string;

@@ -28,7 +28,7 @@ import { FORWARDABLE } from '../wire/generated/release.ts';
 import { type ParsedRequestHeader, encodeResponseFrame } from '../wire/header.ts';
 import { ProtocolViolation } from '../wire/protocol-violation.ts';
 import type { Requester } from '../wire/requester.ts';
-import { createShutdownHandlers } from './stopping.ts';
+import { createApiHandlersForShutdown } from './stopping.ts';
 
 export type { ResponseChunks, Dispatch, MutableConnection } from '../api/dispatching.ts';
 
@@ -75,7 +75,7 @@ export function createDispatch(
       return respondToUnsupportedVersion(header, services.olderRelease);
     }
 
-    const activeHandlers = isDuringShutdown ? createShutdownHandlers(handlers) : handlers;
+    const activeHandlers = isDuringShutdown ? createApiHandlersForShutdown(handlers) : handlers;
     const handler = activeHandlers[servedApi.name] as Handler<ApiName> | null;
     if (handler === null) throw new ProtocolViolation(`${servedApi.api.name} is not served`);
 

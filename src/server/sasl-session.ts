@@ -13,7 +13,7 @@ import { Authenticator, type AuthenticationStepResult } from './authenticator.ts
 import type { ResponseChunks, Dispatch, MutableConnection } from './dispatch.ts';
 
 /** The part of a connection that its SASL session uses. */
-export interface SessionClient extends MutableConnection {
+export interface SaslSessionConnection extends MutableConnection {
   /** The client id in the most recent request. */
   clientId: string;
   /** Passes frames to the session, and starts no request until `serve` is called. */
@@ -30,9 +30,9 @@ export interface SessionClient extends MutableConnection {
   closeExpiredSession(): void;
 }
 
-export interface SessionOptions {
+export interface SaslSessionOptions {
   readonly sasl: ListenerSasl;
-  readonly client: SessionClient;
+  readonly client: SaslSessionConnection;
   readonly dispatch: Dispatch;
   readonly apis: ServedApis | undefined;
   readonly clock: Clock;
@@ -44,14 +44,14 @@ const MAX_PREALLOCATED_TOKEN_BYTES = 1024;
 const MIN_REAUTH_INTERVAL_MS = 1000;
 
 export class SaslSession {
-  readonly #options: SessionOptions;
+  readonly #options: SaslSessionOptions;
   #authenticator: Authenticator | undefined;
   #identity: SaslIdentity | undefined;
   /** True while a frame is being processed, or when the connection is about to close. */
   #isBusy = false;
   #renewedAtMs = Number.NEGATIVE_INFINITY;
 
-  constructor(options: SessionOptions) {
+  constructor(options: SaslSessionOptions) {
     this.#options = options;
     this.#beginAuthentication(undefined);
   }

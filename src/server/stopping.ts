@@ -24,7 +24,7 @@ export const APIS_SERVED_DURING_SHUTDOWN: ReadonlySet<ApiName> = new Set([
   'produce',
 ]);
 
-export function createShutdownHandlers(handlers: HandlerTable): HandlerTable {
+export function createApiHandlersForShutdown(handlers: HandlerTable): HandlerTable {
   return {
     ...handlers,
     initProducerId: refuseProducerId,
