@@ -6,10 +6,13 @@
  * owner has a name but no type, the error is UNKNOWN_SERVER_ERROR, as in Apache Kafka.
  */
 import type { Handler } from './context.ts';
-import { parseTokenCreation } from './shared/token-creation.ts';
+import { parseCreateDelegationTokenRequest } from './shared/token-creation.ts';
 
 export const createDelegationToken: Handler<'createDelegationToken'> = (request, context) => {
-  const { errorResponse, owner, renewers, commonFields } = parseTokenCreation(request, context);
+  const { errorResponse, owner, renewers, commonFields } = parseCreateDelegationTokenRequest(
+    request,
+    context,
+  );
   if (errorResponse !== undefined) return errorResponse;
 
   const creation = {

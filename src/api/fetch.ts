@@ -39,7 +39,7 @@ import type {
   Request,
   Response,
 } from './context.ts';
-import { findUnreadableFetchTopics } from './access/fetch.ts';
+import { findUnauthorizedFetchTopics } from './access/fetch.ts';
 import { LeaderHints } from './shared/leader-hints.ts';
 import { buildErrorResponse } from './refusals/table.ts';
 import { NO_EPOCH, READ_COMMITTED } from '../wire/special-values.ts';
@@ -109,7 +109,7 @@ function startFetch(request: Request<'fetch'>, context: RequestContext): FetchHa
 /** Refuses the partitions that do not exist, or that the client may not read. */
 function validatePartitions(fetchState: FetchState): FetchHandlerResult {
   const { context, session, isFollower, errorResults } = fetchState;
-  const deniedTopics = findUnreadableFetchTopics(session, isFollower, context);
+  const deniedTopics = findUnauthorizedFetchTopics(session, isFollower, context);
   const readablePartitions = session.partitions.filter((partition) => {
     const error = deniedTopics.has(partition.topic)
       ? ErrorCode.TOPIC_AUTHORIZATION_FAILED

@@ -36,8 +36,8 @@ import {
   buildProduceSuccess,
   buildProduceError,
   buildLogAppendError,
-  buildVerificationError,
-  finishWithoutResponse,
+  buildTxnVerificationError,
+  finishAcksZeroProduce,
 } from './shared/produce-responses.ts';
 import { getTxnVerificationMode, readTransactionalBatch } from './shared/transactional-produce.ts';
 import {
@@ -304,7 +304,11 @@ function appendBatch(
   }
   if (verification !== undefined && verification.error !== ErrorCode.NONE) {
     return toCompletedAttempt(
-      buildVerificationError(index, verification.error, getTxnVerificationMode(context.apiVersion)),
+      buildTxnVerificationError(
+        index,
+        verification.error,
+        getTxnVerificationMode(context.apiVersion),
+      ),
     );
   }
 
@@ -452,7 +456,7 @@ function buildProduceReply({
     }),
   }));
 
-  if (request.acks === 0) return finishWithoutResponse(responses);
+  if (request.acks === 0) return finishAcksZeroProduce(responses);
   return leaderHints === undefined
     ? { responses }
     : { responses, nodeEndpoints: leaderHints.endpoints };

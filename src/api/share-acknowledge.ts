@@ -11,7 +11,7 @@ import { ErrorCode } from '../wire/generated/errors.ts';
 import type { Handler } from './context.ts';
 import { findTopicsWithoutReadAccess } from './access/fetch.ts';
 import { buildErrorResponse } from './refusals/table.ts';
-import { acknowledgeAll } from './shared/share-acknowledgements.ts';
+import { applyShareAcknowledgements } from './shared/share-acknowledgements.ts';
 import { groupShareResultsByTopic, validateShareMember } from './shared/share-member.ts';
 import { FINAL_EPOCH } from '../wire/special-values.ts';
 
@@ -31,7 +31,7 @@ export const shareAcknowledge: Handler<'shareAcknowledge'> = async (request, con
   const resolvedTopics = topics.map(({ topicId }) => ({
     topic: context.image.topicsById.get(topicId)?.name,
   }));
-  const acknowledgeResults = await acknowledgeAll(
+  const acknowledgeResults = await applyShareAcknowledgements(
     member,
     request,
     findTopicsWithoutReadAccess(resolvedTopics, context),

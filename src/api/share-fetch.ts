@@ -26,7 +26,10 @@ import type {
 } from './context.ts';
 import { findTopicsWithoutReadAccess } from './access/fetch.ts';
 import { buildErrorResponse } from './refusals/table.ts';
-import { type AcknowledgeResult, acknowledgeAll } from './shared/share-acknowledgements.ts';
+import {
+  type AcknowledgeResult,
+  applyShareAcknowledgements,
+} from './shared/share-acknowledgements.ts';
 import {
   groupShareResultsByTopic,
   type ShareMember,
@@ -86,7 +89,7 @@ export const shareFetch: Handler<'shareFetch'> = async (request, context) => {
     context,
   );
   const pendingAcknowledgements = hasAcknowledgements
-    ? acknowledgeAll(member, request, unreadableTopicNames, sharePartitions, context)
+    ? applyShareAcknowledgements(member, request, unreadableTopicNames, sharePartitions, context)
     : NO_ACKNOWLEDGE_RESULTS;
 
   const shouldFetch = !request.isRenewAck && sessionPartitions.length > 0;

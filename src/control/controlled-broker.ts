@@ -1,5 +1,5 @@
 /** Runs an operation on one broker, or on all brokers of a cluster, and merges their responses. */
-import { CATCH_UP_TIMEOUT_MS } from '../api/shared/metadata-catch-up.ts';
+import { METADATA_CATCH_UP_TIMEOUT_MS } from '../api/shared/metadata-catch-up.ts';
 import type { Laboratory } from '../lab/laboratory.ts';
 import {
   SETTLE_TIMEOUT_MS,
@@ -188,7 +188,7 @@ export async function waitForMetadataCatchUp(
   const input = {
     parameters: {},
     body: undefined,
-    signal: AbortSignal.timeout(CATCH_UP_TIMEOUT_MS),
+    signal: AbortSignal.timeout(METADATA_CATCH_UP_TIMEOUT_MS),
     accept: undefined,
   };
   const results = await Promise.all(
@@ -237,7 +237,7 @@ export async function waitForBrokersPendingWork(
       controlledBroker,
       FINISH_WORK_OPERATION,
       scope,
-      SETTLE_TIMEOUT_MS + CATCH_UP_TIMEOUT_MS,
+      SETTLE_TIMEOUT_MS + METADATA_CATCH_UP_TIMEOUT_MS,
     );
     const response = result.answer as { readonly unfinished?: readonly string[] } | undefined;
     return response?.unfinished ?? describeMissingResponse(result);
@@ -255,7 +255,7 @@ export async function waitForBrokersPendingWork(
       controlledBroker,
       METADATA_OFFSET_OPERATION,
       {},
-      CATCH_UP_TIMEOUT_MS,
+      METADATA_CATCH_UP_TIMEOUT_MS,
     );
     if (result.error?.code === 'unavailable') return [];
 

@@ -8,7 +8,7 @@ import type { RequestContext, FetchContext } from '../context.ts';
 const NO_UNREADABLE_TOPICS: ReadonlySet<string> = new Set();
 
 /** A follower needs the permission CLUSTER_ACTION for all topics. */
-export function findUnreadableFetchTopics(
+export function findUnauthorizedFetchTopics(
   { partitions }: FetchContext,
   isFollower: boolean,
   context: RequestContext,

@@ -101,7 +101,7 @@ export function buildReleaseFeatures(
  * Before 4.0, only KRaft has a feature: the metadata version. Clients see its level, and the log
  * stores today's levels.
  */
-export function buildFixedReleaseFeatures(
+export function buildFeaturesBeforeKafka4(
   isReleaseAtLeast: ReleaseAtLeastCheck,
   isKraft: boolean,
   requestedLevels: FeatureLevels,

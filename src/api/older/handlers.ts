@@ -16,10 +16,10 @@ import {
 } from './groups.ts';
 import { handleOlderListOffsets } from './list-offsets.ts';
 import {
-  toLowerCaseMessage,
+  toLowerCaseIfInvalidCountMessage,
   toNullMessageOnSuccess,
   toShortSaslMessage,
-  withRewrittenMessages,
+  withRewrittenErrorMessages,
   toZooKeeperMessage,
 } from './messages.ts';
 import { createOlderOffsetHandlers } from './offsets.ts';
@@ -31,7 +31,7 @@ import {
   adaptDescribeConfigsToRelease,
 } from './topic-configs.ts';
 
-export function buildOlderHandlers(
+export function buildOlderReleaseHandlers(
   currentHandlers: HandlerTable,
   release: OlderRelease,
 ): HandlerTable {
@@ -95,7 +95,7 @@ function withZooKeeperBehaviour(
   handlers: HandlerTable,
   { behaviourFlags }: OlderRelease,
 ): HandlerTable {
-  const createTopics = withRewrittenMessages(
+  const createTopics = withRewrittenErrorMessages(
     toZooKeeperMessage,
     withErrorIfTimeoutIsZero('createTopics', handlers.createTopics),
   );
@@ -104,32 +104,32 @@ function withZooKeeperBehaviour(
 
   const { saslAuthenticate: baseSaslAuthenticate } = handlers;
   const saslAuthenticate = behaviourFlags.hasShortSaslMessage
-    ? withRewrittenMessages(toShortSaslMessage, baseSaslAuthenticate)
+    ? withRewrittenErrorMessages(toShortSaslMessage, baseSaslAuthenticate)
     : baseSaslAuthenticate;
 
   return {
     ...handlers,
-    createPartitions: withRewrittenMessages(
+    createPartitions: withRewrittenErrorMessages(
       toZooKeeperMessage,
       withErrorIfTimeoutIsZero('createPartitions', handlers.createPartitions),
     ),
     createTopics: behaviourFlags.hasLowerCaseMessages
-      ? withRewrittenMessages(toLowerCaseMessage, createTopics)
+      ? withRewrittenErrorMessages(toLowerCaseIfInvalidCountMessage, createTopics)
       : createTopics,
     deleteTopics: withErrorIfTimeoutIsZero('deleteTopics', handlers.deleteTopics),
     describeAcls,
     describeClientQuotas: withMetadataCatchUp(handlers.describeClientQuotas),
     describeConfigs: behaviourFlags.hasNullConfigMessages
-      ? withRewrittenMessages(toNullMessageOnSuccess, describeConfigs)
+      ? withRewrittenErrorMessages(toNullMessageOnSuccess, describeConfigs)
       : describeConfigs,
     describeUserScramCredentials: withMetadataCatchUp(handlers.describeUserScramCredentials),
     saslAuthenticate: behaviourFlags.hasNullSaslMessage
-      ? withRewrittenMessages(toNullMessageOnSuccess, saslAuthenticate)
+      ? withRewrittenErrorMessages(toNullMessageOnSuccess, saslAuthenticate)
       : saslAuthenticate,
     ...(behaviourFlags.hasNullAclMessages && {
-      createAcls: withRewrittenMessages(toNullMessageOnSuccess, handlers.createAcls),
-      deleteAcls: withRewrittenMessages(toNullMessageOnSuccess, handlers.deleteAcls),
-      describeAcls: withRewrittenMessages(toNullMessageOnSuccess, describeAcls),
+      createAcls: withRewrittenErrorMessages(toNullMessageOnSuccess, handlers.createAcls),
+      deleteAcls: withRewrittenErrorMessages(toNullMessageOnSuccess, handlers.deleteAcls),
+      describeAcls: withRewrittenErrorMessages(toNullMessageOnSuccess, describeAcls),
     }),
   };
 }

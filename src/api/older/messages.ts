@@ -34,7 +34,7 @@ export const toZooKeeperMessage: ErrorMessageRewriter = (message) =>
   );
 
 /** Release 0.11 has the messages about counts in lower case and without a full stop. */
-export const toLowerCaseMessage: ErrorMessageRewriter = (message) =>
+export const toLowerCaseIfInvalidCountMessage: ErrorMessageRewriter = (message) =>
   /^(?:Replication factor|Number of partitions)\b.*\.$/.test(message)
     ? message.slice(0, -1).toLowerCase()
     : message;
@@ -46,7 +46,7 @@ export const toNullMessageOnSuccess: ErrorMessageRewriter = (message, errorCode)
   errorCode === ErrorCode.NONE ? null : message;
 
 /** Rewords every error message in the responses of a handler. */
-export function withRewrittenMessages<N extends ApiName>(
+export function withRewrittenErrorMessages<N extends ApiName>(
   rewriteMessage: ErrorMessageRewriter,
   handler: Handler<N> | null,
 ): Handler<N> | null {

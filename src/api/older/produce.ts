@@ -18,7 +18,7 @@ import {
 } from '../context.ts';
 import { findHostedPartitionOrError } from '../shared/hosted-partition.ts';
 import { mergeDuplicateTopics } from '../shared/merged-topics.ts';
-import { finishWithoutResponse } from '../shared/produce-responses.ts';
+import { finishAcksZeroProduce } from '../shared/produce-responses.ts';
 
 type Topic = Request<'produce'>['topicData'][number];
 type TopicResponse = Response<'produce'>['responses'][number];
@@ -69,7 +69,7 @@ export function handleOlderProduce(
     });
 
     return handlerReply === NO_REPLY
-      ? finishWithoutResponse(responses)
+      ? finishAcksZeroProduce(responses)
       : { ...handlerReply, responses };
   };
   return reply instanceof Promise ? reply.then(mergeResponses) : mergeResponses(reply);
@@ -118,7 +118,7 @@ function buildCorruptMessageReply(topics: readonly Topic[], acks: number): Reply
     topicId,
     partitionResponses: partitionData.map(({ index }) => ({ index, errorCode, baseOffset: -1 })),
   }));
-  return acks === 0 ? finishWithoutResponse(responses) : { responses };
+  return acks === 0 ? finishAcksZeroProduce(responses) : { responses };
 }
 
 /** Closes the connection if the records do not have the message format of the request. */

@@ -20,8 +20,8 @@ import {
   isReleaseInRange,
   buildOlderTopicConfigs,
 } from './configs.ts';
-import { buildReleaseFeatures, buildFixedReleaseFeatures } from './features.ts';
-import { buildOlderHandlers } from './handlers.ts';
+import { buildReleaseFeatures, buildFeaturesBeforeKafka4 } from './features.ts';
+import { buildOlderReleaseHandlers } from './handlers.ts';
 
 /** Clients of 0.10 have to ask for versions that 0.11 serves as well. */
 const RELEASES = OLDER_RELEASES.filter(({ release }) => release !== '0.10.2');
@@ -96,11 +96,11 @@ export function parseOlderRelease(
     groupConfigs: buildOlderGroupConfigs(isReleaseAtLeast),
     ...(behaviour.hasFeatureLevels
       ? buildReleaseFeatures(isReleaseAtLeast, featureLevels)
-      : buildFixedReleaseFeatures(isReleaseAtLeast, isKraft, featureLevels)),
+      : buildFeaturesBeforeKafka4(isReleaseAtLeast, isKraft, featureLevels)),
     extendHandlers: (currentHandlers) =>
       releaseEntry === RELEASES.at(-1)
         ? currentHandlers
-        : buildOlderHandlers(currentHandlers, release),
+        : buildOlderReleaseHandlers(currentHandlers, release),
   };
   return release;
 }

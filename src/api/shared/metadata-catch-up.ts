@@ -6,7 +6,7 @@ import { withTimeoutFallback } from '../../world/pause.ts';
 import type { BrokerServices } from '../context.ts';
 
 /** Without a controller, the broker still responds, with the metadata that it has. */
-export const CATCH_UP_TIMEOUT_MS = 3000;
+export const METADATA_CATCH_UP_TIMEOUT_MS = 3000;
 
 /** Resolves with false if the broker has not caught up in time. */
 export function waitForMetadataCatchUp({
@@ -18,7 +18,10 @@ export function waitForMetadataCatchUp({
   if (catchUpPromise === undefined) return undefined;
 
   // `steady` is the clock for timeouts between nodes, which tests do not move.
-  return withTimeoutFallback(clock.steady, CATCH_UP_TIMEOUT_MS, catchUpPromise, false).catch(
-    () => false,
-  );
+  return withTimeoutFallback(
+    clock.steady,
+    METADATA_CATCH_UP_TIMEOUT_MS,
+    catchUpPromise,
+    false,
+  ).catch(() => false);
 }

@@ -89,7 +89,7 @@ export function buildLogAppendError(
  * For a batch that the transaction coordinator did not verify. Source:
  * ReplicaManager.handleProduceAppend.
  */
-export function buildVerificationError(
+export function buildTxnVerificationError(
   index: number,
   error: ErrorCode,
   verificationSupport: VerificationSupport,
@@ -123,7 +123,7 @@ const buildRetriableVerificationError = (
   );
 
 /** With acks=0, an error closes the connection, since no response can report it. */
-export function finishWithoutResponse(topics: ProduceTopicResponses): typeof NO_REPLY {
+export function finishAcksZeroProduce(topics: ProduceTopicResponses): typeof NO_REPLY {
   for (const topic of topics) {
     for (const { index, errorCode } of topic.partitionResponses) {
       if (errorCode === ErrorCode.NONE) continue;

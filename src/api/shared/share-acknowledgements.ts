@@ -31,7 +31,7 @@ const RENEW_FROM_VERSION = 2;
  * Resolves once all accepted acknowledgements are persisted. The requester may not read the topics
  * in `unreadableTopicNames`.
  */
-export async function acknowledgeAll(
+export async function applyShareAcknowledgements(
   member: ShareMember,
   request: AcknowledgeRequest,
   unreadableTopicNames: ReadonlySet<string>,

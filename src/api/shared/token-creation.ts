@@ -17,7 +17,7 @@ const EMPTY_TOKEN_FIELDS = {
   hmac: Buffer.alloc(0),
 };
 
-export function parseTokenCreation(
+export function parseCreateDelegationTokenRequest(
   request: CreateDelegationTokenRequest,
   context: Pick<RequestContext, 'apiVersion' | 'requester' | 'authorizer'>,
 ) {

@@ -4,7 +4,7 @@
  */
 import type { BrokerServices } from '../../api/context.ts';
 import { canRequestTokens } from '../../api/shared/token-access.ts';
-import { parseTokenCreation } from '../../api/shared/token-creation.ts';
+import { parseCreateDelegationTokenRequest } from '../../api/shared/token-creation.ts';
 import { readCreateDelegationTokenRequest } from '../../wire/generated/create-delegation-token.ts';
 import { ErrorCode } from '../../wire/generated/errors.ts';
 import { type ParsedRequestHeader, encodeResponseFrame } from '../../wire/header.ts';
@@ -18,7 +18,7 @@ export function rejectTokenRequestIfNotAllowed(
 ): readonly Chunk[] | undefined {
   if (servedApi.name === 'createDelegationToken') {
     const request = readCreateDelegationTokenRequest(body, apiVersion);
-    const { errorResponse } = parseTokenCreation(request, {
+    const { errorResponse } = parseCreateDelegationTokenRequest(request, {
       apiVersion,
       requester,
       authorizer,
