@@ -37,7 +37,9 @@ export interface FetchOptions
 }
 
 type FetchResults = readonly FetchedData[];
-export type ReadPartitions = (options: FetchOptions) => FetchResults | Promise<FetchResults>;
+export type FetchPartitionsFunction = (
+  options: FetchOptions,
+) => FetchResults | Promise<FetchResults>;
 
 /**
  * Returns a promise only if the fetch reads from a file, yields to the event loop or waits.

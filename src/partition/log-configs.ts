@@ -11,14 +11,14 @@ import { ConfigResourceType } from '../wire/config-resource.ts';
  * Reads the effective config of a topic, from the current image or from the later image
  * `pendingImage`.
  */
-export type ReadLogConfig = (topic: string, pendingImage?: MetadataImage) => LogConfig;
+export type LogConfigReader = (topic: string, pendingImage?: MetadataImage) => LogConfig;
 
 export class LogConfigCache {
-  readonly #readConfig: ReadLogConfig;
+  readonly #readConfig: LogConfigReader;
   readonly #configsByTopic = new Map<string, LogConfig>();
   readonly #internedConfigs = new Map<string, LogConfig>();
 
-  constructor(readConfig: ReadLogConfig) {
+  constructor(readConfig: LogConfigReader) {
     this.#readConfig = readConfig;
   }
 

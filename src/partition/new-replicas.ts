@@ -36,7 +36,10 @@ export interface NewReplicasOptions {
  * The copied logs with which the partitions of a restored topic begin, by index. A log leaves the
  * map when it is used.
  */
-export type ReceivedLogs = Map<number, ReceivedLog & { readonly logDirectory: LogDirectory }>;
+export type RestoredLogsByPartition = Map<
+  number,
+  ReceivedLog & { readonly logDirectory: LogDirectory }
+>;
 
 export class NewReplicas {
   readonly #options: NewReplicasOptions;
@@ -56,7 +59,7 @@ export class NewReplicas {
     partitionImages: Iterable<PartitionImage>,
     config: LogConfig,
     timeSlicer: TimeSlicer,
-    restoredLogs?: ReceivedLogs,
+    restoredLogs?: RestoredLogsByPartition,
   ): Promise<void> {
     for (const partitionImage of partitionImages) {
       if (this.#preparedByTopicId.get(topic.id)?.has(partitionImage.index) === true) continue;
@@ -109,7 +112,7 @@ export class NewReplicas {
     topic: TopicImage,
     partitionImage: PartitionImage,
     config: LogConfig,
-    restoredLogs: ReceivedLogs | undefined,
+    restoredLogs: RestoredLogsByPartition | undefined,
   ): Promise<Partition> {
     const {
       nodeId,

@@ -24,7 +24,7 @@ import { StorageFailure } from '../world/files.ts';
 import { DeadlineQueue } from './deadlines.ts';
 import { createDeletedTopicCheck } from './deleted-topics.ts';
 import type { FetchedData } from './fetch-sessions.ts';
-import { type FetchOptions, fetchPartitions, type ReadPartitions } from './fetch.ts';
+import { type FetchOptions, fetchPartitions, type FetchPartitionsFunction } from './fetch.ts';
 import {
   runIgnoringDiskFailure,
   type ExistingFutureLog,
@@ -32,8 +32,8 @@ import {
   openExistingLogs,
 } from './existing-logs.ts';
 import type { WorstCaseDelays } from './worst-case-delays.ts';
-import { LogConfigCache, type ReadLogConfig } from './log-configs.ts';
-import { NewReplicas, type ReceivedLogs } from './new-replicas.ts';
+import { LogConfigCache, type LogConfigReader } from './log-configs.ts';
+import { NewReplicas, type RestoredLogsByPartition } from './new-replicas.ts';
 import type { Partition } from './partition.ts';
 import { ReplicaDirectories } from './replica-directories.ts';
 import { type ReplicaAssignment, ReplicaMoves } from './replica-moves.ts';
@@ -55,7 +55,7 @@ export interface PartitionsOptions {
   readonly clock: Clock;
   readonly nodeId: number;
   readonly directories: readonly LogDirectory[];
-  readonly logConfigOf: ReadLogConfig;
+  readonly logConfigOf: LogConfigReader;
   /** Replicates partitions between brokers. Undefined on a single node. */
   readonly replication?: Replication | undefined;
   readonly worstCaseDelays?: WorstCaseDelays | undefined;
@@ -93,7 +93,7 @@ export class Partitions {
   readonly #partitionsByTopicId = new Map<string, (Partition | undefined)[]>();
   readonly #listenersByTopic = new Map<string, LeadershipListener[]>();
   readonly #leaderPartitions = new Set<Partition>();
-  readonly #readPartitions: ReadPartitions = (options) =>
+  readonly #readPartitions: FetchPartitionsFunction = (options) =>
     fetchPartitions(options, this, this.#replication);
   #changeQueueTail: Promise<void> = Promise.resolve();
 
@@ -140,7 +140,7 @@ export class Partitions {
    * The logs of a restore, by topic id. Only the creation of that topic uses them, not a partition
    * that it gets otherwise.
    */
-  readonly restoredLogsByTopicId = new Map<string, ReceivedLogs>();
+  readonly restoredLogsByTopicId = new Map<string, RestoredLogsByPartition>();
   /**
    * Work of requests that continues in a later turn of the event loop. Resets, snapshots and
    * restores wait for it.
@@ -177,8 +177,8 @@ export class Partitions {
    */
   fetch(
     options: FetchOptions,
-    readWrapper?: (read: ReadPartitions) => Promise<readonly FetchedData[]>,
-  ): ReturnType<ReadPartitions> {
+    readWrapper?: (read: FetchPartitionsFunction) => Promise<readonly FetchedData[]>,
+  ): ReturnType<FetchPartitionsFunction> {
     const results =
       readWrapper === undefined ? this.#readPartitions(options) : readWrapper(this.#readPartitions);
     this.trafficHooks.onFetch?.(options.replicaId, results);
@@ -350,7 +350,7 @@ export class Partitions {
     });
   }
 
-  #getRestoredLogs(change: MetadataChange): ReceivedLogs | undefined {
+  #getRestoredLogs(change: MetadataChange): RestoredLogsByPartition | undefined {
     return change.kind === 'topicCreated'
       ? this.restoredLogsByTopicId.get(change.topic.id)
       : undefined;
@@ -445,7 +445,7 @@ export class Partitions {
     topic: TopicImage,
     images: readonly PartitionImage[],
     timeSlicer: TimeSlicer,
-    restoredLogs?: ReceivedLogs,
+    restoredLogs?: RestoredLogsByPartition,
   ): Promise<void> {
     for (let startIndex = 0; startIndex < images.length; startIndex += NEW_PARTITIONS_PER_STEP) {
       const imageChunk = images.slice(startIndex, startIndex + NEW_PARTITIONS_PER_STEP);
@@ -458,7 +458,7 @@ export class Partitions {
     topic: TopicImage,
     images: Iterable<PartitionImage>,
     timeSlicer: TimeSlicer,
-    restoredLogs?: ReceivedLogs,
+    restoredLogs?: RestoredLogsByPartition,
   ): Promise<void> {
     const localImages = this.#filterLocalReplicas(images);
     const missingImages = localImages.filter(

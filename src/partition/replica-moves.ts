@@ -29,7 +29,7 @@ import type { ReplicaDirectories } from './replica-directories.ts';
 import {
   appendCopiedBatches,
   isFirstBatchBelowOffset,
-  truncateToSource,
+  truncateReplicaToMatchSourceLog,
 } from './replica-source.ts';
 
 /** The log directory of a replica, as recorded in the metadata log. */
@@ -204,7 +204,7 @@ export class ReplicaMoves {
   }
 
   async #performMove(move: Move): Promise<void> {
-    await truncateToSource(move.futureLog, move.partition.log);
+    await truncateReplicaToMatchSourceLog(move.futureLog, move.partition.log);
 
     for (;;) {
       await this.#copyUntilCaughtUp(move);

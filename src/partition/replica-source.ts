@@ -14,7 +14,7 @@ const ANY_EPOCH = 0x7fff_ffff;
  * Truncates the replica where its leader epochs diverge from the source, or restarts it where the
  * source starts.
  */
-export async function truncateToSource(replica: Log, source: Log): Promise<void> {
+export async function truncateReplicaToMatchSourceLog(replica: Log, source: Log): Promise<void> {
   for (;;) {
     const { logEndOffset } = replica;
     const epoch = replica.leaderEpochs.latestEpoch;

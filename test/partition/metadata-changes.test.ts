@@ -1,7 +1,7 @@
 /** How `Partitions` follows the metadata log. */
 import assert from 'node:assert/strict';
 import type { StepDelay, WorstCaseDelays } from '../../src/partition/worst-case-delays.ts';
-import type { ReceivedLogs } from '../../src/partition/new-replicas.ts';
+import type { RestoredLogsByPartition } from '../../src/partition/new-replicas.ts';
 import type { PartitionsOptions } from '../../src/partition/partitions.ts';
 import { ConfigResourceType } from '../../src/wire/config-resource.ts';
 import { ErrorCode } from '../../src/wire/generated/errors.ts';
@@ -94,7 +94,7 @@ describe('A metadata change', () => {
     home.create = (topic, index, topicId, config) => create(topic, index, topicId, config);
     fixture.partitions.restoredLogsByTopicId.set(
       idOf('orders'),
-      new Map([0, 1].map((index) => [index, { logDirectory: home }])) as ReceivedLogs,
+      new Map([0, 1].map((index) => [index, { logDirectory: home }])) as RestoredLogsByPartition,
     );
 
     const records = topicRecords('orders', ['a', 'a']);

@@ -1,6 +1,6 @@
 /** Expected offsets follow KIP-101 and KIP-279. Each log is a list of the leader epochs of its records. */
 import assert from 'node:assert/strict';
-import { isFirstBatchBelowOffset, truncateToSource } from '../../src/partition/replica-source.ts';
+import { isFirstBatchBelowOffset, truncateReplicaToMatchSourceLog } from '../../src/partition/replica-source.ts';
 import { batchAt, ReplicaFixture } from './replica-fixture.ts';
 
 describe('A copy of a log', () => {
@@ -17,7 +17,7 @@ describe('A copy of a log', () => {
     it(`with ${copied.join()} keeps ${range.join(' to ')} if its source has ${epochs.join()} from offset ${logStartOffset} on`, async () => {
       const fixture = new ReplicaFixture();
       const copy = await fixture.createLog({ epochs: copied });
-      await truncateToSource(copy, await fixture.createLog({ epochs, logStartOffset }));
+      await truncateReplicaToMatchSourceLog(copy, await fixture.createLog({ epochs, logStartOffset }));
       assert.deepEqual([copy.logStartOffset, copy.logEndOffset], range);
     });
   }

@@ -6,7 +6,7 @@ import type { Controller } from '../../src/host/metadata/controller.ts';
 import { openShareDelivery, type ShareDeliveryOptions } from '../../src/host/share/share-delivery.ts';
 import type { ControllerOperations } from '../../src/machine/metadata/controller.ts';
 import type { SharePartitions } from '../../src/partition/share/share-partitions.ts';
-import type { StateStore } from '../../src/partition/share/state-store.ts';
+import type { ShareStatePersister } from '../../src/partition/share/state-store.ts';
 import { ConfigResourceType } from '../../src/wire/config-resource.ts';
 import { ErrorCode } from '../../src/wire/generated/errors.ts';
 import type { ProduceResponse } from '../../src/wire/generated/produce.ts';
@@ -26,7 +26,7 @@ interface StoredState {
 }
 
 /** Replaces the share coordinator, and stores the state of one group. */
-class StoredShares implements StateStore {
+class StoredShares implements ShareStatePersister {
   /** The error code that all responses contain. */
   error: number = ErrorCode.NONE;
   writes = 0;
@@ -39,7 +39,7 @@ class StoredShares implements StateStore {
     return found;
   }
 
-  readonly read: StateStore['read'] = ({ topics }) => {
+  readonly read: ShareStatePersister['read'] = ({ topics }) => {
     const results = topics.map(({ topicId, partitions }) => ({
       topicId,
       partitions: partitions.map(({ partition }) => {
@@ -63,7 +63,7 @@ class StoredShares implements StateStore {
     return Promise.resolve({ results });
   };
 
-  readonly write: StateStore['write'] = ({ topics }) => {
+  readonly write: ShareStatePersister['write'] = ({ topics }) => {
     this.writes++;
     const results = topics.map(({ topicId, partitions }) => ({
       topicId,

@@ -3,13 +3,13 @@ import { parseIsoDurationMs } from '../../basics/duration.ts';
 import type { ShareLimits } from '../../partition/share/changes.ts';
 import type { OffsetReset, ShareConfigs } from '../../partition/share/share-partition.ts';
 import { SharePartitions } from '../../partition/share/share-partitions.ts';
-import type { StateStore } from '../../partition/share/state-store.ts';
+import type { ShareStatePersister } from '../../partition/share/state-store.ts';
 import { ConfigResourceType } from '../../wire/config-resource.ts';
 import { ControllerUnavailable } from '../metadata/controller.ts';
 import { DeadLetterWriter, type DeadLetterWriterOptions } from './dead-letters.ts';
 
 export interface ShareDeliveryOptions extends DeadLetterWriterOptions {
-  readonly store: StateStore;
+  readonly store: ShareStatePersister;
 }
 
 /** The share.version that introduced dead-letter queues (KIP-1191). */

@@ -3,7 +3,7 @@ import type { BrokerServices } from '../../api/context.ts';
 import type { ResponseChunks, Dispatch } from '../../api/dispatching.ts';
 import { ControllerUnavailable } from '../../host/metadata/controller.ts';
 import type { FetchedData } from '../../partition/fetch-sessions.ts';
-import type { FetchOptions, ReadPartitions } from '../../partition/fetch.ts';
+import type { FetchOptions, FetchPartitionsFunction } from '../../partition/fetch.ts';
 import type { Partition } from '../../partition/partition.ts';
 import type { Partitions } from '../../partition/partitions.ts';
 import { ErrorCode } from '../../wire/generated/errors.ts';
@@ -155,7 +155,7 @@ export class ClientRequestDelayer {
 
   async #fetchSeparately(
     options: FetchOptions,
-    read: ReadPartitions,
+    read: FetchPartitionsFunction,
   ): Promise<readonly FetchedData[]> {
     const fetcher = this.#fetchersByConnection.get(options.connection);
     // A response with fewer than minBytes has to wait.

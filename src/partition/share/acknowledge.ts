@@ -4,7 +4,7 @@
  */
 import { ErrorCode } from '../../wire/generated/errors.ts';
 import { RESPONSE_TEXTS } from '../../wire/generated/response-texts.ts';
-import { beginStateChange, type ShareLimits } from './changes.ts';
+import { beginRecordStateChange, type ShareLimits } from './changes.ts';
 import { type RecordStateChange, RecordState } from './record-state.ts';
 import {
   type InFlightBatch,
@@ -195,7 +195,7 @@ function acknowledgeRange(
     return undefined;
   }
 
-  changes.push(beginStateChange(range, toRecordState(type, limits), limits));
+  changes.push(beginRecordStateChange(range, toRecordState(type, limits), limits));
   return undefined;
 }
 

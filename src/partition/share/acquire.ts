@@ -10,7 +10,7 @@ import {
   type InFlightBatch,
   createInFlightBatch,
   type InFlightRecords,
-  isAvailable,
+  isRangeAvailable,
   mergeAdjacentRanges,
   type RecordRange,
   createRecordRange,
@@ -158,7 +158,7 @@ class Acquisition {
     if (batch.tracksStatePerRecord || !coversWholeBatch || isTooLarge || isThrottled) {
       const count = this.#acquireBatchSubset(batch);
       if (isThrottled && count > 0) this.#remainingRecords = 0;
-    } else if (range !== undefined && isAvailable(range)) {
+    } else if (range !== undefined && isRangeAvailable(range)) {
       this.#lockRange(range);
       this.#addToResult(range, range.deliveryCount);
     }
@@ -169,7 +169,7 @@ class Acquisition {
     for (const range of batch.ranges) {
       const overlapsFetch =
         range.lastOffset >= this.#firstOffset && range.firstOffset <= this.#lastOffset;
-      if (overlapsFetch && isAvailable(range)) {
+      if (overlapsFetch && isRangeAvailable(range)) {
         highestDeliveryCount = Math.max(highestDeliveryCount, range.deliveryCount);
       }
     }
@@ -192,11 +192,13 @@ class Acquisition {
       : Number.POSITIVE_INFINITY;
     let isThrottled = false;
     const lockedRanges: RecordRange[] = [];
-    if (!batch.ranges.some(isAvailable)) return 0;
+    if (!batch.ranges.some(isRangeAvailable)) return 0;
 
     batch.tracksStatePerRecord = true;
     const fetchedRanges = splitAndSelectRanges(batch, this.#firstOffset, this.#lastOffset);
-    for (const { firstOffset, lastOffset, deliveryCount } of fetchedRanges.filter(isAvailable)) {
+    for (const { firstOffset, lastOffset, deliveryCount } of fetchedRanges.filter(
+      isRangeAvailable,
+    )) {
       if (count >= maxRecordsToAcquire || (isLastAttempt(deliveryCount) && count > 0)) break;
 
       // Each further delivery halves the number of records, which narrows down the bad one.
@@ -236,11 +238,12 @@ class Acquisition {
 
     this.#inFlight.remove(gap);
     if (fromOffset > gap.firstOffset) {
-      this.#inFlight.add(createGapBatch(gap.firstOffset, fromOffset - 1));
+      this.#inFlight.add(createUndeliveredRecordsBatch(gap.firstOffset, fromOffset - 1));
     }
 
     const endOffset = this.#acquireNewRecords(fromOffset, toOffset);
-    if (endOffset <= gap.lastOffset) this.#inFlight.add(createGapBatch(endOffset, gap.lastOffset));
+    if (endOffset <= gap.lastOffset)
+      this.#inFlight.add(createUndeliveredRecordsBatch(endOffset, gap.lastOffset));
   }
 
   /** Acquires records for the first time. Returns the offset after the last acquired record. */
@@ -327,7 +330,10 @@ class Acquisition {
 }
 
 /** A batch of records that have not been delivered. */
-export function createGapBatch(firstOffset: number, lastOffset: number): InFlightBatch {
+export function createUndeliveredRecordsBatch(
+  firstOffset: number,
+  lastOffset: number,
+): InFlightBatch {
   return createInFlightBatch(createRecordRange(firstOffset, lastOffset, RecordState.AVAILABLE, 0));
 }
 

@@ -7,7 +7,7 @@ import {
   type InFlightRecords,
   mergeAdjacentRanges,
   type RecordRange,
-  unlockWithState,
+  unlockRangeAndSetState,
   splitRangeAtOffset,
 } from './in-flight.ts';
 import { type RecordStateChange, RecordState } from './record-state.ts';
@@ -33,7 +33,7 @@ export interface ShareLimits {
  * The records cannot be acquired until the change is persisted or rolled back. After the delivery
  * limit, archives them.
  */
-export function beginStateChange(
+export function beginRecordStateChange(
   range: RecordRange,
   state: RecordState,
   limits: ShareLimits,
@@ -55,7 +55,7 @@ function applyLockExpiry(
   limits: ShareLimits,
 ): RecordStateChange {
   const stateChange = buildStateChange(range, state, limits);
-  unlockWithState(range, stateChange.state);
+  unlockRangeAndSetState(range, stateChange.state);
   return stateChange;
 }
 
@@ -117,10 +117,13 @@ function commitOrRollBackRange(
   nowMs: number,
 ): void {
   if (isPersisted) {
-    unlockWithState(range, state);
+    unlockRangeAndSetState(range, state);
   } else if (range.lockedUntilMs <= nowMs) {
     const isDeliveryLimitReached = range.deliveryCount >= maxDeliveryCount;
-    unlockWithState(range, isDeliveryLimitReached ? RecordState.ARCHIVED : RecordState.AVAILABLE);
+    unlockRangeAndSetState(
+      range,
+      isDeliveryLimitReached ? RecordState.ARCHIVED : RecordState.AVAILABLE,
+    );
   } else {
     range.state = RecordState.ACQUIRED;
     range.memberId = memberId;
@@ -140,7 +143,7 @@ export function completeArchiving(
  * Returns the records that were being written to the dead-letter queue when the previous leader
  * stopped.
  */
-export function listInterruptedArchivals(
+export function listInterruptedDeadLetterWrites(
   inFlight: InFlightRecords,
   { maxDeliveryCount }: ShareLimits,
 ): RecordStateChange[] {
@@ -168,13 +171,13 @@ export function releaseMemberRecords(
       (range) => range.memberId === memberId,
     );
     for (const range of memberRanges) {
-      changes.push(beginStateChange(range, getStateAfterRelease(range, inFlight), limits));
+      changes.push(beginRecordStateChange(range, getStateAfterRelease(range, inFlight), limits));
     }
   }
   return changes;
 }
 
-export function expireLocks(
+export function expireAcquisitionLocks(
   inFlight: InFlightRecords,
   nowMs: number,
   limits: ShareLimits,

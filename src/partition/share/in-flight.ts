@@ -82,7 +82,7 @@ export class InFlightRecords {
     if (this.#mayHaveAvailable) {
       for (const { ranges } of this.#batches) {
         for (const range of ranges) {
-          if (isAvailable(range)) return range.firstOffset;
+          if (isRangeAvailable(range)) return range.firstOffset;
         }
       }
       this.#mayHaveAvailable = false;
@@ -98,7 +98,8 @@ export class InFlightRecords {
       for (const range of ranges) {
         const overlapFirstOffset = Math.max(range.firstOffset, firstOffset);
         const overlapLastOffset = Math.min(range.lastOffset, lastOffset);
-        if (isAvailable(range)) count += Math.max(0, overlapLastOffset - overlapFirstOffset + 1);
+        if (isRangeAvailable(range))
+          count += Math.max(0, overlapLastOffset - overlapFirstOffset + 1);
       }
     }
     return count;
@@ -157,7 +158,7 @@ export class InFlightRecords {
     for (const batch of this.findOverlappingBatches(firstOffset, lastOffset)) {
       if (!batch.ranges.some((range) => range.state === state)) continue;
       for (const range of splitAndSelectRanges(batch, firstOffset, lastOffset)) {
-        if (range.state === state) unlockWithState(range, RecordState.ARCHIVED);
+        if (range.state === state) unlockRangeAndSetState(range, RecordState.ARCHIVED);
       }
     }
   }
@@ -226,7 +227,7 @@ export function createRecordRange(
   };
 }
 
-export function isAvailable({ state, pendingChange }: RecordRange): boolean {
+export function isRangeAvailable({ state, pendingChange }: RecordRange): boolean {
   return state === RecordState.AVAILABLE && pendingChange === undefined;
 }
 
@@ -236,7 +237,7 @@ function isCompleted({ state, pendingChange }: RecordRange): boolean {
 }
 
 /** Sets the state of a range that is no longer acquired by any member. */
-export function unlockWithState(range: RecordRange, state: RecordState): void {
+export function unlockRangeAndSetState(range: RecordRange, state: RecordState): void {
   range.state = state;
   range.memberId = NO_MEMBER;
   range.lockedUntilMs = Number.POSITIVE_INFINITY;

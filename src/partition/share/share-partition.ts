@@ -22,16 +22,16 @@ import {
 import { acquireRecords, type AcquiredRecords, type AcquireOptions } from './acquire.ts';
 import {
   completeArchiving,
-  expireLocks,
+  expireAcquisitionLocks,
   releaseMemberRecords,
   commitOrRollBackChanges,
   type ShareLimits,
-  listInterruptedArchivals,
+  listInterruptedDeadLetterWrites,
 } from './changes.ts';
 import { type RecordStateChange, RecordState } from './record-state.ts';
 import { InFlightRecords } from './in-flight.ts';
 import { restoreInFlightRecords, toStateBatches } from './state-batches.ts';
-import { toSharePartitionFailure, type StateStore } from './state-store.ts';
+import { toSharePartitionFailure, type ShareStatePersister } from './state-store.ts';
 import { StateWriter } from './state-writer.ts';
 import { NO_START_OFFSET } from '../../wire/special-values.ts';
 
@@ -53,7 +53,7 @@ export interface ShareConfigs {
 export interface SharePartitionOptions {
   readonly groupId: string;
   readonly partition: Partition;
-  readonly store: StateStore;
+  readonly store: ShareStatePersister;
   readonly clock: Clock;
   readonly deadlines: DeadlineQueue;
   readonly configs: ShareConfigs;
@@ -175,7 +175,7 @@ export class SharePartition {
     this.#isLoaded = true;
     this.#wakeWaitingFetches();
 
-    for (const change of listInterruptedArchivals(inFlight, this.limits)) {
+    for (const change of listInterruptedDeadLetterWrites(inFlight, this.limits)) {
       this.#sendToDeadLetterQueue(change);
     }
     return undefined;
@@ -292,7 +292,7 @@ export class SharePartition {
     if (!this.isLeadershipUnchanged) return;
 
     const nowMs = this.#options.clock.monotonic();
-    const changes = expireLocks(this.#inFlight, nowMs, this.limits);
+    const changes = expireAcquisitionLocks(this.#inFlight, nowMs, this.limits);
     // The records are already available again. If this write fails, only their delivery counts are
     // lost.
     void this.#persistChanges(changes, true);

@@ -2,12 +2,12 @@
  * Converts in-flight records to the state batches that the share coordinator stores, and state
  * batches to in-flight records.
  */
-import { createGapBatch } from './acquire.ts';
+import { createUndeliveredRecordsBatch } from './acquire.ts';
 import type { RecordStateChange, RecordState } from './record-state.ts';
 import {
   createInFlightBatch,
   InFlightRecords,
-  isAvailable,
+  isRangeAvailable,
   createRecordRange,
 } from './in-flight.ts';
 
@@ -53,7 +53,8 @@ export function restoreInFlightRecords(
 
   for (const { firstOffset, lastOffset, deliveryState, deliveryCount } of batches) {
     if (firstOffset < nextOffset || lastOffset < firstOffset) return undefined;
-    if (firstOffset > nextOffset) inFlight.add(createGapBatch(nextOffset, firstOffset - 1));
+    if (firstOffset > nextOffset)
+      inFlight.add(createUndeliveredRecordsBatch(nextOffset, firstOffset - 1));
 
     const range = createRecordRange(
       firstOffset,
@@ -62,7 +63,7 @@ export function restoreInFlightRecords(
       deliveryCount,
     );
     inFlight.add(createInFlightBatch(range));
-    if (firstOffset > nextOffset || isAvailable(range)) inFlight.markRecordsAvailable();
+    if (firstOffset > nextOffset || isRangeAvailable(range)) inFlight.markRecordsAvailable();
     nextOffset = lastOffset + 1;
   }
 

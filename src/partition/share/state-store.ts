@@ -6,7 +6,7 @@ import { ErrorCode } from '../../wire/generated/errors.ts';
 import type { SharePartitionFailure } from './acknowledge.ts';
 
 /** Neither method rejects: the response contains the errors. */
-export interface StateStore {
+export interface ShareStatePersister {
   read(
     request: ApiTypes['readShareGroupState']['requestDraft'],
   ): Promise<ApiTypes['readShareGroupState']['response']>;

@@ -1,10 +1,10 @@
 /** The transitions of src/partition/share/SPEC.md. */
 import assert from 'node:assert/strict';
 import {
-  expireLocks,
+  expireAcquisitionLocks,
   releaseMemberRecords,
   commitOrRollBackChanges,
-  listInterruptedArchivals,
+  listInterruptedDeadLetterWrites,
 } from '../../../src/partition/share/changes.ts';
 import { RecordState } from '../../../src/partition/share/record-state.ts';
 import { formatInFlight, LIMITS, LOCK_MS, parseInFlight } from './in-flight-fixture.ts';
@@ -20,7 +20,10 @@ describe('Records in flight', () => {
       const inFlight = parseInFlight(`0-4 acquired ${deliveryCount} anna`);
       const changes = releaseMemberRecords(inFlight, 'anna', LIMITS);
       inFlight.advanceStartOffset();
-      assert.deepEqual([inFlight.startOffset, inFlight.nextFetchOffset, expireLocks(inFlight, nowMs, LIMITS)], [0, 5, []]);
+      assert.deepEqual(
+        [inFlight.startOffset, inFlight.nextFetchOffset, expireAcquisitionLocks(inFlight, nowMs, LIMITS)],
+        [0, 5, []],
+      );
 
       commitOrRollBackChanges(inFlight, changes, isPersisted, nowMs);
       assert.deepEqual([formatInFlight(inFlight), inFlight.nextFetchOffset], [after, nextFetchOffset]);
@@ -38,17 +41,17 @@ describe('Records in flight', () => {
     const before = '0-0 acquired 1 anna, 1-1 acquired 1 ben';
     const inFlight = parseInFlight(before);
     const changes = ['anna', 'ben'].flatMap((memberId) => releaseMemberRecords(inFlight, memberId, LIMITS));
-    expireLocks(inFlight, 0, LIMITS);
+    expireAcquisitionLocks(inFlight, 0, LIMITS);
     commitOrRollBackChanges(inFlight, changes, false, 0);
     assert.equal(formatInFlight(inFlight), before);
   });
 
   it('become available at the end of their lock', () => {
     const inFlight = parseInFlight('0-1 acquired 1 anna, 2-4 acquired 1 ben');
-    assert.deepEqual([expireLocks(inFlight, LOCK_MS - 1, LIMITS), inFlight.nextFetchOffset], [[], 5]);
+    assert.deepEqual([expireAcquisitionLocks(inFlight, LOCK_MS - 1, LIMITS), inFlight.nextFetchOffset], [[], 5]);
     assert.deepEqual([inFlight.findNextLockExpiryMs(LOCK_MS - 1), inFlight.findNextLockExpiryMs(LOCK_MS)], [LOCK_MS, Infinity]);
 
-    expireLocks(inFlight, LOCK_MS, LIMITS);
+    expireAcquisitionLocks(inFlight, LOCK_MS, LIMITS);
     assert.deepEqual([formatInFlight(inFlight), inFlight.nextFetchOffset], ['0-4 available 1', 0]);
   });
 
@@ -62,7 +65,7 @@ describe('Records in flight', () => {
       expired.applyLogStartOffset(startOffset);
       releaseMemberRecords(expired, 'ben', LIMITS);
       assert.equal(formatInFlight(expired), '0-4 acquired 1 anna');
-      expireLocks(expired, LOCK_MS, LIMITS);
+      expireAcquisitionLocks(expired, LOCK_MS, LIMITS);
       assert.deepEqual([formatInFlight(expired), expired.batches[0]?.tracksStatePerRecord], [after, startOffset === 4]);
 
       const released = parseInFlight('0-4 acquired 1 anna');
@@ -99,7 +102,7 @@ describe('Records in flight', () => {
   });
 
   it('continue on their way to the dead-letter queue, with their cause', () => {
-    const changes = listInterruptedArchivals(
+    const changes = listInterruptedDeadLetterWrites(
       parseInFlight('0 available 1 | 1 archiving 4 | 2 archiving 5 | 3 archived 5'),
       LIMITS,
     );

@@ -1,5 +1,5 @@
 /** Checks the invariants R1 to R6 of src/partition/share/SPEC.md. */
-import { type InFlightRecords, isAvailable } from '../../../src/partition/share/in-flight.ts';
+import { type InFlightRecords, isRangeAvailable } from '../../../src/partition/share/in-flight.ts';
 import { isFinalRecordState, RecordState } from '../../../src/partition/share/record-state.ts';
 
 export function violations(inFlight: InFlightRecords, maxDeliveryCount: number): string[] {
@@ -23,7 +23,7 @@ export function violations(inFlight: InFlightRecords, maxDeliveryCount: number):
       const isLocked = run.lockedUntilMs < Number.POSITIVE_INFINITY;
       check(isLocked === (isHeld || run.pendingChange !== undefined), `R3: ${name} in state ${run.state} is locked: ${isLocked}`);
       check(run.deliveryCount <= maxDeliveryCount, `R4: ${name} was delivered ${run.deliveryCount} times`);
-      if (isAvailable(run)) {
+      if (isRangeAvailable(run)) {
         check(run.firstOffset >= startOffset, `R5: ${name} is available before the start offset ${startOffset}`);
         check(run.deliveryCount < maxDeliveryCount, `R4: ${name} is available after its last delivery`);
         firstAvailable = Math.min(firstAvailable, run.firstOffset);

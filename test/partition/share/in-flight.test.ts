@@ -8,11 +8,11 @@ import { acquireRecords } from '../../../src/partition/share/acquire.ts';
 import { applyAcknowledgements, AcknowledgeType } from '../../../src/partition/share/acknowledge.ts';
 import {
   completeArchiving,
-  expireLocks,
+  expireAcquisitionLocks,
   releaseMemberRecords,
   commitOrRollBackChanges,
   type ShareLimits,
-  listInterruptedArchivals,
+  listInterruptedDeadLetterWrites,
 } from '../../../src/partition/share/changes.ts';
 import { type RecordStateChange, RecordState } from '../../../src/partition/share/record-state.ts';
 import { InFlightRecords } from '../../../src/partition/share/in-flight.ts';
@@ -190,7 +190,7 @@ class World {
   wait(): void {
     this.nowMs += this.below(LOCK_MS);
     // Writes that are already pending complete before this one.
-    const changes = expireLocks(this.inFlight, this.nowMs, this.limits);
+    const changes = expireAcquisitionLocks(this.inFlight, this.nowMs, this.limits);
     if (this.writing.length === 0) this.persist(changes, this.inFlight.startOffset);
     else this.write(changes, false);
     this.inFlight.advanceStartOffset();
@@ -211,7 +211,7 @@ class World {
     if (restored === undefined) throw new Error('the stored batches do not fit');
     this.inFlight = restored;
     this.writing = [];
-    this.archiving.splice(0, this.archiving.length, ...listInterruptedArchivals(restored, this.limits));
+    this.archiving.splice(0, this.archiving.length, ...listInterruptedDeadLetterWrites(restored, this.limits));
     for (const held of this.held.values()) held.length = 0;
     const counts = new Map(this.stored.read().map(({ firstOffset, deliveryCount }) => [firstOffset, deliveryCount]));
     this.deliveries.clear();

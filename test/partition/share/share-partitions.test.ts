@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { AcknowledgeType } from '../../../src/partition/share/acknowledge.ts';
 import type { OffsetReset } from '../../../src/partition/share/share-partition.ts';
 import { type GroupFetchOptions, SharePartitions } from '../../../src/partition/share/share-partitions.ts';
-import type { StateStore } from '../../../src/partition/share/state-store.ts';
+import type { ShareStatePersister } from '../../../src/partition/share/state-store.ts';
 import { ErrorCode } from '../../../src/wire/generated/errors.ts';
 import { batchOf, FakeConnection, idOf, SmallBroker } from '../../support/small-broker.ts';
 import { BATCH_BYTES, changeLeadership, DISK_FAILURE, observe, readFromDisk } from '../replica-fixture.ts';
@@ -15,7 +15,7 @@ const placeOf = (index: number) => ({ topicId: idOf('orders'), topic: 'orders', 
 const BOTH = [placeOf(0), placeOf(1)];
 const WAITING = undefined;
 
-class FakeCoordinator implements StateStore {
+class FakeCoordinator implements ShareStatePersister {
   startOffset = -1;
   batches: readonly string[] = [];
   /** Undefined for a response without a result. */
@@ -30,7 +30,7 @@ class FakeCoordinator implements StateStore {
     return resume;
   }
 
-  read: StateStore['read'] = async () => {
+  read: ShareStatePersister['read'] = async () => {
     const stateBatches = this.batches.map(parseRun).map(({ firstOffset, lastOffset, state, deliveryCount }) => ({
       firstOffset: BigInt(firstOffset),
       lastOffset: BigInt(lastOffset),
@@ -40,7 +40,7 @@ class FakeCoordinator implements StateStore {
     return this.#respond({ stateEpoch: 1, startOffset: BigInt(this.startOffset), stateBatches });
   };
 
-  write: StateStore['write'] = async ({ topics }) => {
+  write: ShareStatePersister['write'] = async ({ topics }) => {
     const runs = topics[0]?.partitions[0]?.stateBatches.map(({ firstOffset, lastOffset, deliveryState, deliveryCount }) =>
       formatRun({ firstOffset: Number(firstOffset), lastOffset: Number(lastOffset), state: deliveryState, deliveryCount }),
     );
