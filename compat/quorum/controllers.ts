@@ -5,7 +5,7 @@
 import { readMetadataCopy } from '../../src/host/metadata/quorum-export.ts';
 import { listSnapshots } from '../../src/host/metadata/metadata-snapshot.ts';
 import { METADATA_DIRECTORY } from '../../src/log/metadata-topic.ts';
-import { LOG_SUFFIX, formatOffsetPrefix } from '../../src/log/segment-names.ts';
+import { LOG_SUFFIX, formatOffsetAsFileNamePrefix } from '../../src/log/segment-names.ts';
 import { NodeFiles } from '../../src/world/node-files.ts';
 import { startToolServer, type ToolServer } from '../apache-kafka/tool-server.ts';
 import type { Checks } from '../checks.ts';
@@ -61,7 +61,7 @@ export async function threeControllers(checks: Checks, jars: string, toolJars: s
     await admin.create('late', [[LATE, 1, 2]]);
     await admin.allInSync();
     const [first] = listSnapshots(files, metadataOf(LATE));
-    const hasBeginning = files.stat(`${metadataOf(LATE)}/${formatOffsetPrefix(0)}${LOG_SUFFIX}`) !== undefined;
+    const hasBeginning = files.stat(`${metadataOf(LATE)}/${formatOffsetAsFileNamePrefix(0)}${LOG_SUFFIX}`) !== undefined;
     const isWithout = (first?.endOffset ?? 0) > 0 && !hasBeginning;
     checks.check('a new broker starts from a snapshot', isWithout ? undefined : 'it has the log from its beginning');
     await until('three brokers that serve', async () => (await admin.brokers()).length === 3);

@@ -17,7 +17,10 @@ import {
   type RecordSearchResult,
   type RecordSearchCriteria,
 } from './batch-work.ts';
-import { hasManyRecords, getMaxInlineDecompressionBytes } from './event-loop-budget.ts';
+import {
+  hasTooManyRecordsForEventLoop,
+  getMaxInlineDecompressionBytes,
+} from './event-loop-budget.ts';
 import { runRecordCheck } from './record-validator.ts';
 import type { PrevalidationResult, ValidationOptions } from './validator-contract.ts';
 
@@ -69,7 +72,7 @@ export class RecordBatchWorkerThread {
     batch: RecordBatch,
     criteria: RecordSearchCriteria,
   ): Promise<RecordSearchResult> {
-    const records = hasManyRecords(batch) ? undefined : decodeRecordsIfSmall(batch);
+    const records = hasTooManyRecordsForEventLoop(batch) ? undefined : decodeRecordsIfSmall(batch);
     if (records !== undefined) return findFirstMatchingRecord(records, criteria);
 
     const reply = await this.#runInThread({ kind: 'find', criteria }, batch.bytes);

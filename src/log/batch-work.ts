@@ -71,7 +71,7 @@ export function findFirstMatchingRecord(
 }
 
 /** An error does not end the thread, because other clients may wait for their batches. */
-export function serveBatchWork(port: Port): void {
+export function serveRecordBatchWorkerJobs(port: Port): void {
   serveWorkerRequests(
     port,
     BATCH_WORK_MESSAGE_KIND,

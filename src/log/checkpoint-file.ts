@@ -44,5 +44,5 @@ export interface PartitionOffset {
   readonly offset: number;
 }
 
-export const formatOffsetLine = ({ topic, partition, offset }: PartitionOffset): string =>
+export const formatOffsetCheckpointLine = ({ topic, partition, offset }: PartitionOffset): string =>
   `${topic} ${partition} ${offset}`;

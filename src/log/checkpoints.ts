@@ -10,9 +10,13 @@
 import type { Files } from '../world/files.ts';
 import { runInSlices, type TimeSlicerClock, ClockTimeSlicer } from '../world/slices.ts';
 import { forEachStepwise } from '../basics/stepwise.ts';
-import { formatCheckpoint, formatOffsetLine, readOffsetCheckpoint } from './checkpoint-file.ts';
+import {
+  formatCheckpoint,
+  formatOffsetCheckpointLine,
+  readOffsetCheckpoint,
+} from './checkpoint-file.ts';
 import type { Log } from './log.ts';
-import { formatDirectoryName } from './partition-directory-name.ts';
+import { formatPartitionDirectoryName } from './partition-directory-name.ts';
 
 export const RECOVERY_POINT_FILE = 'recovery-point-offset-checkpoint';
 export const LOG_START_FILE = 'log-start-offset-checkpoint';
@@ -136,7 +140,7 @@ export class Checkpoints {
   async dropEntriesOfUnopenedLogs(): Promise<void> {
     const logs = [...this.#options.listLogs()];
     const openPartitionNames = new Set(
-      logs.map(({ topic, partition }) => formatDirectoryName(topic, partition)),
+      logs.map(({ topic, partition }) => formatPartitionDirectoryName(topic, partition)),
     );
     const checkpointedNames = [...this.recoveryPoints.keys(), ...this.highWatermarks.keys()];
     const hasUnopenedPartitions = checkpointedNames.some((name) => !openPartitionNames.has(name));
@@ -234,7 +238,9 @@ export class Checkpoints {
           this.#checkpointedLogs.add(log);
           const offset = getOffset(log);
           if (offset !== undefined) {
-            lines.push(formatOffsetLine({ topic: log.topic, partition: log.partition, offset }));
+            lines.push(
+              formatOffsetCheckpointLine({ topic: log.topic, partition: log.partition, offset }),
+            );
           }
         });
         await runInSlices(formatSteps, new ClockTimeSlicer(this.#options.clock));

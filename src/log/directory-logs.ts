@@ -10,7 +10,7 @@ import { CLUSTER_METADATA_TOPIC } from '../wire/topic-name.ts';
 import type { Log } from './log.ts';
 import type { OpenLogRequest, LogOpener } from './log-opener.ts';
 import { METADATA_DIRECTORY } from './metadata-topic.ts';
-import { formatDirectoryName } from './partition-directory-name.ts';
+import { formatPartitionDirectoryName } from './partition-directory-name.ts';
 import { TailCacheMemory } from './tail-cache.ts';
 
 export class DirectoryLogs {
@@ -29,7 +29,7 @@ export class DirectoryLogs {
 
   /** Returns the open log if there is one. Rejects with StorageFailure. */
   open(request: OpenLogRequest): Promise<Log> {
-    const key = formatDirectoryName(request.topic, request.partition);
+    const key = formatPartitionDirectoryName(request.topic, request.partition);
     const existingLog = this.#currentLogsByPartition.get(key);
     if (existingLog !== undefined) return Promise.resolve(existingLog);
 
@@ -53,7 +53,7 @@ export class DirectoryLogs {
   async openFutureLog(request: OpenLogRequest, folderName: string): Promise<Log> {
     const log = await this.#openLog(folderName, request, this.#disabledTailMemory);
 
-    const key = formatDirectoryName(log.topic, log.partition);
+    const key = formatPartitionDirectoryName(log.topic, log.partition);
     const existingFutureLog = this.#futureLogsByPartition.get(key);
     if (existingFutureLog !== undefined) {
       throw new Error(
@@ -69,22 +69,22 @@ export class DirectoryLogs {
     this.unregister(futureLog);
     futureLog.setTailCacheMemory(this.#tailMemory);
 
-    const key = formatDirectoryName(futureLog.topic, futureLog.partition);
+    const key = formatPartitionDirectoryName(futureLog.topic, futureLog.partition);
     this.#currentLogsByPartition.set(key, futureLog);
   }
 
   unregister(log: Log): void {
-    const key = formatDirectoryName(log.topic, log.partition);
+    const key = formatPartitionDirectoryName(log.topic, log.partition);
     if (this.#currentLogsByPartition.get(key) === log) this.#currentLogsByPartition.delete(key);
     if (this.#futureLogsByPartition.get(key) === log) this.#futureLogsByPartition.delete(key);
   }
 
   get(topic: string, partition: number): Log | undefined {
-    return this.#currentLogsByPartition.get(formatDirectoryName(topic, partition));
+    return this.#currentLogsByPartition.get(formatPartitionDirectoryName(topic, partition));
   }
 
   getFutureLog(topic: string, partition: number): Log | undefined {
-    return this.#futureLogsByPartition.get(formatDirectoryName(topic, partition));
+    return this.#futureLogsByPartition.get(formatPartitionDirectoryName(topic, partition));
   }
 
   listFutureLogs(): Iterable<Log> {
@@ -93,7 +93,7 @@ export class DirectoryLogs {
 
   /** Like `get`, but waits for a log that is being opened. Rejects if it cannot be opened. */
   async getWhenOpen(topic: string, partition: number): Promise<Log | undefined> {
-    await this.#pendingOpensByPartition.get(formatDirectoryName(topic, partition));
+    await this.#pendingOpensByPartition.get(formatPartitionDirectoryName(topic, partition));
     return this.get(topic, partition);
   }
 

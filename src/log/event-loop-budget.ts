@@ -36,7 +36,7 @@ function estimateCompressionNsPerByte(codec: number, level = 0): number {
 export const getMaxInlineDecompressionBytes = (codec: number): number =>
   MAX_BLOCKING_NS / estimateDecompressionNsPerByte(codec);
 
-export const hasManyRecords = (batch: RecordBatch): boolean =>
+export const hasTooManyRecordsForEventLoop = (batch: RecordBatch): boolean =>
   batch.count * COST_PER_RECORD_NS > MAX_BLOCKING_NS;
 
 /** Ends the validation of a batch that a worker thread has to validate. */

@@ -38,7 +38,7 @@ const buildValidationOptions = (log: LogState, options: AppendOptions): Validati
   eventLoopBudget: log.options.batchThread === undefined ? undefined : options.eventLoopBudget,
 });
 
-export const prevalidateRecords = async (
+export const validateRecordsOnWorkerThread = async (
   log: LogState,
   records: Buffer,
   options: AppendOptions,

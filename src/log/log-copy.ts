@@ -11,7 +11,7 @@ import { INDEX_SUFFIXES } from './segment-indexes.ts';
 import {
   LOG_SUFFIX,
   parseOffsetFromFileName,
-  formatOffsetPrefix,
+  formatOffsetAsFileNamePrefix,
   SNAPSHOT_SUFFIX,
 } from './segment-names.ts';
 
@@ -43,7 +43,7 @@ export function copyLog(log: LogState, targetDirectory: string): LogCopy {
   };
 
   const buildTargetPath = (baseOffset: number, suffix: string): string =>
-    `${targetDirectory}/${formatOffsetPrefix(baseOffset)}${suffix}`;
+    `${targetDirectory}/${formatOffsetAsFileNamePrefix(baseOffset)}${suffix}`;
 
   const startLinkOrCopy = (sourcePath: string, targetPath: string): void => {
     const pendingLink = linkOrCopyFile(files, sourcePath, targetPath);

@@ -23,16 +23,16 @@ import {
   type DynamicLogSettings,
   type LogDirectoryOptions,
 } from './log-directory-options.ts';
-import { createLogOpener, type ReceivedLog } from './log-opener.ts';
+import { createLogOpener, type RestoredLogFolder } from './log-opener.ts';
 import type { Log } from './log.ts';
 import { type MetaProperties, ensureMetaProperties } from './meta-properties.ts';
 import { METADATA_DIRECTORY, METADATA_TOPIC_ID } from './metadata-topic.ts';
 import { LazyPartitionFolders } from './lazy-partition-folders.ts';
 import {
-  formatDirectoryName,
+  formatPartitionDirectoryName,
   generateFutureDirectoryName,
   listPartitionFolders,
-  generateDeletedOrStrayName,
+  generateDeletedOrStrayDirName,
 } from './partition-directory-name.ts';
 import {
   type LogConfigLookup,
@@ -249,7 +249,7 @@ export class LogDirectory {
     partition: number,
     topicId: string,
     config: LogConfig,
-    receivedLog?: ReceivedLog,
+    receivedLog?: RestoredLogFolder,
   ): Promise<Log> {
     const { cleanShutdown } = this;
     return this.#guardStorage(() =>
@@ -267,7 +267,7 @@ export class LogDirectory {
       );
 
       // The checkpoint files still list an earlier log of this partition.
-      if (this.#checkpoints.recoveryPoints.has(formatDirectoryName(topic, partition))) {
+      if (this.#checkpoints.recoveryPoints.has(formatPartitionDirectoryName(topic, partition))) {
         await this.checkpoint();
       }
       return futureLog;
@@ -295,7 +295,7 @@ export class LogDirectory {
       }
 
       if (this.get(log.topic, log.partition) !== log) return;
-      log.rename(`${this.path}/${formatDirectoryName(log.topic, log.partition)}`);
+      log.rename(`${this.path}/${formatPartitionDirectoryName(log.topic, log.partition)}`);
       await this.#options.files.syncDirectory(this.path);
     });
   }
@@ -347,9 +347,9 @@ export class LogDirectory {
   async #closeAndRename(log: Log, state: 'delete' | 'stray'): Promise<string | undefined> {
     const existsOnDisk = !this.#folders.cancelCreation(log.directory);
     this.unregister(log);
-    this.#checkpoints.markPartitionDeleted(formatDirectoryName(log.topic, log.partition));
+    this.#checkpoints.markPartitionDeleted(formatPartitionDirectoryName(log.topic, log.partition));
 
-    const newName = generateDeletedOrStrayName(
+    const newName = generateDeletedOrStrayDirName(
       log.topic,
       log.partition,
       state,
@@ -492,7 +492,7 @@ export class LogDirectory {
     for (const log of this.listPartitionLogs()) {
       // A promoted future log is compacted only after its directory is renamed.
       const hasFinalName =
-        log.directory === `${this.path}/${formatDirectoryName(log.topic, log.partition)}`;
+        log.directory === `${this.path}/${formatPartitionDirectoryName(log.topic, log.partition)}`;
       if (hasFinalName && log.config.cleanupPolicy.includes('compact')) yield log;
     }
   }

@@ -6,7 +6,7 @@ import type { CheckpointedLogOffsets } from './log-copy.ts';
 import type { LogConfig } from './log-config.ts';
 import type { DynamicLogSettings, LogDirectoryOptions } from './log-directory-options.ts';
 import { Log } from './log.ts';
-import { formatDirectoryName } from './partition-directory-name.ts';
+import { formatPartitionDirectoryName } from './partition-directory-name.ts';
 import type { LazyPartitionFolders } from './lazy-partition-folders.ts';
 import type { TailCacheMemory } from './tail-cache.ts';
 
@@ -19,14 +19,14 @@ export interface OpenLogRequest {
   /** The files in the partition's directory; undefined if the directory was not listed yet. */
   readonly fileNames?: readonly string[];
   /** Set for a new partition whose log begins with the files of another folder. */
-  readonly receivedLog?: ReceivedLog | undefined;
+  readonly receivedLog?: RestoredLogFolder | undefined;
 }
 
 /**
  * A folder in the log directory with the files of a log, and the offsets of this log, which are not
  * in the checkpoint files.
  */
-export interface ReceivedLog extends CheckpointedLogOffsets {
+export interface RestoredLogFolder extends CheckpointedLogOffsets {
   readonly folder: string;
 }
 
@@ -56,7 +56,7 @@ export function createLogOpener(options: LogOpenerOptions): LogOpener {
     const { folders, handles, checkpoints, getDynamicSettings, onFailure, onTruncated } = options;
     const { files, clock, random, path, batchThread, onRemovalRefused } = options.directoryOptions;
     const { producerIdExpirationMs, verifiesTransactions } = getDynamicSettings();
-    const partitionKey = formatDirectoryName(topic, partition);
+    const partitionKey = formatPartitionDirectoryName(topic, partition);
     const directory = `${path}/${folderName}`;
 
     if (receivedLog !== undefined) {

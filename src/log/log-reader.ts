@@ -40,7 +40,7 @@ import {
   type SegmentSlice,
   findSegmentSlice,
   prefetchSliceHeaders,
-  extendByBatchHeader,
+  addBatchHeaderSize,
 } from './segment-slice.ts';
 
 /**
@@ -333,7 +333,7 @@ export class LogReader {
     const emptyRead = createEmptyRead(offset);
     const size = computeReadSize(request);
 
-    const bytesToLoad = extendByBatchHeader(size, availableBytes);
+    const bytesToLoad = addBatchHeaderSize(size, availableBytes);
     const isCached = await this.#loadRangeIntoPageCache(request, bytesToLoad);
     if (!this.#isCurrentGeneration(generation)) return emptyRead;
 

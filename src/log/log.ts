@@ -23,7 +23,7 @@ import type { StorageFailure } from '../world/files.ts';
 import { readLog, readQueuedBatches } from './bounded-read.ts';
 import type { CompactionGate } from './compaction/compaction-gate.ts';
 import { loadEarlierProducerBatches } from './earlier-batches.ts';
-import { appendToLog, prevalidateRecords } from './log-append.ts';
+import { appendToLog, validateRecordsOnWorkerThread } from './log-append.ts';
 import type { LeaderEpochEndOffset, LeaderEpochs } from './leader-epochs.ts';
 import { closeLog, type LogCloseOptions } from './log-close.ts';
 import type { LogConfig } from './log-config.ts';
@@ -180,7 +180,7 @@ export class Log {
    * if the thread has ended.
    */
   prevalidate(records: Buffer, options: AppendOptions): Promise<PrevalidationResult | undefined> {
-    return prevalidateRecords(this.#state, records, options);
+    return validateRecordsOnWorkerThread(this.#state, records, options);
   }
 
   startVerification(batch: TransactionFirstBatch): ReturnType<ProducerState['startVerification']> {

@@ -4,7 +4,7 @@
  */
 import { dirname } from 'node:path';
 import type { Files } from '../world/files.ts';
-import { parseDirectoryName } from './partition-directory-name.ts';
+import { parsePartitionDirectoryName } from './partition-directory-name.ts';
 
 export const META_PROPERTIES_FILE = 'meta.properties';
 
@@ -147,7 +147,7 @@ export async function ensureMetaProperties(
     // would silently take them over.
     const partition = files
       .list(directory)
-      .find((entry) => entry.directory && parseDirectoryName(entry.name) !== undefined);
+      .find((entry) => entry.directory && parsePartitionDirectoryName(entry.name) !== undefined);
     if (partition !== undefined) {
       throw new Error(
         `${directory} holds ${partition.name} but no ${META_PROPERTIES_FILE}: restore that file, or ${REFORMAT_HINT}`,

@@ -23,7 +23,7 @@ const MAX_NAME_LENGTH = 255;
 const DIRECTORY_NAME_PATTERN = /^(.+)-(\d+)(?:\.[0-9a-f]{32}-(delete|future|stray))?$/;
 
 /** Undefined if `name` is not the name of a partition directory. */
-export function parseDirectoryName(name: string): PartitionDirectory | undefined {
+export function parsePartitionDirectoryName(name: string): PartitionDirectory | undefined {
   const [, topic, partition, state] = DIRECTORY_NAME_PATTERN.exec(name) ?? [];
   if (topic === undefined || partition === undefined) return undefined;
 
@@ -35,7 +35,7 @@ export function parseDirectoryName(name: string): PartitionDirectory | undefined
 }
 
 /** The directory of a partition's current log; also its key in the checkpoint files. */
-export const formatDirectoryName = formatPartitionName;
+export const formatPartitionDirectoryName = formatPartitionName;
 
 /**
  * A unique directory name for a future log. It may be too long: see
@@ -61,7 +61,7 @@ export function isFutureDirectoryNameShortEnough(topic: string, partition: numbe
 }
 
 /** A unique name for the directory of a deleted or stray partition; truncates a long topic name. */
-export function generateDeletedOrStrayName(
+export function generateDeletedOrStrayDirName(
   topic: string,
   partition: number,
   state: 'delete' | 'stray',
@@ -90,7 +90,7 @@ export function listPartitionFolders(files: Files, path: string): PartitionFolde
       continue;
     }
 
-    const parsedName = parseDirectoryName(name);
+    const parsedName = parsePartitionDirectoryName(name);
     if (parsedName === undefined) {
       throw new Error(
         `${path}/${name} is not in the form of topic-partition; a data directory may hold nothing but Kafka's topic data`,

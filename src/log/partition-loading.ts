@@ -6,10 +6,10 @@ import type { LogConfig } from './log-config.ts';
 import type { LogDirectoryOptions } from './log-directory-options.ts';
 import type { LazyPartitionFolders } from './lazy-partition-folders.ts';
 import {
-  formatDirectoryName,
+  formatPartitionDirectoryName,
   type PartitionFolder,
   listPartitionFolders,
-  generateDeletedOrStrayName,
+  generateDeletedOrStrayDirName,
 } from './partition-directory-name.ts';
 import {
   PARTITION_METADATA_FILE,
@@ -72,7 +72,7 @@ export async function openPartitions(context: PartitionLoadContext): Promise<voi
 
   if (context.hasOtherBrokers) await context.checkpoints.dropEntriesOfUnopenedLogs();
   for (const [{ topic, partition, name }, state] of stateByObsoleteFolder) {
-    const renamedPath = `${path}/${generateDeletedOrStrayName(topic, partition, state, random)}`;
+    const renamedPath = `${path}/${generateDeletedOrStrayDirName(topic, partition, state, random)}`;
     files.rename(`${path}/${name}`, renamedPath);
     if (state === 'delete') context.scheduleRemoval(renamedPath);
     if (timeSlicer.shouldYield()) await timeSlicer.yieldToEventLoop();
@@ -129,7 +129,7 @@ async function startOpeningPartition(
   const hasUntrustedStartOffset =
     topicId === null &&
     !cleanShutdown &&
-    checkpoints.logStartOffsets.has(formatDirectoryName(topic, partition));
+    checkpoints.logStartOffsets.has(formatPartitionDirectoryName(topic, partition));
   if (hasUntrustedStartOffset && !hasBeenWritten(files, directory, fileNames)) return 'delete';
 
   topicId ??= await ensureTopicId(files, directory, getTopicId(topic) ?? null);

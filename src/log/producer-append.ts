@@ -40,7 +40,7 @@ const isNextSequence = (lastSequence: number, nextSequence: number): boolean =>
  * Refuses a transactional batch with an older epoch. This is checked before the coordinator
  * verifies the transaction.
  */
-export function checkEpochNotStale(
+export function findStaleProducerEpochError(
   { producerId, producerEpoch }: Pick<RecordBatch, 'producerId' | 'producerEpoch'>,
   entry: ProducerEntry | undefined,
 ): ProducerValidationError | undefined {

@@ -17,7 +17,7 @@ const VERSION = 1;
 const CRC_POSITION = 2;
 const CRC_COVERAGE_START = 6;
 
-export function formatProducerSnapshot(producers: Iterable<ProducerEntry>): Buffer {
+export function encodeProducerSnapshot(producers: Iterable<ProducerEntry>): Buffer {
   const sortedEntries = [...producers].toSorted((a, b) => a.producerId - b.producerId);
   const writer = new Writer();
   writer.int16(VERSION);

@@ -8,8 +8,12 @@
 import type { Files } from '../world/files.ts';
 import { syncFile } from './opened-file.ts';
 import type { ProducerEntry } from './producer-entry.ts';
-import { formatProducerSnapshot, parseProducerSnapshot } from './producer-snapshot.ts';
-import { parseOffsetFromFileName, formatOffsetPrefix, SNAPSHOT_SUFFIX } from './segment-names.ts';
+import { encodeProducerSnapshot, parseProducerSnapshot } from './producer-snapshot.ts';
+import {
+  parseOffsetFromFileName,
+  formatOffsetAsFileNamePrefix,
+  SNAPSHOT_SUFFIX,
+} from './segment-names.ts';
 
 const parseSnapshotOffsets = (fileNames: readonly string[]): number[] =>
   fileNames
@@ -48,13 +52,13 @@ export class ProducerSnapshots {
   }
 
   #pathOf(offset: number): string {
-    return `${this.#directory}/${formatOffsetPrefix(offset)}${SNAPSHOT_SUFFIX}`;
+    return `${this.#directory}/${formatOffsetAsFileNamePrefix(offset)}${SNAPSHOT_SUFFIX}`;
   }
 
   /** Writes the snapshot without a sync, and returns its path. */
   write(offset: number, entries: Iterable<ProducerEntry>): string {
     const path = this.#pathOf(offset);
-    const content = formatProducerSnapshot(entries);
+    const content = encodeProducerSnapshot(entries);
     const isFileUpToDate =
       this.#invalidatedOffsets.includes(offset) && this.#files.readFile(path).equals(content);
     if (!isFileUpToDate) this.#files.writeFile(path, content);

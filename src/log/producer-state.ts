@@ -12,7 +12,7 @@ import type { Files } from '../world/files.ts';
 import {
   ProducerAppendInfo,
   type CompletedTransaction,
-  checkEpochNotStale,
+  findStaleProducerEpochError,
   type ProducerValidationError,
   type StartedTransaction,
 } from './producer-append.ts';
@@ -153,7 +153,10 @@ export class ProducerState {
     batch: TransactionFirstBatch,
     nowMs: number,
   ): { readonly guard: VerificationGuard | undefined } | ProducerValidationError {
-    const validationError = checkEpochNotStale(batch, this.#producers.get(batch.producerId));
+    const validationError = findStaleProducerEpochError(
+      batch,
+      this.#producers.get(batch.producerId),
+    );
     if (validationError !== undefined) return validationError;
     if (this.hasOpenTransaction(batch.producerId, batch.producerEpoch)) return { guard: undefined };
 
@@ -282,7 +285,7 @@ export class ProducerState {
       return undefined;
     }
 
-    const validationError = checkEpochNotStale(batch, entry);
+    const validationError = findStaleProducerEpochError(batch, entry);
     if (validationError !== undefined) return { kind: 'refused', ...validationError };
 
     if (!this.verifiesTransactions || batch.isControl) return undefined;

@@ -15,18 +15,18 @@ import type { SegmentPosition } from './segment-read.ts';
 const MIB = 1024 * 1024;
 const MIN_WINDOW_BYTES = MIB / 4;
 /** Two of the largest reads. */
-export const MAX_WINDOW_BYTES = 16 * MIB;
+export const MAX_READ_AHEAD_BYTES = 16 * MIB;
 /**
  * The readers of a log directory share this, so that they do not push each other's bytes out of the
  * page cache.
  */
-export const MAX_TOTAL_WINDOW_BYTES = 256 * MIB;
+export const MAX_TOTAL_READ_AHEAD_BYTES = 256 * MIB;
 const CHUNK_BYTES = 2 * MIB;
 /**
  * Half of the disk threads of Node.js. The others remain for syncs, and for reads that a client
  * waits for.
  */
-export const MAX_CONCURRENT_LOADS = 2;
+export const MAX_CONCURRENT_READ_AHEADS = 2;
 const MAX_TRACKED_READERS = 32;
 /** A reader that has needed the disk counts for this period and the next one. */
 const READER_COUNT_PERIOD_MS = 10_000;
@@ -73,7 +73,7 @@ class PrefetchScheduler {
     }
 
     const readerCount = Math.max(1, this.#readerCount, this.#previousPeriodReaderCount);
-    return Math.floor(MAX_TOTAL_WINDOW_BYTES / readerCount);
+    return Math.floor(MAX_TOTAL_READ_AHEAD_BYTES / readerCount);
   }
 
   /** Runs `load` when it is the turn of `reader`. */
@@ -81,7 +81,7 @@ class PrefetchScheduler {
     if (reader.lastCountedPeriod !== this.#period) this.#readerCount++;
     reader.lastCountedPeriod = this.#period;
 
-    if (this.#runningLoadCount < MAX_CONCURRENT_LOADS) this.#runningLoadCount++;
+    if (this.#runningLoadCount < MAX_CONCURRENT_READ_AHEADS) this.#runningLoadCount++;
     else await new Promise<void>((resolve) => this.#waitingLoads.push(resolve));
 
     try {
@@ -237,7 +237,7 @@ export class ReadAhead {
     const desiredWindowBytes = Math.max(MIN_WINDOW_BYTES, 2 * reader.totalBytesRead);
     const windowBytes = Math.min(
       desiredWindowBytes,
-      MAX_WINDOW_BYTES,
+      MAX_READ_AHEAD_BYTES,
       scheduler.computeWindowLimitBytes(reader.segment.clock.now()),
     );
     const chunkBytes = Math.min(CHUNK_BYTES, Math.floor(windowBytes / 2));

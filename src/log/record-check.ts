@@ -18,7 +18,10 @@ import {
 } from '../wire/record-batch.ts';
 import { DEFAULT_MAX_DECOMPRESSED_BYTES } from '../wire/record.ts';
 import { RecordCursor } from '../wire/record-cursor.ts';
-import { hasManyRecords, getMaxInlineDecompressionBytes } from './event-loop-budget.ts';
+import {
+  hasTooManyRecordsForEventLoop,
+  getMaxInlineDecompressionBytes,
+} from './event-loop-budget.ts';
 import { fastScanMaxTimestampDelta } from './ordinary-records.ts';
 import {
   OverOwnLimit,
@@ -59,7 +62,7 @@ export function checkRecords(
 ): CheckedRecords {
   const isCompressed = batch.codec !== 0;
   // Ends this attempt on the event loop, so that a worker thread validates the batch.
-  if (hasManyRecords(batch)) options.eventLoopBudget?.throwLargeBatch();
+  if (hasTooManyRecordsForEventLoop(batch)) options.eventLoopBudget?.throwLargeBatch();
 
   const uncompressedBytes = isCompressed
     ? (options.decompressedRecords ?? decompressRecords(batch, isAppendedInPlace, options))

@@ -37,7 +37,7 @@ import {
   isIndexFileName,
   LOG_SUFFIX,
   parseOffsetFromFileName,
-  formatOffsetPrefix,
+  formatOffsetAsFileNamePrefix,
   SWAP_SUFFIX,
 } from './segment-names.ts';
 import { splitOverflowedSegments } from './segment-split.ts';
@@ -321,7 +321,7 @@ function loadSegments(
   }
 
   for (const offset of [...baseOffsets].toSorted((a, b) => a - b)) {
-    const path = `${options.directory}/${formatOffsetPrefix(offset)}${LOG_SUFFIX}`;
+    const path = `${options.directory}/${formatOffsetAsFileNamePrefix(offset)}${LOG_SUFFIX}`;
     segments.add(new Segment(segmentContext, offset, options.files.stat(path)?.size ?? 0));
   }
 

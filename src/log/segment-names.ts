@@ -18,7 +18,8 @@ export const CLEANED_SUFFIX = '.cleaned';
 export const SWAP_SUFFIX = '.swap';
 
 /** `offset` padded to twenty digits. */
-export const formatOffsetPrefix = (offset: number): string => String(offset).padStart(20, '0');
+export const formatOffsetAsFileNamePrefix = (offset: number): string =>
+  String(offset).padStart(20, '0');
 
 /** The offset before the first dot of a file name; undefined if there is none. */
 export function parseOffsetFromFileName(name: string): number | undefined {

@@ -41,7 +41,7 @@ export function findSegmentSlice(
 
   const file = segment.handles.getFile(segment.path);
   const canReadWithoutBlocking =
-    areHeadersCached || file.isInMemory(position, extendByBatchHeader(maxBytes, availableBytes));
+    areHeadersCached || file.isInMemory(position, addBatchHeaderSize(maxBytes, availableBytes));
   if (!canReadWithoutBlocking) return undefined;
 
   const header = Buffer.allocUnsafe(BATCH_OVERHEAD);
@@ -66,7 +66,7 @@ export function findSegmentSlice(
 }
 
 /** The header of the last batch may begin within `size` bytes and end after them. */
-export const extendByBatchHeader = (size: number, availableBytes: number): number =>
+export const addBatchHeaderSize = (size: number, availableBytes: number): number =>
   Math.min(size + BATCH_OVERHEAD, availableBytes);
 
 /**

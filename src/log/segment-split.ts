@@ -21,7 +21,12 @@ import { scanBatchChunks } from './batch-scanner.ts';
 import { canSegmentHoldOffset } from './batch-search.ts';
 import { copyFileRange } from './opened-file.ts';
 import type { Segment, SegmentContext } from './segment.ts';
-import { CLEANED_SUFFIX, LOG_SUFFIX, formatOffsetPrefix, SWAP_SUFFIX } from './segment-names.ts';
+import {
+  CLEANED_SUFFIX,
+  LOG_SUFFIX,
+  formatOffsetAsFileNamePrefix,
+  SWAP_SUFFIX,
+} from './segment-names.ts';
 
 /** A part of the segment. `startPosition` and `endPosition` are positions in its file. */
 interface SegmentPart {
@@ -123,7 +128,7 @@ async function splitSegment(
 ): Promise<void> {
   const { files, handles, directory } = segmentContext;
   const pathOf = ({ baseOffset }: SegmentPart): string =>
-    `${directory}/${formatOffsetPrefix(baseOffset)}${LOG_SUFFIX}`;
+    `${directory}/${formatOffsetAsFileNamePrefix(baseOffset)}${LOG_SUFFIX}`;
   const modifiedMs = segment.getLastModifiedMs();
 
   const source = files.open(segment.path, 'read');

@@ -33,7 +33,7 @@ import {
   DELETED_SUFFIX,
   LOG_SUFFIX,
   OFFSET_INDEX_SUFFIX,
-  formatOffsetPrefix,
+  formatOffsetAsFileNamePrefix,
   TIME_INDEX_SUFFIX,
 } from './segment-names.ts';
 
@@ -93,7 +93,7 @@ export class Segment {
     this.clock = context.clock;
     this.baseOffset = baseOffset;
     this.#suffix = suffix;
-    this.path = `${context.directory}/${formatOffsetPrefix(baseOffset)}${LOG_SUFFIX}${suffix}`;
+    this.path = `${context.directory}/${formatOffsetAsFileNamePrefix(baseOffset)}${LOG_SUFFIX}${suffix}`;
     this.size = size;
     this.#createdMs = context.clock.now();
     this.indexes = new SegmentIndexes(this);
@@ -107,7 +107,7 @@ export class Segment {
   /** The directory was renamed: releases the handles of the old paths. */
   relocate(directory: string): void {
     for (const path of this.listFilePaths()) this.handles.closeFile(path);
-    this.path = `${directory}/${formatOffsetPrefix(this.baseOffset)}${LOG_SUFFIX}${this.#suffix}`;
+    this.path = `${directory}/${formatOffsetAsFileNamePrefix(this.baseOffset)}${LOG_SUFFIX}${this.#suffix}`;
   }
 
   /** Paths of all files that the segment may have, the log file first. */

@@ -5,7 +5,7 @@
  */
 import type { LogConfig } from '../log/log-config.ts';
 import type { LogDirectory } from '../log/log-directory.ts';
-import type { ReceivedLog } from '../log/log-opener.ts';
+import type { RestoredLogFolder } from '../log/log-opener.ts';
 import type { Log } from '../log/log.ts';
 import type { PartitionImage, TopicImage } from '../machine/metadata/topic-image.ts';
 import { DIRECTORY_LOST, directoryOf } from '../wire/directory-id.ts';
@@ -38,7 +38,7 @@ export interface NewReplicasOptions {
  */
 export type RestoredLogsByPartition = Map<
   number,
-  ReceivedLog & { readonly logDirectory: LogDirectory }
+  RestoredLogFolder & { readonly logDirectory: LogDirectory }
 >;
 
 export class NewReplicas {
@@ -161,7 +161,7 @@ async function openLog(
   topic: TopicImage,
   index: number,
   config: LogConfig,
-  restoredLog?: ReceivedLog,
+  restoredLog?: RestoredLogFolder,
 ): Promise<Log | ErrorCode> {
   const log = directory.get(topic.name, index);
   if (log !== undefined) return log;

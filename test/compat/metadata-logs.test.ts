@@ -3,7 +3,7 @@ import { expect } from 'chai';
 import { compareMetadataLogs } from '../../compat/consistency/metadata-logs.ts';
 import { buildBatch } from '../../src/wire/record-batch-builder.ts';
 import { METADATA_DIRECTORY } from '../../src/log/metadata-topic.ts';
-import { LOG_SUFFIX, formatOffsetPrefix } from '../../src/log/segment-names.ts';
+import { LOG_SUFFIX, formatOffsetAsFileNamePrefix } from '../../src/log/segment-names.ts';
 import { RecordBatch } from '../../src/wire/record-batch.ts';
 import { FakeFiles } from '../sim/fake-files.ts';
 
@@ -19,7 +19,7 @@ function compared(logs: readonly string[], endOffset: number) {
     });
     const folder = `/${node}/${METADATA_DIRECTORY}`;
     files.makeDirectory(folder);
-    files.writeFile(`${folder}/${formatOffsetPrefix(log.search(/\S/))}${LOG_SUFFIX}`, Buffer.concat(batches));
+    files.writeFile(`${folder}/${formatOffsetAsFileNamePrefix(log.search(/\S/))}${LOG_SUFFIX}`, Buffer.concat(batches));
   }
   return compareMetadataLogs(files, new Map(logs.map((_log, node) => [node, `/${node}`])), endOffset);
 }

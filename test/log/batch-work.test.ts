@@ -1,6 +1,6 @@
 import { expect } from 'chai';
 import { RecordBatchWorkerThread } from '../../src/log/batch-thread.ts';
-import { findFirstMatchingRecord, serveBatchWork } from '../../src/log/batch-work.ts';
+import { findFirstMatchingRecord, serveRecordBatchWorkerJobs } from '../../src/log/batch-work.ts';
 import { EventLoopBudget } from '../../src/log/event-loop-budget.ts';
 import { GZIP } from '../../src/wire/compression/codec.ts';
 import { RecordBatch } from '../../src/wire/record-batch.ts';
@@ -16,7 +16,7 @@ const MIB = 1024 * 1024;
 
 function inlineThread(): RecordBatchWorkerThread {
   const clock = new VirtualClock();
-  return new RecordBatchWorkerThread(createInlineThreads(clock, serveBatchWork), clock);
+  return new RecordBatchWorkerThread(createInlineThreads(clock, serveRecordBatchWorkerJobs), clock);
 }
 
 describe('Work on a large batch', () => {

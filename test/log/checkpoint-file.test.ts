@@ -1,5 +1,10 @@
 import { expect } from 'chai';
-import { formatCheckpoint, formatOffsetLine, readCheckpoint, readOffsetCheckpoint } from '../../src/log/checkpoint-file.ts';
+import {
+  formatCheckpoint,
+  formatOffsetCheckpointLine,
+  readCheckpoint,
+  readOffsetCheckpoint,
+} from '../../src/log/checkpoint-file.ts';
 import { FakeFiles } from '../sim/fake-files.ts';
 
 describe('Checkpoint files', () => {
@@ -15,7 +20,7 @@ describe('Checkpoint files', () => {
       [
         { topic: 'codecs', partition: 4, offset: 20 },
         { topic: 'with-dash', partition: 0, offset: 0 },
-      ].map(formatOffsetLine),
+      ].map(formatOffsetCheckpointLine),
     );
     expect(written).to.equal('0\n2\ncodecs 4 20\nwith-dash 0 0\n');
     expect([...readOffsetCheckpoint(holding(written), '/d/f')]).to.deep.equal([

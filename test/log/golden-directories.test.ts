@@ -212,11 +212,11 @@ for (const name of ['before-cleaning', 'after-cleaning', 'killed']) {
     });
 
     it('reads and writes producer snapshots byte for byte', async () => {
-      const { formatProducerSnapshot } = await import('../../src/log/producer-snapshot.ts');
+      const { encodeProducerSnapshot } = await import('../../src/log/producer-snapshot.ts');
       for (const file of Object.keys(golden.files)) {
         if (!file.endsWith('.snapshot') || files.stat(`${path}/${file}`) === undefined) continue;
         const bytes = files.readFile(`${path}/${file}`);
-        expect(formatProducerSnapshot(parseProducerSnapshot(bytes) ?? []).toString('hex'), file).to.equal(bytes.toString('hex'));
+        expect(encodeProducerSnapshot(parseProducerSnapshot(bytes) ?? []).toString('hex'), file).to.equal(bytes.toString('hex'));
       }
     });
 

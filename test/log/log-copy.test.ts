@@ -2,7 +2,7 @@ import { expect } from 'chai';
 import { cloneLogCopy } from '../../src/log/log-copy.ts';
 import { copyFileRange } from '../../src/log/opened-file.ts';
 import { listFileNames } from '../../src/log/recovery.ts';
-import { formatOffsetPrefix } from '../../src/log/segment-names.ts';
+import { formatOffsetAsFileNamePrefix } from '../../src/log/segment-names.ts';
 import { FakeFiles } from '../sim/fake-files.ts';
 import {
   baseOffsets,
@@ -69,14 +69,14 @@ describe('The copy of a log', () => {
     files.hardLink = () => false;
     await log.copyTo(COPY).completion;
     expect(filesIn(files, COPY)).not.to.match(/\*|partition/);
-    expect(files.readFile(`${COPY}/${formatOffsetPrefix(0)}.log`)).to.deep.equal(batchesAt(0, 1));
+    expect(files.readFile(`${COPY}/${formatOffsetAsFileNamePrefix(0)}.log`)).to.deep.equal(batchesAt(0, 1));
   });
 
   it('keeps its records when the original is truncated', async () => {
     const { log, files } = await original();
     await log.copyTo(COPY).completion;
     await log.truncateTo(1);
-    expect(files.readFile(`${COPY}/${formatOffsetPrefix(0)}.log`)).to.deep.equal(batchesAt(0, 1));
+    expect(files.readFile(`${COPY}/${formatOffsetAsFileNamePrefix(0)}.log`)).to.deep.equal(batchesAt(0, 1));
     expect(await baseOffsets(log)).to.deep.equal([0]);
   });
 
@@ -89,7 +89,7 @@ describe('The copy of a log', () => {
     const torn = batchesAt(0, 1).subarray(0, -1);
     files.writeFile(segmentPath(0), torn);
     expect((await openLog({}, { files })).log.logEndOffset).to.equal(1);
-    expect(files.readFile(`${COPY}/${formatOffsetPrefix(0)}.log`)).to.deep.equal(torn);
+    expect(files.readFile(`${COPY}/${formatOffsetAsFileNamePrefix(0)}.log`)).to.deep.equal(torn);
   });
 
   it('fails if a file becomes shorter meanwhile', async () => {

@@ -5,7 +5,7 @@ import type { LogDirectoryOptions } from '../../src/log/log-directory-options.ts
 import { LogDirectory } from '../../src/log/log-directory.ts';
 import { Log } from '../../src/log/log.ts';
 import type { LogOptions } from '../../src/log/log-contract.ts';
-import { formatOffsetPrefix } from '../../src/log/segment-names.ts';
+import { formatOffsetAsFileNamePrefix } from '../../src/log/segment-names.ts';
 import { Segment } from '../../src/log/segment.ts';
 import { buildBatch } from '../../src/wire/record-batch-builder.ts';
 import { RecordBatch } from '../../src/wire/record-batch.ts';
@@ -137,7 +137,7 @@ export function fileWith(...chunks: readonly Buffer[]): OpenFile {
 }
 
 export const segmentPath = (baseOffset: number, suffix = '.log'): string =>
-  `${DIRECTORY}/${formatOffsetPrefix(baseOffset)}${suffix}`;
+  `${DIRECTORY}/${formatOffsetAsFileNamePrefix(baseOffset)}${suffix}`;
 
 /** An inactive segment without index files. */
 export function segmentWith(bytes: Buffer, baseOffset = 0, clock = new VirtualClock(5000)): Segment {

@@ -1,6 +1,6 @@
 import { expect } from 'chai';
 import { ProducerEntry } from '../../src/log/producer-entry.ts';
-import { formatProducerSnapshot, parseProducerSnapshot } from '../../src/log/producer-snapshot.ts';
+import { encodeProducerSnapshot, parseProducerSnapshot } from '../../src/log/producer-snapshot.ts';
 
 function entryOf(producerId: number, currentTxnFirstOffset = -1): ProducerEntry {
   const entry = new ProducerEntry(producerId, 3, 7, 1000, currentTxnFirstOffset);
@@ -11,7 +11,7 @@ function entryOf(producerId: number, currentTxnFirstOffset = -1): ProducerEntry 
 
 describe('A producer snapshot', () => {
   it('has the state of each producer with only its last batch, ordered by producer id', () => {
-    const [first, second] = parseProducerSnapshot(formatProducerSnapshot([entryOf(9, 20), entryOf(2)])) ?? [];
+    const [first, second] = parseProducerSnapshot(encodeProducerSnapshot([entryOf(9, 20), entryOf(2)])) ?? [];
     expect([first?.producerId, second?.producerId]).to.deep.equal([2, 9]);
     expect(second).to.deep.include({ producerEpoch: 3, coordinatorEpoch: 7, lastTimestamp: 1005, currentTxnFirstOffset: 20 });
     expect(second?.batches).to.deep.equal([{ lastSequence: 11, lastOffset: 20, offsetDelta: 1, timestamp: 1005 }]);
@@ -20,11 +20,11 @@ describe('A producer snapshot', () => {
   it('can store the timestamp of a corrupt marker', () => {
     const entry = entryOf(9);
     entry.lastTimestamp = -9_187_201_950_435_760_000;
-    expect(parseProducerSnapshot(formatProducerSnapshot([entry]))?.[0]?.lastTimestamp).to.equal(entry.lastTimestamp);
+    expect(parseProducerSnapshot(encodeProducerSnapshot([entry]))?.[0]?.lastTimestamp).to.equal(entry.lastTimestamp);
   });
 
   it('is undefined if the file is truncated or has another version', () => {
-    const bytes = formatProducerSnapshot([entryOf(1)]);
+    const bytes = encodeProducerSnapshot([entryOf(1)]);
     for (let size = 0; size < bytes.length; size++)
       expect(parseProducerSnapshot(bytes.subarray(0, size)), String(size)).to.equal(undefined);
     bytes.writeInt16BE(2, 0);
@@ -34,7 +34,7 @@ describe('A producer snapshot', () => {
 
 describe('The entries of a producer snapshot', () => {
   it('have no batch for a producer that is known only from markers', () => {
-    expect(parseProducerSnapshot(formatProducerSnapshot([new ProducerEntry(1, 0)]))?.[0]?.batches).to.deep.equal([]);
+    expect(parseProducerSnapshot(encodeProducerSnapshot([new ProducerEntry(1, 0)]))?.[0]?.batches).to.deep.equal([]);
   });
 
   it('are required, even if the checksum is valid', () => {

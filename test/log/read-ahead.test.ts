@@ -2,7 +2,12 @@ import { expect } from 'chai';
 import { FileHandleCache } from '../../src/log/file-handles.ts';
 import type { LogReadResult } from '../../src/log/log-contract.ts';
 import type { Log } from '../../src/log/log.ts';
-import { MAX_TOTAL_WINDOW_BYTES, MAX_WINDOW_BYTES, MAX_CONCURRENT_LOADS, ReadAhead } from '../../src/log/read-ahead.ts';
+import {
+  MAX_TOTAL_READ_AHEAD_BYTES,
+  MAX_READ_AHEAD_BYTES,
+  MAX_CONCURRENT_READ_AHEADS,
+  ReadAhead,
+} from '../../src/log/read-ahead.ts';
 import { Segment } from '../../src/log/segment.ts';
 import { TailCacheMemory } from '../../src/log/tail-cache.ts';
 import { type OpenFile, type OpenMode, StorageFailure } from '../../src/world/files.ts';
@@ -253,15 +258,15 @@ describe('The limits of read-ahead', () => {
     const { read } = directory(1);
     expect(await read(1)).to.equal(0);
     expect(await read(1)).to.equal(4 * MIB);
-    expect(await read(40)).to.be.within(MAX_WINDOW_BYTES - 2 * MIB, MAX_WINDOW_BYTES);
+    expect(await read(40)).to.be.within(MAX_READ_AHEAD_BYTES - 2 * MIB, MAX_READ_AHEAD_BYTES);
   });
 
   it('shares the page cache and the disk among many partitions, until their readers are gone', async () => {
     const { clock, loads, read } = directory(200);
-    expect(await read(10)).to.be.within(MAX_TOTAL_WINDOW_BYTES / 2, MAX_TOTAL_WINDOW_BYTES);
-    expect(loads.most).to.equal(MAX_CONCURRENT_LOADS);
+    expect(await read(10)).to.be.within(MAX_TOTAL_READ_AHEAD_BYTES / 2, MAX_TOTAL_READ_AHEAD_BYTES);
+    expect(loads.most).to.equal(MAX_CONCURRENT_READ_AHEADS);
     await clock.advance(20_000);
-    expect(await read(1, 1)).to.be.greaterThan(MAX_WINDOW_BYTES / 2);
+    expect(await read(1, 1)).to.be.greaterThan(MAX_READ_AHEAD_BYTES / 2);
   });
 });
 

@@ -4,7 +4,7 @@ import { formatCheckpoint } from '../../src/log/checkpoint-file.ts';
 import { checkLogInvariants } from '../../src/log/invariants.ts';
 import { OFFSET_ENTRY_SIZE } from '../../src/log/offset-index.ts';
 import { ProducerEntry } from '../../src/log/producer-entry.ts';
-import { formatProducerSnapshot } from '../../src/log/producer-snapshot.ts';
+import { encodeProducerSnapshot } from '../../src/log/producer-snapshot.ts';
 import { ProducerState } from '../../src/log/producer-state.ts';
 import { listFileNames, rebuildProducerState } from '../../src/log/recovery.ts';
 import { LogSegments } from '../../src/log/segments.ts';
@@ -638,7 +638,7 @@ describe('Recovery of single files', () => {
   }
 
   const indexesAt = (offset: number) => ({ [`${offset}.index`]: '', [`${offset}.timeindex`]: '' });
-  const NO_PRODUCERS = formatProducerSnapshot([]);
+  const NO_PRODUCERS = encodeProducerSnapshot([]);
   const TORN = batchesAt(0, 1).subarray(0, -1);
 
   for (const name of ['0.log.deleted', '0.log.cleaned', '0.log.copy.deleted', '9.index', '9.timeindex', '9.txnindex']) {
@@ -752,7 +752,7 @@ describe('Recovery of single files', () => {
         '1.log': batchesAt(1),
         ...indexesAt(1),
         '2.log': storedAt(2, marker(7, 0, 'abort')),
-        [snapshot]: formatProducerSnapshot([new ProducerEntry(7, 0, 0, LATER, 0)]),
+        [snapshot]: encodeProducerSnapshot([new ProducerEntry(7, 0, 0, LATER, 0)]),
       };
       const { log } = await recover(contents, { cleanShutdown: true });
       expect(log.abortedTransactions(0, 9)[0]).to.include({ producerId: 7, firstOffset: 0, lastOffset: 2, lastStableOffset: 3 });

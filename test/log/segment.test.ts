@@ -2,7 +2,7 @@ import { expect } from 'chai';
 import { CorruptBatch } from '../../src/log/corrupt-batch.ts';
 import { listFileNames } from '../../src/log/recovery.ts';
 import { INDEX_SUFFIXES } from '../../src/log/segment-indexes.ts';
-import { formatOffsetPrefix } from '../../src/log/segment-names.ts';
+import { formatOffsetAsFileNamePrefix } from '../../src/log/segment-names.ts';
 import type { Segment } from '../../src/log/segment.ts';
 import { StorageFailure } from '../../src/world/files.ts';
 import { VirtualClock } from '../../src/world/virtual-clock.ts';
@@ -71,7 +71,7 @@ describe('A segment', () => {
     };
     for (const lose of [(segment: Segment) => segment.markFilesRemoved(), replace]) {
       const segment = segmentWith(batchesAt(0));
-      expect(segment.renameToDeleted()).to.deep.equal([`${formatOffsetPrefix(0)}.log.deleted`]);
+      expect(segment.renameToDeleted()).to.deep.equal([`${formatOffsetAsFileNamePrefix(0)}.log.deleted`]);
       segment.rename('');
       expect(segment.path).to.equal(segmentPath(0, '.log.deleted'));
       lose(segment);

@@ -9,7 +9,7 @@
 import type { Controller, Metadata } from '../../host/metadata/controller.ts';
 import type { LogDirectory } from '../../log/log-directory.ts';
 import { META_PROPERTIES_FILE } from '../../log/meta-properties.ts';
-import { formatDirectoryName } from '../../log/partition-directory-name.ts';
+import { formatPartitionDirectoryName } from '../../log/partition-directory-name.ts';
 import type { TopicImage } from '../../machine/metadata/topic-image.ts';
 import { type Files, StorageFailure } from '../../world/files.ts';
 
@@ -53,7 +53,7 @@ export async function removeTopicsWithoutDirectories(
 
   for (const topic of [...controller.image.topicsByName.values()]) {
     const names = [...topic.partitions.keys()].map((partition) =>
-      formatDirectoryName(topic.name, partition),
+      formatPartitionDirectoryName(topic.name, partition),
     );
     const conflictingFolder = names
       .map((name) => folderByLowercaseName.get(name.toLowerCase()))

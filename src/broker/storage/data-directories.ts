@@ -12,7 +12,7 @@ import { LogDirectory } from '../../log/log-directory.ts';
 import type { LogDirectoryOptions } from '../../log/log-directory-options.ts';
 import { type MetaProperties, readMetaProperties } from '../../log/meta-properties.ts';
 import { METADATA_DIRECTORY } from '../../log/metadata-topic.ts';
-import { parseDirectoryName } from '../../log/partition-directory-name.ts';
+import { parsePartitionDirectoryName } from '../../log/partition-directory-name.ts';
 import type { FileSystemNameRules } from '../../machine/metadata/topic-operations.ts';
 import type { RecordBatchWorkerThread } from '../../log/batch-thread.ts';
 import { TailCacheMemory } from '../../log/tail-cache.ts';
@@ -234,7 +234,7 @@ const isPartition = ({
   readonly name: string;
   readonly directory: boolean;
 }): boolean =>
-  directory && name !== METADATA_DIRECTORY && parseDirectoryName(name)?.state === 'live';
+  directory && name !== METADATA_DIRECTORY && parsePartitionDirectoryName(name)?.state === 'live';
 
 /** With a new, empty metadata log, all partitions would be strays. */
 function checkNoOrphanedPartitions(
@@ -405,7 +405,7 @@ function withRemedy(path: string, error: unknown): unknown {
 function checkNoUnexpectedFolders(files: Files, path: string): void {
   const unexpectedFolder = files
     .list(path)
-    .find(({ name, directory }) => directory && parseDirectoryName(name) === undefined);
+    .find(({ name, directory }) => directory && parsePartitionDirectoryName(name) === undefined);
   if (unexpectedFolder === undefined) return;
 
   throw new SettingsError(

@@ -3,7 +3,10 @@
  * name them.
  */
 import type { LogDirectory } from '../../log/log-directory.ts';
-import { formatDirectoryName, listPartitionFolders } from '../../log/partition-directory-name.ts';
+import {
+  formatPartitionDirectoryName,
+  listPartitionFolders,
+} from '../../log/partition-directory-name.ts';
 import { readPartitionMetadata } from '../../log/partition-metadata.ts';
 import { LOG_SUFFIX } from '../../log/segment-names.ts';
 import type { MetadataImage } from '../../machine/metadata/image.ts';
@@ -73,7 +76,7 @@ function findMissingInDirectory(
 
   for (const topic of image.topicsByName.values()) {
     for (const partition of topic.partitions.values()) {
-      const name = formatDirectoryName(topic.name, partition.index);
+      const name = formatPartitionDirectoryName(topic.name, partition.index);
       if (!partition.replicas.includes(nodeId) || !directory.checkpointsSuggestRecords(name)) {
         continue;
       }
@@ -118,7 +121,7 @@ function mapLogFolders(
     if (folders === undefined && directory === assignedDirectory) return undefined;
 
     for (const { topic, partition, state, name } of folders ?? []) {
-      const key = formatDirectoryName(topic, partition);
+      const key = formatPartitionDirectoryName(topic, partition);
       const isLog = state === 'live' || (state === 'future' && directory === assignedDirectory);
       if (isLog && !folderByPartition.has(key)) {
         folderByPartition.set(key, `${directory.path}/${name}`);

@@ -7,7 +7,7 @@
  */
 import { serveGroupWork } from '../../host/groups/group-work.ts';
 import { serveFilterWork } from '../../inspect/filter/filter-work.ts';
-import { serveBatchWork } from '../../log/batch-work.ts';
+import { serveRecordBatchWorkerJobs } from '../../log/batch-work.ts';
 import { serveCompaction } from '../../log/compaction/thread-worker.ts';
 import { serveSchemaWork } from '../../registry/schemas/thread.ts';
 import type { Files } from '../../world/files.ts';
@@ -16,7 +16,7 @@ import type { Port } from '../../world/threads.ts';
 export function registerWorkerJobHandlers(port: Port, files: Files): void {
   // Each call listens for one kind of task on the thread's message port.
   serveCompaction(port, files);
-  serveBatchWork(port);
+  serveRecordBatchWorkerJobs(port);
   serveFilterWork(port);
   serveGroupWork(port);
   serveSchemaWork(port);

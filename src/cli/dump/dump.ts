@@ -8,7 +8,7 @@ import {
   escapeJsonControlCharacters,
   escapeMultilineText,
 } from '../../basics/control-characters.ts';
-import { parseDirectoryName } from '../../log/partition-directory-name.ts';
+import { parsePartitionDirectoryName } from '../../log/partition-directory-name.ts';
 import { parseOffsetFromFileName } from '../../log/segment-names.ts';
 import type { Files } from '../../world/files.ts';
 import { NodeFiles } from '../../world/node-files.ts';
@@ -84,7 +84,7 @@ export function* dumpItems(files: Files, path: string): Generator<DumpItem> {
     throw new Error(`${path} cannot be dumped; supported files: ${supportedFiles}`);
   }
 
-  const topic = parseDirectoryName(basename(dirname(path)))?.topic;
+  const topic = parsePartitionDirectoryName(basename(dirname(path)))?.topic;
   yield* dumpFile(files, path, offset ?? 0, topic);
 }
 

@@ -5,7 +5,7 @@
 import { readMetadataCopy } from '../../host/metadata/quorum-export.ts';
 import { readMetaProperties } from '../../log/meta-properties.ts';
 import { METADATA_DIRECTORY } from '../../log/metadata-topic.ts';
-import { parseDirectoryName } from '../../log/partition-directory-name.ts';
+import { parsePartitionDirectoryName } from '../../log/partition-directory-name.ts';
 import { LOG_SUFFIX } from '../../log/segment-names.ts';
 import { directoryOf } from '../../wire/directory-id.ts';
 import type { Files } from '../../world/files.ts';
@@ -21,7 +21,7 @@ export function findFormerDirectoryId(
   nodeId: number,
 ): string | undefined {
   const metadataLogDir = `${nodeDirectories[0]}/${METADATA_DIRECTORY}`;
-  const folders = files.list(path).flatMap(({ name }) => parseDirectoryName(name) ?? []);
+  const folders = files.list(path).flatMap(({ name }) => parsePartitionDirectoryName(name) ?? []);
   if (folders.length === 0 || !hasRecords(files, metadataLogDir)) return undefined;
 
   const { state } = readMetadataCopy(files, metadataLogDir);

@@ -6,7 +6,7 @@ import { resolve } from 'node:path';
 import type { SettingsSource } from '../../broker/settings/settings.ts';
 import { splitCommaList } from '../../config/list.ts';
 import { SettingsError } from '../../config/settings-error.ts';
-import { parseDirectoryName } from '../../log/partition-directory-name.ts';
+import { parsePartitionDirectoryName } from '../../log/partition-directory-name.ts';
 import { META_PROPERTIES_FILE } from '../../log/meta-properties.ts';
 import type { Files } from '../../world/files.ts';
 
@@ -121,7 +121,10 @@ function hasKafkaData(files: Files, directory: string): boolean {
     if (files.stat(directory) === undefined) return false;
     return files
       .list(directory)
-      .some(({ name }) => name === META_PROPERTIES_FILE || parseDirectoryName(name) !== undefined);
+      .some(
+        ({ name }) =>
+          name === META_PROPERTIES_FILE || parsePartitionDirectoryName(name) !== undefined,
+      );
   } catch {
     return true;
   }

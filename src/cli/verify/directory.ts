@@ -5,7 +5,10 @@
 import { readCheckpoint, readOffsetCheckpoint } from '../../log/checkpoint-file.ts';
 import { META_PROPERTIES_FILE, readMetaProperties } from '../../log/meta-properties.ts';
 import { METADATA_DIRECTORY } from '../../log/metadata-topic.ts';
-import { formatDirectoryName, parseDirectoryName } from '../../log/partition-directory-name.ts';
+import {
+  formatPartitionDirectoryName,
+  parsePartitionDirectoryName,
+} from '../../log/partition-directory-name.ts';
 import type { MetadataImage } from '../../machine/metadata/image.ts';
 import type { Files } from '../../world/files.ts';
 import type { VerifyFindings } from './findings.ts';
@@ -118,7 +121,7 @@ function verifyPartitionDirectory(
 ): void {
   if (name === 'remote-log-index-cache') return;
 
-  const parsedName = parseDirectoryName(name);
+  const parsedName = parsePartitionDirectoryName(name);
   if (parsedName === undefined) {
     return findings.addError(
       path,
@@ -133,7 +136,7 @@ function verifyPartitionDirectory(
   }
 
   const { topic, partition } = parsedName;
-  const recoveryPoint = recoveryPoints.get(formatDirectoryName(topic, partition));
+  const recoveryPoint = recoveryPoints.get(formatPartitionDirectoryName(topic, partition));
   const verifiedPartition = verifyPartition(
     files,
     { path, isCleanShutdown, isMetadata: false, recoveryPoint },

@@ -10,7 +10,7 @@ import { parseProducerSnapshot } from '../../log/producer-snapshot.ts';
 import { ProducerState } from '../../log/producer-state.ts';
 import {
   parseOffsetFromFileName,
-  formatOffsetPrefix,
+  formatOffsetAsFileNamePrefix,
   SNAPSHOT_SUFFIX,
 } from '../../log/segment-names.ts';
 import type { AbortedTransaction } from '../../log/transaction-index.ts';
@@ -223,7 +223,7 @@ class LogReplay {
   }
 
   #getSnapshotPath(offset: number): string {
-    return `${this.#path}/${formatOffsetPrefix(offset)}${SNAPSHOT_SUFFIX}`;
+    return `${this.#path}/${formatOffsetAsFileNamePrefix(offset)}${SNAPSHOT_SUFFIX}`;
   }
 
   /** Ignores producers that are missing from a snapshot: they may have expired. */

@@ -12,7 +12,7 @@ import { METADATA_DIRECTORY } from '../../log/metadata-topic.ts';
 import {
   LOG_SUFFIX,
   parseOffsetFromFileName,
-  formatOffsetPrefix,
+  formatOffsetAsFileNamePrefix,
 } from '../../log/segment-names.ts';
 import { generateImageRecords } from '../../machine/metadata/image-records.ts';
 import type { VotersRecordVoter } from '../../wire/generated/records/voters-record.ts';
@@ -108,7 +108,7 @@ export async function replaceMetadata(
 
   const retainedNames = new Set([
     formatSnapshotName(copy.id),
-    `${formatOffsetPrefix(copy.id.endOffset)}${LOG_SUFFIX}`,
+    `${formatOffsetAsFileNamePrefix(copy.id.endOffset)}${LOG_SUFFIX}`,
     'partition.metadata',
   ]);
   for (const { name } of oldFiles) {
@@ -135,7 +135,9 @@ async function writeMetadata(
   await writeSnapshot(files, directory, contents, nowMs);
 
   // Creates an empty log that starts at the end of the snapshot.
-  files.open(`${directory}/${formatOffsetPrefix(id.endOffset)}${LOG_SUFFIX}`, 'create').close();
+  files
+    .open(`${directory}/${formatOffsetAsFileNamePrefix(id.endOffset)}${LOG_SUFFIX}`, 'create')
+    .close();
 }
 
 /** Omits the registrations of controllers, because new controllers register themselves. */

@@ -7,7 +7,7 @@ import { sleep } from '../../basics/sleep.ts';
 import type { StepwiseTask } from '../../basics/stepwise.ts';
 import { ControllerUnavailable } from '../../host/metadata/controller.ts';
 import { MetadataLog } from '../../host/metadata/metadata-log.ts';
-import { formatDirectoryName } from '../../log/partition-directory-name.ts';
+import { formatPartitionDirectoryName } from '../../log/partition-directory-name.ts';
 import { getRecordVersions } from '../../machine/metadata/record-versions.ts';
 import type { PartitionImage } from '../../machine/metadata/topic-image.ts';
 import type { Partition } from '../../partition/partition.ts';
@@ -407,7 +407,10 @@ export class NodeSnapshots implements SnapshotNode {
         if (topic === undefined || partition === undefined) return;
         if (!this.#selectReplicas(partition).includes(this.id)) return;
 
-        const directoryName = formatDirectoryName(copiedPartition.topic, copiedPartition.index);
+        const directoryName = formatPartitionDirectoryName(
+          copiedPartition.topic,
+          copiedPartition.index,
+        );
         directoryIds[`${this.id}/${directoryName}`] = await copyLogFromSnapshot(
           this.#broker.files,
           this.#services,

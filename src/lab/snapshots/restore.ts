@@ -8,8 +8,8 @@ import { forEachStepwise, type StepwiseTask } from '../../basics/stepwise.ts';
 import type { MetadataLog } from '../../host/metadata/metadata-log.ts';
 import { cloneLogCopy } from '../../log/log-copy.ts';
 import {
-  formatDirectoryName,
-  generateDeletedOrStrayName,
+  formatPartitionDirectoryName,
+  generateDeletedOrStrayDirName,
 } from '../../log/partition-directory-name.ts';
 import { readPartitionMetadata } from '../../log/partition-metadata.ts';
 import type { ControllerContext } from '../../machine/metadata/decision.ts';
@@ -44,7 +44,7 @@ export async function copyLogFromSnapshot(
   { topic, index, place: folderIndex, ...offsets }: CopiedPartition,
   topicId: string,
 ): Promise<string> {
-  const sourceFolder = `${folders[folderIndex]}/${formatDirectoryName(topic, index)}`;
+  const sourceFolder = `${folders[folderIndex]}/${formatPartitionDirectoryName(topic, index)}`;
   const storedTopicId = readPartitionMetadata(files, sourceFolder) ?? topicId;
   if (storedTopicId !== topicId) {
     // A Refusal is an error for users. 'conflict': the current state prevents the operation.
@@ -57,7 +57,7 @@ export async function copyLogFromSnapshot(
   const directoryIndex = Math.min(folderIndex, logDirectories.length - 1);
   const logDirectory = logDirectories[directoryIndex] as BrokerServices['logDirectories'][number];
   // After a crash, the next startup removes a folder with this name.
-  const folderName = generateDeletedOrStrayName(topic, index, 'delete', random);
+  const folderName = generateDeletedOrStrayDirName(topic, index, 'delete', random);
   const folder = `${logDirectory.path}/${folderName}`;
   const restoredLogs = getOrAdd(partitions.restoredLogsByTopicId, topicId, () => new Map());
   restoredLogs.set(index, { ...offsets, folder, logDirectory });
@@ -126,7 +126,7 @@ function* generateTopicRecords(
 
       const directories = replicas.map(
         (brokerId) =>
-          directoryIds[`${brokerId}/${formatDirectoryName(name, index)}`] ??
+          directoryIds[`${brokerId}/${formatPartitionDirectoryName(name, index)}`] ??
           chooseDefaultDirectory(brokerId, context),
       );
       yield buildPartitionRecord(

@@ -4,7 +4,7 @@
  * directory, and Apache Kafka finds no unknown files in `log.dirs`.
  */
 import { mapStepwise, type StepwiseTask } from '../../basics/stepwise.ts';
-import { parseDirectoryName } from '../../log/partition-directory-name.ts';
+import { parsePartitionDirectoryName } from '../../log/partition-directory-name.ts';
 import type { CheckpointedLogOffsets } from '../../log/log-copy.ts';
 import {
   type MetadataRecord,
@@ -227,7 +227,7 @@ export function createMissingSnapshotError(
 function* measureLogBytes(files: Files, folder: string): StepwiseTask<number> {
   let sizeBytes = 0;
   for (const { name } of files.list(folder)) {
-    if (parseDirectoryName(name) === undefined) continue;
+    if (parsePartitionDirectoryName(name) === undefined) continue;
     for (const file of files.list(`${folder}/${name}`)) {
       if (file.name.endsWith('.log')) {
         sizeBytes += files.stat(`${folder}/${name}/${file.name}`)?.size ?? 0;

@@ -108,7 +108,7 @@ function isOverdue(log: Log, dirtySegments: readonly Segment[], nowMs: number): 
  * without exceeding segment.bytes, segment.index.bytes for each index, or an offset range of 2^31.
  * Source: Apache Kafka's Cleaner.groupSegmentsBySize.
  */
-export function groupSegments(
+export function groupSegmentsBySize(
   segments: readonly Segment[],
   {
     segmentBytes,

@@ -6,7 +6,11 @@
  * Each group is compacted with the producer state, high watermark and config at that time. Source:
  * Apache Kafka's Cleaner.doClean and cleanSegments.
  */
-import { type CleanableRange, groupSegments, selectSegmentsInRange } from './cleanable-range.ts';
+import {
+  type CleanableRange,
+  groupSegmentsBySize,
+  selectSegmentsInRange,
+} from './cleanable-range.ts';
 import type { CompactionJobResult, CompactionJob, OffsetMapJob } from './thread-messages.ts';
 import { CompactionAborted, type CompactionThread } from './compaction-thread.ts';
 import type { Log } from '../log.ts';
@@ -48,7 +52,7 @@ export async function compactLog(log: Log, range: CleanableRange, options: Compa
   };
 
   const segmentsToClean = selectSegmentsInRange(log.segmentList(), 0, endOffset);
-  const segmentGroups = groupSegments(segmentsToClean, log.config, firstUncleanableOffset);
+  const segmentGroups = groupSegmentsBySize(segmentsToClean, log.config, firstUncleanableOffset);
   let pendingReplacement: Promise<void> = Promise.resolve();
   for (const segmentGroup of segmentGroups) {
     const cleanedSegment = await waitForBoth(

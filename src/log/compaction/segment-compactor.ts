@@ -25,7 +25,7 @@ import type {
 import { FileHandleCache } from '../file-handles.ts';
 import { OffsetMap } from './offset-map.ts';
 import { Segment } from '../segment.ts';
-import { CLEANED_SUFFIX, LOG_SUFFIX, formatOffsetPrefix } from '../segment-names.ts';
+import { CLEANED_SUFFIX, LOG_SUFFIX, formatOffsetAsFileNamePrefix } from '../segment-names.ts';
 
 type SourceSegment = CompactionJob['segments'][number];
 
@@ -67,7 +67,7 @@ export class SegmentCompactor {
     startPosition: number,
     readBufferBytes: number,
   ) {
-    const path = `${directory}/${formatOffsetPrefix(segment.baseOffset)}${LOG_SUFFIX}`;
+    const path = `${directory}/${formatOffsetAsFileNamePrefix(segment.baseOffset)}${LOG_SUFFIX}`;
     const file = this.#files.open(path, 'read');
     let endPosition = startPosition;
 

@@ -1,5 +1,9 @@
 import { expect } from 'chai';
-import { computeCleanableRange, groupSegments, selectSegmentsInRange } from '../../../src/log/compaction/cleanable-range.ts';
+import {
+  computeCleanableRange,
+  groupSegmentsBySize,
+  selectSegmentsInRange,
+} from '../../../src/log/compaction/cleanable-range.ts';
 import type { Segment } from '../../../src/log/segment.ts';
 import { type CompactedFixture, NOW, openCompacted, put } from './compacted-log.ts';
 
@@ -91,7 +95,7 @@ describe('Grouping segments for compaction', () => {
   const segment = (baseOffset: number, size: number, offsets = 8, times = 12): Segment =>
     ({ baseOffset, size, getIndexSizes: () => ({ offsetIndexBytes: offsets, timeIndexBytes: times }) }) as unknown as Segment;
   const grouped = (segments: readonly Segment[], segmentIndexBytes = 1000, firstUncleanableOffset = 1000): number[][] =>
-    groupSegments(segments, { segmentBytes: 100, segmentIndexBytes }, firstUncleanableOffset).map((group) =>
+    groupSegmentsBySize(segments, { segmentBytes: 100, segmentIndexBytes }, firstUncleanableOffset).map((group) =>
       group.map(({ baseOffset }) => baseOffset),
     );
 
