@@ -2,7 +2,7 @@
 import {
   type Acl,
   AclOperation,
-  ALL_OPERATIONS,
+  ACL_OPERATION_ALL,
   ACL_FILTER_ANY,
   compareAcls,
   findEnumName,
@@ -15,7 +15,7 @@ import type { Kafka } from '../client/kafka.ts';
 import { throwOnErrorCode } from '../client/protocol-errors.ts';
 import { Refusal } from '../wire/refusal.ts';
 
-const OPERATIONS = { ALL: ALL_OPERATIONS, ...AclOperation };
+const OPERATIONS = { ALL: ACL_OPERATION_ALL, ...AclOperation };
 const PATTERN_TYPES = { LITERAL: PatternType.LITERAL, PREFIXED: PatternType.PREFIXED };
 const FIRST_VERSION_WITH_PATTERNS = 1;
 

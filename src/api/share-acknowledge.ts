@@ -13,7 +13,7 @@ import { findTopicsWithoutReadAccess } from './access/fetch.ts';
 import { buildErrorResponse } from './refusals/table.ts';
 import { applyShareAcknowledgements } from './shared/share-acknowledgements.ts';
 import { groupShareResultsByTopic, validateShareMember } from './shared/share-member.ts';
-import { FINAL_EPOCH } from '../wire/special-values.ts';
+import { FINAL_SESSION_EPOCH } from '../wire/special-values.ts';
 
 export const shareAcknowledge: Handler<'shareAcknowledge'> = async (request, context) => {
   const { shareSessionEpoch, topics } = request;
@@ -41,7 +41,7 @@ export const shareAcknowledge: Handler<'shareAcknowledge'> = async (request, con
 
   // Release only after the acknowledgements, or the records that this request accepts would be
   // delivered again.
-  if (shareSessionEpoch === FINAL_EPOCH) void sharePartitions.release(groupId, memberId);
+  if (shareSessionEpoch === FINAL_SESSION_EPOCH) void sharePartitions.release(groupId, memberId);
 
   return {
     throttleTimeMs: 0,

@@ -35,7 +35,7 @@ import {
   type ShareMember,
   validateShareMember,
 } from './shared/share-member.ts';
-import { FINAL_EPOCH } from '../wire/special-values.ts';
+import { FINAL_SESSION_EPOCH } from '../wire/special-values.ts';
 
 const BATCH_OPTIMIZED_ACQUIRE_MODE = 0;
 const RECORD_LIMIT_ACQUIRE_MODE = 1;
@@ -116,7 +116,8 @@ export const shareFetch: Handler<'shareFetch'> = async (request, context) => {
 
   // Release only after the acknowledgements, or the records that this request accepts would be
   // delivered again.
-  if (request.shareSessionEpoch === FINAL_EPOCH) void sharePartitions.release(groupId, memberId);
+  if (request.shareSessionEpoch === FINAL_SESSION_EPOCH)
+    void sharePartitions.release(groupId, memberId);
 
   const includedResults =
     isNew || session === undefined

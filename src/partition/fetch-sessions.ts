@@ -15,7 +15,7 @@
 import type { MetadataImage } from '../machine/metadata/image.ts';
 import { ErrorCode } from '../wire/generated/errors.ts';
 import type { FetchResponsePartitionDataDraft } from '../wire/generated/fetch.ts';
-import { FINAL_EPOCH, INITIAL_EPOCH, NO_SESSION } from '../wire/special-values.ts';
+import { FINAL_SESSION_EPOCH, INITIAL_SESSION_EPOCH, NO_SESSION } from '../wire/special-values.ts';
 import { ZERO_UUID } from '../wire/uuid.ts';
 import type { Clock, Timer } from '../world/clock.ts';
 import type { Random } from '../world/random.ts';
@@ -148,14 +148,14 @@ export class FetchSessions {
   /** Determines which partitions to read for a request, and updates the request's session. */
   open(request: SessionRequest): FetchContext {
     const { sessionEpoch, sessionId } = request;
-    if (sessionEpoch !== INITIAL_EPOCH && sessionEpoch !== FINAL_EPOCH) {
+    if (sessionEpoch !== INITIAL_SESSION_EPOCH && sessionEpoch !== FINAL_SESSION_EPOCH) {
       return this.#openIncremental(request);
     }
 
     // A full fetch closes the client's previous session, which would otherwise keep its slot.
     if (sessionId !== NO_SESSION) this.#sessions.delete(sessionId);
     const partitions = deduplicatePartitions(request.partitions);
-    if (sessionEpoch === FINAL_EPOCH) return { kind: 'sessionless', partitions };
+    if (sessionEpoch === FINAL_SESSION_EPOCH) return { kind: 'sessionless', partitions };
 
     return {
       kind: 'full',
@@ -311,7 +311,7 @@ export class FetchSessions {
       usesTopicIds,
       createdMs: now,
       partitions,
-      epoch: getNextEpoch(INITIAL_EPOCH),
+      epoch: getNextEpoch(INITIAL_SESSION_EPOCH),
       lastUsedMs: now,
       size: 0,
       isPastEvictionAge: false,

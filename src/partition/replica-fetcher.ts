@@ -26,7 +26,7 @@ import type { Clock, Timer } from '../world/clock.ts';
 import { StorageFailure } from '../world/files.ts';
 import type { Partition } from './partition.ts';
 import { appendAsFollower } from './replica-source.ts';
-import { INITIAL_EPOCH, NO_SESSION } from '../wire/special-values.ts';
+import { INITIAL_SESSION_EPOCH, NO_SESSION } from '../wire/special-values.ts';
 
 /**
  * Requests to the leader. If the leader does not respond, they resolve with undefined after a
@@ -106,7 +106,7 @@ export class ReplicaFetcher {
    */
   readonly #forgottenPartitions = new Map<string, Partition>();
   #sessionId = NO_SESSION;
-  #sessionEpoch = INITIAL_EPOCH;
+  #sessionEpoch = INITIAL_SESSION_EPOCH;
   #fetchLoop: Promise<void> | undefined;
   #isRunning = false;
   #endBackoff: (() => void) | undefined;
@@ -282,7 +282,8 @@ export class ReplicaFetcher {
         topicId,
         partitions,
       })),
-      forgottenTopicsData: this.#sessionEpoch === INITIAL_EPOCH ? [] : this.#listForgottenTopics(),
+      forgottenTopicsData:
+        this.#sessionEpoch === INITIAL_SESSION_EPOCH ? [] : this.#listForgottenTopics(),
     };
     return { request, readyPartitionCount, nextFetchDelayMs };
   }
@@ -302,7 +303,7 @@ export class ReplicaFetcher {
 
   /** Makes the next fetch open a new session, which also closes this one at the leader. */
   #endSession(): void {
-    this.#sessionEpoch = INITIAL_EPOCH;
+    this.#sessionEpoch = INITIAL_SESSION_EPOCH;
     for (const fetchState of this.#fetchStatesByKey.values()) {
       fetchState.lastSentRequest = undefined;
     }

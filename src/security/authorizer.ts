@@ -13,7 +13,7 @@ import { SettingsError } from '../config/settings-error.ts';
 import {
   type Acl,
   AclOperation,
-  ALL_OPERATIONS,
+  ACL_OPERATION_ALL,
   compareAcls,
   type AuthorizationDenial,
   findEnumName,
@@ -219,7 +219,7 @@ export class StandardAuthorizer {
     const deniedPatterns = new Set<string>();
     for (const key of identity.keys) {
       for (const acl of index.getAcls(key)) {
-        if (acl.operation !== operation && acl.operation !== ALL_OPERATIONS) continue;
+        if (acl.operation !== operation && acl.operation !== ACL_OPERATION_ALL) continue;
         if (acl.matchesAddress?.(identity.host) === false) continue;
 
         if (!acl.isDeny) allowAcls.push(acl);
@@ -335,7 +335,7 @@ function findMatchingAcl(
 }
 
 function coversOperation(acl: IndexedAcl, operation: AclOperation): boolean {
-  if (acl.operation === operation || acl.operation === ALL_OPERATIONS) return true;
+  if (acl.operation === operation || acl.operation === ACL_OPERATION_ALL) return true;
   return !acl.isDeny && IMPLYING_OPERATIONS.get(operation)?.has(acl.operation) === true;
 }
 
@@ -374,7 +374,7 @@ function formatRule(rule: AuthorizationRule): string {
     principal: rule.principal,
     host: rule.host,
     operation:
-      rule.operation === ALL_OPERATIONS ? 'ALL' : findEnumName(AclOperation, rule.operation),
+      rule.operation === ACL_OPERATION_ALL ? 'ALL' : findEnumName(AclOperation, rule.operation),
     permissionType: findEnumName(PermissionType, rule.permissionType),
   };
 

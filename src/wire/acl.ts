@@ -42,7 +42,7 @@ export const PermissionType = { DENY: 2, ALLOW: 3 } as const;
 export const ACL_FILTER_ANY = 1;
 
 /** An ACL for this operation applies to all operations. */
-export const ALL_OPERATIONS = 2;
+export const ACL_OPERATION_ALL = 2;
 
 /** Stands for any host. In a literal pattern, stands for any resource. */
 export const WILDCARD = '*';

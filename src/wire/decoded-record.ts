@@ -35,7 +35,7 @@ function decodeByTopic(
 }
 
 /** Undefined for user data, and for unknown record types. */
-export function decodeRecord(
+export function decodeInternalOrControlRecord(
   topic: string | undefined,
   isControl: boolean,
   { key, value }: Pick<KafkaRecord, 'key' | 'value'>,

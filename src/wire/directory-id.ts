@@ -23,7 +23,7 @@ export function isRealDirectoryId(directory: string): boolean {
 }
 
 /** Kafka reserves the UUIDs below 100 for special values such as the three above. */
-export function isReservedDirectory(directory: string): boolean {
+export function isReservedDirectoryId(directory: string): boolean {
   const bytes = Buffer.from(directory, 'base64url');
   return bytes.readUIntBE(10, 6) < 100 && bytes.subarray(0, 10).every((byte) => byte === 0);
 }

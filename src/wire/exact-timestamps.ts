@@ -42,7 +42,10 @@ export function readExactTimestamps(
 }
 
 /** The difference as a number if that is exact, otherwise as a bigint. */
-export function computeExactDelta(timestamp: bigint, baseTimestamp: bigint): number | bigint {
+export function computeExactTimestampDelta(
+  timestamp: bigint,
+  baseTimestamp: bigint,
+): number | bigint {
   const delta = wrapToInt64(timestamp - baseTimestamp);
   return Number.isSafeInteger(Number(delta)) ? Number(delta) : delta;
 }

@@ -28,7 +28,7 @@ const LARGE_PATTERN_THRESHOLD = 500;
  * Whether it may take long to compile the pattern, and to match it: repeated parts are copied, and
  * classes have many ranges.
  */
-export function isLargePattern(pattern: string): boolean {
+export function isExpensiveRe2Pattern(pattern: string): boolean {
   if (pattern.length > LARGE_PATTERN_THRESHOLD) return true;
 
   const unicodeClassCount = pattern.split(/\\p/i).length - 1;

@@ -26,8 +26,8 @@ export const LEAVE_GROUP_MEMBER_EPOCH = -1;
 export const LEAVE_GROUP_STATIC_MEMBER_EPOCH = -2;
 
 /** The epochs of the first and the last request in a fetch session or a share session. */
-export const INITIAL_EPOCH = 0;
-export const FINAL_EPOCH = -1;
+export const INITIAL_SESSION_EPOCH = 0;
+export const FINAL_SESSION_EPOCH = -1;
 
 export const NO_SESSION = 0;
 export const NO_BROKER = -1;

@@ -33,7 +33,7 @@ export function computeTokenHmac(token: Token, secretKey: string): Buffer {
   return hmac;
 }
 
-export function isTokenHmac(token: Token, secretKey: string, hmac: Buffer): boolean {
+export function matchesTokenHmac(token: Token, secretKey: string, hmac: Buffer): boolean {
   const expectedHmac = computeTokenHmac(token, secretKey);
   return expectedHmac.length === hmac.length && loadCrypto().timingSafeEqual(expectedHmac, hmac);
 }

@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import { decodeRecord } from '../../src/wire/decoded-record.ts';
+import { decodeInternalOrControlRecord } from '../../src/wire/decoded-record.ts';
 import { CLUSTER_METADATA_TOPIC, OFFSETS_TOPIC, SHARE_STATE_TOPIC, TRANSACTION_TOPIC } from '../../src/wire/topic-name.ts';
 import { fromHex } from '../support/wire-bytes.ts';
 
@@ -13,21 +13,22 @@ describe('decoding a record by its topic', () => {
       [SHARE_STATE_TOPIC, 'ShareSnapshot', fromHex(`0000 0001 67 ${'00'.repeat(20)}`), null],
       [CLUSTER_METADATA_TOPIC, 'NoOpRecord', null, fromHex('01 14 00 00')],
     ] as const) {
-      expect(decodeRecord(topic, false, { key, value })?.kind).to.equal(kind);
-      expect(decodeRecord(topic, false, { key: null, value: null })).to.equal(undefined);
-      for (const other of ['orders', undefined]) expect(decodeRecord(other, false, { key, value })).to.equal(undefined);
+      expect(decodeInternalOrControlRecord(topic, false, { key, value })?.kind).to.equal(kind);
+      expect(decodeInternalOrControlRecord(topic, false, { key: null, value: null })).to.equal(undefined);
+      for (const other of ['orders', undefined])
+        expect(decodeInternalOrControlRecord(other, false, { key, value })).to.equal(undefined);
     }
   });
 
   it('reads a control record of any topic, if it has a key and a value', () => {
-    expect(decodeRecord('orders', true, COMMIT)?.kind).to.equal('Commit');
-    expect(decodeRecord('orders', true, { ...COMMIT, key: null })).to.equal(undefined);
-    expect(decodeRecord('orders', true, { ...COMMIT, value: null })).to.equal(undefined);
+    expect(decodeInternalOrControlRecord('orders', true, COMMIT)?.kind).to.equal('Commit');
+    expect(decodeInternalOrControlRecord('orders', true, { ...COMMIT, key: null })).to.equal(undefined);
+    expect(decodeInternalOrControlRecord('orders', true, { ...COMMIT, value: null })).to.equal(undefined);
   });
 
   it('says why a record cannot be read', () => {
     const reasonOf = (topic: string, isControl: boolean, key: string, value: string) =>
-      decodeRecord(topic, isControl, { key: fromHex(key), value: fromHex(value) })?.kind;
+      decodeInternalOrControlRecord(topic, isControl, { key: fromHex(key), value: fromHex(value) })?.kind;
     const emptyGroup = '0000 00000000 ffff ffff 00000000';
 
     expect(reasonOf('orders', true, 'ffff 0001', '0000 00000007')).to.include('key version -1');

@@ -5,7 +5,7 @@ import {
   DIRECTORY_UNASSIGNED,
   isRealDirectoryId,
   isDirectoryOnline,
-  isReservedDirectory,
+  isReservedDirectoryId,
 } from '../../src/wire/directory-id.ts';
 import { fromHex } from '../support/wire-bytes.ts';
 
@@ -19,7 +19,7 @@ describe('directory ids', () => {
   });
 
   it('are reserved below 100', () => {
-    expect([0n, 99n, 100n, 2n ** 64n].map(idOf).map(isReservedDirectory)).to.deep.equal([true, true, false, false]);
+    expect([0n, 99n, 100n, 2n ** 64n].map(idOf).map(isReservedDirectoryId)).to.deep.equal([true, true, false, false]);
   });
 
   it('are online unless they are lost or missing among the registered ones', () => {

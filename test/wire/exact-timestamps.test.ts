@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import { computeExactDelta, readExactTimestamps, findMaxTimestamp } from '../../src/wire/exact-timestamps.ts';
+import { computeExactTimestampDelta, readExactTimestamps, findMaxTimestamp } from '../../src/wire/exact-timestamps.ts';
 import { toWritableInt64 } from '../../src/wire/int64.ts';
 import { assembleBatch } from '../../src/wire/record-batch-builder.ts';
 import { RecordBatch, type TimestampType } from '../../src/wire/record-batch.ts';
@@ -26,7 +26,7 @@ describe('exact timestamps', () => {
   });
 
   it('differ by a number only if it is exact', () => {
-    expect([computeExactDelta(LARGE + 2n, LARGE), computeExactDelta(LARGE, 0n)]).to.deep.equal([2, LARGE]);
+    expect([computeExactTimestampDelta(LARGE + 2n, LARGE), computeExactTimestampDelta(LARGE, 0n)]).to.deep.equal([2, LARGE]);
   });
 
   it('have a newest one, or -1', () => {

@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import { findPatternError, compileRe2Pattern, isLargePattern } from '../../src/wire/re2-pattern.ts';
+import { findPatternError, compileRe2Pattern, isExpensiveRe2Pattern } from '../../src/wire/re2-pattern.ts';
 import { withinCpuTime } from '../support/cpu-time.ts';
 
 describe('RE2 patterns', () => {
@@ -38,7 +38,8 @@ describe('RE2 patterns', () => {
 
 describe('large patterns', () => {
   it('have more than 500 characters, with their repetitions and Unicode classes', () => {
-    expect(['a'.repeat(500), 'aaaaaa{50}', '\\pL'].filter(isLargePattern)).to.deep.equal([]);
-    for (const pattern of ['a'.repeat(501), 'aaaaaa{51}', '\\pL{10}']) expect(isLargePattern(pattern), pattern).to.equal(true);
+    expect(['a'.repeat(500), 'aaaaaa{50}', '\\pL'].filter(isExpensiveRe2Pattern)).to.deep.equal([]);
+    for (const pattern of ['a'.repeat(501), 'aaaaaa{51}', '\\pL{10}'])
+      expect(isExpensiveRe2Pattern(pattern), pattern).to.equal(true);
   });
 });

@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import { isTokenHmac, computeTokenHmac, getTokenSecretKey } from '../../src/wire/token-hmac.ts';
+import { matchesTokenHmac, computeTokenHmac, getTokenSecretKey } from '../../src/wire/token-hmac.ts';
 
 describe('the HMAC of a delegation token', () => {
   it('needs a secret key that is not empty', () => {
@@ -19,8 +19,8 @@ describe('the HMAC of a delegation token', () => {
   it('is refused with another length, content or secret key', () => {
     const token = { tokenId: 'id' };
     const hmac = computeTokenHmac(token, 'key');
-    expect(isTokenHmac(token, 'key', hmac)).to.equal(true);
-    expect(isTokenHmac(token, 'other', hmac)).to.equal(false);
-    for (const size of [63, 65]) expect(isTokenHmac(token, 'key', Buffer.alloc(size, hmac))).to.equal(false);
+    expect(matchesTokenHmac(token, 'key', hmac)).to.equal(true);
+    expect(matchesTokenHmac(token, 'other', hmac)).to.equal(false);
+    for (const size of [63, 65]) expect(matchesTokenHmac(token, 'key', Buffer.alloc(size, hmac))).to.equal(false);
   });
 });

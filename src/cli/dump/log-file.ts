@@ -6,7 +6,7 @@ import type { Files, OpenFile } from '../../world/files.ts';
 import { type DumpItem, formatFields } from './item.ts';
 import { readFileBatches } from '../file-batches.ts';
 import { recordToJson, formatRecord } from './record.ts';
-import { decodeRecord } from '../../wire/decoded-record.ts';
+import { decodeInternalOrControlRecord } from '../../wire/decoded-record.ts';
 import { CODEC_NAMES } from '../../wire/compression/codec.ts';
 
 /** `topic` selects the decoder. If it is undefined, records are dumped as user data. */
@@ -67,7 +67,9 @@ function dumpBatch(batch: RecordBatch, position: number, topic: string | undefin
     return { text: `${formatFields(fields)}\n| ${records}`, json: { ...fields, problem: records } };
   }
 
-  const decodedRecords = records.map((record) => decodeRecord(topic, batch.isControl, record));
+  const decodedRecords = records.map((record) =>
+    decodeInternalOrControlRecord(topic, batch.isControl, record),
+  );
   const lines = records.map((record, i) => formatRecord(record, decodedRecords[i]));
   return {
     text: [formatFields(fields), ...lines].join('\n'),

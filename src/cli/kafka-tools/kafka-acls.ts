@@ -10,7 +10,7 @@ import {
 import {
   type Acl,
   AclOperation,
-  ALL_OPERATIONS,
+  ACL_OPERATION_ALL,
   ACL_FILTER_ANY,
   CLUSTER_RESOURCE_NAME,
   findEnumName,
@@ -23,7 +23,7 @@ import type { KafkaTool, ToolInvocation } from './tool.ts';
 import { type ToolOptions, UsageError } from './tool-options.ts';
 
 const ACTIONS = ['list', 'add', 'remove'];
-const OPERATIONS = { ALL: ALL_OPERATIONS, ...AclOperation };
+const OPERATIONS = { ALL: ACL_OPERATION_ALL, ...AclOperation };
 const PATTERN_TYPES = { ANY: ACL_FILTER_ANY, ...PatternType };
 
 /** The operations that `--producer` and `--consumer` allow, by resource type. */
@@ -198,7 +198,10 @@ function parseRequestedAcls(
     const operations = [...new Set(roles.length === 0 ? explicitOperations : roleOperations)];
     if (operations.length === 0) return [];
 
-    const supportedOperations = [...getSupportedOperations(resource.resourceType), ALL_OPERATIONS];
+    const supportedOperations = [
+      ...getSupportedOperations(resource.resourceType),
+      ACL_OPERATION_ALL,
+    ];
     if (operations.some((operation) => !supportedOperations.includes(operation))) {
       const typeName = findEnumName(ResourceType, resource.resourceType);
       const supportedNames = supportedOperations.map((operation) =>

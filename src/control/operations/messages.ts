@@ -13,7 +13,7 @@ import { readRecordPage } from '../../inspect/messages/pages.ts';
 import type { RecordEntry } from '../../inspect/messages/records.ts';
 import { toRedactedJson } from '../../inspect/redacted-json.ts';
 import type { DecodedRecord } from '../../registry/records/record-decoder.ts';
-import { decodeRecord } from '../../wire/decoded-record.ts';
+import { decodeInternalOrControlRecord } from '../../wire/decoded-record.ts';
 import { FILTER_WORK_MESSAGE_KIND } from '../../inspect/filter/filter-work.ts';
 import {
   type RecordFilterOptions,
@@ -441,7 +441,7 @@ function toMessageJson(
 ): Message {
   const { topic, maxValueBytes = Number.POSITIVE_INFINITY, bytes: bytesEncoding } = parameters;
   // Decodes only records of internal topics. `false`: this is not a control record.
-  const internalRecord = decodeRecord(topic, false, record);
+  const internalRecord = decodeInternalOrControlRecord(topic, false, record);
   const decodedRecord =
     internalRecord === undefined ? schemaDecodedRecord : toRedactedJson('fetch', internalRecord);
 

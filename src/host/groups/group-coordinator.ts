@@ -56,7 +56,7 @@ import { toTopicNameSet } from '../../machine/group/topic-names.ts';
 import { groupBy } from '../../basics/grouped-by.ts';
 import { sortLikeJavaComputeIfAbsent, hashTopicPartition } from '../../wire/java-hash.ts';
 import type { Request, Response } from '../../wire/message-types.ts';
-import { isLargePattern } from '../../wire/re2-pattern.ts';
+import { isExpensiveRe2Pattern } from '../../wire/re2-pattern.ts';
 import { randomUuid, randomCanonicalUuid } from '../../wire/uuid.ts';
 import type { Behaviour } from '../../wire/generated/older/behaviour.ts';
 import { yieldToEventLoopFairly, runInSlices, ClockTimeSlicer } from '../../world/slices.ts';
@@ -434,7 +434,7 @@ export class GroupCoordinator {
 
     const { subscribedTopicRegex: expression } = request;
     let clientWithRegexCheck = client;
-    if (expression !== null && isLargePattern(expression)) {
+    if (expression !== null && isExpensiveRe2Pattern(expression)) {
       // Null means that the expression is valid, undefined that the thread has failed.
       const checkResult = await this.#thread.run({ kind: 'check', expression });
       const error = checkResult === undefined ? REGEX_TOO_LARGE_MESSAGE : checkResult;

@@ -4,7 +4,7 @@
  */
 import type { ResolvedRegex, ResolveRegexesEffect } from '../../machine/group/input.ts';
 import type { MetadataImage } from '../../machine/metadata/image.ts';
-import { isLargePattern, compileRe2Pattern } from '../../wire/re2-pattern.ts';
+import { isExpensiveRe2Pattern, compileRe2Pattern } from '../../wire/re2-pattern.ts';
 import type { Clock } from '../../world/clock.ts';
 import { runInSlices, ClockTimeSlicer } from '../../world/slices.ts';
 import type { GroupWorkerThread } from './group-thread.ts';
@@ -21,7 +21,7 @@ export async function resolveRegexSubscriptions(
 
   const topicsByExpression = new Map<string, readonly string[]>();
   for (const expression of expressions) {
-    if (isLargePattern(expression)) {
+    if (isExpensiveRe2Pattern(expression)) {
       topicsByExpression.set(expression, await matchInWorker(thread, expression, topicNames));
     } else {
       const matchSteps = matchInline(expression, topicNames);

@@ -8,7 +8,7 @@ import { formatShellCommand } from '../../basics/shell-command.ts';
 import {
   type Acl,
   AclOperation,
-  ALL_OPERATIONS,
+  ACL_OPERATION_ALL,
   PatternType,
   PermissionType,
   ResourceType,
@@ -112,7 +112,8 @@ function findAllowedPrincipals(
     acls
       .filter(
         ({ operation, permissionType }) =>
-          [requiredOperation, ALL_OPERATIONS].includes(operation) && permissionType === permission,
+          [requiredOperation, ACL_OPERATION_ALL].includes(operation) &&
+          permissionType === permission,
       )
       .map(({ principal }) => principal);
 

@@ -3,7 +3,7 @@ import { measureContentBytes } from '../messages/response-memory.ts';
 import type { RecordEntry } from '../messages/records.ts';
 import { decodeNumericHeader } from '../../registry/records/plain/known-headers.ts';
 import { toRedactedJson } from '../redacted-json.ts';
-import { type DecodedRecord, decodeRecord } from '../../wire/decoded-record.ts';
+import { type DecodedRecord, decodeInternalOrControlRecord } from '../../wire/decoded-record.ts';
 import type { KafkaRecord, RecordHeader } from '../../wire/record.ts';
 import { Refusal } from '../../wire/refusal.ts';
 import type { WorkThread } from '../../world/work-thread.ts';
@@ -246,7 +246,8 @@ class DecodedText implements FilterableMessage {
   #decodePart(part: 'key' | 'value'): string | null {
     const { record } = this.#entry;
     // `false`: it is not a control record.
-    if (!this.#isDecoded) this.#decodedRecord = decodeRecord(this.#topic, false, record);
+    if (!this.#isDecoded)
+      this.#decodedRecord = decodeInternalOrControlRecord(this.#topic, false, record);
     this.#isDecoded = true;
 
     const decoded = this.#decodedRecord?.[part];

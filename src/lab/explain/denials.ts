@@ -10,7 +10,7 @@ import {
 import {
   type Acl,
   AclOperation,
-  ALL_OPERATIONS,
+  ACL_OPERATION_ALL,
   ACL_FILTER_ANY,
   type AuthorizationDenial,
   matchesFilter,
@@ -137,7 +137,7 @@ function formatDenyAcl(
   resourceTypeName: string,
 ): string {
   const deniedOperation =
-    operation === ALL_OPERATIONS ? 'ALL' : findEnumName(AclOperation, operation);
+    operation === ACL_OPERATION_ALL ? 'ALL' : findEnumName(AclOperation, operation);
   const pattern =
     patternType === PatternType.PREFIXED
       ? `every ${resourceTypeName} with the prefix`
@@ -166,7 +166,7 @@ function* generateDenialHints(
 
   const sufficientOperations: readonly number[] = [
     operation,
-    ALL_OPERATIONS,
+    ACL_OPERATION_ALL,
     ...(operation === DESCRIBE ? [READ, WRITE] : []),
   ];
   const hosts = acls

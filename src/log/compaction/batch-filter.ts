@@ -11,7 +11,7 @@
 import { type CompressionCodec, compress } from '../../wire/compression/codec.ts';
 import {
   readExactBaseTimestamp,
-  computeExactDelta,
+  computeExactTimestampDelta,
   readExactMaxTimestamp,
   readExactTimestamps,
   findMaxTimestamp,
@@ -213,7 +213,7 @@ function rebuildBatchWithBigIntTimestamps(
 
   const writer = new Writer(recordBytes.length + 64);
   for (const [index, position] of positions.entries()) {
-    const timestampDelta = computeExactDelta(timestamps[index] ?? -1n, baseTimestamp);
+    const timestampDelta = computeExactTimestampDelta(timestamps[index] ?? -1n, baseTimestamp);
     copyRecordWithTimestampDelta(writer, recordBytes, position, timestampDelta);
   }
 
@@ -277,7 +277,7 @@ function convertLegacyBatch(batch: RecordBatch, filter: BatchFilter): Buffer | u
   const writer = new Writer();
   for (const record of records) {
     const offsetDelta = record.offset - firstRecord.offset;
-    const timestampDelta = computeExactDelta(record.exactTimestamp, baseTimestamp);
+    const timestampDelta = computeExactTimestampDelta(record.exactTimestamp, baseTimestamp);
     encodeRecord(writer, record, offsetDelta, timestampDelta);
   }
 

@@ -6,7 +6,7 @@ import type { Request, Response } from '../../wire/message-types.ts';
 import {
   type Acl,
   AclOperation,
-  ALL_OPERATIONS,
+  ACL_OPERATION_ALL,
   ACL_FILTER_ANY,
   CLUSTER_RESOURCE_NAME,
   PatternType,
@@ -95,7 +95,7 @@ function validateAcl(acl: Acl, image: MetadataImage): ApiError | undefined {
   if (!isOneOf(PatternType, patternType)) {
     return createInvalidRequestError('Invalid patternType UNKNOWN');
   }
-  if (operation !== ALL_OPERATIONS && !isOneOf(AclOperation, operation)) {
+  if (operation !== ACL_OPERATION_ALL && !isOneOf(AclOperation, operation)) {
     return createInvalidRequestError('Invalid operation UNKNOWN');
   }
   if (!isOneOf(PermissionType, permissionType)) {
@@ -189,7 +189,7 @@ function validateAclFilter({
     return createInvalidRequestError('Unknown patternFilter.');
   }
 
-  const isKnownOperation = operation === ALL_OPERATIONS || isKnown(AclOperation, operation);
+  const isKnownOperation = operation === ACL_OPERATION_ALL || isKnown(AclOperation, operation);
   return isKnownOperation && isKnown(PermissionType, permissionType)
     ? undefined
     : createInvalidRequestError('Unknown entryFilter.');

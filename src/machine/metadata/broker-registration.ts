@@ -4,7 +4,7 @@
  */
 import type { Request } from '../../wire/message-types.ts';
 import { ErrorCode } from '../../wire/generated/errors.ts';
-import { isReservedDirectory } from '../../wire/directory-id.ts';
+import { isReservedDirectoryId } from '../../wire/directory-id.ts';
 import { toFeatureRangeMap } from './broker-image.ts';
 import { registerBroker } from './broker-operations.ts';
 import type { ApiError } from '../../wire/api-error.ts';
@@ -96,7 +96,7 @@ function findDirectoryProblem(
   { image }: ControllerContext,
 ): string | undefined {
   if (logDirs.length === 0) return 'No directories specified in request';
-  if (logDirs.some(isReservedDirectory)) return 'Reserved directory ID in request';
+  if (logDirs.some(isReservedDirectoryId)) return 'Reserved directory ID in request';
   if (new Set(logDirs).size < logDirs.length) return 'Duplicate directory ID in request';
 
   for (const { id, logDirs: registeredDirectories } of image.brokers.values()) {

@@ -12,7 +12,7 @@ import type { DelegationTokenRecord } from '../../wire/generated/records/delegat
 import type { MetadataRecordDraft } from '../../wire/metadata-record.ts';
 import { formatPrincipal, USER_PRINCIPAL_TYPE } from '../../wire/principal.ts';
 import type { Principal } from '../../wire/requester.ts';
-import { isTokenHmac, computeTokenHmac, getTokenSecretKey } from '../../wire/token-hmac.ts';
+import { matchesTokenHmac, computeTokenHmac, getTokenSecretKey } from '../../wire/token-hmac.ts';
 import type { ControllerResult, ControllerContext } from './decision.ts';
 import { supportsDelegationTokens } from './record-versions.ts';
 
@@ -208,7 +208,7 @@ function findTokenByHmac(
   }
 
   for (const token of context.image.delegationTokens.values()) {
-    if (isTokenHmac(token, secret, hmac)) return token;
+    if (matchesTokenHmac(token, secret, hmac)) return token;
   }
   return ErrorCode.DELEGATION_TOKEN_NOT_FOUND;
 }

@@ -7,7 +7,7 @@
  */
 import { ErrorCode } from '../../wire/generated/errors.ts';
 import type { ClosableConnection } from '../delayed-fetch.ts';
-import { FINAL_EPOCH, INITIAL_EPOCH } from '../../wire/special-values.ts';
+import { FINAL_SESSION_EPOCH, INITIAL_SESSION_EPOCH } from '../../wire/special-values.ts';
 
 const MAX_INT32 = 0x7fff_ffff;
 
@@ -74,11 +74,11 @@ export class ShareSessions {
   open(request: ShareSessionRequest): OpenShareSessionResult {
     const { groupId, memberId, epoch, partitions, forgottenPartitions } = request;
     const key = toSessionKey(groupId, memberId);
-    if (epoch === INITIAL_EPOCH) return this.#create(key, request);
+    if (epoch === INITIAL_SESSION_EPOCH) return this.#create(key, request);
 
     const session = this.#sessions.get(key);
     if (session === undefined) return { error: ErrorCode.SHARE_SESSION_NOT_FOUND };
-    if (epoch === FINAL_EPOCH) return { session: undefined, isNew: false };
+    if (epoch === FINAL_SESSION_EPOCH) return { session: undefined, isNew: false };
     if (session.epoch !== epoch) return { error: ErrorCode.INVALID_SHARE_SESSION_EPOCH };
 
     addPartitions(session, partitions, true);
@@ -91,11 +91,11 @@ export class ShareSessions {
 
   /** For ShareAcknowledge, which cannot open a session. */
   advanceEpoch(groupId: string, memberId: string, epoch: number): ErrorCode {
-    if (epoch === INITIAL_EPOCH) return ErrorCode.INVALID_SHARE_SESSION_EPOCH;
+    if (epoch === INITIAL_SESSION_EPOCH) return ErrorCode.INVALID_SHARE_SESSION_EPOCH;
 
     const session = this.#sessions.get(toSessionKey(groupId, memberId));
     if (session === undefined) return ErrorCode.SHARE_SESSION_NOT_FOUND;
-    if (epoch === FINAL_EPOCH) return ErrorCode.NONE;
+    if (epoch === FINAL_SESSION_EPOCH) return ErrorCode.NONE;
     if (session.epoch !== epoch) return ErrorCode.INVALID_SHARE_SESSION_EPOCH;
 
     session.epoch = getNextEpoch(epoch);

@@ -58,7 +58,7 @@ export function runConversion(convert: () => Buffer): ConversionResult {
 }
 
 /** Refuses the records if `decode` throws a DecodeError. */
-export function decodeOrRefuse<T>(error: ErrorCode, decode: () => T): T {
+export function decodeOrFailConversion<T>(error: ErrorCode, decode: () => T): T {
   try {
     return decode();
   } catch (cause) {

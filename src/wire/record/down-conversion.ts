@@ -28,7 +28,7 @@ import {
   runConversion,
   LATEST_CONVERSION_RULES,
   NO_RECORDS,
-  decodeOrRefuse,
+  decodeOrFailConversion,
   Refused,
 } from './conversion.ts';
 import { buildMessageSet } from './message-set-builder.ts';
@@ -50,12 +50,12 @@ export function downConvertRecords(
   rules = LATEST_CONVERSION_RULES,
 ): ConversionResult {
   const convert = (batches: readonly RecordBatch[]): Buffer =>
-    decodeOrRefuse(ErrorCode.CORRUPT_MESSAGE, () =>
+    decodeOrFailConversion(ErrorCode.CORRUPT_MESSAGE, () =>
       Buffer.concat(batches.map((batch) => downConvertBatch(batch, magic, fetchOffset))),
     );
 
   return runConversion(() => {
-    const batches = decodeOrRefuse(ErrorCode.CORRUPT_MESSAGE, () =>
+    const batches = decodeOrFailConversion(ErrorCode.CORRUPT_MESSAGE, () =>
       parseBatches(trimIncompleteBatch(records)),
     );
     if (batches.length === 0) return NO_RECORDS;

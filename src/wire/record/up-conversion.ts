@@ -37,7 +37,7 @@ import {
   type ConversionRules,
   LATEST_CONVERSION_RULES,
   NO_RECORDS,
-  decodeOrRefuse,
+  decodeOrFailConversion,
   Refused,
 } from './conversion.ts';
 
@@ -99,7 +99,7 @@ function parseOuterMessages(
   const messages: RecordBatch[] = [];
   for (let position = 0; ; ) {
     const messageStart = position;
-    const size = decodeOrRefuse(ErrorCode.CORRUPT_MESSAGE, () =>
+    const size = decodeOrFailConversion(ErrorCode.CORRUPT_MESSAGE, () =>
       readCompleteBatchSize(messageSet, messageStart),
     );
     if (size === undefined) return messages;
@@ -122,7 +122,7 @@ function toRecordDraft(
   rules: ConversionRules,
 ): RecordDraft {
   if (message.magic !== outerMessage.magic) throw new Refused(ErrorCode.INVALID_RECORD);
-  const { key, value } = decodeOrRefuse(ErrorCode.UNKNOWN_SERVER_ERROR, () =>
+  const { key, value } = decodeOrFailConversion(ErrorCode.UNKNOWN_SERVER_ERROR, () =>
     readLegacyKeyAndValue(message),
   );
 
@@ -148,13 +148,13 @@ function decodeCompressedMessage(
   topic: UpConversionTopicConfig,
   rules: ConversionRules,
 ): RecordDraft[] {
-  const { value } = decodeOrRefuse(ErrorCode.UNKNOWN_SERVER_ERROR, () =>
+  const { value } = decodeOrFailConversion(ErrorCode.UNKNOWN_SERVER_ERROR, () =>
     readLegacyKeyAndValue(wrapper),
   );
   if (wrapper.codec === ZSTD || value === null) throw new Refused(ErrorCode.INVALID_RECORD);
 
   const ignoreHeaderChecksum = wrapper.codec === LZ4 && wrapper.magic === 0;
-  const innerMessages = decodeOrRefuse(ErrorCode.UNKNOWN_SERVER_ERROR, () =>
+  const innerMessages = decodeOrFailConversion(ErrorCode.UNKNOWN_SERVER_ERROR, () =>
     parseInnerMessages(
       decompress(wrapper.codec, value, DEFAULT_MAX_DECOMPRESSED_BYTES, { ignoreHeaderChecksum }),
     ),

@@ -8,7 +8,7 @@ import {
   runConversion,
   type ConversionRules,
   LATEST_CONVERSION_RULES,
-  decodeOrRefuse,
+  decodeOrFailConversion,
 } from '../../../src/wire/record/conversion.ts';
 import { type UpConversionTopicConfig, upConvertMessageSet } from '../../../src/wire/record/up-conversion.ts';
 import { legacyMessage, legacyWrapper } from '../../support/wire-bytes.ts';
@@ -94,7 +94,7 @@ describe('a produced message set', () => {
   it('is refused only for errors of its bytes', () => {
     const failWith = (error: Error) =>
       runConversion(() =>
-        decodeOrRefuse(CORRUPT_MESSAGE, () => {
+        decodeOrFailConversion(CORRUPT_MESSAGE, () => {
           throw error;
         }),
       ).error;

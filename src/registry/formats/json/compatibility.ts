@@ -4,7 +4,11 @@
  * invalid.
  */
 import { getOrAdd } from '../../../basics/map-entries.ts';
-import { isLargePattern, type Re2Pattern, compileRe2Pattern } from '../../../wire/re2-pattern.ts';
+import {
+  isExpensiveRe2Pattern,
+  type Re2Pattern,
+  compileRe2Pattern,
+} from '../../../wire/re2-pattern.ts';
 import { type ComparisonOptions, ComparisonWorkLimitExceeded } from '../format.ts';
 import { sortNamesLikeJavaHashMap, sortLikeJavaHashSet } from '../set-order.ts';
 import {
@@ -522,7 +526,7 @@ class PatternCache {
   matches(pattern: string, name: string): boolean {
     if (!this.#compiledByPattern.has(pattern)) {
       // A pattern of JSON Schema may match anywhere in the name.
-      const compiledPattern = isLargePattern(pattern)
+      const compiledPattern = isExpensiveRe2Pattern(pattern)
         ? undefined
         : compileRe2Pattern(`(?s:.*)(?:${pattern})(?s:.*)`);
       this.#compiledByPattern.set(pattern, compiledPattern);
