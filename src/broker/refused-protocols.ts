@@ -2,18 +2,18 @@
 import type { OlderRelease } from '../api/context.ts';
 import type { RefusedProtocol } from '../host/groups/group-coordinator.ts';
 import {
-  GROUP_VERSION,
-  SHARE_VERSION,
-  STREAMS_VERSION,
+  GROUP_VERSION_FEATURE,
+  SHARE_VERSION_FEATURE,
+  STREAMS_VERSION_FEATURE,
   SUPPORTED_FEATURES,
 } from '../machine/metadata/features.ts';
 import type { MetadataImage } from '../machine/metadata/image.ts';
 import type { Logger } from '../server/logger.ts';
 
 const FEATURE_BY_PROTOCOL: { readonly [protocol in RefusedProtocol]: string } = {
-  consumer: GROUP_VERSION,
-  share: SHARE_VERSION,
-  streams: STREAMS_VERSION,
+  consumer: GROUP_VERSION_FEATURE,
+  share: SHARE_VERSION_FEATURE,
+  streams: STREAMS_VERSION_FEATURE,
 };
 
 export function createRefusedProtocolLogger(

@@ -4,7 +4,7 @@ import type { RemoteBrokerClient } from '../host/coordinators.ts';
 import type { Controller, Metadata } from '../host/metadata/controller.ts';
 import type { ShareCoordinator, ShareCoordinatorOptions } from '../host/share/share-coordinator.ts';
 import type { SharePersister } from '../host/share/share-persister.ts';
-import { SHARE_VERSION } from '../machine/metadata/features.ts';
+import { SHARE_VERSION_FEATURE } from '../machine/metadata/features.ts';
 import { summarizeTopicChanges } from '../machine/metadata/metadata-change.ts';
 import type { Partitions } from '../partition/partitions.ts';
 import type { SharePartitions } from '../partition/share/share-partitions.ts';
@@ -110,9 +110,10 @@ export class LazyShareServices {
 
     controller.onChange((changes) => {
       const hasShareVersionChanged = changes.some(
-        (change) => change.kind === 'featureChanged' && change.name === SHARE_VERSION,
+        (change) => change.kind === 'featureChanged' && change.name === SHARE_VERSION_FEATURE,
       );
-      if (hasShareVersionChanged && image.featureLevel(SHARE_VERSION) === 0) delivery.clear();
+      if (hasShareVersionChanged && image.featureLevel(SHARE_VERSION_FEATURE) === 0)
+        delivery.clear();
       if (changes.some(({ kind }) => kind === 'topicDeleted' || kind === 'partitionChanged')) {
         delivery.removeStalePartitions();
       }

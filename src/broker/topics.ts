@@ -4,7 +4,7 @@
  */
 import type { InternalTopic } from '../host/coordinated-topic.ts';
 import type { Controller, Metadata } from '../host/metadata/controller.ts';
-import type { PartitionChangeQuota } from '../machine/metadata/decision.ts';
+import type { MutationQuotaCheck } from '../machine/metadata/decision.ts';
 import { ERROR_NAMES, ErrorCode } from '../wire/generated/errors.ts';
 import { OFFSETS_TOPIC, SHARE_STATE_TOPIC, TRANSACTION_TOPIC } from '../wire/topic-name.ts';
 import type { TopicToCreate } from './settings/environment.ts';
@@ -71,7 +71,7 @@ export async function createTopics(
 export async function tryCreateTopics(
   controller: Controller & Metadata,
   topics: readonly TopicToCreate[],
-  mutationQuota?: PartitionChangeQuota,
+  mutationQuota?: MutationQuotaCheck,
 ): Promise<readonly TopicCreationFailure[]> {
   // All requests are submitted at once, so that no other change comes between them.
   const batches = [...chunkBySize(topics, MAX_RECORDS_PER_OPERATION, estimateMaxRecords)];
@@ -88,7 +88,7 @@ const estimateMaxRecords = ({ partitions, configs }: TopicToCreate): number =>
 async function createTopicBatch(
   controller: Controller,
   topics: readonly TopicToCreate[],
-  mutationQuota?: PartitionChangeQuota,
+  mutationQuota?: MutationQuotaCheck,
 ): Promise<readonly TopicCreationFailure[]> {
   const request = {
     timeoutMs: TIMEOUT_MS,
@@ -129,7 +129,7 @@ async function createTopicBatch(
 export function createInternalTopicCreator(
   controller: Controller & Metadata,
   log: Logger,
-  getMutationQuota: () => PartitionChangeQuota,
+  getMutationQuota: () => MutationQuotaCheck,
 ): (topic: InternalTopic) => Promise<void> {
   // Each request retries, since brokers may be missing only temporarily.
   const lastWarningByTopic = new Map<string, string | undefined>();

@@ -4,7 +4,7 @@
  */
 import type { BrokerConfigs } from '../config/reader.ts';
 import type { Controller, Metadata } from '../host/metadata/controller.ts';
-import type { PartitionChangeQuota } from '../machine/metadata/decision.ts';
+import type { MutationQuotaCheck } from '../machine/metadata/decision.ts';
 import { ClientQuotas } from '../machine/quota/client-quotas.ts';
 import type { QuotaWindows } from '../machine/quota/windowed-rate.ts';
 import type { Clock } from '../world/clock.ts';
@@ -44,7 +44,7 @@ export function createBrokerMutationQuota(
   quotas: ClientQuotas,
   nodeId: number,
   clock: Clock,
-): () => PartitionChangeQuota {
+): () => MutationQuotaCheck {
   const brokerAsClient = { user: 'ANONYMOUS', clientId: String(nodeId) };
   // `true` makes the quota strict: it refuses changes once it is exhausted.
   return () =>

@@ -11,7 +11,7 @@ import { RemoteLeader } from '../../host/remote-leader.ts';
 import { RemoteMarkerWriter } from '../../host/transactions/remote-markers.ts';
 import { isBrokerActive } from '../../machine/metadata/broker-image.ts';
 import type { MetadataImage } from '../../machine/metadata/image.ts';
-import { getRecordVersions } from '../../machine/metadata/record-versions.ts';
+import { getMetadataRecordVersions } from '../../machine/metadata/record-versions.ts';
 import { ReplicationThrottle } from '../../machine/quota/replication-throttle.ts';
 import { Replication, type ReplicationOptions } from '../../partition/replication.ts';
 import type { NodeMechanismSetting } from '../../security/node-login.ts';
@@ -91,7 +91,7 @@ export async function createPeerServices(
         peer,
         clock,
         nodeId,
-        getRequestVersions: () => getRecordVersions(image),
+        getRequestVersions: () => getMetadataRecordVersions(image),
         backoffMs: settings.int('replica.fetch.backoff.ms'),
       });
     },

@@ -10,7 +10,7 @@ import { chunkBySize } from '../../basics/chunk-by-size.ts';
 import { restoreLegacySegmentBytes } from '../../config/small-segments.ts';
 import { ControllerUnavailable } from '../../host/metadata/controller.ts';
 import { createInProcessClient, type LocalBroker } from '../../lab/own-broker.ts';
-import { KRAFT_VERSION } from '../../machine/metadata/features.ts';
+import { KRAFT_VERSION_FEATURE } from '../../machine/metadata/features.ts';
 import { buildQuotaKey } from '../../machine/metadata/image.ts';
 import { MAX_RECORDS_PER_OPERATION } from '../../machine/metadata/operation-errors.ts';
 import { formatGapLines, findUnresolvedGaps } from '../../profile/profile.ts';
@@ -288,7 +288,7 @@ function* findFeatureDifferences(
   for (const [name, expectedLevel] of profile.features) {
     const level = levels.get(name) ?? 0;
     const isIgnored =
-      name === KRAFT_VERSION ||
+      name === KRAFT_VERSION_FEATURE ||
       release?.ignoredFeatures.includes(`${name}=${expectedLevel}`) === true;
     if (level !== expectedLevel && !isIgnored) {
       yield `the feature ${name} has level ${level}, not ${expectedLevel}`;

@@ -4,7 +4,7 @@
  *
  * Source: Apache Kafka's Formatter.calculateEffectiveFeatureLevels.
  */
-import { KRAFT_VERSION } from '../../machine/metadata/features.ts';
+import { KRAFT_VERSION_FEATURE } from '../../machine/metadata/features.ts';
 import { getDefaultFeatureLevels, getRequiredMetadataLevel } from '../../wire/default-levels.ts';
 import { FEATURES } from '../../wire/generated/features.ts';
 import { METADATA_VERSION } from '../../wire/special-values.ts';
@@ -75,7 +75,7 @@ export function computeInitialFeatureLevels({
     }
 
     // The quorum stores kraft.version in a control record, not among the feature levels.
-    if (name === KRAFT_VERSION) {
+    if (name === KRAFT_VERSION_FEATURE) {
       if (requestedLevels.has(name)) checkKraftVersion(level, hasStaticVoters);
       continue;
     }

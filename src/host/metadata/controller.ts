@@ -8,7 +8,7 @@ import type {
   ControllerOperation,
   ControllerOperations,
 } from '../../machine/metadata/controller.ts';
-import type { PartitionChangeQuota } from '../../machine/metadata/decision.ts';
+import type { MutationQuotaCheck } from '../../machine/metadata/decision.ts';
 import type { MetadataImage } from '../../machine/metadata/image.ts';
 import type { ConfigResource, MetadataChange } from '../../machine/metadata/metadata-change.ts';
 import { ErrorCode } from '../../wire/generated/errors.ts';
@@ -20,7 +20,7 @@ import type { QuorumProgress } from '../quorum/quorum-service.ts';
 export interface RequestOrigin {
   readonly requester?: Requester | undefined;
   /** The requester's quota (KIP-599). */
-  readonly mayChangePartitions?: PartitionChangeQuota | undefined;
+  readonly mayChangePartitions?: MutationQuotaCheck | undefined;
   /** Whether the request arrived at the controller's listener, perhaps from another broker. */
   readonly isControllerListener?: boolean | undefined;
 }

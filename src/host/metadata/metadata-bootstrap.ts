@@ -1,7 +1,7 @@
 /** The first records of a metadata log, from the directory's bootstrap checkpoint or by default. */
 import { ConfigResourceType } from '../../wire/config-resource.ts';
 import { INITIAL_FEATURES } from '../../machine/metadata/features.ts';
-import { ELR_VERSION } from '../../machine/metadata/record-versions.ts';
+import { ELR_VERSION_FEATURE } from '../../machine/metadata/record-versions.ts';
 import type { MetadataRecordDraft } from '../../wire/metadata-record.ts';
 import { parseBatches, type RecordBatch } from '../../wire/record-batch.ts';
 import type { Files } from '../../world/files.ts';
@@ -30,7 +30,7 @@ export function loadBootstrapRecords(
   const hasElr = records.some(
     (record) =>
       record.kind === 'FeatureLevelRecord' &&
-      record.value.name === ELR_VERSION &&
+      record.value.name === ELR_VERSION_FEATURE &&
       record.value.featureLevel > 0,
   );
 

@@ -12,16 +12,19 @@ import type { Instant } from '../../machine/machine.ts';
 import type {
   Address,
   ElectionState,
-  LocalInput,
+  LocalQuorumInput,
   QuorumEffect,
   ReplicaDescription,
 } from '../../machine/quorum/contract.ts';
-import { describeQuorum, buildUpgradedVoterSet } from '../../machine/quorum/description.ts';
+import {
+  describeQuorum,
+  buildVotersForKraftVersionUpgrade,
+} from '../../machine/quorum/description.ts';
 import type { Voter } from '../../machine/quorum/messages.ts';
 import {
   getCurrentLeader,
   isOnlyVoter,
-  newQuorum,
+  createQuorumState,
   type Quorum,
   stepAsOnlyVoter,
 } from '../../machine/quorum/quorum.ts';
@@ -63,7 +66,7 @@ export interface QuorumListener {
 
 /** The part of the driver that deals with other nodes. */
 export interface QuorumRemote {
-  handleInput(input: LocalInput): void;
+  handleInput(input: LocalQuorumInput): void;
   resign(): Promise<void>;
   stop(): void;
 }
@@ -105,7 +108,7 @@ export class QuorumDriver {
     this.options = options;
     this.log = log;
     this.#listener = listener;
-    this.state = newQuorum(
+    this.state = createQuorumState(
       {
         self,
         isController,
@@ -197,12 +200,12 @@ export class QuorumDriver {
 
   /** Whether every voter is known to support kraft.version 1. */
   get canUpgrade(): boolean {
-    return buildUpgradedVoterSet(this.state) !== undefined;
+    return buildVotersForKraftVersionUpgrade(this.state) !== undefined;
   }
 
   /** Raises kraft.version to 1: the log names the voters from now on. */
   upgradeKraftVersion(): void {
-    const voters = buildUpgradedVoterSet(this.state);
+    const voters = buildVotersForKraftVersionUpgrade(this.state);
     if (voters !== undefined) this.#appendControlRecords(buildDynamicQuorumRecords(voters));
   }
 
@@ -265,7 +268,7 @@ export class QuorumDriver {
     this.conditionWaiters.recheckAll();
   }
 
-  #handleInput(input: LocalInput): void {
+  #handleInput(input: LocalQuorumInput): void {
     if (this.remote === undefined) this.runStep(() => stepAsOnlyVoter(this.state, input));
     else this.remote.handleInput(input);
   }

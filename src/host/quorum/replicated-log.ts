@@ -7,7 +7,7 @@
  */
 import type { LogReadResult, ReadBound } from '../../log/log-contract.ts';
 import type { Log } from '../../log/log.ts';
-import type { LoggedVoters, QuorumLog } from '../../machine/quorum/contract.ts';
+import type { VoterSetFromLog, QuorumLog } from '../../machine/quorum/contract.ts';
 import type { Voter } from '../../machine/quorum/messages.ts';
 import { parseBatches, type RecordBatch } from '../../wire/record-batch.ts';
 import type { Files } from '../../world/files.ts';
@@ -25,7 +25,7 @@ export class ReplicatedLog implements QuorumLog {
   readonly log: Log;
   syncedOffset = 0;
   snapshot: SnapshotId | undefined;
-  #voterHistory: LoggedVoters[] = [];
+  #voterHistory: VoterSetFromLog[] = [];
   #leaderChanges: { readonly offset: number; readonly voterIds: readonly number[] }[] = [];
   /** A sync that began before a truncation says nothing about the records after it. */
   #truncationCount = 0;
@@ -75,7 +75,7 @@ export class ReplicatedLog implements QuorumLog {
     return Math.max(this.log.leaderEpochs.latestEpoch, this.snapshot?.epoch ?? 0);
   }
 
-  get voters(): LoggedVoters | undefined {
+  get voters(): VoterSetFromLog | undefined {
     return this.#voterHistory.at(-1);
   }
 

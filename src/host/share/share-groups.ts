@@ -5,7 +5,7 @@
 import type { ConfigReader } from '../../config/reader.ts';
 import type {
   PartitionsByTopicId,
-  ShareEffect,
+  InitializeShareStateEffect,
   ShareGroupConfig,
   ShareInput,
 } from '../../machine/group/share-input.ts';
@@ -41,7 +41,10 @@ export class ShareGroups {
   }
 
   // Runs an effect that the group machine has requested: it initializes share state.
-  carryOut({ request }: ShareEffect, submit: (input: GroupInput) => Promise<unknown>): void {
+  carryOut(
+    { request }: InitializeShareStateEffect,
+    submit: (input: GroupInput) => Promise<unknown>,
+  ): void {
     void this.#initialize(request, (input) => submit({ kind: 'share', input }));
   }
 

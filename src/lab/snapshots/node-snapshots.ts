@@ -8,7 +8,7 @@ import type { StepwiseTask } from '../../basics/stepwise.ts';
 import { ControllerUnavailable } from '../../host/metadata/controller.ts';
 import { MetadataLog } from '../../host/metadata/metadata-log.ts';
 import { formatPartitionDirectoryName } from '../../log/partition-directory-name.ts';
-import { getRecordVersions } from '../../machine/metadata/record-versions.ts';
+import { getMetadataRecordVersions } from '../../machine/metadata/record-versions.ts';
 import type { PartitionImage } from '../../machine/metadata/topic-image.ts';
 import type { Partition } from '../../partition/partition.ts';
 import type { NewRecord } from '../../registry/topic/schemas-topic.ts';
@@ -545,7 +545,7 @@ export class NodeSnapshots implements SnapshotNode {
 
       // A change that names a leader bumps the leader epoch, even if the leader stays the same.
       const value = { topicId: topicImage.id, partitionId: index, leader: partition.leader };
-      const version = getRecordVersions(image).partitionChangeRecord;
+      const version = getMetadataRecordVersions(image).partitionChangeRecord;
       return { records: [{ kind: 'PartitionChangeRecord', value, version }], reply: null };
     });
     await this.#awaitMetadataChange(epochBump);

@@ -18,8 +18,14 @@ import { collectConfigAndAccessRecords } from '../../machine/metadata/image-reco
 import { MetadataImage } from '../../machine/metadata/image.ts';
 import type { PartitionImage } from '../../machine/metadata/topic-image.ts';
 import { MetadataChanges } from '../../machine/metadata/metadata-change.ts';
-import { buildPartitionRecord, getRecordVersions } from '../../machine/metadata/record-versions.ts';
-import { chooseDefaultDirectory, newPartition } from '../../machine/metadata/replica-placement.ts';
+import {
+  buildPartitionRecord,
+  getMetadataRecordVersions,
+} from '../../machine/metadata/record-versions.ts';
+import {
+  chooseDefaultDirectory,
+  buildNewPartitionImage,
+} from '../../machine/metadata/replica-placement.ts';
 import { ConfigResourceType } from '../../wire/config-resource.ts';
 import type { MetadataRecordDraft } from '../../wire/metadata-record.ts';
 import { Refusal } from '../../wire/refusal.ts';
@@ -104,7 +110,7 @@ function* generateTopicRecords(
   directoryIds: Readonly<Record<string, string>>,
   context: ControllerContext,
 ): Generator<MetadataRecordDraft> {
-  const version = getRecordVersions(context.image).partitionRecord;
+  const version = getMetadataRecordVersions(context.image).partitionRecord;
   for (const { name, id, partitions } of snapshotImage.topicsById.values()) {
     yield { kind: 'TopicRecord', value: { name, topicId: id }, version: 0 };
     for (const [config, value] of snapshotImage.configsOf(ConfigResourceType.TOPIC, name)) {
@@ -117,7 +123,7 @@ function* generateTopicRecords(
     for (const partitionImage of partitions.values()) {
       const { index, partitionEpoch } = partitionImage;
       const replicas = selectReplicas(partitionImage);
-      const partition = newPartition(index, replicas, context);
+      const partition = buildNewPartitionImage(index, replicas, context);
       if (partition === undefined) {
         throw new Error(
           `all replicas of ${formatPartitionName(name, index)} are fenced: ${replicas.join(', ')}`,

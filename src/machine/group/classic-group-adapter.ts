@@ -4,7 +4,7 @@ import { ErrorCode } from '../../wire/generated/errors.ts';
 import { sortLikeJavaHashMap } from '../../wire/java-hash.ts';
 import {
   type ClassicGroup,
-  checkMember,
+  checkMemberIdentity,
   isSubscribedToTopic,
   getProtocolMetadata,
 } from './classic-group.ts';
@@ -78,7 +78,7 @@ export class ClassicGroupAdapter implements Group {
     const group = this.classicGroup;
     if (generation < 0 && this.isEmpty) return ErrorCode.NONE;
 
-    const error = checkMember(group, memberId, groupInstanceId);
+    const error = checkMemberIdentity(group, memberId, groupInstanceId);
     if (error !== ErrorCode.NONE) return error;
     // A member of an earlier generation may have lost its partitions, and would overwrite the
     // offsets of their new owner.
@@ -97,7 +97,7 @@ export class ClassicGroupAdapter implements Group {
     if (generation < 0 && this.isEmpty) return ErrorCode.NONE;
     if (isCommitWithoutMember(request)) return ErrorCode.NONE;
 
-    const error = checkMember(this.classicGroup, memberId, groupInstanceId);
+    const error = checkMemberIdentity(this.classicGroup, memberId, groupInstanceId);
     if (error !== ErrorCode.NONE) return error;
     return generation === this.classicGroup.generation
       ? ErrorCode.NONE

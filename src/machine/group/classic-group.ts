@@ -270,7 +270,7 @@ export function haveAllMembersJoined(group: ClassicGroup): boolean {
  * The leader computes the assignment from its JoinGroup response, so it must be waiting for one.
  * Returns false if no member has rejoined.
  */
-export function electJoinedLeader(group: ClassicGroup): boolean {
+export function electLeaderAmongRejoinedMembers(group: ClassicGroup): boolean {
   const leader = group.leader === null ? undefined : group.members.get(group.leader);
   if (leader !== undefined && leader.pendingJoinRequestId !== null) return true;
 
@@ -371,7 +371,7 @@ export function isSubscribedToTopic(group: ClassicGroup, topic: string): boolean
  * Returns UNKNOWN_MEMBER_ID, FENCED_INSTANCE_ID if the instance id belongs to a newer member id, or
  * NONE.
  */
-export function checkMember(
+export function checkMemberIdentity(
   group: ClassicGroup,
   memberId: string,
   groupInstanceId: string | null,
@@ -401,7 +401,7 @@ export function areProtocolsEqual(a: readonly JoinProtocol[], b: readonly JoinPr
  * Whether a member counts as alive even after its session timeout: it has completed a rebalance
  * before, and has a pending JoinGroup or SyncGroup.
  */
-export function hasSatisfiedHeartbeat(member: ClassicMember): boolean {
+export function isExemptFromSessionTimeout(member: ClassicMember): boolean {
   return (
     !member.isAwaitingFirstRebalance &&
     (member.pendingJoinRequestId !== null || member.pendingSyncRequestId !== null)

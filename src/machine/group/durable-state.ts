@@ -149,7 +149,7 @@ function bufferRecord({ records }: DeferredGroup, record: GroupRecord): void {
 }
 
 /** Types of groups whose code is not loaded yet. */
-export function listDeferredGroupTypes({
+export function listGroupTypesToLazyLoad({
   groups,
 }: GroupDurableState): ReadonlySet<LazyLoadedGroupType> {
   const types = new Set<LazyLoadedGroupType>();

@@ -102,7 +102,7 @@ export function newEpochMember(memberId: string): EpochMember {
  * The member with these changes; the same object if nothing has changed. Equal values are not
  * replaced.
  */
-export function withChanges<Member extends EpochMember>(
+export function withMemberChanges<Member extends EpochMember>(
   member: Member,
   changes: Partial<Member>,
 ): Member {

@@ -46,7 +46,7 @@ import {
   applyTransactionEnd,
   createGroupDurableState,
   replayDeferredGroups,
-  listDeferredGroupTypes,
+  listGroupTypesToLazyLoad,
 } from './durable-state.ts';
 import type { Group } from './group.ts';
 import {
@@ -63,7 +63,12 @@ import {
   handleOffsetFetch,
 } from './offsets.ts';
 import { type EpochGroupProtocol, type GroupProtocols, requireGroupProtocol } from './protocol.ts';
-import { onJoinAlarm, onSessionAlarm, onSyncAlarm, prepareRebalance } from './rebalance.ts';
+import {
+  onJoinDeadline,
+  onSessionDeadline,
+  onSyncDeadline,
+  prepareRebalance,
+} from './rebalance.ts';
 import {
   type EpochGroupType,
   type GroupRecord,
@@ -150,7 +155,7 @@ export class GroupMachine
 
   /** Types of groups in the log whose code has to be loaded before `onLoaded` is called. */
   get protocolsToLoad(): ReadonlySet<LazyLoadedGroupType> {
-    return listDeferredGroupTypes(this.durable);
+    return listGroupTypesToLazyLoad(this.durable);
   }
 
   applyTransactionEnd(producerId: number, isCommitted: boolean): void {
@@ -437,11 +442,11 @@ function onAlarm(
     case 'resync':
       return;
     case 'session':
-      return onSessionAlarm(context, alarm.groupId, alarm.memberId);
+      return onSessionDeadline(context, alarm.groupId, alarm.memberId);
     case 'join':
-      return onJoinAlarm(context, alarm.groupId);
+      return onJoinDeadline(context, alarm.groupId);
     case 'sync':
-      return onSyncAlarm(context, alarm.groupId, alarm.generation);
+      return onSyncDeadline(context, alarm.groupId, alarm.generation);
     case 'expiry':
       scheduleExpiryCheck(context);
       return expireGroupsAndOffsets(context);

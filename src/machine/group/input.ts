@@ -9,7 +9,7 @@ import type { AssignmentJobResult, GroupToAssign } from './assignor/job.ts';
 import type { ClassicGroup, JoinProtocol } from './classic-group.ts';
 import type { EpochGroupSettings } from './epoch-group.ts';
 import type { GroupClient } from './group-client.ts';
-import type { ShareEffect, ShareInput, ShareReply } from './share-input.ts';
+import type { InitializeShareStateEffect, ShareInput, ShareReply } from './share-input.ts';
 import type { StreamsInput, StreamsReply } from './streams-input.ts';
 import type { TopicNames } from './topic-names.ts';
 
@@ -193,7 +193,7 @@ export type GroupEffect =
   | ResolveRegexesEffect
   | ComputeAssignmentEffect
   | MemberEvictedEffect
-  | { readonly kind: 'share'; readonly effect: ShareEffect };
+  | { readonly kind: 'share'; readonly effect: InitializeShareStateEffect };
 
 /** Remember that a member was removed because it missed a deadline. */
 export interface MemberEvictedEffect {

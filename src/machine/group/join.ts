@@ -11,7 +11,7 @@ import {
   type JoinProtocol,
   addMember,
   countMembersAwaitingJoin,
-  checkMember,
+  checkMemberIdentity,
   newClassicGroup,
   removeMember,
   renameStaticMember,
@@ -20,7 +20,10 @@ import {
   buildClassicGroupRecord,
   supportsProtocols,
 } from './classic-group.ts';
-import { MEMBER_ID_REQUIRED_FROM_VERSION, joinConsumerGroup } from './consumer/classic-members.ts';
+import {
+  MEMBER_ID_REQUIRED_FROM_VERSION,
+  handleClassicMemberJoin,
+} from './consumer/classic-members.ts';
 import { ConsumerGroupAdapter } from './consumer/consumer-group-adapter.ts';
 import type { GroupFollowUp, GroupInput } from './input.ts';
 import {
@@ -65,7 +68,7 @@ export function handleJoinGroup(
   }
 
   if (existingGroup instanceof ConsumerGroupAdapter && !existingGroup.isEmpty) {
-    return joinConsumerGroup(context, requestId, existingGroup.group, input);
+    return handleClassicMemberJoin(context, requestId, existingGroup.group, input);
   }
 
   const classicGroup = existingGroup?.classicGroup;
@@ -189,7 +192,7 @@ function joinAsKnownMember(
     return;
   }
 
-  const error = checkMember(group, memberId, request.groupInstanceId);
+  const error = checkMemberIdentity(group, memberId, request.groupInstanceId);
   const member = group.members.get(memberId);
   if (error !== ErrorCode.NONE || member === undefined) {
     return replyJoin(context, requestId, buildJoinResponse(memberId, error));

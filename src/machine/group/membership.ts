@@ -4,14 +4,14 @@ import type { Request } from '../../wire/message-types.ts';
 import {
   type ClassicGroup,
   EMPTY_ASSIGNMENT,
-  checkMember,
+  checkMemberIdentity,
   setPhase,
   buildClassicGroupRecord,
 } from './classic-group.ts';
 import { ConsumerGroupAdapter } from './consumer/consumer-group-adapter.ts';
 import {
   handleClassicMemberHeartbeat,
-  leaveConsumerGroup,
+  handleClassicMemberLeave,
   handleClassicMemberSync,
 } from './consumer/classic-members.ts';
 import type { GroupFollowUp } from './input.ts';
@@ -104,7 +104,7 @@ function checkSync(
 ): ErrorCode {
   // Null if the imitated release of Kafka ignores the request's instance id.
   const instanceId = getEffectiveInstanceId(context, group, request);
-  const error = checkMember(group, request.memberId, instanceId);
+  const error = checkMemberIdentity(group, request.memberId, instanceId);
   if (error !== ErrorCode.NONE) return error;
   if (request.generationId !== group.generation) return ErrorCode.ILLEGAL_GENERATION;
 
@@ -195,7 +195,7 @@ export function handleClassicHeartbeat(
   if (group === undefined) return replyWithError(context, requestId, ErrorCode.UNKNOWN_MEMBER_ID);
 
   const instanceId = getEffectiveInstanceId(context, group, request);
-  const error = checkMember(group, request.memberId, instanceId);
+  const error = checkMemberIdentity(group, request.memberId, instanceId);
   if (error !== ErrorCode.NONE) return replyWithError(context, requestId, error);
   if (request.generationId !== group.generation) {
     return replyWithError(context, requestId, ErrorCode.ILLEGAL_GENERATION);
@@ -218,7 +218,7 @@ export function handleLeaveGroup(
 ): void {
   const existingGroup = context.findGroup(request.groupId);
   if (existingGroup instanceof ConsumerGroupAdapter) {
-    return leaveConsumerGroup(context, requestId, existingGroup.group, request);
+    return handleClassicMemberLeave(context, requestId, existingGroup.group, request);
   }
 
   const group = existingGroup?.classicGroup;
@@ -262,7 +262,11 @@ function removeLeavingMember(
     return ErrorCode.NONE;
   }
 
-  const error = checkMember(group, memberId, getEffectiveInstanceId(context, group, identity));
+  const error = checkMemberIdentity(
+    group,
+    memberId,
+    getEffectiveInstanceId(context, group, identity),
+  );
   const member = group.members.get(memberId);
   if (error !== ErrorCode.NONE || member === undefined) return error;
 

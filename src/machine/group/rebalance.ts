@@ -6,8 +6,8 @@ import {
   EMPTY_ASSIGNMENT,
   haveAllMembersJoined,
   updateSubscribedTopics,
-  electJoinedLeader,
-  hasSatisfiedHeartbeat,
+  electLeaderAmongRejoinedMembers,
+  isExemptFromSessionTimeout,
   getProtocolMetadata,
   getMaxRebalanceTimeoutMs,
   removeMember,
@@ -85,7 +85,7 @@ function setJoinAlarm(context: GroupStepContext, group: ClassicGroup, delayMs: n
   scheduleDeadline(context, delayMs, { kind: 'join', groupId: group.groupId });
 }
 
-export function onJoinAlarm(context: GroupStepContext, groupId: string): void {
+export function onJoinDeadline(context: GroupStepContext, groupId: string): void {
   // An alarm is a deadline that has passed. `volatile` is the coordinator's in-memory state.
   const group = context.volatile.groups.get(groupId);
   if (group?.phase.state !== 'PreparingRebalance') return;
@@ -118,7 +118,7 @@ function completeJoin(context: GroupStepContext, group: ClassicGroup): void {
     cancelDeadline(context, 'session', group.groupId, member.memberId);
   }
 
-  const hasLeader = electJoinedLeader(group);
+  const hasLeader = electLeaderAmongRejoinedMembers(group);
   if (!hasLeader && group.members.size > 0) {
     return setJoinAlarm(context, group, getMaxRebalanceTimeoutMs(group));
   }
@@ -208,7 +208,11 @@ export function removeMemberAndFailRequests(
   cancelDeadline(context, 'session', group.groupId, member.memberId);
 }
 
-export function onSessionAlarm(context: GroupStepContext, groupId: string, memberId: string): void {
+export function onSessionDeadline(
+  context: GroupStepContext,
+  groupId: string,
+  memberId: string,
+): void {
   const group = context.volatile.groups.get(groupId);
   if (group === undefined) return;
 
@@ -218,7 +222,7 @@ export function onSessionAlarm(context: GroupStepContext, groupId: string, membe
   }
 
   const member = group.members.get(memberId);
-  if (member === undefined || hasSatisfiedHeartbeat(member)) return;
+  if (member === undefined || isExemptFromSessionTimeout(member)) return;
 
   context.effects.push(buildEvictionEffect(context, group, member, 'session'));
   removeMemberAndFailRequests(context, group, member);
@@ -241,7 +245,11 @@ function completeJoinIgnoringInitialDelay(context: GroupStepContext, group: Clas
  * Removes members that have not sent SyncGroup in time. With heartbeats alone they could otherwise
  * block the group, or hold partitions that they never consume.
  */
-export function onSyncAlarm(context: GroupStepContext, groupId: string, generation: number): void {
+export function onSyncDeadline(
+  context: GroupStepContext,
+  groupId: string,
+  generation: number,
+): void {
   const group = context.volatile.groups.get(groupId);
   if (group === undefined || group.generation !== generation) return;
   if (group.phase.state !== 'CompletingRebalance' && group.phase.state !== 'Stable') return;

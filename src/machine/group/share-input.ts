@@ -81,7 +81,7 @@ export type ShareReply =
  * Ask the share coordinator to initialize the state of these partitions, and pass the result as the
  * input `initialized`.
  */
-export interface ShareEffect {
+export interface InitializeShareStateEffect {
   readonly kind: 'initialize';
   readonly request: RequestDraft<'initializeShareGroupState'>;
 }

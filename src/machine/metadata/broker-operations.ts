@@ -6,7 +6,7 @@ import { ErrorCode } from '../../wire/generated/errors.ts';
 import type { ApiError } from '../../wire/api-error.ts';
 import type { ControllerResult, ControllerContext } from './decision.ts';
 import { NO_BROKER_STATE_CHANGE, buildPartitionChangeRecords } from './partition-change.ts';
-import { isElrEnabled, getRecordVersions } from './record-versions.ts';
+import { isElrEnabled, getMetadataRecordVersions } from './record-versions.ts';
 import type { PartitionImage } from './topic-image.ts';
 import { NO_LEADER } from '../../wire/special-values.ts';
 
@@ -42,7 +42,7 @@ export function registerBroker(
 ): ControllerResult<{ readonly brokerEpoch: number }> {
   const { brokerId } = request;
   const existingBroker = context.image.brokers.get(brokerId);
-  const version = getRecordVersions(context.image).registerBrokerRecord;
+  const version = getMetadataRecordVersions(context.image).registerBrokerRecord;
   const sameIncarnationBroker =
     existingBroker?.incarnationId === request.incarnationId ? existingBroker : undefined;
   const registeredEpoch = existingBroker?.epoch ?? UNREGISTERED_EPOCH;

@@ -9,7 +9,7 @@ import { toFeatureRangeMap } from './broker-image.ts';
 import { registerBroker } from './broker-operations.ts';
 import type { ApiError } from '../../wire/api-error.ts';
 import type { ControllerResult, ControllerContext } from './decision.ts';
-import { KRAFT_VERSION } from './features.ts';
+import { KRAFT_VERSION_FEATURE } from './features.ts';
 import { supportsDirectoryAssignment } from './record-versions.ts';
 import { METADATA_VERSION } from '../../wire/special-values.ts';
 
@@ -121,7 +121,7 @@ function findFeatureProblem(
   { image, kraftVersion }: ControllerContext,
 ): string | undefined {
   const ranges = toFeatureRangeMap(request.features);
-  for (const [name, level] of [...image.features, [KRAFT_VERSION, kraftVersion] as const]) {
+  for (const [name, level] of [...image.features, [KRAFT_VERSION_FEATURE, kraftVersion] as const]) {
     const { min, max } = ranges.get(name) ?? { min: 0, max: 0 };
     if (level >= min && level <= max) continue;
     return (

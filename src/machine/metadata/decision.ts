@@ -35,7 +35,7 @@ export interface ControllerContext {
    * Whether the client's controller mutation quota allows creating or deleting this many partitions
    * now (KIP-599). Called once per topic, after all other checks.
    */
-  readonly tryConsumeMutationQuota: PartitionChangeQuota;
+  readonly tryConsumeMutationQuota: MutationQuotaCheck;
   /**
    * True if the request came through a controller listener. It may then change the configs of any
    * broker, and these configs are not validated again.
@@ -43,7 +43,7 @@ export interface ControllerContext {
   readonly isControllerListener?: boolean | undefined;
 }
 
-export type PartitionChangeQuota = (partitionCount: number) => boolean;
+export type MutationQuotaCheck = (partitionCount: number) => boolean;
 
 /** `records` are appended atomically. `reply` is sent after they are applied. */
 export interface ControllerResult<Reply> {

@@ -7,7 +7,7 @@ import type { MetadataRecordDraft } from '../../wire/metadata-record.ts';
 import type { ControllerResult, ControllerContext } from './decision.ts';
 import {
   mustCatchUpBeforeDirAssignment,
-  mustWaitUntilOthersReportedLost,
+  mustAwaitOtherReplicaLossReports,
 } from './lost-replicas.ts';
 import {
   NO_BROKER_STATE_CHANGE,
@@ -18,7 +18,7 @@ import { supportsDirectoryAssignment, supportsCordonedLogDirs } from './record-v
 import type { PartitionImage } from './topic-image.ts';
 import { DIRECTORY_LOST, directoryOf, isDirectoryOnline } from '../../wire/directory-id.ts';
 
-export interface ReplicaAssignment {
+export interface ReplicaDirectoryAssignment {
   readonly topicId: string;
   readonly partitionIndex: number;
   readonly directoryId: string;
@@ -31,7 +31,10 @@ export interface ReplicaAssignment {
  * directory and not caught up yet; Apache Kafka's brokers then repeat the assignment.
  */
 export function assignReplicasToDirs(
-  request: { readonly brokerId: number; readonly assignments: readonly ReplicaAssignment[] },
+  request: {
+    readonly brokerId: number;
+    readonly assignments: readonly ReplicaDirectoryAssignment[];
+  },
   context: ControllerContext,
 ): ControllerResult<readonly ErrorCode[]> {
   const { brokerId } = request;
@@ -65,7 +68,7 @@ export function assignReplicasToDirs(
     }
 
     const mustWait =
-      isOnline && mustWaitUntilOthersReportedLost(context.image, partition, brokerId);
+      isOnline && mustAwaitOtherReplicaLossReports(context.image, partition, brokerId);
     const record = buildPartitionChangeRecord(context, topic, partition, {
       directory: { brokerId, id: mustWait ? DIRECTORY_LOST : directory },
     });

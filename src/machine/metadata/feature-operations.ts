@@ -19,8 +19,8 @@ import type { FeatureRange } from './broker-image.ts';
 import type { ApiError } from '../../wire/api-error.ts';
 import { buildConfigRecord } from './config-operations.ts';
 import type { ControllerResult, ControllerContext } from './decision.ts';
-import { KRAFT_VERSION, SUPPORTED_FEATURES } from './features.ts';
-import { ELR_VERSION, supportsControllerRegistration } from './record-versions.ts';
+import { KRAFT_VERSION_FEATURE, SUPPORTED_FEATURES } from './features.ts';
+import { ELR_VERSION_FEATURE, supportsControllerRegistration } from './record-versions.ts';
 import { METADATA_VERSION } from '../../wire/special-values.ts';
 
 export const UpgradeType = { UPGRADE: 1, SAFE_DOWNGRADE: 2, UNSAFE_DOWNGRADE: 3 } as const;
@@ -82,7 +82,7 @@ export function updateFeatures(
   const reply: ApiError = { error: ErrorCode.NONE, message: null };
   if (request.validateOnly) return { records: [], reply };
 
-  const enablesElr = updates.some(({ name, level }) => name === ELR_VERSION && level > 0);
+  const enablesElr = updates.some(({ name, level }) => name === ELR_VERSION_FEATURE && level > 0);
   const minIsrRecords = enablesElr ? buildClusterMinIsrRecords(context) : [];
   return { records: [...minIsrRecords, ...records], reply, kraftVersion };
 }
@@ -110,7 +110,7 @@ function updateFeature(
   }
 
   const storedLevel =
-    name === KRAFT_VERSION ? context.kraftVersion : context.image.featureLevel(name);
+    name === KRAFT_VERSION_FEATURE ? context.kraftVersion : context.image.featureLevel(name);
   const currentLevel = release?.getEffectiveFeatureLevel(name, storedLevel) ?? storedLevel;
   if (level < 0) return buildInvalidUpdateError(update, 'A feature version cannot be less than 0.');
   const reason = explainUnsupportedLevel(name, level, context, release?.features);
@@ -129,7 +129,7 @@ function updateFeature(
   // The imitated release shows this level already. A record would change the real level.
   if (level === currentLevel && level !== storedLevel) return { records: [] };
   if (name === METADATA_VERSION) return updateMetadataVersion(update, storedLevel);
-  if (name === KRAFT_VERSION) return updateKraftVersion(update, currentLevel, context);
+  if (name === KRAFT_VERSION_FEATURE) return updateKraftVersion(update, currentLevel, context);
 
   const dependencyError = findUnmetDependency(name, level, proposedLevels);
   return dependencyError === undefined
@@ -166,7 +166,7 @@ function updateKraftVersion(
   const { level, upgradeType } = update;
   if (upgradeType === UpgradeType.UPGRADE) {
     if (level > currentLevel && context.canUpgradeQuorum?.() === false) {
-      const message = `Invalid upgrade of ${KRAFT_VERSION} to ${level}: not all voters have told the leader that they support it. Start all controllers, and try again.`;
+      const message = `Invalid upgrade of ${KRAFT_VERSION_FEATURE} to ${level}: not all voters have told the leader that they support it. Start all controllers, and try again.`;
       return { error: ErrorCode.INVALID_UPDATE_VERSION, message };
     }
 

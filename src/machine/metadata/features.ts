@@ -6,16 +6,16 @@ import { FEATURES } from '../../wire/generated/features.ts';
 import type { FeatureRange } from './broker-image.ts';
 import type { MetadataImage } from './image.ts';
 
-export const KRAFT_VERSION = 'kraft.version';
+export const KRAFT_VERSION_FEATURE = 'kraft.version';
 
 /** Consumer groups (KIP-848) need level 1. */
-export const GROUP_VERSION = 'group.version';
+export const GROUP_VERSION_FEATURE = 'group.version';
 
 /** Share groups (KIP-932) need level 1, and their dead-letter queues (KIP-1191) need level 2. */
-export const SHARE_VERSION = 'share.version';
+export const SHARE_VERSION_FEATURE = 'share.version';
 
 /** Streams groups (KIP-1071) need level 1. */
-export const STREAMS_VERSION = 'streams.version';
+export const STREAMS_VERSION_FEATURE = 'streams.version';
 
 /** The levels of each feature that Kafka defines. This broker implements all of them. */
 export const SUPPORTED_FEATURES: ReadonlyMap<string, FeatureRange> = new Map(
@@ -27,7 +27,7 @@ export const SUPPORTED_FEATURES: ReadonlyMap<string, FeatureRange> = new Map(
  */
 export const INITIAL_FEATURES: ReadonlyMap<string, number> = new Map(
   [...SUPPORTED_FEATURES]
-    .filter(([name]) => name !== KRAFT_VERSION)
+    .filter(([name]) => name !== KRAFT_VERSION_FEATURE)
     .map(([name, { max }]) => [name, max]),
 );
 
@@ -40,7 +40,7 @@ export function listSupportedFinalizedFeatures(
   image: MetadataImage,
   kraftVersion: number,
 ): readonly { readonly name: string; readonly level: number }[] {
-  const finalizedFeatures = [...image.features, [KRAFT_VERSION, kraftVersion] as const];
+  const finalizedFeatures = [...image.features, [KRAFT_VERSION_FEATURE, kraftVersion] as const];
   return finalizedFeatures
     .filter(([name, level]) => isSupported(name, level))
     .map(([name, level]) => ({ name, level }))

@@ -9,7 +9,11 @@ import { ConfigResourceType } from '../../wire/config-resource.ts';
 import type { MetadataRecordDraft } from '../../wire/metadata-record.ts';
 import { type BrokerImage, type ControllerImage, toFeatureRangeList } from './broker-image.ts';
 import type { MetadataImage } from './image.ts';
-import { isElrEnabled, buildPartitionRecord, getRecordVersions } from './record-versions.ts';
+import {
+  isElrEnabled,
+  buildPartitionRecord,
+  getMetadataRecordVersions,
+} from './record-versions.ts';
 import { METADATA_VERSION } from '../../wire/special-values.ts';
 
 /** With the ELR feature disabled, a snapshot does not keep ELRs. */
@@ -20,7 +24,7 @@ const NO_ELR = { elr: [], lastKnownElr: [] };
  * known metadata.version.
  */
 export function* generateImageRecords(image: MetadataImage): Generator<MetadataRecordDraft> {
-  const versions = getRecordVersions(image);
+  const versions = getMetadataRecordVersions(image);
   const hasElr = isElrEnabled(image);
 
   yield* generateFeatureRecords(image);

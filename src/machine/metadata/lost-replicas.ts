@@ -102,7 +102,7 @@ export function mustCatchUpBeforeDirAssignment(
  * If no replica has kept its directory, the last leader starts the partition again, once all others
  * are reported lost. It has the best log if the directories have only changed their ids.
  */
-export function mustWaitUntilOthersReportedLost(
+export function mustAwaitOtherReplicaLossReports(
   image: MetadataImage,
   partition: PartitionImage,
   brokerId: number,

@@ -11,15 +11,15 @@ import type { StepwiseTask } from '../../basics/stepwise.ts';
 import type { ControllerContext } from './decision.ts';
 import { MUTATION_QUOTA_EXCEEDED_ERROR } from './operation-errors.ts';
 import {
-  isCordoned,
-  newPartition,
+  areAllLogDirsCordoned,
+  buildNewPartitionImage,
   type ReplicaPlacer,
   createReplicaPlacer,
   explainMissingBrokers,
 } from './replica-placement.ts';
 import type { PartitionImage, TopicImage } from './topic-image.ts';
 
-export type NewPartitions = StepwiseTask<readonly PartitionImage[] | ApiError>;
+export type PartitionCreationTask = StepwiseTask<readonly PartitionImage[] | ApiError>;
 
 export function resolveReplicationFactor(
   { assignments, replicationFactor }: Request<'createTopics'>['topics'][number],
@@ -35,7 +35,7 @@ export function resolveReplicationFactor(
 export function* createAutoPlacedPartitions(
   topic: Request<'createTopics'>['topics'][number],
   context: ControllerContext,
-): NewPartitions {
+): PartitionCreationTask {
   if (topic.replicationFactor < -1 || topic.replicationFactor === 0) {
     return createApiError(
       ErrorCode.INVALID_REPLICATION_FACTOR,
@@ -66,11 +66,11 @@ function* createPartitionsWithPlacer(
   firstIndex: number,
   count: number,
   context: ControllerContext,
-): NewPartitions {
+): PartitionCreationTask {
   const partitions: PartitionImage[] = [];
   for (let i = 0; i < count; i++) {
     const replicas = placeNextPartition();
-    const partition = newPartition(firstIndex + i, replicas, context);
+    const partition = buildNewPartitionImage(firstIndex + i, replicas, context);
     if (partition === undefined) {
       const message = `Unable to replicate the partition ${replicas.length} time(s): All brokers are currently fenced or in controlled shutdown.`;
       return createApiError(ErrorCode.INVALID_REPLICATION_FACTOR, message);
@@ -87,7 +87,7 @@ function* createPartitionsWithPlacer(
 export function* createManuallyAssignedPartitions(
   topic: Request<'createTopics'>['topics'][number],
   context: ControllerContext,
-): NewPartitions {
+): PartitionCreationTask {
   const formatConflictMessage = (subject: string): string =>
     `A manual partition assignment was specified, but ${subject} not set to -1.`;
 
@@ -143,10 +143,10 @@ function createManualPartition(
   replicationFactor: number | undefined,
   context: ControllerContext,
 ): PartitionImage | ApiError {
-  const problem = findAssignmentProblem(brokerIds, replicationFactor, context);
+  const problem = findManualAssignmentProblem(brokerIds, replicationFactor, context);
   if (problem !== null) return createApiError(ErrorCode.INVALID_REPLICA_ASSIGNMENT, problem);
 
-  const partition = newPartition(index, brokerIds, context);
+  const partition = buildNewPartitionImage(index, brokerIds, context);
   if (partition !== undefined) return partition;
 
   const message = `All brokers specified in the manual partition assignment for partition ${index} are fenced or in controlled shutdown.`;
@@ -157,7 +157,7 @@ function createManualPartition(
  * Why a manual partition assignment is invalid; null when it is valid. `replicationFactor` is the
  * required number of replicas.
  */
-export function findAssignmentProblem(
+export function findManualAssignmentProblem(
   brokerIds: readonly number[],
   replicationFactor: number | undefined,
   context: ControllerContext,
@@ -172,7 +172,7 @@ export function findAssignmentProblem(
       const hint = explainMissingBrokers(context);
       return `The manual partition assignment includes broker ${broker}, but no such broker is registered.${hint}`;
     }
-    if (isCordoned(context.image.brokers.get(broker))) {
+    if (areAllLogDirsCordoned(context.image.brokers.get(broker))) {
       return `The manual partition assignment includes broker ${broker}, but all its log directories are cordoned.`;
     }
     if (broker === previousBrokerId) {
@@ -192,7 +192,7 @@ export function* createAdditionalPartitions(
   topic: Request<'createPartitions'>['topics'][number],
   existingTopic: TopicImage,
   context: ControllerContext,
-): NewPartitions {
+): PartitionCreationTask {
   const existingCount = existingTopic.partitions.size;
   if (topic.count === existingCount) {
     return createApiError(
@@ -234,7 +234,7 @@ function* createPartitionsFromAssignments(
   firstIndex: number,
   replicationFactor: number,
   context: ControllerContext,
-): NewPartitions {
+): PartitionCreationTask {
   const partitions: PartitionImage[] = [];
   for (const [i, { brokerIds }] of assignments.entries()) {
     const partitionOrError = createManualPartition(

@@ -14,7 +14,7 @@ import { NO_LEADER } from '../../wire/special-values.ts';
 export type ElectionMode = 'online' | 'preferred' | 'unclean';
 
 /** The intended state of the partition, before a leader is elected. */
-export interface PartitionTarget {
+export interface TargetPartitionState {
   readonly replicas: readonly number[];
   readonly isr: readonly number[];
   readonly removingReplicas: readonly number[];
@@ -55,7 +55,7 @@ const RECOVERING = 1;
 
 export function computePartitionChange(
   oldPartition: PartitionImage,
-  requestedTarget: PartitionTarget,
+  requestedTarget: TargetPartitionState,
   rules: PartitionChangeRules,
 ): PartitionChange {
   const target = maybeCompleteReassignment(requestedTarget);
@@ -133,7 +133,7 @@ export function isNoOpChange(change: PartitionChange): boolean {
  * replicas to remove. Otherwise returns `target`. Source: PartitionReassignmentReplicas in Apache
  * Kafka 4.4.
  */
-function maybeCompleteReassignment(target: PartitionTarget): PartitionTarget {
+function maybeCompleteReassignment(target: TargetPartitionState): TargetPartitionState {
   const { removingReplicas, addingReplicas } = target;
   if (removingReplicas.length === 0 && addingReplicas.length === 0) return target;
 
@@ -174,7 +174,7 @@ function computeElr(
 
 function electLeader(
   oldPartition: PartitionImage,
-  { replicas, isr }: PartitionTarget,
+  { replicas, isr }: TargetPartitionState,
   elr: readonly number[],
   { election, isElrEnabled, isAcceptableLeader }: PartitionChangeRules,
 ): { readonly leader: number; readonly isUnclean: boolean } {

@@ -20,13 +20,13 @@ import {
   type ElectionMode,
   isNoOpChange,
   type PartitionChange,
-  type PartitionTarget,
+  type TargetPartitionState,
 } from './partition-change-rules.ts';
 import {
   supportsDirectoryAssignment,
   isElrEnabled,
   bumpsEpochOnIsrShrink,
-  getRecordVersions,
+  getMetadataRecordVersions,
 } from './record-versions.ts';
 import { chooseDefaultDirectory } from './replica-placement.ts';
 import { resolveTopicConfigValue } from '../../config/topic-configs.ts';
@@ -47,7 +47,7 @@ export interface BrokerStateChange {
 }
 
 /** The replicas of one partition, and which of them are being added or removed. */
-export type PartitionAssignment = Omit<PartitionTarget, 'recovering'>;
+export type PartitionAssignment = Omit<TargetPartitionState, 'recovering'>;
 
 export const NO_BROKER_STATE_CHANGE: BrokerStateChange = {
   leavingBrokerId: NO_LEADER,
@@ -101,7 +101,7 @@ export function allowsUncleanElection(context: ControllerContext, topic: TopicIm
 
 /** A change of one partition. Fields that are not set stay as they are. */
 interface PartitionChangeRequest {
-  readonly target?: Partial<PartitionTarget>;
+  readonly target?: Partial<TargetPartitionState>;
   /** If not set, the topic's configs decide whether the change may elect an unclean leader. */
   readonly election?: ElectionMode | undefined;
   /** The log directory of one broker's replica. */
@@ -177,7 +177,7 @@ function toChangeRecord(
       ...change,
       ...(haveDirectoriesChanged && { directories }),
     },
-    version: getRecordVersions(context.image).partitionChangeRecord,
+    version: getMetadataRecordVersions(context.image).partitionChangeRecord,
   };
 }
 

@@ -9,7 +9,7 @@ import { ErrorCode } from '../../wire/generated/errors.ts';
 import type { MetadataRecordDraft } from '../../wire/metadata-record.ts';
 import { type ApiError, createApiError } from '../../wire/api-error.ts';
 import type { ControllerResult, ControllerContext } from './decision.ts';
-import { findAssignmentProblem } from './new-partitions.ts';
+import { findManualAssignmentProblem } from './new-partitions.ts';
 import {
   allowsUncleanElection,
   type PartitionAssignment,
@@ -142,7 +142,7 @@ function startReassignment(
   canChangeReplicationFactor: boolean,
   context: ControllerContext,
 ): PartitionAssignment | ApiError {
-  const problem = findAssignmentProblem(targetReplicas, undefined, context);
+  const problem = findManualAssignmentProblem(targetReplicas, undefined, context);
   if (problem !== null) return createApiError(ErrorCode.INVALID_REPLICA_ASSIGNMENT, problem);
 
   const replicationFactor = computeTargetReplicationFactor(partition);

@@ -7,7 +7,7 @@ import type { MetadataImage } from './image.ts';
 import type { PartitionImage } from './topic-image.ts';
 import { METADATA_VERSION } from '../../wire/special-values.ts';
 
-export const ELR_VERSION = 'eligible.leader.replicas.version';
+export const ELR_VERSION_FEATURE = 'eligible.leader.replicas.version';
 
 export interface RecordVersions {
   readonly partitionRecord: number;
@@ -26,7 +26,7 @@ const RECORD_VERSIONS_BY_LEVEL: ReadonlyMap<number, RecordVersions> = new Map(
 );
 
 /** Throws when the image has no metadata.version or an unknown one. */
-export function getRecordVersions(image: MetadataImage): RecordVersions {
+export function getMetadataRecordVersions(image: MetadataImage): RecordVersions {
   const level = image.featureLevel(METADATA_VERSION);
   const versions = RECORD_VERSIONS_BY_LEVEL.get(level);
   if (versions === undefined) throw new Error(`metadata.version ${level} is not known`);
@@ -74,7 +74,7 @@ export const supportsControllerUnregistration = createMinLevelCheck(33);
 
 /** Whether partitions have eligible leader replicas (KIP-966). */
 export function isElrEnabled(image: MetadataImage): boolean {
-  return image.featureLevel(ELR_VERSION) > 0;
+  return image.featureLevel(ELR_VERSION_FEATURE) > 0;
 }
 
 /** The full state of a partition as a record, without fields that the version does not have. */

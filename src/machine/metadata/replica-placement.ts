@@ -3,7 +3,7 @@ import { ErrorCode } from '../../wire/generated/errors.ts';
 import { type BrokerImage, isBrokerActive } from './broker-image.ts';
 import type { ApiError } from '../../wire/api-error.ts';
 import type { ControllerContext } from './decision.ts';
-import { getRecordVersions } from './record-versions.ts';
+import { getMetadataRecordVersions } from './record-versions.ts';
 import { StripedReplicaPlacer } from './replica-stripes.ts';
 import { DIRECTORY_MIGRATING, DIRECTORY_UNASSIGNED } from '../../wire/directory-id.ts';
 import type { PartitionImage } from './topic-image.ts';
@@ -16,7 +16,7 @@ export function createReplicaPlacer(
   context: ControllerContext,
 ): ReplicaPlacer | ApiError {
   const usableBrokers = [...context.image.brokers.values()].filter(
-    (broker) => !isShuttingDown(broker) && !isCordoned(broker),
+    (broker) => !isShuttingDown(broker) && !areAllLogDirsCordoned(broker),
   );
   const unfencedCount = usableBrokers.filter((broker) => !broker.fenced).length;
 
@@ -77,7 +77,7 @@ export function explainMissingBrokers({
 }
 
 /** A new partition, led by its first active replica; undefined when none is active. */
-export function newPartition(
+export function buildNewPartitionImage(
   index: number,
   replicas: readonly number[],
   context: ControllerContext,
@@ -107,7 +107,7 @@ export function newPartition(
  * broker itself chooses one.
  */
 export function chooseDefaultDirectory(brokerId: number, context: ControllerContext): string {
-  if (getRecordVersions(context.image).partitionRecord < 1) return DIRECTORY_MIGRATING;
+  if (getMetadataRecordVersions(context.image).partitionRecord < 1) return DIRECTORY_MIGRATING;
 
   const broker = context.image.brokers.get(brokerId);
   const uncordonedDirectories =
@@ -119,7 +119,7 @@ export function chooseDefaultDirectory(brokerId: number, context: ControllerCont
 }
 
 /** Whether all log directories of the broker are cordoned (KIP-1066). */
-export function isCordoned(broker: BrokerImage | undefined): boolean {
+export function areAllLogDirsCordoned(broker: BrokerImage | undefined): boolean {
   if (broker === undefined) return false;
   const cordonedDirectories = broker.cordonedLogDirs ?? [];
   return (

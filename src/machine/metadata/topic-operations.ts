@@ -21,7 +21,7 @@ import {
   UNKNOWN_TOPIC_ID,
   fitsInProtocolString,
 } from './operation-errors.ts';
-import { buildPartitionRecord, getRecordVersions } from './record-versions.ts';
+import { buildPartitionRecord, getMetadataRecordVersions } from './record-versions.ts';
 import { describeCreatedTopicConfigs } from '../../config/topic-configs.ts';
 import type { TopicImage } from './topic-image.ts';
 import {
@@ -157,7 +157,7 @@ function* createTopic(
     resolveReplicationFactor(topic, context),
   );
 
-  const version = getRecordVersions(context.image).partitionRecord;
+  const version = getMetadataRecordVersions(context.image).partitionRecord;
   records.push({ kind: 'TopicRecord', value: { name, topicId } }, ...validatedConfigs.records);
   yield* forEachStepwise(partitions, (partition) =>
     records.push(buildPartitionRecord(topicId, partition, version)),
@@ -348,7 +348,7 @@ export function* createPartitions(
   const duplicates = findDuplicates(request.topics.map((topic) => topic.name));
   const results: Response<'createPartitions'>['results'][number][] = [];
   const records: MetadataRecordDraft[] = [];
-  const version = getRecordVersions(context.image).partitionRecord;
+  const version = getMetadataRecordVersions(context.image).partitionRecord;
 
   let additionalCount = 0;
   for (const { name, count } of request.topics) {

@@ -67,7 +67,7 @@ export interface ElectionState {
   readonly voterIds: readonly number[];
 }
 
-export interface LoggedVoters {
+export interface VoterSetFromLog {
   readonly voters: readonly Voter[];
   /**
    * The offset of the Voters record. For a snapshot, its end offset - 1, which is -1 for the
@@ -98,7 +98,7 @@ export interface QuorumLog {
    * counts as soon as it is appended, and a truncation restores the one before it. Undefined means
    * kraft.version 0. For a new log of a single node without static voters, pass that node at offset -1.
    */
-  readonly voters: LoggedVoters | undefined;
+  readonly voters: VoterSetFromLog | undefined;
   /**
    * The voters in the last LeaderChange record, committed or not. Empty if none has been read since
    * the snapshot.
@@ -109,7 +109,7 @@ export interface QuorumLog {
 }
 
 /** The inputs that the only voter needs as long as no other node calls it. */
-export type LocalInput =
+export type LocalQuorumInput =
   /** The first input. */
   | { readonly kind: 'start' }
   /** The effect `store` is complete. */
@@ -120,7 +120,7 @@ export type LocalInput =
   | { readonly kind: 'logChanged' };
 
 export type QuorumInput =
-  | LocalInput
+  | LocalQuorumInput
   /** `wakeAtMs` has passed. */
   | { readonly kind: 'wake' }
   /**

@@ -54,7 +54,7 @@ function describeReplica(
  * The Voters record with which the leader of static voters raises kraft.version to 1. Undefined
  * until every other voter has reported its directory id and its support of that version.
  */
-export function buildUpgradedVoterSet(quorum: Quorum): readonly Voter[] | undefined {
+export function buildVotersForKraftVersionUpgrade(quorum: Quorum): readonly Voter[] | undefined {
   const voters = votersOf(quorum).flatMap(({ id }) =>
     id === quorum.leaderId
       ? [getLocalVoter(quorum)]

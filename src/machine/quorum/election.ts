@@ -5,10 +5,10 @@
 import { ErrorCode } from '../../wire/generated/errors.ts';
 import {
   isAbstaining,
-  deferBootstrapForOtherVoters,
+  deferElectionIfVoterMayHaveLog,
   stopAbstainingFromElections,
   recordVoterUnreachable,
-  recordBootstrapObjection,
+  recordVoterMayHaveLog,
 } from './empty-voter.ts';
 import {
   lacksLeaderChangeRecord,
@@ -84,7 +84,7 @@ export function handleVoteRequest(quorum: Quorum, request: VoteRequest): QuorumR
     clearLegacyLeaderIfMatches(quorum, candidate.id);
     stopAbstainingFromElections(quorum);
   } else {
-    recordBootstrapObjection(quorum, candidate.id);
+    recordVoterMayHaveLog(quorum, candidate.id);
   }
 
   // A voter that may have lost its disk could help to elect a leader that lacks committed records.
@@ -163,7 +163,7 @@ export function pollElection(quorum: Quorum): void {
   if (
     hasWonPreVote &&
     isReady &&
-    (quorum.log.endOffset > 0 || !deferBootstrapForOtherVoters(quorum))
+    (quorum.log.endOffset > 0 || !deferElectionIfVoterMayHaveLog(quorum))
   ) {
     stopAbstainingFromElections(quorum);
     voteForSelf(quorum);
@@ -235,7 +235,7 @@ export function handleVoteResponse(
   if (isGranted) {
     clearLegacyLeaderIfMatches(quorum, id);
   } else if (isRefused) {
-    recordBootstrapObjection(quorum, id);
+    recordVoterMayHaveLog(quorum, id);
   } else {
     handleVoteFailure(quorum, request);
   }

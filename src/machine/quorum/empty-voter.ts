@@ -45,7 +45,7 @@ export const getVoterResponseTimeoutMs = ({
 /**
  * Called when a voter has shown a log, or has refused a pre-vote, as every voter with a log does.
  */
-export function recordBootstrapObjection(quorum: Quorum, voterId: number): void {
+export function recordVoterMayHaveLog(quorum: Quorum, voterId: number): void {
   if (listOtherVoters(quorum).some(({ id }) => id === voterId)) {
     quorum.objectionDeadlineMsByVoterId.set(voterId, Infinity);
   }
@@ -67,7 +67,7 @@ export function recordVoterUnreachable(
  * Called for an empty voter with a majority of pre-votes. Returns whether one of the remaining
  * voters may have a log.
  */
-export function deferBootstrapForOtherVoters(quorum: Quorum): boolean {
+export function deferElectionIfVoterMayHaveLog(quorum: Quorum): boolean {
   let latestDeadlineMs = -Infinity;
   for (const { id, endpoints } of listOtherVoters(quorum)) {
     // The map has an entry for each voter that has granted or refused its pre-vote.

@@ -33,7 +33,7 @@ import {
   type Quorum,
   computeValueReachedByMajority,
   votersOf,
-  withVoter,
+  withUpdatedVoter,
 } from './quorum.ts';
 import {
   transitionToRole,
@@ -204,7 +204,7 @@ export function handleUpdateRaftVoter(
   if (loggedVoters === undefined) {
     quorum.leadership?.reportedVotersById.set(voter.id, voter);
   } else if (isVoterEntryOutdated(loggedVoters, voter)) {
-    quorum.effects.push({ kind: 'appendVoters', voters: withVoter(loggedVoters, voter) });
+    quorum.effects.push({ kind: 'appendVoters', voters: withUpdatedVoter(loggedVoters, voter) });
   }
 
   return SUCCESS_RESPONSE;

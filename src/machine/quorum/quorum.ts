@@ -7,7 +7,7 @@ import { ZERO_UUID } from '../../wire/uuid.ts';
 import type {
   Address,
   ElectionState,
-  LocalInput,
+  LocalQuorumInput,
   QuorumEffect,
   QuorumLog,
   QuorumOptions,
@@ -138,7 +138,7 @@ export interface Quorum {
 }
 
 /** `storedState` is undefined if there is no `quorum-state`. */
-export function newQuorum(
+export function createQuorumState(
   options: QuorumOptions,
   log: QuorumLog,
   storedState: ElectionState | undefined,
@@ -236,7 +236,7 @@ export function getCurrentLeader(quorum: Quorum): Leader {
  * The step of a node for which `isOnlyVoter` holds. The host may change to `stepQuorum` at any
  * time.
  */
-export function stepAsOnlyVoter(quorum: Quorum, input: LocalInput): readonly QuorumEffect[] {
+export function stepAsOnlyVoter(quorum: Quorum, input: LocalQuorumInput): readonly QuorumEffect[] {
   if (input.kind === 'start') {
     voteForSelf(quorum);
     becomeLeader(quorum, [quorum.options.self.id]);
@@ -289,7 +289,7 @@ export function becomeLeader(quorum: Quorum, grantingVoterIds: readonly number[]
   // Followers never fetch the bootstrap checkpoint (offset -1), so its voters go into the log.
   let voters = loggedVoters?.offset === -1 ? loggedVoters.voters : undefined;
   if (loggedVoters !== undefined && isVoterEntryOutdated(loggedVoters.voters, self)) {
-    voters = withVoter(loggedVoters.voters, self);
+    voters = withUpdatedVoter(loggedVoters.voters, self);
   }
 
   quorum.effects.push({
@@ -320,7 +320,7 @@ export function isVoterEntryOutdated(voters: readonly Voter[], voter: Voter): bo
   );
 }
 
-export const withVoter = (voters: readonly Voter[], voter: Voter): readonly Voter[] =>
+export const withUpdatedVoter = (voters: readonly Voter[], voter: Voter): readonly Voter[] =>
   voters.map((listedVoter) => (listedVoter.id === voter.id ? voter : listedVoter));
 
 export const findReplicaProgress = (

@@ -65,7 +65,7 @@ export function addPartitions(
 }
 
 /** Returns the partitions that are not in the transaction. */
-export function verifyPartitions(
+export function verifyPartitionsInTransaction(
   context: TransactionStepContext,
   requestId: number,
   input: VerifyInput,

@@ -28,7 +28,7 @@ type MarkersWrittenInput = Extract<TransactionInput, { kind: 'marked' }>;
  * Markers wait until the Prepare record is committed. Otherwise the next coordinator could abort a
  * transaction that some partitions have committed.
  */
-export function onPrepareStored(
+export function onPrepareRecordStored(
   context: TransactionStepContext,
   { transactionalId, producerId, producerEpoch }: PreparedFollowUp,
 ): void {
@@ -42,7 +42,7 @@ export function onPrepareStored(
  * Resumes a completion after loading. The previous coordinator may have written some markers
  * already; a repeated marker does no harm.
  */
-export function resumeCompletion(
+export function resumePreparedTransaction(
   context: TransactionStepContext,
   transactionalId: string,
   transaction: Transaction,

@@ -12,7 +12,7 @@ import {
   EPOCH_BUMP_TRANSACTION_VERSION,
   NO_PARTITIONS,
   type Transaction,
-  isEmptyOrComplete,
+  isTransactionEmptyOrComplete,
   isEpochExhausted,
   isPreparingCommitOrAbort,
   transitionTransaction,
@@ -217,7 +217,7 @@ function bumpProducerEpoch(
     producerEpoch: Math.min(transaction.producerEpoch + 1, MAX_PRODUCER_EPOCH),
     lastProducerEpoch: transaction.producerEpoch,
     nextProducerId: isExhausted ? (freshProducerId ?? NO_PRODUCER_ID) : NO_PRODUCER_ID,
-    startMs: isEmptyOrComplete(transaction) ? timeMs : transaction.startMs,
+    startMs: isTransactionEmptyOrComplete(transaction) ? timeMs : transaction.startMs,
     lastUpdateMs: timeMs,
     clientVersion: EPOCH_BUMP_TRANSACTION_VERSION,
   });

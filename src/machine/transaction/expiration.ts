@@ -1,7 +1,11 @@
 /** Aborts transactions that time out, and expires unused transactional ids. */
 import { abortAndFenceProducer } from './end-transaction.ts';
 import type { TransactionInput } from './input.ts';
-import { TWO_PHASE_TIMEOUT_MS, type Transaction, isEmptyOrComplete } from './transaction.ts';
+import {
+  TWO_PHASE_TIMEOUT_MS,
+  type Transaction,
+  isTransactionEmptyOrComplete,
+} from './transaction.ts';
 import { type TransactionStepContext, schedulePeriodicAlarm, queueReply } from './step-context.ts';
 
 /** Aborts one transaction per step, and schedules the next step at once. */
@@ -26,7 +30,7 @@ export function abortNextTimedOutTransaction(context: TransactionStepContext): v
   }
 }
 
-export function abortTimedOutWithNewProducerId(
+export function abortTimedOutTxnWithNewProducerId(
   context: TransactionStepContext,
   requestId: number,
   input: Extract<TransactionInput, { kind: 'abortTimedOut' }>,
@@ -48,7 +52,7 @@ function isTimedOut(context: TransactionStepContext, { timeoutMs, startMs }: Tra
  * The append of an abort has failed, and the next append would fail, too. Retries after the regular
  * interval.
  */
-export function retryTimeoutsLater(context: TransactionStepContext): void {
+export function postponeTransactionTimeoutCheck(context: TransactionStepContext): void {
   context.volatile.alarms.cancel('timeouts');
   if (context.durable.ongoingTransactionalIds.size > 0) {
     schedulePeriodicAlarm(context, 'timeouts', context.config.abortTimedOutIntervalMs);
@@ -61,7 +65,7 @@ export function expireTransactionalIds(context: TransactionStepContext): void {
   const expiryCutoffMs = context.now.timeMs - transactionalIdExpirationMs;
 
   for (const [transactionalId, transaction] of context.durable.transactions) {
-    if (isEmptyOrComplete(transaction) && transaction.lastUpdateMs <= expiryCutoffMs) {
+    if (isTransactionEmptyOrComplete(transaction) && transaction.lastUpdateMs <= expiryCutoffMs) {
       context.records.push({ transactionalId, transaction: null });
     }
   }

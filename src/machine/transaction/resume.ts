@@ -4,7 +4,7 @@
  */
 import { toCompletedTransaction, appendPrepareRecord } from './end-transaction.ts';
 import type { TransactionInput } from './input.ts';
-import { isEmptyOrComplete, isPreparingCommitOrAbort } from './transaction.ts';
+import { isTransactionEmptyOrComplete, isPreparingCommitOrAbort } from './transaction.ts';
 import {
   type TransactionStepContext,
   appendTransactionRecord,
@@ -28,7 +28,7 @@ export function resumeTransactionalId(
   const isSameProducerId = storedTransaction?.producerId === latestTransaction.producerId;
 
   // The epoch of a producer id never goes back, or a fenced producer would be valid again.
-  if (storedTransaction === undefined || isEmptyOrComplete(storedTransaction)) {
+  if (storedTransaction === undefined || isTransactionEmptyOrComplete(storedTransaction)) {
     const isStoredNewer =
       isSameProducerId && storedTransaction.producerEpoch > latestTransaction.producerEpoch;
     if (!isStoredNewer) appendTransactionRecord(context, transactionalId, latestTransaction);

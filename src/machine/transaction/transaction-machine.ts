@@ -5,14 +5,14 @@
 import type { ErrorCode } from '../../wire/generated/errors.ts';
 import { Alarms } from '../alarms.ts';
 import type { Instant, Machine, MachineStep } from '../machine.ts';
-import { addPartitions, verifyPartitions } from './add-partitions.ts';
+import { addPartitions, verifyPartitionsInTransaction } from './add-partitions.ts';
 import { handleDescribeTransaction, handleListTransactions } from './administration.ts';
 import {
   completeTransaction,
   onCompletionNotStored,
   onMarkersWritten,
-  onPrepareStored,
-  resumeCompletion,
+  onPrepareRecordStored,
+  resumePreparedTransaction,
 } from './completion.ts';
 import { endTransaction } from './end-transaction.ts';
 import { initProducerId } from './init-producer-id.ts';
@@ -28,9 +28,9 @@ import type {
 import { resumeTransactionalId } from './resume.ts';
 import {
   abortNextTimedOutTransaction,
-  abortTimedOutWithNewProducerId,
+  abortTimedOutTxnWithNewProducerId,
   expireTransactionalIds,
-  retryTimeoutsLater,
+  postponeTransactionTimeoutCheck,
 } from './expiration.ts';
 import { isPreparingCommitOrAbort } from './transaction.ts';
 import {
@@ -100,7 +100,7 @@ export class TransactionMachine
 
       for (const [transactionalId, transaction] of transactions) {
         if (isPreparingCommitOrAbort(transaction)) {
-          resumeCompletion(context, transactionalId, transaction);
+          resumePreparedTransaction(context, transactionalId, transaction);
         }
       }
     });
@@ -125,7 +125,7 @@ export class TransactionMachine
 
   onStored(followUp: TransactionFollowUp, now: Instant): TransactionStep {
     return this.#runStep(now, (context) => {
-      if (followUp.kind === 'prepared') onPrepareStored(context, followUp);
+      if (followUp.kind === 'prepared') onPrepareRecordStored(context, followUp);
       else context.effects.push(followUp);
     });
   }
@@ -137,7 +137,7 @@ export class TransactionMachine
   onNotStored(followUp: TransactionFollowUp, _error: ErrorCode, now: Instant): TransactionStep {
     return this.#runStep(now, (context) => {
       if (followUp.kind === 'completed') onCompletionNotStored(context, followUp.transactionalId);
-      else retryTimeoutsLater(context);
+      else postponeTransactionTimeoutCheck(context);
     });
   }
 
@@ -179,11 +179,11 @@ function dispatchInput(
     case 'add':
       return addPartitions(context, requestId, input);
     case 'verify':
-      return verifyPartitions(context, requestId, input);
+      return verifyPartitionsInTransaction(context, requestId, input);
     case 'end':
       return endTransaction(context, requestId, input);
     case 'abortTimedOut':
-      return abortTimedOutWithNewProducerId(context, requestId, input);
+      return abortTimedOutTxnWithNewProducerId(context, requestId, input);
     case 'marked':
       return onMarkersWritten(context, requestId, input);
     case 'resume':

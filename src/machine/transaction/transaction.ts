@@ -71,7 +71,7 @@ export const isEpochExhausted = (epoch: number): boolean => epoch >= MAX_PRODUCE
 export const isPreparingCommitOrAbort = ({ state }: Transaction): boolean =>
   state === 'PrepareCommit' || state === 'PrepareAbort';
 
-export const isEmptyOrComplete = ({ state }: Transaction): boolean =>
+export const isTransactionEmptyOrComplete = ({ state }: Transaction): boolean =>
   state === 'Empty' || state === 'CompleteCommit' || state === 'CompleteAbort';
 
 export function newTransaction(producerId: number, timeoutMs: number, nowMs: number): Transaction {

@@ -1,5 +1,5 @@
 /** Checks the invariants of SPEC.md. Tests and simulations call this after every step. */
-import { type ClassicGroup, hasSatisfiedHeartbeat } from '../../../src/machine/group/classic-group.ts';
+import { type ClassicGroup, isExemptFromSessionTimeout } from '../../../src/machine/group/classic-group.ts';
 import type { GroupMachine } from '../../../src/machine/group/group-machine.ts';
 import { buildDeadlineKey } from '../../../src/machine/group/step-context.ts';
 
@@ -78,7 +78,8 @@ function checkAlarms(machine: GroupMachine, group: ClassicGroup, say: Say): void
   if (!awaitsSync && isSet('sync', groupId) && phase.state !== 'Stable' && phase.state !== 'CompletingRebalance')
     say(7, 'sync deadline');
   for (const member of group.members.values()) {
-    if (!isSet('session', groupId, member.memberId) && !hasSatisfiedHeartbeat(member)) say(8, `no session of ${member.memberId}`);
+    if (!isSet('session', groupId, member.memberId) && !isExemptFromSessionTimeout(member))
+      say(8, `no session of ${member.memberId}`);
   }
   for (const memberId of group.pendingMembers)
     if (!isSet('session', groupId, memberId)) say(8, `no session of pending ${memberId}`);

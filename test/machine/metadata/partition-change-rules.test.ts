@@ -4,7 +4,7 @@ import {
   computePartitionChange,
   type PartitionChangeRules,
   type PartitionChange,
-  type PartitionTarget,
+  type TargetPartitionState,
 } from '../../../src/machine/metadata/partition-change-rules.ts';
 import { NO_LEADER_CHANGE, type PartitionImage } from '../../../src/machine/metadata/topic-image.ts';
 
@@ -37,7 +37,7 @@ const only = (liveId: number) => ({ isAcceptableLeader: (id: number) => id === l
 type Case = readonly [
   string,
   Partial<PartitionImage>,
-  Partial<PartitionTarget>,
+  Partial<TargetPartitionState>,
   Partial<PartitionChangeRules>,
   Partial<PartitionChange>,
 ];

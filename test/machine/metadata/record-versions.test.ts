@@ -1,7 +1,7 @@
 /** What the controller writes at older levels of metadata.version. */
 import { expect } from 'chai';
 import { generateImageRecords } from '../../../src/machine/metadata/image-records.ts';
-import { getRecordVersions } from '../../../src/machine/metadata/record-versions.ts';
+import { getMetadataRecordVersions } from '../../../src/machine/metadata/record-versions.ts';
 import { DIRECTORY_MIGRATING } from '../../../src/wire/directory-id.ts';
 import { ErrorCode } from '../../../src/wire/generated/errors.ts';
 import { Cluster } from './cluster.ts';
@@ -57,6 +57,6 @@ describe('metadata.version', () => {
   });
 
   it('has to be known', () => {
-    expect(() => getRecordVersions(new Cluster().finalize('metadata.version', 99).image)).to.throw('99 is not known');
+    expect(() => getMetadataRecordVersions(new Cluster().finalize('metadata.version', 99).image)).to.throw('99 is not known');
   });
 });

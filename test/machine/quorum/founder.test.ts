@@ -1,7 +1,7 @@
 /** The rules of SPEC.md for data of earlier releases. */
 import { expect } from 'chai';
 import type { QuorumOptions } from '../../../src/machine/quorum/contract.ts';
-import { newQuorum } from '../../../src/machine/quorum/quorum.ts';
+import { createQuorumState } from '../../../src/machine/quorum/quorum.ts';
 import { EMPTY_LOG, leaderOf, logOf, Node, OPTIONS, preVote, STORED, vote } from './node.ts';
 import { SimulatedLog } from './simulated-log.ts';
 import { staticVoters, voterOf } from './simulated-voter.ts';
@@ -33,7 +33,7 @@ describe('the founder of a quorum', () => {
   ];
   for (const [title, options, log, voterIds, founderId] of cases) {
     it(title, () =>
-      expect(newQuorum({ ...OPTIONS, ...options }, log, { ...STORED, voterIds }).legacyLeaderId).to.equal(founderId),
+      expect(createQuorumState({ ...OPTIONS, ...options }, log, { ...STORED, voterIds }).legacyLeaderId).to.equal(founderId),
     );
   }
 

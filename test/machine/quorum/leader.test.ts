@@ -1,6 +1,6 @@
 /** The leader of epoch 4, whose log has the epochs 1, 1, 3, 3, 4. */
 import { expect } from 'chai';
-import { describeQuorum, buildUpgradedVoterSet } from '../../../src/machine/quorum/description.ts';
+import { describeQuorum, buildVotersForKraftVersionUpgrade } from '../../../src/machine/quorum/description.ts';
 import type { FetchRequest, QuorumRequest, QuorumResponse, Voter } from '../../../src/machine/quorum/messages.ts';
 import { getCurrentLeader } from '../../../src/machine/quorum/quorum.ts';
 import { ErrorCode } from '../../../src/wire/generated/errors.ts';
@@ -266,9 +266,9 @@ describe('the update of a voter', () => {
     const node = established(among([0, 1, 2]));
     node.ask(update());
     node.ask(update({ ...voterOf(0), maxVersion: 0 }));
-    expect(buildUpgradedVoterSet(node.q)).to.equal(undefined);
+    expect(buildVotersForKraftVersionUpgrade(node.q)).to.equal(undefined);
     node.ask(update(voterOf(0)));
-    expect(buildUpgradedVoterSet(node.q)).to.deep.equal([voterOf(0), voterOf(1), voterOf(2)]);
-    expect(buildUpgradedVoterSet(among([1]).resign().q)).to.equal(undefined);
+    expect(buildVotersForKraftVersionUpgrade(node.q)).to.deep.equal([voterOf(0), voterOf(1), voterOf(2)]);
+    expect(buildVotersForKraftVersionUpgrade(among([1]).resign().q)).to.equal(undefined);
   });
 });

@@ -8,7 +8,7 @@ import type {
   Voter,
   VoteRequest,
 } from '../../../src/machine/quorum/messages.ts';
-import { newQuorum, type Quorum } from '../../../src/machine/quorum/quorum.ts';
+import { createQuorumState, type Quorum } from '../../../src/machine/quorum/quorum.ts';
 import { stepQuorum } from '../../../src/machine/quorum/step.ts';
 import { ErrorCode } from '../../../src/wire/generated/errors.ts';
 import { SimulatedLog } from './simulated-log.ts';
@@ -40,7 +40,7 @@ export class Node {
 
   constructor(options: Partial<QuorumOptions> = {}, stored = STORED, log = logOf([1, 1, 3, 3])) {
     this.log = log;
-    this.q = newQuorum({ ...OPTIONS, ...options }, log, stored);
+    this.q = createQuorumState({ ...OPTIONS, ...options }, log, stored);
     this.step({ kind: 'start' });
   }
 

@@ -6,7 +6,7 @@ import {
   getCurrentLeader,
   isOnlyVoter,
   isVoterEntryOutdated,
-  newQuorum,
+  createQuorumState,
   stepAsOnlyVoter,
 } from '../../../src/machine/quorum/quorum.ts';
 import { stepQuorum } from '../../../src/machine/quorum/step.ts';
@@ -46,7 +46,7 @@ describe('the election state', () => {
   });
 
   it('delays the replies of the only voter until its epoch is stored', () => {
-    const q = newQuorum({ ...OPTIONS, staticVoters: staticVoters([1]) }, logOf([3]), STORED);
+    const q = createQuorumState({ ...OPTIONS, staticVoters: staticVoters([1]) }, logOf([3]), STORED);
     stepAsOnlyVoter(q, { kind: 'start' });
     expect(stepQuorum(q, { kind: 'request', requestId: 1, request: fetch(0, 0) }, { timeMs: 0, monotonicMs: 0 })).to.deep.equal(
       [],

@@ -1,5 +1,5 @@
 /** A metadata log in memory, which loses unsynced records in a power failure. */
-import type { LoggedVoters, QuorumLog } from '../../../src/machine/quorum/contract.ts';
+import type { VoterSetFromLog, QuorumLog } from '../../../src/machine/quorum/contract.ts';
 import type { EndOffsetAndEpoch, Voter } from '../../../src/machine/quorum/messages.ts';
 
 /** One object stands for a record in all logs, so two logs agree up to an offset if they have the same object there. */
@@ -8,7 +8,7 @@ export interface Entry {
   readonly epoch: number;
   readonly previous: Entry | undefined;
   /** The last Voters record up to here. */
-  readonly voters: LoggedVoters | undefined;
+  readonly voters: VoterSetFromLog | undefined;
   /** The last LeaderChange record up to here. */
   readonly leaderChange: { readonly offset: number; readonly voterIds: readonly number[] } | undefined;
 }
@@ -21,7 +21,7 @@ export class SimulatedLog implements QuorumLog {
   snapshot: EndOffsetAndEpoch | undefined;
   /** While a snapshot replaces the log, the log looks empty. */
   isReplacing = false;
-  readonly #formatted: LoggedVoters | undefined;
+  readonly #formatted: VoterSetFromLog | undefined;
 
   constructor(initialVoters?: readonly Voter[]) {
     this.#formatted = initialVoters && { voters: initialVoters, offset: -1 };
@@ -39,7 +39,7 @@ export class SimulatedLog implements QuorumLog {
     return this.isReplacing ? 0 : (this.last?.epoch ?? 0);
   }
 
-  get voters(): LoggedVoters | undefined {
+  get voters(): VoterSetFromLog | undefined {
     return this.last?.voters ?? this.#formatted;
   }
 

@@ -1,7 +1,7 @@
 /** A host of the quorum machine with a simulated disk, clock and process. Its port is its id. */
 import type { ElectionState, QuorumEffect, QuorumInput, QuorumOptions } from '../../../src/machine/quorum/contract.ts';
 import type { QuorumResponse, Voter } from '../../../src/machine/quorum/messages.ts';
-import { newQuorum, type Quorum } from '../../../src/machine/quorum/quorum.ts';
+import { createQuorumState, type Quorum } from '../../../src/machine/quorum/quorum.ts';
 import { ErrorCode } from '../../../src/wire/generated/errors.ts';
 import { ZERO_UUID } from '../../../src/wire/uuid.ts';
 import { demand, Violation } from '../../sim/violation.ts';
@@ -77,7 +77,7 @@ export class SimulatedVoter {
       timeouts,
       randomIntBelow: (bound: number) => random.below(bound),
     };
-    this.quorum = newQuorum(options, this.log, this.stored);
+    this.quorum = createQuorumState(options, this.log, this.stored);
     if (options.isController) auditor.started(this.id, this.log, this.quorum.epoch);
     this.#rate = this.clockRate;
     this.#pausedUntilMs = 0;

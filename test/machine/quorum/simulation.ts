@@ -1,5 +1,5 @@
 /** One seed: a quorum runs with faults, then a majority has to commit, and at last all nodes have to catch up. */
-import { buildUpgradedVoterSet } from '../../../src/machine/quorum/description.ts';
+import { buildVotersForKraftVersionUpgrade } from '../../../src/machine/quorum/description.ts';
 import { isVoterEntryOutdated, isVoter, getLeaderHighWatermark, votersOf } from '../../../src/machine/quorum/quorum.ts';
 import { stepQuorum } from '../../../src/machine/quorum/step.ts';
 import { demand, Violation } from '../../sim/violation.ts';
@@ -183,7 +183,9 @@ function change(scene: Scene): void {
 function raiseKraftVersion(leader: SimulatedVoter): void {
   const { quorum, log } = leader;
   const voters =
-    quorum && log.voters === undefined && getLeaderHighWatermark(quorum) > 0 ? buildUpgradedVoterSet(quorum) : undefined;
+    quorum && log.voters === undefined && getLeaderHighWatermark(quorum) > 0
+      ? buildVotersForKraftVersionUpgrade(quorum)
+      : undefined;
   if (voters !== undefined) leader.append(voters);
 }
 

@@ -1,8 +1,8 @@
 import { expect } from 'chai';
 import type { QuorumInput } from '../../../src/machine/quorum/contract.ts';
-import { describeQuorum, buildUpgradedVoterSet } from '../../../src/machine/quorum/description.ts';
+import { describeQuorum, buildVotersForKraftVersionUpgrade } from '../../../src/machine/quorum/description.ts';
 import type { VoteRequest } from '../../../src/machine/quorum/messages.ts';
-import { newQuorum, stepAsOnlyVoter } from '../../../src/machine/quorum/quorum.ts';
+import { createQuorumState, stepAsOnlyVoter } from '../../../src/machine/quorum/quorum.ts';
 import { stepQuorum } from '../../../src/machine/quorum/step.ts';
 import { ErrorCode } from '../../../src/wire/generated/errors.ts';
 import { ZERO_UUID } from '../../../src/wire/uuid.ts';
@@ -13,7 +13,7 @@ import { staticVoters, voterOf } from './simulated-voter.ts';
 describe('the only voter', () => {
   it('leads in its first step, with one write of its election state and no timer', () => {
     const log = new SimulatedLog([voterOf(1)]);
-    const q = newQuorum({ ...OPTIONS, staticVoters: [] }, log, undefined);
+    const q = createQuorumState({ ...OPTIONS, staticVoters: [] }, log, undefined);
     expect(stepAsOnlyVoter(q, { kind: 'start' })).to.deep.equal([
       { kind: 'lead', epoch: 1, voterIds: [1], grantingVoterIds: [1], voters: [voterOf(1)] },
       { kind: 'store', state: { epoch: 1, leaderId: 1, votedFor: { id: 1, directoryId: 'directory-1' }, voterIds: [1] } },
@@ -38,7 +38,7 @@ describe('the only voter', () => {
 
 describe('a voter whose log has a higher epoch than its election state', () => {
   it('stores that epoch before it sends a request', () => {
-    const q = newQuorum(OPTIONS, logOf([1, 4]), STORED);
+    const q = createQuorumState(OPTIONS, logOf([1, 4]), STORED);
     const kindsAfter = (input: QuorumInput) => stepQuorum(q, input, { timeMs: 0, monotonicMs: 0 }).map(({ kind }) => kind);
     expect(kindsAfter({ kind: 'start' })).to.deep.equal(['store']);
     expect(kindsAfter({ kind: 'stored' })).to.include('send');
@@ -189,9 +189,9 @@ describe('the leader', () => {
     const node = new Node().elect();
     node.ask(fetch(4, 5));
     node.ask({ kind: 'updateRaftVoter', epoch: 4, voter: voterOf(2) });
-    expect(buildUpgradedVoterSet(node.q)).to.equal(undefined);
+    expect(buildVotersForKraftVersionUpgrade(node.q)).to.equal(undefined);
     node.ask({ kind: 'updateRaftVoter', epoch: 4, voter: voterOf(3) });
-    expect(buildUpgradedVoterSet(node.q)).to.deep.equal([voterOf(1), voterOf(2), voterOf(3)]);
+    expect(buildVotersForKraftVersionUpgrade(node.q)).to.deep.equal([voterOf(1), voterOf(2), voterOf(3)]);
   });
 
   it('updates the voters in the log one at a time', () => {

@@ -1,6 +1,6 @@
 /** Checks T1 to T8 of SPEC.md between two steps. */
 import type { TransactionRecord } from '../../../src/machine/transaction/input.ts';
-import { isEmptyOrComplete, isPreparingCommitOrAbort } from '../../../src/machine/transaction/transaction.ts';
+import { isTransactionEmptyOrComplete, isPreparingCommitOrAbort } from '../../../src/machine/transaction/transaction.ts';
 import type { TransactionMachine } from '../../../src/machine/transaction/transaction-machine.ts';
 
 /** One sentence per violated invariant. */
@@ -10,7 +10,7 @@ export function violations(machine: TransactionMachine, log: readonly Transactio
   for (const [id, transaction] of transactions) {
     const { state, producerId, producerEpoch, partitions, startMs, nextProducerId } = transaction;
     if (producerId < 0 || producerEpoch < 0) broken.push(`T1 ${id}: producer ${producerId}, epoch ${producerEpoch}`);
-    if (isEmptyOrComplete(transaction) && partitions.size > 0) broken.push(`T2 ${id}: ${state} with partitions`);
+    if (isTransactionEmptyOrComplete(transaction) && partitions.size > 0) broken.push(`T2 ${id}: ${state} with partitions`);
     if ((state === 'Empty') !== (startMs === -1)) broken.push(`T3 ${id}: ${state} began at ${startMs}`);
     if (ongoingTransactionalIds.has(id) !== (state === 'Ongoing')) broken.push(`T4 ${id}: ${state}`);
     if (!isPreparingCommitOrAbort(transaction) && nextProducerId !== -1)

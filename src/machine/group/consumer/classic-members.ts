@@ -11,7 +11,7 @@ import {
   decodeSubscription,
 } from '../../../wire/consumer-protocol.ts';
 import { NO_PARTITIONS } from '../assignor/assignor.ts';
-import { MemberState, findStaticMember, withChanges } from '../epoch-group.ts';
+import { MemberState, findStaticMember, withMemberChanges } from '../epoch-group.ts';
 import {
   getOrCreateMember,
   getMemberOrError,
@@ -51,7 +51,7 @@ export const MEMBER_ID_REQUIRED_FROM_VERSION = 4;
 
 type JoinInput = Extract<GroupInput, { kind: 'join' }>;
 
-export function joinConsumerGroup(
+export function handleClassicMemberJoin(
   context: GroupStepContext,
   requestId: number,
   group: ConsumerGroup,
@@ -139,7 +139,7 @@ function joinClassicMember(
   const subscription = decodeSubscription(supportedProtocols[0]?.metadata ?? Buffer.alloc(0));
   if (subscription === null) return { error: ErrorCode.INCONSISTENT_GROUP_PROTOCOL, message: null };
 
-  const updatedMember = withChanges(oldMember, {
+  const updatedMember = withMemberChanges(oldMember, {
     instanceId: instanceId ?? oldMember.instanceId,
     rackId: subscription.rackId || oldMember.rackId,
     rebalanceTimeoutMs:
@@ -346,7 +346,7 @@ function canAdvanceReconciliation(group: ConsumerGroup, member: ConsumerMember):
   return true;
 }
 
-export function leaveConsumerGroup(
+export function handleClassicMemberLeave(
   context: GroupStepContext,
   requestId: number,
   group: ConsumerGroup,

@@ -65,7 +65,7 @@ export function getTargetAssignment(
 }
 
 /** Applies a record that only consumer groups have. */
-export function applyToConsumerGroup(
+export function applyConsumerGroupRecord(
   group: ConsumerGroup,
   { kind, key, value }: GroupRecord,
 ): void {

@@ -8,7 +8,7 @@
 import { isDeepStrictEqual } from 'node:util';
 import type { Request, Response } from '../../../wire/message-types.ts';
 import { ErrorCode } from '../../../wire/generated/errors.ts';
-import { withChanges } from '../epoch-group.ts';
+import { withMemberChanges } from '../epoch-group.ts';
 import {
   getOrCreateMember,
   getGroupOrError,
@@ -109,7 +109,7 @@ function processHeartbeat(
   if (epochError !== undefined) return epochError;
 
   const { subscribedTopicNames, rebalanceTimeoutMs } = request;
-  const updatedMember = withChanges(oldMember, {
+  const updatedMember = withMemberChanges(oldMember, {
     instanceId: instanceId ?? oldMember.instanceId,
     rackId: request.rackId ?? oldMember.rackId,
     rebalanceTimeoutMs:

@@ -1,5 +1,5 @@
 /** Consumer groups (KIP-848) as a protocol of the group machine. */
-import { collectTimedOutMembers, restoreDeadlines } from '../epochs/deadlines.ts';
+import { collectTimedOutMembers, setMissingMemberDeadlines } from '../epochs/deadlines.ts';
 import { buildGroupEpochRecord } from '../epochs/records.ts';
 import type { EpochGroupProtocol } from '../protocol.ts';
 import type { ConsumerGroup } from './consumer-group.ts';
@@ -17,7 +17,7 @@ export const CONSUMER_PROTOCOL: EpochGroupProtocol<ConsumerGroup> = {
     buildGroupEpochRecord('consumer', groupId, epoch, { metadataHash }),
   restoreDeadlines(context, group) {
     const { sessionTimeoutMs } = context.config.consumer.getGroupSettings(group.groupId);
-    restoreDeadlines(context, group, sessionTimeoutMs);
+    setMissingMemberDeadlines(context, group, sessionTimeoutMs);
   },
   onDeadlinesPassed(context, alarms) {
     const timedOutMembers = collectTimedOutMembers<ConsumerGroup, ConsumerMember>(context, alarms);

@@ -5,7 +5,7 @@
  */
 import { ErrorCode } from '../../../wire/generated/errors.ts';
 import type { Request } from '../../../wire/message-types.ts';
-import { MemberState, isReconciled, withChanges } from '../epoch-group.ts';
+import { MemberState, isReconciled, withMemberChanges } from '../epoch-group.ts';
 import { recordReconciledMember } from '../epochs/deadlines.ts';
 import { NO_OWNED_PARTITIONS, type OwnedPartitionEpochs } from '../epochs/owned.ts';
 import { type GroupRequestError, isGroupRequestError } from '../refusal.ts';
@@ -150,9 +150,9 @@ function revokeUnsubscribedTopics(
   const mustRevoke =
     partitionsPendingRevocation.size > 0 &&
     mayOwnAnyPartition(input.ownedPartitions, partitionsPendingRevocation);
-  if (!mustRevoke) return withChanges(member, changes);
+  if (!mustRevoke) return withMemberChanges(member, changes);
 
-  return withChanges(member, {
+  return withMemberChanges(member, {
     ...changes,
     state: MemberState.UNREVOKED,
     partitionsPendingRevocation,
@@ -184,7 +184,7 @@ function computeNextAssignment(
     mayOwnAnyPartition(input.ownedPartitions, partitionsPendingRevocation) &&
     partitionsPendingRevocation.size > 0;
   if (mustRevoke) {
-    return withChanges(member, {
+    return withMemberChanges(member, {
       state: MemberState.UNREVOKED,
       epoch,
       previousEpoch: member.epoch,
@@ -211,7 +211,7 @@ function computeNextAssignment(
     }
   }
 
-  return withChanges(member, {
+  return withMemberChanges(member, {
     state: hasUnreleasedPartitions ? MemberState.UNRELEASED : MemberState.STABLE,
     epoch: input.target.epoch,
     previousEpoch: member.epoch,

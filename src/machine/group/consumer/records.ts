@@ -20,7 +20,7 @@ import type { GroupRecord } from '../record.ts';
 import { toTopicNameSet, toSortedTopicNames } from '../topic-names.ts';
 import {
   type ConsumerGroup,
-  applyToConsumerGroup,
+  applyConsumerGroupRecord,
   updateConsumerMemberCounts,
   newConsumerGroup,
 } from './consumer-group.ts';
@@ -73,7 +73,7 @@ export const CONSUMER_RECORD_CODEC = createGroupRecordCodec({
   fromTargetValue: ({ topicPartitions }) => fromTopicPartitionList(topicPartitions),
   toTargetValue: (target) => ({ topicPartitions: toTopicPartitionList(target) }),
   onMemberChanged: updateConsumerMemberCounts,
-  applyTypeSpecificRecord: applyToConsumerGroup,
+  applyTypeSpecificRecord: applyConsumerGroupRecord,
 });
 
 export const {

@@ -28,7 +28,7 @@ function scheduleRevocationTimeout(
  * Sets missing deadlines. After loading, all deadlines are missing; otherwise, only those of
  * members whose removal could not be stored.
  */
-export function restoreDeadlines(
+export function setMissingMemberDeadlines(
   context: GroupStepContext,
   { groupId, members }: EpochGroup,
   sessionTimeoutMs: number,

@@ -5,7 +5,7 @@
 import { ErrorCode } from '../../../wire/generated/errors.ts';
 import type { Request, Response } from '../../../wire/message-types.ts';
 import { isSameAssignment } from '../assignor/assignor.ts';
-import { MemberState, isReconciled, withChanges } from '../epoch-group.ts';
+import { MemberState, isReconciled, withMemberChanges } from '../epoch-group.ts';
 import { removeMembers } from '../epochs/deadlines.ts';
 import {
   getGroupOrError,
@@ -25,7 +25,7 @@ import { initializeMissingShareState } from './initialization.ts';
 import { type ShareGroup, type ShareMember, SHARE_RECORD_CODEC } from './share-group.ts';
 import {
   type ShareTargetAssignment,
-  getOrComputeShareTarget,
+  getOrComputeShareTargetAssignment,
   haveInitializedPartitionsChanged,
 } from './target.ts';
 import { JOIN_GROUP_MEMBER_EPOCH, LEAVE_GROUP_MEMBER_EPOCH } from '../../../wire/special-values.ts';
@@ -105,7 +105,7 @@ function processHeartbeat(
   if (epochError !== undefined) return epochError;
 
   const topicNames = request.subscribedTopicNames;
-  const updatedMember = withChanges(oldMember, {
+  const updatedMember = withMemberChanges(oldMember, {
     rackId: request.rackId ?? oldMember.rackId,
     topicNames: topicNames === null ? oldMember.topicNames : new Set(topicNames),
     clientId: client.clientId,
@@ -122,7 +122,7 @@ function processHeartbeat(
     oldMember,
     updatedMember,
   );
-  const target = getOrComputeShareTarget(
+  const target = getOrComputeShareTargetAssignment(
     context,
     group,
     updatedMember,
@@ -216,7 +216,7 @@ function reconcileMember(
     [...target.assignment].filter(([topicId]) => topicIds.has(topicId)),
   );
 
-  if (target.epoch === member.epoch) return withChanges(member, { assignedPartitions });
+  if (target.epoch === member.epoch) return withMemberChanges(member, { assignedPartitions });
   return {
     ...member,
     state: MemberState.STABLE,

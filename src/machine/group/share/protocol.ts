@@ -3,7 +3,7 @@
  * invariants.
  */
 import type { TopicsChange } from '../../machine.ts';
-import { collectTimedOutMembers, restoreDeadlines } from '../epochs/deadlines.ts';
+import { collectTimedOutMembers, setMissingMemberDeadlines } from '../epochs/deadlines.ts';
 import { findGroupOfType } from '../epochs/members.ts';
 import { buildGroupEpochRecord } from '../epochs/records.ts';
 import type { GroupProtocol } from '../protocol.ts';
@@ -35,7 +35,11 @@ export function createShareProtocol(config: ShareGroupConfig): ShareProtocol {
     buildEpochRecord: ({ groupId, metadataHash }, epoch) =>
       buildGroupEpochRecord('share', groupId, epoch, { metadataHash }),
     restoreDeadlines(context, group) {
-      restoreDeadlines(context, group, config.getGroupSettings(group.groupId).sessionTimeoutMs);
+      setMissingMemberDeadlines(
+        context,
+        group,
+        config.getGroupSettings(group.groupId).sessionTimeoutMs,
+      );
     },
     handleInput(context, requestId, input) {
       dispatchShareInput(context, requestId, input, config);

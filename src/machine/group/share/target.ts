@@ -54,7 +54,7 @@ export function haveInitializedPartitionsChanged({
  * The target assignment of `member`. `epoch` and `subscriptions` are the group's values once the
  * records of this step are applied.
  */
-export function getOrComputeShareTarget(
+export function getOrComputeShareTargetAssignment(
   context: GroupStepContext,
   group: ShareGroup,
   member: ShareMember,

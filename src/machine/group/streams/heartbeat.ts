@@ -7,7 +7,7 @@
 import { isDeepStrictEqual } from 'node:util';
 import { ErrorCode } from '../../../wire/generated/errors.ts';
 import type { Request, Response } from '../../../wire/message-types.ts';
-import { findStaticMember, withChanges } from '../epoch-group.ts';
+import { findStaticMember, withMemberChanges } from '../epoch-group.ts';
 import { removeMembers } from '../epochs/deadlines.ts';
 import {
   getOrCreateMember,
@@ -46,7 +46,7 @@ import {
 import type { StreamsGroupSettings, StreamsStepContext } from './settings.ts';
 import { type MemberStatus, StreamsStatusCode } from './status.ts';
 import type { StreamsGroup } from './streams-group.ts';
-import { getOrComputeStreamsTarget } from './target.ts';
+import { getOrComputeStreamsTargetAssignment } from './target.ts';
 import {
   NO_OWNED_TASKS,
   type TasksByRole,
@@ -188,7 +188,7 @@ function processHeartbeat(
     scheduleDeadline(context, delayMs, { kind: 'firstAssignment', groupId });
   }
 
-  const target = getOrComputeStreamsTarget(
+  const target = getOrComputeStreamsTargetAssignment(
     context,
     group,
     epoch,
@@ -273,7 +273,7 @@ function applyHeartbeatToMember(
   const { rebalanceTimeoutMs, userEndpoint, clientTags } = request;
   const endpoint = userEndpoint && { host: userEndpoint.host, port: userEndpoint.port };
 
-  return withChanges(oldMember, {
+  return withMemberChanges(oldMember, {
     instanceId: request.instanceId ?? oldMember.instanceId,
     rackId: request.rackId ?? oldMember.rackId,
     rebalanceTimeoutMs:

@@ -1,5 +1,5 @@
 /** Streams groups (KIP-1071) as a protocol of the group machine. */
-import { collectTimedOutMembers, restoreDeadlines } from '../epochs/deadlines.ts';
+import { collectTimedOutMembers, setMissingMemberDeadlines } from '../epochs/deadlines.ts';
 import { findGroupOfType } from '../epochs/members.ts';
 import type { GroupProtocol } from '../protocol.ts';
 import type { StreamsInput } from '../streams-input.ts';
@@ -29,7 +29,7 @@ export function createStreamsProtocol(streamsConfig: StreamsGroupConfig): Stream
     createAdapter: (group) => new StreamsGroupAdapter(group),
     buildEpochRecord: (group, epoch) => buildStreamsEpochRecord(group.groupId, epoch, group),
     restoreDeadlines: (context, group) =>
-      restoreDeadlines(
+      setMissingMemberDeadlines(
         context,
         group,
         streamsConfig.getGroupSettings(group.groupId).sessionTimeoutMs,

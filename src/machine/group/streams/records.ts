@@ -10,7 +10,7 @@ import {
 } from '../epochs/records.ts';
 import type { GroupRecord } from '../record.ts';
 import { newStreamsMember } from './member.ts';
-import { type StreamsGroup, applyToStreamsGroup, newStreamsGroup } from './streams-group.ts';
+import { type StreamsGroup, applyStreamsOnlyRecord, newStreamsGroup } from './streams-group.ts';
 import {
   NO_OWNED_TASKS,
   NO_TASKS,
@@ -77,7 +77,7 @@ export const STREAMS_RECORD_CODEC = createGroupRecordCodec({
   }),
   fromTargetValue: fromTaskIdLists,
   toTargetValue: toTaskIdLists,
-  applyTypeSpecificRecord: applyToStreamsGroup,
+  applyTypeSpecificRecord: applyStreamsOnlyRecord,
 });
 
 export const {

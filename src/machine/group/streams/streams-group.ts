@@ -40,7 +40,7 @@ export function newStreamsGroup(groupId: string): StreamsGroup {
 }
 
 /** Applies the records and fields that only streams groups have. */
-export function applyToStreamsGroup(group: StreamsGroup, { kind, value }: GroupRecord): void {
+export function applyStreamsOnlyRecord(group: StreamsGroup, { kind, value }: GroupRecord): void {
   if (kind === 'StreamsGroupTopology') {
     group.topology = value === null ? undefined : fromTopologyValue(normalizeTopologyValue(value));
   }

@@ -34,7 +34,7 @@ const buildDelayStatus = (reason: string): MemberStatus => ({
  * The target assignment of `updatedMember`. `epoch` is the group epoch once the records of this
  * step are applied.
  */
-export function getOrComputeStreamsTarget(
+export function getOrComputeStreamsTargetAssignment(
   context: StreamsStepContext,
   group: StreamsGroup,
   epoch: number,
