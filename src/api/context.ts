@@ -41,7 +41,7 @@ export type {
 
 export type {
   VerificationResult,
-  VerificationSupport,
+  ClientTransactionSupport,
 } from '../host/transactions/transaction-verifier.ts';
 
 export type { QuorumApi, ReplicaProgress } from '../host/quorum/quorum-service.ts';

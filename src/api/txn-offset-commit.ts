@@ -11,7 +11,7 @@ import type {
   Handler,
   Partition,
   Request,
-  VerificationSupport,
+  ClientTransactionSupport,
 } from './context.ts';
 import { toTransactionalProducer } from './shared/transactional-producer.ts';
 import { OffsetCommitTopics, createReadableTopicsFilter } from './shared/offset-topics.ts';
@@ -84,7 +84,7 @@ async function verifyTransaction(
   return verification;
 }
 
-function getVerificationSupport(apiVersion: number): VerificationSupport {
+function getVerificationSupport(apiVersion: number): ClientTransactionSupport {
   if (apiVersion >= IMPLICIT_ADD_PARTITION_FROM_VERSION) return 'implicitAddPartitions';
   return apiVersion >= ABORTABLE_ERROR_FROM_VERSION ? 'abortableError' : 'none';
 }

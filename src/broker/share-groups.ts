@@ -90,13 +90,13 @@ export class LazyShareServices {
     const { clock, configs, controller, partitions, remoteBrokers, onDeadLetterFailure } =
       this.#options;
     const { image } = controller;
-    const [{ openShareDelivery }, store] = await Promise.all([
+    const [{ createSharePartitions }, store] = await Promise.all([
       import('../host/share/share-delivery.ts'),
       this.getPersister(),
     ]);
 
     const produce = remoteBrokers?.produce.bind(remoteBrokers);
-    const delivery = openShareDelivery({
+    const delivery = createSharePartitions({
       clock,
       configs,
       image,

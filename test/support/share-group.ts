@@ -3,7 +3,7 @@ import type { RequestContext, Handler } from '../../src/api/context.ts';
 import { shareAcknowledge } from '../../src/api/share-acknowledge.ts';
 import { shareFetch } from '../../src/api/share-fetch.ts';
 import type { Controller } from '../../src/host/metadata/controller.ts';
-import { openShareDelivery, type ShareDeliveryOptions } from '../../src/host/share/share-delivery.ts';
+import { createSharePartitions, type ShareDeliveryOptions } from '../../src/host/share/share-delivery.ts';
 import type { ControllerOperations } from '../../src/machine/metadata/controller.ts';
 import type { SharePartitions } from '../../src/partition/share/share-partitions.ts';
 import type { ShareStatePersister } from '../../src/partition/share/state-store.ts';
@@ -116,7 +116,7 @@ export class ShareBroker extends SmallBroker {
     const controller = { submit, upToDate: () => this.upToDate() };
     const onLost = (_groupId: string, reason: string): void => void this.lost.push(reason);
     const { signal: end } = this.end;
-    return openShareDelivery({
+    return createSharePartitions({
       clock,
       configs,
       image,

@@ -4,7 +4,7 @@
  */
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { readRecord } from '../../../src/host/groups/group-records.ts';
+import { decodeOffsetsTopicRecord } from '../../../src/host/groups/group-records.ts';
 import { decodeAssignment } from '../../../src/wire/consumer-protocol.ts';
 import type { GroupRecord } from '../../../src/machine/group/record.ts';
 import { readMetadataRecord } from '../../../src/wire/metadata-record.ts';
@@ -109,7 +109,7 @@ export function groupRecordsOf(dataDir: string): ReadonlyMap<string, readonly st
   const groups = new Map<string, Group>();
   for (const partition of readdirSync(dataDir).filter((name) => name.startsWith('__consumer_offsets-'))) {
     for (const { key, value } of recordsIn(join(dataDir, partition))) {
-      const record = key === null ? undefined : readRecord(key, value);
+      const record = key === null ? undefined : decodeOffsetsTopicRecord(key, value);
       if (record === undefined) continue;
       const groupId = groupOf(record);
       const group = groups.get(groupId) ?? { names: new Names(topics), runs: [], expressions: new Set() };

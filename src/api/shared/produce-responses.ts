@@ -7,7 +7,7 @@ import {
   NO_REPLY,
   type Partition,
   type Response,
-  type VerificationSupport,
+  type ClientTransactionSupport,
 } from '../context.ts';
 
 type ProduceTopicResponses = Response<'produce'>['responses'];
@@ -92,7 +92,7 @@ export function buildLogAppendError(
 export function buildTxnVerificationError(
   index: number,
   error: ErrorCode,
-  verificationSupport: VerificationSupport,
+  verificationSupport: ClientTransactionSupport,
 ): ProducePartitionResponse {
   switch (error) {
     case ErrorCode.INVALID_TXN_STATE:

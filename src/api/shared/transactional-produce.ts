@@ -1,6 +1,6 @@
 /** Reads what a Produce request says about its transaction (KIP-98, KIP-890). */
 import { BATCH_HEADER_BYTES, RecordBatch, readCompleteBatchSize } from '../../wire/record-batch.ts';
-import type { VerificationSupport } from '../context.ts';
+import type { ClientTransactionSupport } from '../context.ts';
 
 const IMPLICIT_ADD_PARTITION_FROM_VERSION = 12;
 const ABORTABLE_ERROR_FROM_VERSION = 11;
@@ -14,7 +14,7 @@ export function readTransactionalBatch(records: Buffer | null): RecordBatch | un
   return batch.isTransactional ? batch : undefined;
 }
 
-export function getTxnVerificationMode(apiVersion: number): VerificationSupport {
+export function getTxnVerificationMode(apiVersion: number): ClientTransactionSupport {
   if (apiVersion >= IMPLICIT_ADD_PARTITION_FROM_VERSION) return 'implicitAddPartitions';
   return apiVersion >= ABORTABLE_ERROR_FROM_VERSION ? 'abortableError' : 'none';
 }

@@ -14,7 +14,7 @@ import type { ControllerChannel } from '../../host/metadata/controller-channel.t
 import { loadBootstrapRecords } from '../../host/metadata/metadata-bootstrap.ts';
 import type { MetadataLog } from '../../host/metadata/metadata-log.ts';
 import { readMetadataCopy } from '../../host/metadata/quorum-export.ts';
-import { joinQuorum, registerWithLeader } from '../../host/metadata/quorum-member.ts';
+import { joinQuorum, keepControllerRegistered } from '../../host/metadata/quorum-member.ts';
 import { RemoteController } from '../../host/metadata/remote-controller.ts';
 import { OtherHistory } from '../../host/quorum/history.ts';
 import type { ConfiguredVoter } from '../../host/quorum/quorum-service.ts';
@@ -269,7 +269,7 @@ async function joinAsController(
     endpoint,
   );
   runControllerTasks(options, metadata);
-  return registerWithLeader(metadata, channel.withSeparateConnections(), [endpoint]);
+  return keepControllerRegistered(metadata, channel.withSeparateConnections(), [endpoint]);
 }
 
 /**

@@ -5,7 +5,7 @@
  * the console's filters have one thread each (`world/work-thread.ts`). Sizes and counts decide what
  * goes to a thread, and not a clock, so that simulations stay deterministic.
  */
-import { serveGroupWork } from '../../host/groups/group-work.ts';
+import { serveGroupWorkerTasks } from '../../host/groups/group-work.ts';
 import { serveFilterWork } from '../../inspect/filter/filter-work.ts';
 import { serveRecordBatchWorkerJobs } from '../../log/batch-work.ts';
 import { serveCompaction } from '../../log/compaction/thread-worker.ts';
@@ -18,6 +18,6 @@ export function registerWorkerJobHandlers(port: Port, files: Files): void {
   serveCompaction(port, files);
   serveRecordBatchWorkerJobs(port);
   serveFilterWork(port);
-  serveGroupWork(port);
+  serveGroupWorkerTasks(port);
   serveSchemaWork(port);
 }

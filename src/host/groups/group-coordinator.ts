@@ -34,7 +34,7 @@ import type { Threads } from '../../world/threads.ts';
 import { CoordinatedTopic, type InternalTopic } from '../coordinated-topic.ts';
 import { readConsumerGroupConfig } from './consumer-settings.ts';
 import { resolveRegexSubscriptions } from './regex-subscriptions.ts';
-import { readRecord, writeRecord } from './group-records.ts';
+import { decodeOffsetsTopicRecord, encodeOffsetsTopicRecord } from './group-records.ts';
 import { type GroupServices, describeGroupsOfType } from './group-services.ts';
 import { GroupWorkerThread } from './group-thread.ts';
 import { createTopicLookup } from '../metadata/image-topics.ts';
@@ -179,8 +179,8 @@ export class GroupCoordinator {
         return machine;
       },
       beforeLoaded: () => this.#lazyProtocols.load(machine.protocolsToLoad),
-      readRecord,
-      writeRecord,
+      readRecord: decodeOffsetsTopicRecord,
+      writeRecord: encodeOffsetsTopicRecord,
       codec: this.#settings.offsetsTopicCodec,
       writeTimeoutMs: this.#settings.offsetsCommitTimeoutMs,
       runEffect: (effect) => this.#runEffect(host, effect),

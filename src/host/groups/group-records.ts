@@ -10,12 +10,15 @@ import { getGroupRecordValueVersion } from '../../machine/group/record.ts';
 const MAX_OFFSET_COMMIT_KEY_VERSION = 1;
 
 /** Copies values that contain byte fields, so that they do not keep the whole batch in memory. */
-export function readRecord(key: Buffer, value: Buffer | null): GroupRecord | undefined {
+export function decodeOffsetsTopicRecord(
+  key: Buffer,
+  value: Buffer | null,
+): GroupRecord | undefined {
   const isOffsetCommit = key.length >= 2 && key.readInt16BE(0) <= MAX_OFFSET_COMMIT_KEY_VERSION;
   return readGroupRecord(key, value === null || isOffsetCommit ? value : Buffer.from(value));
 }
 
-export function writeRecord(record: GroupRecord): {
+export function encodeOffsetsTopicRecord(record: GroupRecord): {
   readonly key: Buffer;
   readonly value: Buffer | null;
 } {

@@ -8,7 +8,7 @@ import { findPatternError, compileRe2Pattern } from '../../wire/re2-pattern.ts';
 import type { Port } from '../../world/threads.ts';
 import { serveWorkerRequests } from '../../world/work-thread.ts';
 
-export type GroupWork =
+export type GroupWorkerTask =
   | { readonly kind: 'assign'; readonly job: AssignmentJob }
   | { readonly kind: 'check'; readonly expression: string }
   /**
@@ -17,7 +17,7 @@ export type GroupWork =
    */
   | { readonly kind: 'match'; readonly expression: string; readonly topics: string };
 
-export interface GroupWorkResults {
+export interface GroupWorkerTaskResults {
   readonly assign: ChangedAssignments;
   /** The error in the expression; null if it is valid. */
   readonly check: string | null;
@@ -27,7 +27,9 @@ export interface GroupWorkResults {
 /** The kind of these messages to a worker thread. */
 export const GROUP_WORK_MESSAGE_KIND = 'groupWork';
 
-export function doGroupWork(work: GroupWork): GroupWorkResults[GroupWork['kind']] {
+export function runGroupWorkerTask(
+  work: GroupWorkerTask,
+): GroupWorkerTaskResults[GroupWorkerTask['kind']] {
   switch (work.kind) {
     case 'assign':
       return runAssignmentJob(work.job);
@@ -45,5 +47,5 @@ export function doGroupWork(work: GroupWork): GroupWorkResults[GroupWork['kind']
 }
 
 /** Runs in the worker thread. `port` exchanges messages with the main thread. */
-export const serveGroupWork = (port: Port): void =>
-  serveWorkerRequests(port, GROUP_WORK_MESSAGE_KIND, doGroupWork);
+export const serveGroupWorkerTasks = (port: Port): void =>
+  serveWorkerRequests(port, GROUP_WORK_MESSAGE_KIND, runGroupWorkerTask);

@@ -35,10 +35,10 @@ import {
   encodeMetadataBatchStepwise,
   splitIntoBatches,
 } from './metadata-batch.ts';
-import type { MetadataPublisher, SettleCallback } from './metadata-publisher.ts';
+import type { MetadataPublisher, CommitResultCallback } from './metadata-publisher.ts';
 import type { MetadataState } from './metadata-state.ts';
 
-export type DecisionFunction<Reply> = (
+export type ControllerWriteOperation<Reply> = (
   context: CreateTopicsContext,
 ) => PendingControllerResult<Reply>;
 
@@ -62,7 +62,7 @@ const ABORT_TRANSACTION_RECORD: MetadataRecordDraft = {
 
 const NO_OP_RECORD: MetadataRecordDraft = { kind: 'NoOpRecord', value: {}, version: 0 };
 
-const ignoreResult: SettleCallback = () => undefined;
+const ignoreResult: CommitResultCallback = () => undefined;
 
 export class ActiveController {
   readonly epoch: number;
@@ -83,7 +83,7 @@ export class ActiveController {
   /**
    * `initialDecisions` are the first decisions of the epoch. The node stops if one of them throws.
    */
-  begin(initialDecisions: readonly DecisionFunction<unknown>[]): void {
+  begin(initialDecisions: readonly ControllerWriteOperation<unknown>[]): void {
     const { quorum } = this.#options;
     this.#decisionQueue.add(this.#runActivation(initialDecisions), (error) => {
       if (error !== this.#endReason) quorum.fail(error);
@@ -92,7 +92,7 @@ export class ActiveController {
   }
 
   /** Calls `decide` after all earlier operations are appended, which is usually at once. */
-  perform<Reply>(decide: DecisionFunction<Reply>): Promise<Reply> {
+  perform<Reply>(decide: ControllerWriteOperation<Reply>): Promise<Reply> {
     return new Promise((resolve, reject) => {
       const createSettleCallback = (reply: Reply) => (failure?: Error) =>
         failure === undefined ? resolve(reply) : reject(failure);
@@ -109,7 +109,7 @@ export class ActiveController {
     this.#options.publisher.dropUncommitted(reason);
   }
 
-  *#runActivation(initialDecisions: readonly DecisionFunction<unknown>[]): StepwiseTask {
+  *#runActivation(initialDecisions: readonly ControllerWriteOperation<unknown>[]): StepwiseTask {
     const { state, quorum } = this.#options;
     if (state.inTransaction) {
       // The previous leader died in the middle of a transaction. New records must not become part
@@ -128,8 +128,8 @@ export class ActiveController {
   }
 
   *#decideAndAppend<Reply>(
-    decide: DecisionFunction<Reply>,
-    createSettleCallback: (reply: Reply) => SettleCallback,
+    decide: ControllerWriteOperation<Reply>,
+    createSettleCallback: (reply: Reply) => CommitResultCallback,
   ): StepwiseTask {
     this.#checkActive();
     const decision = yield* resolveControllerResult(decide(this.#buildContext()));
@@ -138,7 +138,7 @@ export class ActiveController {
 
   *#appendDecision(
     { records: drafts, kraftVersion }: ControllerResult<unknown>,
-    settle: SettleCallback,
+    settle: CommitResultCallback,
   ): StepwiseTask {
     const { quorum, publisher, state, clock } = this.#options;
     this.#checkActive();

@@ -48,7 +48,7 @@ import { StorageFailure } from '../../world/files.ts';
 import type { Random } from '../../world/random.ts';
 import { QuorumDriver } from '../quorum/quorum-driver.ts';
 import type { QuorumProgress } from '../quorum/quorum-service.ts';
-import { ActiveController, type DecisionFunction } from './active-controller.ts';
+import { ActiveController, type ControllerWriteOperation } from './active-controller.ts';
 import {
   type Controller,
   ControllerUnavailable,
@@ -258,7 +258,7 @@ export class MetadataLog implements Controller, Metadata {
   }
 
   /** Like `submit`, for decisions that no client requests. */
-  submitInternalChange<Reply>(decision: DecisionFunction<Reply>): Promise<Reply> {
+  submitInternalChange<Reply>(decision: ControllerWriteOperation<Reply>): Promise<Reply> {
     if (this.#controller === undefined || this.isClosed) {
       return Promise.reject(this.#createInactiveError());
     }
@@ -445,7 +445,9 @@ export class MetadataLog implements Controller, Metadata {
     this.#controller = controller;
     quorum.firstKnownHighWatermark ??= quorum.state.highWatermark;
 
-    const initialDecisions: DecisionFunction<unknown>[] = [(context) => this.#bootstrap(context)];
+    const initialDecisions: ControllerWriteOperation<unknown>[] = [
+      (context) => this.#bootstrap(context),
+    ];
     if (quorum.isOnlyVoter && isBroker !== false) {
       initialDecisions.push((context) => this.#register(context));
     }

@@ -29,7 +29,7 @@ import {
 } from './metadata-state.ts';
 
 /** Tells an operation of this node's controller whether its records are committed. */
-export type SettleCallback = (failure?: Error) => void;
+export type CommitResultCallback = (failure?: Error) => void;
 
 interface PendingEntry {
   /** Undefined if an operation appended nothing and only waits for the earlier ones. */
@@ -40,7 +40,7 @@ interface PendingEntry {
    * it.
    */
   upcomingChanges: readonly MetadataChange[] | undefined;
-  readonly settle: SettleCallback | undefined;
+  readonly settle: CommitResultCallback | undefined;
 }
 
 export interface MetadataPublisherOptions {
@@ -116,7 +116,7 @@ export class MetadataPublisher {
   /**
    * Applies the next records of the log to `latestImage`. `settle` is called after the listeners.
    */
-  *add(chunk: DecodedLogChunk, settle?: SettleCallback): StepwiseTask {
+  *add(chunk: DecodedLogChunk, settle?: CommitResultCallback): StepwiseTask {
     const entry: PendingEntry = {
       chunk,
       endOffset: chunk.lastOffset + 1,
@@ -143,7 +143,7 @@ export class MetadataPublisher {
   }
 
   /** Calls `settle` after all operations so far. */
-  settleAfterEarlierOperations(settle: SettleCallback): void {
+  settleAfterEarlierOperations(settle: CommitResultCallback): void {
     const areAllSettled =
       this.#delayedPublication?.endOffset === this.#nextOffset &&
       !this.#delayedPublication.delay.hasElapsed();

@@ -26,8 +26,8 @@ const SNAPSHOT_NAME_PATTERN = /^(\d{20})-(\d{10})\.checkpoint$/;
 /**
  * Suffixes of a snapshot that is being written, and of one that will be deleted. Neither is loaded.
  */
-export const PART_SUFFIX = '.part';
-export const DELETED_SUFFIX = '.deleted';
+export const PARTIAL_SNAPSHOT_SUFFIX = '.part';
+export const DELETED_SNAPSHOT_SUFFIX = '.deleted';
 /** The same number as in Apache Kafka. */
 const RECORDS_PER_BATCH = 1024;
 
@@ -143,8 +143,8 @@ export async function writeSnapshot(
   onWritten?: () => void,
 ): Promise<void> {
   const path = `${directory}/${formatSnapshotName(contents.id)}`;
-  files.remove(path + PART_SUFFIX);
-  const file = files.open(path + PART_SUFFIX, 'create');
+  files.remove(path + PARTIAL_SNAPSHOT_SUFFIX);
+  const file = files.open(path + PARTIAL_SNAPSHOT_SUFFIX, 'create');
 
   let position = 0;
   try {
@@ -160,7 +160,7 @@ export async function writeSnapshot(
   }
 
   // Rename only after the sync, or a crash could leave an incomplete file under a snapshot's name.
-  files.rename(path + PART_SUFFIX, path);
+  files.rename(path + PARTIAL_SNAPSHOT_SUFFIX, path);
   await files.syncDirectory(directory);
 }
 

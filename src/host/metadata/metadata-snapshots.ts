@@ -18,7 +18,7 @@ import type { Clock } from '../../world/clock.ts';
 import type { Files } from '../../world/files.ts';
 import { ClockTimeSlicer } from '../../world/slices.ts';
 import {
-  DELETED_SUFFIX,
+  DELETED_SNAPSHOT_SUFFIX,
   type SnapshotId,
   formatSnapshotName,
   listSnapshots,
@@ -193,8 +193,8 @@ export class MetadataSnapshots {
     for (const olderId of olderIds) {
       const path = `${log.directory}/${formatSnapshotName(olderId)}`;
       if (files.stat(path) === undefined) continue;
-      files.rename(path, path + DELETED_SUFFIX);
-      log.scheduleFileRemoval(formatSnapshotName(olderId) + DELETED_SUFFIX);
+      files.rename(path, path + DELETED_SNAPSHOT_SUFFIX);
+      log.scheduleFileRemoval(formatSnapshotName(olderId) + DELETED_SNAPSHOT_SUFFIX);
     }
   }
 

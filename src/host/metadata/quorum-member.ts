@@ -52,7 +52,7 @@ async function trackLeaderAddress(quorum: QuorumDriver, channel: ControllerChann
 }
 
 /** Keeps this controller registered (KIP-919), until the returned function is called. */
-export function registerWithLeader(
+export function keepControllerRegistered(
   metadata: MetadataLog,
   channel: ControllerChannel,
   listeners: readonly ListenerEndpoint[],

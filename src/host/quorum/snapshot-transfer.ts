@@ -4,7 +4,7 @@
  */
 import type { WriteEffect } from '../../machine/quorum/contract.ts';
 import {
-  PART_SUFFIX,
+  PARTIAL_SNAPSHOT_SUFFIX,
   readSnapshot,
   type SnapshotId,
   formatSnapshotName,
@@ -55,9 +55,9 @@ export class SnapshotDownload {
     const path = `${log.directory}/${formatSnapshotName(id)}`;
     // A new download makes the file of an abandoned one useless.
     if (position === 0 && this.#partialFilePath !== undefined) files.remove(this.#partialFilePath);
-    this.#partialFilePath = path + PART_SUFFIX;
+    this.#partialFilePath = path + PARTIAL_SNAPSHOT_SUFFIX;
 
-    const file = files.open(path + PART_SUFFIX, position === 0 ? 'create' : 'write');
+    const file = files.open(path + PARTIAL_SNAPSHOT_SUFFIX, position === 0 ? 'create' : 'write');
     try {
       file.write([bytes], position);
       if (!isLast) return;
@@ -67,8 +67,8 @@ export class SnapshotDownload {
     }
 
     // A damaged file must not get the name of a snapshot, or this node would not start again.
-    const batches = readSnapshot(files, log.directory, id, PART_SUFFIX);
-    files.rename(path + PART_SUFFIX, path);
+    const batches = readSnapshot(files, log.directory, id, PARTIAL_SNAPSHOT_SUFFIX);
+    files.rename(path + PARTIAL_SNAPSHOT_SUFFIX, path);
     this.#partialFilePath = undefined;
 
     // The rename must be durable before the log is removed, or a crash could leave neither.

@@ -15,7 +15,7 @@ export interface ShareDeliveryOptions extends DeadLetterWriterOptions {
 /** The share.version that introduced dead-letter queues (KIP-1191). */
 const MIN_DEAD_LETTER_SHARE_VERSION = 2;
 
-export function openShareDelivery(options: ShareDeliveryOptions): SharePartitions {
+export function createSharePartitions(options: ShareDeliveryOptions): SharePartitions {
   const { clock, configs, partitions, store } = options;
   return new SharePartitions({
     partitions,

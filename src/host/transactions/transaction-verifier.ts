@@ -19,7 +19,7 @@ import type { Clock } from '../../world/clock.ts';
 import type { TransactionalProducer, TransactionCoordinator } from './transaction-coordinator.ts';
 
 /** What the client supports, according to the version of its request. */
-export type VerificationSupport =
+export type ClientTransactionSupport =
   /** The client relies on the broker to add its partitions. */
   | 'implicitAddPartitions'
   /** The client understands TRANSACTION_ABORTABLE. */
@@ -81,7 +81,7 @@ export class TransactionVerifier {
    */
   verify(
     producer: TransactionalProducer,
-    clientSupport: VerificationSupport,
+    clientSupport: ClientTransactionSupport,
     batches: readonly BatchToVerify[],
   ): readonly VerificationResult[] | Promise<readonly VerificationResult[]> {
     if (clientSupport !== 'implicitAddPartitions' && !this.#options.isEnabled()) {
@@ -111,7 +111,7 @@ export class TransactionVerifier {
   async #verifyAfter(
     previousVerification: Promise<readonly VerificationResult[]> | undefined,
     producer: TransactionalProducer,
-    clientSupport: VerificationSupport,
+    clientSupport: ClientTransactionSupport,
     batches: readonly BatchToVerify[],
   ): Promise<readonly VerificationResult[]> {
     await previousVerification?.catch(() => undefined);
@@ -147,7 +147,7 @@ export class TransactionVerifier {
 
   async #verifyOnce(
     producer: TransactionalProducer,
-    clientSupport: VerificationSupport,
+    clientSupport: ClientTransactionSupport,
     batches: readonly BatchToVerify[],
   ): Promise<readonly VerificationResult[]> {
     const initialResults = startVerifications(producer, clientSupport, batches);
@@ -171,7 +171,7 @@ export class TransactionVerifier {
 
   async #requestVerification(
     producer: TransactionalProducer,
-    clientSupport: VerificationSupport,
+    clientSupport: ClientTransactionSupport,
     partitions: readonly Partition[],
   ): Promise<(topic: string, index: number) => ErrorCode> {
     const { coordinator } = this.#options;
@@ -201,7 +201,7 @@ export class TransactionVerifier {
 
 function startVerifications(
   producer: TransactionalProducer,
-  clientSupport: VerificationSupport,
+  clientSupport: ClientTransactionSupport,
   batches: readonly BatchToVerify[],
 ): readonly VerificationResult[] {
   const { producerId, producerEpoch } = producer;

@@ -1,6 +1,6 @@
 import { expect } from 'chai';
 import { GroupWorkerThread } from '../../../src/host/groups/group-thread.ts';
-import { serveGroupWork } from '../../../src/host/groups/group-work.ts';
+import { serveGroupWorkerTasks } from '../../../src/host/groups/group-work.ts';
 import { createInlineThreads } from '../../../src/world/inline-threads.ts';
 import type { Thread } from '../../../src/world/threads.ts';
 import { VirtualClock } from '../../../src/world/virtual-clock.ts';
@@ -8,7 +8,7 @@ import { VirtualClock } from '../../../src/world/virtual-clock.ts';
 describe('GroupWorkerThread', () => {
   it('starts a thread for the first computation, and ends the thread after an idle minute', async () => {
     const clock = new VirtualClock();
-    const threads = createInlineThreads(clock, serveGroupWork);
+    const threads = createInlineThreads(clock, serveGroupWorkerTasks);
     let started = 0;
     let ended = 0;
     const counted = {

@@ -20,7 +20,7 @@ import { violations } from './invariants.ts';
 import { shareViolations } from './share/invariants.ts';
 import type { GroupProtocols } from '../../../src/machine/group/protocol.ts';
 import { type GroupRecord, buildOffsetCommitRecord } from '../../../src/machine/group/record.ts';
-import { readRecord, writeRecord } from '../../../src/host/groups/group-records.ts';
+import { decodeOffsetsTopicRecord, encodeOffsetsTopicRecord } from '../../../src/host/groups/group-records.ts';
 import { ErrorCode } from '../../../src/wire/generated/errors.ts';
 import type { JoinGroupResponseDraft } from '../../../src/wire/generated/join-group.ts';
 import { encodeSubscription } from '../../../src/wire/consumer-protocol.ts';
@@ -217,8 +217,8 @@ export class Groups {
   replayed(): GroupMachine {
     const machine = new GroupMachine(this.config, this.topics, this.protocols);
     this.log.forEach((record, offset) => {
-      const { key, value } = writeRecord(record);
-      const read = readRecord(key, value);
+      const { key, value } = encodeOffsetsTopicRecord(record);
+      const read = decodeOffsetsTopicRecord(key, value);
       if (read === undefined) throw new Error(`record ${record.kind} is not read`);
       machine.apply(read, { offset, producerId: -1 });
     });
