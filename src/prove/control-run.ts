@@ -12,7 +12,7 @@ const withHarmlessFault = (strikePoint: StrikePoint): StrikePoint => ({
   configureFault: (point) => point.delay(1),
 });
 
-export function buildControlPlan(
+export function buildRerunPlanWithoutFaults(
   { event, strikes }: StrikePlan,
   { attemptedStrikeCount }: RunResult,
 ): StrikePlan {

@@ -6,7 +6,7 @@ import type { ChangedRecord } from './comparison.ts';
 import { BASE64_PREFIX } from './outputs.ts';
 
 /** Whether the values differ only in one number, which has grown by at most `maxIncrease`. */
-export function isIncreasedCount(
+export function differsOnlyByIncreasedNumber(
   { expected, found: actual }: ChangedRecord,
   maxIncrease: number,
 ): boolean {

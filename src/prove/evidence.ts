@@ -43,7 +43,7 @@ export function findSuspectRaces({ observations: { races = [] } }: RunResult): R
 }
 
 /** Shows a run's last strike, or else its races: requests that ran into an injected delay. */
-export function formatEvidence(run: RunResult): string[] {
+export function formatLastStrikeOrRaces(run: RunResult): string[] {
   const { requests, strikeHits } = run;
   if (strikeHits.length === 0) {
     return findSuspectRaces(run).map(
@@ -53,7 +53,7 @@ export function formatEvidence(run: RunResult): string[] {
 
   const { hit, timeMs = 0, strike } = strikeHits.at(-1) ?? {};
   const reportedRequests = requests.filter(({ api }) => REPORTED_APIS.has(api));
-  const hitRequest = findHitRequest(reportedRequests, hit);
+  const hitRequest = findRequestHitByFault(reportedRequests, hit);
   const strikeIndex =
     hitRequest === undefined
       ? reportedRequests.filter((request) => request.timeMs <= timeMs).length
@@ -85,7 +85,7 @@ export function formatEvidence(run: RunResult): string[] {
 }
 
 /** Clients with the same id may use the same correlation id, so the time decides. */
-export function findHitRequest(
+export function findRequestHitByFault(
   requests: readonly RecordedRequest[],
   hit: FaultHit | undefined,
 ): RecordedRequest | undefined {

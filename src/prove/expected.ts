@@ -3,9 +3,13 @@ import { groupBy } from '../basics/grouped-by.ts';
 import { getOrAdd } from '../basics/map-entries.ts';
 import { formatCountWithNoun } from '../basics/plural.ts';
 import { compareRecords, type RecordDifference, type OutputRecord } from './comparison.ts';
-import { countDistinctRecords, findIncidentalFields } from './incidental.ts';
+import { countDistinctRecords, findHarmlesslyChangedFields } from './incidental.ts';
 import { listShareGroupIds } from './requests.ts';
-import { findChangedRows, CHECK_OUTPUT_PSEUDO_TOPIC, toIgnoreFlagPath } from './rows.ts';
+import {
+  findChangedCheckCommandRows,
+  CHECK_OUTPUT_PSEUDO_TOPIC,
+  toIgnoreFlagPath,
+} from './rows.ts';
 import type { RunResult } from './run.ts';
 import type { ProofSetup } from './setup.ts';
 import {
@@ -21,7 +25,7 @@ import {
   detectVaryingFields,
   listRecordLeafFields,
   MASKED_VALUE,
-  maskRecords,
+  maskVaryingFields,
   type FieldPathsByTopic,
   collectValuesByPath,
 } from './varying.ts';
@@ -69,7 +73,7 @@ export type ComparisonOptions = Pick<
 
 export const collectOutputRecords = ({ outputs, checkCommandRows }: RunOutputs): OutputRecord[] => [
   ...outputs,
-  ...findChangedRows(checkCommandRows),
+  ...findChangedCheckCommandRows(checkCommandRows),
 ];
 
 export function deriveExpectedResults(
@@ -103,8 +107,11 @@ export function deriveExpectedResults(
   const firstRecords = selectComparedRecords(comparisons, firstResults);
   const secondRecords = selectComparedRecords(comparisons, secondResults);
   const varyingFields = findFieldsToMask(firstRecords, secondRecords, options.ignoredFields);
-  const outputs = maskRecords(firstRecords, varyingFields);
-  const remainingDifference = compareRecords(outputs, maskRecords(secondRecords, varyingFields));
+  const outputs = maskVaryingFields(firstRecords, varyingFields);
+  const remainingDifference = compareRecords(
+    outputs,
+    maskVaryingFields(secondRecords, varyingFields),
+  );
 
   // The alias of the rows names no topic, unless the application writes to one with that name.
   const isTopicName = (name: string): boolean =>
@@ -142,9 +149,9 @@ function findFieldsToMask(
   const { varyingFields } = detectVaryingFields(firstRecords, secondRecords, ignoredPaths);
 
   // Incidental fields, such as serial ids and offsets, may differ even in a correct application.
-  const incidentalFields = findIncidentalFields(
-    maskRecords(firstRecords, varyingFields),
-    maskRecords(secondRecords, varyingFields),
+  const incidentalFields = findHarmlesslyChangedFields(
+    maskVaryingFields(firstRecords, varyingFields),
+    maskVaryingFields(secondRecords, varyingFields),
   );
   return mergeFieldPaths(varyingFields, incidentalFields);
 }
@@ -167,13 +174,16 @@ export function compareWithExpected(
   const { outputs, varyingFields, normalizeTopicName, comparisons } = expected;
   const skippedTopics = retryTopics.filter((topic) => !comparisons.has(topic));
   const results = collectNormalizedResults(run, normalizeTopicName, skippedTopics);
-  const actualRecords = maskRecords(selectComparedRecords(comparisons, results), varyingFields);
+  const actualRecords = maskVaryingFields(
+    selectComparedRecords(comparisons, results),
+    varyingFields,
+  );
 
-  const incidentalFields = findIncidentalFields(outputs, actualRecords);
+  const incidentalFields = findHarmlesslyChangedFields(outputs, actualRecords);
   return {
     difference: compareRecords(
-      maskRecords(outputs, incidentalFields),
-      maskRecords(actualRecords, incidentalFields),
+      maskVaryingFields(outputs, incidentalFields),
+      maskVaryingFields(actualRecords, incidentalFields),
     ),
     incidentalFields,
   };
@@ -263,7 +273,7 @@ export const toTopicLabel = (topic: string): string =>
   topic === CHECK_OUTPUT_PSEUDO_TOPIC ? '--check' : topic;
 
 /** The topics in which a lost record shows. */
-export const listCheckedTopics = ({
+export const listTopicsCheckedForLoss = ({
   outputs,
   ignoredDifferenceKindsByTopic,
 }: ExpectedResults): [topic: string, count: number][] =>
@@ -273,7 +283,7 @@ export const listCheckedTopics = ({
 
 /** Names all that a verdict rests on. */
 export function describeComparedData(expected: ExpectedResults): string {
-  const descriptions = listCheckedTopics(expected).map(([topic, count]) => {
+  const descriptions = listTopicsCheckedForLoss(expected).map(([topic, count]) => {
     const recordNoun = expected.comparisons.get(topic)?.mode === 'last' ? 'last value' : 'record';
     const noun = topic === CHECK_OUTPUT_PSEUDO_TOPIC ? 'row' : recordNoun;
     const description = `${formatCountWithNoun(count, noun)} of ${toTopicLabel(topic)}`;

@@ -8,7 +8,7 @@ import { compareRecords, type OutputRecord } from './comparison.ts';
 import { CHECK_OUTPUT_PSEUDO_TOPIC } from './rows.ts';
 import {
   listRecordLeafFields,
-  maskRecords,
+  maskVaryingFields,
   type FieldPathsByTopic,
   collectValuesByPath,
 } from './varying.ts';
@@ -20,7 +20,7 @@ const DATE_OR_MINUTE_PATTERN = /^(?:\d{4}-\d\d-\d\d(?:[T ]\d\d:\d\d)?|\d\d:\d\d)
 /** Fewer numbers may well be counts. */
 const MIN_SERIAL_ID_COUNT = 8;
 
-export function findIncidentalFields(
+export function findHarmlesslyChangedFields(
   expected: readonly OutputRecord[],
   actual: readonly OutputRecord[],
 ): FieldPathsByTopic {
@@ -39,7 +39,7 @@ function findPathsExplainingDifference(
   actual: readonly OutputRecord[],
 ): readonly string[] {
   const maskPaths = (records: readonly OutputRecord[], paths: readonly string[]): OutputRecord[] =>
-    maskRecords(records, new Map([[topic, new Set(paths)]]));
+    maskVaryingFields(records, new Map([[topic, new Set(paths)]]));
   const scoreDifference = (paths: readonly string[]): number => {
     const difference = compareRecords(maskPaths(expected, paths), maskPaths(actual, paths));
     // A wrong record stands for a lost one and an added one.

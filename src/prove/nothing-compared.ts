@@ -3,10 +3,10 @@
  * verdict may be "survived".
  */
 import { formatCountWithNoun } from '../basics/plural.ts';
-import { listCheckedTopics, type ExpectedResults, toTopicLabel } from './expected.ts';
-import { findChangedRows, CHECK_OUTPUT_PSEUDO_TOPIC, parseRows } from './rows.ts';
+import { listTopicsCheckedForLoss, type ExpectedResults, toTopicLabel } from './expected.ts';
+import { findChangedCheckCommandRows, CHECK_OUTPUT_PSEUDO_TOPIC, parseRows } from './rows.ts';
 import type { RunResult } from './run.ts';
-import { isDeadLetterTopic, mayBeDeadLetterTopic } from './side-topics.ts';
+import { hasDeadLetterOrRetryName, hasDeadLetterRetryOrErrorName } from './side-topics.ts';
 
 const CHECK_FLAG_ADVICE =
   'If it writes to a database or another service, pass --check COMMAND, which prints that state';
@@ -66,7 +66,7 @@ export function explainNothingToCompare(
 
 function findRowsProblem({ checkCommandRows }: RunResult, runIndex: number): string | undefined {
   // The rows are what the `--check` command printed before and after the run.
-  if (checkCommandRows === undefined || findChangedRows(checkCommandRows).length > 0) {
+  if (checkCommandRows === undefined || findChangedCheckCommandRows(checkCommandRows).length > 0) {
     return undefined;
   }
   if (parseRows(checkCommandRows.linesAfterInput).length === 0) {
@@ -86,15 +86,16 @@ function isDeadLetterOrRetryTopic(
   { inputCountByTopic, outputCountByTopic, intermediateTopics }: ExpectedResults,
 ): boolean {
   if (inputCountByTopic.size === 0) return false;
-  if (isDeadLetterTopic(topic) || intermediateTopics.retryTopics.includes(topic)) return true;
-  if (!mayBeDeadLetterTopic(topic)) return false;
+  if (hasDeadLetterOrRetryName(topic) || intermediateTopics.retryTopics.includes(topic))
+    return true;
+  if (!hasDeadLetterRetryOrErrorName(topic)) return false;
 
   const outputCount = outputCountByTopic.get(topic) ?? 0;
   return outputCount >= Math.min(...inputCountByTopic.values());
 }
 
 const listResultTopics = (expected: ExpectedResults): string[] =>
-  listCheckedTopics(expected)
+  listTopicsCheckedForLoss(expected)
     .map(([topic]) => topic)
     .filter((topic) => !isDeadLetterOrRetryTopic(topic, expected));
 

@@ -141,7 +141,10 @@ export const buildTopicStrikePlan = (topic: string, event: ProofEvent): StrikePl
 });
 
 /** An event that happens before the input, or when the application has caught up, hits no write. */
-export const countWritesHit = (event: ProofEvent, strikeHits: readonly StrikeHit[]): number =>
+export const countStrikesOnWrites = (
+  event: ProofEvent,
+  strikeHits: readonly StrikeHit[],
+): number =>
   event.onBeforeInput === undefined && event.onCaughtUp === undefined
     ? strikeHits.filter(({ hit }) => hit?.api === 'Produce').length
     : 0;

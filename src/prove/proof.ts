@@ -10,11 +10,16 @@ import type { FaultHit } from '../lab/faults/fault.ts';
 import { formatCountWithNoun } from '../basics/plural.ts';
 import { getErrorMessage } from '../basics/thrown.ts';
 import { type Baseline, runApplicationOnce } from './baseline.ts';
-import { buildControlPlan } from './control-run.ts';
-import { formatEvidence } from './evidence.ts';
+import { buildRerunPlanWithoutFaults } from './control-run.ts';
+import { formatLastStrikeOrRaces } from './evidence.ts';
 import { type ProofEvent, listReachableStrikePoints } from './events.ts';
 import type { ExpectedResults } from './expected.ts';
-import { type StrikePlan, buildTopicStrikePlan, buildStrikePlans, countWritesHit } from './plan.ts';
+import {
+  type StrikePlan,
+  buildTopicStrikePlan,
+  buildStrikePlans,
+  countStrikesOnWrites,
+} from './plan.ts';
 import { suggestRemedy } from './remedy.ts';
 import { CHECK_OUTPUT_PSEUDO_TOPIC } from './rows.ts';
 import type { RunResult } from './run.ts';
@@ -26,7 +31,7 @@ import {
   formatDefectCounts,
   judgeRun,
   type Judgement,
-  NEVER_STRUCK_JUDGEMENT,
+  FAULT_NOT_INJECTED_JUDGEMENT,
   type Verdict,
 } from './verdict.ts';
 
@@ -71,7 +76,7 @@ const VERDICTS_BY_SEVERITY: readonly Verdict[] = [
 ];
 
 const NO_RUN_OUTCOME_DEFAULTS = {
-  ...NEVER_STRUCK_JUDGEMENT,
+  ...FAULT_NOT_INJECTED_JUDGEMENT,
   struck: undefined,
   strikes: { tried: 0, hit: 0 },
   stuck: undefined,
@@ -94,7 +99,7 @@ const sumOverRuns = (attempts: readonly Attempt[], getCount: (run: RunResult) =>
   attempts.reduce((sum, { run }) => sum + getCount(run), 0);
 
 /** An interruption or a failure of the proof itself leaves the event not judged. */
-export async function proveEvent(
+export async function runAndJudgeFaultScenario(
   setup: ProofSetup,
   event: ProofEvent,
   baseline: Baseline,
@@ -213,17 +218,17 @@ function buildOutcome(
       tried: sumOverRuns(attempts, ({ attemptedStrikeCount }) => attemptedStrikeCount),
       hit: sumOverRuns(attempts, ({ strikeHits }) => strikeHits.length),
     },
-    writesHit: sumOverRuns(attempts, ({ strikeHits }) => countWritesHit(event, strikeHits)),
+    writesHit: sumOverRuns(attempts, ({ strikeHits }) => countStrikesOnWrites(event, strikeHits)),
     struck: lastHit?.hit,
     stuck: run.remainingLag,
     exits: run.exitCodes,
-    evidence: hasDamage ? formatEvidence(run) : [],
+    evidence: hasDamage ? formatLastStrikeOrRaces(run) : [],
     remedy: hasDamage ? suggestRemedy(event, judgement, run) : undefined,
-    outputLines: selectOutputLines(run, event, judgement),
+    outputLines: selectFailureOutputLines(run, event, judgement),
   };
 }
 
-export function selectOutputLines(
+export function selectFailureOutputLines(
   { exitCodes, exitDetails, outputTail }: RunResult,
   { forbidsApplicationErrorExit }: ProofEvent,
   { halt: haltReason }: Judgement,
@@ -295,7 +300,7 @@ async function findControlRunProblem(
   { run, judgement, plan }: Attempt,
   { stats, expected }: Baseline,
 ): Promise<string | undefined> {
-  const controlPlan = buildControlPlan(plan, run);
+  const controlPlan = buildRerunPlanWithoutFaults(plan, run);
 
   // An order that varies by itself does not explain lost or wrong records.
   const hasOtherDefects = judgement.lost.length + judgement.wrong.length > 0;
@@ -367,7 +372,7 @@ async function runAndJudge(
   }
 
   if (stats.kind === 'service' || strikes.every((strike) => strike.startWorkFraction === 0)) {
-    return { plan, run, judgement: NEVER_STRUCK_JUDGEMENT };
+    return { plan, run, judgement: FAULT_NOT_INJECTED_JUDGEMENT };
   }
 
   // The command sent fewer, larger requests than before. Its first one is certain to come.

@@ -4,7 +4,7 @@
  */
 import type { OutputRecord } from './comparison.ts';
 import type { ProofEvent } from './events.ts';
-import { findHitRequest, findSuspectRaces } from './evidence.ts';
+import { findRequestHitByFault, findSuspectRaces } from './evidence.ts';
 import { isAbortMarker } from './outputs.ts';
 import {
   COMMIT_APIS,
@@ -35,7 +35,7 @@ export function suggestRemedy(event: ProofEvent, judgement: Judgement, run: RunR
 
   // A strike is one injection of the event's fault, and `hit` identifies the affected request.
   const hitTopics = run.strikeHits.flatMap(
-    ({ hit }) => findHitRequest(run.requests, hit)?.topics ?? [],
+    ({ hit }) => findRequestHitByFault(run.requests, hit)?.topics ?? [],
   );
   const isResent =
     event.name === 'lost-answer' &&
@@ -162,7 +162,9 @@ function adviseOnHalt(
   }
   if (name === 'more-partitions') return adviseOnNewPartition(run);
 
-  const hitRequests = run.strikeHits.flatMap(({ hit }) => findHitRequest(run.requests, hit) ?? []);
+  const hitRequests = run.strikeHits.flatMap(
+    ({ hit }) => findRequestHitByFault(run.requests, hit) ?? [],
+  );
   const isDisconnected =
     stopSignal === undefined && hitRequests.some(({ durationMs }) => durationMs === undefined);
   if (!isDisconnected || findPersistentlyFailingRequests(run.requests).length > 0) {

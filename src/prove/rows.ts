@@ -20,7 +20,9 @@ const COLUMN_NAME_PATTERN = /^(value\.)?(\d+)\/(\d+)/;
 const CSV_CELL_PATTERN = /(?:^|,)((?:"[^"]*"|[^,])*)/g;
 
 /** Returns the rows that are new or have changed during the run. */
-export const findChangedRows = (checkOutput: CheckCommandOutput | undefined): OutputRecord[] =>
+export const findChangedCheckCommandRows = (
+  checkOutput: CheckCommandOutput | undefined,
+): OutputRecord[] =>
   checkOutput === undefined
     ? []
     : subtractRecords(
@@ -72,7 +74,7 @@ function withColumnNames(row: unknown): unknown {
 }
 
 /** Writes the columns of a row as people know them. Other records stay as they are. */
-export function toReadableRecord(record: OutputRecord): OutputRecord {
+export function formatRecordIfCheckCommandRow(record: OutputRecord): OutputRecord {
   if (record.topic !== CHECK_OUTPUT_PSEUDO_TOPIC) return record;
 
   const fields = Object.entries(tryParseJsonObjectOrArray(record.value ?? '') ?? {});

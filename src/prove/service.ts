@@ -20,7 +20,7 @@ import type { Strike } from './strike.ts';
 import { extractFailureLines } from './test-output.ts';
 import { allowAnyTimestamps } from './timestamps.ts';
 import { ApplicationTrialRun } from './trial.ts';
-import { waitUntilCaughtUp, waitUntilFinished, UNTIL_COMMITTED } from './waiting.ts';
+import { waitUntilCaughtUp, waitUntilServiceFinished, UNTIL_COMMITTED } from './waiting.ts';
 
 const POLL_INTERVAL_MS = 50;
 const DELIVERY_POLL_INTERVAL_MS = 5;
@@ -89,7 +89,7 @@ export async function runService(
       await produceInputWithStrikes(trial, setup, baselineStats, plan, input);
     }
 
-    const remainingLag = await waitUntilFinished(trial, setup, baselineStats);
+    const remainingLag = await waitUntilServiceFinished(trial, setup, baselineStats);
     return await collectRunResult(trial, clock.monotonic() - startedMs, remainingLag);
   } finally {
     await trial.close();

@@ -40,7 +40,7 @@ export type ComparisonMode = (typeof COMPARISON_MODES)[number];
  * All records stay, so that they can be compared later, whatever their timestamps and the retention
  * of their topics are.
  */
-export const BROKER_SETTINGS = {
+export const KEEP_ALL_RECORDS_SETTINGS = {
   'log.retention.check.interval.ms': String(Number.MAX_SAFE_INTEGER),
   'log.cleaner.enable': 'false',
 };

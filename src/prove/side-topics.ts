@@ -22,12 +22,12 @@ const ERROR_TOPIC_PATTERN = createWordPattern(
 const toKebabCase = (topic: string): string =>
   topic.replaceAll(/([a-z])([A-Z])/g, '$1-$2').toLowerCase();
 
-export const isDeadLetterTopic = (topic: string): boolean =>
+export const hasDeadLetterOrRetryName = (topic: string): boolean =>
   DEAD_LETTER_TOPIC_PATTERN.test(toKebabCase(topic)) ||
   RETRY_TOPIC_PATTERN.test(toKebabCase(topic));
 
-export const mayBeDeadLetterTopic = (topic: string): boolean =>
-  isDeadLetterTopic(topic) || ERROR_TOPIC_PATTERN.test(toKebabCase(topic));
+export const hasDeadLetterRetryOrErrorName = (topic: string): boolean =>
+  hasDeadLetterOrRetryName(topic) || ERROR_TOPIC_PATTERN.test(toKebabCase(topic));
 
 export interface IntermediateTopics {
   /**

@@ -9,7 +9,7 @@ import { type BaselineStats, type RunResult, collectRunResult } from './run.ts';
 import type { ProofSetup } from './setup.ts';
 import { haveTestsPassed, hasTestResults } from './test-output.ts';
 import { ApplicationTrialRun } from './trial.ts';
-import { formatWholeSeconds, computeStuckTimeoutMs } from './waiting.ts';
+import { formatWholeSeconds, computeNoProgressTimeoutMs } from './waiting.ts';
 
 const POLL_INTERVAL_MS = 50;
 /** A command that takes this many times longer than without an event is late. */
@@ -207,7 +207,7 @@ function detectTestRunEnd(
     !haveTestsPassed(trial.outputTail);
   if (hangsAfterFailure) return 'stuck';
 
-  const runTimeoutMs = (RUN_TIMEOUT_FACTOR + 1) * computeStuckTimeoutMs(setup, baselineStats);
+  const runTimeoutMs = (RUN_TIMEOUT_FACTOR + 1) * computeNoProgressTimeoutMs(setup, baselineStats);
   if (elapsedMs < runTimeoutMs) return undefined;
   throw new Error(
     `the command still works after ${formatWholeSeconds(elapsedMs)}; without an event it takes ${formatWholeSeconds(baselineStats.durationMs)}`,
@@ -225,7 +225,7 @@ async function detectRelayEnd(
 
   const { traffic } = trial;
   const idleMs = traffic.getIdleMs();
-  const stuckTimeoutMs = computeStuckTimeoutMs(setup, baselineStats);
+  const stuckTimeoutMs = computeNoProgressTimeoutMs(setup, baselineStats);
 
   // Missing records may still come: a relay may wait until the locks of the process before it have
   // expired.

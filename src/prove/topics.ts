@@ -2,7 +2,7 @@
 import { groupBy } from '../basics/grouped-by.ts';
 import type { OutputRecord } from './comparison.ts';
 import type { ComparisonMode } from './setup.ts';
-import { mayBeDeadLetterTopic } from './side-topics.ts';
+import { hasDeadLetterRetryOrErrorName } from './side-topics.ts';
 import { detectVaryingFields } from './varying.ts';
 
 export interface TopicComparison {
@@ -30,7 +30,7 @@ export function chooseTopicComparisons(
   const firstByTopic = groupBy(firstRecords, ({ topic }) => topic);
   const secondByTopic = groupBy(secondRecords, ({ topic }) => topic);
   const hasOtherResults = [...firstByTopic.keys()].some(
-    (topic) => !context.readBackTopics.has(topic) && !mayBeDeadLetterTopic(topic),
+    (topic) => !context.readBackTopics.has(topic) && !hasDeadLetterRetryOrErrorName(topic),
   );
   const keepsStateInTopics = [...context.readBackTopics].some((topic) =>
     context.compactedTopics.has(topic),

@@ -47,8 +47,8 @@ export function detectVaryingFields(
 
   const compareRuns = (): RecordDifference =>
     compareRecords(
-      maskRecords(firstRecords, varyingFields),
-      maskRecords(secondRecords, varyingFields),
+      maskVaryingFields(firstRecords, varyingFields),
+      maskVaryingFields(secondRecords, varyingFields),
     );
 
   // A field may have the same values in both runs, but under other keys. Only pairs of records show
@@ -69,8 +69,8 @@ export function detectVaryingFields(
   const differingTopics = new Set(remainingDifference.lost.map(({ topic }) => topic));
   for (const topic of differingTopics) {
     const path = findShuffledField(
-      maskRecords(firstByTopic.get(topic) ?? [], varyingFields),
-      maskRecords(secondByTopic.get(topic) ?? [], varyingFields),
+      maskVaryingFields(firstByTopic.get(topic) ?? [], varyingFields),
+      maskVaryingFields(secondByTopic.get(topic) ?? [], varyingFields),
     );
     if (path !== undefined) markVarying(topic, path);
   }
@@ -95,8 +95,8 @@ function findShuffledField(
   return pathsByCardinality.find((path) => {
     const varyingFields = new Map([[firstRecords[0]?.topic ?? '', new Set([path])]]);
     const { lost: lostRecords, wrong: wrongRecords } = compareRecords(
-      maskRecords(firstRecords, varyingFields),
-      maskRecords(secondRecords, varyingFields),
+      maskVaryingFields(firstRecords, varyingFields),
+      maskVaryingFields(secondRecords, varyingFields),
     );
     return path.startsWith('value.') && lostRecords.length + wrongRecords.length === 0;
   });
@@ -160,7 +160,7 @@ function findDifferingPaths(expected: string | null, actual: string | null): str
  * Replaces the varying parts, and writes JSON in one form, so that the order of fields does not
  * count.
  */
-export function maskRecords(
+export function maskVaryingFields(
   records: readonly OutputRecord[],
   varyingFields: FieldPathsByTopic,
 ): OutputRecord[] {

@@ -5,7 +5,7 @@
 import { groupBy } from '../basics/grouped-by.ts';
 import { formatCountWithNoun } from '../basics/plural.ts';
 import type { RecordDifference, OutputRecord } from './comparison.ts';
-import { isIncreasedCount } from './counts.ts';
+import { differsOnlyByIncreasedNumber } from './counts.ts';
 import type { ProofEvent } from './events.ts';
 import {
   describeComparedData,
@@ -18,9 +18,9 @@ import {
 } from './expected.ts';
 import { sumLag } from './lag.ts';
 import { explainUncomparedValues } from './nothing-compared.ts';
-import { toReadableRecord, CHECK_OUTPUT_PSEUDO_TOPIC } from './rows.ts';
+import { formatRecordIfCheckCommandRow, CHECK_OUTPUT_PSEUDO_TOPIC } from './rows.ts';
 import type { RunResult } from './run.ts';
-import { findIntermediateTopics, mayBeDeadLetterTopic } from './side-topics.ts';
+import { findIntermediateTopics, hasDeadLetterRetryOrErrorName } from './side-topics.ts';
 import { haveTestsPassed, hasTestResults, describeCommandFailure } from './test-output.ts';
 import { mergeFieldPaths } from './varying.ts';
 
@@ -59,7 +59,7 @@ export interface Judgement extends Defects {
 }
 
 /** The event never struck. */
-export const NEVER_STRUCK_JUDGEMENT: Judgement = {
+export const FAULT_NOT_INJECTED_JUDGEMENT: Judgement = {
   verdict: 'missed',
   note: undefined,
   lost: [],
@@ -204,7 +204,7 @@ function findDefects(
   let lostRecords = difference.lost.filter((record) => !replacedRows.includes(record));
 
   // An application that writes a dead letter for a refused write has reported it, and lost nothing.
-  const deadLetters = addedRecords.filter(({ topic }) => mayBeDeadLetterTopic(topic));
+  const deadLetters = addedRecords.filter(({ topic }) => hasDeadLetterRetryOrErrorName(topic));
   const isCoveredByDeadLetters = [...countByTopic(lostRecords).values()].every(
     (count) => count <= deadLetters.length,
   );
@@ -237,11 +237,11 @@ function findUnexplainedRecords(
     return dropResultsOfInputs(addedRecords, expected, strikeCount);
   }
 
-  const regularRecords = addedRecords.filter(({ topic }) => !mayBeDeadLetterTopic(topic));
+  const regularRecords = addedRecords.filter(({ topic }) => !hasDeadLetterRetryOrErrorName(topic));
   // One refusal fails a whole batch, and some clients then refuse further records by themselves.
   if (event.requiresAppToReportError === true) return regularRecords;
 
-  const deadLetters = addedRecords.filter(({ topic }) => mayBeDeadLetterTopic(topic));
+  const deadLetters = addedRecords.filter(({ topic }) => hasDeadLetterRetryOrErrorName(topic));
   const mayCauseDeadLetters =
     event.addsInputRecord === true || event.makesStoredWriteSeemFailed === true;
   const affectedInputCount = mayCauseDeadLetters ? strikeCount : 0;
@@ -256,11 +256,11 @@ const toReadableDefects = ({
   wrong: wrongRecords,
   order: outOfOrderRecords,
 }: Defects): Defects => ({
-  lost: lostRecords.map(toReadableRecord),
-  doubled: duplicates.map(toReadableRecord),
+  lost: lostRecords.map(formatRecordIfCheckCommandRow),
+  doubled: duplicates.map(formatRecordIfCheckCommandRow),
   wrong: wrongRecords.map(({ expected, found: actual }) => ({
-    expected: expected && toReadableRecord(expected),
-    found: toReadableRecord(actual),
+    expected: expected && formatRecordIfCheckCommandRow(expected),
+    found: formatRecordIfCheckCommandRow(actual),
   })),
   order: outOfOrderRecords,
 });
@@ -322,7 +322,7 @@ function withoutIncreasedCounts(
     if (expected.comparisons.get(actual.topic)?.mode !== 'last') return [];
 
     const change = { expected: expectedRecord, found: actual };
-    return isIncreasedCount(change, strikeCount) ? [actual] : [];
+    return differsOnlyByIncreasedNumber(change, strikeCount) ? [actual] : [];
   });
 
   if (increasedCounts.length === 0) return defects;

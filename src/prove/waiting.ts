@@ -30,7 +30,7 @@ const MS_PER_SECOND = 1000;
 export const formatWholeSeconds = (ms: number): string => `${Math.round(ms / MS_PER_SECOND)} s`;
 
 /** Grows with the time that the application takes without an event (an injected failure). */
-export const computeStuckTimeoutMs = (
+export const computeNoProgressTimeoutMs = (
   { stuckTimeoutMs }: ProofSetup,
   baselineStats: BaselineStats | undefined,
 ): number => Math.max(stuckTimeoutMs, 2 * (baselineStats?.durationMs ?? 0));
@@ -96,7 +96,7 @@ async function* pollServiceStatus(
       setup.reportProgress(blockedReason);
       traffic.markActivity();
       blockedMs += elapsedMs;
-      if (blockedMs > RUN_TIMEOUT_FACTOR * computeStuckTimeoutMs(setup, baselineStats)) {
+      if (blockedMs > RUN_TIMEOUT_FACTOR * computeNoProgressTimeoutMs(setup, baselineStats)) {
         throw new Error(`after ${formatWholeSeconds(blockedMs)}, ${blockedReason}`);
       }
       continue;
@@ -202,13 +202,13 @@ const mayCommit = (
  * Waits until the service has finished. Returns the records that it never commits if it is stuck.
  * Throws an Error if the time runs out while it still works.
  */
-export async function waitUntilFinished(
+export async function waitUntilServiceFinished(
   trial: ApplicationTrialRun,
   setup: ProofSetup,
   baselineStats: BaselineStats | undefined,
 ): Promise<RunResult['remainingLag']> {
   const { settleTimeMs } = setup;
-  const stuckTimeoutMs = computeStuckTimeoutMs(setup, baselineStats);
+  const stuckTimeoutMs = computeNoProgressTimeoutMs(setup, baselineStats);
   const minIdleMs = 2 * (baselineStats?.longestPauseMs ?? 0);
   const idleTimeoutMs = IDLE_TIMEOUT_FACTOR * setup.stuckTimeoutMs;
   const lateResultsWaitMs = Math.max(LATE_RESULTS_WAIT_FACTOR * settleTimeMs, minIdleMs);

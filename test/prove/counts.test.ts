@@ -1,9 +1,9 @@
 import { expect } from 'chai';
-import { isIncreasedCount } from '../../src/prove/counts.ts';
+import { differsOnlyByIncreasedNumber } from '../../src/prove/counts.ts';
 
 const recordOf = (value: string | null) => ({ topic: 'counts', key: 'tea', value });
 const isCounted = (expected: string, found: string | null): boolean =>
-  isIncreasedCount({ expected: recordOf(expected), found: recordOf(found) }, 2);
+  differsOnlyByIncreasedNumber({ expected: recordOf(expected), found: recordOf(found) }, 2);
 
 describe('A count with two further records', () => {
   it('is higher by one or two, as text, in JSON or as a binary number', () => {

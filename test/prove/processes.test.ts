@@ -12,7 +12,7 @@ import { createProofSetup } from '../../src/cli/prove/setup.ts';
 import type { FaultPoint } from '../../src/lab/faults.ts';
 import { recordBaseline } from '../../src/prove/baseline.ts';
 import { type ProofEvent, PROOF_EVENTS } from '../../src/prove/events.ts';
-import { type EventOutcome, proveEvent } from '../../src/prove/proof.ts';
+import { type EventOutcome, runAndJudgeFaultScenario } from '../../src/prove/proof.ts';
 import type { ProofSetup } from '../../src/prove/setup.ts';
 import { ApplicationTrialRun } from '../../src/prove/trial.ts';
 import { NodeClock } from '../../src/world/node-clock.ts';
@@ -46,7 +46,9 @@ const job = (...variables: string[]): ProofSetup => producer('ENDS=1', ...variab
 
 async function outcomesOf(setup: ProofSetup, ...names: string[]): Promise<EventOutcome[]> {
   const baseline = await recordBaseline(setup, undefined);
-  return Promise.all(PROOF_EVENTS.filter(({ name }) => names.includes(name)).map((event) => proveEvent(setup, event, baseline)));
+  return Promise.all(
+    PROOF_EVENTS.filter(({ name }) => names.includes(name)).map((event) => runAndJudgeFaultScenario(setup, event, baseline)),
+  );
 }
 
 const costsOf = (outcomes: readonly EventOutcome[]): string[] =>
@@ -96,7 +98,7 @@ describe('Proving a process', () => {
       strikePoints: [commit],
     };
     const setup = sink('exits-at-errors');
-    const { verdict, exits } = await proveEvent(setup, event, await recordBaseline(setup, undefined));
+    const { verdict, exits } = await runAndJudgeFaultScenario(setup, event, await recordBaseline(setup, undefined));
     expect([verdict, exits.length]).to.deep.equal(['survived', 4]);
   });
 
@@ -134,7 +136,9 @@ describe('Proving a process', () => {
     const setup = job();
     const baseline = await recordBaseline(setup, undefined);
     const broken = { ...setup, prepareRun: () => Promise.reject(new Error('the disk is full')) };
-    const outcomes = await Promise.all(PROOF_EVENTS.slice(0, 1).map((event) => proveEvent(broken, event, baseline)));
+    const outcomes = await Promise.all(
+      PROOF_EVENTS.slice(0, 1).map((event) => runAndJudgeFaultScenario(broken, event, baseline)),
+    );
     expect(costsOf(outcomes)).to.deep.equal(['not judged: the disk is full']);
   });
 

@@ -5,9 +5,9 @@ import { type Consumer, type EachMessagePayload, Kafka, logLevel, type Producer 
 import { Broker } from '../../src/library/broker.ts';
 import { PROOF_EVENTS, type ProofEvent, type StrikeContext } from '../../src/prove/events.ts';
 import { recordBaseline } from '../../src/prove/baseline.ts';
-import { type EventOutcome, proveEvent } from '../../src/prove/proof.ts';
+import { type EventOutcome, runAndJudgeFaultScenario } from '../../src/prove/proof.ts';
 import { sumLag } from '../../src/prove/lag.ts';
-import { BROKER_SETTINGS, type ProofSetup } from '../../src/prove/setup.ts';
+import { KEEP_ALL_RECORDS_SETTINGS, type ProofSetup } from '../../src/prove/setup.ts';
 import { ApplicationTrialRun } from '../../src/prove/trial.ts';
 import { ConfigResourceType } from '../../src/wire/config-resource.ts';
 import { ErrorCode } from '../../src/wire/generated/errors.ts';
@@ -49,7 +49,7 @@ function setupFor(
     clock: new NodeClock(),
     signal: new AbortController().signal,
     startBroker: (worstCase = false) =>
-      Broker.start({ port: 0, worstCase, topics: { orders: 2, invoices: 2 }, settings: BROKER_SETTINGS }),
+      Broker.start({ port: 0, worstCase, topics: { orders: 2, invoices: 2 }, settings: KEEP_ALL_RECORDS_SETTINGS }),
     prepareRun: async () => '',
     removeRunFolder: async () => undefined,
     readOutputTail: () => '',
@@ -83,7 +83,7 @@ function eventNamed(name: string): ProofEvent {
 }
 
 async function outcomeOf(name: string, setup: ProofSetup, isExactlyOnce = false): Promise<EventOutcome> {
-  return proveEvent(setup, eventNamed(name), await recordBaseline(setup, isExactlyOnce));
+  return runAndJudgeFaultScenario(setup, eventNamed(name), await recordBaseline(setup, isExactlyOnce));
 }
 
 describe('Proving an application', () => {
@@ -129,9 +129,9 @@ describe('Proving an application', () => {
     const interruption = new AbortController();
     const setup = { ...setupFor(bill, { idempotent: true }), signal: interruption.signal };
     const baseline = await recordBaseline(setup, false);
-    const running = proveEvent(setup, eventNamed('lost-answer'), baseline);
+    const running = runAndJudgeFaultScenario(setup, eventNamed('lost-answer'), baseline);
     interruption.abort(new Error('interrupted'));
-    for (const { verdict, note } of [await running, await proveEvent(setup, eventNamed('record-twice'), baseline)])
+    for (const { verdict, note } of [await running, await runAndJudgeFaultScenario(setup, eventNamed('record-twice'), baseline)])
       expect([verdict, note]).to.deep.equal(['not-judged', 'interrupted']);
   });
 
@@ -153,7 +153,7 @@ describe('Proving an application', () => {
     const setup = { ...setupFor(bill, { idempotent: true }), strikeAtFraction: undefined, strikeCount: 1 };
     const baseline = await recordBaseline(setup, false);
     const quiet = { ...baseline.stats, requestCountByApi: new Map([['OffsetCommit', 1_000_000]]) };
-    const { verdict, note } = await proveEvent(setup, eventNamed('record-twice'), { ...baseline, stats: quiet });
+    const { verdict, note } = await runAndJudgeFaultScenario(setup, eventNamed('record-twice'), { ...baseline, stats: quiet });
     expect([verdict, note]).to.deep.equal(['not-judged', 'only 0 of 1 strike hit. Give it more work, or pass --without']);
   });
 
@@ -174,14 +174,14 @@ describe('Proving an application', () => {
       const setup = {
         ...setupFor(dated, { idempotent: false }),
         input: INPUT.map((one, index) => ({ ...one, timestamp: 1000 + index })),
-        startBroker: () => Broker.start({ port: 0, topics, settings: BROKER_SETTINGS, ...(like && { like }) }),
+        startBroker: () => Broker.start({ port: 0, topics, settings: KEEP_ALL_RECORDS_SETTINGS, ...(like && { like }) }),
       };
       const baseline = await recordBaseline(setup, false);
       expect(baseline.expected.outputs.map(({ value }) => Number(value))).to.have.members(
         setup.input.map((one) => one.timestamp),
       );
       const outcomes = await Promise.all(
-        ['idle-week', 'record-twice'].map((name) => proveEvent(setup, eventNamed(name), baseline)),
+        ['idle-week', 'record-twice'].map((name) => runAndJudgeFaultScenario(setup, eventNamed(name), baseline)),
       );
       expect(outcomes.map(({ verdict }) => verdict)).to.deep.equal(['survived', 'survived']);
     });
@@ -228,7 +228,7 @@ describe('Proving an application', () => {
     const baseline = await recordBaseline(setup, false);
     expect(baseline.notes).to.deep.equal([]);
     const names = ['more-partitions', 'leader-dies', 'broker-restarts', 'idle-week', 'rough-weather'];
-    const outcomes = await Promise.all(names.map((name) => proveEvent(setup, eventNamed(name), baseline)));
+    const outcomes = await Promise.all(names.map((name) => runAndJudgeFaultScenario(setup, eventNamed(name), baseline)));
     const failed = outcomes.filter(({ verdict, struck }) => struck === undefined || !['survived', 'twice'].includes(verdict));
     expect(failed).to.deep.equal([]);
   });
@@ -306,7 +306,7 @@ describe('Proving an application', () => {
     const setup = setupFor(hasty, { idempotent: false });
     const baseline = await recordBaseline(setup, false);
     expect(baseline.notes).to.deep.equal(['invoices: written without acks=all. If a leader dies, records may be lost']);
-    const { verdict, lost, remedy } = await proveEvent(setup, eventNamed('leader-dies'), baseline);
+    const { verdict, lost, remedy } = await runAndJudgeFaultScenario(setup, eventNamed('leader-dies'), baseline);
     expect([verdict, lost.length]).to.deep.equal(['failed', 1]);
     expect(remedy).to.include('acks=all');
   });
@@ -345,7 +345,9 @@ describe('Proving an application', () => {
     const setup = setupForTests({ idempotent: true });
     const baseline = await recordBaseline(setup, false);
     const launch = () => ({ exitCodePromise: Promise.resolve(0), signal: () => undefined });
-    expect((await proveEvent({ ...setup, launch }, eventNamed('lost-answer'), baseline)).verdict).to.equal('not-judged');
+    expect((await runAndJudgeFaultScenario({ ...setup, launch }, eventNamed('lost-answer'), baseline)).verdict).to.equal(
+      'not-judged',
+    );
   });
 
   it('names topics with random names in its notes as it compares them', async () => {
@@ -359,9 +361,9 @@ describe('Proving an application', () => {
     let checks = 0;
     const check: ProofSetup['runCheckCommand'] = async (broker) =>
       checks++ === 0 ? new Error('the database is locked') : rowsOf(broker);
-    expect((await proveEvent({ ...setup, runCheckCommand: check }, eventNamed('lost-answer'), baseline)).verdict).to.equal(
-      'survived',
-    );
+    expect(
+      (await runAndJudgeFaultScenario({ ...setup, runCheckCommand: check }, eventNamed('lost-answer'), baseline)).verdict,
+    ).to.equal('survived');
   });
 
   it('runs tests in the worst case', async () => {

@@ -5,7 +5,7 @@ import { formatJunitReport } from '../../src/prove/junit.ts';
 import type { Baseline } from '../../src/prove/baseline.ts';
 import type { EventOutcome } from '../../src/prove/proof.ts';
 import { type ProofEvent, PROOF_EVENTS } from '../../src/prove/events.ts';
-import { formatEvidence } from '../../src/prove/evidence.ts';
+import { formatLastStrikeOrRaces } from '../../src/prove/evidence.ts';
 import { suggestRemedy } from '../../src/prove/remedy.ts';
 import { formatOutcomeJson } from '../../src/prove/report.ts';
 import type { RunResult } from '../../src/prove/run.ts';
@@ -56,7 +56,7 @@ describe('The report of a proof', () => {
     const apis = ['OffsetCommit', 'OffsetCommit', 'Heartbeat', 'Produce', 'Produce', 'Produce', 'JoinGroup'];
     const answered = { clientId: 'a', error: 'NONE', durationMs: 1 };
     const requests = apis.map((api, n) => ({ ...answered, api, correlationId: n, timeMs: n, topics: [`t${n}`] }));
-    const lines = formatEvidence({
+    const lines = formatLastStrikeOrRaces({
       requests,
       strikeHits: [{ hit: requests[5], strike: { strikePoint: {} } }],
     } as unknown as RunResult);

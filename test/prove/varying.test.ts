@@ -1,7 +1,7 @@
 import { expect } from 'chai';
 import * as fc from 'fast-check';
 import { compareRecords, type RecordDifference, type OutputRecord } from '../../src/prove/comparison.ts';
-import { detectVaryingFields, maskRecords } from '../../src/prove/varying.ts';
+import { detectVaryingFields, maskVaryingFields } from '../../src/prove/varying.ts';
 import { checked } from '../support/property.ts';
 
 const NOTHING: RecordDifference = { lost: [], doubled: [], wrong: [], misplaced: [], added: [] };
@@ -25,7 +25,8 @@ describe('Learning what varies between two runs', () => {
     const [changed] = run(3000);
     const wrong = { ...invoice('k1', { sum: 7, at: 1, lines: [{ id: 'x', price: 1 }] }) };
     expect(
-      compareRecords(maskRecords([changed as OutputRecord], varyingFields), maskRecords([wrong], varyingFields)).wrong,
+      compareRecords(maskVaryingFields([changed as OutputRecord], varyingFields), maskVaryingFields([wrong], varyingFields))
+        .wrong,
     ).to.have.length(1);
   });
 
@@ -47,7 +48,7 @@ describe('Learning what varies between two runs', () => {
     const all = [1, 2, 3, 4].map((n) => invoice(`k${n}`, { n }));
     const { varyingFields, remainingDifference } = detectVaryingFields(all, all.slice(1));
     expect([...(varyingFields.get('invoices') ?? [])]).to.deep.equal([]);
-    expect(remainingDifference.lost).to.deep.equal(maskRecords(all.slice(0, 1), varyingFields));
+    expect(remainingDifference.lost).to.deep.equal(maskVaryingFields(all.slice(0, 1), varyingFields));
   });
 
   it('learns nothing from two equal runs, whatever they contain', () => {

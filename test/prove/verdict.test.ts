@@ -7,7 +7,7 @@ import { type ComparisonOptions, deriveExpectedResults } from '../../src/prove/e
 import { buildComparisonNotes } from '../../src/prove/notes.ts';
 import { explainNothingToCompare } from '../../src/prove/nothing-compared.ts';
 import { createEmptyObservations } from '../../src/prove/observed.ts';
-import { type EventOutcome, selectOutputLines } from '../../src/prove/proof.ts';
+import { type EventOutcome, selectFailureOutputLines } from '../../src/prove/proof.ts';
 import { suggestRemedy } from '../../src/prove/remedy.ts';
 import { describeOutcomeImpact, getProofExitCode, formatProofReport } from '../../src/prove/report.ts';
 import { computeBaselineStats, type RunResult } from '../../src/prove/run.ts';
@@ -71,7 +71,7 @@ function proofOf(first: Partial<RunResult>, second = first, choices: Partial<Com
       exits: run.exitCodes,
       strikes: { tried: 1, hit: 1 },
       evidence: [],
-      outputLines: selectOutputLines(run, event, judged),
+      outputLines: selectFailureOutputLines(run, event, judged),
       remedy,
     } as unknown as EventOutcome;
   };

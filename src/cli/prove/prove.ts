@@ -11,7 +11,7 @@ import { Broker } from '../../library/broker.ts';
 import { isAcceptedFailure } from '../../prove/accepted.ts';
 import { formatJunitReport } from '../../prove/junit.ts';
 import { recordBaseline } from '../../prove/baseline.ts';
-import { type EventOutcome, proveEvent } from '../../prove/proof.ts';
+import { type EventOutcome, runAndJudgeFaultScenario } from '../../prove/proof.ts';
 import { type ProofEvent, PROOF_EVENTS } from '../../prove/events.ts';
 import {
   PROVE_EXIT_CODES,
@@ -114,7 +114,7 @@ async function proveAllEvents(
   const events = baseline.stats.kind === 'tests' ? selectEventsForTests(options) : options.events;
   for (const event of events) {
     progress.beginStep(event.name);
-    const outcome = await proveEvent(setup, event, baseline);
+    const outcome = await runAndJudgeFaultScenario(setup, event, baseline);
     outcomes.push(outcome);
 
     if (json) {

@@ -3,7 +3,7 @@ import { basename, join, resolve } from 'node:path';
 import type { Broker, BrokerSources } from '../../library/broker.ts';
 import { findFreePorts } from '../../library/cluster/cluster-ports.ts';
 import {
-  BROKER_SETTINGS,
+  KEEP_ALL_RECORDS_SETTINGS,
   type InstanceNumber,
   INSTANCE_NUMBERS,
   type ProofSetup,
@@ -32,7 +32,7 @@ const TEST_COMMAND_PATTERN =
 
 const DEFAULT_SETTINGS_SOURCE = {
   origin: 'default',
-  values: new Map(Object.entries(BROKER_SETTINGS)),
+  values: new Map(Object.entries(KEEP_ALL_RECORDS_SETTINGS)),
 };
 
 /** Hidden, because `--check` may list the folder of the run. */
