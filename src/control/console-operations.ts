@@ -12,7 +12,7 @@ import { withUnresponsiveBrokerTimeout } from './silent-brokers.ts';
 import { type Operation, defineKafkaOperation } from './operation.ts';
 import type { ExternalKafkaConsoleOptions } from './pages.ts';
 import { CONTROL_OPERATIONS } from './table.ts';
-import { createRemoteClusterSource } from '../lab/sources/kafka-source.ts';
+import { createKafkaClientInspectionSource } from '../lab/sources/kafka-source.ts';
 
 export interface ExternalClusterIdentity {
   readonly clusterId: string;
@@ -159,7 +159,7 @@ export function createExternalControlledBroker(kafka: Kafka, byteRate: number): 
         : withUnresponsiveBrokerTimeout(throttledKafka, kafka, input.timeout);
 
       if (operation.runsOn === 'inspectionSource') {
-        const source = createRemoteClusterSource(cluster, {
+        const source = createKafkaClientInspectionSource(cluster, {
           pollIntervalMs: POLL_INTERVAL_MS,
           signal: input.signal,
         });

@@ -2,9 +2,9 @@
 import { METADATA_CATCH_UP_TIMEOUT_MS } from '../api/shared/metadata-catch-up.ts';
 import type { Laboratory } from '../lab/laboratory.ts';
 import {
-  SETTLE_TIMEOUT_MS,
-  type SettlingScope,
-  settleAllNodes,
+  PENDING_WORK_TIMEOUT_MS,
+  type PendingWorkScope,
+  waitForPendingWorkOnAllNodes,
   formatPendingWorkWarning,
 } from '../lab/settling.ts';
 import { Failure, type FailureCode, toFailure } from './failure.ts';
@@ -231,13 +231,13 @@ export async function waitForBrokersPendingWork(
 
   const finishPendingWork = async (
     controlledBroker: ControlledBroker,
-    scope: SettlingScope,
+    scope: PendingWorkScope,
   ): Promise<readonly string[]> => {
     const result = await runWithTimeout(
       controlledBroker,
       FINISH_WORK_OPERATION,
       scope,
-      SETTLE_TIMEOUT_MS + METADATA_CATCH_UP_TIMEOUT_MS,
+      PENDING_WORK_TIMEOUT_MS + METADATA_CATCH_UP_TIMEOUT_MS,
     );
     const response = result.answer as { readonly unfinished?: readonly string[] } | undefined;
     return response?.unfinished ?? describeMissingResponse(result);
@@ -260,7 +260,7 @@ export async function waitForBrokersPendingWork(
     if (result.error?.code === 'unavailable') return [];
 
     const { metadataOffset = 0 } = (result.answer ?? {}) as { readonly metadataOffset?: number };
-    const settleBroker = async (scope: SettlingScope) =>
+    const settleBroker = async (scope: PendingWorkScope) =>
       result.error === undefined
         ? finishPendingWork(controlledBroker, scope)
         : describeMissingResponse(result);
@@ -270,7 +270,7 @@ export async function waitForBrokersPendingWork(
   });
 
   const runningNodes = (await Promise.all(pendingNodes)).flat();
-  return settleAllNodes(runningNodes, topic);
+  return waitForPendingWorkOnAllNodes(runningNodes, topic);
 }
 
 /** Runs the operation on the first available broker. */

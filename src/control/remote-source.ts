@@ -9,7 +9,7 @@ import {
   type SingleBrokerClient,
   createUnavailableError,
 } from '../lab/sources/brokers-kafka.ts';
-import { createRemoteClusterSource } from '../lab/sources/kafka-source.ts';
+import { createKafkaClientInspectionSource } from '../lab/sources/kafka-source.ts';
 import type { InspectionSource } from '../lab/sources/source.ts';
 import { Refusal } from '../wire/refusal.ts';
 import type { Clock } from '../world/clock.ts';
@@ -76,7 +76,7 @@ export function createRemoteSource(
   }
 
   const kafka = createMultiBrokerClient(() => brokersById, { clock, random });
-  const source = createRemoteClusterSource(kafka, {
+  const source = createKafkaClientInspectionSource(kafka, {
     pollIntervalMs: POLL_INTERVAL_MS,
     signal: input.signal,
   });

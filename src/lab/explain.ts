@@ -11,7 +11,7 @@ import { EVIDENCE_LEVELS, buildExplanation, type Explanation } from '../inspect/
 import { sumClearedOffsets, getLastClearTimeMs } from './clearing/lagging-consumers.ts';
 import { findThrottlingCauses, findClientErrorCauses } from './explain/clients.ts';
 import { explainConsumersStartedAtEnd } from './explain/late-readers.ts';
-import { watchMembers } from './explain/members.ts';
+import { sampleGroupMemberActivity } from './explain/members.ts';
 import { withRaceConditionCauses } from './explain/races.ts';
 import {
   runDiagnosis,
@@ -23,7 +23,7 @@ import { explainEvictions } from './explain/evictions.ts';
 import {
   explainTopicDeletedByReset,
   findPreResetMemberClientIds,
-  withEffectsOfReset,
+  attributeCausesToBrokerReset,
 } from './explain/reset.ts';
 import { getLastReset } from './snapshots/last-reset.ts';
 import type { RunningBroker } from './broker-access.ts';
@@ -59,7 +59,7 @@ export async function explain(
     new DiagnosisContext(kafka, createBrokerDiagnostics(runningBroker, kafka, sleep, requests)),
     {
       listClientErrors: () => findClientErrorCauses(question, runningBroker, kafka),
-      reviseCauses: (causes) => withEffectsOfReset(question, causes, runningBroker),
+      reviseCauses: (causes) => attributeCausesToBrokerReset(question, causes, runningBroker),
     },
   );
   return withRaceConditionCauses(explanation, question, runningBroker);
@@ -100,7 +100,13 @@ function createBrokerDiagnostics(
         };
       }
 
-      const observation = await watchMembers(group, runningBroker, kafka, sleep, minDurationMs);
+      const observation = await sampleGroupMemberActivity(
+        group,
+        runningBroker,
+        kafka,
+        sleep,
+        minDurationMs,
+      );
       const throttleCausesAfter = findThrottlingCauses(group, runningBroker);
       // A throttled member sends nothing, like a dead one.
       return throttleCausesAfter.length > 0

@@ -12,7 +12,7 @@ import {
   validateDelayMs,
   parseFaultError,
   validateProbability,
-  validatePretendEffect,
+  validateFakeSuccessFault,
   validateFaultScope,
 } from './faults/checks.ts';
 import {
@@ -63,7 +63,7 @@ export class Faults {
     const createFaultPoint = (isAfter: boolean): FaultPoint => {
       const createFrequencySelector = (effect: FaultEffect): FaultFrequency => {
         // `pretend` confirms a request without storing anything.
-        if (effect.kind === 'pretend') validatePretendEffect(name, isAfter);
+        if (effect.kind === 'pretend') validateFakeSuccessFault(name, isAfter);
 
         const addFault = (firstCall: number, lastCall: number, probability = 1, seed = 1): Fault =>
           this.#add(

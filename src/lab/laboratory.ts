@@ -23,10 +23,14 @@ import type { Snapshots } from './snapshots/snapshots.ts';
 import type { Message, MessagesOptions, TailOptions } from './messages.ts';
 import type { RunningBroker, BrokerAccess } from './broker-access.ts';
 import type { Condition, Met, WaitOptions } from './waiting/condition.ts';
-import { PendingWorkWaiter, settleAllNodes, formatPendingWorkWarning } from './settling.ts';
+import {
+  PendingWorkWaiter,
+  waitForPendingWorkOnAllNodes,
+  formatPendingWorkWarning,
+} from './settling.ts';
 import { Refusal } from '../wire/refusal.ts';
 import type { VirtualClock } from '../world/virtual-clock.ts';
-import { createLocalBrokersSource } from './sources/own-source.ts';
+import { createLocalBrokersInspectionSource } from './sources/own-source.ts';
 import { getRecordDecoder, type InspectionSource } from './sources/source.ts';
 import { type LegacyClientMethods, withLegacyMethodNames } from './released-client.ts';
 
@@ -72,7 +76,7 @@ export class Laboratory {
 
     const kafka = createDelegatingClient(() => this.running);
     this.inspectionSource = {
-      ...createLocalBrokersSource(() => [this.running], kafka, broker.machineClock),
+      ...createLocalBrokersInspectionSource(() => [this.running], kafka, broker.machineClock),
       faults: this.faults,
       shutdownSignal: this.shutdownSignal,
     };
@@ -108,7 +112,7 @@ export class Laboratory {
     }
 
     const waiters = [this, ...otherLaboratories].map(({ pendingWorkWaiter }) => pendingWorkWaiter);
-    return settleAllNodes(waiters, topic);
+    return waitForPendingWorkOnAllNodes(waiters, topic);
   }
 
   async identity(): Promise<BrokerIdentity> {

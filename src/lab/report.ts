@@ -8,9 +8,13 @@ import { ERROR_NAMES } from '../wire/generated/errors.ts';
 import { explainDenialsSince } from './explain/denials.ts';
 import { explainReset } from './explain/reset.ts';
 import type { Fault, Frequency } from './faults/fault.ts';
-import { isOtherBroker } from './faults/fetches.ts';
+import { isClientIdOfOtherBroker } from './faults/fetches.ts';
 import type { Laboratory } from './laboratory.ts';
-import { type Explainer, toReportGap, findLikelyCause } from './report/likely-cause.ts';
+import {
+  type Explainer,
+  toIncompleteReportReason,
+  findLikelyCause,
+} from './report/likely-cause.ts';
 import { createRaceLister } from './report/races.ts';
 import {
   MAX_REPORTED_ERRORS,
@@ -47,12 +51,15 @@ export async function buildBrokersReport(
   clusterFaults: readonly Fault[] = [],
 ): Promise<TestFailureReport> {
   // A gap is a note on something that the report could not find out.
-  if (laboratories.length === 0) return mergeReportParts([toReportGap('no broker is running')]);
+  if (laboratories.length === 0)
+    return mergeReportParts([toIncompleteReportReason('no broker is running')]);
 
   const settleWarningPromise =
     options.explainMs === 0 ? undefined : settleLaboratories(laboratories).catch(String);
   const partsPromises = laboratories.map((laboratory) =>
-    collectReportParts(laboratory, options, clusterFaults, settleWarningPromise).catch(toReportGap),
+    collectReportParts(laboratory, options, clusterFaults, settleWarningPromise).catch(
+      toIncompleteReportReason,
+    ),
   );
   const partsOfBrokers = await Promise.all(partsPromises);
   return mergeReportParts(partsOfBrokers.flat());
@@ -134,7 +141,7 @@ async function collectReportParts(
 
   const warning = await settleWarningPromise;
   const clientRequests = recordedRequests.filter(
-    ({ timeMs, clientId }) => timeMs >= sinceMs && !isOtherBroker(clientId, services),
+    ({ timeMs, clientId }) => timeMs >= sinceMs && !isClientIdOfOtherBroker(clientId, services),
   );
   const usedTopics = new Set(clientRequests.flatMap(({ topics }) => topics));
 
@@ -151,7 +158,7 @@ async function collectReportParts(
   return [
     recordedParts,
     aclWarningParts,
-    warning === undefined ? {} : toReportGap(warning),
+    warning === undefined ? {} : toIncompleteReportReason(warning),
     causeParts,
     { races: listRaces() },
   ];
@@ -193,7 +200,7 @@ async function summarizeRecordedRequests(
       errors: formatLastErrors(failedRequests.filter(({ id }) => !recoveryRequestIds.has(id))),
     };
   } catch (error) {
-    return { faults, errors: formatLastErrors(failedRequests), ...toReportGap(error) };
+    return { faults, errors: formatLastErrors(failedRequests), ...toIncompleteReportReason(error) };
   }
 }
 

@@ -25,7 +25,7 @@ import type { Clock } from '../world/clock.ts';
 import type { WorstCase } from './worst-case/worst-case.ts';
 
 /** What a broker has to wait for. It is plain JSON. */
-export interface SettlingScope {
+export interface PendingWorkScope {
   /** The highest offset of the metadata that any broker knows to be committed. */
   readonly metadataOffset?: number | undefined;
   /** The running brokers. Default: all that the metadata names. */
@@ -35,14 +35,14 @@ export interface SettlingScope {
 }
 
 /** A running broker, in this process or another. */
-export interface SettlingNode {
+export interface NodeWithPendingWork {
   readonly id: number;
   metadataOffset(): number | Promise<number>;
   /** Resolves with one sentence for each piece of work that has not ended in time. */
-  settle(scope: SettlingScope): Promise<readonly string[]>;
+  settle(scope: PendingWorkScope): Promise<readonly string[]>;
 }
 
-export const SETTLE_TIMEOUT_MS = 5000;
+export const PENDING_WORK_TIMEOUT_MS = 5000;
 /** For work that has outlasted an earlier wait. The console stays usable during an outage. */
 const OVERDUE_WORK_TIMEOUT_MS = 200;
 const POLL_INTERVAL_MS = 1;
@@ -58,8 +58,8 @@ const COMPLETING_TRANSACTIONS_FILTER = {
  * Resolves with a warning if work is unfinished. The caller then reads what a client would get, and
  * passes the warning on.
  */
-export async function settleAllNodes(
-  nodes: readonly SettlingNode[],
+export async function waitForPendingWorkOnAllNodes(
+  nodes: readonly NodeWithPendingWork[],
   topic?: string,
 ): Promise<string | undefined> {
   // Brokers learn that a change is committed when its client does, so the controller need not run.
@@ -81,7 +81,7 @@ export function formatPendingWorkWarning(unfinishedWork: readonly string[]): str
 /** Returns the unfinished work. */
 type PendingWorkCheck = () => readonly string[] | Promise<readonly string[]>;
 
-export class PendingWorkWaiter implements SettlingNode {
+export class PendingWorkWaiter implements NodeWithPendingWork {
   readonly #getServices: () => BrokerServices;
   readonly #clock: Clock;
   /** The delays that `--worst-case` injects; undefined without that flag. */
@@ -118,7 +118,7 @@ export class PendingWorkWaiter implements SettlingNode {
     return hasCaughtUp !== false;
   }
 
-  async settle(scope: SettlingScope): Promise<readonly string[]> {
+  async settle(scope: PendingWorkScope): Promise<readonly string[]> {
     const services = this.#getServices();
     const startMs = this.#clock.monotonic();
     const unfinishedWork: string[] = [];
@@ -149,7 +149,7 @@ export class PendingWorkWaiter implements SettlingNode {
 
     const getRemainingMs = (pendingWork: readonly string[]): number => {
       const isAllOverdue = pendingWork.every((workItem) => this.#overdueWork.has(workItem));
-      const timeoutMs = isAllOverdue ? OVERDUE_WORK_TIMEOUT_MS : SETTLE_TIMEOUT_MS;
+      const timeoutMs = isAllOverdue ? OVERDUE_WORK_TIMEOUT_MS : PENDING_WORK_TIMEOUT_MS;
       return startMs + timeoutMs - this.#clock.monotonic();
     };
     const getCheckTimeoutMs = (): number =>
@@ -172,11 +172,11 @@ export class PendingWorkWaiter implements SettlingNode {
 /** `stuckWork` gets the work for which no wait helps. */
 type CheckFactory = (
   services: BrokerServices,
-  scope: SettlingScope,
+  scope: PendingWorkScope,
   stuckWork: Set<string>,
 ) => PendingWorkCheck;
 
-const isTopicInScope = (name: string, { topic = name }: SettlingScope): boolean =>
+const isTopicInScope = (name: string, { topic = name }: PendingWorkScope): boolean =>
   name === topic || INTERNAL_TOPICS.has(name);
 
 const getCommittedMetadataOffset = ({ controller }: BrokerServices): number =>

@@ -15,14 +15,14 @@ import {
   type ConditionWatcher,
 } from './waiting/condition.ts';
 import { explainReset, mergeResetExplanations } from './explain/reset.ts';
-import type { TakeEarlyRequests } from './waiting/early-requests.ts';
+import type { TakeBufferedRequests } from './waiting/early-requests.ts';
 import { createFaultWatcher } from './waiting/faults.ts';
 import { createGroupWatcher } from './waiting/groups.ts';
 import { createMessagesWatcher } from './waiting/messages.ts';
 import { createRequestWatcher } from './waiting/requests.ts';
 import { INTERNAL_TOPICS } from '../wire/topic-name.ts';
 import { withTimeoutFallback } from '../world/pause.ts';
-import { tryReadSource, type InspectionSource } from './sources/source.ts';
+import { tryReadInspectionSource, type InspectionSource } from './sources/source.ts';
 
 /** Functions are polled, because no event reports when their result changes. */
 const POLL_INTERVAL_MS = 10;
@@ -48,7 +48,7 @@ export async function waitFor<C extends Condition>(
   const check = async (isLastCheck: boolean): Promise<CheckResult> => {
     // A function of the test may stop a broker, and must not run twice at the same time.
     if (typeof condition === 'function') return watcher.check(isLastCheck);
-    const result = await tryReadSource(source, async () => watcher.check(isLastCheck));
+    const result = await tryReadInspectionSource(source, async () => watcher.check(isLastCheck));
     return result instanceof Refusal ? { actualState: result.message } : result;
   };
 
@@ -137,7 +137,7 @@ async function describeResetEffects(brokers: readonly RunningBroker[]): Promise<
 function createConditionWatcher(
   source: InspectionSource,
   condition: Condition,
-  takeEarlyRequests?: TakeEarlyRequests,
+  takeEarlyRequests?: TakeBufferedRequests,
 ): ConditionWatcher {
   if (typeof condition === 'function') return createFunctionWatcher(condition);
   if (typeof condition !== 'object' || condition === null) throw createUnknownConditionError();

@@ -1,6 +1,6 @@
 /** Another Kafka as the source of `messages`, `tail` and `waitFor`. */
 import type { Kafka } from '../client/kafka.ts';
-import { createRemoteClusterSource } from '../lab/sources/kafka-source.ts';
+import { createKafkaClientInspectionSource } from '../lab/sources/kafka-source.ts';
 import { getReadableTopicOrThrow, type InspectionSource } from '../lab/sources/source.ts';
 import { NeedsBlumfeld } from './needs-blumfeld.ts';
 
@@ -16,7 +16,7 @@ function rejectEventWait(kind: 'request' | 'fault'): never {
 }
 
 export const createExternalKafkaSource = (kafka: Kafka): InspectionSource =>
-  createRemoteClusterSource(kafka, {
+  createKafkaClientInspectionSource(kafka, {
     pollIntervalMs: EXTERNAL_KAFKA_POLL_INTERVAL_MS,
     leaderTimeoutMs: 10_000,
     assertWaitConditionSupported: rejectEventWait,

@@ -6,7 +6,7 @@ import { produce } from '../../src/admin/producing.ts';
 import { Broker } from '../../src/library/broker.ts';
 import { loadClientConfig, createKafkaClient } from '../../src/cli/client/client-config.ts';
 import { CONTROL_OPERATIONS } from '../../src/control/table.ts';
-import { createRemoteClusterSource } from '../../src/lab/sources/kafka-source.ts';
+import { createKafkaClientInspectionSource } from '../../src/lab/sources/kafka-source.ts';
 
 const ADMINISTRATION = CONTROL_OPERATIONS.filter(
   (one) => one.runsOn === 'kafka' || one.runsOn === 'brokerOrKafka' || one.runsOn === 'inspectionSource',
@@ -17,7 +17,7 @@ function run(kafka: Kafka, operation: (typeof ADMINISTRATION)[number]): unknown 
   const { parameters = {}, body } = operation.example ?? {};
   const input = { parameters, body, signal: new AbortController().signal, accept: undefined };
   if (operation.runsOn === 'inspectionSource')
-    return operation.run(createRemoteClusterSource(kafka, { pollIntervalMs: 1000 }), input);
+    return operation.run(createKafkaClientInspectionSource(kafka, { pollIntervalMs: 1000 }), input);
   return operation.runsOn === 'kafka' ? operation.run(kafka, input) : operation.runOnExternalKafka(kafka, input);
 }
 

@@ -9,7 +9,7 @@ import { buildErrorResponse } from '../../src/api/refusals/table.ts';
 import { decodeRequestBody, decodeResponseBody } from '../../src/lab/decoding.ts';
 import { respondWithError } from '../../src/lab/faults/error-answers.ts';
 import type { Fault, FaultScope } from '../../src/lab/faults/fault.ts';
-import { isWithinScope, type MessageResource, filterMessageResources } from '../../src/lab/faults/message-resources.ts';
+import { isResourceInFaultScope, type MessageResource, filterMessageResources } from '../../src/lab/faults/message-resources.ts';
 import { BROKER_APIS } from '../../src/wire/generated/release.ts';
 import { ErrorCode } from '../../src/wire/generated/errors.ts';
 import { PLACES } from '../../src/wire/generated/places.ts';
@@ -95,7 +95,7 @@ describe('injected errors', () => {
         for (const scope of scopes) {
           for (const isAfter of [false, true]) {
             const what = `version ${apiVersion}, ${variant}, ${JSON.stringify(scope)}, ${isAfter ? 'after' : 'before'}`;
-            const hit = parts.filter((part) => isWithinScope(scope, part));
+            const hit = parts.filter((part) => isResourceInFaultScope(scope, part));
             const fault = { scope, isAfter } as Fault;
             const answer = await Promise.resolve()
               .then(() =>

@@ -4,7 +4,7 @@ import { Broker } from '../../src/library/broker.ts';
 import type { ProfileState } from '../../src/broker/like/profile-start.ts';
 import { createTopics } from '../../src/broker/topics.ts';
 import type { BrokerAccess, RunningBroker } from '../../src/lab/broker-access.ts';
-import { PendingWorkWaiter, settleAllNodes } from '../../src/lab/settling.ts';
+import { PendingWorkWaiter, waitForPendingWorkOnAllNodes } from '../../src/lab/settling.ts';
 import { NodeSnapshots, type SnapshotNode } from '../../src/lab/snapshots/node-snapshots.ts';
 import { Snapshots } from '../../src/lab/snapshots/snapshots.ts';
 import type { Partition } from '../../src/partition/partition.ts';
@@ -140,7 +140,7 @@ async function settle(lab: Lab): Promise<void> {
         clock,
         () => worstCase,
       );
-    const warning = await settleAllNodes(brokers.map(settlingOf));
+    const warning = await waitForPendingWorkOnAllNodes(brokers.map(settlingOf));
     if (warning !== undefined) return world.note(`laboratory: ${warning}`);
     for (const partition of led()) {
       const { epoch, offset = 0 } = ends.get(partition) ?? {};

@@ -10,7 +10,7 @@ import {
 import { explainReset, mergeResetExplanations } from '../../lab/explain/reset.ts';
 import { explainWithKafka } from '../../inspect/explain/with-kafka.ts';
 import { buildBrokersReport, type ReportOptions } from '../../lab/report.ts';
-import { DEFAULT_EXPLAIN_MS } from '../../lab/report/likely-cause.ts';
+import { DEFAULT_EXPLAIN_TIMEOUT_MS } from '../../lab/report/likely-cause.ts';
 import { mergeReportParts } from '../../lab/report/text.ts';
 import { Failure } from '../failure.ts';
 import { defineOperation } from '../operation.ts';
@@ -181,7 +181,7 @@ export const EXPLAIN_OPERATIONS = [
         Type.Integer({
           minimum: 0,
           maximum: 600_000,
-          description: `No explanation begins after this time. Default: ${DEFAULT_EXPLAIN_MS}`,
+          description: `No explanation begins after this time. Default: ${DEFAULT_EXPLAIN_TIMEOUT_MS}`,
         }),
       ),
     },

@@ -75,7 +75,7 @@ export async function collectEndOffsets(
 }
 
 /** `endOffsets`: those of all brokers. */
-export async function clearUpToOffsets(
+export async function clearRecordsUpToOffsets(
   broker: BrokerAccess,
   endOffsets: readonly PartitionEndOffset[],
 ): Promise<void> {

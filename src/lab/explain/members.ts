@@ -42,7 +42,7 @@ export const getMemberHost = ({ clientHost }: GroupMemberDescription): string =>
  * Takes a second, or longer if some partitions are not fetched. Omits the positions of partitions
  * that several consumers read if these consumers cannot be distinguished.
  */
-export async function watchMembers(
+export async function sampleGroupMemberActivity(
   { members, type }: GroupDescription,
   { services, intercept, listConnections }: RunningBroker,
   kafka: Kafka,

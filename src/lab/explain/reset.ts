@@ -18,7 +18,7 @@ import type { ClientConnection, RunningBroker } from '../broker-access.ts';
 import { createInProcessClient } from '../own-broker.ts';
 import type { RecordedRequest } from '../requests/recorded-request.ts';
 import {
-  type FormerMember,
+  type PreResetGroupMember,
   type LastReset,
   getLastReset,
   formatClientSoftware,
@@ -38,7 +38,7 @@ interface Client {
   readonly groupId?: string;
 }
 
-interface Member extends FormerMember {
+interface Member extends PreResetGroupMember {
   readonly isConnected: boolean;
   /** Whether its client id is in the group again. */
   readonly hasRejoined: boolean;
@@ -227,7 +227,7 @@ export function explainTopicDeletedByReset(
  * Replaces the causes that are effects of the reset. The others are mistakes, also of clients that
  * outlived it.
  */
-export async function withEffectsOfReset(
+export async function attributeCausesToBrokerReset(
   { group: groupId, topic }: Question,
   causes: readonly CandidateCause[],
   runningBroker: RunningBroker,

@@ -128,7 +128,7 @@ export function parseFaultError(
 const APIS_SUPPORTING_PRETEND: readonly ApiName[] = ['produce', 'offsetCommit', 'txnOffsetCommit'];
 
 /** `isAfter`: the broker would process the request first. */
-export function validatePretendEffect(name: ApiName, isAfter: boolean): void {
+export function validateFakeSuccessFault(name: ApiName, isAfter: boolean): void {
   const apis = APIS_SUPPORTING_PRETEND.map((apiName) => SERVER_APIS[apiName].name).join(', ');
   if (!APIS_SUPPORTING_PRETEND.includes(name)) {
     throw createInvalidArgumentError(

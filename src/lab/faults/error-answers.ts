@@ -17,7 +17,7 @@ import type { Fault, FaultScope } from './fault.ts';
 import {
   isAllTopicsRequest,
   type InterceptedCall,
-  isWithinScope,
+  isResourceInFaultScope,
   type MessageContext,
   type MessageResource,
   filterMessageResources,
@@ -270,7 +270,7 @@ function collectResourcesInScope(
 ): readonly MessageResource[] {
   const resources: MessageResource[] = [];
   filterMessageResources(message, fieldDescriptors, messageContext, (resource) => {
-    if (isWithinScope(scope, resource)) resources.push(resource);
+    if (isResourceInFaultScope(scope, resource)) resources.push(resource);
     return true;
   });
   return resources;

@@ -21,7 +21,7 @@ import { canRequestFailWith } from './error-preconditions.ts';
 import {
   isAllTopicsRequest,
   type InterceptedCall,
-  isWithinScope,
+  isResourceInFaultScope,
   type MessageResource,
   filterMessageResources,
 } from './message-resources.ts';
@@ -116,8 +116,8 @@ export class FaultyDispatch {
     // `PLACES` lists, for each API, the fields that name a topic, a partition or a group.
     filterMessageResources(fullRequest, PLACES[name].request, messageContext, (resource) => {
       const isMatch =
-        isWithinScope(scope, resource) ||
-        (isForAllTopics && isWithinScope(scopeWithoutTopic, resource));
+        isResourceInFaultScope(scope, resource) ||
+        (isForAllTopics && isResourceInFaultScope(scopeWithoutTopic, resource));
       if (isMatch) resources.push(resource);
       return true;
     });

@@ -25,7 +25,10 @@ export function isInterBrokerRequest(
  * Test functions and the schema registry also send requests to other brokers, with the node's id as
  * their client id.
  */
-export function isOtherBroker(clientId: string, { nodeId, image }: BrokerServices): boolean {
+export function isClientIdOfOtherBroker(
+  clientId: string,
+  { nodeId, image }: BrokerServices,
+): boolean {
   const senderNodeId = /^\d+$/.test(clientId) ? Number(clientId) : nodeId;
   return senderNodeId !== nodeId && image.brokers.has(senderNodeId);
 }

@@ -240,7 +240,7 @@ export const isAllTopicsRequest = ({ topics, groups }: Struct): boolean =>
   topics === null ||
   (Array.isArray(groups) && groups.some((group) => (group as Struct)['topics'] === null));
 
-export const isWithinScope = (
+export const isResourceInFaultScope = (
   { topic, partition, groupId, transactionalId }: FaultScope,
   resource: MessageResource,
 ): boolean =>

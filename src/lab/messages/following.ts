@@ -16,7 +16,7 @@ import { Refusal } from '../../wire/refusal.ts';
 import { withTimeoutFallback } from '../../world/pause.ts';
 import { ClockTimeSlicer } from '../../world/slices.ts';
 import {
-  tryReadSource,
+  tryReadInspectionSource,
   getReadableTopicOrThrow,
   toPartitionIndexList,
   type ReadableTopic,
@@ -136,7 +136,7 @@ export async function* tailRecords(
     let batch = EMPTY_BATCH;
 
     try {
-      const readResult = await tryReadSource(source, async () => {
+      const readResult = await tryReadInspectionSource(source, async () => {
         const currentTopic = await resetAwareSource.getTopic(
           topic,
           toPartitionIndexList(partition),

@@ -23,7 +23,7 @@ export interface Explainer {
   isTopicUsed(topic: string): boolean;
 }
 
-export const DEFAULT_EXPLAIN_MS = 2000;
+export const DEFAULT_EXPLAIN_TIMEOUT_MS = 2000;
 /** The time for the last explanation, which may wait for a broker that does not respond. */
 const GRACE_MS = 15_000;
 const MAX_TOPICS = 20;
@@ -31,20 +31,23 @@ const MAX_TOPICS = 20;
 /** Never rejects. */
 export function findLikelyCause(
   explainer: Explainer,
-  explainMs = DEFAULT_EXPLAIN_MS,
+  explainMs = DEFAULT_EXPLAIN_TIMEOUT_MS,
 ): Promise<Partial<ReportParts>> {
   if (explainMs <= 0) return Promise.resolve({});
 
-  const search = searchBestCause(explainer, explainMs).then((causes) => ({ causes }), toReportGap);
+  const search = searchBestCause(explainer, explainMs).then(
+    (causes) => ({ causes }),
+    toIncompleteReportReason,
+  );
   return withTimeoutFallback(
     explainer.clock,
     explainMs + GRACE_MS,
     search,
-    toReportGap('the explanation takes too long'),
+    toIncompleteReportReason('the explanation takes too long'),
   );
 }
 
-export const toReportGap = (error: unknown): Partial<ReportParts> => ({
+export const toIncompleteReportReason = (error: unknown): Partial<ReportParts> => ({
   // The reasons why the report may be incomplete.
   gaps: [getErrorMessage(error)],
 });

@@ -10,7 +10,11 @@ import type { JoinGroupRequest, JoinGroupResponse } from '../../wire/generated/j
 import type { OffsetCommitRequest } from '../../wire/generated/offset-commit.ts';
 import { type ParsedRequestHeader, encodeResponseFrame } from '../../wire/header.ts';
 import { decodeRequestBody, decodeResponseBody, withReplacedRequestBody } from '../decoding.ts';
-import { type Membership, findSurvivingClient, type SurvivingClients } from './survivors.ts';
+import {
+  type Membership,
+  findClientSurvivingReset,
+  type ClientsSurvivingReset,
+} from './survivors.ts';
 import { JOIN_GROUP_MEMBER_EPOCH } from '../../wire/special-values.ts';
 
 /**
@@ -29,7 +33,9 @@ interface GroupMemberRequest {
   readonly members?: readonly { readonly memberId: string }[];
 }
 
-export function createFormerMembersLayer(survivors: SurvivingClients): DispatchMiddleware {
+export function createPreResetMembersMiddleware(
+  survivors: ClientsSurvivingReset,
+): DispatchMiddleware {
   const memberships = Array.from(survivors.clientsByKey.values()).flatMap(
     (survivor) => survivor.memberships,
   );
@@ -125,7 +131,7 @@ export function createFormerMembersLayer(survivors: SurvivingClients): DispatchM
     if (!GROUP_MEMBER_APIS.has(header.servedApi.name)) return forward();
 
     const request = decodeRequestBody(header) as unknown as GroupMemberRequest;
-    const survivor = findSurvivingClient(survivors, header.clientId, connection);
+    const survivor = findClientSurvivingReset(survivors, header.clientId, connection);
     const membership = survivor?.memberships.find(({ groupId }) => groupId === request.groupId);
     if (membership === undefined) return forward();
 

@@ -38,9 +38,9 @@ import { FRANZ_GO_SOFTWARE_NAME } from './former-topic-ids.ts';
 import {
   isMemberOfClient,
   type Membership,
-  type SurvivingClient,
-  findSurvivingClient,
-  type SurvivingClients,
+  type ClientSurvivingReset,
+  findClientSurvivingReset,
+  type ClientsSurvivingReset,
 } from './survivors.ts';
 import { NO_EPOCH } from '../../wire/special-values.ts';
 import { formatPartitionName } from '../../wire/topic-name.ts';
@@ -86,7 +86,7 @@ interface ConnectionProgress {
 interface InterceptedCall {
   readonly header: ParsedRequestHeader;
   readonly connection: MutableConnection;
-  readonly survivor: SurvivingClient;
+  readonly survivor: ClientSurvivingReset;
   readonly progress: ConnectionProgress;
   readonly forward: () => ReturnType<Dispatch>;
 }
@@ -94,25 +94,27 @@ interface InterceptedCall {
 const toPartitionName = ({ topic, partition }: TopicPartition): string =>
   formatPartitionName(topic, partition);
 
-export function createFormerPositionsLayer(survivors: SurvivingClients): DispatchMiddleware {
+export function createPreResetOffsetsMiddleware(
+  survivors: ClientsSurvivingReset,
+): DispatchMiddleware {
   const positions = new FormerPositions(survivors);
   return (next) => (header, connection, isDuringShutdown) =>
     positions.handleRequest(header, connection, () => next(header, connection, isDuringShutdown));
 }
 
 class FormerPositions {
-  readonly #survivors: SurvivingClients;
+  readonly #survivors: ClientsSurvivingReset;
   /** The ends of the partitions at the reset. Partitions that were created later began at 0. */
   readonly #endOffsetsAtReset = new Map<string, number>();
   readonly #progressByConnection = new WeakMap<MutableConnection, ConnectionProgress>();
   /**
    * For each client and partition, the number of connections on which members have begun to read.
    */
-  readonly #readerCountsByClient = new Map<SurvivingClient, Map<string, number>>();
+  readonly #readerCountsByClient = new Map<ClientSurvivingReset, Map<string, number>>();
   /** The number of OffsetFetch requests since a member has joined again. */
   readonly #offsetFetchCounts = new Map<Membership, number>();
 
-  constructor(survivors: SurvivingClients) {
+  constructor(survivors: ClientsSurvivingReset) {
     this.#survivors = survivors;
 
     const { partitions } = survivors.runningBroker.services;
@@ -129,7 +131,7 @@ class FormerPositions {
     forward: InterceptedCall['forward'],
   ): ReturnType<Dispatch> {
     const { name } = header.servedApi;
-    const survivor = findSurvivingClient(this.#survivors, header.clientId, connection);
+    const survivor = findClientSurvivingReset(this.#survivors, header.clientId, connection);
     if (survivor === undefined) return forward();
 
     if (name === 'offsetFetch') {
@@ -181,7 +183,10 @@ class FormerPositions {
     return progress;
   }
 
-  async #countOffsetFetch(survivor: SurvivingClient, request: OffsetFetchRequest): Promise<void> {
+  async #countOffsetFetch(
+    survivor: ClientSurvivingReset,
+    request: OffsetFetchRequest,
+  ): Promise<void> {
     const groupIds = [request, ...request.groups].map(({ groupId }) => groupId);
     for (const membership of survivor.memberships) {
       if (!groupIds.includes(membership.groupId) || this.#hasReadOffsets(membership)) continue;
@@ -200,7 +205,7 @@ class FormerPositions {
     return (this.#offsetFetchCounts.get(membership) ?? 0) >= membership.memberIds.length;
   }
 
-  #countReader(survivor: SurvivingClient, partitionName: string): void {
+  #countReader(survivor: ClientSurvivingReset, partitionName: string): void {
     const readerCounts = this.#readerCountsByClient.get(survivor) ?? new Map<string, number>();
     readerCounts.set(partitionName, (readerCounts.get(partitionName) ?? 0) + 1);
     this.#readerCountsByClient.set(survivor, readerCounts);
@@ -328,7 +333,7 @@ class FormerPositions {
   }
 
   async #haveAllRejoined(
-    survivor: SurvivingClient,
+    survivor: ClientSurvivingReset,
     memberships: readonly Membership[],
   ): Promise<boolean> {
     const results = await Promise.all(
@@ -337,7 +342,7 @@ class FormerPositions {
     return results.every(Boolean);
   }
 
-  async #hasRejoined(survivor: SurvivingClient, membership: Membership): Promise<boolean> {
+  async #hasRejoined(survivor: ClientSurvivingReset, membership: Membership): Promise<boolean> {
     if (membership.hasRejoined) return true;
 
     const { runningBroker, clock } = this.#survivors;
@@ -576,7 +581,7 @@ class FormerPositions {
 const isConsumingTopic = ({ type, topics }: Membership, topic: string): boolean =>
   type !== 'share' && (topics.size === 0 || topics.has(topic));
 
-const findClientMembers = (survivor: SurvivingClient, group: GroupDescription | undefined) =>
+const findClientMembers = (survivor: ClientSurvivingReset, group: GroupDescription | undefined) =>
   group?.members.filter((member) => isMemberOfClient(survivor, member)) ?? [];
 
 const isRebalancing = (group: GroupDescription | undefined): boolean =>
@@ -584,7 +589,7 @@ const isRebalancing = (group: GroupDescription | undefined): boolean =>
 
 /** A classic group does not show its assignment while it rebalances. */
 const isPartitionOwner = (
-  survivor: SurvivingClient,
+  survivor: ClientSurvivingReset,
   group: GroupDescription | undefined,
   { topic, partition }: TopicPartition,
 ): boolean =>

@@ -12,7 +12,7 @@ import {
 import { ErrorCode } from '../../wire/generated/errors.ts';
 
 /** The state of a transactional id without its partitions, which is plain JSON. */
-export interface FormerProducer extends Omit<Transaction, 'partitions'> {
+export interface PreResetProducer extends Omit<Transaction, 'partitions'> {
   readonly transactionalId: string;
   /** Whether its open transaction has lost records, and must not be committed. */
   readonly isInterrupted: boolean;
@@ -47,7 +47,7 @@ const COORDINATOR_NOT_READY_ERRORS: readonly ErrorCode[] = [
 export async function captureTransactionalProducers(
   { transactions }: BrokerServices,
   waitUntil: WaitUntil,
-): Promise<readonly FormerProducer[]> {
+): Promise<readonly PreResetProducer[]> {
   let transactionalIds: readonly string[] = [];
   await waitUntil('loaded its transactions', async () => {
     const listing = await transactions.list(ALL_TRANSACTIONS_FILTER);
@@ -101,10 +101,10 @@ export function listOpenTransactionWrites({
 
 /** An open transaction stays whole only if the restored snapshot has exactly its writes. */
 export function markInterruptedTransactions(
-  producers: readonly FormerProducer[],
+  producers: readonly PreResetProducer[],
   writesBefore: readonly OpenTransactionWrite[],
   writesAfter: readonly OpenTransactionWrite[],
-): readonly FormerProducer[] {
+): readonly PreResetProducer[] {
   const computeWritesFingerprint = (
     writes: readonly OpenTransactionWrite[],
     producerId: number,
@@ -129,9 +129,9 @@ export function markInterruptedTransactions(
  * `formerProducers`: those of all brokers, because the coordinator of an id may be another broker
  * now.
  */
-export async function resumeProducers(
+export async function restoreTransactionalProducers(
   services: BrokerServices,
-  formerProducers: readonly FormerProducer[],
+  formerProducers: readonly PreResetProducer[],
   waitUntil: WaitUntil,
 ): Promise<void> {
   const { transactions, partitions, nodeId } = services;

@@ -90,7 +90,7 @@ function mapTopicIds(
 }
 
 /** Install it as an outermost layer, so that faults also find the topics of these requests. */
-export const createTopicIdTranslationLayer =
+export const createTopicIdTranslationMiddleware =
   ({ services }: RunningBroker): DispatchMiddleware =>
   (next) => {
     const dispatchTranslated: Dispatch = (header, connection, isDuringShutdown) => {

@@ -14,7 +14,7 @@ import { Refusal } from '../../wire/refusal.ts';
 import { yieldToEventLoopFairly } from '../../world/slices.ts';
 import type { RunningBroker } from '../broker-access.ts';
 import { decodeRequestBody } from '../decoding.ts';
-import { isInterBrokerRequest, isOtherBroker } from '../faults/fetches.ts';
+import { isInterBrokerRequest, isClientIdOfOtherBroker } from '../faults/fetches.ts';
 import { createRequestGate } from '../gate.ts';
 import { prepareOldToNewTopicIdMapping } from './former-topic-ids.ts';
 
@@ -75,7 +75,7 @@ const isConnectingBroker = (
   { services }: RunningBroker,
 ): boolean =>
   ['apiVersions', 'saslHandshake', 'saslAuthenticate'].includes(servedApi.name) &&
-  isOtherBroker(clientId ?? '', services);
+  isClientIdOfOtherBroker(clientId ?? '', services);
 
 async function waitForPendingWrites({
   services: { partitions, clock, controller },

@@ -9,7 +9,7 @@ import type { ClientConnection, RunningBroker } from '../broker-access.ts';
 import { getConnectionActivity } from '../client-notes.ts';
 
 /** A client that was a member of a group when it was reset. */
-export interface FormerMember {
+export interface PreResetGroupMember {
   readonly groupId: string;
   readonly clientId: string;
   readonly software: string;
@@ -19,7 +19,7 @@ export interface FormerMember {
   readonly changelogTopics: readonly string[];
 }
 
-export interface FormerClient {
+export interface PreResetClient {
   readonly clientId: string;
   readonly software: string;
 }
@@ -32,8 +32,8 @@ export interface LastReset {
    * The clients that were still connected when the reset ended, without other brokers. They may
    * have failed and gone since.
    */
-  readonly clients: readonly FormerClient[];
-  readonly members: readonly FormerMember[];
+  readonly clients: readonly PreResetClient[];
+  readonly members: readonly PreResetGroupMember[];
   /**
    * The topics that this reset or an earlier one deleted and did not create again, with their
    * numbers of partitions.
@@ -161,8 +161,8 @@ function toFormerMembers(
   { groupId, members }: GroupDescription,
   changelogTopics: readonly string[],
   connections: readonly ClientConnection[],
-  earlierMembers: readonly FormerMember[],
-): readonly FormerMember[] {
+  earlierMembers: readonly PreResetGroupMember[],
+): readonly PreResetGroupMember[] {
   return members.flatMap(({ memberId, clientId, subscribed }) => {
     const clientConnections = connections.filter((connection) => connection.clientId === clientId);
     // Many clients have the default client id of their library. Each thread of Kafka Streams has

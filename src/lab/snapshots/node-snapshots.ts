@@ -23,11 +23,11 @@ import type { PartitionEndOffset } from '../clearing/clearing.ts';
 import { removeAllGroupMembers } from '../members.ts';
 import type { Truncation } from './restorable.ts';
 import {
-  type FormerProducer,
+  type PreResetProducer,
   captureTransactionalProducers,
   type OpenTransactionWrite,
   listOpenTransactionWrites,
-  resumeProducers,
+  restoreTransactionalProducers,
   type WaitUntil,
 } from './former-producers.ts';
 import { beginTopicReplacement } from './replacing.ts';
@@ -41,15 +41,15 @@ import {
   getReplicasAfterReassignment,
   buildResetRecords,
   replaceTopics,
-  startLeaderEpochsAbove,
+  raiseInitialLeaderEpoch,
 } from './restore.ts';
 import { waitForSocketCloseEvents, beginRecordingReset } from './last-reset.ts';
 import {
   assertPartitionOnline,
-  copyLogsEarly,
+  precopyLogsWhileClientsRun,
   type LogCopyContext,
   copyLogs,
-  type EarlyCopies,
+  type PrecopiedLogsByFolder,
   type LogToCopy,
   collectClusterMetadataRecords,
 } from './snapshot.ts';
@@ -59,7 +59,7 @@ import {
   readSnapshotContents,
   type SnapshotContents,
   serializeSnapshotContents,
-  toUnfinishedFolder,
+  toUnfinishedSnapshotFolder,
   writeSnapshotContents,
 } from './snapshot-folder.ts';
 import { findUnusedPartitions, findUnusedTopics } from './unused-topics.ts';
@@ -72,7 +72,7 @@ export type DirectoryIdsByReplica = Record<string, string>;
 /** What clients keep using after their topics were replaced. It is plain JSON. */
 export interface PreResetClientState {
   readonly groups: readonly GroupDescription[];
-  readonly producers: readonly FormerProducer[];
+  readonly producers: readonly PreResetProducer[];
   readonly schemas: readonly NewRecord[];
   /** With a profile: the partitions that a reset may keep. */
   readonly unused?: readonly string[];
@@ -202,7 +202,7 @@ export class NodeSnapshots implements SnapshotNode {
   #releaseHold: () => void = () => undefined;
   #willReplaceTopics = false;
   #formerGroups: readonly GroupDescription[] = [];
-  #earlyCopies: EarlyCopies = new Map();
+  #earlyCopies: PrecopiedLogsByFolder = new Map();
 
   constructor(broker: BrokerAccess, undo: () => Promise<void>) {
     this.#broker = broker;
@@ -282,7 +282,7 @@ export class NodeSnapshots implements SnapshotNode {
 
   async resume({ groups, producers, schemas, isReset }: PreResetClientState): Promise<void> {
     this.#formerGroups = groups;
-    await resumeProducers(this.#services, producers, this.#waitUntil);
+    await restoreTransactionalProducers(this.#services, producers, this.#waitUntil);
 
     const writeSchemas = isReset === true ? this.#broker.writeProfileSchemas : undefined;
     if (schemas.length === 0 && writeSchemas === undefined) return;
@@ -307,7 +307,9 @@ export class NodeSnapshots implements SnapshotNode {
   }
 
   async copyEarly(folders: readonly string[]): Promise<void> {
-    this.#earlyCopies = await copyLogsEarly(this.#createCopyContext(folders, 'others'));
+    this.#earlyCopies = await precopyLogsWhileClientsRun(
+      this.#createCopyContext(folders, 'others'),
+    );
   }
 
   async copy(folders: readonly string[], part: SnapshotPart): Promise<void> {
@@ -345,13 +347,18 @@ export class NodeSnapshots implements SnapshotNode {
       );
 
     for (const partition of partitions.listAll()) assertPartitionOnline(partition);
-    return { listLogs, files: this.#broker.files, clock, folders: folders.map(toUnfinishedFolder) };
+    return {
+      listLogs,
+      files: this.#broker.files,
+      clock,
+      folders: folders.map(toUnfinishedSnapshotFolder),
+    };
   }
 
   async finish(folders: readonly string[]): Promise<void> {
     const { files, clock } = this.#broker;
     const { image } = this.#controller;
-    const folder = toUnfinishedFolder(folders[0] ?? '');
+    const folder = toUnfinishedSnapshotFolder(folders[0] ?? '');
     const partFiles = files
       .list(folder)
       .flatMap((file) => (PART_FILE_PATTERN.test(file.name) ? [file.name] : []));
@@ -499,7 +506,7 @@ export class NodeSnapshots implements SnapshotNode {
 
     // Clients that stay connected may ignore metadata with a lower leader epoch than they have
     // seen.
-    startLeaderEpochsAbove(controller, controller.image);
+    raiseInitialLeaderEpoch(controller, controller.image);
     // Submits all changes at once, so that no other change comes between them.
     const removal = controller.submitInternalChange((context) => ({
       records: buildResetRecords(context.image, keptTopics, adminRecords),
@@ -569,8 +576,8 @@ export class NodeSnapshots implements SnapshotNode {
   }
 
   async clear(endOffsets: readonly PartitionEndOffset[]): Promise<void> {
-    const { clearUpToOffsets } = await import('../clearing/clearing.ts');
-    await clearUpToOffsets(this.#broker, endOffsets);
+    const { clearRecordsUpToOffsets } = await import('../clearing/clearing.ts');
+    await clearRecordsUpToOffsets(this.#broker, endOffsets);
   }
 
   getActiveControllerEpoch(): Promise<number> {

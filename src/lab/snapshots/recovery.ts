@@ -11,21 +11,21 @@ import type { GroupDescription } from '../../admin/group-kinds.ts';
 import type { DispatchMiddleware } from '../../api/dispatching.ts';
 import type { Clock } from '../../world/clock.ts';
 import type { ClientConnection, RunningBroker } from '../broker-access.ts';
-import { createFormerMembersLayer } from './former-members.ts';
-import { createFormerPositionsLayer } from './former-positions.ts';
-import { createTopicIdTranslationLayer } from './former-topic-ids.ts';
+import { createPreResetMembersMiddleware } from './former-members.ts';
+import { createPreResetOffsetsMiddleware } from './former-positions.ts';
+import { createTopicIdTranslationMiddleware } from './former-topic-ids.ts';
 import { getEndOffsetsAtReset } from './replacing.ts';
 import {
   findConnectionsAwaitingRecords,
   buildClientKey,
   collectMemberships,
-  type SurvivingClient,
-  findSurvivingClient,
-  type SurvivingClients,
+  type ClientSurvivingReset,
+  findClientSurvivingReset,
+  type ClientsSurvivingReset,
 } from './survivors.ts';
 
 interface Recovery {
-  survivors: SurvivingClients;
+  survivors: ClientsSurvivingReset;
   layers: readonly DispatchMiddleware[];
 }
 
@@ -48,13 +48,13 @@ export function prepareClientRecovery(
   );
 
   return (groups) => {
-    const clientsByKey = new Map<string, SurvivingClient>();
+    const clientsByKey = new Map<string, ClientSurvivingReset>();
     for (const connection of runningBroker.listConnections()) {
       const { clientId, id, requester } = connection;
       // `api` is the API of the latest request, so this connection has sent none.
       if (connection.api === undefined) continue;
 
-      const previousSurvivor = findSurvivingClient(recovery.survivors, clientId, connection);
+      const previousSurvivor = findClientSurvivingReset(recovery.survivors, clientId, connection);
       const client = { clientId, host: requester.host };
       const key = buildClientKey(clientId, client.host);
       const survivor = clientsByKey.get(key) ?? {
@@ -89,8 +89,8 @@ export function prepareClientRecovery(
 
     recovery.survivors = { runningBroker, clock, clientsByKey, hasNextResetBegun: false };
     recovery.layers = [
-      createFormerMembersLayer(recovery.survivors),
-      createFormerPositionsLayer(recovery.survivors),
+      createPreResetMembersMiddleware(recovery.survivors),
+      createPreResetOffsetsMiddleware(recovery.survivors),
     ];
     startShareGroupsAtReset(recovery.survivors, groups);
   };
@@ -98,7 +98,7 @@ export function prepareClientRecovery(
 
 /** A share group has its position in the broker, and gets it when a member first fetches. */
 function startShareGroupsAtReset(
-  { runningBroker: { services }, clientsByKey }: SurvivingClients,
+  { runningBroker: { services }, clientsByKey }: ClientsSurvivingReset,
   groups: readonly GroupDescription[],
 ): void {
   const pendingMemberships = Array.from(clientsByKey.values()).flatMap(
@@ -132,7 +132,7 @@ function startRecovery(runningBroker: RunningBroker, clock: Clock): Recovery {
   recoveryByBroker.set(runningBroker.services, recovery);
 
   runningBroker.intercept((next) => (header, connection, isDuringShutdown) => {
-    if (findSurvivingClient(recovery.survivors, header.clientId, connection) === undefined) {
+    if (findClientSurvivingReset(recovery.survivors, header.clientId, connection) === undefined) {
       return next(header, connection, isDuringShutdown);
     }
 
@@ -141,6 +141,6 @@ function startRecovery(runningBroker: RunningBroker, clock: Clock): Recovery {
   });
 
   // `true`: as the outermost layer, which sees the same responses as clients.
-  runningBroker.intercept(createTopicIdTranslationLayer(runningBroker), true);
+  runningBroker.intercept(createTopicIdTranslationMiddleware(runningBroker), true);
   return recovery;
 }

@@ -86,7 +86,7 @@ export async function replaceTopics(
   directoryIds: Readonly<Record<string, string>>,
 ): Promise<void> {
   // Logs of the snapshot may have higher leader epochs than the current metadata.
-  for (const image of [controller.image, snapshotImage]) startLeaderEpochsAbove(controller, image);
+  for (const image of [controller.image, snapshotImage]) raiseInitialLeaderEpoch(controller, image);
 
   // `decide` runs a function on the controller's state, and commits the records that it returns.
   await Promise.all([
@@ -148,7 +148,7 @@ function* generateTopicRecords(
  * New partitions then start with a higher leader epoch than any partition in the image, and any
  * that clients have seen.
  */
-export function startLeaderEpochsAbove(controller: MetadataLog, image: MetadataImage): void {
+export function raiseInitialLeaderEpoch(controller: MetadataLog, image: MetadataImage): void {
   for (const { partitions } of image.topicsById.values()) {
     for (const { leaderEpoch } of partitions.values()) {
       controller.firstLeaderEpoch = Math.max(controller.firstLeaderEpoch, leaderEpoch + 1);

@@ -60,7 +60,7 @@ export function resolveSnapshotFolders(
 }
 
 /** The folder of a snapshot until it is complete. Names of snapshots cannot contain `~`. */
-export const toUnfinishedFolder = (folder: string): string => `${folder}~new`;
+export const toUnfinishedSnapshotFolder = (folder: string): string => `${folder}~new`;
 const toOutdatedFolder = (folder: string): string => `${folder}~old`;
 
 /**
@@ -73,7 +73,8 @@ export async function removeUnfinishedSnapshot(
   rollBackCommit(files, folders);
   // Removes the first folder last, because `rollBackCommit` uses it to recognize an unfinished
   // replacement.
-  for (const folder of folders.toReversed()) await files.removeLater(toUnfinishedFolder(folder));
+  for (const folder of folders.toReversed())
+    await files.removeLater(toUnfinishedSnapshotFolder(folder));
   // `removeLater` is an asynchronous `rm -rf`.
   for (const folder of folders) await files.removeLater(toOutdatedFolder(folder));
 }
@@ -105,7 +106,7 @@ export async function commitSnapshotFolders(
   try {
     for (const folder of folders) {
       if (files.stat(folder) !== undefined) files.rename(folder, toOutdatedFolder(folder));
-      files.rename(toUnfinishedFolder(folder), folder);
+      files.rename(toUnfinishedSnapshotFolder(folder), folder);
     }
   } catch (error) {
     rollBackCommit(files, folders);
@@ -123,13 +124,15 @@ function rollBackCommit(files: Files, folders: readonly string[]): void {
   const pathExists = (path: string): boolean => files.stat(path) !== undefined;
   const [firstFolder = ''] = folders;
   const hasBegun =
-    !pathExists(toUnfinishedFolder(firstFolder)) || pathExists(toOutdatedFolder(firstFolder));
-  const isInterrupted = hasBegun && folders.map(toUnfinishedFolder).some(pathExists);
+    !pathExists(toUnfinishedSnapshotFolder(firstFolder)) ||
+    pathExists(toOutdatedFolder(firstFolder));
+  const isInterrupted = hasBegun && folders.map(toUnfinishedSnapshotFolder).some(pathExists);
   if (!isInterrupted) return;
 
   // Some folders may hold the new snapshot and others the old one, which a restore would mix.
   for (const folder of folders.toReversed()) {
-    if (!pathExists(toUnfinishedFolder(folder))) files.rename(folder, toUnfinishedFolder(folder));
+    if (!pathExists(toUnfinishedSnapshotFolder(folder)))
+      files.rename(folder, toUnfinishedSnapshotFolder(folder));
     if (pathExists(toOutdatedFolder(folder))) files.rename(toOutdatedFolder(folder), folder);
   }
 }

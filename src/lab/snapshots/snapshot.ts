@@ -43,7 +43,7 @@ export function assertPartitionOnline({ unavailabilityError, name }: Partition):
  * Copies that were made before clients were held, by their folders. A copy that has failed is
  * undefined.
  */
-export type EarlyCopies = Map<string, LogCopy | undefined>;
+export type PrecopiedLogsByFolder = Map<string, LogCopy | undefined>;
 
 interface LogCopy {
   readonly log: Log;
@@ -71,8 +71,10 @@ const computeLogFingerprint = (log: Log): string =>
  * Copies the logs while clients go on. `copyLogs` repeats the copies that fail, and reports their
  * errors.
  */
-export async function copyLogsEarly(context: LogCopyContext): Promise<EarlyCopies> {
-  const earlyCopies: EarlyCopies = new Map();
+export async function precopyLogsWhileClientsRun(
+  context: LogCopyContext,
+): Promise<PrecopiedLogsByFolder> {
+  const earlyCopies: PrecopiedLogsByFolder = new Map();
   await forEachFlushedLog(context, async (logToCopy) => {
     const folder = getTargetFolder(logToCopy, context);
     earlyCopies.set(folder, undefined);
@@ -88,7 +90,7 @@ export async function copyLogsEarly(context: LogCopyContext): Promise<EarlyCopie
  */
 export async function copyLogs(
   context: LogCopyContext,
-  earlyCopies: EarlyCopies,
+  earlyCopies: PrecopiedLogsByFolder,
 ): Promise<CopiedPartition[]> {
   const copiedPartitions: CopiedPartition[] = [];
   const unchangedLogs = new Set<Log>();

@@ -24,15 +24,15 @@ export interface Membership {
   waitingSinceMs?: number;
 }
 
-export interface SurvivingClient {
+export interface ClientSurvivingReset {
   readonly clientId: string;
   readonly host: string;
   readonly memberships: readonly Membership[];
-  readonly connections: Map<number, FormerConnection>;
+  readonly connections: Map<number, ConnectionOpenAtReset>;
 }
 
 /** A connection that was open during the reset. */
-export interface FormerConnection {
+export interface ConnectionOpenAtReset {
   readonly connection: ClientConnection;
   /** Also true if its first Fetch request came after the reset, and had to wait for the members. */
   wasFetching: boolean;
@@ -41,25 +41,25 @@ export interface FormerConnection {
 }
 
 /** What a broker knows from one reset to the next. */
-export interface SurvivingClients {
+export interface ClientsSurvivingReset {
   readonly runningBroker: RunningBroker;
   /** The machine's time, in which clients live. */
   readonly clock: Clock;
-  readonly clientsByKey: ReadonlyMap<string, SurvivingClient>;
+  readonly clientsByKey: ReadonlyMap<string, ClientSurvivingReset>;
   /** True once the next reset has begun. */
   hasNextResetBegun: boolean;
 }
 
 export const buildClientKey = (clientId: string, host: string): string => `${host} ${clientId}`;
 
-export const findSurvivingClient = (
-  { clientsByKey }: SurvivingClients,
+export const findClientSurvivingReset = (
+  { clientsByKey }: ClientsSurvivingReset,
   clientId: string,
   { requester }: Pick<ClientConnection, 'requester'>,
-): SurvivingClient | undefined => clientsByKey.get(buildClientKey(clientId, requester.host));
+): ClientSurvivingReset | undefined => clientsByKey.get(buildClientKey(clientId, requester.host));
 
 export const isMemberOfClient = (
-  { clientId, host }: Pick<SurvivingClient, 'clientId' | 'host'>,
+  { clientId, host }: Pick<ClientSurvivingReset, 'clientId' | 'host'>,
   member: GroupMemberDescription,
 ): boolean => member.clientId === clientId && member.clientHost === `/${host}`;
 
@@ -70,7 +70,7 @@ export const isMemberOfClient = (
 export function findConnectionsAwaitingRecords({
   connections,
   memberships,
-}: SurvivingClient): readonly ClientConnection[] {
+}: ClientSurvivingReset): readonly ClientConnection[] {
   const formerConnections = [...connections.values()];
   if (memberships.every(({ hasRejoined }) => hasRejoined)) return [];
   if (formerConnections.every(({ connection }) => connection.closed)) return [];
@@ -82,9 +82,9 @@ export function findConnectionsAwaitingRecords({
 
 /** Includes the groups that the client has not joined again since the previous reset. */
 export function collectMemberships(
-  client: Pick<SurvivingClient, 'clientId' | 'host'>,
+  client: Pick<ClientSurvivingReset, 'clientId' | 'host'>,
   groups: readonly GroupDescription[],
-  previousState: SurvivingClient | undefined,
+  previousState: ClientSurvivingReset | undefined,
 ): readonly Membership[] {
   const membershipsByGroup = new Map<string, Membership>();
   const isAwaitingRecords =

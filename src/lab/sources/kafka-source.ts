@@ -19,7 +19,7 @@ const MISSING_TOPIC_ERRORS: readonly number[] = [
   ErrorCode.INVALID_TOPIC_EXCEPTION,
 ];
 
-export function createRemoteClusterSource(
+export function createKafkaClientInspectionSource(
   kafka: Kafka,
   options: KafkaSourceOptions,
 ): InspectionSource {

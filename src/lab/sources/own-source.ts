@@ -25,7 +25,7 @@ import type { ReadableTopic, InspectionSource } from './source.ts';
 const POLL_INTERVAL_MS = 250;
 
 /** The first broker that `getBrokers` returns provides the metadata. */
-export const createLocalBrokersSource = (
+export const createLocalBrokersInspectionSource = (
   getBrokers: InspectionSource['getBrokers'],
   kafka: Kafka,
   clock: Clock,
@@ -59,7 +59,7 @@ export const createLocalBrokersSource = (
 });
 
 /** `world` is that of the brokers, and `clock` is the machine's. */
-export function createLocalClusterSource(
+export function createLocalClusterInspectionSource(
   getRunningBrokers: InspectionSource['getBrokers'],
   world: Pick<Kafka, 'clock' | 'random'>,
   clock: Clock,
@@ -80,7 +80,10 @@ export function createLocalClusterSource(
     );
 
   const kafka = createMultiBrokerClient(getClientsByNodeId, world);
-  return { ...createLocalBrokersSource(getBrokers, kafka, clock), shouldRetryDuringOutage: true };
+  return {
+    ...createLocalBrokersInspectionSource(getBrokers, kafka, clock),
+    shouldRetryDuringOutage: true,
+  };
 }
 
 export const listLeaderPartitions = (

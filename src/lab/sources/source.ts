@@ -119,7 +119,7 @@ export async function getReadableTopicOrThrow(
 }
 
 /** Returns a Refusal if a later attempt may succeed. */
-export async function tryReadSource<T extends object>(
+export async function tryReadInspectionSource<T extends object>(
   source: InspectionSource,
   read: () => Promise<T>,
 ): Promise<T | Refusal> {

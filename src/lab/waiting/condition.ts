@@ -5,7 +5,7 @@ import type { Fault, FaultScope, FaultHit } from '../faults/fault.ts';
 import type { Message } from '../messages/message.ts';
 import type { Isolation } from '../../inspect/messages/records.ts';
 import type { ChangeSignal } from '../../inspect/change-signal.ts';
-import type { TakeEarlyRequests } from './early-requests.ts';
+import type { TakeBufferedRequests } from './early-requests.ts';
 
 export interface MessagesCondition {
   readonly topic: string;
@@ -80,7 +80,7 @@ export interface WaitOptions {
   readonly signal?: AbortSignal | undefined;
   // Returns the requests that were buffered while the wait was being set up.
   /** @internal */
-  readonly takeEarlyRequests?: TakeEarlyRequests | undefined;
+  readonly takeEarlyRequests?: TakeBufferedRequests | undefined;
 }
 
 export type Condition =

@@ -8,18 +8,20 @@ import type { ParsedRequestHeader } from '../../wire/header.ts';
 import { Reader } from '../../wire/reader.ts';
 import type { InterceptableBroker } from '../faults/fault.ts';
 
-export interface EarlyRequest {
+export interface RequestBufferedWhileLoading {
   readonly header: ParsedRequestHeader;
   readonly response: ReturnType<Dispatch>;
 }
 
 /** Stops buffering the requests of one broker, and returns them. */
-export type TakeEarlyRequests = (services: BrokerServices) => readonly EarlyRequest[];
+export type TakeBufferedRequests = (
+  services: BrokerServices,
+) => readonly RequestBufferedWhileLoading[];
 
 export async function withRequestsBufferedWhileLoading<T>(
   brokers: readonly InterceptableBroker[],
   condition: unknown,
-  wait: (takeRequests: TakeEarlyRequests) => Promise<T>,
+  wait: (takeRequests: TakeBufferedRequests) => Promise<T>,
 ): Promise<T> {
   const isRequestCondition =
     typeof condition === 'object' && condition !== null && 'request' in condition;
@@ -35,8 +37,10 @@ export async function withRequestsBufferedWhileLoading<T>(
   }
 }
 
-function startBufferingRequests(broker: InterceptableBroker): () => readonly EarlyRequest[] {
-  const requests: EarlyRequest[] = [];
+function startBufferingRequests(
+  broker: InterceptableBroker,
+): () => readonly RequestBufferedWhileLoading[] {
+  const requests: RequestBufferedWhileLoading[] = [];
   const removeInterceptor = broker.intercept((next) => (header, connection, isDuringShutdown) => {
     // The handler moves the reader, and the memory of a request is reused.
     const { buffer, position, end } = header.body;

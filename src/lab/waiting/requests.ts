@@ -3,18 +3,18 @@ import { PLACES } from '../../wire/generated/places.ts';
 import type { ParsedRequestHeader } from '../../wire/header.ts';
 import { decodeRequestBody } from '../decoding.ts';
 import { parseApiName, validateFaultScope, getCanonicalApiName } from '../faults/checks.ts';
-import { isWithinScope, filterMessageResources } from '../faults/message-resources.ts';
+import { isResourceInFaultScope, filterMessageResources } from '../faults/message-resources.ts';
 import { matchesClientScope } from '../faults/pattern.ts';
 import type { ChangeSignal } from '../../inspect/change-signal.ts';
 import type { RunningBroker } from '../broker-access.ts';
 import type { RequestCondition, SeenRequest, ConditionWatcher } from './condition.ts';
-import type { EarlyRequest, TakeEarlyRequests } from './early-requests.ts';
+import type { RequestBufferedWhileLoading, TakeBufferedRequests } from './early-requests.ts';
 
 export function createRequestWatcher(
   brokers: readonly RunningBroker[],
   condition: RequestCondition,
   // Returns the requests that arrived after the wait began, while this module was loading.
-  takeEarlyRequests?: TakeEarlyRequests,
+  takeEarlyRequests?: TakeBufferedRequests,
 ): ConditionWatcher {
   const { request, ...scope } = condition;
   const api = getCanonicalApiName(request);
@@ -34,7 +34,7 @@ export function createRequestWatcher(
       PLACES[handlerName].request,
       { version: header.apiVersion, topicLookup: services.image },
       (resource) => {
-        hasResourceInScope ||= isWithinScope(scope, resource);
+        hasResourceInScope ||= isResourceInFaultScope(scope, resource);
         return true;
       },
     );
@@ -48,8 +48,8 @@ export function createRequestWatcher(
   const observeRequest = (
     header: ParsedRequestHeader,
     broker: RunningBroker,
-    forward: () => EarlyRequest['response'],
-  ): EarlyRequest['response'] => {
+    forward: () => RequestBufferedWhileLoading['response'],
+  ): RequestBufferedWhileLoading['response'] => {
     if (header.servedApi.name === handlerName) apiRequestCount++;
     if (matchedRequest !== undefined || !matchesCondition(header, broker)) return forward();
 

@@ -14,7 +14,7 @@ import { decodeRequestBody } from '../decoding.ts';
 import { expandIncrementalFetch, isInterBrokerRequest } from '../faults/fetches.ts';
 import { type MessageResource, filterMessageResources } from '../faults/message-resources.ts';
 import type { DelayedSteps } from './delayed-steps.ts';
-import { WILDCARD_SUBJECT, type RequestedResource, DELAYS, toMemberSubject } from './delays.ts';
+import { WILDCARD_DELAY_KEY, type RequestedResource, DELAYS, toMemberDelayKey } from './delays.ts';
 import type { PendingStep, PendingSteps } from './pending-steps.ts';
 import { type ClientRequest, RaceDetector } from './race-watch.ts';
 import type { RaceRegistry } from './races.ts';
@@ -61,7 +61,7 @@ export class ClientRequestDelayer {
       ...services,
       partitions: this.#createDelayedPartitions(services.partitions),
       nextProducerId: () => {
-        const pendingStep = this.#pendingSteps.find('producer-ids', WILDCARD_SUBJECT);
+        const pendingStep = this.#pendingSteps.find('producer-ids', WILDCARD_DELAY_KEY);
         if (pendingStep === undefined) return services.nextProducerId();
 
         return Promise.reject(
@@ -120,16 +120,18 @@ export class ClientRequestDelayer {
     const needsFirstProducerIds =
       !this.#hasRequestedProducerIds &&
       !olderRelease?.behaviourFlags.waitsForProducerIds &&
-      DELAYS['producer-ids'].getSubject(resource) === WILDCARD_SUBJECT;
+      DELAYS['producer-ids'].getSubject(resource) === WILDCARD_DELAY_KEY;
     if (needsFirstProducerIds) {
       this.#hasRequestedProducerIds = true;
       this.#pendingSteps.beginDelay('producer-ids', 'the broker asked for its first producer ids', [
-        WILDCARD_SUBJECT,
+        WILDCARD_DELAY_KEY,
       ]);
     }
 
     if (api === 'syncGroup' || (api === 'consumerGroupHeartbeat' && request['memberEpoch'] === 0)) {
-      this.#pendingSteps.beginDelay('offsets', `it joined ${groupId}`, [toMemberSubject(resource)]);
+      this.#pendingSteps.beginDelay('offsets', `it joined ${groupId}`, [
+        toMemberDelayKey(resource),
+      ]);
     }
   }
 

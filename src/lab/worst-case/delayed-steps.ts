@@ -13,7 +13,7 @@ import {
   formatPartitionName,
   TRANSACTION_TOPIC,
 } from '../../wire/topic-name.ts';
-import { WILDCARD_SUBJECT, toTransactionSubject } from './delays.ts';
+import { WILDCARD_DELAY_KEY, toTransactionDelayKey } from './delays.ts';
 import type { PendingStep, PendingSteps } from './pending-steps.ts';
 
 /**
@@ -56,7 +56,7 @@ export class DelayedSteps implements WorstCaseDelays {
     const topics = changes.flatMap((change) => ('topic' in change ? [change.topic.name] : []));
     if (topics.length > 0) {
       // Requests find a delay by its subjects. The wildcard is for those that name no topic.
-      return this.#pendingSteps.beginDelay('topics', changes, [WILDCARD_SUBJECT, ...topics], () =>
+      return this.#pendingSteps.beginDelay('topics', changes, [WILDCARD_DELAY_KEY, ...topics], () =>
         this.#delayLeaders(changes),
       );
     }
@@ -105,7 +105,7 @@ export class DelayedSteps implements WorstCaseDelays {
 
     const event = `the transaction of ${transactionalId} ended`;
     return this.#pendingSteps.beginDelay('markers', event, [
-      toTransactionSubject(transactionalId),
+      toTransactionDelayKey(transactionalId),
       ...partitionSubjects,
     ]);
   }

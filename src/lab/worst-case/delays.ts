@@ -21,7 +21,7 @@ export interface RequestedResource extends MessageResource {
 }
 
 /** What has begun a delay: a description, or changes of the metadata. */
-export type DelayEvent = string | readonly MetadataChange[];
+export type DelayTrigger = string | readonly MetadataChange[];
 
 interface Timing {
   /**
@@ -40,13 +40,13 @@ export interface Delay extends Timing {
 }
 
 /** The subject of a request that names no topic. No topic has this name. */
-export const WILDCARD_SUBJECT = '*';
+export const WILDCARD_DELAY_KEY = '*';
 
-export const toTransactionSubject = (transactionalId: string): string =>
+export const toTransactionDelayKey = (transactionalId: string): string =>
   `transaction ${transactionalId}`;
 
 /** Consumers of different groups often have the same client id. */
-export const toMemberSubject = ({ groupId, clientId }: RequestedResource): string =>
+export const toMemberDelayKey = ({ groupId, clientId }: RequestedResource): string =>
   JSON.stringify([groupId, clientId]);
 
 const LEADER_API_PATTERN =
@@ -96,7 +96,7 @@ const DELAY_DEFINITIONS = {
       if (resource.topic !== undefined) return resource.topic;
 
       const listsAllTopics = resource.api === 'metadata' && resource.request['topics'] === null;
-      return listsAllTopics ? WILDCARD_SUBJECT : undefined;
+      return listsAllTopics ? WILDCARD_DELAY_KEY : undefined;
     },
     advice:
       "Kafka's brokers learn of a change to topics after the controller has confirmed it: retry until they show it",
@@ -132,7 +132,7 @@ const DELAY_DEFINITIONS = {
   'producer-ids': {
     maxWaitMs: 50,
     getSubject: ({ api, transactionalId }) =>
-      api === 'initProducerId' && transactionalId === undefined ? WILDCARD_SUBJECT : undefined,
+      api === 'initProducerId' && transactionalId === undefined ? WILDCARD_DELAY_KEY : undefined,
     advice: 'A broker has no producer ids after its start: retry on COORDINATOR_LOAD_IN_PROGRESS',
   },
   markers: {
@@ -140,7 +140,7 @@ const DELAY_DEFINITIONS = {
     getSubject: (resource) => {
       const { api, transactionalId, request } = resource;
       if (transactionalId !== undefined) {
-        return api === 'findCoordinator' ? undefined : toTransactionSubject(transactionalId);
+        return api === 'findCoordinator' ? undefined : toTransactionDelayKey(transactionalId);
       }
       if (api === 'offsetFetch') return OFFSETS_TOPIC;
 
@@ -168,7 +168,7 @@ const DELAY_DEFINITIONS = {
     durationMs: 700,
     maxWaitMs: 10_000,
     getSubject: (resource) =>
-      resource.api === 'offsetFetch' ? toMemberSubject(resource) : undefined,
+      resource.api === 'offsetFetch' ? toMemberDelayKey(resource) : undefined,
     advice:
       'A member gets its offsets after its join, and with auto.offset.reset=latest it skips the records written meanwhile: start from the earliest offset, or wait for its first fetch',
   },
@@ -192,7 +192,7 @@ export type DelayName = keyof typeof DELAY_DEFINITIONS;
 export const DELAYS: Readonly<Record<DelayName, Delay>> = DELAY_DEFINITIONS;
 
 /** Of the changes to topics, only a creation needs the fixed length. */
-export function getDelayTiming(delay: DelayName, event: DelayEvent): Timing {
+export function getDelayTiming(delay: DelayName, event: DelayTrigger): Timing {
   const isExistingTopicChange =
     delay === 'topics' &&
     typeof event !== 'string' &&

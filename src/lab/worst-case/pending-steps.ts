@@ -5,7 +5,7 @@ import type { Clock } from '../../world/clock.ts';
 import {
   type RequestedResource,
   DELAYS,
-  type DelayEvent,
+  type DelayTrigger,
   type DelayName,
   getDelayTiming,
 } from './delays.ts';
@@ -13,7 +13,7 @@ import {
 export interface PendingStep extends StepDelay {
   readonly delay: DelayName;
   /** What has begun the delay. A text continues a sentence that ends with "after". */
-  readonly event: DelayEvent;
+  readonly event: DelayTrigger;
   readonly beganAtMs: number;
   /**
    * Starts the countdown. It starts again for each connection, so that the requests that one has in
@@ -54,7 +54,7 @@ export class PendingSteps {
    */
   beginDelay(
     delay: DelayName,
-    event: DelayEvent,
+    event: DelayTrigger,
     subjects: readonly string[],
     onEnd?: () => void,
   ): PendingStep | undefined {

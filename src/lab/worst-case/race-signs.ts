@@ -8,7 +8,7 @@ import type { ApiName, ApiTypes } from '../../wire/generated/apis.ts';
 import { ErrorCode } from '../../wire/generated/errors.ts';
 import { EARLIEST_TIMESTAMP } from '../../wire/list-offsets-timestamp.ts';
 import { INTERNAL_TOPICS } from '../../wire/topic-name.ts';
-import { WILDCARD_SUBJECT, type RequestedResource, DELAYS, type DelayName } from './delays.ts';
+import { WILDCARD_DELAY_KEY, type RequestedResource, DELAYS, type DelayName } from './delays.ts';
 import type { PendingStep } from './pending-steps.ts';
 
 interface DelaySymptoms {
@@ -93,7 +93,7 @@ export const isStaleRead = (delay: DelayName, requestedResource: RequestedResour
  * Continues a sentence that ends with "after". Undefined if the request is not about any change of
  * the step.
  */
-export function describeRacedEvent(
+export function describeDelayTrigger(
   { delay, event }: PendingStep,
   requestedResource: RequestedResource,
 ): string | undefined {
@@ -113,7 +113,7 @@ function isChangeRelevant(
   requestedResource: RequestedResource,
 ): boolean {
   if ('topic' in change) {
-    return subject === WILDCARD_SUBJECT
+    return subject === WILDCARD_DELAY_KEY
       ? !INTERNAL_TOPICS.has(change.topic.name)
       : subject === change.topic.name;
   }

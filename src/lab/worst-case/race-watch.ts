@@ -23,8 +23,8 @@ import {
   type RequestedResource,
   DELAYS,
   type DelayName,
-  toMemberSubject,
-  toTransactionSubject,
+  toMemberDelayKey,
+  toTransactionDelayKey,
 } from './delays.ts';
 import type { PendingStep, PendingSteps } from './pending-steps.ts';
 import {
@@ -36,7 +36,7 @@ import {
 } from './race-outcomes.ts';
 import {
   AUTHORIZATION_ERRORS,
-  describeRacedEvent,
+  describeDelayTrigger,
   isStaleRead,
   SYMPTOMS_BY_DELAY,
 } from './race-signs.ts';
@@ -167,7 +167,7 @@ export class RaceDetector {
     if (resource.api !== 'findCoordinator' && resource.api !== 'joinGroup') return;
 
     // A subject is the key that matches requests to delays, such as a member or a topic.
-    const memberKey = truncateToLimitMemory(toMemberSubject(resource));
+    const memberKey = truncateToLimitMemory(toMemberDelayKey(resource));
     if (!this.#races.startMsByMember.has(memberKey)) {
       setAndEvictOldest(this.#races.startMsByMember, memberKey, arrivedAtMs);
     }
@@ -200,7 +200,7 @@ export class RaceDetector {
       [...this.#pendingSteps.findAffectingSteps([resource]).keys()]
         .flatMap((matchedStep) => this.#resolveRelevantStep(matchedStep, resource) ?? [])
         .flatMap((step) => {
-          const event = describeRacedEvent(step, resource);
+          const event = describeDelayTrigger(step, resource);
           if (event === undefined) return [];
           return { step, resource, event, errors: SYMPTOMS_BY_DELAY[step.delay].errors };
         }),
@@ -218,7 +218,7 @@ export class RaceDetector {
     if (matchedStep.delay !== 'markers' || api !== 'offsetFetch') return matchedStep;
 
     const transactionalId = this.#races.transactionalIdByGroup.get(groupId) ?? '';
-    return this.#pendingSteps.find('markers', toTransactionSubject(transactionalId));
+    return this.#pendingSteps.find('markers', toTransactionDelayKey(transactionalId));
   }
 
   /** The request may itself have created its topic. A late ACL affects all APIs. */
@@ -346,7 +346,7 @@ export class RaceDetector {
     );
     const topics = new Set([...requestedTopics].slice(0, MAX_TOPICS_PER_MEMBER));
 
-    const memberKey = truncateToLimitMemory(toMemberSubject(resource));
+    const memberKey = truncateToLimitMemory(toMemberDelayKey(resource));
     const startedAtMs = this.#races.startMsByMember.get(memberKey) ?? step.beganAtMs;
     this.#races.startMsByMember.delete(memberKey);
 

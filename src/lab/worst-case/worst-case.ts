@@ -13,7 +13,7 @@ import { FORWARDABLE } from '../../wire/generated/release.ts';
 import type { Clock } from '../../world/clock.ts';
 import { setAndEvictOldest, truncateToLimitMemory } from '../client-errors.ts';
 import { decodeRequestBody } from '../decoding.ts';
-import { isInterBrokerRequest, isOtherBroker } from '../faults/fetches.ts';
+import { isInterBrokerRequest, isClientIdOfOtherBroker } from '../faults/fetches.ts';
 import type { MessageResource } from '../faults/message-resources.ts';
 import { ClientRequestDelayer, extractRequestedResources } from './client-requests.ts';
 import { DelayedSteps } from './delayed-steps.ts';
@@ -158,7 +158,7 @@ export class WorstCase {
     const internalDispatch = this.createInternalDispatch(services, plainDispatch);
 
     return (header, connection, isDuringShutdown) => {
-      if (!isOtherBroker(header.clientId, services)) {
+      if (!isClientIdOfOtherBroker(header.clientId, services)) {
         return delayedDispatch(header, connection, isDuringShutdown);
       }
       if (

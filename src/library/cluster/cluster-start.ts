@@ -358,8 +358,8 @@ export class RunningCluster implements RestorableKafka {
   }
 
   async getDataSource(): Promise<InspectionSource> {
-    const { createLocalClusterSource } = await import('../../lab/sources/own-source.ts');
-    this.#inspectionSource ??= createLocalClusterSource(
+    const { createLocalClusterInspectionSource } = await import('../../lab/sources/own-source.ts');
+    this.#inspectionSource ??= createLocalClusterInspectionSource(
       () => this.target.listRunningBrokers(),
       { clock: this.components.clock, random: new NodeRandom() },
       this.#realClock,
