@@ -30,7 +30,7 @@ export const VALID_NAMES_BY_ACL_FIELD = {
   permissionType: listNames(PermissionType),
 };
 
-export interface NamedAcl {
+export interface AclWithEnumNames {
   readonly resourceType: keyof typeof ResourceType;
   readonly resourceName: string;
   readonly patternType: keyof typeof PATTERN_TYPES;
@@ -72,7 +72,7 @@ export const toNumericAcl = ({
   operation,
   permissionType,
   ...names
-}: NamedAcl): Acl => ({
+}: AclWithEnumNames): Acl => ({
   ...names,
   resourceType: ResourceType[resourceType],
   patternType: PATTERN_TYPES[patternType],
@@ -80,10 +80,10 @@ export const toNumericAcl = ({
   permissionType: PermissionType[permissionType],
 });
 
-export const createAcl = (acl: NamedAcl, kafka: Kafka): Promise<void> =>
+export const createAcl = (acl: AclWithEnumNames, kafka: Kafka): Promise<void> =>
   createAcls([toNumericAcl(acl)], kafka);
 
-export async function deleteAcl(acl: NamedAcl, kafka: Kafka): Promise<void> {
+export async function deleteAcl(acl: AclWithEnumNames, kafka: Kafka): Promise<void> {
   const subject = `the ACL for ${acl.principal}`;
   const failureText = 'was not deleted';
 

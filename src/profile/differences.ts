@@ -3,7 +3,7 @@
  * because of a gap is not compared. A file without `topicPattern` describes a part of the cluster,
  * so only the things that it names are compared.
  */
-import type { NamedAcl } from '../admin/acls.ts';
+import type { AclWithEnumNames } from '../admin/acls.ts';
 import { compareStrings } from '../basics/compare-texts.ts';
 import { tryParseJsonObjectOrArray } from '../basics/json.ts';
 import { normalizeToMilliseconds } from '../config/millisecond-settings.ts';
@@ -208,7 +208,7 @@ const formatAcl = ({
   resourceName,
   patternType,
   host,
-}: NamedAcl): string =>
+}: AclWithEnumNames): string =>
   `${principal} ${permissionType} ${operation} on ${resourceType} ${resourceName} (${patternType}, host ${host})`;
 
 function compareAcls(comparison: Comparison): void {
@@ -226,7 +226,7 @@ function compareAcls(comparison: Comparison): void {
   }
 
   const principals = new Set(fileAcls.map(({ principal }) => principal));
-  const indexByText = (acls: readonly NamedAcl[]) =>
+  const indexByText = (acls: readonly AclWithEnumNames[]) =>
     new Map(acls.map((acl) => [formatAcl(acl), acl]));
   const relevantAcls = clusterAcls.filter(
     ({ principal }) => comparison.coversWholeCluster || principals.has(principal),

@@ -2,7 +2,7 @@
  * The format of a profile's file. Both its validation and its JSON Schema come from these shapes.
  * A profile describes a real cluster to imitate. A shape is a JSON value's schema with its parser.
  */
-import { VALID_NAMES_BY_ACL_FIELD, type NamedAcl } from '../admin/acls.ts';
+import { VALID_NAMES_BY_ACL_FIELD, type AclWithEnumNames } from '../admin/acls.ts';
 import { getOrAdd } from '../basics/map-entries.ts';
 import { BROKER_CONFIGS_BY_NAME } from '../config/sources.ts';
 import { toConfigDisplayValue } from '../config/value.ts';
@@ -152,7 +152,7 @@ const TOPICS_SHAPE = withConversion(
 );
 
 export const ACL_SHAPE = withValidation(
-  createObjectShape<NamedAcl>({
+  createObjectShape<AclWithEnumNames>({
     principal: withDescription(
       'For example User:billing, or User:* for all users.',
       createPatternShape(/:/, 'a principal such as "User:billing"'),

@@ -1,5 +1,5 @@
 /** A profile describes a Kafka cluster as its clients see it. `profile-file.ts` reads its file. */
-import type { NamedAcl } from '../admin/acls.ts';
+import type { AclWithEnumNames } from '../admin/acls.ts';
 import type { QuotaEntity } from '../admin/quotas.ts';
 import { groupBy } from '../basics/grouped-by.ts';
 import { formatTruncatedList } from '../basics/shortened.ts';
@@ -21,7 +21,7 @@ export interface Profile {
   readonly topicPattern?: string | undefined;
   readonly topics: ReadonlyMap<string, ProfileTopic>;
   /** Undefined if the cluster has no authorizer, or if `unknown` has `acls`. */
-  readonly acls?: readonly NamedAcl[] | undefined;
+  readonly acls?: readonly AclWithEnumNames[] | undefined;
   readonly quotas: readonly ProfileQuota[];
   readonly schemas?: ProfileSchemas | undefined;
   /**

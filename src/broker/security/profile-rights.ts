@@ -1,7 +1,7 @@
 /**
  * Says where the rights of clients here may differ from their rights in the cluster of a profile.
  */
-import type { NamedAcl } from '../../admin/acls.ts';
+import type { AclWithEnumNames } from '../../admin/acls.ts';
 import { formatCountWithNoun } from '../../basics/plural.ts';
 import { formatTruncatedList } from '../../basics/shortened.ts';
 import type { BrokerConfigs } from '../../config/reader.ts';
@@ -54,7 +54,7 @@ export function* generateAclWarnings(profile: Profile, settings: BrokerConfigs):
 }
 
 function* generateHostWarnings(
-  acls: readonly NamedAcl[],
+  acls: readonly AclWithEnumNames[],
   permission: string,
   outcome: string,
 ): Iterable<string> {

@@ -2,7 +2,7 @@
  * Reads the ACLs and quotas of a cluster. ACLs that cannot be read are a gap, and never an empty
  * list.
  */
-import { listAcls, type NamedAcl } from '../../admin/acls.ts';
+import { listAcls, type AclWithEnumNames } from '../../admin/acls.ts';
 import { listQuotas } from '../../admin/quotas.ts';
 import type { Kafka } from '../../client/kafka.ts';
 import { ACL_SHAPE, QUOTA_SHAPE } from '../format.ts';
@@ -27,7 +27,7 @@ export async function readAcls(
   brokers: readonly BrokerConfigs[],
   usesIam: boolean,
   gaps: ReasonByUnreadablePart,
-): Promise<NamedAcl[] | undefined> {
+): Promise<AclWithEnumNames[] | undefined> {
   const describeResult = usesIam
     ? IAM_GAP_REASON
     : await listAcls(kafka).catch((error: unknown) =>
