@@ -24,7 +24,7 @@ function sumStringLengths(value: unknown, maxLength: number): number {
 }
 
 /** Whether the JSON of `value` has several pieces. */
-export const hasLongStrings = (value: unknown): boolean =>
+export const needsChunkedStringify = (value: unknown): boolean =>
   sumStringLengths(value, CHUNK_LENGTH) > CHUNK_LENGTH;
 
 /** Together, the pieces are the result of `JSON.stringify`. */
@@ -42,7 +42,7 @@ export function* stringifyInChunks(value: unknown): Generator<string, void, unde
 }
 
 function* generateJsonFragments(value: unknown): Generator<string, void, undefined> {
-  if (!hasLongStrings(value)) {
+  if (!needsChunkedStringify(value)) {
     yield JSON.stringify(value) ?? 'null';
     return;
   }

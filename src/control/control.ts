@@ -1,7 +1,7 @@
 /** The control interface: an HTTP handler for the operations in the table. */
 import { isUtf8 } from 'node:buffer';
 import { detectUtf16Encoding, decodeTextFile } from '../basics/file-text.ts';
-import { hasLongStrings, stringifyInChunks } from '../basics/json-pieces.ts';
+import { needsChunkedStringify, stringifyInChunks } from '../basics/json-pieces.ts';
 import { tryParseJson } from '../basics/json.ts';
 import type { Router } from '../basics/router.ts';
 import { isError } from '../basics/thrown.ts';
@@ -481,7 +481,7 @@ const buildJsonResponse = (
 ): HttpResponse => ({
   status,
   headers: { ...headers, 'content-type': 'application/json' },
-  body: hasLongStrings(value) ? toJsonChunks(value) : `${JSON.stringify(value)}\n`,
+  body: needsChunkedStringify(value) ? toJsonChunks(value) : `${JSON.stringify(value)}\n`,
 });
 
 async function* toJsonChunks(value: unknown): AsyncGenerator<string> {

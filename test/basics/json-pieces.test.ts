@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import { hasLongStrings, stringifyInChunks } from '../../src/basics/json-pieces.ts';
+import { needsChunkedStringify, stringifyInChunks } from '../../src/basics/json-pieces.ts';
 
 describe('JSON in pieces', () => {
   it('is the text of JSON.stringify, in pieces of a limited length', () => {
@@ -16,6 +16,9 @@ describe('JSON in pieces', () => {
 
   it('is needed for many short texts, and not for a few', () => {
     const textsOf = (length: number): string[] => Array.from({ length }, () => 'x'.repeat(1000));
-    expect([hasLongStrings({ texts: textsOf(10) }), hasLongStrings({ texts: textsOf(1000) })]).to.deep.equal([false, true]);
+    expect([needsChunkedStringify({ texts: textsOf(10) }), needsChunkedStringify({ texts: textsOf(1000) })]).to.deep.equal([
+      false,
+      true,
+    ]);
   });
 });
