@@ -52,8 +52,8 @@ import {
   hasMultipleControllers,
 } from './roles.ts';
 import type { ListenerSecurity } from '../server/connection.ts';
-import { createRefusedProtocolLogger } from './refused-protocols.ts';
-import { createLayeredDispatches } from './request-layers.ts';
+import { createRefusedGroupProtocolLogger } from './refused-protocols.ts';
+import { createRequestDispatchFactories } from './request-layers.ts';
 import { LazyShareServices } from './share-groups.ts';
 import { watchSchemaValidationConfigs } from './registry/schema-validation.ts';
 import type { Settings } from './settings/settings.ts';
@@ -66,7 +66,7 @@ import { runCleanups, type Cleanup } from './cleanup.ts';
 import { formatPartitionName } from '../wire/topic-name.ts';
 import type { ApplyProfileOptions, ProfileState } from './like/profile-start.ts';
 
-export interface CompositionOptions
+export interface ComposeBrokerOptions
   extends StorageOptions,
     Pick<ListenersOptions, 'shutdownGraceClock'> {
   readonly topics: readonly TopicToCreate[];
@@ -95,7 +95,7 @@ export interface RunningBroker extends ObservedBroker {
 
 const UNBOUND_LISTENER: ListenerAddress = { name: 'CONTROLLER', host: '', port: 0 };
 
-export async function composeBroker(options: CompositionOptions): Promise<RunningBroker> {
+export async function composeBroker(options: ComposeBrokerOptions): Promise<RunningBroker> {
   // `olderRelease` is the Kafka release to imitate. `worstCase` delays steps to expose races.
   const { settings, world, loggers, olderRelease, worstCase, eventLoopMeter } = options;
   checkRoles(settings);
@@ -224,7 +224,7 @@ export async function composeBroker(options: CompositionOptions): Promise<Runnin
       hasPeers,
       cleanups,
     };
-    const { createClientDispatch, getInternalDispatch } = await createLayeredDispatches(
+    const { createClientDispatch, getInternalDispatch } = await createRequestDispatchFactories(
       options,
       dependencies,
     );
@@ -332,7 +332,7 @@ async function loadListenerSecurity(
  * Opens the listener at which other nodes join. Its code is loaded only if other nodes may join.
  */
 async function openControllerListener(
-  options: CompositionOptions,
+  options: ComposeBrokerOptions,
   { controllerListeners: [listener] }: ListenerConfigs,
   securityByListener: SecurityByListener,
   cleanups: Cleanup[],
@@ -363,7 +363,7 @@ async function openControllerListener(
 
 function watchListenerConfigs(
   { controller, image, configs }: BrokerServices,
-  { loggers }: CompositionOptions,
+  { loggers }: ComposeBrokerOptions,
   listeners: Listeners,
   securityByListener: SecurityByListener,
 ): void {
@@ -399,7 +399,7 @@ function watchListenerConfigs(
 }
 
 async function openServices(
-  options: CompositionOptions,
+  options: ComposeBrokerOptions,
   nodeListeners: NodeListeners,
   cleanups: Cleanup[],
 ) {
@@ -543,7 +543,7 @@ type CoordinatorDependencies = Storage &
   >;
 
 function startBrokerCoordinators(
-  { world, settings, loggers, olderRelease, onTransactionStep }: CompositionOptions,
+  { world, settings, loggers, olderRelease, onTransactionStep }: ComposeBrokerOptions,
   { controller, partitions, configs, remoteBrokers, ...dependencies }: CoordinatorDependencies,
 ): Coordinators {
   const { image } = controller;
@@ -563,7 +563,7 @@ function startBrokerCoordinators(
     remoteBrokers,
     verifiesTransactions: () => configs.boolean('transaction.partition.verification.enable'),
     olderReleaseBehaviour: olderRelease?.behaviourFlags,
-    onDisabledGroupProtocol: createRefusedProtocolLogger(
+    onDisabledGroupProtocol: createRefusedGroupProtocolLogger(
       image,
       loggers.getLogger(COORDINATOR_LOGGER_NAME),
       olderRelease,

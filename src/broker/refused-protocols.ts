@@ -16,7 +16,7 @@ const FEATURE_BY_PROTOCOL: { readonly [protocol in RefusedProtocol]: string } = 
   streams: STREAMS_VERSION_FEATURE,
 };
 
-export function createRefusedProtocolLogger(
+export function createRefusedGroupProtocolLogger(
   image: MetadataImage,
   log: Logger,
   release?: OlderRelease,

@@ -57,7 +57,7 @@ const ALLOW_ALL_AUTHORIZER: Authorizer = {
   allowsAny: () => true,
 };
 
-export async function createLayeredDispatches(
+export async function createRequestDispatchFactories(
   options: StorageOptions,
   dependencies: RequestLayerDependencies,
 ): Promise<DispatchFactories> {

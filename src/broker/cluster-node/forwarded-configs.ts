@@ -56,7 +56,7 @@ interface ForwardConfigsContext {
 }
 
 /** `forward` takes a request and returns a response. Neither includes the size field. */
-export async function forwardConfigs(
+export async function forwardAlterConfigsRequest(
   header: ParsedRequestHeader,
   services: BrokerServices,
   { settings, keyStoreValidator, requester }: ForwardConfigsContext,

@@ -215,8 +215,8 @@ async function forwardRequest(
   const requestData = Buffer.from(header.body.buffer);
 
   if (name === 'incrementalAlterConfigs' || name === 'alterConfigs') {
-    const { forwardConfigs } = await import('./forwarded-configs.ts');
-    const localResponse = await forwardConfigs(
+    const { forwardAlterConfigsRequest } = await import('./forwarded-configs.ts');
+    const localResponse = await forwardAlterConfigsRequest(
       parseRequestHeader(requestData),
       services,
       { settings, keyStoreValidator, requester: connection.requester },

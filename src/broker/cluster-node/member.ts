@@ -24,7 +24,7 @@ import { getControllerAddresses, isBrokerOnly, hasMultipleControllers } from '..
 import { formatHostAndPort } from '../../basics/host-and-port.ts';
 import { DESCRIBE_CONTROLLERS_REQUEST } from './cluster-id.ts';
 import {
-  listConfiguredVoters,
+  listConfiguredControllers,
   computeMaxElectionMs,
   describeLostMajority,
   warnWhileWaiting,
@@ -132,7 +132,7 @@ interface DescribeClusterResult {
 }
 
 function describeClusterAsBroker(options: StorageOptions): Promise<DescribeClusterResult> {
-  const voters = listConfiguredVoters(options.settings);
+  const voters = listConfiguredControllers(options.settings);
   return withOtherVoterConnections(options, voters, (otherVoters) =>
     warnWhileWaiting(options, describeCluster(options), async () => {
       const unresponsiveVoters = await findUnresponsiveVoters(otherVoters);

@@ -35,7 +35,7 @@ export const computeMaxElectionMs = (settings: StorageOptions['settings']): numb
   2 * settings.int('controller.quorum.election.timeout.ms');
 
 /** The controllers in the settings. Bootstrap servers have the id -1. */
-export const listConfiguredVoters = (
+export const listConfiguredControllers = (
   settings: StorageOptions['settings'],
 ): readonly ConfiguredVoter[] =>
   getControllerAddresses(settings).map((address) => ({ id: -1, ...address }));

@@ -14,7 +14,7 @@ import { NO_ACTIVE_CONTROLLER_MESSAGE } from '../../wire/controller-outage.ts';
 import { isBrokerOnly, parseQuorumVoters } from '../roles.ts';
 import type { StorageOptions } from './cluster-node.ts';
 import {
-  listConfiguredVoters,
+  listConfiguredControllers,
   computeMaxElectionMs,
   describeLostMajority,
   type OtherVoter,
@@ -137,7 +137,7 @@ function resolveKnownVoters(
     (controllers.get(id)?.endpoints ?? []).slice(0, 1).map((endpoint) => ({ ...endpoint, id })),
   );
 
-  const servers = listConfiguredVoters(settings);
+  const servers = listConfiguredControllers(settings);
   // This node may reach the controllers only at the bootstrap addresses, so these are preferred if
   // they are as many.
   const areAllRegistered = voterIds.length > 0 && voterIds.length === registeredVoters.length;

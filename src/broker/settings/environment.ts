@@ -77,7 +77,7 @@ function isNonSettingVariable(variable: string): boolean {
 }
 
 /** Returns the config that a variable sets; undefined if the variable sets no config. */
-export function variableToSettingName(variable: string): string | undefined {
+export function envVariableToSettingName(variable: string): string | undefined {
   if (!variable.startsWith('KAFKA_')) return undefined;
 
   const isBitnami = variable.startsWith('KAFKA_CFG_');
@@ -113,7 +113,7 @@ export function readEnvironmentSettings(environment: Environment): SettingsSourc
   for (const variable of kafkaVariables) {
     const value = environment[variable] ?? '';
     const name =
-      variableToSettingName(variable) ?? mapLegacyPortVariable(variable, value, environment);
+      envVariableToSettingName(variable) ?? mapLegacyPortVariable(variable, value, environment);
     if (name === undefined || SERVICE_URL_PATTERN.test(value)) continue;
 
     values.set(name, withoutCommands(value));

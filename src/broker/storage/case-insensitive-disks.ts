@@ -17,7 +17,7 @@ import { type Files, StorageFailure } from '../../world/files.ts';
  * Whether the file system at `path` is case-insensitive. The directory must be formatted. Returns
  * false if the disk fails: only that disk goes offline, when its partitions are opened.
  */
-export function isCaseInsensitive(files: Files, path: string): boolean {
+export function isFileSystemCaseInsensitive(files: Files, path: string): boolean {
   const readInode = (name: string): number | undefined => files.stat(`${path}/${name}`)?.inode;
   try {
     const inode = readInode(META_PROPERTIES_FILE);
@@ -82,7 +82,7 @@ export async function removeTopicsWithoutDirectories(
 /** If the disk fails, only that disk goes offline, when its partitions are opened. */
 function listFoldersIfCaseInsensitive(files: Files, path: string): string[] {
   try {
-    if (!isCaseInsensitive(files, path)) return [];
+    if (!isFileSystemCaseInsensitive(files, path)) return [];
     return files.list(path).flatMap(({ name, directory }) => (directory ? [name] : []));
   } catch (error) {
     if (error instanceof StorageFailure) return [];

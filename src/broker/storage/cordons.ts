@@ -27,7 +27,7 @@ export function checkCordonedLogDirs(settings: BrokerConfigs): void {
   }
 }
 
-export const affectsCordons = (change: MetadataChange): boolean =>
+export const affectsCordonedLogDirs = (change: MetadataChange): boolean =>
   change.kind === 'featureChanged' ||
   (change.kind === 'configsChanged' && change.names.includes(CORDONED_LOG_DIRS));
 
@@ -35,7 +35,7 @@ export const affectsCordons = (change: MetadataChange): boolean =>
  * `directories` must be in the order of log.dirs. Resolves when the controller has recorded the
  * change.
  */
-export function applyCordons(
+export function applyCordonedLogDirs(
   controller: Controller & Metadata,
   settings: BrokerConfigs,
   directories: readonly LogDirectory[],

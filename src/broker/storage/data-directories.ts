@@ -20,7 +20,7 @@ import { DIRECTORY_LOST } from '../../wire/directory-id.ts';
 import { randomUuid } from '../../wire/uuid.ts';
 import { type Files, StorageFailure } from '../../world/files.ts';
 import type { World } from '../../world/world.ts';
-import { isCaseInsensitive } from './case-insensitive-disks.ts';
+import { isFileSystemCaseInsensitive } from './case-insensitive-disks.ts';
 import { SettingsError } from '../../config/settings-error.ts';
 import { isError } from '../../basics/thrown.ts';
 
@@ -169,7 +169,8 @@ export async function openDirectories(
     previousBrokerEpoch: findCommonBrokerEpoch(logDirs),
     namingRules: {
       isCaseInsensitive: logDirs.some(
-        ({ failure, path }) => failure === undefined && isCaseInsensitive(world.files, path),
+        ({ failure, path }) =>
+          failure === undefined && isFileSystemCaseInsensitive(world.files, path),
       ),
       hasReservedDeviceNames: process.platform === 'win32',
     },

@@ -67,7 +67,7 @@ async function writeBootstrapSnapshot(
 }
 
 /** Also completes a formatting that a crash has interrupted after `meta.properties` was written. */
-export async function formatIfNew(
+export async function formatMetadataDirectoryIfNew(
   world: Pick<World, 'files' | 'clock'>,
   path: string,
   formatOptions: StorageFormatOptions,

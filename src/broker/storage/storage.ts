@@ -19,7 +19,7 @@ import { Partitions } from '../../partition/partitions.ts';
 import type { Replication } from '../../partition/replication.ts';
 import { StorageFailure } from '../../world/files.ts';
 import { removeTopicsWithoutDirectories } from './case-insensitive-disks.ts';
-import { applyCordons, affectsCordons } from './cordons.ts';
+import { applyCordonedLogDirs, affectsCordonedLogDirs } from './cordons.ts';
 import {
   type DataDirectories,
   type NewDirectoryIdentity,
@@ -96,8 +96,8 @@ export async function openStorage(
 
   logDirectoryStates(directories, getLogManagerLogger(options));
   if (options.formatOptions !== undefined) {
-    const { formatIfNew } = await import('./formatting.ts');
-    await formatIfNew(world, directories.metadata.path, options.formatOptions);
+    const { formatMetadataDirectoryIfNew } = await import('./formatting.ts');
+    await formatMetadataDirectoryIfNew(world, directories.metadata.path, options.formatOptions);
   }
 
   const node = await openNode(options, nodeListeners, directories);
@@ -323,10 +323,10 @@ async function subscribeToMetadata(
     return partitions.apply(changes);
   });
 
-  await applyCordons(controller, settings, directories.logDirs);
+  await applyCordonedLogDirs(controller, settings, directories.logDirs);
   controller.onChange((changes) => {
-    if (!changes.some(affectsCordons)) return;
-    applyCordons(controller, settings, directories.logDirs).catch((error: unknown) =>
+    if (!changes.some(affectsCordonedLogDirs)) return;
+    applyCordonedLogDirs(controller, settings, directories.logDirs).catch((error: unknown) =>
       getLogManagerLogger(options).error('cannot record the cordoned data directories', { error }),
     );
   });

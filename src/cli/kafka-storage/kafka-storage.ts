@@ -7,7 +7,7 @@ import { dirname } from 'node:path';
 import { pluralize } from '../../basics/plural.ts';
 import { readSettingsFile } from '../../broker/settings/properties-file.ts';
 import { Settings } from '../../broker/settings/settings.ts';
-import { formatIfNew } from '../../broker/storage/formatting.ts';
+import { formatMetadataDirectoryIfNew } from '../../broker/storage/formatting.ts';
 import {
   formatMetaProperties,
   META_PROPERTIES_FILE,
@@ -125,7 +125,7 @@ async function formatDirectories(settings: Settings, options: ToolOptions): Prom
   for (const path of directories.filter((directory) => !formattedDirectories.includes(directory))) {
     files.makeDirectory(path);
     const hasMetadata = path === directories[0];
-    if (hasMetadata) await formatIfNew(world, path, formatPlan);
+    if (hasMetadata) await formatMetadataDirectoryIfNew(world, path, formatPlan);
 
     const voter = hasMetadata ? formatPlan.voters?.find(({ id }) => id === nodeId) : undefined;
     const directoryId =

@@ -1,6 +1,6 @@
 import { expect } from 'chai';
 import {
-  variableToSettingName,
+  envVariableToSettingName,
   readEnvironmentSettings,
   parseTopicSpec,
   parseTopicsFromEnvironment,
@@ -49,7 +49,7 @@ describe('Environment variables', () => {
   };
   for (const [variable, name] of Object.entries(names)) {
     it(`map ${variable} to ${name ?? 'no setting'}`, () => {
-      expect(variableToSettingName(variable)).to.equal(name);
+      expect(envVariableToSettingName(variable)).to.equal(name);
     });
   }
 

@@ -1,7 +1,10 @@
 /** Brokers on case-insensitive file systems. */
 import { expect } from 'chai';
 import { Broker } from '../../../src/library/broker.ts';
-import { isCaseInsensitive, removeTopicsWithoutDirectories } from '../../../src/broker/storage/case-insensitive-disks.ts';
+import {
+  isFileSystemCaseInsensitive,
+  removeTopicsWithoutDirectories,
+} from '../../../src/broker/storage/case-insensitive-disks.ts';
 import { createLogger } from '../../../src/server/logger.ts';
 import { buildBatch } from '../../../src/wire/record-batch-builder.ts';
 import { StorageFailure } from '../../../src/world/files.ts';
@@ -27,15 +30,15 @@ describe('A broker on a case-insensitive disk', () => {
   it('detects the disk by means of an existing file', async () => {
     const files = new FakeFiles(() => 0);
     await using broker = await Broker.start({ port: 0, dataDir: DATA, world: { files } });
-    expect(broker.dataDirs.map((path) => isCaseInsensitive(files, path))).to.deep.equal([false]);
-    expect(broker.dataDirs.map((path) => isCaseInsensitive(new FoldingFiles(files), path))).to.deep.equal([true]);
+    expect(broker.dataDirs.map((path) => isFileSystemCaseInsensitive(files, path))).to.deep.equal([false]);
+    expect(broker.dataDirs.map((path) => isFileSystemCaseInsensitive(new FoldingFiles(files), path))).to.deep.equal([true]);
   });
 
   it('does not report an error if the disk fails meanwhile, because other disks can still be used', () => {
     const beforeOperation = (operation: string, path: string): void => {
       throw new StorageFailure(operation, path, 'EIO');
     };
-    expect(isCaseInsensitive(new FakeFiles(() => 0, { beforeOperation }), DATA)).to.equal(false);
+    expect(isFileSystemCaseInsensitive(new FakeFiles(() => 0, { beforeOperation }), DATA)).to.equal(false);
   });
 
   it('removes only the topic whose directories could not be created', async () => {
