@@ -2,7 +2,7 @@
  * Runs one round on a cluster. It is similar to a round on a single broker, but has more clients and other faults. At the end, it
  * stops all nodes and compares their files.
  */
-import { verifyOfflineDirectory } from '../../src/cli/verify/verify.ts';
+import { verifyStoppedBrokerDataDir } from '../../src/cli/verify/verify.ts';
 import { TRANSACTION_INDEX_SUFFIX } from '../../src/log/segment-names.ts';
 import { NodeFiles } from '../../src/world/node-files.ts';
 import type { MetadataResponse } from '../../src/wire/generated/metadata.ts';
@@ -121,7 +121,7 @@ async function compareFiles(
   const damage: string[] = [];
   for (const [id, paths] of dataDirs) {
     for (const path of paths) {
-      const { entries } = await verifyOfflineDirectory(files, path);
+      const { entries } = await verifyStoppedBrokerDataDir(files, path);
       for (const { isHarmless, path: file, what } of entries) {
         // Apache Kafka writes wrong transaction indexes while it is a follower, so errors in these files are ignored: see
         // FINDINGS.md.

@@ -2,7 +2,7 @@
 import { createRequire } from 'node:module';
 import { homedir, tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { withToolName } from '../../src/cli/client-commands.ts';
+import { getArgsWithKafkaToolName } from '../../src/cli/client-commands.ts';
 import { storeCompiled } from '../compiled.ts';
 import { runCompiled } from '../launcher.ts';
 import { cacheFolders, type Program, unpack } from './unpack.ts';
@@ -55,7 +55,7 @@ function unpacked(program: Program): string | undefined {
 function argumentsOf(script: string): string[] {
   const [program = '', , ...args] = process.argv;
   if (args[0] === script) args.shift();
-  return [...withToolName([program, script, ...args], process.argv0)];
+  return [...getArgsWithKafkaToolName([program, script, ...args], process.argv0)];
 }
 
 const folder = unpacked(embedded(programName));

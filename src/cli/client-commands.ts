@@ -26,7 +26,10 @@ export const KAFKA_TOOL_NAMES = [
  * name: `kafka-topics --list` becomes `blumfeld kafka-topics --list`. `argv` starts with the
  * program and the script. An executable without a script has its name in `argv0`.
  */
-export function withToolName(argv: readonly string[], argv0: string): readonly string[] {
+export function getArgsWithKafkaToolName(
+  argv: readonly string[],
+  argv0: string,
+): readonly string[] {
   const names = [argv[1] ?? '', argv0].map(
     (path) => /(?:^|[\\/])(kafka-[a-z-]+)(?:\.sh)?$/.exec(path)?.[1] ?? '',
   );

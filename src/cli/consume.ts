@@ -9,7 +9,12 @@ import type { ReaderOptions } from '../client/reader/assigned-partition.ts';
 import { PartitionReader } from '../client/reader/partition-reader.ts';
 import { NodeClock } from '../world/node-clock.ts';
 import { type CommandAction, defineClientCommand, type CommandSession } from './client/command.ts';
-import { FORMAT_FLAGS, FormatDecoder, loadFormats, RECORD_PARTS } from './client/data-formats.ts';
+import {
+  FORMAT_FLAGS,
+  FormatDecoder,
+  loadKeyAndValueFormats,
+  RECORD_PARTS,
+} from './client/data-formats.ts';
 import { EXIT_CODE, Failure } from './client/failure.ts';
 import { type NoOpConfigValues, warnAboutIgnoredConfigs } from './client/ignored-configs.ts';
 import {
@@ -79,7 +84,7 @@ export const CONSUME_COMMAND = defineClientCommand({
         );
 
         const schemas = createRecordSchemas(session.client);
-        const decoder = new FormatDecoder(await loadFormats(formats));
+        const decoder = new FormatDecoder(await loadKeyAndValueFormats(formats));
         const printer = new Printer(session.output, maxRecords, async (topicRecord) => {
           const schemaDecodedRecord = await schemas?.decode(topicRecord, partsWithoutFormat);
           const record = decoder.decode(schemaDecodedRecord ?? topicRecord);

@@ -10,7 +10,7 @@ import { openExternalKafkaFixture } from '../library/other-kafka/fixture.ts';
 import { NeedsBlumfeld, NeedsSettings } from '../other-kafka/needs-blumfeld.ts';
 import { formatProcessName } from '../world/node-claimant.ts';
 import { parseArguments } from './arguments.ts';
-import { onEndOfInput, onShutdownSignals } from './signals.ts';
+import { onStdinEnd, onShutdownSignals } from './signals.ts';
 import { START_FLAGS, parseStartOptions } from './start/options.ts';
 
 const printJsonLine = (line: object): void =>
@@ -25,7 +25,7 @@ export async function runFixtureCommand([
   const { signal } = stopController;
   const stopRequested = new Promise((resolve) => signal.addEventListener('abort', resolve));
   onShutdownSignals(() => stopController.abort());
-  onEndOfInput(() => stopController.abort());
+  onStdinEnd(() => stopController.abort());
 
   try {
     // `NeedsBlumfeld` is the error for a feature that the external Kafka lacks.

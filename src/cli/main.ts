@@ -5,8 +5,8 @@ import { loadAllCommands, COMMAND_LOADERS } from './commands.ts';
 
 async function buildHelpText(): Promise<string> {
   const { formatMainHelp } = await import('./help.ts');
-  const { formatManualLocation } = await import('./manual.ts');
-  return `${formatMainHelp(await loadAllCommands())}\n${formatManualLocation()}`;
+  const { formatUserManualLocation } = await import('./manual.ts');
+  return `${formatMainHelp(await loadAllCommands())}\n${formatUserManualLocation()}`;
 }
 
 async function main([command, ...args]: readonly string[]): Promise<number> {

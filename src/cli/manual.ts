@@ -9,7 +9,7 @@ const MANUAL_INDEX_PATH = 'docs/README.md';
 /** Relative to build/bin/parts, and to build/src/cli. */
 const PACKAGE_ROOT = '../../../';
 
-export function formatManualLocation(): string {
+export function formatUserManualLocation(): string {
   const path = fileURLToPath(new URL(`${PACKAGE_ROOT}${MANUAL_INDEX_PATH}`, import.meta.url));
   const isInstalled = new NodeFiles().stat(path) !== undefined;
   const location = isInstalled ? path : `${MANUAL_INDEX_PATH} in Blumfeld's repository`;

@@ -9,7 +9,7 @@ import { defineClientCommand, type CommandSession } from './client/command.ts';
 import {
   createFormatEncoder,
   FORMAT_FLAGS,
-  loadFormats,
+  loadKeyAndValueFormats,
   RECORD_PARTS,
 } from './client/data-formats.ts';
 import { parseBackslashEscapes } from './client/escapes.ts';
@@ -282,7 +282,7 @@ function createEncoderLoader(
   const formats = { key: resolveFormat(values, 'key'), value: resolveFormat(values, 'value') };
 
   return async (schemas) => {
-    const loadedFormats = await loadFormats(formats);
+    const loadedFormats = await loadKeyAndValueFormats(formats);
     const formatEncoders = {
       key: loadedFormats.key && createFormatEncoder(loadedFormats.key),
       value: loadedFormats.value && createFormatEncoder(loadedFormats.value),

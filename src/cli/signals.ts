@@ -23,7 +23,7 @@ export function onShutdownSignals(
  * Calls `stop` when standard input ends. If another program holds the other end of it as a pipe,
  * that is at the latest when this program ends, even if it is killed.
  */
-export function onEndOfInput(stop: () => void): void {
+export function onStdinEnd(stop: () => void): void {
   const { stdin } = process;
   for (const event of ['end', 'error'] as const) stdin.once(event, stop);
   stdin.resume();

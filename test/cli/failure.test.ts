@@ -1,6 +1,6 @@
 import { expect } from 'chai';
 import { toCommandFailure } from '../../src/cli/client/failure.ts';
-import { formatJavaReason } from '../../src/cli/kafka-tools/java-errors.ts';
+import { formatCaughtErrorLikeJava } from '../../src/cli/kafka-tools/java-errors.ts';
 import { toFailure as httpFailureOf } from '../../src/control/failure.ts';
 import { ErrorCode } from '../../src/wire/generated/errors.ts';
 import { Refusal } from '../../src/wire/refusal.ts';
@@ -12,6 +12,6 @@ describe('a Refusal at the edge', () => {
       const refusal = new Refusal('unavailable', message, { subject: 'broker 1', errorCode: ErrorCode[name] });
       expect(toCommandFailure(refusal)).to.include({ message, exitCode: 3 });
       expect(httpFailureOf(refusal)).to.include({ message, code: 'unavailable' });
-      expect(formatJavaReason(refusal)).to.equal(message);
+      expect(formatCaughtErrorLikeJava(refusal)).to.equal(message);
     });
 });

@@ -12,7 +12,7 @@ import { promisify } from 'node:util';
 import { expect } from 'chai';
 import { freePort } from '../../compat/free-port.ts';
 import { Broker } from '../../src/library/broker.ts';
-import { withToolName } from '../../src/cli/client-commands.ts';
+import { getArgsWithKafkaToolName } from '../../src/cli/client-commands.ts';
 import { runCommand } from '../support/child-broker.ts';
 import { runClient } from '../support/client-command.ts';
 import { KEEPS_OLD_RECORDS } from '../support/old-records.ts';
@@ -141,13 +141,17 @@ describe('the Kafka tools', function () {
       '--list',
     ]);
     expect(stdout).to.contain('c\n');
-    expect(withToolName(['/opt/blumfeld', '/opt/blumfeld', '--list'], 'kafka-topics')).to.deep.equal([
+    expect(getArgsWithKafkaToolName(['/opt/blumfeld', '/opt/blumfeld', '--list'], 'kafka-topics')).to.deep.equal([
       '/opt/blumfeld',
       '/opt/blumfeld',
       'kafka-topics',
       '--list',
     ]);
-    expect(withToolName(['node', '/bin/blumfeld', 'start'], 'node')).to.deep.equal(['node', '/bin/blumfeld', 'start']);
+    expect(getArgsWithKafkaToolName(['node', '/bin/blumfeld', 'start'], 'node')).to.deep.equal([
+      'node',
+      '/bin/blumfeld',
+      'start',
+    ]);
   });
 
   it('wait for a broker that is still starting', async () => {

@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { expect } from 'chai';
 import { Broker } from '../../src/library/broker.ts';
 import { Cluster } from '../../src/library/cluster.ts';
-import { formatUnconfirmedLines } from '../../src/cli/client/unconfirmed.ts';
+import { formatUnacknowledgedLines } from '../../src/cli/client/unconfirmed.ts';
 import { runClient, startClient } from '../support/client-command.ts';
 
 const numbers = (from: number, count: number): number[] => Array.from({ length: count }, (_unused, i) => from + i);
@@ -82,7 +82,7 @@ describe('blumfeld produce, after a failure,', function () {
     });
 
   it('counts the lines that are too many to list', () => {
-    const text = formatUnconfirmedLines({ 'not stored': numbers(1, 30).map((n) => 2 * n), unknown: [1] }, 29, undefined);
+    const text = formatUnacknowledgedLines({ 'not stored': numbers(1, 30).map((n) => 2 * n), unknown: [1] }, 29, undefined);
     expect(text).to.match(/^Not stored: lines 2, 4, .*, 40 and 10 of the lines 42-60\nUnknown whether stored: line 1\n/);
   });
 });

@@ -2,7 +2,7 @@
 import { expect } from 'chai';
 import { Broker } from '../../src/library/broker.ts';
 import {
-  parseDecodedProperty,
+  parseDecodedKeyAndValue,
   findPartsDecodedByFormatFlag,
   SchemaMapping,
   JSON_ONLY_PLACEHOLDER_BYTES,
@@ -69,7 +69,7 @@ describe('The schemas of a proof', () => {
     const jsonOnly = {
       ...order(1),
       value: JSON_ONLY_PLACEHOLDER_BYTES,
-      decoded: parseDecodedProperty('{"decoded": {"value": {"id": 7}}}'),
+      decoded: parseDecodedKeyAndValue('{"decoded": {"value": {"id": 7}}}'),
     };
     const changed = { ...order(90, '{"id":7}'), value: Buffer.from([0, 0, 0, 0, 90, 2, 55]) };
     const all = await bytesOf(mapping, order(90), order(90, '{"id":7}'), jsonOnly, changed);

@@ -6,7 +6,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { Broker } from '../../src/library/broker.ts';
 import type { Finding } from '../../src/cli/verify/findings.ts';
-import { verifyOfflineDirectory } from '../../src/cli/verify/verify.ts';
+import { verifyStoppedBrokerDataDir } from '../../src/cli/verify/verify.ts';
 import { TIME_ENTRY_SIZE } from '../../src/log/time-index.ts';
 import { readInt64 } from '../../src/wire/int64.ts';
 import { parseBatches } from '../../src/wire/record-batch.ts';
@@ -29,11 +29,13 @@ async function wrongIn(files: FakeFiles): Promise<Finding[]> {
       if (!READING.has(operation)) throw new Error(`verify does ${operation} ${path}`);
     },
   });
-  return (await verifyOfflineDirectory(watched, DATA)).entries.filter(({ isHarmless }) => !isHarmless);
+  return (await verifyStoppedBrokerDataDir(watched, DATA)).entries.filter(({ isHarmless }) => !isHarmless);
 }
 
 const rebuiltIn = async (files: FakeFiles): Promise<Finding[]> =>
-  (await verifyOfflineDirectory(files, DATA)).entries.filter(({ what }) => what.endsWith('the next start rebuilds this index'));
+  (await verifyStoppedBrokerDataDir(files, DATA)).entries.filter(({ what }) =>
+    what.endsWith('the next start rebuilds this index'),
+  );
 
 /**
  * Returns whether a changed time index entry is still correct. An entry covers all batches up to its offset, so other offsets can

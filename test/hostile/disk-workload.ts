@@ -3,7 +3,7 @@
  * check confirms that everything acknowledged exists. Used by tests with disk errors and power failures.
  */
 import { expect } from 'chai';
-import { verifyOfflineDirectory } from '../../src/cli/verify/verify.ts';
+import { verifyStoppedBrokerDataDir } from '../../src/cli/verify/verify.ts';
 import { checkLogInvariants } from '../../src/log/invariants.ts';
 import { buildBatch } from '../../src/wire/record-batch-builder.ts';
 import { decodeBatchRecords } from '../../src/wire/record.ts';
@@ -222,7 +222,7 @@ export async function everythingIsThere(files: FakeFiles, owed: Owed, dataDir = 
   expect(world.errors, 'errors after the restart').to.deep.equal([]);
   await world.stop();
   for (const path of dataDir.split(',')) {
-    const { entries } = await verifyOfflineDirectory(files, path);
+    const { entries } = await verifyStoppedBrokerDataDir(files, path);
     // A truncated producer snapshot may remain, because the broker replaces it only when a startup needs it.
     const wrong = entries.filter(({ isHarmless, what }) => !isHarmless && !what.includes('producers are read from the log'));
     expect(wrong.map(({ path: file, position, what }) => `${file} at ${position}: ${what}`).join(', '), path).to.equal('');

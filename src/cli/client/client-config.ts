@@ -21,7 +21,7 @@ import { NodeFiles } from '../../world/node-files.ts';
 import { NodeNetwork } from '../../world/node-network.ts';
 import { NodeRandom } from '../../world/node-random.ts';
 import { getSecureContext } from '../../world/node-tls.ts';
-import { type Properties, createConfigFailure, requireBuiltInClasses } from './client-file.ts';
+import { type Properties, createConfigFailure, rejectCustomJavaClasses } from './client-file.ts';
 import { EXIT_CODE, Failure } from './failure.ts';
 import { IGNORED_CONNECTION_CONFIGS, warnAboutIgnoredConfigs } from './ignored-configs.ts';
 import { createLenientConfigReader } from './java-configs.ts';
@@ -242,7 +242,7 @@ export function readMsProperty(
 }
 
 function buildTlsClientOptions(properties: Properties, sourceName: string): TlsCaller {
-  requireBuiltInClasses(TLS_CLASS_CONFIGS, properties, sourceName);
+  rejectCustomJavaClasses(TLS_CLASS_CONFIGS, properties, sourceName);
   const tlsSettings = loadClientTlsSettings(properties, sourceName);
   validateTlsSettings(tlsSettings, sourceName);
 

@@ -12,7 +12,7 @@ export const createConfigFailure = (name: string, sourceName: string, reason: st
   new Failure(`${name} (${sourceName}) ${reason}`, EXIT_CODE.usageError);
 
 /** Rejects configs that name any other Java class, because this client cannot run it. */
-export function requireBuiltInClasses(
+export function rejectCustomJavaClasses(
   configNames: readonly string[],
   properties: Properties,
   sourceName: string,

@@ -52,7 +52,7 @@ export interface LoadedFormat {
 }
 
 /** Throws a Failure if the file of a schema cannot be used. */
-export async function loadFormats({
+export async function loadKeyAndValueFormats({
   key,
   value,
 }: ByRecordPart<DataFormat>): Promise<ByRecordPart<LoadedFormat>> {

@@ -20,10 +20,10 @@ import { booleanFlag, type FlagValues } from '../flags.ts';
 import type { TopicRecord } from './record-format.ts';
 import { suggestJsonFix, type RecordPartEncoder } from './record-json.ts';
 import {
-  mayHaveSubjects,
+  mayTopicHaveSchemaSubjects,
   ignoreNotFound,
   createRegistryFromFlags,
-  openBuiltInRegistry,
+  openRegistryUnlessOtherVendor,
   REGISTRY_FLAGS,
   fetchSchemasTopicErrorCode,
 } from './registry.ts';
@@ -49,7 +49,7 @@ export function createRecordSchemasFactory(
  */
 const SCHEMA_LOOKUP_RETRY_MS = 10_000;
 
-export interface ResolvedSchema {
+export interface SchemaWithCodec {
   readonly schema: SchemaWithReferences;
   readonly codec: RecordCodec;
 }
@@ -60,10 +60,10 @@ export class RecordSchemas {
   readonly #client: KafkaClient;
   readonly #explicitRegistry: SchemaRegistry | undefined;
   readonly #advice: string;
-  readonly #findClusterRegistry: typeof openBuiltInRegistry;
+  readonly #findClusterRegistry: typeof openRegistryUnlessOtherVendor;
   #registry: Promise<SchemaRegistry | undefined> | undefined;
   /** By id or GUID, and by subject. */
-  readonly #schemasByCacheKey = new Map<string, Promise<ResolvedSchema | undefined>>();
+  readonly #schemasByCacheKey = new Map<string, Promise<SchemaWithCodec | undefined>>();
   /** When to ask again for schemas that the registry does not know. */
   readonly #retryAtMsByCacheKey = new Map<string, number>();
   /** Schemas whose records could not be decoded. */
@@ -77,7 +77,7 @@ export class RecordSchemas {
     client: KafkaClient,
     explicitRegistry: SchemaRegistry | undefined,
     advice = 'use --schema-registry URL, or --raw for bytes',
-    findClusterRegistry = openBuiltInRegistry,
+    findClusterRegistry = openRegistryUnlessOtherVendor,
   ) {
     this.#client = client;
     this.#explicitRegistry = explicitRegistry;
@@ -186,7 +186,7 @@ export class RecordSchemas {
 
   /** Returns false if the topic has neither a subject for its keys nor one for its values. */
   async mayHaveSubjects(topic: string): Promise<boolean> {
-    return this.#explicitRegistry !== undefined || mayHaveSubjects(this.#client, topic);
+    return this.#explicitRegistry !== undefined || mayTopicHaveSchemaSubjects(this.#client, topic);
   }
 
   async #decodePart(
@@ -208,7 +208,7 @@ export class RecordSchemas {
       return undefined;
     };
 
-    let resolvedSchema: ResolvedSchema | undefined;
+    let resolvedSchema: SchemaWithCodec | undefined;
     try {
       resolvedSchema = await this.findSchema(schemaReference.id, `${topicRecord.topic}-${part}`);
     } catch (error) {
@@ -246,7 +246,7 @@ export class RecordSchemas {
    * Returns undefined if the registry does not know the schema. `subject` selects the context of an
    * id.
    */
-  findSchema(id: number | string, subject: string): Promise<ResolvedSchema | undefined> {
+  findSchema(id: number | string, subject: string): Promise<SchemaWithCodec | undefined> {
     const cacheKey = `${id} ${subject}`;
     const now = this.#client.clock.monotonic();
     const cachedLookup = this.#schemasByCacheKey.get(cacheKey);
@@ -263,7 +263,7 @@ export class RecordSchemas {
     return pendingLookup;
   }
 
-  async #load(id: number | string, subject: string): Promise<ResolvedSchema | undefined> {
+  async #load(id: number | string, subject: string): Promise<SchemaWithCodec | undefined> {
     const registry = await this.getRegistry();
     const { signal } = new AbortController();
     const schema = await ignoreNotFound(async () =>

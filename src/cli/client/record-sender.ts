@@ -19,9 +19,9 @@ import { buildIgnoredProducerConfigs, parseProducerLimits } from './producer-con
 import type { InputRecord } from './record-json.ts';
 import { RetentionWarning } from './retention-warning.ts';
 import {
-  type UnconfirmedRecordNumbers,
-  formatUnconfirmedLines,
-  formatUnconfirmedRecords,
+  type UnacknowledgedRecordNumbers,
+  formatUnacknowledgedLines,
+  formatStoredRecordCounts,
 } from './unconfirmed.ts';
 
 /** The first versions of Produce with record batches, and with zstd. */
@@ -53,7 +53,7 @@ export class RecordSender {
   readonly #writer: RecordWriter;
   readonly #options: SenderOptions;
   readonly #retentionWarning: RetentionWarning;
-  readonly #unconfirmedNumbers: UnconfirmedRecordNumbers = { 'not stored': [], unknown: [] };
+  readonly #unconfirmedNumbers: UnacknowledgedRecordNumbers = { 'not stored': [], unknown: [] };
   #lastRecordNumber = 0;
   #storedCount = 0;
   #possibleDuplicateCount = 0;
@@ -141,7 +141,7 @@ export class RecordSender {
       }
     } finally {
       await this.#flushAndThrowIfFailed(() =>
-        formatUnconfirmedLines(
+        formatUnacknowledgedLines(
           this.#unconfirmedNumbers,
           this.#storedCount,
           isInputExhausted ? undefined : this.#lastRecordNumber,
@@ -167,7 +167,7 @@ export class RecordSender {
   /** Resolves when the brokers have acknowledged all records. Throws Failure. */
   flush(): Promise<void> {
     return this.#flushAndThrowIfFailed(() =>
-      formatUnconfirmedRecords(this.#unconfirmedNumbers, this.#storedCount),
+      formatStoredRecordCounts(this.#unconfirmedNumbers, this.#storedCount),
     );
   }
 

@@ -25,7 +25,7 @@ import { NodeClock } from '../../world/node-clock.ts';
 import { createHttpClient } from '../../world/node-http-caller.ts';
 import { NodeRandom } from '../../world/node-random.ts';
 import { valueFlag, type FlagValues } from '../flags.ts';
-import { REGISTRY_CA_FLAG, parseRegistryConfig } from '../start/control-options.ts';
+import { REGISTRY_CA_FLAG, parseExternalRegistryConfig } from '../start/control-options.ts';
 import type { CommandSession } from './command.ts';
 
 export const REGISTRY_FLAGS = {
@@ -67,7 +67,9 @@ export function createRegistryFromAddress(
   addressName?: string,
 ): SchemaRegistry | undefined {
   const address = /^\d+$/.test(urlOrPort ?? '') ? `http://localhost:${urlOrPort}` : urlOrPort;
-  return createRegistryFromConfig(parseRegistryConfig(address, ca, environment, addressName));
+  return createRegistryFromConfig(
+    parseExternalRegistryConfig(address, ca, environment, addressName),
+  );
 }
 
 /** The registry whose ids the records of another cluster contain. */
@@ -120,7 +122,7 @@ export function createLazyClusterRegistry(client: KafkaClient): SchemaRegistry {
  * The same as `openClusterRegistry`, but returns undefined if a registry of another vendor writes
  * to the topic. Scripts for earlier releases write and read the bytes of such records.
  */
-export async function openBuiltInRegistry(
+export async function openRegistryUnlessOtherVendor(
   client: KafkaClient,
 ): Promise<SchemaRegistry | undefined> {
   const { registry, hasForeignWriter } = await openEmbeddedRegistry(client);
@@ -173,7 +175,10 @@ export async function fetchSchemasTopicErrorCode(client: KafkaClient): Promise<n
  * Returns false if the cluster's topic of schemas has no subject or alias that contains this name
  * of a topic. With many subjects, that takes much less time than to open the registry.
  */
-export async function mayHaveSubjects(client: KafkaClient, topic: string): Promise<boolean> {
+export async function mayTopicHaveSchemaSubjects(
+  client: KafkaClient,
+  topic: string,
+): Promise<boolean> {
   if ((await fetchSchemasTopicErrorCode(client)) !== 0) return false;
 
   const { SchemasTopic } = await import('../../registry/topic/schemas-topic.ts');

@@ -10,7 +10,7 @@ import {
   readConfiguredFile,
   type Properties,
   createConfigFailure,
-  requireBuiltInClasses,
+  rejectCustomJavaClasses,
 } from './client-file.ts';
 import { EXIT_CODE, Failure } from './failure.ts';
 import { IAM_HANDLER_CLASS_PATTERN, createIamLogin, type IamLoginContext } from './iam-login.ts';
@@ -66,7 +66,7 @@ export function createSaslLogin(context: SaslLoginContext): SaslLogin {
   );
   const hasIamHandler = !nonIamClassConfigs.includes(LOGIN_HANDLER_CONFIG);
   if (mechanism === IAM_MECHANISM || (mechanism === OAUTHBEARER_MECHANISM && hasIamHandler)) {
-    requireBuiltInClasses(nonIamClassConfigs, properties, sourceName);
+    rejectCustomJavaClasses(nonIamClassConfigs, properties, sourceName);
     const hasModule = properties.has('sasl.jaas.config') || context.jaasFile !== undefined;
     return createIamLogin(
       mechanism,
@@ -75,7 +75,7 @@ export function createSaslLogin(context: SaslLoginContext): SaslLogin {
     );
   }
 
-  requireBuiltInClasses(SASL_CLASS_CONFIGS, properties, sourceName);
+  rejectCustomJavaClasses(SASL_CLASS_CONFIGS, properties, sourceName);
   const { options } = readLoginModule(context);
   if (mechanism === OAUTHBEARER_MECHANISM) {
     return {

@@ -6,13 +6,13 @@ import { pluralize } from '../../basics/plural.ts';
 import type { FailedOutcome } from '../../client/writer/outcome.ts';
 
 /** The numbers of the lines or records that no broker has acknowledged, in any order. */
-export type UnconfirmedRecordNumbers = Readonly<Record<FailedOutcome['status'], number[]>>;
+export type UnacknowledgedRecordNumbers = Readonly<Record<FailedOutcome['status'], number[]>>;
 
 const MAX_RANGES = 20;
 
 /** `lastReadLine`: the last line that was read, if the input may have more. */
-export function formatUnconfirmedLines(
-  unconfirmedNumbers: UnconfirmedRecordNumbers,
+export function formatUnacknowledgedLines(
+  unconfirmedNumbers: UnacknowledgedRecordNumbers,
   storedCount: number,
   lastReadLine: number | undefined,
 ): string {
@@ -31,8 +31,8 @@ export function formatUnconfirmedLines(
   return reportLines.join('\n');
 }
 
-export const formatUnconfirmedRecords = (
-  { unknown: unknownStatusNumbers }: UnconfirmedRecordNumbers,
+export const formatStoredRecordCounts = (
+  { unknown: unknownStatusNumbers }: UnacknowledgedRecordNumbers,
   storedCount: number,
 ): string => {
   const unknownCount = unknownStatusNumbers.length;

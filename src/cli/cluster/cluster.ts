@@ -9,7 +9,7 @@ import type { ClusterControl } from './control.ts';
 import { CLUSTER_FLAGS, type ClusterCommandOptions, parseClusterOptions } from './options.ts';
 import { ClusterProcesses, type NodeProcess } from './processes.ts';
 import { defineCommand } from '../command.ts';
-import { onEndOfInput, onShutdownSignals } from '../signals.ts';
+import { onStdinEnd, onShutdownSignals } from '../signals.ts';
 import { formatWorstCaseNotice } from '../start/ready-message.ts';
 
 export const CLUSTER_COMMAND = defineCommand({
@@ -27,7 +27,7 @@ async function runCluster(options: ClusterCommandOptions): Promise<number> {
       () => resolve('stopped'),
       () => processes?.kill(),
     );
-    if (options.stopAtEof) onEndOfInput(() => resolve('stopped'));
+    if (options.stopAtEof) onStdinEnd(() => resolve('stopped'));
   });
 
   try {

@@ -13,7 +13,7 @@ import { defineClientCommand, type CommandSession } from '../client/command.ts';
 import {
   type ByRecordPart,
   FORMAT_FLAGS,
-  loadFormats,
+  loadKeyAndValueFormats,
   RECORD_PARTS,
 } from '../client/data-formats.ts';
 import { Failure } from '../client/failure.ts';
@@ -41,7 +41,7 @@ import {
   prepareTargetTopic,
   planTopicCopy,
   requireDistinctClusters,
-  type TopicPlan,
+  type TopicCopyPlan,
 } from './topic.ts';
 import {
   repeatableFlag,
@@ -164,7 +164,7 @@ export const COPY_COMMAND = defineClientCommand({
         // target as it was.
         const readRange = createRangeReader(source);
         const ranges = await resolveCopyRanges(source, topics, start, readRange);
-        const plans: TopicPlan[] = [];
+        const plans: TopicCopyPlan[] = [];
         for (const range of ranges) {
           plans.push(await planTopicCopy(range, session.client, values.append));
         }
@@ -204,7 +204,7 @@ export const COPY_COMMAND = defineClientCommand({
 async function loadCopyFormats(
   requestedFormats: ByRecordPart<DataFormat>,
 ): Promise<ByRecordPart<MaskableFormat>> {
-  const { key, value } = await loadFormats(requestedFormats);
+  const { key, value } = await loadKeyAndValueFormats(requestedFormats);
   return {
     key: key && { ...key, shape: await loadValueShapeForMasking(key.format) },
     value: value && { ...value, shape: await loadValueShapeForMasking(value.format) },

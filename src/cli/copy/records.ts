@@ -13,7 +13,7 @@ import type { KafkaRecord } from '../../wire/record.ts';
 import type { ByRecordPart, LoadedFormat } from '../client/data-formats.ts';
 import type { TopicRecord } from '../client/record-format.ts';
 import type { InputRecord } from '../client/record-json.ts';
-import type { ResolvedSchema, RecordSchemas } from '../client/record-schemas.ts';
+import type { SchemaWithCodec, RecordSchemas } from '../client/record-schemas.ts';
 import {
   type MaskedField,
   RecordMasker,
@@ -108,7 +108,7 @@ export class RecordCopier {
       );
     }
 
-    const json = tryDecode(resolvedSchema, schemaReference.data);
+    const json = tryDecodeWithSchema(resolvedSchema, schemaReference.data);
     // Other binary data can look like the id of a schema.
     if (json === undefined) {
       return this.#copyWithOriginalSchemaId(
@@ -155,7 +155,7 @@ export class RecordCopier {
     part: RecordPart,
     json: string,
     { id, data }: SchemaIdAndData,
-    { schema, codec }: ResolvedSchema,
+    { schema, codec }: SchemaWithCodec,
     masker: RecordMasker,
   ): Promise<Uint8Array> {
     const protobufMessageName = codec.messages?.readName(data);
@@ -184,7 +184,7 @@ function maskWithFormat(
   bytes: Buffer,
   masker: RecordMasker,
 ): Buffer {
-  const json = tryDecode({ codec }, bytes);
+  const json = tryDecodeWithSchema({ codec }, bytes);
   if (json === undefined && masker.hasMasksForPart(part)) {
     throw new Unmaskable(`the ${part} does not fit ${flag}`);
   }
@@ -235,8 +235,8 @@ export function replaceSchemaIdAndData(
  * Returns undefined if the data does not match the schema. The error could contain values that have
  * to be masked.
  */
-export function tryDecode(
-  { codec }: Pick<ResolvedSchema, 'codec'>,
+export function tryDecodeWithSchema(
+  { codec }: Pick<SchemaWithCodec, 'codec'>,
   data: Uint8Array,
 ): string | undefined {
   try {

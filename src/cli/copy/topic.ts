@@ -23,13 +23,16 @@ const RETENTION_CONFIG = 'retention.ms';
 
 type Configs = Readonly<Record<string, string>>;
 
-export interface CopyClusters {
+export interface SourceAndTargetClusters {
   readonly source: Kafka;
   readonly target: Kafka;
 }
 
 /** Throws a Failure if both are the same cluster. */
-export async function requireDistinctClusters({ source, target }: CopyClusters): Promise<void> {
+export async function requireDistinctClusters({
+  source,
+  target,
+}: SourceAndTargetClusters): Promise<void> {
   const [sourceIdentity, targetIdentity] = await Promise.all([
     fetchClusterIdentity(source),
     fetchClusterIdentity(target),
@@ -57,7 +60,7 @@ async function fetchClusterIdentity(kafka: Kafka) {
 }
 
 /** Records to copy, and the state of their topic in the target. */
-export interface TopicPlan extends CopyRange {
+export interface TopicCopyPlan extends CopyRange {
   /** The number of partitions in the target; 0 if it lacks the topic. */
   readonly partitionCount: number;
   /** Whether the target has the topic, with records. */
@@ -69,7 +72,7 @@ export async function planTopicCopy(
   range: CopyRange,
   target: Kafka,
   isAppending: boolean,
-): Promise<TopicPlan> {
+): Promise<TopicCopyPlan> {
   const { topic, startOffsets } = range;
   const { name } = topic;
   const { topics } = await target.sendToAnyBroker('metadata', {
@@ -107,8 +110,8 @@ export async function planTopicCopy(
  * LogAppendTime the broker would replace the timestamps of the copied records.
  */
 export async function prepareTargetTopic(
-  plan: TopicPlan,
-  { source, target }: CopyClusters,
+  plan: TopicCopyPlan,
+  { source, target }: SourceAndTargetClusters,
 ): Promise<() => Promise<void>> {
   const { topic, partitionCount, hasRecords } = plan;
   const { name, partitions } = topic;

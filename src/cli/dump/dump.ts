@@ -14,7 +14,7 @@ import type { Files } from '../../world/files.ts';
 import { NodeFiles } from '../../world/node-files.ts';
 import {
   dumpOffsetIndex,
-  dumpSnapshot,
+  dumpProducerSnapshot,
   dumpTimeIndex,
   dumpTransactionIndex,
 } from './index-file.ts';
@@ -52,7 +52,7 @@ const DUMPER_BY_SUFFIX: { readonly [suffix: string]: FileDumper } = {
   '.index': dumpOffsetIndex,
   '.timeindex': dumpTimeIndex,
   '.txnindex': dumpTransactionIndex,
-  '.snapshot': (files, path) => dumpSnapshot(files, path),
+  '.snapshot': (files, path) => dumpProducerSnapshot(files, path),
 };
 
 const DUMPER_BY_FILE_NAME: { readonly [name: string]: FileDumper } = {

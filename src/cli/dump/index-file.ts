@@ -51,7 +51,7 @@ export function* dumpTransactionIndex(
   for (const entry of entries) yield createDumpItem({ ...entry });
 }
 
-export function* dumpSnapshot(files: Files, path: string): Generator<DumpItem> {
+export function* dumpProducerSnapshot(files: Files, path: string): Generator<DumpItem> {
   const producers = parseProducerSnapshot(files.readFile(path));
   if (producers === undefined) {
     throw createDamagedFileError(path, 'its version is unknown or its checksum does not match');

@@ -39,7 +39,7 @@ export const parseStorageOptions = (args: readonly string[]): ToolOptions =>
  * `version` is the name of the metadata.version. `warn` gets the options that have no effect.
  * Throws an Error for the user.
  */
-export function buildFormatPlan(
+export function buildStorageFormatOptions(
   options: ToolOptions,
   settings: BrokerConfigs,
   warn: (message: string) => void,

@@ -20,7 +20,7 @@ import { NodeClock } from '../../world/node-clock.ts';
 import { NodeFiles } from '../../world/node-files.ts';
 import { NodeRandom } from '../../world/node-random.ts';
 import { formatFeatureDependencies, formatVersionMapping } from './format-features.ts';
-import { buildFormatPlan, parseStorageOptions } from './format-options.ts';
+import { buildStorageFormatOptions, parseStorageOptions } from './format-options.ts';
 import { findFormerDirectoryId } from './former-directory.ts';
 import type { ToolOptions } from '../kafka-tools/tool-options.ts';
 
@@ -99,7 +99,7 @@ async function formatDirectories(settings: Settings, options: ToolOptions): Prom
     throw new Error('The cluster ID is empty; create one with kafka-storage random-uuid');
   }
 
-  const formatPlan = buildFormatPlan(
+  const formatPlan = buildStorageFormatOptions(
     options,
     settings,
     (message) => void process.stderr.write(`${message}\n`),

@@ -3,7 +3,7 @@ import type { NewOffset } from '../../admin/group-changes.ts';
 import type { Assigned, GroupDescription } from '../../admin/group-kinds.ts';
 import { ErrorCode } from '../../wire/generated/errors.ts';
 import { type TopicPartitions, parseTopicPartitions } from '../client/topic-partitions.ts';
-import { formatJavaReason } from './java-errors.ts';
+import { formatCaughtErrorLikeJava } from './java-errors.ts';
 import { parseDateTimeMs } from '../client/java-time.ts';
 import { padColumn, printToStderr, type ToolInvocation } from './tool.ts';
 import { type ToolOptions, UsageError } from './tool-options.ts';
@@ -90,7 +90,7 @@ export async function deleteGroupsAndReport(
       () => deletedGroups.push(`'${groupId}'`),
       (error: unknown) =>
         failureLines.push(
-          `* Group '${groupId}' could not be deleted due to: ${formatJavaReason(error)}`,
+          `* Group '${groupId}' could not be deleted due to: ${formatCaughtErrorLikeJava(error)}`,
         ),
     );
   }

@@ -19,7 +19,7 @@ export const formatJavaError = (errorCode: number, errorMessage?: string | null)
   `${getJavaExceptionName(errorCode)}: ${getJavaErrorMessage(errorCode, errorMessage)}`;
 
 /** Formats an error of one item in a list of changes. */
-export function formatJavaReason(error: unknown): string {
+export function formatCaughtErrorLikeJava(error: unknown): string {
   const responseError = getBrokerResponseError(error);
   return responseError === undefined
     ? getErrorMessage(error)

@@ -2,7 +2,7 @@
 import { groupByTopic, toPartitionKey } from '../../client/partition-offsets.ts';
 import { deleteRecords } from '../../admin/topic-changes.ts';
 import { ErrorCode } from '../../wire/generated/errors.ts';
-import { formatJavaError, formatJavaReason } from './java-errors.ts';
+import { formatJavaError, formatCaughtErrorLikeJava } from './java-errors.ts';
 import { readOffsetsFile } from './partitions-file.ts';
 import type { KafkaTool } from './tool.ts';
 
@@ -25,7 +25,7 @@ export const KAFKA_DELETE_RECORDS: KafkaTool = {
               : `low_watermark: ${deletion.startOffset}`;
           lines.push(`partition: ${partitionLabel}\t${result}\n`);
         } catch (error) {
-          lines.push(`partition: ${partitionLabel}\terror: ${formatJavaReason(error)}\n`);
+          lines.push(`partition: ${partitionLabel}\terror: ${formatCaughtErrorLikeJava(error)}\n`);
         }
       }
     }

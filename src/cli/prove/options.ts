@@ -29,7 +29,7 @@ import { createLineWarningReporter, parseJsonRecord } from '../client/record-jso
 import { decodeUtf8Line, TextLineSplitter } from '../client/record-lines.ts';
 import { createSourceRegistry } from '../client/registry.ts';
 import {
-  parseDecodedProperty,
+  parseDecodedKeyAndValue,
   findPartsDecodedByFormatFlag,
   SchemaMapping,
   JSON_ONLY_PLACEHOLDER_BYTES,
@@ -321,7 +321,7 @@ function parseInputRecord(
       value,
       timestamp,
       headers: headers.map(([name, content]) => ({ key: name.toString(), value: content })),
-      decoded: { ...parseDecodedProperty(line), ...sourceJsonByPart },
+      decoded: { ...parseDecodedKeyAndValue(line), ...sourceJsonByPart },
       partsWithoutSchemaId: findPartsDecodedByFormatFlag(line),
       partition: typeof partition === 'number' ? partition : undefined,
     };

@@ -18,7 +18,7 @@ import {
 } from '../../registry/records/schema-id.ts';
 import { RECORD_PARTS } from '../client/data-formats.ts';
 import { ignoreNotFound } from '../client/registry.ts';
-import { tryDecode, replaceSchemaIdAndData } from '../copy/records.ts';
+import { tryDecodeWithSchema, replaceSchemaIdAndData } from '../copy/records.ts';
 import { SchemaCopier } from '../copy/schemas.ts';
 
 const { signal } = new AbortController();
@@ -33,7 +33,7 @@ export const JSON_ONLY_PLACEHOLDER_BYTES = Buffer.from([0, 0x7f, 0xff, 0xff, 0xf
  * Returns the JSON that `blumfeld consume --json` prints beside the bytes. This parser keeps all
  * digits of integers.
  */
-export function parseDecodedProperty(line: string): InputRecord['decoded'] {
+export function parseDecodedKeyAndValue(line: string): InputRecord['decoded'] {
   const decodedJson = line.includes('"decoded"')
     ? (parseJson(line) as ReadonlyMap<string, Json>).get('decoded')
     : undefined;
@@ -228,7 +228,9 @@ export class SchemaMapping implements InputSchemas {
 
     const candidateVersions = [...subjectVersions, ...otherSubjectVersions.flat()];
     const matchingVersions = candidateVersions.filter((version) => {
-      const decodedJson = isJsonOnly ? undefined : tryDecode(version, schemaReference.data);
+      const decodedJson = isJsonOnly
+        ? undefined
+        : tryDecodeWithSchema(version, schemaReference.data);
       if (decodedJson === undefined) return false;
       return json === undefined || printJson(parseJson(decodedJson)) === json;
     });

@@ -88,12 +88,16 @@ export function parseControlConfig(
       ...(publishedAddress === undefined ? [] : [publishedAddress.host]),
     ],
     token,
-    ...parseRegistryConfig(flags['schema-registry'], flags['schema-registry-ca'], environment),
+    ...parseExternalRegistryConfig(
+      flags['schema-registry'],
+      flags['schema-registry-ca'],
+      environment,
+    ),
   };
 }
 
 /** A registry other than the broker's own. */
-export const parseRegistryConfig = (
+export const parseExternalRegistryConfig = (
   address: string | undefined,
   ca: string | undefined,
   environment: Environment,

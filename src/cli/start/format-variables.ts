@@ -9,7 +9,9 @@ import { splitShellWords } from '../../basics/shell-words.ts';
 import { SettingsError } from '../../config/settings-error.ts';
 
 /** The result is the broker's option that plans what a new metadata log starts with. */
-export function readFormatOptionsFromEnv(environment: Environment): BrokerSources['formatting'] {
+export function readStorageFormatOptionsFromEnv(
+  environment: Environment,
+): BrokerSources['formatting'] {
   const apacheFormatArgs = splitShellWords(environment['STORAGE_FORMAT_ARGS'] ?? '');
   const bitnamiInitialControllers = environment['KAFKA_INITIAL_CONTROLLERS']?.trim() ?? '';
   if (apacheFormatArgs.length === 0 && bitnamiInitialControllers === '') return undefined;
@@ -22,7 +24,7 @@ export function readFormatOptionsFromEnv(environment: Environment): BrokerSource
       : ['--initial-controllers', bitnamiInitialControllers];
 
   return async (settings, warn, imitatedFeatureLevels) => {
-    const { buildFormatPlan, parseStorageOptions } = await import(
+    const { buildStorageFormatOptions, parseStorageOptions } = await import(
       '../kafka-storage/format-options.ts'
     );
 
@@ -32,7 +34,7 @@ export function readFormatOptionsFromEnv(environment: Environment): BrokerSource
       if (options.positionals.length > 0) {
         throw new Error('a value belongs to no option; put values with spaces in quotes');
       }
-      return buildFormatPlan(
+      return buildStorageFormatOptions(
         options,
         settings,
         (message) => warn(`${variable}: ${message}`),

@@ -45,7 +45,7 @@ import {
 } from './control-options.ts';
 import { findDataDirectory, buildVolumeWarnings } from './data-volumes.ts';
 import { readNodeControlFile } from '../cluster/node-control.ts';
-import { readFormatOptionsFromEnv } from './format-variables.ts';
+import { readStorageFormatOptionsFromEnv } from './format-variables.ts';
 import { SECURITY_FLAGS, parseSecurityOptions } from './security-options.ts';
 
 const DEFAULT_DATA_DIR = './data';
@@ -239,7 +239,7 @@ export function parseStartOptions(
     isInContainer,
     stopAtEof: values['stop-at-eof'],
     settingsOutputFile: values['write-settings'],
-    formatting: readFormatOptionsFromEnv(environment),
+    formatting: readStorageFormatOptionsFromEnv(environment),
     ...parseSecurityOptions(values, environment, files),
     ...(schemaRegistry && {
       schemaRegistry: { ...schemaRegistry, ...(nodeControl && { token: nodeControl.token }) },

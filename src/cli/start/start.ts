@@ -15,7 +15,7 @@ import { formatControlUrl, DEFAULT_REGISTRY_PORT } from './control-options.ts';
 import { defineCommand } from '../command.ts';
 import { BROKER_COUNT_ENV_VARIABLE, writeNodeControlFile } from '../cluster/node-control.ts';
 import { type ReadyMessageInfo, formatReadyMessage } from './ready-message.ts';
-import { onEndOfInput, onShutdownSignals } from '../signals.ts';
+import { onStdinEnd, onShutdownSignals } from '../signals.ts';
 import { START_FLAGS, type StartOptions, parseStartOptions } from './options.ts';
 import { withLoadedClusterProfile } from '../../library/like-option.ts';
 
@@ -66,7 +66,7 @@ export const START_COMMAND = defineCommand({
       requestStop(0);
     };
     onShutdownSignals(stop);
-    if (options.stopAtEof) onEndOfInput(stop);
+    if (options.stopAtEof) onStdinEnd(stop);
 
     const sources = await replaceUnresolvableHosts(
       options.sources,

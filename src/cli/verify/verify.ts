@@ -20,7 +20,10 @@ import { LOCK_FILE } from '../../log/log-directory.ts';
  * Returns all findings for the directory. Rejects with an Error if it is not a directory, or in
  * use.
  */
-export async function verifyOfflineDirectory(files: Files, path: string): Promise<VerifyFindings> {
+export async function verifyStoppedBrokerDataDir(
+  files: Files,
+  path: string,
+): Promise<VerifyFindings> {
   if (files.stat(path)?.directory !== true) {
     throw new Error(`${path} is not a directory; name a data directory`);
   }
@@ -53,7 +56,7 @@ export const VERIFY_COMMAND = defineCommand({
       throw new Error('blumfeld verify DIR [--json] takes one data directory');
     }
 
-    const findings = await verifyOfflineDirectory(new NodeFiles(), resolve(path));
+    const findings = await verifyStoppedBrokerDataDir(new NodeFiles(), resolve(path));
     const lines = findings.entries.map((finding) =>
       json
         ? escapeJsonControlCharacters(JSON.stringify(finding))
