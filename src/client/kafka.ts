@@ -95,7 +95,7 @@ export interface Kafka {
     | { readonly initialMs: number | undefined; readonly maxMs: number | undefined }
     | undefined;
   /** Limits the bytes of records that are read. Undefined: no limit. */
-  readonly readRateLimiter?: ReadRateLimiter;
+  readonly readRate?: ReadRateLimiter;
   /** Whether the brokers support this API in at least the given version. */
   supportsApi(name: ApiName, version?: number): Promise<boolean>;
 }

@@ -75,7 +75,7 @@ export const hasOlderEpoch = ({ epoch }: PartitionLeader, laterEpoch: number): b
   epoch >= 0 && epoch < laterEpoch;
 
 /** Whether `reportedLeader` cannot be a later state of the same partition. */
-export const cannotBeLaterStateOfPartition = (
+export const hasOtherTopicIdOrOlderEpoch = (
   reportedLeader: PartitionLeader,
   knownLeader: KnownLeader | undefined,
 ): boolean =>

@@ -19,7 +19,7 @@ export const isRetriable = (errorCode: number): boolean => RETRIABLE_ERRORS.has(
  * True for a Refusal with a retriable error code. As in Java's client, a lost connection has the
  * code NETWORK_EXCEPTION, and a missing response has REQUEST_TIMED_OUT.
  */
-export const isTransient = (caughtError: unknown): caughtError is Refusal =>
+export const isRetriableRequestError = (caughtError: unknown): caughtError is Refusal =>
   caughtError instanceof Refusal &&
   caughtError.error !== undefined &&
   isRetriable(caughtError.error.errorCode);
@@ -87,7 +87,7 @@ export class RetryBackoff {
       try {
         return await attempt();
       } catch (caughtError) {
-        if (!isTransient(caughtError) || this.isExpired) throw caughtError;
+        if (!isRetriableRequestError(caughtError) || this.isExpired) throw caughtError;
         await this.pause(signal);
         if (signal?.aborted) throw caughtError;
       }

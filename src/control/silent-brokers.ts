@@ -162,7 +162,7 @@ export function withUnresponsiveBrokerTimeout(
   return {
     clock: kafka.clock,
     random: kafka.random,
-    ...(kafka.readRateLimiter && { readRateLimiter: kafka.readRateLimiter }),
+    ...(kafka.readRate && { readRate: kafka.readRate }),
     sendToAnyBroker: <N extends ApiName>(
       name: N,
       request: ApiRequest<N>,

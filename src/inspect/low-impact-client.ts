@@ -74,7 +74,7 @@ export function createLowImpactClient(
   const client: Kafka = {
     clock: kafka.clock,
     random: kafka.random,
-    readRateLimiter: readRate,
+    readRate,
     sendToAnyBroker,
     sendToController: (name, request) => kafka.sendToController(name, request),
     sendToBroker: (nodeId, name, request, options) =>

@@ -11,7 +11,7 @@ import { sleep } from '../basics/sleep.ts';
 import type { Kafka } from '../client/kafka.ts';
 import { type Topic, fetchTopics } from '../client/metadata.ts';
 import { throwOnErrorCode } from '../client/protocol-errors.ts';
-import { isTransient, RetryBackoff } from '../client/retries.ts';
+import { isRetriableRequestError, RetryBackoff } from '../client/retries.ts';
 import { ErrorCode } from '../wire/generated/errors.ts';
 import { errorCodeOf, Refusal } from '../wire/refusal.ts';
 import { LEAVE_GROUP_MEMBER_EPOCH } from '../wire/special-values.ts';
@@ -168,7 +168,8 @@ async function removeGroup(groupId: string, kafka: Kafka): Promise<boolean> {
       return hadMembers;
     } catch (error) {
       const isRetriable =
-        isTransient(error) || RETRIABLE_DELETE_GROUP_ERRORS.includes(errorCodeOf(error));
+        isRetriableRequestError(error) ||
+        RETRIABLE_DELETE_GROUP_ERRORS.includes(errorCodeOf(error));
       if (!isRetriable || backoff.isExpired) throw error;
     }
     await backoff.pause();

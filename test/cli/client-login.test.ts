@@ -6,7 +6,7 @@ import { expect } from 'chai';
 import type { KafkaClient } from '../../src/client/kafka-client.ts';
 import { Broker } from '../../src/library/broker.ts';
 import { loadClientConfig, createKafkaClient } from '../../src/cli/client/client-config.ts';
-import { isTransient } from '../../src/client/retries.ts';
+import { isRetriableRequestError } from '../../src/client/retries.ts';
 import { startDelay } from '../../src/world/pause.ts';
 
 const MODULES = 'org.apache.kafka.common.security';
@@ -86,7 +86,7 @@ describe('a client with SASL', () => {
     expect(String(refusal)).to.match(
       /rejected this client: it requires a login \(PLAIN, .*\); set security\.protocol=SASL_PLAINTEXT/,
     );
-    expect(isTransient(refusal)).to.equal(false);
+    expect(isRetriableRequestError(refusal)).to.equal(false);
   });
 
   for (const mechanism of ['SCRAM-SHA-256', 'SCRAM-SHA-512'])

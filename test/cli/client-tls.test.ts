@@ -6,7 +6,7 @@ import { expect } from 'chai';
 import { Broker } from '../../src/library/broker.ts';
 import { loadClientConfig, createKafkaClient } from '../../src/cli/client/client-config.ts';
 import type { KafkaClient } from '../../src/client/kafka-client.ts';
-import { isTransient } from '../../src/client/retries.ts';
+import { isRetriableRequestError } from '../../src/client/retries.ts';
 
 const stored = (name: string): string => `test/fixtures/stores/${name}`;
 const PASSWORDS = { 'ssl.keystore.password': 'secret1', 'ssl.truststore.password': 'secret1' };
@@ -88,7 +88,7 @@ describe('a client with Java keystores and truststores', () => {
       const refusal = await client.getClusterMetadata().catch((error: unknown) => error);
       client.close();
       expect(String(refusal)).to.include('rejected this client: ').and.include(message);
-      expect(isTransient(refusal)).to.equal(false);
+      expect(isRetriableRequestError(refusal)).to.equal(false);
     });
 
   it('uses only the TLS versions and cipher suites that the file allows', async () => {

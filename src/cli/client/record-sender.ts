@@ -5,7 +5,7 @@ import { ZSTD } from '../../wire/compression/codec.ts';
 import { ErrorCode } from '../../wire/generated/errors.ts';
 import type { KafkaClient } from '../../client/kafka-client.ts';
 import {
-  type FailedOutcome,
+  type DeliveryFailure,
   isRecordLevelError,
   type DeliveryOutcome,
 } from '../../client/writer/outcome.ts';
@@ -57,7 +57,7 @@ export class RecordSender {
   #lastRecordNumber = 0;
   #storedCount = 0;
   #possibleDuplicateCount = 0;
-  #firstFailure: FailedOutcome | undefined;
+  #firstFailure: DeliveryFailure | undefined;
   /** Ends the wait for more input. */
   #interruptInputWait = (): void => undefined;
 

@@ -3,10 +3,10 @@
  * send again.
  */
 import { pluralize } from '../../basics/plural.ts';
-import type { FailedOutcome } from '../../client/writer/outcome.ts';
+import type { DeliveryFailure } from '../../client/writer/outcome.ts';
 
 /** The numbers of the lines or records that no broker has acknowledged, in any order. */
-export type UnacknowledgedRecordNumbers = Readonly<Record<FailedOutcome['status'], number[]>>;
+export type UnacknowledgedRecordNumbers = Readonly<Record<DeliveryFailure['status'], number[]>>;
 
 const MAX_RANGES = 20;
 

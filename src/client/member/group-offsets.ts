@@ -33,7 +33,7 @@ function throwOnPartitionError(
  * The keys come from `toPartitionKey`. Fails with a retriable error while an open transaction has
  * offsets for the partitions.
  */
-export async function fetchMemberOffsets(
+export async function fetchStableCommittedOffsets(
   group: GroupContext,
   partitions: readonly TopicPartition[],
 ): Promise<Map<string, OffsetAndEpoch>> {

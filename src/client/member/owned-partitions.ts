@@ -8,8 +8,12 @@ import { toPartitionKey, type TopicPartition } from '../partition-offsets.ts';
 import type { Assignment } from '../reader/assigned-partition.ts';
 import type { ConsumerRecord, PollResult } from '../reader/fetched-records.ts';
 import type { PartitionReader } from '../reader/partition-reader.ts';
-import { isTransient, RetryBackoff } from '../retries.ts';
-import { commitOffsets, fetchMemberOffsets, type CommitPosition } from './group-offsets.ts';
+import { isRetriableRequestError, RetryBackoff } from '../retries.ts';
+import {
+  commitOffsets,
+  fetchStableCommittedOffsets,
+  type CommitPosition,
+} from './group-offsets.ts';
 import type { GroupContext, Membership } from './group.ts';
 
 /**
@@ -62,7 +66,7 @@ const STALE_MEMBERSHIP_ERROR_CODES: ReadonlySet<number> = new Set([
 
 /** A heartbeat in flight has raised the member epoch, so the next attempt has the new one. */
 const isRetriableCommitError = (error: unknown): boolean =>
-  isTransient(error) || errorCodeOf(error) === ErrorCode.STALE_MEMBER_EPOCH;
+  isRetriableRequestError(error) || errorCodeOf(error) === ErrorCode.STALE_MEMBER_EPOCH;
 
 const isUncommitted = ({ writtenPosition, committedPosition }: OwnedPartition): boolean =>
   writtenPosition !== committedPosition;
@@ -254,7 +258,7 @@ export class OwnedPartitions {
     try {
       await commitOffsets(this.#group, this.#options.getMembership(), offsets);
     } catch (error) {
-      if (isTransient(error)) {
+      if (isRetriableRequestError(error)) {
         for (const ownedPartition of partitionsToCommit) ownedPartition.hasLostCommit = true;
       }
       throw error;
@@ -274,7 +278,7 @@ export class OwnedPartitions {
     const committedOffsetsByKey = await retries.run(async () => {
       const activePartitions = listActivePartitions();
       if (activePartitions.length === 0) return undefined;
-      return fetchMemberOffsets(this.#group, activePartitions);
+      return fetchStableCommittedOffsets(this.#group, activePartitions);
     }, signal);
 
     for (const ownedPartition of listActivePartitions()) {

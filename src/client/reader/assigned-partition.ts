@@ -8,7 +8,7 @@ import { Refusal } from '../../wire/refusal.ts';
 import { ZERO_UUID } from '../../wire/uuid.ts';
 import type { Kafka } from '../kafka.ts';
 import {
-  cannotBeLaterStateOfPartition,
+  hasOtherTopicIdOrOlderEpoch,
   hasOlderEpoch,
   isSameTopic,
   isStaleLeader,
@@ -17,8 +17,8 @@ import {
   getLastSeenLeaders,
 } from '../leaders.ts';
 import { toPartitionKey, type TopicPartition } from '../partition-offsets.ts';
-import { isTransient, RetryBackoff } from '../retries.ts';
-import { type FetchOptions, formatPartitionSubject, createReadError } from './fetch.ts';
+import { isRetriableRequestError, RetryBackoff } from '../retries.ts';
+import { type FetchOptions, formatPartitionLabel, createReadError } from './fetch.ts';
 import type { OffsetAndEpoch } from './fetched-records.ts';
 import type { OffsetResult } from './leader-offsets.ts';
 
@@ -185,7 +185,7 @@ export class AssignedPartition implements TopicPartition {
 
     const isUnexpected =
       !isSameTopic(reportedLeader.topicId, this.topicId) &&
-      cannotBeLaterStateOfPartition(reportedLeader, this.#lastLeaderSeenByClient);
+      hasOtherTopicIdOrOlderEpoch(reportedLeader, this.#lastLeaderSeenByClient);
     if (this.#isStale(reportedLeader)) return false;
     return (
       isUnexpected ||
@@ -260,7 +260,7 @@ export class AssignedPartition implements TopicPartition {
    */
   #isNewTopic(reportedLeader: PartitionLeader): boolean {
     if (isSameTopic(reportedLeader.topicId, this.topicId)) return false;
-    return this.#wasMissing || cannotBeLaterStateOfPartition(reportedLeader, this.#knownLeader);
+    return this.#wasMissing || hasOtherTopicIdOrOlderEpoch(reportedLeader, this.#knownLeader);
   }
 
   #hasOlderEpochThanPosition(reportedLeader: PartitionLeader): boolean {
@@ -314,7 +314,7 @@ export class AssignedPartition implements TopicPartition {
     // Java's consumer differs from its other clients in these two errors.
     const canRetry =
       errorCode === ErrorCode.UNKNOWN_SERVER_ERROR ||
-      (errorCode !== ErrorCode.CORRUPT_MESSAGE && isTransient(error));
+      (errorCode !== ErrorCode.CORRUPT_MESSAGE && isRetriableRequestError(error));
     if (!canRetry) throw error;
 
     const nowMs = this.#kafka.clock.monotonic();
@@ -345,7 +345,7 @@ export class AssignedPartition implements TopicPartition {
    * another offset.
    */
   #createPositionLostError(reason: string): Refusal {
-    const subject = formatPartitionSubject(this);
+    const subject = formatPartitionLabel(this);
     const error = { subject, errorCode: ErrorCode.OFFSET_OUT_OF_RANGE, errorMessage: reason };
     // 'conflict': the current state of the log does not allow the read.
     return new Refusal('conflict', `${subject} cannot be read: ${reason}`, error);

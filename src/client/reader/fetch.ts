@@ -51,7 +51,7 @@ export interface FetchedPartition extends TopicPartition {
   readonly abortedBatches: ReadonlySet<RecordBatch>;
 }
 
-export const formatPartitionSubject = ({ topic, partition }: TopicPartition): string =>
+export const formatPartitionLabel = ({ topic, partition }: TopicPartition): string =>
   `partition ${partition} of topic ${topic}`;
 
 export function createReadError(
@@ -59,7 +59,7 @@ export function createReadError(
   errorCode: number,
   errorMessage?: string,
 ): Refusal {
-  const subject = formatPartitionSubject(partition);
+  const subject = formatPartitionLabel(partition);
   return createProtocolRefusal(`${subject} cannot be read`, {
     subject,
     errorCode,

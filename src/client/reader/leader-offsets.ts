@@ -4,7 +4,7 @@ import { groupBy } from '../../basics/grouped-by.ts';
 import { LATEST_TIMESTAMP } from '../../wire/list-offsets-timestamp.ts';
 import type { Kafka } from '../kafka.ts';
 import {
-  cannotBeLaterStateOfPartition,
+  hasOtherTopicIdOrOlderEpoch,
   type PartitionLeader,
   extractPartitionLeaders,
   getLastSeenLeaders,
@@ -168,7 +168,7 @@ export async function fetchOffsetsForTime(
       if (typeof leader === 'number') throw createReadError(topicPartition, leader);
 
       const key = toPartitionKey(topicPartition);
-      if (!cannotBeLaterStateOfPartition(leader, lastSeenLeaders.get(key))) {
+      if (!hasOtherTopicIdOrOlderEpoch(leader, lastSeenLeaders.get(key))) {
         lastSeenLeaders.set(key, leader);
       }
 

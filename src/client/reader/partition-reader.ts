@@ -82,7 +82,7 @@ export class PartitionReader {
     this.#options = {
       ...options,
       maxWaitMs: options.maxWaitMs ?? MAX_WAIT_MS,
-      rateLimiter: options.rateLimiter ?? kafka.readRateLimiter,
+      rateLimiter: options.rateLimiter ?? kafka.readRate,
     };
   }
 

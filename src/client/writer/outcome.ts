@@ -4,7 +4,7 @@ import type { Refusal } from '../../wire/refusal.ts';
 import { NotSent } from '../kafka.ts';
 import { ACKS_ALL } from '../../wire/special-values.ts';
 
-export interface StoredOutcome {
+export interface DeliverySuccess {
   /** With acks=0, this only means that the record was sent. */
   readonly status: 'stored';
   readonly partition: number;
@@ -17,13 +17,13 @@ export interface StoredOutcome {
   readonly mayBeDuplicated: boolean;
 }
 
-export interface FailedOutcome {
+export interface DeliveryFailure {
   readonly status: 'not stored' | 'unknown';
   /** The error with which the write has failed. */
   readonly refusal: Refusal;
 }
 
-export type DeliveryOutcome = StoredOutcome | FailedOutcome;
+export type DeliveryOutcome = DeliverySuccess | DeliveryFailure;
 
 const TOO_LARGE_ERROR_CODES: readonly number[] = [
   ErrorCode.MESSAGE_TOO_LARGE,
@@ -56,7 +56,7 @@ const PRE_APPEND_ERROR_CODES: ReadonlySet<number> = new Set([
 export const getRefusalErrorCode = (refusal: Refusal): number =>
   refusal.error?.errorCode ?? ErrorCode.UNKNOWN_SERVER_ERROR;
 
-export const isTooLarge = (refusal: Refusal): boolean =>
+export const isTooLargeError = (refusal: Refusal): boolean =>
   TOO_LARGE_ERROR_CODES.includes(getRefusalErrorCode(refusal));
 
 /** True for errors that concern single records, so that the broker may accept the other records. */
@@ -67,7 +67,7 @@ export const isRecordLevelError = (refusal: Refusal): boolean =>
  * A broker that loses the leadership while it waits for its followers has appended the batch, and
  * the new leader may have it.
  */
-export function mayHaveStored(refusal: Refusal, acks = ACKS_ALL): boolean {
+export function mayHaveStoredBatch(refusal: Refusal, acks = ACKS_ALL): boolean {
   // `NotSent`: the client could not connect, so the request never reached the broker.
   if (refusal instanceof NotSent) return false;
 

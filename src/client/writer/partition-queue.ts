@@ -13,13 +13,13 @@ import { ERROR_NAMES, ErrorCode } from '../../wire/generated/errors.ts';
 import { buildBatch, type RecordDraft, sizeOfRecord } from '../../wire/record-batch-builder.ts';
 import { BATCH_HEADER_BYTES } from '../../wire/record-batch.ts';
 import { Refusal } from '../../wire/refusal.ts';
-import { isTransient, RetryBackoff, type RetryTiming } from '../retries.ts';
+import { isRetriableRequestError, RetryBackoff, type RetryTiming } from '../retries.ts';
 import {
   getRefusalErrorCode,
-  type FailedOutcome,
+  type DeliveryFailure,
   isRecordLevelError,
-  isTooLarge,
-  mayHaveStored,
+  isTooLargeError,
+  mayHaveStoredBatch,
   type DeliveryOutcome,
 } from './outcome.ts';
 import type { PartitionProduceResult, ProducerState } from './produce-request.ts';
@@ -242,7 +242,7 @@ export class PartitionQueue {
     }
 
     if (this.#stopReason !== undefined) this.failBatchesNotInFlight(this.#stopReason);
-    return !this.#wasLastAckInOrder && isTransient(this.#lastRefusal);
+    return !this.#wasLastAckInOrder && isRetriableRequestError(this.#lastRefusal);
   }
 
   /**
@@ -339,7 +339,7 @@ export class PartitionQueue {
     const { acks, isIdempotent, skipsInvalidRecords } = this.#owner.options;
     const errorCode = getRefusalErrorCode(refusal);
     this.#wasLastAckInOrder = false;
-    batch.mayBeStored ||= mayHaveStored(refusal, acks);
+    batch.mayBeStored ||= mayHaveStoredBatch(refusal, acks);
 
     // A later batch may have failed only because an earlier one has. It waits for its retry.
     if (batch !== this.#batches[0]) return;
@@ -347,7 +347,7 @@ export class PartitionQueue {
     const hasSequence = batch.producerState !== undefined;
     const canSplit =
       batch.records.length > 1 &&
-      (isTooLarge(refusal) || (skipsInvalidRecords === true && isRecordLevelError(refusal)));
+      (isTooLargeError(refusal) || (skipsInvalidRecords === true && isRecordLevelError(refusal)));
     if (canSplit) {
       this.#batches.splice(0, 1, ...splitBatch(batch));
       return;
@@ -379,7 +379,7 @@ export class PartitionQueue {
       const wasGapKnown = this.#hasSequenceGap;
       this.#hasSequenceGap = true;
       if (!wasGapKnown) this.#retry(batch, refusal);
-    } else if (isTransient(refusal)) {
+    } else if (isRetriableRequestError(refusal)) {
       this.#retry(batch, refusal);
     } else {
       this.#failFirst(refusal);
@@ -414,7 +414,10 @@ export class PartitionQueue {
     }
 
     const isOutcomeUnknown = isInFlight || mayBeStored || mayBeStoredWithOldSequence;
-    const outcome: FailedOutcome = { status: isOutcomeUnknown ? 'unknown' : 'not stored', refusal };
+    const outcome: DeliveryFailure = {
+      status: isOutcomeUnknown ? 'unknown' : 'not stored',
+      refusal,
+    };
     for (const { onOutcome } of records) onOutcome(outcome);
     this.#owner.onBatchFinished(records);
   }

@@ -13,7 +13,7 @@ import type { Timer } from '../../world/clock.ts';
 import type { Kafka } from '../kafka.ts';
 import { METADATA_MAX_AGE_MS, createMissingPartitionError } from '../metadata.ts';
 import { JAVA_DEFAULT_BATCH_BYTES, Partitioner } from '../partitioner.ts';
-import { isTransient, RetryBackoff } from '../retries.ts';
+import { isRetriableRequestError, RetryBackoff } from '../retries.ts';
 import type { DeliveryOutcome } from './outcome.ts';
 import {
   PartitionQueue,
@@ -367,7 +367,7 @@ export class RecordWriter {
       this.#metadataError = undefined;
     } catch (error) {
       this.#metadataError = toRefusal(error);
-      if (!isTransient(error)) {
+      if (!isRetriableRequestError(error)) {
         for (const queue of this.#nonEmptyQueues) queue.failBatchesNotInFlight(this.#metadataError);
       }
     }

@@ -8,13 +8,13 @@ import { Refusal } from '../../wire/refusal.ts';
 import type { ApiResponse, SendRequest, Kafka } from '../kafka.ts';
 import {
   confirmWithAllBrokers,
-  cannotBeLaterStateOfPartition,
+  hasOtherTopicIdOrOlderEpoch,
   isSameTopic,
   type PartitionLeader,
   extractPartitionLeaders,
 } from '../leaders.ts';
 import { createProtocolRefusal, throwOnErrorCode } from '../protocol-errors.ts';
-import { isRetriable, isTransient, RetryBackoff } from '../retries.ts';
+import { isRetriable, isRetriableRequestError, RetryBackoff } from '../retries.ts';
 import type { WriterOptions } from './writer-options.ts';
 
 /** By partition. */
@@ -80,7 +80,7 @@ export async function fetchCurrentLeaders(
     knownLeaders.some(
       (knownLeader, partition) =>
         leaders[partition] === undefined ||
-        cannotBeLaterStateOfPartition(leaders[partition], knownLeader),
+        hasOtherTopicIdOrOlderEpoch(leaders[partition], knownLeader),
     );
 
   const reportedLeaders = await fetchLeaders(kafka.sendToAnyBroker, true);
@@ -225,7 +225,11 @@ async function assertTopicWillBeCreated(
 }
 
 function ignorePermanentRefusal(error: unknown): undefined {
-  if (!(error instanceof Refusal) || error.kind === 'unavailable' || isTransient(error)) {
+  if (
+    !(error instanceof Refusal) ||
+    error.kind === 'unavailable' ||
+    isRetriableRequestError(error)
+  ) {
     throw error;
   }
   return undefined;

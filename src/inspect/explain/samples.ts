@@ -20,8 +20,8 @@ export async function openReadablePartitions(
   partitionIndexes: readonly number[] | undefined,
   kafka: Kafka,
 ) {
-  // `readRateLimiter` is the client's limiter for the bytes of records that it reads.
-  const options = { signal: new AbortController().signal, rateLimiter: kafka.readRateLimiter };
+  // `readRate` is the client's limiter for the bytes of records that it reads.
+  const options = { signal: new AbortController().signal, rateLimiter: kafka.readRate };
   const { partitions } = await openRemotePartitions(kafka, topic, partitionIndexes, options);
   return partitions;
 }

@@ -40,8 +40,8 @@ export function createKafkaClientInspectionSource(
         });
         if (topic === undefined) return undefined;
 
-        // `readRateLimiter` is the client's limiter for the bytes of records that it reads.
-        const readOptions = { signal, rateLimiter: kafka.readRateLimiter };
+        // `readRate` is the client's limiter for the bytes of records that it reads.
+        const readOptions = { signal, rateLimiter: kafka.readRate };
         const { isComplete, ...leaderPartitions } = await openRemotePartitionsOfTopic(
           kafka,
           topic,

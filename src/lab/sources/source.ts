@@ -5,7 +5,7 @@
  */
 import { getOrAdd } from '../../basics/map-entries.ts';
 import type { Kafka } from '../../client/kafka.ts';
-import { isTransient } from '../../client/retries.ts';
+import { isRetriableRequestError } from '../../client/retries.ts';
 import type { ChangeSignal } from '../../inspect/change-signal.ts';
 import type { ReadablePartition } from '../../inspect/messages/records.ts';
 import type { RecordDecoder } from '../../registry/records/record-decoder.ts';
@@ -159,7 +159,7 @@ export async function tryReadInspectionSource<T extends object>(
 const isRetriable = (error: Refusal, { shouldRetryDuringOutage }: InspectionSource): boolean =>
   error.kind === 'unavailable'
     ? shouldRetryDuringOutage
-    : isTransient(error) && errorCodeOf(error) !== ErrorCode.CORRUPT_MESSAGE;
+    : isRetriableRequestError(error) && errorCodeOf(error) !== ErrorCode.CORRUPT_MESSAGE;
 
 /** A decoder remembers the schemas that it has read. */
 const decoders = new WeakMap<Kafka, RecordDecoder>();

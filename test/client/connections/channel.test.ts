@@ -4,7 +4,7 @@ import { expect } from 'chai';
 import { Broker } from '../../../src/library/broker.ts';
 import { loadClientConfig, createKafkaClient } from '../../../src/cli/client/client-config.ts';
 import { KafkaClient } from '../../../src/client/kafka-client.ts';
-import { isTransient } from '../../../src/client/retries.ts';
+import { isRetriableRequestError } from '../../../src/client/retries.ts';
 import { ErrorCode } from '../../../src/wire/generated/errors.ts';
 import type { Refusal } from '../../../src/wire/refusal.ts';
 import type { NodeClock } from '../../../src/world/node-clock.ts';
@@ -158,7 +158,7 @@ describe('the connections of a client', () => {
   });
 
   it('takes a broker that is not in the metadata for unavailable', async () => {
-    expect(isTransient(await refusalOf(client.sendToBroker(7, 'metadata', NO_TOPICS)))).to.equal(true);
+    expect(isRetriableRequestError(await refusalOf(client.sendToBroker(7, 'metadata', NO_TOPICS)))).to.equal(true);
   });
 
   it('says that a listener does not use SASL', async () => {
@@ -173,7 +173,7 @@ describe('the connections of a client', () => {
     await client.sendToBroker(1, 'metadata', NO_TOPICS, { connectionKey: 'other' });
     client.close();
     const refusals = [await refusalOf(waiting), await refusalOf(client.sendToAnyBroker('metadata', NO_TOPICS))];
-    expect([refusals.map(isTransient), (client.clock as NodeClock).timers.size]).to.deep.equal([[false, false], 0]);
+    expect([refusals.map(isRetriableRequestError), (client.clock as NodeClock).timers.size]).to.deep.equal([[false, false], 0]);
   });
 
   for (const [greeting, reason] of [
@@ -188,7 +188,7 @@ describe('the connections of a client', () => {
       const refusal = await refusalOf(clientTo(address).listBrokerIds());
       client = clientTo(`${address},${broker.bootstrapServers}`);
       const ids = await client.listBrokerIds().finally(() => server.close());
-      expect([refusal.message, isTransient(refusal), ids]).to.deep.equal([
+      expect([refusal.message, isRetriableRequestError(refusal), ids]).to.deep.equal([
         `No Kafka broker answers on ${address}: ${reason}`,
         false,
         [1],
