@@ -2,7 +2,7 @@
 import { ConfigSource } from '../wire/config-resource.ts';
 import { BROKER_CONFIGS, type ConfigFact } from '../wire/generated/configs.ts';
 import { withLegacyMinSegmentBytes } from './small-segments.ts';
-import { parseConfig, toConfigDisplayValue } from './value.ts';
+import { parseConfigValue, toConfigDisplayValue } from './value.ts';
 import {
   BROKER_CONFIGS_BY_NAME,
   type ConfigLayers,
@@ -51,7 +51,7 @@ export function validateDynamicBrokerConfigs(
     const definition = BROKER_CONFIGS_BY_NAME.get(getListenerConfigBaseName(name) ?? name);
     if (definition === undefined || UNVALIDATED_CONFIG_NAMES.has(name)) continue;
 
-    const parseResult = parseConfig(
+    const parseResult = parseConfigValue(
       isBeforeKafka4 ? withLegacyMinSegmentBytes(definition) : definition,
       text,
       'rejectDuplicates',

@@ -5,7 +5,7 @@
  * Source: KafkaConfig and the classes that it uses, in Apache Kafka 4.4. The order of the checks
  * and the messages are Kafka's.
  */
-import { getEffectiveBrokerValue, getEffectiveTopicDefault } from './effective-values.ts';
+import { getEffectiveBrokerConfigValue, getEffectiveTopicDefault } from './effective-values.ts';
 import { type ConfigLayers, getExplicitBrokerConfig } from './sources.ts';
 import { parseConnectionOverrides } from './connection-overrides.ts';
 import { findCordonedDirsProblem } from './cordoned-directories.ts';
@@ -54,21 +54,23 @@ function findLogConfigProblem(layers: ConfigLayers): string | null {
 }
 
 function findCleanerProblem(layers: ConfigLayers): string | null {
-  const threads = Number(getEffectiveBrokerValue(layers, 'log.cleaner.threads'));
+  const threads = Number(getEffectiveBrokerConfigValue(layers, 'log.cleaner.threads'));
   // Kafka divides by the number of threads unchecked, and reports Java's ArithmeticException.
   if (threads === 0) return '/ by zero';
 
   const dedupeBufferBytes = Number(
-    getEffectiveBrokerValue(layers, 'log.cleaner.dedupe.buffer.size'),
+    getEffectiveBrokerConfigValue(layers, 'log.cleaner.dedupe.buffer.size'),
   );
   if (Math.trunc(dedupeBufferBytes / threads) > MEBIBYTE) return null;
   return `${REQUIREMENT_FAILED_PREFIX}log.cleaner.dedupe.buffer.size must be at least 1MB per cleaner thread.`;
 }
 
 function findReplicaFetchProblem(layers: ConfigLayers): string | null {
-  const waitMs = Number(getEffectiveBrokerValue(layers, 'replica.fetch.wait.max.ms'));
-  const socketTimeoutMs = Number(getEffectiveBrokerValue(layers, 'replica.socket.timeout.ms'));
-  const lagMs = Number(getEffectiveBrokerValue(layers, 'replica.lag.time.max.ms'));
+  const waitMs = Number(getEffectiveBrokerConfigValue(layers, 'replica.fetch.wait.max.ms'));
+  const socketTimeoutMs = Number(
+    getEffectiveBrokerConfigValue(layers, 'replica.socket.timeout.ms'),
+  );
+  const lagMs = Number(getEffectiveBrokerConfigValue(layers, 'replica.lag.time.max.ms'));
 
   if (waitMs > socketTimeoutMs) {
     return 'replica.socket.timeout.ms should always be at least replica.fetch.wait.max.ms to prevent unnecessary socket timeouts';
@@ -79,10 +81,10 @@ function findReplicaFetchProblem(layers: ConfigLayers): string | null {
 }
 
 function findRequestMemoryProblem(layers: ConfigLayers): string | null {
-  const maxQueuedBytes = Number(getEffectiveBrokerValue(layers, 'queued.max.request.bytes'));
+  const maxQueuedBytes = Number(getEffectiveBrokerConfigValue(layers, 'queued.max.request.bytes'));
   if (maxQueuedBytes <= 0) return null;
 
-  const maxRequestBytes = Number(getEffectiveBrokerValue(layers, 'socket.request.max.bytes'));
+  const maxRequestBytes = Number(getEffectiveBrokerConfigValue(layers, 'socket.request.max.bytes'));
   return maxQueuedBytes >= maxRequestBytes
     ? null
     : 'queued.max.request.bytes must be larger or equal to socket.request.max.bytes';
@@ -90,10 +92,11 @@ function findRequestMemoryProblem(layers: ConfigLayers): string | null {
 
 function findConnectionOverridesProblem(layers: ConfigLayers): string | null {
   const overrides = parseConnectionOverrides(
-    getEffectiveBrokerValue(layers, 'max.connections.per.ip.overrides'),
+    getEffectiveBrokerConfigValue(layers, 'max.connections.per.ip.overrides'),
   );
 
-  const isPerIpLimitZero = Number(getEffectiveBrokerValue(layers, 'max.connections.per.ip')) === 0;
+  const isPerIpLimitZero =
+    Number(getEffectiveBrokerConfigValue(layers, 'max.connections.per.ip')) === 0;
   if (overrides.ok && isPerIpLimitZero && overrides.limitsByHost.size === 0) {
     return `${REQUIREMENT_FAILED_PREFIX}max.connections.per.ip can be set to zero only if max.connections.per.ip.overrides property is set.`;
   }
@@ -103,15 +106,16 @@ function findConnectionOverridesProblem(layers: ConfigLayers): string | null {
 function findIdleTimeoutProblem(layers: ConfigLayers): string | null {
   const idleConfigName = 'connections.max.idle.ms';
   const delayConfigName = 'connection.failed.authentication.delay.ms';
-  const idleMs = getEffectiveBrokerValue(layers, idleConfigName);
-  const delayMs = getEffectiveBrokerValue(layers, delayConfigName);
+  const idleMs = getEffectiveBrokerConfigValue(layers, idleConfigName);
+  const delayMs = getEffectiveBrokerConfigValue(layers, delayConfigName);
 
   if (Number(idleMs) < 0 || Number(delayMs) < Number(idleMs)) return null;
   return `${delayConfigName}=${delayMs} should always be less than ${idleConfigName}=${idleMs} to prevent failed authentication responses from timing out`;
 }
 
 function findPrincipalBuilderProblem(layers: ConfigLayers): string | null {
-  return getEffectiveBrokerValue(layers, PRINCIPAL_BUILDER_CONFIG) === DEFAULT_PRINCIPAL_BUILDER
+  return getEffectiveBrokerConfigValue(layers, PRINCIPAL_BUILDER_CONFIG) ===
+    DEFAULT_PRINCIPAL_BUILDER
     ? null
     : `${PRINCIPAL_BUILDER_CONFIG} must implement KafkaPrincipalSerde`;
 }

@@ -7,7 +7,7 @@ import {
   findUnknownConfigName,
   validateConfigValues,
 } from './definition.ts';
-import { parseConfig } from './value.ts';
+import { parseConfigValue } from './value.ts';
 import { splitCommaList } from './list.ts';
 import type { EffectiveConfig } from './sources.ts';
 import type { ApiError } from '../wire/api-error.ts';
@@ -82,7 +82,7 @@ export function resolveEffectiveClientMetricsConfigs(
     const { name } = definition;
     const explicitValue = overrides.get(name);
     const parseResult =
-      explicitValue === undefined ? undefined : parseConfig(definition, explicitValue);
+      explicitValue === undefined ? undefined : parseConfigValue(definition, explicitValue);
     const value =
       parseResult?.ok === true ? parseResult.displayValue : (definition.default ?? null);
 

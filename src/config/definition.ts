@@ -10,7 +10,7 @@ import {
   TOPIC_CONFIGS,
 } from '../wire/generated/configs.ts';
 import { sortLikeJavaHashMap } from '../wire/java-hash.ts';
-import { parseConfig } from './value.ts';
+import { parseConfigValue } from './value.ts';
 
 export type ConfigDefinitionsByName = ReadonlyMap<string, ConfigFact>;
 
@@ -135,7 +135,7 @@ export function validateConfigValues(
     const text = configs.get(name);
     if (text === undefined) continue;
 
-    const parseResult = parseConfig(configDefinition, text);
+    const parseResult = parseConfigValue(configDefinition, text);
     if (!parseResult.ok) return parseResult.message;
   }
   return null;

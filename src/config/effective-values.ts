@@ -1,14 +1,14 @@
 /** Effective values of broker configs, including values that are set through synonyms. */
 import { BROKER_CONFIGS_BY_NAME, type ConfigLayers, getExplicitBrokerConfig } from './sources.ts';
 import { type BrokerConfigs, ConfigValues } from './reader.ts';
-import { type ConfigValue, parseConfig, toConfigDisplayValue } from './value.ts';
+import { type ConfigValue, parseConfigValue, toConfigDisplayValue } from './value.ts';
 import { resolveTopicConfigValue } from './topic-configs.ts';
 
 /**
  * The effective value of a broker config, as DescribeConfigs shows it; an empty string if the
  * config has no value.
  */
-export function getEffectiveBrokerValue(layers: ConfigLayers, name: string): string {
+export function getEffectiveBrokerConfigValue(layers: ConfigLayers, name: string): string {
   const definition = BROKER_CONFIGS_BY_NAME.get(name);
   const explicitValue = getExplicitBrokerConfig(layers, name);
   if (definition === undefined) return explicitValue ?? '';
@@ -56,7 +56,7 @@ export class EffectiveBrokerConfigs extends ConfigValues implements BrokerConfig
     const cachedEntry = this.#parsedValuesByName.get(name);
     if (cachedEntry?.text === text) return cachedEntry.value;
 
-    const parseResult = parseConfig(definition, text);
+    const parseResult = parseConfigValue(definition, text);
     const value = parseResult.ok ? parseResult.value : text;
     this.#parsedValuesByName.set(name, { text, value });
     return value;

@@ -4,7 +4,7 @@
  * Source: GroupCoordinatorConfig and ShareGroupConfig in Apache Kafka 4.4. Order and messages are
  * Kafka's.
  */
-import { getEffectiveBrokerValue } from './effective-values.ts';
+import { getEffectiveBrokerConfigValue } from './effective-values.ts';
 import { type ConfigLayers, getExplicitBrokerConfig } from './sources.ts';
 import { splitCommaList } from './list.ts';
 
@@ -145,7 +145,8 @@ function findConstraintViolation(
   layers: ConfigLayers,
   constraints: readonly ConfigConstraint[],
 ): string | null {
-  const getNumericValue = (name: string): number => Number(getEffectiveBrokerValue(layers, name));
+  const getNumericValue = (name: string): number =>
+    Number(getEffectiveBrokerConfigValue(layers, name));
   const violatedConstraint = constraints.find(
     ([name, relation, otherName]) =>
       !COMPARATORS_BY_RELATION[relation](getNumericValue(name), getNumericValue(otherName)),
@@ -158,7 +159,7 @@ function findConstraintViolation(
 
 function findProtocolsProblem(layers: ConfigLayers): string | null {
   const protocols = splitCommaList(
-    getEffectiveBrokerValue(layers, 'group.coordinator.rebalance.protocols'),
+    getEffectiveBrokerConfigValue(layers, 'group.coordinator.rebalance.protocols'),
   );
   return protocols.includes('classic')
     ? null
@@ -166,13 +167,13 @@ function findProtocolsProblem(layers: ConfigLayers): string | null {
 }
 
 function findCodecProblem(layers: ConfigLayers, name: string): string | null {
-  const id = Number(getEffectiveBrokerValue(layers, name));
+  const id = Number(getEffectiveBrokerConfigValue(layers, name));
   return id >= 0 && id <= 4 ? null : `Unknown compression type id: ${id}`;
 }
 
 function findAssignorsProblem(layers: ConfigLayers): string | null {
   for (const [config, builtInNames] of BUILT_IN_ASSIGNORS) {
-    const unknownAssignor = splitCommaList(getEffectiveBrokerValue(layers, config)).find(
+    const unknownAssignor = splitCommaList(getEffectiveBrokerConfigValue(layers, config)).find(
       (assignor) => !builtInNames.includes(assignor) && !KAFKA_CLASS_PATTERN.test(assignor),
     );
     if (unknownAssignor !== undefined) {
@@ -184,6 +185,6 @@ function findAssignorsProblem(layers: ConfigLayers): string | null {
 
 function findShareAssignorsProblem(layers: ConfigLayers): string | null {
   const name = 'group.share.assignors';
-  const count = splitCommaList(getEffectiveBrokerValue(layers, name)).length;
+  const count = splitCommaList(getEffectiveBrokerConfigValue(layers, name)).length;
   return count === 1 ? null : `${name} must contain exactly one assignor, but found ${count}`;
 }

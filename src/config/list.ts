@@ -45,7 +45,7 @@ export function deduplicateListConfig(
  * Kafka's error message for an invalid list; null when the list is valid. If `allowedValues` is
  * given, only its items are allowed.
  */
-export function findListProblem(
+export function findListConfigProblem(
   definition: ConfigFact,
   values: readonly string[],
   allowedValues?: readonly string[],

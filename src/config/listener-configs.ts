@@ -6,7 +6,7 @@
 import { type BrokerConfigs, type ConfigReader, ConfigValues } from './reader.ts';
 import { SettingsError } from './settings-error.ts';
 import { BROKER_CONFIGS_BY_NAME } from './sources.ts';
-import { type ConfigValue, parseConfig } from './value.ts';
+import { type ConfigValue, parseConfigValue } from './value.ts';
 
 /**
  * The effective configs at the time of each call. Reading an invalid value throws SettingsError.
@@ -59,7 +59,7 @@ class PrefixedListenerConfigs extends ConfigValues implements ListenerConfigRead
     const text = this.#explicitConfigs.get(this.resolveName(name)) ?? definition.default;
     if (text === undefined || text === null) return null;
 
-    const parseResult = parseConfig(definition, text);
+    const parseResult = parseConfigValue(definition, text);
     if (parseResult.ok) return parseResult.value;
     throw new SettingsError(
       definition.type === 'PASSWORD'

@@ -3,7 +3,7 @@
  * DynamicListenerConfig). They are validated with Apache Kafka's messages, but cannot change
  * anything: a KRaft broker cannot change its listeners while it runs.
  */
-import { getEffectiveBrokerValue } from './effective-values.ts';
+import { getEffectiveBrokerConfigValue } from './effective-values.ts';
 import { type ConfigLayers, getExplicitBrokerConfig } from './sources.ts';
 import { parseColonPairs, formatMissingColonError } from './connection-overrides.ts';
 import { splitCommaList } from './list.ts';
@@ -37,7 +37,7 @@ export function findListenersProblem(layers: ConfigLayers): string | null {
   const protocols = parseProtocolMap(layers);
   if ('problem' in protocols) return protocols.problem;
 
-  const endpoints = splitCommaList(getEffectiveBrokerValue(layers, LISTENERS_CONFIG));
+  const endpoints = splitCommaList(getEffectiveBrokerConfigValue(layers, LISTENERS_CONFIG));
   const namelessEndpoint = endpoints.find((endpoint) => !endpoint.includes(':'));
   if (namelessEndpoint !== undefined) {
     return `Unable to parse a listener name from ${namelessEndpoint}`;
@@ -54,7 +54,7 @@ export function findListenersProblem(layers: ConfigLayers): string | null {
   }
 
   const controllerListenerNames = splitCommaList(
-    getEffectiveBrokerValue(layers, CONTROLLER_LISTENER_NAMES_CONFIG),
+    getEffectiveBrokerConfigValue(layers, CONTROLLER_LISTENER_NAMES_CONFIG),
   );
   if (endpoints.some((endpoint) => controllerListenerNames.includes(parseListenerName(endpoint)))) {
     return null;
@@ -69,8 +69,8 @@ export function findListenerChangeProblem(
 ): string | null {
   if (!hasDynamicListenerConfigs(newLayers)) return null;
 
-  const oldEndpoints = splitCommaList(getEffectiveBrokerValue(oldLayers, LISTENERS_CONFIG));
-  const newEndpoints = splitCommaList(getEffectiveBrokerValue(newLayers, LISTENERS_CONFIG));
+  const oldEndpoints = splitCommaList(getEffectiveBrokerConfigValue(oldLayers, LISTENERS_CONFIG));
+  const newEndpoints = splitCommaList(getEffectiveBrokerConfigValue(newLayers, LISTENERS_CONFIG));
   if ([...oldEndpoints].sort().join() !== [...newEndpoints].sort().join()) {
     return `${LISTENERS_CONFIG} cannot be changed from ${oldEndpoints.join(',')} while the broker runs; change them in its properties and start it again`;
   }
@@ -99,7 +99,7 @@ type ProtocolMapResult =
 
 /** The security protocol of each listener. Controller listeners default to PLAINTEXT. */
 function parseProtocolMap(layers: ConfigLayers): ProtocolMapResult {
-  const pairs = parseColonPairs(getEffectiveBrokerValue(layers, PROTOCOL_MAP_CONFIG));
+  const pairs = parseColonPairs(getEffectiveBrokerConfigValue(layers, PROTOCOL_MAP_CONFIG));
   // Kafka's message contains the length of the first entry that lacks a colon.
   if ('lengthWithoutColon' in pairs) {
     return { problem: formatMissingColonError(PROTOCOL_MAP_CONFIG, pairs.lengthWithoutColon) };
@@ -119,7 +119,10 @@ function parseProtocolMap(layers: ConfigLayers): ProtocolMapResult {
   }
 
   if (getExplicitBrokerConfig(layers, PROTOCOL_MAP_CONFIG) === undefined) {
-    const controllerListeners = getEffectiveBrokerValue(layers, CONTROLLER_LISTENER_NAMES_CONFIG);
+    const controllerListeners = getEffectiveBrokerConfigValue(
+      layers,
+      CONTROLLER_LISTENER_NAMES_CONFIG,
+    );
     for (const name of splitCommaList(controllerListeners)) {
       protocolsByListener.set(name.toUpperCase(), 'PLAINTEXT');
     }

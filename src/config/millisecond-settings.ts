@@ -12,7 +12,7 @@ const MILLISECOND_CONVERSIONS = [
  * Replaces hours and minutes by the milliseconds that are in effect, so that each value has one
  * form. Messages list settings in the order of the result.
  */
-export function normalizeToMilliseconds(
+export function normalizeTimeSettingsToMs(
   settings: ReadonlyMap<string, string>,
   convertedPosition: 'first' | 'last' = 'last',
 ): Map<string, string> {

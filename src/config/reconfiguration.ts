@@ -7,7 +7,7 @@
  * LogCleaner.validateReconfiguration in Apache Kafka 4.4.
  */
 import { findBrokerRequirementProblem } from './broker-requirements.ts';
-import { getEffectiveBrokerValue, getEffectiveTopicDefault } from './effective-values.ts';
+import { getEffectiveBrokerConfigValue, getEffectiveTopicDefault } from './effective-values.ts';
 import { type ConfigLayers, getExplicitBrokerConfig } from './sources.ts';
 import { splitCommaList } from './list.ts';
 import { findListenersProblem, findListenerChangeProblem } from './listener-requirements.ts';
@@ -61,7 +61,7 @@ function findReportersProblem(newLayers: ConfigLayers): string | null {
   const jmxReporterClass = 'org.apache.kafka.common.metrics.JmxReporter';
   if (getExplicitBrokerConfig(newLayers, name) === undefined) return null;
 
-  const reporters = splitCommaList(getEffectiveBrokerValue(newLayers, name));
+  const reporters = splitCommaList(getEffectiveBrokerConfigValue(newLayers, name));
   if (reporters.every((reporter) => reporter === jmxReporterClass)) return null;
   return `Validation of dynamic config update of Set(${name}) failed with class class kafka.server.DynamicMetricsReporters`;
 }
@@ -71,17 +71,17 @@ function findConnectionLimitProblem(newLayers: ConfigLayers): string | null {
   const invalidConfigName = ['max.connections', 'max.connection.creation.rate'].find(
     (name) =>
       (newLayers.perBroker.has(name) || newLayers.clusterDefault.has(name)) &&
-      Number(getEffectiveBrokerValue(newLayers, name)) <= 0,
+      Number(getEffectiveBrokerConfigValue(newLayers, name)) <= 0,
   );
   return invalidConfigName === undefined
     ? null
-    : `Invalid ${invalidConfigName} ${getEffectiveBrokerValue(newLayers, invalidConfigName)}`;
+    : `Invalid ${invalidConfigName} ${getEffectiveBrokerConfigValue(newLayers, invalidConfigName)}`;
 }
 
 function findThreadCountProblem(oldLayers: ConfigLayers, newLayers: ConfigLayers): string | null {
   for (const name of THREAD_POOL_CONFIGS) {
-    const oldCount = Number(getEffectiveBrokerValue(oldLayers, name));
-    const newCount = Number(getEffectiveBrokerValue(newLayers, name));
+    const oldCount = Number(getEffectiveBrokerConfigValue(oldLayers, name));
+    const newCount = Number(getEffectiveBrokerConfigValue(newLayers, name));
 
     const messagePrefix = `Dynamic thread count update validation failed for ${name}=${newCount}, value should`;
     if (newCount < Math.trunc(oldCount / 2)) {
@@ -100,10 +100,10 @@ function findCleanerThreadsProblem(
   newLayers: ConfigLayers,
 ): string | null {
   const name = 'log.cleaner.threads';
-  if (getEffectiveBrokerValue(newLayers, 'log.cleaner.enable') !== 'true') return null;
+  if (getEffectiveBrokerConfigValue(newLayers, 'log.cleaner.enable') !== 'true') return null;
 
-  const oldCount = Number(getEffectiveBrokerValue(oldLayers, name));
-  const newCount = Number(getEffectiveBrokerValue(newLayers, name));
+  const oldCount = Number(getEffectiveBrokerConfigValue(oldLayers, name));
+  const newCount = Number(getEffectiveBrokerConfigValue(newLayers, name));
   if (newCount < Math.trunc(oldCount / 2)) {
     return `Log cleaner threads cannot be reduced to less than half the current value ${oldCount}`;
   }
@@ -143,7 +143,7 @@ function findLocalRetentionProblem(
 
   for (const [totalConfigName, localConfigName, , topicConfigName] of RETENTION_CONFIG_NAMES) {
     const totalRetention = getEffectiveTopicDefault(newLayers, topicConfigName);
-    const localRetention = BigInt(getEffectiveBrokerValue(newLayers, localConfigName));
+    const localRetention = BigInt(getEffectiveBrokerConfigValue(newLayers, localConfigName));
     if (totalRetention < 0n || localRetention === SAME_AS_TOTAL_RETENTION) continue;
 
     const messagePrefix = `Invalid value ${localRetention} for configuration ${localConfigName}: Value must not be`;
@@ -156,8 +156,10 @@ function findLocalRetentionProblem(
   }
 
   for (const [, localConfigName, lagConfigName, topicConfigName] of RETENTION_CONFIG_NAMES) {
-    const configuredLocalRetention = BigInt(getEffectiveBrokerValue(newLayers, localConfigName));
-    const copyLag = BigInt(getEffectiveBrokerValue(newLayers, lagConfigName));
+    const configuredLocalRetention = BigInt(
+      getEffectiveBrokerConfigValue(newLayers, localConfigName),
+    );
+    const copyLag = BigInt(getEffectiveBrokerConfigValue(newLayers, lagConfigName));
     const localRetention =
       configuredLocalRetention === SAME_AS_TOTAL_RETENTION
         ? getEffectiveTopicDefault(newLayers, topicConfigName)

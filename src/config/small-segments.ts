@@ -28,7 +28,9 @@ interface ConfigChange {
 }
 
 /** The changes to store for those that a request makes to a topic. */
-export function rewriteSmallSegmentChanges<C extends ConfigChange>(changes: readonly C[]): C[] {
+export function rewriteSmallSegmentBytesConfigs<C extends ConfigChange>(
+  changes: readonly C[],
+): C[] {
   const changesInternalConfig = changes.some(({ name }) => name === INTERNAL_SEGMENT_BYTES_CONFIG);
 
   return changes.flatMap((change) => {

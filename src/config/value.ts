@@ -5,12 +5,12 @@
  */
 import { formatJavaDouble } from '../basics/java-double.ts';
 import type { ConfigFact } from '../wire/generated/configs.ts';
-import { splitCommaList, findListProblem, deduplicateListConfig } from './list.ts';
+import { splitCommaList, findListConfigProblem, deduplicateListConfig } from './list.ts';
 
 /** Integers are bigint: a LONG can exceed 2^53. */
 export type ConfigValue = boolean | bigint | number | string | readonly string[] | null;
 
-export type ParsedConfig =
+export type ConfigValueParseResult =
   | {
       readonly ok: true;
       readonly value: ConfigValue;
@@ -39,11 +39,11 @@ const RESET_BY_DURATION_PATTERN =
  * Parses and validates `text` for this config. Kafka drops duplicates in a list, but refuses them
  * in a dynamic broker config.
  */
-export function parseConfig(
+export function parseConfigValue(
   definition: ConfigFact,
   text: string,
   duplicatePolicy: 'rejectDuplicates' | 'dropDuplicates' = 'dropDuplicates',
-): ParsedConfig {
+): ConfigValueParseResult {
   if (definition.type === 'CLASS' && !KNOWN_CLASS_PATTERN.test(text.trim())) {
     return {
       ok: false,
@@ -79,7 +79,7 @@ export function toConfigDisplayValue(
   explicitValue: string | null | undefined,
 ): string | null {
   if (explicitValue === undefined || explicitValue === null) return definition.default ?? null;
-  const parseResult = parseConfig(definition, explicitValue);
+  const parseResult = parseConfigValue(definition, explicitValue);
   return parseResult.ok ? parseResult.displayValue : explicitValue;
 }
 
@@ -138,7 +138,7 @@ function findValueProblem(
 ): string | null {
   if (typeof value === 'object') {
     const allowedValues = ALLOWED_VALUES_PATTERN.exec(definition.valid ?? '')?.[1]?.split(', ');
-    return findListProblem(definition, value, allowedValues);
+    return findListConfigProblem(definition, value, allowedValues);
   }
 
   // A `ConfigFact` is Kafka's definition of a config; `valid` describes its values as text.

@@ -2,7 +2,7 @@
 import { alterConfigs, type ConfigChanges, describeConfigs } from '../admin/configs.ts';
 import type { Kafka } from '../client/kafka.ts';
 import { throwOnErrorCode } from '../client/protocol-errors.ts';
-import { normalizeToMilliseconds } from '../config/millisecond-settings.ts';
+import { normalizeTimeSettingsToMs } from '../config/millisecond-settings.ts';
 import { ConfigResourceType, ConfigSource } from '../wire/config-resource.ts';
 import { crc32c } from '../wire/crc32c.ts';
 import { ErrorCode } from '../wire/generated/errors.ts';
@@ -74,7 +74,7 @@ export async function applySettings(
   kafka: Kafka,
 ): Promise<void> {
   // Only the variant in milliseconds can be changed, and it overrides the others.
-  const requiredSettings = normalizeToMilliseconds(settings, 'first');
+  const requiredSettings = normalizeTimeSettingsToMs(settings, 'first');
   if (requiredSettings.size === 0) return;
 
   const changeableSettings = new Map<string, SettingMismatch>();

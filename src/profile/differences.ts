@@ -6,7 +6,7 @@
 import type { AclWithEnumNames } from '../admin/acls.ts';
 import { compareStrings } from '../basics/compare-texts.ts';
 import { tryParseJsonObjectOrArray } from '../basics/json.ts';
-import { normalizeToMilliseconds } from '../config/millisecond-settings.ts';
+import { normalizeTimeSettingsToMs } from '../config/millisecond-settings.ts';
 import { parseJson, printJson } from '../registry/formats/json-text.ts';
 import type {
   Profile,
@@ -73,7 +73,7 @@ export function diffProfiles(file: Profile, cluster: Profile): ProfileDifference
   if (file.unknown.has('settings') && !cluster.unknown.has('settings')) {
     comparison.notCompared.set('settings', NOW_READABLE_REASON);
   }
-  for (const [name, value] of normalizeToMilliseconds(file.settings)) {
+  for (const [name, value] of normalizeTimeSettingsToMs(file.settings)) {
     compareIfSetInFile(comparison, `settings.${name}`, value, cluster.settings.get(name));
   }
 

@@ -3,7 +3,7 @@
  * listener, URL or class.
  */
 import { withLegacyMinSegmentBytes } from '../config/small-segments.ts';
-import { parseConfig } from '../config/value.ts';
+import { parseConfigValue } from '../config/value.ts';
 import { BROKER_CONFIGS, type ConfigFact, TOPIC_CONFIGS } from '../wire/generated/configs.ts';
 import {
   OLDER_BROKER_CONFIGS,
@@ -158,7 +158,7 @@ export function findProfileValueProblem(definition: ConfigFact, text: string): s
     return `write User:${userWithoutType}, and a semicolon between several users`;
   }
 
-  const parseResult = parseConfig(definition, text);
+  const parseResult = parseConfigValue(definition, text);
   return parseResult.ok ? undefined : parseResult.message;
 }
 

@@ -1,8 +1,8 @@
 import { expect } from 'chai';
-import { normalizeToMilliseconds } from '../../src/config/millisecond-settings.ts';
+import { normalizeTimeSettingsToMs } from '../../src/config/millisecond-settings.ts';
 
 const normalize = (settings: Record<string, string>, position?: 'first') =>
-  [...normalizeToMilliseconds(new Map(Object.entries(settings)), position)].map((entry) => entry.join('='));
+  [...normalizeTimeSettingsToMs(new Map(Object.entries(settings)), position)].map((entry) => entry.join('='));
 
 describe('settings in milliseconds', () => {
   it('takes the value of the smallest unit', () => {

@@ -5,7 +5,7 @@
  */
 import { TOPIC_CONFIGS_BY_NAME } from '../../config/topic-configs.ts';
 import { BROKER_CONFIGS_BY_NAME } from '../../config/sources.ts';
-import { parseConfig, toConfigDisplayValue } from '../../config/value.ts';
+import { parseConfigValue, toConfigDisplayValue } from '../../config/value.ts';
 import { GROUP_CONFIGS } from '../../wire/generated/configs.ts';
 import {
   BROKER_CONFIGS_ADDED,
@@ -106,7 +106,7 @@ export function validateOlderConfigValue(
   if (isUnsupported) return `Invalid value ${value} for configuration ${name}`;
 
   if (type === undefined || value === null) return undefined;
-  const parseResult = parseConfig({ name, type, importance: 'MEDIUM' }, value);
+  const parseResult = parseConfigValue({ name, type, importance: 'MEDIUM' }, value);
   return parseResult.ok ? undefined : parseResult.message;
 }
 
@@ -137,7 +137,7 @@ export function toCurrentReleaseConfigs<C extends NamedValue>(
   const validRangeText = TOPIC_CONFIGS_BY_NAME.get(config.name)?.valid ?? '';
   const currentMin = Number(/^\[(-?\d+)/.exec(validRangeText)?.[1]);
 
-  const parseResult = parseConfig(
+  const parseResult = parseConfigValue(
     { name: config.name, type: 'LONG', importance: 'MEDIUM' },
     config.value,
   );

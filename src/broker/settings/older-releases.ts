@@ -4,7 +4,7 @@
  * definitions of these releases.
  */
 import { LEGACY_MIN_SEGMENT_BYTES } from '../../config/small-segments.ts';
-import { parseConfig } from '../../config/value.ts';
+import { parseConfigValue } from '../../config/value.ts';
 import type { ConfigFact } from '../../wire/generated/configs.ts';
 
 const NO_ZOOKEEPER_REASON = 'there is no ZooKeeper since Apache Kafka 4';
@@ -129,7 +129,7 @@ export function translateLegacyValue(
   if (name === 'principal.builder.class' && text.trim() !== definition.default) {
     return { text: undefined, reason: NO_PLUGINS_REASON };
   }
-  if (parseConfig(definition, text).ok) return undefined;
+  if (parseConfigValue(definition, text).ok) return undefined;
 
   switch (type) {
     case 'CLASS':

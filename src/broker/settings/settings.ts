@@ -5,7 +5,7 @@
 import { ConfigValues, type ImitatedBrokers } from '../../config/reader.ts';
 import { withLegacyMinSegmentBytes } from '../../config/small-segments.ts';
 import { BROKER_CONFIGS_BY_NAME } from '../../config/sources.ts';
-import { type ConfigValue, parseConfig } from '../../config/value.ts';
+import { type ConfigValue, parseConfigValue } from '../../config/value.ts';
 import { BROKER_CONFIGS, type ConfigFact } from '../../wire/generated/configs.ts';
 import { findClosestName } from '../../basics/nearest-name.ts';
 import {
@@ -292,7 +292,7 @@ function resolveSettingName(originalName: string, sources: readonly SettingsSour
 }
 
 function parseOrThrow(definition: ConfigFact, text: string, name: string): ConfigValue {
-  const parsed = parseConfig(definition, text);
+  const parsed = parseConfigValue(definition, text);
   if (parsed.ok) return parsed.value;
 
   const message = parsed.message.replaceAll(

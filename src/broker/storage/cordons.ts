@@ -10,8 +10,8 @@ import type { Controller, Metadata } from '../../host/metadata/controller.ts';
 import type { LogDirectory } from '../../log/log-directory.ts';
 import { buildConfigLayers } from '../../config/sources.ts';
 import {
-  CORDONED_LOG_DIRS,
-  computeCordonedFlags,
+  CORDONED_LOG_DIRS_CONFIG,
+  computeLogDirCordonStates,
   findCordonedDirsProblem,
 } from '../../config/cordoned-directories.ts';
 import type { MetadataChange } from '../../machine/metadata/metadata-change.ts';
@@ -29,7 +29,7 @@ export function checkCordonedLogDirs(settings: BrokerConfigs): void {
 
 export const affectsCordonedLogDirs = (change: MetadataChange): boolean =>
   change.kind === 'featureChanged' ||
-  (change.kind === 'configsChanged' && change.names.includes(CORDONED_LOG_DIRS));
+  (change.kind === 'configsChanged' && change.names.includes(CORDONED_LOG_DIRS_CONFIG));
 
 /**
  * `directories` must be in the order of log.dirs. Resolves when the controller has recorded the
@@ -42,7 +42,7 @@ export function applyCordonedLogDirs(
 ): Promise<null> {
   const { image, nodeId } = controller;
   const isCordoningSupported = supportsCordonedLogDirs(image);
-  const cordonFlags = computeCordonedFlags(buildConfigLayers(image, nodeId, settings));
+  const cordonFlags = computeLogDirCordonStates(buildConfigLayers(image, nodeId, settings));
   for (const [index, directory] of directories.entries()) {
     directory.isCordoned = isCordoningSupported && cordonFlags[index] === true;
   }

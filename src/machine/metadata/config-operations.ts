@@ -16,7 +16,7 @@ import { sortLikeJavaHashMap } from '../../wire/java-hash.ts';
 import type { MetadataRecordDraft } from '../../wire/metadata-record.ts';
 import { validateDynamicBrokerConfigs } from '../../config/broker-configs.ts';
 import { validateClientMetricsConfigs } from '../../config/client-metrics-configs.ts';
-import { rewriteSmallSegmentChanges } from '../../config/small-segments.ts';
+import { rewriteSmallSegmentBytesConfigs } from '../../config/small-segments.ts';
 import { BROKER_CONFIGS_BY_NAME, buildConfigLayers } from '../../config/sources.ts';
 import {
   type ApiError,
@@ -141,7 +141,7 @@ function toStoredConfigs(
 ): Resource['configs'] {
   // An imitated older release accepts a smaller segment.bytes, which needs an internal config.
   return brokerConfigs.allowsSmallSegments && resourceType === ConfigResourceType.TOPIC
-    ? rewriteSmallSegmentChanges(configs)
+    ? rewriteSmallSegmentBytesConfigs(configs)
     : configs;
 }
 

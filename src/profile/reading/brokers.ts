@@ -7,7 +7,7 @@ import { groupBy } from '../../basics/grouped-by.ts';
 import type { Kafka } from '../../client/kafka.ts';
 import { throwOnErrorCode } from '../../client/protocol-errors.ts';
 import { findGroupSettingsProblem } from '../../config/group-requirements.ts';
-import { normalizeToMilliseconds } from '../../config/millisecond-settings.ts';
+import { normalizeTimeSettingsToMs } from '../../config/millisecond-settings.ts';
 import { toConfigDisplayValue } from '../../config/value.ts';
 import { ConfigResourceType } from '../../wire/config-resource.ts';
 import { AUTHORIZER_SETTINGS, PROFILE_SETTINGS, findProfileValueProblem } from '../settings.ts';
@@ -129,7 +129,7 @@ export function deriveProfileSettings(
     }
   }
 
-  const expectedSettings = normalizeToMilliseconds(
+  const expectedSettings = normalizeTimeSettingsToMs(
     new Map([...PROFILE_SETTINGS.keys()].map((name) => [name, ''])),
   );
   for (const name of expectedSettings.keys()) {
@@ -184,7 +184,7 @@ function selectClientVisibleSettings(
     }
   }
 
-  return normalizeToMilliseconds(settings);
+  return normalizeTimeSettingsToMs(settings);
 }
 
 const UNLIMITED = String(2n ** 63n - 1n);
