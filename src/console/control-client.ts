@@ -145,7 +145,10 @@ async function parseErrorResponse(response: Response): Promise<ControlError> {
  * Yields the JSON lines of a streamed response until the signal aborts or the broker closes the
  * stream.
  */
-export async function* streamLines<T>(path: string, options: RequestOptions): AsyncGenerator<T> {
+export async function* streamJsonLines<T>(
+  path: string,
+  options: RequestOptions,
+): AsyncGenerator<T> {
   const response = await sendRequest(path, options);
   if (response.body === null) return;
 

@@ -2,7 +2,12 @@
  * Reads a live stream from every broker, and reopens a stream that breaks, for example when its
  * broker restarts.
  */
-import { requestApi, type RequestOptions, streamLines, ControlError } from './control-client.ts';
+import {
+  requestApi,
+  type RequestOptions,
+  streamJsonLines,
+  ControlError,
+} from './control-client.ts';
 import type { BrokerIdentityResponse } from './identity.ts';
 
 const RETRY_DELAY_MS = 1000;
@@ -30,7 +35,7 @@ export async function streamFromAllBrokers<T>(
       while (!signal.aborted) {
         await retryUntilReachable(async () => {
           const brokerOptions = { ...options, query: { ...options.query, broker } };
-          for await (const event of streamLines<T>(path, brokerOptions)) onEvent(event);
+          for await (const event of streamJsonLines<T>(path, brokerOptions)) onEvent(event);
         }, signal);
         await waitBeforeRetry();
       }

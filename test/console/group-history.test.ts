@@ -1,12 +1,12 @@
 import { expect } from 'chai';
-import { buildLagSeries, type GroupSample, appendSample } from '../../src/console/groups/group-history.ts';
+import { buildLagSeries, type GroupSample, appendGroupOffsetsSample } from '../../src/console/groups/group-history.ts';
 
 type Step = readonly [atMs: number, ...partitions: (readonly [committedOffset: number, endOffset: number | null])[]];
 
 const historyOf = (...steps: readonly Step[]): readonly GroupSample[] =>
   steps.reduce<readonly GroupSample[]>(
     (history, [atMs, ...partitions]) =>
-      appendSample(
+      appendGroupOffsetsSample(
         history,
         atMs,
         partitions.map(([committedOffset, endOffset], partition) => {

@@ -31,7 +31,7 @@ export const QUOTA_LIMITS: Readonly<Record<string, QuotaLimit>> = {
  * Returns the limits that an entity supports. IP addresses support only the limit on new
  * connections, and other entities support all other limits.
  */
-export function getSupportedLimits({ ip }: QuotaEntity): (readonly [string, QuotaLimit])[] {
+export function getSupportedQuotaLimits({ ip }: QuotaEntity): (readonly [string, QuotaLimit])[] {
   const isIpEntity = ip !== undefined;
   return Object.entries(QUOTA_LIMITS).filter(
     ([, { isIpLimit = false }]) => isIpLimit === isIpEntity,

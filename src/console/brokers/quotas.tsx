@@ -17,7 +17,7 @@ import {
   type QuotaEntity,
   QUOTA_LIMITS,
   formatQuotaEntity,
-  getSupportedLimits,
+  getSupportedQuotaLimits,
   type Quota,
 } from './quota-words.ts';
 
@@ -166,7 +166,7 @@ function LimitsForm({ entity, values, onChanged, onClose }: LimitsFormProps): JS
       {...(onClose && { onClose })}
     >
       <div class="fields wraps">
-        {getSupportedLimits(entity).map(([name, { title, unit }]) => (
+        {getSupportedQuotaLimits(entity).map(([name, { title, unit }]) => (
           <TextField
             key={name}
             label={title}

@@ -25,7 +25,7 @@ export interface GroupSample {
  * `resetAtMs`: the time of the last known reset. Offsets that a reset has moved forward look like
  * records that were read.
  */
-export function appendSample(
+export function appendGroupOffsetsSample(
   history: readonly GroupSample[],
   timestampMs: number,
   offsets: readonly PartitionOffsets[],

@@ -9,7 +9,7 @@ import { Page, buildTabs } from '../parts/page.tsx';
 import { ErrorAlert } from '../parts/states.tsx';
 import { sanitizeToSingleLine } from '../sanitize.ts';
 import { usePolledResource } from '../polled-resource.ts';
-import { type GroupSample, appendSample } from './group-history.ts';
+import { type GroupSample, appendGroupOffsetsSample } from './group-history.ts';
 import { GroupState } from './group-state.tsx';
 import { Members } from './members.tsx';
 import { GroupOffsetsTable } from './offsets.tsx';
@@ -95,7 +95,12 @@ function useHistory(
   const history = useRef<readonly GroupSample[]>([]);
   return useMemo(() => {
     if (group !== undefined) {
-      history.current = appendSample(history.current, Date.now(), group.offsets, resetAtMs);
+      history.current = appendGroupOffsetsSample(
+        history.current,
+        Date.now(),
+        group.offsets,
+        resetAtMs,
+      );
     }
     return history.current;
   }, [group]);

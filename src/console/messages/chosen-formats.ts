@@ -73,7 +73,7 @@ function resolveChosenFormat(topic: string, formatText: string | undefined): Cho
  * Without a format, the console detects it from the bytes. Throws if the browser has no room for a
  * schema.
  */
-export function chooseFormat(
+export function saveChosenFormat(
   topic: string,
   part: RecordPart,
   format: DataFormat | undefined,

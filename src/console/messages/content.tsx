@@ -9,7 +9,7 @@ import { CopyButton } from '../parts/copy.tsx';
 import { useIsWide } from '../parts/width.ts';
 import { sanitizeToSingleLine, sanitizeText } from '../sanitize.ts';
 import { useDecodedContent } from '../schemas/decoded.ts';
-import { detectFormat, formatHexDump, isJson } from './format.ts';
+import { detectFormat, formatHexDump, isJsonObjectOrArray } from './format.ts';
 import type { EncodedContent } from './message.ts';
 import { parseExactJson } from '../parts/exact-json.ts';
 import { FieldButton, type FieldSelection, JsonTree } from '../parts/json-tree.tsx';
@@ -54,7 +54,10 @@ export function RecordContent({
     content,
   );
   const readableText = numericHeaderText ?? decodedContent.text ?? (content.text || undefined);
-  const isTree = useMemo(() => readableText !== undefined && isJson(readableText), [readableText]);
+  const isTree = useMemo(
+    () => readableText !== undefined && isJsonObjectOrArray(readableText),
+    [readableText],
+  );
   const [selectedView, setSelectedView] = useState<View | undefined>();
 
   // Many binary numbers begin like the id of a schema.

@@ -11,7 +11,7 @@ import type { RecordPart } from '../../registry/records/schema-id.ts';
 import { Select } from '../parts/fields.tsx';
 import { createLazyComponent } from '../parts/on-demand.tsx';
 import { sanitizeToSingleLine } from '../sanitize.ts';
-import { type ChosenFormat, chooseFormat } from './chosen-formats.ts';
+import { type ChosenFormat, saveChosenFormat } from './chosen-formats.ts';
 import { detectFormat } from './format.ts';
 import { FORMAT_TITLES, buildFormatTitle } from './format-titles.ts';
 import type { FormatGuesses } from './guess.ts';
@@ -68,7 +68,7 @@ export function FormatChoice({
     if (text === OTHER_FORMAT_OPTION) {
       partBeingEdited.value = part;
     } else if (text !== currentFormatText) {
-      chooseFormat(topic, part, text === '' ? undefined : parseDataFormat(text));
+      saveChosenFormat(topic, part, text === '' ? undefined : parseDataFormat(text));
     }
   };
 
@@ -191,7 +191,7 @@ function UseFormatButton({
   readonly part: RecordPart;
   readonly format: DataFormat;
 }): JSX.Element {
-  return <button onClick={() => chooseFormat(topic, part, format)}>Use for {part}s</button>;
+  return <button onClick={() => saveChosenFormat(topic, part, format)}>Use for {part}s</button>;
 }
 
 /** Number of rows that show whether a topic has binary data. */

@@ -13,16 +13,16 @@ import { Field, LongTextField, SelectField } from '../parts/fields.tsx';
 import { sanitizeToSingleLine } from '../sanitize.ts';
 import { decodeContent } from '../schemas/decoded.ts';
 import { buildInitialRecordJson } from '../schemas/decoding.ts';
-import { chooseFormat } from './chosen-formats.ts';
+import { saveChosenFormat } from './chosen-formats.ts';
 import { FORMAT_TITLES, WRAPPER_TITLES } from './format-titles.ts';
-import { fetchSamples } from './guess.ts';
+import { fetchNewestKeysAndValues } from './guess.ts';
 import type { EncodedContent } from './message.ts';
 import {
   listSchemaFiles,
   isProtobuf,
   mergeSchemaFiles,
-  listProtobufMessages,
-  readFiles,
+  listProtobufMessageTypes,
+  readSchemaFiles,
   resolveSchemaReferences,
   type SchemaFile,
 } from './schema-files.ts';
@@ -95,7 +95,7 @@ export function FormatDialog({
 
   const addFiles = async (selectedFiles: readonly File[]): Promise<void> => {
     try {
-      const addedFiles = await readFiles(selectedFiles);
+      const addedFiles = await readSchemaFiles(selectedFiles);
       const initialMainFile = addedFiles.find(
         (schemaFile) => schemaFile.name === initialFormat?.file,
       );
@@ -124,7 +124,7 @@ export function FormatDialog({
         label="Use this format"
         changesOnlyBrowserStorage
         isDisabled={format === undefined}
-        onSubmit={async () => chooseFormat(topic, part, format)}
+        onSubmit={async () => saveChosenFormat(topic, part, format)}
         onClose={onClose}
       >
         <div class="fields">
@@ -230,7 +230,7 @@ function useSamples(topic: string, part: RecordPart): readonly EncodedContent[] 
 
   useEffect(() => {
     const abortController = new AbortController();
-    fetchSamples(topic, abortController.signal).then(
+    fetchNewestKeysAndValues(topic, abortController.signal).then(
       (samplesByPart) => setSamples(samplesByPart[part]),
       () => undefined,
     );
@@ -250,7 +250,7 @@ async function testFormat(
 
   let messageNames: readonly string[] = [];
   try {
-    messageNames = await listProtobufMessages(candidateFormat);
+    messageNames = await listProtobufMessageTypes(candidateFormat);
     const matchingMessage = messageNames.find((messageName) =>
       `.${messageName}`.endsWith(`.${candidateFormat.message}`),
     );

@@ -58,7 +58,7 @@ export function detectFormat(
   if (text === undefined || CONTROL_CHARACTER_PATTERN.test(text)) {
     return { format: 'binary', text: '', bytes };
   }
-  return { format: isJson(text) ? 'json' : 'text', text, bytes };
+  return { format: isJsonObjectOrArray(text) ? 'json' : 'text', text, bytes };
 }
 
 /** Decodes UTF-8 text, even if it was truncated within a character. */
@@ -73,7 +73,8 @@ function decodeUtf8(bytes: Uint8Array): string | undefined {
 }
 
 /** Only objects and arrays count as JSON: single numbers and words are text. */
-export const isJson = (text: string): boolean => tryParseJsonObjectOrArray(text) !== undefined;
+export const isJsonObjectOrArray = (text: string): boolean =>
+  tryParseJsonObjectOrArray(text) !== undefined;
 
 const MIN_IMPLAUSIBLE_SCHEMA_ID = 10_000_000;
 

@@ -22,7 +22,7 @@ const SAMPLE_SIZE = 50;
 const MAX_EXAMPLE_CHARS = 40;
 
 /** The newest keys or values that are not null. */
-export async function fetchSamples(
+export async function fetchNewestKeysAndValues(
   topic: string,
   signal: AbortSignal,
 ): Promise<Readonly<Record<RecordPart, readonly EncodedContent[]>>> {
@@ -49,7 +49,7 @@ export async function guessTopicFormats(
   topic: string,
   signal: AbortSignal,
 ): Promise<FormatGuesses> {
-  const { key, value } = await fetchSamples(topic, signal);
+  const { key, value } = await fetchNewestKeysAndValues(topic, signal);
   return { key: await guessPartFormat(key, 'key'), value: await guessPartFormat(value, 'value') };
 }
 

@@ -29,9 +29,9 @@ import { LazyProduceDialog } from './produce-dialog.ts';
 import { MessageReader } from './message-reader.ts';
 import { UncommittedRecordsNotice } from './open-transactions.tsx';
 import {
-  MissingFields,
-  UndecodableNotice,
-  UnsearchedNotice,
+  MissingFilterFieldsNotice,
+  UndecodableRecordsNotice,
+  UnsearchedRecordsNotice,
   SearchProgress,
 } from './search-progress.tsx';
 import type { MessageQuery } from './source.ts';
@@ -185,12 +185,12 @@ export function MessagesView({ topic }: { readonly topic: TopicDescription }): J
       )}
       <UncommittedRecordsNotice topic={topic} includesUncommitted={isUncommitted} />
       <SearchProgress reader={reader} totalRecords={countRecords(topic, partition)} />
-      <UndecodableNotice
+      <UndecodableRecordsNotice
         undecodableCount={reader.undecodableCount}
         firstUndecodable={reader.firstUndecodable}
       />
-      <MissingFields fields={reader.missingFields} />
-      <UnsearchedNotice unsearchedCount={reader.unsearchedCount} />
+      <MissingFilterFieldsNotice fields={reader.missingFields} />
+      <UnsearchedRecordsNotice unsearchedCount={reader.unsearchedCount} />
       {mayLackRecords && (
         <p class="notice warn" role="status">
           The list may lack records, because{' '}

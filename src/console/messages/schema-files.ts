@@ -27,7 +27,7 @@ export function listSchemaFiles(format: DataFormat | undefined): readonly Schema
   ];
 }
 
-export async function readFiles(files: readonly File[]): Promise<readonly SchemaFile[]> {
+export async function readSchemaFiles(files: readonly File[]): Promise<readonly SchemaFile[]> {
   const unsupportedFile = files.find(({ name }) => !/\.(?:proto|avsc)$/i.test(name));
   if (unsupportedFile !== undefined) {
     throw new Error(
@@ -133,7 +133,7 @@ async function readFileText(file: File): Promise<string> {
   return new TextDecoder('utf-8').decode(content);
 }
 
-export const listProtobufMessages = async ({
+export const listProtobufMessageTypes = async ({
   name,
   schema = '',
 }: DataFormat): Promise<readonly string[]> =>

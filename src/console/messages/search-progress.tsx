@@ -51,7 +51,7 @@ interface UndecodableNoticeProps {
   readonly firstUndecodable: UndecodableMessage | undefined;
 }
 
-export function UndecodableNotice({
+export function UndecodableRecordsNotice({
   undecodableCount,
   firstUndecodable,
 }: UndecodableNoticeProps): JSX.Element | null {
@@ -76,7 +76,7 @@ export function UndecodableNotice({
   );
 }
 
-export function MissingFields({
+export function MissingFilterFieldsNotice({
   fields = [],
 }: {
   readonly fields: readonly MissingField[] | undefined;
@@ -117,7 +117,7 @@ export function MissingFields({
   );
 }
 
-export function UnsearchedNotice({
+export function UnsearchedRecordsNotice({
   unsearchedCount,
 }: {
   readonly unsearchedCount: number;

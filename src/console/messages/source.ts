@@ -105,8 +105,8 @@ async function applyClientSideFilters(
 ): Promise<MessageFilterResult> {
   if (!messages.some(({ isUndecided }) => isUndecided)) return { messages, undecodable: [] };
 
-  const { filterUndecidedMessages } = await import('./undecided.ts');
-  return filterUndecidedMessages(messages, messageQuery);
+  const { decodeAndFilterMessages } = await import('./undecided.ts');
+  return decodeAndFilterMessages(messages, messageQuery);
 }
 
 interface PageOptions {

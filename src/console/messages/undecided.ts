@@ -14,7 +14,7 @@ import {
 } from '../../inspect/filter/message-filter.ts';
 import type { RecordPart } from '../../registry/records/schema-id.ts';
 import { type DecodedContent, decodeContent } from '../schemas/decoded.ts';
-import { decode, encodeJsonToBytes } from '../schemas/decoding.ts';
+import { decodeBytesToJson, encodeJsonToBytes } from '../schemas/decoding.ts';
 import { decodeHeaderValue } from './dead-letter.ts';
 import { detectFormat } from './format.ts';
 import { toEncodedContent, type TopicWithFormats, type Message } from './message.ts';
@@ -38,7 +38,7 @@ type MessageSearch = MessageFilterOptions & TopicWithFormats;
 
 const UTF8_DECODER = new TextDecoder();
 
-export async function filterUndecidedMessages(
+export async function decodeAndFilterMessages(
   messages: readonly Message[],
   search: MessageSearch,
 ): Promise<MessageFilterResult> {
@@ -140,7 +140,7 @@ async function createExactKeyMatcher({
     // Encoding and decoding the key yields the spelling that decoded records have.
     const keyBytes = await encodeJsonToBytes(format, displayTextToJson(format, exactKey));
     // `true` selects the human-readable JSON.
-    const { json } = await decode(format, keyBytes, true);
+    const { json } = await decodeBytesToJson(format, keyBytes, true);
     acceptedKeys.add(jsonToDisplayText(format, json));
   } catch {
     // No key of this format has another spelling of this text.

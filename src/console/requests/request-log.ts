@@ -92,7 +92,7 @@ export class RequestLog {
     connection.rows.prepend([request]);
     connection.requests++;
     connection.apis.add(request.api);
-    if (hasFailed(request)) connection.errors++;
+    if (hasRequestFailed(request)) connection.errors++;
     this.requestCount++;
   }
 
@@ -119,6 +119,6 @@ export class RequestLog {
   }
 }
 
-export const hasFailed = ({ error = 'NONE' }: RequestSummary): boolean => error !== 'NONE';
+export const hasRequestFailed = ({ error = 'NONE' }: RequestSummary): boolean => error !== 'NONE';
 
 export const toRequestKey = ({ nodeId, id }: RequestSummary): string => `${nodeId}-${id}`;

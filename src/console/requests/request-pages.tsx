@@ -17,7 +17,7 @@ import { sanitizeToSingleLine } from '../sanitize.ts';
 import type { RequestSummary } from '../../control/operations/requests.ts';
 import { RowBuffer } from '../rows.ts';
 import { AdviceList } from './advice-list.tsx';
-import { type Connection, hasFailed, RequestLog, toRequestKey } from './request-log.ts';
+import { type Connection, hasRequestFailed, RequestLog, toRequestKey } from './request-log.ts';
 import { RequestDetail } from './request-detail.tsx';
 import { Timeline } from './timeline.tsx';
 
@@ -199,6 +199,10 @@ const REQUEST_COLUMNS: readonly Column<RequestSummary>[] = [
     growFactor: 2,
     isHiddenOnNarrowPages: true,
     renderCell: (request) =>
-      hasFailed(request) ? <span class="bad">{request.error}</span> : <span class="dim">–</span>,
+      hasRequestFailed(request) ? (
+        <span class="bad">{request.error}</span>
+      ) : (
+        <span class="dim">–</span>
+      ),
   },
 ];

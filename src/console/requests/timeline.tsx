@@ -5,7 +5,7 @@
 import type { JSX } from 'preact';
 import { formatTimeOfDay, formatDuration } from '../formatting.ts';
 import type { RequestSummary } from '../../control/operations/requests.ts';
-import { hasFailed } from './request-log.ts';
+import { hasRequestFailed } from './request-log.ts';
 
 const WINDOW_MS = 30_000;
 const LANE_HEIGHT = 18;
@@ -38,7 +38,7 @@ export function Timeline({
           return (
             <rect
               key={id}
-              class={hasFailed(request) ? 'failed' : undefined}
+              class={hasRequestFailed(request) ? 'failed' : undefined}
               x={`${toXPercent(timeMs)}%`}
               y={lanes.indexOf(api) * LANE_HEIGHT + 4}
               width={`${widthPercent}%`}

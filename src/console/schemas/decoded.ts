@@ -8,7 +8,7 @@ import type { FieldAndJsonNamePairs } from '../../registry/records/codec.ts';
 import { jsonToDisplayText } from '../../registry/records/plain/data-format.ts';
 import { detectFormat, type DetectedContent } from '../messages/format.ts';
 import type { EncodedContent } from '../messages/message.ts';
-import { decode, getCodecId } from './decoding.ts';
+import { decodeBytesToJson, getCodecId } from './decoding.ts';
 import { fetchSchema } from './registry.ts';
 
 /** Empty if the bytes have neither a chosen format nor a schema. */
@@ -90,7 +90,7 @@ export async function decodeContent(
     if (format !== undefined) {
       // The beginning of a Protobuf message may look like a whole one.
       if (fullSizeBytes !== undefined) return EMPTY_CONTENT;
-      const decoded = await decode(format, content.bytes, isHumanReadable);
+      const decoded = await decodeBytesToJson(format, content.bytes, isHumanReadable);
       return { ...decoded, text: jsonToDisplayText(format, decoded.json) };
     }
 
@@ -102,7 +102,7 @@ export async function decodeContent(
     const decoded =
       schema.schemaType === 'JSON'
         ? { json: UTF8_DECODER.decode(data) }
-        : await decode(schema, data, isHumanReadable);
+        : await decodeBytesToJson(schema, data, isHumanReadable);
     return { ...decoded, text: decoded.json };
   } catch (error) {
     return { problem: getErrorMessage(error) };

@@ -17,7 +17,7 @@ import { loadFormatCodec, loadProtoOutline } from '../../registry/records/plain/
 import type { DataFormat } from '../../registry/records/plain/data-format.ts';
 
 /** A schema of the registry, or a format that the user has chosen. */
-export type Encoding = SchemaWithReferences | DataFormat;
+export type SchemaOrDataFormat = SchemaWithReferences | DataFormat;
 
 /** The work for one record. Data begins after the schema id. */
 export type CodecOperation =
@@ -30,7 +30,7 @@ export type DecoderRequest =
   | {
       /** Equal for the tasks of one encoding. */
       readonly codecId: number;
-      readonly encoding: Encoding;
+      readonly encoding: SchemaOrDataFormat;
       readonly work: CodecOperation;
     }
   /** The text of a `.proto` or `.avsc` file. */

@@ -4,7 +4,7 @@ import type {
   DecoderResult,
   DecodedRecord,
   RecordDraft,
-  Encoding,
+  SchemaOrDataFormat,
   SchemaOutline,
   DecoderRequest,
   DecoderTask,
@@ -22,12 +22,12 @@ let responseTimer: ReturnType<typeof setTimeout> | undefined;
 let lastId = 0;
 /** A search decodes thousands of records at once, which share one message to the worker. */
 let unsentTasks: DecoderTask[] = [];
-const codecIdByEncoding = new WeakMap<Encoding, number>();
+const codecIdByEncoding = new WeakMap<SchemaOrDataFormat, number>();
 const resolverByTaskId = new Map<number, (result: Omit<DecoderResult, 'id'>) => void>();
 
 /** Rejects if the bytes do not match the schema or format. */
-export const decode = (
-  encoding: Encoding,
+export const decodeBytesToJson = (
+  encoding: SchemaOrDataFormat,
   bytes: Uint8Array<ArrayBuffer>,
   isHumanReadable: boolean,
 ): Promise<DecodedRecord> =>
@@ -38,7 +38,7 @@ export const decode = (
 
 /** Rejects with an error that names the wrong field. */
 export const encodeJsonToBytes = (
-  encoding: Encoding,
+  encoding: SchemaOrDataFormat,
   json: string,
   protobufMessageName?: string,
 ): Promise<Uint8Array<ArrayBuffer>> =>
@@ -48,7 +48,7 @@ export const encodeJsonToBytes = (
 
 /** Returns the JSON with which a form begins: that of `data`, or an example. */
 export const buildInitialRecordJson = (
-  encoding: Encoding,
+  encoding: SchemaOrDataFormat,
   data?: Uint8Array<ArrayBuffer>,
   protobufMessageName?: string,
 ): Promise<RecordDraft> =>
@@ -65,11 +65,11 @@ export const parseSchemaOutline = (schema: string, isAvro = false): Promise<Sche
  * The worker keeps a codec for each number. The registry's ids would not do, because each context
  * has the same ones.
  */
-export const getCodecId = (encoding: Encoding): number =>
+export const getCodecId = (encoding: SchemaOrDataFormat): number =>
   getOrAdd(codecIdByEncoding, encoding, () => ++lastId);
 
 const runCodecOperation = (
-  encoding: Encoding,
+  encoding: SchemaOrDataFormat,
   operation: CodecOperation,
 ): Promise<DecoderResult['content']> =>
   sendToWorker({ codecId: getCodecId(encoding), encoding, work: operation });

@@ -14,10 +14,10 @@ import {
 } from '../../registry/records/plain/data-format.ts';
 import { prettyPrintSchema } from '../../registry/schema-text.ts';
 import { requestApi, encodeApiPath } from '../control-client.ts';
-import { detectFormat, isJson } from '../messages/format.ts';
+import { detectFormat, isJsonObjectOrArray } from '../messages/format.ts';
 import { LongTextField, Select } from '../parts/fields.tsx';
 import { sanitizeText } from '../sanitize.ts';
-import type { RecordDraft, Encoding } from './decoder.ts';
+import type { RecordDraft, SchemaOrDataFormat } from './decoder.ts';
 import { buildInitialRecordJson, encodeJsonToBytes } from './decoding.ts';
 import { fetchSchema } from './registry.ts';
 
@@ -40,7 +40,7 @@ interface RecordEditorProps {
 interface LoadedDraft extends RecordDraft {
   /** Undefined for a format. */
   readonly schemaId: number | undefined;
-  readonly encoding: Encoding;
+  readonly encoding: SchemaOrDataFormat;
 }
 
 export function RecordEditor({
@@ -185,7 +185,7 @@ async function resolveEncoding(
 /** The formats text and JSON write the spaces that the field contains, so they get no new ones. */
 function toEditableText(json: string, format: DataFormat | undefined): string {
   if (format === undefined) return prettyPrintSchema('JSON', json);
-  const shouldPrettyPrint = isJson(json) && format.name !== 'json';
+  const shouldPrettyPrint = isJsonObjectOrArray(json) && format.name !== 'json';
   return shouldPrettyPrint ? prettyPrintSchema('JSON', json) : jsonToDisplayText(format, json);
 }
 

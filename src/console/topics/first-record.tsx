@@ -6,7 +6,7 @@ import type { JSX } from 'preact';
 import { useState } from 'preact/hooks';
 import { useClusterIdentity } from '../identity.ts';
 import { CopyButton } from '../parts/copy.tsx';
-import { LANGUAGES } from './languages.ts';
+import { CODE_SNIPPET_LANGUAGES } from './languages.ts';
 
 const LANGUAGE_STORAGE_KEY = 'blumfeld.language';
 
@@ -16,7 +16,9 @@ export function FirstRecordGuide(): JSX.Element {
     localStorage.getItem(LANGUAGE_STORAGE_KEY),
   );
 
-  const language = LANGUAGES.find(({ name }) => name === selectedLanguage) ?? LANGUAGES[0];
+  const language =
+    CODE_SNIPPET_LANGUAGES.find(({ name }) => name === selectedLanguage) ??
+    CODE_SNIPPET_LANGUAGES[0];
   const servers = identity?.bootstrapServers ?? `${location.hostname}:9092`;
   const snippet = language?.buildSnippet(servers) ?? '';
 
@@ -27,7 +29,7 @@ export function FirstRecordGuide(): JSX.Element {
         This broker has no topics yet. The first record creates one, which appears here at once.
       </p>
       <div class="segments" role="group" aria-label="Language">
-        {LANGUAGES.map(({ name }) => (
+        {CODE_SNIPPET_LANGUAGES.map(({ name }) => (
           <button
             key={name}
             aria-pressed={name === language?.name}

@@ -7,7 +7,7 @@ interface Language {
   buildSnippet(bootstrapServers: string): string;
 }
 
-export const LANGUAGES: readonly Language[] = [
+export const CODE_SNIPPET_LANGUAGES: readonly Language[] = [
   {
     name: 'Shell',
     buildSnippet: (servers) => `blumfeld produce greetings 'hello' --bootstrap-server ${servers}`,
