@@ -9,7 +9,7 @@ import { formatHostAndPort } from '../basics/host-and-port.ts';
 import type { ControlledBroker } from './controlled-broker.ts';
 import { Failure } from './failure.ts';
 import { withUnresponsiveBrokerTimeout } from './silent-brokers.ts';
-import { type Operation, defineKafkaOperation } from './operation.ts';
+import { type Operation, defineKafkaProtocolOperation } from './operation.ts';
 import type { ExternalKafkaConsoleOptions } from './pages.ts';
 import { CONTROL_OPERATIONS } from './table.ts';
 import { createKafkaClientInspectionSource } from '../lab/sources/kafka-source.ts';
@@ -50,7 +50,7 @@ function withResponseTimeout<T>(response: Promise<T>, { clock }: Kafka): Promise
 
 /** These replace the operations of the same paths, which describe a broker of Blumfeld. */
 const EXTERNAL_CLUSTER_OPERATIONS = [
-  defineKafkaOperation({
+  defineKafkaProtocolOperation({
     method: 'GET',
     path: 'broker',
     summary: 'Get the id and the brokers of the cluster',
@@ -82,7 +82,7 @@ const EXTERNAL_CLUSTER_OPERATIONS = [
       };
     },
   }),
-  defineKafkaOperation({
+  defineKafkaProtocolOperation({
     method: 'GET',
     path: '/health',
     summary: 'Check whether a broker of the cluster responds',
@@ -128,7 +128,7 @@ export const listExternalKafkaOperations = ({
   ...CONTROL_OPERATIONS.filter(
     (operation) => (isFixture || isAvailableInConsole(operation)) && !isOverridden(operation),
   ),
-  defineKafkaOperation({
+  defineKafkaProtocolOperation({
     method: 'GET',
     path: 'clusters',
     summary: 'List the names of the clusters that the console shows',

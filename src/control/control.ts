@@ -27,17 +27,17 @@ import {
 } from './guard.ts';
 import { withUnresponsiveRegistryTimeout } from './silent-registry.ts';
 import {
-  type BrokerRunner,
+  type BrokerOperationRunner,
   type ValidatedInput,
   type Operation,
-  type ClusterSourceFactory,
+  type ClusterInspectionSourceFactory,
   type TextResponse,
   worksWithAnyKafka,
 } from './operation.ts';
 import {
   type ExternalKafkaConsoleOptions,
   isConsolePath,
-  servePage,
+  serveConsoleFile,
   type ConsoleFileReader,
 } from './pages.ts';
 import { parseUnresponsiveNodeTimeout, waitForFractionOfTimeout } from './silence-timeout.ts';
@@ -66,7 +66,7 @@ export interface ControlledCluster extends RestorableKafka {
   getDataSource(
     input: ValidatedInput,
     brokers: readonly ControlledBroker[],
-  ): ReturnType<ClusterSourceFactory>;
+  ): ReturnType<ClusterInspectionSourceFactory>;
 }
 
 export interface ControlOptions extends SharedControlOptions {
@@ -190,7 +190,8 @@ async function routeRequest(
   const isRead = method === 'GET' || method === 'HEAD';
   if (isRead && query.has('token')) return handleTokenSignIn(request, path, query, access);
   // Pages contain no data, so links from other sites may open them.
-  if (isRead && isConsolePath(path)) return servePage(path, options.readPageFile, externalKafka);
+  if (isRead && isConsolePath(path))
+    return serveConsoleFile(path, options.readPageFile, externalKafka);
 
   rejectCrossSiteRequest(request);
   // `isSecured`: reading needs the token, too.
@@ -412,7 +413,7 @@ async function runOnCluster(
   input: ValidatedInput,
   { cluster }: ControlOptions,
 ) {
-  const createSource: ClusterSourceFactory = (sourceInput) =>
+  const createSource: ClusterInspectionSourceFactory = (sourceInput) =>
     cluster?.getDataSource(sourceInput, brokers) ??
     Promise.reject(new Error('there is no cluster'));
 
@@ -426,7 +427,7 @@ async function runOnCluster(
   }
 
   const brokerRunners = brokers.map(
-    (broker): BrokerRunner =>
+    (broker): BrokerOperationRunner =>
       (parameters, signal) =>
         broker.runOperation(operation, { ...input, parameters, signal }),
   );

@@ -11,8 +11,8 @@ import { Failure, type FailureCode, toFailure } from './failure.ts';
 import { withUnresponsiveBrokerTimeout } from './silent-brokers.ts';
 import type { ValidatedInput, Operation } from './operation.ts';
 import {
-  CATCH_UP_OPERATION,
-  FINISH_WORK_OPERATION,
+  METADATA_CATCH_UP_OPERATION,
+  AWAIT_BACKGROUND_WORK_OPERATION,
   METADATA_OFFSET_OPERATION,
 } from './operations/nodes.ts';
 import {
@@ -193,7 +193,7 @@ export async function waitForMetadataCatchUp(
   };
   const results = await Promise.all(
     brokers.map((controlledBroker) =>
-      runAndCaptureResult(controlledBroker, CATCH_UP_OPERATION, input),
+      runAndCaptureResult(controlledBroker, METADATA_CATCH_UP_OPERATION, input),
     ),
   );
 
@@ -235,7 +235,7 @@ export async function waitForBrokersPendingWork(
   ): Promise<readonly string[]> => {
     const result = await runWithTimeout(
       controlledBroker,
-      FINISH_WORK_OPERATION,
+      AWAIT_BACKGROUND_WORK_OPERATION,
       scope,
       PENDING_WORK_TIMEOUT_MS + METADATA_CATCH_UP_TIMEOUT_MS,
     );

@@ -129,13 +129,13 @@ export type ResponseValue<T> = T extends readonly (infer E)[]
     : T;
 
 /** Runs an operation on one broker of a cluster. */
-export type BrokerRunner<TParameters = object> = (
+export type BrokerOperationRunner<TParameters = object> = (
   parameters: TParameters,
   signal: AbortSignal,
 ) => Promise<unknown>;
 
 /** Returns all brokers of a cluster as one source, for one request. */
-export type ClusterSourceFactory = (input: ValidatedInput) => Promise<InspectionSource>;
+export type ClusterInspectionSourceFactory = (input: ValidatedInput) => Promise<InspectionSource>;
 
 interface JsonOperationDefinition<
   TParameters extends TProperties,
@@ -156,9 +156,9 @@ interface JsonOperationDefinition<
    * broker.
    */
   runAcrossBrokers?(
-    brokers: readonly BrokerRunner<Static<TObject<TParameters>>>[],
+    brokers: readonly BrokerOperationRunner<Static<TObject<TParameters>>>[],
     input: OperationInput<TParameters, TBody>,
-    createSource: ClusterSourceFactory,
+    createSource: ClusterInspectionSourceFactory,
   ): Promise<ResponseValue<Static<TResponse>>>;
   /**
    * The response for a broker that is not running. `startupBlocker`: why it cannot start, if that
@@ -220,9 +220,9 @@ interface StreamOperationDefinition<
   ): AsyncIterable<ResponseValue<Static<TResponse>>>;
   /** The stream of a whole cluster. By default, the streams of its brokers are merged. */
   runAcrossBrokers?(
-    brokers: readonly BrokerRunner[],
+    brokers: readonly BrokerOperationRunner[],
     input: OperationInput<TParameters, TBody>,
-    createSource: ClusterSourceFactory,
+    createSource: ClusterInspectionSourceFactory,
   ): Promise<AsyncIterable<ResponseValue<Static<TResponse>>>>;
 }
 
@@ -265,9 +265,9 @@ interface UntypedOperationDefinition extends BaseOperationDefinition<TProperties
   readonly respondWhileDown?: (startupBlocker?: string) => unknown;
   merge?(responses: readonly unknown[], brokers: readonly number[]): unknown;
   runAcrossBrokers?(
-    brokers: readonly BrokerRunner[],
+    brokers: readonly BrokerOperationRunner[],
     input: ValidatedInput,
-    createSource: ClusterSourceFactory,
+    createSource: ClusterInspectionSourceFactory,
   ): Promise<unknown>;
   shouldRespondWith503?(response: unknown): boolean;
 }
@@ -292,7 +292,7 @@ export function defineOperation<
 }
 
 /** An operation that only uses Kafka's protocol. */
-export function defineKafkaOperation<
+export function defineKafkaProtocolOperation<
   TResponse extends TSchema,
   TParameters extends TProperties = TProperties,
   TBody extends TSchema = TSchema,

@@ -63,7 +63,7 @@ const ASSET_PATH_PATTERN = /^\/(assets\/[\w-]+(?:\.[\w-]+)*\.(css|js|svg))$/;
  * `externalKafka`: hides what only Blumfeld knows and, unless changes are allowed, everything that
  * changes something.
  */
-export function servePage(
+export function serveConsoleFile(
   path: string,
   readFile: ConsoleFileReader,
   externalKafka?: ExternalKafkaConsoleOptions,

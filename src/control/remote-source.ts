@@ -31,7 +31,7 @@ interface KafkaResponseBody {
   readonly nowMs: number;
 }
 
-export function createRemoteSource(
+export function createControlApiInspectionSource(
   controlledBrokers: readonly ControlledBroker[],
   input: ValidatedInput,
   world: Pick<Kafka, 'clock' | 'random'>,

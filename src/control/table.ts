@@ -24,7 +24,7 @@ import { SETTINGS_OPERATIONS } from './operations/settings.ts';
 import { TOPIC_OPERATIONS } from './operations/topics.ts';
 import { TRANSACTION_OPERATIONS } from './operations/transactions.ts';
 import { USER_OPERATIONS } from './operations/users.ts';
-import { WAITING_OPERATIONS } from './operations/waiting.ts';
+import { WAIT_FOR_CONDITION_OPERATIONS } from './operations/waiting.ts';
 
 export const CONTROL_OPERATIONS: readonly Operation[] = [
   HEALTH_OPERATIONS,
@@ -39,7 +39,7 @@ export const CONTROL_OPERATIONS: readonly Operation[] = [
   MESSAGE_OPERATIONS,
   TRANSACTION_OPERATIONS,
   SCHEMA_OPERATIONS,
-  WAITING_OPERATIONS,
+  WAIT_FOR_CONDITION_OPERATIONS,
   TIME_OPERATIONS,
   EXPLAIN_OPERATIONS,
   EXPIRING_RECORDS_OPERATIONS,

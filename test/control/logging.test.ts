@@ -3,7 +3,7 @@ import { expect } from 'chai';
 import { type ControlledBroker, createLocalControlledBroker } from '../../src/control/controlled-broker.ts';
 import { createControlHandler, type ControlOptions } from '../../src/control/control.ts';
 import { Failure } from '../../src/control/failure.ts';
-import { CATCH_UP_OPERATION } from '../../src/control/operations/nodes.ts';
+import { METADATA_CATCH_UP_OPERATION } from '../../src/control/operations/nodes.ts';
 import type { Laboratory } from '../../src/lab/laboratory.ts';
 import { VirtualClock } from '../../src/world/virtual-clock.ts';
 import { PendingWorkWaiter } from '../../src/lab/settling.ts';
@@ -85,7 +85,7 @@ describe('the log of the control interface', () => {
       } as Laboratory;
       const own = createLocalControlledBroker(id, () => Promise.resolve(laboratory));
       return actor(id, (operation, input) =>
-        operation === CATCH_UP_OPERATION ? own.runOperation(operation, input) : Promise.resolve({}),
+        operation === METADATA_CATCH_UP_OPERATION ? own.runOperation(operation, input) : Promise.resolve({}),
       );
     };
     const never = (): Promise<void> => new Promise(() => setImmediate(() => void clock.advance(60_000)));

@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import { servePage } from '../../src/control/pages.ts';
+import { serveConsoleFile } from '../../src/control/pages.ts';
 
 const FILES: Readonly<Record<string, string>> = {
   'index.html': '<!doctype html>',
@@ -8,7 +8,7 @@ const FILES: Readonly<Record<string, string>> = {
 };
 
 describe('the pages of the console', () => {
-  const at = (path: string) => servePage(path, (name) => FILES[name]);
+  const at = (path: string) => serveConsoleFile(path, (name) => FILES[name]);
 
   it('are one HTML page for all URLs of the console', () => {
     for (const path of ['/', '/topics/orders', '/groups/a%2Fb', '/topics/main.js', '/assets/../index.html']) {

@@ -141,8 +141,8 @@ export class ClusterControl implements RestorableKafka {
     input: ValidatedInput,
     nodeClients: readonly ControlledBroker[],
   ): Promise<InspectionSource> {
-    const { createRemoteSource } = await import('../../control/remote-source.ts');
-    return createRemoteSource(nodeClients, input, {
+    const { createControlApiInspectionSource } = await import('../../control/remote-source.ts');
+    return createControlApiInspectionSource(nodeClients, input, {
       clock: new NodeClock(),
       random: new NodeRandom(),
     });

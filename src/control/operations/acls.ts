@@ -1,7 +1,7 @@
 /** Lists, creates and deletes ACLs. */
 import { type Static, Type } from 'typebox';
 import { VALID_NAMES_BY_ACL_FIELD, listAcls, createAcl, deleteAcl } from '../../admin/acls.ts';
-import { defineKafkaOperation } from '../operation.ts';
+import { defineKafkaProtocolOperation } from '../operation.ts';
 
 export type AclList = Static<typeof AclList>;
 
@@ -48,7 +48,7 @@ const EXAMPLE_ACL = {
 } as const;
 
 export const ACL_OPERATIONS = [
-  defineKafkaOperation({
+  defineKafkaProtocolOperation({
     method: 'GET',
     path: 'acls',
     summary: 'List all ACLs',
@@ -60,7 +60,7 @@ export const ACL_OPERATIONS = [
       return { isEnabled: acls !== undefined, acls: acls ?? [] };
     },
   }),
-  defineKafkaOperation({
+  defineKafkaProtocolOperation({
     method: 'POST',
     path: 'acls',
     summary: 'Create an ACL',
@@ -75,7 +75,7 @@ export const ACL_OPERATIONS = [
       return {};
     },
   }),
-  defineKafkaOperation({
+  defineKafkaProtocolOperation({
     method: 'DELETE',
     path: 'acls',
     summary: 'Delete an ACL',

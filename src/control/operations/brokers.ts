@@ -2,7 +2,7 @@
 import { type Static, Type } from 'typebox';
 import { moveCoordinator } from '../../admin/cluster.ts';
 import { summarizeCluster } from '../../admin/brokers.ts';
-import { defineKafkaOperation, defineClusterWideOperation } from '../operation.ts';
+import { defineKafkaProtocolOperation, defineClusterWideOperation } from '../operation.ts';
 
 const Count = Type.Integer({ minimum: 0 });
 
@@ -57,7 +57,7 @@ const killSchema = Type.Optional(
 );
 
 export const BROKERS_OPERATIONS = [
-  defineKafkaOperation({
+  defineKafkaProtocolOperation({
     method: 'PUT',
     path: 'coordinator',
     summary: 'Make another broker the coordinator of a group or a transactional id',
@@ -136,7 +136,7 @@ export const BROKERS_OPERATIONS = [
     responseSchema: Controller,
     run: (cluster) => cluster.activeController(),
   }),
-  defineKafkaOperation({
+  defineKafkaProtocolOperation({
     method: 'GET',
     path: 'brokers',
     summary: 'List all brokers with the number and size of their replicas',

@@ -6,7 +6,7 @@ import {
   createPlaceholderNode,
 } from '../../admin/cluster-state.ts';
 import { fetchReplicaOffsets } from '../../admin/topics.ts';
-import { defineKafkaOperation, type ResponseValue } from '../operation.ts';
+import { defineKafkaProtocolOperation, type ResponseValue } from '../operation.ts';
 
 const Count = Type.Integer({ minimum: 0 });
 
@@ -105,7 +105,7 @@ const EMPTY_CLUSTER_STATE: ClusterState = {
 const UNRESPONSIVE_NODE_TIMEOUT_SECONDS = 2;
 
 export const CLUSTER_OPERATIONS = [
-  defineKafkaOperation({
+  defineKafkaProtocolOperation({
     method: 'GET',
     path: 'cluster',
     summary:
@@ -119,7 +119,7 @@ export const CLUSTER_OPERATIONS = [
     respondWhileDown: () => EMPTY_CLUSTER_STATE,
     merge: mergeClusterViews,
   }),
-  defineKafkaOperation({
+  defineKafkaProtocolOperation({
     method: 'GET',
     path: 'topics/{topic}/replicas',
     summary: 'Get the end offset of each replica of a topic, and the high watermarks',

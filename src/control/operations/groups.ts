@@ -11,7 +11,7 @@ import {
   resetOffsets,
 } from '../../admin/group-changes.ts';
 import { describeGroupWithOffsets, listGroupSummaries } from '../../admin/groups.ts';
-import { defineOperation, defineKafkaOperation } from '../operation.ts';
+import { defineOperation, defineKafkaProtocolOperation } from '../operation.ts';
 
 const Count = Type.Integer({ minimum: 0 });
 const NullableCount = Type.Union([Count, Type.Null()]);
@@ -136,7 +136,7 @@ const groupIdSchema = Type.String({ description: 'The group id' });
 const EmptyResponse = Type.Object({});
 
 export const GROUP_OPERATIONS = [
-  defineKafkaOperation({
+  defineKafkaProtocolOperation({
     method: 'GET',
     path: 'groups',
     summary: 'List all groups with their lag',
@@ -154,7 +154,7 @@ export const GROUP_OPERATIONS = [
         .sort((a, b) => (a.groupId < b.groupId ? -1 : 1)),
     }),
   }),
-  defineKafkaOperation({
+  defineKafkaProtocolOperation({
     method: 'GET',
     path: 'group',
     summary: 'Describe a group with its members and offsets',
@@ -166,7 +166,7 @@ export const GROUP_OPERATIONS = [
     responseSchema: GroupDescription,
     run: (kafka, { parameters }) => describeGroupWithOffsets(parameters.group, kafka),
   }),
-  defineKafkaOperation({
+  defineKafkaProtocolOperation({
     method: 'DELETE',
     path: 'group',
     summary: 'Delete a group and its offsets',
@@ -180,7 +180,7 @@ export const GROUP_OPERATIONS = [
       return {};
     },
   }),
-  defineKafkaOperation({
+  defineKafkaProtocolOperation({
     method: 'POST',
     path: 'group/offsets',
     summary: 'Reset the offsets of a group',
@@ -211,7 +211,7 @@ export const GROUP_OPERATIONS = [
       return { offsets: await resetOffsets(parameters.group, resetOptions, kafka) };
     },
   }),
-  defineKafkaOperation({
+  defineKafkaProtocolOperation({
     method: 'DELETE',
     path: 'group/offsets',
     summary: 'Delete the offsets of a group in one topic',

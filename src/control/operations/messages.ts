@@ -31,7 +31,7 @@ const Bytes = Type.Union([Type.String(), Type.Null(), Type.Object({ base64: Type
   description: 'A string; binary data in base64. With `bytes=base64`, everything is in base64',
 });
 
-export const DECODED_PARAMETER = Type.Optional(
+export const DECODE_RECORDS_PARAMETER = Type.Optional(
   Type.Boolean({
     description:
       'Also returns keys and values as JSON, by their schemas in the topic `_schemas`, where registries store them',
@@ -146,7 +146,7 @@ const FILTER_PARAMETERS = {
   ),
   maxValueBytes: Type.Optional(Type.Integer({ minimum: 1 })),
   bytes: Type.Optional(Type.Union([Type.Literal('text'), Type.Literal('base64')])),
-  decoded: DECODED_PARAMETER,
+  decoded: DECODE_RECORDS_PARAMETER,
   undecided: Type.Optional(
     Type.Literal('include', {
       description:

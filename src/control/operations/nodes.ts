@@ -94,7 +94,7 @@ const StartStateSchema = Type.Unsafe<StartupAdminState>(
   Type.Object({ metadataOffset: Type.Integer(), records: Type.Array(Type.String()) }),
 );
 
-export const CATCH_UP_OPERATION = defineOperation({
+export const METADATA_CATCH_UP_OPERATION = defineOperation({
   method: 'POST',
   path: 'node/catch-up',
   summary: 'Wait until the broker has all committed metadata',
@@ -119,7 +119,7 @@ export const METADATA_OFFSET_OPERATION = defineOperation({
   run: ({ pendingWorkWaiter }) => ({ metadataOffset: pendingWorkWaiter.metadataOffset() }),
 });
 
-export const FINISH_WORK_OPERATION = defineOperation({
+export const AWAIT_BACKGROUND_WORK_OPERATION = defineOperation({
   method: 'POST',
   path: 'node/finish-work',
   summary: 'Wait for the work that follows the responses to clients, and list what is unfinished',
@@ -182,9 +182,9 @@ export const LATEST_RESET_OPERATION = defineOperation({
 export const NODE_OPERATIONS: readonly Operation[] = [
   KAFKA_REQUEST_OPERATION,
   LATEST_RESET_OPERATION,
-  CATCH_UP_OPERATION,
+  METADATA_CATCH_UP_OPERATION,
   METADATA_OFFSET_OPERATION,
-  FINISH_WORK_OPERATION,
+  AWAIT_BACKGROUND_WORK_OPERATION,
   defineNodeStep(
     'hold',
     'Hold the requests of clients',

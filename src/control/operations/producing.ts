@@ -3,7 +3,7 @@ import { Type } from 'typebox';
 import { produce } from '../../admin/producing.ts';
 import { tryDecodeBase64 } from '../../basics/base64.ts';
 import { Refusal } from '../../wire/refusal.ts';
-import { defineKafkaOperation } from '../operation.ts';
+import { defineKafkaProtocolOperation } from '../operation.ts';
 
 const Count = Type.Integer({ minimum: 0 });
 
@@ -14,7 +14,7 @@ const Bytes = Type.Union([Type.String(), Type.Null(), Type.Object({ base64: Type
 type JsonBytes = string | null | { readonly base64: string };
 
 export const PRODUCING_OPERATIONS = [
-  defineKafkaOperation({
+  defineKafkaProtocolOperation({
     method: 'POST',
     path: 'topics/{topic}/messages',
     summary: 'Produce a record',

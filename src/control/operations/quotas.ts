@@ -1,7 +1,7 @@
 /** Lists and changes quotas of users, client ids and IP addresses. */
 import { type Static, Type } from 'typebox';
 import { changeQuota, listQuotas } from '../../admin/quotas.ts';
-import { defineKafkaOperation } from '../operation.ts';
+import { defineKafkaProtocolOperation } from '../operation.ts';
 
 const EntityName = Type.Optional(
   Type.Union([Type.String(), Type.Null()], {
@@ -20,7 +20,7 @@ export const QuotaList = Type.Object({
 });
 
 export const QUOTA_OPERATIONS = [
-  defineKafkaOperation({
+  defineKafkaProtocolOperation({
     method: 'GET',
     path: 'quotas',
     summary: 'List all quotas',
@@ -29,7 +29,7 @@ export const QUOTA_OPERATIONS = [
     responseSchema: QuotaList,
     run: async (kafka) => ({ quotas: await listQuotas(kafka) }),
   }),
-  defineKafkaOperation({
+  defineKafkaProtocolOperation({
     method: 'PUT',
     path: 'quotas',
     summary: 'Change the quota of a user, client id or IP address',

@@ -1,7 +1,7 @@
 /** Lists and changes settings of topics, brokers, groups, client metrics and loggers. */
 import { type Static, Type } from 'typebox';
 import { changeSettings, SETTINGS_KINDS, listSettings } from '../../admin/settings.ts';
-import { defineKafkaOperation } from '../operation.ts';
+import { defineKafkaProtocolOperation } from '../operation.ts';
 
 const NullableString = Type.Union([Type.String(), Type.Null()]);
 
@@ -44,7 +44,7 @@ const RESOURCE_PARAMETERS = {
 const EXAMPLE_RESOURCE = { kind: 'topics', name: 'orders' } as const;
 
 export const SETTINGS_OPERATIONS = [
-  defineKafkaOperation({
+  defineKafkaProtocolOperation({
     method: 'GET',
     path: 'settings',
     summary: 'List all settings of a topic, broker or group',
@@ -57,7 +57,7 @@ export const SETTINGS_OPERATIONS = [
       settings: await listSettings(kind, name, kafka),
     }),
   }),
-  defineKafkaOperation({
+  defineKafkaProtocolOperation({
     method: 'PUT',
     path: 'settings',
     summary: 'Change settings while the broker runs',

@@ -9,7 +9,7 @@ import {
   deleteTopic,
 } from '../../admin/topic-changes.ts';
 import { describeTopicWithOffsets, listTopicSummaries } from '../../admin/topics.ts';
-import { defineKafkaOperation, defineClusterWideOperation } from '../operation.ts';
+import { defineKafkaProtocolOperation, defineClusterWideOperation } from '../operation.ts';
 
 const Count = Type.Integer({ minimum: 0 });
 const NullableCount = Type.Union([Count, Type.Null()]);
@@ -109,7 +109,7 @@ export const TOPIC_OPERATIONS = [
       return { endOffset: await store.truncate({ ...parameters, ...body }) };
     },
   }),
-  defineKafkaOperation({
+  defineKafkaProtocolOperation({
     method: 'GET',
     path: 'topics',
     summary: 'List all topics with their sizes',
@@ -120,7 +120,7 @@ export const TOPIC_OPERATIONS = [
       topics: mergeTopicSummaries(responses.flatMap(({ topics }) => topics)),
     }),
   }),
-  defineKafkaOperation({
+  defineKafkaProtocolOperation({
     method: 'GET',
     path: 'topic-names',
     summary: 'List the names of all topics',
@@ -133,7 +133,7 @@ export const TOPIC_OPERATIONS = [
       return { topics: topics.map(({ name, isInternal }) => ({ name, isInternal })) };
     },
   }),
-  defineKafkaOperation({
+  defineKafkaProtocolOperation({
     method: 'GET',
     path: 'topics/{topic}',
     summary: 'Describe a topic with its partitions',
@@ -164,7 +164,7 @@ export const TOPIC_OPERATIONS = [
       return { ...totals, partitions };
     },
   }),
-  defineKafkaOperation({
+  defineKafkaProtocolOperation({
     method: 'POST',
     path: 'topics',
     summary: 'Create a topic',
@@ -188,7 +188,7 @@ export const TOPIC_OPERATIONS = [
     }),
     run: (kafka, { body }) => createTopic(body, kafka),
   }),
-  defineKafkaOperation({
+  defineKafkaProtocolOperation({
     method: 'DELETE',
     path: 'topics/{topic}',
     summary: 'Delete a topic and all its records',
@@ -203,7 +203,7 @@ export const TOPIC_OPERATIONS = [
       return {};
     },
   }),
-  defineKafkaOperation({
+  defineKafkaProtocolOperation({
     method: 'POST',
     path: 'topics/{topic}/partitions',
     summary: 'Add partitions to a topic',
@@ -227,7 +227,7 @@ export const TOPIC_OPERATIONS = [
       return {};
     },
   }),
-  defineKafkaOperation({
+  defineKafkaProtocolOperation({
     method: 'PUT',
     path: 'topics/{topic}/partitions/{partition}/leader',
     summary: 'Make another broker the leader of a partition',
@@ -244,7 +244,7 @@ export const TOPIC_OPERATIONS = [
       return {};
     },
   }),
-  defineKafkaOperation({
+  defineKafkaProtocolOperation({
     method: 'POST',
     path: 'topics/{topic}/delete-records',
     summary: 'Delete the records before an offset',

@@ -6,7 +6,7 @@ import {
   findPartitionsWithOpenTransaction,
   findBlockingTransactions,
 } from '../../admin/transactions.ts';
-import { defineKafkaOperation } from '../operation.ts';
+import { defineKafkaProtocolOperation } from '../operation.ts';
 
 const Count = Type.Integer({ minimum: 0 });
 
@@ -38,7 +38,7 @@ const OpenTransactions = Type.Object({
 });
 
 export const TRANSACTION_OPERATIONS = [
-  defineKafkaOperation({
+  defineKafkaProtocolOperation({
     method: 'GET',
     path: 'topics/{topic}/transactions',
     summary: 'List the open transactions that hold back the records of a topic',
@@ -74,7 +74,7 @@ export const TRANSACTION_OPERATIONS = [
       };
     },
   }),
-  defineKafkaOperation({
+  defineKafkaProtocolOperation({
     method: 'POST',
     path: 'transaction/abort',
     summary: 'Abort the open transaction of a producer',

@@ -8,7 +8,7 @@ import {
   setPassword,
   listScramUsers,
 } from '../../admin/users.ts';
-import { defineKafkaOperation } from '../operation.ts';
+import { defineKafkaProtocolOperation } from '../operation.ts';
 
 const Mechanism = Type.Enum([...SCRAM_MECHANISM_NAMES]);
 
@@ -26,7 +26,7 @@ export const UserList = Type.Object({
 const EmptyResponse = Type.Object({});
 
 export const USER_OPERATIONS = [
-  defineKafkaOperation({
+  defineKafkaProtocolOperation({
     method: 'GET',
     path: 'users',
     summary: 'List all SCRAM users',
@@ -35,7 +35,7 @@ export const USER_OPERATIONS = [
     responseSchema: UserList,
     run: async (kafka) => ({ users: await listScramUsers(kafka) }),
   }),
-  defineKafkaOperation({
+  defineKafkaProtocolOperation({
     method: 'PUT',
     path: 'users',
     summary: 'Set the SCRAM password of a user',
@@ -62,7 +62,7 @@ export const USER_OPERATIONS = [
       return {};
     },
   }),
-  defineKafkaOperation({
+  defineKafkaProtocolOperation({
     method: 'DELETE',
     path: 'users',
     summary: "Delete a user's password for one SCRAM mechanism",

@@ -6,8 +6,12 @@ import { checkJsonLength } from '../../inspect/messages/response-memory.ts';
 import { Failure, toFailure } from '../failure.ts';
 import type { Fault } from '../../lab/faults.ts';
 import type { FaultHit as Hit } from '../../lab/faults/fault.ts';
-import { type BrokerRunner, type OperationInput, defineInspectionOperation } from '../operation.ts';
-import { DecodedRecordSchema, DECODED_PARAMETER } from './messages.ts';
+import {
+  type BrokerOperationRunner,
+  type OperationInput,
+  defineInspectionOperation,
+} from '../operation.ts';
+import { DecodedRecordSchema, DECODE_RECORDS_PARAMETER } from './messages.ts';
 import { FaultHit, toFaultHitJson } from './faults.ts';
 import type { InspectionSource } from '../../lab/sources/source.ts';
 import { waitFor } from '../../lab/waiting.ts';
@@ -68,7 +72,7 @@ const WAIT_PARAMETERS = {
   isolation: Type.Optional(
     Type.Union([Type.Literal('read_committed'), Type.Literal('read_uncommitted')]),
   ),
-  decoded: DECODED_PARAMETER,
+  decoded: DECODE_RECORDS_PARAMETER,
   group: Type.Optional(Type.String({ description: 'Wait until this group is stable' })),
   state: Type.Optional(
     Type.String({ description: 'State of the group to wait for, instead of `Stable`' }),
@@ -151,7 +155,7 @@ function parseCondition({ timeoutMs: _timeoutMs, ...parameters }: WaitParameters
 
 const UNRESPONSIVE_BROKER_TIMEOUT_MS = 5000;
 
-export const WAITING_OPERATIONS = [
+export const WAIT_FOR_CONDITION_OPERATIONS = [
   defineInspectionOperation({
     method: 'GET',
     path: 'wait',
@@ -206,7 +210,7 @@ async function waitOnSource(
  * some, if there is one.
  */
 async function waitOnAnyBroker(
-  brokers: readonly BrokerRunner<WaitParameters>[],
+  brokers: readonly BrokerOperationRunner<WaitParameters>[],
   parameters: WaitParameters,
   signal: AbortSignal,
 ): Promise<WaitResponse> {
