@@ -13,7 +13,7 @@ import { Broker } from '../../src/library/broker.ts';
 import { loadClientConfig, createKafkaClient } from '../../src/cli/client/client-config.ts';
 import type { Explanation } from '../../src/inspect/explain/cause.ts';
 import type { Question } from '../../src/inspect/explain/question.ts';
-import { explainWithKafka } from '../../src/inspect/explain/with-kafka.ts';
+import { explainViaKafkaProtocol } from '../../src/inspect/explain/with-kafka.ts';
 import { client } from '../../test/support/kafkajs.ts';
 import { endChildren, endsWithThis } from '../../test/support/own-children.ts';
 import { FEW_INTERNAL_PARTITIONS, newDirectory, startApacheKafka } from '../brokers.ts';
@@ -144,12 +144,12 @@ async function hasStarted([groupId, { flow, backlog, members = 1, style }]: (typ
 const isOneLine = ({ text, causes, doubt }: Explanation): boolean => doubt === undefined && text === `${causes[0]?.cause}.`;
 
 async function judge(name: string, { library, flow }: Application): Promise<void> {
-  const ways: ((question: Question) => Promise<Explanation>)[] = [(question) => explainWithKafka(question, remote)];
+  const ways: ((question: Question) => Promise<Explanation>)[] = [(question) => explainViaKafkaProtocol(question, remote)];
   if (own !== undefined) ways.push((question) => own.explain(question));
   const before = processed.get(name) ?? 0;
   const answers: Explanation[] = [];
   for (let round = 0; round < ROUNDS; round++) answers.push(...(await Promise.all(ways.map((ask) => ask({ group: name })))));
-  const { causes } = await explainWithKafka({ topic: name }, remote);
+  const { causes } = await explainViaKafkaProtocol({ topic: name }, remote);
   const faults = [
     ...answers.filter((one) => !isOneLine(one)).map(({ text }) => text),
     ...causes.filter(({ cause }) => cause !== `${name} is empty`).map(({ cause }) => cause),

@@ -10,7 +10,10 @@ import {
   formatExplanationParagraphs,
 } from '../inspect/explain/cause.ts';
 import type { Question } from '../inspect/explain/question.ts';
-import { explainWithKafka, explainUnreachableBrokers } from '../inspect/explain/with-kafka.ts';
+import {
+  explainViaKafkaProtocol,
+  explainUnreachableBrokers,
+} from '../inspect/explain/with-kafka.ts';
 import { formatHostAndPort } from '../basics/host-and-port.ts';
 import { Refusal } from '../wire/refusal.ts';
 import { getErrorMessage } from '../basics/thrown.ts';
@@ -104,7 +107,7 @@ async function fetchExplanation(
     const { clusterId } = await client.getClusterMetadata();
     const queriedServer = `${formatBootstrapServers(client)}, cluster ${clusterId}`;
     if (controlUrl === undefined) {
-      return { ...(await explainWithKafka(question, client)), asked: queriedServer };
+      return { ...(await explainViaKafkaProtocol(question, client)), asked: queriedServer };
     }
 
     const controlClusterId = await fetchControlClusterId(controlUrl);

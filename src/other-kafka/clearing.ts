@@ -12,7 +12,7 @@ import { SCHEMAS_TOPIC } from '../wire/topic-name.ts';
 import { listNonInternalTopics } from './emptying.ts';
 import { EXTERNAL_KAFKA_POLL_INTERVAL_MS, fetchReadablePartitions } from './source.ts';
 import { NeedsBlumfeld } from './needs-blumfeld.ts';
-import { correctLagExcludingDeleted } from '../inspect/messages/unread.ts';
+import { excludeUndeliverableRecordsFromLag } from '../inspect/messages/unread.ts';
 
 interface PartitionEnd extends TopicPartition {
   readonly offset: number;
@@ -111,7 +111,7 @@ async function waitForGroupToCatchUp(
     const progress = groupProgress.filter((partitionProgress) =>
       clearedPartitionKeys.has(toPartitionKey(partitionProgress)),
     );
-    const lag = sumLag(await correctLagExcludingDeleted(group, progress, kafka));
+    const lag = sumLag(await excludeUndeliverableRecordsFromLag(group, progress, kafka));
     if (lag === 0) return;
 
     if (backoff.isExpired) {

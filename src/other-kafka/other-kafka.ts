@@ -9,7 +9,7 @@ import { ByteRateLimiter } from '../client/reader/read-rate.ts';
 import { createLowImpactClient } from '../inspect/low-impact-client.ts';
 import type { Explanation } from '../inspect/explain/cause.ts';
 import type { Question } from '../inspect/explain/question.ts';
-import { explainWithKafka } from '../inspect/explain/with-kafka.ts';
+import { explainViaKafkaProtocol } from '../inspect/explain/with-kafka.ts';
 import { Registry } from '../registry/registry.ts';
 import {
   buildIdPreservingRecords,
@@ -195,7 +195,7 @@ export class OtherKafka {
 
   async explain(question: Question): Promise<Explanation> {
     await this.waitUntilChangesVisible();
-    return explainWithKafka(question, this.readOnlyKafka, {
+    return explainViaKafkaProtocol(question, this.readOnlyKafka, {
       sinceMs: this.#lastResetAtMs,
       getClearedOffsetSum: (topic) => this.#clearedRecordCountByTopic.get(topic) ?? 0,
     });

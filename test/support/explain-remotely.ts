@@ -3,7 +3,7 @@ import type { Broker } from '../../src/library/broker.ts';
 import type { Kafka } from '../../src/client/kafka.ts';
 import type { Explanation } from '../../src/inspect/explain/cause.ts';
 import type { Question } from '../../src/inspect/explain/question.ts';
-import { explainWithKafka } from '../../src/inspect/explain/with-kafka.ts';
+import { explainViaKafkaProtocol } from '../../src/inspect/explain/with-kafka.ts';
 
 /** `meanwhile` runs instead of the time in which the group is observed. */
 export async function explainRemotely(
@@ -20,5 +20,5 @@ export async function explainRemotely(
     steady: own.clock.steady,
     after: (_ms, run) => own.clock.after(0, () => void Promise.resolve(meanwhile?.()).then(run)),
   };
-  return explainWithKafka(question, { ...own, ...changes, clock });
+  return explainViaKafkaProtocol(question, { ...own, ...changes, clock });
 }

@@ -6,7 +6,7 @@
  * goes to a thread, and not a clock, so that simulations stay deterministic.
  */
 import { serveGroupWorkerTasks } from '../../host/groups/group-work.ts';
-import { serveFilterWork } from '../../inspect/filter/filter-work.ts';
+import { serveRecordFilterWorkerJobs } from '../../inspect/filter/filter-work.ts';
 import { serveRecordBatchWorkerJobs } from '../../log/batch-work.ts';
 import { serveCompaction } from '../../log/compaction/thread-worker.ts';
 import { serveSchemaWork } from '../../registry/schemas/thread.ts';
@@ -17,7 +17,7 @@ export function registerWorkerJobHandlers(port: Port, files: Files): void {
   // Each call listens for one kind of task on the thread's message port.
   serveCompaction(port, files);
   serveRecordBatchWorkerJobs(port);
-  serveFilterWork(port);
+  serveRecordFilterWorkerJobs(port);
   serveGroupWorkerTasks(port);
   serveSchemaWork(port);
 }

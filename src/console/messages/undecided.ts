@@ -10,7 +10,7 @@ import {
   type FilterableMessage,
   createMessagePredicate,
   type MessageFilterOptions,
-  isPartReadByFilters,
+  isRecordPartReadByFilters,
 } from '../../inspect/filter/message-filter.ts';
 import type { RecordPart } from '../../registry/records/schema-id.ts';
 import { type DecodedContent, decodeContent } from '../schemas/decoded.ts';
@@ -112,7 +112,7 @@ async function decodePart(
   part: RecordPart,
   search: MessageSearch,
 ): Promise<DecodedContent> {
-  if (message[part] === null || !isPartReadByFilters(search, part)) return {};
+  if (message[part] === null || !isRecordPartReadByFilters(search, part)) return {};
 
   const encoded = toEncodedContent(message, part, search);
   const content = detectFormat(encoded.base64, encoded.schemaIdHeader);

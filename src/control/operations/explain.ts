@@ -8,7 +8,7 @@ import {
   mergeExplanations,
 } from '../../lab/explain.ts';
 import { explainReset, mergeResetExplanations } from '../../lab/explain/reset.ts';
-import { explainWithKafka } from '../../inspect/explain/with-kafka.ts';
+import { explainViaKafkaProtocol } from '../../inspect/explain/with-kafka.ts';
 import { buildBrokersReport, type ReportOptions } from '../../lab/report.ts';
 import { DEFAULT_EXPLAIN_TIMEOUT_MS } from '../../lab/report/likely-cause.ts';
 import { mergeReportParts } from '../../lab/report/text.ts';
@@ -139,7 +139,7 @@ export const EXPLAIN_OPERATIONS = [
     },
     runOnExternalKafka: (kafka, { parameters }) => {
       requireSingleParameter(parameters);
-      return explainWithKafka(parameters, kafka);
+      return explainViaKafkaProtocol(parameters, kafka);
     },
     merge: (responses) => mergeExplanations(responses.filter((response) => response.text !== '')),
   }),

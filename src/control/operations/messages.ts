@@ -20,7 +20,7 @@ import {
   createRecordFilter,
   needsClientSideFiltering,
 } from '../../inspect/filter/record-filter.ts';
-import { isPartReadByFilters } from '../../inspect/filter/message-filter.ts';
+import { isRecordPartReadByFilters } from '../../inspect/filter/message-filter.ts';
 import { defineInspectionOperation, defineInspectionStreamOperation } from '../operation.ts';
 import { parseUnresponsiveNodeTimeout } from '../silence-timeout.ts';
 import { type TimeSlicer, ClockTimeSlicer } from '../../world/slices.ts';
@@ -451,7 +451,7 @@ function toMessageJson(
   const isTruncated =
     value !== null &&
     value.length > maxValueBytes &&
-    !(isUndecided && isPartReadByFilters(parameters, 'value'));
+    !(isUndecided && isRecordPartReadByFilters(parameters, 'value'));
 
   const encodeBytes = (buffer: Buffer | null): Message['key'] => {
     if (buffer === null) return null;

@@ -2,7 +2,7 @@
 import { type Static, Type } from 'typebox';
 import { type Condition, DEFAULT_TIMEOUT_MS } from '../../lab/waiting/condition.ts';
 import { waitsForStateNotEvent } from '../../lab/waiting/unknown-properties.ts';
-import { checkJsonLength } from '../../inspect/messages/response-memory.ts';
+import { assertMessagesFitInResponse } from '../../inspect/messages/response-memory.ts';
 import { Failure, toFailure } from '../failure.ts';
 import type { Fault } from '../../lab/faults.ts';
 import type { FaultHit as Hit } from '../../lab/faults/fault.ts';
@@ -198,7 +198,7 @@ async function waitOnSource(
 
   if ('fault' in condition) return { fault: toFaultHitJson(result as Hit) };
   if ('messages' in condition) {
-    checkJsonLength(condition.topic, result as readonly unknown[]);
+    assertMessagesFitInResponse(condition.topic, result as readonly unknown[]);
     return { messages: result } as WaitResponse;
   }
   if ('group' in condition) return { group: result } as WaitResponse;

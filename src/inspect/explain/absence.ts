@@ -6,8 +6,8 @@ import { toPartitionKey } from '../../client/partition-offsets.ts';
 import { type Cause, formatSeconds, SYMPTOM_MESSAGES } from './cause.ts';
 import { getRecentWindowStartMs } from './history.ts';
 import type { DiagnosisContext } from './diagnosis-context.ts';
-import { listMembersDepartedSince, formatDepartures } from './membership.ts';
-import { measureCommitAdvance, type GroupObservation } from './progress.ts';
+import { listMembersDepartedSince, formatMemberDepartures } from './membership.ts';
+import { measureCommittedOffsetIncrease, type GroupObservation } from './progress.ts';
 
 const RECENT_COMMIT_WINDOW_MS = 60_000;
 
@@ -35,7 +35,7 @@ export function isManuallyAssigned(
     // With fewer than three commits, `lastMs` is 0, which is never recent.
     const [firstMs = 0, , lastMs = 0] = commitTimesMs.slice(-3);
 
-    if (measureCommitAdvance(partitionProgress) > 0) return true;
+    if (measureCommittedOffsetIncrease(partitionProgress) > 0) return true;
     return nowMs - lastMs <= Math.max(RECENT_COMMIT_WINDOW_MS, lastMs - firstMs);
   });
 }
@@ -75,7 +75,7 @@ export function explainNoMembers(
     return {
       basis: 'seen',
       cause: `The consumers of ${group.groupId} have left without committing an offset, so each run starts where auto.offset.reset says`,
-      evidence: formatDepartures(departures),
+      evidence: formatMemberDepartures(departures),
       remedy:
         'Set auto.offset.reset=earliest if they got no records. Poll until records arrive, and commit them before the end',
     };

@@ -145,7 +145,7 @@ interface CoordinatorStatus {
 }
 
 /** Does not send FindCoordinator, which would create the internal topic. */
-export async function checkCoordinator(
+export async function fetchCoordinatorStatus(
   kind: keyof typeof COORDINATORS,
   key: string,
   context: DiagnosisContext,

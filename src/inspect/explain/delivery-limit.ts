@@ -36,7 +36,7 @@ interface ArchivedRange {
 }
 
 /** Returns undefined if this user cannot see whether records are dropped. */
-export async function explainDroppedRecords(
+export async function explainDeliveryLimitDrops(
   { groupId, type }: GroupDescription,
   progress: readonly Progress[],
   context: DiagnosisContext,

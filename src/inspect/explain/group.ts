@@ -13,8 +13,8 @@ import { toPartitionKey } from '../../client/partition-offsets.ts';
 import { excludeMarkersAndAbortedFromLag } from '../messages/unread.ts';
 import { isManuallyAssigned, explainNoMembers, explainUnknownGroup } from './absence.ts';
 import { buildSummary, type Cause, formatSeconds } from './cause.ts';
-import { checkCoordinator, guessQuotaCauses } from './cluster.ts';
-import { explainDroppedRecords } from './delivery-limit.ts';
+import { fetchCoordinatorStatus, guessQuotaCauses } from './cluster.ts';
+import { explainDeliveryLimitDrops } from './delivery-limit.ts';
 import {
   type GroupHistory,
   readGroupHistory,
@@ -23,14 +23,14 @@ import {
 } from './history.ts';
 import type { DiagnosisFindings, DiagnosisContext, MemberActivity } from './diagnosis-context.ts';
 import {
-  explainStartedAtEnd,
+  explainConsumerStartAtLogEnd,
   explainDeletedOffsets,
   explainOffsetRewinds,
   isOffsetOutOfRange,
   explainOutOfRangeOffsets,
-  countPreJoinRecords,
+  countRecordsWrittenBeforeJoin,
   guessOffByOneCommit,
-  explainStall,
+  explainStalledPartitions,
   hasWaitedAtLogEndSinceJoin,
 } from './lag.ts';
 import {
@@ -44,7 +44,7 @@ import {
 } from './membership.ts';
 import { guessPoisonRecord } from './poison-record.ts';
 import {
-  measureCommitAdvance,
+  measureCommittedOffsetIncrease,
   hasLagThroughoutObservation,
   buildLagClause,
   describeHealthyGroup,
@@ -58,10 +58,10 @@ import {
   type ObservedPartition,
 } from './progress.ts';
 import { guessMissingReadAcls } from './rights.ts';
-import { MAX_SAMPLED_PARTITIONS, readRecordWindow } from './samples.ts';
+import { MAX_SAMPLED_PARTITIONS, readRecordsAroundOffset } from './samples.ts';
 import { explainUndecodableRecords } from './schemas.ts';
 import { explainMissingTopics, findSubscribedTopics } from './subscriptions.ts';
-import { findCausesInTopics } from './topic.ts';
+import { diagnoseConsumedTopics } from './topic.ts';
 import { explainOpenTransactions } from './transaction.ts';
 
 /**
@@ -88,7 +88,7 @@ export async function diagnoseGroup(
   groupId: string,
   context: DiagnosisContext,
 ): Promise<DiagnosisFindings> {
-  const { exists, partition, causes } = await checkCoordinator('group', groupId, context);
+  const { exists, partition, causes } = await fetchCoordinatorStatus('group', groupId, context);
   if (causes.length > 0) return { causes };
 
   const group = exists ? await findGroup(groupId, context.kafka) : undefined;
@@ -109,7 +109,7 @@ export async function diagnoseGroup(
 
   const diagnose = observation.group.members.length > 0 ? diagnoseActiveGroup : diagnoseEmptyGroup;
   const findings = await diagnose(observation, context);
-  const droppedRecordCauses = await explainDroppedRecords(
+  const droppedRecordCauses = await explainDeliveryLimitDrops(
     observation.group,
     observation.progress,
     context,
@@ -190,7 +190,7 @@ async function observeGroup(
 
   const history =
     (await readGroupHistory(group.groupId, coordinatorPartition, context)) ?? NO_HISTORY;
-  const preJoinRecordsByPartition = await countPreJoinRecords(
+  const preJoinRecordsByPartition = await countRecordsWrittenBeforeJoin(
     memberActivity.lastOffsetLookup === 'earliest' ? [] : currentProgress,
     history,
     kafka,
@@ -229,7 +229,7 @@ function isInconclusive({ group, memberActivity, progress }: ObservationWithTran
 
   return progress.some((entry) => {
     if (!hasLagThroughoutObservation(entry)) return false;
-    return measureCommitAdvance(entry) > 0 || !isFetchRepeated(entry, memberActivity);
+    return measureCommittedOffsetIncrease(entry) > 0 || !isFetchRepeated(entry, memberActivity);
   });
 }
 
@@ -271,7 +271,9 @@ async function explainStalledRecords(
   const causes = await context.readIfAvailable('the records at the committed offsets', async () => {
     const recordWindows = [];
     for (const entry of stalledPartitions.slice(0, MAX_SAMPLED_PARTITIONS)) {
-      recordWindows.push(await readRecordWindow(entry, getNextUnreadOffset(entry), context.kafka));
+      recordWindows.push(
+        await readRecordsAroundOffset(entry, getNextUnreadOffset(entry), context.kafka),
+      );
     }
     return [
       ...(await explainUndecodableRecords(groupId, recordWindows, context.kafka)),
@@ -286,7 +288,7 @@ async function diagnoseActiveGroup(
   context: DiagnosisContext,
 ): Promise<DiagnosisFindings> {
   const { group, progress, memberActivity } = observation;
-  const isProgressing = progress.some((entry) => measureCommitAdvance(entry) > 0);
+  const isProgressing = progress.some((entry) => measureCommittedOffsetIncrease(entry) > 0);
 
   const subscribedTopics = await findSubscribedTopics(group, [], context.kafka);
   const assignedTopics = progress.flatMap((entry) => (entry.memberId === null ? [] : entry.topic));
@@ -295,7 +297,7 @@ async function diagnoseActiveGroup(
   const isIdle = !isProgressing && !progress.some(hasLag);
   const topicCauses = [
     ...missingTopicCauses,
-    ...(await findCausesInTopics(topics, isIdle, context)),
+    ...(await diagnoseConsumedTopics(topics, isIdle, context)),
   ];
 
   if (!isStableOrEmpty(group) && !isProgressing) {
@@ -357,11 +359,11 @@ async function diagnoseActiveGroup(
     ...(await explainOpenTransactions(blockedPartitions, context.kafka)),
     ...explainUnconsumedPartitions(partitionsWithoutConsumer, group),
     ...(isFullyAssigned ? explainIdleMembers(observation) : []),
-    ...explainStartedAtEnd(observation),
+    ...explainConsumerStartAtLogEnd(observation),
   ];
 
   const summary =
-    explainStartedAtEnd(observation).length > 0
+    explainConsumerStartAtLogEnd(observation).length > 0
       ? buildSummary('The group has read nothing')
       : describeProgress(observation, stalledPartitions);
   const [firstUnexplainedPartition] = unexplainedPartitions;
@@ -388,7 +390,7 @@ async function diagnoseActiveGroup(
 
   const symptom =
     isRefetching || churnCause === undefined
-      ? explainStall(firstUnexplainedPartition, unexplainedPartitions, observation)
+      ? explainStalledPartitions(firstUnexplainedPartition, unexplainedPartitions, observation)
       : churnCause;
   return { summary, causes, symptom, guesses };
 }

@@ -110,7 +110,7 @@ export function explainOffsetRewinds({ commits }: GroupHistory, fromMs: number):
  * Returns `preJoinRecordCount` by `toPartitionKey`. Some clients commit the end of a partition
  * without having read a record.
  */
-export async function countPreJoinRecords(
+export async function countRecordsWrittenBeforeJoin(
   progress: readonly Progress[],
   { memberships, commits, startsAtGroupCreation }: GroupHistory,
   kafka: Kafka,
@@ -165,7 +165,7 @@ export const hasWaitedAtLogEndSinceJoin = (
   hasOnlyPreJoinRecords(partition) &&
   memberActivity.positions.get(toPartitionKey(partition))?.fetchOffset === partition.endOffset;
 
-export const STARTED_AT_END_ADVICE = {
+export const CONSUMER_START_AT_LOG_END_ADVICE = {
   formatCause: (partitionList: string): string =>
     `The consumer began at the end of ${partitionList}, and no records have arrived since`,
   remedy:
@@ -173,7 +173,9 @@ export const STARTED_AT_END_ADVICE = {
 };
 
 /** A consumer that has got newer records works, and may want to begin at the end. */
-export function explainStartedAtEnd(observation: GroupObservation): readonly CandidateCause[] {
+export function explainConsumerStartAtLogEnd(
+  observation: GroupObservation,
+): readonly CandidateCause[] {
   const { group, progress, memberActivity } = observation;
   const nonEmptyPartitions = progress.filter(
     ({ startOffset, endOffset }) => startOffset !== endOffset,
@@ -193,9 +195,9 @@ export function explainStartedAtEnd(observation: GroupObservation): readonly Can
     {
       basis: 'seen',
       isConsumerPositionLost: true,
-      cause: STARTED_AT_END_ADVICE.formatCause(formatPartitionList(nonEmptyPartitions)),
+      cause: CONSUMER_START_AT_LOG_END_ADVICE.formatCause(formatPartitionList(nonEmptyPartitions)),
       evidence: `${clientId} asked for the latest offset, and waits at offset ${partition.endOffset}, although the partition already had ${recordsText}`,
-      remedy: STARTED_AT_END_ADVICE.remedy,
+      remedy: CONSUMER_START_AT_LOG_END_ADVICE.remedy,
       action: buildOffsetResetAction(group, partition.topic, progress),
     },
   ];
@@ -205,7 +207,7 @@ export function explainStartedAtEnd(observation: GroupObservation): readonly Can
  * Says how the group stands still in `partition`, the first of the `stalledPartitions`, as far as
  * its fetches show.
  */
-export function explainStall(
+export function explainStalledPartitions(
   partition: ObservedPartition,
   stalledPartitions: readonly ObservedPartition[],
   { memberActivity }: GroupObservation,
@@ -261,7 +263,7 @@ export function explainStall(
     };
   }
 
-  const startedAtEndGuess = `The consumer is still busy with its first poll, or began at the end, after these records. In that case: ${STARTED_AT_END_ADVICE.remedy}`;
+  const startedAtEndGuess = `The consumer is still busy with its first poll, or began at the end, after these records. In that case: ${CONSUMER_START_AT_LOG_END_ADVICE.remedy}`;
   return {
     ...baseCause,
     cause: `The group has a member for ${partitionList}, but has committed no offset`,

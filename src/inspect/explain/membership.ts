@@ -207,7 +207,7 @@ export const listMembersDepartedSince = (
       membership.endMs !== undefined && membership.endMs > fromMs,
   );
 
-export function formatDepartures(departures: readonly EndedMembership[]): string {
+export function formatMemberDepartures(departures: readonly EndedMembership[]): string {
   const { startMs = 0, endMs = 0 } = departures.at(-1) ?? {};
   const durationText = formatSeconds(endMs - startMs);
   return `${formatClientIds(departures)} left ${formatOccurrenceCount(departures.length)}, last after ${durationText} in the group`;
@@ -259,7 +259,7 @@ export function guessMemberTimeouts(
     return {
       basis: 'guess',
       cause,
-      evidence: `${formatDepartures(timedOutDepartures)}, which fits its ${setting}=${getTimeoutMs(membership)}`,
+      evidence: `${formatMemberDepartures(timedOutDepartures)}, which fits its ${setting}=${getTimeoutMs(membership)}`,
       remedy,
     };
   });
@@ -285,7 +285,7 @@ export function explainMemberChurn(
     {
       basis: 'seen',
       cause: 'Members leave the group and join it again, and each time it rebalances',
-      evidence: formatDepartures(rejoins),
+      evidence: formatMemberDepartures(rejoins),
       ...(instanceId !== undefined && { possibilities: [fencingGuess] }),
       remedy:
         "Find out from the consumers' logs why they crash, close or time out. Keep one consumer open for all polls",

@@ -67,7 +67,7 @@ export const hasLagThroughoutObservation = (partition: ObservedPartition): boole
 export const isFetchRepeated = (partition: Progress, memberActivity: MemberActivity): boolean =>
   memberActivity.positions.get(toPartitionKey(partition))?.refetchesSameRecords === true;
 
-export const measureCommitAdvance = ({
+export const measureCommittedOffsetIncrease = ({
   committedOffset,
   initialProgress,
 }: ObservedPartition): number =>
@@ -152,7 +152,7 @@ export function findStalledPartitions({
   memberActivity,
 }: GroupObservation): readonly ObservedPartition[] {
   const hasAdvanced = (partition: ObservedPartition): boolean =>
-    measureCommitAdvance(partition) > 0;
+    measureCommittedOffsetIncrease(partition) > 0;
   const hasReadNewRecords = (partition: ObservedPartition): boolean =>
     partition.committedOffset > (partition.initialProgress.endOffset ?? Infinity) &&
     hasAdvanced(partition);
@@ -210,7 +210,7 @@ export function describeProgress(
   const readRate = sumBy([...partitionsByMember], ([memberId, memberPartitions]) => {
     const commitRate = commitRateByMember.get(memberId);
     return commitRate === undefined
-      ? toPerSecond(sumBy(memberPartitions, measureCommitAdvance))
+      ? toPerSecond(sumBy(memberPartitions, measureCommittedOffsetIncrease))
       : toPerSecond(commitRate.offsetCount, commitRate.commitIntervalMs);
   });
 

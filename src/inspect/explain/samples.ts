@@ -65,7 +65,7 @@ export interface RecordWindow extends TopicPartition {
   readonly entries: readonly RecordEntry[];
 }
 
-export async function readRecordWindow(
+export async function readRecordsAroundOffset(
   { topic, partition }: TopicPartition,
   nextOffset: number,
   kafka: Kafka,

@@ -197,7 +197,7 @@ export async function diagnoseTopic(
 /**
  * Examines the existing topics that a group reads. If it `isIdle`, their records may be the reason.
  */
-export async function findCausesInTopics(
+export async function diagnoseConsumedTopics(
   names: readonly string[],
   isIdle: boolean,
   context: DiagnosisContext,

@@ -20,7 +20,7 @@ import {
   formatNameList,
   formatOccurrenceCount,
 } from './cause.ts';
-import { fetchBrokerConfigs, checkCoordinator, formatSetting } from './cluster.ts';
+import { fetchBrokerConfigs, fetchCoordinatorStatus, formatSetting } from './cluster.ts';
 import {
   readTransactionChanges,
   getRecentWindowStartMs,
@@ -117,7 +117,7 @@ export async function diagnoseTransaction(
   context: DiagnosisContext,
 ): Promise<DiagnosisFindings> {
   const { kafka } = context;
-  const coordinator = await checkCoordinator('transaction', transactionalId, context);
+  const coordinator = await fetchCoordinatorStatus('transaction', transactionalId, context);
   if (coordinator.causes.length > 0) return { causes: coordinator.causes };
 
   const transaction = await findTransaction(transactionalId, kafka);

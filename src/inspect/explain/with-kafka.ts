@@ -8,7 +8,7 @@ import { type Cause, buildExplanation, type Explanation } from './cause.ts';
 import { DiagnosisContext, type ResetHistory } from './diagnosis-context.ts';
 import { runDiagnosis, validateExplainQuestion, type Question } from './question.ts';
 
-export async function explainWithKafka(
+export async function explainViaKafkaProtocol(
   question: Question,
   kafka: Kafka,
   resetHistory?: ResetHistory,

@@ -10,13 +10,13 @@ import type { FilterOutcome, FilterWork } from './record-filter.ts';
 /** The kind of these messages to a worker thread. */
 export const FILTER_WORK_MESSAGE_KIND = 'filterWork';
 
-export function serveFilterWork(port: Port): void {
+export function serveRecordFilterWorkerJobs(port: Port): void {
   serveWorkerRequests(
     port,
     FILTER_WORK_MESSAGE_KIND,
     async (work: FilterWork, { inputs: inputBuffers }): Promise<FilterOutcome> => {
       try {
-        return (await import('./record-filter.ts')).doFilterWork(work, inputBuffers);
+        return (await import('./record-filter.ts')).runRecordFilterJob(work, inputBuffers);
       } catch (failure) {
         return failure instanceof Refusal ? { refusal: failure.message } : { failure };
       }

@@ -45,7 +45,7 @@ export const hasFilter = ({
   (key ?? exactKey ?? value ?? header ?? filterExpression) !== undefined;
 
 /** False if no filter reads this part. An expression can read only a part that it names. */
-export function isPartReadByFilters(
+export function isRecordPartReadByFilters(
   { key, exactKey, value, where: filterExpression }: MessageFilterOptions,
   part: 'key' | 'value',
 ): boolean {

@@ -15,7 +15,7 @@ import {
   createMessagePredicate,
   type MessageFilterOptions,
   hasFilter,
-  isPartReadByFilters,
+  isRecordPartReadByFilters,
 } from './message-filter.ts';
 
 export interface RecordFilterOptions extends MessageFilterOptions {
@@ -111,7 +111,7 @@ async function runFilterInWorker(
   return result;
 }
 
-export function doFilterWork(
+export function runRecordFilterJob(
   work: FilterWork,
   buffers: readonly (Buffer | null)[],
 ): FilterMatchResult {
@@ -177,7 +177,8 @@ export const needsClientSideFiltering = (
 ): boolean =>
   filterOptions.undecided !== undefined &&
   RECORD_PARTS.some(
-    (part) => isPartReadByFilters(filterOptions, part) && isEncoded(record, part, filterOptions),
+    (part) =>
+      isRecordPartReadByFilters(filterOptions, part) && isEncoded(record, part, filterOptions),
   );
 
 const RECORD_PARTS = ['key', 'value'] as const;

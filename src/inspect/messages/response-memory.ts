@@ -69,7 +69,7 @@ export class MessageListMemoryTracker {
 }
 
 /** Throws a Refusal if the messages are too large for one response. */
-export function checkJsonLength(topic: string, messages: readonly unknown[]): void {
+export function assertMessagesFitInResponse(topic: string, messages: readonly unknown[]): void {
   let length = 0;
   for (const message of messages) {
     length += JSON.stringify(message).length + 1;

@@ -60,7 +60,7 @@ export async function excludeMarkersAndAbortedFromLag(
 }
 
 /** Also leaves out deleted records, since Kafka does not move a group when they are deleted. */
-export function correctLagExcludingDeleted(
+export function excludeUndeliverableRecordsFromLag(
   group: GroupDescription,
   progress: readonly Progress[],
   kafka: Kafka,

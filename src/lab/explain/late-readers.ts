@@ -9,7 +9,7 @@ import { listOffsetsAtTimestamp, toPartitionKey } from '../../client/partition-o
 import { EARLIEST_TIMESTAMP, LATEST_TIMESTAMP } from '../../wire/list-offsets-timestamp.ts';
 import type { RecordedRequest } from '../requests/recorded-request.ts';
 import { type CandidateCause, formatNameList } from '../../inspect/explain/cause.ts';
-import { STARTED_AT_END_ADVICE } from '../../inspect/explain/lag.ts';
+import { CONSUMER_START_AT_LOG_END_ADVICE } from '../../inspect/explain/lag.ts';
 
 interface FetchRequest {
   readonly topics: readonly {
@@ -80,9 +80,9 @@ export async function explainConsumersStartedAtEnd(
       // The cluster shows this cause, so it is not a guess.
       basis: 'seen',
       isConsumerPositionLost: true,
-      cause: STARTED_AT_END_ADVICE.formatCause(formatNameList(partitionNames)),
+      cause: CONSUMER_START_AT_LOG_END_ADVICE.formatCause(formatNameList(partitionNames)),
       evidence: `${firstPosition.clientId} read from offset ${firstPosition.fetchOffset} on; the partition already had ${formatCountWithNoun(skippedCount, 'record')}`,
-      remedy: STARTED_AT_END_ADVICE.remedy,
+      remedy: CONSUMER_START_AT_LOG_END_ADVICE.remedy,
     },
   ];
 }

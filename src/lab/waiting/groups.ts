@@ -3,7 +3,7 @@ import type { GroupDescription } from '../../admin/group-kinds.ts';
 import { findGroup, sumLag, type Progress, fetchGroupProgress } from '../../admin/groups.ts';
 import { formatCountWithNoun } from '../../basics/plural.ts';
 import { toPartitionKey } from '../../client/partition-offsets.ts';
-import { correctLagExcludingDeleted } from '../../inspect/messages/unread.ts';
+import { excludeUndeliverableRecordsFromLag } from '../../inspect/messages/unread.ts';
 import type { CheckResult, GroupCondition, GroupView, ConditionWatcher } from './condition.ts';
 import type { InspectionSource } from '../sources/source.ts';
 
@@ -32,7 +32,7 @@ export function createGroupWatcher(
     const adjustedProgress =
       maxLag === undefined
         ? relevantProgress
-        : await correctLagExcludingDeleted(group, relevantProgress, kafka);
+        : await excludeUndeliverableRecordsFromLag(group, relevantProgress, kafka);
     const totalLag = sumLag(adjustedProgress);
 
     const isMet =
