@@ -489,8 +489,8 @@ export class BrokerNode implements BrokerTarget, InProcessTarget {
       );
     }
 
-    const { buildForkSources } = await import('./laboratory/fork.ts');
-    const sources = buildForkSources(this.#options, this.#world.clock, options);
+    const { buildForkStartOptions } = await import('./laboratory/fork.ts');
+    const sources = buildForkStartOptions(this.#options, this.#world.clock, options);
     const forkedNode = await BrokerNode.start(
       control === undefined ? sources : { ...sources, control },
     );

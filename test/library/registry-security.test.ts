@@ -6,7 +6,7 @@ import { expect } from 'chai';
 import { Broker } from '../../src/library/broker.ts';
 import { type Listener, parseListenerConfigs } from '../../src/server/listener-config.ts';
 import { createLogger } from '../../src/server/logger.ts';
-import { createRegistryAccess } from '../../src/library/registry/registry-access.ts';
+import { createRegistryAuthenticator } from '../../src/library/registry/registry-access.ts';
 import { createCertificate, type CertificateWithKey } from '../../src/security/auto/certificates.ts';
 import type { HttpRequest } from '../../src/world/http.ts';
 import { NodeClock } from '../../src/world/node-clock.ts';
@@ -129,7 +129,7 @@ describe('the schema registry of a secured broker', () => {
       { ...topic, host: '10.0.0.1', permissionType: 2 },
     ];
     await broker.services.controller.submit('createAcls', { creations });
-    const access = createRegistryAccess(
+    const access = createRegistryAuthenticator(
       parseListenerConfigs(broker.settings).clientListeners[0] as Listener,
       () => broker.registryHost,
     );

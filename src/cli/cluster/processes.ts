@@ -13,7 +13,7 @@ import {
   listControllerIds,
   getNodeFolderName,
   isController,
-  isSecured,
+  hasTlsUsersOrAuthorizer,
   buildNodeSettings,
   describeNodeIds,
 } from '../../library/cluster/cluster-settings.ts';
@@ -420,7 +420,7 @@ async function setUpSecurity(
   files: NodeFiles,
 ): Promise<ClusterSecurity | undefined> {
   const { dataDir: folder, host, overrides } = options;
-  if (!isSecured(options, overrides)) return undefined;
+  if (!hasTlsUsersOrAuthorizer(options, overrides)) return undefined;
   const { createClusterSecurity } = await import('../../library/cluster/cluster-security.ts');
   return createClusterSecurity(options, { files, random: new NodeRandom(), folder, host });
 }

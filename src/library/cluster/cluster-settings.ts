@@ -79,7 +79,7 @@ export interface ClusterSecurityOptions {
  * Nodes authenticate to each other if clients have to authenticate, or if an authorizer is
  * configured.
  */
-export const isSecured = (
+export const hasTlsUsersOrAuthorizer = (
   { tls, users = {} }: ClusterSecurityOptions,
   settings: ReadonlyMap<string, string>,
 ): boolean =>

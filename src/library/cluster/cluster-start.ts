@@ -54,7 +54,7 @@ import {
   listControllerIds,
   getNodeFolderName,
   isController,
-  isSecured,
+  hasTlsUsersOrAuthorizer,
   buildNodeSettings,
   describeNodeIds,
 } from './cluster-settings.ts';
@@ -73,7 +73,7 @@ import { createClusterTestClock } from '../laboratory/time.ts';
 import { createTopics } from '../../broker/topics.ts';
 import type { InspectionSource } from '../../lab/sources/source.ts';
 import type { TestTarget } from '../test-kafka.ts';
-import { createClusterTarget } from './cluster-target.ts';
+import { createClusterTestTarget } from './cluster-target.ts';
 import { withLoadedClusterProfile } from '../like-option.ts';
 
 interface ClusterComponents {
@@ -172,7 +172,7 @@ async function startClusterFromSources(sources: ClusterSources): Promise<Running
   const commonSettings = new Map(commonSources.flatMap(({ values }) => [...values]));
 
   let security: ClusterSecurity | undefined;
-  if (isSecured({ tls, users }, commonSettings)) {
+  if (hasTlsUsersOrAuthorizer({ tls, users }, commonSettings)) {
     const { createClusterSecurity } = await import('./cluster-security.ts');
     const location = { files, random, folder: directory.path, host: HOST };
     security = await createClusterSecurity({ tls, users }, location);
@@ -354,7 +354,7 @@ export class RunningCluster implements RestorableKafka {
 
   constructor(components: ClusterComponents) {
     this.components = components;
-    this.target = createClusterTarget(this);
+    this.target = createClusterTestTarget(this);
   }
 
   async getDataSource(): Promise<InspectionSource> {
@@ -514,9 +514,9 @@ export class RunningCluster implements RestorableKafka {
 
   /** Starts another cluster with a copy of this cluster's data. */
   async fork(options: ClusterForkOptions, control?: ControlConfig): Promise<RunningCluster> {
-    const { buildClusterForkSources } = await import('../laboratory/fork.ts');
+    const { buildClusterForkStartOptions } = await import('../laboratory/fork.ts');
     const { sources, clock } = this.components;
-    const forkSources = buildClusterForkSources(sources, clock, options);
+    const forkSources = buildClusterForkStartOptions(sources, clock, options);
 
     const forkedCluster = await startClusterFromSources(
       control === undefined

@@ -11,7 +11,7 @@ interface TargetCluster extends RestorableKafka, Pick<TestTarget, 'getDataSource
 
 const importClusterQueries = () => import('./cluster-queries.ts');
 
-export function createClusterTarget(cluster: TargetCluster): TestTarget {
+export function createClusterTestTarget(cluster: TargetCluster): TestTarget {
   const { brokers, faults, time } = cluster.components;
   let stopPromise: Promise<void> | undefined;
 

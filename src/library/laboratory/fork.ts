@@ -27,7 +27,7 @@ const BROKER_FORK_OPTIONS: readonly string[] = ['port', ...CLUSTER_FORK_OPTIONS,
 /** Settings that a fork does not inherit: directories and advertised addresses. */
 const UNINHERITED_SETTINGS = ['log.dirs', 'log.dir', 'metadata.log.dir', 'advertised.listeners'];
 
-export function buildForkSources(
+export function buildForkStartOptions(
   parentSources: BrokerSources,
   clock: Clock,
   { port = 0, ...options }: ForkOptions,
@@ -36,7 +36,7 @@ export function buildForkSources(
   return { ...inheritSources(parentSources, clock, options), port: Number(port) };
 }
 
-export function buildClusterForkSources(
+export function buildClusterForkStartOptions(
   parentSources: ClusterSources,
   clock: Clock,
   options: ClusterForkOptions,

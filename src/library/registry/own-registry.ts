@@ -139,7 +139,7 @@ async function loadRegistry(
     { openRegistry },
     { createDelegatingClient },
     { withRequestsHeldDuringReset },
-    { createRegistryAccess },
+    { createRegistryAuthenticator },
     { withRealTimeTimerFallback },
     getHost,
   ] = await Promise.all([
@@ -157,7 +157,7 @@ async function loadRegistry(
       ...createDelegatingClient(getHost, withRequestsHeldDuringReset),
       clock: baseClock instanceof VirtualClock ? withRealTimeTimerFallback(baseClock) : baseClock,
     },
-    authenticator: createRegistryAccess(listener, getHost, token),
+    authenticator: createRegistryAuthenticator(listener, getHost, token),
     threads,
     getTopicEnd: (topic) => getLeaderTopicEnd(getHost().services.partitions.find(topic, 0)),
     log: (message, fields) => log.error(message, fields),

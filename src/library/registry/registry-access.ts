@@ -34,7 +34,7 @@ const ACL_OPERATION_BY_PERMISSION: Readonly<Record<Permission, AclOperation>> = 
  * Returns undefined if every client may do everything. A client with `token` as its user name
  * always may.
  */
-export function createRegistryAccess(
+export function createRegistryAuthenticator(
   { name: listenerName, securityProtocol }: Listener,
   getHost: () => RegistryHost,
   token?: string,

@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import { buildForkSources } from '../../../src/library/laboratory/fork.ts';
+import { buildForkStartOptions } from '../../../src/library/laboratory/fork.ts';
 import { parseBrokerOptions } from '../../../src/library/options.ts';
 import { NodeClock } from '../../../src/world/node-clock.ts';
 
@@ -15,7 +15,11 @@ describe('The options of a fork', () => {
   });
 
   it('are inherited from the original broker, except for directories, addresses and callbacks', () => {
-    const { port, dataDir, likeProduction, onFatal, onTransactionStep, sources } = buildForkSources(first, new NodeClock(), {});
+    const { port, dataDir, likeProduction, onFatal, onTransactionStep, sources } = buildForkStartOptions(
+      first,
+      new NodeClock(),
+      {},
+    );
     expect({ port, dataDir, likeProduction, onFatal, onTransactionStep }).to.deep.equal({
       port: 0,
       dataDir: undefined,
@@ -28,13 +32,15 @@ describe('The options of a fork', () => {
   });
 
   it('can contain new callbacks', () => {
-    buildForkSources(first, new NodeClock(), { onFatal: () => void told.push('fork') }).onFatal?.(new Error('the disk failed'));
+    buildForkStartOptions(first, new NodeClock(), { onFatal: () => void told.push('fork') }).onFatal?.(
+      new Error('the disk failed'),
+    );
     expect(told).to.deep.equal(['fork']);
   });
 
   it('are refused if they are unknown', () => {
     const options = { topics: {} } as object;
-    expect(() => buildForkSources(first, new NodeClock(), options)).to.throw(
+    expect(() => buildForkStartOptions(first, new NodeClock(), options)).to.throw(
       'fork has no option topics; there are port, dataDir, settings, log, logLevel, onFatal',
     );
   });
