@@ -72,7 +72,7 @@ export const TRAFFIC_METRICS = {
 } as const;
 
 /** This metric has only one sample, for all topics together. */
-export const REPLICATION_BYTES_OUT = createMBeanMetricFactory(
+export const REPLICATION_BYTES_OUT_METRIC = createMBeanMetricFactory(
   'kafka.server:type=BrokerTopicMetrics',
 )('ReplicationBytesOutPerSec', 'Bytes of records that followers fetched from this broker');
 

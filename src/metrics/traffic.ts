@@ -4,7 +4,7 @@ import type { FetchedData } from '../partition/fetch-sessions.ts';
 import type { TrafficMetricsHooks } from '../partition/traffic.ts';
 import { ErrorCode } from '../wire/generated/errors.ts';
 import { type MetricsExposition, formatLabels } from './exposition.ts';
-import { REPLICATION_BYTES_OUT, TRAFFIC_METRICS } from './names.ts';
+import { REPLICATION_BYTES_OUT_METRIC, TRAFFIC_METRICS } from './names.ts';
 
 type TrafficCounts = { -readonly [K in keyof typeof TRAFFIC_METRICS]: number };
 
@@ -111,6 +111,6 @@ export class TopicTrafficCounters {
       }
     }
 
-    exposition.add(REPLICATION_BYTES_OUT, this.#replicationBytesOut);
+    exposition.add(REPLICATION_BYTES_OUT_METRIC, this.#replicationBytesOut);
   }
 }
