@@ -19,7 +19,7 @@ import { fetchFixtureNotes } from './notes.ts';
 
 export type KafkaConnector = (brokers: readonly Address[]) => Kafka & { close(): void };
 
-export interface AcceptedCluster {
+export interface VerifiedThrowawayCluster {
   readonly clusterId: string;
   /** The advertised addresses, all of which the guard has examined. */
   readonly brokers: readonly Address[];
@@ -27,7 +27,7 @@ export interface AcceptedCluster {
   readonly bootstrapServers: string;
 }
 
-interface ClusterInspection extends Omit<AcceptedCluster, 'bootstrapServers'> {
+interface ClusterInspection extends Omit<VerifiedThrowawayCluster, 'bootstrapServers'> {
   readonly address: string;
   readonly hasFixtureMarker: boolean;
   /** What makes the cluster more than an empty one, in words. */
@@ -56,7 +56,7 @@ export const buildLegacyClusterMarkerName = (clusterId: string): string => `mark
 export async function verifyThrowawayCluster(
   bootstrapAddresses: readonly Address[],
   connect: KafkaConnector,
-): Promise<AcceptedCluster> {
+): Promise<VerifiedThrowawayCluster> {
   const results = await Promise.allSettled(
     bootstrapAddresses.map((address) => inspectCluster(address, connect)),
   );

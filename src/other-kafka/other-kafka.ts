@@ -24,7 +24,7 @@ import {
 import { clearExternalKafka } from './clearing.ts';
 import { wipeCluster, waitForTransactionMarkers } from './emptying.ts';
 import {
-  type AcceptedCluster,
+  type VerifiedThrowawayCluster,
   buildClusterMarkerName,
   buildLegacyClusterMarkerName,
 } from './guard.ts';
@@ -36,7 +36,11 @@ import {
   writeFixtureNote,
 } from './notes.ts';
 import { type SeedData, captureSeedData, createSeedRestoreError, writeSeedData } from './seed.ts';
-import { applySettings, removeLeftoverSettings, removeSettings } from './settings.ts';
+import {
+  applyFixtureBrokerSettings,
+  removeLeftoverSettings,
+  removeFixtureBrokerSettings,
+} from './settings.ts';
 import { ClusterLock, filterLockTickets, type LockRequester } from './lock.ts';
 
 export interface FixtureRequirements {
@@ -100,7 +104,7 @@ export class OtherKafka {
    */
   static async acquire(
     kafka: Kafka,
-    { clusterId, bootstrapServers }: AcceptedCluster,
+    { clusterId, bootstrapServers }: VerifiedThrowawayCluster,
     requirements: FixtureRequirements,
     requester: LockRequester,
   ): Promise<OtherKafka> {
@@ -144,7 +148,7 @@ export class OtherKafka {
         );
       }
 
-      await applySettings(requirements.settings, kafka);
+      await applyFixtureBrokerSettings(requirements.settings, kafka);
       await lock.assertHeldOnAllBrokers();
       const adminResources = await snapshotAdminResources(kafka);
       return new OtherKafka(kafka, lock, inventory, requirements, requester, adminResources);
@@ -237,7 +241,7 @@ export class OtherKafka {
         }
 
         await this.#inventory.close();
-        await removeSettings(this.kafka);
+        await removeFixtureBrokerSettings(this.kafka);
         await this.#lock.assertHeldOnAllBrokers();
       });
     } catch (error) {

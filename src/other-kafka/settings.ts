@@ -69,7 +69,7 @@ function createNeedsSettingsError(
  * Throws NeedsSettings, and changes nothing, unless each setting has its value already or can get
  * it.
  */
-export async function applySettings(
+export async function applyFixtureBrokerSettings(
   settings: ReadonlyMap<string, string>,
   kafka: Kafka,
 ): Promise<void> {
@@ -140,14 +140,14 @@ async function fetchSettingNotes(kafka: Kafka): Promise<FixtureNotesByName> {
   );
 }
 
-/** Undoes `applySettings`. */
-export async function removeSettings(kafka: Kafka): Promise<void> {
+/** Undoes `applyFixtureBrokerSettings`. */
+export async function removeFixtureBrokerSettings(kafka: Kafka): Promise<void> {
   const settingNotes = await fetchSettingNotes(kafka);
   await deleteSettingsAndNotes([...settingNotes.keys()], settingNotes, kafka);
 }
 
 /**
- * Undoes `applySettings` of a killed fixture, except for the settings that have other values by
+ * Undoes `applyFixtureBrokerSettings` of a killed fixture, except for the settings that have other values by
  * now. Returns the names.
  */
 export async function removeLeftoverSettings(kafka: Kafka): Promise<readonly string[]> {
