@@ -10,7 +10,7 @@ import { Refusal } from '../wire/refusal.ts';
 import type { Profile } from './profile.ts';
 import { readAllBrokerConfigs, deriveProfileSettings } from './reading/brokers.ts';
 import type { ReasonByUnreadablePart } from './reading/gaps.ts';
-import { type ReleaseCapabilities, readRelease } from './reading/release.ts';
+import { type ReleaseCapabilities, detectKafkaRelease } from './reading/release.ts';
 import { readAcls, readQuotas } from './reading/rights.ts';
 import { readSchemas, parseSubjectTopic } from './reading/schemas.ts';
 import { readTopics } from './reading/topics.ts';
@@ -50,7 +50,7 @@ export async function readClusterProfile(
 
   // The parts of the profile that could not be read, each with the reason.
   const gaps: ReasonByUnreadablePart = new Map();
-  const { release, features } = await readRelease(kafka, getReleaseCapabilities, gaps);
+  const { release, features } = await detectKafkaRelease(kafka, getReleaseCapabilities, gaps);
   const { topics, inheritedSettings, brokerCount } = await readTopics(
     kafka,
     { matches: matchesTopicPattern, expectedTopics: new Set(expectedProfile?.topics.keys()) },

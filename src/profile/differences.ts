@@ -13,7 +13,7 @@ import type {
   ProfileQuota,
   ProfileSubject,
   ProfileTopic,
-  ProfileVersion,
+  ProfileSchemaVersion,
 } from './profile.ts';
 import { formatInlineJson } from './profile-text.ts';
 import { NO_RESPONSE_REASON } from './reading/gaps.ts';
@@ -336,7 +336,7 @@ function compareSubject(
 }
 
 /** Registries change the layout of a schema. */
-function normalizeSchemaContent({ schemaType, schema, references }: ProfileVersion): string {
+function normalizeSchemaContent({ schemaType, schema, references }: ProfileSchemaVersion): string {
   const text =
     tryParseJsonObjectOrArray(schema) === undefined
       ? schema.replaceAll(/\s+/g, ' ').trim()

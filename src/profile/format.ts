@@ -27,7 +27,7 @@ import type {
   ProfileSchemas,
   ProfileSubject,
   ProfileTopic,
-  ProfileVersion,
+  ProfileSchemaVersion,
 } from './profile.ts';
 import {
   type ConfigDefinitionsByName,
@@ -269,7 +269,7 @@ const REFERENCE_SHAPE = createObjectShape<SchemaReference>({
 });
 
 const SCHEMA_VERSION_SHAPE = createObjectShape<
-  Omit<ProfileVersion, 'version'> & { readonly version: number | undefined }
+  Omit<ProfileSchemaVersion, 'version'> & { readonly version: number | undefined }
 >({
   version: toOptionalShape('Default: the number after the previous version.', POSITIVE_INT_SHAPE),
   id: toOptionalShape(
@@ -290,7 +290,7 @@ const SCHEMA_VERSION_SHAPE = createObjectShape<
 
 const SCHEMA_VERSIONS_SHAPE = withConversion(
   createListShape(SCHEMA_VERSION_SHAPE),
-  (versions, path): readonly ProfileVersion[] => {
+  (versions, path): readonly ProfileSchemaVersion[] => {
     let previousVersion = 0;
     return versions.map(({ version = previousVersion + 1, ...content }, index) => {
       if (version <= previousVersion) {

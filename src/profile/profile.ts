@@ -51,17 +51,17 @@ export interface ProfileSchemas {
 export interface ProfileSubject {
   readonly compatibility?: CompatibilityLevel | undefined;
   /** In ascending order. */
-  readonly versions: readonly ProfileVersion[];
+  readonly versions: readonly ProfileSchemaVersion[];
 }
 
-export interface ProfileVersion extends NewSchema {
+export interface ProfileSchemaVersion extends NewSchema {
   readonly version: number;
   /** Without an id, the registry chooses one. */
   readonly id?: number | undefined;
 }
 
 /** The gaps, except those that somebody has filled in by hand. */
-export function findUnresolvedGaps({
+export function findMissingProfileParts({
   unknown: gaps,
   settings,
   acls,
@@ -74,7 +74,7 @@ export function findUnresolvedGaps({
 const MAX_LISTED_NAMES = 5;
 
 /** One line for each reason, because thousands of topics may have the same gap. */
-export function formatGapLines(gaps: ReadonlyMap<string, string>): string[] {
+export function formatMissingProfileParts(gaps: ReadonlyMap<string, string>): string[] {
   const pathsByReason = groupBy(gaps.keys(), (path) => gaps.get(path));
   return [...pathsByReason].map(([reason, names]) =>
     `${formatTruncatedList(names, MAX_LISTED_NAMES)}: ${reason}`.replaceAll(/\p{Cc}/gu, '?'),

@@ -5,7 +5,7 @@ import { expect } from 'chai';
 import { SettingsError } from '../../src/config/settings-error.ts';
 import { diffProfiles } from '../../src/profile/differences.ts';
 import { formatProfileJsonSchema } from '../../src/profile/format.ts';
-import { formatGapLines, findUnresolvedGaps } from '../../src/profile/profile.ts';
+import { formatMissingProfileParts, findMissingProfileParts } from '../../src/profile/profile.ts';
 import { parseProfile } from '../../src/profile/profile-file.ts';
 import { formatProfile } from '../../src/profile/profile-text.ts';
 import { PROFILE_SETTINGS } from '../../src/profile/settings.ts';
@@ -29,7 +29,7 @@ describe('the file of a profile', () => {
       replicationFactor: 3,
       configs: new Map([['cleanup.policy', 'compact']]),
     });
-    expect(formatGapLines(findUnresolvedGaps(profile))).to.deep.equal([
+    expect(formatMissingProfileParts(findMissingProfileParts(profile))).to.deep.equal([
       'topics: the cluster lists only those that the login may describe',
     ]);
     expect(formatProfile(profile)).to.equal(KEPT.replace(/.*"\$schema".*\n/, ''));

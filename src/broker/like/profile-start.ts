@@ -13,7 +13,7 @@ import { createInProcessClient, type LocalBroker } from '../../lab/own-broker.ts
 import { KRAFT_VERSION_FEATURE } from '../../machine/metadata/features.ts';
 import { buildQuotaKey } from '../../machine/metadata/image.ts';
 import { MAX_RECORDS_PER_OPERATION } from '../../machine/metadata/operation-errors.ts';
-import { formatGapLines, findUnresolvedGaps } from '../../profile/profile.ts';
+import { formatMissingProfileParts, findMissingProfileParts } from '../../profile/profile.ts';
 import { ConfigResourceType } from '../../wire/config-resource.ts';
 import { ErrorCode } from '../../wire/generated/errors.ts';
 import type { MetadataRecordDraft } from '../../wire/metadata-record.ts';
@@ -121,11 +121,12 @@ function* generateWarnings(
 ): Iterable<string> {
   const { profile, release, brokers, schemas } = loadedProfile;
   // A profile describes a cluster to imitate. Its gaps are what it could not capture.
-  for (const line of formatGapLines(findUnresolvedGaps(profile))) yield `not imitated: ${line}`;
+  for (const line of formatMissingProfileParts(findMissingProfileParts(profile)))
+    yield `not imitated: ${line}`;
   for (const feature of release?.ignoredFeatures ?? []) {
     yield `not imitated: ${release?.name} cannot have ${feature}`;
   }
-  for (const line of formatGapLines(new Map(findAlteredConfigs(loadedProfile)))) {
+  for (const line of formatMissingProfileParts(new Map(findAlteredConfigs(loadedProfile)))) {
     yield `not imitated: ${line}`;
   }
 

@@ -5,7 +5,7 @@
 import { getErrorMessage } from '../../basics/thrown.ts';
 import { createInProcessClient, type LocalBroker } from '../../lab/own-broker.ts';
 import { splitIntoSchemaBatches } from '../../lab/snapshots/former-schemas.ts';
-import type { ProfileSchemas, ProfileVersion } from '../../profile/profile.ts';
+import type { ProfileSchemas, ProfileSchemaVersion } from '../../profile/profile.ts';
 import type { ProfileFile } from '../../profile/profile-file.ts';
 import { type SchemaContent, MAX_REFERENCES, type SchemaVersion } from '../../registry/entities.ts';
 import { SCHEMA_FORMATS } from '../../registry/formats/formats.ts';
@@ -49,12 +49,12 @@ export async function prepareSchemaImport(
     (highest, { profileVersion }) => Math.max(highest, profileVersion.id ?? 0),
     0,
   );
-  const versionsOf = (subject: string): readonly ProfileVersion[] =>
+  const versionsOf = (subject: string): readonly ProfileSchemaVersion[] =>
     schemas.subjects.get(subject)?.versions ?? [];
 
   const addVersion = async (
     subject: string,
-    profileVersion: ProfileVersion,
+    profileVersion: ProfileSchemaVersion,
     depth: number,
   ): Promise<void> => {
     const { version, id: explicitId, ...rawContent } = profileVersion;

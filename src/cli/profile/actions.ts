@@ -8,7 +8,11 @@ import type { ClientConfig } from '../../client/kafka-client.ts';
 import { readClusterProfile, type ProfileSelection } from '../../profile/cluster-profile.ts';
 import { type ProfileChange, diffProfiles } from '../../profile/differences.ts';
 import { formatProfileJsonSchema } from '../../profile/format.ts';
-import { formatGapLines, findUnresolvedGaps, type Profile } from '../../profile/profile.ts';
+import {
+  formatMissingProfileParts,
+  findMissingProfileParts,
+  type Profile,
+} from '../../profile/profile.ts';
 import { MAX_PROFILE_BYTES, MAX_PROFILE_MIB, readProfile } from '../../profile/profile-file.ts';
 import { formatProfile } from '../../profile/profile-text.ts';
 import { findPatternError } from '../../wire/re2-pattern.ts';
@@ -64,7 +68,8 @@ export async function printProfile(
     warn(`no topic matches ${selection.topicPattern} with its whole name`);
   }
   // Gaps are the parts of the cluster that the profile could not capture.
-  for (const line of formatGapLines(findUnresolvedGaps(profile))) warn(`unknown: ${line}`);
+  for (const line of formatMissingProfileParts(findMissingProfileParts(profile)))
+    warn(`unknown: ${line}`);
 }
 
 /** The exit code 1 always means a change. */
@@ -98,7 +103,7 @@ export async function checkProfile(
     // ReaderGone: the program that reads the output, such as `head`, has closed the pipe.
     if (!(error instanceof ReaderGone)) warn(getErrorMessage(error));
   }
-  for (const line of formatGapLines(skipReasonBySubject)) warn(`not compared: ${line}`);
+  for (const line of formatMissingProfileParts(skipReasonBySubject)) warn(`not compared: ${line}`);
 
   if (changes.length > 0) {
     throw new Failure(

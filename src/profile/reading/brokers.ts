@@ -11,7 +11,7 @@ import { normalizeTimeSettingsToMs } from '../../config/millisecond-settings.ts'
 import { toConfigDisplayValue } from '../../config/value.ts';
 import { ConfigResourceType } from '../../wire/config-resource.ts';
 import { AUTHORIZER_SETTINGS, PROFILE_SETTINGS, findProfileValueProblem } from '../settings.ts';
-import { type ReasonByUnreadablePart, UNSUPPORTED_REASON, explainGapFromError } from './gaps.ts';
+import { type ReasonByUnreadablePart, CANNOT_IMITATE_REASON, explainReadError } from './gaps.ts';
 import type { ReleaseCapabilities } from './release.ts';
 
 /** Null if a config is not set, or if its value is hidden. */
@@ -40,7 +40,7 @@ export async function readAllBrokerConfigs(
   const results = await Promise.all(
     ids.map((id) =>
       readConfigs(id).catch((error: unknown) =>
-        explainGapFromError(error, 'DESCRIBE_CONFIGS on the cluster'),
+        explainReadError(error, 'DESCRIBE_CONFIGS on the cluster'),
       ),
     ),
   );
@@ -160,7 +160,7 @@ function removeContradictions(settings: Map<string, string>, gaps: ReasonByUnrea
 
     for (const name of properties.keys()) {
       settings.delete(name);
-      gaps.set(`settings.${name}`, UNSUPPORTED_REASON);
+      gaps.set(`settings.${name}`, CANNOT_IMITATE_REASON);
     }
   }
 }
@@ -180,7 +180,7 @@ function selectClientVisibleSettings(
     if (existsInRelease && findProfileValueProblem(definition, value) === undefined) {
       settings.set(name, toConfigDisplayValue(definition, value) ?? value);
     } else {
-      gaps.set(`settings.${name}`, UNSUPPORTED_REASON);
+      gaps.set(`settings.${name}`, CANNOT_IMITATE_REASON);
     }
   }
 

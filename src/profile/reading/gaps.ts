@@ -11,7 +11,7 @@ import { type JsonShape, WrongValue } from '../shape.ts';
 export type ReasonByUnreadablePart = Map<string, string>;
 
 export const NO_RESPONSE_REASON = 'the connection failed, was closed or timed out';
-export const UNSUPPORTED_REASON = 'Blumfeld cannot imitate this';
+export const CANNOT_IMITATE_REASON = 'Blumfeld cannot imitate this';
 
 const AUTHORIZATION_ERRORS: readonly number[] = [
   ErrorCode.CLUSTER_AUTHORIZATION_FAILED,
@@ -19,7 +19,7 @@ const AUTHORIZATION_ERRORS: readonly number[] = [
 ];
 
 /** `requiredPermission`: what the request needs, such as `DESCRIBE on the cluster`. */
-export const explainGapFromErrorCode = (errorCode: number, requiredPermission: string): string => {
+export const explainReadErrorCode = (errorCode: number, requiredPermission: string): string => {
   if (AUTHORIZATION_ERRORS.includes(errorCode)) return `the login lacks ${requiredPermission}`;
 
   const errorName = ERROR_NAMES.get(errorCode) ?? `error ${errorCode}`;
@@ -27,13 +27,13 @@ export const explainGapFromErrorCode = (errorCode: number, requiredPermission: s
 };
 
 /** Throws an error again if the cluster has not caused it. */
-export function explainGapFromError(error: unknown, requiredPermission: string): string {
+export function explainReadError(error: unknown, requiredPermission: string): string {
   if (error instanceof DecodeError) return "the cluster's response is invalid";
   if (!(error instanceof Refusal)) throw error;
 
   const responseError = getBrokerResponseError(error);
   if (responseError !== undefined) {
-    return explainGapFromErrorCode(responseError.errorCode, requiredPermission);
+    return explainReadErrorCode(responseError.errorCode, requiredPermission);
   }
   // The client reports an unsupported API as a Refusal of the kind `conflict`.
   return error.kind === 'conflict'

@@ -7,7 +7,7 @@ import { APIS } from '../../wire/generated/apis.ts';
 import { FEATURES } from '../../wire/generated/features.ts';
 import { OLDER_RELEASES } from '../../wire/generated/older/releases.ts';
 import { METADATA_VERSION } from '../../wire/special-values.ts';
-import { type ReasonByUnreadablePart, UNSUPPORTED_REASON } from './gaps.ts';
+import { type ReasonByUnreadablePart, CANNOT_IMITATE_REASON } from './gaps.ts';
 
 /** What Blumfeld has when it imitates a release. */
 export interface ReleaseCapabilities {
@@ -35,7 +35,7 @@ const OPTIONAL_API_KEYS: readonly number[] = [
 
 const MAX_LISTED_NAMES = 5;
 
-export async function readRelease(
+export async function detectKafkaRelease(
   kafka: Kafka,
   getReleaseCapabilities: (release: string) => ReleaseCapabilities,
   gaps: ReasonByUnreadablePart,
@@ -155,7 +155,7 @@ function extractFeatureLevels(
     if (level >= minLevel && level <= (release.features.get(name)?.max ?? -1)) {
       features.set(name, level);
     } else {
-      gaps.set(`features.${name}`, UNSUPPORTED_REASON);
+      gaps.set(`features.${name}`, CANNOT_IMITATE_REASON);
     }
   }
 

@@ -12,8 +12,8 @@ import { type BrokerConfigs, usesNonApacheClass } from './brokers.ts';
 import {
   tryParseWithShape,
   type ReasonByUnreadablePart,
-  UNSUPPORTED_REASON,
-  explainGapFromError,
+  CANNOT_IMITATE_REASON,
+  explainReadError,
 } from './gaps.ts';
 
 const IAM_GAP_REASON =
@@ -31,7 +31,7 @@ export async function readAcls(
   const describeResult = usesIam
     ? IAM_GAP_REASON
     : await listAcls(kafka).catch((error: unknown) =>
-        explainGapFromError(error, 'DESCRIBE on the cluster'),
+        explainReadError(error, 'DESCRIBE on the cluster'),
       );
 
   // Another authorizer may keep its rules elsewhere, so its lack of ACLs says nothing about who has
@@ -77,7 +77,7 @@ export async function readQuotas(
   gaps: ReasonByUnreadablePart,
 ): Promise<ProfileQuota[]> {
   const quotasOrGapReason = await listQuotas(kafka).catch((error: unknown) =>
-    explainGapFromError(error, 'DESCRIBE_CONFIGS on the cluster'),
+    explainReadError(error, 'DESCRIBE_CONFIGS on the cluster'),
   );
   if (typeof quotasOrGapReason === 'string') {
     gaps.set('quotas', quotasOrGapReason);
@@ -91,7 +91,7 @@ export async function readQuotas(
         tryParseWithShape(QUOTA_SHAPE, { ...entity, values: { [name]: value } }) !== undefined,
     );
 
-    if (supportedEntries.length < entries.length) gaps.set('quotas.others', UNSUPPORTED_REASON);
+    if (supportedEntries.length < entries.length) gaps.set('quotas.others', CANNOT_IMITATE_REASON);
     return supportedEntries.length === 0 ? [] : { ...entity, values: new Map(supportedEntries) };
   });
 }

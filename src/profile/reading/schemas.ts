@@ -7,7 +7,7 @@ import type { SchemaRegistry } from '../../registry/client/schema-registry.ts';
 import { parseSubject, resolveRelativeSubject } from '../../registry/subject.ts';
 import { COMPATIBILITY_LEVEL_SHAPE, SUBJECT_SHAPE } from '../format.ts';
 import type { ProfileSchemas, ProfileSubject } from '../profile.ts';
-import { tryParseWithShape, type ReasonByUnreadablePart, UNSUPPORTED_REASON } from './gaps.ts';
+import { tryParseWithShape, type ReasonByUnreadablePart, CANNOT_IMITATE_REASON } from './gaps.ts';
 
 const MAX_CONCURRENT_SUBJECTS = 8;
 const { signal } = new AbortController();
@@ -122,7 +122,7 @@ async function readSubject(
 
   const compatibility = await readCompatibilityLevel(registry, subject, gaps);
   const profileSubject = tryParseWithShape(SUBJECT_SHAPE, { compatibility, versions });
-  if (profileSubject === undefined) gaps.set(toGapPath(subject), UNSUPPORTED_REASON);
+  if (profileSubject === undefined) gaps.set(toGapPath(subject), CANNOT_IMITATE_REASON);
   return profileSubject;
 }
 

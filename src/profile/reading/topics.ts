@@ -11,9 +11,9 @@ import type { ProfileTopic } from '../profile.ts';
 import { PROFILE_TOPIC_CONFIGS, getBrokerSynonyms, findProfileValueProblem } from '../settings.ts';
 import {
   type ReasonByUnreadablePart,
-  UNSUPPORTED_REASON,
-  explainGapFromError,
-  explainGapFromErrorCode,
+  CANNOT_IMITATE_REASON,
+  explainReadError,
+  explainReadErrorCode,
 } from './gaps.ts';
 import type { ReleaseCapabilities } from './release.ts';
 
@@ -79,8 +79,8 @@ export async function readTopics(
     if (partitions.length === 0 || findTopicNameError(name) !== null) {
       const reason =
         errorCode === ErrorCode.NONE
-          ? UNSUPPORTED_REASON
-          : explainGapFromErrorCode(errorCode, 'DESCRIBE on the topic');
+          ? CANNOT_IMITATE_REASON
+          : explainReadErrorCode(errorCode, 'DESCRIBE on the topic');
       gaps.set(`topics.${name}`, reason);
       continue;
     }
@@ -145,7 +145,7 @@ async function* describeTopicConfigs(
       ConfigResourceType.TOPIC,
       batchNames,
       kafka,
-    ).catch((error: unknown) => explainGapFromError(error, REQUIRED_PERMISSION));
+    ).catch((error: unknown) => explainReadError(error, REQUIRED_PERMISSION));
     if (typeof results === 'string') {
       // Each further request could take a whole timeout.
       for (const name of names.slice(index)) gaps.set(`topics.${name}.configs`, results);
@@ -156,7 +156,7 @@ async function* describeTopicConfigs(
     for (const name of batchNames) {
       const { errorCode = ErrorCode.NONE, configs = [] } = resultsByName.get(name) ?? {};
       if (errorCode !== ErrorCode.NONE) {
-        gaps.set(`topics.${name}.configs`, explainGapFromErrorCode(errorCode, REQUIRED_PERMISSION));
+        gaps.set(`topics.${name}.configs`, explainReadErrorCode(errorCode, REQUIRED_PERMISSION));
       } else if (configs.length === 0) {
         gaps.set(`topics.${name}.configs`, 'the cluster does not show them');
       } else {
@@ -198,7 +198,7 @@ function extractTopicOverrides(
       findProfileValueProblem(definition, value) === undefined &&
       !UNSUPPORTED_CONFIG_PATTERN.test(`${name}=${value}`);
     if (isSupported) overrides.set(name, toConfigDisplayValue(definition, value) ?? value);
-    else gaps.set(gapPath, UNSUPPORTED_REASON);
+    else gaps.set(gapPath, CANNOT_IMITATE_REASON);
   }
 
   return overrides;
