@@ -41,7 +41,7 @@ import {
   detectEncodingIssues,
 } from './client/encoding-issues.ts';
 import {
-  canEncode,
+  canEncodeDataFormat,
   type DataFormat,
   isPlainTextFormat,
 } from '../registry/records/plain/data-format.ts';
@@ -325,7 +325,7 @@ function resolveFormat(
   if (values[`${part}-schema`] !== undefined) {
     throw new Error(`Use either --${part}-format or --${part}-schema`);
   }
-  if (!canEncode(format) && !values.json) {
+  if (!canEncodeDataFormat(format) && !values.json) {
     throw new Error(
       `--${part}-format ${format.name} can only be read; name the schema's file, such as order.proto`,
     );

@@ -13,7 +13,7 @@ import { explainViaKafkaProtocol } from '../inspect/explain/with-kafka.ts';
 import { Registry } from '../registry/registry.ts';
 import {
   buildIdPreservingRecords,
-  filterMissingRecords,
+  selectRecordsMissingFromState,
 } from '../registry/schemas/pre-reset-ids.ts';
 import { SCHEMAS_TOPIC } from '../wire/topic-name.ts';
 import {
@@ -273,7 +273,10 @@ export class OtherKafka {
     await writeSeedData(state, kafka);
 
     const registry = createRegistry();
-    const missingRecords = filterMissingRecords(await registry.readState(), previousSchemaRecords);
+    const missingRecords = selectRecordsMissingFromState(
+      await registry.readState(),
+      previousSchemaRecords,
+    );
     for (const record of missingRecords) {
       await registry.applyChange(() => ({ records: [record], result: undefined }));
     }

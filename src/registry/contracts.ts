@@ -44,7 +44,7 @@ function toSortedRecord<T>(
 const toScalarString = (value: unknown): string | undefined =>
   value === null || isObject(value) ? undefined : String(value);
 
-export function parseMetadata(value: unknown): SchemaMetadata | undefined {
+export function parseSchemaMetadata(value: unknown): SchemaMetadata | undefined {
   if (!isObject(value)) return undefined;
   return omitUndefined({
     tags: toSortedRecord(value['tags'], toSortedStrings),
@@ -142,7 +142,7 @@ function mergeMetadata(
   overrides: SchemaMetadata | undefined,
 ): SchemaMetadata | undefined {
   if (base === undefined || overrides === undefined) return overrides ?? base;
-  return parseMetadata({
+  return parseSchemaMetadata({
     tags: { ...base.tags, ...overrides.tags },
     properties: { ...base.properties, ...overrides.properties },
     sensitive: [...(base.sensitive ?? []), ...(overrides.sensitive ?? [])],
@@ -199,15 +199,16 @@ export function resolveMetadataAndRuleSet(
 }
 
 /** The version number that clients may store in the metadata. */
-export const getConfluentVersion = (metadata: SchemaMetadata | undefined): number | undefined =>
-  asInteger(metadata?.properties?.[VERSION_PROPERTY]);
+export const getSchemaVersionProperty = (
+  metadata: SchemaMetadata | undefined,
+): number | undefined => asInteger(metadata?.properties?.[VERSION_PROPERTY]);
 
-export function withConfluentVersion(
+export function withSchemaVersionProperty(
   metadata: SchemaMetadata | undefined,
   version: number | undefined,
 ): SchemaMetadata {
   const { [VERSION_PROPERTY]: _version, ...properties } = metadata?.properties ?? {};
   const updatedProperties =
     version === undefined ? properties : { ...properties, [VERSION_PROPERTY]: String(version) };
-  return parseMetadata({ ...metadata, properties: updatedProperties }) ?? {};
+  return parseSchemaMetadata({ ...metadata, properties: updatedProperties }) ?? {};
 }

@@ -60,7 +60,7 @@ export const versionNotSoftDeletedError = defineError(
     `Subject '${subject}' Version ${version} was not deleted first before being permanently deleted`,
 );
 
-export const subjectLevelNotConfiguredError = defineError(
+export const subjectCompatibilityNotSetError = defineError(
   40408,
   (subject: string) => `Subject '${subject}' does not have subject-level compatibility configured`,
 );

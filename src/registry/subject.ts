@@ -46,7 +46,7 @@ export function resolveRelativeSubject(parentSubject: string, subject: string): 
 }
 
 /** Whether the name identifies a whole context. */
-export const isContext = (subject: string): boolean => parseSubject(subject).name === '';
+export const isContextOnlySubject = (subject: string): boolean => parseSubject(subject).name === '';
 
 /** Whether a subject is the given one, or belongs to the given context. */
 export function isSubjectInScope(scope: string, subject: string): boolean {

@@ -11,8 +11,11 @@ import { type SchemaContent, MAX_REFERENCES, type SchemaVersion } from '../../re
 import { SCHEMA_FORMATS } from '../../registry/formats/formats.ts';
 import { formatGuid, hashSchemaContent } from '../../registry/guid.ts';
 import { Registry } from '../../registry/registry.ts';
-import { isInvalidSchema, SchemaParser } from '../../registry/schemas/parsing.ts';
-import { buildContextRecords, buildSchemaRecord } from '../../registry/schemas/registration.ts';
+import { isInvalidSchemaError, SchemaParser } from '../../registry/schemas/parsing.ts';
+import {
+  buildNewSchemaContextRecords,
+  buildSchemaRecord,
+} from '../../registry/schemas/registration.ts';
 import { changeConfig } from '../../registry/schemas/setting-changes.ts';
 import { RegistryState } from '../../registry/state/registry-state.ts';
 import { getSubjectContext, resolveRelativeSubject } from '../../registry/subject.ts';
@@ -84,7 +87,7 @@ export async function prepareSchemaImport(
       const parsedSchema = await parser.parse(state, subject, rawContent, { isRegistered: true });
       content = { ...parsedSchema.content, schema: parsedSchema.text };
     } catch (error) {
-      if (explicitId === undefined || !isInvalidSchema(error)) {
+      if (explicitId === undefined || !isInvalidSchemaError(error)) {
         throw createError(getErrorMessage(error));
       }
       warnings.push(
@@ -151,7 +154,7 @@ async function writeMissingSchemas(
       );
     } else if (existingVersion === undefined) {
       missingRecords.push(
-        ...buildContextRecords(state, subject),
+        ...buildNewSchemaContextRecords(state, subject),
         buildSchemaRecord(expectedVersion),
       );
     }

@@ -6,7 +6,7 @@ import { formatCountWithNoun } from '../../basics/plural.ts';
 import type { KafkaClient } from '../../client/kafka-client.ts';
 import { PartitionReader } from '../../client/reader/partition-reader.ts';
 import { ByteRateLimiter } from '../../client/reader/read-rate.ts';
-import { canEncode, type DataFormat } from '../../registry/records/plain/data-format.ts';
+import { canEncodeDataFormat, type DataFormat } from '../../registry/records/plain/data-format.ts';
 import { NodeClock } from '../../world/node-clock.ts';
 import { loadClientConfig, createKafkaClient } from '../client/client-config.ts';
 import { defineClientCommand, type CommandSession } from '../client/command.ts';
@@ -112,7 +112,7 @@ export const COPY_COMMAND = defineClientCommand({
     const requestedFormats = { key: values['key-format'], value: values['value-format'] };
     for (const part of RECORD_PARTS) {
       const format = requestedFormats[part];
-      if (format !== undefined && !canEncode(format) && hasMasks(fields, part)) {
+      if (format !== undefined && !canEncodeDataFormat(format) && hasMasks(fields, part)) {
         throw new Error(
           `--${part}-format ${format.name} cannot be masked; name the schema's file, such as order.proto`,
         );

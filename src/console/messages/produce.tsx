@@ -3,7 +3,7 @@ import type { JSX } from 'preact';
 import { useMemo, useState } from 'preact/hooks';
 import { bytesToBase64 } from '../../basics/browser-base64.ts';
 import type { SubjectList } from '../../control/operations/schemas.ts';
-import { canEncode, type DataFormat } from '../../registry/records/plain/data-format.ts';
+import { canEncodeDataFormat, type DataFormat } from '../../registry/records/plain/data-format.ts';
 import { MutationForm, showToast } from '../parts/change.tsx';
 import { Dialog } from '../parts/dialog.tsx';
 import { LongTextField, Select, TextField } from '../parts/fields.tsx';
@@ -164,7 +164,7 @@ function KeyOrValueField({
     originalContent.format === 'schema' &&
     typeof originalContent.schema?.id === 'number';
   const [selectedSchema, setSelectedSchema] = useState<string | undefined>();
-  const hasEncodableFormat = format !== undefined && canEncode(format);
+  const hasEncodableFormat = format !== undefined && canEncodeDataFormat(format);
 
   const getDefaultSchema = (): string => {
     if (format !== undefined) {

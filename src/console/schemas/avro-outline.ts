@@ -1,5 +1,5 @@
 /** Finds out what an `.avsc` file defines, and what it needs from other files. */
-import { findUndefinedNames } from '../../registry/formats/avro/parse.ts';
+import { findUndefinedAvroTypeNames } from '../../registry/formats/avro/parse.ts';
 import { isObject, parseJson } from '../../registry/formats/json-text.ts';
 
 /**
@@ -21,5 +21,5 @@ export function parseAvroOutline(schema: string): {
     return typeof namespace === 'string' && !name.includes('.') ? `${namespace}.${name}` : name;
   });
 
-  return { messages, imports: findUndefinedNames(schema) };
+  return { messages, imports: findUndefinedAvroTypeNames(schema) };
 }

@@ -5,7 +5,7 @@
 import { Registry } from '../../registry/registry.ts';
 import {
   buildIdPreservingRecords,
-  filterMissingRecords,
+  selectRecordsMissingFromState,
 } from '../../registry/schemas/pre-reset-ids.ts';
 import { createSchemasTopic, type NewRecord } from '../../registry/topic/schemas-topic.ts';
 import { SCHEMAS_TOPIC } from '../../wire/topic-name.ts';
@@ -49,7 +49,7 @@ export async function restoreSchemaRecords(
 
   await writeInitialSchemas();
   const registry = createRegistry(broker);
-  const missingRecords = filterMissingRecords(await registry.readState(), capturedRecords);
+  const missingRecords = selectRecordsMissingFromState(await registry.readState(), capturedRecords);
   for (const records of splitIntoSchemaBatches(missingRecords)) {
     await registry.applyChange(() => ({ records, result: undefined }));
   }

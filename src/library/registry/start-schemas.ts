@@ -1,7 +1,7 @@
 /** Schemas from files, which are registered when a broker starts, and after each reset. */
 import type { NewSchema, SchemaRegistry } from '../../registry/client/schema-registry.ts';
 import type { SchemaReference } from '../../registry/entities.ts';
-import { findUndefinedNames } from '../../registry/formats/avro/parse.ts';
+import { findUndefinedAvroTypeNames } from '../../registry/formats/avro/parse.ts';
 import type { SchemaType } from '../../registry/formats/format.ts';
 import { schemaTypeFromPath } from '../../registry/schema-files.ts';
 import { decodeTextFileStrictly } from '../../basics/file-text.ts';
@@ -114,5 +114,7 @@ function refersTo(name: string, schemaType: SchemaType, schema: string): boolean
 
   // Within its namespace, a type needs only its short name.
   const shortName = name.slice(name.lastIndexOf('.') + 1);
-  return findUndefinedNames(schema).some((typeName) => typeName === name || typeName === shortName);
+  return findUndefinedAvroTypeNames(schema).some(
+    (typeName) => typeName === name || typeName === shortName,
+  );
 }

@@ -50,9 +50,9 @@ export interface RegisteredSchema extends NewSchema, SubjectVersion {
 }
 
 /** What a registry needs to contain the same schema as another one. */
-export type SchemaWithContract = NewSchema & Pick<SchemaContent, 'metadata' | 'ruleSet'>;
+export type SchemaWithMetadataAndRules = NewSchema & Pick<SchemaContent, 'metadata' | 'ruleSet'>;
 
-interface SchemaResponse extends Partial<SchemaWithContract>, SubjectVersion {
+interface SchemaResponse extends Partial<SchemaWithMetadataAndRules>, SubjectVersion {
   readonly schema: string;
   readonly id: number;
   /** Older registries have no GUIDs. */
@@ -202,7 +202,7 @@ export class SchemaRegistry {
   async getContent(
     { subject, version }: SubjectVersion,
     signal: AbortSignal,
-  ): Promise<SchemaWithContract> {
+  ): Promise<SchemaWithMetadataAndRules> {
     const response = await this.#fetchVersion(subject, version, signal);
     const { schema, schemaType = 'AVRO', references = [], metadata, ruleSet } = response;
     return { schemaType, schema, references, metadata, ruleSet };
@@ -313,7 +313,7 @@ export class SchemaRegistry {
 
   async register(
     subject: string,
-    schema: SchemaWithContract,
+    schema: SchemaWithMetadataAndRules,
     signal: AbortSignal,
   ): Promise<{ id: number; version: number }> {
     const request = {
@@ -342,7 +342,7 @@ export class SchemaRegistry {
    */
   async registerCopy(
     subject: string,
-    schema: SchemaWithContract,
+    schema: SchemaWithMetadataAndRules,
     signal: AbortSignal,
   ): Promise<{ id: number; version: number }> {
     try {
@@ -499,7 +499,7 @@ const toRequestBody = ({
   references,
   metadata,
   ruleSet,
-}: SchemaWithContract): object => ({
+}: SchemaWithMetadataAndRules): object => ({
   ...(schemaType === 'AVRO' ? {} : { schemaType }),
   ...(references.length === 0 ? {} : { references }),
   // JSON leaves out undefined fields.

@@ -4,7 +4,7 @@
 import { type AvroType, toFullName, type RecordType } from '../formats/avro/types.ts';
 import { type Json, JsonNumber } from '../formats/json-text.ts';
 import { getLogicalType } from './avro-reader.ts';
-import { formatLogicalTime } from './avro-times.ts';
+import { formatAvroDateOrTime } from './avro-times.ts';
 import { MAX_EXAMPLE_FIELDS } from './codec.ts';
 
 const ZERO = new JsonNumber('0');
@@ -25,7 +25,7 @@ export function buildAvroExample(
       return false;
     case 'int':
     case 'long':
-      return formatLogicalTime(0n, getLogicalType(type.props)) ?? ZERO;
+      return formatAvroDateOrTime(0n, getLogicalType(type.props)) ?? ZERO;
     case 'float':
     case 'double':
       return ZERO;

@@ -8,10 +8,10 @@ import {
   type UnionType,
 } from '../formats/avro/types.ts';
 import { type Json, JsonNumber, type JsonObject } from '../formats/json-text.ts';
-import { formatLogicalTime } from './avro-times.ts';
-import { formatPath, createPathError } from './mismatch.ts';
+import { formatAvroDateOrTime } from './avro-times.ts';
+import { formatJsonPath, createErrorAtJsonPath } from './mismatch.ts';
 import { formatDouble, formatFloat } from './numbers.ts';
-import { decodeUtf8Strictly, tryDecodePrintable } from './utf8.ts';
+import { decodeUtf8Strictly, tryDecodePrintableText } from './utf8.ts';
 
 /** Items such as null take no bytes, so that a few bytes could describe an endless array. */
 const MAX_EMPTY_ITEMS = 10_000;
@@ -38,7 +38,7 @@ export class AvroReader {
     try {
       return this.#readValue(type);
     } catch (error) {
-      throw createPathError(formatPath(this.#path), getErrorMessage(error));
+      throw createErrorAtJsonPath(formatJsonPath(this.#path), getErrorMessage(error));
     }
   }
 
@@ -70,7 +70,7 @@ export class AvroReader {
         }
 
         const text = this.#isHumanReadable
-          ? formatLogicalTime(BigInt(value), getLogicalType(type.props))
+          ? formatAvroDateOrTime(BigInt(value), getLogicalType(type.props))
           : undefined;
         return text === undefined ? String(value) : JSON.stringify(text);
       }
@@ -258,7 +258,7 @@ function formatDecimal(bytes: Uint8Array, scale: number): string {
 
 /** Text as text, and other bytes in hex. */
 const formatReadableBytes = (bytes: Uint8Array): string =>
-  tryDecodePrintable(bytes) ?? toHexPairs(bytes).join(' ');
+  tryDecodePrintableText(bytes) ?? toHexPairs(bytes).join(' ');
 
 const toHexPairs = (bytes: Uint8Array): string[] =>
   Array.from(bytes, (byte) => byte.toString(16).padStart(2, '0'));

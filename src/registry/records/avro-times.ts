@@ -33,7 +33,7 @@ const FORMAT_BY_LOGICAL_TYPE = new Map<string, TimeFormat>(
  * Returns undefined for other logical types, for times outside the range of `Date`, and for times
  * of day outside a day.
  */
-export function formatLogicalTime(value: bigint, logicalType: string): string | undefined {
+export function formatAvroDateOrTime(value: bigint, logicalType: string): string | undefined {
   if (logicalType === 'date') return toIsoTimestamp(value * MS_PER_DAY, 1n)?.replace(/T.*/, '');
 
   const format = FORMAT_BY_LOGICAL_TYPE.get(logicalType);
@@ -44,7 +44,7 @@ export function formatLogicalTime(value: bigint, logicalType: string): string | 
 }
 
 /** The inverse function. Returns undefined for a time that is more precise than the type. */
-export function parseLogicalTime(text: string, logicalType: string): bigint | undefined {
+export function parseAvroDateOrTime(text: string, logicalType: string): bigint | undefined {
   if (logicalType === 'date') {
     return isValidDate(text) ? BigInt(Date.parse(text)) / MS_PER_DAY : undefined;
   }

@@ -16,16 +16,16 @@ import {
 import { toUnscaledInteger } from '../formats/json/decimal.ts';
 import { isArray, isObject, type Json, JsonNumber } from '../formats/json-text.ts';
 import { looksLikeText, getLogicalType, precisionOf, scaleOf } from './avro-reader.ts';
-import { parseLogicalTime, formatLogicalTime } from './avro-times.ts';
+import { parseAvroDateOrTime, formatAvroDateOrTime } from './avro-times.ts';
 import {
   formatAlternatives,
-  joinMemberPath,
+  appendToJsonPath,
   createMismatchError,
   requireString,
   createUnknownFieldError,
-  createPathError,
+  createErrorAtJsonPath,
 } from './mismatch.ts';
-import { fitsInDouble, roundToFloat, NON_FINITE_NAMES } from './numbers.ts';
+import { fitsInDouble, roundToFloat, NON_FINITE_NUMBER_NAMES } from './numbers.ts';
 
 type BytesType = PrimitiveType | FixedType;
 
@@ -98,8 +98,8 @@ export class AvroWriter {
       case 'map':
         if (!isObject(json)) throw createMismatchError(path, 'an object', json);
         return this.#writeBlock([...json], ([name, item]) => {
-          this.#writeString(requireString(name, joinMemberPath(path, name)));
-          this.writeValue(type.values, item, joinMemberPath(path, name));
+          this.#writeString(requireString(name, appendToJsonPath(path, name)));
+          this.writeValue(type.values, item, appendToJsonPath(path, name));
         });
       case 'record':
         return this.#writeRecord(type, json, path);
@@ -124,7 +124,7 @@ export class AvroWriter {
     }
 
     if (bytes.length !== type.size) {
-      throw createPathError(path, `expected ${type.size} bytes, not ${bytes.length}`);
+      throw createErrorAtJsonPath(path, `expected ${type.size} bytes, not ${bytes.length}`);
     }
     this.#append(bytes);
   }
@@ -141,11 +141,11 @@ export class AvroWriter {
     }
 
     for (const field of type.fields) {
-      const fieldPath = joinMemberPath(path, field.name);
+      const fieldPath = appendToJsonPath(path, field.name);
       if (json.has(field.name)) {
         this.writeValue(field.type, json.get(field.name) as Json, fieldPath);
       } else if (field.default === undefined) {
-        throw createPathError(
+        throw createErrorAtJsonPath(
           fieldPath,
           `expected ${describeExpectedValue(field.type)}, because the field has no default`,
         );
@@ -163,7 +163,7 @@ export class AvroWriter {
   /** Schemas that are already registered may have defaults without an end. */
   #writeDefault(field: AvroField, json: Json, path: string): void {
     if (this.#defaultsInProgress.has(field)) {
-      throw createPathError(
+      throw createErrorAtJsonPath(
         path,
         `the schema is invalid: the default of ${field.name} contains itself`,
       );
@@ -330,14 +330,14 @@ function canHoldValue(type: AvroType, json: Json): boolean {
     case 'int':
     case 'long':
       if (typeof json === 'string') {
-        return parseLogicalTime(json, getLogicalType(type.props)) !== undefined;
+        return parseAvroDateOrTime(json, getLogicalType(type.props)) !== undefined;
       }
       return (
         json instanceof JsonNumber && json.isInteger && isInRange(type.kind, BigInt(json.text))
       );
     case 'float':
     case 'double':
-      return json instanceof JsonNumber || NON_FINITE_NAMES.includes(json);
+      return json instanceof JsonNumber || NON_FINITE_NUMBER_NAMES.includes(json);
     case 'string':
       return typeof json === 'string';
     case 'bytes':
@@ -368,13 +368,13 @@ const isInRange = (kind: AvroType['kind'], value: bigint): boolean =>
 
 function parseInteger(type: PrimitiveType, json: Json, path: string): bigint {
   const time =
-    typeof json === 'string' ? parseLogicalTime(json, getLogicalType(type.props)) : undefined;
+    typeof json === 'string' ? parseAvroDateOrTime(json, getLogicalType(type.props)) : undefined;
   const value = json instanceof JsonNumber && json.isInteger ? BigInt(json.text) : time;
 
   const isTooPreciseTime =
     value === undefined &&
     typeof json === 'string' &&
-    parseLogicalTime(json.replace(/\.\d+/, ''), getLogicalType(type.props)) !== undefined;
+    parseAvroDateOrTime(json.replace(/\.\d+/, ''), getLogicalType(type.props)) !== undefined;
   if (isTooPreciseTime) {
     throw createMismatchError(
       path,
@@ -398,7 +398,7 @@ function parseFloatingPoint(kind: 'float' | 'double', json: Json, path: string):
     throw createMismatchError(path, `a number that fits into a ${kind}`, json);
   }
 
-  if (typeof json === 'string' && NON_FINITE_NAMES.includes(json)) return Number(json);
+  if (typeof json === 'string' && NON_FINITE_NUMBER_NAMES.includes(json)) return Number(json);
   throw createMismatchError(path, 'a number', json);
 }
 
@@ -410,7 +410,7 @@ function parseBytes(type: BytesType, json: Json, path: string, isDefault: boolea
     if (typeof json === 'string' && DECIMAL_PATTERN.test(json)) {
       if (json.includes('.')) return encodeDecimal(type, new JsonNumber(json), path);
       if (!isDefault) {
-        throw createPathError(
+        throw createErrorAtJsonPath(
           path,
           `"${json}" can be a number or bytes; write the number without quotes`,
         );
@@ -432,7 +432,7 @@ function parseBytes(type: BytesType, json: Json, path: string, isDefault: boolea
 
   const nonLatin1Character = /[^\0-\xff]/u.exec(json)?.[0];
   if (nonLatin1Character !== undefined) {
-    throw createPathError(
+    throw createErrorAtJsonPath(
       path,
       `expected bytes, written as characters from \\u0000 to \\u00ff, not ${nonLatin1Character}`,
     );
@@ -476,7 +476,7 @@ function describeExpectedValue(type: AvroType): string {
   switch (type.kind) {
     case 'int':
     case 'long': {
-      const example = formatLogicalTime(0n, logicalType);
+      const example = formatAvroDateOrTime(0n, logicalType);
       const typeName = logicalType === '' ? type.kind : logicalType;
       const textHint = example === undefined ? '' : `, or text such as "${example}"`;
       return `a whole number (${typeName})${textHint}`;

@@ -3,8 +3,12 @@
  * only JavaScript's numbers.
  */
 import { getOrAdd } from '../../basics/map-entries.ts';
-import { compareNumbers, isMultipleOf, toReducedDecimal } from '../formats/json/decimal.ts';
-import { type JsonSchemaDraft, detectDraft } from '../formats/json/documents.ts';
+import {
+  compareNumbers,
+  isMultipleOf,
+  toDecimalWithoutTrailingZeros,
+} from '../formats/json/decimal.ts';
+import { type JsonSchemaDraft, detectJsonSchemaDraft } from '../formats/json/documents.ts';
 import { isArray, isObject, type Json, JsonNumber, type JsonObject } from '../formats/json-text.ts';
 import { compileSchemaPattern } from './json-patterns.ts';
 
@@ -59,7 +63,7 @@ export class NumberSubstitutes {
 }
 
 function toNumberKey(number: JsonNumber): string {
-  const { digits, exponent } = toReducedDecimal(number);
+  const { digits, exponent } = toDecimalWithoutTrailingZeros(number);
   return `${digits}e${exponent}`;
 }
 
@@ -130,7 +134,7 @@ export function toValidatorSchema(
   if (isArray(json)) return json.map((item) => toValidatorSchema(item, defaultDraft, substitutes));
   if (!isObject(json)) return json;
 
-  const draft = detectDraft(json) ?? defaultDraft;
+  const draft = detectJsonSchemaDraft(json) ?? defaultDraft;
   const convertSubschema = (subschema: Json): unknown =>
     toValidatorSchema(subschema, draft, substitutes);
 

@@ -1,11 +1,11 @@
 /** Converts records with a JSON schema, and validates them before they are written. */
 import { Errors, Meta } from 'typebox/schema';
-import { detectDraft } from '../formats/json/documents.ts';
+import { detectJsonSchemaDraft } from '../formats/json/documents.ts';
 import { parseJson, printJson } from '../formats/json-text.ts';
 import type { RecordCodec, SchemaWithReferences } from './codec.ts';
 import { toValidatorSchema, NumberSubstitutes } from './json-drafts.ts';
 import { buildJsonExample } from './json-example.ts';
-import { joinMemberPath, parseRecordJson, createPathError } from './mismatch.ts';
+import { appendToJsonPath, parseRecordJson, createErrorAtJsonPath } from './mismatch.ts';
 
 const UTF8_DECODER = new TextDecoder('utf-8', { fatal: true });
 const UTF8_ENCODER = new TextEncoder();
@@ -20,7 +20,7 @@ const META_REFERENCE_PATTERN = /"\$ref"\s*:\s*"https?:\/\/json-schema\.org\//;
 export function createJsonSchemaCodec({ schema, references }: SchemaWithReferences): RecordCodec {
   // The validator gets a small substitute for each number, since JavaScript would lose digits.
   const substitutes = new NumberSubstitutes();
-  const draft = detectDraft(parseJson(schema)) ?? 7;
+  const draft = detectJsonSchemaDraft(parseJson(schema)) ?? 7;
   const prepareSchema = (text: string): Schema =>
     toValidatorSchema(parseJson(text), draft, substitutes) as Schema;
 
@@ -99,21 +99,24 @@ function toFirstError(errors: readonly SchemaError[], substitutes: NumberSubstit
   const path = pointerToPath(firstError.instancePath);
   if (firstError.keyword === 'required') {
     const missingName = firstError.params.requiredProperties[0] ?? '';
-    return createPathError(joinMemberPath(path, missingName), 'is missing');
+    return createErrorAtJsonPath(appendToJsonPath(path, missingName), 'is missing');
   }
   if (firstError.keyword === 'additionalProperties') {
     const unknownName = String(firstError.params.additionalProperties[0]);
-    return createPathError(joinMemberPath(path, unknownName), 'is not in the schema');
+    return createErrorAtJsonPath(appendToJsonPath(path, unknownName), 'is not in the schema');
   }
   if (specificErrors.length === 0) {
-    return createPathError(path, 'is not allowed by the schema, or its $ref points to nothing');
+    return createErrorAtJsonPath(
+      path,
+      'is not allowed by the schema, or its $ref points to nothing',
+    );
   }
 
   const alternatives = specificErrors.filter(
     ({ instancePath }) => instancePath === firstError.instancePath,
   );
   const messages = new Set(alternatives.map((error) => formatSchemaError(error, substitutes)));
-  return createPathError(path, [...messages].join(', or '));
+  return createErrorAtJsonPath(path, [...messages].join(', or '));
 }
 
 function formatSchemaError(error: SchemaError, substitutes: NumberSubstitutes): string {

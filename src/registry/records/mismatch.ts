@@ -6,18 +6,18 @@ import { isArray, isObject, type Json, parseJson, printJson } from '../formats/j
 const MAX_DISPLAYED_LENGTH = 40;
 
 /** `path`: such as `lines[2].total`, or empty for the whole value. */
-export const createPathError = (path: string, problem: string): Error =>
+export const createErrorAtJsonPath = (path: string, problem: string): Error =>
   new Error(path === '' ? problem : `${path}: ${problem}`);
 
 export const createMismatchError = (path: string, expected: string, actualValue: Json): Error =>
-  createPathError(path, `expected ${expected}, not ${describeValue(actualValue)}`);
+  createErrorAtJsonPath(path, `expected ${expected}, not ${describeValue(actualValue)}`);
 
-export const joinMemberPath = (path: string, name: string): string =>
+export const appendToJsonPath = (path: string, name: string): string =>
   path === '' ? name : `${path}.${name}`;
 
-export const formatPath = (parts: readonly (string | number)[]): string =>
+export const formatJsonPath = (parts: readonly (string | number)[]): string =>
   parts.reduce<string>(
-    (path, part) => (typeof part === 'number' ? `${path}[${part}]` : joinMemberPath(path, part)),
+    (path, part) => (typeof part === 'number' ? `${path}[${part}]` : appendToJsonPath(path, part)),
     '',
   );
 
@@ -25,7 +25,7 @@ export const formatPath = (parts: readonly (string | number)[]): string =>
 export const parseRecordJson = (text: string): Json =>
   parseJson(text, {
     onDuplicate(path) {
-      throw createPathError(formatPath(path), 'occurs twice');
+      throw createErrorAtJsonPath(formatJsonPath(path), 'occurs twice');
     },
   });
 
@@ -50,7 +50,7 @@ export function createUnknownFieldError(
     suggestion === undefined
       ? `expected ${formatAlternatives(names)}`
       : `did you mean ${suggestion}?`;
-  return createPathError(joinMemberPath(path, name), `${type} has no such field; ${hint}`);
+  return createErrorAtJsonPath(appendToJsonPath(path, name), `${type} has no such field; ${hint}`);
 }
 
 const MAX_LISTED_NAMES = 12;

@@ -3,7 +3,7 @@ import { compareNumbers } from '../formats/json/decimal.ts';
 import { JsonNumber } from '../formats/json-text.ts';
 
 /** JSON has no such numbers, so they are strings. */
-export const NON_FINITE_NAMES: readonly unknown[] = ['NaN', 'Infinity', '-Infinity'];
+export const NON_FINITE_NUMBER_NAMES: readonly unknown[] = ['NaN', 'Infinity', '-Infinity'];
 
 /** Large numbers have an exponent, unlike integers. */
 export function formatDouble(value: number): string {

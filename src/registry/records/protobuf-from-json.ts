@@ -9,14 +9,14 @@ import { getErrorMessage } from '../../basics/thrown.ts';
 import { compareNumbers, toUnscaledInteger } from '../formats/json/decimal.ts';
 import { isArray, isObject, type Json, JsonNumber, printJson } from '../formats/json-text.ts';
 import {
-  joinMemberPath,
+  appendToJsonPath,
   createMismatchError,
   requireString,
   createUnknownFieldError,
-  createPathError,
+  createErrorAtJsonPath,
 } from './mismatch.ts';
-import { fitsInDouble, NON_FINITE_NAMES } from './numbers.ts';
-import { getJsonForm, type MessageValues, type ProtobufTypes } from './protobuf-types.ts';
+import { fitsInDouble, NON_FINITE_NUMBER_NAMES } from './numbers.ts';
+import { getJsonForm, type ProtobufFieldValues, type ProtobufTypes } from './protobuf-types.ts';
 
 const NUMBER_PATTERN = /^[+-]?(?:\d+\.?\d*|\.\d+)(?:[eE][+-]?\d+)?$/;
 const MAX_DIGITS = 1000;
@@ -27,7 +27,7 @@ export function parseMessageJson(
   type: Type,
   json: Json,
   path: string,
-): MessageValues {
+): ProtobufFieldValues {
   switch (getJsonForm(type)) {
     case 'text':
       // A Timestamp, Duration or FieldMask.
@@ -48,13 +48,13 @@ export function parseMessageJson(
   }
 }
 
-function parseTextForm(type: Type, json: Json, path: string): MessageValues {
+function parseTextForm(type: Type, json: Json, path: string): ProtobufFieldValues {
   if (typeof json !== 'string') throw createMismatchError(path, `the text of a ${type.name}`, json);
 
   try {
-    return protojson.fromJson(type, requireString(json, '')) as unknown as MessageValues;
+    return protojson.fromJson(type, requireString(json, '')) as unknown as ProtobufFieldValues;
   } catch (error) {
-    throw createPathError(path, getErrorMessage(error).replace(/^\.?[\w.]+: /, ''));
+    throw createErrorAtJsonPath(path, getErrorMessage(error).replace(/^\.?[\w.]+: /, ''));
   }
 }
 
@@ -76,12 +76,12 @@ const isShortestDouble = (number: JsonNumber): boolean =>
   Number.isFinite(Number(number.text)) &&
   compareNumbers(number, new JsonNumber(String(Number(number.text)))) === 0;
 
-function parseAnyMessage(types: ProtobufTypes, json: Json, path: string): MessageValues {
+function parseAnyMessage(types: ProtobufTypes, json: Json, path: string): ProtobufFieldValues {
   if (!isObject(json)) throw createMismatchError(path, 'an object with @type', json);
   if (json.size === 0) return {};
 
-  const urlPath = joinMemberPath(path, '@type');
-  if (!json.has('@type')) throw createPathError(urlPath, 'is missing');
+  const urlPath = appendToJsonPath(path, '@type');
+  if (!json.has('@type')) throw createErrorAtJsonPath(urlPath, 'is missing');
   const url = requireString(json.get('@type') ?? null, urlPath);
   const type = types.resolveTypeUrl(url, urlPath);
 
@@ -96,14 +96,19 @@ function parseAnyMessage(types: ProtobufTypes, json: Json, path: string): Messag
   if (unknownName !== undefined) {
     throw createUnknownFieldError(path, unknownName, type.name, ['value']);
   }
-  const valuePath = joinMemberPath(path, 'value');
-  if (!payload.has('value')) throw createPathError(valuePath, 'is missing');
+  const valuePath = appendToJsonPath(path, 'value');
+  if (!payload.has('value')) throw createErrorAtJsonPath(valuePath, 'is missing');
 
   const message = parseMessageJson(types, type, payload.get('value') ?? null, valuePath);
   return { type_url: url, value: type.encode(message).finish() };
 }
 
-function parseFields(types: ProtobufTypes, type: Type, json: Json, path: string): MessageValues {
+function parseFields(
+  types: ProtobufTypes,
+  type: Type,
+  json: Json,
+  path: string,
+): ProtobufFieldValues {
   if (!isObject(json)) throw createMismatchError(path, `an object for ${type.name}`, json);
 
   const { fieldsArray: fields } = type;
@@ -112,7 +117,7 @@ function parseFields(types: ProtobufTypes, type: Type, json: Json, path: string)
   const jsonNameByFieldOrOneof = new Map<object, string>();
 
   for (const [name, value] of json) {
-    const childPath = joinMemberPath(path, name);
+    const childPath = appendToJsonPath(path, name);
     const field =
       fields.find((candidate) => candidate.jsonName === name) ??
       fields.find((candidate) => candidate.name === name);
@@ -124,7 +129,7 @@ function parseFields(types: ProtobufTypes, type: Type, json: Json, path: string)
 
     const conflictingName = jsonNameByFieldOrOneof.get(field.partOf ?? field);
     if (conflictingName !== undefined) {
-      throw createPathError(
+      throw createErrorAtJsonPath(
         childPath,
         `${conflictingName} is set, too; only one of them is allowed`,
       );
@@ -136,8 +141,8 @@ function parseFields(types: ProtobufTypes, type: Type, json: Json, path: string)
 
   const missingField = fields.find((field) => field.required && !(field.name in message));
   if (missingField !== undefined) {
-    throw createPathError(
-      joinMemberPath(path, missingField.jsonName),
+    throw createErrorAtJsonPath(
+      appendToJsonPath(path, missingField.jsonName),
       'is missing, but the field is required',
     );
   }
@@ -158,9 +163,9 @@ function parseField(types: ProtobufTypes, field: Field, json: Json, path: string
   if (!isObject(json)) throw createMismatchError(path, 'an object', json);
   const entries = Object.create(null) as Record<string, unknown>;
   for (const [name, item] of json) {
-    const childPath = joinMemberPath(path, name);
+    const childPath = appendToJsonPath(path, name);
     const key = parseMapKey((field as unknown as MapField).keyType, name, childPath);
-    if (key in entries) throw createPathError(childPath, 'occurs twice');
+    if (key in entries) throw createErrorAtJsonPath(childPath, 'occurs twice');
     entries[key] = parseItem(types, field, item, childPath);
   }
 
@@ -214,7 +219,7 @@ function parseEnumValue(type: Enum, json: Json, path: string): number {
   const isClosed =
     (type as unknown as { _features: { enum_type?: string } })._features.enum_type === 'CLOSED';
   if (number !== undefined && (!isClosed || number in type.valuesById)) return number;
-  throw createPathError(path, `unknown enum value: ${printJson(json)}`);
+  throw createErrorAtJsonPath(path, `unknown enum value: ${printJson(json)}`);
 }
 
 /**
@@ -242,7 +247,7 @@ function toJsonNumber(json: Json): JsonNumber | undefined {
 }
 
 function parseFloatingPoint(type: 'float' | 'double', json: Json, path: string): number {
-  if (NON_FINITE_NAMES.includes(json)) return Number(json);
+  if (NON_FINITE_NUMBER_NAMES.includes(json)) return Number(json);
 
   const number = toJsonNumber(json);
   if (number === undefined) throw createMismatchError(path, 'a number', json);
@@ -259,14 +264,14 @@ function parseInteger(type: string, json: Json, path: string): number | string {
   const number = toJsonNumber(json);
   const value = number && toUnscaledInteger(number, 0);
   if (number === undefined || value === undefined) {
-    throw createPathError(path, `invalid integer: ${printJson(json)}`);
+    throw createErrorAtJsonPath(path, `invalid integer: ${printJson(json)}`);
   }
 
   const bits = type.endsWith('64') ? 64 : 32;
   const isUnsigned = /^[uf]/.test(type);
   const truncatedValue = isUnsigned ? BigInt.asUintN(bits, value) : BigInt.asIntN(bits, value);
   if (truncatedValue !== value) {
-    throw createPathError(path, `out of range for ${type}: "${number.text}"`);
+    throw createErrorAtJsonPath(path, `out of range for ${type}: "${number.text}"`);
   }
 
   return Number.isSafeInteger(Number(value)) ? Number(value) : String(value);

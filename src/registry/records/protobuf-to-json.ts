@@ -6,9 +6,9 @@
 import protobuf, { type Field, type MapField, type Type } from 'protobufjs/light.js';
 import protojson from 'protobufjs/ext/protojson.js';
 import { getErrorMessage } from '../../basics/thrown.ts';
-import { joinMemberPath, createPathError } from './mismatch.ts';
+import { appendToJsonPath, createErrorAtJsonPath } from './mismatch.ts';
 import { formatDouble, formatFloat } from './numbers.ts';
-import { getJsonForm, type MessageValues, type ProtobufTypes } from './protobuf-types.ts';
+import { getJsonForm, type ProtobufFieldValues, type ProtobufTypes } from './protobuf-types.ts';
 import { tryDecodeUtf8 } from './utf8.ts';
 
 /** No valid text is decoded as half of a surrogate pair. */
@@ -29,13 +29,13 @@ class LosslessReader extends protobuf.Reader {
   }
 }
 
-function decodeMessage(type: Type, data: Uint8Array, path: string): MessageValues {
+function decodeMessage(type: Type, data: Uint8Array, path: string): ProtobufFieldValues {
   try {
     return type.decode(new LosslessReader(data));
   } catch (error) {
     // The library reports only positions in its buffer.
     if (!getErrorMessage(error).startsWith('index out of range')) throw error;
-    throw createPathError(path, 'the data is truncated, or has another schema');
+    throw createErrorAtJsonPath(path, 'the data is truncated, or has another schema');
   }
 }
 
@@ -53,7 +53,7 @@ export class ProtobufPrinter {
     return this.#printMessage(type, decodeMessage(type, data, path), path);
   }
 
-  #printMessage(type: Type, message: MessageValues, path: string): string {
+  #printMessage(type: Type, message: ProtobufFieldValues, path: string): string {
     // Well-known types appear as a string ('text'), as their only field, as a Value or as an Any.
     const jsonForm = getJsonForm(type);
     const unknownFields = (message['$unknowns'] ?? []) as readonly Uint8Array[];
@@ -71,7 +71,7 @@ export class ProtobufPrinter {
       case 'value': {
         const field = type.fieldsArray.find(({ name }) => Object.hasOwn(message, name));
         if (field?.type === 'double' && !Number.isFinite(message[field.name])) {
-          throw createPathError(
+          throw createErrorAtJsonPath(
             path,
             `the Value is ${String(message[field.name])}, which JSON does not have`,
           );
@@ -85,7 +85,11 @@ export class ProtobufPrinter {
           (field) => Object.hasOwn(message, field.name) || !tracksPresence(field),
         );
         const members = shownFields.map((field) => {
-          const valueText = this.#printField(field, message, joinMemberPath(path, field.jsonName));
+          const valueText = this.#printField(
+            field,
+            message,
+            appendToJsonPath(path, field.jsonName),
+          );
           return `${JSON.stringify(field.jsonName)}:${valueText}`;
         });
 
@@ -98,15 +102,18 @@ export class ProtobufPrinter {
     }
   }
 
-  #printAny(message: MessageValues, path: string): string {
+  #printAny(message: ProtobufFieldValues, path: string): string {
     const url = message['type_url'] as string;
     const data = Uint8Array.from(message['value'] as Uint8Array);
     if (url === '' && data.length === 0) return '{}';
-    const type = this.#types.resolveTypeUrl(url, joinMemberPath(path, '@type'));
+    const type = this.#types.resolveTypeUrl(url, appendToJsonPath(path, '@type'));
 
     this.#anyDepth++;
     if (this.#anyDepth > MAX_ANY_DEPTH) {
-      throw createPathError(path, `more than ${MAX_ANY_DEPTH} messages of type Any are nested`);
+      throw createErrorAtJsonPath(
+        path,
+        `more than ${MAX_ANY_DEPTH} messages of type Any are nested`,
+      );
     }
     const text = this.decodeToJson(type, data, path);
     this.#anyDepth--;
@@ -116,7 +123,7 @@ export class ProtobufPrinter {
     return text === '{}' ? `${prefix}}` : `${prefix},${text.slice(1)}`;
   }
 
-  #printField(field: Field, message: MessageValues, path: string): string {
+  #printField(field: Field, message: ProtobufFieldValues, path: string): string {
     const value = Object.hasOwn(message, field.name) ? message[field.name] : undefined;
     if (field.repeated) {
       const items = (value ?? []) as readonly unknown[];
@@ -133,12 +140,12 @@ export class ProtobufPrinter {
     }
 
     const { keyType } = field as unknown as MapField;
-    const entries = Object.entries((value ?? {}) as MessageValues).map(([key, item]) => {
+    const entries = Object.entries((value ?? {}) as ProtobufFieldValues).map(([key, item]) => {
       const name = keyType.endsWith('64')
         ? formatLong(protobuf.util.longFromHash(key, /^[uf]/.test(keyType)))
         : key;
       const keyText = quoteString(name, path);
-      const valueText = this.#printItem(field, item, joinMemberPath(path, name));
+      const valueText = this.#printItem(field, item, appendToJsonPath(path, name));
       return `${keyText}:${valueText}`;
     });
     return `{${entries.join(',')}}`;
@@ -146,7 +153,7 @@ export class ProtobufPrinter {
 
   #printItem({ type, resolvedType }: Field, value: unknown, path: string): string {
     if (resolvedType instanceof protobuf.Type) {
-      return this.#printMessage(resolvedType, value as MessageValues, path);
+      return this.#printMessage(resolvedType, value as ProtobufFieldValues, path);
     }
     if (resolvedType instanceof protobuf.Enum) {
       if (resolvedType.fullName === '.google.protobuf.NullValue' && value === 0) return 'null';
@@ -175,22 +182,23 @@ const toBase64 = (bytes: Uint8Array): string => protobuf.util.base64.encode(byte
 
 function quoteString(text: string, path: string): string {
   if (text === INVALID_UTF8_MARKER) {
-    throw createPathError(path, 'the data contains text that is not UTF-8');
+    throw createErrorAtJsonPath(path, 'the data contains text that is not UTF-8');
   }
   return JSON.stringify(text);
 }
 
-function printAsString(type: Type, message: MessageValues, path: string): string {
+function printAsString(type: Type, message: ProtobufFieldValues, path: string): string {
   const maskPaths = (message['paths'] ?? []) as readonly string[];
   const hasInvalidPath = maskPaths.some(
     (maskPath) => maskPath === '' || maskPath === INVALID_UTF8_MARKER || maskPath.includes(','),
   );
-  if (hasInvalidPath) throw createPathError(path, 'the FieldMask has a path that is not a name');
+  if (hasInvalidPath)
+    throw createErrorAtJsonPath(path, 'the FieldMask has a path that is not a name');
 
   try {
     return JSON.stringify(protojson.toJson(type, message));
   } catch (error) {
-    throw createPathError(path, getErrorMessage(error));
+    throw createErrorAtJsonPath(path, getErrorMessage(error));
   }
 }
 
@@ -203,12 +211,12 @@ function createUnknownFieldError(type: Type, bytes: Uint8Array, path: string): E
   const field = type.fieldsById[fieldNumber];
 
   if (field !== undefined) {
-    return createPathError(
-      joinMemberPath(path, field.jsonName),
+    return createErrorAtJsonPath(
+      appendToJsonPath(path, field.jsonName),
       'the data contains a value that its type does not have',
     );
   }
-  return createPathError(
+  return createErrorAtJsonPath(
     path,
     `the data contains field ${fieldNumber}, which ${type.name} does not have`,
   );

@@ -21,10 +21,10 @@ import { getWellKnownTypes } from '../formats/protobuf/known-types.ts';
 import { parseProtoFile } from '../formats/protobuf/parser.ts';
 import { qualifyName, TypeScope } from '../formats/protobuf/scope.ts';
 import type { FieldAndJsonNamePairs, SchemaWithReferences } from './codec.ts';
-import { createPathError } from './mismatch.ts';
+import { createErrorAtJsonPath } from './mismatch.ts';
 
 /** The values of the fields that are set, by their names in the schema. */
-export type MessageValues = Readonly<Record<string, unknown>>;
+export type ProtobufFieldValues = Readonly<Record<string, unknown>>;
 
 /** How JSON shows a message. Only well-known types have a form other than their fields. */
 export function getJsonForm({
@@ -78,7 +78,7 @@ export class ProtobufTypes {
     const typeName = url.slice(url.lastIndexOf('/') + 1);
     const declaredType = this.#scope.getTypeByName(typeName);
     if (declaredType?.message === undefined) {
-      throw createPathError(
+      throw createErrorAtJsonPath(
         path,
         `neither the schema nor its references have the message "${url}"`,
       );

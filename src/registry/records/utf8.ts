@@ -21,7 +21,7 @@ export function decodeUtf8Strictly(bytes: Uint8Array): string {
 /**
  * Returns undefined for binary data. Text has no control characters except tabs and line breaks.
  */
-export function tryDecodePrintable(bytes: Uint8Array): string | undefined {
+export function tryDecodePrintableText(bytes: Uint8Array): string | undefined {
   const text = tryDecodeUtf8(bytes);
   return text === undefined || /(?![\t\n\r])\p{Cc}/u.test(text) ? undefined : text;
 }

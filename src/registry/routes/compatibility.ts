@@ -4,7 +4,7 @@ import { invalidSchemaError, versionNotFoundError } from '../errors.ts';
 import { findSubjectIncompatibilities } from '../schemas/compatibility.ts';
 import { LATEST_VERSION } from '../schemas/look-ups.ts';
 import { buildCandidateSchema } from '../schemas/matching.ts';
-import { isInvalidSchema } from '../schemas/parsing.ts';
+import { isInvalidSchemaError } from '../schemas/parsing.ts';
 import { getEffectiveConfig, shouldValidateNewSchemas } from '../schemas/settings.ts';
 import { type RouteRequest, type RegistryRoute, parseVersionParameter } from './route.ts';
 import { parseSchemaRequest, shouldNormalize } from './subjects.ts';
@@ -13,7 +13,7 @@ async function checkCompatibility(request: RouteRequest, versions: readonly Sche
   const isVerbose = request.query.getBoolean('verbose');
   const messages = await collectIncompatibilityMessages(request, versions).catch(
     (error: unknown) => {
-      if (isVerbose && isInvalidSchema(error)) return [error.message];
+      if (isVerbose && isInvalidSchemaError(error)) return [error.message];
       throw error as Error;
     },
   );

@@ -4,7 +4,7 @@ import { schemaNotFoundError } from '../errors.ts';
 import { asInteger } from '../json.ts';
 import { forbiddenError } from '../permissions.ts';
 import {
-  hasPrefix,
+  matchesSubjectPrefix,
   findIdsByGuid,
   listVersionsSharingId,
   listSubjectsWithPrefix,
@@ -159,7 +159,7 @@ export const SCHEMA_ROUTES: readonly RegistryRoute[] = [
 function collectAliases(state: RouteRequest['state'], prefix: string): Map<string, string[]> {
   const aliasesBySubject = new Map<string, string[]>();
   for (const [subject, { alias }] of state.listSubjectConfigs()) {
-    if (!alias || !hasPrefix(subject, prefix)) continue;
+    if (!alias || !matchesSubjectPrefix(subject, prefix)) continue;
     const target = resolveRelativeSubject(subject, alias);
     appendToMultiMap(aliasesBySubject, target, subject);
   }

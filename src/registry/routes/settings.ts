@@ -1,7 +1,7 @@
 /** Routes of configs and modes. Without a subject, they apply to the default context. */
 import {
   invalidSubjectError,
-  subjectLevelNotConfiguredError,
+  subjectCompatibilityNotSetError,
   subjectModeNotConfiguredError,
 } from '../errors.ts';
 import { omitUndefined, type JsonRecord } from '../json.ts';
@@ -14,7 +14,7 @@ import {
   getExplicitConfig,
 } from '../schemas/settings.ts';
 import { parseConfig } from '../state/record-value.ts';
-import { GLOBAL_CONTEXT_PREFIX, isContext, isValidSubject } from '../subject.ts';
+import { GLOBAL_CONTEXT_PREFIX, isContextOnlySubject, isValidSubject } from '../subject.ts';
 import type { RouteRequest, RegistryRoute } from './route.ts';
 
 /** Undefined for the default context. */
@@ -30,7 +30,7 @@ function parseScope({ subject }: RouteRequest): string | undefined {
  */
 function requireReadableScope(request: RouteRequest): string | undefined {
   const scope = parseScope(request);
-  if (scope !== undefined && !isContext(scope) && !request.canRead(scope)) {
+  if (scope !== undefined && !isContextOnlySubject(scope) && !request.canRead(scope)) {
     throw forbiddenError(scope);
   }
   return scope;
@@ -48,7 +48,7 @@ const CONFIG_ROUTES: readonly Omit<RegistryRoute, 'path'>[] = [
         query.getBoolean('defaultToGlobal') || isGlobal
           ? getEffectiveConfig(state, scope)
           : getExplicitConfig(state, scope);
-      if (config === undefined) throw subjectLevelNotConfiguredError(request.subject);
+      if (config === undefined) throw subjectCompatibilityNotSetError(request.subject);
       return parseConfig(config as JsonRecord);
     },
   },

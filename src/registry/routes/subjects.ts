@@ -1,5 +1,5 @@
 /** Routes of subjects and their versions. */
-import { parseMetadata, parseRuleSet, validateRuleSet } from '../contracts.ts';
+import { parseSchemaMetadata, parseRuleSet, validateRuleSet } from '../contracts.ts';
 import type { SchemaContent } from '../entities.ts';
 import {
   invalidSubjectError,
@@ -18,7 +18,7 @@ import {
   requireVersion,
 } from '../schemas/look-ups.ts';
 import { lookUpSchema } from '../schemas/matching.ts';
-import { isInvalidSchema } from '../schemas/parsing.ts';
+import { isInvalidSchemaError } from '../schemas/parsing.ts';
 import { getEffectiveConfig } from '../schemas/settings.ts';
 import { parseReferences } from '../state/record-value.ts';
 import {
@@ -64,7 +64,7 @@ export function parseSchemaRequest({ body, subject, canRead }: RouteRequest): Sc
   return {
     schemaType: (asString(body['schemaType']) ?? 'AVRO') as SchemaType,
     references,
-    metadata: parseMetadata(body['metadata']),
+    metadata: parseSchemaMetadata(body['metadata']),
     ruleSet: validateRuleSet(parseRuleSet(body['ruleSet'])),
     schema: String(schema ?? ''),
   };
@@ -131,7 +131,7 @@ export const SUBJECT_ROUTES: readonly RegistryRoute[] = [
           }
         } catch (error) {
           // In other contexts, the schema may lack its references.
-          if (subject === request.subject || !isInvalidSchema(error)) throw error;
+          if (subject === request.subject || !isInvalidSchemaError(error)) throw error;
         }
       }
 

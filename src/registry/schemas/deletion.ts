@@ -12,12 +12,16 @@ import {
   versionNotSoftDeletedError,
   versionNotFoundError,
 } from '../errors.ts';
-import { HIGHEST_IDS_KEY, type RecordKey, serializeRecordKey } from '../state/record-key.ts';
+import {
+  HIGHEST_SCHEMA_IDS_RECORD_KEY,
+  type RecordKey,
+  serializeRecordKey,
+} from '../state/record-key.ts';
 import type { RegistryState } from '../state/registry-state.ts';
 import type { NewRecord } from '../topic/schemas-topic.ts';
 import { LATEST_VERSION } from './look-ups.ts';
 import { type RegistryChange, buildSchemaRecord, buildVersionTombstones } from './registration.ts';
-import { requireWritable } from './settings.ts';
+import { requireWritableSubject } from './settings.ts';
 
 /** `version` may be `LATEST_VERSION`. */
 export function deleteVersion(
@@ -38,7 +42,7 @@ export function deleteVersion(
   if (!isPermanent && targetVersion.isDeleted) {
     throw versionSoftDeletedError(subject, targetVersion.version);
   }
-  requireWritable(state, subject);
+  requireWritableSubject(state, subject);
   requireUnreferenced(state, targetVersion, isPermanent);
 
   if (!isPermanent) {
@@ -67,7 +71,7 @@ export function deleteSubject(
   const liveVersions = versions.filter(({ isDeleted }) => !isDeleted);
   if (versions.length === 0) throw subjectNotFoundError(subject);
   if (!isPermanent && liveVersions.length === 0) throw subjectSoftDeletedError(subject);
-  requireWritable(state, subject);
+  requireWritableSubject(state, subject);
 
   const versionsToDelete = isPermanent ? versions : liveVersions;
   for (const schemaVersion of versionsToDelete) {
@@ -127,7 +131,7 @@ export function buildRemovalRecords(
   ];
 
   return [
-    { key: HIGHEST_IDS_KEY, value: state.serializeHighestIds() },
+    { key: HIGHEST_SCHEMA_IDS_RECORD_KEY, value: state.serializeHighestIds() },
     ...versions.flatMap((version) => buildVersionTombstones(state, version)),
     ...(removesSubject ? settingKeys : []).flatMap((key) => buildKeyTombstones(state, key)),
   ];

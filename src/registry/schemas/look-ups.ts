@@ -136,7 +136,7 @@ export function findIdsByGuid(
 }
 
 /** The prefix `:*:` selects all contexts; a prefix without a context selects the default one. */
-export function hasPrefix(subject: string, prefix: string): boolean {
+export function matchesSubjectPrefix(subject: string, prefix: string): boolean {
   if (prefix.startsWith(ALL_CONTEXTS_PREFIX)) {
     return parseSubject(subject).name.startsWith(prefix.slice(ALL_CONTEXTS_PREFIX.length));
   }
@@ -149,5 +149,5 @@ export function hasPrefix(subject: string, prefix: string): boolean {
 export const listSubjectsWithPrefix = (state: RegistryState, prefix: string): readonly string[] =>
   state
     .listSubjects()
-    .filter((subject) => hasPrefix(subject, prefix))
+    .filter((subject) => matchesSubjectPrefix(subject, prefix))
     .toSorted();

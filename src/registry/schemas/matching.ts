@@ -2,20 +2,20 @@
 import { compareStrings } from '../../basics/compare-texts.ts';
 import {
   resolveMetadataAndRuleSet,
-  getConfluentVersion,
-  withConfluentVersion,
+  getSchemaVersionProperty,
+  withSchemaVersionProperty,
 } from '../contracts.ts';
 import type { RegistryConfig, SchemaContent, SchemaReference, SchemaVersion } from '../entities.ts';
 import { formatGuid, hashSchemaContent } from '../guid.ts';
 import type { RegistryState } from '../state/registry-state.ts';
 import { getSubjectContext } from '../subject.ts';
 import { toReferencesBySchemaId } from './pre-reset-ids.ts';
-import type { ParsedContent, SchemaParser } from './parsing.ts';
+import type { ParsedSchemaContent, SchemaParser } from './parsing.ts';
 
 const areEqual = (a: unknown, b: unknown): boolean => JSON.stringify(a) === JSON.stringify(b);
 
 const toCanonicalContent = (
-  { content }: ParsedContent,
+  { content }: ParsedSchemaContent,
   schema: string,
   shouldNormalize: boolean,
 ): SchemaContent => ({
@@ -27,7 +27,7 @@ const toCanonicalContent = (
 });
 
 /** A schema in the form in which it is stored. */
-export interface CandidateSchema extends ParsedContent {
+export interface CandidateSchema extends ParsedSchemaContent {
   readonly guid: string;
 }
 
@@ -35,7 +35,7 @@ export async function buildCandidateSchema(
   parser: SchemaParser,
   state: RegistryState,
   subject: string,
-  parsedSchema: ParsedContent,
+  parsedSchema: ParsedSchemaContent,
   shouldNormalize: boolean,
 ): Promise<CandidateSchema> {
   const text = shouldNormalize ? await parser.normalize(parsedSchema.schema) : parsedSchema.text;
@@ -48,7 +48,7 @@ export async function buildCandidateSchema(
  * The id of equal content in the same context, also in other subjects or before a reset. A GUID
  * covers only the names of references, which may have meant other schemas then.
  */
-export function findExistingId(
+export function findExistingSchemaId(
   state: RegistryState,
   subject: string,
   { guid, content }: CandidateSchema,
@@ -90,8 +90,8 @@ const hasSameReferences = (
 ): boolean => requestReferences.length === 0 || areEqual(requestReferences, storedReferences);
 
 function hasSameMetadata({ metadata }: SchemaContent, storedVersion: SchemaVersion): boolean {
-  const requestVersionNumber = getConfluentVersion(metadata);
-  const storedVersionNumber = getConfluentVersion(storedVersion.metadata);
+  const requestVersionNumber = getSchemaVersionProperty(metadata);
+  const storedVersionNumber = getSchemaVersionProperty(storedVersion.metadata);
   const isRequestNumbered = requestVersionNumber !== undefined;
   const isStoredNumbered = storedVersionNumber !== undefined;
   if (isRequestNumbered === isStoredNumbered) {
@@ -100,8 +100,8 @@ function hasSameMetadata({ metadata }: SchemaContent, storedVersion: SchemaVersi
 
   if (isRequestNumbered && requestVersionNumber !== storedVersion.version) return false;
   return areEqual(
-    withConfluentVersion(metadata, undefined),
-    withConfluentVersion(storedVersion.metadata, undefined),
+    withSchemaVersionProperty(metadata, undefined),
+    withSchemaVersionProperty(storedVersion.metadata, undefined),
   );
 }
 

@@ -28,7 +28,7 @@ const MAX_REFERENCED_LENGTH = 4 * MAX_SCHEMA_LENGTH;
 /** Work on schemas of this total length takes some milliseconds, so a thread does it. */
 const WORKER_THRESHOLD_LENGTH = 20_000;
 
-export interface ParsedContent {
+export interface ParsedSchemaContent {
   /** References contain version numbers, even if the client referred to the latest version. */
   readonly content: SchemaContent;
   readonly schema: SchemaSource;
@@ -64,7 +64,7 @@ export class SchemaParser {
     subject: string,
     content: SchemaContent,
     options: ParseOptions = {},
-  ): Promise<ParsedContent> {
+  ): Promise<ParsedSchemaContent> {
     const { schemaType, schema: text } = content;
     if (!this.types.includes(schemaType)) {
       throw invalidSchemaError(`Invalid schema type ${schemaType}`);
@@ -247,5 +247,5 @@ export function collectTransitiveReferences(
 }
 
 /** Whether an error reports an invalid schema. */
-export const isInvalidSchema = (error: unknown): error is RegistryError =>
+export const isInvalidSchemaError = (error: unknown): error is RegistryError =>
   error instanceof RegistryError && error.code === 42201;

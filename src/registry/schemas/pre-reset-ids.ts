@@ -5,8 +5,8 @@
  */
 import { tryParseJson } from '../../basics/json.ts';
 import type { SchemaReference, SchemaVersion } from '../entities.ts';
-import { serializePreResetKey, HIGHEST_IDS_KEY } from '../state/record-key.ts';
-import { parsePreResetValue, serializePreResetValue } from '../state/record-value.ts';
+import { serializePreResetSchemaKey, HIGHEST_SCHEMA_IDS_RECORD_KEY } from '../state/record-key.ts';
+import { parsePreResetSchemaValue, serializePreResetSchemaValue } from '../state/record-value.ts';
 import type { RegistryState } from '../state/registry-state.ts';
 import { getSubjectContext, resolveRelativeSubject, toSyntheticSubjectForId } from '../subject.ts';
 import type { NewRecord } from '../topic/schemas-topic.ts';
@@ -47,13 +47,13 @@ export function buildIdPreservingRecords(state: RegistryState): readonly NewReco
 
   const valueByKey = new Map(
     [...state.listPreResetVersions(), ...currentVersions].map((version) => [
-      serializePreResetKey(version),
-      serializePreResetValue(version),
+      serializePreResetSchemaKey(version),
+      serializePreResetSchemaValue(version),
     ]),
   );
 
   return [
-    { key: HIGHEST_IDS_KEY, value: state.serializeHighestIds() },
+    { key: HIGHEST_SCHEMA_IDS_RECORD_KEY, value: state.serializeHighestIds() },
     ...Array.from(valueByKey, ([key, value]) => ({ key, value })),
   ];
 }
@@ -62,14 +62,14 @@ export function buildIdPreservingRecords(state: RegistryState): readonly NewReco
  * The records that tell this state something new. If it has another schema with an id, that schema
  * keeps the id.
  */
-export function filterMissingRecords(
+export function selectRecordsMissingFromState(
   state: RegistryState,
   records: readonly NewRecord[],
 ): readonly NewRecord[] {
   return records.flatMap((record) => {
     const value = tryParseJson(record.value ?? '');
     // The timestamp, 0, plays no part in the comparison.
-    const preResetVersion = parsePreResetValue(value, 0);
+    const preResetVersion = parsePreResetSchemaValue(value, 0);
     if (preResetVersion === undefined) {
       const highestIdsJson = state.serializeHighestIds(value);
       const raisesHighestIds = highestIdsJson !== state.serializeHighestIds();

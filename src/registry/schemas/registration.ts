@@ -1,8 +1,8 @@
 /** Decides which records register a schema. */
 import {
   resolveMetadataAndRuleSet,
-  getConfluentVersion,
-  withConfluentVersion,
+  getSchemaVersionProperty,
+  withSchemaVersionProperty,
 } from '../contracts.ts';
 import type { RegistryConfig, SchemaContent, SchemaVersion } from '../entities.ts';
 import {
@@ -20,7 +20,7 @@ import {
   type CandidateSchema,
   buildCandidateSchema,
   type NonMatchingVersionCache,
-  findExistingId,
+  findExistingSchemaId,
   findMatchingVersion,
 } from './matching.ts';
 import type { SchemaParser } from './parsing.ts';
@@ -135,7 +135,7 @@ export async function planRegistration(
     shouldNormalize && !isImporting(mode),
   );
 
-  const existingId = findExistingId(state, subject, candidate);
+  const existingId = findExistingSchemaId(state, subject, candidate);
   if (registration.version === 0) {
     const match = await findMatchingVersion(
       candidate,
@@ -191,7 +191,7 @@ export async function planRegistration(
 
   return {
     records: [
-      ...buildContextRecords(state, subject),
+      ...buildNewSchemaContextRecords(state, subject),
       ...replacedVersions.flatMap((existingVersion) =>
         buildVersionTombstones(state, existingVersion),
       ),
@@ -211,14 +211,14 @@ function completeContent(
   const { schema, schemaType, references } =
     content.schema.trim() === '' && previousVersion !== undefined ? previousVersion : content;
   const { metadata, ruleSet } = resolveMetadataAndRuleSet(content, previousVersion, config);
-  const storesVersionInMetadata = version !== 0 || getConfluentVersion(metadata) !== undefined;
+  const storesVersionInMetadata = version !== 0 || getSchemaVersionProperty(metadata) !== undefined;
 
   return {
     schema,
     schemaType,
     references,
     ruleSet,
-    metadata: storesVersionInMetadata ? withConfluentVersion(metadata, nextVersion) : metadata,
+    metadata: storesVersionInMetadata ? withSchemaVersionProperty(metadata, nextVersion) : metadata,
   };
 }
 
@@ -239,7 +239,10 @@ function requireSameContent(
 }
 
 /** The first subject of a context adds the context to the list of contexts. */
-export function buildContextRecords(state: RegistryState, subject: string): readonly NewRecord[] {
+export function buildNewSchemaContextRecords(
+  state: RegistryState,
+  subject: string,
+): readonly NewRecord[] {
   const context = getSubjectContext(subject);
   if (state.hasContext(context) || context === DEFAULT_CONTEXT) return [];
 

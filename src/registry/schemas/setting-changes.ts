@@ -17,11 +17,16 @@ import {
   parseMode,
 } from '../state/record-value.ts';
 import type { RegistryState } from '../state/registry-state.ts';
-import { GLOBAL_CONTEXT_PREFIX, isContext, isSubjectInScope } from '../subject.ts';
+import { GLOBAL_CONTEXT_PREFIX, isContextOnlySubject, isSubjectInScope } from '../subject.ts';
 import type { NewRecord } from '../topic/schemas-topic.ts';
 import { buildKeyTombstones, buildRemovalRecords } from './deletion.ts';
 import type { RegistryChange } from './registration.ts';
-import { DEFAULT_MODE, getEffectiveMode, getExplicitConfig, requireWritable } from './settings.ts';
+import {
+  DEFAULT_MODE,
+  getEffectiveMode,
+  getExplicitConfig,
+  requireWritableSubject,
+} from './settings.ts';
 
 /**
  * The name of a level in requests to change it. All other messages call it `compatibilityLevel`.
@@ -41,7 +46,7 @@ export function changeConfig(
   if (level !== undefined && level !== null && parseCompatibilityLevel(level) === undefined) {
     throw invalidCompatibilityLevelError();
   }
-  requireWritable(state, subject ?? '');
+  requireWritableSubject(state, subject ?? '');
 
   const requestedFields: JsonRecord = { ...request, compatibilityLevel: level };
   const changedNames = Object.keys(CONFIG_FIELD_PARSERS).filter(
@@ -69,7 +74,7 @@ export function deleteConfig(
 ): RegistryChange<RegistryConfig> {
   const config = getExplicitConfig(state, subject);
   if (config === undefined) throw subjectNotFoundError(subject ?? '');
-  requireWritable(state, subject ?? '');
+  requireWritableSubject(state, subject ?? '');
   return { records: buildKeyTombstones(state, { keytype: 'CONFIG', subject }), result: config };
 }
 
@@ -124,7 +129,8 @@ export function deleteMode(
   if (mode === undefined && !isRecursive) throw subjectNotFoundError(subject ?? '');
 
   const scope = subject ?? '';
-  const candidateSubjects = isRecursive && isContext(scope) ? state.listSubjectsWithMode() : [];
+  const candidateSubjects =
+    isRecursive && isContextOnlySubject(scope) ? state.listSubjectsWithMode() : [];
   const nestedSubjects = candidateSubjects.filter(
     (targetSubject) => targetSubject !== scope && isSubjectInScope(scope, targetSubject),
   );

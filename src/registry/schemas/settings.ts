@@ -67,7 +67,7 @@ export const isImporting = (mode: RegistryMode): boolean => mode === 'IMPORT' ||
 const describeSubject = (subject: string): string =>
   `Subject ${subject} in context ${toContextPrefix(getSubjectContext(subject))}`;
 
-export function requireWritable(state: RegistryState, subject: string): RegistryMode {
+export function requireWritableSubject(state: RegistryState, subject: string): RegistryMode {
   const mode = getEffectiveMode(state, subject);
   if (mode === 'READONLY' || mode === 'READONLY_OVERRIDE') {
     throw operationNotPermittedError(`${describeSubject(subject)} is in read-only mode`);
@@ -80,7 +80,7 @@ export function requireModeAllowingRegistration(
   subject: string,
   hasId: boolean,
 ): RegistryMode {
-  const mode = requireWritable(state, subject);
+  const mode = requireWritableSubject(state, subject);
   if (hasId && !isImporting(mode)) {
     throw operationNotPermittedError(`${describeSubject(subject)} is not in import mode`);
   }

@@ -20,13 +20,13 @@ const TENANT = 'default';
  * The key of the highest ids. Registries ignore the value of a NOOP. The space makes this key
  * differ from the one of other NOOPs, so that compaction keeps this record.
  */
-export const HIGHEST_IDS_KEY = '{"keytype":"NOOP", "magic":0}';
+export const HIGHEST_SCHEMA_IDS_RECORD_KEY = '{"keytype":"NOOP", "magic":0}';
 
 /**
  * The key of a schema from before a reset or a restore. It is a NOOP, so other registries ignore
  * the record.
  */
-export const serializePreResetKey = ({
+export const serializePreResetSchemaKey = ({
   subject,
   id,
 }: {

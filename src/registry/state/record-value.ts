@@ -2,7 +2,7 @@
  * The values of records in the topic `_schemas`, with their fields in the order of Confluent's
  * registry.
  */
-import { parseMetadata, parseRuleSet } from '../contracts.ts';
+import { parseSchemaMetadata, parseRuleSet } from '../contracts.ts';
 import {
   type RegistryConfig,
   COMPATIBILITY_LEVELS,
@@ -71,7 +71,7 @@ export function parseSchemaValue(
   const content = {
     schemaType: (asString(value['schemaType']) ?? 'AVRO') as SchemaType,
     references: parseReferences(value['references']),
-    metadata: parseMetadata(value['metadata']),
+    metadata: parseSchemaMetadata(value['metadata']),
     ruleSet: parseRuleSet(value['ruleSet']),
     schema,
   };
@@ -92,7 +92,7 @@ export function parseSchemaValue(
 }
 
 /** The GUID is stored, because the references are no longer those from which it was computed. */
-export function serializePreResetValue({
+export function serializePreResetSchemaValue({
   timestamp: _timestamp,
   isDeleted,
   ...schemaVersion
@@ -101,7 +101,10 @@ export function serializePreResetValue({
 }
 
 /** Returns undefined if the value is not a schema from before a reset or a restore. */
-export function parsePreResetValue(value: unknown, timestamp: number): SchemaVersion | undefined {
+export function parsePreResetSchemaValue(
+  value: unknown,
+  timestamp: number,
+): SchemaVersion | undefined {
   const rawVersion = isObject(value) ? value['former'] : undefined;
   if (!isObject(rawVersion)) return undefined;
 
@@ -137,8 +140,8 @@ export const CONFIG_FIELD_PARSERS: {
   compatibilityLevel: parseCompatibilityLevel,
   compatibilityPolicy: (value) => parseEnum(COMPATIBILITY_POLICIES, value),
   compatibilityGroup: asString,
-  defaultMetadata: parseMetadata,
-  overrideMetadata: parseMetadata,
+  defaultMetadata: parseSchemaMetadata,
+  overrideMetadata: parseSchemaMetadata,
   defaultRuleSet: parseRuleSet,
   overrideRuleSet: parseRuleSet,
 };

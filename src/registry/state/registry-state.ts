@@ -27,7 +27,12 @@ import {
 } from '../subject.ts';
 import { SchemaIdIndex } from './ids.ts';
 import { parseRecordKey, type RecordKey, serializeRecordKey } from './record-key.ts';
-import { parseConfig, parsePreResetValue, parseMode, parseSchemaValue } from './record-value.ts';
+import {
+  parseConfig,
+  parsePreResetSchemaValue,
+  parseMode,
+  parseSchemaValue,
+} from './record-value.ts';
 
 export interface StoredRecord {
   readonly key: string;
@@ -113,7 +118,7 @@ export class RegistryState {
 
   /** The values of NOOPs carry the schemas from before a reset, and the highest ids. */
   #applyNoop(value: unknown, timestamp: number): void {
-    const preResetVersion = parsePreResetValue(value, timestamp);
+    const preResetVersion = parsePreResetSchemaValue(value, timestamp);
     if (preResetVersion !== undefined) {
       const ids = this.#getOrCreateIds(getSubjectContext(preResetVersion.subject));
       ids.addPreResetVersion(preResetVersion);

@@ -1,7 +1,7 @@
 /** A value is converted exactly, or refused with the name of its field. */
 import { expect } from 'chai';
 import { avroFormat } from '../../../src/registry/formats/avro/avro.ts';
-import { findUndefinedNames } from '../../../src/registry/formats/avro/parse.ts';
+import { findUndefinedAvroTypeNames } from '../../../src/registry/formats/avro/parse.ts';
 import { protobufFormat } from '../../../src/registry/formats/protobuf/protobuf.ts';
 import { createAvroCodec } from '../../../src/registry/records/avro.ts';
 import type { RecordCodec } from '../../../src/registry/records/codec.ts';
@@ -96,7 +96,7 @@ describe('values with an Avro schema', () => {
   });
 
   it('need a reference for a type with the name of its field', () => {
-    expect(findUndefinedNames(JSON.stringify(record('R', 'Address', ['R', 'Address'], { doc: 'Money' })))).to.deep.equal([
+    expect(findUndefinedAvroTypeNames(JSON.stringify(record('R', 'Address', ['R', 'Address'], { doc: 'Money' })))).to.deep.equal([
       'Address',
     ]);
   });

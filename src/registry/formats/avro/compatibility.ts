@@ -9,7 +9,7 @@ import {
   type AvroType,
   type EnumType,
   toFullName,
-  isNamed,
+  isNamedAvroType,
   type AvroName,
   type NamedType,
   type RecordType,
@@ -164,7 +164,8 @@ class Comparison {
     const branchesByName = getOrAdd(this.#branchIndexByUnion, reader, () =>
       indexBranchesByName(reader),
     );
-    if (!isNamed(writer)) return reader.branches.filter((branch) => !isNamed(branch));
+    if (!isNamedAvroType(writer))
+      return reader.branches.filter((branch) => !isNamedAvroType(branch));
 
     return [
       ...(branchesByName.get(writer.name.simpleName) ?? []),
@@ -241,7 +242,7 @@ const toAliasKey = (alias: AvroName): string => `alias ${toFullName(alias)}`;
 
 function indexBranchesByName(union: UnionType): ReadonlyMap<string, readonly AvroType[]> {
   const branchesByName = new Map<string, AvroType[]>();
-  for (const branch of union.branches.filter(isNamed)) {
+  for (const branch of union.branches.filter(isNamedAvroType)) {
     for (const key of [branch.name.simpleName, ...branch.aliases.map(toAliasKey)]) {
       appendToMultiMap(branchesByName, key, branch);
     }

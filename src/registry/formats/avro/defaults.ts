@@ -8,7 +8,7 @@ import { isArray, isObject, type Json, JsonNumber, printJson } from '../json-tex
 import { printSchema } from './print.ts';
 import type { AvroType, AvroField } from './types.ts';
 
-export function checkDefaults(fields: readonly AvroField[]): void {
+export function validateAvroFieldDefaults(fields: readonly AvroField[]): void {
   const validator = new DefaultValueValidator();
   for (const { name, type, default: value } of fields) {
     if (value === undefined || validator.isValid(type, value)) continue;

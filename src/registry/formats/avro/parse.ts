@@ -13,7 +13,7 @@ import {
   parseJson,
   printJson,
 } from '../json-text.ts';
-import { checkDefaults } from './defaults.ts';
+import { validateAvroFieldDefaults } from './defaults.ts';
 import { printDefinition, printDouble, printSchema } from './print.ts';
 import {
   type ArrayType,
@@ -21,7 +21,7 @@ import {
   getUnionBranchName,
   type AvroField,
   toFullName,
-  isNamed,
+  isNamedAvroType,
   type MapType,
   type AvroName,
   type NamedType,
@@ -51,7 +51,7 @@ export function parseAvroSchema(
   const references = [...referencedSchemas.values()].map((reference) => parser.parse(reference));
   return {
     type: parser.parse(text),
-    referencedNames: references.filter(isNamed).map(({ name }) => toFullName(name)),
+    referencedNames: references.filter(isNamedAvroType).map(({ name }) => toFullName(name)),
   };
 }
 
@@ -59,7 +59,7 @@ export function parseAvroSchema(
  * The names of the types that a schema uses but does not define, as it writes them. An invalid
  * schema has none.
  */
-export function findUndefinedNames(text: string): readonly string[] {
+export function findUndefinedAvroTypeNames(text: string): readonly string[] {
   try {
     return new Parser(false).findUndefinedNames(text);
   } catch (error) {
@@ -125,7 +125,7 @@ class Parser {
     }
 
     for (const union of this.#unions.splice(0)) checkBranches(union);
-    if (this.#shouldValidate) checkDefaults(this.#fieldsWithDefaults.splice(0));
+    if (this.#shouldValidate) validateAvroFieldDefaults(this.#fieldsWithDefaults.splice(0));
     return rootType;
   }
 

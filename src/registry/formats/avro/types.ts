@@ -80,8 +80,8 @@ export interface AvroField extends WithProps {
 export type NamedType = RecordType | EnumType | FixedType;
 export type AvroType = PrimitiveType | ArrayType | MapType | UnionType | NamedType;
 
-export const isNamed = (type: AvroType): type is NamedType => 'name' in type;
+export const isNamedAvroType = (type: AvroType): type is NamedType => 'name' in type;
 
 /** A union cannot contain two types with the same key. */
 export const getUnionBranchName = (type: AvroType): string =>
-  isNamed(type) ? toFullName(type.name) : type.kind;
+  isNamedAvroType(type) ? toFullName(type.name) : type.kind;

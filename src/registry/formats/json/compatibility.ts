@@ -15,10 +15,15 @@ import {
   type Difference,
   createDifference,
   type DifferenceType,
-  PERMITTED_IF_LENIENT,
+  DIFFERENCES_ALLOWED_IF_LENIENT,
 } from './differences.ts';
-import { compareMaximum, compareMinimum, compareNumbers, compareStrings } from './limits.ts';
-import { countMaximumMatching } from './matching.ts';
+import {
+  compareMaximum,
+  compareMinimum,
+  compareNumberSchemas,
+  compareStringSchemas,
+} from './limits.ts';
+import { computeMaxBipartiteMatchingSize } from './matching.ts';
 import type {
   ArraySchema,
   CombinedSchema,
@@ -41,7 +46,8 @@ export function findJsonSchemaDifferences(
   policy: ComparisonOptions['policy'],
   hasWorkLimit = false,
 ): Differences {
-  const permittedTypes = policy === 'LENIENT' ? PERMITTED_IF_LENIENT : new Set<DifferenceType>();
+  const permittedTypes =
+    policy === 'LENIENT' ? DIFFERENCES_ALLOWED_IF_LENIENT : new Set<DifferenceType>();
   const budget = {
     remainingSteps: hasWorkLimit ? MAX_STEPS_WITH_WORK_LIMIT : MAX_STEPS,
     hasWorkLimit,
@@ -162,8 +168,10 @@ class Comparison {
       }
     }
 
-    if (reader.kind === 'string' && writer.kind === 'string') return compareStrings(reader, writer);
-    if (reader.kind === 'number' && writer.kind === 'number') return compareNumbers(reader, writer);
+    if (reader.kind === 'string' && writer.kind === 'string')
+      return compareStringSchemas(reader, writer);
+    if (reader.kind === 'number' && writer.kind === 'number')
+      return compareNumberSchemas(reader, writer);
     if (reader.kind === 'object' && writer.kind === 'object') {
       return this.#compareObjects(reader, writer);
     }
@@ -229,7 +237,7 @@ class Comparison {
       return isReaderListShorter ? this.#canRead(item, partner) : this.#canRead(partner, item);
     };
 
-    const pairCount = countMaximumMatching(shorterList, longerList, {
+    const pairCount = computeMaxBipartiteMatchingSize(shorterList, longerList, {
       getKey: toSchemaKey,
       canPair,
     });

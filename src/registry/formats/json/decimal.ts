@@ -42,7 +42,7 @@ export function compareNumbers(leftNumber: JsonNumber, rightNumber: JsonNumber):
 const signOf = (value: bigint): number => Math.sign(Number(value));
 
 /** Without zeros at the end of its digits. Equal numbers give equal results. */
-export function toReducedDecimal(number: JsonNumber): Decimal {
+export function toDecimalWithoutTrailingZeros(number: JsonNumber): Decimal {
   const { digits, exponent } = parseDecimal(number);
   if (digits === 0n) return { digits, exponent: 0 };
 
@@ -56,7 +56,7 @@ export function toReducedDecimal(number: JsonNumber): Decimal {
  * are cut.
  */
 export function toUnscaledInteger(number: JsonNumber, scale: number): bigint | undefined {
-  const { digits, exponent } = toReducedDecimal(number);
+  const { digits, exponent } = toDecimalWithoutTrailingZeros(number);
   return exponent + scale < 0
     ? undefined
     : digits * 10n ** BigInt(Math.min(exponent + scale, MAX_EXPONENT));

@@ -114,7 +114,7 @@ export type DifferenceType = keyof typeof DESCRIBER_BY_TYPE;
  * Differences that LENIENT permits. It assumes that producers have not used the names of new
  * properties for other values.
  */
-export const PERMITTED_IF_LENIENT: ReadonlySet<DifferenceType> = new Set<DifferenceType>([
+export const DIFFERENCES_ALLOWED_IF_LENIENT: ReadonlySet<DifferenceType> = new Set<DifferenceType>([
   'ADDITIONAL_PROPERTIES_NARROWED',
   'ADDITIONAL_PROPERTIES_REMOVED',
   'OPTIONAL_PROPERTY_ADDED_TO_OPEN_CONTENT_MODEL',

@@ -19,7 +19,7 @@ const DRAFT_URI_PATTERNS: readonly (readonly [RegExp, JsonSchemaDraft])[] = [
 const META_SCHEMA_PATTERN = /^https?:\/\/json-schema\.org\/(?:draft|schema)/;
 
 /** The draft that a schema names. */
-export function detectDraft(json: Json): JsonSchemaDraft | undefined {
+export function detectJsonSchemaDraft(json: Json): JsonSchemaDraft | undefined {
   const schemaUri = isObject(json) ? json.get('$schema') : undefined;
   if (typeof schemaUri !== 'string') return undefined;
   return DRAFT_URI_PATTERNS.find(([uriPattern]) => uriPattern.test(schemaUri))?.[1];
@@ -138,7 +138,7 @@ export class SchemaDocuments {
   }
 
   #addDocument(json: Json, baseUri: string, defaultDraft: JsonSchemaDraft): ScopedSchema {
-    const draft = detectDraft(json) ?? defaultDraft;
+    const draft = detectJsonSchemaDraft(json) ?? defaultDraft;
     const outerScope: DocumentScope = { draft, baseUri, root: json };
     const scope = isObject(json) ? this.enterScope(json, outerScope) : outerScope;
     this.#indexIds(json, outerScope);

@@ -12,7 +12,7 @@ export interface RawSchema {
  * Checks only the syntax, which is that of JavaScript, or of Java with flags at the start. Only RE2
  * runs the pattern.
  */
-export function checkPattern(pattern: string, { path }: RawSchema): void {
+export function validateRegexSyntax(pattern: string, { path }: RawSchema): void {
   const patternWithoutFlags = pattern.replace(/^\(\?[a-z]+\)/, '');
   if (isValidRegExp(patternWithoutFlags, 'u') || isValidRegExp(patternWithoutFlags, '')) return;
   throw new InvalidSchema(`${path}: invalid pattern: ${pattern.slice(0, 200)}`);

@@ -27,7 +27,10 @@ export function compareMinimum(
   return readerLimit > writerLimit ? [createDifference(`${type}_INCREASED`, path)] : [];
 }
 
-export function compareStrings(reader: StringSchema, writer: StringSchema): readonly Difference[] {
+export function compareStringSchemas(
+  reader: StringSchema,
+  writer: StringSchema,
+): readonly Difference[] {
   return [
     ...compareMaximum(reader.maxLength, writer.maxLength, 'MAX_LENGTH', 'maxLength'),
     ...compareMinimum(reader.minLength, writer.minLength, 'MIN_LENGTH', 'minLength'),
@@ -42,7 +45,10 @@ function comparePatterns(reader: StringSchema, writer: StringSchema): readonly D
   return [createDifference(type, 'pattern')];
 }
 
-export function compareNumbers(reader: NumberSchema, writer: NumberSchema): readonly Difference[] {
+export function compareNumberSchemas(
+  reader: NumberSchema,
+  writer: NumberSchema,
+): readonly Difference[] {
   return [
     ...compareMaximum(reader.maximum, writer.maximum, 'MAXIMUM', 'maximum'),
     ...compareMinimum(reader.minimum, writer.minimum, 'MINIMUM', 'minimum'),

@@ -10,7 +10,7 @@ import {
 import { SchemaKeyCache } from './keys.ts';
 import {
   readBooleanKeyword,
-  checkPattern,
+  validateRegexSyntax,
   readIntegerKeyword,
   readObjectKeyword,
   readNumberKeyword,
@@ -308,7 +308,7 @@ class Loader {
     const { json, scope, commonFields } = source;
     const isModernDraft = scope.draft >= 2019;
     const patternProperties = this.#loadSchemaMap(source, 'patternProperties');
-    for (const pattern of patternProperties.keys()) checkPattern(pattern, source);
+    for (const pattern of patternProperties.keys()) validateRegexSyntax(pattern, source);
     if (json.has('propertyNames') && scope.draft !== 4) this.#loadChild(source, 'propertyNames');
 
     const dependenciesKeyword = isModernDraft ? 'dependentRequired' : 'dependencies';
@@ -448,7 +448,7 @@ function loadEnumAndConst({
 
 function loadStringSchema(source: SchemaSource): StringSchema {
   const pattern = readStringKeyword(source, 'pattern');
-  if (pattern !== undefined) checkPattern(pattern, source);
+  if (pattern !== undefined) validateRegexSyntax(pattern, source);
   readStringKeyword(source, 'format');
 
   return {

@@ -10,7 +10,7 @@ interface MatchingOptions<T> {
  * checked only when needed, since most schemas change little: the partner of an item usually has
  * the same key, or is at the same position.
  */
-export function countMaximumMatching<T>(
+export function computeMaxBipartiteMatchingSize<T>(
   items: readonly T[],
   partners: readonly T[],
   options: MatchingOptions<T>,

@@ -68,7 +68,7 @@ export interface ObjectSchema extends SchemaBase, ContentModel {
 }
 
 /** The texts of the allowed values. */
-export interface ValuesSchema extends SchemaBase {
+export interface ConstOrEnumSchema extends SchemaBase {
   readonly kind: 'const' | 'enum';
   readonly values: ReadonlySet<string>;
 }
@@ -95,4 +95,4 @@ export type JsonSchema =
   | PlainSchema
   | ReferenceSchema
   | StringSchema
-  | ValuesSchema;
+  | ConstOrEnumSchema;

@@ -26,7 +26,7 @@ export const SCALAR_TYPE_PATTERN =
   /^(?:bool|bytes|double|float|string|s?fixed(?:32|64)|[su]?int(?:32|64))$/;
 
 /** Throws if a type does not exist. */
-export function normalizeFile(file: ProtoFile, types: TypeScope): ProtoFile {
+export function normalizeProtoFile(file: ProtoFile, types: TypeScope): ProtoFile {
   const { syntax, ...otherProperties } = file;
   const scopeName = file.package ?? '';
 

@@ -12,7 +12,7 @@ import { findProtobufIncompatibilities } from './compatibility.ts';
 import type { ProtoFile } from './file.ts';
 import { decodeDescriptor } from './from-descriptor.ts';
 import { getWellKnownTypes } from './known-types.ts';
-import { normalizeFile } from './normalized.ts';
+import { normalizeProtoFile } from './normalized.ts';
 import { parseProtoFile } from './parser.ts';
 import { printProtoFile } from './printer.ts';
 import { TypeScope } from './scope.ts';
@@ -42,7 +42,7 @@ class ProtobufSchema implements ParsedSchema {
   }
 
   toNormalizedText(): string {
-    return printProtoFile(normalizeFile(this.file, this.types));
+    return printProtoFile(normalizeProtoFile(this.file, this.types));
   }
 
   toIdentityKey(): string {

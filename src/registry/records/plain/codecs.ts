@@ -50,7 +50,7 @@ async function wrapCodec(
   innerCodec: RecordCodec,
 ): Promise<RecordCodec> {
   if (wrapper === 'gzip') return (await import('./gzip.ts')).createGzipCodec(innerCodec);
-  return (await import('./windows.ts')).createWindowCodec(wrapper, innerCodec);
+  return (await import('./windows.ts')).createWindowedKeyCodec(wrapper, innerCodec);
 }
 
 function toResolvedSchema(

@@ -105,7 +105,7 @@ export function stringifyDataFormat({ wrappers, name, file, message }: DataForma
 }
 
 /** Without a schema, JSON does not tell the types of Protobuf's fields. */
-export const canEncode = ({ name }: DataFormat): boolean => name !== 'raw-protobuf';
+export const canEncodeDataFormat = ({ name }: DataFormat): boolean => name !== 'raw-protobuf';
 
 /**
  * Whether the data is a single text or number, which people read and type without JSON's quotation

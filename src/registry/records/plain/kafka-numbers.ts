@@ -6,7 +6,7 @@ import { formatCountWithNoun } from '../../../basics/plural.ts';
 import { type Json, JsonNumber } from '../../formats/json-text.ts';
 import type { RecordCodec } from '../codec.ts';
 import { createMismatchError, parseRecordJson } from '../mismatch.ts';
-import { formatDouble, formatFloat, roundToFloat, NON_FINITE_NAMES } from '../numbers.ts';
+import { formatDouble, formatFloat, roundToFloat, NON_FINITE_NUMBER_NAMES } from '../numbers.ts';
 import type { NumberFormatName } from './data-format.ts';
 
 interface NumberType {
@@ -62,7 +62,7 @@ function parseFloatingPoint(
   round: (number: JsonNumber) => number,
 ): number {
   const digits = toNumberText(json);
-  if (NON_FINITE_NAMES.includes(digits)) return Number(digits);
+  if (NON_FINITE_NUMBER_NAMES.includes(digits)) return Number(digits);
 
   const [, sign, integerPart, fraction, exponent = ''] =
     /^([+-]?)(?=\.?\d)(\d*)(?:\.(\d*))?(e[+-]?\d+)?$/i.exec(digits) ?? [];

@@ -22,16 +22,16 @@ import {
   JsonNumber,
   type JsonObject,
 } from '../../formats/json-text.ts';
-import { parseLogicalTime, formatLogicalTime } from '../avro-times.ts';
+import { parseAvroDateOrTime, formatAvroDateOrTime } from '../avro-times.ts';
 import type { RecordCodec } from '../codec.ts';
 import {
-  joinMemberPath,
+  appendToJsonPath,
   createMismatchError,
   parseRecordJson,
   requireString,
-  createPathError,
+  createErrorAtJsonPath,
 } from '../mismatch.ts';
-import { formatDouble, NON_FINITE_NAMES } from '../numbers.ts';
+import { formatDouble, NON_FINITE_NUMBER_NAMES } from '../numbers.ts';
 import { decodeUtf8Strictly } from '../utf8.ts';
 
 const MAX_DEPTH = 256;
@@ -124,7 +124,7 @@ class Unpacker {
       if (nsec >= NANOS_PER_SECOND) throw new Error(`a timestamp has ${nsec} nanoseconds`);
 
       const epochNanos = BigInt(sec) * NANOS_PER_SECOND + BigInt(nsec);
-      const time = formatLogicalTime(epochNanos, NANOS_LOGICAL_TYPE);
+      const time = formatAvroDateOrTime(epochNanos, NANOS_LOGICAL_TYPE);
       const trimmedTime = time?.replace(/\.?(?:000)+Z$/, 'Z');
       if (trimmedTime !== undefined) return `{"$timestamp":"${trimmedTime}"}`;
     }
@@ -224,13 +224,13 @@ function* encodeObject(json: JsonObject, path: string): Generator<Uint8Array> {
     yield encodeCollectionHeader(0x80, 0xde, json.size);
     for (const [name, value] of json) {
       yield* encodeValue(name, path);
-      yield* encodeValue(value, joinMemberPath(path, name));
+      yield* encodeValue(value, appendToJsonPath(path, name));
     }
     return;
   }
 
   const content = json.get(tag) ?? null;
-  const tagPath = joinMemberPath(path, tag);
+  const tagPath = appendToJsonPath(path, tag);
   if (tag !== '$map') {
     yield ENCODER.encode(parseTaggedValue(tag, content, tagPath));
     return;
@@ -249,7 +249,7 @@ function parseTaggedValue(tag: string, content: Json, path: string): Uint8Array 
   if (tag === '$binary') return parseBinary(content, path);
   if (tag === '$timestamp') return parseTimestamp(content, path);
   if (tag === '$float') {
-    if (!NON_FINITE_NAMES.includes(content)) {
+    if (!NON_FINITE_NUMBER_NAMES.includes(content)) {
       throw createMismatchError(path, '"NaN", "Infinity" or "-Infinity"', content);
     }
     return Number(content);
@@ -265,7 +265,8 @@ function parseTaggedValue(tag: string, content: Json, path: string): Uint8Array 
 }
 
 function requirePair(json: Json, expected: string, path: string): readonly [Json, Json] {
-  if (!isArray(json) || json.length !== 2) throw createPathError(path, `expected ${expected}`);
+  if (!isArray(json) || json.length !== 2)
+    throw createErrorAtJsonPath(path, `expected ${expected}`);
   return json as readonly [Json, Json];
 }
 
@@ -281,7 +282,8 @@ function parseBinary(json: Json, path: string): Uint8Array {
 function parseTimestamp(json: Json, path: string): ExtData {
   const text = requireString(json, path);
   const nanos =
-    parseLogicalTime(text, NANOS_LOGICAL_TYPE) ?? parseLogicalTime(`${text}Z`, NANOS_LOGICAL_TYPE);
+    parseAvroDateOrTime(text, NANOS_LOGICAL_TYPE) ??
+    parseAvroDateOrTime(`${text}Z`, NANOS_LOGICAL_TYPE);
   if (nanos === undefined) {
     throw createMismatchError(path, 'a time such as "2026-01-31T12:00:00Z"', json);
   }

@@ -1,6 +1,6 @@
 /** Proposes a format for binary keys or values, where a sample of them leaves little doubt. */
 import { readProtobufFields, GROUP_START } from '../../../wire/protobuf-fields.ts';
-import { tryDecodePrintable } from '../utf8.ts';
+import { tryDecodePrintableText } from '../utf8.ts';
 import type { DataFormat, WrapperFormatName } from './data-format.ts';
 
 type Samples = readonly Uint8Array[];
@@ -34,7 +34,7 @@ export function guessDataFormat(
 const toDataView = (bytes: Uint8Array): DataView =>
   new DataView(bytes.buffer, bytes.byteOffset, bytes.length);
 
-const isText = (bytes: Uint8Array): boolean => tryDecodePrintable(bytes) !== undefined;
+const isText = (bytes: Uint8Array): boolean => tryDecodePrintableText(bytes) !== undefined;
 
 const isGzip = (bytes: Uint8Array): boolean =>
   bytes[0] === 0x1f && bytes[1] === 0x8b && bytes[2] === 8;

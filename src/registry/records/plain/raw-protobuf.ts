@@ -15,7 +15,7 @@ import {
 } from '../../../wire/protobuf-fields.ts';
 import type { RecordCodec } from '../codec.ts';
 import { formatDouble, formatFloat } from '../numbers.ts';
-import { tryDecodePrintable } from '../utf8.ts';
+import { tryDecodePrintableText } from '../utf8.ts';
 
 /** The limit of Protobuf's own parsers. */
 const MAX_DEPTH = 100;
@@ -64,7 +64,7 @@ function formatField(field: ProtobufField<Uint8Array>, depth: number): string {
     return `{"int32":${integer},"float":${float}}`;
   }
 
-  const text = tryDecodePrintable(content);
+  const text = tryDecodePrintableText(content);
   // A message begins with a line break if its first field has a length.
   if (text !== undefined && !/^[\t\n\r]/.test(text)) return JSON.stringify(text);
 

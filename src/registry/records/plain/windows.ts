@@ -5,13 +5,13 @@
 import { formatCountWithNoun } from '../../../basics/plural.ts';
 import { getErrorMessage } from '../../../basics/thrown.ts';
 import { isObject, type Json, JsonNumber, printJson } from '../../formats/json-text.ts';
-import { parseLogicalTime, formatLogicalTime } from '../avro-times.ts';
+import { parseAvroDateOrTime, formatAvroDateOrTime } from '../avro-times.ts';
 import type { RecordCodec } from '../codec.ts';
 import {
   createMismatchError,
   parseRecordJson,
   createUnknownFieldError,
-  createPathError,
+  createErrorAtJsonPath,
 } from '../mismatch.ts';
 import type { WrapperFormatName } from './data-format.ts';
 
@@ -54,7 +54,10 @@ const MAX_SEQUENCE = 0x7fff_ffffn;
 
 type Window = Partial<Record<WindowMember, bigint>>;
 
-export function createWindowCodec(name: keyof typeof LAYOUTS, keyCodec: RecordCodec): RecordCodec {
+export function createWindowedKeyCodec(
+  name: keyof typeof LAYOUTS,
+  keyCodec: RecordCodec,
+): RecordCodec {
   const { sizeBytes, members } = LAYOUTS[name];
   const memberNames = ['key', ...members.map(([member]) => member)];
 
@@ -74,7 +77,7 @@ export function createWindowCodec(name: keyof typeof LAYOUTS, keyCodec: RecordCo
 
         const isTime = options?.isReadable === true && member !== 'sequence';
         const valueText = isTime
-          ? JSON.stringify(formatLogicalTime(value, MILLIS_LOGICAL_TYPE))
+          ? JSON.stringify(formatAvroDateOrTime(value, MILLIS_LOGICAL_TYPE))
           : value;
         return `"${member}":${valueText}`;
       });
@@ -98,7 +101,7 @@ export function createWindowCodec(name: keyof typeof LAYOUTS, keyCodec: RecordCo
         throw createUnknownFieldError('', unknownName, name, memberNames);
       }
       const missingName = memberNames.find((memberName) => !json.has(memberName));
-      if (missingName !== undefined) throw createPathError(missingName, 'is missing');
+      if (missingName !== undefined) throw createErrorAtJsonPath(missingName, 'is missing');
 
       const key = withKeyErrorPath(() => keyCodec.encode(printJson(json.get('key') ?? null)));
       const data = new Uint8Array(key.length + sizeBytes);
@@ -132,8 +135,8 @@ function parseWindowMember(member: WindowMember, json: Json): bigint {
   // A time without a zone is UTC.
   const time =
     typeof json === 'string'
-      ? (parseLogicalTime(json, MILLIS_LOGICAL_TYPE) ??
-        parseLogicalTime(`${json}Z`, MILLIS_LOGICAL_TYPE))
+      ? (parseAvroDateOrTime(json, MILLIS_LOGICAL_TYPE) ??
+        parseAvroDateOrTime(`${json}Z`, MILLIS_LOGICAL_TYPE))
       : undefined;
   if (time === undefined) {
     throw createMismatchError(
@@ -148,13 +151,13 @@ function parseWindowMember(member: WindowMember, json: Json): bigint {
 function validateWindow({ start = 0n, end = start, sequence = 0n }: Window): void {
   for (const [member, time] of Object.entries({ start, end })) {
     if (time < 0n || time > MAX_TIME_MS) {
-      throw createPathError(member, `${time} is not the time of a window`);
+      throw createErrorAtJsonPath(member, `${time} is not the time of a window`);
     }
   }
 
   if (end < start) throw new Error(`the window ends at ${end}, before its start at ${start}`);
   if (sequence < 0n || sequence > MAX_SEQUENCE) {
-    throw createPathError('sequence', `${sequence} is not from 0 to ${MAX_SEQUENCE}`);
+    throw createErrorAtJsonPath('sequence', `${sequence} is not from 0 to ${MAX_SEQUENCE}`);
   }
 }
 
@@ -162,6 +165,6 @@ function withKeyErrorPath<T>(convert: () => T): T {
   try {
     return convert();
   } catch (error) {
-    throw createPathError('key', getErrorMessage(error));
+    throw createErrorAtJsonPath('key', getErrorMessage(error));
   }
 }
