@@ -58,7 +58,7 @@ export const toJaasUserOptions = (users: Iterable<readonly [string, string]>): [
   [...users].map(([user, password]) => [USER_OPTION_PREFIX + user, password]);
 
 /** Returns the passwords by user name. A module of another mechanism has no users. */
-export function readModuleUsers(
+export function readJaasPasswordsByUser(
   module: JaasModule | undefined,
   mechanism: Mechanism,
 ): ReadonlyMap<string, string> {
@@ -80,7 +80,7 @@ export function requirePasswordsByUser(
   mechanism: Mechanism,
   listenerName: string,
 ): ReadonlyMap<string, string> {
-  if (module !== undefined) return readModuleUsers(module, mechanism);
+  if (module !== undefined) return readJaasPasswordsByUser(module, mechanism);
 
   const name = `listener.name.${listenerName.toLowerCase()}.${mechanism.toLowerCase()}.sasl.jaas.config`;
   throw new SettingsError(

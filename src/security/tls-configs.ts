@@ -15,7 +15,7 @@ import {
   type StoreEntry,
   StoreProblem,
 } from './stores/entries.ts';
-import { readStore } from './stores/store.ts';
+import { readKeyOrTrustStore } from './stores/store.ts';
 
 const TLS_CONFIG_NAMES = [
   'ssl.keystore.location',
@@ -205,7 +205,7 @@ function loadStore(
       inlineText === null
         ? files.readFile(path ?? '')
         : Buffer.from(`${chain ?? ''}\n${inlineText}`);
-    const contents = readStore(bytes, { storePassword, keyPassword }, isKeyStore);
+    const contents = readKeyOrTrustStore(bytes, { storePassword, keyPassword }, isKeyStore);
     if (!isKeyStore && contents.trustedCertificates.length === 0) {
       throw new StoreProblem('has no certificate to trust');
     }

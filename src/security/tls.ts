@@ -130,7 +130,7 @@ export class ListenerTls {
     if (wasCheckedRecently) return undefined;
 
     this.#lastExpiryCheck = { tlsOptions, checkedAtMs: nowMs };
-    return buildExpiryWarning(tlsOptions, this.#listenerName, nowMs);
+    return buildCertificateExpiryWarning(tlsOptions, this.#listenerName, nowMs);
   }
 
   /**
@@ -148,7 +148,7 @@ export const DAY_MS = 24 * 60 * 60 * 1000;
 const EXPIRY_WARNING_DAYS = 30;
 
 /** Clients reject expired certificates, and without this warning only they would report it. */
-export function buildExpiryWarning(
+export function buildCertificateExpiryWarning(
   { identities }: TlsTerms,
   listenerName: string,
   nowMs: number,

@@ -8,7 +8,7 @@ import { loadClientConfig, createKafkaClient } from '../../src/cli/client/client
 import type { ClientConfig } from '../../src/client/kafka-client.ts';
 import { LOGIN_MODULES } from '../../src/security/login-modules.ts';
 import { createIamResponder } from '../../src/security/msk-iam/responder.ts';
-import { checkBearer, checkJson } from '../../src/security/msk-iam/check.ts';
+import { authenticateIamBearerToken, authenticateIamJson } from '../../src/security/msk-iam/check.ts';
 import { encodeIamJson, encodeIamToken } from '../../src/security/msk-iam/messages.ts';
 import { type AwsKeys, computeSignature, type SignedRequest, signRequest } from '../../src/security/msk-iam/signature.ts';
 import { ErrorCode } from '../../src/wire/generated/errors.ts';
@@ -63,7 +63,7 @@ for (const form of FORMS)
   describe(`the check of an IAM login with ${form}`, () => {
     const verdictOn = (message: Buffer): string | undefined => {
       const around = { secrets: new Map(Object.entries(users)), nowMs: NOW_MS, random: new NodeRandom() };
-      const step = (form === 'AWS_MSK_IAM' ? checkJson : checkBearer)(message, around);
+      const step = (form === 'AWS_MSK_IAM' ? authenticateIamJson : authenticateIamBearerToken)(message, around);
       if (step.kind === 'challenge') return undefined;
       return step.kind === 'done' ? step.principal.name : step.message;
     };

@@ -1,6 +1,6 @@
 import { expect } from 'chai';
 import { createCertificate } from '../../src/security/auto/certificates.ts';
-import { DAY_MS, buildExpiryWarning } from '../../src/security/tls.ts';
+import { DAY_MS, buildCertificateExpiryWarning } from '../../src/security/tls.ts';
 
 describe('The certificate of a listener', () => {
   const nowMs = Date.UTC(2030, 4, 10);
@@ -10,7 +10,7 @@ describe('The certificate of a listener', () => {
       const { certificate, key } = createCertificate({ subject: [{ CN: 'broker' }], ...times });
       return { certificates: certificate, key };
     });
-    return buildExpiryWarning({ identities, trusted: undefined, protocols: [], ciphers: undefined }, 'CLIENTS', nowMs);
+    return buildCertificateExpiryWarning({ identities, trusted: undefined, protocols: [], ciphers: undefined }, 'CLIENTS', nowMs);
   };
 
   it('causes a warning from 30 days before it expires', () => {

@@ -9,7 +9,7 @@ import type { Profile } from '../../profile/profile.ts';
 import { getUncheckedAclWarnings } from '../../lab/report/unchecked-rights.ts';
 import { readAuthorizerSettings } from '../../security/authorizer.ts';
 import { parseJaasModule } from '../../security/jaas.ts';
-import { readModuleUsers } from '../../security/login-modules.ts';
+import { readJaasPasswordsByUser } from '../../security/login-modules.ts';
 import { parseListenerConfigs } from '../../server/listener-config.ts';
 import { WILDCARD } from '../../wire/acl.ts';
 import { ANONYMOUS_PRINCIPAL } from '../../wire/principal.ts';
@@ -90,5 +90,5 @@ function listClientUsers(settings: BrokerConfigs): readonly string[] {
   if (jaasConfig === undefined) return [];
 
   const loginModule = parseJaasModule(jaasConfig, 'sasl.jaas.config');
-  return [...readModuleUsers(loginModule, 'PLAIN').keys()];
+  return [...readJaasPasswordsByUser(loginModule, 'PLAIN').keys()];
 }

@@ -8,7 +8,12 @@ import { randomCanonicalUuid } from '../../wire/uuid.ts';
 import type { Random } from '../../world/random.ts';
 import { acceptBearerToken, readClientMessage } from '../oauth/oauthbearer.ts';
 import type { SaslStep } from '../sasl/mechanism.ts';
-import { getTokenHost, decodeIamJson, decodeIamToken, IAM_PAYLOAD_VERSION } from './messages.ts';
+import {
+  getIamTokenSigningHost,
+  decodeIamJson,
+  decodeIamToken,
+  IAM_PAYLOAD_VERSION,
+} from './messages.ts';
 import {
   CREDENTIAL_PARAMETER,
   DATE_PARAMETER,
@@ -36,7 +41,7 @@ const denyAccess = (cause: string): SaslStep => ({
   message: `Access denied: ${cause}`,
 });
 
-export function checkJson(message: Buffer, context: IamCheckContext): SaslStep {
+export function authenticateIamJson(message: Buffer, context: IamCheckContext): SaslStep {
   const request = decodeIamJson(message);
   if (request === undefined) {
     return denyAccess(
@@ -57,7 +62,7 @@ export function checkJson(message: Buffer, context: IamCheckContext): SaslStep {
   };
 }
 
-export function checkBearer(message: Buffer, context: IamCheckContext): SaslStep {
+export function authenticateIamBearerToken(message: Buffer, context: IamCheckContext): SaslStep {
   const { token = '', authorizationId = '' } = readClientMessage(message) ?? {};
   const request = decodeIamToken(token);
   if (request === undefined) {
@@ -70,8 +75,8 @@ export function checkBearer(message: Buffer, context: IamCheckContext): SaslStep
   if (problem !== undefined) return denyAccess(problem);
 
   const { accessKeyId, region } = parseCredential(request);
-  if (request.host !== getTokenHost(region)) {
-    return denyAccess(`the host of the token is not ${getTokenHost('REGION')}`);
+  if (request.host !== getIamTokenSigningHost(region)) {
+    return denyAccess(`the host of the token is not ${getIamTokenSigningHost('REGION')}`);
   }
 
   return acceptBearerToken(

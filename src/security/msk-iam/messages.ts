@@ -26,7 +26,7 @@ const SIGNED_PARAMETERS = [
 ];
 
 /** A token is valid for all brokers of a region. Nobody connects to this host. */
-export const getTokenHost = (region: string): string => `kafka.${region}.amazonaws.com`;
+export const getIamTokenSigningHost = (region: string): string => `kafka.${region}.amazonaws.com`;
 
 const buildParameters = ({ query, signature }: SignedRequest): ReadonlyMap<string, string> =>
   new Map(query).set(SIGNATURE_PARAMETER, signature).set(USER_AGENT_PARAMETER, 'blumfeld');

@@ -1,7 +1,7 @@
 /** The client side of Amazon MSK's IAM login. */
 import { type SaslResponder, createBearerResponder } from '../sasl-client.ts';
 import {
-  getTokenHost,
+  getIamTokenSigningHost,
   encodeIamJson,
   parseIamJsonMembers,
   encodeIamToken,
@@ -18,7 +18,7 @@ export function createIamResponder(
   nowMs: number,
 ): SaslResponder {
   if (mechanism === 'OAUTHBEARER') {
-    const request = signRequest(keys, getTokenHost(region), region, nowMs);
+    const request = signRequest(keys, getIamTokenSigningHost(region), region, nowMs);
     // No SASL extensions are sent.
     return createBearerResponder(encodeIamToken(request), []);
   }

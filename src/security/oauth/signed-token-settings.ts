@@ -12,7 +12,7 @@ import { loadTlsOptions } from '../tls-configs.ts';
 import type { KeySetOptions } from './key-set.ts';
 import type { SignedTokenSettings } from './signed-tokens.ts';
 
-export type KeySettings = Pick<
+export type JwksSettings = Pick<
   KeySetOptions,
   'url' | 'tls' | 'refreshMs' | 'retryBackoffMs' | 'retryBackoffMaxMs'
 >;
@@ -64,7 +64,7 @@ export function readSignedTokenSettings(settings: MechanismSettings): SignedToke
 }
 
 /** Throws SettingsError. */
-export function readKeySetSettings(settings: MechanismSettings): KeySettings {
+export function readKeySetSettings(settings: MechanismSettings): JwksSettings {
   const url = readString(settings, URL_CONFIG);
   if (url === '') {
     throwSettingsError(

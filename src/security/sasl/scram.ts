@@ -7,7 +7,7 @@
  */
 import { createHash, createHmac, timingSafeEqual } from 'node:crypto';
 import type { Random } from '../../world/random.ts';
-import { readModuleUsers } from '../login-modules.ts';
+import { readJaasPasswordsByUser } from '../login-modules.ts';
 import type {
   SaslExchange,
   MechanismSetup,
@@ -47,7 +47,7 @@ export const createScramSetup =
   (hash: ScramHash): MechanismSetup =>
   ({ loginModule, getConfig }) => {
     // Both SCRAM mechanisms have the same login module.
-    const passwordByUser = readModuleUsers(loginModule, 'SCRAM-SHA-256');
+    const passwordByUser = readJaasPasswordsByUser(loginModule, 'SCRAM-SHA-256');
     const tokenSecret = getConfig('delegation.token.secret.key');
     const findCredential = createScramCredentialLookup(hash, passwordByUser, tokenSecret);
     return (services) => createExchange(hash.name, findCredential, services);

@@ -9,9 +9,9 @@ import type { rc2 as Rc2, util as Util } from 'node-forge';
 import { readNodeBytes, readOid, type Asn1Node, getChildNodes } from '../asn1-nodes.ts';
 import {
   derivePbkdf2Key,
-  PURPOSE_IV,
+  KDF_PURPOSE_IV,
   readIterations,
-  PURPOSE_KEY,
+  KDF_PURPOSE_CIPHER_KEY,
   derivePkcs12Key,
 } from './pkcs12-keys.ts';
 
@@ -85,8 +85,8 @@ function decryptLegacy(
   const [name, keyBytes] = cipher;
   const deriveBytes = (purpose: number, size: number): Buffer =>
     derivePkcs12Key(password, readNodeBytes(salt), readIterations(rounds), purpose, size);
-  const key = deriveBytes(PURPOSE_KEY, keyBytes);
-  const iv = deriveBytes(PURPOSE_IV, IV_BYTES);
+  const key = deriveBytes(KDF_PURPOSE_CIPHER_KEY, keyBytes);
+  const iv = deriveBytes(KDF_PURPOSE_IV, IV_BYTES);
 
   if (name === 'rc2') return decryptRc2(key, iv, data);
   // Triple DES with two keys uses the first key again as the third.

@@ -12,8 +12,8 @@ import {
 } from '../asn1-nodes.ts';
 
 /** The purposes of derived keys, with their ids in the RFC. */
-export const PURPOSE_KEY = 1;
-export const PURPOSE_IV = 2;
+export const KDF_PURPOSE_CIPHER_KEY = 1;
+export const KDF_PURPOSE_IV = 2;
 const PURPOSE_MAC = 3;
 
 const DIGEST_BY_OID: Readonly<Record<string, readonly [name: string, blockBytes: number]>> = {

@@ -11,7 +11,7 @@ import { type KeyStoreContents, StoreProblem, type StorePasswords } from './entr
  * Throws StoreProblem. `shouldReadKeys`: false for a trust store, because its keys need not be
  * decrypted.
  */
-export function readStore(
+export function readKeyOrTrustStore(
   bytes: Buffer,
   passwords: StorePasswords,
   shouldReadKeys: boolean,

@@ -1,7 +1,7 @@
 import { X509Certificate } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import { expect } from 'chai';
-import { readStore } from '../../../src/security/stores/store.ts';
+import { readKeyOrTrustStore } from '../../../src/security/stores/store.ts';
 import { StoreProblem } from '../../../src/security/stores/entries.ts';
 
 const stored = (name: string): Buffer => readFileSync(`test/fixtures/stores/${name}`);
@@ -23,7 +23,7 @@ describe('Key stores and trust stores', () => {
   };
   for (const [name, secrets] of Object.entries(withKeys)) {
     it(`are read with their keys: ${name}`, () => {
-      const { keys, trustedCertificates } = readStore(stored(name), secrets, true);
+      const { keys, trustedCertificates } = readKeyOrTrustStore(stored(name), secrets, true);
       const [entry] = keys;
       if (entry === undefined) throw new Error('no key');
       expect(keys).to.have.length(1);
@@ -35,14 +35,18 @@ describe('Key stores and trust stores', () => {
 
   for (const name of ['trust.p12', 'trust.jks']) {
     it(`may contain only certificates: ${name}`, () => {
-      const { keys, trustedCertificates } = readStore(stored(name), { storePassword: STORE, keyPassword: undefined }, false);
+      const { keys, trustedCertificates } = readKeyOrTrustStore(
+        stored(name),
+        { storePassword: STORE, keyPassword: undefined },
+        false,
+      );
       expect(keys).to.deep.equal([]);
       expect(trustedCertificates.map((one) => one.toString('base64'))).to.deep.equal([reference]);
     });
   }
 
   it('may contain a key and the CA of clients: key-and-trust.p12', () => {
-    const { keys, trustedCertificates, entries } = readStore(
+    const { keys, trustedCertificates, entries } = readKeyOrTrustStore(
       stored('key-and-trust.p12'),
       { storePassword: STORE, keyPassword: undefined },
       true,
@@ -69,7 +73,7 @@ describe('Key stores and trust stores', () => {
       ['older-openssl.pem', { storePassword: undefined, keyPassword: wrong }, 'key'],
     ] as const;
     for (const [name, secrets, secret] of cases) {
-      const problem = problemOf(() => readStore(stored(name), secrets, true));
+      const problem = problemOf(() => readKeyOrTrustStore(stored(name), secrets, true));
       expect([name, problem.passwordKind, problem.message.includes(wrong)]).to.deep.equal([name, secret, false]);
     }
   });
@@ -82,7 +86,7 @@ describe('Key stores and trust stores', () => {
         damaged[at] = (damaged[at] ?? 0) ^ 0x41;
         for (const bytes of [damaged, whole.subarray(0, at)]) {
           try {
-            readStore(bytes, withKeys[name], true);
+            readKeyOrTrustStore(bytes, withKeys[name], true);
           } catch (error) {
             expect(error, `${name} at ${at}: ${String(error)}`).to.be.instanceOf(StoreProblem);
           }
