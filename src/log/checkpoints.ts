@@ -8,7 +8,7 @@
  * Apache Kafka's LogManager and ReplicaManager.checkpointHighWatermarks.
  */
 import type { Files } from '../world/files.ts';
-import { runInSlices, type TimeSlicerClock, ClockTimeSlicer } from '../world/slices.ts';
+import { runInTimeSlices, type TimeSlicerClock, ClockTimeSlicer } from '../world/slices.ts';
 import { forEachStepwise } from '../basics/stepwise.ts';
 import {
   formatCheckpoint,
@@ -243,7 +243,7 @@ export class Checkpoints {
             );
           }
         });
-        await runInSlices(formatSteps, new ClockTimeSlicer(this.#options.clock));
+        await runInTimeSlices(formatSteps, new ClockTimeSlicer(this.#options.clock));
 
         const text = formatCheckpoint(lines);
         const path = `${this.#options.path}/${fileName}`;

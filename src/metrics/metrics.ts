@@ -10,7 +10,7 @@ import type { DispatchMiddleware } from '../api/dispatching.ts';
 import { ErrorCode } from '../wire/generated/errors.ts';
 import type { Clock } from '../world/clock.ts';
 import type { ProcessMetrics } from '../world/vitals.ts';
-import { runInSlices, ClockTimeSlicer } from '../world/slices.ts';
+import { runInTimeSlices, ClockTimeSlicer } from '../world/slices.ts';
 import { ClusterChangeCounters, writeClusterMetrics } from './cluster-metrics.ts';
 import {
   CONTENT_TYPES,
@@ -89,8 +89,8 @@ export class Metrics {
     this.#requestTimes.write(exposition);
 
     const timeSlicer = new ClockTimeSlicer(clock);
-    await runInSlices(writePartitionMetrics(services, exposition), timeSlicer);
-    await runInSlices(writeClusterMetrics(services, exposition), timeSlicer);
+    await runInTimeSlices(writePartitionMetrics(services, exposition), timeSlicer);
+    await runInTimeSlices(writeClusterMetrics(services, exposition), timeSlicer);
 
     this.#changeCounters.write(services, exposition);
     writeDirectoryMetrics(services, exposition);

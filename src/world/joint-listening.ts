@@ -9,7 +9,7 @@ const MAX_ATTEMPTS = 20;
 /** Errors for an address or an address family that the machine does not have. */
 const ADDRESS_UNAVAILABLE_CODES = new Set(['EADDRNOTAVAIL', 'EAFNOSUPPORT', 'EINVAL']);
 
-export type OpenListeningSocket = (address: string, port: number) => Promise<ListeningSocket>;
+export type ListeningSocketOpener = (address: string, port: number) => Promise<ListeningSocket>;
 
 /**
  * Opens the same port on all addresses. Skips an address that the machine does not have, for
@@ -19,7 +19,7 @@ export type OpenListeningSocket = (address: string, port: number) => Promise<Lis
 export async function listenOnAllAddresses(
   addresses: readonly string[],
   port: number,
-  openSocket: OpenListeningSocket,
+  openSocket: ListeningSocketOpener,
 ): Promise<ListeningSocket> {
   for (let attempt = 1; ; attempt++) {
     try {
@@ -35,7 +35,7 @@ export async function listenOnAllAddresses(
 async function openAll(
   addresses: readonly string[],
   port: number,
-  openSocket: OpenListeningSocket,
+  openSocket: ListeningSocketOpener,
 ): Promise<ListeningSocket> {
   const sockets: ListeningSocket[] = [];
   const close = async (): Promise<void> => {
@@ -64,7 +64,7 @@ async function openAll(
 export async function assertPortFree(
   addresses: readonly string[],
   port: number,
-  openSocket: OpenListeningSocket,
+  openSocket: ListeningSocketOpener,
 ): Promise<void> {
   for (const address of addresses) {
     try {

@@ -36,13 +36,13 @@ export interface LockClaim extends LockClaimant {
  */
 export type LockStatus = 'free' | 'taken' | 'ownerMayBeAlive';
 
-export const formatClaim = (claim: LockClaim): string => `${JSON.stringify(claim)}\n`;
+export const formatLockClaim = (claim: LockClaim): string => `${JSON.stringify(claim)}\n`;
 
 /**
  * Parses the claim in the first line; undefined if there is none. Other releases may have written
  * fewer fields.
  */
-export function parseClaim(text: string): Partial<LockClaim> | undefined {
+export function parseLockClaim(text: string): Partial<LockClaim> | undefined {
   const [line = ''] = text.split('\n');
   return tryParseJsonObjectOrArray(line);
 }

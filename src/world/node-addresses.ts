@@ -134,7 +134,7 @@ const ipv4ToNumber = (address: string): number | undefined =>
     : undefined;
 
 /** Replaces the zone in an address by the number of the interface, as Java does. */
-export function withZoneNumber(address: string): string {
+export function withNumericIpv6Zone(address: string): string {
   const [addressWithoutZone = '', zone] = address.split('%');
   if (zone === undefined) return address;
 

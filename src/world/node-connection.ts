@@ -7,7 +7,7 @@ import {
   unmapIpv4Address,
   type PublishedAddress,
   chooseAdvertisedAddress,
-  withZoneNumber,
+  withNumericIpv6Zone,
 } from './node-addresses.ts';
 import { replaceTrackedSocket } from './node-descriptors.ts';
 import { endGracefully, runWhenSocketIdle } from './node-ending.ts';
@@ -108,7 +108,7 @@ export function getConnectionAddresses(
       advertisedAddress?.host ??
       (isWildcardListener ? chooseAdvertisedAddress(localAddress, remoteAddress) : localAddress),
     localPort: advertisedAddress?.port ?? socket.localPort ?? 0,
-    remoteHost: withZoneNumber(remoteAddress),
+    remoteHost: withNumericIpv6Zone(remoteAddress),
     remotePort: socket.remotePort ?? 0,
   };
 }

@@ -108,16 +108,16 @@ function suspendExcessFiles(): void {
 }
 
 /** Call it as soon as the file has a descriptor. */
-export function trackFile(file: SuspendableFile): void {
+export function trackFileDescriptor(file: SuspendableFile): void {
   suspendExcessFiles();
   openFiles.add(file);
 }
 
-export function untrackFile(file: SuspendableFile): void {
+export function untrackFileDescriptor(file: SuspendableFile): void {
   openFiles.delete(file);
 }
 
-export function countSocketDescriptor(socket: Socket): void {
+export function trackSocketDescriptor(socket: Socket): void {
   suspendExcessFiles();
   openSockets.add(socket);
   socket.once('close', () => openSockets.delete(socket));
@@ -128,15 +128,15 @@ export function countSocketDescriptor(socket: Socket): void {
  * `close`.
  */
 export function replaceTrackedSocket(oldSocket: Socket, newSocket: Socket): void {
-  if (openSockets.delete(oldSocket)) countSocketDescriptor(newSocket);
+  if (openSockets.delete(oldSocket)) trackSocketDescriptor(newSocket);
 }
 
 /**
  * Counts an accepted connection. Closes it and returns false if its descriptor is needed for files.
  */
-export function admitWithinDescriptorLimit(socket: Socket): boolean {
+export function admitSocketWithinDescriptorLimit(socket: Socket): boolean {
   if (openSockets.size < getMaxSockets()) {
-    countSocketDescriptor(socket);
+    trackSocketDescriptor(socket);
     return true;
   }
 

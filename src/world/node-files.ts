@@ -20,9 +20,9 @@ import {
 } from './files.ts';
 import { FILE_IN_USE_ERROR_CODES } from './files-in-use.ts';
 import {
-  trackFile,
+  trackFileDescriptor,
   runDiskJob,
-  untrackFile,
+  untrackFileDescriptor,
   isMetadataLogPath,
   type SuspendableFile,
 } from './node-descriptors.ts';
@@ -32,7 +32,11 @@ import {
   createStorageFailure,
   runFsOperationAsync,
 } from './node-failures.ts';
-import { assertDirectoryLockNotLost, tryScheduleRemovalOnUnlock, lockFile } from './node-lock.ts';
+import {
+  assertDirectoryLockStillHeld,
+  tryScheduleRemovalOnUnlock,
+  tryLockFile,
+} from './node-lock.ts';
 import { getSystemCalls } from './node-system-calls.ts';
 
 /**
@@ -53,7 +57,7 @@ const CHUNKS_PER_WRITE = 1024;
 
 /** Works like `runFsOperation`, for operations that change the disk. */
 function runMutatingFsOperation<T>(operation: string, path: string, run: () => T): T {
-  assertDirectoryLockNotLost(operation, path);
+  assertDirectoryLockStillHeld(operation, path);
   return runFsOperation(operation, path, run);
 }
 
@@ -104,7 +108,7 @@ export class NodeFile implements OpenFile, SuspendableFile {
     this.flags = mode === 'read' ? OPEN_FLAGS_BY_MODE.read : OPEN_FLAGS_BY_MODE.write;
     this.openDescriptor = descriptor;
     this.register();
-    trackFile(this.unproxiedSelf);
+    trackFileDescriptor(this.unproxiedSelf);
   }
 
   /** Valid only until another file is used. */
@@ -140,7 +144,7 @@ export class NodeFile implements OpenFile, SuspendableFile {
       throw new StorageFailure('open', this.currentPath, 'replaced by another program');
     }
 
-    trackFile(this.unproxiedSelf);
+    trackFileDescriptor(this.unproxiedSelf);
     return descriptor;
   }
 
@@ -177,7 +181,7 @@ export class NodeFile implements OpenFile, SuspendableFile {
   private closeDescriptor(): void {
     const openDescriptor = this.openDescriptor;
     this.openDescriptor = undefined;
-    untrackFile(this.unproxiedSelf);
+    untrackFileDescriptor(this.unproxiedSelf);
     if (openDescriptor !== undefined) {
       runFsOperation('close', this.path, () => fs.closeSync(openDescriptor));
     }
@@ -579,7 +583,7 @@ export class NodeFiles implements Files {
   }
 
   hardLink(oldPath: string, newPath: string): boolean {
-    assertDirectoryLockNotLost('link', newPath);
+    assertDirectoryLockStillHeld('link', newPath);
     // In Wine, a removed name stays while the file is open under another name, and so does its
     // folder. Windows is untested.
     if (process.platform === 'win32') return false;
@@ -600,7 +604,7 @@ export class NodeFiles implements Files {
   }
 
   remove(path: string): void {
-    assertDirectoryLockNotLost('remove', path);
+    assertDirectoryLockStillHeld('remove', path);
     for (const file of findOpenFiles(path)) file.pin();
 
     retryWhileInUse(() => {
@@ -616,7 +620,7 @@ export class NodeFiles implements Files {
 
   // Removes a file or a directory tree asynchronously.
   async removeLater(path: string): Promise<void> {
-    assertDirectoryLockNotLost('remove', path);
+    assertDirectoryLockStillHeld('remove', path);
     for (const file of findOpenFiles(path)) file.pin();
     await runFsOperationAsync('remove', path, (callback) => removeTree(path, callback));
   }
@@ -651,6 +655,6 @@ export class NodeFiles implements Files {
   }
 
   lock(path: string): Promise<(() => void) | undefined> {
-    return lockFile(path);
+    return tryLockFile(path);
   }
 }

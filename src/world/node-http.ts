@@ -5,7 +5,7 @@ import type { HttpHandler } from './http.ts';
 import { listenOnAllAddresses } from './joint-listening.ts';
 import type { ListeningSocket, TlsListener } from './network.ts';
 import { resolveBindAddresses, WILDCARD_ADDRESSES, isWildcardHost } from './node-addresses.ts';
-import { admitWithinDescriptorLimit } from './node-descriptors.ts';
+import { admitSocketWithinDescriptorLimit } from './node-descriptors.ts';
 import type { HttpConnectionServer } from './node-http-serving.ts';
 import type { HttpTls } from './node-http-tls.ts';
 import { listenOnAddress } from './node-listening.ts';
@@ -43,7 +43,7 @@ export async function listenHttp(
   let serverPromise: Promise<HttpConnectionServer> | undefined;
   const accept = async (socket: Socket): Promise<void> => {
     socket.on('error', () => undefined);
-    if (!admitWithinDescriptorLimit(socket)) return;
+    if (!admitSocketWithinDescriptorLimit(socket)) return;
 
     // Only a failure to load is forgotten. A server that refuses one connection may have others,
     // which `close` has to close.

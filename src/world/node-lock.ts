@@ -16,9 +16,9 @@ import { StorageFailure } from './files.ts';
 import {
   type LockClaim,
   type LockClaimant,
-  formatClaim,
+  formatLockClaim,
   determineLockStatus,
-  parseClaim,
+  parseLockClaim,
 } from './lock-claim.ts';
 import { isLocalDisk, isProcessRunning, describeCurrentProcess } from './node-claimant.ts';
 import { runFsOperation, getSystemErrorCode } from './node-failures.ts';
@@ -126,7 +126,7 @@ class HeldLock {
   #writeClaim(): void {
     // A changed `answer` shows other brokers that the owner is alive.
     this.#claim = { ...this.#claim, answer: generateRandomToken() };
-    this.#claimText = formatClaim(this.#claim);
+    this.#claimText = formatLockClaim(this.#claim);
     fs.writeSync(this.#descriptor, this.#claimText, 0, 'latin1');
     // Cuts off the questions of other brokers, and the rest of a longer claim.
     fs.ftruncateSync(this.#descriptor, this.#claimText.length);
@@ -147,7 +147,7 @@ class HeldLock {
     this.#recordCheckTime();
     if (this.#isLost || text === undefined || text === this.#claimText) return;
 
-    const storedClaim = parseClaim(text);
+    const storedClaim = parseLockClaim(text);
     if (storedClaim !== undefined && storedClaim.id !== this.#claim.id) this.#isLost = true;
     else ignoreErrors(() => this.#writeClaim());
   }
@@ -192,7 +192,7 @@ const heldLocks = new Set<HeldLock>();
  * Called before each write to `path`. Throws StorageFailure if another broker has taken over the
  * directory.
  */
-export function assertDirectoryLockNotLost(operation: string, path: string): void {
+export function assertDirectoryLockStillHeld(operation: string, path: string): void {
   for (const lock of heldLocks) lock.assertOwned(operation, path);
 }
 
@@ -208,7 +208,7 @@ export function tryScheduleRemovalOnUnlock(path: string): boolean {
  * function that unlocks the file, or to undefined if the file is already locked. This takes several
  * seconds only if the file contains a claim whose owner may or may not be alive.
  */
-export async function lockFile(
+export async function tryLockFile(
   path: string,
   lockFunctions: LockFunctions = DEFAULT_LOCK_FUNCTIONS,
 ): Promise<(() => void) | undefined> {
@@ -294,7 +294,7 @@ async function tryClaim(
 ): Promise<HeldLock | undefined> {
   const status = isNew
     ? 'free'
-    : determineLockStatus(parseClaim(readText(path) ?? ''), claimant, lockFunctions.isRunning);
+    : determineLockStatus(parseLockClaim(readText(path) ?? ''), claimant, lockFunctions.isRunning);
   if (status === 'taken') return undefined;
   if (status === 'ownerMayBeAlive') {
     const isOwnerAlive = await probeOwner(path, lockFunctions.maxOwnerPolls);

@@ -26,7 +26,7 @@ import {
   getConnectionAddresses,
   NodeConnection,
 } from './node-connection.ts';
-import { admitWithinDescriptorLimit, countSocketDescriptor } from './node-descriptors.ts';
+import { admitSocketWithinDescriptorLimit, trackSocketDescriptor } from './node-descriptors.ts';
 import { listenOnAddress } from './node-listening.ts';
 
 /**
@@ -64,8 +64,9 @@ export interface NodeNetworkOptions {
 export class NodeNetwork implements Network {
   /** Texts with which a starting node tells clients why its port is not open yet. */
   readonly udpStartupNotices: PortNotices = {
-    post: async (...notice) => (await import('./node-notices.ts')).servePortNotice(...notice),
-    read: async (...address) => (await import('./node-notices.ts')).readPortNotice(...address),
+    post: async (...notice) => (await import('./node-notices.ts')).serveClosedPortReason(...notice),
+    read: async (...address) =>
+      (await import('./node-notices.ts')).fetchClosedPortReason(...address),
   };
   readonly #backlog: number;
   readonly #publishedAddress: PublishedAddress | undefined;
@@ -118,7 +119,7 @@ export class NodeNetwork implements Network {
     addresses?: readonly string[],
   ): Promise<Connection> {
     const socket = new Socket({ pauseOnCreate: true } as ConstructorParameters<typeof Socket>[0]);
-    countSocketDescriptor(socket);
+    trackSocketDescriptor(socket);
 
     await new Promise<void>((resolve, reject) => {
       signal?.addEventListener('abort', () => {
@@ -147,7 +148,7 @@ export class NodeNetwork implements Network {
   ): Promise<ListeningSocket> {
     const isWildcardListener = WILDCARD_ADDRESSES.includes(address);
     const server = createServer({ pauseOnConnect: true }, (socket) => {
-      if (admitWithinDescriptorLimit(socket)) {
+      if (admitSocketWithinDescriptorLimit(socket)) {
         accept(socket, getConnectionAddresses(socket, isWildcardListener, this.#publishedAddress));
       }
     });

@@ -26,7 +26,7 @@ const RESPONSE_TIMEOUT_MS = 1000;
 const createUdpSocket = (address: string): Socket =>
   createSocket(address.includes(':') ? { type: 'udp6', ipv6Only: true } : { type: 'udp4' });
 
-export async function servePortNotice(
+export async function serveClosedPortReason(
   host: string,
   port: number,
   getText: () => string,
@@ -69,7 +69,10 @@ async function serveOnAddress(
   };
 }
 
-export async function readPortNotice(host: string, port: number): Promise<string | undefined> {
+export async function fetchClosedPortReason(
+  host: string,
+  port: number,
+): Promise<string | undefined> {
   const addresses = isWildcardHost(host)
     ? LOOPBACK_ADDRESSES
     : await resolveBindAddresses(host).catch(() => []);

@@ -28,7 +28,7 @@ export interface TimeSlicer {
   yieldToEventLoop(): Promise<void>;
 }
 
-export interface SliceOptions {
+export interface TimeSliceOptions {
   readonly sliceMs?: number;
   /** True if a single item may take milliseconds. The time then counts from the first item. */
   readonly mayItemsBeSlow?: boolean;
@@ -51,7 +51,7 @@ export class ClockTimeSlicer implements TimeSlicer {
   #itemCount = 0;
   #endMs: number | undefined;
 
-  constructor(clock: TimeSlicerClock, options?: SliceOptions) {
+  constructor(clock: TimeSlicerClock, options?: TimeSliceOptions) {
     this.#clock = clock;
     this.#sliceMs = options?.sliceMs ?? DEFAULT_SLICE_MS;
     if (options?.mayItemsBeSlow === true) this.#startSliceTimer();
@@ -80,7 +80,7 @@ export class ClockTimeSlicer implements TimeSlicer {
  * Runs the first slice synchronously. Returns a promise only if the work needs more. Other work may
  * run at each `yield`.
  */
-export function runInSlices<T>(work: StepwiseTask<T>, timeSlicer: TimeSlicer): T | Promise<T> {
+export function runInTimeSlices<T>(work: StepwiseTask<T>, timeSlicer: TimeSlicer): T | Promise<T> {
   const step = runSlice(work, timeSlicer);
   return step.done === true ? step.value : runRemainingSlices(work, timeSlicer);
 }

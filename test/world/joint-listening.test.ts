@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import { listenOnAllAddresses, type OpenListeningSocket, assertPortFree } from '../../src/world/joint-listening.ts';
+import { listenOnAllAddresses, type ListeningSocketOpener, assertPortFree } from '../../src/world/joint-listening.ts';
 
 /** A simulated machine with a few addresses, some of which have ports in use. */
 class Machine {
@@ -13,7 +13,7 @@ class Machine {
     this.taken = new Set(taken);
   }
 
-  readonly listen: OpenListeningSocket = async (address, port) => {
+  readonly listen: ListeningSocketOpener = async (address, port) => {
     const refuse = (code: string) => Object.assign(new Error(`listen ${code} ${address}:${port}`), { code, address, port });
     if (!this.addresses.includes(address)) throw refuse('EADDRNOTAVAIL');
     const chosen = port === 0 ? this.nextPort++ : port;
@@ -68,7 +68,7 @@ describe('Joint listening', () => {
 
   it('fails if an address cannot be opened for any other reason', async () => {
     const machine = new Machine(LOCALHOST);
-    const exhausted: OpenListeningSocket = (address, port) => {
+    const exhausted: ListeningSocketOpener = (address, port) => {
       if (machine.open.size < 1) return machine.listen(address, port);
       return Promise.reject(Object.assign(new Error('too many open files'), { code: 'EMFILE' }));
     };

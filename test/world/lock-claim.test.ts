@@ -1,17 +1,23 @@
 import { expect } from 'chai';
-import { type LockClaim, type LockClaimant, formatClaim, determineLockStatus, parseClaim } from '../../src/world/lock-claim.ts';
+import {
+  type LockClaim,
+  type LockClaimant,
+  formatLockClaim,
+  determineLockStatus,
+  parseLockClaim,
+} from '../../src/world/lock-claim.ts';
 
 const me: LockClaimant = { pid: 7, startedAt: '70', boot: 'monday', pidNamespace: 'host', hasSystemLock: true, hasOwnDisk: true };
 const left: LockClaim = { ...me, pid: 5, startedAt: '50', id: 'a', answer: 'b' };
 
 describe('The claim in a lock file', () => {
   it('can be read even if other brokers have appended lines', () => {
-    expect(parseClaim(`${formatClaim(left)}?\n?\n`)).to.deep.equal(left);
+    expect(parseLockClaim(`${formatLockClaim(left)}?\n?\n`)).to.deep.equal(left);
   });
 
   it('is undefined if the file contains anything else', () => {
     for (const text of ['', '\n', '\0\0\0\0', '4711', '"x"', 'null', '{"pid":'])
-      expect(parseClaim(text), text).to.equal(undefined);
+      expect(parseLockClaim(text), text).to.equal(undefined);
   });
 
   const verdict = (

@@ -3,7 +3,7 @@ import { connect, createServer } from 'node:net';
 import { networkInterfaces } from 'node:os';
 import { expect } from 'chai';
 import type { Connection, ListeningSocket } from '../../src/world/network.ts';
-import { isContainerGateway, chooseAdvertisedAddress, withZoneNumber } from '../../src/world/node-addresses.ts';
+import { isContainerGateway, chooseAdvertisedAddress, withNumericIpv6Zone } from '../../src/world/node-addresses.ts';
 import { NodeNetwork } from '../../src/world/node-network.ts';
 
 const interfaces = Object.values(networkInterfaces()).flatMap((addresses) => addresses ?? []);
@@ -118,8 +118,9 @@ describe('Link-local addresses', () => {
 
   it('contain the interface number as their zone, as in Java', () => {
     const ipv6 = addresses?.find((one) => one.family === 'IPv6');
-    if (ipv6?.family === 'IPv6') expect(withZoneNumber(`fe80::1%${name}`)).to.equal(`fe80::1%${ipv6.scopeid}`);
-    for (const address of ['fe80::1%no-such-interface', '::1', '10.0.0.1']) expect(withZoneNumber(address)).to.equal(address);
+    if (ipv6?.family === 'IPv6') expect(withNumericIpv6Zone(`fe80::1%${name}`)).to.equal(`fe80::1%${ipv6.scopeid}`);
+    for (const address of ['fe80::1%no-such-interface', '::1', '10.0.0.1'])
+      expect(withNumericIpv6Zone(address)).to.equal(address);
   });
 });
 

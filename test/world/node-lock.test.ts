@@ -5,9 +5,9 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect } from 'chai';
 import { StorageFailure } from '../../src/world/files.ts';
-import { formatClaim, parseClaim } from '../../src/world/lock-claim.ts';
+import { formatLockClaim, parseLockClaim } from '../../src/world/lock-claim.ts';
 import { NodeFiles } from '../../src/world/node-files.ts';
-import { DEFAULT_LOCK_FUNCTIONS, lockFile, type LockFunctions } from '../../src/world/node-lock.ts';
+import { DEFAULT_LOCK_FUNCTIONS, tryLockFile, type LockFunctions } from '../../src/world/node-lock.ts';
 import { describeCurrentProcess } from '../../src/world/node-claimant.ts';
 import { needsLinux } from '../support/linux.ts';
 
@@ -47,7 +47,7 @@ describe('The lock of a data directory', () => {
   });
 
   const lock = async (smith?: LockFunctions, at = path): Promise<(() => void) | undefined> => {
-    const unlock = await lockFile(at, smith);
+    const unlock = await tryLockFile(at, smith);
     if (unlock !== undefined) held.push(unlock);
     return unlock;
   };
@@ -76,7 +76,7 @@ describe('The lock of a data directory', () => {
 
   it('has a single owner at a time, identifies the owner in the file, and leaves the file empty', async () => {
     expect(await lock()).not.to.equal(undefined);
-    expect(parseClaim(readFileSync(path, 'utf8'))?.pid).to.equal(process.pid);
+    expect(parseLockClaim(readFileSync(path, 'utf8'))?.pid).to.equal(process.pid);
     expect(await lock()).to.equal(undefined);
     free();
     expect(statSync(path).size).to.equal(0);
@@ -191,9 +191,9 @@ describe('The lock of a data directory', () => {
 
     it('is granted to another machine if the owner is dead and does not respond', async () => {
       const claim = { ...describeCurrentProcess(), boot: 'one', hasSystemLock: false, hasOwnDisk: false, id: 'a', answer: 'b' };
-      writeFileSync(path, formatClaim(claim));
+      writeFileSync(path, formatLockClaim(claim));
       expect(await lock(machine('two', { maxOwnerPolls: 3 }))).not.to.equal(undefined);
-      expect(parseClaim(readFileSync(path, 'utf8'))?.boot).to.equal('two');
+      expect(parseLockClaim(readFileSync(path, 'utf8'))?.boot).to.equal('two');
     });
 
     it('is checked before a write if the owner was paused for long', async () => {
@@ -201,7 +201,7 @@ describe('The lock of a data directory', () => {
       const file = files.open(join(directory, 'file'), 'create');
       expect(await lock(machine('one'))).not.to.equal(undefined);
       const claim = { ...describeCurrentProcess(), boot: 'two', hasSystemLock: false, hasOwnDisk: false, id: 'a', answer: 'b' };
-      writeFileSync(path, formatClaim(claim));
+      writeFileSync(path, formatLockClaim(claim));
       const { now } = Date;
       Date.now = () => now() + 10_000;
       try {
@@ -224,7 +224,7 @@ describe('The lock of a data directory', () => {
       expect(file.size()).to.equal(0);
       file.close();
       free();
-      expect(parseClaim(readFileSync(path, 'utf8'))?.boot).to.equal('two');
+      expect(parseLockClaim(readFileSync(path, 'utf8'))?.boot).to.equal('two');
     });
   });
 });

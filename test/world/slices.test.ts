@@ -1,6 +1,6 @@
 import { expect } from 'chai';
 import { forEachStepwise } from '../../src/basics/stepwise.ts';
-import { runInSlices, ClockTimeSlicer } from '../../src/world/slices.ts';
+import { runInTimeSlices, ClockTimeSlicer } from '../../src/world/slices.ts';
 
 /** A clock whose time and turns only the test moves. */
 class HandClock {
@@ -37,14 +37,14 @@ describe('work in slices', () => {
     const clock = new HandClock();
     const seen: number[] = [];
     const work = forEachStepwise(numbers(15), (item) => seen.push(item));
-    expect(runInSlices(work, new ClockTimeSlicer(clock))).to.equal(undefined);
+    expect(runInTimeSlices(work, new ClockTimeSlicer(clock))).to.equal(undefined);
     expect([seen, clock.reads]).to.deep.equal([numbers(15), 0]);
   });
 
   it('gives way after a few milliseconds', async () => {
     const clock = new HandClock();
     const work = forEachStepwise(numbers(9), () => clock.ms++);
-    const done = runInSlices(work, new ClockTimeSlicer(clock, { mayItemsBeSlow: true }));
+    const done = runInTimeSlices(work, new ClockTimeSlicer(clock, { mayItemsBeSlow: true }));
     expect(await clock.growthOf(() => clock.ms)).to.deep.equal([3, 3, 3, 0]);
     await done;
   });
@@ -53,7 +53,7 @@ describe('work in slices', () => {
     const clock = new HandClock();
     let count = 0;
     const work = forEachStepwise(numbers(4500), () => count++);
-    const done = runInSlices(work, new ClockTimeSlicer(clock));
+    const done = runInTimeSlices(work, new ClockTimeSlicer(clock));
     expect(await clock.growthOf(() => count)).to.deep.equal([2000, 2000, 500]);
     await done;
   });
@@ -62,7 +62,7 @@ describe('work in slices', () => {
     const clock = Object.assign(new HandClock(), { maxItemsPerSlice: 2 });
     let trace = '';
     const works = ['a', 'b', 'c'].map((name) => forEachStepwise(numbers(5), () => (trace += name)));
-    const done = works.map(async (work) => runInSlices(work, new ClockTimeSlicer(clock)));
+    const done = works.map(async (work) => runInTimeSlices(work, new ClockTimeSlicer(clock)));
     expect(await clock.growthOf(() => trace.length)).to.deep.equal([6, 2, 2, 2, 1, 1, 1]);
     expect(trace).to.equal('aabbccaabbccabc');
     await Promise.all(done);
@@ -71,7 +71,7 @@ describe('work in slices', () => {
   it('rejects if the work throws in a later slice', async () => {
     const clock = Object.assign(new HandClock(), { maxItemsPerSlice: 2 });
     const work = forEachStepwise(numbers(5), (item) => expect(item).to.be.below(3));
-    const failure = Promise.resolve(runInSlices(work, new ClockTimeSlicer(clock))).catch((error: Error) => error.message);
+    const failure = Promise.resolve(runInTimeSlices(work, new ClockTimeSlicer(clock))).catch((error: Error) => error.message);
     await clock.growthOf(() => 0);
     expect(await failure).to.equal('expected 3 to be below 3');
   });

@@ -7,7 +7,7 @@
  */
 import type { StepwiseTask } from '../../basics/stepwise.ts';
 import type { ApiName } from '../../wire/generated/apis.ts';
-import { runInSlices, ClockTimeSlicer } from '../../world/slices.ts';
+import { runInTimeSlices, ClockTimeSlicer } from '../../world/slices.ts';
 import type { RequestContext, Handler, Reply, Request } from '../context.ts';
 
 /**
@@ -22,7 +22,7 @@ export const createTimeSlicedHandler =
     ) => StepwiseTask<Reply<N> | Promise<Reply<N>>>,
   ): Handler<N> =>
   (request, context) => {
-    const wrappedReply = runInSlices(
+    const wrappedReply = runInTimeSlices(
       wrapResultInArray(generateSteps(request, context)),
       new ClockTimeSlicer(context.clock),
     );

@@ -59,7 +59,7 @@ import type { Request, Response } from '../../wire/message-types.ts';
 import { isExpensiveRe2Pattern } from '../../wire/re2-pattern.ts';
 import { randomUuid, randomCanonicalUuid } from '../../wire/uuid.ts';
 import type { Behaviour } from '../../wire/generated/older/behaviour.ts';
-import { yieldToEventLoopFairly, runInSlices, ClockTimeSlicer } from '../../world/slices.ts';
+import { yieldToEventLoopFairly, runInTimeSlices, ClockTimeSlicer } from '../../world/slices.ts';
 
 export interface GroupCoordinatorOptions {
   readonly clock: Clock;
@@ -221,7 +221,7 @@ export class GroupCoordinator {
   }
 
   async #assign(host: GroupHost, { groupId, group }: ComputeAssignmentEffect): Promise<void> {
-    const job = await runInSlices(
+    const job = await runInTimeSlices(
       encodeAssignmentJob(group, this.#topics),
       new ClockTimeSlicer(this.#options.clock, { mayItemsBeSlow: true }),
     );

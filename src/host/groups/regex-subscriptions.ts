@@ -6,7 +6,7 @@ import type { ResolvedRegex, ResolveRegexesEffect } from '../../machine/group/in
 import type { MetadataImage } from '../../machine/metadata/image.ts';
 import { isExpensiveRe2Pattern, compileRe2Pattern } from '../../wire/re2-pattern.ts';
 import type { Clock } from '../../world/clock.ts';
-import { runInSlices, ClockTimeSlicer } from '../../world/slices.ts';
+import { runInTimeSlices, ClockTimeSlicer } from '../../world/slices.ts';
 import type { GroupWorkerThread } from './group-thread.ts';
 
 export async function resolveRegexSubscriptions(
@@ -26,7 +26,7 @@ export async function resolveRegexSubscriptions(
     } else {
       const matchSteps = matchInline(expression, topicNames);
       const slicer = new ClockTimeSlicer(clock, { mayItemsBeSlow: true });
-      topicsByExpression.set(expression, await runInSlices(matchSteps, slicer));
+      topicsByExpression.set(expression, await runInTimeSlices(matchSteps, slicer));
     }
   }
 

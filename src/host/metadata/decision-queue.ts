@@ -3,7 +3,7 @@
  * one runs synchronously.
  */
 import type { StepwiseTask } from '../../basics/stepwise.ts';
-import { runInSlices, type TimeSlicerClock, ClockTimeSlicer } from '../../world/slices.ts';
+import { runInTimeSlices, type TimeSlicerClock, ClockTimeSlicer } from '../../world/slices.ts';
 
 interface QueuedOperation {
   readonly work: StepwiseTask;
@@ -22,7 +22,7 @@ export class DecisionQueue {
   add(work: StepwiseTask, onFailure: (error: unknown) => void): void {
     this.#operations.push({ work, onFailure });
     if (this.#operations.length === 1) {
-      void runInSlices(this.#runAll(), new ClockTimeSlicer(this.#clock));
+      void runInTimeSlices(this.#runAll(), new ClockTimeSlicer(this.#clock));
     }
   }
 

@@ -16,7 +16,7 @@ import { type MetadataChange, MetadataChanges } from '../../machine/metadata/met
 import type { StepDelay, WorstCaseDelays } from '../../partition/worst-case-delays.ts';
 import { parseBatches, type RecordBatch } from '../../wire/record-batch.ts';
 import type { Clock } from '../../world/clock.ts';
-import { runInSlices, ClockTimeSlicer } from '../../world/slices.ts';
+import { runInTimeSlices, ClockTimeSlicer } from '../../world/slices.ts';
 import type { QuorumDriver } from '../quorum/quorum-driver.ts';
 import type { MetadataListener, BeforeChangeHook } from './controller.ts';
 import { readSnapshot } from './metadata-snapshot.ts';
@@ -236,7 +236,7 @@ export class MetadataPublisher {
     while (await this.#waitUntil(() => this.#nextOffset < quorum.state.highWatermark)) {
       const slicer = new ClockTimeSlicer(clock);
       const decoders = await this.#read();
-      const chunks = await runInSlices(decodeAndMergeLeaderChanges(decoders), slicer);
+      const chunks = await runInTimeSlices(decodeAndMergeLeaderChanges(decoders), slicer);
 
       for (const chunk of chunks) {
         // A new leader needs `latestImage` at once. Otherwise the preparations get an image without
@@ -244,7 +244,7 @@ export class MetadataPublisher {
         const isRunning = await this.#waitUntil(() => this.#isIdle || quorum.isLeader);
         if (!isRunning) return;
 
-        await runInSlices(this.add(chunk), slicer);
+        await runInTimeSlices(this.add(chunk), slicer);
         if (slicer.shouldYield()) await slicer.yieldToEventLoop();
       }
       onCommittedRecordsRead();
@@ -382,7 +382,7 @@ export class MetadataPublisher {
     // replace.
     if (quorum.isLeader && !quorum.isOnlyVoter && upcomingChanges.some(addsPartitions)) {
       const chunks = group.flatMap(({ chunk }) => chunk ?? []);
-      preview = await runInSlices(state.preview(chunks), new ClockTimeSlicer(clock));
+      preview = await runInTimeSlices(state.preview(chunks), new ClockTimeSlicer(clock));
     }
 
     for (const prepare of this.beforeChangeHooks) await prepare(preview.changes, preview.image);

@@ -16,7 +16,7 @@ import { ErrorCode } from '../../wire/generated/errors.ts';
 import { readMetadataRecord, writeMetadataRecord } from '../../wire/metadata-record.ts';
 import { Refusal } from '../../wire/refusal.ts';
 import { formatPartitionName, SCHEMAS_TOPIC } from '../../wire/topic-name.ts';
-import { forEachConcurrently, runInSlices, ClockTimeSlicer } from '../../world/slices.ts';
+import { forEachConcurrently, runInTimeSlices, ClockTimeSlicer } from '../../world/slices.ts';
 import { removeFileUnlessInUse, removeUnlessInUse } from '../../world/files-in-use.ts';
 import type { BrokerAccess } from '../broker-access.ts';
 import type { PartitionEndOffset } from '../clearing/clearing.ts';
@@ -629,7 +629,7 @@ export class NodeSnapshots implements SnapshotNode {
   }
 
   #runTimeSliced<T>(work: StepwiseTask<T>): T | Promise<T> {
-    return runInSlices(work, new ClockTimeSlicer(this.#services.clock));
+    return runInTimeSlices(work, new ClockTimeSlicer(this.#services.clock));
   }
 
   *#readContentsOrThrow(folders: readonly string[]): StepwiseTask<SnapshotContents> {

@@ -6,7 +6,7 @@
 import { runToCompletion, type StepwiseTask } from '../../basics/stepwise.ts';
 import { Refusal } from '../../wire/refusal.ts';
 import type { Files } from '../../world/files.ts';
-import { runInSlices, type TimeSlicerClock, ClockTimeSlicer } from '../../world/slices.ts';
+import { runInTimeSlices, type TimeSlicerClock, ClockTimeSlicer } from '../../world/slices.ts';
 import { removeUnlessInUse } from '../../world/files-in-use.ts';
 import type {
   SnapshotPart,
@@ -217,7 +217,7 @@ export class Snapshots implements SnapshotStore {
   async #runTimeSliced<T>(work: StepwiseTask<T>): Promise<T> {
     return this.#clock === undefined
       ? runToCompletion(work)
-      : runInSlices(work, new ClockTimeSlicer(this.#clock));
+      : runInTimeSlices(work, new ClockTimeSlicer(this.#clock));
   }
 
   /**
