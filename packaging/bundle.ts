@@ -80,8 +80,8 @@ const launcher = buildSync({
   metafile: true,
   stdin: {
     contents:
-      "import { withToolName } from '../src/cli/client-commands.js';\nimport { runCompiled } from './launcher.js';\n" +
-      'process.argv = withToolName(process.argv, process.argv0);\nrunCompiled(`${__dirname}/parts`, require);\n',
+      "import { getArgsWithKafkaToolName } from '../src/cli/client-commands.js';\nimport { runCompiled } from './launcher.js';\n" +
+      'process.argv = getArgsWithKafkaToolName(process.argv, process.argv0);\nrunCompiled(`${__dirname}/parts`, require);\n',
     resolveDir: here,
   },
   outfile: join(bin, 'main.cjs'),

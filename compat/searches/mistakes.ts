@@ -26,7 +26,7 @@ export const MISTAKES: Readonly<Record<string, Mistake>> = {
   },
   'empty-voters-elect-each-other': {
     workload: 'quorum',
-    changes: [['machine/quorum/election.js', '!deferBootstrapForOtherVoters(quorum)', 'true']],
+    changes: [['machine/quorum/election.js', '!deferElectionIfVoterMayHaveLog(quorum)', 'true']],
   },
   'leader-with-hanging-sync-stays': {
     workload: 'records',

@@ -116,8 +116,9 @@ export const shareFetch: Handler<'shareFetch'> = async (request, context) => {
 
   // Release only after the acknowledgements, or the records that this request accepts would be
   // delivered again.
-  if (request.shareSessionEpoch === FINAL_SESSION_EPOCH)
+  if (request.shareSessionEpoch === FINAL_SESSION_EPOCH) {
     void sharePartitions.release(groupId, memberId);
+  }
 
   const includedResults =
     isNew || session === undefined

@@ -112,8 +112,9 @@ export class LazyShareServices {
       const hasShareVersionChanged = changes.some(
         (change) => change.kind === 'featureChanged' && change.name === SHARE_VERSION_FEATURE,
       );
-      if (hasShareVersionChanged && image.featureLevel(SHARE_VERSION_FEATURE) === 0)
+      if (hasShareVersionChanged && image.featureLevel(SHARE_VERSION_FEATURE) === 0) {
         delivery.clear();
+      }
       if (changes.some(({ kind }) => kind === 'topicDeleted' || kind === 'partitionChanged')) {
         delivery.removeStalePartitions();
       }

@@ -190,8 +190,9 @@ async function routeRequest(
   const isRead = method === 'GET' || method === 'HEAD';
   if (isRead && query.has('token')) return handleTokenSignIn(request, path, query, access);
   // Pages contain no data, so links from other sites may open them.
-  if (isRead && isConsolePath(path))
+  if (isRead && isConsolePath(path)) {
     return serveConsoleFile(path, options.readPageFile, externalKafka);
+  }
 
   rejectCrossSiteRequest(request);
   // `isSecured`: reading needs the token, too.

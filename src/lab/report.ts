@@ -51,8 +51,9 @@ export async function buildBrokersReport(
   clusterFaults: readonly Fault[] = [],
 ): Promise<TestFailureReport> {
   // A gap is a note on something that the report could not find out.
-  if (laboratories.length === 0)
+  if (laboratories.length === 0) {
     return mergeReportParts([toIncompleteReportReason('no broker is running')]);
+  }
 
   const settleWarningPromise =
     options.explainMs === 0 ? undefined : settleLaboratories(laboratories).catch(String);

@@ -147,8 +147,8 @@ export async function removeFixtureBrokerSettings(kafka: Kafka): Promise<void> {
 }
 
 /**
- * Undoes `applyFixtureBrokerSettings` of a killed fixture, except for the settings that have other values by
- * now. Returns the names.
+ * Undoes `applyFixtureBrokerSettings` of a killed fixture, except for the settings that have other
+ * values by now. Returns the names.
  */
 export async function removeLeftoverSettings(kafka: Kafka): Promise<readonly string[]> {
   const settingNotes = await fetchSettingNotes(kafka);

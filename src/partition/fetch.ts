@@ -37,6 +37,7 @@ export interface FetchOptions
 }
 
 type FetchResults = readonly FetchedData[];
+
 export type FetchPartitionsFunction = (
   options: FetchOptions,
 ) => FetchResults | Promise<FetchResults>;

@@ -86,8 +86,9 @@ function isDeadLetterOrRetryTopic(
   { inputCountByTopic, outputCountByTopic, intermediateTopics }: ExpectedResults,
 ): boolean {
   if (inputCountByTopic.size === 0) return false;
-  if (hasDeadLetterOrRetryName(topic) || intermediateTopics.retryTopics.includes(topic))
+  if (hasDeadLetterOrRetryName(topic) || intermediateTopics.retryTopics.includes(topic)) {
     return true;
+  }
   if (!hasDeadLetterRetryOrErrorName(topic)) return false;
 
   const outputCount = outputCountByTopic.get(topic) ?? 0;

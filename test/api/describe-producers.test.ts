@@ -71,7 +71,7 @@ describe('DescribeProducers', () => {
 
   it('returns an error for partitions on other brokers and on failed disks', () => {
     const partition = broker.partition('orders');
-    Object.defineProperty(partition, 'failure', { value: ErrorCode.KAFKA_STORAGE_ERROR });
+    Object.defineProperty(partition, 'unavailabilityError', { value: ErrorCode.KAFKA_STORAGE_ERROR });
     expect(ask('orders')).to.deep.include({ errorCode: ErrorCode.KAFKA_STORAGE_ERROR, errorMessage: null, activeProducers: [] });
   });
 

@@ -103,7 +103,7 @@ describe('The lock of a data directory', () => {
     const module = new URL('../../src/world/node-lock.js', import.meta.url).href;
     const script = `
       import(${JSON.stringify(module)})
-        .then(({ lockFile }) => lockFile(process.argv[1]))
+        .then(({ tryLockFile }) => tryLockFile(process.argv[1]))
         .then((unlock) => console.log(unlock === undefined ? 'taken' : 'held'));
       setInterval(() => undefined, 1000);`;
     const inContainer = async (): Promise<{ answer: string; kill: () => Promise<unknown> }> => {

@@ -121,8 +121,9 @@ function* generateWarnings(
 ): Iterable<string> {
   const { profile, release, brokers, schemas } = loadedProfile;
   // A profile describes a cluster to imitate. Its gaps are what it could not capture.
-  for (const line of formatMissingProfileParts(findMissingProfileParts(profile)))
+  for (const line of formatMissingProfileParts(findMissingProfileParts(profile))) {
     yield `not imitated: ${line}`;
+  }
   for (const feature of release?.ignoredFeatures ?? []) {
     yield `not imitated: ${release?.name} cannot have ${feature}`;
   }

@@ -68,8 +68,9 @@ export async function printProfile(
     warn(`no topic matches ${selection.topicPattern} with its whole name`);
   }
   // Gaps are the parts of the cluster that the profile could not capture.
-  for (const line of formatMissingProfileParts(findMissingProfileParts(profile)))
+  for (const line of formatMissingProfileParts(findMissingProfileParts(profile))) {
     warn(`unknown: ${line}`);
+  }
 }
 
 /** The exit code 1 always means a change. */

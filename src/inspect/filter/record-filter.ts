@@ -247,8 +247,9 @@ class DecodedText implements FilterableMessage {
   #decodePart(part: 'key' | 'value'): string | null {
     const { record } = this.#entry;
     // `false`: it is not a control record.
-    if (!this.#isDecoded)
+    if (!this.#isDecoded) {
       this.#decodedRecord = decodeInternalOrControlRecord(this.#topic, false, record);
+    }
     this.#isDecoded = true;
 
     const decoded = this.#decodedRecord?.[part];

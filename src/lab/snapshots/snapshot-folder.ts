@@ -73,8 +73,9 @@ export async function removeUnfinishedSnapshot(
   rollBackCommit(files, folders);
   // Removes the first folder last, because `rollBackCommit` uses it to recognize an unfinished
   // replacement.
-  for (const folder of folders.toReversed())
+  for (const folder of folders.toReversed()) {
     await files.removeLater(toUnfinishedSnapshotFolder(folder));
+  }
   // `removeLater` is an asynchronous `rm -rf`.
   for (const folder of folders) await files.removeLater(toOutdatedFolder(folder));
 }
@@ -131,8 +132,9 @@ function rollBackCommit(files: Files, folders: readonly string[]): void {
 
   // Some folders may hold the new snapshot and others the old one, which a restore would mix.
   for (const folder of folders.toReversed()) {
-    if (!pathExists(toUnfinishedSnapshotFolder(folder)))
+    if (!pathExists(toUnfinishedSnapshotFolder(folder))) {
       files.rename(folder, toUnfinishedSnapshotFolder(folder));
+    }
     if (pathExists(toOutdatedFolder(folder))) files.rename(toOutdatedFolder(folder), folder);
   }
 }

@@ -242,8 +242,9 @@ class Acquisition {
     }
 
     const endOffset = this.#acquireNewRecords(fromOffset, toOffset);
-    if (endOffset <= gap.lastOffset)
+    if (endOffset <= gap.lastOffset) {
       this.#inFlight.add(createUndeliveredRecordsBatch(endOffset, gap.lastOffset));
+    }
   }
 
   /** Acquires records for the first time. Returns the offset after the last acquired record. */

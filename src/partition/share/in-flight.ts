@@ -98,8 +98,9 @@ export class InFlightRecords {
       for (const range of ranges) {
         const overlapFirstOffset = Math.max(range.firstOffset, firstOffset);
         const overlapLastOffset = Math.min(range.lastOffset, lastOffset);
-        if (isRangeAvailable(range))
+        if (isRangeAvailable(range)) {
           count += Math.max(0, overlapLastOffset - overlapFirstOffset + 1);
+        }
       }
     }
     return count;

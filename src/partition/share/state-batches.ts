@@ -53,8 +53,9 @@ export function restoreInFlightRecords(
 
   for (const { firstOffset, lastOffset, deliveryState, deliveryCount } of batches) {
     if (firstOffset < nextOffset || lastOffset < firstOffset) return undefined;
-    if (firstOffset > nextOffset)
+    if (firstOffset > nextOffset) {
       inFlight.add(createUndeliveredRecordsBatch(nextOffset, firstOffset - 1));
+    }
 
     const range = createRecordRange(
       firstOffset,

@@ -192,8 +192,9 @@ function printAsString(type: Type, message: ProtobufFieldValues, path: string): 
   const hasInvalidPath = maskPaths.some(
     (maskPath) => maskPath === '' || maskPath === INVALID_UTF8_MARKER || maskPath.includes(','),
   );
-  if (hasInvalidPath)
+  if (hasInvalidPath) {
     throw createErrorAtJsonPath(path, 'the FieldMask has a path that is not a name');
+  }
 
   try {
     return JSON.stringify(protojson.toJson(type, message));

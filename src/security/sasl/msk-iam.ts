@@ -5,9 +5,12 @@
 import { IAM_MECHANISM, requirePasswordsByUser } from '../login-modules.ts';
 import type { MechanismSetup } from './mechanism.ts';
 
-/** `checkJson` verifies the signed JSON of AWS_MSK_IAM, `checkBearer` an OAUTHBEARER token. */
+/**
+ * `authenticateIamJson` verifies the signed JSON of AWS_MSK_IAM, `authenticateIamBearerToken` an
+ * OAUTHBEARER token.
+ */
 const createIamSetup =
-  (checkName: 'checkJson' | 'checkBearer'): MechanismSetup =>
+  (checkName: 'authenticateIamJson' | 'authenticateIamBearerToken'): MechanismSetup =>
   ({ listenerName, loginModule, machineClock }) => {
     const secrets = requirePasswordsByUser(loginModule, IAM_MECHANISM, listenerName);
 
@@ -22,5 +25,5 @@ const createIamSetup =
     });
   };
 
-export const setUpIam = createIamSetup('checkJson');
-export const setUpIamBearer = createIamSetup('checkBearer');
+export const setUpIam = createIamSetup('authenticateIamJson');
+export const setUpIamBearer = createIamSetup('authenticateIamBearerToken');

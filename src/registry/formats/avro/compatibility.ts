@@ -164,8 +164,9 @@ class Comparison {
     const branchesByName = getOrAdd(this.#branchIndexByUnion, reader, () =>
       indexBranchesByName(reader),
     );
-    if (!isNamedAvroType(writer))
+    if (!isNamedAvroType(writer)) {
       return reader.branches.filter((branch) => !isNamedAvroType(branch));
+    }
 
     return [
       ...(branchesByName.get(writer.name.simpleName) ?? []),

@@ -168,10 +168,12 @@ class Comparison {
       }
     }
 
-    if (reader.kind === 'string' && writer.kind === 'string')
+    if (reader.kind === 'string' && writer.kind === 'string') {
       return compareStringSchemas(reader, writer);
-    if (reader.kind === 'number' && writer.kind === 'number')
+    }
+    if (reader.kind === 'number' && writer.kind === 'number') {
       return compareNumberSchemas(reader, writer);
+    }
     if (reader.kind === 'object' && writer.kind === 'object') {
       return this.#compareObjects(reader, writer);
     }

@@ -265,8 +265,9 @@ function parseTaggedValue(tag: string, content: Json, path: string): Uint8Array 
 }
 
 function requirePair(json: Json, expected: string, path: string): readonly [Json, Json] {
-  if (!isArray(json) || json.length !== 2)
+  if (!isArray(json) || json.length !== 2) {
     throw createErrorAtJsonPath(path, `expected ${expected}`);
+  }
   return json as readonly [Json, Json];
 }
 

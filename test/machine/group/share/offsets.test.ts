@@ -63,9 +63,9 @@ describe('Offsets of a share group', () => {
   it('are deleted only for topics with state, again and again until the deletion has succeeded', () => {
     for (const attempt of ['first', 'second']) {
       expect(remove(['t', 'u', 'missing']), attempt).to.deep.nested.include({
-        'deleteRequest.topics': ALL_OF_T,
-        'refused[0].errorMessage': 'There is no offset information to delete.',
-        'refused[1].errorMessage': 'This server does not host this topic-partition.',
+        'deleteStateRequest.topics': ALL_OF_T,
+        'failedTopics[0].errorMessage': 'There is no offset information to delete.',
+        'failedTopics[1].errorMessage': 'This server does not host this topic-partition.',
       });
       expect(recordedStates(groups)).to.deep.equal(['deleting t']);
     }
