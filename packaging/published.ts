@@ -24,7 +24,8 @@ export type { TransactionStepName } from '../src/host/transactions/transaction-s
 export type { PublishedAddress } from '../src/world/node-addresses.ts';
 
 // Fixtures for test runners
-export type { FixtureOptions, Fixtures } from '../src/library/runners/suite-fixture.ts';
+export type { FixtureOptions, Fixtures } from '../src/library/runners/fixtures.ts';
+export type { FixtureRules } from '../src/library/runners/suite-fixture.ts';
 
 // Messages, requests and snapshots
 export type { Message, MessagesOptions, TailOptions } from '../src/lab/messages.ts';

@@ -2,8 +2,8 @@
  * The fixtures of `blumfeld/jest`. Jest tells its hooks nothing about a test, so they read the
  * state of its default runner. With another runner, a failed test has no report.
  */
+import { createFixtures } from './fixtures.ts';
 import {
-  createFixtures,
   findNeedsBlumfeldError,
   getExternalKafkaAddress,
   type SuiteFixture,

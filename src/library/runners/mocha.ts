@@ -1,7 +1,6 @@
 /** The fixtures of `blumfeld/mocha`. */
+import { createFixtures, type Fixtures } from './fixtures.ts';
 import {
-  type Fixtures,
-  createFixtures,
   findNeedsBlumfeldError,
   getExternalKafkaAddress,
   type SuiteFixture,

@@ -4,8 +4,8 @@
 import { AsyncResource } from 'node:async_hooks';
 import type * as NodeTest from 'node:test';
 import { promisify } from 'node:util';
+import { createFixtures } from './fixtures.ts';
 import {
-  createFixtures,
   findNeedsBlumfeldError,
   getExternalKafkaAddress,
   type SuiteFixture,

@@ -4,31 +4,17 @@
  */
 import type { NeedsBlumfeld, NeedsSettings } from '../../other-kafka/needs-blumfeld.ts';
 import { NodeClock } from '../../world/node-clock.ts';
-import { Broker } from '../broker.ts';
+import type { Broker } from '../broker.ts';
 import { Cluster } from '../cluster.ts';
-import type { ClusterOptions } from '../cluster/cluster-options.ts';
-import type { BrokerOptions } from '../options.ts';
 import { formatTestSummary } from './test-summary.ts';
 
-export interface FixtureOptions {
+/** The rules by which a fixture separates its tests. */
+export interface FixtureRules {
   /**
    * What happens to the data before each test. Clients that stay connected need `clear`. Default:
    * `reset`.
    */
   readonly beforeEach?: 'reset' | 'clear' | 'keep' | undefined;
-}
-
-/**
- * The functions of `blumfeld/node-test`, `blumfeld/vitest`, `blumfeld/jest` and `blumfeld/mocha`.
- */
-export interface Fixtures {
-  /**
-   * Runs a broker on a free port for the tests of this file or `describe`. Use the result only in
-   * hooks and tests.
-   */
-  readonly useBroker: (options?: BrokerOptions & FixtureOptions) => Broker;
-  /** The same for a cluster. Its stopped nodes start again before the next test. */
-  readonly useCluster: (options?: ClusterOptions & FixtureOptions) => Cluster;
 }
 
 /** `skipped`: by the test itself. */
@@ -52,6 +38,11 @@ export function findNeedsBlumfeldError(thrown: unknown, depth = 0): NeedsBlumfel
   return 'cause' in thrown ? findNeedsBlumfeldError(thrown.cause, depth + 1) : undefined;
 }
 
+export function splitFixtureRules<Options extends FixtureRules>(options: Options) {
+  const { beforeEach, ...startOptions } = options;
+  return { rules: { beforeEach }, startOptions };
+}
+
 export class SuiteFixture {
   readonly timeoutMs = getExternalKafkaAddress() === '' ? HOOK_TIMEOUT_MS : NO_TIMEOUT_MS;
   /**
@@ -59,7 +50,7 @@ export class SuiteFixture {
    */
   skipError: NeedsBlumfeld | undefined;
   readonly #open: () => Promise<Broker | Cluster>;
-  readonly #cleanupMode: FixtureOptions['beforeEach'];
+  readonly #cleanupMode: FixtureRules['beforeEach'];
   readonly #clock = new NodeClock();
   /** The running tests, with the time of their start. */
   readonly #startMsByRunningTest = new Map<object, number>();
@@ -70,10 +61,7 @@ export class SuiteFixture {
   #executedCount = 0;
   #failureCount = 0;
 
-  constructor(
-    open: () => Promise<Broker | Cluster>,
-    beforeEach: FixtureOptions['beforeEach'] = 'reset',
-  ) {
+  constructor(open: () => Promise<Broker | Cluster>, { beforeEach = 'reset' }: FixtureRules) {
     if (!CLEANUP_MODES.includes(beforeEach)) {
       throw new TypeError(
         `the option beforeEach is ${JSON.stringify(beforeEach)}; set it to one of ${CLEANUP_MODES.join(', ')}`,
@@ -89,6 +77,12 @@ export class SuiteFixture {
     const remedy =
       'use it in tests and in later hooks. With node:test, import `before` from blumfeld/node-test';
     throw this.skipError ?? new Error(`the broker of the fixture has not started; ${remedy}`);
+  }
+
+  /** Returns a member of the broker or cluster, as tests get it. */
+  getMember(name: string | symbol): unknown {
+    const member: unknown = Reflect.get(this.kafka, name);
+    return typeof member === 'function' ? member.bind(this.kafka) : member;
   }
 
   start(): Promise<void> {
@@ -176,39 +170,4 @@ export class SuiteFixture {
     const report = (await this.#kafka?.report({ sinceMs, ...limit })) ?? '';
     return report === '' ? '' : `Blumfeld's report:\n${report}`;
   }
-}
-
-/** `register` adds the hooks of a runner. */
-export function createFixtures(register: (fixture: SuiteFixture) => void): Fixtures {
-  function useFixture<K extends Broker | Cluster>(
-    prototype: K,
-    open: () => Promise<K>,
-    beforeEach: FixtureOptions['beforeEach'],
-  ): K {
-    const fixture = new SuiteFixture(open, beforeEach);
-    register(fixture);
-
-    // CommonJS and `describe` cannot wait for the start, so tests get an object that leads to the
-    // later broker.
-    return new Proxy(Object.create(prototype) as K, {
-      get(_target, name): unknown {
-        if (name === 'then') return undefined;
-        const member: unknown = Reflect.get(fixture.kafka, name);
-        return typeof member === 'function' ? member.bind(fixture.kafka) : member;
-      },
-    });
-  }
-
-  // The report contains the errors of recorded requests.
-  const defaults = { requests: true };
-  return {
-    useBroker: ({ beforeEach, ...options } = {}) =>
-      useFixture(
-        Broker.prototype,
-        () => Broker.start({ port: 0, ...defaults, ...options }),
-        beforeEach,
-      ),
-    useCluster: ({ beforeEach, ...options } = {}) =>
-      useFixture(Cluster.prototype, () => Cluster.start({ ...defaults, ...options }), beforeEach),
-  };
 }

@@ -1,10 +1,6 @@
 /** The fixtures of `blumfeld/vitest`. */
-import {
-  type Fixtures,
-  createFixtures,
-  findNeedsBlumfeldError,
-  type TestOutcome,
-} from './suite-fixture.ts';
+import { createFixtures, type Fixtures } from './fixtures.ts';
+import { findNeedsBlumfeldError, type TestOutcome } from './suite-fixture.ts';
 
 interface Context {
   readonly task: {

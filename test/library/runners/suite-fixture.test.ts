@@ -2,7 +2,8 @@
 import { expect } from 'chai';
 import { Broker } from '../../../src/library/broker.ts';
 import { formatTestSummary } from '../../../src/library/runners/test-summary.ts';
-import { createFixtures, findNeedsBlumfeldError, type SuiteFixture } from '../../../src/library/runners/suite-fixture.ts';
+import { createFixtures } from '../../../src/library/runners/fixtures.ts';
+import { findNeedsBlumfeldError, type SuiteFixture } from '../../../src/library/runners/suite-fixture.ts';
 import { NeedsBlumfeld } from '../../../src/other-kafka/needs-blumfeld.ts';
 import { controlOf } from '../../support/control.ts';
 
