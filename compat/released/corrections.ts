@@ -8,4 +8,14 @@ export interface Correction {
   readonly tests: readonly string[];
 }
 
-export const CORRECTIONS: readonly Correction[] = [];
+export const CORRECTIONS: readonly Correction[] = [
+  {
+    ifYou: 'use `blumfeld run` with tests that do not use its broker',
+    wrongResult:
+      'The tests passed without a word, although `--like` and `--worst-case` reached neither their fixtures nor their Kafka.',
+    tests: [
+      'test/cli/run.test.ts: blumfeld run sets all given variables to the address, and leaves no data behind',
+      'test/cli/like.test.ts: --like FILE run creates more topics than one request may',
+    ],
+  },
+];

@@ -50,6 +50,7 @@ import type { SchemaRegistry } from '../registry/client/schema-registry.ts';
 import { openEmbeddedRegistry, type EmbeddedRegistry } from './registry/own-registry.ts';
 import { SettingsError } from '../config/settings-error.ts';
 import type { ReportOptions } from '../lab/report.ts';
+import type { NodeSummaryWriter } from './run/summary-writer.ts';
 import { type InProcessTarget, type TestTarget, emitBlumfeldWarning } from './test-kafka.ts';
 
 async function loadProcessMetricsCollector(): Promise<ProcessMetricsCollector> {
@@ -123,6 +124,8 @@ export class BrokerNode implements BrokerTarget, InProcessTarget {
   /** Removes the faults from the running broker. */
   readonly #detachByFaults = new Map<Faults, () => void>();
   #virtualClock: VirtualClock | undefined;
+  /** Set only under `blumfeld run`. */
+  #summaryWriter: NodeSummaryWriter | undefined;
   #isDown = false;
   #restartPromise: Promise<void> | undefined;
   #endPause: () => void = () => undefined;
@@ -263,7 +266,11 @@ export class BrokerNode implements BrokerTarget, InProcessTarget {
           isCluster: false,
           getEmbeddedRegistryClient: async () => servers.registry?.createClient(),
           getControlledBrokers: () => {
-            const getLaboratory = () => (broker?.isRunning ? broker.laboratory : undefined);
+            const getLaboratory = () => {
+              if (!broker?.isRunning) return undefined;
+              broker.#summaryWriter?.markUsed();
+              return broker.laboratory;
+            };
             const laboratoryGetters = new Map([[settings.int('node.id'), getLaboratory]]);
             return createControlledBrokers(laboratoryGetters, () => waitReason);
           },
@@ -305,6 +312,11 @@ export class BrokerNode implements BrokerTarget, InProcessTarget {
           ownsProcess: options.ownsProcess,
         });
 
+      // Loaded before the listeners open, so that the summary lacks no request.
+      const runDirectory = process.env['BLUMFELD_RUN_DIR'] ?? '';
+      const summaryModule =
+        runDirectory === '' ? undefined : await import('./run/summary-writer.ts');
+
       const runningBroker = await assembleBroker();
       onRunning(runningBroker);
       broker = new BrokerNode(
@@ -318,6 +330,7 @@ export class BrokerNode implements BrokerTarget, InProcessTarget {
         servers,
       );
 
+      broker.#summaryWriter = summaryModule?.NodeSummaryWriter.open(runDirectory, broker);
       if (options.faults !== undefined) {
         broker.#faults = options.faults;
         broker.attachFaults(options.faults);
@@ -553,6 +566,7 @@ export class BrokerNode implements BrokerTarget, InProcessTarget {
     this.runningBroker = await this.#assembleBroker([
       pinListenerPorts(this.settings, previousBroker.listeners),
     ]);
+    this.#summaryWriter?.attach();
 
     for (const [faults, detachFaults] of this.#detachByFaults) {
       detachFaults();
@@ -575,6 +589,7 @@ export class BrokerNode implements BrokerTarget, InProcessTarget {
   }
 
   async #shutDown(): Promise<void> {
+    this.#summaryWriter?.finish();
     this.#endPause();
     await this.#restartPromise?.catch(() => undefined);
 

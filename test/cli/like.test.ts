@@ -47,7 +47,8 @@ describe('--like FILE', () => {
       Array.from({ length: 1300 }, (_unused, index) => [`t${index}`, { partitions: 1, configs }]),
     );
     const { code, stderr } = await runCommand(['run', '--like', fileOf({ topics }), '--', process.execPath, '-v']).ended;
-    expect({ code, stderr }).to.deep.equal({ code: 0, stderr: '' });
+    expect(code).to.equal(0);
+    expect(stderr).to.match(/^blumfeld: no Kafka client used the broker.*\n$/);
   });
 
   it('prove keeps the partitions and the configs of the profile', async () => {

@@ -31,7 +31,8 @@ describe('blumfeld run', () => {
     const shown = 'console.log([process.env.KAFKA_BOOTSTRAP_SERVERS, process.env.A, process.env.B, process.env.C].join())';
     const { code, stdout, stderr } = await run('--env', 'A', '--env=B,C', '--', process.execPath, '-e', shown);
     expect(stdout).to.match(/^(127\.0\.0\.1:\d+),\1,\1,\1\n$/);
-    expect([code, stderr]).to.deep.equal([0, '']);
+    expect(code).to.equal(0);
+    expect(stderr).to.match(/^blumfeld: no Kafka client used the broker, .* KAFKA_BOOTSTRAP_SERVERS or A or B or C, .*\n$/);
     expect(readdirSync(folder)).to.deep.equal([]);
   });
 

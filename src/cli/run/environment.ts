@@ -2,8 +2,10 @@
  * The environment variables with which `blumfeld run` and `blumfeld prove` tell a command how to
  * reach its broker.
  */
+import { resolve } from 'node:path';
 import type { Environment } from '../../basics/environment.ts';
 import type { Broker } from '../../library/broker.ts';
+import { isProfilePath } from '../../library/like-option.ts';
 import type { RunOptions } from './options.ts';
 
 /** A running broker or cluster. */
@@ -31,6 +33,20 @@ export function buildCommandEnvironment(
     ...Object.fromEntries(addressVariables.map((name) => [name, broker.bootstrapServers])),
     ...buildLoginVariables(broker, users),
     ...buildControlVariables(broker),
+  };
+}
+
+/** The variables for the brokers that the command's fixtures start. */
+export function buildFixtureVariables(
+  { broker: { like, worstCase } }: RunOptions,
+  runDirectory: string,
+): Environment {
+  // `undefined` removes an inherited variable that a flag has turned off.
+  return {
+    // Build tools run tests in the directories of their modules.
+    BLUMFELD_LIKE: isProfilePath(like) ? resolve(like) : like,
+    BLUMFELD_WORST_CASE: worstCase?.toString(),
+    BLUMFELD_RUN_DIR: runDirectory,
   };
 }
 

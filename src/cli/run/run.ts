@@ -3,11 +3,18 @@
  * the broker's address in environment variables. `blumfeld run` exits with the exit status of the
  * command.
  */
+import type { Environment } from '../../basics/environment.ts';
 import { Broker } from '../../library/broker.ts';
 import { type RunningProgram, runProgram, signalToExitStatus } from '../../world/node-program.ts';
 import { defineCommand } from '../command.ts';
-import { buildCommandEnvironment, type RunningKafka } from './environment.ts';
+import {
+  buildCommandEnvironment,
+  buildFixtureVariables,
+  type RunningKafka,
+} from './environment.ts';
 import { parseRunOptions, RUN_FLAGS, type RunOptions, splitAtCommand } from './options.ts';
+import { copySummariesToOuterRun, createRunDirectories } from './summaries.ts';
+import { findUnusedBrokerWarning } from './unused-broker.ts';
 
 /** This process forwards these signals to the command. */
 const FORWARDED_SIGNALS = ['SIGTERM', 'SIGHUP'] as const;
@@ -25,12 +32,27 @@ export const RUN_COMMAND = defineCommand({
     '`KAFKA_SASL_USERNAME`, `_PASSWORD` and `_MECHANISM` contain the login',
   flags: RUN_FLAGS,
   splitArgs: splitAtCommand,
-  run({ values, positionals }, name) {
+  async run({ values, positionals, givenFlags }, name) {
     const options = parseRunOptions(name, values, positionals, process.env);
-    if (values.brokers === undefined && values.controllers === undefined) {
-      return runWithBroker(options, () => startBroker(options));
-    }
-    return runWithBroker(options, async () => (await import('./cluster.ts')).startCluster(values));
+    const directories = createRunDirectories(process.env['BLUMFELD_RUN_DIR']);
+    // The broker in this process and the nodes of a cluster find it as those of fixtures do.
+    process.env['BLUMFELD_RUN_DIR'] = directories.runBrokers.path;
+
+    const isCluster = values.brokers !== undefined || values.controllers !== undefined;
+    const { exitCode, hasCommandStarted } = await runWithBroker(
+      options,
+      buildFixtureVariables(options, directories.fixtures.path),
+      async () =>
+        isCluster ? (await import('./cluster.ts')).startCluster(values) : startBroker(options),
+    );
+    if (!hasCommandStarted) return exitCode;
+
+    const flagNames = givenFlags.map((flag) => flag.name);
+    const warning = findUnusedBrokerWarning(directories, options.addressVariables, flagNames);
+    if (warning !== undefined) process.stderr.write(`blumfeld: ${warning}\n`);
+
+    await copySummariesToOuterRun(directories);
+    return exitCode;
   },
 });
 
@@ -41,11 +63,11 @@ const startBroker = ({ broker }: RunOptions): Promise<RunningKafka> =>
       void process.stderr.write(`blumfeld: the broker failed: ${reason.message}\n`),
   });
 
-/** Returns the exit code of the command. */
 async function runWithBroker(
   options: RunOptions,
+  fixtureVariables: Environment,
   startKafka: () => Promise<RunningKafka>,
-): Promise<number> {
+): Promise<{ readonly exitCode: number; readonly hasCommandStarted: boolean }> {
   let broker: RunningKafka | undefined;
   let program: RunningProgram | undefined;
   let signalDuringStartup: NodeJS.Signals | undefined;
@@ -71,15 +93,24 @@ async function runWithBroker(
     }
     broker = await startKafka();
     // If a signal arrives during startup, the command does not run.
-    if (signalDuringStartup !== undefined) return signalToExitStatus(signalDuringStartup);
+    if (signalDuringStartup !== undefined) {
+      return { exitCode: signalToExitStatus(signalDuringStartup), hasCommandStarted: false };
+    }
 
     const [programName] = options.command;
-    const environment = buildCommandEnvironment(broker, options, process.env);
+    const environment = buildCommandEnvironment(broker, options, {
+      ...process.env,
+      ...fixtureVariables,
+    });
+    let hasCommandStarted = true;
     program = runProgram(options.command, environment, (code) => {
+      hasCommandStarted = false;
       const problem = code === 'ENOENT' ? 'is not a command' : `cannot be run: ${code}`;
       process.stderr.write(`blumfeld: ${programName} ${problem}\n`);
     });
-    return await program.exitCodePromise;
+
+    const exitCode = await program.exitCodePromise;
+    return { exitCode, hasCommandStarted };
   } finally {
     await broker?.stop();
   }

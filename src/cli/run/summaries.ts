@@ -1,0 +1,89 @@
+/** The directories in which the nodes of a run leave their summaries. */
+import { resolve } from 'node:path';
+import { sleep } from '../../basics/sleep.ts';
+import { getErrorMessage } from '../../basics/thrown.ts';
+import {
+  COMMAND_ENDED_FILE,
+  type NodeSummary,
+  OTHER_KAFKA_FILE,
+  SUMMARY_FORMAT,
+  SUMMARY_SUFFIX,
+} from '../../library/run/run-directory.ts';
+import { isProcessRunning } from '../../world/node-claimant.ts';
+import { NodeClock } from '../../world/node-clock.ts';
+import { NodeRandom } from '../../world/node-random.ts';
+import { SharedDirectory } from '../../world/node-shared-directory.ts';
+import { reserveTemporaryPath } from '../../world/node-temporary.ts';
+
+const FINAL_SUMMARY_TIMEOUT_MS = 5000;
+const POLL_INTERVAL_MS = 25;
+
+export interface RunDirectories {
+  /** For the broker or cluster that `run` starts. */
+  readonly runBrokers: SharedDirectory;
+  /** For the brokers that the command starts. */
+  readonly fixtures: SharedDirectory;
+  /** Set if this process belongs to the command of another `blumfeld run`. */
+  readonly outerRun: SharedDirectory | undefined;
+}
+
+/** The exit of this process removes them. */
+export function createRunDirectories(outerRunPath: string | undefined): RunDirectories {
+  const path = reserveTemporaryPath(`blumfeld-run-${new NodeRandom().bytes(8).toString('hex')}`);
+  const runBrokers = new SharedDirectory(resolve(path, 'brokers'));
+  const fixtures = new SharedDirectory(resolve(path, 'fixtures'));
+  const outerRun = outerRunPath ? new SharedDirectory(outerRunPath) : undefined;
+
+  for (const directory of [runBrokers, fixtures]) directory.create();
+  return { runBrokers, fixtures, outerRun: outerRun?.exists() ? outerRun : undefined };
+}
+
+export const listSummaryFiles = (directory: SharedDirectory): string[] =>
+  directory.listFiles().filter((name) => name.endsWith(SUMMARY_SUFFIX));
+
+export function readSummary(
+  directory: SharedDirectory,
+  fileName: string,
+): { readonly summary?: NodeSummary; readonly problem?: string } {
+  try {
+    const summary = JSON.parse(directory.readFile(fileName)) as NodeSummary;
+    if (summary.format === SUMMARY_FORMAT) return { summary };
+    return {
+      problem: 'it is of another release of Blumfeld; use one release for run and fixtures',
+    };
+  } catch (error) {
+    return { problem: `its summary cannot be read: ${getErrorMessage(error)}` };
+  }
+}
+
+/** The broker of a fixture may stop only after its tests have exited, or never. */
+export async function waitForFinalSummaries(directory: SharedDirectory): Promise<void> {
+  const isPending = (fileName: string): boolean => {
+    const { summary } = readSummary(directory, fileName);
+    return summary?.isFinal === false && isProcessRunning(summary.pid, null);
+  };
+
+  let pendingFiles = listSummaryFiles(directory).filter(isPending);
+  if (pendingFiles.length > 0) directory.replaceFile(COMMAND_ENDED_FILE);
+
+  const clock = new NodeClock();
+  const deadlineMs = clock.monotonic() + FINAL_SUMMARY_TIMEOUT_MS;
+  while (pendingFiles.length > 0 && clock.monotonic() < deadlineMs) {
+    await sleep(clock, POLL_INTERVAL_MS);
+    pendingFiles = pendingFiles.filter(isPending);
+  }
+}
+
+/** To the outer run, all brokers of this run are those of fixtures. */
+export async function copySummariesToOuterRun(directories: RunDirectories): Promise<void> {
+  const { runBrokers, fixtures, outerRun } = directories;
+  if (!outerRun?.exists()) return;
+
+  await waitForFinalSummaries(fixtures);
+  if (fixtures.hasFile(OTHER_KAFKA_FILE)) outerRun.replaceFile(OTHER_KAFKA_FILE);
+  for (const directory of [runBrokers, fixtures]) {
+    for (const name of listSummaryFiles(directory)) {
+      outerRun.replaceFile(name, directory.readFile(name));
+    }
+  }
+}
