@@ -19,6 +19,8 @@ export type DispatchMiddleware = (next: Dispatch) => Dispatch;
 
 export interface MutableConnection extends ConnectionInfo {
   readonly requester: Requester;
+  /** Whether further requests have arrived, and wait for their start. */
+  readonly hasQueuedRequests?: boolean;
   /** Starts no further request for `durationMs` milliseconds. Pending responses are still sent. */
   mute(durationMs: number): void;
   /**

@@ -47,8 +47,15 @@ export function parseArguments<F extends Flags>(
   const { argsToParse, positionals } = syntax.splitArgs?.(args, syntax.flags) ?? {
     argsToParse: args,
   };
-  const parsed = tokenizeArguments(command, syntax, argsToParse);
-  const givenFlags = parsed.tokens.filter((token) => token.kind === 'option');
+  const { remainingArgs, valueByIndex } = extractOptionalValues(
+    syntax.flags,
+    argsToParse,
+    positionals?.[0],
+  );
+  const parsed = tokenizeArguments(command, syntax, remainingArgs);
+  const givenFlags = parsed.tokens
+    .filter((token) => token.kind === 'option')
+    .map((token) => ({ ...token, value: token.value ?? valueByIndex.get(token.index) }));
 
   const values = {} as FlagValues<F>;
   for (const [name, flag] of Object.entries(syntax.flags)) {
@@ -63,6 +70,31 @@ export function parseArguments<F extends Flags>(
   }
 
   return { values, positionals: positionals ?? parsed.positionals, givenFlags };
+}
+
+/** A signed word or a list, which can be meant neither as a short flag nor as a file or command. */
+const DETACHED_VALUE_PATTERN = /^[+-][a-z]{2}[\w,.+-]*$|^[\w.-]+,[+-]?[a-z][a-z,+-]*$/;
+
+/** Node's parser knows no optional values, so it gets such flags without them. */
+function extractOptionalValues(flags: Flags, args: readonly string[], followingArg = '') {
+  const remainingArgs = [...args];
+  const valueByIndex = new Map<number, string>();
+
+  for (const [index, arg] of args.entries()) {
+    if (arg === '--') break;
+    const [, name = '', value] = /^--([^=]+)(?:=(.*))?$/s.exec(arg) ?? [];
+    if (flags[name]?.optionalValuePlaceholder === undefined) continue;
+
+    const nextArg = args[index + 1] ?? followingArg;
+    if (value !== undefined) {
+      remainingArgs[index] = `--${name}`;
+      valueByIndex.set(index, value);
+    } else if (DETACHED_VALUE_PATTERN.test(nextArg)) {
+      throw new Error(`${arg} takes its value after an equals sign; write ${arg}=${nextArg}`);
+    }
+  }
+
+  return { remainingArgs, valueByIndex };
 }
 
 function tokenizeArguments(command: string, syntax: CommandSyntax, args: readonly string[]) {

@@ -21,6 +21,8 @@ export interface Flag<T = unknown> extends FlagDetails {
   readonly description: string;
   /** Stands for the value in the help, such as `FILE`. Undefined if the flag takes no value. */
   readonly valuePlaceholder?: string;
+  /** Like `valuePlaceholder`, for a value that may follow an equals sign. */
+  readonly optionalValuePlaceholder?: string;
   readonly default?: string | undefined;
   readonly isRepeatable?: boolean;
   /** `rawValues` has one item for each time that the flag is given. */
@@ -58,6 +60,22 @@ export function valueFlag<T = string, Default extends string | undefined = undef
     return text === undefined ? undefined : parse(text, flag);
   };
   return { ...details, valuePlaceholder, description, read } as Flag<SingleFlagValue<T, Default>>;
+}
+
+/** `--flag` or `--flag=VALUE`. Without a value, `parse` gets an empty text. */
+export function optionalValueFlag<T = string>(
+  optionalValuePlaceholder: string,
+  description: string,
+  {
+    parse = (text) => text as T,
+    ...details
+  }: FlagDetails & { readonly parse?: FlagParser<T> } = {},
+): Flag<NoInfer<T> | undefined> {
+  const read = (rawValues: readonly string[], flag: string): T | undefined => {
+    const text = rawValues.at(-1);
+    return text === undefined ? undefined : parse(text, flag);
+  };
+  return { ...details, optionalValuePlaceholder, description, read };
 }
 
 /** A flag that may be repeated. */

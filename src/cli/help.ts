@@ -12,8 +12,11 @@ const COMMANDS_WITH_LISTED_FLAGS = ['start', 'cluster', 'run'];
 export const listVisibleFlags = (flags: Flags): [string, Flag][] =>
   Object.entries(flags).filter(([, flag]) => flag.isHidden !== true);
 
-export const formatFlagUsage = (name: string, { valuePlaceholder }: Flag): string =>
-  valuePlaceholder === undefined ? `--${name}` : `--${name} ${valuePlaceholder}`;
+export function formatFlagUsage(name: string, flag: Flag): string {
+  const { valuePlaceholder, optionalValuePlaceholder } = flag;
+  if (optionalValuePlaceholder !== undefined) return `--${name}[=${optionalValuePlaceholder}]`;
+  return valuePlaceholder === undefined ? `--${name}` : `--${name} ${valuePlaceholder}`;
+}
 
 export function formatFlagDescription({
   description,

@@ -17,17 +17,13 @@ export const isProfilePath = (like: string | undefined): like is string =>
  * registry. Rejects with SettingsError.
  */
 export async function withLoadedClusterProfile<
-  Options extends Pick<
-    BrokerSources,
-    'like' | 'imitation' | 'schemaRegistry' | 'clock' | 'worstCase'
-  >,
+  Options extends Pick<BrokerSources, 'like' | 'imitation' | 'schemaRegistry' | 'clock'>,
 >(options: Options, registry?: OwnRegistryConfig): Promise<Options> {
   // `BrokerSources` are a broker's start options. Its own registry is the embedded one.
   if (!isProfilePath(options.like)) return options;
 
-  // `worstCase` delays each step as long as Apache Kafka may, to expose races.
-  // With a virtual clock, a new group would wait forever. The worst case has its own delay.
-  const keepsInitialRebalanceDelay = !isVirtualClockOption(options.clock) && !options.worstCase;
+  // With a virtual clock, a new group would wait forever.
+  const keepsInitialRebalanceDelay = !isVirtualClockOption(options.clock);
   const { loadProfile } = await import('../broker/like/imitation.ts');
   const loadedProfile = await loadProfile(options.like, { keepsInitialRebalanceDelay });
 

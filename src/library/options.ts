@@ -11,7 +11,8 @@ import type { GivenWorld } from '../world/world.ts';
 import type { ControlConfig, RegistryConfig } from './laboratory/control-config.ts';
 import type { TopicToCreate } from '../broker/settings/environment.ts';
 import { type ClockOption, isVirtualClockOption } from './laboratory/clock-option.ts';
-import { MAX_WORST_CASE_SCALE, resolveWorstCaseOption } from './laboratory/worst-case-option.ts';
+import { MAX_WORST_CASE_SCALE } from '../lab/worst-case/selection.ts';
+import { resolveWorstCaseOption } from './laboratory/worst-case-option.ts';
 import { LOG_LEVELS, type Logger, type LogLevel } from '../server/logger.ts';
 import { findClosestName } from '../basics/nearest-name.ts';
 import type { OwnRegistryConfig } from './registry/own-registry-config.ts';
@@ -72,10 +73,11 @@ export interface BrokerOptions {
   /** `true` selects Apache Kafka's defaults instead of the defaults for development. */
   readonly likeProduction?: boolean;
   /**
-   * `true` takes each step as late as Apache Kafka may, so that races show every time. A number up
-   * to 10 multiplies the delays. Default: the variable `BLUMFELD_WORST_CASE`, else `false`.
+   * `true` takes each step as late as Apache Kafka may, so that races show. A number up to 10
+   * multiplies the delays, and a text such as `'-coordinators'` [selects
+   * them](worst-case.md#delays-by-name). Default: the variable `BLUMFELD_WORST_CASE`, else `false`.
    */
-  readonly worstCase?: boolean | number;
+  readonly worstCase?: boolean | number | string;
   /**
    * The file of [a profile](profile.md), or [a release](older-releases.md) from `'kafka:0.11'` to
    * `'kafka:4.4'`.
@@ -289,9 +291,10 @@ export const BROKER_OPTION_VALIDATORS: Readonly<Record<keyof BrokerOptions, Opti
   }),
   likeProduction: markBlumfeldOnly(allowNull(booleanValidator)),
   worstCase: allowNull({
-    description: `true, false, or a factor for the delays from 0 to ${MAX_WORST_CASE_SCALE}`,
+    description: `true, false, or a factor for the delays from 0 to ${MAX_WORST_CASE_SCALE}, or names of delays such as '-coordinators'`,
     isValid: (value) =>
       typeof value === 'boolean' ||
+      typeof value === 'string' ||
       (typeof value === 'number' && value >= 0 && value <= MAX_WORST_CASE_SCALE),
   }),
   like: markBlumfeldOnly(

@@ -403,6 +403,7 @@ export class Partition {
 
   addWaitingFetch(waitingFetch: WaitingFetch): void {
     this.#waitingFetches.add(waitingFetch);
+    if (waitingFetch.isFromFollower !== true) this.worstCaseDelays?.onConsumerWaiting(this);
   }
 
   removeWaitingFetch(waitingFetch: WaitingFetch): void {

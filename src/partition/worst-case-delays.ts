@@ -35,6 +35,11 @@ export interface WorstCaseDelays {
     partitions: TopicPartitions,
   ): StepDelay | undefined;
   /**
+   * A fetch begins to wait for records. The requests of a share session need not name the
+   * partition.
+   */
+  onConsumerWaiting(partition: DelayablePartition): void;
+  /**
    * Returns how far the high watermark may advance towards `offset` now. `isAwaitedByAcksAll`: a
    * write with acks=all waits for it.
    */

@@ -252,6 +252,10 @@ export class ClientConnection implements SaslSessionConnection {
     return this.#isPeerSlow;
   }
 
+  get hasQueuedRequests(): boolean {
+    return this.#nextRequest !== undefined || this.#activeReader.bufferedBytes > 0;
+  }
+
   get isFetching(): boolean {
     return this.#inFlightRequests[0]?.header.servedApi.name === 'fetch';
   }

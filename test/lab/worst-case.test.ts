@@ -5,6 +5,7 @@ import { Cluster } from '../../src/library/cluster.ts';
 import { DelayedSteps } from '../../src/lab/worst-case/delayed-steps.ts';
 import { DELAYS } from '../../src/lab/worst-case/delays.ts';
 import { PendingSteps } from '../../src/lab/worst-case/pending-steps.ts';
+import { parseDelaySelection } from '../../src/lab/worst-case/selection.ts';
 import { ConfigResourceType } from '../../src/wire/config-resource.ts';
 import { ErrorCode } from '../../src/wire/generated/errors.ts';
 import { VirtualClock } from '../../src/world/virtual-clock.ts';
@@ -227,7 +228,11 @@ describe('In the worst case', () => {
 
 describe('The worst case', () => {
   it('does not delay the records of an earlier leader', () => {
-    const steps = new DelayedSteps(new PendingSteps(new VirtualClock(0), 1), false);
+    const steps = new DelayedSteps(
+      new PendingSteps(new VirtualClock(0), parseDelaySelection(true), () => false),
+      false,
+      () => undefined,
+    );
     const offsets = { highWatermark: 2, epochStartOffset: 5, advanceHighWatermark: () => undefined };
     const partition = { name: 'orders-0', isInternal: false, hasWaitingConsumer: false, ...offsets };
     expect([4, 7].map((offset) => steps.limitHighWatermark(partition, offset, false))).to.deep.equal([4, 5]);

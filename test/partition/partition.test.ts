@@ -242,7 +242,7 @@ describe('A partition', () => {
       };
       const partition = await fixture.createReplica({
         replicas: [1],
-        worstCaseDelays: { limitHighWatermark: highWatermark } as WorstCaseDelays,
+        worstCaseDelays: { limitHighWatermark: highWatermark, onConsumerWaiting: (_partition) => {} } as WorstCaseDelays,
       });
       const wakes = countWakes(partition);
       await fixture.produce(partition);

@@ -19,8 +19,8 @@ export interface Plan {
   readonly like?: string | undefined;
   /** The profile from which all nodes start. */
   readonly profile?: (() => Pick<BrokerSources, 'imitation' | 'brokersOfCluster'>) | undefined;
-  /** The factor for the delays of `--worst-case`. Default: 0. */
-  readonly worstCase?: number;
+  /** The value of `--worst-case`. Default: 0. */
+  readonly worstCase?: number | string;
   readonly doClocksDiffer?: boolean;
 }
 

@@ -40,7 +40,10 @@ export function withPeerApiVersionsHandler(
   const apiVersions: Handler<'apiVersions'> = (request, context) => {
     const isPeer =
       request.clientSoftwareName === 'blumfeld' && /^\d+$/.test(context.clientId ?? '');
-    return isPeer ? { errorCode: ErrorCode.NONE, apiKeys } : clientHandler(request, context);
+    if (!isPeer) return clientHandler(request, context);
+
+    context.connection.clientSoftwareName = request.clientSoftwareName;
+    return { errorCode: ErrorCode.NONE, apiKeys };
   };
 
   return { ...olderHandlers, apiVersions };

@@ -128,9 +128,10 @@ export async function createPeerServices(
         ),
       produce: (brokerId, request) =>
         ignoreConnectionFailure(produceConnections.getPeer(brokerId)?.request('produce', request)),
+      // By negotiating the version, this broker also tells the other one that it is no client.
       request: (brokerId, name, request, version) =>
         ignoreConnectionFailure(
-          produceConnections.getPeer(brokerId)?.request(name, request, { version }),
+          produceConnections.getPeer(brokerId)?.request(name, request, { highestVersion: version }),
         ),
       getShareStatePeer: (brokerId) => ({
         request: (name, request) =>

@@ -482,7 +482,7 @@ function buildSettingsByNodeId(
 }
 
 function optionToFlagArgs([option, value]: readonly [string, string | number | boolean]): string[] {
-  if (option === 'worstCase') return ['--worst-case-scale', String(value)];
+  if (option === 'worstCase') return [`--worst-case=${value}`];
   const flag = `--${option.replaceAll(/[A-Z]/g, '-$&').toLowerCase()}`;
   if (value === false) return [];
   return value === true ? [flag] : [flag, String(value)];

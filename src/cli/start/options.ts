@@ -7,9 +7,10 @@ import type { Environment } from '../../basics/environment.ts';
 import type { BrokerSources } from '../../library/broker.ts';
 import {
   MAX_WORST_CASE_SCALE,
-  resolveWorstCaseOption,
-  parseWorstCaseScale,
-} from '../../library/laboratory/worst-case-option.ts';
+  formatDelaySelection,
+  parseDelaySelection,
+} from '../../lab/worst-case/selection.ts';
+import { resolveWorstCaseOption } from '../../library/laboratory/worst-case-option.ts';
 import { createDataDirSource } from '../../broker/storage/data-dir-option.ts';
 import {
   readEnvironmentSettings,
@@ -32,6 +33,7 @@ import {
   parseHost,
   createChoiceParser,
   parsePort,
+  optionalValueFlag,
   repeatableFlag,
   valueFlag,
   booleanFlag,
@@ -69,16 +71,18 @@ export const BROKER_FLAGS = {
 
 /** `blumfeld prove` lacks these flags. */
 export const WORST_CASE_FLAGS = {
-  'worst-case': booleanFlag(
-    'takes each step as late as Apache Kafka may, so that races show every time',
+  'worst-case': optionalValueFlag(
+    'DELAYS',
+    'takes each step as late as Apache Kafka may, so that races show; [selects delays](worst-case.md#delays-by-name) such as `-coordinators,+commit`',
     {
+      parse: (text, flag) => parseDelaySelection(text || true, flag),
       defaultDescription: '`BLUMFELD_WORST_CASE`',
     },
   ),
   'worst-case-scale': valueFlag(
     'FACTOR',
     `like \`--worst-case\`, and multiplies its delays by up to ${MAX_WORST_CASE_SCALE}; 0 turns it off`,
-    { parse: parseWorstCaseScale },
+    { parse: parseDelaySelection },
   ),
 };
 
@@ -115,7 +119,13 @@ export function parseNodeOptions(
 ) {
   // The variable is for the container image, whose users seldom set flags.
   const imitatedSystem = values.like ?? environment['BLUMFELD_LIKE'] ?? '';
-  const worstCaseFlag = values['worst-case-scale'] ?? (values['worst-case'] || undefined);
+  const delaySelection = values['worst-case'] ?? values['worst-case-scale'];
+  const worstCaseFlag =
+    delaySelection &&
+    formatDelaySelection({
+      ...delaySelection,
+      scale: (values['worst-case-scale'] ?? delaySelection).scale,
+    });
 
   return {
     likeProduction: values['like-production'],

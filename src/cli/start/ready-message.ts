@@ -14,8 +14,8 @@ export interface ReadyMessageInfo {
   readonly delaysInitialRebalance?: boolean;
   /** The older release that the broker imitates, such as `kafka:2.8`. */
   readonly imitatedRelease?: string | undefined;
-  /** `--worst-case`, which delays the broker's steps. A number multiplies the delays. */
-  readonly worstCase?: boolean | number | undefined;
+  /** `--worst-case`, which delays the broker's steps. A text selects the delays. */
+  readonly worstCase?: boolean | number | string | undefined;
   /** True if a listener without authentication accepts connections on all addresses. */
   readonly isOpenToNetwork: boolean;
   /** URL of the control interface and the console. */
@@ -42,7 +42,7 @@ export function formatReadyMessage(info: ReadyMessageInfo, isTerminal: boolean):
 
   const dataDirsText = dataDirs.join(', ');
   const defaults = [
-    ...(info.worstCase || info.delaysInitialRebalance === true ? [] : ['no rebalance delay']),
+    ...(info.delaysInitialRebalance === true ? [] : ['no rebalance delay']),
     ...(info.isReplicated === true ? [] : ['one replica']),
   ].join(', ');
   const shouldListDefaults = !isLikeProduction && defaults !== '';
@@ -92,8 +92,10 @@ export function formatWorstCaseNotice(
   isTerminal: boolean,
 ): string {
   if (!worstCase) return '';
-  const scale = Number(worstCase) === 1 ? '' : `, delays times ${worstCase}`;
+
+  const scaleText = Number(worstCase) === 1 ? '' : `, delays times ${worstCase}`;
+  const delaysText = typeof worstCase === 'string' ? `, delays ${worstCase}` : scaleText;
   return isTerminal
-    ? `Worst case: each step is as late as Apache Kafka may take it${scale}\n`
-    : `; worst case${scale}`;
+    ? `Worst case: each step is as late as Apache Kafka may take it${delaysText}\n`
+    : `; worst case${delaysText}`;
 }

@@ -1,7 +1,7 @@
 /** Finds out which partitions a Fetch request reads, and whether a broker sent the request. */
-import type { BrokerServices } from '../../api/context.ts';
+import type { BrokerServices, ConnectionInfo } from '../../api/context.ts';
 import type { ParsedRequestHeader } from '../../wire/header.ts';
-import type { Struct } from '../decoding.ts';
+import { decodeRequestBody, type Struct } from '../decoding.ts';
 
 const MIN_INTER_BROKER_ADD_PARTITIONS_VERSION = 4;
 
@@ -31,6 +31,24 @@ export function isClientIdOfOtherBroker(
 ): boolean {
   const senderNodeId = /^\d+$/.test(clientId) ? Number(clientId) : nodeId;
   return senderNodeId !== nodeId && image.brokers.has(senderNodeId);
+}
+
+/**
+ * A client may have a node's id as its client id, too. A broker names its software before it sends
+ * a request that a client could send as well.
+ */
+export function isRequestOfOtherBroker(
+  header: ParsedRequestHeader,
+  { clientSoftwareName }: ConnectionInfo,
+  services: BrokerServices,
+): boolean {
+  if (!isClientIdOfOtherBroker(header.clientId, services)) return false;
+
+  const { servedApi, apiVersion } = header;
+  if (clientSoftwareName === 'blumfeld') return true;
+
+  const isServed = apiVersion >= servedApi.minVersion && apiVersion <= servedApi.maxVersion;
+  return isServed && isInterBrokerRequest(header, decodeRequestBody(header));
 }
 
 /**

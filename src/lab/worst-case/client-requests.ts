@@ -1,6 +1,6 @@
 /** Applies the delays of `--worst-case` to the requests of clients, but not of followers. */
 import type { BrokerServices } from '../../api/context.ts';
-import type { ResponseChunks, Dispatch } from '../../api/dispatching.ts';
+import type { Dispatch } from '../../api/dispatching.ts';
 import { ControllerUnavailable } from '../../host/metadata/controller.ts';
 import type { FetchedData } from '../../partition/fetch-sessions.ts';
 import type { FetchOptions, FetchPartitionsFunction } from '../../partition/fetch.ts';
@@ -19,6 +19,10 @@ import type { PendingStep, PendingSteps } from './pending-steps.ts';
 import { type ClientRequest, RaceDetector } from './race-watch.ts';
 import type { RaceRegistry } from './races.ts';
 import { splitFetchResults } from './separate-partitions.ts';
+import { forwardWithOptionalDelays, waitForOptionalDelay } from './slow-requests.ts';
+import { StartingConsumers, revealRecords } from './starting-consumers.ts';
+
+const TOPIC_CHANGE_API_PATTERN = /^(?:createTopics|createPartitions|deleteTopics)$/;
 
 interface Fetcher {
   readonly raceDetector: RaceDetector;
@@ -38,6 +42,7 @@ export class ClientRequestDelayer {
   readonly #races: RaceRegistry;
   /** By connection. */
   readonly #fetchersByConnection = new WeakMap<object, Fetcher>();
+  readonly #startingConsumers: StartingConsumers;
   #hasRequestedProducerIds = false;
 
   constructor(
@@ -50,6 +55,7 @@ export class ClientRequestDelayer {
     this.#pendingSteps = pendingSteps;
     this.#delayedSteps = delayedSteps;
     this.#races = races;
+    this.#startingConsumers = new StartingConsumers(clock, pendingSteps);
   }
 
   createDispatch(
@@ -92,21 +98,44 @@ export class ClientRequestDelayer {
         });
       }
 
-      let holdPromise: Promise<void> | undefined;
-      for (const step of this.#pendingSteps.findAffectingSteps(resources).keys()) {
-        step.startDelayCountdown(connection);
-        if (step.delay === 'offsets') {
-          holdPromise = step.whenElapsed;
-        } else if (firstResource.api === 'metadata' && step.isOverdue()) {
-          // A process that has waited for a CPU reads its sockets before it runs its timers.
-          holdPromise = this.#endStepNow(step);
-        }
+      const runHandler = () => delayedDispatch(header, connection, isDuringShutdown);
+      // With ZooKeeper, a broker confirms a change to topics only when its own metadata shows it.
+      if (
+        services.olderRelease?.hasZooKeeper === true &&
+        TOPIC_CHANGE_API_PATTERN.test(firstResource.api)
+      ) {
+        return raceDetector.observeRequest(request, () =>
+          this.#delayedSteps.withoutTopicsDelay(runHandler),
+        );
       }
 
-      const forward = (): ResponseChunks | Promise<ResponseChunks> =>
-        delayedDispatch(header, connection, isDuringShutdown);
-      return raceDetector.observeRequest(request, () => holdPromise?.then(forward) ?? forward());
+      const runAfterSteps = () => {
+        const holdPromise = this.#meetPendingSteps(request);
+        return raceDetector.observeRequest(
+          request,
+          () => holdPromise?.then(runHandler) ?? runHandler(),
+        );
+      };
+      return forwardWithOptionalDelays(this.#pendingSteps, request, () => {
+        const preparation = this.#startingConsumers.prepareRequest(resources, services.partitions);
+        return preparation?.then(runAfterSteps) ?? runAfterSteps();
+      });
     };
+  }
+
+  /** Starts the countdowns. Returns a promise if the request has to wait. */
+  #meetPendingSteps({ header, connection, resources }: ClientRequest): Promise<void> | undefined {
+    let holdPromise: Promise<void> | undefined;
+    for (const step of this.#pendingSteps.findAffectingSteps(resources).keys()) {
+      step.startDelayCountdown(connection);
+      if (step.delay === 'offsets') {
+        holdPromise = step.whenElapsed;
+      } else if (header.servedApi.name === 'metadata' && step.isOverdue()) {
+        // A process that has waited for a CPU reads its sockets before it runs its timers.
+        holdPromise = this.#endStepNow(step);
+      }
+    }
+    return holdPromise;
   }
 
   #endStepNow(step: PendingStep): Promise<void> {
@@ -143,7 +172,8 @@ export class ClientRequestDelayer {
     const overrides: Pick<Partitions, 'find' | 'findById' | 'fetch'> = {
       find: (topic, index) => hideIfLeaderDelayed(partitions.find(topic, index)),
       findById: (topicId, index) => hideIfLeaderDelayed(partitions.findById(topicId, index)),
-      fetch: (options) => partitions.fetch(options, (read) => this.#fetchSeparately(options, read)),
+      fetch: (options) =>
+        partitions.fetch(options, (read) => this.#fetchLate(options, read, partitions)),
     };
 
     return new Proxy(partitions, {
@@ -155,10 +185,31 @@ export class ClientRequestDelayer {
     });
   }
 
+  async #fetchLate(
+    options: FetchOptions,
+    read: FetchPartitionsFunction,
+    partitions: Partitions,
+  ): Promise<readonly FetchedData[]> {
+    const request = this.#fetchersByConnection.get(options.connection)?.request;
+    if (request === undefined || !this.#pendingSteps.isSelected('fetch')) {
+      return this.#fetchSeparately(options, read);
+    }
+
+    // A fetch that was only late to arrive would then wait, and return the first write alone.
+    const results = await read(options);
+    if (!results.some(hasRecords)) return results;
+
+    await waitForOptionalDelay(this.#pendingSteps, 'fetch', request);
+    await revealRecords(this.#pendingSteps, request.resources, partitions);
+    return this.#fetchSeparately({ ...options, maxWaitMs: 0 }, read);
+  }
+
   async #fetchSeparately(
     options: FetchOptions,
     read: FetchPartitionsFunction,
   ): Promise<readonly FetchedData[]> {
+    if (!this.#pendingSteps.isSelected('partitions')) return read(options);
+
     const fetcher = this.#fetchersByConnection.get(options.connection);
     // A response with fewer than minBytes has to wait.
     if (fetcher === undefined || options.partitions.length < 2 || options.minBytes > 1) {

@@ -1,4 +1,5 @@
 /** Decides which steps of the broker are delayed. */
+import type { BrokerServices } from '../../api/context.ts';
 import type { MetadataChange } from '../../machine/metadata/metadata-change.ts';
 import type { TopicPartitions } from '../../machine/transaction/transaction.ts';
 import type {
@@ -15,6 +16,7 @@ import {
 } from '../../wire/topic-name.ts';
 import { WILDCARD_DELAY_KEY, toTransactionDelayKey } from './delays.ts';
 import type { PendingStep, PendingSteps } from './pending-steps.ts';
+import { COORDINATOR_DELAYS } from './selection.ts';
 
 /**
  * The changes that clients request. Nodes request the others, and rely on their own image
@@ -35,16 +37,46 @@ const CLIENT_REQUESTED_CHANGE_KINDS: ReadonlySet<MetadataChange['kind']> = new S
 export class DelayedSteps implements WorstCaseDelays {
   readonly #pendingSteps: PendingSteps;
   readonly #hasZooKeeper: boolean;
+  readonly #getServices: () => BrokerServices | undefined;
   readonly #replicationStepByPartition = new Map<DelayablePartition, PendingStep>();
   /** The offset up to which the high watermark may advance, while a delay ends. */
   readonly #replicatedOffsetByPartition = new Map<DelayablePartition, number>();
   readonly #writeSequenceByPartition = new WeakMap<DelayablePartition, number>();
   #writeCount = 0;
+  #undelayedTopicChangeCount = 0;
 
   /** Brokers with ZooKeeper read configs, ACLs and quotas there, so these show at once. */
-  constructor(pendingSteps: PendingSteps, hasZooKeeper: boolean) {
+  constructor(
+    pendingSteps: PendingSteps,
+    hasZooKeeper: boolean,
+    getServices: () => BrokerServices | undefined,
+  ) {
     this.#pendingSteps = pendingSteps;
     this.#hasZooKeeper = hasZooKeeper;
+    this.#getServices = getServices;
+  }
+
+  /** Changes to topics show at once until `work` has ended. Their leaders are still late. */
+  async withoutTopicsDelay<T>(work: () => T | Promise<T>): Promise<T> {
+    this.#undelayedTopicChangeCount++;
+    try {
+      return await work();
+    } finally {
+      this.#undelayedTopicChangeCount--;
+    }
+  }
+
+  /** Whether a change to these topics gets the delay `topics`. */
+  shouldDelayTopics(topics: readonly string[]): boolean {
+    if (!this.#pendingSteps.isSelected('topics') || this.#undelayedTopicChangeCount > 0) {
+      return false;
+    }
+
+    // A cluster that has its coordinators also has their topics.
+    const hasColdCoordinators = COORDINATOR_DELAYS.some((delay) =>
+      this.#pendingSteps.isSelected(delay),
+    );
+    return hasColdCoordinators || topics.some((topic) => !INTERNAL_TOPICS.has(topic));
   }
 
   delayMetadataPublication(changes: readonly MetadataChange[]): StepDelay | undefined {
@@ -55,6 +87,11 @@ export class DelayedSteps implements WorstCaseDelays {
 
     const topics = changes.flatMap((change) => ('topic' in change ? [change.topic.name] : []));
     if (topics.length > 0) {
+      if (!this.shouldDelayTopics(topics)) {
+        this.#delayLeaders(changes);
+        return undefined;
+      }
+
       // Requests find a delay by its subjects. The wildcard is for those that name no topic.
       return this.#pendingSteps.beginDelay('topics', changes, [WILDCARD_DELAY_KEY, ...topics], () =>
         this.#delayLeaders(changes),
@@ -74,6 +111,7 @@ export class DelayedSteps implements WorstCaseDelays {
         const beginLoadingDelay = (): void =>
           void this.#pendingSteps.beginDelay('loading', 'the coordinator was elected', [name]);
         this.#pendingSteps.beginDelay('election', `${name} was created`, [name], beginLoadingDelay);
+        if (!this.#pendingSteps.isSelected('election')) beginLoadingDelay();
       } else if (!INTERNAL_TOPICS.has(name)) {
         const addedPartitions =
           change.kind === 'topicCreated' ? change.topic.partitions.values() : change.partitions;
@@ -104,10 +142,31 @@ export class DelayedSteps implements WorstCaseDelays {
     );
 
     const event = `the transaction of ${transactionalId} ended`;
-    return this.#pendingSteps.beginDelay('markers', event, [
+    const step = this.#pendingSteps.beginDelay('markers', event, [
       toTransactionDelayKey(transactionalId),
       ...partitionSubjects,
     ]);
+    if (this.#mayHaveWaitingConsumer(partitions)) step?.startDelayCountdown(this);
+    return step;
+  }
+
+  /** The consumers of a partition that another broker leads cannot be seen from here. */
+  #mayHaveWaitingConsumer(partitions: TopicPartitions): boolean {
+    for (const [topic, indexes] of partitions) {
+      if (topic === OFFSETS_TOPIC) continue;
+
+      for (const index of indexes) {
+        const partition = this.#getServices()?.partitions.find(topic, index);
+        if (partition?.isLeader !== true || partition.hasWaitingConsumer) return true;
+      }
+    }
+    return false;
+  }
+
+  onConsumerWaiting(partition: DelayablePartition): void {
+    for (const delay of ['markers', 'high-watermark'] as const) {
+      this.#pendingSteps.find(delay, partition.name)?.startDelayCountdown(partition);
+    }
   }
 
   limitHighWatermark(

@@ -12,6 +12,9 @@ import { READ_COMMITTED } from '../../wire/special-values.ts';
 import { OFFSETS_TOPIC, formatPartitionName, TRANSACTION_TOPIC } from '../../wire/topic-name.ts';
 import type { Struct } from '../decoding.ts';
 import type { MessageResource } from '../faults/message-resources.ts';
+import type { DelayName } from './selection.ts';
+
+export type { DelayName };
 
 /** One topic, partition, group or transaction of a request. */
 export interface RequestedResource extends MessageResource {
@@ -64,13 +67,13 @@ const CHANGE_KIND_BY_DESCRIBE_API: Partial<Record<ApiName, string>> = {
   apiVersions: 'featureChanged',
 };
 
-const toPartitionSubject = ({ topic, partition }: MessageResource): string | undefined =>
+export const toPartitionSubject = ({ topic, partition }: MessageResource): string | undefined =>
   topic === undefined || partition === undefined
     ? undefined
     : formatPartitionName(topic, partition);
 
 const isReadRequest = ({ api }: RequestedResource): boolean =>
-  api === 'listOffsets' || api === 'fetch';
+  api === 'listOffsets' || api === 'fetch' || api === 'shareFetch';
 
 function getCoordinatorTopic({
   api,
@@ -87,7 +90,7 @@ const toCoordinatorSubject = (resource: RequestedResource): string | undefined =
 /** On a busy machine, a new client needs more than half a second for its first request. */
 const POST_ACKNOWLEDGEMENT_TIMING: Timing = { durationMs: 50, maxWaitMs: 900 };
 
-const DELAY_DEFINITIONS = {
+export const DELAYS: Readonly<Record<DelayName, Delay>> = {
   /** It has a fixed length, because kafkajs asks for a new topic after 100 ms, and only once. */
   topics: {
     maxWaitMs: 50,
@@ -186,13 +189,54 @@ const DELAY_DEFINITIONS = {
     advice:
       'Partitions have different leaders, so their records arrive separately and in any order: poll until all have arrived, and expect an order only within a partition',
   },
-} satisfies Record<string, Delay>;
+  // `slow-requests.ts` applies the other delays. Each request has a delay of its own.
+  /** It has to outlast `produce`, so that the record is written first. */
+  'list-offsets': {
+    maxWaitMs: 400,
+    getSubject: () => undefined,
+    advice:
+      'A consumer looks up the end some time after its assignment: wait for its position before you send, or assign an offset',
+  },
+  commit: {
+    maxWaitMs: 300,
+    getSubject: () => undefined,
+    advice:
+      'An asynchronous commit is stored later: commit synchronously, or wait for its callback',
+  },
+  produce: {
+    maxWaitMs: 200,
+    getSubject: () => undefined,
+    advice:
+      'A record is stored some time after it is sent: flush the producer, or wait for the result of the send',
+  },
+  /** It has to outlast `produce`, so that a reply is written first. */
+  acknowledgement: {
+    maxWaitMs: 400,
+    getSubject: () => undefined,
+    advice:
+      'Consumers may get a record before its producer gets the acknowledgement: prepare for the reply before you send',
+  },
+  fetch: {
+    maxWaitMs: 300,
+    getSubject: () => undefined,
+    advice:
+      'Separate writes may arrive in one fetch: process each record of a poll, and expect no size of a batch',
+  },
+};
 
-export type DelayName = keyof typeof DELAY_DEFINITIONS;
-export const DELAYS: Readonly<Record<DelayName, Delay>> = DELAY_DEFINITIONS;
+export function getDelayTiming(
+  delay: DelayName,
+  event: DelayTrigger,
+  hasOtherBrokers: boolean,
+): Timing {
+  if (delay === 'offsets' && hasOtherBrokers) {
+    // Another broker cannot know that a member is starting (`starting-consumers.ts`). So the member
+    // also outlasts the delays with which that broker hides new records.
+    const { durationMs = 0, maxWaitMs } = DELAYS.offsets;
+    return { durationMs: durationMs + POST_ACKNOWLEDGEMENT_TIMING.maxWaitMs, maxWaitMs };
+  }
 
-/** Of the changes to topics, only a creation needs the fixed length. */
-export function getDelayTiming(delay: DelayName, event: DelayTrigger): Timing {
+  // Of the changes to topics, only a creation needs the fixed length.
   const isExistingTopicChange =
     delay === 'topics' &&
     typeof event !== 'string' &&

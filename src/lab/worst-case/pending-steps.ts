@@ -9,6 +9,7 @@ import {
   type DelayName,
   getDelayTiming,
 } from './delays.ts';
+import type { DelaySelection } from './selection.ts';
 
 export interface PendingStep extends StepDelay {
   readonly delay: DelayName;
@@ -27,14 +28,22 @@ export interface PendingStep extends StepDelay {
 export class PendingSteps {
   readonly #clock: Clock;
   readonly #timeScale: number;
+  readonly #selectedDelays: ReadonlySet<DelayName>;
+  readonly #hasOtherBrokers: () => boolean;
   readonly #activeSteps = new Set<PendingStep>();
   /** The latest step of each delay and subject. */
   readonly #stepsByDelayAndSubject = new Map<DelayName, Map<string, PendingStep>>();
   #suspensionCount = 0;
 
-  constructor(clock: Clock, timeScale: number) {
+  constructor(clock: Clock, { scale, delays }: DelaySelection, hasOtherBrokers: () => boolean) {
     this.#clock = clock;
-    this.#timeScale = timeScale;
+    this.#timeScale = scale;
+    this.#selectedDelays = delays;
+    this.#hasOtherBrokers = hasOtherBrokers;
+  }
+
+  isSelected(delay: DelayName): boolean {
+    return this.#selectedDelays.has(delay);
   }
 
   get activeSteps(): ReadonlySet<PendingStep> {
@@ -50,7 +59,8 @@ export class PendingSteps {
   }
 
   /**
-   * Returns undefined while delays are suspended. `onEnd` runs in the turn in which the delay ends.
+   * Returns undefined if the delay is suspended or not selected. Otherwise,
+   * `onEnd` runs in the turn in which the delay ends.
    */
   beginDelay(
     delay: DelayName,
@@ -58,11 +68,11 @@ export class PendingSteps {
     subjects: readonly string[],
     onEnd?: () => void,
   ): PendingStep | undefined {
-    if (this.#suspensionCount > 0) return undefined;
+    if (this.#suspensionCount > 0 || !this.isSelected(delay)) return undefined;
 
     const clock = this.#clock;
     // A subject is the key of what the delay applies to, such as a topic or a partition.
-    const timing = getDelayTiming(delay, event);
+    const timing = getDelayTiming(delay, event, this.#hasOtherBrokers());
     const { durationMs } = timing;
     const maxWaitMs = timing.maxWaitMs * this.#timeScale;
     const stepsBySubject = getOrAdd(

@@ -67,6 +67,11 @@ export const SYMPTOMS_BY_DELAY: Readonly<Record<DelayName, DelaySymptoms>> = {
   offsets: WAIT_ONLY_SYMPTOMS,
   rebalance: WAIT_ONLY_SYMPTOMS,
   partitions: WAIT_ONLY_SYMPTOMS,
+  'list-offsets': WAIT_ONLY_SYMPTOMS,
+  commit: WAIT_ONLY_SYMPTOMS,
+  produce: WAIT_ONLY_SYMPTOMS,
+  acknowledgement: WAIT_ONLY_SYMPTOMS,
+  fetch: WAIT_ONLY_SYMPTOMS,
 };
 
 const narrowRequest = <N extends ApiName>(

@@ -13,19 +13,18 @@ import { FORWARDABLE } from '../../wire/generated/release.ts';
 import type { Clock } from '../../world/clock.ts';
 import { setAndEvictOldest, truncateToLimitMemory } from '../client-errors.ts';
 import { decodeRequestBody } from '../decoding.ts';
-import { isInterBrokerRequest, isClientIdOfOtherBroker } from '../faults/fetches.ts';
+import { isInterBrokerRequest, isRequestOfOtherBroker } from '../faults/fetches.ts';
 import type { MessageResource } from '../faults/message-resources.ts';
 import { ClientRequestDelayer, extractRequestedResources } from './client-requests.ts';
 import { DelayedSteps } from './delayed-steps.ts';
-import { DELAYS, type DelayName } from './delays.ts';
 import { type PendingStep, PendingSteps } from './pending-steps.ts';
 import { RaceRegistry } from './races.ts';
+import { type DelayName, type DelaySelection, formatDelaySelection } from './selection.ts';
 
 export interface WorstCaseOptions {
   /** Measures the delays. */
   readonly clock: Clock;
-  /** Multiplies the length of each delay. */
-  readonly scale: number;
+  readonly selection: DelaySelection;
   readonly hasZooKeeper: boolean;
 }
 
@@ -48,14 +47,9 @@ const DELAYS_AWAITED_BY_TESTS: ReadonlySet<DelayName> = new Set([
 
 const METADATA_DELAYS: ReadonlySet<DelayName> = new Set(['topics', 'configs', 'leader']);
 
-/** The settings that the mode changes, unless the user has set them. */
-export function buildWorstCaseSettings(scale: number): ReadonlyMap<string, string> {
-  const names = ['group.initial.rebalance.delay.ms', 'group.streams.initial.rebalance.delay.ms'];
-  const delayMs = Math.round(DELAYS.rebalance.maxWaitMs * scale);
-  return new Map(names.map((name) => [name, String(delayMs)]));
-}
-
 export class WorstCase {
+  /** The selected delays, as the flag, the variable and the option take them. */
+  readonly option: string;
   readonly delayedSteps: DelayedSteps;
   /** Records the client requests that ran into a delay. */
   readonly races = new RaceRegistry();
@@ -64,12 +58,19 @@ export class WorstCase {
   readonly #clock: Clock;
   readonly #pendingSteps: PendingSteps;
   readonly #clientRequestDelayer: ClientRequestDelayer;
+  /** Set before the listeners serve. */
+  #services: BrokerServices | undefined;
   #suspensionCount = 0;
 
-  constructor({ clock, scale, hasZooKeeper }: WorstCaseOptions) {
+  constructor({ clock, selection, hasZooKeeper }: WorstCaseOptions) {
+    this.option = formatDelaySelection(selection);
     this.#clock = clock;
-    this.#pendingSteps = new PendingSteps(clock, scale);
-    this.delayedSteps = new DelayedSteps(this.#pendingSteps, hasZooKeeper);
+    this.#pendingSteps = new PendingSteps(
+      clock,
+      selection,
+      () => (this.#services?.image.brokers.size ?? 0) > 1,
+    );
+    this.delayedSteps = new DelayedSteps(this.#pendingSteps, hasZooKeeper, () => this.#services);
     this.#clientRequestDelayer = new ClientRequestDelayer(
       clock,
       this.#pendingSteps,
@@ -77,6 +78,10 @@ export class WorstCase {
       this.races,
     );
     this.start = this.#suspendNewDelays();
+  }
+
+  isSelected(delay: DelayName): boolean {
+    return this.#pendingSteps.isSelected(delay);
   }
 
   /** Ends all delays. No further one begins until the returned function is called. */
@@ -91,7 +96,9 @@ export class WorstCase {
    * is noted for the races.
    */
   shouldWaitToSeeCreatedTopics(createdTopics: readonly string[]): boolean {
-    if (this.#suspensionCount > 0) return true;
+    if (this.#suspensionCount > 0 || !this.delayedSteps.shouldDelayTopics(createdTopics)) {
+      return true;
+    }
 
     for (const topic of createdTopics) {
       setAndEvictOldest(
@@ -153,12 +160,13 @@ export class WorstCase {
     services: BrokerServices,
     buildDispatch: (services: BrokerServices) => Dispatch,
   ): Dispatch {
+    this.#services = services;
     const delayedDispatch = this.#clientRequestDelayer.createDispatch(services, buildDispatch);
     const plainDispatch = buildDispatch(services);
     const internalDispatch = this.createInternalDispatch(services, plainDispatch);
 
     return (header, connection, isDuringShutdown) => {
-      if (!isClientIdOfOtherBroker(header.clientId, services)) {
+      if (!isRequestOfOtherBroker(header, connection, services)) {
         return delayedDispatch(header, connection, isDuringShutdown);
       }
       if (

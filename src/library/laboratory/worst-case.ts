@@ -1,6 +1,8 @@
 /** Turns the option `worstCase` into the settings and the delays of a broker. */
 import type { OlderRelease } from '../../api/context.ts';
-import { WorstCase, buildWorstCaseSettings } from '../../lab/worst-case/worst-case.ts';
+import { DELAYS } from '../../lab/worst-case/delays.ts';
+import { parseDelaySelection } from '../../lab/worst-case/selection.ts';
+import { WorstCase } from '../../lab/worst-case/worst-case.ts';
 import type { Clock } from '../../world/clock.ts';
 import { SharedVirtualClock } from '../../world/shared-time.ts';
 import { VirtualClock } from '../../world/virtual-clock.ts';
@@ -21,26 +23,42 @@ export function createWorstCaseSetup(
   clock: Clock,
   olderRelease: OlderRelease | undefined,
 ): WorstCaseSetup {
-  // `worstCase` delays each step as long as Apache Kafka may. A number multiplies the delays.
-  const scale = Number(options.worstCase);
+  const selection = parseDelaySelection(options.worstCase ?? true);
   // A virtual clock stands still while clients work. So the delays take real time, and a new group
   // does not wait.
   const hasVirtualClock =
     isVirtualClockOption(options.clock) ||
     options.clock instanceof VirtualClock ||
     options.time instanceof SharedVirtualClock;
+  const delaysRebalance = selection.delays.has('rebalance') && !hasVirtualClock;
   const hasZooKeeper = olderRelease?.hasZooKeeper === true;
 
   return {
     defaults: {
       origin: '--worst-case',
-      values: hasVirtualClock ? new Map() : buildWorstCaseSettings(scale),
+      values: delaysRebalance ? buildRebalanceSettings(options, selection.scale) : new Map(),
     },
     create: () =>
       new WorstCase({
         clock: hasVirtualClock ? withRealTimeTimerFallback(clock) : clock,
-        scale,
+        selection,
         hasZooKeeper,
       }),
   };
+}
+
+/** The mode never shortens the wait that a profile or Apache Kafka's defaults would give. */
+function buildRebalanceSettings(
+  { imitation, likeProduction }: BrokerSources,
+  scale: number,
+): ReadonlyMap<string, string> {
+  const names = ['group.initial.rebalance.delay.ms', 'group.streams.initial.rebalance.delay.ms'];
+  const kafkaDefaultMs = DELAYS.rebalance.maxWaitMs;
+  const defaultMs = likeProduction === true ? kafkaDefaultMs : 0;
+  const delayMs = Math.round(kafkaDefaultMs * scale);
+
+  const shorterSettings = names.filter(
+    (name) => Number(imitation?.profile.settings.get(name) ?? defaultMs) < delayMs,
+  );
+  return new Map(shorterSettings.map((name) => [name, String(delayMs)]));
 }

@@ -1,9 +1,10 @@
 import { expect } from 'chai';
 import { resolveWorstCaseOption } from '../../../src/library/laboratory/worst-case-option.ts';
+import { formatDelayExclusion, parseDelaySelection } from '../../../src/lab/worst-case/selection.ts';
 import { parseArguments } from '../../../src/cli/arguments.ts';
 import { NODE_FLAGS, parseNodeOptions } from '../../../src/cli/start/options.ts';
 
-function scaleOf(variable: string | undefined, ...args: string[]): number | undefined {
+function scaleOf(variable: string | undefined, ...args: string[]): number | string | undefined {
   const { values } = parseArguments('start', { usage: '', description: '', flags: NODE_FLAGS }, args);
   return parseNodeOptions(values, { BLUMFELD_WORST_CASE: variable }).worstCase;
 }
@@ -18,6 +19,34 @@ describe('BLUMFELD_WORST_CASE', () => {
   it('refuses other values', () => {
     for (const text of ['11', '-1', '0,5', 'maybe'])
       expect(() => scaleOf(text)).to.throw(`BLUMFELD_WORST_CASE ${text} is not valid`);
+  });
+
+  it('selects, excludes and adds delays by name', () => {
+    const listDelays = (text: string) => [...parseDelaySelection(text).delays];
+    expect(listDelays('leader,coordinators,-loading,+commit')).to.deep.equal(['leader', 'election', 'commit']);
+    expect(listDelays('+fetch,-topics')).to.deep.equal([...listDelays('1').slice(1), 'fetch']);
+    expect(listDelays('1')).to.have.length(11);
+
+    expect(scaleOf(' "+Commit, -high_watermark 2x,"\r')).to.equal('2,-high-watermark,+commit');
+    expect(['+leader', 'leader,-leader', '0,leader'].map((text) => scaleOf(text))).to.deep.equal([1, undefined, undefined]);
+    expect(() => scaleOf('-coordinator')).to.throw('no delay is named "coordinator". Did you mean coordinators?');
+    expect(() => resolveWorstCaseOption('slow', {})).to.throw(/^worstCase slow is not valid.*topics, configs/);
+  });
+
+  it('has the syntax of the value of --worst-case', () => {
+    expect(scaleOf('3,+fetch', '--worst-case=-coordinators', '--temporary')).to.equal('-coordinators');
+    expect(scaleOf('0', '--worst-case=leader', '--worst-case-scale', '2')).to.equal('2,leader');
+    expect(scaleOf('1', '--worst-case=false')).to.equal(undefined);
+    expect(scaleOf('0', '--worst-case', 'server.properties')).to.equal(1);
+    for (const text of ['-coordinators', '+commit', 'leader,offsets'])
+      expect(() => scaleOf('0', '--worst-case', text)).to.throw(`write --worst-case=${text}`);
+  });
+
+  it('keeps the rest of a selection in an exclusion', () => {
+    expect(formatDelayExclusion(true, 'loading')).to.equal('-coordinators');
+    expect(formatDelayExclusion('2,-leader,+commit', 'offsets', 'commit')).to.equal('2,-leader,-offsets');
+    expect(formatDelayExclusion('leader,offsets', 'leader')).to.equal('offsets');
+    expect(formatDelayExclusion('leader', 'leader')).to.equal('0');
   });
 
   it('gives way to flags and options', () => {

@@ -40,7 +40,11 @@ function tableDefaults(page: string): string[] {
   const tables = readFileSync(`${REFERENCE}/${page}`, 'utf8').matchAll(/^(?:<!-- (.*) -->\n)?(\|.*)\n\|-.*\n((?:\|.*\n)+)/gm);
   return [...tables].flatMap(([, name = page, head = '', body = '']) => {
     const column = cellsOf(head).indexOf('default');
-    const rows = body.split('\n').map(cellsOf);
+    // A flag that gains an optional value is still the released flag.
+    const rows = body
+      .replaceAll(/\[=[A-Z]+\]/g, '')
+      .split('\n')
+      .map(cellsOf);
     return rows.filter((cells) => cells[column]).map((cells) => `${name}: ${cells[1]} = ${cells[column]}`);
   });
 }

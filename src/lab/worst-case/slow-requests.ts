@@ -1,0 +1,73 @@
+/**
+ * The optional delays. Each does what the fault `delay` does to one kind of request. Unlike a
+ * fault, it follows the mode's scale and clock, outlasts a reset, and keeps the records of a
+ * producer that leaves meanwhile, as a healthy cluster does.
+ */
+import type { ResponseChunks } from '../../api/dispatching.ts';
+import type { ApiName } from '../../wire/generated/apis.ts';
+import { getRequestAnnotations } from '../requests/request-notes.ts';
+import { DELAYS } from './delays.ts';
+import type { PendingSteps } from './pending-steps.ts';
+import type { ClientRequest } from './race-watch.ts';
+import type { OptionalDelayName } from './selection.ts';
+
+const ARRIVAL_DELAY_BY_API: Partial<Record<ApiName, OptionalDelayName>> = {
+  listOffsets: 'list-offsets',
+  offsetCommit: 'commit',
+  produce: 'produce',
+};
+
+/** The delay behind which the queued requests of a connection have waited. */
+const sharedDelayByConnection = new WeakMap<object, OptionalDelayName>();
+
+/** Returns undefined if the request does not have to wait. */
+export function waitForOptionalDelay(
+  pendingSteps: PendingSteps,
+  delay: OptionalDelayName,
+  { header, connection }: ClientRequest,
+): Promise<void> | undefined {
+  const apiName = header.servedApi.api.name;
+  const step = pendingSteps.beginDelay(delay, `${apiName} arrived`, []);
+  if (step === undefined) return undefined;
+
+  const verb = delay === 'acknowledgement' ? 'answered' : 'processed';
+  const text = `The broker ${verb} ${apiName} late. ${DELAYS[delay].advice}.`;
+  getRequestAnnotations(connection, header).race ??= { delay, text };
+  return step.whenElapsed;
+}
+
+/**
+ * Requests that have queued up behind a delay do not get it again. Otherwise the delays would add
+ * up, and frequent asynchronous commits would hold heartbeats back until the session expires.
+ */
+function waitForArrival(
+  pendingSteps: PendingSteps,
+  request: ClientRequest,
+): Promise<void> | undefined {
+  const { header, connection } = request;
+  const delay = ARRIVAL_DELAY_BY_API[header.servedApi.name];
+  const sharedDelay = sharedDelayByConnection.get(connection);
+  if (connection.hasQueuedRequests !== true) sharedDelayByConnection.delete(connection);
+  if (delay === undefined || delay === sharedDelay) return undefined;
+
+  return waitForOptionalDelay(pendingSteps, delay, request)?.then(() => {
+    if (connection.hasQueuedRequests === true) sharedDelayByConnection.set(connection, delay);
+  });
+}
+
+/** `forward` processes the request. The delay `fetch` begins later, when there are records. */
+export function forwardWithOptionalDelays(
+  pendingSteps: PendingSteps,
+  request: ClientRequest,
+  forward: () => ResponseChunks | Promise<ResponseChunks>,
+): ResponseChunks | Promise<ResponseChunks> {
+  const response = waitForArrival(pendingSteps, request)?.then(forward) ?? forward();
+  const isProduce = request.header.servedApi.name === 'produce';
+  if (!isProduce || !pendingSteps.isSelected('acknowledgement')) return response;
+
+  return Promise.resolve(response).then(async (chunks) => {
+    // A request with acks=0 has no response.
+    if (chunks !== undefined) await waitForOptionalDelay(pendingSteps, 'acknowledgement', request);
+    return chunks;
+  });
+}
