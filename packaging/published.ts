@@ -29,6 +29,8 @@ export type { FixtureRules } from '../src/library/runners/suite-fixture.ts';
 
 // Messages, requests and snapshots
 export type { Message, MessagesOptions, TailOptions } from '../src/lab/messages.ts';
+export type { ProduceOptions, RecordContent } from '../src/lab/producing.ts';
+export type { ProducedRecordMetadata } from '../src/admin/producing.ts';
 export type { Isolation } from '../src/inspect/messages/records.ts';
 export type { DecodedRecord } from '../src/registry/records/record-decoder.ts';
 export type { RecordHeader } from '../src/wire/record.ts';

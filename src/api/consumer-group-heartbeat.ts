@@ -9,6 +9,7 @@ import { isBlank } from '../basics/blank.ts';
 import { AclOperation, ResourceType } from '../wire/acl.ts';
 import { ErrorCode } from '../wire/generated/errors.ts';
 import type { RequestContext, Handler, Request, Response } from './context.ts';
+import { noteAssignment } from './shared/consumer-notes.ts';
 import { toGroupClientInfo } from './shared/group-client.ts';
 import {
   JOIN_GROUP_MEMBER_EPOCH,
@@ -40,9 +41,13 @@ export const consumerGroupHeartbeat: Handler<'consumerGroupHeartbeat'> = (reques
     );
   }
 
-  return context.groups.consumerHeartbeat(request, {
+  const client = {
     ...toGroupClientInfo(context),
     filterDescribableTopics: createDescribableTopicsFilter(context),
+  };
+  return context.groups.consumerHeartbeat(request, client).then((response) => {
+    if (response.assignment) noteAssignment(response.memberId ?? request.memberId, context);
+    return response;
   });
 };
 

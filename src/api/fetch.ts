@@ -40,6 +40,7 @@ import type {
   Response,
 } from './context.ts';
 import { findUnauthorizedFetchTopics } from './access/fetch.ts';
+import { noteFetch } from './shared/consumer-notes.ts';
 import { LeaderHints } from './shared/leader-hints.ts';
 import { buildErrorResponse } from './refusals/table.ts';
 import { NO_EPOCH, READ_COMMITTED } from '../wire/special-values.ts';
@@ -117,6 +118,7 @@ function validatePartitions(fetchState: FetchState): FetchHandlerResult {
     if (error !== undefined) errorResults.push(buildErrorResult(partition, error));
     return error === undefined;
   });
+  if (!isFollower) noteFetch(readablePartitions, context);
 
   return readablePartitions.length === 0
     ? buildFetchResponse(fetchState, [])

@@ -7,6 +7,7 @@
  */
 import { ErrorCode } from '../wire/generated/errors.ts';
 import type { Handler, Request } from './context.ts';
+import { noteAssignment } from './shared/consumer-notes.ts';
 
 const PROTOCOL_REQUIRED_FROM_VERSION = 5;
 
@@ -14,7 +15,11 @@ export const syncGroup: Handler<'syncGroup'> = (request, context) => {
   if (isRequiredProtocolMissing(request, context.apiVersion)) {
     return { errorCode: ErrorCode.INCONSISTENT_GROUP_PROTOCOL, assignment: Buffer.alloc(0) };
   }
-  return context.groups.syncGroup(request);
+
+  return context.groups.syncGroup(request).then((response) => {
+    if (response.errorCode === ErrorCode.NONE) noteAssignment(request.memberId, context);
+    return response;
+  });
 };
 
 export function isRequiredProtocolMissing(

@@ -25,6 +25,8 @@ const PROBLEM_SCHEMA = Type.Object({
     sawNothing: Type.Optional(
       Type.Boolean({ description: 'A wait has seen no request of the awaited API' }),
     ),
+    awaited: Type.Optional(Type.String({ description: 'The condition of a wait, in words' })),
+    actualState: Type.Optional(Type.String({ description: 'What the wait has found instead' })),
     need: Type.Optional(
       Type.String({
         description: 'With `needs-blumfeld`: what the other Kafka lacks, such as `faults`',

@@ -9,14 +9,16 @@ import {
   type SingleBrokerClient,
   createUnavailableError,
 } from '../lab/sources/brokers-kafka.ts';
+import type { ConsumerActivity } from '../lab/sources/consumer-activity.ts';
 import { createKafkaClientInspectionSource } from '../lab/sources/kafka-source.ts';
 import type { InspectionSource } from '../lab/sources/source.ts';
 import { Refusal } from '../wire/refusal.ts';
 import type { Clock } from '../world/clock.ts';
 import { type ControlledBroker, runAndCaptureResult } from './controlled-broker.ts';
 import { toFailure } from './failure.ts';
-import type { ValidatedInput } from './operation.ts';
+import type { Operation, ValidatedInput } from './operation.ts';
 import {
+  CONSUMER_ACTIVITY_OPERATION,
   LATEST_RESET_OPERATION,
   type LatestReset,
   KAFKA_REQUEST_OPERATION,
@@ -94,7 +96,29 @@ export function createControlApiInspectionSource(
     return topic && { ...topic, ...resetAfter, isBeingReplaced };
   };
 
-  return { ...source, getTopicWithResetInfo: readTopicWithResets };
+  return {
+    ...source,
+    getTopicWithResetInfo: readTopicWithResets,
+    readConsumerActivity: (shareGroupId) =>
+      collectResponses<ConsumerActivity>(controlledBrokers, CONSUMER_ACTIVITY_OPERATION, {
+        ...input,
+        body: { shareGroupId },
+      }),
+  };
+}
+
+/** Leaves out the brokers that do not respond. */
+async function collectResponses<T>(
+  controlledBrokers: readonly ControlledBroker[],
+  operation: Operation,
+  input: ValidatedInput,
+): Promise<readonly T[]> {
+  const results = await Promise.all(
+    controlledBrokers.map((broker) =>
+      runAndCaptureResult(broker, operation, { ...input, parameters: {} }),
+    ),
+  );
+  return results.flatMap(({ answer: response }) => (response === undefined ? [] : [response as T]));
 }
 
 /**
@@ -106,16 +130,10 @@ async function fetchResetState(
   controlledBrokers: readonly ControlledBroker[],
   input: ValidatedInput,
 ) {
-  const resetInput = { ...input, parameters: {}, body: { topic } };
-  const results = await Promise.all(
-    controlledBrokers.map((broker) =>
-      runAndCaptureResult(broker, LATEST_RESET_OPERATION, resetInput),
-    ),
-  );
-
-  const resets = results.flatMap(
-    ({ answer: response }) => (response as LatestReset | undefined) ?? [],
-  );
+  const resets = await collectResponses<LatestReset>(controlledBrokers, LATEST_RESET_OPERATION, {
+    ...input,
+    body: { topic },
+  });
   const replicas = resets.flatMap((reset) => reset.replicas);
 
   return {

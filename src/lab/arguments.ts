@@ -9,6 +9,8 @@ type ArgumentType = 'string' | 'number' | 'object';
 const SIGNATURES_BY_FUNCTION = {
   messages: ["'orders'", ['a topic', 'string']],
   tail: ["'orders'", ['a topic', 'string']],
+  produce: ["'orders', 'one'", ['a topic', 'string']],
+  createTopic: ["'orders', 3", ['a name', 'string']],
   snapshot: ["'seeded'", ['a name', 'string']],
   restore: ["'seeded'", ['the name of a snapshot', 'string']],
   explain: ["{ group: 'billing' }", ['a group, a topic or a transactionalId', 'object']],

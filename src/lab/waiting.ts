@@ -21,11 +21,15 @@ import { createGroupWatcher } from './waiting/groups.ts';
 import { createMessagesWatcher } from './waiting/messages.ts';
 import { createRequestWatcher } from './waiting/requests.ts';
 import { INTERNAL_TOPICS } from '../wire/topic-name.ts';
+import type { Clock } from '../world/clock.ts';
 import { withTimeoutFallback } from '../world/pause.ts';
 import { tryReadInspectionSource, type InspectionSource } from './sources/source.ts';
 
 /** Functions are polled, because no event reports when their result changes. */
 const POLL_INTERVAL_MS = 10;
+/** After an abort, a function that hangs must not keep the wait from ending. */
+const ABORTED_FUNCTION_TIMEOUT_MS = 1000;
+const STILL_RUNNING: CheckResult = { actualState: 'it has not returned' };
 
 export async function waitFor<C extends Condition>(
   source: InspectionSource,
@@ -36,6 +40,7 @@ export async function waitFor<C extends Condition>(
   const watcher = createConditionWatcher(source, condition, takeEarlyRequests);
   const changeSignal = new ChangeSignal();
 
+  const startMs = source.clock.monotonic();
   let hasTimedOut = false;
   const endWait = (): void => {
     hasTimedOut = true;
@@ -47,7 +52,7 @@ export async function waitFor<C extends Condition>(
 
   const check = async (isLastCheck: boolean): Promise<CheckResult> => {
     // A function of the test may stop a broker, and must not run twice at the same time.
-    if (typeof condition === 'function') return watcher.check(isLastCheck);
+    if (typeof condition === 'function') return checkUntilAborted(watcher, source.clock, signal);
     const result = await tryReadInspectionSource(source, async () => watcher.check(isLastCheck));
     return result instanceof Refusal ? { actualState: result.message } : result;
   };
@@ -65,15 +70,21 @@ export async function waitFor<C extends Condition>(
       // `Met<C>` is the type of result for this kind of condition.
       if ('value' in result) return result.value as Met<C>;
 
-      if (isLastCheck) {
+      if (isLastCheck || result === STILL_RUNNING) {
+        const waitedMs =
+          signal?.aborted === true ? Math.round(source.clock.monotonic() - startMs) : timeoutMs;
         const openTransactionsText = await explainBlockingTransactions(source, watcher).catch(
           () => '',
         );
-        const timeoutMessage = `waited ${timeoutMs} ms for ${watcher.description}; ${result.actualState}`;
+        const timeoutMessage = `waited ${waitedMs} ms for ${watcher.description}; ${result.actualState}`;
         const resetText = await describeResetEffects(source.getBrokers());
         const message = formatTimeoutError(resetText, timeoutMessage, openTransactionsText);
         // `sawNothing`: no request of the awaited API has arrived at all.
-        throw new Refusal('timeout', message, undefined, { sawNothing: result.sawNothing });
+        throw new Refusal('timeout', message, undefined, {
+          sawNothing: result.sawNothing,
+          awaited: escapeMultilineText(watcher.description),
+          actualState: escapeMultilineText(result.actualState),
+        });
       }
 
       await withTimeoutFallback(
@@ -88,6 +99,25 @@ export async function waitFor<C extends Condition>(
     signal?.removeEventListener('abort', endWait);
     unwatch?.();
     watcher.dispose?.();
+  }
+}
+
+async function checkUntilAborted(
+  watcher: ConditionWatcher,
+  clock: Clock,
+  signal: AbortSignal | undefined,
+): Promise<CheckResult> {
+  const pendingCheck = Promise.resolve(watcher.check(false));
+  if (signal === undefined) return pendingCheck;
+
+  for (;;) {
+    const result = await withTimeoutFallback(
+      clock,
+      ABORTED_FUNCTION_TIMEOUT_MS,
+      pendingCheck,
+      STILL_RUNNING,
+    );
+    if (result !== STILL_RUNNING || signal.aborted) return result;
   }
 }
 

@@ -145,6 +145,11 @@ export class Broker extends TestKafka {
   }
 
   /** @internal */
+  protected async undoTestControls(): Promise<void> {
+    if (this.#target instanceof BrokerNode) await (await this.laboratory).undo();
+  }
+
+  /** @internal */
   get services(): BrokerServices {
     return this.#target.requireInProcess('services').runningBroker.services;
   }

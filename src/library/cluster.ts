@@ -64,6 +64,13 @@ export class Cluster extends TestKafka {
     return new Cluster(await startCluster(options));
   }
 
+  /** @internal */
+  protected async undoTestControls(): Promise<void> {
+    this.faults.clear();
+    for (const { laboratory } of this.brokers) await (await laboratory)?.undo();
+    this.time.reset();
+  }
+
   /** `host:port` of each broker, joined by commas. Includes brokers that are down. */
   get bootstrapServers(): string {
     return this.brokers.map(({ bootstrapServers }) => bootstrapServers).join(',');

@@ -2,21 +2,29 @@
  * The functions that tests call in the same way on a broker, on a cluster and on the Kafka of
  * BLUMFELD_KAFKA.
  */
+import type { ProducedRecordMetadata } from '../admin/producing.ts';
+import type { Kafka } from '../client/kafka.ts';
 import type { checkArguments } from '../lab/arguments.ts';
 import type { Explanation, Question } from '../lab/explain.ts';
 import type { Faults } from '../lab/faults.ts';
 import type { RunningBroker } from '../lab/broker-access.ts';
 import type { Laboratory } from '../lab/laboratory.ts';
 import type { Message, MessagesOptions, TailOptions } from '../lab/messages.ts';
+import type { ProduceOptions, RecordContent } from '../lab/producing.ts';
 import type { RecordedRequest } from '../lab/requests/recorded-request.ts';
 import type { RequestFilter } from '../lab/requests/request-recorder.ts';
+import type { DataFingerprints, FingerprintScope } from '../lab/snapshots/fingerprints.ts';
 import type { SnapshotStore } from '../lab/snapshots/restorable.ts';
 import type { SnapshotInfo } from '../lab/snapshots/snapshot-folder.ts';
 import type { InspectionSource } from '../lab/sources/source.ts';
 import type { Condition, Met, WaitOptions } from '../lab/waiting/condition.ts';
 import { withRequestsBufferedWhileLoading } from '../lab/waiting/early-requests.ts';
+import { NodeClock } from '../world/node-clock.ts';
 import type { VirtualClock } from '../world/virtual-clock.ts';
 import type { ReportOptions } from '../lab/report.ts';
+import type { TopicOptions } from './options.ts';
+
+const SET_UP_SNAPSHOT_NAME = 'before-each';
 
 /** What a broker, a cluster or another Kafka supplies. */
 export interface TestTarget
@@ -24,6 +32,10 @@ export interface TestTarget
   /** Waits until every change that was acknowledged to a client is visible on the brokers. */
   settle(topic?: string): Promise<unknown>;
   getDataSource(): Promise<InspectionSource>;
+  /** Runs a function that writes. Default: with the client of the data source. */
+  applyChange?<T>(change: (kafka: Kafka) => Promise<T>): Promise<T>;
+  /** Keeps the data of a set-up in another Kafka, which has no snapshots. */
+  readonly setUpStore?: Pick<SnapshotStore, 'snapshot' | 'restore'>;
   report(options?: ReportOptions): Promise<{ readonly text: string }>;
   /** The running brokers in this process. */
   listRunningBrokers(): readonly RunningBroker[];
@@ -47,7 +59,7 @@ export function emitBlumfeldWarning(warning: string | undefined): void {
 }
 
 async function warnOfUnknownOptions(
-  methodName: 'messages' | 'tail',
+  methodName: 'messages' | 'tail' | 'produce',
   options: unknown,
 ): Promise<void> {
   const { findOptionWarnings } = await import('../lab/waiting/unknown-properties.ts');
@@ -99,6 +111,41 @@ export abstract class TestKafka {
    */
   async clear(): Promise<void> {
     await this.#target.clear();
+  }
+
+  /** Creates a topic, with a number of partitions or the options of an entry in `topics`. */
+  async createTopic(name: string, options: TopicOptions = {}): Promise<void> {
+    await validateArguments('createTopic', name);
+
+    const { parseBrokerOptions } = await import('./options.ts');
+    const warnings: string[] = [];
+    const { topics } = parseBrokerOptions({ topics: { [name]: options } }, warnings);
+    warnings.forEach(emitBlumfeldWarning);
+
+    const { createTopic } = await import('../admin/topic-changes.ts');
+    await this.#applyChange(name, (kafka) => createTopic({ name, ...topics[0] }, kafka));
+  }
+
+  /** Writes a record to an existing topic, without a client. Faults and ACLs do not apply. */
+  async produce(
+    topic: string,
+    value: RecordContent,
+    options?: ProduceOptions,
+  ): Promise<ProducedRecordMetadata> {
+    await validateArguments('produce', topic);
+    await warnOfUnknownOptions('produce', options);
+
+    const { produceTestRecord } = await import('../lab/producing.ts');
+    return this.#applyChange(topic, (kafka) => produceTestRecord(kafka, topic, value, options));
+  }
+
+  async #applyChange<T>(topic: string, change: (kafka: Kafka) => Promise<T>): Promise<T> {
+    await this.#target.settle(topic);
+    const { kafka } = await this.#target.getDataSource();
+    const result = await (this.#target.applyChange?.(change) ?? change(kafka));
+
+    await this.#target.settle(topic);
+    return result;
   }
 
   /** Messages of a topic as consumers get them: committed and decompressed, the newest last. */
@@ -244,6 +291,34 @@ export abstract class TestKafka {
   get time(): VirtualClock {
     return this.#target.time;
   }
+
+  /** @internal A runner may have replaced the clock of the tests. */
+  getMachineTimeMs(): number {
+    return new NodeClock().now();
+  }
+
+  /** @internal */
+  async fingerprintData(scope: FingerprintScope): Promise<DataFingerprints> {
+    if (scope === 'contents') await this.#target.settle();
+    const { fingerprintData } = await import('../lab/snapshots/fingerprints.ts');
+    return fingerprintData(await this.#target.getDataSource(), scope);
+  }
+
+  /** @internal */
+  async saveSetUpData(): Promise<void> {
+    await this.undoTestControls();
+    await (this.#target.setUpStore ?? this).snapshot(SET_UP_SNAPSHOT_NAME);
+  }
+
+  /** @internal */
+  async restoreSetUpData(): Promise<void> {
+    // A held request would write to the restored topics, and an advanced clock would expire them.
+    await this.undoTestControls();
+    await (this.#target.setUpStore ?? this).restore(SET_UP_SNAPSHOT_NAME);
+  }
+
+  /** @internal Removes faults and recorded requests, and sets the clock back. */
+  protected abstract undoTestControls(): Promise<void>;
 
   /** Shuts all nodes down cleanly. May be called repeatedly. */
   stop(): Promise<void> {

@@ -67,6 +67,7 @@ export class OtherKafka {
     string,
     { readonly state: ClusterSnapshot; readonly createdMs: number }
   >();
+  readonly #printedWarnings = new Set<string>();
   #pendingChange: Promise<unknown> = Promise.resolve();
   /**
    * What the latest reset has done to clients that were still at work. Empty if there were none.
@@ -157,6 +158,11 @@ export class OtherKafka {
       throw error;
     }
   }
+
+  readonly warnOnce = (message: string): void => {
+    if (!this.#printedWarnings.has(message)) this.#log(message);
+    this.#printedWarnings.add(message);
+  };
 
   /** Sends no request that would create a topic. */
   get readOnlyKafka(): Kafka {

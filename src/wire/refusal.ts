@@ -31,6 +31,10 @@ export interface ErrorFields {
   readonly referral?: { readonly brokerId: number; readonly reason: string };
   /** A wait has seen no request of the awaited API. */
   readonly sawNothing?: boolean | undefined;
+  /** The condition of a wait, in words. */
+  readonly awaited?: string;
+  /** What the wait has found instead. */
+  readonly actualState?: string;
   /** The Blumfeld feature that the operation needs and another Kafka lacks, such as `faults`. */
   readonly need?: string;
 }

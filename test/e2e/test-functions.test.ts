@@ -16,7 +16,7 @@ import type { GroupCondition, GroupView, MessagesCondition } from '../../src/lab
 import { SeededRandom } from '../sim/seeded-random.ts';
 import { runCommand } from '../support/child-broker.ts';
 import { type Control, controlOf } from '../support/control.ts';
-import { client, eventually, unique } from '../support/kafkajs.ts';
+import { client, eventually, join, unique } from '../support/kafkajs.ts';
 import { adminOf, errorOf, fixtureOn, startServer } from '../support/other-kafka.ts';
 import { seedOfRun } from '../support/seed.ts';
 
@@ -288,6 +288,34 @@ for (const { name, start, hasLibrary } of COLUMNS)
       const offsetsOf = (view: unknown) => (view as GroupView).offsets.map(({ committedOffset }) => committedOffset);
       await Promise.all([all((way) => way.waitFor({ group, lag: 0 }, TIMEOUT_MS).then(offsetsOf), [1, 1, 1]), commit(1)]);
     });
+
+    it('wait until a consumer that starts at the end gets the next record', async () => {
+      const topic = await create();
+      const group = unique('billing');
+      const readiness = ways.map((way) => way.waitFor({ group, ready: true }, TIMEOUT_MS));
+      const member = await join(kafka, group, { topics: [topic], fromBeginning: false });
+
+      try {
+        await Promise.race(readiness);
+        await send(topic, [0, 0, 'a'], [1, 0, 'b'], [2, 0, 'c']);
+        await member.until(() => member.received.length === 3);
+        await Promise.all(readiness);
+        expect(member.received.map(({ value }) => String(value))).to.have.members(['a', 'b', 'c']);
+      } finally {
+        await member.stop();
+      }
+    });
+
+    if (hasLibrary)
+      it('create a topic, and produce to each of its partitions', async () => {
+        const topic = unique('prices');
+        await started.library?.createTopic(topic, PARTITIONS);
+        for (const partition of [0, 1, 2]) {
+          const stored = await started.library?.produce(topic, `p${partition}`, { partition, timestamp: BASE_MS + partition });
+          expect(stored).to.deep.equal({ partition, offset: 0 });
+        }
+        await all((way) => way.messages(topic).then(valuesOf), 'p0 p1 p2');
+      });
 
     if (hasLibrary)
       it('take no false value of a function for a result', async () => {

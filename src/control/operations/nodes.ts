@@ -16,6 +16,10 @@ import {
   getReplicaStateAtReset,
 } from '../../lab/snapshots/replacing.ts';
 import { resolveSnapshotFolders } from '../../lab/snapshots/snapshot-folder.ts';
+import {
+  type ConsumerActivity,
+  readConsumerActivity,
+} from '../../lab/sources/consumer-activity.ts';
 import { Failure } from '../failure.ts';
 import { type Operation, defineOperation } from '../operation.ts';
 import { assertIsGroupCoordinator, createFrameSender } from '../../lab/own-broker.ts';
@@ -179,7 +183,25 @@ export const LATEST_RESET_OPERATION = defineOperation({
   },
 });
 
+export const CONSUMER_ACTIVITY_OPERATION = defineOperation({
+  method: 'POST',
+  path: 'node/consumer-activity',
+  summary: 'Get the latest assignments and fetches of consumers',
+  isMutating: true,
+  body: Type.Object({ shareGroupId: Type.Optional(Type.String()) }),
+  responseSchema: Type.Unsafe<ConsumerActivity>(
+    Type.Object({
+      assignments: Type.Array(Type.Unknown()),
+      fetches: Type.Array(Type.Unknown()),
+      sharePartitionNames: Type.Array(Type.String()),
+    }),
+  ),
+  run: ({ running: runningBroker }, { body }) =>
+    readConsumerActivity(runningBroker, body.shareGroupId),
+});
+
 export const NODE_OPERATIONS: readonly Operation[] = [
+  CONSUMER_ACTIVITY_OPERATION,
   KAFKA_REQUEST_OPERATION,
   LATEST_RESET_OPERATION,
   METADATA_CATCH_UP_OPERATION,

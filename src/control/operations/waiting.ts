@@ -80,6 +80,11 @@ const WAIT_PARAMETERS = {
   members: Type.Optional(
     Type.Integer({ minimum: 0, description: 'Number of members that the group must have' }),
   ),
+  ready: Type.Optional(
+    Type.Boolean({
+      description: 'Wait until the members have a position in each of their partitions',
+    }),
+  ),
   lag: Type.Optional(
     Type.Integer({
       minimum: 0,

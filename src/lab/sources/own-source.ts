@@ -37,6 +37,10 @@ export const createLocalBrokersInspectionSource = (
   shouldRetryDuringOutage: false,
   listTopicNames: async () => [...(getBrokers()[0]?.services.image.topicsByName.keys() ?? [])],
   getTopic: async (name, indexes) => findReadableTopic(getBrokers(), name, indexes),
+  readConsumerActivity: async (shareGroupId) => {
+    const { readConsumerActivity } = await import('./consumer-activity.ts');
+    return Promise.all(getBrokers().map((broker) => readConsumerActivity(broker, shareGroupId)));
+  },
   watch: (subject, changeSignal) => {
     const signalSets = getBrokers().map(({ services }) =>
       getMetadataSignals(services).add(changeSignal),

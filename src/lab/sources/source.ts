@@ -16,6 +16,7 @@ import { withTimeoutFallback } from '../../world/pause.ts';
 import { formatArgument } from '../arguments.ts';
 import type { RunningBroker } from '../broker-access.ts';
 import type { Faults } from '../faults.ts';
+import type { ConsumerActivity } from './consumer-activity.ts';
 
 export interface InspectionSource {
   /** For groups, transactions and schemas. */
@@ -47,6 +48,10 @@ export interface InspectionSource {
     subject: { readonly topic: string } | { readonly group: string },
     changeSignal: ChangeSignal,
   ): () => void;
+  /** One item for each running broker. Kafka's protocol does not tell this. */
+  readConsumerActivity?(shareGroupId: string | undefined): Promise<readonly ConsumerActivity[]>;
+  /** Tells people what could not be checked. */
+  readonly warn?: (message: string) => void;
   /** Throws if such a condition can never be met. */
   assertWaitConditionSupported?(kind: 'request' | 'fault'): void;
 }

@@ -22,6 +22,8 @@ export interface GroupCondition {
   /** Default: `Stable`, unless `lag` is given. */
   readonly state?: string | undefined;
   readonly members?: number | undefined;
+  /** The members have a position in each of their partitions, so they get every later record. */
+  readonly ready?: boolean | undefined;
   /** The maximum lag of the group, in records. */
   readonly lag?: number | undefined;
   /**
@@ -119,7 +121,7 @@ export interface ConditionWatcher {
   /** Whether an open transaction in this topic can be the reason for a timeout. Default: no. */
   isBlockableByTransactionIn?(topic: string): boolean;
   /** Overrides the poll interval of the broker or cluster that is watched. */
-  readonly pollIntervalMs?: number;
+  readonly pollIntervalMs?: number | undefined;
   /**
    * Called before each check. Reports what may affect the condition, until the returned function is
    * called.

@@ -1,4 +1,4 @@
-/** Waits for the state, the members or the lag of a group. */
+/** Waits for the state, the members, the readiness or the lag of a group. */
 import type { GroupDescription } from '../../admin/group-kinds.ts';
 import { findGroup, sumLag, type Progress, fetchGroupProgress } from '../../admin/groups.ts';
 import { formatCountWithNoun } from '../../basics/plural.ts';
@@ -6,6 +6,10 @@ import { toPartitionKey } from '../../client/partition-offsets.ts';
 import { excludeUndeliverableRecordsFromLag } from '../../inspect/messages/unread.ts';
 import type { CheckResult, GroupCondition, GroupView, ConditionWatcher } from './condition.ts';
 import type { InspectionSource } from '../sources/source.ts';
+import { ReadinessCheck } from './readiness.ts';
+
+/** No event reports a fetch. */
+const READINESS_POLL_INTERVAL_MS = 25;
 
 export function createGroupWatcher(
   source: InspectionSource,
@@ -14,10 +18,12 @@ export function createGroupWatcher(
   const { kafka } = source;
   const { group: groupId, members: memberCount, lag: maxLag } = condition;
   const state = condition.state ?? (maxLag === undefined ? 'Stable' : undefined);
+  const readiness = condition.ready ? new ReadinessCheck(source) : undefined;
   let topics: readonly string[] = [];
   const expectations = [
     ...(state === undefined ? [] : [`to be ${state}`]),
     ...(memberCount === undefined ? [] : [`to have ${memberCount} members`]),
+    ...(readiness === undefined ? [] : ['to be ready']),
     ...(maxLag === undefined ? [] : [`to have a lag of at most ${maxLag}`]),
   ];
 
@@ -27,6 +33,15 @@ export function createGroupWatcher(
 
     const progress = await fetchGroupProgress(group, kafka, 'read_committed');
     topics = progress.map(({ topic }) => topic);
+
+    const readinessProblem = await readiness?.findProblem(group, progress);
+    if (readinessProblem !== undefined) {
+      const memberCountText = formatCountWithNoun(group.members.length, 'member');
+      return {
+        actualState: `it is ${group.state} with ${memberCountText}, and ${readinessProblem}`,
+      };
+    }
+
     const offsets = progress.filter(hasCommittedOffset);
     const relevantProgress = condition.autoOffsetReset === 'latest' ? offsets : progress;
     const adjustedProgress =
@@ -48,6 +63,7 @@ export function createGroupWatcher(
   return {
     description: `group ${groupId} ${expectations.join(' and ')}`,
     check,
+    pollIntervalMs: readiness && READINESS_POLL_INTERVAL_MS,
     isBlockableByTransactionIn: (topic) => maxLag !== undefined && topics.includes(topic),
     watch: (changeSignal) => source.watch?.({ group: groupId }, changeSignal),
   };

@@ -4,6 +4,7 @@
  */
 import { formatArgument } from '../arguments.ts';
 import type { MessagesOptions, TailOptions } from '../messages.ts';
+import type { ProduceOptions } from '../producing.ts';
 import type {
   Condition,
   FaultCondition,
@@ -28,6 +29,7 @@ const GROUP_CONDITION_PROPERTIES: PropertySet<GroupCondition> = {
   members: true,
   lag: true,
   autoOffsetReset: true,
+  ready: true,
 };
 
 /** `hits` is the number of requests that the injected fault has to affect. */
@@ -72,6 +74,12 @@ const OPTION_RULES_BY_FUNCTION = {
     decoded: BOOLEAN_RULE,
     signal: true,
   } satisfies OptionRules<TailOptions>,
+  produce: {
+    key: true,
+    headers: true,
+    partition: true,
+    timestamp: true,
+  } satisfies OptionRules<ProduceOptions>,
   // `takeEarlyRequests` is internal: it hands over the requests buffered before the wait began.
   waitFor: { timeoutMs: true, signal: true } satisfies OptionRules<
     Omit<WaitOptions, 'takeEarlyRequests'>
@@ -93,8 +101,9 @@ export function findOptionWarnings(
   const knownProperties = OPTION_RULES_BY_FUNCTION[functionName];
   const optionNamesText = Object.keys(knownProperties).join(', ');
   if (typeof options !== 'object') {
+    const ordinal = functionName === 'produce' ? 'third' : 'second';
     return [
-      `${functionName} ignores ${formatArgument(options)}. Its second argument is an object with the options ${optionNamesText}`,
+      `${functionName} ignores ${formatArgument(options)}. Its ${ordinal} argument is an object with the options ${optionNamesText}`,
     ];
   }
 

@@ -73,7 +73,13 @@ export async function createExternalKafkaTarget(
     getDataSource: async () => ({
       ...createExternalKafkaSource(requireCluster().readOnlyKafka),
       shutdownSignal: stopController.signal,
+      warn: fixture.cluster.warnOnce,
     }),
+    applyChange: (change) => change(requireCluster().kafka),
+    setUpStore: {
+      snapshot: (name) => requireCluster().save(name),
+      restore: (name) => requireCluster().restore(name),
+    },
     settle: () => requireCluster().waitUntilChangesVisible(),
     reset: () => requireCluster().reset(),
     // Unlike `reset`, this keeps the topics, and deletes their records.

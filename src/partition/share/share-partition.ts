@@ -107,6 +107,10 @@ export class SharePartition {
     );
   }
 
+  get isLoaded(): boolean {
+    return this.#isLoaded;
+  }
+
   /** Why the state could not be loaded; undefined if it was loaded or is still loading. */
   get loadFailure(): SharePartitionFailure | undefined {
     return this.#loadFailure;

@@ -76,6 +76,13 @@ export class SharePartitions {
     return size;
   }
 
+  /** The partitions in which the group has a start offset, which may not be stored yet. */
+  listLoadedNames(groupId: string): readonly string[] {
+    return [...(this.#partitionsByGroupId.get(groupId)?.values() ?? [])]
+      .filter(({ isLoaded, isLeadershipUnchanged }) => isLoaded && isLeadershipUnchanged)
+      .map(({ partition }) => partition.name);
+  }
+
   getLockDurationMs(groupId: string): number {
     return this.#options.configs.getGroupLimits(groupId).lockDurationMs;
   }
