@@ -8,7 +8,12 @@ export function loadedNow<T>(load: () => T): T {
   try {
     return load();
   } catch (error) {
-    const { code, message } = error as NodeJS.ErrnoException;
+    const { code, message, name } = error as NodeJS.ErrnoException;
+    if (name === 'ReferenceError' && process.env['JEST_WORKER_ID'] !== undefined) {
+      const remedy = 'await each call of the broker, and for concurrent tests, use useBroker({ thread: true })';
+      throw new ReferenceError(`Jest does not let blumfeld load a file now; ${remedy} (${message})`, { cause: error });
+    }
+
     if (code !== 'MODULE_NOT_FOUND' && code !== 'ENOENT') throw error;
     throw new Error(`a file of blumfeld is missing; after an upgrade, restart the program (${message.split('\n')[0]})`, {
       cause: error,

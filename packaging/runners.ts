@@ -13,6 +13,7 @@ interface Runner {
   readonly exports?: Readonly<Record<string, string>>;
 }
 
+const OF_ALL = ['useBroker', 'useCluster', 'getBroker', 'getCluster'];
 const OF_NODE = ['test', 'it', 'describe', 'before', 'beforeEach', 'afterEach', 'after'];
 const RUNNERS: Readonly<Record<string, Runner>> = {
   'node-test': {
@@ -39,11 +40,20 @@ export async function bundleRunners(options: BuildOptions, bin: string): Promise
   const outdir = join(bin, 'runners');
   const source = fileURLToPath(new URL('../src/library/runners', import.meta.url));
   const entryPoints = Object.keys(RUNNERS).map((name) => ({ in: join(source, `${name}.js`), out: `${name}-hooks` }));
-  await build({ ...options, entryPoints, outdir, outExtension: { '.js': '.cjs' }, plugins: [LIBRARY] });
+  const common = { ...options, outdir, plugins: [LIBRARY] };
+  await build({
+    ...common,
+    entryPoints,
+    outExtension: { '.js': '.cjs' },
+    define: { 'import.meta.url': 'importMetaUrl' },
+    banner: { js: '"use strict";const importMetaUrl=require("node:url").pathToFileURL(__filename).href;' },
+  });
+  await build({ ...common, entryPoints: [join(source, '../thread/thread-main.js')], format: 'esm' });
+
   for (const [runner, { hooks, imported, exports = {} }] of Object.entries(RUNNERS)) {
     const write = (ending: string, ...lines: string[]): void =>
       writeFileSync(join(outdir, runner + ending), `${lines.join('\n')}\n`);
-    const types = { useBroker: "Fixtures['useBroker']", useCluster: "Fixtures['useCluster']", ...exports };
+    const types = { ...Object.fromEntries(OF_ALL.map((name) => [name, `Fixtures['${name}']`])), ...exports };
     const names = `{ ${Object.keys(types).join(', ')} }`;
     const code = `'./${runner}-hooks.cjs'`;
     write('.cjs', `const ${names} = require(${code}).fixturesOf(${hooks});`, `module.exports = ${names};`);

@@ -3,52 +3,126 @@ import { Broker } from '../broker.ts';
 import { Cluster } from '../cluster.ts';
 import type { ClusterOptions } from '../cluster/cluster-options.ts';
 import type { BrokerOptions } from '../options.ts';
-import { type FixtureRules, splitFixtureRules, SuiteFixture } from './suite-fixture.ts';
+import { parseEnvOption } from '../thread/env-option.ts';
+import type { KafkaClassName } from '../thread/messages.ts';
+import { isClockObject, OwnThreadFixture } from '../thread/own-thread-fixture.ts';
+import { SharedThreadFixture } from '../thread/shared-thread-fixture.ts';
+import { type FixtureRules, splitFixtureRules, type SuiteFixture } from './suite-fixture.ts';
 
-export interface FixtureOptions extends FixtureRules {}
+export interface FixtureOptions extends FixtureRules {
+  /**
+   * `true` runs the broker in its own thread. It then works while the file loads, with fake timers
+   * and jsdom, and for clients that block. Default: `true` with `env`, else `false`.
+   */
+  readonly thread?: boolean | undefined;
+  /**
+   * The application's variables for the broker's address, such as `'KAFKA_BROKERS'`. They are set
+   * at once, with the variables of `blumfeld run`. `true` sets only those.
+   */
+  readonly env?: boolean | string | readonly string[] | undefined;
+}
 
 /**
  * The functions of `blumfeld/node-test`, `blumfeld/vitest`, `blumfeld/jest` and `blumfeld/mocha`.
  */
 export interface Fixtures {
   /**
-   * Runs a broker on a free port for the tests of this file or `describe`. Use the result only in
-   * hooks and tests.
+   * Runs a broker on a free port for the tests of this file or `describe`. Without the option
+   * `thread` or `env`, use the result only in hooks and tests.
    */
   readonly useBroker: (options?: BrokerOptions & FixtureOptions) => Broker;
   /** The same for a cluster. Its stopped nodes start again before the next test. */
   readonly useCluster: (options?: ClusterOptions & FixtureOptions) => Cluster;
+  /** Returns the result of the first `useBroker` for this file, which is that of a set-up file. */
+  readonly getBroker: () => Broker;
+  /** The same for `useCluster`. */
+  readonly getCluster: () => Cluster;
+}
+
+const KAFKA_CLASSES = { Broker, Cluster };
+
+/** A set-up file and a test file may each get their own copy of this module. */
+const DECLARED_FIXTURES_KEY = Symbol.for('blumfeld.declaredFixtures');
+/** The message, two frames of this file, and two of the caller. */
+const CALL_SITE_LINE_COUNT = 5;
+
+interface DeclaredFixture {
+  readonly className: KafkaClassName;
+  readonly kafka: Broker | Cluster;
+}
+
+/**
+ * In the order of their declaration, until they stop. The key is the call site, so a set-up file
+ * that runs again replaces the fixture of a skipped file, which no hook has stopped.
+ */
+function getDeclaredFixtures(): Map<string, DeclaredFixture> {
+  const globals = globalThis as { [DECLARED_FIXTURES_KEY]?: Map<string, DeclaredFixture> };
+  globals[DECLARED_FIXTURES_KEY] ??= new Map();
+  return globals[DECLARED_FIXTURES_KEY];
+}
+
+function getDeclaredKafka(className: KafkaClassName): Broker | Cluster {
+  const declaration = [...getDeclaredFixtures().values()].find(
+    (fixture) => fixture.className === className,
+  );
+  if (declaration !== undefined) return declaration.kafka;
+
+  throw new Error(
+    `get${className} has found no fixture; call use${className} in the runner's set-up file (docs/reference/node.md#set-up-files)`,
+  );
+}
+
+function createSuiteFixture(
+  className: KafkaClassName,
+  { thread, env, ...otherOptions }: BrokerOptions & FixtureOptions,
+): SuiteFixture {
+  const addressVariables = parseEnvOption(env);
+  if (thread !== undefined && typeof thread !== 'boolean') {
+    throw new TypeError(`the option thread is ${JSON.stringify(thread)}; set it to true or false`);
+  }
+  if (thread === false && addressVariables.length > 0) {
+    throw new TypeError("the option env needs the broker's own thread; leave out thread: false");
+  }
+
+  const { rules, startOptions } = splitFixtureRules(otherOptions);
+  const defaultLike = startOptions.like === undefined && process.env['BLUMFELD_LIKE']?.trim();
+  // The report contains the errors of recorded requests.
+  const options = { requests: true, ...startOptions, ...(defaultLike && { like: defaultLike }) };
+  if (thread === true || addressVariables.length > 0) {
+    return new OwnThreadFixture(className, options, rules, addressVariables);
+  }
+
+  const open = () => KAFKA_CLASSES[className].start(options as ClusterOptions);
+  return new SharedThreadFixture(open, rules, isClockObject(options.clock ?? options.world?.clock));
 }
 
 /** `register` adds the hooks of a runner. */
 export function createFixtures(register: (fixture: SuiteFixture) => void): Fixtures {
-  function useFixture<K extends Broker | Cluster>(
-    prototype: K,
-    open: () => Promise<K>,
-    rules: FixtureRules,
-  ): K {
-    const fixture = new SuiteFixture(open, rules);
-    register(fixture);
+  function useFixture(
+    className: KafkaClassName,
+    options: BrokerOptions & FixtureOptions,
+  ): Broker | Cluster {
+    const fixture = createSuiteFixture(className, options);
 
     // CommonJS and `describe` cannot wait for the start, so tests get an object that leads to the
     // later broker.
-    return new Proxy(Object.create(prototype) as K, {
+    const kafka = new Proxy(Object.create(KAFKA_CLASSES[className].prototype) as Broker | Cluster, {
       get: (_target, name) => (name === 'then' ? undefined : fixture.getMember(name)),
     });
+
+    const callSite = String(new Error().stack).split('\n', CALL_SITE_LINE_COUNT).join();
+    const stop = fixture.stop.bind(fixture);
+    fixture.stop = () => stop().finally(() => getDeclaredFixtures().delete(callSite));
+
+    register(fixture);
+    getDeclaredFixtures().set(callSite, { className, kafka });
+    return kafka;
   }
 
-  // The report contains the errors of recorded requests.
-  const defaults = { requests: true };
   return {
-    useBroker: (options = {}) => {
-      const { rules, startOptions } = splitFixtureRules(options);
-      const open = () => Broker.start({ port: 0, ...defaults, ...startOptions });
-      return useFixture(Broker.prototype, open, rules);
-    },
-    useCluster: (options = {}) => {
-      const { rules, startOptions } = splitFixtureRules(options);
-      const open = () => Cluster.start({ ...defaults, ...startOptions });
-      return useFixture(Cluster.prototype, open, rules);
-    },
+    useBroker: (options) => useFixture('Broker', { port: 0, ...options }) as Broker,
+    useCluster: (options = {}) => useFixture('Cluster', options) as Cluster,
+    getBroker: () => getDeclaredKafka('Broker') as Broker,
+    getCluster: () => getDeclaredKafka('Cluster') as Cluster,
   };
 }

@@ -1,0 +1,66 @@
+/** The option `env` of fixtures, which gives the application the variables of `blumfeld run`. */
+import type { Environment } from '../../basics/environment.ts';
+import { BOOTSTRAP_SERVERS_VARIABLE, isVariableName } from '../client-variables.ts';
+
+/** Suites nest, and all are declared before the first one starts. The last entry wins. */
+const variablesByFixture = new Map<object, Environment>();
+const originalValueByName = new Map<string, string | undefined>();
+
+/** Returns the variables for the address, which are none if the option is off. */
+export function parseEnvOption(option: unknown): readonly string[] {
+  if (option === undefined || option === false) return [];
+  if (option === true) return [BOOTSTRAP_SERVERS_VARIABLE];
+
+  const names = [option]
+    .flat()
+    .flatMap((item) =>
+      typeof item === 'string' ? item.split(',').map((name) => name.trim()) : '',
+    );
+  if (!names.every(isVariableName)) {
+    // A mistaken value, such as `process.env`, may contain secrets.
+    throw new TypeError(
+      "the option env takes true, or the names of the variables for the broker's address, such as 'KAFKA_BROKERS', without values",
+    );
+  }
+  return [BOOTSTRAP_SERVERS_VARIABLE, ...names];
+}
+
+export function setFixtureVariables(fixture: object, variables: Environment): void {
+  replaceVariables(() => {
+    variablesByFixture.delete(fixture);
+    variablesByFixture.set(fixture, variables);
+  });
+}
+
+export function removeFixtureVariables(fixture: object): void {
+  replaceVariables(() => variablesByFixture.delete(fixture));
+}
+
+function replaceVariables(changeFixtures: () => void): void {
+  const previousVariables = mergeVariables();
+  changeFixtures();
+  const variables = mergeVariables();
+
+  for (const name of Object.keys({ ...previousVariables, ...variables })) {
+    // The test may have set its own value in the meantime.
+    if (variables[name] === previousVariables[name]) continue;
+    if (previousVariables[name] === undefined) originalValueByName.set(name, process.env[name]);
+
+    const value = variables[name] ?? originalValueByName.get(name);
+    if (value === undefined) delete process.env[name];
+    else process.env[name] = value;
+  }
+}
+
+/**
+ * Earlier fixtures keep only their address variables: their login would not fit the last broker.
+ */
+function mergeVariables(): Environment {
+  const environments = [...variablesByFixture.values()];
+  const addressEntries = environments.flatMap((variables) =>
+    Object.entries(variables).filter(
+      ([, value]) => value === variables[BOOTSTRAP_SERVERS_VARIABLE],
+    ),
+  );
+  return { ...Object.fromEntries(addressEntries), ...environments.at(-1) };
+}

@@ -1,0 +1,37 @@
+/**
+ * Cleans up after threads that no hook ends. A runner calls no hooks for a file that fails to load,
+ * or whose tests are all skipped.
+ */
+import { removeProcessDirectory } from '../../world/node-process-directory.ts';
+import { getRealProcess } from '../../world/node-sandbox.ts';
+
+interface OpenThread {
+  readonly directory: string;
+  end(): Promise<void>;
+}
+
+/** Jest loads this file again for each test file. */
+const OPEN_THREADS_KEY = Symbol.for('blumfeld.openThreads');
+
+/** Returns the function to call when the thread has ended. */
+export function trackOpenThread(thread: OpenThread): () => void {
+  const realProcess: NodeJS.Process & { [OPEN_THREADS_KEY]?: Map<OpenThread, object> } =
+    getRealProcess();
+  const sandboxByThread = realProcess[OPEN_THREADS_KEY] ?? new Map<OpenThread, object>();
+
+  if (realProcess[OPEN_THREADS_KEY] === undefined) {
+    // A getter, because Jest copies the values of `process` deeply.
+    Object.defineProperty(realProcess, OPEN_THREADS_KEY, { get: () => sandboxByThread });
+    realProcess.once('exit', () => {
+      for (const { directory } of sandboxByThread.keys()) removeProcessDirectory(directory);
+    });
+  }
+
+  // A process runs one sandbox at a time.
+  for (const [earlierThread, sandbox] of sandboxByThread) {
+    if (sandbox !== globalThis) void earlierThread.end();
+  }
+
+  sandboxByThread.set(thread, globalThis);
+  return () => void sandboxByThread.delete(thread);
+}

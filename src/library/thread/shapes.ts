@@ -1,0 +1,130 @@
+/**
+ * Lists the members of an object in the broker's thread, and builds its stand-in from that list.
+ */
+import { inspect, types } from 'node:util';
+
+/** Symbols cannot be sent, so these travel by name. */
+const SYMBOL_NAMES = ['iterator', 'asyncIterator', 'asyncDispose'] as const;
+
+export type MemberKey = string | { readonly symbol: (typeof SYMBOL_NAMES)[number] };
+
+interface Member {
+  readonly key: MemberKey;
+  readonly kind: 'property' | 'method' | 'asyncMethod';
+  readonly isEnumerable: boolean;
+}
+
+export interface ObjectShape {
+  /** The same for all objects with this shape. */
+  readonly id: number;
+  readonly publicClass: string | undefined;
+  readonly ownMembers: readonly Member[];
+  readonly inheritedMembers: readonly Member[];
+}
+
+/** The classes for which `instanceof` has to hold, by name. */
+export type PublicClasses = Readonly<Record<string, { readonly prototype: object }>>;
+
+export const toPropertyKey = (key: MemberKey): string | symbol =>
+  typeof key === 'string' ? key : Symbol[key.symbol];
+
+function listOwnMembers(object: object): Member[] {
+  const keys = [
+    ...Object.getOwnPropertyNames(object),
+    ...SYMBOL_NAMES.map((symbol) => ({ symbol })),
+  ];
+
+  return keys.flatMap((key) => {
+    const descriptor = Reflect.getOwnPropertyDescriptor(object, toPropertyKey(key));
+    if (descriptor === undefined || key === 'constructor') return [];
+
+    const value: unknown = descriptor.value;
+    const isAsync = types.isAsyncFunction(value) && !types.isGeneratorFunction(value);
+    const methodKind = isAsync ? 'asyncMethod' : 'method';
+    const kind = typeof value === 'function' ? methodKind : 'property';
+    return [{ key, kind, isEnumerable: descriptor.enumerable === true }];
+  });
+}
+
+/** Overriding members come last. */
+function listInheritedMembers(object: object): Member[] {
+  const prototype = Reflect.getPrototypeOf(object);
+  if (prototype === null || prototype === Object.prototype) return [];
+  return [...listInheritedMembers(prototype), ...listOwnMembers(prototype)];
+}
+
+/** Similar objects share their shape, so a message with thousands of them contains it once. */
+export function createShapeDescriber(
+  publicClasses: PublicClasses,
+): (object: object) => ObjectShape {
+  const shapesByPrototype = new Map<object | null, Map<string, ObjectShape>>();
+  let nextId = 0;
+
+  return (object) => {
+    const prototype = Reflect.getPrototypeOf(object);
+    const shapeByOwnNames = shapesByPrototype.get(prototype) ?? new Map<string, ObjectShape>();
+    const ownNames = Object.getOwnPropertyNames(object).join();
+
+    const shape = shapeByOwnNames.get(ownNames) ?? {
+      id: nextId++,
+      publicClass: Object.keys(publicClasses).find(
+        (name) => publicClasses[name]?.prototype === prototype,
+      ),
+      ownMembers: listOwnMembers(object),
+      inheritedMembers: listInheritedMembers(object),
+    };
+    shapesByPrototype.set(prototype, shapeByOwnNames.set(ownNames, shape));
+    return shape;
+  };
+}
+
+/** Calls the member, or reads it if there are no `args`. */
+type ForwardMember = (standIn: object, key: MemberKey, args?: readonly unknown[]) => unknown;
+
+export function createStandInFactory(
+  publicClasses: PublicClasses,
+  forward: ForwardMember,
+): (shape: ObjectShape) => object {
+  const prototypeByShapeId = new Map<number, object>();
+
+  /** The members of an `owner` also work without it, as in `after(fault.remove)`. */
+  function defineMembers(object: object, members: readonly Member[], owner?: object): object {
+    for (const { key, kind, isEnumerable } of members) {
+      const get = function (this: object): unknown {
+        return forward(owner ?? this, key);
+      };
+      const callMethod = function (this: object, ...args: unknown[]): unknown {
+        const call = (): unknown => forward(owner ?? this, key, args);
+        return kind === 'asyncMethod' ? new Promise((resolve) => resolve(call())) : call();
+      };
+
+      const access = kind === 'property' ? { get } : { value: callMethod, writable: true };
+      Object.defineProperty(object, toPropertyKey(key), {
+        ...access,
+        enumerable: isEnumerable,
+        configurable: true,
+      });
+    }
+    return object;
+  }
+
+  function createPrototype({ publicClass = '', inheritedMembers }: ObjectShape): object {
+    const prototype = Object.create(publicClasses[publicClass]?.prototype ?? Object.prototype, {
+      [inspect.custom]: { value: readFields },
+    }) as object;
+    return defineMembers(prototype, inheritedMembers);
+  }
+
+  return (shape) => {
+    const prototype = prototypeByShapeId.get(shape.id) ?? createPrototype(shape);
+    prototypeByShapeId.set(shape.id, prototype);
+
+    const standIn = Object.create(prototype) as object;
+    return defineMembers(standIn, shape.ownMembers, standIn);
+  };
+}
+
+/** `console.log` would show `[Getter]` for each field. */
+function readFields(this: object): object {
+  return { ...this };
+}

@@ -1,0 +1,49 @@
+/**
+ * Temporary directories that are named after their process, so that a later one can remove what a
+ * killed one has left. A library cannot clean up at Ctrl-C, since signals belong to the program.
+ */
+import { lstatSync, mkdtempSync, readdirSync, rmSync } from 'node:fs';
+import { hostname, tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { describeCurrentProcess, isProcessRunning } from './node-claimant.ts';
+
+const PID_AND_SUFFIX_PATTERN = /^(\d+)-\w{6}$/;
+
+/** Containers may share the temporary directory, but cannot see each other's processes. */
+function buildNamePrefix(): string {
+  const pidScope = `${hostname()} ${describeCurrentProcess().pidNamespace}`;
+  const hash = process.getBuiltinModule('node:crypto').createHash('sha256').update(pidScope);
+  return `blumfeld-${hash.digest('hex').slice(0, 8)}-`;
+}
+
+export const createProcessDirectory = (): string =>
+  mkdtempSync(join(tmpdir(), `${buildNamePrefix()}${process.pid}-`));
+
+export function removeProcessDirectory(path: string): void {
+  try {
+    const { uid } = lstatSync(path);
+    if (uid === (process.geteuid?.() ?? uid)) rmSync(path, { recursive: true, force: true });
+  } catch {
+    // Another process has been faster, or a later one tries again.
+  }
+}
+
+export function removeDirectoriesOfDeadProcesses(): void {
+  const prefix = buildNamePrefix();
+
+  for (const name of listTemporaryNames().filter((entryName) => entryName.startsWith(prefix))) {
+    const pid = PID_AND_SUFFIX_PATTERN.exec(name.slice(prefix.length))?.[1];
+    if (pid !== undefined && !isProcessRunning(Number(pid), null)) {
+      removeProcessDirectory(join(tmpdir(), name));
+    }
+  }
+}
+
+function listTemporaryNames(): readonly string[] {
+  try {
+    return readdirSync(tmpdir());
+  } catch {
+    // Some systems let users write to this directory, but not list it.
+    return [];
+  }
+}
