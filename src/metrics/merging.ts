@@ -3,6 +3,9 @@ import type { ScrapeResult } from './exposition.ts';
 
 const SAMPLE_PATTERN = /^(\w+)(?:\{(.+)\})?(?= \S+$)/gm;
 
+/** Captures the header of a metric, if one begins here, and a bounded number of samples. */
+const SECTION_PATTERN = /(?!$)((?:#[^\n]*\n)*)((?:[^#][^\n]*\n){0,256})/g;
+
 interface BrokerSamples {
   readonly samples: string;
   readonly brokerId: number | undefined;
@@ -17,14 +20,16 @@ export function mergeScrapes(
 
   for (const [i, { chunks }] of scrapes.entries()) {
     let brokerSamples: BrokerSamples[] = [];
-    for (const chunk of chunks) {
-      // A chunk without a header continues the metric of the previous chunk.
-      const [header = ''] = /^(?:#.*\n)+/.exec(chunk) ?? [];
+    // The chunks of a broker in another process end wherever the network has split them.
+    const text = [...chunks].join('');
+
+    for (const [, header = '', samples = ''] of text.matchAll(SECTION_PATTERN)) {
+      // A section without a header continues the metric of the previous section.
       if (header !== '') {
         brokerSamples = samplesByHeader.get(header) ?? [];
         samplesByHeader.set(header, brokerSamples);
       }
-      brokerSamples.push({ samples: chunk.slice(header.length), brokerId: brokerIds[i] });
+      brokerSamples.push({ samples, brokerId: brokerIds[i] });
     }
   }
 

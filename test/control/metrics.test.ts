@@ -18,6 +18,18 @@ describe('/metrics', () => {
     expect(await open.text()).to.match(/\n# EOF\n$/);
   });
 
+  it('merges the same text wherever the network has split the responses', () => {
+    const text = '# HELP a A\n# TYPE a gauge\na 10\n# HELP b B\n# TYPE b gauge\nb{c="#"} 20\n# EOF\n';
+    const mergedText =
+      '# HELP a A\n# TYPE a gauge\na{broker="7"} 10\na{broker="8"} 10\n' +
+      '# HELP b B\n# TYPE b gauge\nb{c="#",broker="7"} 20\nb{c="#",broker="8"} 20\n# EOF\n';
+
+    for (let i = 0; i < text.length; i++) {
+      const scrape = { contentType: 'text/plain', chunks: [text.slice(0, i), text.slice(i)] };
+      expect([...mergeScrapes([scrape, scrape], [7, 8]).chunks].join(''), `split at ${i}`).to.equal(mergedText);
+    }
+  });
+
   it('labels each sample of a cluster with its broker', () => {
     const head = '# HELP a It\n# TYPE a gauge\n';
     const of = (value: number) => ({ contentType: 'x', chunks: [`${head}a ${value}\na{b="} 1"} ${value}\n`, '# EOF\n'] });
