@@ -258,6 +258,10 @@ export class KillableWorld implements GivenWorld {
       localPort,
       remoteHost,
       remotePort,
+      // The peer is known only after the handshake.
+      get tlsPeer() {
+        return connection.tlsPeer;
+      },
       // The number of written bytes that the operating system has accepted.
       get takenBytes() {
         return connection.takenBytes as number;
@@ -279,9 +283,9 @@ export class KillableWorld implements GivenWorld {
               if (!isKilled()) events.ended?.();
             },
           }),
-          closed: () => {
+          closed: (failure) => {
             onClosed();
-            if (!isKilled()) events.closed();
+            if (!isKilled()) events.closed(failure);
           },
         }),
 

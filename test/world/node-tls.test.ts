@@ -4,8 +4,13 @@ import { connect, type ConnectionOptions, type TLSSocket } from 'node:tls';
 import { expect } from 'chai';
 import { createCertificate, type CertificateWithKey } from '../../src/security/auto/certificates.ts';
 import type { FileRange, OpenFile } from '../../src/world/files.ts';
-import type { Connection, ListeningSocket, TlsServerTerms } from '../../src/world/network.ts';
+import type { Connection, ListeningSocket, Network, TlsServerTerms } from '../../src/world/network.ts';
 import { NodeNetwork } from '../../src/world/node-network.ts';
+import { InterNodeTrafficTracker } from '../../src/world/inter-node-traffic.ts';
+import { KillableWorld } from '../../src/world/killable-world.ts';
+import { NodeClock } from '../../src/world/node-clock.ts';
+import { NodeFiles } from '../../src/world/node-files.ts';
+import { NodeRandom } from '../../src/world/node-random.ts';
 
 const DAY_MS = 24 * 60 * 60 * 1000;
 const times = { notBeforeMs: Date.now() - DAY_MS, notAfterMs: Date.now() + DAY_MS };
@@ -32,7 +37,7 @@ describe('NodeNetwork with TLS', () => {
   let failed: (() => void) | undefined;
 
   /** Echoes all data. */
-  async function listen(terms: { terms: TlsServerTerms }): Promise<void> {
+  async function listen(terms: { terms: TlsServerTerms }, network: Network = new NodeNetwork()): Promise<void> {
     const tls = {
       get terms() {
         return terms.terms;
@@ -50,7 +55,7 @@ describe('NodeNetwork with TLS', () => {
         closed: () => undefined,
       });
     };
-    listening = await new NodeNetwork().listen('127.0.0.1', 0, accept, tls);
+    listening = await network.listen('127.0.0.1', 0, accept, tls);
   }
 
   async function call(options: ConnectionOptions = {}): Promise<TLSSocket> {
@@ -90,6 +95,26 @@ describe('NodeNetwork with TLS', () => {
     const { certificates, serverName } = accepted[1]?.tlsPeer ?? {};
     expect(certificates?.[0]?.toString('base64')).to.equal(client.certificate.replaceAll(/-----.*-----|\n/g, ''));
     expect(serverName).to.equal(undefined);
+  });
+
+  it("reports the client's certificate to a node that can be killed", async () => {
+    const threads = { start: () => expect.fail('no thread is needed') };
+    const world = {
+      clock: new NodeClock(),
+      files: new NodeFiles(),
+      network: new NodeNetwork(),
+      random: new NodeRandom(),
+      threads,
+    };
+    await listen(
+      { terms: termsWith({ clientAuth: 'required' }) },
+      new KillableWorld(world, new InterNodeTrafficTracker()).network,
+    );
+
+    await echoed(await call(shown(client)));
+
+    expect(accepted[0]?.tlsPeer?.serverName).to.equal('localhost');
+    expect(accepted[0]?.tlsPeer?.certificates[0]?.includes('alice')).to.equal(true);
   });
 
   it('keeps the order of chunks that are written at once, and reports once when they are sent', async () => {
