@@ -34,7 +34,8 @@ export function unmapIpv4Address(text: string): string {
 
 const NO_ADDRESS = { groups: undefined, zone: '' };
 
-function parseIpv6(text: string): {
+/** `groups` is undefined if the text is no IPv6 address. */
+export function parseIpv6(text: string): {
   readonly groups: readonly number[] | undefined;
   readonly zone: string;
 } {

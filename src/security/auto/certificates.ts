@@ -16,6 +16,7 @@ import {
 import { createRequire } from 'node:module';
 import type { asn1 as Asn1 } from 'node-forge';
 import { DISPLAY_KEYWORD_BY_OID } from '../distinguished-name.ts';
+import { parseIpv6 } from '../../basics/java-address.ts';
 
 type Asn1Node = Asn1.Asn1;
 
@@ -189,17 +190,7 @@ function encodeHost(host: string): Asn1Node {
 /** The 4 or 16 bytes of an IP address; undefined for a name. */
 function parseIpAddress(host: string): number[] | undefined {
   if (/^\d+(?:\.\d+){3}$/.test(host)) return host.split('.').map(Number);
-  if (!host.includes(':')) return undefined;
-
-  const [leadingGroups = [], trailingGroups = []] = host
-    .split('::')
-    .map((half) => half.split(':').filter(Boolean));
-  const zeros = new Array<string>(8 - leadingGroups.length - trailingGroups.length).fill('0');
-
-  return [...leadingGroups, ...zeros, ...trailingGroups].flatMap((group) => {
-    const value = Number.parseInt(group, 16);
-    return [value >> 8, value & 0xff];
-  });
+  return parseIpv6(host).groups?.flatMap((group) => [group >> 8, group & 0xff]);
 }
 
 function encodeName(subject: CertificateOptions['subject']): Asn1Node {

@@ -30,6 +30,12 @@ describe('Created certificates', () => {
     expect([authority.ca, read.ca]).to.deep.equal([true, false]);
   });
 
+  it('cover IPv6 addresses that end like an IPv4 address', () => {
+    const hosts = ['::ffff:1.2.3.4', '64:ff9b::192.0.2.33'];
+    const { certificate } = createCertificate({ subject: [{ CN: 'broker' }], hosts, issuer: ca, ...times });
+    expect(hosts.map((host) => new X509Certificate(certificate).checkIP(host))).to.deep.equal(hosts);
+  });
+
   for (const keyType of ['ec', 'rsa'] as const) {
     it(`are accepted by a client that trusts the CA, with ${keyType} keys`, async () => {
       const issuer = createCertificate({ subject: [{ CN: 'CA' }], isAuthority: true, keyType, ...times });
