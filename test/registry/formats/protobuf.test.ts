@@ -112,6 +112,15 @@ extend google.protobuf.FieldOptions {
     expect(parse(first).toNormalizedText()).to.contain('  int32 a = 1;\n  .shop.A.B b = 2;\n');
   });
 
+  for (const [literal, value] of Object.entries({ '010': 8, '09': 9, '-019': -19 })) {
+    it(`have the default ${value} for ${literal}, when normalized and as a descriptor`, () => {
+      const schema = parse(`message Order { optional int32 count = 1 [default = ${literal}]; }`);
+      expect(schema.toNormalizedText()).to.contain(`[default = ${value}]`);
+      const decimalSchema = parse(`message Order { optional int32 count = 1 [default = ${value}]; }`);
+      expect(schema.toFormat('serialized')).to.equal(decimalSchema.toFormat('serialized'));
+    });
+  }
+
   it('can come as a descriptor, as the clients for Python send it', () => {
     const text =
       proto3(`package shop; import "google/protobuf/timestamp.proto"; message Order { repeated int32 ids = 1; optional bool paid = 2;

@@ -146,7 +146,7 @@ function encodeNumber(literal: string, type: string): readonly [wireType: number
 
 /** Integers can be decimal, hexadecimal or octal. */
 export function parseIntegerLiteral(literal: string): bigint {
-  const digits = literal.replace('-', '').replace(/^0(?=\d)/, '0o');
+  const digits = literal.replace('-', '').replace(/^0(?=[0-7]+$)/, '0o');
   const number = /^(?:\d+|0o[0-7]+|0[xX][\da-fA-F]+)$/.test(digits) ? BigInt(digits) : 0n;
   return literal.startsWith('-') ? -number : number;
 }

@@ -1,7 +1,7 @@
 /** Sorts options, merges the values of one extension, and writes names and numbers in one form. */
 import { getOrAdd } from '../../../basics/map-entries.ts';
 import type { ProtoOption, ProtoValue } from './file.ts';
-import { type MessageFields, resolveMessageType } from './message-codec.ts';
+import { type MessageFields, parseIntegerLiteral, resolveMessageType } from './message-codec.ts';
 import { mergeMessages } from './options-message.ts';
 import type { DeclaredExtension, TypeScope } from './scope.ts';
 
@@ -106,12 +106,8 @@ function normalizeNestedValue(value: ProtoValue, scopeName: string, types: TypeS
  * the point.
  */
 function normalizeLiteral(literal: string): string {
-  const [, sign, digits] = /^(-?)(0[0-7]+|0[xX][\da-fA-F]+|\d+)$/.exec(literal) ?? [];
-  if (digits !== undefined) {
-    const isOctal = /^0\d/.test(digits);
-    const magnitude = BigInt(isOctal ? `0o${digits.slice(1)}` : digits);
-    return `${sign}${magnitude}`;
-  }
+  const [, sign, digits] = /^(-?)(0[xX][\da-fA-F]+|\d+)$/.exec(literal) ?? [];
+  if (digits !== undefined) return `${sign}${parseIntegerLiteral(digits)}`;
 
   const isFloat = /^-?\d*\.?\d+(?:[eE][+-]?\d+)?$/.test(literal);
   return isFloat ? expandExponent(String(Number(literal))) : literal;

@@ -101,6 +101,7 @@ export class ProtoScanner {
     return name;
   }
 
+  /** Unlike protoc, the parser of Confluent's registry (Wire) reads `010` as ten here. */
   readInteger(): number {
     const word = this.readWord('a number');
     if (INTEGER_PATTERN.test(word)) {
