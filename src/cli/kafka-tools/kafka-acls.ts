@@ -55,7 +55,7 @@ interface Resource {
 type AclEntry = Pick<Acl, 'principal' | 'host' | 'operation' | 'permissionType'>;
 
 export const KAFKA_ACLS: KafkaTool = {
-  printsJavaExceptions: true,
+  shouldPrintBrokerErrorsAsJavaExceptions: true,
   async run(invocation) {
     const { options } = invocation;
     checkOptions(options);

@@ -4,7 +4,7 @@ import { padColumn, type KafkaTool } from './tool.ts';
 import { UsageError } from './tool-options.ts';
 
 export const KAFKA_CLUSTER: KafkaTool = {
-  printsJavaExceptions: true,
+  shouldPrintBrokerErrorsAsJavaExceptions: true,
   configOptions: ['config', 'command-config'],
   async run({ client, options, output }) {
     if (options.has('config')) {

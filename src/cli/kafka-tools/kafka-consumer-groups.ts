@@ -70,7 +70,7 @@ const MISSING_EXECUTE_WARNING =
   'No action will be performed as the --execute option is missing. In version 5.0, this command will require either --dry-run or --execute to be specified. You should add the --dry-run option explicitly if you are scripting this command and want to keep the current default behavior without prompting.';
 
 export const KAFKA_CONSUMER_GROUPS: KafkaTool = {
-  printsJavaExceptions: true,
+  shouldPrintBrokerErrorsAsJavaExceptions: true,
   configByOption: { timeout: 'default.api.timeout.ms' },
   async run(invocation) {
     const { options, output } = invocation;

@@ -10,7 +10,7 @@ import type { ToolOptions } from './tool-options.ts';
 const SCOPE_OPTIONS = ['topic', 'all-topic-partitions', 'path-to-json-file'];
 
 export const KAFKA_LEADER_ELECTION: KafkaTool = {
-  printsJavaExceptions: true,
+  shouldPrintBrokerErrorsAsJavaExceptions: true,
   configOptions: ['admin.config', 'command-config'],
   async run({ client, options, output }) {
     const missingOptions = ['bootstrap-server', 'election-type'].filter(

@@ -16,7 +16,7 @@ type Replica = Quorum['currentVoters'][number];
 type Nodes = ApiResponse<'describeQuorum'>['nodes'];
 
 export const KAFKA_METADATA_QUORUM: KafkaTool = {
-  printsJavaExceptions: true,
+  shouldPrintBrokerErrorsAsJavaExceptions: true,
   async run(invocation) {
     const { options } = invocation;
     if (options.positionals[0] === 'remove-controller') return removeController(invocation);

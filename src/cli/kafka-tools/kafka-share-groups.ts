@@ -31,7 +31,7 @@ import { type ToolOptions, UsageError } from './tool-options.ts';
 const ACTIONS = ['list', 'describe', 'delete', 'reset-offsets', 'delete-offsets'];
 
 export const KAFKA_SHARE_GROUPS: KafkaTool = {
-  printsJavaExceptions: true,
+  shouldPrintBrokerErrorsAsJavaExceptions: true,
   configByOption: { timeout: 'default.api.timeout.ms' },
   async run(call) {
     const { options } = call;

@@ -29,7 +29,7 @@ export interface KafkaTool {
   /** The client config that each of these options sets. */
   readonly configByOption?: Readonly<Record<string, string>>;
   /** Whether protocol errors are printed with Java's class and message. */
-  readonly printsJavaExceptions?: boolean;
+  readonly shouldPrintBrokerErrorsAsJavaExceptions?: boolean;
   /** Returns the exit code. If this function throws, the exit code is 1. */
   run(invocation: ToolInvocation): Promise<number>;
   /** Errors are printed to standard output after this prefix. */
@@ -94,7 +94,9 @@ export async function runTool(
       if (error instanceof UsageError || error instanceof ReaderGone) throw error;
 
       const cause =
-        tool.printsJavaExceptions === true ? getBrokerResponseError(caughtError) : undefined;
+        tool.shouldPrintBrokerErrorsAsJavaExceptions === true
+          ? getBrokerResponseError(caughtError)
+          : undefined;
       const message =
         cause === undefined
           ? getErrorMessage(error)

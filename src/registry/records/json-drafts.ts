@@ -39,7 +39,7 @@ export class NumberSubstitutes {
   }
 
   /** Forgets the numbers of the record afterwards. */
-  withPlainValue<T>(record: Json, callback: (plainValue: unknown) => T): T {
+  runWithSubstitutedNumbers<T>(record: Json, callback: (plainValue: unknown) => T): T {
     const { length } = this.#numbers;
     try {
       return callback(this.toPlainValue(record));

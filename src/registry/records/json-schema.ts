@@ -52,7 +52,7 @@ export function createJsonSchemaCodec({ schema, references }: SchemaWithReferenc
 
     encode(text) {
       const json = parseRecordJson(text);
-      substitutes.withPlainValue(json, (plainValue) => {
+      substitutes.runWithSubstitutedNumbers(json, (plainValue) => {
         const [isValid, errors] = Errors(validatorSchemasByAddress, mainSchema, plainValue);
         if (!isValid) throw toFirstError(errors, substitutes);
       });
