@@ -119,6 +119,7 @@ function commitOrRollBackRange(
   if (isPersisted) {
     unlockRangeAndSetState(range, state);
   } else if (range.lockedUntilMs <= nowMs) {
+    // Apache Kafka 4.4 also archives these records without a dead letter.
     const isDeliveryLimitReached = range.deliveryCount >= maxDeliveryCount;
     unlockRangeAndSetState(
       range,
