@@ -1,6 +1,7 @@
 /** Documentation of a config, as DescribeConfigs and the manual show it. */
 import type { ConfigFact } from '../wire/generated/configs.ts';
 import { BROKER_CONFIGS_BY_NAME } from './sources.ts';
+import { NO_EFFECT_MARKER } from '../wire/config-resource.ts';
 
 /**
  * Undefined if Blumfeld does not act on the config. A group config has the effect of the broker
@@ -26,7 +27,7 @@ export function buildConfigDocumentation(definition: ConfigFact): string {
 
   const { type, default: defaultValue } = definition;
   const defaultText = describeDefault(defaultValue);
-  return `Type: ${type}. ${defaultText}. Blumfeld checks and shows this config and does not act on it.`;
+  return `Type: ${type}. ${defaultText}. ${NO_EFFECT_MARKER}`;
 }
 
 function describeDefault(defaultValue: ConfigFact['default']): string {

@@ -2,11 +2,7 @@
  * Says what a setting does. For a setting without an effect in Blumfeld, the broker's documentation
  * has only the type and the default, so this file has its purpose in Apache Kafka.
  */
-
-/**
- * DescribeConfigs has no field that says whether a broker acts on a setting: only this text does.
- */
-const NO_EFFECT_DOCUMENTATION_PATTERN = /^Type: .* does not act on it\.$/s;
+import { NO_EFFECT_MARKER } from '../../wire/config-resource.ts';
 
 const buildQuotaWindowHelp = (prefix: string, activity: string) => ({
   [`${prefix}.quota.window.num`]: `Sets the number of samples from which the rate of ${activity} is computed`,
@@ -241,7 +237,7 @@ export function getSettingHelp({
   readonly name: string;
   readonly documentation: string;
 }): string {
-  if (!NO_EFFECT_DOCUMENTATION_PATTERN.test(documentation)) return documentation;
+  if (!documentation.endsWith(NO_EFFECT_MARKER)) return documentation;
 
   const purpose =
     PURPOSE_BY_SETTING[name] ?? PURPOSE_BY_SETTING[name.replace(/^(?:log|group)\./, '')];
