@@ -8,6 +8,15 @@
 import { SettingsError } from '../config/settings-error.ts';
 import { type JaasToken, tokenizeJaas } from './jaas-tokens.ts';
 
+export class JaasSyntaxError extends SettingsError {
+  readonly textAfterOrigin: string;
+
+  constructor(origin: string, textAfterOrigin: string) {
+    super(`${origin}${textAfterOrigin}`);
+    this.textAfterOrigin = textAfterOrigin;
+  }
+}
+
 export interface JaasModule {
   /** The Java class, such as org.apache.kafka.common.security.plain.PlainLoginModule. */
   readonly className: string;
@@ -77,12 +86,12 @@ class JaasParser {
   fail(problem: string): never {
     const token = this.#tokens[Math.min(this.#index, this.#tokens.length - 1)];
     const isMultiline = (this.#tokens.at(-1)?.line ?? 1) > 1;
-    const location = isMultiline ? `${this.#origin}, line ${token?.line}` : this.#origin;
+    const lineText = isMultiline ? `, line ${token?.line}` : '';
     const hint = this.#hasNoBreakSpace
       ? '; there is a no-break space, as web pages have them: type a plain one'
       : '';
 
-    throw new SettingsError(`${location}: ${problem}${hint}`);
+    throw new JaasSyntaxError(this.#origin, `${lineText}: ${problem}${hint}`);
   }
 
   tryConsume(symbol: string): boolean {

@@ -48,6 +48,19 @@ describe('the file with clusters', () => {
     expect(clusters.map(({ registry }) => registry.address)).to.deep.equal(['kafka://c:3', 'http://r:8081']);
   });
 
+  it('names the line of each setting that causes a warning', () => {
+    const warnings: string[] = [];
+    const login =
+      'security.protocol=SASL_PLAINTEXT\nsasl.mechanism=PLAIN\nsasl.jaas.config=Module required username=a password=b';
+    writeFileSync(file, `[a]\nbootstrap.servers=a:1\nssl.protocl=TLS\n${login}`);
+
+    readClustersFile(file, {}, (warning) => void warnings.push(warning));
+
+    expect(warnings).to.have.length(2);
+    expect(warnings[0]).to.contain('line 3: ssl.protocl is not a client config');
+    expect(warnings[1]).to.match(/line 6: sasl.jaas.config: .* Java clients reject this$/);
+  });
+
   const WRONG: Readonly<Record<string, string | RegExp>> = {
     '': 'clusters.ini names no cluster; write a line such as [production]',
     'production:\n  bootstrap.servers: a:1':
@@ -55,6 +68,12 @@ describe('the file with clusters', () => {
     '[production\nbootstrap.servers=a:1': 'clusters.ini, line 1: a cluster begins with its name in brackets, as in [production]',
     '[a]\nbootstrap.servers=a:1\n\n[a]': 'clusters.ini, line 4: there is another cluster a in line 1',
     '[a]\nbootstrap.servers=a:1\nbootstrap.servers=b:1': 'clusters.ini, line 3: bootstrap.servers is already set in line 2',
+    '[a]\nconstructor=1': 'clusters.ini, line 2: there is no setting constructor',
+    '[a]\nbootstrap.servers=a:1\ncolour=constructor': 'clusters.ini, line 3: constructor is no colour here',
+    '[a]\nsecurity.protocol=SASL_PLAINTEXT\nsasl.mechanism=PLAIN\nsasl.jaas.config=Module':
+      'clusters.ini, line 4: sasl.jaas.config: ',
+    [`[a]\nconfig.providers=vault\nconfig.providers.vault.class=Vault\nssl.key.password=\${vault:key}`]:
+      'clusters.ini, line 4: ssl.key.password needs a value',
     '[a]\ncolour=red': 'clusters.ini, line 1: a has no bootstrap.servers',
     '[a]\n\nbootstrap.servers=http://a:1/x': 'clusters.ini, line 3: http://a:1/x is not a broker address; write HOST:PORT',
     '[a]\nbootstrap.servers=a:1,\nb:2': 'clusters.ini, line 3: there is no setting b',

@@ -11,6 +11,7 @@ import { SettingsError } from '../../config/settings-error.ts';
 import { type GivenFiles, StorageFailure } from '../../world/files.ts';
 import { parseProperties } from './properties.ts';
 import type { SettingsSource } from './settings.ts';
+import { InvalidConfigError } from '../../config/config-problem.ts';
 
 /** Returns the value of a key; undefined if the key has no value. Throws SettingsError. */
 type ConfigProvider = (path: string, key: string) => string | undefined;
@@ -71,7 +72,10 @@ export function resolveConfigProviders(
     // If a password's reference stayed as text, that text would be the password, and anyone who can
     // read the file would know it.
     if (SECRET_SETTING_PATTERN.test(setting)) {
-      throw new SettingsError(`${setting} needs a value, but ${reason}`);
+      throw new InvalidConfigError({
+        configName: setting,
+        description: `${setting} needs a value, but ${reason}`,
+      });
     }
     return reason;
   };

@@ -25,10 +25,11 @@ import { type Properties, createConfigFailure, rejectCustomJavaClasses } from '.
 import { EXIT_CODE, Failure } from './failure.ts';
 import { IGNORED_CONNECTION_CONFIGS, warnAboutIgnoredConfigs } from './ignored-configs.ts';
 import { createLenientConfigReader } from './java-configs.ts';
-import { findMisspeltConfigWarnings } from './misspelt-names.ts';
+import { warnAboutMisspeltConfigs } from './misspelt-names.ts';
 import { warn as warnOfOutage } from './output.ts';
 import { JAAS_FILE_PROPERTY, createSaslLogin } from './sasl-login.ts';
 import { valueFlag } from '../flags.ts';
+import type { ConfigWarningHandler } from '../../config/config-problem.ts';
 
 export const CONNECTION_FLAGS = {
   'bootstrap-server': valueFlag('HOST:PORT', 'brokers, separated by commas', {
@@ -63,7 +64,7 @@ const SECURITY_CONFIG_PATTERN = /^(?:ssl|sasl|security)\./;
 /** Matches `[PROTOCOL://]HOST[:PORT]`. Captures an IPv6 host, any other host, and the port. */
 const BROKER_ADDRESS_PATTERN = /^(?:[A-Z][\w-]*:\/\/)?(?:\[([^\]]+)\]|([^\s:/[\]]+))(?::(\d+))?$/i;
 
-const warnOnStandardError = (warning: string): void =>
+export const warnOnStandardError = (warning: string): void =>
   void process.stderr.write(`Warning: ${escapeMultilineText(warning)}\n`);
 
 /** Reads a properties file, and warns about values that are not read as they were meant. */
@@ -89,7 +90,7 @@ export function loadClientConfig(
     readonly rejectsInvalidTimeouts?: boolean;
   },
   environment: Environment,
-  warn: (warning: string) => void = warnOnStandardError,
+  warn: ConfigWarningHandler = warnOnStandardError,
 ): ClientConfig {
   const fileProperties = readPropertiesFile(options.file, warn);
   const sourceName = options.file ?? 'property';
@@ -101,7 +102,7 @@ export function loadClientConfig(
     systemProperties,
   );
 
-  for (const warning of findMisspeltConfigWarnings(properties.keys(), sourceName)) warn(warning);
+  warnAboutMisspeltConfigs(properties.keys(), sourceName, warn);
   warnAboutIgnoredConfigs(properties, IGNORED_CONNECTION_CONFIGS, warn);
 
   const protocol = properties.get('security.protocol')?.toUpperCase() ?? 'PLAINTEXT';

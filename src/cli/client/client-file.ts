@@ -1,15 +1,28 @@
 /** Shared functions for reading a client's properties file. */
 import { NodeFiles } from '../../world/node-files.ts';
 import { EXIT_CODE, Failure } from './failure.ts';
+import type { ConfigProblem } from '../../config/config-problem.ts';
 
 export type Properties = ReadonlyMap<string, string>;
 
 /** Apache Kafka's own classes. This client implements their behaviour. */
 const BUILT_IN_CLASS_PATTERN = /^(?:org\.apache\.kafka\.common\.security\..*)?$/;
 
+export class ConfigFailure extends Failure {
+  readonly problem: ConfigProblem;
+
+  constructor(problem: ConfigProblem, message: string) {
+    super(message, EXIT_CODE.usageError);
+    this.problem = problem;
+  }
+}
+
 /** `sourceName`: the name of the file. */
 export const createConfigFailure = (name: string, sourceName: string, reason: string): Failure =>
-  new Failure(`${name} (${sourceName}) ${reason}`, EXIT_CODE.usageError);
+  new ConfigFailure(
+    { configName: name, description: `${name} ${reason}` },
+    `${name} (${sourceName}) ${reason}`,
+  );
 
 /** Rejects configs that name any other Java class, because this client cannot run it. */
 export function rejectCustomJavaClasses(

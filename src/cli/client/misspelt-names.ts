@@ -4,6 +4,7 @@
  */
 import { findClosestName } from '../../basics/nearest-name.ts';
 import { BROKER_CONFIGS } from '../../wire/generated/configs.ts';
+import type { ConfigWarningHandler } from '../../config/config-problem.ts';
 
 const CONNECTION_CONFIG_PATTERN = /^(?:bootstrap|(?:ssl|sasl|security)[._-])/i;
 
@@ -38,15 +39,16 @@ const CLIENT_ONLY_CONFIGS = [
 ];
 
 /**
- * Returns a warning for each unknown name. Broker configs are valid, because people use the files
+ * Warns about each unknown name. Broker configs are valid, because people use the files
  * of brokers for clients.
  */
-export function findMisspeltConfigWarnings(
+export function warnAboutMisspeltConfigs(
   names: Iterable<string>,
   sourceName: string,
-): readonly string[] {
+  warn: ConfigWarningHandler,
+): void {
   const connectionConfigNames = [...names].filter((name) => CONNECTION_CONFIG_PATTERN.test(name));
-  if (connectionConfigNames.length === 0) return [];
+  if (connectionConfigNames.length === 0) return;
 
   const knownNames = new Set([
     ...CLIENT_ONLY_CONFIGS,
@@ -55,11 +57,15 @@ export function findMisspeltConfigWarnings(
     ),
   ]);
 
-  return connectionConfigNames
-    .filter((name) => !knownNames.has(name))
-    .map((name) => {
-      const suggestion = findClosestName(name, knownNames);
-      const hint = suggestion === undefined ? '' : `; did you mean ${suggestion}?`;
-      return `${name} (${sourceName}) is not a client config and has no effect${hint}`;
+  for (const name of connectionConfigNames) {
+    if (knownNames.has(name)) continue;
+
+    const suggestion = findClosestName(name, knownNames);
+    const hint = suggestion === undefined ? '' : `; did you mean ${suggestion}?`;
+    const reason = `is not a client config and has no effect${hint}`;
+    warn(`${name} (${sourceName}) ${reason}`, {
+      configName: name,
+      description: `${name} ${reason}`,
     });
+  }
 }

@@ -1,8 +1,13 @@
 /** Reads the SASL mechanism and the login module from a client's properties file. */
 import type { SaslLogin } from '../../client/connections/login.ts';
 import { decodeTextFile } from '../../basics/file-text.ts';
-import { SettingsError } from '../../config/settings-error.ts';
-import { type JaasModule, parseJaasModule, parseJaasSections } from '../../security/jaas.ts';
+import { type ConfigWarningHandler, InvalidConfigError } from '../../config/config-problem.ts';
+import {
+  type JaasModule,
+  JaasSyntaxError,
+  parseJaasModule,
+  parseJaasSections,
+} from '../../security/jaas.ts';
 import { IAM_MECHANISM } from '../../security/login-modules.ts';
 import { createPlainResponder, createScramResponder } from '../../security/sasl-client.ts';
 import { NodeRandom } from '../../world/node-random.ts';
@@ -20,7 +25,7 @@ interface SaslLoginContext extends IamLoginContext {
   readonly properties: Properties;
   /** The JAAS file in KAFKA_OPTS. */
   readonly jaasFile: string | undefined;
-  readonly warn: (warning: string) => void;
+  readonly warn: ConfigWarningHandler;
   readonly loadTlsSettings: TlsSettingsLoader;
 }
 
@@ -175,14 +180,20 @@ function parseJaasModuleLeniently(
   try {
     return parseJaasModule(text, origin);
   } catch (error) {
-    if (!(error instanceof SettingsError)) throw error;
+    if (!(error instanceof JaasSyntaxError)) throw error;
 
     const optionEntries = [...text.matchAll(JAAS_OPTION_PATTERN)].map(toJaasOptionEntry);
     // Reversed, so that the first value of a repeated option wins.
     const options = new Map(optionEntries.toReversed());
-    if (!options.has('username') || !options.has('password')) throw error;
 
-    warn(`${error.message}. Java clients reject this`);
+    const configName = 'sasl.jaas.config';
+    const description = `${configName}${error.textAfterOrigin}`;
+    if (!options.has('username') || !options.has('password')) {
+      throw new InvalidConfigError({ configName, description }, error.message);
+    }
+
+    const note = 'Java clients reject this';
+    warn(`${error.message}. ${note}`, { configName, description: `${description}. ${note}` });
     return { options };
   }
 }

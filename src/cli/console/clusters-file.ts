@@ -16,13 +16,16 @@ import { findClosestName } from '../../basics/nearest-name.ts';
 import { SettingsError } from '../../config/settings-error.ts';
 import type { SchemaRegistry } from '../../registry/client/schema-registry.ts';
 import { getErrorMessage } from '../../basics/thrown.ts';
-import { readConfiguredFile } from '../client/client-file.ts';
+import { ConfigFailure, readConfiguredFile } from '../client/client-file.ts';
 import {
   parseBootstrapServers,
   loadClientConfig,
   createKafkaClient,
+  warnOnStandardError,
 } from '../client/client-config.ts';
 import { createLazyClusterRegistry, createRegistryFromAddress } from '../client/registry.ts';
+import { getOwnValue } from '../../basics/own-value.ts';
+import { type ConfigProblem, InvalidConfigError } from '../../config/config-problem.ts';
 
 export interface NamedCluster {
   readonly name: string;
@@ -79,12 +82,16 @@ interface Section {
 }
 
 /** Throws an Error that names the line. */
-export function readClustersFile(file: string, environment: Environment): readonly NamedCluster[] {
+export function readClustersFile(
+  file: string,
+  environment: Environment,
+  warn = warnOnStandardError,
+): readonly NamedCluster[] {
   const sections = parseSections(decodeTextFile(readConfiguredFile(file, '--clusters')), file);
   if (sections.length === 0) {
     throw new SettingsError(`${file} names no cluster; write a line such as [production]`);
   }
-  return sections.map((section) => createNamedCluster(section, file, environment));
+  return sections.map((section) => createNamedCluster(section, file, environment, warn));
 }
 
 const createLineError = (file: string, line: number, reason: string): SettingsError =>
@@ -141,7 +148,7 @@ function parseSections(text: string, file: string): readonly Section[] {
 }
 
 function resolveSettingName(rawName: string, file: string, line: number): string {
-  const settingName = SETTING_BY_ALIAS[rawName.toLowerCase().replaceAll(/[-_.]/g, '')];
+  const settingName = getOwnValue(SETTING_BY_ALIAS, rawName.toLowerCase().replaceAll(/[-_.]/g, ''));
   if (settingName !== undefined) return settingName;
 
   const suggestion = findClosestName(rawName, CONSOLE_SETTING_NAMES);
@@ -159,36 +166,38 @@ function createNamedCluster(
   section: Section,
   file: string,
   environment: Environment,
+  warn: (warning: string) => void,
 ): NamedCluster {
   const { name, line, settings } = section;
   const getSetting = (settingName: ConsoleSettingName): string | undefined =>
     settings.get(settingName)?.value;
 
-  /** Adds the line of the setting with which the sentence begins, or else of `settingName`. */
-  const createSettingError = (settingName: ConsoleSettingName, reason: string): SettingsError => {
-    const mentionedSetting = [...settings.values()].find((setting) =>
-      reason.startsWith(`${setting.name} `),
-    );
-    const lineNumber = (mentionedSetting ?? settings.get(settingName))?.line ?? line;
-    return createLineError(
-      file,
-      lineNumber,
-      mentionedSetting === undefined ? reason : reason.replace(/ \([^)]*\)/, ''),
-    );
+  /**
+   * Adds the line of the problem's config if the section sets it, or else that of `settingName`.
+   */
+  const createSettingError = (
+    settingName: ConsoleSettingName,
+    message: string,
+    problem: ConfigProblem | undefined,
+  ): SettingsError => {
+    const problemLine = problem && settings.get(problem.configName)?.line;
+    return problem === undefined || problemLine === undefined
+      ? createLineError(file, settings.get(settingName)?.line ?? line, message)
+      : createLineError(file, problemLine, problem.description);
   };
 
   const withSettingLocation = <T>(settingName: ConsoleSettingName, action: () => T): T => {
     try {
       return action();
     } catch (error) {
-      throw createSettingError(settingName, getErrorMessage(error));
+      const isAboutConfig = error instanceof ConfigFailure || error instanceof InvalidConfigError;
+      const problem = isAboutConfig ? error.problem : undefined;
+      throw createSettingError(settingName, getErrorMessage(error), problem);
     }
   };
 
-  const warn = (warning: string): void =>
-    void process.stderr.write(
-      `Warning: ${createSettingError('command.config', warning).message}\n`,
-    );
+  const warnWithLine = (warning: string, problem?: ConfigProblem): void =>
+    warn(createSettingError('command.config', warning, problem).message);
 
   const servers = getSetting('bootstrap.servers');
   if (servers !== undefined) {
@@ -202,7 +211,7 @@ function createNamedCluster(
     properties: new Map([...settings.values()].map((setting) => [setting.name, setting.value])),
   };
   const config = withSettingLocation('command.config', () =>
-    loadClientConfig(sources, environment, warn),
+    loadClientConfig(sources, environment, warnWithLine),
   );
   if (!config.properties.has('bootstrap.servers')) {
     throw createLineError(file, line, `${name} has no bootstrap.servers`);
@@ -229,7 +238,7 @@ function parseColour({ settings }: Section, file: string): string | undefined {
   const { value, line } = settings.get('colour') ?? { value: undefined, line: 0 };
   if (value === undefined || HEX_COLOUR_PATTERN.test(value)) return value;
 
-  const colour = HEX_COLOUR_BY_NAME[value.toLowerCase().replace('gray', 'grey')];
+  const colour = getOwnValue(HEX_COLOUR_BY_NAME, value.toLowerCase().replace('gray', 'grey'));
   if (colour !== undefined) return colour;
 
   const colourNames = Object.keys(HEX_COLOUR_BY_NAME).join(', ');
