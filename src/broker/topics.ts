@@ -12,6 +12,7 @@ import type { Logger } from '../server/logger.ts';
 import { SettingsError } from '../config/settings-error.ts';
 import { chunkBySize } from '../basics/chunk-by-size.ts';
 import { MAX_RECORDS_PER_OPERATION } from '../machine/metadata/operation-errors.ts';
+import { getOwnValue } from '../basics/own-value.ts';
 
 const TIMEOUT_MS = 30_000;
 /** Stands for `num.partitions` of the controller when the size of a request is estimated. */
@@ -152,7 +153,9 @@ export function createInternalTopicCreator(
 
 function formatCreationWarning({ name, errorCode, toError }: TopicCreationFailure): string {
   const setting =
-    errorCode === ErrorCode.INVALID_REPLICATION_FACTOR ? REPLICATION_SETTINGS[name] : undefined;
+    errorCode === ErrorCode.INVALID_REPLICATION_FACTOR
+      ? getOwnValue(REPLICATION_SETTINGS, name)
+      : undefined;
   return setting === undefined
     ? toError().message
     : `${toError().message} Start more brokers, or lower ${setting}`;

@@ -9,6 +9,7 @@ import { ConfigResourceType, ConfigSource } from '../wire/config-resource.ts';
 import { defineClientCommand, type CommandSession } from './client/command.ts';
 import { booleanFlag } from './flags.ts';
 import { parseConfigEntry } from './topic.ts';
+import { getOwnValue } from '../basics/own-value.ts';
 
 const RESOURCE_TYPE_BY_NAME: Readonly<Record<string, number>> = {
   topic: ConfigResourceType.TOPIC,
@@ -33,9 +34,7 @@ export const CONFIG_COMMAND = defineClientCommand({
     all: booleanFlag('includes configs with default values', { onlyForSubcommand: 'describe' }),
   },
   createAction(values, [subcommand, type = '', name, ...configArgs]) {
-    const resourceType = Object.hasOwn(RESOURCE_TYPE_BY_NAME, type)
-      ? RESOURCE_TYPE_BY_NAME[type]
-      : undefined;
+    const resourceType = getOwnValue(RESOURCE_TYPE_BY_NAME, type);
     if (resourceType === undefined || name === undefined) {
       throw new Error(`Whose configs? Write blumfeld config ${subcommand} topic|broker|group NAME`);
     }

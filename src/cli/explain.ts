@@ -22,6 +22,7 @@ import { defineCommand } from './command.ts';
 import { CONNECTION_FLAGS, loadClientConfig, createKafkaClient } from './client/client-config.ts';
 import { toCommandFailure } from './client/failure.ts';
 import { valueFlag, booleanFlag, type FlagValues } from './flags.ts';
+import { getOwnValue } from '../basics/own-value.ts';
 
 const QUESTION_FIELD_BY_KIND: Readonly<Record<string, keyof Question>> = {
   group: 'group',
@@ -64,9 +65,7 @@ export const EXPLAIN_COMMAND = defineCommand({
   describeError: (error) => ({ line: getErrorMessage(toCommandFailure(error)), exitCode: 1 }),
   async run({ values, positionals }) {
     const [kind = '', name, ...extraArgs] = positionals;
-    const questionField = Object.hasOwn(QUESTION_FIELD_BY_KIND, kind)
-      ? QUESTION_FIELD_BY_KIND[kind]
-      : undefined;
+    const questionField = getOwnValue(QUESTION_FIELD_BY_KIND, kind);
     if (questionField === undefined || name === undefined || extraArgs.length > 0) {
       throw new Error(USAGE);
     }

@@ -55,6 +55,7 @@ import {
   type FlagValues,
   createIntegerParser,
 } from './flags.ts';
+import { getOwnValue } from '../basics/own-value.ts';
 
 const FLAGS = {
   key: valueFlag('KEY', 'key for all records'),
@@ -115,7 +116,7 @@ export const PRODUCE_COMMAND = defineClientCommand({
     if (topic === undefined) throw new Error('Which topic? Write blumfeld produce TOPIC');
 
     const codec = CODEC_NAMES.indexOf(values.compression) as CompressionCodec;
-    const acks = ACKS_BY_NAME[values.acks];
+    const acks = getOwnValue(ACKS_BY_NAME, values.acks);
     if (acks === undefined) throw new Error(`--acks ${values.acks} is not one of all, 1, 0`);
     const options: SenderOptions = {
       topic,

@@ -1,5 +1,6 @@
 /** Files with schemas. */
 import type { SchemaType } from './formats/format.ts';
+import { getOwnValue } from '../basics/own-value.ts';
 
 const SCHEMA_TYPE_BY_EXTENSION: Readonly<Record<string, SchemaType>> = {
   avsc: 'AVRO',
@@ -9,4 +10,4 @@ const SCHEMA_TYPE_BY_EXTENSION: Readonly<Record<string, SchemaType>> = {
 
 /** Returns undefined for endings other than `.avsc`, `.proto` and `.json`. */
 export const schemaTypeFromPath = (path: string): SchemaType | undefined =>
-  SCHEMA_TYPE_BY_EXTENSION[path.slice(path.lastIndexOf('.') + 1).toLowerCase()];
+  getOwnValue(SCHEMA_TYPE_BY_EXTENSION, path.slice(path.lastIndexOf('.') + 1).toLowerCase());

@@ -10,6 +10,7 @@
 import type { Environment } from '../../basics/environment.ts';
 import type { SettingsSource } from './settings.ts';
 import { SettingsError } from '../../config/settings-error.ts';
+import { getOwnValue } from '../../basics/own-value.ts';
 
 export interface TopicToCreate {
   readonly name: string;
@@ -91,7 +92,10 @@ export function envVariableToSettingName(variable: string): string | undefined {
     .replaceAll('...', '-')
     .replaceAll('..', '_');
   // Restores the underscore in listener names such as SASL_SSL within `listener.name.*`.
-  return ALIASES[name] ?? name.replace(/^(listener\.name\.sasl)\.(ssl|plaintext)\./, '$1_$2.');
+  return (
+    getOwnValue(ALIASES, name) ??
+    name.replace(/^(listener\.name\.sasl)\.(ssl|plaintext)\./, '$1_$2.')
+  );
 }
 
 /**

@@ -32,6 +32,7 @@ import {
   RECOVERY_POINT_FILE,
 } from '../../log/checkpoints.ts';
 import { LEGACY_BOOTSTRAP_FILE } from '../../host/metadata/metadata-bootstrap.ts';
+import { getOwnValue } from '../../basics/own-value.ts';
 
 /**
  * Suffixes of files that are being written, replaced or deleted. The suffix does not change the
@@ -75,7 +76,8 @@ export function* dumpItems(files: Files, path: string): Generator<DumpItem> {
   const offset = parseOffsetFromFileName(name.replace('-', '.'));
   const suffix = name.slice(name.lastIndexOf('.'));
   const dumpFile =
-    DUMPER_BY_FILE_NAME[name] ?? (offset === undefined ? undefined : DUMPER_BY_SUFFIX[suffix]);
+    getOwnValue(DUMPER_BY_FILE_NAME, name) ??
+    (offset === undefined ? undefined : DUMPER_BY_SUFFIX[suffix]);
   if (dumpFile === undefined) {
     const supportedFiles = [
       ...Object.keys(DUMPER_BY_SUFFIX).map((knownSuffix) => `OFFSET${knownSuffix}`),

@@ -16,6 +16,7 @@ import { ToolOptions } from '../kafka-tools/tool-options.ts';
 import { parseScramUserRecord } from './add-scram.ts';
 import { computeInitialFeatureLevels } from './format-features.ts';
 import { METADATA_VERSION } from '../../wire/special-values.ts';
+import { getOwnValue } from '../../basics/own-value.ts';
 
 const LONG_FLAG_BY_SHORT_FLAG: Readonly<Record<string, string>> = {
   '-t': '--cluster-id',
@@ -31,7 +32,7 @@ const LONG_FLAG_BY_SHORT_FLAG: Readonly<Record<string, string>> = {
 
 export const parseStorageOptions = (args: readonly string[]): ToolOptions =>
   new ToolOptions(
-    args.map((arg) => LONG_FLAG_BY_SHORT_FLAG[arg] ?? arg),
+    args.map((arg) => getOwnValue(LONG_FLAG_BY_SHORT_FLAG, arg) ?? arg),
     STORAGE_FLAGS.options,
   );
 

@@ -7,6 +7,7 @@ import {
 } from '../../client/partition-offsets.ts';
 import { printToStderr, type KafkaTool, type ToolInvocation } from './tool.ts';
 import type { ToolOptions } from './tool-options.ts';
+import { getOwnValue } from '../../basics/own-value.ts';
 
 /** Special timestamps that select an offset, such as the end of the log. */
 const TIMESTAMP_BY_NAME: Readonly<Record<string, number>> = {
@@ -63,7 +64,8 @@ export const KAFKA_GET_OFFSETS: KafkaTool = {
 };
 
 function parseTimeOption(text: string): number {
-  const time = TIMESTAMP_BY_NAME[text] ?? (/^[+-]?\d+$/.test(text) ? Number(text) : undefined);
+  const time =
+    getOwnValue(TIMESTAMP_BY_NAME, text) ?? (/^[+-]?\d+$/.test(text) ? Number(text) : undefined);
   if (time === undefined) {
     const namedTimes = Object.entries(TIMESTAMP_BY_NAME).map(
       ([name, value]) => `${value} or ${name}`,

@@ -9,6 +9,7 @@ import { ErrorCode } from '../../wire/generated/errors.ts';
 import { failureFromErrorCode } from '../client/failure.ts';
 import type { KafkaTool, ToolInvocation } from './tool.ts';
 import { type ToolOptions, UsageError } from './tool-options.ts';
+import { ZERO_UUID } from '../../wire/uuid.ts';
 
 const ACTIONS = ['list', 'describe', 'create', 'alter', 'delete'];
 
@@ -82,6 +83,12 @@ function checkOptions(options: ToolOptions): void {
  * Returns the topics whose whole name matches `--topic`, a comma-separated list of regular
  * expressions.
  */
+/** As in Apache Kafka, an id outranks `--topic`, unless it is zero. */
+function getRequestedTopicId(options: ToolOptions): string | undefined {
+  const topicId = options.value('topic-id');
+  return options.has('describe') && topicId !== ZERO_UUID ? topicId : undefined;
+}
+
 async function findMatchingTopics({ client, options }: ToolInvocation): Promise<Topic[]> {
   const pattern = options
     .value('topic')
@@ -90,7 +97,7 @@ async function findMatchingTopics({ client, options }: ToolInvocation): Promise<
     .replaceAll(',', '|')
     .replaceAll(' ', '');
   const topicRegex = pattern === undefined ? undefined : new RegExp(`^(?:${pattern})$`);
-  const topicId = options.has('describe') ? options.value('topic-id') : undefined;
+  const topicId = getRequestedTopicId(options);
 
   const isRequested = (topic: Topic): boolean =>
     topicId === undefined ? (topicRegex?.test(topic.name) ?? true) : topic.topicId === topicId;
@@ -102,10 +109,13 @@ async function findMatchingTopics({ client, options }: ToolInvocation): Promise<
 
 async function requireMatchingTopics(invocation: ToolInvocation): Promise<Topic[]> {
   const topics = await findMatchingTopics(invocation);
+  if (topics.length > 0 || invocation.options.has('if-exists')) return topics;
+
+  const topicId = getRequestedTopicId(invocation.options);
+  if (topicId !== undefined) throw new Error(`TopicId '${topicId}' does not exist as expected`);
+
   const name = invocation.options.value('topic');
-  if (topics.length === 0 && name !== undefined && !invocation.options.has('if-exists')) {
-    throw new Error(`Topic '${name}' does not exist as expected`);
-  }
+  if (name !== undefined) throw new Error(`Topic '${name}' does not exist as expected`);
   return topics;
 }
 

@@ -1,5 +1,6 @@
 /** The default formatter of `kafka-console-consumer`, with its properties. */
 import type { TopicRecord } from '../client/record-format.ts';
+import { getOwnValue } from '../../basics/own-value.ts';
 
 /** Implements Java's deserializers by name: the size of a value, and its text. */
 const DESERIALIZERS: Readonly<
@@ -38,7 +39,7 @@ export function createRecordFormatter(
       return (bytes) => bytes ?? nullLiteral;
     }
 
-    const deserializer = DESERIALIZERS[name];
+    const deserializer = getOwnValue(DESERIALIZERS, name);
     if (deserializer === undefined) {
       const supportedNames = Object.keys(DESERIALIZERS).join(', ');
       throw new Error(`The deserializer ${name} is not supported; use ${supportedNames}`);

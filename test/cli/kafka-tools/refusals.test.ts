@@ -133,6 +133,26 @@ describe('the Kafka tools', () => {
     expect(printed).not.to.include('low_watermark');
   });
 
+  it('refuse an unknown --topic-id, unless --if-exists is given', async () => {
+    const findProblem = async (flags: string): Promise<string> =>
+      (await ran(`kafka-topics --describe ${flags}`, { metadata: metadata('a') })).problem;
+
+    expect(await findProblem('--topic-id id-of-b')).to.equal("TopicId 'id-of-b' does not exist as expected");
+    expect(await findProblem('--topic-id id-of-b --topic a')).to.equal("TopicId 'id-of-b' does not exist as expected");
+    expect(await findProblem('--topic-id id-of-b --if-exists')).to.equal('');
+  });
+
+  it('describe a topic by its name if --topic-id is zero', async () => {
+    const answers = { metadata: metadata('a') };
+    const withZeroId = await ran('kafka-topics --describe --topic a --topic-id AAAAAAAAAAAAAAAAAAAAAA', answers);
+    expect(withZeroId).to.deep.equal(await ran('kafka-topics --describe --topic a', answers));
+  });
+
+  it('refuse a --time that is named like a member of every object', async () => {
+    const { problem } = await ran('kafka-get-offsets --time constructor', { metadata: metadata('a') });
+    expect(problem).to.contain('-2 or earliest');
+  });
+
   it('use --topic-id only to describe topics', async () => {
     const answers = { metadata: metadata('a', 'b'), deleteTopics: { responses: [] }, createPartitions: { results: [] } };
     const deleted = await ran('kafka-topics --delete --topic a --topic-id id-of-b', answers);

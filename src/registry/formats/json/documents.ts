@@ -5,6 +5,7 @@
 import { safeDecodeUriComponent } from '../../../basics/url-decoded.ts';
 import { InvalidSchema, type ReferencedSchemas } from '../format.ts';
 import { isArray, isObject, type Json, type JsonObject, parseJson } from '../json-text.ts';
+import { getOwnValue } from '../../../basics/own-value.ts';
 
 export type JsonSchemaDraft = 4 | 6 | 7 | 2019 | 2020;
 
@@ -127,7 +128,7 @@ export class SchemaDocuments {
 
     let target = followPointer(document, segments, this);
     if (target === undefined) {
-      const alternateKeyword = ALTERNATE_DEFINITIONS_KEYWORD[firstSegment ?? ''] ?? '';
+      const alternateKeyword = getOwnValue(ALTERNATE_DEFINITIONS_KEYWORD, firstSegment ?? '') ?? '';
       target = followPointer(document, [alternateKeyword, ...otherSegments], this);
     }
     if (!fragment.startsWith('/') || target === undefined) {

@@ -8,6 +8,7 @@ import { DIFFERENCE_MESSAGES, type DifferenceName } from './differences.ts';
 import { type ProtoField, type ProtoMessage, parseMapType, type ProtoFile } from './file.ts';
 import { isMapEntry, getMapEntryTypes, SCALAR_TYPE_PATTERN } from './normalized.ts';
 import { type DeclaredType, qualifyName, type TypeScope } from './scope.ts';
+import { getOwnValue } from '../../../basics/own-value.ts';
 
 export interface ComparedSchema {
   readonly file: ProtoFile;
@@ -217,7 +218,7 @@ class Comparison {
     if (map !== undefined) return { kind: 'map', ...map };
 
     if (isScalar || declaration?.enum !== undefined) {
-      return { kind: 'scalar', encoding: ENCODING_BY_TYPE[typeName] ?? 'varint' };
+      return { kind: 'scalar', encoding: getOwnValue(ENCODING_BY_TYPE, typeName) ?? 'varint' };
     }
     return { kind: 'message', typeName, declaration };
   }
