@@ -1,7 +1,7 @@
 /** Documentation of a config, as DescribeConfigs and the manual show it. */
 import type { ConfigFact } from '../wire/generated/configs.ts';
 import { BROKER_CONFIGS_BY_NAME } from './sources.ts';
-import { NO_EFFECT_MARKER } from '../wire/config-resource.ts';
+import { NO_EFFECT_MARKER } from '../basics/no-effect-marker.ts';
 
 /**
  * Undefined if Blumfeld does not act on the config. A group config has the effect of the broker

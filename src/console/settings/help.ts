@@ -2,7 +2,7 @@
  * Says what a setting does. For a setting without an effect in Blumfeld, the broker's documentation
  * has only the type and the default, so this file has its purpose in Apache Kafka.
  */
-import { NO_EFFECT_MARKER } from '../../wire/config-resource.ts';
+import { NO_EFFECT_MARKER } from '../../basics/no-effect-marker.ts';
 
 const buildQuotaWindowHelp = (prefix: string, activity: string) => ({
   [`${prefix}.quota.window.num`]: `Sets the number of samples from which the rate of ${activity} is computed`,
