@@ -17,6 +17,7 @@ interface Limit {
 
 const LIMITS: readonly Limit[] = [
   {
+    // On Apache Kafka 4.4, all three also keep their counts after DeleteRecords has emptied input, output and changelog.
     clients: ['streams', 'streams-exactly-once', 'streams-protocol'],
     roles: ['stream-store'],
     ways: ['reset', 'restore'],
