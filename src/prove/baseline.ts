@@ -11,7 +11,6 @@ import { explainNothingToCompare } from './nothing-compared.ts';
 import type { StrikePlan } from './plan.ts';
 import { adviseOnOffByOneCommit, describePersistentErrors } from './remedy.ts';
 import { COMMIT_APIS } from './requests.ts';
-import { describeRisksInRequests } from './risks.ts';
 import {
   countRequestsByApi,
   NOT_CONNECTED_MESSAGE,
@@ -87,7 +86,10 @@ export async function recordBaseline(
   const notes = [
     ...(setup.schemas?.notes ?? []),
     ...buildComparisonNotes(expected, firstRun, setup),
-    ...describeRisksInRequests(firstRun, expected.normalizeTopicName),
+    ...setup.describeRecordedRisks(firstRun.requests, {
+      isTest: firstRun.isTest,
+      normalizeTopicName: expected.normalizeTopicName,
+    }),
   ];
   return {
     expected,

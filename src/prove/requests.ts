@@ -35,7 +35,6 @@ interface ProduceFields {
 
 interface CommitRequest {
   readonly groupId?: string;
-  readonly memberId?: string;
   readonly topics?: readonly {
     readonly name?: string;
     readonly partitions?: readonly {
@@ -48,8 +47,6 @@ interface CommitRequest {
 
 interface Commit {
   readonly groupId: string;
-  /** Empty if partitions are assigned by hand. */
-  readonly memberId: string;
   /** By `topic-partition`. */
   readonly offsets: ReadonlyMap<string, number>;
 }
@@ -64,7 +61,7 @@ export function parseCommitRequest({
   request,
   topics: topicNames,
 }: Pick<ObservedRequest, 'request' | 'topics'>): Commit {
-  const { groupId = '', memberId = '', topics = [] } = (request ?? {}) as CommitRequest;
+  const { groupId = '', topics = [] } = (request ?? {}) as CommitRequest;
   const offsets = topics.flatMap(({ name, partitions = [] }, index) =>
     partitions.map(({ partitionIndex: partition, committedOffset, acknowledgementBatches }) => {
       const topic = name || (topicNames[index] ?? '');
@@ -74,7 +71,7 @@ export function parseCommitRequest({
     }),
   );
 
-  return { groupId, memberId, offsets: new Map(offsets) };
+  return { groupId, offsets: new Map(offsets) };
 }
 
 export const listShareGroupIds = (requests: readonly ObservedRequest[]): string[] => [

@@ -3,6 +3,7 @@
  * command line has.
  */
 import type { NewRecord } from '../client/writer/produce-request.ts';
+import type { describeRecordedRisks } from '../lab/review/recorded-risks.ts';
 import type { Broker } from '../library/broker.ts';
 import type { Clock } from '../world/clock.ts';
 import type { FieldPathsByTopic } from './varying.ts';
@@ -102,6 +103,8 @@ export interface ProofSetup {
   /** Tells the user what the run is waiting for. */
   reportProgress(text: string): void;
   startBroker(isWorstCase?: boolean): Promise<Broker>;
+  /** A test function, which a proof gets from outside, as it gets its broker. */
+  readonly describeRecordedRisks: typeof describeRecordedRisks;
   /** Makes the folder for the files of a run, and runs the command of `--between`. */
   prepareRun(runName: string): Promise<string>;
   /** Starts the application. Its output goes to a file in the folder. */

@@ -17,6 +17,7 @@ import {
   compareAcls,
   type AuthorizationDenial,
   findEnumName,
+  IMPLYING_OPERATIONS,
   type AuthorizationLogContext,
   PatternType,
   PermissionType,
@@ -60,20 +61,6 @@ const aclOf = (rule: AuthorizationRule): Acl | undefined =>
 // `kind` is undefined if the client named the resource.
 const shouldReportDenial = (auditContext: AuthorizationLogContext | undefined): boolean =>
   auditContext?.kind === undefined || auditContext.kind === 'denialRefusesQuietly';
-
-const { READ, WRITE, DELETE, ALTER, DESCRIBE, DESCRIBE_CONFIGS, ALTER_CONFIGS } = AclOperation;
-
-/**
- * For each operation, the other operations that include it: an ALLOW for one of them also allows
- * the operation.
- */
-const IMPLYING_OPERATIONS: ReadonlyMap<number, ReadonlySet<number>> = new Map<
-  number,
-  ReadonlySet<number>
->([
-  [DESCRIBE, new Set([READ, WRITE, DELETE, ALTER])],
-  [DESCRIBE_CONFIGS, new Set([ALTER_CONFIGS])],
-]);
 
 /** Principal and host of a requester, in the format of ACLs. */
 interface AclIdentity {

@@ -23,6 +23,20 @@ export const AclOperation = {
 
 export type AclOperation = (typeof AclOperation)[keyof typeof AclOperation];
 
+const { READ, WRITE, DELETE, ALTER, DESCRIBE, DESCRIBE_CONFIGS, ALTER_CONFIGS } = AclOperation;
+
+/**
+ * For each operation, the other operations that include it: an ALLOW for one of them also allows
+ * the operation.
+ */
+export const IMPLYING_OPERATIONS: ReadonlyMap<number, ReadonlySet<number>> = new Map<
+  number,
+  ReadonlySet<number>
+>([
+  [DESCRIBE, new Set([READ, WRITE, DELETE, ALTER])],
+  [DESCRIBE_CONFIGS, new Set([ALTER_CONFIGS])],
+]);
+
 export const ResourceType = {
   TOPIC: 2,
   GROUP: 3,

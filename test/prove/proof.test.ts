@@ -7,6 +7,7 @@ import { PROOF_EVENTS, type ProofEvent, type StrikeContext } from '../../src/pro
 import { recordBaseline } from '../../src/prove/baseline.ts';
 import { type EventOutcome, runAndJudgeFaultScenario } from '../../src/prove/proof.ts';
 import { sumLag } from '../../src/prove/lag.ts';
+import { describeRecordedRisks } from '../../src/lab/review/recorded-risks.ts';
 import { KEEP_ALL_RECORDS_SETTINGS, type ProofSetup } from '../../src/prove/setup.ts';
 import { ApplicationTrialRun } from '../../src/prove/trial.ts';
 import { ConfigResourceType } from '../../src/wire/config-resource.ts';
@@ -50,6 +51,7 @@ function setupFor(
     signal: new AbortController().signal,
     startBroker: (worstCase = false) =>
       Broker.start({ port: 0, worstCase, topics: { orders: 2, invoices: 2 }, settings: KEEP_ALL_RECORDS_SETTINGS }),
+    describeRecordedRisks,
     prepareRun: async () => '',
     removeRunFolder: async () => undefined,
     readOutputTail: () => '',

@@ -31,7 +31,7 @@ export function findUnauthorizedFetchTopics(
 
 export function findTopicsWithoutReadAccess(
   partitions: Iterable<{ readonly topic: string | undefined }>,
-  { authorizer, requester }: RequestContext,
+  { authorizer, requester }: Pick<RequestContext, 'authorizer' | 'requester'>,
 ): ReadonlySet<string> {
   if (authorizer === undefined || authorizer.allowsAll) return NO_UNREADABLE_TOPICS;
 

@@ -8,7 +8,13 @@ import { AclOperation } from '../../wire/acl.ts';
 import type { ApiName } from '../../wire/generated/apis.ts';
 import { ErrorCode } from '../../wire/generated/errors.ts';
 import type { Authorizer } from '../authorizer.ts';
-import { type RequestContext, type Handler, type HandlerTable, NO_REPLY } from '../context.ts';
+import {
+  type RequestContext,
+  type Handler,
+  type HandlerTable,
+  NO_REPLY,
+  type Reply,
+} from '../context.ts';
 import { type GroupProtocol, isGroupProtocolEnabled } from '../shared/group-protocols.ts';
 import {
   RequestAccess,
@@ -243,10 +249,18 @@ export function repeatAuthorizationChecks<N extends ApiName>(
     allowsAny: (...args) => authorizer.allowsAny(...args),
   };
 
-  void GUARDS[name](
-    request,
-    new RequestAccess(name, () => NO_REPLY, context, nonLoggingAuthorizer),
-  );
+  runGuardWithoutHandler(name, request, context, nonLoggingAuthorizer);
+}
+
+/** Only asks the authorizer. With a `reply`, the guard also checks the resources in it. */
+export function runGuardWithoutHandler<N extends ApiName>(
+  name: N,
+  request: Request<N>,
+  context: RequestContext,
+  authorizer: Authorizer,
+  reply: Reply<N> = NO_REPLY,
+): void {
+  void GUARDS[name](request, new RequestAccess(name, () => reply, context, authorizer));
 }
 
 /** Wraps each handler in its guard. Guards in `guardOverrides` take precedence. */

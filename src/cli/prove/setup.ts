@@ -1,5 +1,6 @@
 /** Gives a proof its access to this machine: folders, processes and brokers. */
 import { basename, join, resolve } from 'node:path';
+import { describeRecordedRisks } from '../../lab/review/recorded-risks.ts';
 import type { Broker, BrokerSources } from '../../library/broker.ts';
 import { findFreePorts } from '../../library/cluster/cluster-ports.ts';
 import {
@@ -92,6 +93,7 @@ export function createProofSetup(
     clock,
     reportProgress,
     signal: abortController.signal,
+    describeRecordedRisks,
 
     async startBroker(worstCase = false) {
       const broker = await startBroker({

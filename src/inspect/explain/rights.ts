@@ -60,7 +60,7 @@ export const buildAllowAclAction = (
 
 export function buildAllowAclCommand(
   principal: string,
-  resourceKind: AclResourceKind,
+  resourceKind: AclResourceKind | 'delegation token' | 'user principal',
   name: string,
   operation = 'READ',
 ): string {

@@ -9,6 +9,7 @@ import { Reader } from '../../wire/reader.ts';
 import type { Chunk } from '../../world/files.ts';
 import { getResponseBodyPosition, type Struct } from '../decoding.ts';
 import { hasSecrets, type Shown, toRedactedJson } from '../../inspect/redacted-json.ts';
+import { summarizeProduceRequest } from '../review/produce-summary.ts';
 import { createRequestAnnotations, type RequestAnnotations } from './request-notes.ts';
 
 /** The contents of larger messages are not kept. */
@@ -94,6 +95,9 @@ export class RecordedRequest {
     this.requestBytes = SIZE_PREFIX_BYTES + body.end;
     this.#apiName = servedApi.name;
     this.#annotations = createRequestAnnotations(connection, header.correlationId);
+    if (servedApi.name === 'produce') {
+      this.#annotations.produceSummary = summarizeProduceRequest(request);
+    }
 
     // The frames of requests with records are too large to keep.
     if (servedApi.name === 'produce' || hasSecrets(servedApi.name)) {

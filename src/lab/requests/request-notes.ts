@@ -3,10 +3,13 @@ import type { MutableConnection } from '../../api/dispatching.ts';
 import { getOrAdd } from '../../basics/map-entries.ts';
 import type { ParsedRequestHeader } from '../../wire/header.ts';
 import type { Fault } from '../faults/fault.ts';
+import type { ProduceSummary } from '../review/produce-summary.ts';
 
 type ErrorSource = 'fault' | 'clear' | 'race';
 
 export interface RequestAnnotations {
+  /** The records of a Produce request are not kept. */
+  produceSummary?: ProduceSummary;
   errorSource?: ErrorSource;
   /** The faults that have hit the request. */
   faults?: readonly Fault[];

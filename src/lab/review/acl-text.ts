@@ -1,0 +1,72 @@
+/**
+ * Writes ACLs for people to copy. Names are quoted in comments, too, since an interactive zsh has
+ * no comments.
+ */
+import {
+  escapeControlCharacters,
+  escapeJsonControlCharacters,
+} from '../../basics/control-characters.ts';
+import { formatShellCommand } from '../../basics/shell-command.ts';
+import { buildAllowAclCommand } from '../../inspect/explain/rights.ts';
+import { groupAclsByClient, type NeededAcl, type ProfileAcl } from './needed-acls.ts';
+
+const LABEL_BY_RESOURCE_TYPE = {
+  TOPIC: 'topic',
+  GROUP: 'group',
+  CLUSTER: 'cluster',
+  TRANSACTIONAL_ID: 'transactional id',
+  DELEGATION_TOKEN: 'delegation token',
+  USER: 'user principal',
+} as const;
+
+export function formatAclCommands(acls: readonly NeededAcl[]): string[] {
+  if (acls.length === 0) return [];
+
+  const lines = groupAclsByClient(acls).flatMap((clientAcls) => [
+    ...clientAcls.slice(0, 1).map(formatClientHeading),
+    ...clientAcls.map(formatAclCommand),
+  ]);
+  return [...lines, ...generateHints(acls)].map(escapeControlCharacters);
+}
+
+const formatClientHeading = ({ principal, clientId }: NeededAcl): string =>
+  clientId === null
+    ? `# ${formatShellCommand(principal)}`
+    : `# client id ${formatShellCommand(clientId)}`;
+
+function formatAclCommand(acl: NeededAcl): string {
+  const { principal, resourceType, resourceName, patternType, operation } = acl;
+  const label = LABEL_BY_RESOURCE_TYPE[resourceType];
+  const patternFlag = patternType === 'PREFIXED' ? ' --resource-pattern-type prefixed' : '';
+  const command = `${buildAllowAclCommand(principal, label, resourceName, operation)}${patternFlag}`;
+
+  // kafka-acls trims names, and would take an escape for a part of the name.
+  const isTypeable = [principal, resourceName].every(
+    (name) => escapeControlCharacters(name).trim() === name,
+  );
+  return isTypeable ? command : `# A name cannot be typed, so use an admin client for: ${command}`;
+}
+
+function* generateHints(acls: readonly NeededAcl[]): Iterable<string> {
+  yield '# Add the --bootstrap-server and --command-config of your cluster.';
+  if (acls.some(({ clientId }) => clientId !== null)) {
+    yield '# Replace User:ANONYMOUS with the user that each client has there.';
+  }
+  if (acls.some(({ patternType }) => patternType === 'PREFIXED')) {
+    yield '# A prefix stands for names that continue with a UUID.';
+  }
+  if (acls.some(({ operation }) => operation === 'CREATE')) {
+    yield '# Create may be unnecessary for a topic that exists there.';
+  }
+  yield '# A client that lists topics, groups or offsets sees only those that it may describe.';
+}
+
+export function formatProfileAcls(acls: readonly ProfileAcl[]): string[] {
+  if (acls.length === 0) return [];
+
+  const entryLines = acls.map((acl, index) => {
+    const separator = index < acls.length - 1 ? ',' : '';
+    return `  ${escapeJsonControlCharacters(JSON.stringify(acl))}${separator}`;
+  });
+  return ['"acls": [', ...entryLines, ']'];
+}

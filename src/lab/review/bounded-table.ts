@@ -1,0 +1,42 @@
+/** The notes of a review. Clients can invent names, which must not fill the memory. */
+
+const MAX_ROWS = 5000;
+const MAX_KEY_LENGTH = 1500;
+
+type RowKey = readonly (string | number | null)[];
+
+/** Keeps the first rows. The key has to contain every text of the row that a client chooses. */
+export class BoundedTable<Row> {
+  hasDroppedRows = false;
+  readonly #rowsByKey = new Map<string, Row>();
+
+  get rows(): Row[] {
+    return [...this.#rowsByKey.values()];
+  }
+
+  find(key: RowKey): Row | undefined {
+    return this.#rowsByKey.get(JSON.stringify(key));
+  }
+
+  /** If there is no room for `newRow`, it is returned without being stored. */
+  getOrAdd(key: RowKey, newRow: Row): Row {
+    const keyText = JSON.stringify(key);
+    const existingRow = this.#rowsByKey.get(keyText);
+    if (existingRow !== undefined) return existingRow;
+
+    const hasRoom = this.#rowsByKey.size < MAX_ROWS && keyText.length <= MAX_KEY_LENGTH;
+    if (hasRoom) this.#rowsByKey.set(keyText, newRow);
+    else this.hasDroppedRows = true;
+    return newRow;
+  }
+}
+
+export const describeDroppedRows = (
+  subject: 'ACLs' | 'risks',
+  tables: readonly Pick<BoundedTable<unknown>, 'hasDroppedRows'>[],
+): string[] =>
+  tables.some(({ hasDroppedRows }) => hasDroppedRows)
+    ? [
+        `${subject} may be missing: a list has exceeded ${MAX_ROWS} entries, or an entry ${MAX_KEY_LENGTH} characters; run fewer tests at once`,
+      ]
+    : [];

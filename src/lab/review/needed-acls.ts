@@ -1,0 +1,142 @@
+/** Collects the ACLs that clients need, and leaves out those that others include. */
+import type { Permission } from '../../api/access/required-permissions.ts';
+import { compareStrings } from '../../basics/compare-texts.ts';
+import { groupBy } from '../../basics/grouped-by.ts';
+import {
+  AclOperation,
+  findEnumName,
+  IMPLYING_OPERATIONS,
+  ResourceType,
+  WILDCARD,
+} from '../../wire/acl.ts';
+import { ANONYMOUS_PRINCIPAL, formatPrincipal, isSamePrincipal } from '../../wire/principal.ts';
+import type { Principal } from '../../wire/requester.ts';
+import { BoundedTable, describeDroppedRows } from './bounded-table.ts';
+import { findPrefixBeforeUuid, toClientIdPattern } from './stable-names.ts';
+
+/** An entry of `acls` in a profile. */
+export interface ProfileAcl {
+  readonly principal: string;
+  readonly resourceType: keyof typeof ResourceType;
+  readonly resourceName: string;
+  readonly patternType: 'LITERAL' | 'PREFIXED';
+  readonly operation: keyof typeof AclOperation;
+}
+
+export interface NeededAcl extends ProfileAcl {
+  /** Tells apart the clients that have not logged in. Null for the others. */
+  readonly clientId: string | null;
+  /** Kafka's names of the requests that need the ACL. */
+  readonly apis: readonly string[];
+}
+
+export class NeededAclCollector {
+  readonly #table = new BoundedTable<NeededAcl & { readonly apis: string[] }>();
+  readonly #gaps = new Set<string>();
+
+  get acls(): NeededAcl[] {
+    return this.#table.rows.map((acl) => ({ ...acl, apis: acl.apis.toSorted() }));
+  }
+
+  get gaps(): string[] {
+    return [...this.#gaps, ...describeDroppedRows('ACLs', [this.#table])];
+  }
+
+  addPermission(permission: Permission, principal: Principal, clientId: string, api: string): void {
+    const { resourceName } = permission;
+    if (resourceName === '' || resourceName === WILDCARD || principal.name === WILDCARD) {
+      this.#gaps.add(
+        'ACLs are missing for a name that is empty or *: no ACL covers only that name',
+      );
+      return;
+    }
+
+    const prefix = findPrefixBeforeUuid(resourceName);
+    if (prefix === '') {
+      this.#gaps.add(
+        'a name begins with a UUID, so its ACL may not fit the next run; give the name a prefix',
+      );
+    }
+
+    const isAnonymous = isSamePrincipal(principal, ANONYMOUS_PRINCIPAL);
+    this.add({
+      principal: formatPrincipal(principal),
+      clientId: isAnonymous ? toClientIdPattern(clientId) : null,
+      resourceType: findEnumName(
+        ResourceType,
+        permission.resourceType,
+      ) as NeededAcl['resourceType'],
+      resourceName: prefix || resourceName,
+      patternType: prefix ? 'PREFIXED' : 'LITERAL',
+      operation: findEnumName(AclOperation, permission.operation) as NeededAcl['operation'],
+      apis: [api],
+    });
+  }
+
+  add(acl: NeededAcl): void {
+    const { apis } = this.#table.getOrAdd(toNeededAclKey(acl), { ...acl, apis: [] });
+    apis.push(...acl.apis.filter((api) => !apis.includes(api)));
+  }
+}
+
+const toNeededAclKey = (acl: NeededAcl): (string | null)[] => [
+  acl.principal,
+  acl.clientId,
+  acl.resourceType,
+  acl.resourceName,
+  acl.patternType,
+  acl.operation,
+];
+
+export const groupAclsByClient = (acls: readonly NeededAcl[]): (readonly NeededAcl[])[] => [
+  ...groupBy(acls, ({ principal, clientId }) => JSON.stringify([principal, clientId])).values(),
+];
+
+/** Returns the smallest list for each user or client id, sorted. */
+export function minimizeAcls(acls: readonly NeededAcl[]): { acls: NeededAcl[]; gaps: string[] } {
+  const collector = new NeededAclCollector();
+  for (const acl of acls) collector.add(acl);
+
+  const minimalAcls = groupAclsByClient(collector.acls)
+    .flatMap(removeImpliedAcls)
+    .map((acl) => ({ acl, sortKey: toNeededAclKey(acl).join() }))
+    .sort((a, b) => compareStrings(a.sortKey, b.sortKey))
+    .map(({ acl }) => acl);
+  return { acls: minimalAcls, gaps: collector.gaps };
+}
+
+function removeImpliedAcls(acls: readonly NeededAcl[]): NeededAcl[] {
+  const aclsByName = groupBy(acls, ({ resourceName }) => resourceName);
+  const prefixedAcls = acls.filter(({ patternType }) => patternType === 'PREFIXED');
+  const canWriteTopic = acls.some(
+    ({ resourceType, operation }) => resourceType === 'TOPIC' && operation === 'WRITE',
+  );
+
+  return acls.filter((acl) => {
+    // WRITE on any topic replaces it (KIP-679), but not in the releases whose Produce asks for it.
+    if (acl.operation === 'IDEMPOTENT_WRITE') return !canWriteTopic || acl.apis.includes('Produce');
+
+    const includesAcl = (otherAcl: NeededAcl): boolean =>
+      otherAcl !== acl && implies(otherAcl, acl);
+    return !aclsByName.get(acl.resourceName)?.some(includesAcl) && !prefixedAcls.some(includesAcl);
+  });
+}
+
+function implies(widerAcl: ProfileAcl, acl: ProfileAcl): boolean {
+  const coversName =
+    widerAcl.patternType === 'PREFIXED'
+      ? acl.resourceName.startsWith(widerAcl.resourceName)
+      : acl.patternType === 'LITERAL' && acl.resourceName === widerAcl.resourceName;
+  if (!coversName || widerAcl.resourceType !== acl.resourceType) return false;
+  if (widerAcl.operation === acl.operation) return true;
+
+  const implyingOperations = IMPLYING_OPERATIONS.get(AclOperation[acl.operation]);
+  return implyingOperations?.has(AclOperation[widerAcl.operation]) === true;
+}
+
+/** A profile knows no client ids, so the clients without a login share their entries. */
+export function toProfileAcls(acls: readonly NeededAcl[]): ProfileAcl[] {
+  return minimizeAcls(acls.map((acl) => ({ ...acl, clientId: null }))).acls.map(
+    ({ clientId: _clientId, apis: _apis, ...profileAcl }) => profileAcl,
+  );
+}

@@ -1,0 +1,75 @@
+/** Finds the risks in recorded requests, for `prove` and the report on a test. */
+import type { TopicReference } from '../../api/access/required-permissions.ts';
+import { getOrAdd } from '../../basics/map-entries.ts';
+import type { RecordedRequest } from '../requests/recorded-request.ts';
+import { RiskTracker, TrackedClient } from './risk-tracker.ts';
+import { findRisks, formatRisks, isUsualInTests } from './risks.ts';
+
+interface RecordedRiskOptions {
+  readonly isTest: boolean;
+  /** Gives topics with random names the same name in every run. */
+  readonly normalizeTopicName?: ((topic: string) => string) | undefined;
+}
+
+/** Takes the requests of the brokers of one cluster, and returns a line for each kind of risk. */
+export function describeRecordedRisks(
+  requests: readonly RecordedRequest[],
+  { isTest, normalizeTopicName = (topic) => topic }: RecordedRiskOptions,
+): string[] {
+  const notes = replayRequests(requests).getNotes();
+  const topics = new Set(requests.flatMap((request) => request.topics));
+
+  const risks = findRisks([notes])
+    .filter((risk) => !isTest || !isUsualInTests(risk))
+    .map((risk) =>
+      topics.has(risk.name) ? { ...risk, name: normalizeTopicName(risk.name) } : risk,
+    );
+  return [...formatRisks(risks), ...notes.gaps];
+}
+
+function replayRequests(requests: readonly RecordedRequest[]): RiskTracker {
+  const tracker = new RiskTracker();
+  const clientsByConnection = new Map<string, TrackedClient>();
+  const topicsById = new Map<string, { readonly name: string }>();
+
+  for (const recordedRequest of requests.toSorted((a, b) => a.timeMs - b.timeMs)) {
+    const { api, request, clientId, nodeId, connectionId, annotations } = recordedRequest;
+    if (typeof request !== 'object' || request === null) continue;
+
+    for (const [id, name] of pairTopicIdsWithNames(request, recordedRequest.topics)) {
+      topicsById.set(id, { name });
+    }
+    const client = getOrAdd(
+      clientsByConnection,
+      `${nodeId} ${connectionId} ${clientId}`,
+      () => new TrackedClient(clientId, topicsById),
+    );
+    const timeMs = tracker.advanceTime(recordedRequest.timeMs);
+
+    if (annotations.produceSummary !== undefined) {
+      tracker.trackProduce(client, request, annotations.produceSummary);
+    } else if (api === 'Fetch') {
+      tracker.trackFetch(client, request);
+    } else if (api === 'OffsetCommit' || api === 'TxnOffsetCommit') {
+      if (recordedRequest.error === 'NONE') tracker.trackCommit(client, request, timeMs);
+    } else if (api === 'OffsetFetch') {
+      const { response } = recordedRequest;
+      if (response !== undefined) tracker.trackOffsetFetch(client, request, response as object);
+    } else {
+      tracker.trackRequest(client, api, request);
+    }
+  }
+
+  return tracker;
+}
+
+/** A recorded request lists the names of its topics in their order, but skips unknown ids. */
+function pairTopicIdsWithNames(request: object, names: readonly string[]): [string, string][] {
+  const { topics, topicData } = request as Record<string, readonly TopicReference[] | undefined>;
+  const references = topicData ?? topics ?? [];
+  const ids = new Set(
+    references.flatMap(({ name, topic, topicId }) => (name || topic ? [] : (topicId ?? []))),
+  );
+
+  return ids.size === names.length ? [...ids].map((id, index) => [id, names[index] ?? '']) : [];
+}

@@ -1,0 +1,224 @@
+/**
+ * Notes the ACLs and risks that the requests to one node show, across its resets and restarts. It
+ * also sees the requests that the node refuses or forwards, and changes none.
+ */
+import {
+  APIS_AUTHORIZED_BY_RESPONSE,
+  IDEMPOTENT_WRITE_PERMISSION,
+  listRequiredPermissions,
+  type Permission,
+} from '../../api/access/required-permissions.ts';
+import type { BrokerServices, RequestContext } from '../../api/context.ts';
+import type { MutableConnection, ResponseChunks } from '../../api/dispatching.ts';
+import { getResponseIfHasError, type ParsedRequestHeader } from '../../wire/header.ts';
+import type { Clock } from '../../world/clock.ts';
+import type { RunningBroker } from '../broker-access.ts';
+import { decodeRequestBody, decodeResponseBody, type Struct } from '../decoding.ts';
+import { isRequestOfOtherBroker } from '../faults/fetches.ts';
+import { tapResponse } from '../requests/recording.ts';
+import { type NeededAcl, NeededAclCollector } from './needed-acls.ts';
+import { isBlumfeldClient } from './own-clients.ts';
+import { summarizeProduceRequest } from './produce-summary.ts';
+import { type RiskNotes, RiskTracker, TrackedClient } from './risk-tracker.ts';
+
+/** Plain JSON. */
+export interface ReviewNotes {
+  readonly acls: readonly NeededAcl[];
+  readonly risks: RiskNotes;
+  readonly gaps: readonly string[];
+}
+
+type ResponseListener = (response: ResponseChunks) => void;
+
+const MAX_NOTED_PERMISSIONS_PER_CONNECTION = 1000;
+
+interface ObservedConnection {
+  readonly client: TrackedClient;
+  /** What the guards get. Its version is set for each request. */
+  readonly context: Omit<RequestContext, 'apiVersion'> & { apiVersion: number };
+  /** Spares commits and heartbeats the search among the ACLs. */
+  readonly notedPermissionKeys: Set<string>;
+}
+
+export class ReviewObserver {
+  readonly #clock: Pick<Clock, 'now'>;
+  readonly #aclCollector = new NeededAclCollector();
+  readonly #riskTracker = new RiskTracker();
+  readonly #observedConnections = new WeakMap<MutableConnection, ObservedConnection>();
+  readonly #gaps = new Set<string>();
+
+  /** The clock orders the requests to different nodes, so it has to be the real one. */
+  constructor(clock: Pick<Clock, 'now'>) {
+    this.#clock = clock;
+  }
+
+  /** Call it again after a restart. */
+  observe({ services, intercept }: Pick<RunningBroker, 'services' | 'intercept'>): void {
+    if (services.olderRelease?.behaviourFlags.hasOnlyLiteralAcls === true) {
+      this.#gaps.add(
+        'Apache Kafka before 2.0 has no prefixed ACLs, and needs Create on the cluster instead of the topic',
+      );
+    }
+
+    // `true` makes this the outermost layer, which also sees the requests that a fault answers.
+    intercept(
+      (next) => (header, connection, isDuringShutdown) => {
+        let onResponse: ResponseListener | undefined;
+        try {
+          onResponse = this.#observeRequest(header, connection, services);
+        } catch {
+          this.#noteUnreadableMessage(header);
+        }
+
+        const response = next(header, connection, isDuringShutdown);
+        return onResponse === undefined ? response : tapResponse(response, onResponse);
+      },
+      true,
+    );
+  }
+
+  getNotes(): ReviewNotes {
+    const { acls, gaps } = this.#aclCollector;
+    return { acls, risks: this.#riskTracker.getNotes(), gaps: [...this.#gaps, ...gaps] };
+  }
+
+  #observeRequest(
+    header: ParsedRequestHeader,
+    connection: MutableConnection,
+    services: BrokerServices,
+  ): ResponseListener | undefined {
+    const { servedApi, apiVersion, clientId } = header;
+    if (apiVersion < servedApi.minVersion || apiVersion > servedApi.maxVersion) return undefined;
+    if (isBlumfeldClient(clientId, connection.clientSoftwareName)) return undefined;
+    if (isRequestOfOtherBroker(header, connection, services)) return undefined;
+
+    const observedConnection = this.#getObservedConnection(clientId, connection, services);
+    const { client } = observedConnection;
+    const request = decodeRequestBody(header);
+    const tracker = this.#riskTracker;
+    const timeMs = tracker.advanceTime(this.#clock.now());
+
+    const { name } = servedApi;
+    if (name === 'produce') {
+      this.#observeProduce(observedConnection, header, request);
+      return undefined;
+    }
+    if (name === 'fetch' && !tracker.trackFetch(client, request)) return undefined;
+
+    this.#noteRequiredPermissions(observedConnection, header, request);
+    tracker.trackRequest(client, servedApi.api.name, request);
+
+    if (name === 'offsetCommit' || name === 'txnOffsetCommit') {
+      return (chunks) => {
+        const hasSucceeded = chunks !== undefined && getResponseIfHasError(chunks) === undefined;
+        if (hasSucceeded) tracker.trackCommit(client, request, timeMs);
+      };
+    }
+    if (name === 'offsetFetch') {
+      return this.#createDecodingListener(header, (response) =>
+        tracker.trackOffsetFetch(client, request, response),
+      );
+    }
+    if (!APIS_AUTHORIZED_BY_RESPONSE.has(name)) return undefined;
+
+    return this.#createDecodingListener(header, (response) =>
+      this.#noteRequiredPermissions(observedConnection, header, request, response),
+    );
+  }
+
+  /** InitProducerId has shown the transactional id, so only a new topic needs another ACL. */
+  #observeProduce(
+    connection: ObservedConnection,
+    header: ParsedRequestHeader,
+    request: Struct,
+  ): void {
+    const summary = summarizeProduceRequest(request);
+    const hasNewTopic = this.#riskTracker.trackProduce(connection.client, request, summary);
+    if (hasNewTopic) this.#noteRequiredPermissions(connection, header, request);
+
+    const needsClusterAcl = connection.context.olderRelease?.behaviourFlags.needsIdempotentWriteAcl;
+    if (needsClusterAcl === true && summary.isIdempotent && !request['transactionalId']) {
+      this.#notePermission(connection, header, IDEMPOTENT_WRITE_PERMISSION);
+    }
+  }
+
+  #noteRequiredPermissions(
+    connection: ObservedConnection,
+    header: ParsedRequestHeader,
+    request: Struct,
+    response?: Struct,
+  ): void {
+    const { context } = connection;
+    const { name } = header.servedApi;
+    context.apiVersion = header.apiVersion;
+
+    const permissions = listRequiredPermissions(name, request as never, context, response as never);
+    for (const permission of permissions) this.#notePermission(connection, header, permission);
+  }
+
+  #notePermission(
+    { context, notedPermissionKeys }: ObservedConnection,
+    { servedApi: { api }, clientId }: ParsedRequestHeader,
+    permission: Permission,
+  ): void {
+    const key = `${api.key} ${permission.operation} ${permission.resourceType} ${permission.resourceName}`;
+    if (notedPermissionKeys.has(key)) return;
+    if (notedPermissionKeys.size >= MAX_NOTED_PERMISSIONS_PER_CONNECTION) {
+      notedPermissionKeys.clear();
+    }
+    notedPermissionKeys.add(key);
+
+    this.#aclCollector.addPermission(permission, context.principal, clientId, api.name);
+  }
+
+  #getObservedConnection(
+    clientId: string,
+    connection: MutableConnection,
+    services: BrokerServices,
+  ): ObservedConnection {
+    const { requester } = connection;
+    const knownConnection = this.#observedConnections.get(connection);
+    if (
+      knownConnection?.client.clientId === clientId &&
+      knownConnection.context.requester === requester
+    ) {
+      return knownConnection;
+    }
+
+    const { principal } = requester;
+    const requestFields = {
+      apiVersion: 0,
+      correlationId: 0,
+      clientId,
+      connection,
+      requester,
+      principal,
+    };
+    const observedConnection = {
+      client: new TrackedClient(clientId, { get: (id) => services.image.topicsById.get(id) }),
+      context: Object.assign(Object.create(services) as BrokerServices, requestFields),
+      notedPermissionKeys: new Set<string>(),
+    };
+    this.#observedConnections.set(connection, observedConnection);
+    return observedConnection;
+  }
+
+  #createDecodingListener(
+    header: ParsedRequestHeader,
+    onResponse: (response: Struct) => void,
+  ): ResponseListener {
+    return (chunks) => {
+      if (chunks === undefined) return;
+
+      // The memory of the response is reused once it is sent.
+      const copies = chunks.map((chunk) => (Buffer.isBuffer(chunk) ? Buffer.from(chunk) : chunk));
+      decodeResponseBody(header, copies)
+        .then(onResponse)
+        .catch(() => this.#noteUnreadableMessage(header));
+    };
+  }
+
+  #noteUnreadableMessage({ servedApi }: ParsedRequestHeader): void {
+    this.#gaps.add(`a message of ${servedApi.api.name} could not be read`);
+  }
+}

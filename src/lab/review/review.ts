@@ -1,0 +1,58 @@
+/** What a review before production asks of a run: the ACLs that it needed, and its risks. */
+import { formatAclCommands, formatProfileAcls } from './acl-text.ts';
+import { BoundedTable, describeDroppedRows } from './bounded-table.ts';
+import { minimizeAcls, type NeededAcl, type ProfileAcl, toProfileAcls } from './needed-acls.ts';
+import type { ReviewNotes } from './review-observer.ts';
+import { findRisks, formatRisks, type Risk } from './risks.ts';
+
+export interface Review {
+  readonly acls: readonly NeededAcl[];
+  readonly profileAcls: readonly ProfileAcl[];
+  readonly risks: readonly Risk[];
+  /** Why the review may lack something. */
+  readonly gaps: readonly string[];
+}
+
+/** Takes the notes of a single broker, or of the nodes of one cluster. */
+export function buildReview(notesOfNodes: readonly ReviewNotes[]): Review {
+  return mergeReviews([
+    {
+      acls: notesOfNodes.flatMap(({ acls }) => acls),
+      risks: findRisks(notesOfNodes.map(({ risks }) => risks)),
+      gaps: notesOfNodes.flatMap(({ gaps, risks }) => [...gaps, ...risks.gaps]),
+    },
+  ]);
+}
+
+export function mergeReviews(reviews: readonly Omit<Review, 'profileAcls'>[]): Review {
+  const { acls, gaps: aclGaps } = minimizeAcls(reviews.flatMap((review) => review.acls));
+
+  const riskTable = new BoundedTable<Risk>();
+  for (const risk of reviews.flatMap(({ risks }) => risks)) {
+    riskTable.getOrAdd([risk.kind, risk.name, risk.clientId], risk);
+  }
+
+  const gaps = new Set([
+    ...reviews.flatMap((review) => review.gaps),
+    ...aclGaps,
+    ...describeDroppedRows('risks', [riskTable]),
+  ]);
+  return { acls, profileAcls: toProfileAcls(acls), risks: riskTable.rows, gaps: [...gaps] };
+}
+
+export function formatReview({ acls, profileAcls, risks, gaps }: Review): string {
+  const riskLines = formatRisks(risks, { showsClientIds: true });
+
+  const paragraphs = [
+    acls.length === 0 ? 'No client needed an ACL.' : '',
+    formatSection('The ACLs that this run needed:', formatAclCommands(acls)),
+    formatSection('The same ACLs in a profile:', formatProfileAcls(profileAcls)),
+    risks.length === 0 ? 'The requests show no risks.' : '',
+    formatSection('Risks, unless the client is only part of a test:', riskLines),
+    formatSection('The ACLs and risks may be incomplete:', gaps),
+  ];
+  return paragraphs.filter((paragraph) => paragraph !== '').join('\n\n');
+}
+
+const formatSection = (title: string, lines: readonly string[]): string =>
+  lines.length === 0 ? '' : [title, ...lines].join('\n  ');

@@ -1,0 +1,322 @@
+/**
+ * Notes what the requests to a broker show of risks. `risks.ts` judges the notes of all brokers
+ * together, since a client commits at one broker, and reads or writes at another.
+ */
+import {
+  resolveTopicReference,
+  type TopicReference,
+} from '../../api/access/required-permissions.ts';
+import type { Request } from '../../api/context.ts';
+import { getOrAdd } from '../../basics/map-entries.ts';
+import type { ApiTypes } from '../../wire/generated/apis.ts';
+import { ErrorCode } from '../../wire/generated/errors.ts';
+import { ACKS_ALL, JOIN_GROUP_MEMBER_EPOCH } from '../../wire/special-values.ts';
+import { formatPartitionName } from '../../wire/topic-name.ts';
+import { BoundedTable, describeDroppedRows } from './bounded-table.ts';
+import type { ProduceSummary } from './produce-summary.ts';
+import { toClientIdPattern } from './stable-names.ts';
+
+/** Keeps the order of the requests of one millisecond. */
+const MIN_TIME_STEP_MS = 0.001;
+/** A few partitions show where a group begins to read. */
+const MAX_PARTITIONS_PER_GROUP = 8;
+const MAX_TOPICS_PER_CONNECTION = 1000;
+
+interface TopicWrites {
+  readonly topic: string;
+  readonly clientId: string;
+  lacksAcksAll: boolean;
+  lacksIdempotence: boolean;
+  /** The connections that have written one record and no other. */
+  singleRecordProducerCount: number;
+  /** Of the last write outside a transaction, or 0. */
+  lastWriteMs: number;
+}
+
+export interface MemberStart {
+  readonly timeMs: number;
+  readonly groupId: string;
+  readonly clientId: string;
+  readonly committedOffsetByPartition: Record<string, number>;
+}
+
+/** The first fetch of a partition on a connection. */
+export interface FirstFetch {
+  readonly timeMs: number;
+  readonly clientId: string;
+  readonly partitionName: string;
+  readonly offset: number;
+}
+
+interface NameWithClient {
+  readonly name: string;
+  readonly clientId: string;
+}
+
+export interface RiskNotes {
+  readonly writes: readonly TopicWrites[];
+  /** Of the last OffsetCommit that has advanced an offset, or 0. */
+  readonly lastCommitMs: number;
+  readonly memberStarts: readonly MemberStart[];
+  readonly firstFetches: readonly FirstFetch[];
+  readonly unreplicatedTopics: readonly NameWithClient[];
+  readonly memberlessCommits: readonly NameWithClient[];
+  readonly gaps: readonly string[];
+}
+
+interface GroupState {
+  readonly committedOffsetByPartition: Map<string, number>;
+  latestStart?: MemberStart;
+}
+
+/** One connection of a client. Its maps spare Produce and Fetch the search in the tables. */
+export class TrackedClient {
+  readonly clientId: string;
+  readonly topicsById: Parameters<typeof resolveTopicReference>[1];
+  readonly writesByTopic = new Map<string, TopicWrites>();
+  readonly fetchedPartitionsByTopic = new Map<string, Set<number>>();
+  hasWritten = false;
+  /** Set while the connection counts in this row's `singleRecordProducerCount`. */
+  singleRecordWrites: TopicWrites | undefined;
+
+  constructor(clientId: string, topicsById: TrackedClient['topicsById']) {
+    this.clientId = clientId;
+    this.topicsById = topicsById;
+  }
+
+  findTopicName(reference: TopicReference): string | undefined {
+    return resolveTopicReference(reference, this.topicsById);
+  }
+}
+
+type OffsetFetchResponse = ApiTypes['offsetFetch']['response'];
+
+/** An int64 of a message may be a number, as it is in recorded requests. */
+export class RiskTracker {
+  readonly #writes = new BoundedTable<TopicWrites>();
+  readonly #memberStarts = new BoundedTable<MemberStart>();
+  readonly #firstFetches = new BoundedTable<FirstFetch>();
+  readonly #unreplicatedTopics = new BoundedTable<NameWithClient>();
+  readonly #memberlessCommits = new BoundedTable<NameWithClient>();
+  readonly #groups = new BoundedTable<GroupState>();
+  readonly #commits = new BoundedTable<{ offset: number }>();
+  #lastCommitMs = 0;
+  #timeMs = 0;
+
+  getNotes(): RiskNotes {
+    return {
+      writes: this.#writes.rows,
+      lastCommitMs: this.#lastCommitMs,
+      memberStarts: this.#memberStarts.rows,
+      firstFetches: this.#firstFetches.rows,
+      unreplicatedTopics: this.#unreplicatedTopics.rows,
+      memberlessCommits: this.#memberlessCommits.rows,
+      gaps: describeDroppedRows('risks', [
+        this.#writes,
+        this.#memberStarts,
+        this.#firstFetches,
+        this.#unreplicatedTopics,
+        this.#memberlessCommits,
+        this.#groups,
+        this.#commits,
+      ]),
+    };
+  }
+
+  /** Call it when a request arrives. Returns a time that no other request has. */
+  advanceTime(timeMs: number): number {
+    this.#timeMs = Math.max(timeMs, this.#timeMs + MIN_TIME_STEP_MS);
+    return this.#timeMs;
+  }
+
+  /** Returns false if the connection has written to all of these topics before. */
+  trackProduce(client: TrackedClient, request: object, summary: ProduceSummary): boolean {
+    const { acks, transactionalId, topicData } = request as Request<'produce'>;
+    if (client.singleRecordWrites !== undefined) {
+      client.singleRecordWrites.singleRecordProducerCount--;
+      client.singleRecordWrites = undefined;
+    }
+
+    let hasNewTopic = false;
+    for (const topicEntry of topicData) {
+      const topic = client.findTopicName(topicEntry);
+      if (topic === undefined) continue;
+
+      const knownWrites = client.writesByTopic.get(topic);
+      const writes = knownWrites ?? this.#addWrittenTopic(client, topic);
+      hasNewTopic ||= knownWrites === undefined;
+
+      if (acks !== ACKS_ALL) writes.lacksAcksAll = true;
+      else if (!summary.isIdempotent) writes.lacksIdempotence = true;
+      // Transactions commit their offsets in any order.
+      if (!transactionalId) writes.lastWriteMs = this.#timeMs;
+
+      if (!client.hasWritten && summary.isSingleFirstRecord) {
+        writes.singleRecordProducerCount++;
+        client.singleRecordWrites = writes;
+      }
+    }
+
+    client.hasWritten = true;
+    return hasNewTopic;
+  }
+
+  #addWrittenTopic(client: TrackedClient, topic: string): TopicWrites {
+    const clientId = toClientIdPattern(client.clientId);
+    const writes = this.#writes.getOrAdd([topic, clientId], {
+      topic,
+      clientId,
+      lacksAcksAll: false,
+      lacksIdempotence: false,
+      singleRecordProducerCount: 0,
+      lastWriteMs: 0,
+    });
+
+    if (client.writesByTopic.size >= MAX_TOPICS_PER_CONNECTION) client.writesByTopic.clear();
+    client.writesByTopic.set(topic, writes);
+    return writes;
+  }
+
+  /** Returns false if the connection has fetched all of these topics before. */
+  trackFetch(client: TrackedClient, request: object): boolean {
+    const { clientId, fetchedPartitionsByTopic } = client;
+    if (fetchedPartitionsByTopic.size > MAX_TOPICS_PER_CONNECTION) fetchedPartitionsByTopic.clear();
+    const knownTopicCount = fetchedPartitionsByTopic.size;
+
+    for (const topicEntry of (request as Request<'fetch'>).topics) {
+      const topic = client.findTopicName(topicEntry);
+      if (topic === undefined) continue;
+
+      const fetchedPartitions = getOrAdd(fetchedPartitionsByTopic, topic, () => new Set());
+      for (const { partition, fetchOffset } of topicEntry.partitions) {
+        if (this.#firstFetches.hasDroppedRows || fetchedPartitions.has(partition)) continue;
+        fetchedPartitions.add(partition);
+
+        const timeMs = this.#timeMs;
+        const partitionName = formatPartitionName(topic, partition);
+        const firstFetch = { timeMs, clientId, partitionName, offset: Number(fetchOffset) };
+        this.#firstFetches.getOrAdd([timeMs, clientId, partitionName], firstFetch);
+      }
+    }
+
+    return fetchedPartitionsByTopic.size > knownTopicCount;
+  }
+
+  /** For the APIs without a method of their own. `api` is Kafka's name. */
+  trackRequest(client: TrackedClient, api: string, request: object): void {
+    if (api === 'CreateTopics') {
+      this.#trackTopicCreation(client, request as Request<'createTopics'>);
+    } else if (api === 'JoinGroup') {
+      const { groupId, memberId } = request as Request<'joinGroup'>;
+      if (memberId === '') this.#trackMemberStart(client, groupId);
+    } else if (api === 'ConsumerGroupHeartbeat' || api === 'StreamsGroupHeartbeat') {
+      const { groupId, memberEpoch } = request as Request<'consumerGroupHeartbeat'>;
+      if (memberEpoch === JOIN_GROUP_MEMBER_EPOCH) this.#trackMemberStart(client, groupId);
+    }
+  }
+
+  #trackTopicCreation(client: TrackedClient, request: Request<'createTopics'>): void {
+    if (request.validateOnly) return;
+
+    const clientId = toClientIdPattern(client.clientId);
+    for (const { name, replicationFactor, assignments } of request.topics) {
+      const replicaCount = assignments[0]?.brokerIds.length ?? replicationFactor;
+      if (replicaCount === 1) {
+        this.#unreplicatedTopics.getOrAdd([name, clientId], { name, clientId });
+      }
+    }
+  }
+
+  #trackMemberStart({ clientId }: TrackedClient, groupId: string): void {
+    const timeMs = this.#timeMs;
+    const group = this.#getGroup(groupId);
+    group.latestStart = this.#memberStarts.getOrAdd([timeMs, groupId, clientId], {
+      timeMs,
+      groupId,
+      clientId,
+      committedOffsetByPartition: Object.fromEntries(group.committedOffsetByPartition),
+    });
+  }
+
+  /** For an OffsetCommit or TxnOffsetCommit that has succeeded. `timeMs` is that of its arrival. */
+  trackCommit(client: TrackedClient, request: object, timeMs: number): void {
+    const { groupId, memberId, topics } = request as Request<'offsetCommit'>;
+    const isTransactional = 'transactionalId' in request;
+    if (memberId === '' && !isTransactional) {
+      const clientId = toClientIdPattern(client.clientId);
+      this.#memberlessCommits.getOrAdd([groupId, clientId], { name: groupId, clientId });
+    }
+
+    const group = this.#getGroup(groupId);
+    for (const [partitionName, offset] of listCommittedOffsets(client, topics)) {
+      storeCommittedOffset(group, partitionName, offset);
+      if (isTransactional) continue;
+
+      // Many clients also commit while they have nothing to do.
+      const previousCommit = this.#commits.getOrAdd([groupId, partitionName], { offset: -1 });
+      if (offset > previousCommit.offset) this.#lastCommitMs = Math.max(this.#lastCommitMs, timeMs);
+      previousCommit.offset = offset;
+    }
+  }
+
+  /** The response corrects the known offsets, which a reset or an abort may have changed. */
+  trackOffsetFetch(client: TrackedClient, request: object, response: object): void {
+    const { groups, topics: singleGroupTopics } = response as OffsetFetchResponse;
+    const { groupId: singleGroupId } = request as Request<'offsetFetch'>;
+    const results =
+      groups.length > 0 ? groups : [{ groupId: singleGroupId, topics: singleGroupTopics }];
+
+    for (const { groupId, topics } of results) {
+      const group = this.#groups.find([groupId]);
+      if (group === undefined) continue;
+
+      for (const [partitionName, offset] of listCommittedOffsets(client, topics)) {
+        const commit = this.#commits.find([groupId, partitionName]);
+        if (commit !== undefined) commit.offset = offset;
+
+        const hasChanged = storeCommittedOffset(group, partitionName, offset);
+        if (hasChanged && group.latestStart !== undefined) {
+          group.latestStart.committedOffsetByPartition[partitionName] = offset;
+        }
+      }
+    }
+  }
+
+  #getGroup(groupId: string): GroupState {
+    return this.#groups.getOrAdd([groupId], { committedOffsetByPartition: new Map() });
+  }
+}
+
+/** Returns whether the stored offsets have changed. */
+function storeCommittedOffset(group: GroupState, partitionName: string, offset: number): boolean {
+  const offsets = group.committedOffsetByPartition;
+  const previousOffset = offsets.get(partitionName);
+  const canAdd = offset > 0 && offsets.size < MAX_PARTITIONS_PER_GROUP;
+  if (previousOffset === undefined && !canAdd) return false;
+
+  offsets.set(partitionName, offset);
+  return offset !== previousOffset;
+}
+
+interface CommittedTopic extends TopicReference {
+  readonly partitions: readonly {
+    readonly partitionIndex: number;
+    readonly committedOffset: bigint;
+    readonly errorCode?: number;
+  }[];
+}
+
+function* listCommittedOffsets(
+  client: TrackedClient,
+  topics: readonly CommittedTopic[],
+): Iterable<[partitionName: string, offset: number]> {
+  for (const topicEntry of topics) {
+    const topic = client.findTopicName(topicEntry);
+    if (topic === undefined) continue;
+
+    for (const { partitionIndex, committedOffset, errorCode } of topicEntry.partitions) {
+      if ((errorCode ?? ErrorCode.NONE) !== ErrorCode.NONE) continue;
+      yield [formatPartitionName(topic, partitionIndex), Number(committedOffset)];
+    }
+  }
+}

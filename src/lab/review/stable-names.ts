@@ -1,0 +1,15 @@
+/** Finds the part of a name that stays the same when the application starts again. */
+
+const EMBEDDED_UUID_PATTERN = /[\da-f]{8}(?:-[\da-f]{4}){3}-[\da-f]{12}/i;
+
+/** Returns undefined for a name without a UUID. */
+export function findPrefixBeforeUuid(name: string): string | undefined {
+  const index = name.search(EMBEDDED_UUID_PATTERN);
+  return index < 0 ? undefined : name.slice(0, index);
+}
+
+/** Libraries give each instance of a client a number or a UUID: `producer-7` is `producer-*`. */
+export function toClientIdPattern(clientId: string): string {
+  const prefix = findPrefixBeforeUuid(clientId);
+  return prefix === undefined ? clientId.replace(/-\d+$/, '-*') : `${prefix}*`;
+}
