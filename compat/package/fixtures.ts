@@ -5,6 +5,7 @@ import { join } from 'node:path';
 import { startServer } from '../../test/support/other-kafka.ts';
 import { SEED } from '../../test/support/property.ts';
 import type { Checks } from '../checks.ts';
+import { formatRuleTests, listRulePatterns, RULE_TABLE } from './fixture-rules.ts';
 
 interface Runner {
   readonly name: string;
@@ -13,6 +14,8 @@ interface Runner {
   readonly imports?: string;
   /** Defines the names in the tests that the runner lacks. */
   readonly aliases: string;
+  /** Declares the test `run` with a timeout of 100 ms. */
+  readonly shortTest: string;
   /** The totals in the runner's output. */
   totals(passed: number, failed: number, skipped: number): string;
 }
@@ -26,14 +29,16 @@ const RUNNERS: readonly Runner[] = [
   {
     name: 'node-test',
     command: 'node --test --test-concurrency 2 --test-reporter tap',
-    imports: 'after, before, describe, it',
+    imports: 'after, before, beforeEach, describe, it',
     aliases: 'itOnBlumfeld = it',
+    shortTest: "it('times out', { timeout: 100 }, run)",
     totals: (passed, failed, skipped) => `# pass ${passed}\n# fail ${failed}\n# cancelled 0\n# skipped ${skipped}\n`,
   },
   {
     name: 'vitest',
     command: `${BIN}/vitest run --globals --maxWorkers 2 --testTimeout 60000 --hookTimeout 60000`,
     aliases: `${HOOKS}, itOnBlumfeld = it`,
+    shortTest: "it('times out', run, 100)",
     totals: (passed, failed, skipped) =>
       ` ${failed} failed \\| ${passed} passed ${skipped === 0 ? '\\(' : `\\| ${skipped} skipped`}`,
   },
@@ -42,11 +47,13 @@ const RUNNERS: readonly Runner[] = [
     command: `node --experimental-vm-modules ${BIN}/jest --maxWorkers 2 --testTimeout 60000 --transform '{}' --`,
     imports: 'testOnBlumfeld',
     aliases: `${HOOKS}, itOnBlumfeld = testOnBlumfeld`,
+    shortTest: "it('times out', run, 100)",
     totals: (passed, failed, skipped) => ` ${failed} failed, ${skipped === 0 ? '' : `${skipped} skipped, `}${passed} passed`,
   },
   {
     name: 'mocha',
     command: `${BIN}/mocha --parallel --jobs 2 --timeout 60000`,
+    shortTest: "it('times out', run).timeout(100)",
     aliases: 'itOnBlumfeld = it',
     totals: (passed, failed, skipped) =>
       ` ${passed} passing .*\\s+${skipped === 0 ? '' : `${skipped} pending\\s+`}${failed} failing`,
@@ -88,6 +95,34 @@ describe('a setting', () => {
 });
 `;
 
+/** Each runner shows these failures in its own way. */
+const formatHookTests = ({ shortTest }: Runner): string => `
+describe('hooks', () => {
+  const broker = useBroker();
+  const failWithFault = (topic) => async () => {
+    broker.faults.on('Fetch', { topic }).disconnect().once();
+    throw new Error('as planned');
+  };
+  describe('nested', () => {
+    before(failWithFault('of-before'));
+    it('fails', () => {});
+  });
+  describe('each', () => {
+    beforeEach(failWithFault('of-each'));
+    it('fails', () => {});
+  });
+  describe('timeout', () => {
+    const run = async () => void (await broker.waitFor({ group: 'absent' }, { timeoutMs: 600000 }));
+    ${shortTest};
+  });
+});
+`;
+const HOOK_PATTERNS = [
+  'topic of-before',
+  'topic of-each',
+  'The test ended while it waited for group absent to be Stable; there is no',
+];
+
 function write(folder: string, file: string, { name, imports = '', aliases }: Runner, tests: string): void {
   const modules = { [`blumfeld/${name}`]: `useBroker, useCluster, ${imports}`, 'node:assert/strict': 'equal', kafkajs: 'Kafka' };
   const lines = Object.entries(modules).map(([module, names]) =>
@@ -96,18 +131,19 @@ function write(folder: string, file: string, { name, imports = '', aliases }: Ru
   writeFileSync(join(folder, file), [...lines, `const ${aliases};`, tests].join('\n'));
 }
 
-/** Returns the fault, unless the command fails, and prints each pattern, that of a list once for each item. */
+/** Returns the fault, unless the command ends as expected, and prints each pattern, that of a list once for each item. */
 function faultOf(
   command: string,
   cwd: string,
   kafka: string,
   expected: readonly (string | readonly string[])[],
+  { variables = {}, shouldFail = true } = {},
 ): Promise<string | undefined> {
-  const env = { ...process.env, BLUMFELD_KAFKA: kafka, NO_COLOR: '1', KAFKAJS_NO_PARTITIONER_WARNING: '1' };
+  const env = { ...process.env, BLUMFELD_KAFKA: kafka, NO_COLOR: '1', KAFKAJS_NO_PARTITIONER_WARNING: '1', ...variables };
   return new Promise((resolve) => {
     exec(`exec ${command} 2>&1`, { cwd, env, timeout: LONGEST_MS }, (error, output) => {
       const missing = expected.filter((one) => !new RegExp([one].flat().join('[^]*')).test(output));
-      if (missing.length === 0 && error !== null && error.killed !== true) return resolve(undefined);
+      if (missing.length === 0 && (error !== null) === shouldFail && error?.killed !== true) return resolve(undefined);
       console.log(output.replaceAll(/^/gm, '    '));
       resolve(`${command} has ended with ${error?.signal ?? error?.code ?? 0}, and lacks: ${missing.join('\n')}`);
     });
@@ -115,6 +151,34 @@ function faultOf(
 }
 
 const inEachFile = (pattern: string): readonly string[] => FILES.map(() => pattern);
+
+async function checkRules(
+  runner: Runner,
+  folder: string,
+  kafka: string,
+  isThorough: boolean,
+  check: Checks['check'],
+): Promise<void> {
+  for (const [file, content] of Object.entries(RULE_TABLE.files)) writeFileSync(join(folder, file), JSON.stringify(content));
+
+  for (const [index, run] of RULE_TABLE.runs.entries()) {
+    const { name, env = {}, runFlags, cases } = run;
+    // The other runs use no code that depends on the runner.
+    const isPlain = name === 'plain';
+    if (!isPlain && !isThorough) continue;
+
+    const thread = (Math.floor(SEED / RUNNERS.length) + index + RUNNERS.indexOf(runner)) % 2 === 0;
+    const file = `${name}.test.mjs`;
+    const prefix = runFlags === undefined ? '' : `${BIN}/blumfeld run ${runFlags.join(' ')} -- `;
+    const patterns = [...listRulePatterns(run), ...(isPlain ? HOOK_PATTERNS : [])];
+    const variables = 'BLUMFELD_KAFKA' in env ? { ...env, BLUMFELD_KAFKA: kafka } : env;
+    const shouldFail = cases.some(({ tests }) => tests.some(({ fails }) => fails));
+
+    write(folder, file, runner, formatRuleTests(run, { thread }) + (isPlain ? formatHookTests(runner) : ''));
+    const problem = await faultOf(`${prefix}${runner.command} ${file}`, folder, '', patterns, { variables, shouldFail });
+    check(`blumfeld/${runner.name} follows the rules: ${name}, thread: ${thread}`, problem);
+  }
+}
 
 /** `project` has the package and the runners. */
 export async function checkFixtures(project: string, { check }: Checks): Promise<void> {
@@ -132,7 +196,9 @@ export async function checkFixtures(project: string, { check }: Checks): Promise
     const outlives = inEachFile('outlives the hooks: true');
     const reports = inEachFile("as planned[^]*?Blumfeld's report:[^]*?NOT_ENOUGH_REPLICAS");
     check(`blumfeld/${name} cleans and reports`, await faultOf(both, folder, '', [runner.totals(6, 2, 0), outlives, reports]));
-    if (process.env['COMPAT_PART'] === 'fixed' && Math.abs(SEED) % RUNNERS.length !== index) continue;
+    const isThorough = process.env['COMPAT_PART'] !== 'fixed' || Math.abs(SEED) % RUNNERS.length === index;
+    await checkRules(runner, folder, kafka, isThorough, check);
+    if (!isThorough) continue;
 
     const closing = (ran: number, need: string) => `${ran} tests ran on Apache Kafka at ${kafka}; 1 was skipped: 1 needs ${need}`;
     const lines = inEachFile(closing(3, name === 'jest' ? 'Blumfeld' : 'the clock'));

@@ -18,4 +18,9 @@ export const CORRECTIONS: readonly Correction[] = [
       'test/cli/like.test.ts: --like FILE run creates more topics than one request may',
     ],
   },
+  {
+    ifYou: 'use `BLUMFELD_KAFKA` with a fixture whose options need Blumfeld',
+    wrongResult: 'The fixture skipped all its tests, and the run succeeded although no test had run.',
+    tests: [],
+  },
 ];

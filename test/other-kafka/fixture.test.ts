@@ -1,5 +1,5 @@
 /** The functions of a fixture for another Kafka. Unless BLUMFELD_KAFKA names one, a broker of Blumfeld plays it. */
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join as joinPath } from 'node:path';
 import { expect } from 'chai';
@@ -43,6 +43,20 @@ describe('a fixture on another Kafka', () => {
     (await broker.messages(topic)).map(({ offset, value }) => `${offset} ${value}`);
   const commit = (groupId: string, offset: number) =>
     resetOffsets(groupId, { topic: 'orders', to: { offset }, validateOnly: false }, admin);
+
+  it('tells blumfeld run that it was used, unless that run has ended', async () => {
+    const runDirectory = mkdtempSync(joinPath(tmpdir(), 'blumfeld-run-'));
+    try {
+      for (const path of [runDirectory, joinPath(runDirectory, 'removed')]) {
+        process.env['BLUMFELD_RUN_DIR'] = path;
+        await (await fixtureOn(address)).stop();
+      }
+      expect(readdirSync(runDirectory)).to.deep.equal(['other-kafka']);
+    } finally {
+      delete process.env['BLUMFELD_RUN_DIR'];
+      rmSync(runDirectory, { recursive: true });
+    }
+  });
 
   it('shows tests only their own topics, and reads, follows and explains them', async () => {
     await using broker = await fixtureOn(` PLAINTEXT://${address} `, { topics: { orders: 2 } });

@@ -15,7 +15,7 @@ import {
 } from '../sources/consumer-activity.ts';
 import type { InspectionSource } from '../sources/source.ts';
 
-const MAX_LISTED_PARTITIONS = 5;
+const MAX_LISTED_NAMES = 5;
 /** The time that a member gets to look up its positions, if no broker shows its fetches. */
 const ASSUMED_LOOKUP_MS = 2000;
 
@@ -109,7 +109,7 @@ function findMissingFetches(
   const missingNames = partitionNames.filter((name) => !hasPosition(name));
   if (missingNames.length === 0) return undefined;
 
-  const problem = `no commit or fetch shows a position in ${formatTruncatedList(missingNames, MAX_LISTED_PARTITIONS)}`;
+  const problem = `no commit or fetch shows a position in ${formatTruncatedList(missingNames, MAX_LISTED_NAMES)}`;
   if (sharedClientId === undefined) return problem;
   return `${problem}. Another group also has the client id ${sharedClientId}, and has to fetch, too; give each consumer its own client id`;
 }

@@ -25,6 +25,7 @@ import { type BrokerSources, BROKER_OPTION_VALIDATORS } from '../options.ts';
 import { createInProcessHttpCaller } from '../registry/in-process-http.ts';
 import { openRegistryServer } from '../registry/registry-server.ts';
 import { Settings } from '../../broker/settings/settings.ts';
+import { OTHER_KAFKA_FILE } from '../run/run-directory.ts';
 import { createLoggers } from '../setup.ts';
 import { createWorkerThreads } from '../../broker/storage/worker-threads.ts';
 
@@ -71,6 +72,7 @@ export async function openExternalKafkaFixture(
   clusterLockRequester: LockRequester,
 ): Promise<ExternalKafkaFixture> {
   const addresses = parseKafkaAddresses(envValue);
+  notifyRunCommand();
   checkOptions(options, addresses);
 
   const log = createLoggers(options, new NodeClock()).getLogger('kafka.server.BrokerServer');
@@ -184,6 +186,18 @@ export async function openExternalKafkaFixture(
   } catch (error) {
     await stop().catch(() => undefined);
     throw error;
+  }
+}
+
+/** `blumfeld run` would otherwise warn that the tests have used no fixture. */
+function notifyRunCommand(): void {
+  const runDirectory = process.env['BLUMFELD_RUN_DIR'] ?? '';
+  if (runDirectory === '') return;
+
+  try {
+    new NodeFiles().writeFile(`${runDirectory}/${OTHER_KAFKA_FILE}`, '');
+  } catch {
+    // The daemon of a build tool keeps the variable of a run that has ended.
   }
 }
 

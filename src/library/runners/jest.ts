@@ -39,9 +39,20 @@ export function fixturesOf(jest: Jest) {
     latestFixture = fixture;
     const { timeoutMs } = fixture;
 
+    let hasTestBegun = false;
+    let reportedSetUpError: unknown;
+
     const endTest = async (): Promise<void> => {
       const { errors = [] } = getJestState().currentlyRunningTest ?? {};
-      const requiresBlumfeld = findNeedsBlumfeldError(errors.flat()[0]) !== undefined;
+      // After a failed `beforeAll`, each of its tests gets that error, and runs only `afterEach`.
+      const [firstError] = errors.flat();
+      if (!hasTestBegun && firstError !== reportedSetUpError) {
+        reportedSetUpError = firstError;
+        await fixture.printSetUpReport();
+      }
+      hasTestBegun = false;
+
+      const requiresBlumfeld = findNeedsBlumfeldError(firstError) !== undefined;
       const report = await fixture.endTest(jest, errors.length === 0 ? 'passed' : 'failed');
       const text = requiresBlumfeld ? CANNOT_SKIP_MESSAGE : report;
       if (text !== '') errors.push(Object.assign(new Error(text), { stack: text }));
@@ -50,6 +61,7 @@ export function fixturesOf(jest: Jest) {
     const stop = () => fixture.stop();
     jest.beforeAll(() => fixture.start(), timeoutMs);
     jest.beforeEach(async () => {
+      hasTestBegun = true;
       await fixture.beginTest(jest);
       if (fixture.skipError !== undefined) throw fixture.skipError;
     }, timeoutMs);

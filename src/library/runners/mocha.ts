@@ -16,6 +16,8 @@ interface Test {
 
 interface Suite {
   readonly root: boolean;
+  readonly suites: readonly Suite[];
+  getHooks(name: 'beforeAll' | 'beforeEach'): readonly Test[];
   total(): number;
   afterAll(title: string, run: MochaCallback): void;
 }
@@ -34,6 +36,17 @@ type Mocha = Readonly<
 
 const HOOK_TITLE = 'Blumfeld';
 const rootSuitesWithFixture = new WeakSet<Suite>();
+
+const listHooks = (suite: Suite, name: 'beforeAll' | 'beforeEach'): readonly Test[] => [
+  ...suite.getHooks(name),
+  ...suite.suites.flatMap((nestedSuite) => listHooks(nestedSuite, name)),
+];
+
+function takeFailedHook(hooks: Set<Test>): Test | undefined {
+  const failedHooks = [...hooks].filter(({ state }) => state === 'failed');
+  for (const hook of failedHooks) hooks.delete(hook);
+  return failedHooks[0];
+}
 
 /** Mocha can skip a test only from within. */
 function skipIfBlumfeldRequired(test: Test, fixture: SuiteFixture): void {
@@ -78,21 +91,30 @@ export const fixturesOf = (mocha: Mocha): Fixtures =>
         return run(this);
       };
 
-    const afterAllHook = createHook(() => fixture.stop());
+    let beforeAllHooks = new Set<Test>();
+    let beforeEachHooks = new Set<Test>();
+    const reportFailedSetUp = async (): Promise<void> => {
+      if (takeFailedHook(beforeAllHooks) !== undefined) await fixture.printSetUpReport();
+    };
+
+    const afterAllHook = createHook(() => reportFailedSetUp().finally(() => fixture.stop()));
     const beforeAllHook = createHook((context) => {
       // The suite has declared its hooks by now. They close the clients, which need the broker for
       // that.
       context.test.parent.afterAll(HOOK_TITLE, afterAllHook);
+      beforeAllHooks = new Set(listHooks(context.test.parent, 'beforeAll'));
+      beforeEachHooks = new Set(listHooks(context.test.parent, 'beforeEach'));
       return startFixture(context, fixture);
     });
 
-    const beforeEachHook = createHook(({ currentTest }) => {
+    const beforeEachHook = createHook(async ({ currentTest }) => {
+      await reportFailedSetUp();
       if (getExternalKafkaAddress() !== '') skipIfBlumfeldRequired(currentTest, fixture);
       return fixture.beginTest(currentTest);
     });
 
     const afterEachHook = createHook(async ({ currentTest }) => {
-      const { state, err } = currentTest;
+      const { state, err } = takeFailedHook(beforeEachHooks) ?? currentTest;
       const outcome = state === 'passed' || state === 'failed' ? state : 'skipped';
       const report = await fixture.endTest(currentTest, outcome);
       if (err !== undefined && report !== '') err.stack = `${err.stack ?? ''}\n\n${report}`;

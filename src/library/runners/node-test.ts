@@ -17,6 +17,9 @@ type TestFunction = (this: unknown, ...args: unknown[]) => unknown;
 /** The fixtures that have begun to start, and have not stopped. */
 const activeFixtures = new Set<SuiteFixture>();
 
+/** The fixtures that have neither begun a test nor reported on their set-up. */
+const fixturesInSetUp = new WeakSet<SuiteFixture>();
+
 /** A fixture has a `skipError` if it needs a feature that the external Kafka lacks. */
 const findSkipError = () =>
   [...activeFixtures].find((fixture) => fixture.skipError !== undefined)?.skipError;
@@ -58,7 +61,15 @@ function withFixturesStarted(run: TestFunction): TestFunction {
     if (findSkipError() !== undefined) return;
 
     const runHook = hasCallback(run) ? promisify(run) : run;
-    await runHook.call(this, context);
+    try {
+      await runHook.call(this, context);
+    } catch (error) {
+      for (const fixture of activeFixtures) {
+        fixturesInSetUp.delete(fixture);
+        await fixture.printSetUpReport();
+      }
+      throw error;
+    }
   };
 }
 
@@ -83,7 +94,9 @@ function registerHooks(runner: typeof NodeTest, fixture: SuiteFixture): void {
   const options = { timeout: fixture.timeoutMs };
   const stop = (): Promise<void> => {
     activeFixtures.delete(fixture);
-    return fixture.stop();
+    // Nothing else shows that a hook has timed out, or that the runner's own `before` has failed.
+    if (!fixturesInSetUp.delete(fixture)) return fixture.stop();
+    return fixture.printSetUpReport().finally(() => fixture.stop());
   };
 
   const endTest = async (context: Context): Promise<void> => {
@@ -96,6 +109,7 @@ function registerHooks(runner: typeof NodeTest, fixture: SuiteFixture): void {
 
   runner.before(() => {
     activeFixtures.add(fixture);
+    fixturesInSetUp.add(fixture);
     return fixture.start();
   }, options);
   runner.beforeEach(async (hookContext) => {
@@ -104,9 +118,12 @@ function registerHooks(runner: typeof NodeTest, fixture: SuiteFixture): void {
     // that.
     if (!hasFinalStopHook) registerFinalStopHook();
     hasFinalStopHook = true;
+    fixturesInSetUp.delete(fixture);
 
     // `afterEach` does not run for a test that skips itself, or if another hook has failed.
-    context.after(() => fixture.endTest(context, 'skipped'));
+    context.after(() =>
+      context.passed === false ? endTest(context) : fixture.endTest(context, 'skipped'),
+    );
     await fixture.beginTest(context);
   }, options);
   runner.afterEach((context) => endTest(context as Context), options);

@@ -3,24 +3,31 @@
  * the hooks of their runners.
  */
 import type { NeedsBlumfeld, NeedsSettings } from '../../other-kafka/needs-blumfeld.ts';
-import { NodeClock } from '../../world/node-clock.ts';
 import type { Broker } from '../broker.ts';
-import { Cluster } from '../cluster.ts';
+import type { Cluster } from '../cluster.ts';
+import { CLEANUP_MODES, TestData } from './test-data.ts';
 import { formatTestSummary } from './test-summary.ts';
+import { TestWaits } from './test-waits.ts';
 
 /** The rules by which a fixture separates its tests. */
 export interface FixtureRules {
   /**
-   * What happens to the data before each test. Clients that stay connected need `clear`. Default:
-   * `reset`.
+   * What happens to the data before each test. `restore` returns to what the set-up has prepared.
+   * Clients that stay connected need `clear`. Default: `reset`.
    */
-  readonly beforeEach?: 'reset' | 'clear' | 'keep' | undefined;
+  readonly beforeEach?: 'reset' | 'restore' | 'clear' | 'keep' | undefined;
+  /**
+   * Whether the waits that a passed test leaves end before the next test, like those of a failed
+   * one. Without this option, they continue with a warning.
+   */
+  readonly endWaits?: boolean | undefined;
+  /** With BLUMFELD_KAFKA: skips the tests if an option needs Blumfeld, instead of failing them. */
+  readonly skipOnOtherKafka?: boolean | undefined;
 }
 
 /** `skipped`: by the test itself. */
 export type TestOutcome = 'passed' | 'failed' | 'skipped' | NeedsBlumfeld;
 
-const CLEANUP_MODES = ['reset', 'clear', 'keep'];
 const HOOK_TIMEOUT_MS = 120_000;
 /** The longest timer. The wait for other files has its own limit. */
 const NO_TIMEOUT_MS = 2 ** 31 - 2;
@@ -39,8 +46,21 @@ export function findNeedsBlumfeldError(thrown: unknown, depth = 0): NeedsBlumfel
 }
 
 export function splitFixtureRules<Options extends FixtureRules>(options: Options) {
-  const { beforeEach, ...startOptions } = options;
-  return { rules: { beforeEach }, startOptions };
+  const { beforeEach, endWaits, skipOnOtherKafka, ...startOptions } = options;
+  return { rules: { beforeEach, endWaits, skipOnOtherKafka }, startOptions };
+}
+
+function validateRules({ beforeEach = 'reset', ...switches }: FixtureRules): void {
+  if (!CLEANUP_MODES.includes(beforeEach)) {
+    throw new TypeError(
+      `the option beforeEach is ${JSON.stringify(beforeEach)}; set it to one of ${CLEANUP_MODES.join(', ')}`,
+    );
+  }
+
+  for (const [name, value] of Object.entries(switches)) {
+    if (value === undefined || typeof value === 'boolean') continue;
+    throw new TypeError(`the option ${name} is ${JSON.stringify(value)}; set it to true or false`);
+  }
 }
 
 export class SuiteFixture {
@@ -50,37 +70,39 @@ export class SuiteFixture {
    */
   skipError: NeedsBlumfeld | undefined;
   readonly #open: () => Promise<Broker | Cluster>;
-  readonly #cleanupMode: FixtureRules['beforeEach'];
-  readonly #clock = new NodeClock();
+  readonly #rules: FixtureRules;
   /** The running tests, with the time of their start. */
   readonly #startMsByRunningTest = new Map<object, number>();
+  readonly #waits = new TestWaits(() => this.#startMsByRunningTest.keys());
+  readonly #printedWarnings = new Set<string>();
   readonly #skipReasons: string[] = [];
   #startPromise: Promise<void> | undefined;
   #cleanupPromise: Promise<void> | undefined;
   #kafka: Broker | Cluster | undefined;
+  #testData: TestData | undefined;
+  /** The end of the latest test or failed set-up. */
+  #setUpStartMs = 0;
   #executedCount = 0;
   #failureCount = 0;
 
-  constructor(open: () => Promise<Broker | Cluster>, { beforeEach = 'reset' }: FixtureRules) {
-    if (!CLEANUP_MODES.includes(beforeEach)) {
-      throw new TypeError(
-        `the option beforeEach is ${JSON.stringify(beforeEach)}; set it to one of ${CLEANUP_MODES.join(', ')}`,
-      );
-    }
-
+  constructor(open: () => Promise<Broker | Cluster>, rules: FixtureRules) {
+    validateRules(rules);
     this.#open = open;
-    this.#cleanupMode = beforeEach;
+    this.#rules = rules;
   }
 
   get kafka(): Broker | Cluster {
     if (this.#kafka !== undefined) return this.#kafka;
     const remedy =
-      'use it in tests and in later hooks. With node:test, import `before` from blumfeld/node-test';
+      'use it in tests and in later hooks, or give the fixture the option thread: true. With node:test, import `before` from blumfeld/node-test';
     throw this.skipError ?? new Error(`the broker of the fixture has not started; ${remedy}`);
   }
 
   /** Returns a member of the broker or cluster, as tests get it. */
   getMember(name: string | symbol): unknown {
+    if (name === 'waitFor') return this.#waits.waitFor.bind(this.#waits, this.kafka);
+    if (name === 'tail') return this.#waits.tail.bind(this.#waits, this.kafka);
+
     const member: unknown = Reflect.get(this.kafka, name);
     return typeof member === 'function' ? member.bind(this.kafka) : member;
   }
@@ -96,8 +118,10 @@ export class SuiteFixture {
    */
   async beginTest(test: object): Promise<void> {
     await this.start();
+
+    const startMs = this.#kafka?.getMachineTimeMs() ?? 0;
     if (this.#startMsByRunningTest.size === 0) this.#cleanupPromise = this.#clean();
-    this.#startMsByRunningTest.set(test, this.#clock.now());
+    this.#startMsByRunningTest.set(test, startMs);
     await this.#cleanupPromise;
   }
 
@@ -112,9 +136,27 @@ export class SuiteFixture {
     if (typeof outcome === 'object') this.countTestsSkippedForLackOf(outcome.need);
     else if (outcome !== 'skipped' && this.skipError === undefined) this.#executedCount++;
 
-    const report = outcome === 'failed' ? await this.#buildReport(sinceMs) : '';
-    this.#startMsByRunningTest.delete(test);
-    return report;
+    try {
+      const waitLines = await this.#waits.endTest(test, outcome === 'failed');
+      const report = outcome === 'failed' ? await this.#buildReport(sinceMs, waitLines) : '';
+      await this.#beginSetUp();
+      return report === '' ? '' : `Blumfeld's report:\n${report}`;
+    } finally {
+      this.#startMsByRunningTest.delete(test);
+    }
+  }
+
+  /** The runners give other hooks no common way to add to the error of a set-up. */
+  async printSetUpReport(): Promise<void> {
+    const waitLines = await this.#waits.endSetUp();
+    const report = await this.#buildReport(this.#setUpStartMs, waitLines);
+    if (report !== '') process.stderr.write(`Blumfeld's report on the set-up:\n${report}\n`);
+    await this.#beginSetUp();
+  }
+
+  async #beginSetUp(): Promise<void> {
+    this.#setUpStartMs = this.#kafka?.getMachineTimeMs() ?? 0;
+    await this.#testData?.noteStateBeforeSetUp();
   }
 
   countTestsSkippedForLackOf(requiredCapability: string, testCount = 1): void {
@@ -123,6 +165,7 @@ export class SuiteFixture {
 
   async stop(): Promise<void> {
     await this.#startPromise?.catch(() => undefined);
+    if (this.#rules.endWaits === true) await this.#waits.endLeftovers();
     await this.#kafka?.stop();
 
     const address = getExternalKafkaAddress();
@@ -135,39 +178,57 @@ export class SuiteFixture {
   async #start(): Promise<void> {
     try {
       this.#kafka = await this.#open();
+      this.#testData = new TestData(this.#kafka, this.#rules.beforeEach, this.#warnOnce);
+      await this.#testData.noteStateBeforeSetUp();
     } catch (error) {
       const needsBlumfeldError: NeedsBlumfeld | NeedsSettings | undefined =
         findNeedsBlumfeldError(error);
       if (needsBlumfeldError === undefined) throw error;
 
-      // With the error as its cause, this one would skip the tests.
-      if ('settings' in needsBlumfeldError) {
-        const { settings } = needsBlumfeldError as NeedsSettings;
-        return Promise.reject(new Error(Object.values(settings).join('\n')));
+      if (this.#rules.skipOnOtherKafka === true || needsBlumfeldError.need === 'a cluster') {
+        this.skipError = needsBlumfeldError;
+        return;
       }
-      this.skipError = needsBlumfeldError;
+
+      const reason =
+        'settings' in needsBlumfeldError
+          ? Object.values((needsBlumfeldError as NeedsSettings).settings).join('\n')
+          : needsBlumfeldError.message;
+      const likeHint = process.env['BLUMFELD_LIKE']?.trim()
+        ? '. BLUMFELD_LIKE also sets the option like'
+        : '';
+      // With the error as its cause, this one would skip the tests.
+      return Promise.reject(
+        new Error(
+          `${reason}\nNo test of this fixture can run. To skip them, set skipOnOtherKafka: true${likeHint}`,
+        ),
+      );
     }
   }
+
+  readonly #warnOnce = (message: string): void => {
+    if (!this.#printedWarnings.has(message)) process.stderr.write(`Blumfeld: ${message}\n`);
+    this.#printedWarnings.add(message);
+  };
 
   async #clean(): Promise<void> {
-    const kafka = this.#kafka;
-    if (kafka === undefined || this.#cleanupMode === 'keep') return;
-
-    // A broker cannot start without an active controller.
-    if (kafka instanceof Cluster) {
-      for (const node of [...kafka.controllers, ...kafka.brokers]) {
-        if (!node.isRunning) await node.restart();
-      }
+    const { endWaits } = this.#rules;
+    this.#waits.keepSetUpWaits();
+    if (endWaits === true) await this.#waits.endLeftovers();
+    if (endWaits === undefined && this.#waits.hasLeftovers) {
+      this.#warnOnce(
+        'A waitFor or tail of an earlier test still runs, and may get the data of the next one. Set endWaits: true to end such waits, or false to keep them',
+      );
     }
 
-    await (this.#cleanupMode === 'clear' ? kafka.clear() : kafka.reset());
+    await this.#testData?.prepareTest();
   }
 
-  async #buildReport(sinceMs: number): Promise<string> {
+  async #buildReport(sinceMs: number, waitLines: readonly string[]): Promise<string> {
     this.#failureCount++;
     // `explainMs` is the time budget for diagnosing groups and topics.
     const limit = this.#failureCount > MAX_EXPLAINED_FAILURES ? { explainMs: 0 } : {};
     const report = (await this.#kafka?.report({ sinceMs, ...limit })) ?? '';
-    return report === '' ? '' : `Blumfeld's report:\n${report}`;
+    return [...waitLines, report].join('\n').trim();
   }
 }

@@ -12,9 +12,22 @@ interface Context {
 }
 
 type Hook = (run: (context: Context) => Promise<void>, timeoutMs: number) => void;
+
+interface Task {
+  /** Only a file or suite has them. */
+  readonly tasks?: readonly Task[];
+  readonly result?: { readonly state: string; readonly hooks?: { readonly beforeAll?: string } };
+}
+
 type Vitest = Readonly<Record<'beforeAll' | 'beforeEach' | 'afterAll', Hook>>;
 
 const OUTCOME_BY_STATE: Readonly<Record<string, TestOutcome>> = { pass: 'passed', fail: 'failed' };
+
+const listSuites = (task: Task): readonly Task[] =>
+  task.tasks === undefined ? [] : [task, ...task.tasks.flatMap(listSuites)];
+
+/** Vitest leaves this state if the hook throws or times out. */
+const hasUnfinishedSetUp = ({ result }: Task): boolean => result?.hooks?.beforeAll === 'run';
 
 export const fixturesOf = (vitest: Vitest): Fixtures =>
   createFixtures((fixture) => {
@@ -25,7 +38,18 @@ export const fixturesOf = (vitest: Vitest): Fixtures =>
     }
 
     const { timeoutMs } = fixture;
-    vitest.beforeAll(() => fixture.start(), timeoutMs);
+    let unreportedSuites: readonly Task[] = [];
+    const reportFailedSetUp = async (hasFailed: (suite: Task) => boolean): Promise<void> => {
+      if (!unreportedSuites.some(hasFailed)) return;
+      unreportedSuites = unreportedSuites.filter((suite) => !hasFailed(suite));
+      await fixture.printSetUpReport();
+    };
+
+    // The suite is the last argument. Some releases pass a context first, and refuse to name it.
+    vitest.beforeAll(function () {
+      unreportedSuites = listSuites(arguments[arguments.length - 1] as Task);
+      return fixture.start();
+    }, timeoutMs);
     vitest.beforeEach(async ({ task, onTestFinished }) => {
       // Unlike `afterEach`, this also runs if another hook has failed.
       onTestFinished(async ({ skip }) => {
@@ -39,8 +63,15 @@ export const fixturesOf = (vitest: Vitest): Fixtures =>
         if (error !== undefined && report !== '') error.message += `\n\n${report}\n`;
       }, timeoutMs);
 
+      // The set-up of a concurrent suite may still run.
+      await reportFailedSetUp(
+        (suite) => hasUnfinishedSetUp(suite) && suite.result?.state === 'fail',
+      );
       await fixture.beginTest(task);
       if (fixture.skipError !== undefined) throw fixture.skipError;
     }, timeoutMs);
-    vitest.afterAll(() => fixture.stop(), timeoutMs);
+    vitest.afterAll(
+      () => reportFailedSetUp(hasUnfinishedSetUp).finally(() => fixture.stop()),
+      timeoutMs,
+    );
   });

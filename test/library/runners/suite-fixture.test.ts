@@ -1,11 +1,13 @@
 /** The core of the fixtures for Node.js. `compat/package` runs them in the real runners. */
 import { expect } from 'chai';
 import { Broker } from '../../../src/library/broker.ts';
+import { Cluster } from '../../../src/library/cluster.ts';
 import { formatTestSummary } from '../../../src/library/runners/test-summary.ts';
 import { createFixtures } from '../../../src/library/runners/fixtures.ts';
-import { findNeedsBlumfeldError, type SuiteFixture } from '../../../src/library/runners/suite-fixture.ts';
+import { findNeedsBlumfeldError, SuiteFixture } from '../../../src/library/runners/suite-fixture.ts';
 import { NeedsBlumfeld } from '../../../src/other-kafka/needs-blumfeld.ts';
 import { controlOf } from '../../support/control.ts';
+import { errorOf, fixtureOn, startServer } from '../../support/other-kafka.ts';
 
 describe('the fixture of a suite', () => {
   let fixture: SuiteFixture;
@@ -42,6 +44,101 @@ describe('the fixture of a suite', () => {
     await fixture.endTest(first, 'passed');
     await fixture.beginTest(second);
     expect(cluster.brokers.map(({ isRunning }) => isRunning)).to.deep.equal([true, true]);
+  });
+
+  async function captureStandardError(run: () => Promise<unknown>): Promise<string> {
+    const write = process.stderr.write.bind(process.stderr);
+    const chunks: unknown[] = [];
+    process.stderr.write = (chunk) => chunks.push(chunk) > 0;
+    await run().finally(() => (process.stderr.write = write));
+    return chunks.join('');
+  }
+
+  for (const kind of ['a cluster', 'another Kafka'])
+    it(`returns to the data of the set-up in ${kind}`, async () => {
+      await using server = await startServer();
+      const options = { beforeEach: 'restore' } as const;
+      const kafka = kind === 'a cluster' ? await Cluster.start({ brokers: 2 }) : await fixtureOn(server.bootstrapServers);
+      fixture = new SuiteFixture(async () => kafka, options);
+      await fixture.start();
+      await kafka.createTopic('prices');
+      await kafka.produce('prices', 'seed');
+
+      for (const test of [first, second]) {
+        await fixture.beginTest(test);
+        expect(kafka.faults.list()).to.deep.equal([]);
+        expect(await kafka.produce('prices', 'one')).to.deep.equal({ partition: 0, offset: 1 });
+        if (kind === 'a cluster') kafka.faults.on('Heartbeat').disconnect().once();
+        await fixture.endTest(test, 'passed');
+      }
+      await fixture.stop();
+    });
+
+  it('warns if it deletes the data of a set-up, but not that of a test', async () => {
+    const broker = useBroker({ topics: { orders: 1, unused: 1 }, users: { alice: 'secret' } });
+    const beginTest = () => captureStandardError(() => fixture.beginTest(first));
+    await fixture.start();
+    await broker.produce('orders', 'seed');
+    expect(await beginTest()).to.include('has prepared: records in orders. Set');
+
+    await broker.createTopic('of-test');
+    await fixture.endTest(first, 'passed');
+    expect(await beginTest()).to.equal('');
+
+    await fixture.endTest(first, 'passed');
+    await broker.createTopic('of-describe');
+    expect(await beginTest()).to.include('between two tests: the topic of-describe.');
+  });
+
+  it('ends the tails and hanging functions of a failed test, but not the waits of the set-up', async () => {
+    const broker = useBroker({ topics: { orders: 1 } });
+    await fixture.start();
+    const setUpWait = broker.waitFor({ topic: 'orders', messages: 1 }, { timeoutMs: 60_000 });
+    await fixture.beginTest(first);
+    const tailError = errorOf(broker.tail('orders').next());
+    void broker.waitFor(() => new Promise(() => undefined));
+
+    const report = await fixture.endTest(first, 'failed');
+    expect(report).to.include('the next message in orders').and.include('it has not returned');
+    expect((await tailError).message).to.equal('the test that began this wait has ended');
+
+    await broker.produce('orders', 'one');
+    expect(await setUpWait).to.have.length(1);
+  });
+
+  it('keeps a wait that may belong to a concurrent test', async () => {
+    const broker = useBroker({ topics: { orders: 1 } });
+    await Promise.all([fixture.beginTest(first), fixture.beginTest(second)]);
+    const wait = broker.waitFor({ topic: 'orders', messages: 1 }, { timeoutMs: 60_000 });
+    expect(await fixture.endTest(first, 'failed')).to.include('1 message in orders; there is none');
+
+    await broker.produce('orders', 'one');
+    expect(await wait).to.have.length(1);
+  });
+
+  for (const endWaits of [undefined, true, false])
+    it(`applies endWaits: ${endWaits} to the wait that a passed test leaves`, async () => {
+      const broker = useBroker({ topics: { orders: 1 }, endWaits });
+      await fixture.beginTest(first);
+      const wait = broker.waitFor({ topic: 'orders', messages: 1 }, { timeoutMs: 60_000 });
+      await fixture.endTest(first, 'passed');
+      const warning = await captureStandardError(() => fixture.beginTest(second));
+      expect(warning.includes('Set endWaits')).to.equal(endWaits === undefined);
+
+      await broker.produce('orders', 'one');
+      const [{ status }] = await Promise.allSettled([wait]);
+      expect(status).to.equal(endWaits ? 'rejected' : 'fulfilled');
+    });
+
+  it('skips all its tests on another Kafka only if it is told to', async () => {
+    const open = () => Promise.reject(new NeedsBlumfeld('the option tls'));
+    const error = await errorOf(new SuiteFixture(open, {}).start());
+    expect(error.message).to.include('set skipOnOtherKafka');
+    expect(findNeedsBlumfeldError(error)).to.equal(undefined);
+
+    fixture = new SuiteFixture(open, { skipOnOtherKafka: true });
+    await fixture.start();
+    expect(fixture.skipError?.need).to.equal('the option tls');
   });
 
   it('names a use before the start, and a wrong option', () => {

@@ -55,7 +55,9 @@ function typeDefaults(): string[] {
   );
   return declarations.flatMap((declaration) => {
     const typeName = /\w+/.exec(declaration)?.[0];
-    const members = declaration.matchAll(/^ +\/\*\*([^]*?)\*\/\s*(?:readonly |static |get )*(\S\w*)/gm);
+    const parentName = /^\w+ extends (\w+) /.exec(declaration)?.[1];
+    const parent = declarations.find((candidate) => candidate.startsWith(`${parentName} `)) ?? '';
+    const members = `${parent}${declaration}`.matchAll(/^ +\/\*\*([^]*?)\*\/\s*(?:readonly |static |get )*(\S\w*)/gm);
     return [...members].flatMap(([, comment = '', member]) =>
       defaultsOf(`${typeName}.${member}`, { description: comment.replaceAll(/\s*\n\s*\* ?/g, ' ').trim() }),
     );

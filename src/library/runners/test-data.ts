@@ -1,0 +1,80 @@
+/** Gives each test its data, and notices if that deletes what a set-up has prepared. */
+import { formatTruncatedList } from '../../basics/shortened.ts';
+import type { DataFingerprints } from '../../lab/snapshots/fingerprints.ts';
+import type { Broker } from '../broker.ts';
+import { Cluster } from '../cluster.ts';
+
+export const CLEANUP_MODES = ['reset', 'restore', 'clear', 'keep'] as const;
+type CleanupMode = (typeof CLEANUP_MODES)[number];
+
+const MAX_LISTED_LOSSES = 5;
+
+export class TestData {
+  readonly #kafka: Broker | Cluster;
+  /** Undefined for the default: a reset that the user may not know of. */
+  readonly #mode: CleanupMode | undefined;
+  readonly #warn: (message: string) => void;
+  #isBeforeFirstTest = true;
+  #fingerprintsBeforeSetUp: DataFingerprints | undefined;
+
+  constructor(
+    kafka: Broker | Cluster,
+    mode: CleanupMode | undefined,
+    warn: (message: string) => void,
+  ) {
+    this.#kafka = kafka;
+    this.#mode = mode;
+    this.#warn = warn;
+  }
+
+  /** Call it whenever a set-up may follow: after the start, and after a test. */
+  async noteStateBeforeSetUp(): Promise<void> {
+    const mayDeleteSetUp =
+      this.#mode === undefined || (this.#mode === 'restore' && !this.#isBeforeFirstTest);
+    if (mayDeleteSetUp) this.#fingerprintsBeforeSetUp = await this.#readFingerprints();
+  }
+
+  async prepareTest(): Promise<void> {
+    const kafka = this.#kafka;
+    if (this.#mode === 'keep') return;
+
+    // A broker cannot start without an active controller.
+    if (kafka instanceof Cluster) {
+      for (const node of [...kafka.controllers, ...kafka.brokers]) {
+        if (!node.isRunning) await node.restart();
+      }
+    }
+
+    await this.#warnOfDeletedSetUp();
+    if (this.#mode === 'clear') await kafka.clear();
+    else if (this.#mode !== 'restore') await kafka.reset();
+    else if (this.#isBeforeFirstTest) await kafka.saveSetUpData();
+    else await kafka.restoreSetUpData();
+    this.#isBeforeFirstTest = false;
+  }
+
+  /** Undefined if a test has stopped the brokers. */
+  #readFingerprints(): Promise<DataFingerprints | undefined> {
+    return this.#kafka
+      .fingerprintData(this.#isBeforeFirstTest ? 'contents' : 'topicNames')
+      .catch(() => undefined);
+  }
+
+  async #warnOfDeletedSetUp(): Promise<void> {
+    const earlierFingerprints = this.#fingerprintsBeforeSetUp;
+    if (earlierFingerprints === undefined) return;
+
+    const fingerprints = (await this.#readFingerprints()) ?? {};
+    const losses = Object.keys(fingerprints).filter(
+      (name) => fingerprints[name] !== earlierFingerprints[name],
+    );
+    if (losses.length === 0) return;
+
+    const lossesText = formatTruncatedList(losses, MAX_LISTED_LOSSES);
+    this.#warn(
+      this.#isBeforeFirstTest
+        ? `The reset before the test deletes what the set-up has prepared: ${lossesText}. Set beforeEach: 'restore' to keep it, or 'reset' to confirm the deletion`
+        : `The fixture deletes what was created between two tests: ${lossesText}. If a describe has its own set-up, give it its own fixture with beforeEach: 'restore'`,
+    );
+  }
+}
