@@ -9,7 +9,12 @@ import {
   deleteTopic,
 } from '../../admin/topic-changes.ts';
 import { describeTopicWithOffsets, listTopicSummaries } from '../../admin/topics.ts';
-import { defineKafkaProtocolOperation, defineClusterWideOperation } from '../operation.ts';
+import { toCurrentReleaseConfigs } from '../../api/older/configs.ts';
+import {
+  defineOperation,
+  defineKafkaProtocolOperation,
+  defineClusterWideOperation,
+} from '../operation.ts';
 
 const Count = Type.Integer({ minimum: 0 });
 const NullableCount = Type.Union([Count, Type.Null()]);
@@ -162,6 +167,36 @@ export const TOPIC_OPERATIONS = [
       }
 
       return { ...totals, partitions };
+    },
+  }),
+  defineOperation({
+    method: 'GET',
+    path: 'profile/topics/{topic}',
+    summary: 'Show the options that the profile gives a topic',
+    description:
+      'They suit `POST topics`. There are none without a profile, or if it lacks the topic.',
+    isMutating: false,
+    runsOnOneBroker: true,
+    parameters: { topic: topicNameSchema },
+    example: { parameters: EXAMPLE_TOPIC },
+    responseSchema: Type.Object({
+      partitions: Type.Optional(Count),
+      replicationFactor: Type.Optional(Count),
+      configs: Type.Record(Type.String(), Type.String()),
+    }),
+    run: ({ running: { profile }, services: { olderRelease } }, { parameters }) => {
+      const topic = profile?.topics.get(parameters.topic);
+      const configs = Array.from(topic?.configs ?? [], ([name, value]) => ({ name, value }));
+      // The control interface sends the requests of the newest release.
+      const currentConfigs = configs.flatMap((config) =>
+        olderRelease ? toCurrentReleaseConfigs(config, configs, olderRelease.topicConfigs) : config,
+      );
+
+      return {
+        partitions: topic?.partitions,
+        replicationFactor: topic?.replicationFactor,
+        configs: Object.fromEntries(currentConfigs.map(({ name, value }) => [name, value])),
+      };
     },
   }),
   defineKafkaProtocolOperation({
