@@ -88,3 +88,23 @@ def test_the_closing_line_counts_the_tests_of_all_processes(pytester: pytest.Pyt
     result.assert_outcomes(passed=2, failed=1, skipped=4)
     skipped = "3 were skipped: 2 need faults, 1 needs the clock"
     assert f"Blumfeld: 2 tests ran on Apache Kafka at {address}; {skipped}" in result.outlines
+
+
+@pytest.mark.usefixtures("address")
+def test_the_variable_like_is_an_error_and_a_marker_skips(
+    pytester: pytest.Pytester, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setenv("BLUMFELD_LIKE", "kafka:2.8")
+    pytester.makepyfile("""
+        import pytest
+
+        def test_with_variable(blumfeld):
+            pass
+
+        @pytest.mark.blumfeld(like="kafka:3.0")
+        def test_marked(blumfeld):
+            pass
+    """)
+    result = pytester.runpytest_subprocess()
+    result.assert_outcomes(errors=1, skipped=1)
+    result.stdout.fnmatch_lines(["*BLUMFELD_LIKE needs Blumfeld, *; unset one of them"])

@@ -8,8 +8,8 @@ from functools import wraps
 from types import TracebackType
 from typing import TYPE_CHECKING, Any, TypeVar
 
+from .cancellation import Cancellation
 from .clock import Clock
-from .control import cancel, connections
 
 if TYPE_CHECKING:
     from typing_extensions import ParamSpec
@@ -26,13 +26,12 @@ T = TypeVar("T")
 def in_thread(function: Callable[P, T]) -> Callable[P, Awaitable[T]]:
     @wraps(function)
     async def call(*arguments: Any, **named: Any) -> T:
-        running: list[Any] = []
-        # The thread gets a copy of the context.
-        connections.set(running)
+        cancellation = Cancellation()
         try:
-            return await asyncio.to_thread(function, *arguments, **named)
+            with cancellation.activate():
+                return await asyncio.to_thread(function, *arguments, **named)
         except asyncio.CancelledError:
-            cancel(running)
+            cancellation.cancel()
             raise
         except Exception as error:
             # Without the frames of the thread, pytest shows the line of the caller.

@@ -23,6 +23,7 @@ from .messages import Content, Message, produce, read_messages
 from .options import Options, Settings, Topics, text_of
 from .process import Addresses, Process
 from .times import Duration, milliseconds
+from .waits import unfinished_waits
 
 if TYPE_CHECKING:
     from .aio import AsyncBlumfeld
@@ -66,7 +67,7 @@ class Blumfeld:
         requests: bool = False,
         like: Path | str | None = None,
         schemas: Mapping[str, Path | str] | None = None,
-        worst_case: bool | float | None = None,
+        worst_case: bool | float | str | None = None,
     ) -> None:
         """
         `topics` exist from the start and after each `reset`: `"orders"`, `["orders", "payments"]`, or `{"orders": 3}`
@@ -75,9 +76,11 @@ class Blumfeld:
         With `users`, such as `{"alice": "secret"}`, clients have to authenticate. `tls="auto"` encrypts connections.
 
         `like="production.json"` behaves like the cluster of that profile, and `like="kafka:2.8"` like that release.
+        By default, the variable `BLUMFELD_LIKE` decides.
 
-        `worst_case=True` takes each step as late as Apache Kafka may, so that races show every time. A number up to 10
-        multiplies the delays. By default, the variable `BLUMFELD_WORST_CASE` decides.
+        `worst_case=True` takes each step as late as Apache Kafka may, so that races show. A number up to 10 multiplies
+        the delays, and a text such as `"2,-election"` also selects them by name. By default, the variable
+        `BLUMFELD_WORST_CASE` decides.
 
         `schemas`, such as `{"orders-value": "order.avsc"}`, are in the schema registry from the start and after each
         `reset`. Files end in `.avsc`, `.proto` or `.json`.
@@ -281,6 +284,7 @@ class Blumfeld:
         group: str,
         state: str | None = None,
         members: int | None = None,
+        ready: bool | None = None,
         lag: int | None = None,
         auto_offset_reset: Literal["earliest", "latest"] | None = None,
         timeout: Duration = WAIT_SECONDS,
@@ -319,6 +323,7 @@ class Blumfeld:
 
         - `topic="orders", messages=3`: the topic has at least three messages. It need not exist yet.
         - `group="billing"`: the group is stable, with `members=2` and exactly two members, or in another `state`.
+        - `group="billing", ready=True`: its consumers have a position in each partition, and so get the next record.
         - `group="billing", lag=0`: the group has read everything.
         - `request="Produce", topic="orders"`: the broker has answered the next such request.
         - `fault=fault`: the fault has affected a request, or with `hits=3` three requests.
@@ -333,7 +338,8 @@ class Blumfeld:
         if fault is not None:
             return wait_for_hits(fault, hits, timeout)
         parameters = {name: value for name, value in given.items() if name != "decoded"}
-        met = self._control.get("wait", **parameters, timeout_ms=milliseconds(timeout))
+        with unfinished_waits.track(lambda: describe_condition(self._control, parameters)):
+            met = self._control.get("wait", **parameters, timeout_ms=milliseconds(timeout))
         if "messages" in met:
             # These messages have their exact bytes.
             chosen = {name: value for name, value in given.items() if name in ("partition", "isolation", "decoded")}
@@ -453,26 +459,49 @@ def start_server(arguments: Sequence[str], variables: Mapping[str, str]) -> Serv
     return OtherKafka(arguments, variables)
 
 
-def wait_until(condition: Callable[[], T], timeout: Duration) -> T:
+def describe_condition(control: Control, parameters: Mapping[str, object]) -> str:
+    """Returns what a wait is for, and what is there now."""
+    arguments = ", ".join(f"{name}={value!r}" for name, value in parameters.items())
+    # A new wait knows nothing of the requests that the first one has seen.
+    if "request" in parameters:
+        return arguments
+
+    try:
+        control.get("wait", **parameters, timeout_ms=0)
+    except BlumfeldError as error:
+        return f"{error._fields.get('awaited', arguments)}; {error._fields.get('actualState', error)}"
+    return f"{arguments}; the condition is met by now"
+
+
+def wait_until(condition: Callable[[], T], timeout: Duration, awaited: str = "a function to return a true value") -> T:
     end = time.monotonic() + milliseconds(timeout) / 1000
-    while True:
-        result, failure = None, None
-        try:
-            if result := condition():
-                return result
-        except Exception as error:  # The condition may compare what is not there yet.
-            if getattr(error, "code", None) == NEEDS_BLUMFELD:
-                raise
-            failure = error
-        if time.monotonic() >= end:
-            last = f"returned {result!r}" if failure is None else f"raised {failure!r}"
-            raise WaitTimeoutError(f"waited {milliseconds(timeout)} ms; the condition last {last}") from failure
-        time.sleep(POLL_SECONDS)
+    result: T | None = None
+    failure: Exception | None = None
+
+    def format_state() -> str:
+        return "the condition last " + (f"returned {result!r}" if failure is None else f"raised {failure!r}")
+
+    with unfinished_waits.track(lambda: f"{awaited}; {format_state()}") as cancellation:
+        while True:
+            try:
+                if result := condition():
+                    return result
+                failure = None
+            except Exception as error:  # The condition may compare what is not there yet.
+                if getattr(error, "code", None) == NEEDS_BLUMFELD:
+                    raise
+                failure = error
+
+            has_timed_out = time.monotonic() >= end
+            if not has_timed_out:
+                time.sleep(POLL_SECONDS)
+            if has_timed_out or cancellation.is_cancelled:
+                raise WaitTimeoutError(f"waited {milliseconds(timeout)} ms; {format_state()}") from failure
 
 
 def wait_for_hits(fault: Fault, count: int, timeout: Duration) -> Hit:
     try:
-        wait_until(lambda: len(fault.hits) >= count, timeout)
+        wait_until(lambda: len(fault.hits) >= count, timeout, f"hit {count} of {fault}")
     except WaitTimeoutError:
         state = f"{fault} has affected {len(fault.hits)} requests, not {count}"
         raise WaitTimeoutError(f"waited {milliseconds(timeout)} ms: {state}") from None

@@ -43,7 +43,7 @@ class Cluster(Blumfeld):
         requests: bool = False,
         like: Path | str | None = None,
         schemas: Mapping[str, Path | str] | None = None,
-        worst_case: bool | float | None = None,
+        worst_case: bool | float | str | None = None,
     ) -> None:
         """
         With three controllers, the cluster survives the loss of any one node.

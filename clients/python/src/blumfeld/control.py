@@ -3,27 +3,21 @@
 from __future__ import annotations
 
 import json
-import socket
 import warnings
 from collections.abc import Mapping
-from contextvars import ContextVar
 from typing import TYPE_CHECKING, Any, Protocol
 from urllib.parse import quote, urlencode, urlsplit
 
+from .cancellation import current_cancellation
 from .errors import NEEDS_BLUMFELD, BlumfeldError, WaitTimeoutError
 
 if TYPE_CHECKING:
-    from http.client import HTTPConnection
-
     from .process import Addresses
 
 __tracebackhide__ = True  # pytest shows the line of the caller instead
 
 #: The broker may need minutes to advance its clock by a long time.
 TIMEOUT_SECONDS = 600
-
-#: The connections of the current call, if it may be cancelled.
-connections: ContextVar[list[HTTPConnection] | None] = ContextVar("connections", default=None)
 
 
 class Server(Protocol):
@@ -67,16 +61,13 @@ class Control:
         from http.client import HTTPConnection, HTTPException
 
         given = {
-            camel_case(name): value
+            camel_case(name): str(value).lower() if isinstance(value, bool) else value
             for name, value in {**(parameters or {}), "broker": self._broker}.items()
             if value is not None
         }
         addresses = self._server.addresses
         address = urlsplit(addresses.control_url)
         connection = HTTPConnection(address.hostname or "localhost", address.port, timeout=TIMEOUT_SECONDS)
-        cancellable = connections.get()
-        if cancellable is not None:
-            cancellable.append(connection)
         try:
             connection.request(
                 method,
@@ -84,6 +75,8 @@ class Control:
                 None if body is None else json.dumps(_without_none(body)),
                 {"Authorization": f"Bearer {addresses.control_token}", "Connection": "close"},
             )
+            if cancellation := current_cancellation.get():
+                cancellation.watch(connection.sock)
             response = connection.getresponse()
             answer = json.loads(response.read())
         except (OSError, HTTPException, ValueError) as error:
@@ -92,7 +85,8 @@ class Control:
             raise BlumfeldError(f"the broker does not respond: {reason}", "unavailable") from error
         finally:
             connection.close()
-        if warning := response.getheader("Blumfeld-Warning"):
+        # A report names its own gaps, and `-W error` would turn the warning into its failure.
+        if (warning := response.getheader("Blumfeld-Warning")) and path != "report":
             warnings.warn(f"Blumfeld: {warning}", RuntimeWarning, stacklevel=2)
         if response.status >= 400:
             code, message = answer["error"]["code"], answer["error"]["message"]
@@ -100,15 +94,10 @@ class Control:
                 from .other_kafka import needs_blumfeld
 
                 raise needs_blumfeld(message, answer["error"])
-            raise (WaitTimeoutError if code == "timeout" else BlumfeldError)(message, code)
+            refusal = (WaitTimeoutError if code == "timeout" else BlumfeldError)(message, code)
+            refusal._fields = answer["error"]
+            raise refusal
         return answer
-
-
-def cancel(running: list[HTTPConnection]) -> None:
-    """Ends the calls that wait for a response on these connections, from another thread."""
-    for connection in running:
-        if connection.sock is not None:
-            connection.sock.shutdown(socket.SHUT_RDWR)
 
 
 def segment(name: str) -> str:

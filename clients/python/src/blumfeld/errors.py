@@ -15,6 +15,8 @@ class BlumfeldError(Exception):
         super().__init__(message)
         #: `invalid`, `missing`, `conflict`, `unavailable` and so on, as in the control interface.
         self.code = code
+        #: The error as the control interface has sent it.
+        self._fields: dict[str, Any] = {}
 
     def __reduce__(self) -> tuple[Any, ...]:
         # Lets pytest-xdist and multiprocessing send the error to another process.

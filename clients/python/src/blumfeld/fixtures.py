@@ -2,17 +2,20 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Mapping
-from contextlib import suppress
+import os
+from collections.abc import Callable, Collection, Iterable, Iterator, Mapping
+from contextlib import contextmanager, suppress
 from pathlib import Path
 from typing import Any, TypeVar
 
 from . import _uses_other_kafka
 from .broker import Blumfeld
 from .cluster import Cluster
+from .control import segment
 from .errors import BlumfeldError
-from .options import Topic, topics_of
+from .options import Topic, parse_users, topics_of
 from .process import Process
+from .set_up import SetUpLossDetector, SetUpSnapshots
 
 AnyBlumfeld = TypeVar("AnyBlumfeld", bound=Blumfeld)
 
@@ -25,19 +28,22 @@ class Brokers:
         topics: Iterable[str],
         settings: Iterable[str],
         *,
-        clears: bool = False,
+        before_each: str = "",
+        users: Iterable[str] = (),
         worst_case: str | None = None,
         like: str | None = None,
         root: Path | None = None,
     ) -> None:
         """
-        `clears`: whether `clear` empties a broker between two tests, in place of `reset`. `root`: the directory in
+        `before_each`: `reset`, `restore`, `clear`, or empty if the user has not chosen. `root`: the directory in
         which a profile is looked for first, because tests may run in any directory.
         """
         self._root = root or Path.cwd()
-        self._clears = clears
+        self._before_each = before_each
+        self._clears = before_each == "clear"
         # The report of a failed test contains recorded errors.
         self._defaults: dict[str, Any] = {"requests": True, "worst_case": worst_case, "like": like}
+        self._defaults["users"] = parse_users(users)
         self._topics = topics_of(topics)
         pairs = [text.partition("=") for text in settings]
         self._settings = {name.strip(): value.strip() for name, _, value in pairs}
@@ -47,7 +53,10 @@ class Brokers:
         #: The topics that were created for each broker, with their options.
         self._created: dict[Blumfeld, dict[str, Topic]] = {}
         #: The broker that fixtures of the whole session use.
-        self._shared: Blumfeld | None = None
+        self.session_broker: Blumfeld | None = None
+        self._set_up_snapshots: SetUpSnapshots | None = None
+        self._loss_detector: SetUpLossDetector | None = None
+        self._loss_warnings: list[str] = []
 
     def start(self) -> None:
         """Starts the broker of tests without options, and does not wait for it."""
@@ -60,22 +69,48 @@ class Brokers:
     def shared(self) -> Blumfeld:
         """The broker of tests without options."""
         kafka = self._with(Blumfeld, {}).start()
+        if self._before_each == "restore":
+            self._set_up_snapshots = SetUpSnapshots(kafka)
+            self._set_up_snapshots.is_changed = kafka in self._used
+            self._set_up_snapshots.restore()
+        elif self._before_each == "" and not _uses_other_kafka():
+            self._loss_detector = SetUpLossDetector(kafka)
+
         self._used.add(kafka)
-        self._shared = kafka
+        self.session_broker = kafka
         return kafka
 
+    @contextmanager
+    def enclose_set_up(self, fixture_name: str, add_finalizer: Callable[[Callable[[], None]], None]) -> Iterator[None]:
+        """Any fixture that lives longer than a test may use the broker, since a variable may have its address."""
+        if self._set_up_snapshots is not None:
+            self._set_up_snapshots.begin_set_up()
+            yield
+            add_finalizer(self._set_up_snapshots.end_set_up())
+        elif self._loss_detector is not None:
+            self._loss_detector.begin_set_up()
+            yield
+            self._loss_detector.end_set_up(fixture_name)
+        else:
+            yield
+
     def after_test(self) -> None:
-        """Lets other fixtures use the Kafka of BLUMFELD_KAFKA, unless the next test needs its data."""
+        if self._set_up_snapshots is not None:
+            self._set_up_snapshots.is_changed = True
+
+        # Other fixtures may use the Kafka of BLUMFELD_KAFKA, unless the next test needs its data.
         if _uses_other_kafka() and not self._clears:
             self._end_turns()
 
     def _end_turns(self) -> None:
         for key, kafka in list(self._running.items()):
-            if kafka is not self._shared:
+            if kafka is not self.session_broker:
                 kafka.stop()
                 del self._running[key]
 
-    def emptied(self, kind: type[AnyBlumfeld], markers: Iterable[Mapping[str, Any]]) -> AnyBlumfeld:
+    def emptied(
+        self, kind: type[AnyBlumfeld], markers: Iterable[Mapping[str, Any]], fixture_names: Collection[str]
+    ) -> AnyBlumfeld:
         """`markers`: the options of the test, those of its module and class first."""
         topics: dict[str, Topic] = {}
         options: dict[str, Any] = {}
@@ -99,7 +134,7 @@ class Brokers:
             if self._clears:
                 kafka.clear()
             else:
-                kafka.reset()
+                self._return_to_start(kafka, fixture_names)
                 self._created.pop(kafka, None)
         self._used.add(kafka)
         self._create(kafka, self._topics | topics if self._clears else topics)
@@ -111,19 +146,32 @@ class Brokers:
         kafka._after_reset = create_again
         return kafka
 
+    def _return_to_start(self, kafka: Blumfeld, fixture_names: Collection[str]) -> None:
+        if kafka is self.session_broker and self._set_up_snapshots is not None:
+            self._set_up_snapshots.restore()
+            # A plugin may run the same test again.
+            self._set_up_snapshots.is_changed = True
+            return
+
+        if kafka is self.session_broker and self._loss_detector is not None:
+            self._loss_warnings += self._loss_detector.take_warnings(fixture_names)
+        kafka.reset()
+
     def _create(self, kafka: Blumfeld, topics: Mapping[str, Topic]) -> None:
         """A topic that already has these options stays, so that its clients are not disturbed."""
         if not topics:
             return
         created = self._created.setdefault(kafka, dict(self._topics))
         existing = {one["name"] for one in kafka._control.get("topics")["topics"]}
+        like = os.environ.get("BLUMFELD_LIKE") if kafka._options.like is None else kafka._options.like
+
         for name, topic in topics.items():
             if name in existing:
-                # A marker that only names a topic of the profile leaves it as it is.
-                if created.get(name, None if kafka._options.like is None else {}) == topic:
+                # A marker that only names a topic of the profile or of a set-up leaves it as it is.
+                if created.get(name, {} if like or self._before_each == "restore" else None) == topic:
                     continue
                 kafka.delete_topic(name)
-            kafka.create_topic(name, **topic)
+            kafka.create_topic(name, **(_merge_with_profile(kafka, name, topic) if like else topic))
             created[name] = topic
 
     def _with(self, kind: type[AnyBlumfeld], options: Mapping[str, Any]) -> AnyBlumfeld:
@@ -145,10 +193,21 @@ class Brokers:
         assert isinstance(kafka, kind)
         return kafka
 
-    def profile_warnings(self) -> list[str]:
+    def list_warnings(self) -> list[str]:
         servers = [kafka._server for kafka in self._running.values()]
-        return [line for server in servers if isinstance(server, Process) for line in server.profile_warnings]
+        lines = [line for server in servers if isinstance(server, Process) for line in server.profile_warnings]
+        return [*lines, *self._loss_warnings]
 
     def stop(self) -> None:
         for kafka in self._running.values():
             kafka.stop()
+
+
+def _merge_with_profile(kafka: Blumfeld, name: str, topic: Topic) -> dict[str, Any]:
+    """The options of a marker override only what they name, as those of `Blumfeld(topics=...)` do."""
+    profile_topic = kafka._control.get(f"profile/topics/{segment(name)}")
+    return {
+        "partitions": topic.get("partitions", profile_topic.get("partitions")),
+        "replicas": topic.get("replicas", profile_topic.get("replicationFactor")),
+        "configs": {**profile_topic["configs"], **topic.get("configs", {})},
+    }

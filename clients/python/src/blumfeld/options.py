@@ -38,7 +38,7 @@ class Options:
     requests: bool = False
     like: Path | str | None = None
     schemas: Mapping[str, Path | str] | None = None
-    worst_case: bool | float | None = None
+    worst_case: bool | float | str | None = None
 
     def flags(self) -> list[str]:
         flags = ["--host", "127.0.0.1", "--port", "0", "--control", "0", "--schema-registry", "0"]
@@ -55,7 +55,9 @@ class Options:
             flags += ["--tls", str(self.tls)]
         if self.like is not None:
             flags += ["--like", str(self.like)]
-        if self.worst_case is not None:
+        if isinstance(self.worst_case, str):
+            flags += [f"--worst-case={self.worst_case.strip() or 'false'}"]
+        elif self.worst_case is not None:
             flags += [f"--worst-case-scale={text_of(self.worst_case)}"]
         switches = {"--like-production": self.like_production, "--requests": self.requests}
         return [*flags, *(flag for flag, is_set in switches.items() if is_set)]
@@ -71,6 +73,17 @@ class Options:
                 raise ValueError(f"the user {name} differs from another one only in case or punctuation; rename it")
             variables[variable] = password
         return variables
+
+
+def parse_users(lines: Iterable[str]) -> dict[str, str]:
+    """Parses `NAME:PASSWORD`. An error leaves out the line, which may contain a password."""
+    password_by_user = {}
+    for line_number, line in enumerate(lines, 1):
+        name, _, password = (part.strip() for part in line.partition(":"))
+        if not name or not password:
+            raise ValueError(f"entry {line_number} is not a user; write NAME:PASSWORD")
+        password_by_user[name] = password
+    return password_by_user
 
 
 def topics_of(topics: Topics | None) -> dict[str, Topic]:

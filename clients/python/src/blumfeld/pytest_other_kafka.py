@@ -39,7 +39,12 @@ class OtherKafkaPlugin:
         is_ours = fixturedef.argname == "blumfeld"
         if not isinstance(error, NeedsBlumfeldError) or (fixturedef.scope == "function" and not is_ours):
             return
-        markers = request.node.iter_markers("blumfeld") if is_ours else ()
+        markers = list(request.node.iter_markers("blumfeld")) if is_ours else []
+        configured_options = {name for name in ("like", "users") if request.config.getini(f"blumfeld_{name}")}
+        marker_options = {name for marker in markers for name in marker.kwargs}
+        if error._all_tests_error is not None and (not is_ours or configured_options - marker_options):
+            self._failures[error] = error._all_tests_error
+
         of_test = {name for marker in markers for name in marker.kwargs.get("settings", {})}
         if messages := [message for name, message in error._settings.items() if name not in of_test]:
             self._failures[error] = "\n".join(messages)

@@ -7,17 +7,17 @@ pytest imports this file in every run, so that it imports the rest of the packag
 from __future__ import annotations
 
 import os
-import re
 import time
 from collections.abc import Awaitable, Callable, Generator
+from contextlib import ExitStack
 from functools import wraps
 from inspect import iscoroutinefunction
-from pathlib import Path
 from typing import TYPE_CHECKING, Any, TypeVar
 
 import pytest
 
 from . import _uses_other_kafka
+from .waits import unfinished_waits
 
 if TYPE_CHECKING:
     from .broker import Blumfeld
@@ -27,8 +27,6 @@ if TYPE_CHECKING:
     AnyBlumfeld = TypeVar("AnyBlumfeld", bound=Blumfeld)
 
 FIXTURES = {"blumfeld", "blumfeld_session"}
-#: A fixture in the parameters of a function.
-PARAMETER = re.compile(rb"[(,]\s*blumfeld(_session)?\s*[,:)]")
 MARKER = (
     "blumfeld(topics, settings, schemas, users, tls, like, like_production, worst_case, brokers, controllers): the "
     "options of the broker or cluster for a test. Topics are added; tests with the same other options share a broker."
@@ -37,34 +35,53 @@ MARKER = (
 BROKERS: pytest.StashKey[Brokers] = pytest.StashKey()
 #: The broker or cluster that a test uses.
 USED: pytest.StashKey[Blumfeld] = pytest.StashKey()
+#: When the set-up of a test began, until the test has got its report.
+START_MS: pytest.StashKey[int] = pytest.StashKey()
+HAS_FAILED: pytest.StashKey[bool] = pytest.StashKey()
+#: Whether the running test has been given its data.
+HAS_TEST_BEGUN: pytest.StashKey[bool] = pytest.StashKey()
 #: What the broker knows about the failure of an async test.
 REASONS: pytest.StashKey[str] = pytest.StashKey()
 #: An explanation may take a second. When many tests fail, only the first ones get one.
 EXPLAIN_SECONDS = 20.0
 SECONDS_LEFT: pytest.StashKey[float] = pytest.StashKey()
-#: The warnings that the processes of pytest-xdist have sent.
-PROFILE_WARNINGS: pytest.StashKey[list[str]] = pytest.StashKey()
+#: The warnings about waits, and those that the processes of pytest-xdist have sent.
+WARNINGS: pytest.StashKey[list[str]] = pytest.StashKey()
 
 
 def pytest_addoption(parser: pytest.Parser) -> None:
     parser.addini("blumfeld_topics", "topics of the fixture blumfeld, as NAME or NAME:PARTITIONS", "linelist")
     parser.addini("blumfeld_settings", "Kafka's settings of the fixture blumfeld, as NAME=VALUE", "linelist")
-    parser.addini("blumfeld_before_each", "how the fixtures empty the broker: reset or clear", default="reset")
+    parser.addini("blumfeld_users", "users of the fixtures, as NAME:PASSWORD", "linelist")
+    parser.addini("blumfeld_before_each", "what the fixtures do before a test: reset (the default), restore or clear")
+    parser.addini("blumfeld_end_waits", "whether the waits of a passed test end with it, too", "bool", default=None)
     parser.addini("blumfeld_like", "like of the fixtures: the path of a profile, or a release such as kafka:2.8")
-    parser.addini("blumfeld_worst_case", "worst_case of the fixtures: true, false or a factor for the delays")
+    parser.addini("blumfeld_worst_case", "worst_case of the fixtures: true, false, a factor or names of delays")
 
 
 def pytest_configure(config: pytest.Config) -> None:
     config.addinivalue_line("markers", MARKER)
-    if (how := config.getini("blumfeld_before_each")) not in ("reset", "clear"):
-        raise pytest.UsageError(f"blumfeld_before_each is {how!r}; set it to reset or clear")
-    if topics := config.getini("blumfeld_topics"):
-        from .options import topics_of
+    before_each = config.getini("blumfeld_before_each")
+    if before_each not in ("", "reset", "restore", "clear"):
+        raise pytest.UsageError(
+            f"blumfeld_before_each is {before_each!r}; set it to reset or clear\n"
+            "To keep what the fixtures of several tests prepare, set it to restore"
+        )
 
-        try:
-            topics_of(topics)
-        except ValueError as error:
-            raise pytest.UsageError(f"blumfeld_topics: {error}") from error
+    try:
+        config.getini("blumfeld_end_waits")
+    except (TypeError, ValueError) as error:
+        raise pytest.UsageError(f"blumfeld_end_waits: {error}; set it to true or false") from error
+
+    if config.getini("blumfeld_topics") or config.getini("blumfeld_users"):
+        from .options import parse_users, topics_of
+
+        for name, parse in (("blumfeld_topics", topics_of), ("blumfeld_users", parse_users)):
+            try:
+                parse(config.getini(name))
+            except ValueError as error:
+                raise pytest.UsageError(f"{name}: {error}") from error
+
     if _uses_other_kafka():
         from .other_kafka import terminals
         from .pytest_other_kafka import OtherKafkaPlugin
@@ -82,7 +99,8 @@ def brokers_of(config: pytest.Config) -> Brokers:
         config.stash[BROKERS] = Brokers(
             config.getini("blumfeld_topics"),
             config.getini("blumfeld_settings"),
-            clears=config.getini("blumfeld_before_each") == "clear",
+            before_each=config.getini("blumfeld_before_each"),
+            users=config.getini("blumfeld_users"),
             worst_case=config.getini("blumfeld_worst_case") or None,
             like=config.getini("blumfeld_like") or None,
             root=config.rootpath,
@@ -90,60 +108,81 @@ def brokers_of(config: pytest.Config) -> Brokers:
     return config.stash[BROKERS]
 
 
-def pytest_pycollect_makemodule(module_path: Path, parent: pytest.Collector) -> None:
-    """Starts the broker before pytest imports the first file with a test that needs it."""
-    if _starts_early(parent.config) and PARAMETER.search(module_path.read_bytes()):
-        brokers_of(parent.config).start()
-
-
-def pytest_itemcollected(item: pytest.Item) -> None:
-    """Finds the tests that get the broker from a fixture in another file."""
-    if _starts_early(item.config):
-        _start_for(item)
-
-
 def pytest_collection_finish(session: pytest.Session) -> None:
-    if not session.config.option.collectonly:
-        for item in session.items:
-            _start_for(item)
+    """Starts the broker while earlier tests run. A worker of pytest-xdist does not know yet which tests it gets."""
+    config = session.config
+    if config.option.collectonly or config.getoption("setupplan", False) or hasattr(config, "workerinput"):
+        return
+    if any(_needs_default_broker(item) for item in session.items):
+        brokers_of(config).start()
 
 
-def _starts_early(config: pytest.Config) -> bool:
-    """With these options, pytest may not run the tests that it finds."""
-    option = config.option
-    return BROKERS not in config.stash and not (option.collectonly or option.keyword or option.markexpr)
+def _needs_default_broker(item: pytest.Item) -> bool:
+    fixture_names = FIXTURES.intersection(getattr(item, "fixturenames", ()))
+    if not fixture_names or any(marker.name in ("skip", "skipif", "xfail") for marker in item.iter_markers()):
+        return False
 
-
-def _start_for(item: pytest.Item) -> None:
-    if BROKERS not in item.config.stash and not FIXTURES.isdisjoint(getattr(item, "fixturenames", ())):
-        brokers_of(item.config).start()
+    option_names = {name for marker in item.iter_markers("blumfeld") for name in marker.kwargs}
+    return "blumfeld_session" in fixture_names or option_names <= {"topics"}
 
 
 @pytest.hookimpl(hookwrapper=True)
 def pytest_runtest_protocol(item: pytest.Item) -> Generator[None, None, None]:
+    unfinished_waits.begin_test()
     yield
+    _end_waits(item)
     if BROKERS in item.config.stash:
         item.config.stash[BROKERS].after_test()
 
 
-def _profile_warnings(config: pytest.Config) -> list[str]:
-    own = config.stash[BROKERS].profile_warnings() if BROKERS in config.stash else []
-    return list(dict.fromkeys([*own, *config.stash.get(PROFILE_WARNINGS, [])]))
+def _end_waits(item: pytest.Item) -> None:
+    end_waits_option = item.config.getini("blumfeld_end_waits")
+    for cancellation in unfinished_waits.end_test():
+        if end_waits_option or item.stash.get(HAS_FAILED, False):
+            cancellation.cancel()
+        elif end_waits_option is not False:
+            item.config.stash.setdefault(WARNINGS, []).append(
+                f"a wait_for outlived {item.nodeid}, and may have got the records of the next test; "
+                "set blumfeld_end_waits = true to end it, or false to confirm this"
+            )
+
+
+@pytest.hookimpl(tryfirst=True)
+def pytest_runtest_setup(item: pytest.Item) -> None:
+    item.stash[START_MS] = int(time.time() * 1000)
+    item.config.stash[HAS_TEST_BEGUN] = False
+
+
+@pytest.hookimpl(hookwrapper=True)
+def pytest_fixture_setup(fixturedef: Any, request: pytest.FixtureRequest) -> Generator[None, None, None]:
+    stash = request.config.stash
+    with ExitStack() as contexts:
+        if fixturedef.scope != "function":
+            contexts.enter_context(unfinished_waits.enclose_set_up())
+            # After `getfixturevalue` within a test, the data of the fixture is mixed with that of the test.
+            if BROKERS in stash and not stash.get(HAS_TEST_BEGUN, False):
+                contexts.enter_context(stash[BROKERS].enclose_set_up(fixturedef.argname, request.addfinalizer))
+        yield
+
+
+def _collect_warnings(config: pytest.Config) -> list[str]:
+    own = config.stash[BROKERS].list_warnings() if BROKERS in config.stash else []
+    return list(dict.fromkeys([*own, *config.stash.get(WARNINGS, [])]))
 
 
 def pytest_sessionfinish(session: pytest.Session) -> None:
-    getattr(session.config, "workeroutput", {})["blumfeld_profile"] = _profile_warnings(session.config)
+    getattr(session.config, "workeroutput", {})["blumfeld_warnings"] = _collect_warnings(session.config)
 
 
 @pytest.hookimpl(optionalhook=True)
 def pytest_testnodedown(node: Any) -> None:
-    sent = getattr(node, "workeroutput", {}).get("blumfeld_profile", [])
-    node.config.stash.setdefault(PROFILE_WARNINGS, []).extend(sent)
+    sent = getattr(node, "workeroutput", {}).get("blumfeld_warnings", [])
+    node.config.stash.setdefault(WARNINGS, []).extend(sent)
 
 
 def pytest_terminal_summary(terminalreporter: Any, config: pytest.Config) -> None:
-    """Shows the gaps of a profile even if all tests pass, when pytest hides the log."""
-    for line in _profile_warnings(config):
+    """Shows the warnings even if all tests pass, when pytest hides the log."""
+    for line in _collect_warnings(config):
         terminalreporter.write_line(f"Blumfeld: {line}")
 
 
@@ -178,8 +217,9 @@ def _emptied(item: pytest.Item, kind: type[AnyBlumfeld]) -> AnyBlumfeld:
     markers = [marker.kwargs for marker in item.iter_markers("blumfeld")]
     from .errors import BlumfeldError
 
+    item.config.stash[HAS_TEST_BEGUN] = True
     try:
-        kafka = brokers_of(item.config).emptied(kind, reversed(markers))
+        kafka = brokers_of(item.config).emptied(kind, reversed(markers), getattr(item, "fixturenames", ()))
     except BlumfeldError as error:
         raise pytest.fail.Exception(str(error), pytrace=False) from None
     used: Blumfeld = kafka
@@ -190,8 +230,9 @@ def _emptied(item: pytest.Item, kind: type[AnyBlumfeld]) -> AnyBlumfeld:
 @pytest.hookimpl(hookwrapper=True, tryfirst=True)
 def pytest_runtest_call(item: pytest.Item) -> Generator[None, None, None]:
     """Asks for the reasons within an async test, because its consumers stand still as soon as it has ended."""
+    item.config.stash[HAS_TEST_BEGUN] = True
     function = getattr(item, "obj", None)
-    if USED in item.stash and iscoroutinefunction(function):
+    if _find_broker(item) is not None and iscoroutinefunction(function):
         item.obj = _with_reasons(item, function)  # type: ignore[attr-defined]
     yield
 
@@ -216,7 +257,9 @@ def pytest_runtest_makereport(item: pytest.Item) -> Generator[None, Any, None]:
     """Adds what the broker knows about the failure to the report."""
     outcome = yield
     report = outcome.get_result()
-    if not report.failed or USED not in item.stash:
+    if report.failed:
+        item.stash[HAS_FAILED] = True
+    if not report.failed or START_MS not in item.stash or _find_broker(item) is None:
         return
     if REASONS in item.stash:
         text = item.stash[REASONS]
@@ -224,17 +267,30 @@ def pytest_runtest_makereport(item: pytest.Item) -> Generator[None, Any, None]:
         # If a fixture of an async test fails, its consumers stand still, and seem to be dead.
         text = _reasons(item, is_explained=not iscoroutinefunction(getattr(item, "obj", None)))
     # Only once, even if the fixtures of the test fail, too.
-    del item.stash[USED]
+    del item.stash[START_MS]
     if text:
         report.sections.append(("Blumfeld", text))
+
+
+def _find_broker(item: pytest.Item) -> Blumfeld | None:
+    if USED in item.stash:
+        return item.stash[USED]
+    if BROKERS in item.config.stash and "blumfeld_session" in getattr(item, "fixturenames", ()):
+        return item.config.stash[BROKERS].session_broker
+    return None
 
 
 def _reasons(item: pytest.Item, *, is_explained: bool = True) -> str:
     from .reasons import reasons
 
+    kafka = _find_broker(item)
+    assert kafka is not None
+    # Without a reset, the broker also knows the errors of earlier tests.
+    since_ms = None if USED in item.stash else item.stash.get(START_MS, None)
+
     stash = item.config.stash
     seconds = stash.setdefault(SECONDS_LEFT, EXPLAIN_SECONDS)
     started = time.monotonic()
-    text = reasons(item.stash[USED], seconds if is_explained else 0)
+    text = reasons(kafka, seconds if is_explained else 0, since_ms)
     stash[SECONDS_LEFT] -= time.monotonic() - started
     return text
