@@ -10,6 +10,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.Callable;
+import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -30,6 +31,8 @@ public class Blumfeld implements AutoCloseable {
     final BlumfeldBuilder options;
     /** Null in a subclass that has its own. */
     private final @Nullable Server server;
+    /** A test's timeout interrupts its wait before the report is written. */
+    volatile @Nullable Wait latestInterruptedWait;
 
     Blumfeld(BlumfeldBuilder options, @Nullable Server server) {
         this.options = options;
@@ -48,6 +51,11 @@ public class Blumfeld implements AutoCloseable {
 
     Server server() {
         return Objects.requireNonNull(server);
+    }
+
+    /** Whether {@link FailureReportListener} has to report on this failed test or class, which has the broker in a static field. */
+    boolean needsListenerReport(String testId) {
+        return false;
     }
 
     Control control() {
@@ -297,18 +305,34 @@ public class Blumfeld implements AutoCloseable {
 
     /** Waits until the function returns neither null nor false, and throws nothing. */
     public <T> T waitFor(Callable<? extends @Nullable T> condition, Duration timeout) {
+        AtomicReference<String> actualState = new AtomicReference<>("it has not returned");
+        try (Wait wait = new Wait(this, () -> "a function to return a true value; " + actualState.get())) {
+            T result = poll(condition, timeout, wait, actualState);
+            wait.throwIfEnded();
+            return result;
+        }
+    }
+
+    private static <T> T poll(
+            Callable<? extends @Nullable T> condition,
+            Duration timeout,
+            Wait wait,
+            AtomicReference<String> actualState) {
         long end = System.nanoTime() + timeout.toNanos();
         while (true) {
+            wait.throwIfEnded();
             Throwable thrown = null;
             try {
                 T result = condition.call();
                 if (result != null && !Boolean.FALSE.equals(result)) return result;
+                actualState.set("it returned " + result);
             } catch (InterruptedException e) {
-                throw interrupted(e);
+                throw wait.recordInterrupt(e);
             } catch (Exception | AssertionError e) {
                 RuntimeException skip = Skipping.causeOf(e);
                 if (skip != null) throw skip;
                 thrown = e;
+                actualState.set("it threw: " + e.getMessage());
             }
             if (System.nanoTime() >= end)
                 throw new BlumfeldException(
@@ -319,14 +343,9 @@ public class Blumfeld implements AutoCloseable {
             try {
                 Thread.sleep(POLL_MS);
             } catch (InterruptedException e) {
-                throw interrupted(e);
+                throw wait.recordInterrupt(e);
             }
         }
-    }
-
-    private static BlumfeldException interrupted(InterruptedException e) {
-        Thread.currentThread().interrupt();
-        return new BlumfeldException("interrupted while waiting for a condition", e);
     }
 
     /** Finds out why the consumers of a group get no records, or keep rebalancing. Takes one to several seconds. */

@@ -138,7 +138,8 @@ public final class BlumfeldBuilder {
 
     /**
      * Behaves like the cluster of a profile, or like a release of Apache Kafka from 0.11 to 4.4: {@code like("production.json")}
-     * or {@code like("kafka:2.8")}. A relative path begins in the working directory.
+     * or {@code like("kafka:2.8")}. A relative path begins in the working directory. By default, the variable
+     * {@code BLUMFELD_LIKE} decides.
      */
     public BlumfeldBuilder like(String profileOrRelease) {
         return flags("--like", profileOrRelease);
@@ -150,7 +151,7 @@ public final class BlumfeldBuilder {
     }
 
     /**
-     * Takes each step as late as Apache Kafka may, so that races show every time. By default, the variable
+     * Takes each step as late as Apache Kafka may, so that races show. By default, the variable
      * {@code BLUMFELD_WORST_CASE} decides.
      */
     public BlumfeldBuilder worstCase() {
@@ -159,7 +160,17 @@ public final class BlumfeldBuilder {
 
     /** Like {@link #worstCase()}, and multiplies its delays by up to 10. 0 turns the mode off, even if the variable is set. */
     public BlumfeldBuilder worstCase(double scale) {
-        return flags("--worst-case-scale=" + scale);
+        return replaceWorstCaseFlag("--worst-case-scale=" + scale);
+    }
+
+    /** Selects the delays by name, with the text of {@code BLUMFELD_WORST_CASE}: {@code worstCase("2,-election")}. */
+    public BlumfeldBuilder worstCase(String delays) {
+        return replaceWorstCaseFlag("--worst-case=" + (delays.isBlank() ? "false" : delays));
+    }
+
+    private BlumfeldBuilder replaceWorstCaseFlag(String flag) {
+        command.removeIf(argument -> argument.startsWith("--worst-case"));
+        return flags(flag);
     }
 
     /** Keeps the data in this directory. By default, the data is temporary. */

@@ -1,5 +1,6 @@
 package io.blumfeld;
 
+import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /** The broker cannot start, or has refused an operation. The message says what to do. */
@@ -7,6 +8,8 @@ public class BlumfeldException extends RuntimeException {
     private static final long serialVersionUID = 1L;
 
     private final String code;
+    /** The error as the control interface has sent it. */
+    transient Map<String, Object> fields = Map.of();
 
     BlumfeldException(String message) {
         this(message, "failed", null);

@@ -47,9 +47,28 @@ public abstract class Condition<T> {
     }
 
     Map<String, Object> met(Blumfeld kafka, Duration timeout) {
-        List<Object> whole = new ArrayList<>(parameters);
-        whole.addAll(List.of("timeoutMs", timeout.toMillis()));
-        return kafka.control().get("wait", whole.toArray());
+        Control control = kafka.control().with(parameters.toArray());
+        // With BLUMFELD_KAFKA, the turn belongs to the thread that first needs the address.
+        kafka.bootstrapServers();
+
+        try (Wait wait = new Wait(kafka, () -> describe(control))) {
+            return wait.awaitResponse(() -> control.get("wait", "timeoutMs", timeout.toMillis()));
+        }
+    }
+
+    /** Returns what a wait is for, and what is there now. */
+    private String describe(Control control) {
+        String arguments = Control.given(parameters.toArray()).toString();
+        // A new wait knows nothing of the requests that the first one has seen.
+        if (this instanceof NextRequest) return arguments;
+
+        try {
+            control.get("wait", "timeoutMs", 0);
+            return arguments + "; the condition is met by now";
+        } catch (BlumfeldException e) {
+            return e.fields.getOrDefault("awaited", arguments) + "; "
+                    + e.fields.getOrDefault("actualState", e.getMessage());
+        }
     }
 
     abstract T waitFor(Blumfeld kafka, Duration timeout);
@@ -106,6 +125,12 @@ public abstract class Condition<T> {
         /** The group has exactly this number of members. */
         public GroupState members(int members) {
             and("members", members);
+            return this;
+        }
+
+        /** The group's consumers have a position in each of their partitions, and so get the next record. */
+        public GroupState ready() {
+            and("ready", true);
             return this;
         }
 

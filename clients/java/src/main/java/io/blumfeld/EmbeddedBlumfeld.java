@@ -70,6 +70,9 @@ public @interface EmbeddedBlumfeld {
     /** The argument of {@link BlumfeldBuilder#worstCase(double)}. It overrides {@link #worstCase}. */
     double worstCaseScale() default Double.NaN;
 
+    /** The argument of {@link BlumfeldBuilder#worstCase(String)}, such as {@code "2,-election"}. It turns the mode on. */
+    String worstCaseDelays() default "";
+
     /** The same as {@link #brokers}. */
     int value() default 1;
 

@@ -40,6 +40,8 @@ final class EmbeddedBlumfeldBroker {
     /** The values that the system properties had before. */
     private final Map<String, @Nullable String> replaced = new HashMap<>();
 
+    private volatile @Nullable SetUpSnapshot setUpSnapshot;
+
     /** Starts the broker, and returns at once. */
     EmbeddedBlumfeldBroker(EmbeddedBlumfeld options, UnaryOperator<String> placeholders) {
         this.options = options;
@@ -65,9 +67,17 @@ final class EmbeddedBlumfeldBroker {
         for (String topic : options.topics()) addTopic(builder, topic, hasOtherDefault);
         for (String setting : options.settings()) builder.flags("--override", placeholders.apply(setting));
         for (String schema : options.schemas()) builder.flags("--schema", placeholders.apply(schema));
-        if (!Double.isNaN(options.worstCaseScale())) builder.worstCase(options.worstCaseScale());
-        else if (options.worstCase()) builder.worstCase();
+        applyWorstCase(builder);
         kafka = builder.start();
+    }
+
+    private void applyWorstCase(BlumfeldBuilder builder) {
+        String delays = placeholders.apply(options.worstCaseDelays());
+        boolean hasScale = !Double.isNaN(options.worstCaseScale());
+
+        if (!delays.isBlank()) builder.worstCase(hasScale ? options.worstCaseScale() + "," + delays : delays);
+        else if (hasScale) builder.worstCase(options.worstCaseScale());
+        else if (options.worstCase()) builder.worstCase();
     }
 
     static boolean isPresent(String className) {
@@ -160,8 +170,8 @@ final class EmbeddedBlumfeldBroker {
     void beforeEach() {
         if (options.clearBeforeEach()) kafka.clear();
         if (options.clearBeforeEach() || !options.resetBeforeEach()) return;
-        if (kafka.snapshots().stream().anyMatch(one -> one.name().equals(SNAPSHOT))) kafka.restore(SNAPSHOT);
-        else kafka.snapshot(SNAPSHOT);
+        if (setUpSnapshot == null) setUpSnapshot = new SetUpSnapshot(kafka, SNAPSHOT);
+        else setUpSnapshot.restore();
     }
 
     void stop() {

@@ -1,5 +1,6 @@
 package io.blumfeld;
 
+import java.time.Instant;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -7,7 +8,10 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 import org.springframework.beans.factory.support.DefaultListableBeanFactory;
+import org.springframework.context.ApplicationEvent;
+import org.springframework.context.ApplicationListener;
 import org.springframework.context.ConfigurableApplicationContext;
+import org.springframework.context.event.ContextClosedEvent;
 import org.springframework.core.annotation.AnnotatedElementUtils;
 import org.springframework.core.env.EnumerablePropertySource;
 import org.springframework.test.context.ContextConfigurationAttributes;
@@ -55,7 +59,9 @@ final class EmbeddedBlumfeldCustomizer implements ContextCustomizer {
         context.getEnvironment().getPropertySources().addFirst(new AddressProperties(addresses));
         DefaultListableBeanFactory beans = (DefaultListableBeanFactory) context.getBeanFactory();
         beans.registerSingleton("blumfeld", kafka);
-        beans.registerDisposableBean("blumfeld", broker::stop);
+        BrokerStopper stopper = new BrokerStopper(broker);
+        context.addApplicationListener(stopper);
+        beans.registerDisposableBean("blumfeld", stopper::stop);
         beans.registerSingleton(EmbeddedBlumfeldBroker.class.getName(), broker);
         if (EmbeddedBlumfeldBroker.HAS_SPRING_KAFKA)
             context.addBeanFactoryPostProcessor(factory -> addEmbeddedKafka(factory, broker));
@@ -72,6 +78,34 @@ final class EmbeddedBlumfeldCustomizer implements ContextCustomizer {
         // As a system property, it would override the files of other contexts that start at the same time.
         broker.systemProperties.remove(EmbeddedBlumfeldBroker.BOOT_PROPERTY);
         broker.setSystemProperties();
+    }
+
+    /** A context that cannot start stops its broker before any test learns of the failure, so the report is printed here. */
+    private static final class BrokerStopper implements ApplicationListener<ApplicationEvent> {
+        private static final String BOOT_FAILURE_EVENT =
+                "org.springframework.boot.context.event.ApplicationFailedEvent";
+
+        private final EmbeddedBlumfeldBroker broker;
+        /** A failed refresh destroys the beans without closing the context. */
+        private volatile boolean isContextClosed;
+        /** Spring Boot's runners fail after the refresh. */
+        private volatile boolean hasBootFailed;
+
+        BrokerStopper(EmbeddedBlumfeldBroker broker) {
+            this.broker = broker;
+        }
+
+        @Override
+        public void onApplicationEvent(ApplicationEvent event) {
+            if (event instanceof ContextClosedEvent) isContextClosed = true;
+            if (event.getClass().getName().equals(BOOT_FAILURE_EVENT)) hasBootFailed = true;
+        }
+
+        void stop() {
+            if (hasBootFailed || !isContextClosed)
+                FailureReport.print(broker.kafka, "the start of the application context", Instant.EPOCH);
+            broker.stop();
+        }
     }
 
     /** Waits for the broker only when the application reads an address, so that both start at the same time. */

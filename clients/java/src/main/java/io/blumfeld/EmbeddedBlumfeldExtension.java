@@ -14,6 +14,7 @@ import org.junit.jupiter.api.extension.ExecutionCondition;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.extension.ExtensionContext;
 import org.junit.jupiter.api.extension.ExtensionContext.Namespace;
+import org.junit.jupiter.api.extension.LifecycleMethodExecutionExceptionHandler;
 import org.junit.jupiter.api.extension.ParameterContext;
 import org.junit.jupiter.api.extension.ParameterResolver;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -29,6 +30,7 @@ final class EmbeddedBlumfeldExtension
                 ParameterResolver,
                 BeforeEachCallback,
                 TestExecutionExceptionHandler,
+                LifecycleMethodExecutionExceptionHandler,
                 AfterTestExecutionCallback,
                 AfterEachCallback {
     private static final Namespace NAMESPACE = Namespace.create(EmbeddedBlumfeldExtension.class);
@@ -143,6 +145,16 @@ final class EmbeddedBlumfeldExtension
     @Override
     public void handleTestExecutionException(ExtensionContext context, Throwable thrown) throws Throwable {
         throw Skipping.unwrapped(thrown);
+    }
+
+    @Override
+    public void handleBeforeAllMethodExecutionException(ExtensionContext context, Throwable thrown) throws Throwable {
+        if (!FailureReport.isWanted(thrown)) throw thrown;
+
+        Running running = running(context);
+        if (running != null) FailureReport.print(running.broker.kafka, context.getDisplayName(), Instant.EPOCH);
+        else if (HAS_SPRING) EmbeddedBlumfeldListener.CLASSES_WITH_FAILED_SET_UP.add(context.getRequiredTestClass());
+        throw thrown;
     }
 
     /** Runs before the {@code @AfterEach} methods, which may stop the consumers that the report explains. */

@@ -2,6 +2,7 @@ package io.blumfeld;
 
 import java.time.Instant;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import org.springframework.core.Ordered;
 import org.springframework.test.annotation.DirtiesContext.HierarchyMode;
@@ -11,6 +12,8 @@ import org.springframework.test.context.TestExecutionListener;
 /** Resets or clears the broker of an {@link EmbeddedBlumfeld} before each test if the user wants it, and reports on failed tests. */
 final class EmbeddedBlumfeldListener implements TestExecutionListener {
     private static final String START = "blumfeld.start";
+    /** Spring does not tell its listeners that a {@code @BeforeAll} method has failed. */
+    static final Set<Class<?>> CLASSES_WITH_FAILED_SET_UP = ConcurrentHashMap.newKeySet();
 
     /** Loads the context before Spring's own listeners do, which would fail a test that has to be skipped on another Kafka. */
     static final class First implements TestExecutionListener, Ordered {
@@ -57,7 +60,11 @@ final class EmbeddedBlumfeldListener implements TestExecutionListener {
 
     @Override
     public void afterTestClass(TestContext test) {
+        boolean hasSetUpFailed = CLASSES_WITH_FAILED_SET_UP.remove(test.getTestClass());
         if (!hasBroker(test) || !test.hasApplicationContext()) return;
+
+        if (hasSetUpFailed)
+            FailureReport.print(brokerOf(test).kafka, test.getTestClass().getSimpleName(), Instant.EPOCH);
         brokerOf(test).restoreSystemProperties();
         // A cached context would keep the turn, and its listeners would read the records of the next class.
         if (OtherKafka.IS_SELECTED) test.markApplicationContextDirty(HierarchyMode.EXHAUSTIVE);

@@ -26,11 +26,24 @@ final class FailureReport {
         return thrown != null && !ABORTED.contains(thrown.getClass().getName());
     }
 
+    /** If a broker cannot start, its own exception says why. */
+    private static boolean hasStarted(Blumfeld kafka) {
+        try {
+            kafka.bootstrapServers();
+            return true;
+        } catch (RuntimeException e) {
+            return false;
+        }
+    }
+
     /** {@code start} is the time at which the test began. */
     static void print(Blumfeld kafka, String test, Instant start) {
+        if (!hasStarted(kafka)) return;
+
         List<String> lines = new ArrayList<>();
         long fromNanos = System.nanoTime();
         try {
+            lines.addAll(Wait.formatReportLines(kafka, start));
             long explainMs = Math.max(0, EXPLAIN_MS_LEFT.get());
             Map<String, Object> report =
                     kafka.control().get("report", "sinceMs", start.toEpochMilli(), "explainMs", explainMs);

@@ -33,6 +33,10 @@ public final class Fault implements AutoCloseable {
                 .filter(one -> states.stream().anyMatch(own -> idOf(own).equals(idOf(one))));
     }
 
+    Object getId() {
+        return idOf(states.get(0));
+    }
+
     private static List<Object> idOf(Map<String, Object> state) {
         return List.of(state.get("broker"), state.get("id"));
     }

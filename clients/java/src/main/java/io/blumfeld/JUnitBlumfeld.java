@@ -8,6 +8,7 @@ import java.util.HashSet;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentLinkedDeque;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -51,6 +52,10 @@ final class JUnitBlumfeld extends Blumfeld
     private final Map<String, TestClass> classes = new HashMap<>();
     /** Whether classes that run in parallel use this broker. */
     private boolean isShared;
+    /** Whether code outside the tests, such as a static initializer, may have prepared data. */
+    private boolean wasCalledBeforeTests;
+    /** The unique ids of the failed tests and classes that have got their report. */
+    private final Set<String> reportedTestIds = ConcurrentHashMap.newKeySet();
 
     /** Test classes return to their data before each test. */
     private static final class TestClass {
@@ -58,7 +63,9 @@ final class JUnitBlumfeld extends Blumfeld
         int depth;
         /** Null: the broker is reset. */
         @Nullable
-        String snapshot;
+        SetUpSnapshot snapshot;
+        /** Whether the class has a set-up whose faults, forks and recorded requests stay, too. */
+        boolean hasSetUpMethods;
 
         boolean hasStarted;
     }
@@ -110,6 +117,7 @@ final class JUnitBlumfeld extends Blumfeld
     private void acquire() {
         if (process != null) return;
         process = options.launch();
+        wasCalledBeforeTests = false;
         isUsed = false;
     }
 
@@ -118,7 +126,13 @@ final class JUnitBlumfeld extends Blumfeld
         if (process == null)
             throw new BlumfeldException(
                     "the broker runs only during tests; is its field annotated with @RegisterExtension?");
+        if (!isUsed) wasCalledBeforeTests = true;
         return process;
+    }
+
+    @Override
+    synchronized boolean needsListenerReport(String testId) {
+        return !reportedTestIds.remove(testId) && process != null;
     }
 
     /** Is called twice for a nested class that inherits the same field as its enclosing class. */
@@ -128,13 +142,20 @@ final class JUnitBlumfeld extends Blumfeld
         acquire();
         TestClass enclosing = classOf(context);
         TestClass next = new TestClass();
+        Class<?> testClass = context.getRequiredTestClass();
+        next.hasSetUpMethods = !extensionsOf(testClass).isEmpty() || hasBeforeAll(testClass);
         if (enclosing != null) {
+            // A class may have a set-up, and only nested tests.
+            if (!enclosing.hasStarted && wasCalledBeforeTests && returnsToData(context)) saveData(enclosing);
+            enclosing.hasStarted = true;
             next.depth = enclosing.depth + 1;
             next.snapshot = enclosing.snapshot;
+            next.hasSetUpMethods |= enclosing.hasSetUpMethods;
         }
         if (classes.size() > next.depth) isShared = true;
         if (enclosing != null) returnToData(enclosing);
         classes.put(context.getUniqueId(), next);
+        context.getStore(NAMESPACE).put(this, Instant.now());
         try {
             awaitTurn();
         } catch (RuntimeException e) {
@@ -145,7 +166,7 @@ final class JUnitBlumfeld extends Blumfeld
 
     /** Tests must not run while another fixture has the Kafka of BLUMFELD_KAFKA, or if it cannot have the options. */
     private void awaitTurn() {
-        if (OtherKafka.IS_SELECTED) server().addresses();
+        if (OtherKafka.IS_SELECTED && process != null) process.addresses();
     }
 
     /** Returns the innermost running class around a test or a class. */
@@ -159,26 +180,40 @@ final class JUnitBlumfeld extends Blumfeld
         acquire();
         awaitTurn();
         context.getStore(NAMESPACE).put(this, Instant.now());
-        Class<?> testClass = context.getRequiredTestClass();
-        boolean isReset = options.resetBeforeEach == null ? !hasApplication(testClass) : options.resetBeforeEach;
         TestClass current = classOf(context);
         if (current == null || isShared || isParallel(context)) return;
         if (options.clearBeforeEach) clear();
-        if (options.clearBeforeEach || !isReset) return;
+        if (!returnsToData(context)) return;
         if (current.hasStarted) {
             returnToData(current);
-        } else if (!extensionsOf(testClass).isEmpty() || hasBeforeAll(testClass)) {
-            current.snapshot = "before-each-" + (current.depth + 1);
-            snapshot(current.snapshot);
+        } else if (wasCalledBeforeTests || current.hasSetUpMethods) {
+            saveData(current);
         }
         current.hasStarted = true;
         isUsed = true;
     }
 
+    private boolean returnsToData(ExtensionContext context) {
+        if (options.clearBeforeEach || isShared || isParallel(context)) return false;
+        return options.resetBeforeEach == null
+                ? !hasApplication(context.getRequiredTestClass())
+                : options.resetBeforeEach;
+    }
+
+    private void saveData(TestClass testClass) {
+        testClass.snapshot = new SetUpSnapshot(this, "before-each-" + (testClass.depth + 1));
+        wasCalledBeforeTests = false;
+    }
+
     private void returnToData(TestClass testClass) {
         if (!isUsed || isShared) return;
-        if (testClass.snapshot == null) reset();
-        else restore(testClass.snapshot);
+
+        if (testClass.snapshot == null) {
+            reset();
+        } else {
+            if (!testClass.hasSetUpMethods) control().post("undo");
+            testClass.snapshot.restore();
+        }
         isUsed = false;
     }
 
@@ -220,7 +255,10 @@ final class JUnitBlumfeld extends Blumfeld
     private void reportFailure(ExtensionContext context) {
         if (!FailureReport.isWanted(context.getExecutionException().orElse(null))) return;
         Instant start = context.getStore(NAMESPACE).remove(this, Instant.class);
-        if (start != null) FailureReport.print(this, context.getDisplayName(), start);
+        if (start == null) return;
+
+        reportedTestIds.add(context.getUniqueId());
+        FailureReport.print(this, context.getDisplayName(), start);
     }
 
     /** Also reports failures of {@code @BeforeEach} methods, after which the test does not run. */
@@ -240,8 +278,10 @@ final class JUnitBlumfeld extends Blumfeld
         if (classes.isEmpty()) close();
     }
 
+    /** Also reports failures of {@code @BeforeAll} methods. */
     @Override
     public void afterAll(ExtensionContext context) {
+        reportFailure(context);
         if (finish(context)) IdleBrokers.of(context).add(this);
     }
 
@@ -289,6 +329,7 @@ final class JUnitBlumfeld extends Blumfeld
         else if (isCached) returnToData(finished);
         else reset();
         isUsed = false;
+        wasCalledBeforeTests = false;
     }
 
     @Override

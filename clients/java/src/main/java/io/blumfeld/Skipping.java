@@ -23,7 +23,10 @@ final class Skipping {
     static RuntimeException errorOf(String message, Map<String, Object> fields) {
         String code = (String) fields.get("code");
         if (code.equals(CODE)) NEEDS.put(message, (String) fields.getOrDefault("need", "Blumfeld"));
-        return errorOf(message, code);
+
+        RuntimeException error = errorOf(message, code);
+        if (error instanceof BlumfeldException) ((BlumfeldException) error).fields = fields;
+        return error;
     }
 
     /** Returns a noun such as {@code faults}, or null if the test was skipped for another reason. */

@@ -82,6 +82,11 @@ public abstract class StartableBlumfeld<T extends StartableBlumfeld<T>> extends 
     }
 
     @Override
+    boolean needsListenerReport(String testId) {
+        return isRunning();
+    }
+
+    @Override
     Server server() {
         Blumfeld current = running;
         if (current != null) return current.server();

@@ -54,8 +54,18 @@ class OtherKafkaTest {
     }
 
     @Test
-    void skipsEachTestWhoseOptionsNeedBlumfeld() {
-        run(0, 3, WithUser.class, WithCluster.class);
+    void skipsEachTestOfACluster() {
+        run(0, 2, WithCluster.class);
+    }
+
+    @Test
+    void anOptionOfAllTestsIsAnError() {
+        SummaryGeneratingListener listener = new SummaryGeneratingListener();
+        launch(listener, WithUser.class);
+
+        String message =
+                listener.getSummary().getFailures().get(0).getException().getMessage();
+        assertTrue(message.contains("the option users needs Blumfeld"), message);
     }
 
     abstract static class Base {

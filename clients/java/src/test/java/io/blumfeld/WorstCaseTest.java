@@ -17,16 +17,23 @@ class WorstCaseTest {
     @EmbeddedBlumfeld(worstCaseScale = 0.5)
     static class Shorter {}
 
+    @EmbeddedBlumfeld(worstCaseScale = 2, worstCaseDelays = "rebalance")
+    static class Selected {}
+
     @Test
     void isAnAttributeOfTheAnnotation() throws Exception {
         assertEquals("3000", rebalanceDelayOf(embedded(Usual.class)));
         assertEquals("1500", rebalanceDelayOf(embedded(Shorter.class)));
+        assertEquals("6000", rebalanceDelayOf(embedded(Selected.class)));
     }
 
     @Test
     void theBuilderOverridesTheVariable() throws Exception {
         assertEquals("6000", rebalanceDelayOf(withVariable(Blumfeld.broker())));
         assertEquals("0", rebalanceDelayOf(withVariable(Blumfeld.broker().worstCase(0))));
+        assertEquals(
+                "0",
+                rebalanceDelayOf(withVariable(Blumfeld.broker().worstCase(3).worstCase("-rebalance"))));
     }
 
     private static Blumfeld embedded(Class<?> test) {
