@@ -2,8 +2,9 @@
  * The entry point of the package's `bin`: runs the command's parts from the code caches made at build time, because compiling
  * takes longer than the rest of the startup.
  *
- * A cache is valid only for the source that it was made from, and for the same version of V8. V8 itself compares only the length
- * of the source, so the launcher also compares a hash. If there is no valid cache, V8 compiles the source as usual.
+ * A cache is valid only for the source that it was made from, and for the same build of Node.js. V8 itself compares only the
+ * length of the source and its own version, and crashes on the cache of another release of Node.js with that version. So the
+ * launcher also compares a mark. If there is no valid cache, V8 compiles the source as usual.
  */
 import { closeSync, fstatSync, openSync, readSync } from 'node:fs';
 import { join } from 'node:path';
@@ -11,7 +12,10 @@ import { Script } from 'node:vm';
 import { type Run, requireFrom } from './part-registry.ts';
 
 /** Length of a hexadecimal SHA-256 hash. A source ends with its hash, and its code cache begins with the same hash. */
-const MARK_LENGTH = 64;
+const HASH_LENGTH = 64;
+const NODE_BUILD = `${process.platform} ${process.arch} ${Object.values(process.versions).join()}`;
+/** V8 copies a cache that does not begin at a multiple of 8 bytes. */
+const MARK_LENGTH = Math.ceil((HASH_LENGTH + NODE_BUILD.length) / 8) * 8;
 
 /** A part that was run. */
 export interface Compiled {
@@ -29,7 +33,7 @@ export function runCompiled(folder: string, require: NodeJS.Require): readonly C
   const required = requireFrom(folder, require, (id) => {
     const filename = join(folder, id);
     const source = read(filename, (bytes) => bytes.toString('latin1'));
-    const mark = source.slice(-MARK_LENGTH);
+    const mark = (source.slice(-HASH_LENGTH) + NODE_BUILD).padEnd(MARK_LENGTH);
     const scriptOf = (cachedData?: Buffer): Script => new Script(source, { filename, ...(cachedData && { cachedData }) });
     const script = compiledBy(scriptOf, cacheOf(filename), mark) ?? scriptOf();
     compiled.push({ filename, mark, script });

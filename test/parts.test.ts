@@ -1,4 +1,5 @@
 /** Tests which parts of the package are loaded on every startup, and which only if the settings need them. */
+import { execFileSync } from 'node:child_process';
 import { mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { tmpdir } from 'node:os';
@@ -40,6 +41,21 @@ describe('the parts of the package', function () {
     const cache = readFileSync(join(PARTS, 'shared.cache'), 'latin1');
     // This text is only in the function `thisProcess`, which runs when the broker locks its data directory.
     expect(cache).to.include('/proc/sys/kernel/random/boot_id');
+  });
+
+  it('use their code caches only on the release of Node.js that has made them', () => {
+    const isCacheUsedOn = (release: string): boolean => {
+      const program = `
+        Object.defineProperty(process.versions, 'node', { value: '${release}' });
+        process.argv = ['node', 'blumfeld', '--version'];
+        import('./build/packaging/launcher.js').then(({ runCompiled }) => {
+          const [{ script }] = runCompiled(path.resolve('${PARTS}'), require);
+          if (script.cachedDataRejected === false) console.log('cache used');
+        });`;
+      return execFileSync(process.execPath, ['--eval', program]).includes('cache used');
+    };
+
+    expect([process.versions.node, '20.0.0'].map(isCacheUsedOn)).to.deep.equal([true, false]);
   });
 
   it('load the Kafka client only for commands that need it', () => {
