@@ -339,6 +339,7 @@ function appendBatch(
 
   const { result } = attempt;
   if (result.ok) {
+    context.partitions.trafficHooks.onClientAppend?.(partition, records, result);
     const partitionResponse = buildProduceSuccess(index, result);
     produceState.isIdempotent ||= isIdempotent(records);
     if (acks !== 0) {

@@ -230,6 +230,9 @@ export async function composeBroker(options: ComposeBrokerOptions): Promise<Runn
     );
     watchSchemaValidationConfigs({ services, getInternalDispatch, remoteBrokers });
 
+    // The worst case explains its harm also if no requests are recorded.
+    const harmModule = worstCase && (await import('../lab/harm/harm-observer.ts'));
+
     await listeners.reopen();
     const serve = (): void => listeners.serve(createClientDispatch(), services.quotas);
     // Followers have to fetch the schemas of a profile. Without them, no client sees the broker
@@ -281,7 +284,7 @@ export async function composeBroker(options: ComposeBrokerOptions): Promise<Runn
       }
     };
 
-    return {
+    const runningBroker: RunningBroker = {
       listeners: isBroker(settings)
         ? clientListeners
         : [controllerListener?.boundListener ?? UNBOUND_LISTENER],
@@ -305,6 +308,8 @@ export async function composeBroker(options: ComposeBrokerOptions): Promise<Runn
       },
       stop,
     };
+    harmModule?.observeHarms(runningBroker);
+    return runningBroker;
   } catch (error) {
     await runCleanups(cleanups);
     throw error;

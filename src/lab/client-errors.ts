@@ -118,6 +118,8 @@ const toStructArray = (value: unknown): readonly Struct[] =>
   Array.isArray(value) && typeof value[0] === 'object' ? (value as Struct[]) : [];
 
 export class ClientErrors {
+  /** Runs at each reset, restore and clear, while the errors are still known. */
+  onBeforeClear: (() => void) | undefined;
   readonly #clock: Clock;
   /** By kind of subject, the latest last. */
   readonly #errorsByResourceKind = new Map<string, Map<string, ClientError>>();
@@ -145,6 +147,7 @@ export class ClientErrors {
   }
 
   clear(): void {
+    this.onBeforeClear?.();
     this.#denials.clear();
     this.#errorsByResourceKind.clear();
     for (const [key, { hasUsedAdvertisedAddress }] of this.#closedConnections) {
@@ -282,13 +285,18 @@ export class ClientErrors {
   }
 }
 
-export function setAndEvictOldest<T>(entries: Map<string, T>, key: string, entry: T): void {
+export function setAndEvictOldest<T>(
+  entries: Map<string, T>,
+  key: string,
+  entry: T,
+  maxEntries = MAX_ENTRIES,
+): void {
   // A map keeps the order of insertion, so this makes an existing key the newest.
   entries.delete(key);
   entries.set(key, entry);
 
   const [oldestKey = key] = entries.keys();
-  if (entries.size > MAX_ENTRIES) entries.delete(oldestKey);
+  if (entries.size > maxEntries) entries.delete(oldestKey);
 }
 
 export function describeClient(peer: Peer, clientId: string): ClientDescription {
@@ -401,4 +409,17 @@ function extractRequestValues(request: Struct, { topic, topicId, partition }: Er
     assignors: toOptionalText(request['serverAssignor'] ?? assignors.join(', ')),
     offset: toOptionalNumber(fetchPartition?.['fetchOffset']),
   };
+}
+
+export function isErrorOfResource(error: ErrorLocation, resource: ErrorLocation): boolean {
+  const identityFields = [
+    error.topic === undefined ? 'topicId' : 'topic',
+    'partition',
+    'groupId',
+    'transactionalId',
+  ] as const;
+  return identityFields.every(
+    (name) =>
+      error[name] === undefined || resource[name] === undefined || error[name] === resource[name],
+  );
 }

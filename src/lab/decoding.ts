@@ -47,7 +47,11 @@ export async function decodeResponseBody(
   responseChunks: readonly Chunk[],
 ): Promise<Struct> {
   const buffers = await Promise.all(responseChunks.map(readChunkBytes));
-  const reader = new Reader(Buffer.concat(buffers));
+  return decodeResponseBytes(header, Buffer.concat(buffers));
+}
+
+export function decodeResponseBytes(header: ParsedRequestHeader, frame: Buffer): Struct {
+  const reader = new Reader(frame);
   reader.position = getResponseBodyPosition(header.servedApi.api, header.apiVersion);
   return getApiCodec(header).readResponse(reader, header.apiVersion) as unknown as Struct;
 }

@@ -12,7 +12,7 @@ import { sumClearedOffsets, getLastClearTimeMs } from './clearing/lagging-consum
 import { findThrottlingCauses, findClientErrorCauses } from './explain/clients.ts';
 import { explainConsumersStartedAtEnd } from './explain/late-readers.ts';
 import { sampleGroupMemberActivity } from './explain/members.ts';
-import { withRaceConditionCauses } from './explain/races.ts';
+import { addHarmCause, type BrokerExplanation, withObservedHarm } from './explain/harms.ts';
 import {
   runDiagnosis,
   validateExplainQuestion,
@@ -41,6 +41,17 @@ export async function explain(
   runningBroker: RunningBroker,
   sleep: SleepFunction,
   requests: readonly RecordedRequest[],
+): Promise<BrokerExplanation> {
+  const explanation = await diagnoseWithoutHarm(question, runningBroker, sleep, requests);
+  return withObservedHarm(explanation, question, runningBroker);
+}
+
+/** For a report, which lists the harm as it was when the test failed. */
+export async function diagnoseWithoutHarm(
+  question: Question,
+  runningBroker: RunningBroker,
+  sleep: SleepFunction,
+  requests: readonly RecordedRequest[],
 ): Promise<Explanation> {
   validateExplainQuestion(question);
 
@@ -54,7 +65,7 @@ export async function explain(
   }
 
   const kafka = createInProcessClient(runningBroker);
-  const explanation = await runDiagnosis(
+  return runDiagnosis(
     question,
     new DiagnosisContext(kafka, createBrokerDiagnostics(runningBroker, kafka, sleep, requests)),
     {
@@ -62,12 +73,11 @@ export async function explain(
       reviseCauses: (causes) => attributeCausesToBrokerReset(question, causes, runningBroker),
     },
   );
-  return withRaceConditionCauses(explanation, question, runningBroker);
 }
 
 /**
  * The answer of a broker that is not the coordinator: only the errors that it has sent to clients,
- * and their races.
+ * and what it has seen of them.
  */
 export async function explainErrorsSentToClients(
   question: Question,
@@ -77,7 +87,7 @@ export async function explainErrorsSentToClients(
   const causes = await findClientErrorCauses(question, runningBroker, kafka);
   // 'told': the evidence is an error that a client has received.
   const errorCauses = causes.filter(({ basis }) => basis === 'told');
-  return withRaceConditionCauses(buildExplanation(errorCauses), question, runningBroker);
+  return withObservedHarm(buildExplanation(errorCauses), question, runningBroker);
 }
 
 function createBrokerDiagnostics(
@@ -159,7 +169,16 @@ export const isCoordinatedByOtherBroker = (question: Question, services: BrokerS
  * Merges the explanations of several brokers. A certain cause of one broker makes the doubts of the
  * others unnecessary.
  */
-export function mergeExplanations(explanations: readonly Explanation[]): Explanation {
+export function mergeExplanations(explanations: readonly BrokerExplanation[]): Explanation {
+  const explanation = mergeCauses(explanations);
+  const observations = explanations.flatMap(
+    (brokerExplanation) => brokerExplanation.observations ?? [],
+  );
+  const question = observations[0]?.question;
+  return question === undefined ? explanation : addHarmCause(explanation, question, observations);
+}
+
+function mergeCauses(explanations: readonly Explanation[]): Explanation {
   const certainExplanations = explanations.filter(
     ({ checked: completedChecks, causes }) =>
       completedChecks === undefined && causes.some(({ basis }) => basis !== 'guess'),

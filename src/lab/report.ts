@@ -15,7 +15,9 @@ import {
   toIncompleteReportReason,
   findLikelyCause,
 } from './report/likely-cause.ts';
-import { createRaceLister } from './report/races.ts';
+import { diagnoseWithoutHarm } from './explain.ts';
+import { observeHarms } from './harm/harm-observer.ts';
+import { rateRace } from './report/races.ts';
 import {
   MAX_REPORTED_ERRORS,
   type TestFailureReport,
@@ -23,6 +25,7 @@ import {
   mergeReportParts,
 } from './report/text.ts';
 import { getUncheckedAclWarnings } from './report/unchecked-rights.ts';
+import { describeRecordedRisks } from './review/recorded-risks.ts';
 import type { RecordedRequest } from './requests/recorded-request.ts';
 
 export interface ReportOptions {
@@ -62,8 +65,9 @@ export async function buildBrokersReport(
       toIncompleteReportReason,
     ),
   );
+  const risksPromise = collectRisks(laboratories, options).catch(toIncompleteReportReason);
   const partsOfBrokers = await Promise.all(partsPromises);
-  return mergeReportParts(partsOfBrokers.flat());
+  return mergeReportParts([...partsOfBrokers.flat(), await risksPromise]);
 }
 
 /**
@@ -116,12 +120,11 @@ async function collectReportParts(
   // A laboratory holds the test tools of one broker: faults, recorded requests, explanations.
   const laboratory = await laboratoryPromise;
   const { running: runningBroker, services } = laboratory;
-  const { sinceMs: startMs = 0, explainMs } = options;
-  // A virtual clock may be behind the clock of the test.
-  const sinceMs = startMs > services.clock.now() ? 0 : startMs;
+  const { explainMs } = options;
+  const sinceMs = resolveSinceMs(options, laboratory);
 
-  // `worstCase` is set with `--worst-case`, whose delays provoke races in clients.
-  const listRaces = createRaceLister(runningBroker.worstCase?.races, sinceMs);
+  // Clients go on during the explanation, which takes seconds.
+  const harmParts = collectHarmParts(laboratory, sinceMs);
   const recorder = await laboratory.requests();
   const recordedRequests = recorder.list();
   const { resetCauses = [], ...requestSummary } = await summarizeRecordedRequests(
@@ -138,7 +141,7 @@ async function collectReportParts(
       ? getUncheckedAclWarnings(runningBroker.profile, services.authorizer !== undefined)
       : [],
   };
-  if (explainMs === 0) return [recordedParts, aclWarningParts, { races: listRaces() }];
+  if (explainMs === 0) return [recordedParts, aclWarningParts, harmParts];
 
   const warning = await settleWarningPromise;
   const clientRequests = recordedRequests.filter(
@@ -149,9 +152,10 @@ async function collectReportParts(
   const explainer: Explainer = {
     kafka: laboratory.kafka,
     clock: laboratory.machineClock,
-    explain: (question) => laboratory.explain(question),
+    explain: (question) =>
+      diagnoseWithoutHarm(question, laboratory.running, laboratory.pause, recorder.list()),
     isAlreadyInReport: (cause) =>
-      [...resetCauses, ...denials, ...listRaces()].some((reported) => reported.cause === cause),
+      [...resetCauses, ...denials].some((reported) => reported.cause === cause),
     isTopicUsed: (topic) => usedTopics.has(topic),
   };
 
@@ -161,8 +165,43 @@ async function collectReportParts(
     aclWarningParts,
     warning === undefined ? {} : toIncompleteReportReason(warning),
     causeParts,
-    { races: listRaces() },
+    harmParts,
   ];
+}
+
+/** A virtual clock may be behind the clock of the test. */
+const resolveSinceMs = ({ sinceMs = 0 }: ReportOptions, { services }: Laboratory): number =>
+  sinceMs > services.clock.now() ? 0 : sinceMs;
+
+/** A risk may show only in the requests to several brokers. */
+async function collectRisks(
+  laboratories: readonly (Laboratory | Promise<Laboratory>)[],
+  options: ReportOptions,
+): Promise<Partial<ReportParts>> {
+  const requestLists = laboratories.map(async (laboratoryPromise) => {
+    const laboratory = await laboratoryPromise;
+    const sinceMs = resolveSinceMs(options, laboratory);
+    return (await laboratory.requests()).list().filter(({ timeMs }) => timeMs >= sinceMs);
+  });
+  return {
+    risks: describeRecordedRisks((await Promise.all(requestLists)).flat(), { isTest: true }),
+  };
+}
+
+function collectHarmParts({ running }: Laboratory, sinceMs: number): Partial<ReportParts> {
+  const races = (running.worstCase?.races.list() ?? []).filter(({ timeMs }) => timeMs >= sinceMs);
+  return {
+    observations: [observeHarms(running).collectTest(sinceMs)],
+    // They get their final rating when the parts of all brokers are merged.
+    races: races.map(({ timeMs, delay, clientId, cause, remedy }) => ({
+      timeMs,
+      delay,
+      clientId,
+      cause,
+      remedy,
+      ...rateRace({ delay, clientId }, []),
+    })),
+  };
 }
 
 async function summarizeRecordedRequests(

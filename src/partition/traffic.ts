@@ -8,6 +8,12 @@ import type { FetchedData } from './fetch-sessions.ts';
 export interface TrafficMetricsHooks {
   /** Called when a leader appends records from a client or from a coordinator on this broker. */
   onAppend?: ((topic: string, sizeInBytes: number, result: AppendResult) => void) | undefined;
+  /** Called when a leader has appended a producer's batch. `records` is valid only in the call. */
+  onClientAppend?: (
+    partition: { readonly topic: string },
+    records: Buffer,
+    result: AppendResult & { ok: true },
+  ) => void;
   /**
    * Called when a fetch arrives. `results` may resolve later, or never if the client disconnects.
    */

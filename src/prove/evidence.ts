@@ -4,7 +4,7 @@
  */
 import type { RecordedRequest } from '../lab/requests/recorded-request.ts';
 import type { FaultHit } from '../lab/faults/fault.ts';
-import type { Race } from '../lab/worst-case/races.ts';
+import type { RatedRace } from '../lab/worst-case/races.ts';
 import { COMMIT_APIS, parseCommitRequest } from './requests.ts';
 import type { RunResult } from './run.ts';
 
@@ -23,14 +23,14 @@ const isCommit = ({ api }: RecordedRequest): boolean => COMMIT_APIS.includes(api
 
 const MAX_REPORTED_RACES = 3;
 /** A race's `suspicion` says how likely it is to have caused the failure. */
-const SCORE_BY_SUSPICION = { likely: 4, possible: 1, unlikely: 0 };
+const SCORE_BY_SUSPICION = { likely: 4, possible: 2, unlikely: 0 };
 
 /**
  * The latest race of each delay, the likeliest cause first. A retried error may still have reached
  * the application.
  */
-export function findSuspectRaces({ observations: { races = [] } }: RunResult): Race[] {
-  const scoreRace = ({ outcome: { suspicion }, error }: Race): number =>
+export function findSuspectRaces({ observations: { races = [] } }: RunResult): RatedRace[] {
+  const scoreRace = ({ suspicion, error }: RatedRace): number =>
     SCORE_BY_SUSPICION[suspicion] + (error === undefined ? 0 : 1);
 
   return races

@@ -1,5 +1,5 @@
 /** What a run has shown of its event. Each event reads its evidence here or in the requests. */
-import type { Race } from '../lab/worst-case/races.ts';
+import type { RatedRace } from '../lab/worst-case/races.ts';
 
 /** The process that `second-instance` starts. */
 export interface SecondInstanceState {
@@ -25,7 +25,7 @@ export interface RunObservations {
    * The races up to the application's first exit, the latest first. Undefined if the broker delayed
    * nothing.
    */
-  races?: readonly Race[] | undefined;
+  races?: readonly RatedRace[] | undefined;
 }
 
 export const createEmptyObservations = (): RunObservations => ({

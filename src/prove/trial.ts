@@ -253,9 +253,7 @@ export class ApplicationTrialRun {
    * Only the first call counts, because the requests of the next process would look like retries.
    */
   captureRaceConditions(): void {
-    this.observations.races ??= this.broker.timed.worstCase?.races
-      .list()
-      .map((race) => ({ ...race }));
+    this.observations.races ??= this.broker.timed.worstCase?.races.listRated();
   }
 
   /** Starts a process in place of one that has ended, unless another one runs already. */

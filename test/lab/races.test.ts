@@ -4,7 +4,7 @@ import { expect } from 'chai';
 import { Broker } from '../../src/library/broker.ts';
 import { buildBrokersReport } from '../../src/lab/report.ts';
 import { DELAYS } from '../../src/lab/worst-case/delays.ts';
-import { createAwaitingRetryOutcome } from '../../src/lab/worst-case/race-outcomes.ts';
+import { encodeAssignment, encodeSubscription } from '../../src/wire/consumer-protocol.ts';
 import { ErrorCode } from '../../src/wire/generated/errors.ts';
 import { VirtualClock } from '../../src/world/virtual-clock.ts';
 import { FEW_PARTITIONS } from '../support/one-transaction.ts';
@@ -40,7 +40,7 @@ describe('A race in the worst case', () => {
   const racesOf = async (wanted: string) =>
     (await report()).races.filter(({ delay }) => delay === wanted).map(({ suspicion, cause }) => `${suspicion}: ${cause}`);
   const create = (...names: string[]) => {
-    const topics = names.map((name) => ({ name, numPartitions: 1, replicationFactor: 1, assignments: [], configs: [] }));
+    const topics = names.map((name) => ({ name, numPartitions: 1, replicationFactor: -1, assignments: [], configs: [] }));
     return client.call('createTopics', { topics }, 5, CLIENT);
   };
   const offsetOf = (name: string, timestamp = LATEST, clientId = CLIENT) =>
@@ -57,8 +57,12 @@ describe('A race in the worst case', () => {
       9,
       'shop',
     );
-  const fetch = () => {
-    const partitions = [0, 1].map((partition) => ({ partition, fetchOffset: 0, partitionMaxBytes: 1000 }));
+  const fetch = (fetchOffset = 0) => {
+    const partitions = [0, 1].map((partition) => ({
+      partition,
+      fetchOffset: partition === 0 ? fetchOffset : 0,
+      partitionMaxBytes: 1000,
+    }));
     return client.call('fetch', { maxWaitMs: 0, minBytes: 1, topics: [{ topic: 'orders', partitions }] }, 11, CLIENT);
   };
   const committed = (groupId: string) =>
@@ -81,42 +85,73 @@ describe('A race in the worst case', () => {
     await offsetOf('new');
     const cause = `billing asked for the offsets of new-0 12 ms after the partition appeared in the metadata, which failed with NOT_LEADER_OR_FOLLOWER`;
     const { advice } = DELAYS.leader;
-    const title = 'The delays of the worst case that clients met:';
     expect((await broker.requests()).at(-1)).to.include({ delay: 'leader', race: `${cause}. ${advice}.` });
     await clock.advance(ALL_OVER_MS);
     await offsetOf('new', LATEST, 'another');
     await offsetOf('orders');
-    expect((await report()).text).to.equal(
-      `${title}\n  leader: ${cause}. It has not asked again since the delay.\n    ${advice}.`,
-    );
+    expect((await report()).text.replace(/\d\d:\S+/, 'TIME').split('\n')).to.deep.equal([
+      'Harm that the broker saw:',
+      `  TIME leader: ${cause}.`,
+      '    It has not asked again.',
+      `    ${advice}.`,
+      '    To run without this delay: --worst-case=-leader',
+    ]);
     expect((await broker.explain({ topic: 'new' })).causes[0]).to.include({ basis: 'told', cause, remedy: advice });
     expect((await broker.explain({ topic: 'orders' })).text).to.not.include(cause);
     await offsetOf('new');
     expect((await broker.requests()).at(-1)?.race).to.equal(undefined);
-    expect((await report()).text).to.equal(`${title}\n  Clients went on after these delays: billing (leader).`);
+    expect((await report()).text).to.equal('');
+    expect(await racesOf('leader')).to.deep.equal([`unlikely: ${cause}`]);
     expect((await broker.explain({ topic: 'new' })).text).to.not.include(cause);
   });
 
-  it('is reported as it is after the explanation, and keeps its rank if the client has gone on only meanwhile', async () => {
+  it('keeps its rank if the client goes on only while the report is written', async () => {
     await create('new');
     await offsetOf('new');
     await clock.advance(ALL_OVER_MS);
     const laboratory = await broker.laboratory;
-    const explain = laboratory.explain.bind(laboratory);
-    laboratory.explain = async (question) => {
-      laboratory.explain = explain;
-      await offsetOf('new');
-      await produce('new', 1);
-      await offsetOf('new');
-      await clock.advance(ALL_OVER_MS);
-      return explain(question);
-    };
+    laboratory.settle = () => offsetOf('new').then(() => undefined);
+
     const { races, causes } = await buildBrokersReport([laboratory], { explainMs: 60_000 });
-    expect(races.map(({ delay, suspicion, evidence }) => [delay, suspicion, evidence])).to.deep.equal([
-      ['high-watermark', 'likely', 'It has not asked again since the delay'],
-      ['topics', 'likely', 'It got past the delay only while this report was written'],
-    ]);
+    expect(races.map(({ delay, suspicion }) => [delay, suspicion])).to.deep.equal([['topics', 'likely']]);
     expect(causes).to.deep.equal([]);
+    expect((await report()).harms).to.deep.equal([]);
+  });
+
+  it('makes a consumer without a group skip the record that is written before its retry', async () => {
+    await create('new');
+    await clock.advance(DELAYS.topics.maxWaitMs + 12);
+    await offsetOf('new');
+    await clock.advance(100);
+    await produce('new');
+    await offsetOf('new');
+    const partitions = [{ partition: 0, fetchOffset: 1, partitionMaxBytes: 1000 }];
+    await client.call('fetch', { maxWaitMs: 0, minBytes: 0, topics: [{ topic: 'new', partitions }] }, 11, CLIENT);
+
+    expect((await report()).text).to.match(/^Harm.*\n.* leader: billing skipped 1 record of new-0/);
+  });
+
+  it('loses a refused first batch that the second one overtakes', async () => {
+    const send = (baseSequence: number) => {
+      const records = batchOf([`order ${baseSequence}`], { producerId: 7, producerEpoch: 0, baseSequence });
+      return other.call(
+        'produce',
+        { acks: -1, timeoutMs: 1000, topicData: [{ name: 'new', partitionData: [{ index: 0, records }] }] },
+        9,
+        'shop',
+      );
+    };
+    await create('new');
+    await clock.advance(DELAYS.topics.maxWaitMs + 12);
+    await send(0);
+    await clock.advance(100);
+    await send(1);
+    await send(0);
+
+    expect((await report()).text).to.match(/leader: shop lost 1 record for new-0.\n.*overtook it.*\n.*max.in.flight/);
+    expect((await broker.explain({ topic: 'new' })).text)
+      .to.match(/^shop lost 1 record/)
+      .and.not.include('broker lost');
   });
 
   it('displaces a symptom without a certain cause, if it is likely', async () => {
@@ -135,7 +170,7 @@ describe('A race in the worst case', () => {
     other = new PlainClient(address(broker.bootstrapServers));
     await produce('new');
     expect((await report()).text).to.match(
-      /shop wrote to new-0 0 ms after the topic was created.* are lost\.\n.*write with acks=1/,
+      /shop wrote to new-0 0 ms after the topic was created.* got no error\.\n.*Set acks=all/,
     );
     expect((await broker.requests({ api: 'Produce' })).map(({ delay }) => delay)).to.deep.equal(['topics', undefined]);
   });
@@ -148,7 +183,7 @@ describe('A race in the worst case', () => {
     await client.call('metadata', { topics: null }, 9, CLIENT);
     expect(await racesOf('topics')).to.deep.equal([
       'possible: billing listed the topics 0 ms after new was created, and met the former state',
-      'likely: billing asked for the coordinator of the group x 0 ms after __consumer_offsets was created, which failed with COORDINATOR_NOT_AVAILABLE',
+      'possible: billing asked for the coordinator of the group x 0 ms after __consumer_offsets was created, which failed with COORDINATOR_NOT_AVAILABLE',
     ]);
     expect((await report()).text).to.include('billing: Metadata missing: UNKNOWN_TOPIC_OR_PARTITION');
   });
@@ -171,7 +206,7 @@ describe('A race in the worst case', () => {
     expect(await racesOf('configs')).to.deep.equal([]);
     await read('retention.ms');
     expect(await racesOf('configs')).to.deep.equal([
-      'likely: billing sent DescribeConfigs 0 ms after retention.ms of orders was changed, and met the former state',
+      'possible: billing sent DescribeConfigs 0 ms after retention.ms of orders was changed, and met the former state',
     ]);
   });
 
@@ -182,7 +217,7 @@ describe('A race in the worst case', () => {
     await offsetOf('orders');
     await offsetOf('orders', EARLIEST);
     expect((await racesOf('high-watermark')).join()).to.match(
-      /^likely: billing asked for the offsets of orders-0 0 ms after a write/,
+      /^possible: billing asked for the offsets of orders-0 0 ms after a write/,
     );
   });
 
@@ -214,8 +249,8 @@ describe('A race in the worst case', () => {
   ] as const)
     it(`of a new member is ${suspicion} if it starts at timestamp ${timestamp} after a write`, async () => {
       await loadCoordinators();
-      const protocols = [{ name: 'range', metadata: Buffer.alloc(0) }];
-      const request = { groupId: 'g', sessionTimeoutMs: 60_000, rebalanceTimeoutMs: 60_000, protocolType: 'other', protocols };
+      const protocols = [{ name: 'range', metadata: encodeSubscription({ topics: ['orders'] }) }];
+      const request = { groupId: 'g', sessionTimeoutMs: 60_000, rebalanceTimeoutMs: 60_000, protocolType: 'consumer', protocols };
       const { memberId } = await client.call('joinGroup', { ...request, memberId: '' }, 5, CLIENT);
       expect(await racesOf('rebalance')).to.deep.equal([]);
       const joining = client.call('joinGroup', { ...request, memberId }, 5, CLIENT);
@@ -225,7 +260,12 @@ describe('A race in the worst case', () => {
       await clock.advance(ALL_OVER_MS);
       await client.call(
         'syncGroup',
-        { groupId: 'g', memberId, generationId: (await joining).generationId, assignments: [] },
+        {
+          groupId: 'g',
+          memberId,
+          generationId: (await joining).generationId,
+          assignments: [{ memberId, assignment: encodeAssignment([{ topic: 'orders', partitions: [0] }], 0) }],
+        },
         3,
         CLIENT,
       );
@@ -235,12 +275,12 @@ describe('A race in the worst case', () => {
       await clock.advance(ALL_OVER_MS);
       await asking;
       await offsetOf('orders', timestamp);
-      await fetch();
+      await fetch(timestamp === LATEST ? 1 : 0);
       await client.call('joinGroup', { ...request, memberId }, 5, CLIENT);
       expect(await racesOf('offsets')).to.deep.equal([
         `${suspicion}: billing joined the group g, and had to wait for its offsets`,
       ]);
-      expect(await racesOf('rebalance')).to.deep.equal([`un${waiting}`]);
+      expect(await racesOf('rebalance')).to.deep.equal([waiting.replace('likely', suspicion)]);
     });
 
   it('of partitions names both, and is a guess of the explanation', async () => {
@@ -257,21 +297,11 @@ describe('A race in the worst case', () => {
       for (let index = 0; index < 60; index++) await offsetOf('new', LATEST, String(index).padEnd(10_000));
       const races = await racesOf('topics');
       expect([races.length, races.every(({ length }) => length < 1000)]).to.deep.equal([50, true]);
-      expect((await report()).text.split('\n')).to.have.length(10);
+      expect((await report()).harms.map(({ count }) => count)).to.deep.equal([60]);
       await clock.advance(ALL_OVER_MS);
       await broker[name]();
       expect((await report()).races).to.deep.equal([]);
     });
-});
-
-describe('A race in a cluster', () => {
-  it('is over when the client uses the topic whose metadata it has missed', () => {
-    const attempt = { api: 'metadata', topic: 'new', hasFailed: true, isCoordinatorRequest: false, isInCluster: true } as const;
-    const { suspicion, getNextOutcome } = createAwaitingRetryOutcome(attempt, {}, new Set());
-    const afterWrite = (topic: string) =>
-      getNextOutcome?.([{ api: 'produce', topic, partition: 0, request: {}, clientId: CLIENT }]);
-    expect([suspicion, afterWrite('orders'), afterWrite('new')?.suspicion]).to.deep.equal(['possible', undefined, 'unlikely']);
-  });
 });
 
 describe('The reference of the worst case', () => {

@@ -1,5 +1,6 @@
 /** The report on a failed test, through the library and over HTTP. */
 import { expect } from 'chai';
+import { createHarm } from '../../src/lab/harm/harm.ts';
 import { Broker } from '../../src/library/broker.ts';
 import { Cluster } from '../../src/library/cluster.ts';
 import { type TestFailureReport, mergeReportParts } from '../../src/lab/report/text.ts';
@@ -146,6 +147,7 @@ for (const [kind, start] of Object.entries(KINDS))
       const race =
         /app asked for the offsets of new-0 \d+ ms after the partition appeared in the metadata, which failed with NOT_LEADER/;
       expect((await report()).split('\n')[1]).to.match(race);
+      expect(await report()).to.include('Risks for production:\n  new: created with one replica');
       expect((await kafka.explain({ topic: 'new' })).causes[0]?.cause).to.match(race);
       expect(JSON.stringify(await control.ask('GET', 'requests?api=ListOffsets&clientId=app'))).to.match(race);
       expect(JSON.stringify(await control.ask('GET', 'broker'))).to.include('"worstCase":true');
@@ -155,8 +157,8 @@ for (const [kind, start] of Object.entries(KINDS))
 describe('The text of a report', () => {
   it('escapes the control characters of a client id', () => {
     const clientId = 'a\x1b\nb';
-    const race = { timeMs: 0, delay: 'join', clientId, cause: clientId, remedy: '', evidence: '', suspicion: 'likely' } as const;
-    const { text } = mergeReportParts([{ races: [race], errors: [{ timeMs: 0, text: clientId }], reset: clientId }]);
+    const harm = createHarm({ timeMs: 0 }, { kind: 'gave-up', isCertain: true, cause: clientId, remedy: '', evidence: '' });
+    const { text } = mergeReportParts([{ harms: [harm], errors: [{ timeMs: 0, text: clientId }], reset: clientId }]);
     expect(text).to.not.include('\x1b');
     expect(text.split('a\\x1b\\nb')).to.have.length(3);
   });

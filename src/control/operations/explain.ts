@@ -12,6 +12,8 @@ import { explainViaKafkaProtocol } from '../../inspect/explain/with-kafka.ts';
 import { buildBrokersReport, type ReportOptions } from '../../lab/report.ts';
 import { DEFAULT_EXPLAIN_TIMEOUT_MS } from '../../lab/report/likely-cause.ts';
 import { mergeReportParts } from '../../lab/report/text.ts';
+import { HARM_KINDS } from '../../lab/harm/harm.ts';
+import type { HarmObservations } from '../../lab/harm/observations.ts';
 import { Failure } from '../failure.ts';
 import { defineOperation } from '../operation.ts';
 
@@ -50,11 +52,46 @@ const Cause = Type.Object({
   ),
 });
 
+const Names = Type.Array(Type.String());
+
+const Harm = Type.Object({
+  kind: Type.Enum(HARM_KINDS),
+  isCertain: Type.Boolean({
+    description: 'False if the broker cannot see whether the application was affected',
+  }),
+  count: Type.Integer({ description: 'The number of equal harms. The texts describe one of them' }),
+  timeMs: Type.Number(),
+  lastTimeMs: Type.Number(),
+  clientIds: Names,
+  topics: Names,
+  groups: Names,
+  transactionalIds: Names,
+  api: Type.Optional(Type.String()),
+  error: Type.Optional(Type.String()),
+  cause: Type.String(),
+  evidence: Type.String(),
+  remedy: Type.String(),
+  delays: Type.Array(Type.String(), { description: 'The delays of the worst case that led to it' }),
+  exclusion: Type.Optional(Type.String({ description: 'The flag that leaves these delays out' })),
+  setting: Type.Optional(
+    Type.String({ description: 'The setting that led to it, as `name=value`' }),
+  ),
+});
+
+const OBSERVATIONS_SCHEMA = {
+  description:
+    'Internal, and may change: the facts that one broker contributes to the answer of its cluster',
+};
+
 const Report = Type.Object({
   text: Type.String({ description: 'The whole report. Empty if there is nothing to report' }),
   reset: Type.String({ description: 'The text of `explain/reset`' }),
   /** The injected faults, each with the number of requests that it has hit. */
   faults: Type.Array(Type.Object({ text: Type.String(), hits: Type.Integer() })),
+  harms: Type.Array(Harm, {
+    description: 'What has happened to clients, the most important first',
+  }),
+  observations: Type.Optional(Type.Unsafe<readonly HarmObservations[]>(OBSERVATIONS_SCHEMA)),
   // The worst-case mode delays the broker's steps. A race is a client that met such a delay.
   races: Type.Array(
     Type.Object({
@@ -78,6 +115,9 @@ const Report = Type.Object({
   }),
   causes: Type.Array(Type.Object({ rank: Type.Integer(), text: Type.String() }), {
     description: 'At most one of each broker. The text has the first one',
+  }),
+  risks: Type.Array(Type.String(), {
+    description: 'What the requests show that may do harm in production',
   }),
   gaps: Type.Array(Type.String(), { description: 'Why the report may lack something' }),
 });
@@ -141,7 +181,7 @@ export const EXPLAIN_OPERATIONS = [
       requireSingleParameter(parameters);
       return explainViaKafkaProtocol(parameters, kafka);
     },
-    merge: (responses) => mergeExplanations(responses.filter((response) => response.text !== '')),
+    merge: (responses) => mergeExplanations(responses),
   }),
   defineOperation({
     method: 'GET',
@@ -166,7 +206,7 @@ export const EXPLAIN_OPERATIONS = [
     method: 'GET',
     path: 'report',
     summary:
-      'Why a test may have failed: faults, races, the last errors of clients, and the most likely cause',
+      'Why a test may have failed: faults, harm to clients, the last errors of clients, and the most likely cause',
     description: 'Starts the recording of requests.',
     isMutating: false,
     unresponsiveNodeTimeoutSeconds: 10,

@@ -16,7 +16,7 @@ const RECENT_COMMIT_WINDOW_MS = 60_000;
  * reset of the offsets.
  */
 export function isManuallyAssigned(
-  { group, progress, history, nowMs }: GroupObservation,
+  { group, progress, history, nowMs, hadMembers }: GroupObservation,
   fromMs: number,
 ): boolean {
   if (group.type === 'share' || history.memberships.some(({ endMs }) => endMs === undefined)) {
@@ -35,7 +35,9 @@ export function isManuallyAssigned(
     // With fewer than three commits, `lastMs` is 0, which is never recent.
     const [firstMs = 0, , lastMs = 0] = commitTimesMs.slice(-3);
 
-    if (measureCommittedOffsetIncrease(partitionProgress) > 0) return true;
+    // A member may have committed and left during the observation.
+    const hasAdvanced = measureCommittedOffsetIncrease(partitionProgress) > 0;
+    if (hasAdvanced && !hadMembers) return true;
     return nowMs - lastMs <= Math.max(RECENT_COMMIT_WINDOW_MS, lastMs - firstMs);
   });
 }

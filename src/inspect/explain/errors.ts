@@ -185,7 +185,7 @@ const ADVICE_BY_ERROR: { readonly [N in Exclude<ErrorName, 'NONE'>]: Advice } = 
   ],
   OUT_OF_ORDER_SEQUENCE_NUMBER: [
     'A batch of an idempotent producer does not follow its previous batch',
-    'Look for an earlier batch that failed, and for records that the broker lost. Create a new producer if the error persists',
+    'Look for a batch that failed and was overtaken, which max.in.flight.requests.per.connection=1 prevents. Create a new producer if the error persists',
   ],
   DUPLICATE_SEQUENCE_NUMBER: [
     'A producer repeated a batch that is already stored',

@@ -150,6 +150,7 @@ async function observeGroup(
   context: DiagnosisContext,
 ): Promise<ObservationWithTransactions> {
   const { kafka, brokerDiagnostics } = context;
+  const startTimeMs = kafka.clock.now();
   const initialProgress = await fetchGroupProgress(initialGroup, kafka);
   const initialProgressByPartition = new Map(
     initialProgress.map((entry) => [toPartitionKey(entry), entry]),
@@ -211,6 +212,8 @@ async function observeGroup(
     group,
     progress,
     observedMs,
+    hadMembers:
+      initialGroup.members.length > 0 || listMembersDepartedSince(history, startTimeMs).length > 0,
     history,
     commitRateByMember,
     nowMs: kafka.clock.now(),

@@ -29,6 +29,8 @@ export interface GroupObservation {
   readonly group: GroupDescription;
   readonly progress: readonly ObservedPartition[];
   readonly observedMs: number;
+  /** Whether the group had members at the start of the observation, or has lost some since. */
+  readonly hadMembers: boolean;
   readonly nowMs: number;
   readonly history: GroupHistory;
   readonly memberActivity: MemberActivity;

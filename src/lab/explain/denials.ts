@@ -44,12 +44,12 @@ export const formatDenial = (
   services: BrokerServices,
 ): string | undefined => buildDenialReport(denial, services)?.text;
 
-interface DenialReport extends Pick<Cause, 'cause'> {
+interface DenialReport extends Pick<Cause, 'cause' | 'evidence' | 'remedy'> {
   /** The cause with its evidence and remedy. */
   readonly text: string;
 }
 
-function buildDenialReport(
+export function buildDenialReport(
   denial: AuthorizationDenial,
   services: BrokerServices,
 ): DenialReport | undefined {
@@ -63,7 +63,7 @@ function buildDenialReport(
     services,
     apiName === 'FindCoordinator' ? coordinatorOperation : undefined,
   );
-  return { cause, text: `${cause}. ${evidence}. ${remedy}` };
+  return { cause, evidence, remedy, text: `${cause}. ${evidence}. ${remedy}` };
 }
 
 /**

@@ -1,42 +1,20 @@
-/**
- * The races of a report. An explanation takes seconds, in which clients go on and meet further
- * delays.
- */
-import type { Race, RaceRegistry } from '../worst-case/races.ts';
-import { type ReportParts, SUSPICION_LEVELS } from './text.ts';
+/** Rates each request that has met a delay of `--worst-case` by the harm that followed. */
+import type { Harm } from '../harm/harm.ts';
 
-const LATE_RECOVERY_EVIDENCE = 'It got past the delay only while this report was written';
+export interface RaceRating {
+  /** `likely`: the delay has harmed this client. `unlikely`: the broker saw no harm. */
+  readonly suspicion: 'likely' | 'possible' | 'unlikely';
+  readonly evidence: string;
+}
 
-/**
- * The returned function lists the races as they are then. What a client does after its test has
- * failed lowers no suspicion.
- */
-export function createRaceLister(
-  races: RaceRegistry | undefined,
-  sinceMs: number,
-): () => ReportParts['races'] {
-  if (races === undefined) return () => [];
-
-  // A race is a client request that has met a delay of `--worst-case`.
-  const listRaces = (): readonly Race[] => races.list().filter(({ timeMs }) => timeMs >= sinceMs);
-  const outcomesAtFailure = new Map(
-    listRaces().map((race) => [races.buildKey(race), race.outcome]),
+/** `harms`: the certain ones first. */
+export function rateRace(
+  { delay, clientId }: { readonly delay: string; readonly clientId: string },
+  harms: readonly Harm[],
+): RaceRating {
+  const harm = harms.find(
+    ({ delays, clientIds }) => delays.includes(delay) && clientIds.includes(clientId),
   );
-
-  return () =>
-    listRaces().map((race) => {
-      const { timeMs, delay, clientId, cause, remedy, outcome } = race;
-      const outcomeAtFailure = outcomesAtFailure.get(races.buildKey(race)) ?? outcome;
-      const isSuspicionLowered =
-        SUSPICION_LEVELS.indexOf(outcome.suspicion) >
-        SUSPICION_LEVELS.indexOf(outcomeAtFailure.suspicion);
-
-      // Only an outcome that later requests can still change has `getNextOutcome`.
-      const retainedOutcome =
-        outcomeAtFailure.getNextOutcome === undefined
-          ? outcomeAtFailure
-          : { ...outcomeAtFailure, evidence: LATE_RECOVERY_EVIDENCE };
-      const { evidence, suspicion } = isSuspicionLowered ? retainedOutcome : outcome;
-      return { timeMs, delay, clientId, cause, evidence, remedy, suspicion };
-    });
+  if (harm === undefined) return { suspicion: 'unlikely', evidence: 'The broker saw no harm' };
+  return { suspicion: harm.isCertain ? 'likely' : 'possible', evidence: harm.evidence };
 }

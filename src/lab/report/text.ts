@@ -5,11 +5,15 @@
 import { escapeMultilineText, escapeControlCharacters } from '../../basics/control-characters.ts';
 import { groupBy } from '../../basics/grouped-by.ts';
 import { formatCountWithNoun } from '../../basics/plural.ts';
-import { formatNameList } from '../../inspect/explain/cause.ts';
-import type { RaceOutcome } from '../worst-case/races.ts';
+import { appendOmittedCount } from '../../basics/shortened.ts';
+import { type Harm, isCausedByTiming } from '../harm/harm.ts';
+import { coversAllBrokers, judgeHarms } from '../harm/judge.ts';
+import type { HarmObservations } from '../harm/observations.ts';
+import { formatHarms } from '../harm/text.ts';
+import { type RaceRating, rateRace } from './races.ts';
 
 // A client request that has met a delay of `--worst-case`.
-interface ReportedRace extends Pick<RaceOutcome, 'suspicion' | 'evidence'> {
+interface ReportedRace extends RaceRating {
   readonly timeMs: number;
   /** The name of the delay, such as `leader`. */
   readonly delay: string;
@@ -22,12 +26,17 @@ export interface ReportParts {
   /** What the latest reset or clear did to the clients that stayed connected. */
   readonly reset: string;
   readonly faults: readonly { readonly text: string; readonly hits: number }[];
+  readonly harms: readonly Harm[];
+  /** Kept as long as those of other brokers are missing. */
+  readonly observations?: readonly HarmObservations[] | undefined;
   readonly races: readonly ReportedRace[];
   readonly errors: readonly { readonly timeMs: number; readonly text: string }[];
   /** What the ACLs have refused, each with the ACL that is missing or that denies. */
   readonly denials: readonly string[];
   /** The cause with the lowest rank is the most likely one. */
   readonly causes: readonly { readonly rank: number; readonly text: string }[];
+  /** What the requests show that may do harm in production. */
+  readonly risks: readonly string[];
   /** Why the report may lack something. */
   readonly gaps: readonly string[];
 }
@@ -36,13 +45,6 @@ export interface TestFailureReport extends ReportParts {
   readonly text: string;
 }
 
-/** How likely it is that a race has caused the test to fail. */
-export const SUSPICION_LEVELS: readonly RaceOutcome['suspicion'][] = [
-  'likely',
-  'possible',
-  'unlikely',
-];
-
 /**
  * The lowest rank of each kind of cause. `told`, `seen` and `guess` are the values of a cause's
  * `basis`. A `symptom` has no certain reason. `unused`: no request has named its topic.
@@ -50,9 +52,10 @@ export const SUSPICION_LEVELS: readonly RaceOutcome['suspicion'][] = [
 export const CAUSE_RANKS = { told: 0, seen: 10, symptom: 20, guess: 30, unused: 40 } as const;
 
 export const MAX_REPORTED_ERRORS = 5;
-const MAX_RACES = 4;
+const MAX_HARM_ROWS = 20;
 const MAX_FAULTS = 10;
 const MAX_DENIALS = 5;
+const MAX_RISKS = 3;
 
 export function mergeReportParts(
   partialReports: readonly Partial<ReportParts>[],
@@ -65,20 +68,33 @@ export function mergeReportParts(
   const resetTexts = partialReports.map(({ reset = '' }) => reset);
   const [longestResetText = ''] = resetTexts.sort((a, b) => b.length - a.length);
 
+  const observations = partialReports.flatMap((partialReport) => partialReport.observations ?? []);
+  const findings = judgeHarms(observations);
+  const harms =
+    observations.length > 0
+      ? findings.harms
+      : partialReports.flatMap((partialReport) => partialReport.harms ?? []);
+
   const parts: ReportParts = {
+    harms,
+    ...(!coversAllBrokers(observations) && { observations }),
     reset: longestResetText,
     faults: Array.from(faultsByText, ([text, equalFaults]) => ({
       text,
       hits: equalFaults.reduce((sum, { hits }) => sum + hits, 0),
     })),
-    races: partialReports.flatMap(({ races = [] }) => races).sort((a, b) => b.timeMs - a.timeMs),
+    races: partialReports
+      .flatMap(({ races = [] }) => races)
+      .map((race) => ({ ...race, ...rateRace(race, harms) }))
+      .sort((a, b) => b.timeMs - a.timeMs),
     errors: partialReports
       .flatMap(({ errors = [] }) => errors)
       .sort((a, b) => a.timeMs - b.timeMs)
       .slice(-MAX_REPORTED_ERRORS),
     denials: [...new Set(partialReports.flatMap(({ denials = [] }) => denials))],
+    risks: [...new Set(partialReports.flatMap(({ risks = [] }) => risks))],
     causes: partialReports.flatMap(({ causes = [] }) => causes).sort((a, b) => a.rank - b.rank),
-    gaps: [...new Set(partialReports.flatMap(({ gaps = [] }) => gaps))],
+    gaps: [...new Set([...partialReports, findings].flatMap(({ gaps = [] }) => gaps))],
   };
 
   const visibleParts = {
@@ -89,26 +105,39 @@ export function mergeReportParts(
 }
 
 /** From this rank on, the other parts explain the failure better than a cause does. */
-function computeRankLimit({ reset, faults, races, errors, denials }: ReportParts): number {
-  const hasRace = (level: RaceOutcome['suspicion']): boolean =>
-    races.some(({ suspicion }) => suspicion === level);
-  if (hasRace('likely')) return CAUSE_RANKS.symptom;
+function computeRankLimit({
+  reset,
+  faults,
+  harms,
+  observations,
+  errors,
+  denials,
+}: ReportParts): number {
+  // Another broker may yet show that a client went on.
+  const finalHarms = observations === undefined ? harms.filter(isWorthPrinting) : [];
+  const explainsSymptoms = (harm: Harm): boolean =>
+    harm.kind === 'skipped-records' || (isCausedByTiming(harm) && harm.kind !== 'delayed-response');
+  if (finalHarms.some(explainsSymptoms)) return CAUSE_RANKS.symptom;
 
   const hasOtherFinding =
-    hasRace('possible') ||
+    finalHarms.length > 0 ||
     reset !== '' ||
     errors.length + denials.length > 0 ||
     faults.some(({ hits }) => hits > 0);
   return hasOtherFinding ? CAUSE_RANKS.unused : Infinity;
 }
 
+/** The last errors and the likely cause cover the other possible harms. */
+const isWorthPrinting = (harm: Harm): boolean => harm.isCertain || isCausedByTiming(harm);
+
 function formatReport({
   reset,
   faults,
-  races,
+  harms,
   errors,
   denials,
   causes,
+  risks,
   gaps,
 }: ReportParts): string {
   const faultLines = faults.map(({ text, hits }) => {
@@ -119,10 +148,7 @@ function formatReport({
   const paragraphs = [
     reset,
     formatList('The faults that were injected:', truncateLines(MAX_FAULTS, faultLines)),
-    formatList(
-      'The delays of the worst case that clients met:',
-      formatRaceLines(races).map(escapeControlCharacters),
-    ),
+    formatHarms(harms.filter(isWorthPrinting), MAX_HARM_ROWS),
     formatList(
       'The last errors that clients received:',
       errors.map(({ text }) => escapeControlCharacters(text)),
@@ -132,58 +158,22 @@ function formatReport({
     formatList('This report may be incomplete:', gaps),
   ];
 
-  return escapeMultilineText(paragraphs.filter((paragraph) => paragraph !== '').join('\n\n'));
+  // Nearly every test has a risk, which alone is no reason for a report.
+  if (paragraphs.every((paragraph) => paragraph === '')) return '';
+
+  // The report ends with the likely cause and the gaps.
+  const risksText = formatList(
+    'Risks for production:',
+    truncateLines(MAX_RISKS, risks).map(escapeControlCharacters),
+  );
+  const allParagraphs = paragraphs.toSpliced(-2, 0, risksText);
+  return escapeMultilineText(allParagraphs.filter((paragraph) => paragraph !== '').join('\n\n'));
 }
 
 const truncateLines = (maxLines: number, lines: readonly string[]): readonly string[] =>
   lines.length > maxLines
-    ? [...lines.slice(0, maxLines), `and ${lines.length - maxLines} more`]
+    ? [...lines.slice(0, maxLines), appendOmittedCount('', lines.length - maxLines).trimStart()]
     : lines;
 
 const formatList = (title: string, lines: readonly string[]): string =>
   lines.length === 0 ? '' : [title, ...lines].join('\n  ');
-
-/**
- * Nearly every client meets some delays, so only the suspicious races get sentences: one race for
- * each client and delay.
- */
-function formatRaceLines(races: readonly ReportedRace[]): readonly string[] {
-  const sortedRaces = SUSPICION_LEVELS.flatMap((level) =>
-    races.filter(({ suspicion }) => suspicion === level),
-  );
-  const racesByDelayAndClient = groupBy(
-    sortedRaces,
-    ({ delay, clientId }) => `${delay} ${clientId}`,
-  );
-  const distinctRaces = [...racesByDelayAndClient.values()].flatMap(
-    ([firstRace]) => firstRace ?? [],
-  );
-
-  const suspiciousRaces = distinctRaces.filter(({ suspicion }) => suspicion !== 'unlikely');
-  const harmlessRaces = distinctRaces.slice(suspiciousRaces.length);
-  const detailLines = suspiciousRaces
-    .slice(0, MAX_RACES)
-    .flatMap(({ delay, cause, evidence, remedy }) => [
-      `${delay}: ${cause}. ${evidence}.`,
-      `  ${remedy}.`,
-    ]);
-
-  return [
-    ...detailLines,
-    ...summarizeRaces('Further delays', suspiciousRaces.slice(MAX_RACES)),
-    ...summarizeRaces('Clients went on after these delays', harmlessRaces),
-  ];
-}
-
-function summarizeRaces(title: string, races: readonly ReportedRace[]): readonly string[] {
-  const racesByClient = groupBy(
-    races.toReversed(),
-    ({ clientId }) => clientId || 'a client without client.id',
-  );
-  const names = Array.from(racesByClient, ([clientId, clientRaces]) => {
-    const delayNames = clientRaces.map(({ delay }) => delay);
-    return `${clientId} (${delayNames.join(', ')})`;
-  });
-
-  return names.length === 0 ? [] : [`${title}: ${formatNameList(names)}.`];
-}

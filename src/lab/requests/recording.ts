@@ -86,11 +86,15 @@ export class RecentRequestBuffer {
 
   add(request: RecordedRequest): void {
     this.#requests.push(request);
-    this.addBytesAndEvict(request.keptBytes);
+    this.#addBytesAndEvict(request.keptBytes);
   }
 
-  /** Call this function when a kept request takes more memory, because its response was added. */
-  addBytesAndEvict(bytes: number): void {
+  /** A request may have been evicted or cleared while it waited for its response. */
+  countResponseBytes(request: RecordedRequest, bytes: number): void {
+    if (this.#requests.lastIndexOf(request) >= 0) this.#addBytesAndEvict(bytes);
+  }
+
+  #addBytesAndEvict(bytes: number): void {
     this.#totalBytes += bytes;
     while (this.#isOverLimit()) {
       const evictedRequest = this.#requests.shift();

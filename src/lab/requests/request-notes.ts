@@ -4,6 +4,7 @@ import { getOrAdd } from '../../basics/map-entries.ts';
 import type { ParsedRequestHeader } from '../../wire/header.ts';
 import type { Fault } from '../faults/fault.ts';
 import type { ProduceSummary } from '../review/produce-summary.ts';
+import type { MessageResource } from '../faults/message-resources.ts';
 
 type ErrorSource = 'fault' | 'clear' | 'race';
 
@@ -14,7 +15,19 @@ export interface RequestAnnotations {
   /** The faults that have hit the request. */
   faults?: readonly Fault[];
   /** The name of the deliberate worst-case delay that the request has met, and its explanation. */
-  race?: { readonly delay: string; readonly text: string };
+  race?: {
+    readonly delay: string;
+    readonly text: string;
+    readonly remedy: string;
+    /** The first sentence of the text. */
+    readonly cause?: string;
+    /** The part of the request that has met the delay. */
+    readonly resource?: MessageResource;
+    /** The name of the error that the delay has caused. */
+    readonly error?: string | undefined;
+    /** Whether the response shows a former state. */
+    readonly isStale?: boolean | undefined;
+  };
 }
 
 /**

@@ -8,6 +8,7 @@ import type { ParsedRequestHeader } from '../../wire/header.ts';
 import { Refusal } from '../../wire/refusal.ts';
 import type { RunningBroker } from '../broker-access.ts';
 import { getCanonicalApiName } from '../faults/checks.ts';
+import { observeHarms } from '../harm/harm-observer.ts';
 import { deleteRequestAnnotations } from './request-notes.ts';
 import type { RecordedRequest } from './recorded-request.ts';
 import { RecentRequestBuffer, createRecordedRequest, tapResponse } from './recording.ts';
@@ -49,7 +50,11 @@ export class RequestRecorder {
   readonly #subscribers = new Set<Subscriber>();
 
   /** Records the requests of this broker, in addition to those already recorded. */
-  record({ services, intercept }: RunningBroker): void {
+  record(runningBroker: RunningBroker): void {
+    const { services, intercept } = runningBroker;
+    // Whoever records requests may ask for a report.
+    observeHarms(runningBroker);
+
     // `true` makes this the outermost layer, which sees the same responses as clients.
     intercept(
       (next) => (header, connection, isDuringShutdown) =>
@@ -125,7 +130,7 @@ export class RequestRecorder {
       // Stores the response, which adds to `keptBytes`, the request's size in memory.
       request.answered(response, services.clock.monotonic() - startedMs);
       deleteRequestAnnotations(connection, request.correlationId);
-      this.#recentRequests.addBytesAndEvict(request.keptBytes - previousSizeBytes);
+      this.#recentRequests.countResponseBytes(request, request.keptBytes - previousSizeBytes);
 
       for (const subscriber of this.#subscribers) deliver(subscriber, request);
     });

@@ -7,12 +7,10 @@ import type { FetchOptions, FetchPartitionsFunction } from '../../partition/fetc
 import type { Partition } from '../../partition/partition.ts';
 import type { Partitions } from '../../partition/partitions.ts';
 import { ErrorCode } from '../../wire/generated/errors.ts';
-import { PLACES } from '../../wire/generated/places.ts';
-import type { ParsedRequestHeader } from '../../wire/header.ts';
 import type { Clock } from '../../world/clock.ts';
-import { decodeRequestBody } from '../decoding.ts';
-import { expandIncrementalFetch, isInterBrokerRequest } from '../faults/fetches.ts';
-import { type MessageResource, filterMessageResources } from '../faults/message-resources.ts';
+import { isInterBrokerRequest } from '../faults/fetches.ts';
+import type { MessageResource } from '../faults/message-resources.ts';
+import { extractRequestedResources } from '../requests/requested-resources.ts';
 import type { DelayedSteps } from './delayed-steps.ts';
 import { WILDCARD_DELAY_KEY, type RequestedResource, DELAYS, toMemberDelayKey } from './delays.ts';
 import type { PendingStep, PendingSteps } from './pending-steps.ts';
@@ -255,31 +253,3 @@ const toResource = ({ partition: { topic, index } }: FetchedData): MessageResour
 });
 
 const hasRecords = ({ sizeInBytes }: FetchedData): boolean => sizeInBytes > 0;
-
-/** Empty for a version that the broker does not serve. */
-export function extractRequestedResources(
-  header: ParsedRequestHeader,
-  services: BrokerServices,
-): readonly RequestedResource[] {
-  const { servedApi, apiVersion: version, clientId } = header;
-  if (version < servedApi.minVersion || version > servedApi.maxVersion) return [];
-
-  const api = servedApi.name;
-  const request =
-    api === 'fetch'
-      ? expandIncrementalFetch(decodeRequestBody(header), services)
-      : decodeRequestBody(header);
-
-  const resources: RequestedResource[] = [];
-  // `PLACES` tells which fields of each API's messages name topics, partitions and groups.
-  filterMessageResources(
-    request,
-    PLACES[api].request,
-    { version, topicLookup: services.image },
-    (resource) => {
-      resources.push({ ...resource, api, request, clientId });
-      return true;
-    },
-  );
-  return resources;
-}

@@ -81,7 +81,7 @@ const narrowRequest = <N extends ApiName>(
   api === name ? (request as unknown as ApiTypes[N]['request']) : undefined;
 
 /** NaN unless the request is a ListOffsets request. */
-export function getListOffsetsTimestamp(requestedResource: RequestedResource): number {
+function getListOffsetsTimestamp(requestedResource: RequestedResource): number {
   const request = narrowRequest('listOffsets', requestedResource);
   const topic = request?.topics.find(({ name }) => name === requestedResource.topic);
   const partition = topic?.partitions.find(

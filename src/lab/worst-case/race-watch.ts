@@ -4,15 +4,14 @@
  */
 import type { BrokerServices } from '../../api/context.ts';
 import type { ResponseChunks, MutableConnection } from '../../api/dispatching.ts';
-import type { ApiName } from '../../wire/generated/apis.ts';
 import { ERROR_NAMES } from '../../wire/generated/errors.ts';
 import { FORWARDABLE } from '../../wire/generated/release.ts';
 import { getResponseIfHasError, type ParsedRequestHeader } from '../../wire/header.ts';
 import { UnreportedError } from '../../wire/protocol-violation.ts';
-import { formatPartitionName } from '../../wire/topic-name.ts';
 import type { Clock } from '../../world/clock.ts';
 import {
   extractResponseErrors,
+  isErrorOfResource,
   setAndEvictOldest,
   truncateToLimitMemory,
 } from '../client-errors.ts';
@@ -20,27 +19,19 @@ import type { Struct } from '../decoding.ts';
 import type { MessageResource } from '../faults/message-resources.ts';
 import { annotateErrorSource, getRequestAnnotations } from '../requests/request-notes.ts';
 import {
-  type RequestedResource,
-  DELAYS,
-  type DelayName,
-  toMemberDelayKey,
-  toTransactionDelayKey,
-} from './delays.ts';
+  describeAction,
+  formatResource,
+  truncateResourceNames,
+} from '../requests/requested-resources.ts';
+import { type RequestedResource, DELAYS, type DelayName, toTransactionDelayKey } from './delays.ts';
 import type { PendingStep, PendingSteps } from './pending-steps.ts';
-import {
-  RECORDS_LOST_OUTCOME,
-  SPLIT_FETCH_OUTCOME,
-  createAwaitingAssignmentOutcome,
-  createAwaitingFetchOutcome,
-  createAwaitingRetryOutcome,
-} from './race-outcomes.ts';
 import {
   AUTHORIZATION_ERRORS,
   describeDelayTrigger,
   isStaleRead,
   SYMPTOMS_BY_DELAY,
 } from './race-signs.ts';
-import type { RaceOutcome, RaceRegistry } from './races.ts';
+import type { RaceRegistry } from './races.ts';
 
 export interface ClientRequest {
   readonly header: ParsedRequestHeader;
@@ -53,7 +44,7 @@ interface DetectedRace {
   readonly resource: MessageResource;
   /** A sentence without its subject, which is the client. */
   readonly actionText: string;
-  readonly outcome: RaceOutcome;
+  readonly isStale?: boolean;
   readonly error?: string | undefined;
 }
 
@@ -64,17 +55,6 @@ interface DelayHit {
   /** The errors that the step may cause. */
   readonly errors: readonly number[];
 }
-
-const VERB_BY_API: Partial<Record<ApiName, string>> = {
-  produce: 'wrote to',
-  fetch: 'fetched from',
-  listOffsets: 'asked for the offsets of',
-  metadata: 'asked for the metadata of',
-  findCoordinator: 'asked for the coordinator of',
-  offsetFetch: 'asked for the committed offsets of',
-};
-
-const MAX_TOPICS_PER_MEMBER = 100;
 
 export class RaceDetector {
   readonly #services: BrokerServices;
@@ -105,9 +85,7 @@ export class RaceDetector {
     // FORWARDABLE has the keys of the APIs that go to the controller, which has all changes.
     if (FORWARDABLE.has(header.servedApi.api.key)) return forward();
 
-    this.#races.updateOutcomes(truncateToLimitMemory(header.clientId), resources);
     const arrivedAtMs = this.#clock.monotonic();
-    this.#recordMemberStart(resources, arrivedAtMs);
 
     const hitsOnArrival = this.#findDelayHits(resources);
     const offsetsHit = hitsOnArrival.find(({ step }) => step.delay === 'offsets');
@@ -115,7 +93,7 @@ export class RaceDetector {
 
     const onResponse = (response: ResponseChunks): ResponseChunks => {
       const errorResponse = response && getResponseIfHasError(response);
-      if (errorResponse === undefined) this.#recordWrites(resources, arrivedAtMs);
+      if (errorResponse === undefined) this.#recordTransactionalCommit(resources);
       this.#detectRaces(request, hitsOnArrival, errorResponse, arrivedAtMs);
       return response;
     };
@@ -155,42 +133,14 @@ export class RaceDetector {
       delay: 'partitions',
       resource: postponedPartition,
       actionText,
-      outcome: SPLIT_FETCH_OUTCOME,
     });
   }
 
-  /**
-   * A consumer may wait for its coordinator and for other members before it waits for its offsets.
-   */
-  #recordMemberStart([resource]: readonly RequestedResource[], arrivedAtMs: number): void {
-    if (resource?.groupId === undefined) return;
-    if (resource.api !== 'findCoordinator' && resource.api !== 'joinGroup') return;
+  #recordTransactionalCommit([resource]: readonly RequestedResource[]): void {
+    if (resource?.api !== 'txnOffsetCommit') return;
 
-    // A subject is the key that matches requests to delays, such as a member or a topic.
-    const memberKey = truncateToLimitMemory(toMemberDelayKey(resource));
-    if (!this.#races.startMsByMember.has(memberKey)) {
-      setAndEvictOldest(this.#races.startMsByMember, memberKey, arrivedAtMs);
-    }
-  }
-
-  #recordWrites(resources: readonly RequestedResource[], arrivedAtMs: number): void {
-    for (const resource of resources) {
-      const { api, topic = '', partition = 0, groupId = '', transactionalId = '' } = resource;
-      if (api === 'produce') {
-        setAndEvictOldest(
-          this.#races.lastWriteMsByPartition,
-          formatPartitionName(topic, partition),
-          arrivedAtMs,
-        );
-      }
-      if (api === 'txnOffsetCommit') {
-        setAndEvictOldest(
-          this.#races.transactionalIdByGroup,
-          truncateToLimitMemory(groupId),
-          truncateToLimitMemory(transactionalId),
-        );
-      }
-    }
+    const { groupId = '', transactionalId = '' } = truncateResourceNames(resource);
+    setAndEvictOldest(this.#races.transactionalIdByGroup, groupId, transactionalId);
   }
 
   #findDelayHits(resources: readonly RequestedResource[]): readonly DelayHit[] {
@@ -314,21 +264,7 @@ export class RaceDetector {
     arrivedAtMs: number,
   ): void {
     const { delay, beganAtMs } = step;
-    const { api } = resource;
     const hasFailed = error !== undefined;
-    const isCoordinatorRequest = delay === 'election' || delay === 'loading';
-    const attempt = {
-      ...truncateResourceNames(resource),
-      api,
-      hasFailed,
-      isCoordinatorRequest,
-      isInCluster: this.#services.image.brokers.size > 1,
-    };
-
-    const outcome =
-      hasFailed && resource.request['acks'] === 0
-        ? RECORDS_LOST_OUTCOME
-        : createAwaitingRetryOutcome(attempt, step, this.#pendingSteps.activeSteps);
 
     const timingText =
       arrivedAtMs < beganAtMs ? 'while' : `${Math.round(arrivedAtMs - beganAtMs)} ms after`;
@@ -337,30 +273,14 @@ export class RaceDetector {
     const actionText = `${action} ${timingText} ${truncateToLimitMemory(event)}, ${result}`;
 
     if (hasFailed) annotateErrorSource(request.connection, request.header, 'race');
-    this.#recordRace(request, { delay, resource, actionText, outcome, error });
+    this.#recordRace(request, { delay, resource, actionText, error, isStale: !hasFailed });
   }
 
-  #recordOffsetsRace(request: ClientRequest, { step, resource }: DelayHit): void {
-    const requestedTopics = new Set(
-      request.resources.map((requestedResource) => truncateResourceNames(requestedResource).topic),
-    );
-    const topics = new Set([...requestedTopics].slice(0, MAX_TOPICS_PER_MEMBER));
-
-    const memberKey = truncateToLimitMemory(toMemberDelayKey(resource));
-    const startedAtMs = this.#races.startMsByMember.get(memberKey) ?? step.beganAtMs;
-    this.#races.startMsByMember.delete(memberKey);
-
-    const outcome = createAwaitingFetchOutcome(
-      { topics, startedAtMs },
-      this.#races.lastWriteMsByPartition,
-      step,
-      this.#pendingSteps.activeSteps,
-    );
+  #recordOffsetsRace(request: ClientRequest, { resource }: DelayHit): void {
     this.#recordRace(request, {
       delay: 'offsets',
       resource,
       actionText: `joined ${formatResource(resource)}, and had to wait for its offsets`,
-      outcome,
     });
   }
 
@@ -376,7 +296,8 @@ export class RaceDetector {
     const { groups, settings } = this.#services;
     const delayMs = settings.int('group.initial.rebalance.delay.ms');
     const groupId = resources[0]?.groupId;
-    if (delayMs === 0 || groupId === undefined) return forward();
+    const isDelayed = delayMs > 0 && this.#pendingSteps.isSelected('rebalance');
+    if (!isDelayed || groupId === undefined) return forward();
 
     const client = { clientId: header.clientId, apiVersion: 0, host: connection.remoteHost };
     const describeGroup = () => groups.describeGroups([groupId], client);
@@ -394,7 +315,6 @@ export class RaceDetector {
           delay: 'rebalance',
           resource: { groupId },
           actionText,
-          outcome: createAwaitingAssignmentOutcome(truncateToLimitMemory(groupId)),
         });
       },
     );
@@ -403,11 +323,11 @@ export class RaceDetector {
 
   #recordRace(
     { header, connection }: ClientRequest,
-    { delay, resource, actionText, outcome, error }: DetectedRace,
+    { delay, resource, actionText, error, isStale }: DetectedRace,
   ): void {
     const clientId = truncateToLimitMemory(header.clientId);
     const cause = `${clientId || 'A client without client.id'} ${actionText}`;
-    const remedy = outcome === RECORDS_LOST_OUTCOME ? RECORDS_LOST_REMEDY : DELAYS[delay].advice;
+    const remedy = DELAYS[delay].advice;
     const timeMs = this.#services.clock.now();
     const api = header.servedApi.api.name;
 
@@ -418,60 +338,24 @@ export class RaceDetector {
       clientId,
       api,
       error,
-      isResponseSuppressed: outcome === RECORDS_LOST_OUTCOME,
       cause,
       remedy,
-      outcome,
     });
 
-    getRequestAnnotations(connection, header).race ??= { delay, text: `${cause}. ${remedy}.` };
+    // An error matters more than a wait or a stale part of the response.
+    const annotations = getRequestAnnotations(connection, header);
+    const replacesRace = error !== undefined && annotations.race?.error === undefined;
+    if (annotations.race === undefined || replacesRace) {
+      const text = `${cause}. ${remedy}.`;
+      annotations.race = {
+        delay,
+        text,
+        cause,
+        remedy,
+        error,
+        isStale,
+        resource: truncateResourceNames(resource),
+      };
+    }
   }
-}
-
-/** A producer with acks=0 cannot follow the advice to retry. */
-const RECORDS_LOST_REMEDY =
-  "Kafka's brokers apply a change after the controller has confirmed it: write with acks=1 or acks=all, so that the producer can retry";
-
-const truncateResourceNames = ({
-  topic,
-  partition,
-  groupId,
-  transactionalId,
-}: MessageResource): MessageResource => ({
-  topic: topic && truncateToLimitMemory(topic),
-  partition,
-  groupId: groupId && truncateToLimitMemory(groupId),
-  transactionalId: transactionalId && truncateToLimitMemory(transactionalId),
-});
-
-function isErrorOfResource(error: MessageResource, resource: MessageResource): boolean {
-  const identityFields = [
-    error.topic === undefined ? 'topicId' : 'topic',
-    'partition',
-    'groupId',
-    'transactionalId',
-  ] as const;
-  return identityFields.every(
-    (name) =>
-      error[name] === undefined || resource[name] === undefined || error[name] === resource[name],
-  );
-}
-
-function formatResource(resource: MessageResource): string | undefined {
-  const { topic, partition, groupId, transactionalId } = truncateResourceNames(resource);
-  if (groupId !== undefined) return `the group ${groupId}`;
-  if (topic !== undefined) {
-    return partition === undefined ? topic : formatPartitionName(topic, partition);
-  }
-  return transactionalId && `the transactional id ${transactionalId}`;
-}
-
-function describeAction({ servedApi }: ParsedRequestHeader, resource: MessageResource): string {
-  const subject = formatResource(resource);
-  if (subject === undefined) {
-    return servedApi.name === 'metadata' ? 'listed the topics' : `sent ${servedApi.api.name}`;
-  }
-
-  const verb = VERB_BY_API[servedApi.name] ?? `sent ${servedApi.api.name} for`;
-  return `${verb} ${subject}`;
 }

@@ -32,7 +32,7 @@ export function waitForOptionalDelay(
 
   const verb = delay === 'acknowledgement' ? 'answered' : 'processed';
   const text = `The broker ${verb} ${apiName} late. ${DELAYS[delay].advice}.`;
-  getRequestAnnotations(connection, header).race ??= { delay, text };
+  getRequestAnnotations(connection, header).race ??= { delay, text, remedy: DELAYS[delay].advice };
   return step.whenElapsed;
 }
 

@@ -1,0 +1,99 @@
+/** main.js CLIENTS broker|cluster: compares the result of each program with the harm that the brokers report. */
+import type { Harm } from '../../src/lab/harm/harm.ts';
+import { judgeHarms } from '../../src/lab/harm/judge.ts';
+import { formatHarms } from '../../src/lab/harm/text.ts';
+import { Broker } from '../../src/library/broker.ts';
+import { Cluster } from '../../src/library/cluster.ts';
+import { startHarmObservers } from '../../test/support/harm-observers.ts';
+import { FEW_PARTITIONS } from '../../test/support/one-transaction.ts';
+import { Checks } from '../checks.ts';
+import { type Client, startClient, type Variant } from '../worst-case/client.ts';
+
+/** By client and program: the kind and the origin of the harm after a failure. A program with `null` is correct. */
+const EXPECTED_HARMS: Readonly<Record<string, Readonly<Record<string, RegExp | null>>>> = {
+  kafkajs: {
+    'send-after-run': /^skipped-records .*offsets/,
+    'transactions-back-to-back': /^gave-up markers/,
+    'acks-0-to-new-topic': /^lost-write (leader|topics)/,
+    'subscribe-to-missing-topic': /gave-up .*UNKNOWN_TOPIC/,
+    'create-topics': null,
+  },
+  librdkafka: {
+    'watermarks-of-new-topic': /^gave-up (leader|topics)/,
+    'silence-as-end': /^never-started (rebalance|election|loading)/,
+    'order-across-partitions': /^possible delayed-response partitions/,
+    'partitions-of-new-topic': /^gave-up topics/,
+    'list-after-deletion': /^possible delayed-response topics/,
+  },
+  java: {
+    'config-after-change': /^possible delayed-response configs/,
+    'one-poll': /^possible delayed-response partitions/,
+    'one-poll-new-protocol': /^possible delayed-response partitions/,
+    'end-after-commit': /^possible delayed-response markers/,
+    'end-after-acks-1': /^possible delayed-response high-watermark/,
+    'list-after-creation': /^possible delayed-response topics/,
+    'count-after-new-partitions': /^possible delayed-response topics/,
+    // It leaves as soon as it sees its position, often without a fetch.
+    'send-after-assignment': /^(skipped-records|never-started) .*offsets/,
+  },
+  'harm-librdkafka': {
+    'assign-at-end': /^skipped-records leader/,
+    'plain-short-poll': /^never-started group.initial.rebalance.delay.ms=3000/,
+    'lag-and-seek': null,
+    'transactions-and-retention': null,
+    'plain-equal-client-ids': null,
+  },
+  'harm-aiokafka': { 'send-during-start': /^skipped-records rebalance/, 'plain-round-trips': null },
+  'harm-java': { 'overtaken-batch': /^lost-write leader OUT_OF_ORDER/ },
+};
+
+const [clientLines = '', target] = process.argv.slice(2);
+const only = new RegExp(process.env['ONLY'] ?? '');
+const checks = new Checks();
+
+const summarizeHarm = ({ isCertain, kind, delays, setting, error }: Harm): string =>
+  [isCertain ? [] : 'possible', kind, delays, setting ?? [], error ?? []].flat().join(' ');
+
+async function checkProgram(client: Client, program: string, variant: Variant, expectedHarm: RegExp | null): Promise<void> {
+  const options = {
+    worstCase: !program.startsWith('plain-'),
+    settings: { ...FEW_PARTITIONS, 'group.initial.rebalance.delay.ms': 3000 },
+  };
+  const kafka =
+    target === 'cluster' ? await Cluster.start({ ...options, brokers: 3 }) : await Broker.start({ ...options, port: 0 });
+
+  try {
+    const observers = await startHarmObservers(kafka);
+    const result = await client.run(program, variant, 1, kafka.bootstrapServers);
+    const { harms } = judgeHarms(observers.map((observer) => observer.collectRun()));
+
+    const isExpected = (harm: Harm): boolean => variant === 'careless' && expectedHarm?.test(summarizeHarm(harm)) === true;
+    // Partitions with different leaders arrive separately without any delay.
+    const needsNoDelay = target === 'cluster' && variant === 'careless' && /one-poll|order-across/.test(program);
+    const isCauseNamed = result === 'ok' || needsNoDelay || harms.some(isExpected);
+    const isHarmInvented = harms.some((harm) => harm.isCertain && (result === 'ok' || !isExpected(harm)));
+
+    const text = `${result}\n${formatHarms(harms, 100)}`;
+    const title = `${program}, ${variant}, ${result === 'ok' ? 'passes' : 'fails'}: ${harms.map(summarizeHarm).join('; ') || 'no harm'}`;
+    checks.check(title, isCauseNamed && !isHarmInvented ? undefined : text);
+    if (process.env['VERBOSE'] !== undefined && result !== 'ok') console.log(text);
+  } finally {
+    await kafka.stop();
+  }
+}
+
+for (const [library = '', ...command] of clientLines.split('\n').map((line) => line.split(' '))) {
+  const programs = Object.entries(EXPECTED_HARMS[library] ?? {}).filter(([program]) => only.test(`${library} ${program}`));
+  if (programs.length === 0) continue;
+
+  const client = startClient(command);
+  try {
+    for (const [program, expectedHarm] of programs) {
+      if (expectedHarm !== null) await checkProgram(client, program, 'careless', expectedHarm);
+      await checkProgram(client, program, 'corrected', expectedHarm);
+    }
+  } finally {
+    client.end();
+  }
+}
+checks.end();

@@ -1,0 +1,234 @@
+/** Keeps each error until its client asks about the same subject again. */
+import { getOrAdd } from '../../basics/map-entries.ts';
+import type { ApiName } from '../../wire/generated/apis.ts';
+import { ERROR_NAMES, type ErrorName } from '../../wire/generated/errors.ts';
+import { RETRIABLE_ERRORS } from '../../wire/generated/retriable-errors.ts';
+import { isErrorOfResource } from '../client-errors.ts';
+import type { MessageResource } from '../faults/message-resources.ts';
+import {
+  describeAction,
+  extractRequestedResources,
+  truncateResourceNames,
+} from '../requests/requested-resources.ts';
+import { isBlumfeldClient } from '../review/own-clients.ts';
+import type { LastError, ObservedPeriod } from './observations.ts';
+import type { ObservedRequest, TrackerContext } from './observed-request.ts';
+import { WorkBudget } from './work-budget.ts';
+
+/** The errors that a request retries, by key. */
+export type RetriedErrors = ReadonlyMap<string, LastError>;
+
+const createErrorSet = (...names: ErrorName[]): ReadonlySet<string> => new Set(names);
+
+/** Steps of the protocol, and ways to say that nothing is left to do. */
+const ROUTINE_ERRORS = createErrorSet(
+  'MEMBER_ID_REQUIRED',
+  'TOPIC_ALREADY_EXISTS',
+  'ELECTION_NOT_NEEDED',
+  'NO_REASSIGNMENT_IN_PROGRESS',
+  'FETCH_SESSION_ID_NOT_FOUND',
+  'INVALID_FETCH_SESSION_EPOCH',
+  'SHARE_SESSION_NOT_FOUND',
+);
+
+/** Programs ask whether something exists, and delete what may not exist. */
+const NOT_FOUND_ERRORS = createErrorSet(
+  'UNKNOWN_TOPIC_OR_PARTITION',
+  'UNKNOWN_TOPIC_ID',
+  'GROUP_ID_NOT_FOUND',
+  'TRANSACTIONAL_ID_NOT_FOUND',
+  'RESOURCE_NOT_FOUND',
+);
+
+/** Consumers recover from these by themselves, unless they are closing. */
+const RECOVERABLE_ERRORS = createErrorSet(
+  'REBALANCE_IN_PROGRESS',
+  'UNKNOWN_MEMBER_ID',
+  'ILLEGAL_GENERATION',
+  'FENCED_MEMBER_EPOCH',
+  'STALE_MEMBER_EPOCH',
+  'OFFSET_OUT_OF_RANGE',
+);
+
+/** `write-tracker.ts` follows refused records. Applications do not see the errors of the others. */
+const IGNORED_APIS: ReadonlySet<ApiName> = new Set([
+  'produce',
+  'apiVersions',
+  'leaveGroup',
+  'getTelemetrySubscriptions',
+  'pushTelemetry',
+]);
+
+/** After an error of one of these, a member goes on with another one. */
+const MEMBERSHIP_API_PATTERN = /^(?:joinGroup|syncGroup|leaveGroup|heartbeat|.*GroupHeartbeat)$/;
+
+/** Clients also send these when their application has not asked for anything. */
+const BACKGROUND_API_PATTERN =
+  /^(?:findCoordinator|joinGroup|fetch|shareFetch|offsetForLeaderEpoch|heartbeat|.*GroupHeartbeat)$/;
+
+/** For each API, in topics, partitions and groups of requests. */
+const BUDGET_RESOURCES = 1000;
+const BUDGET_RESOURCES_PER_SECOND = 50;
+
+export class ErrorTracker {
+  readonly #context: TrackerContext;
+  readonly #errorByKey = new Map<string, LastError>();
+  readonly #attemptAtMsByKey = new Map<string, number>();
+  /** The latest request that was not decoded, by API and client id. It may have been a retry. */
+  readonly #stateByApi = new Map<
+    ApiName,
+    { budget: WorkBudget; unreadAtMsByClient: Map<string, number> }
+  >();
+  #unreadClientCount = 0;
+
+  constructor(context: TrackerContext) {
+    this.#context = context;
+  }
+
+  get factCount(): number {
+    return this.#errorByKey.size + this.#attemptAtMsByKey.size + this.#unreadClientCount;
+  }
+
+  /** Call it when the request arrives: a client that waits for a response has not given up. */
+  recordAttempt(request: ObservedRequest): RetriedErrors | undefined {
+    const { isInCluster, services } = this.#context;
+    if (!isInCluster && this.#errorByKey.size === 0) return undefined;
+
+    const { api, clientId, atMs } = request;
+    const { budget, unreadAtMsByClient } = getOrAdd(this.#stateByApi, api, () => ({
+      budget: new WorkBudget(BUDGET_RESOURCES, BUDGET_RESOURCES_PER_SECOND),
+      unreadAtMsByClient: new Map<string, number>(),
+    }));
+    if (!budget.isAvailable(atMs)) {
+      if (!unreadAtMsByClient.has(clientId)) this.#unreadClientCount++;
+      unreadAtMsByClient.set(clientId, atMs);
+      return undefined;
+    }
+
+    const resources = extractRequestedResources(request.header, services);
+    budget.spend(resources.length);
+    if (api === 'metadata' && request.body['topics'] === null) {
+      this.#attemptAtMsByKey.set(buildAnySubjectKey(clientId, api), atMs);
+    }
+
+    const retriedErrors = new Map<string, LastError>();
+    for (const key of resources.flatMap((resource) => this.#listAttemptKeys(request, resource))) {
+      const error = this.#errorByKey.get(key);
+      if (error !== undefined) retriedErrors.set(key, error);
+      this.#errorByKey.delete(key);
+      if (isInCluster) this.#attemptAtMsByKey.set(key, atMs);
+    }
+    return retriedErrors;
+  }
+
+  /** A client that uses a topic or a coordinator has found it. */
+  #listAttemptKeys(
+    { clientId, api }: ObservedRequest,
+    resource: MessageResource,
+  ): readonly string[] {
+    const { topic, topicId, partition, groupId, transactionalId } = resource;
+    const keys = [buildKey(clientId, api, resource)];
+    if (topic !== undefined) keys.push(buildKey(clientId, 'metadata', { topic }));
+    if ((groupId ?? transactionalId) !== undefined) {
+      keys.push(buildKey(clientId, 'findCoordinator', resource));
+    }
+    // At the time of the error, the broker may have known the topic only by its id.
+    if (api === 'fetch' || api === 'metadata') {
+      keys.push(buildKey(clientId, api, { topicId, partition }));
+    }
+    if (api === 'listOffsets') keys.push(buildKey(clientId, 'fetch', resource));
+    return keys;
+  }
+
+  /** `hasOutlivedReset`: the connection is older than the latest reset, which causes errors. */
+  recordErrors(
+    request: ObservedRequest,
+    retriedErrors: RetriedErrors | undefined,
+    hasOutlivedReset: boolean,
+  ): void {
+    const { api, clientId, atMs, header } = request;
+    if (IGNORED_APIS.has(api) || request.annotations.errorSource === 'clear') return;
+    // Blumfeld's commands and fixtures print the errors that matter themselves.
+    if (isBlumfeldClient(clientId, request.connection.clientSoftwareName)) return;
+
+    const { services } = this.#context;
+    const resources = extractRequestedResources(header, services);
+    const mayCreateTopics =
+      request.body['allowAutoTopicCreation'] === true &&
+      services.configs.boolean('auto.create.topics.enable');
+
+    for (const failure of request.listErrors()) {
+      const { errorCode = 0, reason } = failure;
+      const error = ERROR_NAMES.get(errorCode) ?? String(errorCode);
+      const origin = request.findFailureOrigin(error);
+      const isTransient = RETRIABLE_ERRORS.has(errorCode) || RECOVERABLE_ERRORS.has(error);
+      const isProvoked = origin.delay !== undefined || origin.isInjected;
+      if (!isProvoked && (isExpectedError(api, error) || (hasOutlivedReset && isTransient))) {
+        continue;
+      }
+
+      const resource = resources.find((candidate) => isErrorOfResource(failure, candidate));
+      if (resource === undefined) continue;
+
+      const key = buildKey(clientId, api, resource);
+      const { count = 0 } = retriedErrors?.get(key) ?? {};
+      const names = truncateResourceNames({ ...resource, topic: resource.topic ?? failure.topic });
+      const isBackgroundRequest =
+        BACKGROUND_API_PATTERN.test(api) ||
+        (api === 'metadata' && origin.delay === undefined) ||
+        (api === 'initProducerId' && resource.transactionalId === undefined);
+      const mayBeExpected =
+        !isProvoked && (NOT_FOUND_ERRORS.has(error) || RECOVERABLE_ERRORS.has(error));
+
+      this.#errorByKey.set(key, {
+        ...origin,
+        ...names,
+        clientId,
+        retryKeys: [key, buildAnySubjectKey(clientId, api)],
+        timeMs: services.clock.now(),
+        atMs,
+        count: count + 1,
+        api: header.servedApi.api.name,
+        action: describeAction(header, names),
+        error,
+        reason,
+        createsTopic: mayCreateTopics && error === 'UNKNOWN_TOPIC_OR_PARTITION',
+        mayBeHarmless: mayBeExpected || (isBackgroundRequest && isTransient),
+      });
+    }
+  }
+
+  collect(): Pick<ObservedPeriod, 'lastErrors' | 'attempts'> {
+    const unreadAttempts = [...this.#stateByApi].flatMap(([api, { unreadAtMsByClient }]) =>
+      Array.from(
+        unreadAtMsByClient,
+        ([clientId, atMs]) => [buildAnySubjectKey(clientId, api), atMs] as const,
+      ),
+    );
+    return {
+      lastErrors: [...this.#errorByKey.values()],
+      attempts: [...this.#attemptAtMsByKey, ...unreadAttempts],
+    };
+  }
+}
+
+function isExpectedError(api: ApiName, error: string): boolean {
+  if (NOT_FOUND_ERRORS.has(error)) return api !== 'metadata' && api !== 'listOffsets';
+  return (
+    ROUTINE_ERRORS.has(error) ||
+    (error === 'REBALANCE_IN_PROGRESS' && MEMBERSHIP_API_PATTERN.test(api))
+  );
+}
+
+const buildAnySubjectKey = (clientId: string, api: ApiName): string =>
+  `${MEMBERSHIP_API_PATTERN.test(api) ? 'membership' : api} ${clientId}`;
+
+function buildKey(clientId: string, api: ApiName, resource: MessageResource): string {
+  const {
+    groupId,
+    transactionalId,
+    topic = resource.topicId ?? '',
+    partition = '',
+  } = truncateResourceNames(resource);
+  return `${buildAnySubjectKey(clientId, api)}\n${groupId ?? transactionalId ?? `${topic} ${partition}`}`;
+}

@@ -1,0 +1,265 @@
+/**
+ * Collects the facts from which `judge.ts` concludes harm. It sees each response as the client gets
+ * it. Under load, it decodes only samples of the successful Produce and Fetch requests.
+ *
+ * A reset ends a period. A single broker judges that period at once. A broker of a cluster keeps
+ * its facts, up to a limit, because the other brokers' facts are missing.
+ */
+import type { BrokerServices } from '../../api/context.ts';
+import type { Dispatch, MutableConnection, ResponseChunks } from '../../api/dispatching.ts';
+import { getOrAdd } from '../../basics/map-entries.ts';
+import { DecodeError } from '../../wire/decode-error.ts';
+import { getResponseIfHasError, type ParsedRequestHeader } from '../../wire/header.ts';
+import { UnreportedError } from '../../wire/protocol-violation.ts';
+import type { Clock } from '../../world/clock.ts';
+import type { RunningBroker } from '../broker-access.ts';
+import { isRequestOfOtherBroker } from '../faults/fetches.ts';
+import { createRequestAnnotations, deleteRequestAnnotations } from '../requests/request-notes.ts';
+import { type HarmFindings, mergeHarmFindings } from './harm.ts';
+import { judgeHarms } from './judge.ts';
+import type { HarmObservations, ObservedPeriod } from './observations.ts';
+import { ObservedRequest, type TrackerContext } from './observed-request.ts';
+import { PeriodTracker } from './period-tracker.ts';
+import { listRefusals } from './refusals.ts';
+
+const MAX_FACTS_PER_PERIOD = 10_000;
+const MAX_ARCHIVED_FACTS = 20_000;
+const NO_FINDINGS: HarmFindings = { harms: [], gaps: [] };
+
+const OVERFLOW_GAP =
+  'there were too many clients, partitions or errors to check all of them for harm';
+
+/** The loggers are the service that a node keeps when it restarts. */
+const observerByLoggers = new WeakMap<object, HarmObserver>();
+
+/** Returns the one observer of this node. Call it again after each restart. */
+export function observeHarms(runningBroker: RunningBroker): HarmObserver {
+  const observer = getOrAdd(
+    observerByLoggers,
+    runningBroker.services.loggers,
+    () => new HarmObserver(runningBroker),
+  );
+  observer.followRestart(runningBroker);
+  return observer;
+}
+
+export const findHarmObserver = ({ services }: RunningBroker): HarmObserver | undefined =>
+  observerByLoggers.get(services.loggers);
+
+export class HarmObserver implements TrackerContext {
+  requestCount = 0;
+  #runningBroker: RunningBroker;
+  readonly #clock: Clock;
+  #latestAtMs = 0;
+  #period: PeriodTracker;
+  /** The periods that have ended. Those since `#resetAtMs` belong to the current test. */
+  #archive: { readonly period: ObservedPeriod; readonly factCount: number }[] = [];
+  #earlierFindings = NO_FINDINGS;
+  #completeFromAtMs = 0;
+  #resetAtMs = 0;
+  #overflowAtMs = -1;
+  readonly #firstRequestAtMsByConnection = new WeakMap<object, number>();
+
+  constructor(runningBroker: RunningBroker) {
+    const { clock } = runningBroker.services;
+    this.#runningBroker = runningBroker;
+    this.#clock = clock.steady;
+    this.#period = new PeriodTracker(this);
+    this.#attach();
+  }
+
+  get services(): BrokerServices {
+    return this.#runningBroker.services;
+  }
+
+  get isInCluster(): boolean {
+    return this.services.image.brokers.size > 1;
+  }
+
+  readMonotonicMs(): number {
+    // A virtual clock stands still between requests.
+    this.#latestAtMs = Math.max(this.#latestAtMs + 0.0001, this.#clock.monotonic());
+    return this.#latestAtMs;
+  }
+
+  followRestart(runningBroker: RunningBroker): void {
+    if (runningBroker.services === this.services) return;
+
+    this.#endPeriod(this.#period.collectSettled(), new PeriodTracker(this));
+    this.#addFindings({ harms: listRefusals(this.#runningBroker), gaps: [] });
+    this.#runningBroker = runningBroker;
+    this.#attach();
+  }
+
+  #attach(): void {
+    const { intercept, clientErrors, services, worstCase } = this.#runningBroker;
+    if (worstCase !== undefined) {
+      worstCase.races.listHarms = () => judgeHarms([this.collectTest(0)]).harms;
+    }
+
+    intercept(
+      (next) => (header, connection, isDuringShutdown) =>
+        isDuringShutdown === true || !isClientRequest(header, connection, services)
+          ? next(header, connection, isDuringShutdown)
+          : this.#observe(next, header, connection),
+      true,
+    );
+
+    // This hook also sees the records of test functions.
+    services.partitions.trafficHooks.onClientAppend = (partition, records, result) =>
+      this.#period.writes.recordAppend(partition, records, result);
+
+    clientErrors.onBeforeClear = () => {
+      const period = this.#collectWithRefusals();
+      this.#resetAtMs = this.readMonotonicMs();
+      this.#endPeriod(period, new PeriodTracker(this));
+    };
+  }
+
+  #observe(
+    next: Dispatch,
+    header: ParsedRequestHeader,
+    connection: MutableConnection,
+  ): ReturnType<Dispatch> {
+    this.requestCount++;
+    if (this.#period.factCount > MAX_FACTS_PER_PERIOD) {
+      this.#overflowAtMs = this.readMonotonicMs();
+      this.#endPeriod(this.#period.collectSettled(), new PeriodTracker(this, this.#period));
+    }
+
+    const period = this.#period;
+    const annotations = createRequestAnnotations(connection, header.correlationId);
+    const request = new ObservedRequest(header, connection, annotations, this.readMonotonicMs());
+    const hasOutlivedReset = this.#registerConnection(request) < this.#resetAtMs;
+    const onResponse = ignoreInvalidBytes(() => period.observe(request, hasOutlivedReset));
+
+    const complete = (
+      responseChunks: ResponseChunks,
+      failedResponse = responseChunks && getResponseIfHasError(responseChunks),
+    ): ResponseChunks => {
+      request.responseChunks = responseChunks;
+      request.failedResponse = failedResponse;
+      deleteRequestAnnotations(connection, header.correlationId);
+      // The client of a closed connection gets nothing, and the request's memory may be reused.
+      if (onResponse !== undefined && !connection.closed) ignoreInvalidBytes(onResponse);
+      return responseChunks;
+    };
+    const fail = (error: unknown): never => {
+      // A failed Produce request with acks=0 throws this error, with the response that is not sent.
+      if (error instanceof UnreportedError) complete(undefined, error.response);
+      throw error;
+    };
+
+    try {
+      const response = next(header, connection, false);
+      if (annotations.faults !== undefined || annotations.race !== undefined) {
+        ignoreInvalidBytes(() => period.recordHeldRequest(request));
+      }
+      return response instanceof Promise ? response.then(complete, fail) : complete(response);
+    } catch (error) {
+      return fail(error);
+    }
+  }
+
+  /** Returns the time of the connection's first request. */
+  #registerConnection({ connection, atMs }: ObservedRequest): number {
+    const firstAtMs = this.#firstRequestAtMsByConnection.get(connection);
+    if (firstAtMs !== undefined) return firstAtMs;
+
+    this.#firstRequestAtMsByConnection.set(connection, atMs);
+    connection.onClosed(() => this.#period.members.recordClosedConnection(connection));
+    return atMs;
+  }
+
+  #endPeriod(period: ObservedPeriod, nextTracker: PeriodTracker): void {
+    this.#archive.push({ period, factCount: 1 + this.#period.factCount + period.harms.length });
+    this.#period = nextTracker;
+
+    let factCount = this.#archive.reduce((sum, entry) => sum + entry.factCount, 0);
+    this.#archive = this.#archive.filter((entry) => {
+      const isNeeded = this.isInCluster || entry.period.endAtMs > this.#resetAtMs;
+      if (isNeeded && factCount <= MAX_ARCHIVED_FACTS) return true;
+
+      factCount -= entry.factCount;
+      this.#retirePeriod(entry.period);
+      return false;
+    });
+  }
+
+  #retirePeriod(period: ObservedPeriod): void {
+    if (this.isInCluster) {
+      this.#completeFromAtMs = period.endAtMs;
+      this.#addFindings({ harms: period.harms, gaps: [OVERFLOW_GAP] });
+    } else {
+      this.#addFindings(judgeHarms([this.#toObservations([period], NO_FINDINGS, 0)]));
+    }
+  }
+
+  #addFindings(findings: HarmFindings): void {
+    this.#earlierFindings = mergeHarmFindings([this.#earlierFindings, findings]);
+  }
+
+  #collectWithRefusals(): ObservedPeriod {
+    const period = this.#period.collect();
+    return { ...period, harms: [...period.harms, ...listRefusals(this.#runningBroker)] };
+  }
+
+  /** Everything since the start, as if the run ended now. */
+  collectRun(): HarmObservations {
+    const periods = [...this.#archive.map(({ period }) => period), this.#collectWithRefusals()];
+    const { harms, gaps } = this.#earlierFindings;
+    return this.#toObservations(periods, { harms, gaps: [...gaps, ...this.#listGapsSince(0)] }, 0);
+  }
+
+  /**
+   * Everything since the latest reset or clear, without the refusals, which a report has anyway.
+   */
+  collectTest(sinceMs: number): HarmObservations {
+    const periods = this.#archive
+      .map(({ period }) => period)
+      .filter(({ endAtMs }) => endAtMs > this.#resetAtMs);
+    const findings = { harms: [], gaps: this.#listGapsSince(this.#resetAtMs) };
+    return this.#toObservations([...periods, this.#period.collect()], findings, sinceMs);
+  }
+
+  #listGapsSince(atMs: number): readonly string[] {
+    return this.#overflowAtMs >= atMs || this.#period.writes.hasOmittedWrites ? [OVERFLOW_GAP] : [];
+  }
+
+  #toObservations(
+    periods: readonly ObservedPeriod[],
+    earlierFindings: HarmFindings,
+    sinceMs: number,
+  ): HarmObservations {
+    const { nodeId, image } = this.services;
+    return {
+      nodeId,
+      brokerIds: [...image.brokers.keys()],
+      worstCase: this.#runningBroker.worstCase?.option,
+      sinceMs,
+      completeFromAtMs: this.#completeFromAtMs,
+      periods,
+      earlierFindings,
+    };
+  }
+}
+
+function isClientRequest(
+  header: ParsedRequestHeader,
+  connection: MutableConnection,
+  services: BrokerServices,
+): boolean {
+  const { servedApi, apiVersion } = header;
+  if (apiVersion < servedApi.minVersion || apiVersion > servedApi.maxVersion) return false;
+  return !isRequestOfOtherBroker(header, connection, services);
+}
+
+/** The broker answers invalid bytes in its own way, which an observer must not change. */
+function ignoreInvalidBytes<T>(observe: () => T): T | undefined {
+  try {
+    return observe();
+  } catch (error) {
+    if (error instanceof DecodeError) return undefined;
+    throw error;
+  }
+}

@@ -1,0 +1,122 @@
+/** What a report says about harm to clients, and how equal harms are counted together. */
+import { groupBy } from '../../basics/grouped-by.ts';
+
+/** The most important first. */
+export const HARM_KINDS = [
+  'refusal',
+  'lost-write',
+  'skipped-records',
+  'gave-up',
+  'never-started',
+  'delayed-response',
+] as const;
+
+/** Its texts are sentences without a full stop, about the first of the equal harms. */
+export interface Harm {
+  readonly kind: (typeof HARM_KINDS)[number];
+  /** False if the broker cannot see whether the application was affected. */
+  readonly isCertain: boolean;
+  readonly count: number;
+  /** By the broker's clock, in milliseconds since the Unix epoch. */
+  readonly timeMs: number;
+  readonly lastTimeMs: number;
+  readonly clientIds: readonly string[];
+  readonly topics: readonly string[];
+  readonly groups: readonly string[];
+  readonly transactionalIds: readonly string[];
+  readonly api?: string | undefined;
+  readonly error?: string | undefined;
+  readonly cause: string;
+  readonly evidence: string;
+  readonly remedy: string;
+  /** The delays of the worst case that led to it. */
+  readonly delays: readonly string[];
+  /** The flag that leaves these delays out. */
+  readonly exclusion?: string | undefined;
+  /** The broker's setting that led to it, as `name=value`. */
+  readonly setting?: string | undefined;
+}
+
+export interface HarmFindings {
+  /** The most important first. */
+  readonly harms: readonly Harm[];
+  /** What was not checked. */
+  readonly gaps: readonly string[];
+}
+
+export interface HarmSubject {
+  readonly timeMs: number;
+  readonly clientId?: string | undefined;
+  readonly topic?: string | undefined;
+  readonly groupId?: string | undefined;
+  readonly transactionalId?: string | undefined;
+}
+
+type HarmDetails = Pick<Harm, 'kind' | 'isCertain' | 'cause' | 'evidence' | 'remedy'> &
+  Partial<Harm>;
+
+const MAX_HARMS = 200;
+const MAX_NAMES = 50;
+
+export const toList = <T>(item: T | undefined): T[] => (item === undefined ? [] : [item]);
+
+export const formatClient = (clientId: string): string => clientId || 'A client without client.id';
+
+export const createHarm = (subject: HarmSubject, details: HarmDetails): Harm => ({
+  count: 1,
+  timeMs: subject.timeMs,
+  lastTimeMs: subject.timeMs,
+  clientIds: toList(subject.clientId),
+  topics: toList(subject.topic),
+  groups: toList(subject.groupId),
+  transactionalIds: toList(subject.transactionalId),
+  delays: [],
+  ...details,
+});
+
+export const isCausedByTiming = ({ delays, setting }: Harm): boolean =>
+  delays.length > 0 || setting !== undefined;
+
+/** Tests invent new names for their topics, groups and clients, so names make no difference. */
+const buildEqualityKey = ({ kind, isCertain, api, error, delays, setting, cause }: Harm): string =>
+  JSON.stringify([
+    kind,
+    isCertain,
+    api,
+    error,
+    delays.toSorted(),
+    setting,
+    kind === 'refusal' && cause,
+  ]);
+
+export function mergeHarmFindings(findings: readonly HarmFindings[]): HarmFindings {
+  const allHarms = findings.flatMap(({ harms }) => harms).sort((a, b) => a.timeMs - b.timeMs);
+  const mergedHarms = [...groupBy(allHarms, buildEqualityKey).values()]
+    .map((equalHarms) => equalHarms.reduce(addHarm))
+    .sort(compareImportance);
+
+  const gaps = new Set(findings.flatMap((finding) => finding.gaps));
+  if (mergedHarms.length > MAX_HARMS) gaps.add(`only ${MAX_HARMS} different harms were kept`);
+  return { harms: mergedHarms.slice(0, MAX_HARMS), gaps: [...gaps] };
+}
+
+const compareImportance = (a: Harm, b: Harm): number =>
+  Number(b.isCertain) - Number(a.isCertain) ||
+  Number(isCausedByTiming(b)) - Number(isCausedByTiming(a)) ||
+  HARM_KINDS.indexOf(a.kind) - HARM_KINDS.indexOf(b.kind) ||
+  b.count - a.count;
+
+function addHarm(firstHarm: Harm, laterHarm: Harm): Harm {
+  const mergeNames = (field: 'clientIds' | 'topics' | 'groups' | 'transactionalIds'): string[] =>
+    [...new Set([...firstHarm[field], ...laterHarm[field]])].slice(0, MAX_NAMES);
+
+  return {
+    ...firstHarm,
+    count: firstHarm.count + laterHarm.count,
+    lastTimeMs: Math.max(firstHarm.lastTimeMs, laterHarm.lastTimeMs),
+    clientIds: mergeNames('clientIds'),
+    topics: mergeNames('topics'),
+    groups: mergeNames('groups'),
+    transactionalIds: mergeNames('transactionalIds'),
+  };
+}

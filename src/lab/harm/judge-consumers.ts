@@ -1,0 +1,288 @@
+/** Concludes which consumers have skipped records, and which ones never started. */
+import { groupBy } from '../../basics/grouped-by.ts';
+import { formatCountWithNoun } from '../../basics/plural.ts';
+import { formatNameList } from '../../inspect/explain/cause.ts';
+import { createHarm, formatClient, type Harm } from './harm.ts';
+import { MAX_LOOKUP_PAUSE_MS } from './member-tracker.ts';
+import type {
+  ClientWait,
+  EndOffsetLookup,
+  FirstFetch,
+  MemberStart,
+  ObservedPeriod,
+} from './observations.ts';
+import { formatReadyCondition } from './remedies.ts';
+import { MAX_RECENT_BATCHES } from './write-tracker.ts';
+
+/** An application may have started its consumer so long before the first request. */
+const UNSEEN_START_MS = 1500;
+
+interface ConsumerStart {
+  readonly beganAtMs: number;
+  readonly groupId?: string | undefined;
+  readonly waits: readonly ClientWait[];
+}
+
+interface SkippedPartition extends ConsumerStart {
+  readonly fetch: FirstFetch;
+  readonly isCertain: boolean;
+  readonly batches: EndOffsetLookup['batches'];
+}
+
+/** `concurrentPeriods`: those of all brokers that overlap `period`, and itself. */
+export function findSkippedRecords(
+  period: ObservedPeriod,
+  concurrentPeriods: readonly ObservedPeriod[],
+): readonly Harm[] {
+  if (period.firstFetches.every(({ endLookup }) => endLookup === undefined)) return [];
+
+  const members = concurrentPeriods.flatMap((concurrentPeriod) => concurrentPeriod.members);
+  const membersByClient = groupBy(members, ({ clientId }) => clientId);
+  const fetchLists = groupBy(
+    period.firstFetches,
+    ({ clientId, partitionName }) => `${partitionName} ${clientId}`,
+  );
+
+  const skippedPartitions = [...fetchLists.values()].flatMap((fetches) => {
+    const clientMembers = membersByClient.get(fetches[0]?.clientId ?? '') ?? [];
+    return [...matchFetchesToMembers(fetches, clientMembers)].flatMap(([fetch, candidates]) => {
+      const { endLookup, partitionName } = fetch;
+      if (endLookup === undefined) return [];
+      // A member that continues at its committed offset has only asked for its lag.
+      if (candidates.some(({ partitions }) => partitions[partitionName]?.hasCommit === true)) {
+        return [];
+      }
+
+      const starts = candidates.map((member) =>
+        findMemberStart(member, fetch, members, concurrentPeriods),
+      );
+      return findSkippedBatches(fetch, endLookup, starts) ?? [];
+    });
+  });
+
+  const partitionsByConsumer = groupBy(
+    skippedPartitions,
+    ({ fetch, isCertain }) => `${fetch.connectionId} ${fetch.topic} ${isCertain}`,
+  );
+  return [...partitionsByConsumer.values()].flatMap(describeSkippedRecords);
+}
+
+/**
+ * A fetch names no group, and consumers may have the same client id. So each of the `fetches` of
+ * one partition gets all members that it may come from, until as many fetches as members have come.
+ */
+function* matchFetchesToMembers(
+  fetches: readonly FirstFetch[],
+  members: readonly MemberStart[],
+): Iterable<[FirstFetch, readonly MemberStart[]]> {
+  let matchedUntilAtMs = 0;
+  let fetchCount = 0;
+  for (const fetch of fetches) {
+    const atMs = fetch.endLookup?.atMs ?? fetch.atMs;
+    const candidates = members.filter(({ partitions, leftAtMs, disconnectedAtMs }) => {
+      const assignedAtMs = partitions[fetch.partitionName]?.assignedAtMs ?? Infinity;
+      return (
+        assignedAtMs > matchedUntilAtMs &&
+        assignedAtMs < atMs &&
+        (leftAtMs ?? disconnectedAtMs ?? Infinity) > atMs
+      );
+    });
+    yield [fetch, candidates];
+
+    if (++fetchCount >= candidates.length) {
+      matchedUntilAtMs = Math.max(matchedUntilAtMs, atMs);
+      fetchCount = 0;
+    }
+  }
+}
+
+function findMemberStart(
+  member: MemberStart,
+  { topic, partitionName }: FirstFetch,
+  members: readonly MemberStart[],
+  periods: readonly ObservedPeriod[],
+): ConsumerStart {
+  const { clientId, groupId, waits, subscribedTopics } = member;
+  const assignedAtMs = member.partitions[partitionName]?.assignedAtMs ?? Infinity;
+  const otherMembers = members.filter(
+    (otherMember) => otherMember !== member && otherMember.groupId === groupId,
+  );
+
+  // Until the assignment, the records were another member's to read.
+  const hadOtherOwner = otherMembers.some(
+    ({ partitions, leftAtMs, disconnectedAtMs }) =>
+      (partitions[partitionName]?.assignedAtMs ?? Infinity) < assignedAtMs &&
+      (leftAtMs ?? disconnectedAtMs ?? Infinity) > member.beganAtMs,
+  );
+  const isLaterSubscription = subscribedTopics.length > 0 && !subscribedTopics.includes(topic);
+  if (hadOtherOwner || isLaterSubscription) return { beganAtMs: assignedAtMs, groupId, waits };
+
+  const earlierJoinsAtMs = otherMembers
+    .map(({ beganAtMs }) => beganAtMs)
+    .filter((atMs) => atMs < member.beganAtMs);
+  const previousJoinAtMs = Math.max(0, ...earlierJoinsAtMs);
+  const lookups = periods
+    .flatMap(({ coordinatorLookups }) => coordinatorLookups)
+    .filter(
+      (lookup) =>
+        lookup.clientId === clientId &&
+        lookup.groupId === groupId &&
+        lookup.beganAtMs > previousJoinAtMs &&
+        lookup.beganAtMs < member.beganAtMs &&
+        lookup.lastAtMs > member.beganAtMs - MAX_LOOKUP_PAUSE_MS,
+    )
+    .sort((a, b) => a.beganAtMs - b.beganAtMs);
+  // An earlier lookup that has succeeded may be that of an admin client.
+  const lookup = lookups.find((candidate) => candidate.waits.length > 0) ?? lookups.at(-1);
+
+  const lookupWaits = (lookup?.waits ?? []).map((wait) => ({ ...wait, endAtMs: member.beganAtMs }));
+  return { beganAtMs: (lookup ?? member).beganAtMs, groupId, waits: [...lookupWaits, ...waits] };
+}
+
+/** Of several possible `memberStarts`, the latest one counts, so that no harm is invented. */
+function findSkippedBatches(
+  fetch: FirstFetch,
+  endLookup: EndOffsetLookup,
+  memberStarts: readonly ConsumerStart[],
+): SkippedPartition | undefined {
+  const [latestStart] = memberStarts.toSorted((a, b) => b.beganAtMs - a.beganAtMs);
+  const { beganAtMs } = latestStart ?? endLookup;
+  const isCertain = endLookup.batches.some(({ atMs }) => atMs > beganAtMs);
+  const batches = endLookup.batches.filter(
+    ({ atMs }) => atMs > beganAtMs - (isCertain ? 0 : UNSEEN_START_MS),
+  );
+  const [firstBatch] = batches;
+  if (firstBatch === undefined) return undefined;
+
+  const isGroupKnown = memberStarts.every(({ groupId }) => groupId === latestStart?.groupId);
+  const waits = [...(latestStart?.waits ?? []), ...endLookup.waits].filter(
+    ({ endAtMs }) => isCertain && endAtMs > firstBatch.atMs,
+  );
+  return {
+    fetch,
+    isCertain,
+    batches,
+    beganAtMs,
+    waits,
+    groupId: isGroupKnown ? latestStart?.groupId : undefined,
+  };
+}
+
+function describeSkippedRecords(partitions: readonly SkippedPartition[]): readonly Harm[] {
+  const [firstPartition] = partitions;
+  if (firstPartition === undefined) return [];
+
+  const { fetch, isCertain, batches, beganAtMs, groupId, waits } = firstPartition;
+  const recordCount = partitions
+    .flatMap((partition) => partition.batches)
+    .reduce((sum, batch) => sum + batch.recordCount, 0);
+  const mayBeMore =
+    !isCertain || partitions.some((partition) => partition.batches.length === MAX_RECENT_BATCHES);
+  const recordsText = `${mayBeMore ? 'at least ' : ''}${formatCountWithNoun(recordCount, 'record')}`;
+  const partitionNames = formatNameList(
+    partitions.map((partition) => partition.fetch.partitionName),
+  );
+
+  const writeMs = Math.round(Math.abs((batches[0]?.atMs ?? 0) - beganAtMs));
+  const writeText = `Offset ${batches[0]?.firstOffset} was written ${writeMs} ms ${isCertain ? 'after' : 'before'} the consumer began`;
+  const lookupMs = Math.round((fetch.endLookup?.atMs ?? 0) - beganAtMs);
+  const readyStep =
+    groupId === undefined ? "wait for the consumer's position()" : formatReadyCondition(groupId);
+
+  return [
+    createHarm(
+      { ...fetch, groupId },
+      {
+        kind: 'skipped-records',
+        isCertain,
+        ...attributeWaits(waits),
+        cause: `${formatConsumer(fetch.clientId, groupId)} skipped ${recordsText} of ${partitionNames}`,
+        evidence: `${writeText}, and it started at the end after ${lookupMs} ms`,
+        remedy: `Set auto.offset.reset=earliest, or before you send, ${readyStep}`,
+      },
+    ),
+  ];
+}
+
+export function findUnstartedConsumers(
+  period: ObservedPeriod,
+  concurrentPeriods: readonly ObservedPeriod[],
+): readonly Harm[] {
+  const connectionsByClient = groupBy(
+    concurrentPeriods.flatMap(({ fetchingConnections }) => fetchingConnections),
+    ({ clientId }) => clientId,
+  );
+
+  const hasFetched = ({
+    clientId,
+    assignedTopics,
+    subscribedTopics,
+    beganAtMs,
+    leftAtMs,
+  }: MemberStart): boolean =>
+    assignedTopics !== undefined &&
+    (connectionsByClient.get(clientId) ?? []).some(
+      ({ lastAtMs, topics }) =>
+        lastAtMs > beganAtMs &&
+        topics.some(
+          ({ topic, firstAtMs }) =>
+            firstAtMs < (leftAtMs ?? period.endAtMs) &&
+            (assignedTopics.includes(topic) || subscribedTopics.includes(topic)),
+        ),
+    );
+
+  // A refused member may have gone on at another coordinator. One without partitions has nothing to
+  // fetch.
+  return period.members
+    .filter(({ isRejoin, isUndecided }) => !isRejoin && isUndecided !== true)
+    .filter(({ hasFailed, isRefusedByDelay }) => !hasFailed || isRefusedByDelay === true)
+    .filter((member) => member.assignedTopics?.length !== 0 && !hasFetched(member))
+    .map((member) => describeUnstartedConsumer(member, period.endAtMs));
+}
+
+function describeUnstartedConsumer(member: MemberStart, periodEndAtMs: number): Harm {
+  const { clientId, groupId, assignedTopics, subscribedTopics, beganAtMs, hasOtherMembers } =
+    member;
+  const leftAtMs = member.leftAtMs ?? member.disconnectedAtMs;
+  const lifetimeMs = Math.round((leftAtMs ?? periodEndAtMs) - beganAtMs);
+  const topics = assignedTopics ?? subscribedTopics;
+
+  const missingStep = assignedTopics === undefined ? 'assignment' : 'first fetch';
+  const evidence =
+    leftAtMs === undefined
+      ? `${lifetimeMs} ms after it began to join, it had not reached its ${missingStep}`
+      : `It left ${lifetimeMs} ms after it began to join, before its ${missingStep}`;
+  const waitsForOthers = hasOtherMembers && assignedTopics === undefined;
+
+  return createHarm(member, {
+    kind: 'never-started',
+    isCertain: true,
+    topics,
+    ...attributeWaits(selectLongWaits(member.waits)),
+    cause: `${formatConsumer(clientId, groupId)} never started to read ${formatNameList(topics) || 'its topics'}`,
+    evidence: waitsForOthers ? `${evidence}. The group waited for its earlier members` : evidence,
+    remedy: waitsForOthers
+      ? 'Call close() on the earlier consumers, or give each test its own group.id'
+      : `Poll until the records arrive, or while it polls, ${formatReadyCondition(groupId)}`,
+  });
+}
+
+const formatConsumer = (clientId: string, groupId: string | undefined): string =>
+  `${formatClient(clientId)}${groupId === undefined ? '' : ` of the group ${groupId}`}`;
+
+const measureWait = ({ startAtMs, endAtMs }: ClientWait): number => endAtMs - startAtMs;
+
+/** A wait of less than a tenth of the longest one has not used up the time of a test. */
+function selectLongWaits(waits: readonly ClientWait[]): readonly ClientWait[] {
+  const longestMs = Math.max(0, ...waits.map(measureWait));
+  return waits.filter((wait) => measureWait(wait) >= longestMs / 10);
+}
+
+/** The longest wait first. */
+function attributeWaits(waits: readonly ClientWait[]): Pick<Harm, 'delays' | 'setting'> {
+  const sortedWaits = waits.toSorted((a, b) => measureWait(b) - measureWait(a));
+  return {
+    delays: [...new Set(sortedWaits.flatMap(({ delay }) => delay ?? []))],
+    setting: sortedWaits.find(({ setting }) => setting !== undefined)?.setting,
+  };
+}

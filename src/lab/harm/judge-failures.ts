@@ -1,0 +1,138 @@
+/** Concludes which writes were lost, and which clients gave up. */
+import { groupBy } from '../../basics/grouped-by.ts';
+import { formatCountWithNoun } from '../../basics/plural.ts';
+import { createHarm, formatClient, type Harm, toList } from './harm.ts';
+import type { LastError, ObservedPeriod, UnstoredWrite } from './observations.ts';
+import { formatReason } from './refusals.ts';
+import { getErrorRemedy } from './remedies.ts';
+import { canStillBeStored } from './write-tracker.ts';
+
+const OUT_OF_ORDER = 'OUT_OF_ORDER_SEQUENCE_NUMBER';
+
+/** `concurrentPeriods`: those of all brokers that overlap `period`, and itself. */
+export function findLostWrites(
+  period: ObservedPeriod,
+  concurrentPeriods: readonly ObservedPeriod[],
+): readonly Harm[] {
+  const storedRecordsByTopic = groupBy(
+    concurrentPeriods.flatMap(({ storedRecords }) => storedRecords),
+    ({ topic }) => topic,
+  );
+
+  return period.unstoredWrites.flatMap((write) => {
+    if (!canStillBeStored(write)) return describeLostWrite(write, write.recordCount, true);
+
+    const storedRecords = storedRecordsByTopic.get(write.topic) ?? [];
+    const laterBatches = storedRecords
+      .flatMap(({ batches }) => batches)
+      .filter(({ atMs }) => atMs > write.atMs);
+    const storedHashes = new Set(laterBatches.flatMap(({ recordHashes }) => recordHashes));
+    const lostCount = write.recordHashes?.filter((hash) => !storedHashes.has(hash)).length;
+    if (lostCount === 0) return [];
+
+    const mayBeStored =
+      storedRecords.some(({ unreadAtMs }) => unreadAtMs > write.atMs) ||
+      (lostCount === undefined && laterBatches.length > 0);
+    return describeLostWrite(write, lostCount ?? write.recordCount, !mayBeStored && !write.isHeld);
+  });
+}
+
+function describeLostWrite(write: UnstoredWrite, lostCount: number, isCertain: boolean): Harm {
+  const { clientId, partitionName, error, lastError, isUnacknowledged } = write;
+  const isOvertaken = lastError === OUT_OF_ORDER && error !== OUT_OF_ORDER;
+  // A producer that has got past a delay has failed for another reason.
+  const cause =
+    isOvertaken || error === lastError ? write : { ...write, delay: undefined, error: lastError };
+
+  const sentences = [describeRefusal(cause)];
+  if (isUnacknowledged) {
+    sentences.push('With acks=0, the producer got no error');
+  } else if (isOvertaken) {
+    sentences.push(`A later batch overtook it, so its retries got ${OUT_OF_ORDER}`);
+  } else if (isCertain) {
+    sentences.push('No retry has stored it');
+  }
+  if (!isCertain && !write.isHeld) {
+    sentences.push('The topic got too many records to look for a retry');
+  }
+
+  const recordsText = formatCountWithNoun(lostCount, 'record');
+  return createHarm(write, {
+    kind: 'lost-write',
+    isCertain,
+    error: lastError,
+    delays: toList(cause.delay),
+    cause: `${formatClient(clientId)} ${isCertain ? 'lost' : 'may have lost'} ${recordsText} for ${partitionName}`,
+    evidence: sentences.join('. '),
+    remedy: isOvertaken
+      ? 'Set max.in.flight.requests.per.connection=1, or wait for the result of the first send to a new partition'
+      : chooseWriteRemedy(cause),
+  });
+}
+
+function describeRefusal({
+  error,
+  lastError,
+  reason,
+  delay,
+  raceCause,
+  isInjected,
+}: UnstoredWrite): string {
+  if (error === undefined) return 'An injected fault kept the batch from the log';
+  if (delay !== undefined && raceCause !== undefined) return raceCause;
+
+  const reasonText = error === lastError ? formatReason(reason) : '';
+  return `${isInjected ? 'An injected fault' : 'The broker'} refused the batch with ${error}${reasonText}`;
+}
+
+function chooseWriteRemedy({ error, delay, isInjected, isUnacknowledged }: UnstoredWrite): string {
+  if (error !== undefined && delay === undefined && !isInjected) return getErrorRemedy(error);
+  if (isUnacknowledged) return 'Set acks=all, so that the producer can retry';
+  return 'Leave retries on, and wait for the result of each send or call flush()';
+}
+
+export function findAbandonedRequests(
+  period: ObservedPeriod,
+  concurrentPeriods: readonly ObservedPeriod[],
+): readonly Harm[] {
+  if (period.lastErrors.length === 0) return [];
+
+  const attemptsByKey = groupBy(
+    concurrentPeriods.flatMap(({ attempts }) => attempts),
+    ([key]) => key,
+  );
+  const wasRetried = ({ retryKeys, atMs }: LastError): boolean =>
+    retryKeys.some((key) => attemptsByKey.get(key)?.some(([, attemptAtMs]) => attemptAtMs > atMs));
+
+  // One request may have failed for many partitions.
+  const errorsByRequest = groupBy(
+    period.lastErrors.filter((lastError) => !wasRetried(lastError)),
+    ({ atMs, topic, error }) => `${atMs} ${topic} ${error}`,
+  );
+  return [...errorsByRequest.values()].flatMap((errors) =>
+    errors.slice(0, 1).map(describeLastError),
+  );
+}
+
+function describeLastError(lastError: LastError): Harm {
+  const { clientId, api, action, error, reason, count, delay, raceCause, isInjected } = lastError;
+  const result = isInjected ? `an injected ${error}` : `${error}${formatReason(reason)}`;
+
+  return createHarm(lastError, {
+    kind: 'gave-up',
+    isCertain: !lastError.mayBeHarmless,
+    api,
+    error,
+    delays: toList(delay),
+    cause: raceCause ?? `${formatClient(clientId)} ${action}, which failed with ${result}`,
+    evidence:
+      count === 1 ? 'It has not asked again' : `It has not asked again after ${count} attempts`,
+    remedy: chooseRequestRemedy(lastError),
+  });
+}
+
+function chooseRequestRemedy({ raceRemedy, error, createsTopic }: LastError): string {
+  if (raceRemedy !== undefined) return raceRemedy;
+  if (!createsTopic) return getErrorRemedy(error);
+  return 'With auto.create.topics.enable, the first request for a topic fails: create the topic first, or retry';
+}

@@ -1,0 +1,314 @@
+/** Follows each new member of a consumer group to its assignment and its committed offsets. */
+import { appendToMultiMap } from '../../basics/map-entries.ts';
+import {
+  CONSUMER_PROTOCOL_TYPE,
+  decodeAssignment,
+  decodeSubscribedTopics,
+} from '../../wire/consumer-protocol.ts';
+import { ErrorCode } from '../../wire/generated/errors.ts';
+import { GROUP_KEY_TYPE } from '../../wire/special-values.ts';
+import { formatPartitionName } from '../../wire/topic-name.ts';
+import { truncateToLimitMemory } from '../client-errors.ts';
+import { getConnectionActivity } from '../client-notes.ts';
+import type { RequestAnnotations } from '../requests/request-notes.ts';
+import type { ClientWait, CoordinatorLookup, MemberStart, ObservedPeriod } from './observations.ts';
+import {
+  addWait,
+  type ObservedRequest,
+  type ResponseListener,
+  type TrackerContext,
+} from './observed-request.ts';
+
+type Assignment = readonly { readonly topic: string; readonly partitions: readonly number[] }[];
+
+interface PendingRequest {
+  readonly atMs: number;
+  readonly annotations: RequestAnnotations;
+  /** The setting that makes it wait. */
+  readonly setting: string | undefined;
+}
+
+const REBALANCE_DELAY_SETTING = 'group.initial.rebalance.delay.ms';
+/** A client takes its next step within this time after a FindCoordinator request. */
+export const MAX_LOOKUP_PAUSE_MS = 3000;
+const MAX_NAMES = 100;
+const MAX_PARTITIONS_PER_MEMBER = 1000;
+
+/** With these, a join goes on. */
+const JOIN_PROGRESS_CODES: ReadonlySet<number> = new Set([
+  ErrorCode.NONE,
+  ErrorCode.MEMBER_ID_REQUIRED,
+  ErrorCode.REBALANCE_IN_PROGRESS,
+]);
+
+export class MemberTracker {
+  factCount = 0;
+  readonly #context: TrackerContext;
+  readonly #lookups: CoordinatorLookup[] = [];
+  readonly #lookupByConnection = new WeakMap<object, CoordinatorLookup>();
+  readonly #membersByGroup = new Map<string, MemberStart[]>();
+  readonly #memberById = new Map<string, MemberStart>();
+  readonly #memberByConnection = new WeakMap<object, MemberStart>();
+  readonly #pendingRequestByMember = new Map<MemberStart, PendingRequest>();
+
+  constructor(context: TrackerContext) {
+    this.#context = context;
+  }
+
+  observe(request: ObservedRequest): ResponseListener | undefined {
+    const { api } = request;
+    if (api === 'findCoordinator') return () => this.#recordCoordinatorLookup(request);
+    if (api === 'joinGroup') return this.#observeJoin(request);
+    if (api === 'syncGroup') return () => this.#recordSync(request);
+    if (api === 'consumerGroupHeartbeat') return this.#observeHeartbeat(request);
+    if (api === 'offsetFetch') return this.#observeOffsetFetch(request);
+    if (api === 'leaveGroup') this.#recordLeave(request);
+    return undefined;
+  }
+
+  recordClosedConnection(connection: object): void {
+    const member = this.#memberByConnection.get(connection);
+    if (member !== undefined) member.disconnectedAtMs = this.#context.readMonotonicMs();
+  }
+
+  #recordCoordinatorLookup(request: ObservedRequest): void {
+    const { clientId, connection, annotations, atMs } = request;
+    const { keyType, key, coordinatorKeys } = request.decodeRequest<'findCoordinator'>();
+    if (keyType !== GROUP_KEY_TYPE) return;
+
+    const groupId = truncateToLimitMemory(coordinatorKeys[0] ?? key);
+    let lookup = this.#lookupByConnection.get(connection);
+    if (lookup?.groupId !== groupId || atMs - lookup.lastAtMs > MAX_LOOKUP_PAUSE_MS) {
+      lookup = { clientId, groupId, beganAtMs: atMs, lastAtMs: atMs, waits: [] };
+      this.#lookupByConnection.set(connection, lookup);
+      this.#lookups.push(lookup);
+      this.factCount++;
+    }
+
+    lookup.lastAtMs = atMs;
+    addWait(lookup.waits, { startAtMs: atMs, endAtMs: atMs, delay: annotations.race?.delay });
+  }
+
+  #observeJoin(request: ObservedRequest): ResponseListener | undefined {
+    const { groupId, memberId, protocolType, protocols } = request.decodeRequest<'joinGroup'>();
+    if (protocolType !== CONSUMER_PROTOCOL_TYPE) return undefined;
+
+    const topics = (protocols[0] && decodeSubscribedTopics(protocols[0].metadata)) ?? [];
+    const member =
+      memberId === '' ? this.#beginMember(request, groupId, topics) : this.#findMember(memberId);
+    if (member === undefined) return undefined;
+    this.#recordActivity(member, request);
+    if (member.assignedTopics !== undefined) return undefined;
+
+    const delayMs = this.#context.services.settings.int(REBALANCE_DELAY_SETTING);
+    const waitsForMoreMembers = delayMs > 0 && !member.hasOtherMembers;
+    this.#beginWait(
+      member,
+      request,
+      waitsForMoreMembers ? `${REBALANCE_DELAY_SETTING}=${delayMs}` : undefined,
+    );
+
+    return () => {
+      const response = request.decodeResponse<'joinGroup'>();
+      this.#endWait(member, request);
+      this.#recordJoinResult(member, request, response.errorCode, response.memberId);
+    };
+  }
+
+  #recordSync(request: ObservedRequest): void {
+    const member = this.#findMember(request.decodeRequest<'syncGroup'>().memberId);
+    if (member === undefined) return;
+
+    const { errorCode, assignment } = request.decodeResponse<'syncGroup'>();
+    this.#recordJoinResult(member, request, errorCode, '');
+    if (errorCode === ErrorCode.NONE) {
+      this.#recordAssignment(member, decodeAssignment(assignment)?.assignedPartitions ?? []);
+    }
+  }
+
+  #observeHeartbeat(request: ObservedRequest): ResponseListener | undefined {
+    const { groupId, memberId, memberEpoch, subscribedTopicNames } =
+      request.decodeRequest<'consumerGroupHeartbeat'>();
+    let knownMember = this.#findMember(memberId);
+    if (memberEpoch === 0 && (knownMember === undefined || knownMember.leftAtMs !== undefined)) {
+      knownMember = this.#beginMember(request, groupId, subscribedTopicNames ?? []);
+    }
+
+    const member = knownMember;
+    if (member === undefined) return undefined;
+    if (memberEpoch < 0) {
+      member.leftAtMs ??= request.atMs;
+      return undefined;
+    }
+
+    this.#recordActivity(member, request);
+    return () => {
+      const { atMs, annotations } = request;
+      const response = request.decodeResponse<'consumerGroupHeartbeat'>();
+      addWait(member.waits, { startAtMs: atMs, endAtMs: atMs, delay: annotations.race?.delay });
+      this.#recordJoinResult(member, request, response.errorCode, response.memberId ?? memberId);
+
+      const { topicsById } = this.#context.services.image;
+      const assignment = response.assignment?.topicPartitions.map(({ topicId, partitions }) => ({
+        topic: topicsById.get(topicId)?.name ?? '',
+        partitions,
+      }));
+      if (assignment !== undefined) this.#recordAssignment(member, assignment);
+    };
+  }
+
+  #observeOffsetFetch(request: ObservedRequest): ResponseListener | undefined {
+    const member = this.#memberByConnection.get(request.connection);
+    if (member === undefined) return undefined;
+    if (Object.values(member.partitions).every(({ hasCommit }) => hasCommit !== undefined)) {
+      return undefined;
+    }
+
+    const { groupId, groups } = request.decodeRequest<'offsetFetch'>();
+    if (truncateToLimitMemory(groups[0]?.groupId ?? groupId) !== member.groupId) return undefined;
+
+    this.#beginWait(member, request, undefined);
+    return () => {
+      this.#endWait(member, request);
+      const response = request.decodeResponse<'offsetFetch'>();
+      for (const { name, partitions, ...ids } of response.groups[0]?.topics ?? response.topics) {
+        const topicId = 'topicId' in ids ? String(ids.topicId) : '';
+        const topic = name || (this.#context.services.image.topicsById.get(topicId)?.name ?? '');
+
+        for (const { partitionIndex, committedOffset, errorCode } of partitions) {
+          const partition = member.partitions[formatPartitionName(topic, partitionIndex)];
+          if (partition !== undefined && errorCode === ErrorCode.NONE) {
+            partition.hasCommit ??= committedOffset >= 0;
+          }
+        }
+      }
+    };
+  }
+
+  #recordLeave(request: ObservedRequest): void {
+    const leave = request.decodeRequest<'leaveGroup'>();
+    for (const { memberId } of [leave, ...leave.members]) {
+      const member = this.#findMember(memberId);
+      if (member !== undefined) member.leftAtMs ??= request.atMs;
+    }
+  }
+
+  #findMember(memberId: string): MemberStart | undefined {
+    return this.#memberById.get(truncateToLimitMemory(memberId));
+  }
+
+  /** A client that was refused comes back without a member id, and often on a new connection. */
+  #beginMember(
+    request: ObservedRequest,
+    fullGroupId: string,
+    topics: readonly string[],
+  ): MemberStart {
+    const { clientId, connection, atMs } = request;
+    const groupId = truncateToLimitMemory(fullGroupId);
+    const members = (this.#membersByGroup.get(groupId) ?? []).filter(
+      ({ leftAtMs }) => leftAtMs === undefined,
+    );
+    const refusedMember = members.findLast(
+      (member) =>
+        member.clientId === clientId &&
+        member.assignedTopics === undefined &&
+        (member === this.#memberByConnection.get(connection) || this.#hasFailed(member)),
+    );
+    if (refusedMember !== undefined) return refusedMember;
+
+    const member: MemberStart = {
+      clientId,
+      groupId,
+      timeMs: this.#context.services.clock.now(),
+      beganAtMs: atMs,
+      subscribedTopics: topics.slice(0, MAX_NAMES).map(truncateToLimitMemory),
+      isRejoin: getConnectionActivity(connection).memberIds !== undefined,
+      hasOtherMembers: members.some(({ assignedTopics }) => assignedTopics !== undefined),
+      waits: [],
+      hasFailed: false,
+      partitions: {},
+    };
+    appendToMultiMap(this.#membersByGroup, groupId, member);
+    this.factCount += 1 + member.subscribedTopics.length;
+    return member;
+  }
+
+  #hasFailed(member: MemberStart): boolean {
+    return (
+      member.hasFailed || this.#pendingRequestByMember.get(member)?.annotations.faults !== undefined
+    );
+  }
+
+  #recordActivity(member: MemberStart, { connection }: ObservedRequest): void {
+    this.#memberByConnection.set(connection, member);
+    member.disconnectedAtMs = undefined;
+    member.hasFailed = false;
+  }
+
+  #recordJoinResult(
+    member: MemberStart,
+    { annotations }: ObservedRequest,
+    errorCode: number,
+    memberId: string,
+  ): void {
+    member.hasFailed = !JOIN_PROGRESS_CODES.has(errorCode);
+    member.isRefusedByDelay = annotations.errorSource === 'race';
+    if (memberId === '' || this.#findMember(memberId) === member) return;
+
+    this.#memberById.set(truncateToLimitMemory(memberId), member);
+    this.factCount++;
+  }
+
+  #recordAssignment(member: MemberStart, assignment: Assignment): void {
+    const assignedAtMs = this.#context.readMonotonicMs();
+    const topics = assignment.filter(({ partitions }) => partitions.length > 0).slice(0, MAX_NAMES);
+    member.assignedTopics = topics.map(({ topic }) => truncateToLimitMemory(topic));
+
+    const partitionNames = topics.flatMap(({ topic, partitions }) =>
+      partitions
+        .slice(0, MAX_PARTITIONS_PER_MEMBER)
+        .map((index) => formatPartitionName(truncateToLimitMemory(topic), index)),
+    );
+    for (const name of partitionNames.slice(0, MAX_PARTITIONS_PER_MEMBER)) {
+      if (member.partitions[name] !== undefined) continue;
+      member.partitions[name] = { assignedAtMs };
+      this.factCount++;
+    }
+  }
+
+  #beginWait(
+    member: MemberStart,
+    { atMs, annotations }: ObservedRequest,
+    setting: string | undefined,
+  ): void {
+    this.#pendingRequestByMember.set(member, { atMs, annotations, setting });
+  }
+
+  #endWait(member: MemberStart, { failedResponse }: ObservedRequest): void {
+    const pendingRequest = this.#pendingRequestByMember.get(member);
+    if (pendingRequest === undefined) return;
+
+    this.#pendingRequestByMember.delete(member);
+    const wait = this.#toWait(pendingRequest);
+    addWait(member.waits, failedResponse === undefined ? wait : { ...wait, setting: undefined });
+  }
+
+  #toWait({ atMs, annotations, setting }: PendingRequest): ClientWait {
+    return {
+      startAtMs: atMs,
+      endAtMs: this.#context.readMonotonicMs(),
+      delay: annotations.race?.delay,
+      setting,
+    };
+  }
+
+  collect(): Pick<ObservedPeriod, 'coordinatorLookups' | 'members'> {
+    const members = [...this.#membersByGroup.values()].flat().map((member) => {
+      const waits = [...member.waits];
+      const pendingRequest = this.#pendingRequestByMember.get(member);
+      if (pendingRequest !== undefined) addWait(waits, this.#toWait(pendingRequest));
+      return { ...member, waits, hasFailed: this.#hasFailed(member) };
+    });
+    return { coordinatorLookups: this.#lookups, members };
+  }
+}

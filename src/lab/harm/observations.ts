@@ -1,0 +1,173 @@
+/**
+ * What one broker has seen of its clients, as plain JSON. A client that fails at one broker may go
+ * on at another, so only the facts of all brokers together show harm.
+ *
+ * A field that ends in `atMs` orders the facts. It comes from the machine's monotonic clock, which
+ * all processes share and tests do not move. `timeMs` is the broker's time, for people.
+ */
+import type { Harm, HarmFindings, HarmSubject } from './harm.ts';
+
+/** A time for which the broker has kept a client from going on. */
+export interface ClientWait {
+  readonly startAtMs: number;
+  readonly endAtMs: number;
+  /** The name of a delay of the worst case. */
+  readonly delay?: string | undefined;
+  /** As `name=value`. */
+  readonly setting?: string | undefined;
+}
+
+/** The FindCoordinator requests of a client that follow each other closely. */
+export interface CoordinatorLookup {
+  readonly clientId: string;
+  readonly groupId: string;
+  readonly beganAtMs: number;
+  lastAtMs: number;
+  readonly waits: ClientWait[];
+}
+
+export interface MemberStart {
+  readonly clientId: string;
+  readonly groupId: string;
+  readonly timeMs: number;
+  readonly beganAtMs: number;
+  readonly subscribedTopics: readonly string[];
+  /** Whether the consumer was a member before, and has only lost its member id. */
+  readonly isRejoin: boolean;
+  readonly hasOtherMembers: boolean;
+  readonly waits: ClientWait[];
+  /** Whether an error or a fault has ended its latest attempt to join. */
+  hasFailed: boolean;
+  isRefusedByDelay?: boolean;
+  /** Undefined until its first assignment. */
+  assignedTopics?: readonly string[];
+  /** By name, each partition that it has ever had. */
+  readonly partitions: Record<string, { readonly assignedAtMs: number; hasCommit?: boolean }>;
+  /** Whether the broker has stopped following it in the middle of a test. */
+  readonly isUndecided?: boolean;
+  leftAtMs?: number;
+  disconnectedAtMs?: number | undefined;
+}
+
+/** A connection that fetches. */
+export interface FetchingConnection {
+  readonly clientId: string;
+  readonly topics: { readonly topic: string; readonly firstAtMs: number }[];
+  lastAtMs: number;
+}
+
+export interface StoredBatch {
+  readonly atMs: number;
+  readonly firstOffset: number;
+  readonly recordCount: number;
+}
+
+/** A client has asked for the end of a partition. */
+export interface EndOffsetLookup {
+  /** Its first attempt. */
+  readonly beganAtMs: number;
+  readonly atMs: number;
+  readonly offset: number;
+  readonly waits: readonly ClientWait[];
+  /** The latest batches before the offset. */
+  readonly batches: readonly StoredBatch[];
+}
+
+/** The first fetch of a connection from a partition. */
+export interface FirstFetch {
+  readonly clientId: string;
+  readonly connectionId: number;
+  readonly topic: string;
+  readonly partitionName: string;
+  readonly timeMs: number;
+  readonly atMs: number;
+  /** Set if the fetch begins at the end that the client has asked for. */
+  readonly endLookup?: EndOffsetLookup | undefined;
+}
+
+/** Why a request has failed. */
+export interface FailureOrigin {
+  readonly delay?: string | undefined;
+  /** The sentence about the request that has met the delay. */
+  readonly raceCause?: string | undefined;
+  readonly raceRemedy?: string | undefined;
+  readonly isInjected: boolean;
+}
+
+/** A batch that this broker has received, and has not stored. */
+export interface UnstoredWrite extends FailureOrigin {
+  readonly clientId: string;
+  readonly topic: string;
+  readonly partitionName: string;
+  readonly transactionalId: string | undefined;
+  readonly timeMs: number;
+  readonly atMs: number;
+  readonly recordCount: number;
+  /** Those of its records that no later batch has had. Undefined if they were not read. */
+  recordHashes: readonly number[] | undefined;
+  /** With acks=0, a producer never sends a batch again. */
+  readonly isUnacknowledged: boolean;
+  /** Whether a fault holds it back, and may still let it through. */
+  readonly isHeld: boolean;
+  /** Undefined if it was dropped, or is still held. */
+  readonly error: string | undefined;
+  readonly lastError: string | undefined;
+  readonly reason: string | undefined;
+}
+
+/** What a topic has stored, so that a retry can be recognised. */
+export interface StoredRecords {
+  readonly topic: string;
+  /** The latest write whose records were not read. */
+  unreadAtMs: number;
+  readonly batches: { readonly atMs: number; readonly recordHashes: readonly number[] }[];
+}
+
+/** An error after which the client has not asked this broker again. */
+export interface LastError extends FailureOrigin, HarmSubject {
+  readonly clientId: string;
+  /** The keys of `attempts` that show a retry. */
+  readonly retryKeys: readonly string[];
+  readonly atMs: number;
+  readonly count: number;
+  readonly api: string;
+  /** Such as `asked for the offsets of orders-0`. */
+  readonly action: string;
+  readonly error: string;
+  readonly reason: string | undefined;
+  /** Whether correct programs end with this error, too. */
+  readonly mayBeHarmless: boolean;
+  /** Whether the request has made the broker create the topic that it has missed. */
+  readonly createsTopic: boolean;
+}
+
+/** The facts between two resets. */
+export interface ObservedPeriod {
+  readonly startAtMs: number;
+  readonly endAtMs: number;
+  readonly coordinatorLookups: readonly CoordinatorLookup[];
+  readonly members: readonly MemberStart[];
+  readonly fetchingConnections: readonly FetchingConnection[];
+  readonly firstFetches: readonly FirstFetch[];
+  readonly unstoredWrites: readonly UnstoredWrite[];
+  readonly storedRecords: readonly StoredRecords[];
+  readonly lastErrors: readonly LastError[];
+  /** The latest request of each client on each subject. */
+  readonly attempts: readonly (readonly [key: string, atMs: number])[];
+  /** These need no facts of other brokers. */
+  readonly harms: readonly Harm[];
+}
+
+export interface HarmObservations {
+  readonly nodeId: number;
+  readonly brokerIds: readonly number[];
+  /** The value of `--worst-case`. */
+  readonly worstCase: string | undefined;
+  /** Earlier harms are not reported. By the broker's clock. */
+  readonly sinceMs: number;
+  /** The broker has no facts from before this time. */
+  readonly completeFromAtMs: number;
+  readonly periods: readonly ObservedPeriod[];
+  /** What was concluded from facts that are no longer kept. */
+  readonly earlierFindings: HarmFindings;
+}

@@ -1,0 +1,98 @@
+/** What the trackers of the harm observer get. */
+import type { BrokerServices } from '../../api/context.ts';
+import type { MutableConnection, ResponseChunks } from '../../api/dispatching.ts';
+import type { ApiName, ApiTypes } from '../../wire/generated/apis.ts';
+import type { ParsedRequestHeader } from '../../wire/header.ts';
+import { Reader } from '../../wire/reader.ts';
+import { extractResponseErrors, truncateToLimitMemory } from '../client-errors.ts';
+import { decodeRequestBody, decodeResponseBytes, type Struct } from '../decoding.ts';
+import type { RequestAnnotations } from '../requests/request-notes.ts';
+import type { ClientWait, FailureOrigin } from './observations.ts';
+
+export interface TrackerContext {
+  /** A restart replaces them. */
+  readonly services: BrokerServices;
+  readonly isInCluster: boolean;
+  /** Each call returns a later time. */
+  readMonotonicMs(): number;
+}
+
+/** Runs before the client gets the response. */
+export type ResponseListener = () => void;
+
+/** Decodes only on demand. Its memory is valid until the client has the response. */
+export class ObservedRequest {
+  readonly api: ApiName;
+  readonly clientId: string;
+  readonly connection: MutableConnection;
+  readonly annotations: RequestAnnotations;
+  readonly atMs: number;
+  responseChunks: ResponseChunks;
+  /** The decoded response, if it has an error. */
+  failedResponse: object | undefined;
+  isDelayRecorded = false;
+  readonly #header: ParsedRequestHeader;
+  readonly #bodyPosition: number;
+  #body: Struct | undefined;
+
+  constructor(
+    header: ParsedRequestHeader,
+    connection: MutableConnection,
+    annotations: RequestAnnotations,
+    atMs: number,
+  ) {
+    this.api = header.servedApi.name;
+    this.clientId = truncateToLimitMemory(header.clientId);
+    this.connection = connection;
+    this.annotations = annotations;
+    this.atMs = atMs;
+    this.#header = header;
+    this.#bodyPosition = header.body.position;
+  }
+
+  /** With a new reader, because the broker has moved the first one. */
+  get header(): ParsedRequestHeader {
+    const { buffer, end } = this.#header.body;
+    return { ...this.#header, body: new Reader(buffer, this.#bodyPosition, end) };
+  }
+
+  get body(): Struct {
+    this.#body ??= decodeRequestBody(this.header);
+    return this.#body;
+  }
+
+  decodeRequest<N extends ApiName>(): ApiTypes[N]['request'] {
+    return this.body as unknown as ApiTypes[N]['request'];
+  }
+
+  /** Not for responses with records, which may be ranges of files. */
+  decodeResponse<N extends ApiName>(): ApiTypes[N]['response'] {
+    const bytes = Buffer.concat((this.responseChunks ?? []) as readonly Buffer[]);
+    return decodeResponseBytes(this.#header, bytes) as unknown as ApiTypes[N]['response'];
+  }
+
+  listErrors(): ReturnType<typeof extractResponseErrors> {
+    if (this.failedResponse === undefined) return [];
+    return extractResponseErrors(this.failedResponse as Struct, this.body);
+  }
+
+  /** `error`: undefined for a request that got no error. */
+  findFailureOrigin(error: string | undefined): FailureOrigin {
+    const { race, faults, errorSource } = this.annotations;
+    const isInjected = error === undefined ? faults !== undefined : errorSource === 'fault';
+    if (isInjected || race === undefined || race.error !== error) return { isInjected };
+    return { isInjected, delay: race.delay, raceCause: race.cause, raceRemedy: race.remedy };
+  }
+}
+
+/** Keeps one wait for each delay or setting, however often a client retries. */
+export function addWait(waits: ClientWait[], wait: ClientWait): void {
+  if (wait.delay === undefined && wait.setting === undefined) return;
+
+  const index = waits.findIndex(
+    ({ delay, setting }) => delay === wait.delay && setting === wait.setting,
+  );
+  const earlierWait = waits[index];
+  if (earlierWait === undefined) waits.push(wait);
+  else waits[index] = { ...earlierWait, endAtMs: wait.endAtMs };
+}

@@ -1,0 +1,169 @@
+/** Passes the requests between two resets to the trackers that need them. */
+import type { ClientConnection } from '../broker-access.ts';
+import { setAndEvictOldest } from '../client-errors.ts';
+import {
+  describeAction,
+  extractRequestedResources,
+  truncateResourceNames,
+} from '../requests/requested-resources.ts';
+import { ErrorTracker } from './error-tracker.ts';
+import { FetchTracker } from './fetch-tracker.ts';
+import { createHarm, formatClient, type Harm } from './harm.ts';
+import { MemberTracker } from './member-tracker.ts';
+import type { ObservedPeriod } from './observations.ts';
+import type { ObservedRequest, ResponseListener, TrackerContext } from './observed-request.ts';
+import { canStillBeStored, WriteTracker } from './write-tracker.ts';
+
+/** No client waits longer before a retry. */
+const MAX_BACKOFF_MS = 30_000;
+/** The start of a consumer shows whether these have done harm. */
+const MEMBER_DELAYS: ReadonlySet<string> = new Set(['rebalance', 'offsets']);
+
+export class PeriodTracker {
+  readonly writes: WriteTracker;
+  readonly members: MemberTracker;
+  readonly #fetches: FetchTracker;
+  readonly #errors: ErrorTracker;
+  readonly #harmByKey = new Map<string, Harm>();
+  readonly #context: TrackerContext;
+  readonly #startAtMs: number;
+
+  /** `previousTracker` is set if the same consumers go on. */
+  constructor(context: TrackerContext, previousTracker?: PeriodTracker) {
+    this.#context = context;
+    this.#startAtMs = context.readMonotonicMs();
+    this.writes = new WriteTracker(context);
+    this.members = new MemberTracker(context);
+    this.#fetches = new FetchTracker(
+      context,
+      this.writes,
+      previousTracker && previousTracker.#fetches,
+    );
+    this.#errors = new ErrorTracker(context);
+  }
+
+  get factCount(): number {
+    return (
+      this.writes.factCount +
+      this.members.factCount +
+      this.#fetches.factCount +
+      this.#errors.factCount
+    );
+  }
+
+  observe(request: ObservedRequest, hasOutlivedReset: boolean): ResponseListener {
+    const { api, annotations } = request;
+    const retriedErrors = this.#errors.recordAttempt(request);
+    const onMemberResponse = this.members.observe(request);
+    if (api === 'fetch') this.#fetches.recordFetch(request);
+
+    return () => {
+      onMemberResponse?.();
+      if (api === 'listOffsets') this.#fetches.recordListOffsets(request);
+      if (annotations.race !== undefined) this.#recordDelayedResponse(request);
+      if (this.#context.services.quotas.hasAnyQuota) this.#recordThrottling(request);
+
+      const hasFailed = request.failedResponse !== undefined;
+      if (hasFailed) this.#errors.recordErrors(request, retriedErrors, hasOutlivedReset);
+      if (hasFailed && api === 'produce') this.writes.recordUnstoredBatches(request);
+    };
+  }
+
+  /** A fault or a delay has hit the request, which may never get a response. */
+  recordHeldRequest(request: ObservedRequest): void {
+    const mayBeDropped = request.api === 'produce' && request.annotations.faults !== undefined;
+    if (mayBeDropped) this.writes.recordUnstoredBatches(request);
+    this.#recordDelayedResponse(request);
+  }
+
+  #recordDelayedResponse(request: ObservedRequest): void {
+    const { api, clientId, header } = request;
+    const { race } = request.annotations;
+    if (race === undefined || race.error !== undefined || MEMBER_DELAYS.has(race.delay)) return;
+    // Clients repeat these by themselves.
+    if (race.isStale === true && (api === 'fetch' || api === 'apiVersions')) return;
+    if (request.isDelayRecorded) return;
+    request.isDelayRecorded = true;
+
+    const { services } = this.#context;
+    const names = truncateResourceNames(
+      race.resource ?? extractRequestedResources(header, services)[0] ?? {},
+    );
+    this.#countHarm(
+      createHarm(
+        { ...names, clientId, timeMs: services.clock.now() },
+        {
+          kind: 'delayed-response',
+          isCertain: false,
+          api: header.servedApi.api.name,
+          delays: [race.delay],
+          cause:
+            race.cause ??
+            `${formatClient(clientId)} ${describeAction(header, names)}, and had to wait`,
+          evidence:
+            race.isStale === true
+              ? 'The application may have used this response'
+              : 'The application may expect another order',
+          remedy: race.remedy,
+        },
+      ),
+    );
+  }
+
+  #recordThrottling({ connection, clientId }: ObservedRequest): void {
+    const { remainingThrottleMs = 0 } = connection as Partial<ClientConnection>;
+    if (remainingThrottleMs <= 0) return;
+
+    this.#countHarm(
+      createHarm(
+        { clientId, timeMs: this.#context.services.clock.now() },
+        {
+          kind: 'refusal',
+          isCertain: true,
+          cause: 'A quota slows a client down',
+          evidence: `${formatClient(clientId)} was throttled for ${Math.ceil(remainingThrottleMs)} ms`,
+          remedy:
+            'Raise the quota with kafka-configs --alter --add-config, for its user or client id',
+        },
+      ),
+    );
+  }
+
+  #countHarm(harm: Harm): void {
+    const key = JSON.stringify([harm.delays, harm.api, harm.clientIds, harm.topics, harm.groups]);
+    const count = (this.#harmByKey.get(key)?.count ?? 0) + 1;
+    setAndEvictOldest(this.#harmByKey, key, { ...harm, count });
+  }
+
+  /** A copy, which later requests do not change. */
+  collect(): ObservedPeriod {
+    const period: ObservedPeriod = {
+      ...this.writes.collect(),
+      ...this.members.collect(),
+      ...this.#fetches.collect(),
+      ...this.#errors.collect(),
+      harms: [...this.#harmByKey.values()],
+      startAtMs: this.#startAtMs,
+      endAtMs: this.#context.readMonotonicMs(),
+    };
+    return JSON.parse(JSON.stringify(period)) as ObservedPeriod;
+  }
+
+  /** For a period that ends within a test: leaves out what clients may still put right. */
+  collectSettled(): ObservedPeriod {
+    const period = this.collect();
+    const settledAtMs = period.endAtMs - MAX_BACKOFF_MS;
+    const settledTimeMs = this.#context.services.clock.now() - MAX_BACKOFF_MS;
+    return {
+      ...period,
+      members: period.members.map((member) => ({
+        ...member,
+        isUndecided: member.leftAtMs === undefined,
+      })),
+      lastErrors: period.lastErrors.filter(({ atMs }) => atMs < settledAtMs),
+      unstoredWrites: period.unstoredWrites.filter(
+        (write) => !canStillBeStored(write) || write.timeMs < settledTimeMs,
+      ),
+    };
+  }
+}

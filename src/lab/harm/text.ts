@@ -1,0 +1,101 @@
+/** The harms as text for a terminal. */
+import { escapeControlCharacters } from '../../basics/control-characters.ts';
+import { formatCountWithNoun, pluralize } from '../../basics/plural.ts';
+import { formatTruncatedList } from '../../basics/shortened.ts';
+import type { Harm } from './harm.ts';
+
+const COLUMNS = 120;
+const MAX_OTHER_NAMES = 3;
+
+/** `harms`: the most important first. A long line counts as several rows. */
+export function formatHarms(harms: readonly Harm[], maxRows: number): string {
+  // A headline for each harm says more than the details of a few.
+  const minDetailedCount = Math.min(harms.length, 2);
+  for (
+    let detailedCount = Math.min(harms.length, maxRows);
+    detailedCount > minDetailedCount;
+    detailedCount--
+  ) {
+    const lines = formatLines(harms, detailedCount, harms.length);
+    if (countRows(lines) <= maxRows) return lines.join('\n');
+  }
+
+  for (let listedCount = Math.min(harms.length, maxRows); ; listedCount--) {
+    const lines = formatLines(harms, minDetailedCount, listedCount);
+    if (listedCount <= 1 || countRows(lines) <= maxRows) return lines.join('\n');
+  }
+}
+
+const countRows = (lines: readonly string[]): number =>
+  lines.reduce((sum, { length }) => sum + Math.ceil(length / COLUMNS), 0);
+
+function formatLines(
+  harms: readonly Harm[],
+  detailedCount: number,
+  listedCount: number,
+): readonly string[] {
+  const lines = harms.slice(0, listedCount).flatMap((harm, index) => {
+    const title = harm.isCertain ? 'Harm that the broker saw:' : 'Possible harm:';
+    const titleLines = harm.isCertain === harms[index - 1]?.isCertain ? [] : [title];
+    if (index >= detailedCount) {
+      const exclusionText = harm.exclusion === undefined ? '' : ` Exclude: ${harm.exclusion}`;
+      return [...titleLines, `  ${formatHeadline(harm)}${exclusionText}`];
+    }
+    return [
+      ...titleLines,
+      `  ${formatHeadline(harm)}`,
+      ...formatDetails(harm).map((line) => `    ${line}`),
+    ];
+  });
+
+  const omittedCount = harms.length - listedCount;
+  if (omittedCount > 0) {
+    lines.push(`  Not shown: ${formatCountWithNoun(omittedCount, 'further finding')}.`);
+  }
+  return lines.map(escapeControlCharacters);
+}
+
+/** In local time, as test runners print it. */
+function formatTime(timeMs: number): string {
+  const time = new Date(timeMs);
+  return `${time.toTimeString().slice(0, 8)}.${String(time.getMilliseconds()).padStart(3, '0')}`;
+}
+
+function formatHeadline({ timeMs, delays, cause, count }: Harm): string {
+  const delaysText = delays.length === 0 ? '' : `${delays.join(', ')}: `;
+  return `${formatTime(timeMs)} ${delaysText}${cause}${count === 1 ? '' : ` (${count} times)`}.`;
+}
+
+function formatDetails(harm: Harm): readonly string[] {
+  const { count, evidence, remedy, kind } = harm;
+  const otherNames = Object.entries({
+    client: harm.clientIds,
+    topic: harm.topics,
+    group: harm.groups,
+  })
+    .filter(([, names]) => count > 1 && names.length > 1)
+    .map(
+      ([noun, [, ...names]]) =>
+        `${pluralize(names.length, noun)} ${formatTruncatedList(names, MAX_OTHER_NAMES)}`,
+    );
+
+  // The remedy of a refusal may be a command, to which a full stop would stick.
+  return [
+    `${evidence}.`,
+    otherNames.length === 0
+      ? ''
+      : `Until ${formatTime(harm.lastTimeMs)} also: ${otherNames.join('; ')}.`,
+    kind === 'refusal' ? remedy : `${remedy}.`,
+    formatOrigin(harm),
+  ].filter((line) => line !== '');
+}
+
+/** Names the setting, and the way around the delays. Empty if there is neither. */
+export function formatOrigin({ setting, delays, exclusion }: Harm): string {
+  const settingText = setting === undefined ? [] : [`The group waited for ${setting}`];
+  const exclusionText =
+    exclusion === undefined
+      ? []
+      : [`To run without ${pluralize(delays.length, 'this delay', 'these delays')}: ${exclusion}`];
+  return [...settingText, ...exclusionText].join('. ');
+}

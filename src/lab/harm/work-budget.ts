@@ -1,0 +1,24 @@
+/** A token bucket. It pays for examining all requests of a usual test, but not those of a load. */
+export class WorkBudget {
+  readonly #capacity: number;
+  readonly #refillPerMs: number;
+  #balance: number;
+  #refilledAtMs = 0;
+
+  constructor(capacity: number, refillPerSecond: number) {
+    this.#capacity = capacity;
+    this.#refillPerMs = refillPerSecond / 1000;
+    this.#balance = capacity;
+  }
+
+  isAvailable(atMs: number): boolean {
+    const refill = (atMs - this.#refilledAtMs) * this.#refillPerMs;
+    this.#balance = Math.min(this.#capacity, this.#balance + refill);
+    this.#refilledAtMs = atMs;
+    return this.#balance > 0;
+  }
+
+  spend(cost: number): void {
+    this.#balance -= cost;
+  }
+}

@@ -1,0 +1,245 @@
+/**
+ * Notes when batches were stored, and which ones were not. A retry may have other timestamps, batch
+ * boundaries and partitions, so it is recognised by the keys and values of its records.
+ */
+import type { AppendResult, Partition } from '../../api/context.ts';
+import { getOrAdd } from '../../basics/map-entries.ts';
+import { crc32c } from '../../wire/crc32c.ts';
+import { DecodeError } from '../../wire/decode-error.ts';
+import { ERROR_NAMES, ErrorCode } from '../../wire/generated/errors.ts';
+import { BATCH_HEADER_BYTES, RecordBatch } from '../../wire/record-batch.ts';
+import { decodeBatchRecords } from '../../wire/record.ts';
+import { formatPartitionName } from '../../wire/topic-name.ts';
+import { isErrorOfResource, truncateToLimitMemory } from '../client-errors.ts';
+import type { ObservedPeriod, StoredBatch, StoredRecords, UnstoredWrite } from './observations.ts';
+import type { ObservedRequest, TrackerContext } from './observed-request.ts';
+import { WorkBudget } from './work-budget.ts';
+
+export interface RecentBatch extends StoredBatch {
+  readonly crc: number;
+  /** Set for a batch of a transaction. */
+  readonly producerId: number | undefined;
+}
+
+export const MAX_RECENT_BATCHES = 16;
+const MAX_HASHED_BATCH_BYTES = 2 * 1024 * 1024;
+const MAX_HASHED_BATCH_RECORDS = 2000;
+const MAX_UNSTORED_WRITES_PER_TOPIC = 100;
+/** Reading a record costs about as much as hashing this many bytes. */
+const RECORD_COST_BYTES = 2000;
+const BUDGET_BYTES = 8_000_000;
+const BUDGET_BYTES_PER_SECOND = 200_000;
+/** So many hashes take the memory of one other fact. */
+const HASHES_PER_FACT = 20;
+const MAX_HASHED_BATCHES_PER_TOPIC = 100;
+
+/** The log has the batch in spite of these errors. */
+const ERRORS_AFTER_APPEND: ReadonlySet<number | undefined> = new Set([
+  ErrorCode.REQUEST_TIMED_OUT,
+  ErrorCode.NOT_ENOUGH_REPLICAS_AFTER_APPEND,
+  ErrorCode.DUPLICATE_SEQUENCE_NUMBER,
+]);
+
+export class WriteTracker {
+  factCount = 0;
+  hasOmittedWrites = false;
+  readonly #context: TrackerContext;
+  readonly #recentBatchesByPartition = new WeakMap<object, RecentBatch[]>();
+  /** By topic, and then by the checksum of the batch. */
+  readonly #unstoredWrites = new Map<string, Map<number, UnstoredWrite>>();
+  readonly #storedRecordsByTopic = new Map<string, StoredRecords>();
+  readonly #budget = new WorkBudget(BUDGET_BYTES, BUDGET_BYTES_PER_SECOND);
+
+  constructor(context: TrackerContext) {
+    this.#context = context;
+  }
+
+  listRecentBatches(partition: Partition | undefined): readonly RecentBatch[] {
+    return (partition && this.#recentBatchesByPartition.get(partition)) ?? [];
+  }
+
+  recordAppend(
+    partition: Pick<Partition, 'topic'>,
+    records: Buffer,
+    result: AppendResult & { ok: true },
+  ): void {
+    const atMs = this.#context.readMonotonicMs();
+    const batch = new RecordBatch(records);
+    if (!result.isDuplicate) {
+      const recentBatches = getOrAdd(this.#recentBatchesByPartition, partition, () => []);
+      if (recentBatches.length === MAX_RECENT_BATCHES) recentBatches.shift();
+      recentBatches.push({
+        atMs,
+        firstOffset: result.firstOffset,
+        recordCount: result.lastOffset - result.firstOffset + 1,
+        crc: batch.crc,
+        producerId: batch.isTransactional ? batch.producerId : undefined,
+      });
+    }
+
+    // In a cluster, another broker may have refused these records.
+    if (this.#context.isInCluster || this.#unstoredWrites.has(partition.topic)) {
+      this.#compareWithUnstoredWrites(partition.topic, batch, atMs);
+    }
+  }
+
+  #compareWithUnstoredWrites(topic: string, batch: RecordBatch, atMs: number): void {
+    const writes = this.#unstoredWrites.get(topic);
+    const sameWrite = writes?.get(batch.crc);
+    if (sameWrite !== undefined && canStillBeStored(sameWrite)) this.#removeWrite(topic, batch.crc);
+
+    const storedRecords = getOrAdd(this.#storedRecordsByTopic, topic, () => {
+      this.factCount++;
+      return { topic, unreadAtMs: 0, batches: [] };
+    });
+    const recordHashes = this.#hashRecords(batch, atMs);
+    if (recordHashes === undefined) {
+      storedRecords.unreadAtMs = atMs;
+      return;
+    }
+    if (this.#context.isInCluster) this.#keepHashes(storedRecords, recordHashes, atMs);
+
+    const storedHashes = new Set(recordHashes);
+    for (const [crc, write] of writes ?? []) {
+      if (!canStillBeStored(write)) continue;
+      write.recordHashes = write.recordHashes?.filter((hash) => !storedHashes.has(hash));
+      if (write.recordHashes === undefined) storedRecords.unreadAtMs = atMs;
+      else if (write.recordHashes.length === 0) this.#removeWrite(topic, crc);
+    }
+  }
+
+  #keepHashes(storedRecords: StoredRecords, recordHashes: readonly number[], atMs: number): void {
+    const { batches } = storedRecords;
+    batches.push({ atMs, recordHashes });
+    this.factCount += recordHashes.length / HASHES_PER_FACT;
+
+    const evictedBatch =
+      batches.length > MAX_HASHED_BATCHES_PER_TOPIC ? batches.shift() : undefined;
+    if (evictedBatch === undefined) return;
+    this.factCount -= evictedBatch.recordHashes.length / HASHES_PER_FACT;
+    storedRecords.unreadAtMs = Math.max(storedRecords.unreadAtMs, evictedBatch.atMs);
+  }
+
+  #removeWrite(topic: string, crc: number): void {
+    const writes = this.#unstoredWrites.get(topic);
+    const write = writes?.get(crc);
+    if (writes === undefined || write === undefined) return;
+
+    this.factCount -= countFacts(write);
+    writes.delete(crc);
+    if (writes.size === 0) this.#unstoredWrites.delete(topic);
+  }
+
+  /** For a Produce request that has failed, or that a fault may keep from the log. */
+  recordUnstoredBatches(request: ObservedRequest): void {
+    const { image, partitions, clock } = this.#context.services;
+    const { acks, transactionalId, topicData } = request.decodeRequest<'produce'>();
+    const errors = request.listErrors();
+
+    for (const { name, topicId, partitionData } of topicData) {
+      const topic = truncateToLimitMemory(name || (image.topicsById.get(topicId)?.name ?? ''));
+      // Without the name of the topic, a retry would not be recognised.
+      if (topic === '') continue;
+
+      for (const { index, records } of partitionData) {
+        if (records === null || records.length < BATCH_HEADER_BYTES) continue;
+
+        const failure = errors.find((error) =>
+          isErrorOfResource(error, { topic, topicId, partition: index }),
+        );
+        if (errors.length > 0 && failure === undefined) continue;
+
+        const error = ERROR_NAMES.get(failure?.errorCode ?? NaN);
+        const origin = request.findFailureOrigin(error);
+        if (!origin.isInjected && ERRORS_AFTER_APPEND.has(failure?.errorCode)) continue;
+
+        const batch = new RecordBatch(records);
+        const recentBatches = this.listRecentBatches(partitions.find(topic, index));
+        if (recentBatches.some(({ crc }) => crc === batch.crc)) continue;
+
+        const recordHashes = this.#hashRecords(batch, request.atMs);
+        this.#addWrite(batch.crc, {
+          ...origin,
+          clientId: request.clientId,
+          topic,
+          partitionName: formatPartitionName(topic, index),
+          transactionalId: transactionalId ? truncateToLimitMemory(transactionalId) : undefined,
+          timeMs: clock.now(),
+          atMs: request.atMs,
+          recordCount: recordHashes?.length ?? Math.max(1, batch.count),
+          recordHashes,
+          isUnacknowledged: acks === 0,
+          isHeld: error === undefined && isHeldByFault(request),
+          error,
+          lastError: error,
+          reason: failure?.reason,
+        });
+      }
+    }
+  }
+
+  /** A retry that fails again is the same write, and its first error is the cause. */
+  #addWrite(crc: number, write: UnstoredWrite): void {
+    const { topic, recordHashes, lastError, reason, timeMs } = write;
+    const writes = [...(this.#unstoredWrites.get(topic) ?? [])];
+    const isRetryOf = (earlierWrite: UnstoredWrite): boolean =>
+      !write.isUnacknowledged &&
+      recordHashes !== undefined &&
+      earlierWrite.recordHashes?.length === recordHashes.length &&
+      earlierWrite.recordHashes.every((hash, index) => hash === recordHashes[index]);
+
+    const [firstCrc, firstAttempt] =
+      writes.find(([earlierCrc, earlierWrite]) => earlierCrc === crc || isRetryOf(earlierWrite)) ??
+      [];
+    if (firstCrc !== undefined) {
+      this.#removeWrite(topic, firstCrc);
+    } else if (writes.length >= MAX_UNSTORED_WRITES_PER_TOPIC) {
+      this.hasOmittedWrites = true;
+      return;
+    }
+
+    const mergedWrite =
+      firstAttempt?.error === undefined
+        ? write
+        : { ...firstAttempt, timeMs, reason, lastError: lastError ?? firstAttempt.lastError };
+    getOrAdd(this.#unstoredWrites, topic, () => new Map()).set(crc, mergedWrite);
+    this.factCount += countFacts(mergedWrite);
+  }
+
+  #hashRecords(batch: RecordBatch, atMs: number): readonly number[] | undefined {
+    if (!this.#budget.isAvailable(atMs)) return undefined;
+    const isTooLarge =
+      batch.count > MAX_HASHED_BATCH_RECORDS || batch.buffer.length > MAX_HASHED_BATCH_BYTES;
+    if (isTooLarge || batch.magic !== 2) return undefined;
+
+    try {
+      return decodeBatchRecords(batch, MAX_HASHED_BATCH_BYTES).map(({ key, value }) => {
+        this.#budget.spend(RECORD_COST_BYTES + (key?.length ?? 0) + (value?.length ?? 0));
+        return Math.imul(key === null ? 0 : crc32c(key), 31) ^ (value === null ? 0 : crc32c(value));
+      });
+    } catch (error) {
+      if (!(error instanceof DecodeError)) throw error;
+      this.#budget.spend(MAX_HASHED_BATCH_BYTES);
+      return undefined;
+    }
+  }
+
+  collect(): Pick<ObservedPeriod, 'unstoredWrites' | 'storedRecords'> {
+    return {
+      unstoredWrites: [...this.#unstoredWrites.values()].flatMap((writes) => [...writes.values()]),
+      storedRecords: [...this.#storedRecordsByTopic.values()],
+    };
+  }
+}
+
+const countFacts = ({ recordCount }: UnstoredWrite): number =>
+  1 + Math.min(recordCount, MAX_HASHED_BATCH_RECORDS) / HASHES_PER_FACT;
+
+/** After a refusal with acks=0, equal records are another write. */
+export const canStillBeStored = ({ isUnacknowledged, error }: UnstoredWrite): boolean =>
+  !isUnacknowledged || error === undefined;
+
+const isHeldByFault = ({ annotations: { faults = [] } }: ObservedRequest): boolean =>
+  faults.every(
+    ({ effect, isAfter }) => isAfter || effect.kind === 'delay' || effect.kind === 'hold',
+  );

@@ -1,0 +1,322 @@
+/** The harm that brokers see without the worst case. `races.test.ts` has the delays, and `compat/harm` real clients. */
+import { expect } from 'chai';
+import type { HarmObserver } from '../../src/lab/harm/harm-observer.ts';
+import { createHarm } from '../../src/lab/harm/harm.ts';
+import { judgeHarms } from '../../src/lab/harm/judge.ts';
+import { formatHarms } from '../../src/lab/harm/text.ts';
+import { Broker } from '../../src/library/broker.ts';
+import { Cluster } from '../../src/library/cluster.ts';
+import { encodeAssignment, encodeSubscription } from '../../src/wire/consumer-protocol.ts';
+import { ErrorCode } from '../../src/wire/generated/errors.ts';
+import { startHarmObservers } from '../support/harm-observers.ts';
+import { FEW_PARTITIONS } from '../support/one-transaction.ts';
+import { address, NoAnswer, PlainClient } from '../support/plain-client.ts';
+import { batchOf } from '../support/small-broker.ts';
+
+let kafka: Broker | Cluster;
+let observers: HarmObserver[];
+let clients: PlainClient[] = [];
+
+async function start(settings = {}, brokerCount = 1): Promise<void> {
+  const options = { requests: true, topics: { orders: 1 }, settings: { ...FEW_PARTITIONS, ...settings } };
+  kafka =
+    brokerCount === 1 ? await Broker.start({ ...options, port: 0 }) : await Cluster.start({ ...options, brokers: brokerCount });
+  observers = await startHarmObservers(kafka);
+}
+
+function connect(nodeId = 1): PlainClient {
+  const client = new PlainClient(address(kafka.bootstrapServers.split(',')[nodeId - 1] ?? ''));
+  clients.push(client);
+  return client;
+}
+
+const judgeRun = () => judgeHarms(observers.map((observer) => observer.collectRun()));
+const listCertainHarms = () => judgeRun().harms.filter(({ isCertain }) => isCertain);
+const listCauses = () => listCertainHarms().map(({ cause }) => cause);
+
+const produce = (records: Buffer, client = connect(), transactionalId: string | null = null) =>
+  client.call(
+    'produce',
+    { transactionalId, acks: -1, timeoutMs: 20_000, topicData: [{ name: 'orders', partitionData: [{ index: 0, records }] }] },
+    12,
+    'app',
+  );
+
+async function listEndOffset(client: PlainClient, isolationLevel = 0): Promise<number> {
+  const topics = [{ name: 'orders', partitions: [{ partitionIndex: 0, timestamp: -1 }] }];
+  const response = await client.call('listOffsets', { replicaId: -1, isolationLevel, topics }, 6, 'app');
+  return Number(response.topics[0]?.partitions[0]?.offset);
+}
+
+function fetchFrom(client: PlainClient, fetchOffset: number, isolationLevel = 0) {
+  const topics = [{ topic: 'orders', partitions: [{ partition: 0, fetchOffset, partitionMaxBytes: 1000 }] }];
+  return client.call('fetch', { maxWaitMs: 0, minBytes: 0, isolationLevel, topics }, 11, 'app');
+}
+
+const startAtEnd = async (client: PlainClient) => fetchFrom(client, await listEndOffset(client));
+
+async function join(groupId: string) {
+  const lookupClient = connect();
+  const protocols = [{ name: 'range', metadata: encodeSubscription({ topics: ['orders'] }) }];
+  const request = {
+    groupId,
+    memberId: '',
+    sessionTimeoutMs: 60_000,
+    rebalanceTimeoutMs: 60_000,
+    protocolType: 'consumer',
+    protocols,
+  };
+  const { client, memberId, generationId } = await kafka.waitFor(
+    async () => {
+      const { nodeId } = await lookupClient.call('findCoordinator', { key: groupId, keyType: 0 }, 2, 'app');
+      const coordinatorClient = connect(Math.max(1, nodeId));
+      const response = await coordinatorClient.call('joinGroup', request, 3, 'app');
+      return response.errorCode === ErrorCode.NONE ? { ...response, client: coordinatorClient } : undefined;
+    },
+    { timeoutMs: 30_000 },
+  );
+
+  const assignment = encodeAssignment([{ topic: 'orders', partitions: [0] }], 0);
+  await client.call('syncGroup', { groupId, memberId, generationId, assignments: [{ memberId, assignment }] }, 3, 'app');
+  return {
+    client,
+    leave: () => client.call('leaveGroup', { groupId, memberId }, 2, 'app'),
+    commit: (committedOffset: number) => {
+      const topics = [{ name: 'orders', partitions: [{ partitionIndex: 0, committedOffset, committedMetadata: '' }] }];
+      return client.call('offsetCommit', { groupId, memberId, generationIdOrMemberEpoch: generationId, topics }, 5, 'app');
+    },
+  };
+}
+
+describe('The harm that a broker sees', function () {
+  this.timeout(120_000);
+  afterEach(async () => {
+    for (const client of clients) client.close();
+    clients = [];
+    await kafka.stop();
+  });
+
+  it('counts the skipped records that were written after the consumer began', async () => {
+    await start();
+    await produce(batchOf(['earlier']));
+    const { client } = await join('billing');
+    await produce(batchOf(['a', 'b']));
+    await startAtEnd(client);
+
+    expect(listCauses()).to.deep.equal(['app of the group billing skipped 2 records of orders-0']);
+    expect(await kafka.report({ explainMs: 0 })).to.include("waitFor({ group: 'billing', ready: true })");
+  });
+
+  for (const [title, fetchOffset] of [
+    ['asks for its lag', 0],
+    ['seeks', 1],
+  ] as const)
+    it(`is none for a consumer that ${title}`, async () => {
+      await start();
+      const { client } = await join('billing');
+      await produce(batchOf(['a', 'b']));
+      await listEndOffset(client);
+      await fetchFrom(client, fetchOffset);
+      await fetchFrom(client, 2);
+
+      expect(judgeRun().harms).to.deep.equal([]);
+    });
+
+  it('is none for a member that continues at its committed offset', async () => {
+    await start();
+    const { client, commit } = await join('billing');
+    await produce(batchOf(['a']));
+    await commit(1);
+    await client.call('offsetFetch', { groupId: 'billing', topics: [{ name: 'orders', partitionIndexes: [0] }] }, 5, 'app');
+    await startAtEnd(client);
+
+    expect(judgeRun().harms).to.deep.equal([]);
+  });
+
+  it('is none for deleted records', async () => {
+    await start();
+    const { client } = await join('billing');
+    await produce(batchOf(['a']));
+    await client.call(
+      'deleteRecords',
+      { topics: [{ name: 'orders', partitions: [{ partitionIndex: 0, offset: 1 }] }], timeoutMs: 20_000 },
+      1,
+      'app',
+    );
+    await startAtEnd(client);
+
+    expect(judgeRun().harms).to.deep.equal([]);
+  });
+
+  for (const committed of [true, false])
+    it(`${committed ? 'includes committed' : 'leaves out aborted'} records for read_committed`, async () => {
+      await start();
+      const { client } = await join('billing');
+      const { producerId, producerEpoch } = await kafka.waitFor(async () => {
+        await client.call('findCoordinator', { key: 'x', keyType: 1 }, 2, 'app');
+        const response = await client.call('initProducerId', { transactionalId: 'x', transactionTimeoutMs: 60_000 }, 2, 'app');
+        return response.errorCode === ErrorCode.NONE ? response : undefined;
+      });
+      await produce(
+        batchOf(['a'], { producerId: Number(producerId), producerEpoch, baseSequence: 0, transactional: true }),
+        client,
+        'x',
+      );
+      await client.call('endTxn', { transactionalId: 'x', producerId, producerEpoch, committed }, 5, 'app');
+      await kafka.waitFor(async () => (await listEndOffset(client, 1)) === 2);
+      await fetchFrom(client, 2, 1);
+
+      expect(listCauses()).to.deep.equal(committed ? ['app of the group billing skipped 1 record of orders-0'] : []);
+    });
+
+  it('does not take the start of one consumer for that of another with the same client id', async () => {
+    await start();
+    const firstMember = await join('billing');
+    await produce(batchOf(['a']));
+    const secondMember = await join('audit');
+    await startAtEnd(secondMember.client);
+    await fetchFrom(firstMember.client, 0);
+    await startAtEnd(connect());
+
+    expect(listCauses()).to.deep.equal([]);
+  });
+
+  it('names the setting for which a consumer has waited, until it fetches', async () => {
+    await start({ 'group.initial.rebalance.delay.ms': 100 });
+    const { client } = await join('billing');
+    expect(listCertainHarms()[0]).to.include({ kind: 'never-started', setting: 'group.initial.rebalance.delay.ms=100' });
+
+    await fetchFrom(client, 0);
+    expect(judgeRun().harms).to.deep.equal([]);
+  });
+
+  it('counts equal harms together across resets and restarts, but reports only those of the test', async () => {
+    await start();
+    for (const groupId of ['billing', 'audit']) {
+      await (await join(groupId)).leave();
+      expect(await kafka.report({ explainMs: 0 })).to.include(`${groupId} never started to read orders.`);
+      await kafka.reset();
+    }
+    await (kafka as Broker).restart();
+    expect(await kafka.report({ explainMs: 0 })).to.not.include('never started');
+
+    await join('shipping');
+    expect(judgeRun().harms.map(({ count, groups }) => [count, groups])).to.deep.equal([[3, ['billing', 'audit', 'shipping']]]);
+  });
+
+  it('is a lost write until each record is stored, in whichever batch', async () => {
+    await start();
+    kafka.faults.on('Produce').error('NOT_ENOUGH_REPLICAS').times(2);
+    for (const timestamp of [1, 2]) await produce(batchOf(['a', 'b'], { timestamp }));
+    await produce(batchOf(['other']));
+    expect(listCertainHarms()[0]).to.include({ cause: 'app lost 2 records for orders-0', count: 1 });
+
+    await produce(batchOf(['a']));
+    expect(listCauses()).to.deep.equal(['app lost 1 record for orders-0']);
+    await produce(batchOf(['b', 'c']));
+    expect(judgeRun().harms).to.deep.equal([]);
+  });
+
+  it('is a lost write if a fault drops the request, but not if it changes only the response', async () => {
+    await start();
+    kafka.faults.on('Produce').after().error('NOT_LEADER_OR_FOLLOWER').once();
+    await produce(batchOf(['a']));
+    expect(judgeRun().harms).to.deep.equal([]);
+
+    kafka.faults.on('Produce').disconnect().once();
+    expect(await produce(batchOf(['b'])).catch((error: unknown) => error)).to.be.instanceOf(NoAnswer);
+    expect(listCauses()).to.deep.equal(['app lost 1 record for orders-0']);
+  });
+
+  it('is none for a topic that exists already, or that is gone already', async () => {
+    await start();
+    const topics = [{ name: 'orders', numPartitions: 1, replicationFactor: 1, assignments: [], configs: [] }];
+    await connect().call('createTopics', { topics }, 5, 'app');
+    await connect().call('deleteTopics', { topicNames: ['missing'], timeoutMs: 1000 }, 4, 'app');
+
+    expect(judgeRun().harms).to.deep.equal([]);
+  });
+
+  it('has the refusals of ACLs, also after a reset', async () => {
+    await start({ 'authorizer.class.name': 'org.apache.kafka.metadata.authorizer.StandardAuthorizer' });
+    await listEndOffset(connect());
+    await kafka.reset();
+
+    expect(listCauses()).to.deep.equal(['User:ANONYMOUS may not describe the topic orders']);
+    expect(listCertainHarms()[0]).to.deep.include({ clientIds: ['app'], topics: ['orders'] });
+  });
+
+  it('has the refusals of limits', async () => {
+    await start({ 'message.max.bytes': 1000 });
+    await produce(batchOf(['a'.repeat(2000)]));
+
+    expect(listCertainHarms().map(({ kind, error }) => `${kind} ${error}`)).to.deep.equal([
+      'refusal MESSAGE_TOO_LARGE',
+      'lost-write MESSAGE_TOO_LARGE',
+    ]);
+  });
+
+  it('keeps a bounded number of facts, and says so', async () => {
+    await start();
+    const partitions = Array.from({ length: 1000 }, (_, partition) => ({ partition, fetchOffset: 0, partitionMaxBytes: 1 }));
+    for (let i = 0; i < 45; i++) {
+      await connect().call('fetch', { maxWaitMs: 0, minBytes: 0, topics: [{ topic: 'orders', partitions }] }, 11, 'app');
+    }
+
+    expect(observers[0]?.collectRun().periods.flatMap(({ firstFetches }) => firstFetches).length).to.be.within(1, 31_000);
+    expect(judgeRun().gaps.join()).to.include('too many');
+  });
+
+  it('follows a client from one broker of a cluster to another', async () => {
+    await start({}, 2);
+    const metadata = await connect().call('metadata', { topics: [{ name: 'orders' }] }, 9, 'app');
+    const leaderId = metadata.topics[0]?.partitions[0]?.leaderId ?? 0;
+    const followerClient = connect(3 - leaderId);
+    await join('billing');
+    await produce(batchOf(['a'], { timestamp: 1 }), followerClient);
+    await listEndOffset(followerClient);
+    expect(listCertainHarms().map(({ kind }) => kind)).to.deep.equal(['lost-write', 'gave-up', 'never-started']);
+
+    await produce(batchOf(['a'], { timestamp: 2 }), connect(leaderId));
+    await startAtEnd(connect(leaderId));
+    await kafka.reset();
+    expect(listCauses()).to.deep.equal(['app of the group billing skipped 1 record of orders-0']);
+
+    const harmsOfSingleBrokers = observers.flatMap((observer) => judgeHarms([observer.collectRun()]).harms);
+    expect(new Set(harmsOfSingleBrokers.map(({ isCertain }) => isCertain))).to.deep.equal(new Set([false]));
+  });
+
+  it('does not take a member that commits and leaves during an explanation for a user of assign()', async () => {
+    await start();
+    await produce(batchOf(['a', 'b']));
+    const { client, commit, leave } = await join('billing');
+    await commit(1);
+
+    const laboratory = await (kafka as Broker).laboratory;
+    const pause = async (): Promise<void> => {
+      await fetchFrom(client, 1);
+      await commit(2);
+      await leave();
+    };
+    Object.assign(laboratory, { pause });
+    expect((await kafka.explain({ group: 'billing' })).text)
+      .to.include('has no members')
+      .and.not.include('assign()');
+  });
+});
+
+describe('The text of harms', () => {
+  it('fits its rows, and says how much it leaves out', () => {
+    const harm = createHarm(
+      { timeMs: 0 },
+      { kind: 'gave-up', isCertain: true, cause: 'cause', evidence: 'evidence', remedy: 'remedy' },
+    );
+    const lines = formatHarms(
+      Array.from({ length: 30 }, () => harm),
+      10,
+    ).split('\n');
+
+    expect([lines.length, lines.at(-1)]).to.deep.equal([10, '  Not shown: 26 further findings.']);
+    expect(formatHarms([], 10)).to.equal('');
+  });
+});
