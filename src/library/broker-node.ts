@@ -14,6 +14,7 @@ import type { MetadataRecordDraft } from '../wire/metadata-record.ts';
 import type { StoredCertificates } from '../security/auto/stored-certificates.ts';
 import { NodeClock } from '../world/node-clock.ts';
 import { StorageFailure } from '../world/files.ts';
+import type { KillableWorld } from '../world/killable-world.ts';
 import { createNodeEventLoopMeter } from '../world/node-turn-meter.ts';
 import {
   isTemporaryPath,
@@ -313,9 +314,10 @@ export class BrokerNode implements BrokerTarget, InProcessTarget {
         });
 
       // Loaded before the listeners open, so that the summary lacks no request.
-      const runDirectory = process.env['BLUMFELD_RUN_DIR'] ?? '';
+      const runDirectory = process.env['BLUMFELD_REPORT_DIR'] ?? '';
       const summaryModule =
         runDirectory === '' ? undefined : await import('./run/summary-writer.ts');
+      const createSummaryWriter = await summaryModule?.loadSummaryWriterFactory(runDirectory);
 
       const runningBroker = await assembleBroker();
       onRunning(runningBroker);
@@ -330,7 +332,12 @@ export class BrokerNode implements BrokerTarget, InProcessTarget {
         servers,
       );
 
-      broker.#summaryWriter = summaryModule?.NodeSummaryWriter.open(runDirectory, broker);
+      const summaryWriter = createSummaryWriter?.(broker);
+      broker.#summaryWriter = summaryWriter;
+      // A cluster in this process kills its nodes without stopping them.
+      const killableWorld = options.world as Partial<KillableWorld> | undefined;
+      void killableWorld?.whenKilled?.then(() => summaryWriter?.finish());
+
       if (options.faults !== undefined) {
         broker.#faults = options.faults;
         broker.attachFaults(options.faults);

@@ -36,7 +36,7 @@ describe('blumfeld run, for fixtures,', function () {
   for (const [title, ...command] of [
     ['a client uses its broker', ...LIST_TOPICS],
     ['the command starts a broker', ...START_LIBRARY_BROKER],
-    ['a fixture uses another Kafka', NODE, '-e', "fs.writeFileSync(process.env.BLUMFELD_RUN_DIR + '/other-kafka', '')"],
+    ['a fixture uses another Kafka', NODE, '-e', "fs.writeFileSync(process.env.BLUMFELD_REPORT_DIR + '/other-kafka', '')"],
     ['the command is another run', NODE, MAIN, 'run', ...LIST_TOPICS],
   ]) {
     it(`is silent if ${title}`, async () => {

@@ -4,10 +4,12 @@
  */
 import type { Environment } from '../../basics/environment.ts';
 import type { BrokerSources } from '../../library/broker.ts';
+import { BOOTSTRAP_SERVERS_VARIABLE, isVariableName } from '../../library/client-variables.ts';
 import { MAX_BROKERS, MAX_CONTROLLERS } from '../../library/cluster/cluster-settings.ts';
 import { parseTopicSpec } from '../../broker/settings/environment.ts';
 import {
   type Flags,
+  optionalValueFlag,
   parsePort,
   repeatableFlag,
   valueFlag,
@@ -38,6 +40,11 @@ export const RUN_FLAGS = {
   ...COMMON_RUN_AND_PROVE_FLAGS,
   // These flags make the broker take each step as late as Apache Kafka may, to expose races.
   ...WORST_CASE_FLAGS,
+  report: optionalValueFlag(
+    'FILE',
+    'prints [the whole report](command.md#the-report-of-run), with the needed ACLs and the risks, and writes it to FILE as JSON',
+    { defaultDescription: 'one screen, if the command fails' },
+  ),
   brokers: valueFlag('N', 'starts [a cluster](cluster.md) with this number of brokers', {
     parse: createIntegerParser(1, MAX_BROKERS),
     defaultDescription: 'a single broker, or 3 with `--controllers`',
@@ -62,8 +69,6 @@ export const RUN_FLAGS = {
   ),
 };
 
-const BOOTSTRAP_SERVERS_VARIABLE = 'KAFKA_BOOTSTRAP_SERVERS';
-
 export interface RunOptions {
   /** The options to start the broker with, including the sources of its settings. */
   readonly broker: BrokerSources;
@@ -83,11 +88,16 @@ export function parseRunOptions(
     throw new Error(`There is no command to run; write blumfeld ${subcommandName} -- npm test`);
   }
 
+  const [programName = ''] = command;
+  if (values.report === '' && /\.json$/i.test(programName)) {
+    throw new Error(`--report takes its file after an equals sign; write --report=${programName}`);
+  }
+
   const addressVariables = [
     BOOTSTRAP_SERVERS_VARIABLE,
     ...values.env.flatMap((names) => names.split(',')),
   ];
-  const invalidName = addressVariables.find((variableName) => !/^[^=\s\0]+$/.test(variableName));
+  const invalidName = addressVariables.find((variableName) => !isVariableName(variableName));
   if (invalidName !== undefined) {
     throw new Error(
       `--env ${invalidName} is not the name of a variable; its value will be the address of the broker`,

@@ -3,18 +3,21 @@
  * the broker's address in environment variables. `blumfeld run` exits with the exit status of the
  * command.
  */
+import { escapeControlCharacters } from '../../basics/control-characters.ts';
 import type { Environment } from '../../basics/environment.ts';
+import { getErrorMessage } from '../../basics/thrown.ts';
 import { Broker } from '../../library/broker.ts';
 import { type RunningProgram, runProgram, signalToExitStatus } from '../../world/node-program.ts';
 import { defineCommand } from '../command.ts';
+import { reportEndOfRun } from './ending.ts';
 import {
   buildCommandEnvironment,
   buildFixtureVariables,
   type RunningKafka,
 } from './environment.ts';
 import { parseRunOptions, RUN_FLAGS, type RunOptions, splitAtCommand } from './options.ts';
-import { copySummariesToOuterRun, createRunDirectories } from './summaries.ts';
-import { findUnusedBrokerWarning } from './unused-broker.ts';
+import { writeReportFile } from './report-file.ts';
+import { createRunDirectories } from './summaries.ts';
 
 /** This process forwards these signals to the command. */
 const FORWARDED_SIGNALS = ['SIGTERM', 'SIGHUP'] as const;
@@ -34,9 +37,16 @@ export const RUN_COMMAND = defineCommand({
   splitArgs: splitAtCommand,
   async run({ values, positionals, givenFlags }, name) {
     const options = parseRunOptions(name, values, positionals, process.env);
-    const directories = createRunDirectories(process.env['BLUMFELD_RUN_DIR']);
+    const reportFile = values.report;
+    // A wrong path shows before the tests, and no former report passes for that of this run.
+    if (reportFile) writeReportFile(reportFile, '');
+
+    const directories = createRunDirectories(
+      process.env['BLUMFELD_REPORT_DIR'],
+      reportFile !== undefined,
+    );
     // The broker in this process and the nodes of a cluster find it as those of fixtures do.
-    process.env['BLUMFELD_RUN_DIR'] = directories.runBrokers.path;
+    process.env['BLUMFELD_REPORT_DIR'] = directories.runBrokers.path;
 
     const isCluster = values.brokers !== undefined || values.controllers !== undefined;
     const { exitCode, hasCommandStarted } = await runWithBroker(
@@ -47,11 +57,18 @@ export const RUN_COMMAND = defineCommand({
     );
     if (!hasCommandStarted) return exitCode;
 
-    const flagNames = givenFlags.map((flag) => flag.name);
-    const warning = findUnusedBrokerWarning(directories, options.addressVariables, flagNames);
-    if (warning !== undefined) process.stderr.write(`blumfeld: ${warning}\n`);
-
-    await copySummariesToOuterRun(directories);
+    await reportEndOfRun({
+      exitCode,
+      directories,
+      addressVariables: options.addressVariables,
+      givenFlagNames: givenFlags.map((flag) => flag.name),
+      reportFile,
+    }).catch((error: unknown) => {
+      // The exit code stays the command's.
+      process.stderr.write(
+        `blumfeld: the report failed: ${escapeControlCharacters(getErrorMessage(error))}\n`,
+      );
+    });
     return exitCode;
   },
 });

@@ -6,6 +6,7 @@ import {
   COMMAND_ENDED_FILE,
   type NodeSummary,
   OTHER_KAFKA_FILE,
+  REVIEW_REQUESTED_FILE,
   SUMMARY_FORMAT,
   SUMMARY_SUFFIX,
 } from '../../library/run/run-directory.ts';
@@ -28,13 +29,21 @@ export interface RunDirectories {
 }
 
 /** The exit of this process removes them. */
-export function createRunDirectories(outerRunPath: string | undefined): RunDirectories {
+export function createRunDirectories(
+  outerRunPath: string | undefined,
+  hasReportFlag: boolean,
+): RunDirectories {
   const path = reserveTemporaryPath(`blumfeld-run-${new NodeRandom().bytes(8).toString('hex')}`);
   const runBrokers = new SharedDirectory(resolve(path, 'brokers'));
   const fixtures = new SharedDirectory(resolve(path, 'fixtures'));
   const outerRun = outerRunPath ? new SharedDirectory(outerRunPath) : undefined;
 
-  for (const directory of [runBrokers, fixtures]) directory.create();
+  const needsReview = hasReportFlag || outerRun?.hasFile(REVIEW_REQUESTED_FILE) === true;
+  for (const directory of [runBrokers, fixtures]) {
+    directory.create();
+    if (needsReview) directory.replaceFile(REVIEW_REQUESTED_FILE);
+  }
+
   return { runBrokers, fixtures, outerRun: outerRun?.exists() ? outerRun : undefined };
 }
 
@@ -75,11 +84,10 @@ export async function waitForFinalSummaries(directory: SharedDirectory): Promise
 }
 
 /** To the outer run, all brokers of this run are those of fixtures. */
-export async function copySummariesToOuterRun(directories: RunDirectories): Promise<void> {
+export function copySummariesToOuterRun(directories: RunDirectories): void {
   const { runBrokers, fixtures, outerRun } = directories;
   if (!outerRun?.exists()) return;
 
-  await waitForFinalSummaries(fixtures);
   if (fixtures.hasFile(OTHER_KAFKA_FILE)) outerRun.replaceFile(OTHER_KAFKA_FILE);
   for (const directory of [runBrokers, fixtures]) {
     for (const name of listSummaryFiles(directory)) {

@@ -1,10 +1,14 @@
 /**
- * The files in BLUMFELD_RUN_DIR. `blumfeld run` creates this directory, and each node that inherits
+ * The files in BLUMFELD_REPORT_DIR. `blumfeld run` creates this directory, and each node that inherits
  * the variable keeps a summary there, whichever process or language has started the node.
  */
+import type { HarmObservations } from '../../lab/harm/observations.ts';
+import type { ReviewNotes } from '../../lab/review/review-observer.ts';
 
 /** A fixture creates this file if it uses the Kafka in BLUMFELD_KAFKA. */
 export const OTHER_KAFKA_FILE = 'other-kafka';
+/** Asks the nodes to note ACLs and risks, too. */
+export const REVIEW_REQUESTED_FILE = 'review';
 /** Asks the nodes that still run for their final summary. */
 export const COMMAND_ENDED_FILE = 'ended';
 
@@ -22,4 +26,12 @@ export interface NodeSummary {
   readonly isFinal: boolean;
   /** Whether a client or the control interface has used the node. */
   readonly isUsed: boolean;
+  readonly harmObservations: HarmObservations;
+  readonly reviewNotes?: ReviewNotes | undefined;
 }
+
+/** The brokers of a cluster are judged together: one may store what another has refused. */
+export const buildSummaryFileName = (clusterKey: string, nodeKey: string): string =>
+  `${clusterKey}-${nodeKey}${SUMMARY_SUFFIX}`;
+
+export const clusterKeyOf = (fileName: string): string => fileName.split('-')[0] ?? '';

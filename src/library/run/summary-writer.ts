@@ -5,30 +5,68 @@
 import { getErrorMessage } from '../../basics/thrown.ts';
 import type { RunningBroker } from '../../broker/composition.ts';
 import { isClientIdOfOtherBroker } from '../../lab/faults/fetches.ts';
+import { observeHarms } from '../../lab/harm/harm-observer.ts';
+import type { ReviewObserver } from '../../lab/review/review-observer.ts';
 import { startBackgroundTask } from '../../world/node-background-task.ts';
 import { NodeClock } from '../../world/node-clock.ts';
 import { NodeRandom } from '../../world/node-random.ts';
 import { SharedDirectory } from '../../world/node-shared-directory.ts';
 import {
+  buildSummaryFileName,
   COMMAND_ENDED_FILE,
   type NodeSummary,
+  REVIEW_REQUESTED_FILE,
   SUMMARY_FORMAT,
-  SUMMARY_SUFFIX,
 } from './run-directory.ts';
 
 const POLL_INTERVAL_MS = 500;
 /** A large summary is saved less often, so that saving takes at most this share of the time. */
 const MAX_SAVING_TIME_SHARE = 0.005;
+/** Keeps the names of files within the limits of file systems. */
+const MAX_CLUSTER_KEY_BYTES = 40;
 
 interface SummarizedNode {
   readonly runningBroker: RunningBroker;
   readonly addresses: { readonly bootstrapServers: string };
 }
 
+type SummaryWriterFactory = (node: SummarizedNode) => NodeSummaryWriter | undefined;
+
+/** Returns undefined if the variable has outlived its run, as in the daemon of a build tool. */
+export async function loadSummaryWriterFactory(
+  path: string,
+): Promise<SummaryWriterFactory | undefined> {
+  const directory = new SharedDirectory(path);
+  if (!directory.exists()) return undefined;
+
+  const reviewModule = directory.hasFile(REVIEW_REQUESTED_FILE)
+    ? await import('../../lab/review/review-observer.ts')
+    : undefined;
+
+  return (node) => {
+    const { image, nodeId } = node.runningBroker.services;
+    // A dedicated controller gets only what the brokers have seen before.
+    if (!image.brokers.has(nodeId)) return undefined;
+
+    const reviewObserver = reviewModule && new reviewModule.ReviewObserver(new NodeClock());
+    return new NodeSummaryWriter(directory, node, reviewObserver);
+  };
+}
+
+function chooseFileName({ services, remoteBrokers }: RunningBroker): string {
+  const nodeKey = new NodeRandom().bytes(8).toString('hex');
+  // Single brokers are unrelated even if their tests give them the same cluster id.
+  if (remoteBrokers === undefined) return buildSummaryFileName(nodeKey, nodeKey);
+
+  const clusterKey = Buffer.from(services.clusterId).toString('hex', 0, MAX_CLUSTER_KEY_BYTES);
+  return buildSummaryFileName(clusterKey, nodeKey);
+}
+
 export class NodeSummaryWriter {
   readonly #directory: SharedDirectory;
   readonly #node: SummarizedNode;
-  readonly #fileName = `${new NodeRandom().bytes(8).toString('hex')}${SUMMARY_SUFFIX}`;
+  readonly #fileName: string;
+  readonly #reviewObserver: ReviewObserver | undefined;
   readonly #clock = new NodeClock();
   readonly #cancelPolling: () => void;
   #pollsUntilSave = 0;
@@ -36,15 +74,15 @@ export class NodeSummaryWriter {
   #isFinal = false;
   #hasWarned = false;
 
-  /** Returns undefined if the variable has outlived its run, as in the daemon of a build tool. */
-  static open(path: string, node: SummarizedNode): NodeSummaryWriter | undefined {
-    const directory = new SharedDirectory(path);
-    return directory.exists() ? new NodeSummaryWriter(directory, node) : undefined;
-  }
-
-  private constructor(directory: SharedDirectory, node: SummarizedNode) {
+  constructor(
+    directory: SharedDirectory,
+    node: SummarizedNode,
+    reviewObserver: ReviewObserver | undefined,
+  ) {
     this.#directory = directory;
     this.#node = node;
+    this.#fileName = chooseFileName(node.runningBroker);
+    this.#reviewObserver = reviewObserver;
     this.#cancelPolling = startBackgroundTask({
       intervalMs: POLL_INTERVAL_MS,
       onInterval: () => this.#poll(),
@@ -57,11 +95,12 @@ export class NodeSummaryWriter {
 
   /** Call it after each restart of the node. */
   attach(): void {
-    const { intercept, services } = this.#node.runningBroker;
-    // Only other nodes call a dedicated controller.
-    if (!services.image.brokers.has(services.nodeId)) return;
+    const { runningBroker } = this.#node;
+    observeHarms(runningBroker);
+    this.#reviewObserver?.observe(runningBroker);
 
-    const removeLayer = intercept(
+    const { services } = runningBroker;
+    const removeLayer = runningBroker.intercept(
       (next) => (header, connection, isDuringShutdown) => {
         if (!isClientIdOfOtherBroker(header.clientId, services)) {
           this.markUsed();
@@ -122,6 +161,8 @@ export class NodeSummaryWriter {
       savedAtMs: this.#clock.now(),
       isFinal: this.#isFinal,
       isUsed: this.#isUsed,
+      harmObservations: observeHarms(this.#node.runningBroker).collectRun(),
+      reviewNotes: this.#reviewObserver?.getNotes(),
     };
   }
 }

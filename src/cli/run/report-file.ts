@@ -1,0 +1,22 @@
+/** The file of `blumfeld run --report=FILE`. */
+import { dirname, resolve } from 'node:path';
+import { getErrorMessage } from '../../basics/thrown.ts';
+import { NodeFiles } from '../../world/node-files.ts';
+
+/** Creates the directory each time, because a command such as `mvn clean` may delete it. */
+export function writeReportFile(path: string, text: string): void {
+  // Shells do not expand the tilde after an equals sign, and a directory named ~ is hard to delete.
+  if (/^~[/\\]/.test(path)) {
+    throw new Error(`the shell has not expanded --report=${path}; write $HOME instead of ~`);
+  }
+
+  try {
+    const files = new NodeFiles();
+    files.makeDirectory(dirname(resolve(path)));
+    files.writeFile(path, text);
+  } catch (error) {
+    throw new Error(`--report=${path} cannot be written: ${getErrorMessage(error)}`, {
+      cause: error,
+    });
+  }
+}

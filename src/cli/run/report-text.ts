@@ -1,0 +1,66 @@
+/** The report of `blumfeld run` as one screen, in full, and as JSON. */
+import {
+  escapeControlCharacters,
+  escapeJsonControlCharacters,
+} from '../../basics/control-characters.ts';
+import { truncateText } from '../../basics/shortened.ts';
+import { formatHarms } from '../../lab/harm/text.ts';
+import { formatReview } from '../../lab/review/review.ts';
+import type { RunReport } from './report.ts';
+
+const SCREEN_ROWS = 24;
+const SCREEN_COLUMNS = 120;
+const MAX_GAPS_LENGTH = 3 * SCREEN_COLUMNS;
+const GAPS_TITLE = 'This report may be incomplete:';
+
+export function formatScreenReport({ harms, gaps }: RunReport, exitCode: number): string {
+  const title = formatTitle(harms, exitCode);
+  const gapsText = escapeControlCharacters(`${GAPS_TITLE} ${gaps.join('; ')}`);
+  const gapLines = gaps.length === 0 ? [] : [truncateText(gapsText, MAX_GAPS_LENGTH)];
+  if (harms.length === 0) return [title, ...gapLines].join('\n');
+
+  const lastLines = [
+    ...gapLines,
+    'blumfeld run --report prints all findings, and the ACLs that the run needed.',
+  ];
+  const maxRows = SCREEN_ROWS - countRows([title, ...lastLines]);
+  const harmLines = fitLines(formatHarms(harms, maxRows).split('\n'), maxRows);
+  return [title, ...harmLines, ...lastLines].join('\n');
+}
+
+export function formatFullReport({ harms, gaps, review }: RunReport, exitCode: number): string {
+  const paragraphs = [
+    formatTitle(harms, exitCode),
+    formatHarms(harms, Infinity),
+    formatReview(review),
+    gaps.length === 0 ? '' : [GAPS_TITLE, ...gaps.map(escapeControlCharacters)].join('\n  '),
+  ];
+  return paragraphs.filter((paragraph) => paragraph !== '').join('\n\n');
+}
+
+/** Leaves out the command, whose arguments may contain secrets. */
+export function formatJsonReport(
+  { harms, gaps, review }: RunReport,
+  exitCode: number,
+  warnings: readonly string[],
+): string {
+  const report = { exitCode, warnings, harms, ...review, gaps: [...gaps, ...review.gaps] };
+  return `${escapeJsonControlCharacters(JSON.stringify(report, undefined, 2))}\n`;
+}
+
+function formatTitle(harms: RunReport['harms'], exitCode: number): string {
+  const resultText = exitCode === 0 ? 'passed' : `failed with exit code ${exitCode}`;
+  const harmText = harms.length === 0 ? '; the broker saw no harm to clients' : '';
+  return `blumfeld: the command ${resultText}${harmText}`;
+}
+
+const countRows = (lines: readonly string[]): number =>
+  lines.reduce((sum, { length }) => sum + Math.ceil(length / SCREEN_COLUMNS), 0);
+
+/** With long names, a single harm may exceed the screen. */
+function fitLines(lines: readonly string[], maxRows: number): readonly string[] {
+  if (countRows(lines) <= maxRows) return lines;
+
+  const maxLength = Math.floor(maxRows / lines.length) * SCREEN_COLUMNS - 1;
+  return lines.map((line) => truncateText(line, maxLength));
+}

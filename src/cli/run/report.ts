@@ -1,0 +1,85 @@
+/** Merges the summaries of all nodes into the report of `blumfeld run`. */
+import { groupBy } from '../../basics/grouped-by.ts';
+import { formatCountWithNoun } from '../../basics/plural.ts';
+import { formatTruncatedList } from '../../basics/shortened.ts';
+import { type Harm, type HarmFindings, mergeHarmFindings } from '../../lab/harm/harm.ts';
+import { judgeHarms } from '../../lab/harm/judge.ts';
+import { buildReview, mergeReviews, type Review } from '../../lab/review/review.ts';
+import {
+  clusterKeyOf,
+  type NodeSummary,
+  OTHER_KAFKA_FILE,
+} from '../../library/run/run-directory.ts';
+import { listSummaryFiles, readSummary, type RunDirectories } from './summaries.ts';
+
+export interface RunReport extends HarmFindings {
+  /** Empty without `--report`. */
+  readonly review: Review;
+}
+
+const MAX_LISTED_BROKERS = 2;
+/** Each merge minimizes all ACLs again. */
+const MAX_UNMERGED_REVIEWS = 100;
+/** No later request can undo these. */
+const IRREVERSIBLE_HARM_KINDS: readonly Harm['kind'][] = ['refusal', 'skipped-records'];
+
+export function buildRunReport(directories: RunDirectories): RunReport {
+  let findings = mergeHarmFindings([]);
+  let reviews: Review[] = [];
+  const gaps = new Set(listMissingSources(directories));
+  const unfinishedBrokers: string[] = [];
+
+  for (const directory of [directories.runBrokers, directories.fixtures]) {
+    // One cluster at a time, because a run may start thousands.
+    for (const fileNames of groupBy(listSummaryFiles(directory), clusterKeyOf).values()) {
+      const summaries = fileNames.flatMap((fileName) => {
+        const { summary, problem } = readSummary(directory, fileName);
+        if (problem !== undefined) gaps.add(`a broker is missing, because ${problem}`);
+        return summary ?? [];
+      });
+      if (summaries.length === 0) continue;
+
+      const unfinishedSummaries = summaries.filter(({ isFinal }) => !isFinal);
+      unfinishedBrokers.push(...unfinishedSummaries.map(formatLastSave));
+
+      const isComplete = unfinishedSummaries.length === 0 && summaries.length === fileNames.length;
+      findings = mergeHarmFindings([findings, judgeCluster(summaries, isComplete)]);
+
+      const notes = summaries.flatMap(({ reviewNotes }) => reviewNotes ?? []);
+      reviews.push(buildReview(notes));
+      if (reviews.length > MAX_UNMERGED_REVIEWS) reviews = [mergeReviews(reviews)];
+    }
+  }
+
+  if (unfinishedBrokers.length > 0) {
+    const countText = formatCountWithNoun(unfinishedBrokers.length, 'broker was', 'brokers were');
+    const brokerList = formatTruncatedList(unfinishedBrokers, MAX_LISTED_BROKERS);
+    gaps.add(`${countText} killed or blocked; nothing is known of ${brokerList}`);
+  }
+  return { harms: findings.harms, gaps: [...gaps, ...findings.gaps], review: mergeReviews(reviews) };
+}
+
+function listMissingSources({ runBrokers, fixtures }: RunDirectories): string[] {
+  const gaps: string[] = [];
+  if (!fixtures.exists() || !runBrokers.exists()) {
+    gaps.push(`the brokers' summaries were deleted during the run; keep ${fixtures.path}`);
+  }
+  if (fixtures.hasFile(OTHER_KAFKA_FILE)) {
+    gaps.push('fixtures used the Kafka in BLUMFELD_KAFKA, whose requests Blumfeld does not see');
+  }
+  return gaps;
+}
+
+function judgeCluster(summaries: readonly NodeSummary[], isComplete: boolean): HarmFindings {
+  const findings = judgeHarms(summaries.map(({ harmObservations }) => harmObservations));
+  if (isComplete) return findings;
+
+  // The client may have succeeded in one of the missing requests.
+  const harms = findings.harms.map((harm) =>
+    IRREVERSIBLE_HARM_KINDS.includes(harm.kind) ? harm : { ...harm, isCertain: false },
+  );
+  return { ...findings, harms };
+}
+
+const formatLastSave = ({ bootstrapServers, savedAtMs }: NodeSummary): string =>
+  `${bootstrapServers} after ${new Date(savedAtMs).toTimeString().slice(0, 'hh:mm:ss'.length)}`;
