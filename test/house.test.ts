@@ -430,9 +430,9 @@ describe('the code', () => {
   });
 
   it('has no lists that only serve to declare several constants at once', () => {
-    expect(linesWith([...code.keys()], /\b(?:const|let) \[[^=]*\] = \[(?!\.\.\.|.*\]\.map\().*\](?: as const)?;/)).to.deep.equal(
-      [],
-    );
+    const declaration = /(?<!\()\b(?:const|let) \[[^=;]*\] =\s*\[(?!\s*\.\.\.|[^;]*\]\.map\()[^;]*\](?: as const)?;/g;
+    const declarations = [...code].flatMap(([path, text]) => (text.match(declaration) ?? []).map((match) => `${path} ${match}`));
+    expect(declarations).to.deep.equal([]);
   });
 
   it('has a comment at the start of every file of src', () => {

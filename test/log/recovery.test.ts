@@ -692,6 +692,14 @@ describe('Recovery of single files', () => {
     }
   });
 
+  it('reports a gap until it is cleared', async () => {
+    const { log } = await recover({ '0.log': batchesAt(0), '5.log': batchesAt(5) });
+    expect(log.gapOffset).to.equal(1);
+
+    log.clearGapOffset();
+    expect(log.gapOffset).to.equal(undefined);
+  });
+
   it('reports the gap after a later segment, but none after a clean shutdown', async () => {
     const contents = { '0.log': batchesAt(0), '1.log': batchesAt(1), '5.log': batchesAt(5) };
     expect((await recover(contents)).log.gapOffset).to.equal(2);
