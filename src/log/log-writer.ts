@@ -173,13 +173,28 @@ export class LogWriter {
     this.#lastWriteMs = this.#options.clock.monotonic();
   }
 
+  /** Writes the queued batches before a roll. Throws StorageFailure. */
+  finishActiveSegment(): void {
+    this.writeQueuedBatches();
+    if (!this.#isSyncDue()) return;
+
+    // Otherwise a power failure could lose these batches and keep later ones in the next segment.
+    // Apache Kafka leaves no such gap, because it syncs within the append.
+    const { handles, path } = this.#options.segments.active;
+    handles.getFile(path).syncNow?.();
+  }
+
+  #isSyncDue(): boolean {
+    return this.fileEndOffset - this.recoveryPoint >= this.flushMessages;
+  }
+
   /**
    * Advances `writtenOffset` as far as allowed, and requests a sync if flush.messages requires one.
    */
   advanceWrittenOffset(): void {
     // Records are acknowledged up to `writtenOffset`. If it passed a sync that is due, a power
     // failure could lose more acknowledged records than flush.messages allows.
-    const isSyncDue = this.fileEndOffset - this.recoveryPoint >= this.flushMessages;
+    const isSyncDue = this.#isSyncDue();
     const offset = isSyncDue
       ? Math.max(this.writtenOffset, this.recoveryPoint)
       : this.fileEndOffset;

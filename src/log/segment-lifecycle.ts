@@ -66,7 +66,7 @@ export function rollSegment(log: LogState, offset: number): void {
   const { active: activeSegment } = segments;
   if (activeSegment.baseOffset === offset && activeSegment.size === 0) return;
 
-  writer.writeQueuedBatches();
+  writer.finishActiveSegment();
   activeSegment.indexes.finalizeAndUnload();
   startNewSegment(log, offset);
 

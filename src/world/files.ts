@@ -102,6 +102,8 @@ export interface GivenFile {
   reserve?(position: number, size: number): void;
   truncate(size: number): void;
   sync(): Promise<void>;
+  /** @internal Like `sync`, but blocks the thread. */
+  syncNow?(): void;
   close(): void;
 }
 

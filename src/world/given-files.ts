@@ -83,6 +83,7 @@ function adaptCustomFile(file: GivenFile): OpenFile {
     write: (chunks, position) => wrapErrors('write', path, () => file.write(chunks, position)),
     truncate: (size) => wrapErrors('truncate', path, () => file.truncate(size)),
     sync: () => wrapErrorsAsync('sync', path, () => file.sync()),
+    syncNow: () => wrapErrors('sync', path, () => file.syncNow?.()),
     close: () => wrapErrors('close', path, () => file.close()),
   };
 }

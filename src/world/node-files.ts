@@ -352,6 +352,10 @@ export class NodeFile implements OpenFile, SuspendableFile {
     );
   }
 
+  syncNow(): void {
+    runFsOperation('sync', this.path, () => fs.fdatasyncSync(this.descriptor));
+  }
+
   close(): void {
     this.isClosed = true;
     this.unregister();

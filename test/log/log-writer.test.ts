@@ -193,6 +193,24 @@ describe('The syncs of a log', () => {
     expect(disk.take(SYNCS)).to.include('sync 1.index').and.not.include('sync 2.log');
   });
 
+  for (const [flushMessages, expectedSyncs] of [
+    [1, ['sync 0.log']],
+    [2, ['sync 0.log']],
+    [3, []],
+  ] as const) {
+    it(`precede the next segment only if one is due, with two records and flush.messages=${flushMessages}`, async () => {
+      const disk = watchDisk();
+      const { log } = await openLog({ flushMessages, segmentBytes: 2 * BATCH_BYTES }, { files: disk.files });
+      disk.take();
+
+      for (let i = 0; i < 3; i++) put(log, batch());
+      const operations = disk.take(/^sync 0\.log|2\.log/);
+      const nextSegmentIndex = operations.findIndex((operation) => operation.endsWith('2.log'));
+      expect(nextSegmentIndex).to.not.equal(-1);
+      expect(operations.slice(0, nextSegmentIndex)).to.deep.equal(expectedSyncs);
+    });
+  }
+
   it('make a flush wait for a running sync, and for the directory of a restarted log', async () => {
     const { disk, log } = await synced();
     log.roll();

@@ -167,6 +167,11 @@ export class FakeFiles implements Files {
         use('sync');
         await this.syncFile(path, node);
       },
+      syncNow: () => {
+        use('sync');
+        node.synced = node.bytes;
+        node.changes = [];
+      },
       close: () => {
         open = false;
         this.openFiles.delete(file);
