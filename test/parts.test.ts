@@ -48,7 +48,7 @@ describe('the parts of the package', function () {
       const program = `
         Object.defineProperty(process.versions, 'node', { value: '${release}' });
         process.argv = ['node', 'blumfeld', '--version'];
-        import('./build/packaging/launcher.js').then(({ runCompiled }) => {
+        import(url.pathToFileURL('build/packaging/launcher.js')).then(({ runCompiled }) => {
           const [{ script }] = runCompiled(path.resolve('${PARTS}'), require);
           if (script.cachedDataRejected === false) console.log('cache used');
         });`;
