@@ -22,9 +22,8 @@ describe('produce and createTopic', () => {
     const producer = client(broker.bootstrapServers).producer({ retry: { retries: 0 }, allowAutoTopicCreation: false });
     await producer.connect();
     await broker.createTopic('prices', { partitions: 6, configs: { 'cleanup.policy': 'compact' } });
-    const [sent] = await producer
-      .send({ topic: 'prices', messages: [{ key: 'a', value: '1' }] })
-      .finally(() => producer.disconnect());
+    const [sent] = await producer.send({ topic: 'prices', messages: [{ key: 'a', value: '1' }] });
+    await producer.disconnect();
 
     expect(await broker.produce('prices', '2', { key: 'a' })).to.deep.equal({ partition: sent?.partition, offset: 1 });
     expect((await errorOf(broker.produce('prices', '3'))).message).to.match(/key/);

@@ -48,12 +48,12 @@ describe('a fixture on another Kafka', () => {
     const runDirectory = mkdtempSync(joinPath(tmpdir(), 'blumfeld-run-'));
     try {
       for (const path of [runDirectory, joinPath(runDirectory, 'removed')]) {
-        process.env['BLUMFELD_RUN_DIR'] = path;
+        process.env['BLUMFELD_REPORT_DIR'] = path;
         await (await fixtureOn(address)).stop();
       }
       expect(readdirSync(runDirectory)).to.deep.equal(['other-kafka']);
     } finally {
-      delete process.env['BLUMFELD_RUN_DIR'];
+      delete process.env['BLUMFELD_REPORT_DIR'];
       rmSync(runDirectory, { recursive: true });
     }
   });

@@ -191,7 +191,7 @@ export async function openExternalKafkaFixture(
 
 /** `blumfeld run` would otherwise warn that the tests have used no fixture. */
 function notifyRunCommand(): void {
-  const runDirectory = process.env['BLUMFELD_RUN_DIR'] ?? '';
+  const runDirectory = process.env['BLUMFELD_REPORT_DIR'] ?? '';
   if (runDirectory === '') return;
 
   try {

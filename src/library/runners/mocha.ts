@@ -97,7 +97,7 @@ export const fixturesOf = (mocha: Mocha): Fixtures =>
       if (takeFailedHook(beforeAllHooks) !== undefined) await fixture.printSetUpReport();
     };
 
-    const afterAllHook = createHook(() => reportFailedSetUp().finally(() => fixture.stop()));
+    const afterAllHook = createHook(() => reportFailedSetUp().then(() => fixture.stop()));
     const beforeAllHook = createHook((context) => {
       // The suite has declared its hooks by now. They close the clients, which need the broker for
       // that.

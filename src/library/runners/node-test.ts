@@ -96,7 +96,7 @@ function registerHooks(runner: typeof NodeTest, fixture: SuiteFixture): void {
     activeFixtures.delete(fixture);
     // Nothing else shows that a hook has timed out, or that the runner's own `before` has failed.
     if (!fixturesInSetUp.delete(fixture)) return fixture.stop();
-    return fixture.printSetUpReport().finally(() => fixture.stop());
+    return fixture.printSetUpReport().then(() => fixture.stop());
   };
 
   const endTest = async (context: Context): Promise<void> => {

@@ -2,6 +2,7 @@
  * The broker or cluster of a file or suite of tests. The other files of this folder call it from
  * the hooks of their runners.
  */
+import { getErrorMessage } from '../../basics/thrown.ts';
 import type { NeedsBlumfeld, NeedsSettings } from '../../other-kafka/needs-blumfeld.ts';
 import type { Broker } from '../broker.ts';
 import type { Cluster } from '../cluster.ts';
@@ -148,10 +149,15 @@ export class SuiteFixture {
 
   /** The runners give other hooks no common way to add to the error of a set-up. */
   async printSetUpReport(): Promise<void> {
-    const waitLines = await this.#waits.endSetUp();
-    const report = await this.#buildReport(this.#setUpStartMs, waitLines);
-    if (report !== '') process.stderr.write(`Blumfeld's report on the set-up:\n${report}\n`);
-    await this.#beginSetUp();
+    try {
+      const waitLines = await this.#waits.endSetUp();
+      const report = await this.#buildReport(this.#setUpStartMs, waitLines);
+      if (report !== '') process.stderr.write(`Blumfeld's report on the set-up:\n${report}\n`);
+      await this.#beginSetUp();
+    } catch (error) {
+      // The broker's thread may have died. The hooks still have to stop the fixture.
+      this.#warnOnce(`there is no report on the set-up: ${getErrorMessage(error)}`);
+    }
   }
 
   async #beginSetUp(): Promise<void> {

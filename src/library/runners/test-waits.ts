@@ -59,7 +59,10 @@ export class TestWaits {
   }
 
   async *tail(kafka: TestKafka, topic: string, options: TailOptions = {}): AsyncGenerator<Message> {
-    if (typeof options !== 'object' || options === null) return yield* kafka.tail(topic, options);
+    if (typeof options !== 'object' || options === null) {
+      yield* kafka.tail(topic, options);
+      return;
+    }
 
     let messageCount = 0;
     const wait = this.#begin(

@@ -71,7 +71,7 @@ export const fixturesOf = (vitest: Vitest): Fixtures =>
       if (fixture.skipError !== undefined) throw fixture.skipError;
     }, timeoutMs);
     vitest.afterAll(
-      () => reportFailedSetUp(hasUnfinishedSetUp).finally(() => fixture.stop()),
+      () => reportFailedSetUp(hasUnfinishedSetUp).then(() => fixture.stop()),
       timeoutMs,
     );
   });
