@@ -27,13 +27,15 @@ export function compileParts(folder: string, node: string | undefined): void {
   try {
     // Each run replaces the caches of the parts that it loads. `start` runs last, because its startup matters most.
     for (const args of [
+      ['run', '--report', '--', node, '--version'],
       ['topic', '--help'],
       ['start', '--host', '127.0.0.1', '--port', '0', '--topic', 'orders:2', '--data-dir', join(data, 'data')],
     ]) {
-      const { status } = spawnSync(node, ['build/packaging/compile.js', folder, ...args], {
-        stdio: ['ignore', 'ignore', 'inherit'],
+      const { status, stderr } = spawnSync(node, ['build/packaging/compile.js', folder, ...args], {
+        stdio: ['ignore', 'ignore', 'pipe'],
+        encoding: 'utf8',
       });
-      if (status !== 0) throw new Error(`blumfeld ${args[0]} could not be run to compile it`);
+      if (status !== 0) throw new Error(`blumfeld ${args[0]} could not be run to compile it: ${stderr}`);
     }
   } finally {
     rmSync(data, { recursive: true, force: true });
