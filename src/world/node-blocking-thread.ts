@@ -59,7 +59,7 @@ export class BlockingThread<Request, Reply, Event> {
 
   /** Sends a request that has no reply. */
   post(request: Request): void {
-    this.#worker.postMessage(request);
+    this.#worker.postMessage(request, []);
   }
 
   /** Returns undefined if the thread has ended. */
@@ -92,7 +92,7 @@ export class BlockingThread<Request, Reply, Event> {
   async end(): Promise<void> {
     this.#isEnding = true;
     this.#worker.ref();
-    this.#worker.postMessage(EXIT_REQUEST);
+    this.#worker.postMessage(EXIT_REQUEST, []);
     await this.#exitPromise;
   }
 
@@ -124,7 +124,7 @@ export function connectToBlockingParent<Request, Reply, Event>(): BlockingParent
 
   const { replyPort, replyCounter } = loadWorkerThreads().workerData as ReplyChannel;
   const wakeParent = (message: ReplyMessage<Reply>): void => {
-    replyPort.postMessage(message);
+    replyPort.postMessage(message, []);
     Atomics.add(replyCounter, 0, 1);
     Atomics.notify(replyCounter, 0);
   };
@@ -142,6 +142,6 @@ export function connectToBlockingParent<Request, Reply, Event>(): BlockingParent
         request === EXIT_REQUEST ? process.exit() : listener(request),
       ),
     reply: (reply) => wakeParent({ reply }),
-    emit: (event) => parentPort.postMessage(event),
+    emit: (event) => parentPort.postMessage(event, []),
   };
 }

@@ -148,7 +148,7 @@ export class BrokerThread {
   #encodeOpaque(value: unknown): Encoded<TestReference> {
     if (!isObjectOrFunction(value)) return this.#encode(value);
 
-    const error = isError(value) ? { name: String(value.name), message: value.message } : undefined;
+    const error = isError(value) ? { name: value.name, message: value.message } : undefined;
     return toReference({ kind: 'opaque', id: this.#testObjects.add(value), error });
   }
 
@@ -201,11 +201,10 @@ export class BrokerThread {
     this.#thread.setKeepsProcessAlive(true);
 
     return new Promise((resolve, reject) =>
-      this.#resolversByPromiseId.set(promiseId, {
-        resolve,
-        reject: (reason) => reject(addCallSite(reason) as Error),
-      }),
-    );
+      this.#resolversByPromiseId.set(promiseId, { resolve, reject }),
+    ).catch((reason: unknown) => {
+      throw addCallSite(reason);
+    });
   }
 
   #handleMessage(message: MessageToTest): void {

@@ -47,7 +47,7 @@ function replaceVariables(changeFixtures: () => void): void {
     if (previousVariables[name] === undefined) originalValueByName.set(name, process.env[name]);
 
     const value = variables[name] ?? originalValueByName.get(name);
-    if (value === undefined) delete process.env[name];
+    if (value === undefined) Reflect.deleteProperty(process.env, name);
     else process.env[name] = value;
   }
 }

@@ -61,11 +61,17 @@ export class OwnThreadFixture extends SuiteFixture {
   }
 
   override stop(): Promise<void> {
-    this.#stopPromise ??= super.stop().finally(() => {
-      removeFixtureVariables(this);
-      return this.#thread?.end();
-    });
+    this.#stopPromise ??= this.#endThreadAfter(super.stop());
     return this.#stopPromise;
+  }
+
+  async #endThreadAfter(brokerStopPromise: Promise<void>): Promise<void> {
+    try {
+      await brokerStopPromise;
+    } finally {
+      removeFixtureVariables(this);
+      await this.#thread?.end();
+    }
   }
 
   async #open(): Promise<Broker | Cluster> {

@@ -77,10 +77,10 @@ export function encodeValue<Reference>(
     if (types.isDate(value)) return { kind: 'date', timeMs: value.getTime() };
     if (types.isRegExp(value)) return { kind: 'regexp', source: value.source, flags: value.flags };
     if (types.isSet(value)) {
-      return { kind: 'set', items: Array.from(value as Set<unknown>, encode) };
+      return { kind: 'set', items: Array.from(value, encode) };
     }
     if (types.isMap(value)) {
-      return { kind: 'map', items: Array.from(value as Map<unknown, unknown>, encode) };
+      return { kind: 'map', items: Array.from(value, encode) };
     }
     return undefined;
   }

@@ -25,7 +25,8 @@ describe('a fixture with its own thread', function () {
     const kafka = new Kafka({ brokers: [bootstrapServers], logLevel: logLevel.NOTHING });
     const producer = kafka.producer({ createPartitioner: Partitioners.DefaultPartitioner });
     await producer.connect();
-    await producer.send({ topic: 'orders', messages: [{ value }] }).finally(() => producer.disconnect());
+    await producer.send({ topic: 'orders', messages: [{ value }] });
+    await producer.disconnect();
   }
 
   describe('forwards', () => {
@@ -143,7 +144,7 @@ describe('a fixture with its own thread', function () {
   describe('in its life', () => {
     afterEach(async () => {
       await stopFixtures();
-      for (const name of ['BLUMFELD_LIKE', 'BLUMFELD_KAFKA', 'APP_BROKERS']) delete process.env[name];
+      for (const name of ['BLUMFELD_LIKE', 'BLUMFELD_KAFKA', 'APP_BROKERS']) Reflect.deleteProperty(process.env, name);
     });
 
     it('sets the variables of the running suite, and restores them', async () => {
