@@ -31,7 +31,7 @@ export class OwnThreadFixture extends SuiteFixture {
     rules: FixtureRules,
     addressVariables: readonly string[],
   ) {
-    super(() => this.#open(), rules);
+    super(() => this.#open(), { ...rules, skipOnOtherKafka: rules.skipOnOtherKafka ?? false });
     rejectSynchronousOptions(options);
     this.#className = className;
     this.#options = options;
