@@ -117,6 +117,16 @@ describe('The ACLs that a run needed', () => {
     expect(getReview().profileAcls.map(({ operation }) => operation)).to.deep.equal(['READ', 'DESCRIBE']);
   });
 
+  it('include the topics that the handlers of share groups check', async () => {
+    const { connect, getReview } = await startReviewed();
+    const client = connect();
+    const metadata = await client.call('metadata', { topics: [{ name: 'orders' }] }, 12, 'worker');
+
+    const topics = metadata.topics.map(({ topicId }) => ({ topicId, partitions: [] }));
+    await client.call('shareAcknowledge', { groupId: 'jobs', memberId: 'member', shareSessionEpoch: 1, topics }, 1, 'worker');
+    expect(listAcls(getReview())).to.deep.equal(['worker READ GROUP jobs', 'worker READ TOPIC orders']);
+  });
+
   for (const like of ['kafka:2.7', 'kafka:2.8']) {
     it(`include IDEMPOTENT_WRITE only where ${like} needs it, also after a merge`, async () => {
       const clusterAcl = 'billing IDEMPOTENT_WRITE CLUSTER kafka-cluster';
