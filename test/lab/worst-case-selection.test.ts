@@ -265,6 +265,23 @@ describe('With selected delays', () => {
     expect(await write).to.equal(NONE);
   });
 
+  it('acknowledgement does not add up while a quota keeps requests from overlapping', async () => {
+    await start('acknowledgement');
+    const entity = [{ entityType: 'client-id', entityName: 'other' }];
+    const entries = [{ entity, ops: [{ key: 'producer_byte_rate', value: 1e9, remove: false }] }];
+    await callOnce(broker.bootstrapServers, 'alterClientQuotas', 0, { entries, validateOnly: false });
+
+    const client = new PlainClient(address(broker.bootstrapServers));
+    const writes = client.calls('produce', [buildProduceRequest(1), buildProduceRequest(1)], 8, 'shop');
+    const responses = Promise.all([writes.next(), writes.next()]);
+    await waitForTimer(DELAYS.acknowledgement.maxWaitMs);
+    expect(await readEndOffset()).to.equal(1n);
+
+    await clock.advance(DELAYS.acknowledgement.maxWaitMs);
+    await responses.finally(() => client.close());
+    expect(await readEndOffset()).to.equal(2n);
+  });
+
   it('fetch gives a waiting consumer two writes in one response', async () => {
     await start('+fetch');
     const batchCounts = fetchBatchCounts([0]);

@@ -4,6 +4,8 @@ import type { ParsedRequestHeader } from '../../wire/header.ts';
 import { decodeRequestBody, type Struct } from '../decoding.ts';
 
 const MIN_INTER_BROKER_ADD_PARTITIONS_VERSION = 4;
+/** A broker may send these before it has named its software. */
+const HANDSHAKE_API_PATTERN = /^(?:apiVersions|saslHandshake|saslAuthenticate)$/;
 
 /**
  * Followers and transaction coordinators can send their requests to the same listeners as clients.
@@ -45,7 +47,7 @@ export function isRequestOfOtherBroker(
   if (!isClientIdOfOtherBroker(header.clientId, services)) return false;
 
   const { servedApi, apiVersion } = header;
-  if (clientSoftwareName === 'blumfeld') return true;
+  if (clientSoftwareName === 'blumfeld' || HANDSHAKE_API_PATTERN.test(servedApi.name)) return true;
 
   const isServed = apiVersion >= servedApi.minVersion && apiVersion <= servedApi.maxVersion;
   return isServed && isInterBrokerRequest(header, decodeRequestBody(header));

@@ -204,7 +204,7 @@ export const DELAYS: Readonly<Record<DelayName, Delay>> = {
       'An asynchronous commit is stored later: commit synchronously, or wait for its callback',
   },
   produce: {
-    maxWaitMs: 200,
+    maxWaitMs: 300,
     getSubject: () => undefined,
     advice:
       'A record is stored some time after it is sent: flush the producer, or wait for the result of the send',

@@ -4,6 +4,7 @@
  * producer that leaves meanwhile, as a healthy cluster does.
  */
 import type { ResponseChunks } from '../../api/dispatching.ts';
+import { getOrAdd } from '../../basics/map-entries.ts';
 import type { ApiName } from '../../wire/generated/apis.ts';
 import { getRequestAnnotations } from '../requests/request-notes.ts';
 import { DELAYS } from './delays.ts';
@@ -17,8 +18,12 @@ const ARRIVAL_DELAY_BY_API: Partial<Record<ApiName, OptionalDelayName>> = {
   produce: 'produce',
 };
 
-/** The delay behind which the queued requests of a connection have waited. */
-const sharedDelayByConnection = new WeakMap<object, OptionalDelayName>();
+/**
+ * The delays behind which the queued requests of a connection have waited. They do not get these
+ * again. Otherwise the delays would add up, and frequent asynchronous commits would hold heartbeats
+ * back until the session expires.
+ */
+const sharedDelaysByConnection = new WeakMap<object, Set<OptionalDelayName>>();
 
 /** Returns undefined if the request does not have to wait. */
 export function waitForOptionalDelay(
@@ -36,38 +41,33 @@ export function waitForOptionalDelay(
   return step.whenElapsed;
 }
 
-/**
- * Requests that have queued up behind a delay do not get it again. Otherwise the delays would add
- * up, and frequent asynchronous commits would hold heartbeats back until the session expires.
- */
-function waitForArrival(
-  pendingSteps: PendingSteps,
-  request: ClientRequest,
-): Promise<void> | undefined {
-  const { header, connection } = request;
-  const delay = ARRIVAL_DELAY_BY_API[header.servedApi.name];
-  const sharedDelay = sharedDelayByConnection.get(connection);
-  if (connection.hasQueuedRequests !== true) sharedDelayByConnection.delete(connection);
-  if (delay === undefined || delay === sharedDelay) return undefined;
-
-  return waitForOptionalDelay(pendingSteps, delay, request)?.then(() => {
-    if (connection.hasQueuedRequests === true) sharedDelayByConnection.set(connection, delay);
-  });
-}
-
 /** `forward` processes the request. The delay `fetch` begins later, when there are records. */
 export function forwardWithOptionalDelays(
   pendingSteps: PendingSteps,
   request: ClientRequest,
   forward: () => ResponseChunks | Promise<ResponseChunks>,
 ): ResponseChunks | Promise<ResponseChunks> {
-  const response = waitForArrival(pendingSteps, request)?.then(forward) ?? forward();
-  const isProduce = request.header.servedApi.name === 'produce';
+  const { header, connection } = request;
+  const sharedDelays = sharedDelaysByConnection.get(connection);
+  if (connection.hasQueuedRequests !== true) sharedDelaysByConnection.delete(connection);
+
+  const waitUnlessShared = (delay: OptionalDelayName | undefined): Promise<void> | undefined => {
+    if (delay === undefined || sharedDelays?.has(delay) === true) return undefined;
+
+    return waitForOptionalDelay(pendingSteps, delay, request)?.then(() => {
+      if (connection.hasQueuedRequests !== true) return;
+      getOrAdd(sharedDelaysByConnection, connection, () => new Set()).add(delay);
+    });
+  };
+
+  const arrivalDelay = ARRIVAL_DELAY_BY_API[header.servedApi.name];
+  const response = waitUnlessShared(arrivalDelay)?.then(forward) ?? forward();
+  const isProduce = header.servedApi.name === 'produce';
   if (!isProduce || !pendingSteps.isSelected('acknowledgement')) return response;
 
   return Promise.resolve(response).then(async (chunks) => {
     // A request with acks=0 has no response.
-    if (chunks !== undefined) await waitForOptionalDelay(pendingSteps, 'acknowledgement', request);
+    if (chunks !== undefined) await waitUnlessShared('acknowledgement');
     return chunks;
   });
 }
