@@ -1,4 +1,5 @@
 /** A broker or a controller. It has its own disk, clock and network, and can die at any time. */
+import { OPTIONAL_DELAYS } from '../../src/lab/worst-case/selection.ts';
 import { Broker } from '../../src/library/broker.ts';
 import { parseBrokerOptions } from '../../src/library/options.ts';
 import type { Facts } from '../../src/server/logger.ts';
@@ -194,6 +195,7 @@ export class SimulatedNode {
     this.sicken(0);
     this.note('is ready');
     if (broker.services.partitions.worstCaseDelays !== undefined) this.world.count(`worst case: ${this.world.plan.layout}`);
+    for (const delay of OPTIONAL_DELAYS) if (broker.timed.worstCase?.isSelected(delay)) this.world.count(`worst case: ${delay}`);
     this.hooks.onReady(this);
     this.lastEnd = 'clean stop';
   }

@@ -5,6 +5,7 @@
 import { execFileSync } from 'node:child_process';
 import { expect } from 'chai';
 import { getErrorMessage } from '../../src/basics/thrown.ts';
+import { OPTIONAL_DELAYS } from '../../src/lab/worst-case/selection.ts';
 import { someOf, THOROUGH } from '../support/property.ts';
 import { CLIENT_FAULTS, CLUSTER_FAULTS, NODE_FAULTS } from './faults.ts';
 import { WITH_BROKERS } from './layouts.ts';
@@ -23,6 +24,7 @@ const OF_ANY_WORKLOAD = [
   ...CLIENT_FAULTS,
   ...WITH_BROKERS,
   ...WITH_BROKERS.map((layout) => `worst case: ${layout}`),
+  ...OPTIONAL_DELAYS.map((delay) => `worst case: ${delay}`),
   'kafka:3.9',
   ...RECENT_RELEASES,
   'change of metadata beside a sick node',

@@ -1,4 +1,5 @@
 /** Turns a seed into a workload, a layout of nodes, settings, and the faults that may happen. */
+import { formatDelaySelection, OPTIONAL_DELAYS, USUAL_DELAYS } from '../../src/lab/worst-case/selection.ts';
 import { resolveWorstCaseOption } from '../../src/library/laboratory/worst-case-option.ts';
 import { setPoisonReleasedBuffers } from '../../src/wire/recycled-memory.ts';
 import { OWN_CLIENT } from './client-simulation.ts';
@@ -47,6 +48,15 @@ function releaseOf(random: SeededRandom, isSingle: boolean): string | undefined 
   return random.oneIn(6) ? random.pick(RECENT_RELEASES) : undefined;
 }
 
+/** Has random numbers of its own, so that the variable leaves the rest of a plan as it is. */
+function selectDelays(seed: number): string {
+  const random = new SeededRandom(seed ^ 0x0de1_a75e);
+  if (random.oneIn(3)) return '1';
+
+  const delays = [...USUAL_DELAYS.filter(() => !random.oneIn(3)), ...OPTIONAL_DELAYS.filter(() => random.oneIn(2))];
+  return formatDelaySelection({ scale: 1, delays: new Set(delays) });
+}
+
 /** `onlyFault` replaces the kinds of faults that the seed selects. */
 export async function simulate(seed: number, onlyFault?: string): Promise<SimulatedWorld> {
   const random = new SeededRandom(seed ^ 0x51ed_270b);
@@ -67,7 +77,7 @@ export async function simulate(seed: number, onlyFault?: string): Promise<Simula
     'metadata.log.max.record.bytes.between.snapshots': random.pick(['300', '2000', '20000000']),
     ...(random.oneIn(4) && { 'log.flush.interval.messages': '1' }),
   };
-  const { worstCase = seed % WORST_CASE_EVERY === 0 ? 1 : 0 } = resolveWorstCaseOption(undefined, process.env);
+  const { worstCase = seed % WORST_CASE_EVERY === 0 ? selectDelays(seed) : 0 } = resolveWorstCaseOption(undefined, process.env);
   setPoisonReleasedBuffers(true);
   try {
     const world = await workload.run({ seed, layout, faults, like, worstCase, settings }, random);
