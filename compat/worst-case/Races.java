@@ -10,7 +10,7 @@ import org.apache.kafka.common.config.ConfigResource;
 import org.apache.kafka.common.serialization.*;
 
 /** The programs of the Java client. client.ts describes the input and the output. */
-public record Races(Admin admin, String name, boolean isCareless) {
+public record Races(Admin admin, String name, boolean isCareless, String acks) {
   static final Duration PATIENCE = Duration.ofSeconds(60);
   static volatile String bootstrap;
 
@@ -46,7 +46,7 @@ public record Races(Admin admin, String name, boolean isCareless) {
 
   void onePoll(String protocol) throws Exception {
     var partitions = createTopic(3);
-    try (var producer = producer(Map.of());
+    try (var producer = producer(Map.of("acks", acks));
         var consumer = consumer(Map.of("group.id", name, "group.protocol", protocol, "auto.offset.reset", "earliest"))) {
       for (var partition : partitions) producer.send(new ProducerRecord<>(name, partition.partition(), null, "a")).get();
       consumer.subscribe(List.of(name));
@@ -74,7 +74,7 @@ public record Races(Admin admin, String name, boolean isCareless) {
   void sendAfterAssignment() throws Exception {
     var partition = createTopic(1).get(0);
     var assigned = new CountDownLatch(1);
-    try (var producer = producer(Map.of());
+    try (var producer = producer(Map.of("acks", acks));
         var consumer = consumer(Map.of("group.id", name, "auto.offset.reset", isCareless ? "latest" : "earliest"))) {
       consumer.subscribe(List.of(name), new ConsumerRebalanceListener() {
         public void onPartitionsRevoked(Collection<TopicPartition> partitions) {}
@@ -132,7 +132,10 @@ public record Races(Admin admin, String name, boolean isCareless) {
 
   List<TopicPartition> createTopic(int partitions) throws Exception {
     admin.createTopics(List.of(new NewTopic(name, Optional.of(partitions), Optional.empty()))).all().get();
-    return IntStream.range(0, partitions).mapToObj(index -> new TopicPartition(name, index)).toList();
+    var created = IntStream.range(0, partitions).mapToObj(index -> new TopicPartition(name, index)).toList();
+    // Otherwise another race comes first: the leaders of a new topic drop records with acks=0.
+    if (acks.equals("0")) try (var consumer = consumer(Map.of())) { consumer.endOffsets(created); }
+    return created;
   }
 
   KafkaProducer<String, String> producer(Map<String, Object> more) {
@@ -149,9 +152,9 @@ public record Races(Admin admin, String name, boolean isCareless) {
     return all;
   }
 
-  static String resultOf(String program, String variant, String name) {
+  static String resultOf(String program, String variant, String name, String acks) {
     try (var admin = Admin.create(settings(name, Map.of()))) {
-      new Races(admin, name, variant.equals("careless")).run(program);
+      new Races(admin, name, variant.equals("careless"), acks).run(program);
       return "ok";
     } catch (Exception | AssertionError error) {
       return error.toString();
@@ -162,7 +165,7 @@ public record Races(Admin admin, String name, boolean isCareless) {
     for (var input = new Scanner(System.in); input.hasNextLine(); ) {
       var words = input.nextLine().split(" ");
       bootstrap = words[3];
-      new Thread(() -> System.out.println(words[2] + " " + resultOf(words[0], words[1], words[2]))).start();
+      new Thread(() -> System.out.println(words[2] + " " + resultOf(words[0], words[1], words[2], words[4]))).start();
     }
   }
 }

@@ -2,20 +2,39 @@
 import { join } from 'node:path';
 import { groupBy } from '../../src/basics/grouped-by.ts';
 import { Checks } from '../checks.ts';
-import { type Client, startClient, type Variant } from './client.ts';
-import { type Target, threeApacheKafkas, worstCase } from './target.ts';
+import { ACKS_ALL, type Client, startClient, type Variant } from './client.ts';
+import { startWorstCaseCluster, type Target, threeApacheKafkas, worstCase } from './target.ts';
 
 interface Program {
   readonly name: string;
   /** The failure that the race causes. A program without it has no careless variant. */
   readonly failure?: RegExp;
-  /** A change of metadata ends the delay of the change before it, so these rounds do not overlap. */
+  /** The rounds do not overlap: each would end the other's delay of the metadata, or make the client too slow. */
   readonly isAlone?: true;
+  /** How the selection differs from the usual delays. */
+  readonly delays?: string;
+  /** The program also runs with these values of acks, besides all. */
+  readonly otherAcks?: readonly number[];
 }
 
 const PROGRAMS: Readonly<Record<string, readonly Program[]>> = {
   kafkajs: [
-    { name: 'send-after-run', failure: /has skipped the record/ },
+    // A new coordinator crashes the consumer, which then starts so late that no other delay matters.
+    { name: 'send-after-run', failure: /has skipped the record/, delays: '-coordinators', otherAcks: [1, 0] },
+    { name: 'transaction-after-run', failure: /has skipped the record/, delays: '-coordinators' },
+    {
+      name: 'reply-before-acknowledgement',
+      failure: /nobody expected the reply/,
+      delays: '-coordinators,-rebalance,+acknowledgement',
+      isAlone: true,
+      otherAcks: [1],
+    },
+    {
+      name: 'two-writes-in-one-fetch',
+      failure: /the second record is dropped/,
+      delays: '-coordinators,-rebalance,+fetch',
+      otherAcks: [1, 0],
+    },
     { name: 'transactions-back-to-back', failure: /CONCURRENT_TRANSACTIONS/ },
     { name: 'acks-0-to-new-topic', failure: /the record is lost/ },
     { name: 'subscribe-to-missing-topic', failure: /UNKNOWN_TOPIC_OR_PARTITION/, isAlone: true },
@@ -23,20 +42,24 @@ const PROGRAMS: Readonly<Record<string, readonly Program[]>> = {
   ],
   librdkafka: [
     { name: 'watermarks-of-new-topic', failure: /NOT_LEADER_FOR_PARTITION|UNKNOWN_PARTITION/, isAlone: true },
-    { name: 'silence-as-end', failure: /read 0 of 3 records/ },
-    { name: 'order-across-partitions', failure: /the order is/ },
+    { name: 'silence-as-end', failure: /read 0 of 3 records/, otherAcks: [1, 0] },
+    { name: 'order-across-partitions', failure: /the order is/, otherAcks: [1, 0] },
     { name: 'partitions-of-new-topic', failure: /the topic has 0 partitions/, isAlone: true },
     { name: 'list-after-deletion', failure: /still listed/, isAlone: true },
+    { name: 'send-after-assign', failure: /has skipped the record/, delays: '-coordinators,+list-offsets', otherAcks: [1, 0] },
+    { name: 'read-after-asynchronous-commit', failure: /the committed offset is 0/, delays: '-coordinators,+commit' },
+    { name: 'send-without-flush', failure: /the end is 1/, delays: '-coordinators,+produce', isAlone: true, otherAcks: [1, 0] },
+    { name: 'first-committed', delays: '-coordinators' },
   ],
   java: [
     { name: 'config-after-change', failure: /the policy is delete/, isAlone: true },
-    { name: 'one-poll', failure: /the number of partitions is [12]/ },
-    { name: 'one-poll-new-protocol', failure: /the number of partitions is [12]/ },
+    { name: 'one-poll', failure: /the number of partitions is [12]/, otherAcks: [1, 0] },
+    { name: 'one-poll-new-protocol', failure: /the number of partitions is [12]/, otherAcks: [1, 0] },
     { name: 'end-after-commit', failure: /the end is 0/ },
     { name: 'end-after-acks-1', failure: /the end is 0/ },
     { name: 'list-after-creation', failure: /being listed is false/, isAlone: true },
     { name: 'count-after-new-partitions', failure: /the count is 1/, isAlone: true },
-    { name: 'send-after-assignment', failure: /the number of records is 0/ },
+    { name: 'send-after-assignment', failure: /the number of records is 0/, otherAcks: [1, 0] },
   ],
 };
 
@@ -46,6 +69,7 @@ const rounds = Number(roundsText);
 /** A few rounds cannot measure a rate. They only show that the race exists. */
 const leastFailures = rounds < 20 ? 1 : Math.ceil((rounds * 19) / 20);
 const scale = process.env['SCALE'] ?? '1';
+const brokerCount = Number(process.env['BROKERS'] ?? 1);
 const only = new RegExp(process.env['ONLY'] ?? '');
 const checks = new Checks();
 
@@ -53,12 +77,13 @@ async function resultsOf(
   client: Client,
   { name, isAlone }: Program,
   variant: Variant,
+  acks: number,
   { bootstrap }: Target,
 ): Promise<readonly string[]> {
   const results: string[] = [];
   let started = 0;
   const work = async (): Promise<void> => {
-    while (started < rounds) results.push(await client.run(name, variant, ++started, bootstrap));
+    while (started < rounds) results.push(await client.run(name, variant, ++started, bootstrap, acks));
   };
   await Promise.all(Array.from({ length: isAlone ? 1 : AT_ONCE }, work));
   return results;
@@ -67,7 +92,7 @@ async function resultsOf(
 const tally = (results: readonly string[]): string =>
   Array.from(groupBy(results, String), ([result, same]) => `${same.length} times ${result}`).join('\n');
 
-async function judge({ name, failure }: Program, run: (variant: Variant) => Promise<readonly string[]>): Promise<void> {
+async function judge(name: string, { failure }: Program, run: (variant: Variant) => Promise<readonly string[]>): Promise<void> {
   if (failure !== undefined) {
     const results = await run('careless');
     const failed = results.filter((result) => failure.test(result)).length;
@@ -86,11 +111,14 @@ async function judge({ name, failure }: Program, run: (variant: Variant) => Prom
 await checks.inFolder('the programs run', async (folder) => {
   const kafka = jars === undefined ? undefined : await threeApacheKafkas(folder, jars);
   // Each variant gets a new Blumfeld, so that its first rounds also meet the delays of the first coordinators.
-  const run = async (client: Client, program: Program, variant: Variant): Promise<readonly string[]> => {
-    if (kafka !== undefined) return resultsOf(client, program, variant, kafka);
-    const broker = await worstCase(join(folder, `${program.name}-${variant}`), scale);
+  const run = async (client: Client, program: Program, variant: Variant, acks: number): Promise<readonly string[]> => {
+    if (kafka !== undefined) return resultsOf(client, program, variant, acks, kafka);
+    const selection = `${scale},${process.env['DELAYS'] ?? program.delays ?? ''}`;
+    const broker = await (brokerCount > 1
+      ? startWorstCaseCluster(brokerCount, selection)
+      : worstCase(join(folder, `${program.name}-${variant}-${acks}`), selection));
     try {
-      return await resultsOf(client, program, variant, broker);
+      return await resultsOf(client, program, variant, acks, broker);
     } finally {
       await broker.end();
     }
@@ -100,7 +128,10 @@ await checks.inFolder('the programs run', async (folder) => {
       const client = startClient(command);
       try {
         for (const program of PROGRAMS[library] ?? [])
-          if (only.test(`${library} ${program.name}`)) await judge(program, (variant) => run(client, program, variant));
+          for (const acks of [ACKS_ALL, ...(program.otherAcks ?? [])]) {
+            const name = acks === ACKS_ALL ? program.name : `${program.name} with acks=${acks}`;
+            if (only.test(`${library} ${name}`)) await judge(name, program, (variant) => run(client, program, variant, acks));
+          }
       } finally {
         client.end();
       }

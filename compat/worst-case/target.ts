@@ -1,4 +1,5 @@
 /** Starts the brokers on which the programs and the probes run. */
+import { Cluster } from '../../src/library/cluster.ts';
 import { FEW_INTERNAL_PARTITIONS, newDirectory, startApacheKafka, startBlumfeld, THREE_BROKERS } from '../brokers.ts';
 import { Nodes } from '../nodes.ts';
 
@@ -10,9 +11,14 @@ export interface Target {
 /** The other suites turn this wait off. */
 const DEFAULT_WAIT = 'group.initial.rebalance.delay.ms=3000';
 
-export async function worstCase(folder: string, scale: string, settings: readonly string[] = []): Promise<Target> {
-  const broker = await startBlumfeld(folder, settings, { BLUMFELD_WORST_CASE: scale });
+export async function worstCase(folder: string, selection: string, settings: readonly string[] = []): Promise<Target> {
+  const broker = await startBlumfeld(folder, settings, { BLUMFELD_WORST_CASE: selection });
   return { bootstrap: broker.address, end: () => broker.stop() };
+}
+
+export async function startWorstCaseCluster(brokers: number, selection: string): Promise<Target> {
+  const cluster = await Cluster.start({ brokers, worstCase: selection });
+  return { bootstrap: cluster.bootstrapServers, end: () => cluster.stop() };
 }
 
 export async function oneApacheKafka(folder: string, jars: string, settings: readonly string[] = []): Promise<Target> {
