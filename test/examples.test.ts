@@ -34,6 +34,9 @@ const WRITE_PATH = 'docs/write-path.md';
 const PRODUCTION = 'docs/production.md';
 const WITH_OWN_TEST = new Set([YOUR_CLUSTER, WORST_CASE, WRITE_PATH, PRODUCTION]);
 
+/** Its program asserts nothing, but the page says what it prints. */
+const EXPLAIN = 'docs/explain.md';
+
 /** Programs that run until Ctrl-C, with their expected output. */
 const GOES_ON: readonly (readonly [text: RegExp, said: RegExp])[] = [
   [/groupId: 'readers'/, /^one hello\n/m],
@@ -105,8 +108,7 @@ async function checkAdvertised(text: string): Promise<void> {
   }
 }
 
-describe('examples', function () {
-  this.timeout(60_000);
+function defineExampleTests(pages: readonly string[], isWorstCase: boolean): void {
   const folder = mkdtempSync(join(tmpdir(), 'blumfeld-examples-'));
   let broker: Broker;
 
@@ -147,6 +149,48 @@ describe('examples', function () {
     await run(`${MAKE}\n${there}`, folder, GOES_ON.find(([part]) => part.test(text))?.[1], () => checkAdvertised(there));
   }
 
+  for (const example of pages.filter((path) => !WITH_OWN_TEST.has(path)).flatMap(examplesIn)) {
+    const { place, language, text } = example;
+    if (NOT_RUN.has(language) || ELSEWHERE.has(language) || TOOLS_ELSEWHERE.test(text) || SERVICE.test(text)) continue;
+    it(`${place} runs`, async () => {
+      if (language === 'js' || language === 'ts') {
+        const output = await runProgram(example);
+        if (place.startsWith(EXPLAIN)) expect(output).to.include('Set auto.offset.reset=earliest');
+        return;
+      }
+      expect(language, 'the language of a block; a block of text is not run').to.equal('sh');
+      return runCommands(example);
+    });
+  }
+
+  it(`${WRITE_PATH} shows what each of its steps prints`, async () => {
+    const [, start, ...blocks] = examplesIn(WRITE_PATH) as [Example, Example, ...Example[]];
+    // On a busy machine, a follower with a short session could leave the ISR, and miss a record.
+    const session = 'broker.session.timeout.ms';
+    async function follow([step, shown, ...later]: Example[], before = ''): Promise<void> {
+      if (step === undefined) return;
+      const printed = await (step.language === 'js'
+        ? runProgram({ ...step, text: step.text.replace('brokers: 3,', `$& settings: { '${session}': 120000 },`) })
+        : run(before + step.text, folder));
+      expect(printed, `${step.place} prints\n${printed}`).to.match(asShown(shown?.text ?? ''));
+      await follow(later, before);
+    }
+    // Another page's example may have left its cluster in this folder.
+    rmSync(join(folder, 'cluster'), { recursive: true, force: true });
+    const stopIndex = blocks.findIndex(({ text }) => text.includes('.timeindex'));
+    try {
+      await run(`exec ${start.text.trim()} --port 0 --override ${session}=120000`, folder, /ready on .*\n/, (ready) =>
+        follow(blocks.slice(0, stopIndex), `export KAFKA_BOOTSTRAP_SERVERS=${/ready on ([^,]+)/.exec(ready)?.[1]}\n`),
+      );
+      await follow(blocks.slice(stopIndex));
+    } finally {
+      rmSync(join(folder, 'cluster'), { recursive: true, force: true });
+    }
+  }).timeout(300_000);
+
+  // The other examples show mistakes.
+  if (isWorstCase) return;
+
   it(`${WORST_CASE} has a test that fails with the report shown, and passes with the correction`, async () => {
     const [, shown, report, correction] = examplesIn(WORST_CASE) as [Example, Example, Example, Example];
     // No timeout decides the result. One fetch may be under way, the next has the record, and the third follows its handling.
@@ -182,29 +226,6 @@ describe('examples', function () {
     for (const example of others) await runThere(example);
   }).timeout(300_000);
 
-  it(`${WRITE_PATH} shows what each of its steps prints`, async () => {
-    const [, start, ...blocks] = examplesIn(WRITE_PATH) as [Example, Example, ...Example[]];
-    // On a busy machine, a follower with a short session could leave the ISR, and miss a record.
-    const session = 'broker.session.timeout.ms';
-    async function follow([step, shown, ...later]: Example[], before = ''): Promise<void> {
-      if (step === undefined) return;
-      const printed = await (step.language === 'js'
-        ? runProgram({ ...step, text: step.text.replace('brokers: 3,', `$& settings: { '${session}': 120000 },`) })
-        : run(before + step.text, folder));
-      expect(printed, `${step.place} prints\n${printed}`).to.match(asShown(shown?.text ?? ''));
-      await follow(later, before);
-    }
-    const stopIndex = blocks.findIndex(({ text }) => text.includes('.timeindex'));
-    try {
-      await run(`exec ${start.text.trim()} --port 0 --override ${session}=120000`, folder, /ready on .*\n/, (ready) =>
-        follow(blocks.slice(0, stopIndex), `export KAFKA_BOOTSTRAP_SERVERS=${/ready on ([^,]+)/.exec(ready)?.[1]}\n`),
-      );
-      await follow(blocks.slice(stopIndex));
-    } finally {
-      rmSync(join(folder, 'cluster'), { recursive: true, force: true });
-    }
-  }).timeout(300_000);
-
   it(`${PRODUCTION} has a set-up for CI in which only a careless test fails`, async () => {
     const [laptop, ci, ...others] = examplesIn(PRODUCTION) as [Example, Example, ...Example[]];
     expect(others).to.deep.equal([]);
@@ -226,14 +247,19 @@ describe('examples', function () {
         .and.match(mistake.failure);
     });
   }
+}
 
-  for (const example of documents.filter((path) => !WITH_OWN_TEST.has(path)).flatMap(examplesIn)) {
-    const { place, language, text } = example;
-    if (NOT_RUN.has(language) || ELSEWHERE.has(language) || TOOLS_ELSEWHERE.test(text) || SERVICE.test(text)) continue;
-    it(`${place} runs`, async () => {
-      if (language === 'js' || language === 'ts') return runProgram(example);
-      expect(language, 'the language of a block; a block of text is not run').to.equal('sh');
-      return runCommands(example);
-    });
-  }
+describe('examples', function () {
+  this.timeout(60_000);
+  defineExampleTests(documents, false);
+});
+
+describe('examples of the guides in the worst case', function () {
+  this.timeout(120_000);
+  const { env: originalEnvironment } = process;
+  before(() => void (process.env = { ...originalEnvironment, BLUMFELD_WORST_CASE: '1' }));
+  after(() => void (process.env = originalEnvironment));
+
+  const guides = documents.filter((path) => !path.startsWith('docs/reference/'));
+  defineExampleTests(guides, true);
 });

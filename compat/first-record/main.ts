@@ -119,6 +119,18 @@ try {
   await broker.stop();
   removeFolder(folder);
 }
+// Each example gets a new broker, so that it meets the delays of the first topic and the first group.
+for (const [number, example] of all.entries()) {
+  const name = `${example.name}, in the worst case`;
+  await checks.inFolder(name, async (exampleFolder) => {
+    const lateBroker = await startBlumfeld(exampleFolder, [], { BLUMFELD_WORST_CASE: '1' });
+    try {
+      checks.check(name, await run(example, lateBroker.address, number, exampleFolder));
+    } finally {
+      await lateBroker.stop();
+    }
+  });
+}
 const securedFolder = temporaryFolder('first-secured');
 const secured = await startSecured(securedFolder);
 try {

@@ -59,8 +59,11 @@ export async function testInGo(checks: Checks): Promise<void> {
   await checks.inFolder('go', (folder) => {
     for (const file of ['go.mod', 'go.sum']) copyFileSync(join('compat/go', file), join(folder, file));
     writeFileSync(join(folder, 'orders_test.go'), block('go'));
-    const { status, stdout, stderr } = runWithBlumfeld(block('sh'), folder);
-    checks.check('docs/go.md: a test with a fault', status === 0 && /^ok /m.test(stdout) ? undefined : stdout + stderr);
+    for (const variable of ['BLUMFELD_WORST_CASE=0', 'BLUMFELD_WORST_CASE=1']) {
+      const { status, stdout, stderr } = runWithBlumfeld(`export ${variable}\n${block('sh')}`, folder);
+      const hasPassed = status === 0 && /^ok /m.test(stdout);
+      checks.check(`docs/go.md: a test with a fault, with ${variable}`, hasPassed ? undefined : stdout + stderr);
+    }
     writeFileSync(join(folder, 'orders_test.go'), exampleWith(MISTAKES.go));
     const red = runWithBlumfeld(block('sh'), folder);
     const isCaught = red.status === 1 && MISTAKES.go.failure.test(red.stdout);
