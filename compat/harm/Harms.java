@@ -5,9 +5,7 @@ import org.apache.kafka.common.serialization.StringSerializer;
 
 /** A later batch overtakes the refused first one (KAFKA-15591). ../worst-case/client.ts describes the input and the output. */
 public class Harms {
-  private static final int TOPIC_COUNT = 5;
-
-  static void sendToNewTopics(String name, boolean isCareless, String bootstrap) throws Exception {
+  static void sendToNewTopic(String name, boolean isCareless, String bootstrap) throws Exception {
     Map<String, Object> settings = Map.of(
         "bootstrap.servers", bootstrap,
         "linger.ms", 0,
@@ -17,11 +15,9 @@ public class Harms {
         "max.in.flight.requests.per.connection", isCareless ? 5 : 1);
 
     try (var producer = new KafkaProducer<>(settings, new StringSerializer(), new StringSerializer())) {
-      for (int i = 0; i < TOPIC_COUNT; i++) {
-        List<Future<RecordMetadata>> results = new ArrayList<>();
-        for (int j = 0; j < 3; j++) results.add(producer.send(new ProducerRecord<>(name + "-" + i, "order " + j)));
-        for (var result : results) result.get();
-      }
+      List<Future<RecordMetadata>> results = new ArrayList<>();
+      for (int i = 0; i < 2; i++) results.add(producer.send(new ProducerRecord<>(name, "order " + i)));
+      for (var result : results) result.get();
     }
   }
 
@@ -30,7 +26,7 @@ public class Harms {
     while (input.hasNextLine()) {
       String[] words = input.nextLine().split(" ");
       try {
-        sendToNewTopics(words[2], words[1].equals("careless"), words[words.length - 1]);
+        sendToNewTopic(words[2], words[1].equals("careless"), words[words.length - 1]);
         System.out.println(words[2] + " ok");
       } catch (Exception error) {
         System.out.println(words[2] + " " + error);

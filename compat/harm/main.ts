@@ -64,6 +64,11 @@ async function checkProgram(client: Client, program: string, variant: Variant, e
 
   try {
     const observers = await startHarmObservers(kafka);
+    if (program === 'overtaken-batch') {
+      // The second batch is sent before the refusal of the first one arrives, and outlasts the delay.
+      kafka.faults.on('Produce').after().delay(300).once();
+      kafka.faults.on('Produce').delay(300).onCall(2);
+    }
     const result = await client.run(program, variant, 1, kafka.bootstrapServers);
     const { harms } = judgeHarms(observers.map((observer) => observer.collectRun()));
 

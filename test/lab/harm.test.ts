@@ -208,7 +208,8 @@ describe('The harm that a broker sees', function () {
     await start();
     kafka.faults.on('Produce').error('NOT_ENOUGH_REPLICAS').times(2);
     for (const timestamp of [1, 2]) await produce(batchOf(['a', 'b'], { timestamp }));
-    await produce(batchOf(['other']));
+    await (kafka as Broker).restart();
+ await produce(batchOf(['other']));
     expect(listCertainHarms()[0]).to.include({ cause: 'app lost 2 records for orders-0', count: 1 });
 
     await produce(batchOf(['a']));
@@ -284,6 +285,18 @@ describe('The harm that a broker sees', function () {
 
     const harmsOfSingleBrokers = observers.flatMap((observer) => judgeHarms([observer.collectRun()]).harms);
     expect(new Set(harmsOfSingleBrokers.map(({ isCertain }) => isCertain))).to.deep.equal(new Set([false]));
+  });
+
+  it('claims no harm that a broker has put right before its restart', async () => {
+    await start({}, 2);
+    const metadata = await connect().call('metadata', { topics: [{ name: 'orders' }] }, 9, 'app');
+    const leaderId = metadata.topics[0]?.partitions[0]?.leaderId ?? 0;
+    await produce(batchOf(['a']), connect(3 - leaderId));
+    expect(await kafka.report({ explainMs: 0 })).to.include('lost 1 record');
+
+    await produce(batchOf(['a']), connect(leaderId));
+    await (kafka as Cluster).brokers[leaderId - 1]?.restart();
+    expect(await kafka.report({ explainMs: 0 })).to.not.include('lost 1 record');
   });
 
   it('does not take a member that commits and leaves during an explanation for a user of assign()', async () => {

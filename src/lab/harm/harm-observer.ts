@@ -55,6 +55,7 @@ export class HarmObserver implements TrackerContext {
   /** The periods that have ended. Those since `#resetAtMs` belong to the current test. */
   #archive: { readonly period: ObservedPeriod; readonly factCount: number }[] = [];
   #earlierFindings = NO_FINDINGS;
+  readonly #startedAtMs: number;
   #completeFromAtMs = 0;
   #resetAtMs = 0;
   #overflowAtMs = -1;
@@ -64,6 +65,7 @@ export class HarmObserver implements TrackerContext {
     const { clock } = runningBroker.services;
     this.#runningBroker = runningBroker;
     this.#clock = clock.steady;
+    this.#startedAtMs = this.readMonotonicMs();
     this.#period = new PeriodTracker(this);
     this.#attach();
   }
@@ -85,7 +87,7 @@ export class HarmObserver implements TrackerContext {
   followRestart(runningBroker: RunningBroker): void {
     if (runningBroker.services === this.services) return;
 
-    this.#endPeriod(this.#period.collectSettled(), new PeriodTracker(this));
+    this.#period.members.recordRestart();
     this.#addFindings({ harms: listRefusals(this.#runningBroker), gaps: [] });
     this.#runningBroker = runningBroker;
     this.#attach();
@@ -172,6 +174,9 @@ export class HarmObserver implements TrackerContext {
   }
 
   #endPeriod(period: ObservedPeriod, nextTracker: PeriodTracker): void {
+    if (this.#period.writes.hasOmittedWrites) {
+      this.#addFindings({ harms: [], gaps: [OVERFLOW_GAP] });
+    }
     this.#archive.push({ period, factCount: 1 + this.#period.factCount + period.harms.length });
     this.#period = nextTracker;
 
@@ -237,6 +242,7 @@ export class HarmObserver implements TrackerContext {
       brokerIds: [...image.brokers.keys()],
       worstCase: this.#runningBroker.worstCase?.option,
       sinceMs,
+      startedAtMs: this.#startedAtMs,
       completeFromAtMs: this.#completeFromAtMs,
       periods,
       earlierFindings,

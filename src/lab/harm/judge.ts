@@ -2,12 +2,20 @@
  * Concludes harm from the observations of one broker, or of all brokers of one cluster. What the
  * facts do not prove is at most possible.
  */
+import { groupBy } from '../../basics/grouped-by.ts';
 import type { DelayName } from '../worst-case/delays.ts';
 import { formatDelayExclusion } from '../worst-case/selection.ts';
 import { type Harm, type HarmFindings, mergeHarmFindings } from './harm.ts';
 import { findSkippedRecords, findUnstartedConsumers } from './judge-consumers.ts';
 import { findAbandonedRequests, findLostWrites } from './judge-failures.ts';
 import type { HarmObservations, ObservedPeriod } from './observations.ts';
+
+const HARM_FINDERS = [
+  findLostWrites,
+  findSkippedRecords,
+  findAbandonedRequests,
+  findUnstartedConsumers,
+];
 
 export function coversAllBrokers(observations: readonly HarmObservations[]): boolean {
   const nodeIds = new Set(observations.map(({ nodeId }) => nodeId));
@@ -23,7 +31,7 @@ export function judgeHarms(
   const completeFromAtMs = Math.max(
     ...observations.map((observation) => observation.completeFromAtMs),
   );
-  const isComplete = coversAllBrokers(observations);
+  const observedFromAtMs = findCommonStartAtMs(observations);
 
   const judgePeriod = (period: ObservedPeriod): readonly Harm[] => {
     // Another broker no longer knows whether the clients went on.
@@ -32,13 +40,14 @@ export function judgeHarms(
     const concurrentPeriods = allPeriods.filter(
       ({ startAtMs, endAtMs }) => startAtMs < period.endAtMs && endAtMs > period.startAtMs,
     );
-    const harms = [
-      findLostWrites,
-      findSkippedRecords,
-      findAbandonedRequests,
-      findUnstartedConsumers,
-    ].flatMap((findHarms) => findHarms(period, concurrentPeriods));
-    return removeRepetitions([...(isComplete ? harms : harms.map(markUncertain)), ...period.harms]);
+    const findHarms = (isSelected: (atMs: number) => boolean): readonly Harm[] =>
+      HARM_FINDERS.flatMap((find) => find(selectFacts(period, isSelected), concurrentPeriods));
+
+    return removeRepetitions([
+      ...findHarms((atMs) => atMs >= observedFromAtMs),
+      ...findHarms((atMs) => atMs < observedFromAtMs).map(markUncertain),
+      ...period.harms,
+    ]);
   };
 
   return mergeHarmFindings(
@@ -51,10 +60,32 @@ export function judgeHarms(
   );
 }
 
+/** Before this time, a client may have gone on at a broker that does not know it. */
+function findCommonStartAtMs(observations: readonly HarmObservations[]): number {
+  if (!coversAllBrokers(observations)) return Infinity;
+
+  const startsAtMs = Array.from(
+    groupBy(observations, ({ nodeId }) => nodeId).values(),
+    (nodeObservations) => Math.min(...nodeObservations.map(({ startedAtMs }) => startedAtMs)),
+  );
+  return Math.max(...startsAtMs);
+}
+
+const selectFacts = (
+  period: ObservedPeriod,
+  isSelected: (atMs: number) => boolean,
+): ObservedPeriod => ({
+  ...period,
+  members: period.members.filter(({ beganAtMs }) => isSelected(beganAtMs)),
+  firstFetches: period.firstFetches.filter(({ atMs }) => isSelected(atMs)),
+  unstoredWrites: period.unstoredWrites.filter(({ atMs }) => isSelected(atMs)),
+  lastErrors: period.lastErrors.filter(({ atMs }) => isSelected(atMs)),
+});
+
 const markUncertain = (harm: Harm): Harm => ({
   ...harm,
   isCertain: false,
-  evidence: `${harm.evidence}. Not all brokers could be asked`,
+  evidence: `${harm.evidence}. Another broker may have seen more`,
 });
 
 /** A refusal, or a consumer that never started, says more than that its client gave up. */

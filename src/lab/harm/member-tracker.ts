@@ -66,6 +66,13 @@ export class MemberTracker {
     return undefined;
   }
 
+  /** The members that were joining begin again, possibly without their member ids. */
+  recordRestart(): void {
+    for (const member of [...this.#membersByGroup.values()].flat()) {
+      member.hasFailed ||= member.assignedTopics === undefined && member.leftAtMs === undefined;
+    }
+  }
+
   recordClosedConnection(connection: object): void {
     const member = this.#memberByConnection.get(connection);
     if (member !== undefined) member.disconnectedAtMs = this.#context.readMonotonicMs();

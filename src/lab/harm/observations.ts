@@ -165,7 +165,9 @@ export interface HarmObservations {
   readonly worstCase: string | undefined;
   /** Earlier harms are not reported. By the broker's clock. */
   readonly sinceMs: number;
-  /** The broker has no facts from before this time. */
+  /** A node of a cluster gets a new observer at each start. */
+  readonly startedAtMs: number;
+  /** The broker has dropped its facts from before this time. */
   readonly completeFromAtMs: number;
   readonly periods: readonly ObservedPeriod[];
   /** What was concluded from facts that are no longer kept. */
