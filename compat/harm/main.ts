@@ -19,10 +19,11 @@ const EXPECTED_HARMS: Readonly<Record<string, Readonly<Record<string, RegExp | n
     'create-topics': null,
   },
   librdkafka: {
-    'watermarks-of-new-topic': /^gave-up (leader|topics)/,
+    // In a cluster, a request may precede the metadata with which the delay begins.
+    'watermarks-of-new-topic': /gave-up (leader|topics|UNKNOWN_TOPIC)/,
     'silence-as-end': /^never-started (rebalance|election|loading)/,
     'order-across-partitions': /^possible delayed-response partitions/,
-    'partitions-of-new-topic': /^gave-up topics/,
+    'partitions-of-new-topic': /gave-up (topics|UNKNOWN_TOPIC)/,
     'list-after-deletion': /^possible delayed-response topics/,
   },
   java: {
@@ -73,9 +74,9 @@ async function checkProgram(client: Client, program: string, variant: Variant, e
     const { harms } = judgeHarms(observers.map((observer) => observer.collectRun()));
 
     const isExpected = (harm: Harm): boolean => variant === 'careless' && expectedHarm?.test(summarizeHarm(harm)) === true;
-    // Partitions with different leaders arrive separately without any delay.
-    const needsNoDelay = target === 'cluster' && variant === 'careless' && /one-poll|order-across/.test(program);
-    const isCauseNamed = result === 'ok' || needsNoDelay || harms.some(isExpected);
+    // Partitions with different leaders arrive separately without any delay, and a leader does not know another broker's markers.
+    const isInvisible = target === 'cluster' && variant === 'careless' && /one-poll|order-across|end-after-commit/.test(program);
+    const isCauseNamed = result === 'ok' || isInvisible || harms.some(isExpected);
     const isHarmInvented = harms.some((harm) => harm.isCertain && (result === 'ok' || !isExpected(harm)));
 
     const text = `${result}\n${formatHarms(harms, 100)}`;

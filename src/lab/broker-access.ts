@@ -1,5 +1,5 @@
 /** The parts of the broker that the laboratory uses. */
-import type { Dispatch, DispatchMiddleware, MutableConnection } from '../api/dispatching.ts';
+import type { Dispatch, MutableConnection } from '../api/dispatching.ts';
 import type { InternalTopic } from '../host/coordinated-topic.ts';
 import type { RemoteBrokerClient } from '../host/coordinators.ts';
 import type { ApiName } from '../wire/generated/apis.ts';
@@ -7,6 +7,7 @@ import type { MetadataRecordDraft } from '../wire/metadata-record.ts';
 import type { Clock } from '../world/clock.ts';
 import type { Fork } from './snapshots/forks.ts';
 import type { ClientErrors } from './client-errors.ts';
+import type { InterceptionLayer } from './interception.ts';
 import type { WorstCase } from './worst-case/worst-case.ts';
 import type { Faults } from './faults.ts';
 import type { VirtualClock } from '../world/virtual-clock.ts';
@@ -52,7 +53,7 @@ export interface RunningBroker extends MonitoredBroker {
    * The returned function removes the layer. `isOutermost`: the layer sees the same responses as
    * clients.
    */
-  intercept(layer: DispatchMiddleware, isOutermost?: boolean): () => void;
+  intercept(layer: InterceptionLayer, isOutermost?: boolean): () => void;
   listConnections(): Iterable<ClientConnection>;
   readonly clientErrors: ClientErrors;
   /** Describes the cluster that the broker imitates. Set only with `--like FILE`. */

@@ -120,6 +120,10 @@ const toStructArray = (value: unknown): readonly Struct[] =>
 export class ClientErrors {
   /** Runs at each reset, restore and clear, while the errors are still known. */
   onBeforeClear: (() => void) | undefined;
+  /** Must not move the reader of the header. */
+  onErrorResponse:
+    | ((header: ParsedRequestHeader, peer: Peer, response: Struct) => void)
+    | undefined;
   readonly #clock: Clock;
   /** By kind of subject, the latest last. */
   readonly #errorsByResourceKind = new Map<string, Map<string, ClientError>>();
@@ -162,6 +166,8 @@ export class ClientErrors {
     response: Struct,
     isResponseSuppressed = false,
   ): void {
+    this.onErrorResponse?.(header, peer, response);
+
     const { name: api } = header.servedApi;
     if (api === 'apiVersions' || ROUTINE_ERROR_CODES.has(response['errorCode'])) return;
     if (api === 'heartbeat' && response['errorCode'] === ErrorCode.REBALANCE_IN_PROGRESS) return;

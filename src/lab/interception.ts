@@ -2,7 +2,7 @@
  * Takes notes about clients, and runs the layers that tests add and remove while the broker runs.
  */
 import type { ConnectionInfo, HandlerTable } from '../api/context.ts';
-import type { Dispatch, DispatchMiddleware } from '../api/dispatching.ts';
+import type { Dispatch } from '../api/dispatching.ts';
 import type { ConnectionCloseReason, Interceptor, Peer } from '../server/interceptor.ts';
 import type { ParsedRequestHeader } from '../wire/header.ts';
 import type { Clock } from '../world/clock.ts';
@@ -14,12 +14,15 @@ import {
 } from './client-notes.ts';
 import type { Struct } from './decoding.ts';
 
+/** `hasInnerLayers`: whether a layer such as a fault may hold, change or answer requests. */
+export type InterceptionLayer = (next: Dispatch, hasInnerLayers: boolean) => Dispatch;
+
 const MAX_DISCONNECTED_MEMBERS = 1000;
 
 export class Interception implements Interceptor {
   readonly clientErrors: ClientErrors;
   readonly #layers = new Set<{
-    readonly layer: DispatchMiddleware;
+    readonly layer: InterceptionLayer;
     readonly isOutermost: boolean;
   }>();
   /** Applies a change of the layers. */
@@ -35,7 +38,7 @@ export class Interception implements Interceptor {
    * The latest layer sees a request first, but `isOutermost` layers stay in front. The returned
    * function removes it.
    */
-  add(layer: DispatchMiddleware, isOutermost = false): () => void {
+  add(layer: InterceptionLayer, isOutermost = false): () => void {
     const entry = { layer, isOutermost };
     this.#layers.add(entry);
     this.#rebuildDispatchChain();
@@ -49,9 +52,10 @@ export class Interception implements Interceptor {
   wrapDispatch(dispatch: Dispatch): Dispatch {
     let outermostDispatch = dispatch;
     this.#rebuildDispatchChain = () => {
+      const hasInnerLayers = [...this.#layers].some(({ isOutermost }) => !isOutermost);
       outermostDispatch = [...this.#layers]
         .sort((a, b) => Number(a.isOutermost) - Number(b.isOutermost))
-        .reduce((next, { layer }) => layer(next), dispatch);
+        .reduce((next, { layer }) => layer(next, hasInnerLayers), dispatch);
     };
 
     return (header, connection, isDuringShutdown) => {

@@ -8,7 +8,6 @@ import { ERROR_NAMES } from '../wire/generated/errors.ts';
 import { explainDenialsSince } from './explain/denials.ts';
 import { explainReset } from './explain/reset.ts';
 import type { Fault, Frequency } from './faults/fault.ts';
-import { isClientIdOfOtherBroker } from './faults/fetches.ts';
 import type { Laboratory } from './laboratory.ts';
 import {
   type Explainer,
@@ -39,6 +38,9 @@ export interface ReportOptions {
    */
   readonly explainMs?: number | undefined;
 }
+
+/** How the nodes of a cluster introduce themselves. The version follows. */
+const NODE_SOFTWARE_PREFIX = 'blumfeld ';
 
 /** Clients receive these errors also if everything works. */
 const ROUTINE_ERROR_NAMES: ReadonlySet<string | undefined> = new Set([
@@ -145,7 +147,8 @@ async function collectReportParts(
 
   const warning = await settleWarningPromise;
   const clientRequests = recordedRequests.filter(
-    ({ timeMs, clientId }) => timeMs >= sinceMs && !isClientIdOfOtherBroker(clientId, services),
+    ({ timeMs, clientSoftware }) =>
+      timeMs >= sinceMs && !clientSoftware.startsWith(NODE_SOFTWARE_PREFIX),
   );
   const usedTopics = new Set(clientRequests.flatMap(({ topics }) => topics));
 

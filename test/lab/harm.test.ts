@@ -209,7 +209,7 @@ describe('The harm that a broker sees', function () {
     kafka.faults.on('Produce').error('NOT_ENOUGH_REPLICAS').times(2);
     for (const timestamp of [1, 2]) await produce(batchOf(['a', 'b'], { timestamp }));
     await (kafka as Broker).restart();
- await produce(batchOf(['other']));
+    await produce(batchOf(['other']));
     expect(listCertainHarms()[0]).to.include({ cause: 'app lost 2 records for orders-0', count: 1 });
 
     await produce(batchOf(['a']));
@@ -255,6 +255,15 @@ describe('The harm that a broker sees', function () {
       'refusal MESSAGE_TOO_LARGE',
       'lost-write MESSAGE_TOO_LARGE',
     ]);
+  });
+
+  it('misses no refused write of a busy connection', async () => {
+    await start({ 'message.max.bytes': 1000 });
+    const client = connect();
+    for (let i = 1; i <= 300; i++) await produce(batchOf([String(i).padEnd(i % 100 === 0 ? 2000 : 0)]), client);
+
+    expect(observers[0]?.requestCount).to.be.below(300);
+    expect(listCertainHarms().at(-1)).to.include({ kind: 'lost-write', count: 3 });
   });
 
   it('keeps a bounded number of facts, and says so', async () => {

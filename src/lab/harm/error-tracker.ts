@@ -206,7 +206,10 @@ export class ErrorTracker {
       ),
     );
     return {
-      lastErrors: [...this.#errorByKey.values()],
+      lastErrors: Array.from(this.#errorByKey.values(), (error) => ({
+        ...error,
+        hasTopic: this.#context.services.image.topicsByName.has(error.topic ?? ''),
+      })),
       attempts: [...this.#attemptAtMsByKey, ...unreadAttempts],
     };
   }

@@ -19,9 +19,6 @@ import type { RecentBatch, WriteTracker } from './write-tracker.ts';
 interface ConnectionState {
   readonly fetchingConnection: FetchingConnection;
   readonly partitionNames: Set<string>;
-  /** The number of fetches since a consumer has last shown signs of starting. */
-  steadyFetchCount: number;
-  decodedAtMs: number;
 }
 
 interface PendingLookup extends EndOffsetLookup {
@@ -35,9 +32,6 @@ const MAX_LOOKUP_KEYS = 2000;
 const MAX_LOOKUPS_PER_KEY = 8;
 /** A consumer retries a lookup, or fetches from its result, within this time. */
 const LOOKUP_VALIDITY_MS = 10_000;
-/** After so many fetches without a new partition, only samples are decoded. */
-const STEADY_FETCH_COUNT = 20;
-const SAMPLE_INTERVAL_MS = 50;
 
 export class FetchTracker {
   readonly #context: TrackerContext;
@@ -51,7 +45,6 @@ export class FetchTracker {
     string,
     { beganAtMs: number; atMs: number; waits: ClientWait[] }
   >();
-  #latestLookupAtMs = 0;
 
   /** The connections of `previousTracker` are not taken for new consumers. */
   constructor(context: TrackerContext, writes: WriteTracker, previousTracker?: FetchTracker) {
@@ -67,7 +60,6 @@ export class FetchTracker {
 
   /** Call it with the response. */
   recordListOffsets(request: ObservedRequest): void {
-    this.#latestLookupAtMs = this.#context.readMonotonicMs();
     const endPartitionNames = new Set(
       request
         .decodeRequest<'listOffsets'>()
@@ -95,7 +87,7 @@ export class FetchTracker {
     index: number,
     offset: number | undefined,
   ): void {
-    const atMs = this.#latestLookupAtMs;
+    const atMs = this.#context.readMonotonicMs();
     const key = buildLookupKey(request, topic, index);
     const failedLookup = this.#failedLookups.get(key);
     const isRetry = failedLookup !== undefined && atMs - failedLookup.atMs < LOOKUP_VALIDITY_MS;
@@ -129,16 +121,9 @@ export class FetchTracker {
     const state = getOrAdd(this.#stateByConnection, connection, () => ({
       fetchingConnection: { clientId, topics: [], lastAtMs: atMs },
       partitionNames: new Set<string>(),
-      steadyFetchCount: 0,
-      decodedAtMs: 0,
     }));
     state.fetchingConnection.lastAtMs = atMs;
 
-    if (state.decodedAtMs < this.#latestLookupAtMs) state.steadyFetchCount = 0;
-    const isSteady = state.steadyFetchCount++ > STEADY_FETCH_COUNT;
-    if (isSteady && atMs - state.decodedAtMs < SAMPLE_INTERVAL_MS) return;
-
-    state.decodedAtMs = atMs;
     this.#fetchingConnections.add(state.fetchingConnection);
     this.#recordNewPartitions(request, state);
   }
@@ -158,7 +143,7 @@ export class FetchTracker {
         if (partitionNames.has(partitionName)) continue;
 
         partitionNames.add(partitionName);
-        state.steadyFetchCount = 0;
+
         if (fetchingConnection.topics.at(-1)?.topic !== topic) {
           fetchingConnection.topics.push({ topic, firstAtMs: atMs });
         }

@@ -1,6 +1,6 @@
 /**
  * Collects the facts from which `judge.ts` concludes harm. It sees each response as the client gets
- * it. Under load, it decodes only samples of the successful Produce and Fetch requests.
+ * it. Under load, it examines only samples of the successful Produce and Fetch requests.
  *
  * A reset ends a period. A single broker judges that period at once. A broker of a cluster keeps
  * its facts, up to a limit, because the other brokers' facts are missing.
@@ -21,6 +21,7 @@ import type { HarmObservations, ObservedPeriod } from './observations.ts';
 import { ObservedRequest, type TrackerContext } from './observed-request.ts';
 import { PeriodTracker } from './period-tracker.ts';
 import { listRefusals } from './refusals.ts';
+import { TrafficSampler } from './traffic-sampler.ts';
 
 const MAX_FACTS_PER_PERIOD = 10_000;
 const MAX_ARCHIVED_FACTS = 20_000;
@@ -28,6 +29,22 @@ const NO_FINDINGS: HarmFindings = { harms: [], gaps: [] };
 
 const OVERFLOW_GAP =
   'there were too many clients, partitions or errors to check all of them for harm';
+
+/** After these, a consumer may fetch from new partitions. */
+const CONSUMER_START_APIS: ReadonlySet<string> = new Set([
+  'syncGroup',
+  'offsetFetch',
+  'listOffsets',
+]);
+
+interface ObservedConnection {
+  readonly connection: MutableConnection;
+  readonly firstRequestAtMs: number;
+  readonly samplerByApi: Readonly<Record<'produce' | 'fetch', TrafficSampler>>;
+}
+
+const isSampledApi = (api: string): api is 'produce' | 'fetch' =>
+  api === 'produce' || api === 'fetch';
 
 /** The loggers are the service that a node keeps when it restarts. */
 const observerByLoggers = new WeakMap<object, HarmObserver>();
@@ -47,6 +64,7 @@ export const findHarmObserver = ({ services }: RunningBroker): HarmObserver | un
   observerByLoggers.get(services.loggers);
 
 export class HarmObserver implements TrackerContext {
+  /** Rises when there may be new facts. */
   requestCount = 0;
   #runningBroker: RunningBroker;
   readonly #clock: Clock;
@@ -59,7 +77,9 @@ export class HarmObserver implements TrackerContext {
   #completeFromAtMs = 0;
   #resetAtMs = 0;
   #overflowAtMs = -1;
-  readonly #firstRequestAtMsByConnection = new WeakMap<object, number>();
+  readonly #connections = new WeakMap<object, ObservedConnection>();
+  readonly #observedFailures = new WeakSet<object>();
+  #samplingEpoch = 0;
 
   constructor(runningBroker: RunningBroker) {
     const { clock } = runningBroker.services;
@@ -99,13 +119,21 @@ export class HarmObserver implements TrackerContext {
       worstCase.races.listHarms = () => judgeHarms([this.collectTest(0)]).harms;
     }
 
-    intercept(
-      (next) => (header, connection, isDuringShutdown) =>
-        isDuringShutdown === true || !isClientRequest(header, connection, services)
+    intercept((next, hasInnerLayers) => {
+      // Faults and delays leave their notes only on requests that are examined.
+      const maySkip = !hasInnerLayers && worstCase === undefined;
+      return (header, connection, isDuringShutdown) => {
+        const isSkipped =
+          isDuringShutdown === true ||
+          (maySkip && this.#trySkip(header, connection)) ||
+          !isClientRequest(header, connection, services);
+        return isSkipped
           ? next(header, connection, isDuringShutdown)
-          : this.#observe(next, header, connection),
-      true,
-    );
+          : this.#observe(next, header, connection);
+      };
+    }, true);
+    clientErrors.onErrorResponse = (header, peer, response) =>
+      this.#observeSkippedFailure(header, peer, response);
 
     // This hook also sees the records of test functions.
     services.partitions.trafficHooks.onClientAppend = (partition, records, result) =>
@@ -116,6 +144,29 @@ export class HarmObserver implements TrackerContext {
       this.#resetAtMs = this.readMonotonicMs();
       this.#endPeriod(period, new PeriodTracker(this));
     };
+  }
+
+  #trySkip({ servedApi: { name } }: ParsedRequestHeader, connection: MutableConnection): boolean {
+    return (
+      isSampledApi(name) &&
+      this.#connections.get(connection)?.samplerByApi[name].trySkip(this.#samplingEpoch) === true
+    );
+  }
+
+  #observeSkippedFailure(header: ParsedRequestHeader, peer: object, response: object): void {
+    const observedConnection = this.#connections.get(peer);
+    if (observedConnection === undefined || !isSampledApi(header.servedApi.name)) return;
+
+    const { connection, firstRequestAtMs } = observedConnection;
+    if (!isClientRequest(header, connection, this.services)) return;
+
+    this.#samplingEpoch++;
+    if (this.#observedFailures.has(response)) return;
+
+    this.requestCount++;
+    const request = new ObservedRequest(header, connection, {}, this.readMonotonicMs());
+    request.failedResponse = response;
+    ignoreInvalidBytes(() => this.#period.observe(request, firstRequestAtMs < this.#resetAtMs)());
   }
 
   #observe(
@@ -132,7 +183,12 @@ export class HarmObserver implements TrackerContext {
     const period = this.#period;
     const annotations = createRequestAnnotations(connection, header.correlationId);
     const request = new ObservedRequest(header, connection, annotations, this.readMonotonicMs());
-    const hasOutlivedReset = this.#registerConnection(request) < this.#resetAtMs;
+    const { firstRequestAtMs, samplerByApi } = this.#registerConnection(request);
+    if (isSampledApi(request.api)) {
+      samplerByApi[request.api].recordSample(this.#samplingEpoch, request.atMs);
+    }
+
+    const hasOutlivedReset = firstRequestAtMs < this.#resetAtMs;
     const onResponse = ignoreInvalidBytes(() => period.observe(request, hasOutlivedReset));
 
     const complete = (
@@ -141,6 +197,9 @@ export class HarmObserver implements TrackerContext {
     ): ResponseChunks => {
       request.responseChunks = responseChunks;
       request.failedResponse = failedResponse;
+      if (failedResponse !== undefined) this.#observedFailures.add(failedResponse);
+      if (CONSUMER_START_APIS.has(request.api)) this.#samplingEpoch++;
+
       deleteRequestAnnotations(connection, header.correlationId);
       // The client of a closed connection gets nothing, and the request's memory may be reused.
       if (onResponse !== undefined && !connection.closed) ignoreInvalidBytes(onResponse);
@@ -163,14 +222,20 @@ export class HarmObserver implements TrackerContext {
     }
   }
 
-  /** Returns the time of the connection's first request. */
-  #registerConnection({ connection, atMs }: ObservedRequest): number {
-    const firstAtMs = this.#firstRequestAtMsByConnection.get(connection);
-    if (firstAtMs !== undefined) return firstAtMs;
+  #registerConnection({ connection, atMs }: ObservedRequest): ObservedConnection {
+    return getOrAdd(this.#connections, connection, () => {
+      connection.onClosed(this.#recordClosedConnection.bind(this, connection));
+      return {
+        connection,
+        firstRequestAtMs: atMs,
+        samplerByApi: { produce: new TrafficSampler(), fetch: new TrafficSampler() },
+      };
+    });
+  }
 
-    this.#firstRequestAtMsByConnection.set(connection, atMs);
-    connection.onClosed(() => this.#period.members.recordClosedConnection(connection));
-    return atMs;
+  #recordClosedConnection(connection: MutableConnection): void {
+    this.requestCount++;
+    this.#period.members.recordClosedConnection(connection);
   }
 
   #endPeriod(period: ObservedPeriod, nextTracker: PeriodTracker): void {
@@ -179,6 +244,7 @@ export class HarmObserver implements TrackerContext {
     }
     this.#archive.push({ period, factCount: 1 + this.#period.factCount + period.harms.length });
     this.#period = nextTracker;
+    this.#samplingEpoch++;
 
     let factCount = this.#archive.reduce((sum, entry) => sum + entry.factCount, 0);
     this.#archive = this.#archive.filter((entry) => {

@@ -131,8 +131,21 @@ function describeLastError(lastError: LastError): Harm {
   });
 }
 
-function chooseRequestRemedy({ raceRemedy, error, createsTopic }: LastError): string {
+function chooseRequestRemedy({
+  raceRemedy,
+  api,
+  error,
+  createsTopic,
+  hasTopic,
+}: LastError): string {
   if (raceRemedy !== undefined) return raceRemedy;
-  if (!createsTopic) return getErrorRemedy(error);
-  return 'With auto.create.topics.enable, the first request for a topic fails: create the topic first, or retry';
+  if (createsTopic) {
+    return 'With auto.create.topics.enable, the first request for a topic fails: create the topic first, or retry';
+  }
+
+  const hasAskedTooEarly =
+    hasTopic === true && api === 'Metadata' && error === 'UNKNOWN_TOPIC_OR_PARTITION';
+  return hasAskedTooEarly
+    ? 'The broker learned of the topic only later: retry until it shows'
+    : getErrorRemedy(error);
 }

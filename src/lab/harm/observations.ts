@@ -139,6 +139,8 @@ export interface LastError extends FailureOrigin, HarmSubject {
   readonly mayBeHarmless: boolean;
   /** Whether the request has made the broker create the topic that it has missed. */
   readonly createsTopic: boolean;
+  /** Whether the broker has its topic by now. */
+  readonly hasTopic?: boolean;
 }
 
 /** The facts between two resets. */

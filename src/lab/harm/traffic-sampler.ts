@@ -1,0 +1,31 @@
+/** Selects the Produce and Fetch requests of one connection that the observer examines. */
+
+/** A consumer has begun to fetch from its new partitions after so many requests. */
+const START_REQUEST_COUNT = 16;
+const MAX_SKIPPED_REQUESTS = 255;
+/** Samples become rarer only while they follow each other within this time. */
+const MAX_SAMPLE_PAUSE_MS = 100;
+
+export class TrafficSampler {
+  #epoch = -1;
+  #sampleCount = 0;
+  #sampledAtMs = 0;
+  #skipInterval = 0;
+  #remainingSkipCount = 0;
+
+  /** A new `epoch` means that a client may be starting or retrying. */
+  trySkip(epoch: number): boolean {
+    return epoch === this.#epoch && this.#remainingSkipCount-- > 0;
+  }
+
+  recordSample(epoch: number, atMs: number): void {
+    this.#sampleCount = epoch === this.#epoch ? this.#sampleCount + 1 : 0;
+    const isBusy =
+      this.#sampleCount > START_REQUEST_COUNT && atMs - this.#sampledAtMs < MAX_SAMPLE_PAUSE_MS;
+
+    this.#skipInterval = isBusy ? Math.min(2 * this.#skipInterval + 1, MAX_SKIPPED_REQUESTS) : 0;
+    this.#remainingSkipCount = this.#skipInterval;
+    this.#epoch = epoch;
+    this.#sampledAtMs = atMs;
+  }
+}
