@@ -2,9 +2,9 @@
 
 /** A consumer has begun to fetch from its new partitions after so many requests. */
 const START_REQUEST_COUNT = 16;
-const MAX_SKIPPED_REQUESTS = 255;
+const MAX_SKIPPED_REQUESTS = 511;
 /** Samples become rarer only while they follow each other within this time. */
-const MAX_SAMPLE_PAUSE_MS = 100;
+const MAX_SAMPLE_PAUSE_MS = 1000;
 
 export class TrafficSampler {
   #epoch = -1;
