@@ -22,6 +22,8 @@ import {
 const POLL_INTERVAL_MS = 500;
 /** A large summary is saved less often, so that saving takes at most this share of the time. */
 const MAX_SAVING_TIME_SHARE = 0.005;
+/** On a busy machine, a save seems far more costly than it is. */
+const MAX_SAVE_INTERVAL_MS = 10_000;
 /** Keeps the names of files within the limits of file systems. */
 const MAX_CLUSTER_KEY_BYTES = 40;
 
@@ -136,7 +138,8 @@ export class NodeSummaryWriter {
     const startMs = this.#clock.monotonic();
     this.#save();
     const durationMs = this.#clock.monotonic() - startMs;
-    this.#pollsUntilSave = durationMs / MAX_SAVING_TIME_SHARE / POLL_INTERVAL_MS;
+    const saveIntervalMs = Math.min(durationMs / MAX_SAVING_TIME_SHARE, MAX_SAVE_INTERVAL_MS);
+    this.#pollsUntilSave = saveIntervalMs / POLL_INTERVAL_MS;
   }
 
   /** Never throws, because a report must not fail the tests. */
