@@ -75,6 +75,7 @@ describe('the report of blumfeld run', function () {
       const broker = await Broker.start({ port: 0 });
       await loseWrite('before-reset', broker);
       await broker.reset();
+      await loseWrite('before-restart', broker);
       await broker.restart();
       await loseWrite('before-stop', broker);
       await loseWrite('in-fork', await broker.fork());
@@ -84,7 +85,7 @@ describe('the report of blumfeld run', function () {
       await cluster.brokers[0].kill();
       process.exit(0);`);
 
-    const topics = ['at-run', 'before-reset', 'before-stop', 'in-fork', 'in-killed-node'];
+    const topics = ['at-run', 'before-reset', 'before-restart', 'before-stop', 'in-fork', 'in-killed-node'];
     expect([exitCode, listLostTopics(harms), gaps], stderr).to.deep.equal([0, topics, []]);
     for (const topic of topics) expect(JSON.stringify(acls)).to.include(topic);
   });
