@@ -7,6 +7,7 @@ import {
   IDEMPOTENT_WRITE_PERMISSION,
   listRequiredPermissions,
   type Permission,
+  type TopicReference,
 } from '../../api/access/required-permissions.ts';
 import type { BrokerServices, RequestContext } from '../../api/context.ts';
 import type { MutableConnection, ResponseChunks } from '../../api/dispatching.ts';
@@ -19,6 +20,7 @@ import { tapResponse } from '../requests/recording.ts';
 import { type NeededAcl, NeededAclCollector } from './needed-acls.ts';
 import { isBlumfeldClient } from './own-clients.ts';
 import { summarizeProduceRequest } from './produce-summary.ts';
+import { RepeatedRequests } from './repeated-requests.ts';
 import { type RiskNotes, RiskTracker, TrackedClient } from './risk-tracker.ts';
 
 /** Plain JSON. */
@@ -34,6 +36,9 @@ const MAX_NOTED_PERMISSIONS_PER_CONNECTION = 1000;
 
 interface ObservedConnection {
   readonly client: TrackedClient;
+  readonly repeatedRequests: RepeatedRequests;
+  /** Of the latest OffsetCommit for a single topic. */
+  lastCommit?: { readonly groupId: unknown; readonly topic: string };
   /** What the guards get. Its version is set for each request. */
   readonly context: Omit<RequestContext, 'apiVersion'> & { apiVersion: number };
   /** Spares commits and heartbeats the search among the ACLs. */
@@ -88,12 +93,14 @@ export class ReviewObserver {
     services: BrokerServices,
   ): ResponseListener | undefined {
     const { servedApi, apiVersion, clientId } = header;
+    const observedConnection = this.#getObservedConnection(clientId, connection, services);
+    const { client, repeatedRequests } = observedConnection;
+    if (repeatedRequests.handleIfRepeated(header)) return undefined;
+
     if (apiVersion < servedApi.minVersion || apiVersion > servedApi.maxVersion) return undefined;
     if (isBlumfeldClient(clientId, connection.clientSoftwareName)) return undefined;
     if (isRequestOfOtherBroker(header, connection, services)) return undefined;
 
-    const observedConnection = this.#getObservedConnection(clientId, connection, services);
-    const { client } = observedConnection;
     const request = decodeRequestBody(header);
     const tracker = this.#riskTracker;
     const timeMs = tracker.advanceTime(this.#clock.now());
@@ -103,9 +110,14 @@ export class ReviewObserver {
       this.#observeProduce(observedConnection, header, request);
       return undefined;
     }
-    if (name === 'fetch' && !tracker.trackFetch(client, request)) return undefined;
+    if (name === 'fetch' && !tracker.trackFetch(client, request)) {
+      if (findSingleTopic(client, request['topics'])) repeatedRequests.addFetch(header, request);
+      return undefined;
+    }
 
-    this.#noteRequiredPermissions(observedConnection, header, request);
+    if (name !== 'offsetCommit' || updateLastCommit(observedConnection, request)) {
+      this.#noteRequiredPermissions(observedConnection, header, request);
+    }
     tracker.trackRequest(client, servedApi.api.name, request);
 
     if (name === 'offsetCommit' || name === 'txnOffsetCommit') {
@@ -135,6 +147,19 @@ export class ReviewObserver {
     const summary = summarizeProduceRequest(request);
     const hasNewTopic = this.#riskTracker.trackProduce(connection.client, request, summary);
     if (hasNewTopic) this.#noteRequiredPermissions(connection, header, request);
+
+    const { client, repeatedRequests } = connection;
+    const writes = client.writesByTopic.get(findSingleTopic(client, request['topicData']) ?? '');
+    if (writes !== undefined && !hasNewTopic) {
+      const noteWriteTime = (): void => {
+        writes.lastWriteMs = this.#riskTracker.advanceTime(this.#clock.now());
+      };
+      repeatedRequests.addProduce(
+        header,
+        request,
+        request['transactionalId'] ? undefined : noteWriteTime,
+      );
+    }
 
     const needsClusterAcl = connection.context.olderRelease?.behaviourFlags.needsIdempotentWriteAcl;
     if (needsClusterAcl === true && summary.isIdempotent && !request['transactionalId']) {
@@ -197,6 +222,7 @@ export class ReviewObserver {
     const observedConnection = {
       client: new TrackedClient(clientId, { get: (id) => services.image.topicsById.get(id) }),
       context: Object.assign(Object.create(services) as BrokerServices, requestFields),
+      repeatedRequests: new RepeatedRequests(),
       notedPermissionKeys: new Set<string>(),
     };
     this.#observedConnections.set(connection, observedConnection);
@@ -221,4 +247,19 @@ export class ReviewObserver {
   #noteUnreadableMessage({ servedApi }: ParsedRequestHeader): void {
     this.#gaps.add(`a message of ${servedApi.api.name} could not be read`);
   }
+}
+
+function findSingleTopic(client: TrackedClient, topicsField: unknown): string | undefined {
+  const topics = topicsField as readonly TopicReference[];
+  return topics.length === 1 ? client.findTopicName(topics[0] ?? {}) : undefined;
+}
+
+/** Returns false if the previous commit had the same group and topic, and so the same ACLs. */
+function updateLastCommit(connection: ObservedConnection, { groupId, topics }: Struct): boolean {
+  const { client, lastCommit } = connection;
+  const topic = findSingleTopic(client, topics);
+  if (topic === undefined) return true;
+
+  connection.lastCommit = { groupId, topic };
+  return lastCommit?.topic !== topic || lastCommit.groupId !== groupId;
 }

@@ -66,6 +66,9 @@ export interface RiskNotes {
 
 interface GroupState {
   readonly committedOffsetByPartition: Map<string, number>;
+  /** The group's rows of the table of commits. */
+  readonly commitByPartition: Map<string, { offset: number }>;
+  readonly groupId: string;
   latestStart?: MemberStart;
 }
 
@@ -75,6 +78,7 @@ export class TrackedClient {
   readonly topicsById: Parameters<typeof resolveTopicReference>[1];
   readonly writesByTopic = new Map<string, TopicWrites>();
   readonly fetchedPartitionsByTopic = new Map<string, Set<number>>();
+  lastCommittedGroup: GroupState | undefined;
   hasWritten = false;
   /** Set while the connection counts in this row's `singleRecordProducerCount`. */
   singleRecordWrites: TopicWrites | undefined;
@@ -247,13 +251,18 @@ export class RiskTracker {
       this.#memberlessCommits.getOrAdd([groupId, clientId], { name: groupId, clientId });
     }
 
-    const group = this.#getGroup(groupId);
+    const { lastCommittedGroup } = client;
+    const group =
+      lastCommittedGroup?.groupId === groupId ? lastCommittedGroup : this.#getGroup(groupId);
+    client.lastCommittedGroup = group;
+
     for (const [partitionName, offset] of listCommittedOffsets(client, topics)) {
       storeCommittedOffset(group, partitionName, offset);
       if (isTransactional) continue;
 
       // Many clients also commit while they have nothing to do.
-      const previousCommit = this.#commits.getOrAdd([groupId, partitionName], { offset: -1 });
+      const previousCommit =
+        group.commitByPartition.get(partitionName) ?? this.#addCommit(group, partitionName);
       if (offset > previousCommit.offset) this.#lastCommitMs = Math.max(this.#lastCommitMs, timeMs);
       previousCommit.offset = offset;
     }
@@ -282,8 +291,18 @@ export class RiskTracker {
     }
   }
 
+  #addCommit(group: GroupState, partitionName: string): { offset: number } {
+    const commit = this.#commits.getOrAdd([group.groupId, partitionName], { offset: -1 });
+    if (!this.#commits.hasDroppedRows) group.commitByPartition.set(partitionName, commit);
+    return commit;
+  }
+
   #getGroup(groupId: string): GroupState {
-    return this.#groups.getOrAdd([groupId], { committedOffsetByPartition: new Map() });
+    return this.#groups.getOrAdd([groupId], {
+      groupId,
+      committedOffsetByPartition: new Map(),
+      commitByPartition: new Map(),
+    });
   }
 }
 

@@ -127,6 +127,32 @@ describe('The ACLs that a run needed', () => {
     expect(listAcls(getReview())).to.deep.equal(['worker READ GROUP jobs', 'worker READ TOPIC orders']);
   });
 
+  it('include a topic that a busy connection uses once, whichever layout its requests have', async () => {
+    const { connect, getReview } = await startReviewed(Broker.start({ port: 0, topics: { orders1: 1, orders2: 1 } }));
+    const { topics } = await connect().call('metadata', { topics: null }, 12, 'lister');
+    const topicSequence = topics.flatMap((topic, index) => Array.from({ length: index === 0 ? 60 : 1 }, () => topic));
+    const writes = topicSequence.map(({ name, topicId }) => ({
+      acks: 1,
+      timeoutMs: 1000,
+      topicData: [{ name: name ?? '', topicId, partitionData: [] }],
+    }));
+    const fetches = topicSequence.map(({ name, topicId }) => ({
+      maxWaitMs: 0,
+      minBytes: 0,
+      topics: [{ topic: name ?? '', topicId, partitions: [{ partition: 0, fetchOffset: 0, partitionMaxBytes: 1 }] }],
+    }));
+
+    const versions = [4, 7, 12, 13, 15, 18];
+    for (const version of versions) {
+      const client = connect();
+      for (const request of writes) await client.call('produce', request, Math.min(version, 13), `v${version}`);
+      for (const request of fetches) await client.call('fetch', request, version, `v${version}`);
+    }
+
+    const acls = ['READ TOPIC orders1', 'WRITE TOPIC orders1', 'READ TOPIC orders2', 'WRITE TOPIC orders2'];
+    expect(listAcls(getReview())).to.have.members(versions.flatMap((version) => acls.map((acl) => `v${version} ${acl}`)));
+  });
+
   for (const like of ['kafka:2.7', 'kafka:2.8']) {
     it(`include IDEMPOTENT_WRITE only where ${like} needs it, also after a merge`, async () => {
       const clusterAcl = 'billing IDEMPOTENT_WRITE CLUSTER kafka-cluster';

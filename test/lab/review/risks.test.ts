@@ -49,6 +49,8 @@ describe('The risks that requests show', () => {
   it('include a write until a commit of any group advances, unless it is part of a transaction', async () => {
     const reviewed = await startReviewed();
     const client = reviewed.connect();
+    // The later writes of a connection are not decoded.
+    for (let i = 0; i < 60; i++) await writeRecords(client, 'invoices');
     await commitOffset(client, 2);
     await writeRecords(client, 'invoices');
     await commitOffset(client, 2);

@@ -1,0 +1,95 @@
+/**
+ * Recognizes a Produce or Fetch request for the same single topic as an earlier one of its
+ * connection. It compares the bytes that name the topic, which costs far less than decoding.
+ */
+import type { Request } from '../../api/context.ts';
+import type { ParsedRequestHeader } from '../../wire/header.ts';
+
+/** These show a producer of one record, and where a consumer begins in each partition. */
+const ALWAYS_DECODED_REQUESTS = 50;
+const MAX_PATTERNS = 8;
+const TOPIC_ID_BYTES = 16;
+/** The most that the length of a string takes. A pattern that is too long only matches less. */
+const STRING_LENGTH_BYTES = 3;
+const ACKS_AND_TIMEOUT_BYTES = 6;
+
+interface RequestPattern {
+  readonly servedApi: ParsedRequestHeader['servedApi'];
+  readonly apiVersion: number;
+  /** From the start of the body. */
+  readonly position: number;
+  readonly bytes: Uint8Array;
+  readonly onRepeat: (() => void) | undefined;
+}
+
+export class RepeatedRequests {
+  readonly #patterns: RequestPattern[] = [];
+  #decodedCount = 0;
+
+  /** Returns false if the request has to be decoded. */
+  handleIfRepeated(header: ParsedRequestHeader): boolean {
+    for (const pattern of this.#patterns) {
+      if (!matchesPattern(header, pattern)) continue;
+      pattern.onRepeat?.();
+      return true;
+    }
+    return false;
+  }
+
+  /** The pattern includes the transactional id and acks. */
+  addProduce(header: ParsedRequestHeader, request: object, onRepeat?: () => void): void {
+    const { transactionalId, topicData } = request as Request<'produce'>;
+    const leadingBytes = measureString(transactionalId ?? '') + ACKS_AND_TIMEOUT_BYTES;
+    this.#add(header, 0, leadingBytes + measureFirstTopic(header, topicData[0]?.name), onRepeat);
+  }
+
+  addFetch(header: ParsedRequestHeader, request: object): void {
+    const [firstTopic] = (request as Request<'fetch'>).topics;
+    const position = findFetchTopicsPosition(header.apiVersion);
+    if (position !== undefined) {
+      this.#add(header, position, measureFirstTopic(header, firstTopic?.topic));
+    }
+  }
+
+  #add(header: ParsedRequestHeader, position: number, length: number, onRepeat?: () => void): void {
+    this.#decodedCount++;
+    if (this.#decodedCount < ALWAYS_DECODED_REQUESTS || this.#patterns.length >= MAX_PATTERNS) {
+      return;
+    }
+
+    const { servedApi, apiVersion, body } = header;
+    const start = body.position + position;
+    const bytes = new Uint8Array(body.buffer.subarray(start, Math.min(start + length, body.end)));
+    this.#patterns.push({ servedApi, apiVersion, position, bytes, onRepeat });
+  }
+}
+
+function matchesPattern(
+  { servedApi, apiVersion, body }: ParsedRequestHeader,
+  pattern: RequestPattern,
+): boolean {
+  if (servedApi !== pattern.servedApi || apiVersion !== pattern.apiVersion) return false;
+
+  const { bytes } = pattern;
+  const { buffer } = body;
+  const start = body.position + pattern.position;
+  for (let i = 0; i < bytes.length; i++) {
+    if (buffer[start + i] !== bytes[i]) return false;
+  }
+  return true;
+}
+
+const measureString = (text: string): number => STRING_LENGTH_BYTES + Buffer.byteLength(text);
+
+/** Includes the number of topics. A request with topic ids has empty names. */
+function measureFirstTopic({ servedApi, apiVersion }: ParsedRequestHeader, name = ''): number {
+  const countBytes = apiVersion >= servedApi.api.flexibleFrom ? 1 : 4;
+  return countBytes + (name === '' ? TOPIC_ID_BYTES : measureString(name));
+}
+
+/** Version 7 adds the session, and 15 removes the replica id. Undefined for unknown layouts. */
+function findFetchTopicsPosition(apiVersion: number): number | undefined {
+  if (apiVersion < 4 || apiVersion > 18) return undefined;
+  if (apiVersion < 7) return 17;
+  return apiVersion < 15 ? 25 : 21;
+}
