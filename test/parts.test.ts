@@ -32,6 +32,14 @@ describe('the parts of the package', function () {
     }
   });
 
+  it("keep the clients' halves of the codecs out of the startup", () => {
+    const filesWithCodec = files.filter((file) =>
+      readFileSync(join(PARTS, file), 'utf8').includes('function readProduceResponse('),
+    );
+    expect(filesWithCodec).to.have.length(1);
+    expect(filesWithCodec.filter(isRead)).to.deep.equal([]);
+  });
+
   it('contain the code that the library and the command share only once', () => {
     for (const name of ['Broker', 'Partition', 'Reader', 'Settings']) expect(filesWith(name), name).to.have.length(1);
     expect(filesWith('Broker').filter(isRead)).to.have.length(1);

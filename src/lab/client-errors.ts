@@ -19,7 +19,7 @@ import type { Requester } from '../wire/requester.ts';
 import type { Clock } from '../world/clock.ts';
 import { getConnectionActivity } from './client-notes.ts';
 import type { Struct } from './decoding.ts';
-import { isInterBrokerRequest } from './faults/fetches.ts';
+import { isInterBrokerRequest } from './inter-broker-request.ts';
 import { GROUP_KEY_TYPE, TRANSACTION_KEY_TYPE } from '../wire/special-values.ts';
 
 /**

@@ -56,7 +56,11 @@ export function buildRunReport(directories: RunDirectories): RunReport {
     const brokerList = formatTruncatedList(unfinishedBrokers, MAX_LISTED_BROKERS);
     gaps.add(`${countText} killed or blocked; nothing is known of ${brokerList}`);
   }
-  return { harms: findings.harms, gaps: [...gaps, ...findings.gaps], review: mergeReviews(reviews) };
+  return {
+    harms: findings.harms,
+    gaps: [...gaps, ...findings.gaps],
+    review: mergeReviews(reviews),
+  };
 }
 
 function listMissingSources({ runBrokers, fixtures }: RunDirectories): string[] {

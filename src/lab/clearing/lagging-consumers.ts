@@ -15,7 +15,7 @@ import { EARLIEST_TIMESTAMP, LATEST_TIMESTAMP } from '../../wire/list-offsets-ti
 import type { Request } from '../../wire/message-types.ts';
 import type { RunningBroker } from '../broker-access.ts';
 import { decodeRequestBody, withReplacedRequestBody } from '../decoding.ts';
-import { isInterBrokerRequest } from '../faults/fetches.ts';
+import { isInterBrokerRequest } from '../inter-broker-request.ts';
 import { annotateErrorSource } from '../requests/request-notes.ts';
 import { NO_EPOCH } from '../../wire/special-values.ts';
 

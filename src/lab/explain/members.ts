@@ -12,7 +12,7 @@ import {
 } from '../../client/partition-offsets.ts';
 import { EARLIEST_TIMESTAMP, LATEST_TIMESTAMP } from '../../wire/list-offsets-timestamp.ts';
 import { decodeRequestBody, type Struct } from '../decoding.ts';
-import { isInterBrokerRequest } from '../faults/fetches.ts';
+import { isInterBrokerRequest } from '../inter-broker-request.ts';
 import type { RunningBroker } from '../broker-access.ts';
 import { type Cause, formatNameList } from '../../inspect/explain/cause.ts';
 import type {

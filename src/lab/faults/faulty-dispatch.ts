@@ -15,7 +15,8 @@ import { annotateErrorSource, getRequestAnnotations } from '../requests/request-
 import { getPendingTopicReplacement } from '../snapshots/replacing.ts';
 import { respondWithError, respondWithFakeSuccess } from './error-answers.ts';
 import type { ActiveFault, FaultScope } from './fault.ts';
-import { expandIncrementalFetch, isInterBrokerRequest } from './fetches.ts';
+import { expandIncrementalFetch } from './fetches.ts';
+import { isInterBrokerRequest } from '../inter-broker-request.ts';
 import { matchesClientScope } from './pattern.ts';
 import { canRequestFailWith } from './error-preconditions.ts';
 import {

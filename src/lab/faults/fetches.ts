@@ -2,26 +2,10 @@
 import type { BrokerServices, ConnectionInfo } from '../../api/context.ts';
 import type { ParsedRequestHeader } from '../../wire/header.ts';
 import { decodeRequestBody, type Struct } from '../decoding.ts';
+import { isInterBrokerRequest } from '../inter-broker-request.ts';
 
-const MIN_INTER_BROKER_ADD_PARTITIONS_VERSION = 4;
 /** A broker may send these before it has named its software. */
 const HANDSHAKE_API_PATTERN = /^(?:apiVersions|saslHandshake|saslAuthenticate)$/;
-
-/**
- * Followers and transaction coordinators can send their requests to the same listeners as clients.
- */
-export function isInterBrokerRequest(
-  { servedApi, apiVersion }: ParsedRequestHeader,
-  { replicaId, replicaState }: Struct,
-): boolean {
-  if (servedApi.name === 'addPartitionsToTxn') {
-    return apiVersion >= MIN_INTER_BROKER_ADD_PARTITIONS_VERSION;
-  }
-
-  // Since version 15, a Fetch request has the follower's id in `replicaState`.
-  const nestedReplicaId = Number((replicaState as Struct | undefined)?.['replicaId'] ?? -1);
-  return nestedReplicaId >= 0 || (typeof replicaId === 'number' && replicaId >= 0);
-}
 
 /**
  * Test functions and the schema registry also send requests to other brokers, with the node's id as

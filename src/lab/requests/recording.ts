@@ -4,7 +4,8 @@ import type { ResponseChunks, MutableConnection } from '../../api/dispatching.ts
 import { PLACES } from '../../wire/generated/places.ts';
 import type { ParsedRequestHeader } from '../../wire/header.ts';
 import { decodeRequestBody, type Struct } from '../decoding.ts';
-import { expandIncrementalFetch, isInterBrokerRequest } from '../faults/fetches.ts';
+import { expandIncrementalFetch } from '../faults/fetches.ts';
+import { isInterBrokerRequest } from '../inter-broker-request.ts';
 import { filterMessageResources } from '../faults/message-resources.ts';
 import { RecordedRequest } from './recorded-request.ts';
 

@@ -31,7 +31,7 @@ import { LATEST_TIMESTAMP } from '../../wire/list-offsets-timestamp.ts';
 import type { OffsetFetchRequest } from '../../wire/generated/offset-fetch.ts';
 import type { OffsetForLeaderEpochRequest } from '../../wire/generated/offset-for-leader-epoch.ts';
 import { decodeRequestBody, decodeResponseBody } from '../decoding.ts';
-import { isInterBrokerRequest } from '../faults/fetches.ts';
+import { isInterBrokerRequest } from '../inter-broker-request.ts';
 import { describeGroupOnCoordinator, fetchOffsetsFromCoordinator } from './cluster-groups.ts';
 import { encodeResponseToRequest } from './former-members.ts';
 import { FRANZ_GO_SOFTWARE_NAME } from './former-topic-ids.ts';

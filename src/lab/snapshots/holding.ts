@@ -14,7 +14,8 @@ import { Refusal } from '../../wire/refusal.ts';
 import { yieldToEventLoopFairly } from '../../world/slices.ts';
 import type { RunningBroker } from '../broker-access.ts';
 import { decodeRequestBody } from '../decoding.ts';
-import { isInterBrokerRequest, isClientIdOfOtherBroker } from '../faults/fetches.ts';
+import { isClientIdOfOtherBroker } from '../faults/fetches.ts';
+import { isInterBrokerRequest } from '../inter-broker-request.ts';
 import { createRequestGate } from '../gate.ts';
 import { prepareOldToNewTopicIdMapping } from './former-topic-ids.ts';
 

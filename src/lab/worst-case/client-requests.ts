@@ -8,7 +8,7 @@ import type { Partition } from '../../partition/partition.ts';
 import type { Partitions } from '../../partition/partitions.ts';
 import { ErrorCode } from '../../wire/generated/errors.ts';
 import type { Clock } from '../../world/clock.ts';
-import { isInterBrokerRequest } from '../faults/fetches.ts';
+import { isInterBrokerRequest } from '../inter-broker-request.ts';
 import type { MessageResource } from '../faults/message-resources.ts';
 import { extractRequestedResources } from '../requests/requested-resources.ts';
 import type { DelayedSteps } from './delayed-steps.ts';
