@@ -19,7 +19,7 @@ export const CORRECTIONS: readonly Correction[] = [
     ],
   },
   {
-    ifYou: 'use `BLUMFELD_KAFKA` with a fixture whose options need Blumfeld',
+    ifYou: 'use `BLUMFELD_KAFKA` with `like` for all tests of a fixture',
     wrongResult: 'The fixture skipped all its tests, and the run succeeded although no test had run.',
     tests: [],
   },

@@ -3,7 +3,7 @@
  * BLUMFELD_KAFKA. Its arguments are the id of the calling thread, and the command that would start
  * their broker. Each line of its output is a JSON object: a `notice` for people, the addresses as
  * soon as it is the turn of this fixture, or an `error` with its `code`, `need` (the feature that
- * only Blumfeld has), `settings`, and `allTestsError` (the message if all tests have the option).
+ * only Blumfeld has), `settings`, and `allTestsError` (the message if all tests have `like`).
  */
 import { getErrorMessage } from '../basics/thrown.ts';
 import { SettingsError } from '../config/settings-error.ts';
@@ -13,9 +13,6 @@ import { formatProcessName } from '../world/node-claimant.ts';
 import { parseArguments } from './arguments.ts';
 import { onStdinEnd, onShutdownSignals } from './signals.ts';
 import { START_FLAGS, parseStartOptions } from './start/options.ts';
-
-/** No change of an option would let such tests run on one other Kafka. */
-const ALWAYS_SKIPPED_NEEDS = ['a cluster', 'a second broker at the same time'];
 
 const printJsonLine = (line: object): void =>
   void process.stdout.write(`${JSON.stringify(line)}\n`);
@@ -81,16 +78,15 @@ export async function runFixtureCommand([
   } catch (error) {
     const { code = 'unavailable', need: requiredFeature } =
       error instanceof NeedsBlumfeld ? error : {};
-    const isAboutOption =
-      requiredFeature !== undefined && !ALWAYS_SKIPPED_NEEDS.includes(requiredFeature);
     printJsonLine({
       error: getErrorMessage(error),
       code,
       need: requiredFeature,
       settings: error instanceof NeedsSettings ? error.settings : undefined,
-      allTestsError: isAboutOption
-        ? `all tests of the fixture would be skipped: ${getErrorMessage(error)}`
-        : undefined,
+      allTestsError:
+        requiredFeature === 'the option like'
+          ? `all tests of the fixture would be skipped: ${getErrorMessage(error)}`
+          : undefined,
     });
     return 1;
   }

@@ -108,3 +108,25 @@ def test_the_variable_like_is_an_error_and_a_marker_skips(
     result = pytester.runpytest_subprocess()
     result.assert_outcomes(errors=1, skipped=1)
     result.stdout.fnmatch_lines(["*BLUMFELD_LIKE needs Blumfeld, *; unset one of them"])
+
+
+@pytest.mark.usefixtures("address")
+def test_users_are_an_error_only_for_the_whole_run(pytester: pytest.Pytester) -> None:
+    pytester.makepyfile("""
+        import pytest
+        from blumfeld import Blumfeld
+
+        @pytest.fixture(scope="module")
+        def secured():
+            with Blumfeld(users={"alice": "secret"}) as kafka:
+                yield kafka
+
+        def test_with_own_fixture(secured):
+            pass
+
+        def test_with_configuration(blumfeld):
+            pass
+    """)
+    result = pytester.runpytest_subprocess("-o", "blumfeld_users=alice:secret")
+    result.assert_outcomes(errors=1, skipped=1)
+    result.stdout.fnmatch_lines(["*would skip all tests: *the option users needs Blumfeld*"])

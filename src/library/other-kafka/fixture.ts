@@ -202,6 +202,9 @@ function notifyRunCommand(): void {
 }
 
 function checkOptions(options: BrokerSources, addresses: readonly Address[]): void {
+  // Fixtures fail for this option, so another one that only skips tests must not hide it.
+  if (options.like) throw new NeedsBlumfeld('the option like');
+
   const optionValues: Record<string, unknown> = {
     ...options,
     users: Object.keys(options.users ?? {}).length > 0,

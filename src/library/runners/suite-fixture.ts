@@ -22,7 +22,10 @@ export interface FixtureRules {
    * one. Without this option, they continue with a warning.
    */
   readonly endWaits?: boolean | undefined;
-  /** With BLUMFELD_KAFKA: skips the tests if an option needs Blumfeld, instead of failing them. */
+  /**
+   * With BLUMFELD_KAFKA: whether an option that needs Blumfeld skips the tests, or fails them.
+   * Without this option, they fail for `like` and settings, and with `thread` or `env`.
+   */
   readonly skipOnOtherKafka?: boolean | undefined;
 }
 
@@ -50,6 +53,10 @@ export function splitFixtureRules<Options extends FixtureRules>(options: Options
   const { beforeEach, endWaits, skipOnOtherKafka, ...startOptions } = options;
   return { rules: { beforeEach, endWaits, skipOnOtherKafka }, startOptions };
 }
+
+/** Settings and `like` usually apply to all fixtures, so the run would pass without any test. */
+const isSkippedByDefault = (error: NeedsBlumfeld): boolean =>
+  !('settings' in error) && error.need !== 'the option like';
 
 function validateRules({ beforeEach = 'reset', ...switches }: FixtureRules): void {
   if (!CLEANUP_MODES.includes(beforeEach)) {
@@ -191,7 +198,7 @@ export class SuiteFixture {
         findNeedsBlumfeldError(error);
       if (needsBlumfeldError === undefined) throw error;
 
-      if (this.#rules.skipOnOtherKafka === true || needsBlumfeldError.need === 'a cluster') {
+      if (this.#rules.skipOnOtherKafka ?? isSkippedByDefault(needsBlumfeldError)) {
         this.skipError = needsBlumfeldError;
         return;
       }

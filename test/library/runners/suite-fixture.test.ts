@@ -130,15 +130,33 @@ describe('the fixture of a suite', () => {
       expect(status).to.equal(endWaits ? 'rejected' : 'fulfilled');
     });
 
-  it('skips all its tests on another Kafka only if it is told to', async () => {
-    const open = () => Promise.reject(new NeedsBlumfeld('the option tls'));
+  it('fails for like on another Kafka, unless it is told to skip', async () => {
+    const open = () => Promise.reject(new NeedsBlumfeld('the option like'));
     const error = await errorOf(new SuiteFixture(open, {}).start());
     expect(error.message).to.include('set skipOnOtherKafka');
     expect(findNeedsBlumfeldError(error)).to.equal(undefined);
 
     fixture = new SuiteFixture(open, { skipOnOtherKafka: true });
     await fixture.start();
-    expect(fixture.skipError?.need).to.equal('the option tls');
+    expect(fixture.skipError?.need).to.equal('the option like');
+  });
+
+  it('skips for other options on another Kafka, unless it has its own thread', async () => {
+    await using server = await startServer();
+    const start = (thread: boolean): Promise<void> => {
+      useBroker({ tls: 'auto', thread });
+      return fixture.start();
+    };
+
+    process.env['BLUMFELD_KAFKA'] = server.bootstrapServers;
+    try {
+      await start(false);
+      expect(fixture.skipError?.need).to.equal('the option tls');
+      await fixture.stop();
+      expect((await errorOf(start(true))).message).to.include('set skipOnOtherKafka');
+    } finally {
+      delete process.env['BLUMFELD_KAFKA'];
+    }
   });
 
   it('names a use before the start, and a wrong option', () => {

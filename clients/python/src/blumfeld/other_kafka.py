@@ -40,7 +40,7 @@ class NeedsBlumfeldError(SkipTest):
     code = NEEDS_BLUMFELD
     #: The settings that the Kafka lacks, each with the message for a setting of all tests.
     _settings: Mapping[str, str] = {}
-    #: The message if the option that needs Blumfeld is one of all tests.
+    #: The message if the option `like` is one of all tests.
     _all_tests_error: str | None = None
 
 

@@ -42,7 +42,9 @@ class OtherKafkaPlugin:
         markers = list(request.node.iter_markers("blumfeld")) if is_ours else []
         configured_options = {name for name in ("like", "users") if request.config.getini(f"blumfeld_{name}")}
         marker_options = {name for marker in markers for name in marker.kwargs}
-        if error._all_tests_error is not None and (not is_ours or configured_options - marker_options):
+        if fixturedef.argname in ("blumfeld", "blumfeld_session") and configured_options - marker_options:
+            self._failures[error] = f"pytest's configuration would skip all tests: {error}"
+        elif error._all_tests_error is not None and not is_ours:
             self._failures[error] = error._all_tests_error
 
         of_test = {name for marker in markers for name in marker.kwargs.get("settings", {})}

@@ -54,18 +54,8 @@ class OtherKafkaTest {
     }
 
     @Test
-    void skipsEachTestOfACluster() {
-        run(0, 2, WithCluster.class);
-    }
-
-    @Test
-    void anOptionOfAllTestsIsAnError() {
-        SummaryGeneratingListener listener = new SummaryGeneratingListener();
-        launch(listener, WithUser.class);
-
-        String message =
-                listener.getSummary().getFailures().get(0).getException().getMessage();
-        assertTrue(message.contains("the option users needs Blumfeld"), message);
+    void skipsEachTestWhoseOptionsNeedBlumfeld() {
+        run(0, 3, WithUser.class, WithCluster.class);
     }
 
     abstract static class Base {

@@ -8,7 +8,6 @@ import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
-@OnlyWithBlumfeld
 class SecurityTest {
     @RegisterExtension
     static Blumfeld kafka = Blumfeld.broker()
