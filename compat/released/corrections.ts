@@ -23,4 +23,29 @@ export const CORRECTIONS: readonly Correction[] = [
     wrongResult: 'The fixture skipped all its tests, and the run succeeded although no test had run.',
     tests: [],
   },
+  {
+    ifYou: "give a topic of the profile options in pytest's marker",
+    wrongResult: "The marker dropped the profile's config, so a record without a key passed in a compacted topic.",
+    tests: [],
+  },
+  {
+    ifYou: 'inject faults or advance the clock in a JUnit class with a set-up, an extension or `resetBeforeEach`',
+    wrongResult: 'The faults and the time of one test reached the next one.',
+    tests: [],
+  },
+  {
+    ifYou: 'prepare data in a static initializer, or in a JUnit class with only nested tests',
+    wrongResult: 'Only the first test had the data.',
+    tests: [],
+  },
+  {
+    ifYou: 'leave a wait running in a failed test',
+    wrongResult: "The wait could return the next test's record.",
+    tests: [],
+  },
+  {
+    ifYou: 'read `races[].suspicion` in a report',
+    wrongResult: 'A race counted as likely although the client had retried and lost nothing.',
+    tests: [],
+  },
 ];
