@@ -79,4 +79,5 @@ export interface ClientConnection extends MutableConnection {
   readonly openedAtMs: number;
   /** The remaining time for which a quota mutes the connection. */
   readonly remainingThrottleMs: number;
+  endThrottling(): void;
 }

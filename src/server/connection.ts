@@ -394,6 +394,15 @@ export class ClientConnection implements SaslSessionConnection {
     return isThrottled ? Math.max(0, this.#mutedUntilMs - this.#options.clock.monotonic()) : 0;
   }
 
+  endThrottling(): void {
+    if (this.remainingThrottleMs === 0) return;
+
+    this.#muteTimer?.cancel();
+    this.#muteTimer = undefined;
+    this.#mutedUntilMs = 0;
+    this.#processRequests();
+  }
+
   mute(durationMs: number): void {
     const { clock } = this.#options;
     const untilMs = clock.monotonic() + durationMs;

@@ -206,7 +206,17 @@ export class NodeSnapshots implements SnapshotNode {
 
   constructor(broker: BrokerAccess, undo: () => Promise<void>) {
     this.#broker = broker;
-    this.undo = undo;
+    this.undo = async () => {
+      await undo();
+      this.#clearQuotaUsage();
+    };
+  }
+
+  /** Otherwise a test would be throttled for what earlier tests have sent. */
+  #clearQuotaUsage(): void {
+    const runningBroker = this.#broker.getRunningBroker();
+    runningBroker.services.quotas.clearUsage();
+    for (const connection of runningBroker.listConnections()) connection.endThrottling();
   }
 
   get #services() {
@@ -282,6 +292,7 @@ export class NodeSnapshots implements SnapshotNode {
 
   async resume({ groups, producers, schemas, isReset }: PreResetClientState): Promise<void> {
     this.#formerGroups = groups;
+    this.#clearQuotaUsage();
     await restoreTransactionalProducers(this.#services, producers, this.#waitUntil);
 
     const writeSchemas = isReset === true ? this.#broker.writeProfileSchemas : undefined;

@@ -35,6 +35,10 @@ export class ClientQuotas {
     this.mutation = new MutationQuota(noLimits, controllerWindows);
   }
 
+  clearUsage(): void {
+    for (const quota of [this.produce, this.fetch, this.request, this.mutation]) quota.clearUsage();
+  }
+
   /** Replaces the limits. Usage measured so far still counts. */
   configure(quotas: ReadonlyMap<string, ClientQuotaImage>): void {
     this.produce.limits = new QuotaLimits(quotas.values(), 'producer_byte_rate');

@@ -43,6 +43,10 @@ export class QuotaMeterRegistry<Meter> {
     return newEntry.meter;
   }
 
+  clear(): void {
+    this.#metersByUser.clear();
+  }
+
   get size(): number {
     let size = 0;
     for (const metersByClientId of this.#metersByUser.values()) size += metersByClientId.size;

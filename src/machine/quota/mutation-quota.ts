@@ -18,6 +18,10 @@ export class MutationQuota {
     this.#meters = new QuotaMeterRegistry(() => new TokenBucket(windows));
   }
 
+  clearUsage(): void {
+    this.#meters.clear();
+  }
+
   /** The quota for one request. `now` is called on every change. */
   createRequestQuota(
     client: QuotaClient,

@@ -46,6 +46,10 @@ export class RateQuota {
     this.#meters.getOrCreate(quotaEntity, nowMs).record(value, nowMs);
   }
 
+  clearUsage(): void {
+    this.#meters.clear();
+  }
+
   /** The largest burst after a long idle time that does not throttle the client. */
   getMaxBurst(client: QuotaClient): number {
     if (this.limits.isEmpty) return Number.POSITIVE_INFINITY;
