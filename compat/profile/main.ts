@@ -4,6 +4,7 @@
  */
 import { mkdtempSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { isDeepStrictEqual } from 'node:util';
 import { groupBy } from '../../src/basics/grouped-by.ts';
 import { runCommand } from '../../test/support/child-broker.ts';
 import { Chance } from '../apache-kafka/differential/stream/chance.ts';
@@ -12,6 +13,7 @@ import { loginFile, PLAIN_MODULE } from '../apache-kafka/secured-directory.ts';
 import { Checks } from '../checks.ts';
 import { ADMIN, APPLICATION, PREFIXES, randomCluster, USERS } from './random-cluster.ts';
 import { administer, startRealCluster } from './real-cluster.ts';
+import { createGroups, GROUP_IDS, listRefusals, needsUnreportedRight, type RefusedRequest } from './rights.ts';
 import { Side } from './side.ts';
 import { isOfApplication, play, randomSteps, type Step } from './steps.ts';
 
@@ -26,23 +28,36 @@ type Members = Readonly<Record<string, unknown>>;
 type ProfileJson = Members & Partial<Record<'settings' | 'topics' | 'unknown', Members>>;
 type Answers = ReadonlyMap<Step, readonly string[]>;
 
+interface Login {
+  readonly user: string;
+  readonly profile: ProfileJson;
+  readonly refusals: readonly RefusedRequest[];
+}
+
 /** The members in which the profile of a Blumfeld may differ from the one with which it has started. */
 const ACCEPTED = [
   // A single broker keeps one replica.
   { path: /^(?:brokers|topics\..*\.replicationFactor)$/, applies: (side: Side) => side.servers.length < cluster.brokers },
   // `blumfeld cluster` has a dedicated controller, whose settings no broker shows.
   { path: /^unknown\.controllers$/, applies: (side: Side) => side.servers.length > 1 },
-  // These releases show that such a setting is set, and Blumfeld does not. The gap then has another text.
+  // These releases show that such a setting is set, and Blumfeld does not. The gaps then differ.
+  { path: /^unknown\.acls\.uncovered$/, applies: () => release !== '4.4' },
   { path: /^unknown\.settings\.(?:super\.users|allow\.everyone\..*)$/, applies: () => release !== '4.4' },
 ];
 
 const checkNone = (name: string, faults: readonly string[]): void =>
   checks.check(name, faults.length === 0 ? undefined : faults.join('\n'));
 
-async function profileOf({ servers }: Side, user: string, folder: string): Promise<ProfileJson> {
-  const login = loginFile(folder, user, 'PLAIN', `${PLAIN_MODULE} username="${user}" password="${PASSWORD}"`);
-  const { code, stdout, stderr } = await runCommand(['profile', '--bootstrap-server', servers.join(), '--command-config', login])
-    .ended;
+async function profileOf({ servers }: Side, user: string, folder: string, flags: readonly string[] = []): Promise<ProfileJson> {
+  const login = loginFile(folder, encodeURIComponent(user), 'PLAIN', `${PLAIN_MODULE} username="${user}" password="${PASSWORD}"`);
+  const { code, stdout, stderr } = await runCommand([
+    'profile',
+    '--bootstrap-server',
+    servers.join(),
+    '--command-config',
+    login,
+    ...flags,
+  ]).ended;
   if (code !== 0) throw new Error(`blumfeld profile ended with ${code}: ${stderr}`);
   return JSON.parse(stdout) as ProfileJson;
 }
@@ -104,11 +119,20 @@ async function observeApacheKafka(folder: string) {
   const side = new Side(running.servers);
   try {
     await administer(cluster, await side.open());
+    await createGroups(cluster, side);
     const whole = await profileOf(side, ADMIN, folder);
     const partial = await profileOf(side, APPLICATION, folder);
+    const logins: Login[] = [];
+    const groupFlags = GROUP_IDS.flatMap((groupId) => ['--group', groupId]);
+    for (const user of USERS.filter((name) => name !== ADMIN))
+      logins.push({
+        user,
+        profile: await profileOf(side, user, folder, groupFlags),
+        refusals: await listRefusals(cluster, side, user),
+      });
     const answers = new Map<Step, readonly string[]>();
     for (const step of steps) answers.set(step, await play(step, cluster, side));
-    return { whole, partial, answers };
+    return { whole, partial, logins, answers };
   } finally {
     side.close();
     await running.end();
@@ -118,6 +142,10 @@ async function observeApacheKafka(folder: string) {
 async function compareWhole(read: ProfileJson, answers: Answers, folder: string): Promise<void> {
   const unnamed = Object.keys(cluster.hidden).filter((name) => read.unknown?.[`settings.${name}`] === undefined);
   checkNone('the profile names the hidden settings as gaps', unnamed);
+  if (Number(release) >= 4.1) {
+    const hasGroupConfig = new Map(leavesOf(read)).get('groups.configured.configs.share.auto.offset.reset') === 'earliest';
+    checks.check("the profile has a group's config", hasGroupConfig ? undefined : 'it is missing');
+  }
   const profile = { ...read, settings: { ...read.settings, ...cluster.hidden } };
   for (const command of cluster.brokers > 1 ? ['start', 'cluster'] : ['start'])
     await withBlumfeld(command, profile, folder, async (side) => {
@@ -136,6 +164,33 @@ async function compareWhole(read: ProfileJson, answers: Answers, folder: string)
     });
 }
 
+/** The steps look for leaders and coordinators as the administrator. */
+const withSuperUser = (profile: ProfileJson): ProfileJson => ({
+  ...profile,
+  settings: { ...profile.settings, 'super.users': `User:${ADMIN}` },
+});
+
+const subtract = <T>(items: readonly T[], removedItems: readonly T[]): T[] =>
+  items.filter((item) => !removedItems.some((removedItem) => isDeepStrictEqual(item, removedItem)));
+
+async function compareRights({ user, profile, refusals }: Login, folder: string): Promise<void> {
+  const hasAcls = profile['acls'] !== undefined;
+  await withBlumfeld('start', withSuperUser(profile), folder, async (side) => {
+    // The login's own rights apply under any name.
+    const actualRefusals = await listRefusals(cluster, side, hasAcls ? user : APPLICATION);
+    const extraRefusals = subtract(actualRefusals, refusals);
+    const wrongRefusals = extraRefusals.filter((refusal) => hasAcls || !needsUnreportedRight(refusal, refusals));
+    console.log(
+      `-- ${user}: ${extraRefusals.length - wrongRefusals.length} more refusals, for rights that the cluster does not report`,
+    );
+
+    checkNone(`the ${hasAcls ? 'ACLs' : 'rights'} that ${user} has read give its ${refusals.length} authorization errors`, [
+      ...subtract(refusals, actualRefusals).map((refusal) => `only Apache Kafka: ${JSON.stringify(refusal)}`),
+      ...wrongRefusals.map((refusal) => `only Blumfeld: ${JSON.stringify(refusal)}`),
+    ]);
+  });
+}
+
 async function comparePartial(profile: ProfileJson, answers: Answers, folder: string): Promise<void> {
   const missing = cluster.topics.filter(({ name }) => name.startsWith(PREFIXES[0]) && profile.topics?.[name] === undefined);
   checkNone(
@@ -143,19 +198,19 @@ async function comparePartial(profile: ProfileJson, answers: Answers, folder: st
     missing.map(({ name }) => name),
   );
   const own = new Map([...answers].filter(([step]) => isOfApplication(step)));
-  const log = await withBlumfeld('start', profile, folder, async (side) => {
+  const log = await withBlumfeld('start', withSuperUser(profile), folder, async (side) => {
     const differences = own.size === 0 ? ['there is no such step; raise STEPS'] : await answerDifferences(own, side);
     checkNone(`it gives the same answers to the application's ${own.size} batches`, differences);
   });
   checks.check(
     'the start says that its ACLs are unknown',
-    log.includes('rights are NOT checked') ? undefined : `the log is: ${log}`,
+    log.includes('not imitated: acls: the login lacks DESCRIBE') ? undefined : `the log is: ${log}`,
   );
 }
 
 console.log(`-- SEED=${SEED}: ${cluster.settings.map(({ name, value }) => `${name}=${value}`).join(' ')}`);
 await checks.inFolder('the comparison', async (folder) => {
-  const { whole, partial, answers } = await observeApacheKafka(folder);
+  const { whole, partial, logins, answers } = await observeApacheKafka(folder);
   const lines = [...answers.values()].flat();
   const codes = groupBy(
     lines.flatMap((line) => /: ([A-Z_]+)$/.exec(line)?.[1] ?? []),
@@ -164,5 +219,6 @@ await checks.inFolder('the comparison', async (folder) => {
   console.log(`-- ${lines.length} answers: ${Array.from(codes, ([code, { length }]) => `${length} ${code}`).join(', ')}`);
   await compareWhole(whole, answers, folder);
   await comparePartial(partial, answers, folder);
+  for (const login of logins) await compareRights(login, folder);
 });
 checks.end();

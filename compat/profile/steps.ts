@@ -252,7 +252,7 @@ export function randomSteps({ topics }: RandomCluster, count: number, chance: Ch
 
 /** Whether the answers depend only on what the application's own login can read. */
 export const isOfApplication = ({ act, user, topic }: Step): boolean =>
-  act === produce && user === APPLICATION && topic.startsWith(PREFIXES[0]);
+  act === produce && user === APPLICATION && topic.startsWith(`${PREFIXES[0]}topic`);
 
 /** Returns one line for each answer. */
 export async function play(step: Step, cluster: RandomCluster, side: Side): Promise<readonly string[]> {

@@ -118,6 +118,7 @@ export async function composeBroker(options: ComposeBrokerOptions): Promise<Runn
     loggers,
     world.files,
     hasZooKeeper,
+    options.profile?.loadedProfile.restrictAuthorizer,
   );
 
   const hasPeers = isBrokerOnly(settings) || configuredListeners.controllerListeners.length > 0;

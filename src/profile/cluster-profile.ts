@@ -1,23 +1,32 @@
 /**
- * Reads the profile of any Kafka cluster. It sends only ApiVersions, Metadata without automatic
- * creation, DescribeConfigs, DescribeAcls and DescribeClientQuotas. They go one after the other,
- * because a service may close the connection at one of them.
+ * Reads the profile of any Kafka cluster. It sends only requests that list or describe, and
+ * Metadata without automatic creation. They go one after the other, because a service may close the
+ * connection at one of them.
  */
 import type { Kafka } from '../client/kafka.ts';
 import type { SchemaRegistry } from '../registry/client/schema-registry.ts';
 import { compileRe2Pattern } from '../wire/re2-pattern.ts';
 import { Refusal } from '../wire/refusal.ts';
+import { ANONYMOUS_PRINCIPAL } from '../wire/principal.ts';
+import { isNamePrefix } from './login-rights.ts';
 import type { Profile } from './profile.ts';
 import { readAllBrokerConfigs, deriveProfileSettings } from './reading/brokers.ts';
 import type { ReasonByUnreadablePart } from './reading/gaps.ts';
+import { readGroupConfigs } from './reading/groups.ts';
 import { type ReleaseCapabilities, detectKafkaRelease } from './reading/release.ts';
-import { readAcls, readQuotas } from './reading/rights.ts';
-import { readSchemas, parseSubjectTopic } from './reading/schemas.ts';
-import { readTopics } from './reading/topics.ts';
+import { readAclsOrRights, readQuotas } from './reading/rights.ts';
+import {
+  readSchemas,
+  parseSubjectTopic,
+  removeValidationWithoutSchemas,
+} from './reading/schemas.ts';
+import { isTopicSelected, readTopics } from './reading/topics.ts';
 
 export interface ProfileSelection {
   /** Without a pattern, only the topics and subjects of `expectedProfile` are read. */
   readonly topicPattern: string | undefined;
+  /** Groups that are read even if the cluster does not list them. */
+  readonly groupIds?: readonly string[];
   readonly expectedProfile?: Profile;
   readonly registry?: SchemaRegistry | undefined;
 }
@@ -26,6 +35,8 @@ export interface ProfileSource {
   readonly kafka: Kafka;
   /** Whether the client logs in with AWS IAM. */
   readonly usesAwsIam: boolean;
+  /** Undefined if the client logs in without a name, as with a certificate or a token. */
+  readonly username?: string | undefined;
   readonly getReleaseCapabilities: (release: string) => ReleaseCapabilities;
 }
 
@@ -37,8 +48,8 @@ const MIN_METADATA_VERSION = 4;
  * a gap.
  */
 export async function readClusterProfile(
-  { kafka, usesAwsIam, getReleaseCapabilities }: ProfileSource,
-  { topicPattern, expectedProfile, registry }: ProfileSelection,
+  { kafka, usesAwsIam, username = ANONYMOUS_PRINCIPAL.name, getReleaseCapabilities }: ProfileSource,
+  { topicPattern, expectedProfile, groupIds = [], registry }: ProfileSelection,
 ): Promise<Profile> {
   if (!(await kafka.supportsApi('metadata', MIN_METADATA_VERSION))) {
     // 'conflict' means that the cluster responds, but does not allow the operation.
@@ -51,16 +62,36 @@ export async function readClusterProfile(
   // The parts of the profile that could not be read, each with the reason.
   const gaps: ReasonByUnreadablePart = new Map();
   const { release, features } = await detectKafkaRelease(kafka, getReleaseCapabilities, gaps);
-  const { topics, inheritedSettings, brokerCount } = await readTopics(
+  const topicSelection = {
+    matches: matchesTopicPattern,
+    expectedTopics: new Set(expectedProfile?.topics.keys()),
+  };
+  const { topics, topicRights, inheritedSettings, brokerCount } = await readTopics(
     kafka,
-    { matches: matchesTopicPattern, expectedTopics: new Set(expectedProfile?.topics.keys()) },
+    topicSelection,
     release,
     gaps,
   );
 
   const configs = await readAllBrokerConfigs(kafka, gaps);
   const settings = deriveProfileSettings(configs, inheritedSettings, release, gaps);
-  const acls = await readAcls(kafka, configs, usesAwsIam, gaps);
+
+  const namedGroupIds = [
+    ...groupIds,
+    ...(expectedProfile?.groups?.keys() ?? []),
+    ...[...(expectedProfile?.rights?.groups.keys() ?? [])].filter((name) => !isNamePrefix(name)),
+  ];
+  const accessContext = {
+    brokers: configs,
+    usesAwsIam,
+    principal: `User:${username}`,
+    topicRights,
+    isTopicSelected: (name: string) => isTopicSelected(name, topicSelection),
+    namedGroupIds,
+    expectedProfile,
+  };
+  const { acls, rights } = await readAclsOrRights(kafka, accessContext, settings, gaps);
+  const groups = await readGroupConfigs(kafka, namedGroupIds, release, gaps);
   const quotas = await readQuotas(kafka, gaps);
 
   // A cluster that has gone away meanwhile must not look like one that refuses requests.
@@ -72,6 +103,7 @@ export async function readClusterProfile(
     return topic === undefined ? pattern !== undefined : matchesTopicPattern(topic);
   };
   const schemas = registry && (await readSchemas(registry, isSubjectSelected, gaps));
+  removeValidationWithoutSchemas(topics, schemas, expectedProfile, gaps);
 
   return {
     release: release.name,
@@ -80,7 +112,9 @@ export async function readClusterProfile(
     settings,
     topicPattern,
     topics,
+    groups,
     acls,
+    rights,
     quotas,
     schemas,
     unknown: gaps,

@@ -8,12 +8,14 @@ import { compareStrings } from '../basics/compare-texts.ts';
 import { tryParseJsonObjectOrArray } from '../basics/json.ts';
 import { normalizeTimeSettingsToMs } from '../config/millisecond-settings.ts';
 import { parseJson, printJson } from '../registry/formats/json-text.ts';
-import type {
-  Profile,
-  ProfileQuota,
-  ProfileSubject,
-  ProfileTopic,
-  ProfileSchemaVersion,
+import type { OperationName } from './login-rights.ts';
+import {
+  ALLOW_WITHOUT_ACL_SETTING,
+  type Profile,
+  type ProfileQuota,
+  type ProfileSubject,
+  type ProfileTopic,
+  type ProfileSchemaVersion,
 } from './profile.ts';
 import { formatInlineJson } from './profile-text.ts';
 import { NO_RESPONSE_REASON } from './reading/gaps.ts';
@@ -74,6 +76,17 @@ export function diffProfiles(file: Profile, cluster: Profile): ProfileDifference
     comparison.notCompared.set('settings', NOW_READABLE_REASON);
   }
   for (const [name, value] of normalizeTimeSettingsToMs(file.settings)) {
+    // The value was filled in by hand, and the cluster's one is only inferred.
+    if (
+      name === ALLOW_WITHOUT_ACL_SETTING &&
+      file.unknown.has(`settings.${name}`) &&
+      cluster.settings.has(name)
+    ) {
+      if (value !== cluster.settings.get(name)) {
+        comparison.notCompared.set(`settings.${name}`, NOW_READABLE_REASON);
+      }
+      continue;
+    }
     compareIfSetInFile(comparison, `settings.${name}`, value, cluster.settings.get(name));
   }
 
@@ -82,7 +95,9 @@ export function diffProfiles(file: Profile, cluster: Profile): ProfileDifference
     compareTopic(comparison, `topics.${name}`, fileValue, clusterValue);
   }
 
+  compareGroups(comparison);
   compareAcls(comparison);
+  compareRights(comparison);
   compareQuotas(comparison);
   compareSchemas(comparison);
 
@@ -240,6 +255,87 @@ function compareAcls(comparison: Comparison): void {
       toPresenceMarker(fileValue),
       toPresenceMarker(clusterValue),
     );
+  }
+}
+
+/** Only the names in the file are compared, because groups come and go. */
+function compareRights(comparison: Comparison): void {
+  const { file, cluster, notCompared } = comparison;
+  if (cluster.rights === undefined) {
+    if (file.rights !== undefined) compareValues(comparison, 'rights', 'present', undefined);
+    return;
+  }
+
+  // A file with ACLs may be an administrator's, who sees more topics than this login.
+  if (file.rights === undefined && !file.unknown.has('acls')) return;
+
+  for (const name of file.topics.keys()) {
+    if (cluster.rights.topics.get(name)?.length !== 0) continue;
+    notCompared.delete(`topics.${name}`);
+    if (!file.rights?.topics.has(name)) {
+      compareValues(comparison, `topics.${name}`, 'present', 'hidden from the login');
+    }
+  }
+
+  if (file.rights === undefined) {
+    notCompared.set('rights', NOW_READABLE_REASON);
+    return;
+  }
+
+  const formatOperations = (operations: readonly OperationName[] | undefined) =>
+    operations && (operations.join(' ') || 'none');
+  compareIfSetInFile(
+    comparison,
+    'rights.cluster',
+    formatOperations(file.rights.cluster),
+    formatOperations(cluster.rights.cluster),
+  );
+
+  for (const member of ['topics', 'groups'] as const) {
+    if (skipIfUnknown(comparison, `rights.${member}`, true)) continue;
+    for (const [name, operations] of file.rights[member]) {
+      compareIfSetInFile(
+        comparison,
+        `rights.${member}.${name}`,
+        formatOperations(operations),
+        formatOperations(cluster.rights[member].get(name)),
+      );
+    }
+  }
+}
+
+function compareGroups(comparison: Comparison): void {
+  const { file, cluster, coversWholeCluster } = comparison;
+  if (file.groups === undefined) {
+    if (coversWholeCluster && (cluster.groups?.size ?? 0) > 0) {
+      comparison.notCompared.set('groups', NOW_READABLE_REASON);
+    }
+    return;
+  }
+  if (skipIfUnknown(comparison, 'groups', true)) return;
+
+  for (const [groupId, fileGroup, clusterGroup] of pairByName(
+    file.groups,
+    cluster.groups,
+    coversWholeCluster,
+  )) {
+    const path = `groups.${groupId}.configs`;
+    if (skipIfUnknown(comparison, path, fileGroup !== undefined)) continue;
+    if (
+      fileGroup === undefined &&
+      file.unknown.has('groups.others') &&
+      !file.rights?.groups.has(groupId)
+    ) {
+      comparison.notCompared.set(path, NOW_READABLE_REASON);
+      continue;
+    }
+
+    for (const [name, fileValue, clusterValue] of pairByName(
+      fileGroup?.configs,
+      clusterGroup?.configs,
+    )) {
+      compareValues(comparison, `${path}.${name}`, fileValue, clusterValue);
+    }
   }
 }
 

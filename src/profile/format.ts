@@ -21,8 +21,14 @@ import {
   findTopicNameError,
   unifyCollisionChars,
 } from '../wire/topic-name.ts';
+import {
+  type LoginRights,
+  REPORTED_OPERATIONS,
+  type ReportedResourceType,
+} from './login-rights.ts';
 import type {
   Profile,
+  ProfileGroup,
   ProfileQuota,
   ProfileSchemas,
   ProfileSubject,
@@ -31,6 +37,7 @@ import type {
 } from './profile.ts';
 import {
   type ConfigDefinitionsByName,
+  PROFILE_GROUP_CONFIGS,
   PROFILE_SETTINGS,
   PROFILE_TOPIC_CONFIGS,
   findProfileValueProblem,
@@ -186,6 +193,45 @@ export const ACL_SHAPE = withValidation(
       ? `write "${CLUSTER_RESOURCE_NAME}" as the resourceName of the cluster`
       : undefined,
 );
+
+/** Lists get the form in which brokers report them, so that they can be compared. */
+function createOperationsShape(resourceType: ReportedResourceType) {
+  const validNames = REPORTED_OPERATIONS[resourceType];
+  return withConversion(createListShape(createEnumShape(['ALL', ...validNames])), (names) => {
+    const impliesDescribe = names.some((name) =>
+      ['READ', 'WRITE', 'DELETE', 'ALTER'].includes(name),
+    );
+    return validNames.filter(
+      (name) =>
+        names.includes(name) || names.includes('ALL') || (name === 'DESCRIBE' && impliesDescribe),
+    );
+  });
+}
+
+const RIGHTS_SHAPE = createObjectShape<LoginRights>({
+  cluster: toOptionalShape(
+    'The allowed operations on the cluster.',
+    createOperationsShape('CLUSTER'),
+  ),
+  topics: withDefault(
+    'The allowed operations by name, or by a prefix with * at its end. Other topics are refused, unless they exist.',
+    createMapShape(NAME_SHAPE, createOperationsShape('TOPIC')),
+    new Map(),
+  ),
+  groups: withDefault(
+    'The allowed operations by name, or by a prefix with * at its end. Other groups are not checked.',
+    createMapShape(NAME_SHAPE, createOperationsShape('GROUP')),
+    new Map(),
+  ),
+});
+
+const GROUP_SHAPE = createObjectShape<ProfileGroup>({
+  configs: withDefault(
+    'The configs that are set for the group itself.',
+    createConfigsShape(PROFILE_GROUP_CONFIGS),
+    new Map(),
+  ),
+});
 
 const ENTITY_NAME_SHAPE = createUnionShape(
   (json) => json === null,
@@ -353,10 +399,15 @@ const ROOT_OBJECT_SHAPE = createObjectShape<
     STRING_SHAPE,
   ),
   topics: withDefault('The topics by name.', TOPICS_SHAPE, new Map()),
+  groups: toOptionalShape(
+    'The groups that have configs, by name.',
+    createMapShape(NAME_SHAPE, GROUP_SHAPE),
+  ),
   acls: toOptionalShape(
-    'The ACLs. Without this member, rights are not checked. An empty list allows nothing.',
+    'The ACLs. Without acls and rights, everything is allowed. An empty list allows nothing.',
     createListShape(ACL_SHAPE),
   ),
+  rights: toOptionalShape('What all clients may do, if there are no acls.', RIGHTS_SHAPE),
   quotas: withDefault('The quotas of clients.', QUOTAS_SHAPE, []),
   schemas: toOptionalShape('The contents of the schema registry.', SCHEMAS_SHAPE),
   unknown: withDefault(

@@ -14,6 +14,8 @@ export const MAX_PROFILE_BYTES = MAX_PROFILE_MIB * 1024 * 1024;
 
 const JSON_SYNTAX_OPTIONS = { allowsComments: true, allowsTrailingCommas: true };
 const MAX_MESSAGE_PART_LENGTH = 600;
+const HEAD_LENGTH = 256 * 1024;
+const RELEASE_LIKE_NAME_PATTERN = /(?:^|[\\/])(?:kafka\W?)?v?(\d+\.\d+)[^\\/]*(?<!\.json)$/i;
 
 export interface ProfileFile {
   readonly profile: Profile;
@@ -30,7 +32,11 @@ export function readProfile(file: string, files: Files): ProfileFile {
   try {
     if ((files.stat(file)?.size ?? 0) <= MAX_PROFILE_BYTES) bytes = files.readFile(file);
   } catch (error) {
-    throw new SettingsError(`the profile ${file} cannot be read: ${getErrorMessage(error)}`);
+    const release = RELEASE_LIKE_NAME_PATTERN.exec(file)?.[1];
+    const advice = release === undefined ? '' : `; if you mean a release, write kafka:${release}`;
+    throw new SettingsError(
+      `the profile ${file} cannot be read: ${getErrorMessage(error)}${advice}`,
+    );
   }
 
   if (bytes !== undefined && bytes.length <= MAX_PROFILE_BYTES) return parseProfile(bytes, file);
@@ -48,6 +54,12 @@ export function parseProfile(bytes: Buffer, file: string): ProfileFile {
   try {
     text = decodeTextFileStrictly(bytes).replaceAll(/\r\n?/g, '\n');
     if (text.trim() === '') throw new Error('the file is empty; write it with blumfeld profile');
+
+    const wrongHead = text.length > HEAD_LENGTH ? findErrorInHead(text) : undefined;
+    if (wrongHead !== undefined) {
+      text = wrongHead.text;
+      throw wrongHead.error;
+    }
 
     let duplicatePath: JsonPath | undefined;
     const json = parseJson(text, {
@@ -68,6 +80,42 @@ export function parseProfile(bytes: Buffer, file: string): ProfileFile {
 
     const { problem, line, column } = error;
     throw createProfileError(`${file}:${line}:${column}`, [], `this is not JSON: ${problem}`);
+  }
+}
+
+/**
+ * Validates the beginning of a long text. Parsing takes many times the size of a file in memory,
+ * which a file that is no profile should not cost.
+ */
+function findErrorInHead(wholeText: string): { text: string; error: WrongValue } | undefined {
+  let cutPath: JsonPath = [];
+  let cutPosition = 0;
+  const onMember = (path: JsonPath, position: number): void => {
+    // The end of the head may have cut a comment, which then looks like an item.
+    if (wholeText[position] === '/') return;
+    cutPath = path;
+    cutPosition = position;
+  };
+  try {
+    parseJson(wholeText.slice(0, HEAD_LENGTH), { ...JSON_SYNTAX_OPTIONS, onMember });
+  } catch (error) {
+    if (!(error instanceof JsonSyntaxError)) throw error;
+  }
+  if (cutPath.length === 0) return undefined;
+
+  const closingBrackets = cutPath.map((segment) => (typeof segment === 'number' ? ']' : '}'));
+  const text = wholeText.slice(0, cutPosition) + closingBrackets.reverse().join('');
+  try {
+    PROFILE_SHAPE.read(parseJson(text, JSON_SYNTAX_OPTIONS), []);
+    return undefined;
+  } catch (error) {
+    if (!(error instanceof WrongValue)) throw error;
+
+    // Only items of lists have required members, which the cut may have removed.
+    const isCutItem =
+      typeof error.path.at(-1) === 'number' &&
+      error.path.every((segment, depth) => segment === cutPath[depth]);
+    return isCutItem ? undefined : { text, error };
   }
 }
 

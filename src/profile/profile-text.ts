@@ -6,6 +6,12 @@ import type { Profile } from './profile.ts';
 /** The items of a list, each printed already. */
 class FormattedLines extends Set<string> {}
 
+/** Names that are printed in one line, even if there are none. */
+class InlineList extends Set<string> {}
+
+const toInlineLists = (lists: ReadonlyMap<string, readonly string[]>) =>
+  new Map(Array.from(lists, ([name, items]) => [name, new InlineList(items)]));
+
 export function formatProfile({
   release,
   features,
@@ -13,7 +19,9 @@ export function formatProfile({
   settings,
   topicPattern,
   topics,
+  groups,
   acls,
+  rights,
   quotas,
   schemas,
   unknown: gaps,
@@ -29,7 +37,14 @@ export function formatProfile({
     settings,
     topicPattern,
     topics,
+    // An empty object tells `--check` that the configs of groups were read.
+    groups: groups?.size === 0 ? {} : groups,
     acls: acls && toSortedLines(acls),
+    rights: rights && {
+      cluster: rights.cluster && new InlineList(rights.cluster),
+      topics: toInlineLists(rights.topics),
+      groups: toInlineLists(rights.groups),
+    },
     quotas: quotas.length === 0 ? undefined : toSortedLines(quotas),
     schemas,
   };
@@ -74,6 +89,7 @@ function formatMultilineJson(value: unknown, indent: string): string {
     return `${lineStart}${body}\n${indent}`;
   };
 
+  if (value instanceof InlineList) return `[${[...value].map(formatInlineJson).join(', ')}]`;
   if (value instanceof FormattedLines) return `[${formatBlock([...value])}]`;
   return Array.isArray(value)
     ? `[${formatBlock(value.map(formatNested))}]`

@@ -5,6 +5,13 @@ import { groupBy } from '../basics/grouped-by.ts';
 import { formatTruncatedList } from '../basics/shortened.ts';
 import type { NewSchema } from '../registry/client/schema-registry.ts';
 import type { CompatibilityLevel } from '../registry/entities.ts';
+import { SCHEMAS_TOPIC } from '../wire/topic-name.ts';
+import { type LoginRights, UNCHECKED_RIGHTS_NOTE } from './login-rights.ts';
+
+export const ALLOW_WITHOUT_ACL_SETTING = 'allow.everyone.if.no.acl.found';
+
+/** With this gap, resources without any ACL are open, unless the setting is filled in. */
+export const UNCOVERED_RESOURCES_GAP = 'acls.uncovered';
 
 export interface Profile {
   /** As `--like` takes it. */
@@ -22,6 +29,10 @@ export interface Profile {
   readonly topics: ReadonlyMap<string, ProfileTopic>;
   /** Undefined if the cluster has no authorizer, or if `unknown` has `acls`. */
   readonly acls?: readonly AclWithEnumNames[] | undefined;
+  /** They apply to all clients, unless there are `acls`. */
+  readonly rights?: LoginRights | undefined;
+  /** The groups that have configs of their own. Undefined if they were not read. */
+  readonly groups?: ReadonlyMap<string, ProfileGroup> | undefined;
   readonly quotas: readonly ProfileQuota[];
   readonly schemas?: ProfileSchemas | undefined;
   /**
@@ -36,6 +47,10 @@ export interface ProfileTopic {
   readonly partitions?: number | undefined;
   readonly replicationFactor?: number | undefined;
   /** The topic's own configs, with the names that the release has. */
+  readonly configs: ReadonlyMap<string, string>;
+}
+
+export interface ProfileGroup {
   readonly configs: ReadonlyMap<string, string>;
 }
 
@@ -68,7 +83,35 @@ export function findMissingProfileParts({
 }: Profile): ReadonlyMap<string, string> {
   const filledPaths = new Set([...settings.keys()].map((name) => `settings.${name}`));
   if (acls !== undefined) filledPaths.add('acls');
+  if (settings.has(ALLOW_WITHOUT_ACL_SETTING)) filledPaths.add(UNCOVERED_RESOURCES_GAP);
   return new Map([...gaps].filter(([path]) => !filledPaths.has(path)));
+}
+
+/** A file that was written by hand and names no topic says nothing about topics. */
+export const lacksTopic = ({ topics, topicPattern }: Profile, name: string): boolean =>
+  (topics.size > 0 || topicPattern !== undefined) && !topics.has(name) && name !== SCHEMAS_TOPIC;
+
+export const getEnforcedRights = ({ acls, rights }: Profile): LoginRights | undefined =>
+  acls === undefined ? rights : undefined;
+
+const RIGHTS_GAP_PATTERN = /^(?:acls|rights|authorizer|topics$|settings\.(?:super|allow)\.)/;
+const CONFIGS_GAP_PATTERN = /^(?:settings|quotas|groups\.others)$|\.configs$/;
+
+/** An application's login leaves many gaps, which get three lines: rights, configs and the rest. */
+export function summarizeProfileGaps(profile: Profile): string[] {
+  const gaps = findMissingProfileParts(profile);
+  const hasRights = getEnforcedRights(profile) !== undefined;
+  if (!hasRights && !gaps.has('settings')) return formatMissingProfileParts(gaps);
+
+  const gapsByKind = groupBy(gaps, ([path]) => {
+    if (RIGHTS_GAP_PATTERN.test(path)) return 'rights';
+    return CONFIGS_GAP_PATTERN.test(path) ? 'configs' : 'other';
+  });
+  return (['rights', 'configs', 'other'] as const).flatMap((kind) => {
+    const texts = formatMissingProfileParts(new Map(gapsByKind.get(kind)));
+    if (kind === 'rights' && hasRights) texts.push(UNCHECKED_RIGHTS_NOTE);
+    return texts.length === 0 ? [] : texts.join(' | ');
+  });
 }
 
 const MAX_LISTED_NAMES = 5;

@@ -4,7 +4,12 @@
  */
 import { withLegacyMinSegmentBytes } from '../config/small-segments.ts';
 import { parseConfigValue } from '../config/value.ts';
-import { BROKER_CONFIGS, type ConfigFact, TOPIC_CONFIGS } from '../wire/generated/configs.ts';
+import {
+  BROKER_CONFIGS,
+  type ConfigFact,
+  GROUP_CONFIGS,
+  TOPIC_CONFIGS,
+} from '../wire/generated/configs.ts';
 import {
   OLDER_BROKER_CONFIGS,
   OLDER_TOPIC_CONFIGS,
@@ -144,6 +149,8 @@ export const PROFILE_SETTINGS = indexByName([
 export const PROFILE_TOPIC_CONFIGS = indexByName(
   mergeReleaseDefinitions(TOPIC_CONFIGS, OLDER_TOPIC_CONFIGS),
 );
+
+export const PROFILE_GROUP_CONFIGS = indexByName(GROUP_CONFIGS);
 
 /** Returns why a profile cannot have this value. */
 export function findProfileValueProblem(definition: ConfigFact, text: string): string | undefined {

@@ -84,11 +84,19 @@ export const createNumberShape = (
   },
 });
 
+const normalizeEnumName = (name: string): string => name.replaceAll(/[_-]/g, '').toUpperCase();
+
+const toToolSpelling = (name: string): string =>
+  name.toLowerCase().replaceAll(/(?:^|_)(.)/g, (_match, letter: string) => letter.toUpperCase());
+
+/** Also accepts the spelling of Kafka's tools, such as `DescribeConfigs` for `DESCRIBE_CONFIGS`. */
 export const createEnumShape = <Name extends string>(names: readonly Name[]): JsonShape<Name> => ({
-  schema: { enum: names },
+  schema: { enum: [...names, ...names.map(toToolSpelling)] },
   read(json, path) {
     const text = STRING_SHAPE.read(json, path);
-    const name = names.find((candidate) => candidate === text);
+    const name =
+      names.find((candidate) => candidate === text) ??
+      names.find((candidate) => normalizeEnumName(candidate) === normalizeEnumName(text));
     if (name !== undefined) return name;
 
     const quotedText = truncateText(text, MAX_QUOTED_LENGTH);

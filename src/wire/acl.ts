@@ -97,6 +97,8 @@ export interface AuthorizationDenial {
   readonly apiName: string | undefined;
   /** The DENY that has matched. Undefined if an ALLOW is missing. */
   readonly matchedDenyAcl?: Acl | undefined;
+  /** Set if the rights in a profile have refused the client, instead of ACLs. */
+  readonly profileReason?: { readonly evidence: string; readonly remedy: string } | undefined;
 }
 
 /** The name of an id, as Kafka spells it in messages. */

@@ -5,6 +5,7 @@ import { join } from 'node:path';
 import { expect } from 'chai';
 import { createAcl } from '../../src/admin/acls.ts';
 import { changeQuota } from '../../src/admin/quotas.ts';
+import { APIS_WITH_ALL_VERSIONS } from '../../src/api/older/codecs.ts';
 import { parseOlderRelease } from '../../src/api/older/release.ts';
 import { Broker } from '../../src/library/broker.ts';
 import { loadClientConfig, createKafkaClient } from '../../src/cli/client/client-config.ts';
@@ -21,6 +22,7 @@ import type { SchemaRegistry } from '../../src/registry/client/schema-registry.t
 import { ConfigResourceType, ConfigSource } from '../../src/wire/config-resource.ts';
 import type { ApiName } from '../../src/wire/generated/apis.ts';
 import { runClient } from '../support/client-command.ts';
+import { withClient } from '../support/profiles.ts';
 
 const PASSWORD = 'a-secret-word';
 const ALL = { topicPattern: '.*' };
@@ -112,7 +114,7 @@ describe('blumfeld profile', function () {
 
   async function expectToStart(profile: Profile): Promise<void> {
     const like = saved('like.json', formatProfile(profile));
-    const settings = profile.acls === undefined ? {} : { 'super.users': 'User:ANONYMOUS' };
+    const settings = (profile.acls ?? profile.rights) === undefined ? {} : { 'super.users': 'User:ANONYMOUS' };
     const copy = await Broker.start({ port: 0, like, settings, logLevel: 'error' });
     others.push(copy);
     const found = await fetchProfileWithNewClient(loadClientConfig({ servers: copy.bootstrapServers, file: undefined }, {}), ALL);
@@ -150,8 +152,17 @@ describe('blumfeld profile', function () {
     const { topics, settings, acls, unknown } = parsed(stdout);
     expect([code, [...topics.keys()], topics.get('orders'), acls]).to.deep.equal([0, ['orders', 'prices'], ORDERS, undefined]);
     expect(Object.fromEntries(settings)).to.include({ 'message.max.bytes': '500000', 'log.retention.ms': '7200000' });
-    expect([...unknown.keys()]).to.deep.equal(['acls', 'policies', 'quotas', 'settings', 'topics', 'topics.prices.configs']);
+    expect([...unknown.keys()]).to.deep.equal([
+      'acls',
+      'groups.others',
+      'policies',
+      'quotas',
+      'settings',
+      'topics',
+      'topics.prices.configs',
+    ]);
     expect(unknown.get('acls')).to.equal('the login lacks DESCRIBE on the cluster');
+    expect(stderr.trim().split('\n')).to.have.length(3);
     for (const [what, why] of unknown) expect(stderr).to.include(what).and.include(why);
     await expectToStart(parsed(stdout));
   });
@@ -166,7 +177,17 @@ describe('blumfeld profile', function () {
     ]);
     const recorded = await broker.requests({ clientId: 'of-reader' });
     const apis = new Set(recorded.map(({ api }) => api).filter((api) => !api.startsWith('Sasl')));
-    expect([...apis]).to.have.members(['ApiVersions', 'Metadata', 'DescribeConfigs', 'DescribeAcls', 'DescribeClientQuotas']);
+    expect([...apis]).to.have.members([
+      'ApiVersions',
+      'Metadata',
+      'DescribeConfigs',
+      'DescribeAcls',
+      'DescribeClientQuotas',
+      'DescribeCluster',
+      'ListGroups',
+      'DescribeGroups',
+      'ListConfigResources',
+    ]);
     for (const { request } of recorded.filter(({ api }) => api === 'Metadata'))
       expect(request).to.include({ allowAutoTopicCreation: false });
   });
@@ -292,8 +313,11 @@ describe('blumfeld profile', function () {
       });
       others.push(older);
       const config = loadClientConfig({ servers: older.bootstrapServers, file: undefined }, {});
+      const client = createKafkaClient({ ...config, apis: APIS_WITH_ALL_VERSIONS });
+      await createAcl(ACL, client).finally(() => client.close());
+
       const profile = await fetchProfileWithNewClient(config, ALL);
-      expect([profile.release, profile.topics.get('orders'), profile.acls]).to.deep.equal([like, ORDERS, []]);
+      expect([profile.release, profile.topics.get('orders'), profile.acls]).to.deep.equal([like, ORDERS, [ACL]]);
       expect([...profile.unknown.keys()].filter((what) => what !== 'quotas')).to.have.members([
         ...parsed(readFileSync(whole)).unknown.keys(),
       ]);
@@ -354,9 +378,9 @@ describe('blumfeld profile', function () {
     const profile = await rewritten(vendor);
     await expectToStart(profile);
     const { settings, acls, unknown } = profile;
-    expect([settings.get('num.partitions'), acls?.length]).to.deep.equal(['8', 3]);
+    expect([settings.get('num.partitions'), acls]).to.deep.equal(['8', undefined]);
     expect(unknown).to.include.keys(
-      'authorizer',
+      'acls',
       'controllers',
       'settings.create.topic.policy.class.name',
       'settings.fetch.max.bytes',
@@ -365,6 +389,43 @@ describe('blumfeld profile', function () {
     );
     const empty = await rewritten({ ...vendor, describeAcls: (answer) => ({ ...answer, resources: [] }) });
     expect([empty.acls, empty.unknown.has('acls')]).to.deep.equal([undefined, true]);
+  });
+
+  it('does not take a setting that is set and hidden for false', async () => {
+    const hidden = withConfigs(ConfigResourceType.BROKER, () => ({
+      'super.users': null,
+      'allow.everyone.if.no.acl.found': null,
+    }));
+    const profile = await rewritten(hidden);
+    const listOpenTopics = async (settings: Profile['settings']) => {
+      await using copy = await Broker.start({
+        port: 0,
+        like: saved('like.json', formatProfile({ ...profile, settings })),
+        logLevel: 'error',
+      });
+      const { topics } = await withClient(copy, (kafka) => kafka.sendToAnyBroker('metadata', { topics: null }));
+      return topics.map(({ name }) => name);
+    };
+    expect(await listOpenTopics(profile.settings)).to.deep.equal(['salaries']);
+    expect(await listOpenTopics(new Map([['allow.everyone.if.no.acl.found', 'false']]))).to.deep.equal([]);
+
+    const withoutAcls: Rewrites = { describeAcls: (response) => ({ ...response, resources: [] }) };
+    const unset = withConfigs(ConfigResourceType.BROKER, () => ({ 'super.users': null }));
+    expect((await rewritten({ ...hidden, ...withoutAcls })).acls).to.equal(undefined);
+    expect((await rewritten({ ...unset, ...withoutAcls })).acls).to.deep.equal([]);
+  });
+
+  it('switches schema validation on only for topics whose schemas were read', async () => {
+    const configs = { 'confluent.key.schema.validation': 'true', 'confluent.value.schema.validation': 'true' };
+    await using validating = await Broker.start({ port: 0, topics: { orders: { configs } } });
+    const config = loadClientConfig({ servers: validating.bootstrapServers, file: undefined }, {});
+
+    const withoutSchemas = await fetchProfileWithNewClient(config, ALL);
+    expect(withoutSchemas.topics.get('orders')?.configs.size).to.equal(0);
+    expect(withoutSchemas.unknown).to.include.keys('topics.orders.configs.confluent.value.schema.validation');
+
+    const withSchemas = await fetchProfileWithNewClient(config, { ...ALL, registry });
+    expect(withSchemas.topics.get('orders')?.configs).to.have.keys('confluent.value.schema.validation');
   });
 
   it("does not take ACLs for the rights of Amazon MSK's IAM login", async () => {

@@ -86,7 +86,7 @@ describe('the file of a profile', () => {
     ['{"settings":{"log.dirs":"x"}}', '1:14: settings.log.dirs: a profile has only settings that clients notice'],
     ['{"acls":null}', '1:2: acls: write a list, not null'],
     [`{"acls":[\n {${acl}}]}`, '2:2: acls[0]: add resourceType and operation'],
-    ['{"acls":[{"operation":"Read"}]}', '1:11: acls[0].operation: "Read" is not valid; did you mean READ?'],
+    ['{"acls":[{"operation":"REED"}]}', '1:11: acls[0].operation: "REED" is not valid; did you mean READ?'],
     ['{"acls":[{"principal":"a"}]}', '1:11: acls[0].principal: write a principal such as "User:billing", not "a"'],
   ] as const)
     it(`is refused, also by the JSON Schema, at ${message}`, () => {
@@ -118,6 +118,31 @@ describe('the file of a profile', () => {
     ],
   ] as const)
     it(`is refused with p.json:${message}`, () => expect(() => parsed(text)).to.throw(SettingsError, `p.json:${message}`));
+
+  it("may spell names as Kafka's tools do", () => {
+    const text = `{"acls":[{${acl},"resourceType":"TransactionalId","operation":"Write","permissionType":"Deny"}]}`;
+    expect(parsed(text).acls?.[0]).to.include({ resourceType: 'TRANSACTIONAL_ID', operation: 'WRITE', permissionType: 'DENY' });
+    expect(fitsSchema(JSON.parse(text))).to.equal(true);
+  });
+
+  for (const [opening, closing, message] of [
+    ['[', ']', '1:1: write an object, not a list'],
+    ['{"data":{"rows":[', ']}}', '1:2: data: this name is unknown'],
+    ['{"topics":[', ']}', '1:2: topics: write an object, not a list'],
+    ['{"acls":[', ']}', '1:11: acls[0].id: this name is unknown'],
+  ])
+    it(
+      `is refused by its beginning if 54 MB follow ${opening}`,
+      withinCpuTime(3000, () => {
+        expect(() => parsed(`${opening}${'{"id":1},'.repeat(6e6)}${closing}`)).to.throw(SettingsError, `p.json:${message}`);
+      }),
+    );
+
+  it('is accepted wherever the check of its beginning cuts it', () => {
+    const rest = `"acls":[/* first */{${acl},"resourceType":"TOPIC","operation":"READ"}],"quotas":[{"values":{},"user":"a"}]}`;
+    for (let length = 0; length < rest.length; length++)
+      expect(parsed('{'.padEnd(256 * 1024 - length) + rest).acls).to.have.length(1);
+  });
 
   it('can set no path, listener, URL, class or secret', () => {
     const unsafe = BROKER_CONFIGS.filter(

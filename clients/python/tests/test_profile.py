@@ -16,6 +16,7 @@ def test_the_fixture_returns_to_the_profile_and_shows_its_gaps(
     tests = """
         import pytest
 
+        @pytest.mark.blumfeld(topics={"refunds": 1, "audit": 1})
         def test_deletes(blumfeld):
             blumfeld.delete_topic("orders")
 
@@ -27,4 +28,5 @@ def test_the_fixture_returns_to_the_profile_and_shows_its_gaps(
     monkeypatch.chdir(pytester.mkdir("elsewhere"))
     result = pytester.runpytest_subprocess("-p", "no:cacheprovider", *flags, file)
     result.assert_outcomes(passed=2)
+    result.stdout.fnmatch_lines(["Blumfeld: markers create topics that the profile lacks: audit, refunds; *"])
     result.stdout.fnmatch_lines(["Blumfeld: profile *production.json: not imitated: quotas: the cluster hides them"])

@@ -6,13 +6,20 @@ import type { OlderRelease } from '../../api/context.ts';
 import { toCurrentReleaseConfigs } from '../../api/older/configs.ts';
 import type { ImitatedBrokers } from '../../config/reader.ts';
 import { listSynonymNames } from '../../config/sources.ts';
-import type { Profile } from '../../profile/profile.ts';
+import {
+  ALLOW_WITHOUT_ACL_SETTING,
+  findMissingProfileParts,
+  getEnforcedRights,
+  type Profile,
+  UNCOVERED_RESOURCES_GAP,
+} from '../../profile/profile.ts';
 import { type ProfileFile, readProfile } from '../../profile/profile-file.ts';
 import type { Files } from '../../world/files.ts';
 import { NodeFiles } from '../../world/node-files.ts';
 import type { TopicToCreate } from '../settings/environment.ts';
 import type { SettingsSource } from '../settings/settings.ts';
 import { createImitatedBrokers } from './replicas.ts';
+import { type AuthorizerRestriction, createRightsRestriction } from './rights-authorizer.ts';
 import type { SchemaImport } from './schemas.ts';
 import { RELEASE } from '../../wire/generated/release.ts';
 import { SCHEMAS_TOPIC } from '../../wire/topic-name.ts';
@@ -28,6 +35,8 @@ export interface LoadedProfile extends ProfileFile {
   readonly release: OlderRelease | undefined;
   readonly brokers: ImitatedBrokers;
   readonly schemas: SchemaImport | undefined;
+  /** Set if clients get the rights of the profile's login. */
+  readonly restrictAuthorizer: AuthorizerRestriction | undefined;
   /** The profile's settings, except those that the other sources set, even in another unit. */
   getSettingsNotOverridden(otherSources: readonly SettingsSource[]): SettingsSource;
   /** The profile's topics and the given ones, whose counts and configs take precedence. */
@@ -61,12 +70,14 @@ export async function loadProfile(
     schemas = await prepareSchemaImport(profile.schemas, profileFile);
   }
 
+  const rights = getEnforcedRights(profile);
   return {
     ...profileFile,
     file,
     release,
     brokers,
     schemas,
+    restrictAuthorizer: rights && createRightsRestriction(rights, profile.topics, file),
     getSettingsNotOverridden: (otherSources) => ({
       origin: file,
       values: getSettingsNotOverridden({ ...profile, settings }, otherSources),
@@ -91,11 +102,21 @@ async function resolveProfileRelease({
 }
 
 function getSettingsNotOverridden(
-  { settings, acls }: Profile,
+  profile: Profile,
   otherSources: readonly SettingsSource[],
 ): ReadonlyMap<string, string> {
-  const values = new Map(settings);
-  if (acls !== undefined) values.set('authorizer.class.name', STANDARD_AUTHORIZER_CLASS);
+  const values = new Map(profile.settings);
+  const hasRights = getEnforcedRights(profile) !== undefined;
+  if (hasRights || profile.acls !== undefined) {
+    values.set('authorizer.class.name', STANDARD_AUTHORIZER_CLASS);
+  }
+  if (hasRights || findMissingProfileParts(profile).has(UNCOVERED_RESOURCES_GAP)) {
+    values.set(ALLOW_WITHOUT_ACL_SETTING, 'true');
+  }
+  // A misspelt name must not become a topic only because the cluster hides this setting.
+  if (hasRights && !values.has('auto.create.topics.enable')) {
+    values.set('auto.create.topics.enable', 'false');
+  }
 
   for (const source of otherSources) {
     for (const name of [...source.values.keys()].flatMap(listSynonymNames)) values.delete(name);

@@ -1,4 +1,4 @@
-/** Compares the ACLs, quotas and dynamic broker configs of the metadata with those of a profile. */
+/** Compares the ACLs, quotas and dynamic configs of the metadata with those of a profile. */
 import { toNumericAcl } from '../../admin/acls.ts';
 import { toQuotaEntityComponents } from '../../admin/quotas.ts';
 import type { BrokerServices } from '../../api/context.ts';
@@ -70,6 +70,22 @@ export function buildProfileAdminRecords(
       if (expectedValue !== value.value) {
         differences.push(
           `${entityText} has ${value.key}=${value.value}, not ${expectedValue ?? 'unlimited'}`,
+        );
+      }
+      return expectedValue === undefined
+        ? []
+        : [{ kind, value: { ...value, value: expectedValue } }];
+    }
+
+    if (
+      kind === 'ConfigRecord' &&
+      value.resourceType === ConfigResourceType.GROUP &&
+      profile.groups !== undefined
+    ) {
+      const expectedValue = profile.groups.get(value.resourceName)?.configs.get(value.name);
+      if (expectedValue !== value.value) {
+        differences.push(
+          `group ${value.resourceName} has ${value.name}=${value.value}, not ${expectedValue ?? 'the default'}`,
         );
       }
       return expectedValue === undefined

@@ -13,7 +13,11 @@ import { createInProcessClient, type LocalBroker } from '../../lab/own-broker.ts
 import { KRAFT_VERSION_FEATURE } from '../../machine/metadata/features.ts';
 import { buildQuotaKey } from '../../machine/metadata/image.ts';
 import { MAX_RECORDS_PER_OPERATION } from '../../machine/metadata/operation-errors.ts';
-import { formatMissingProfileParts, findMissingProfileParts } from '../../profile/profile.ts';
+import {
+  formatMissingProfileParts,
+  lacksTopic,
+  summarizeProfileGaps,
+} from '../../profile/profile.ts';
 import { ConfigResourceType } from '../../wire/config-resource.ts';
 import { ErrorCode } from '../../wire/generated/errors.ts';
 import type { MetadataRecordDraft } from '../../wire/metadata-record.ts';
@@ -26,6 +30,7 @@ import {
   findMissingAcls,
   findMissingQuotas,
 } from './profile-differences.ts';
+import { createGroupConfigs } from './group-configs.ts';
 import type { LoadedProfile } from './imitation.ts';
 import {
   throwIfControllerUnavailable,
@@ -75,6 +80,11 @@ export async function applyProfile(
     createAclsAndQuotas(loadedProfile, localBroker),
   );
 
+  const groupGaps = new Map<string, string>();
+  await retryDuringOutage(services, 'group configs', () =>
+    createGroupConfigs(loadedProfile.profile, localBroker, groupGaps),
+  );
+
   const { records, differences } = buildProfileAdminRecords(loadedProfile.profile, services);
   const state = {
     initialAdminRecords: records,
@@ -107,7 +117,7 @@ export async function applyProfile(
     ...(schemaDifferences ?? []),
   ];
   const log = services.loggers.getLogger('kafka.server.BrokerServer');
-  for (const message of generateWarnings(options, services, allDifferences)) {
+  for (const message of generateWarnings(options, services, allDifferences, groupGaps)) {
     log.warn(`profile ${loadedProfile.file}: ${message}`);
   }
 
@@ -115,20 +125,29 @@ export async function applyProfile(
 }
 
 function* generateWarnings(
-  { loadedProfile, clusterBrokerCount }: ApplyProfileOptions,
+  { loadedProfile, topics, clusterBrokerCount }: ApplyProfileOptions,
   { image, settings }: BrokerServices,
   differences: readonly string[],
+  groupGaps: ReadonlyMap<string, string>,
 ): Iterable<string> {
   const { profile, release, brokers, schemas } = loadedProfile;
   // A profile describes a cluster to imitate. Its gaps are what it could not capture.
-  for (const line of formatMissingProfileParts(findMissingProfileParts(profile))) {
+  for (const line of summarizeProfileGaps(profile)) {
     yield `not imitated: ${line}`;
   }
   for (const feature of release?.ignoredFeatures ?? []) {
     yield `not imitated: ${release?.name} cannot have ${feature}`;
   }
-  for (const line of formatMissingProfileParts(new Map(findAlteredConfigs(loadedProfile)))) {
+  for (const line of formatMissingProfileParts(
+    new Map([...findAlteredConfigs(loadedProfile), ...groupGaps]),
+  )) {
     yield `not imitated: ${line}`;
+  }
+
+  const extraTopics = topics.map(({ name }) => name).filter((name) => lacksTopic(profile, name));
+  if (extraTopics.length > 0) {
+    const topicList = formatTruncatedList(extraTopics, MAX_LISTED_DIFFERENCES);
+    yield `the options create topics that the profile lacks: ${topicList}; create them in your cluster, and write the profile again`;
   }
 
   yield* generateAclWarnings(profile, settings);

@@ -13,6 +13,7 @@ import {
 } from '../../security/authorizer.ts';
 import type { Files } from '../../world/files.ts';
 import type { Logger } from '../../server/logger.ts';
+import type { AuthorizerRestriction } from '../like/rights-authorizer.ts';
 import type { Loggers } from '../loggers.ts';
 import type { DataDirectories } from '../storage/data-directories.ts';
 
@@ -36,6 +37,7 @@ export function createAuthorizerFactory(
   loggers: Loggers,
   files: Files,
   hasZooKeeper: boolean,
+  restrictAuthorizer: AuthorizerRestriction = (authorizer) => authorizer,
 ): AuthorizerFactory {
   const authorizerConfig = readAuthorizerSettings(settings, hasZooKeeper);
   const log = {
@@ -50,6 +52,9 @@ export function createAuthorizerFactory(
     return authorizer;
   };
 
+  const withProfileRights = (authorizer: Authorizer, image: MetadataImage): Authorizer =>
+    restrictAuthorizer(authorizer, { image, superUsers: authorizerConfig.superUsers, log });
+
   const createLiveAuthorizer = (metadata: Metadata, directories: DataDirectories): Authorizer => {
     const { image } = metadata;
     const authorizer = createFromImage(image);
@@ -63,12 +68,12 @@ export function createAuthorizerFactory(
         if (change.kind === 'aclChanged') authorizer.put(change.id, image.acls.get(change.id));
       }
     });
-    return authorizer;
+    return withProfileRights(authorizer, image);
   };
 
   let liveAuthorizer: Authorizer | undefined;
   return {
-    createFromImage,
+    createFromImage: (image) => withProfileRights(createFromImage(image), image),
     getLiveAuthorizer: (metadata, directories) => {
       liveAuthorizer ??= createLiveAuthorizer(metadata, directories);
       return liveAuthorizer;

@@ -5,7 +5,7 @@ import type { AclWithEnumNames } from '../../admin/acls.ts';
 import { formatCountWithNoun } from '../../basics/plural.ts';
 import { formatTruncatedList } from '../../basics/shortened.ts';
 import type { BrokerConfigs } from '../../config/reader.ts';
-import type { Profile } from '../../profile/profile.ts';
+import { getEnforcedRights, type Profile } from '../../profile/profile.ts';
 import { getUncheckedAclWarnings } from '../../lab/report/unchecked-rights.ts';
 import { readAuthorizerSettings } from '../../security/authorizer.ts';
 import { parseJaasModule } from '../../security/jaas.ts';
@@ -20,10 +20,24 @@ const MAX_LISTED_NAMES = 5;
 export function* generateAclWarnings(profile: Profile, settings: BrokerConfigs): Iterable<string> {
   // A profile describes a real cluster that this broker imitates.
   const hasAuthorizer = settings.string('authorizer.class.name') !== '';
+  // The gaps already say what the login's rights leave unchecked.
+  if (hasAuthorizer && getEnforcedRights(profile) !== undefined) return;
   yield* getUncheckedAclWarnings(profile, hasAuthorizer);
 
   const { acls } = profile;
   if (acls === undefined || !hasAuthorizer) return;
+
+  const starredNames = acls
+    .filter(
+      ({ resourceName, patternType }) =>
+        resourceName.includes(WILDCARD) &&
+        (resourceName !== WILDCARD || patternType === 'PREFIXED'),
+    )
+    .map(({ resourceName }) => JSON.stringify(resourceName));
+  if (starredNames.length > 0) {
+    const nameList = formatTruncatedList([...new Set(starredNames)], MAX_LISTED_NAMES);
+    yield `the ACLs for ${nameList} match only names that contain the * itself; for a prefix, leave out the * and set "patternType" to "PREFIXED"`;
+  }
 
   // `true` reads the settings by the rules of a release with ZooKeeper.
   const { superUsers } = readAuthorizerSettings(settings, true);

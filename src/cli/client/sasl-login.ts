@@ -108,13 +108,18 @@ export function createSaslLogin(context: SaslLoginContext): SaslLogin {
 
   const user = { username: requireOption('username'), password: requireOption('password') };
   if (mechanism === 'PLAIN') {
-    return { mechanism, createResponder: () => createPlainResponder(user) };
+    return {
+      mechanism,
+      username: user.username,
+      createResponder: () => createPlainResponder(user),
+    };
   }
 
   const isDelegationToken = options.get('tokenauth')?.toLowerCase() === 'true';
   const generateNonce = (): string => new NodeRandom().bytes(NONCE_BYTES).toString('base64url');
   return {
     mechanism,
+    username: user.username,
     createResponder: () =>
       createScramResponder(
         HASH_BY_SCRAM_MECHANISM[mechanism],

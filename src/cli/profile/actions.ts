@@ -10,7 +10,7 @@ import { type ProfileChange, diffProfiles } from '../../profile/differences.ts';
 import { formatProfileJsonSchema } from '../../profile/format.ts';
 import {
   formatMissingProfileParts,
-  findMissingProfileParts,
+  summarizeProfileGaps,
   type Profile,
 } from '../../profile/profile.ts';
 import { MAX_PROFILE_BYTES, MAX_PROFILE_MIB, readProfile } from '../../profile/profile-file.ts';
@@ -38,6 +38,7 @@ export async function fetchProfileWithNewClient(
       {
         kafka,
         usesAwsIam: config.login?.usesAwsIam === true,
+        username: config.login?.username,
         getReleaseCapabilities: parseOlderRelease,
       },
       selection,
@@ -68,7 +69,7 @@ export async function printProfile(
     warn(`no topic matches ${selection.topicPattern} with its whole name`);
   }
   // Gaps are the parts of the cluster that the profile could not capture.
-  for (const line of formatMissingProfileParts(findMissingProfileParts(profile))) {
+  for (const line of summarizeProfileGaps(profile)) {
     warn(`unknown: ${line}`);
   }
 }

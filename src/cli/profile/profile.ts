@@ -5,7 +5,7 @@
 import { findPatternError } from '../../wire/re2-pattern.ts';
 import { defineClientCommand } from '../client/command.ts';
 import { createRegistryFromFlags, REGISTRY_FLAGS } from '../client/registry.ts';
-import { valueFlag, booleanFlag } from '../flags.ts';
+import { valueFlag, booleanFlag, repeatableFlag } from '../flags.ts';
 
 function parseTopicPattern(text: string, flag: string): string {
   const problem = findPatternError(text);
@@ -24,6 +24,10 @@ export const PROFILE_COMMAND = defineClientCommand({
       parse: parseTopicPattern,
       defaultDescription: 'all topics',
     }),
+    group: repeatableFlag(
+      'NAME',
+      "also reads this group's rights and configs if the cluster does not list it",
+    ),
     ...REGISTRY_FLAGS,
     'schema-registry': {
       ...REGISTRY_FLAGS['schema-registry'],
@@ -46,6 +50,10 @@ export const PROFILE_COMMAND = defineClientCommand({
     if (profileFile !== undefined && topicPattern !== undefined) {
       throw new Error('--check uses the topicPattern of its file; remove --topics');
     }
+    if (profileFile !== undefined && values.group.length > 0) {
+      throw new Error('--check uses the groups of its file; remove --group');
+    }
+    if (values.group.includes('')) throw new Error('--group is empty; write the name of a group');
     if (profileFile !== undefined && values['json-schema']) {
       throw new Error('Use either --check or --json-schema');
     }
@@ -55,7 +63,11 @@ export const PROFILE_COMMAND = defineClientCommand({
       const { checkProfile, printJsonSchema, printProfile } = await import('./actions.ts');
       if (values['json-schema']) return printJsonSchema(session);
       return profileFile === undefined
-        ? printProfile(session, { topicPattern: topicPattern ?? '.*', registry })
+        ? printProfile(session, {
+            topicPattern: topicPattern ?? '.*',
+            groupIds: values.group,
+            registry,
+          })
         : checkProfile(session, profileFile, registry);
     };
   },

@@ -17,6 +17,8 @@ type SaslResponder = (challenge: Buffer) => Buffer | undefined;
 
 export interface SaslLogin {
   readonly mechanism: string;
+  /** Only PLAIN and SCRAM have one. */
+  readonly username?: string;
   /**
    * True for Amazon MSK's IAM login, with either mechanism. On MSK, Kafka's ACLs have no effect on
    * such a user.

@@ -183,8 +183,13 @@ export const TOPIC_OPERATIONS = [
       partitions: Type.Optional(Count),
       replicationFactor: Type.Optional(Count),
       configs: Type.Record(Type.String(), Type.String()),
+      isMissing: Type.Optional(
+        Type.Boolean({ description: 'True if the profile describes topics, but not this one' }),
+      ),
     }),
     run: ({ running: { profile }, services: { olderRelease } }, { parameters }) => {
+      const describesTopics =
+        (profile?.topics.size ?? 0) > 0 || profile?.topicPattern !== undefined;
       const topic = profile?.topics.get(parameters.topic);
       const configs = Array.from(topic?.configs ?? [], ([name, value]) => ({ name, value }));
       // The control interface sends the requests of the newest release.
@@ -193,6 +198,7 @@ export const TOPIC_OPERATIONS = [
       );
 
       return {
+        isMissing: (describesTopics && topic === undefined) || undefined,
         partitions: topic?.partitions,
         replicationFactor: topic?.replicationFactor,
         configs: Object.fromEntries(currentConfigs.map(({ name, value }) => [name, value])),

@@ -87,6 +87,7 @@ export function explainDenial(
   const nameSuffix = name === undefined || resourceTypeName === 'cluster' ? '' : ` ${name}`;
   const cause = `${principal} may not ${formatOperationVerb(requiredOperation)} ${resource}${nameSuffix}`;
 
+  if (denial.profileReason !== undefined) return { cause, ...denial.profileReason };
   if (denyingAcl !== undefined) {
     return {
       cause,

@@ -15,6 +15,7 @@ export const CANNOT_IMITATE_REASON = 'Blumfeld cannot imitate this';
 
 const AUTHORIZATION_ERRORS: readonly number[] = [
   ErrorCode.CLUSTER_AUTHORIZATION_FAILED,
+  ErrorCode.GROUP_AUTHORIZATION_FAILED,
   ErrorCode.TOPIC_AUTHORIZATION_FAILED,
 ];
 

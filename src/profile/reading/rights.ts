@@ -1,13 +1,21 @@
 /**
- * Reads the ACLs and quotas of a cluster. ACLs that cannot be read are a gap, and never an empty
- * list.
+ * Reads the ACLs, the login's rights and the quotas of a cluster. ACLs that cannot be read, or that
+ * may not be what decides, are a gap, and never an empty list. The login's rights replace them.
  */
 import { listAcls, type AclWithEnumNames } from '../../admin/acls.ts';
 import { listQuotas } from '../../admin/quotas.ts';
 import type { Kafka } from '../../client/kafka.ts';
+import { ErrorCode } from '../../wire/generated/errors.ts';
+import { getBrokerResponseError, Refusal } from '../../wire/refusal.ts';
 import { ACL_SHAPE, QUOTA_SHAPE } from '../format.ts';
-import type { ProfileQuota } from '../profile.ts';
+import {
+  ALLOW_WITHOUT_ACL_SETTING,
+  type Profile,
+  type ProfileQuota,
+  UNCOVERED_RESOURCES_GAP,
+} from '../profile.ts';
 import { AUTHORIZER_SETTINGS } from '../settings.ts';
+import { type AclEvidence, collectAclEvidence } from './acl-evidence.ts';
 import { type BrokerConfigs, usesNonApacheClass } from './brokers.ts';
 import {
   tryParseWithShape,
@@ -15,6 +23,8 @@ import {
   CANNOT_IMITATE_REASON,
   explainReadError,
 } from './gaps.ts';
+import { withListedGroupIds } from './groups.ts';
+import { buildLoginRights, type ObservedRights, observeOtherRights } from './observed-rights.ts';
 
 const IAM_GAP_REASON =
   "the login uses Amazon MSK's IAM, whose policies replace ACLs and cannot be read";
@@ -22,54 +32,170 @@ const IAM_GAP_REASON =
 const CUSTOM_AUTHORIZER_GAP_REASON =
   "the authorizer is not Apache Kafka's, and may have rules other than ACLs";
 
-export async function readAcls(
+const UNEXPLAINED_GAP_REASON =
+  'the listed ACLs do not explain what the login may do, so its own rights apply';
+
+interface AccessReadingContext {
+  readonly brokers: readonly BrokerConfigs[];
+  readonly usesAwsIam: boolean;
+  readonly principal: string;
+  readonly topicRights: readonly ObservedRights[];
+  readonly isTopicSelected: (topic: string) => boolean;
+  readonly namedGroupIds: readonly string[];
+  /** What this file has is returned in any case, so that it can be compared. */
+  readonly expectedProfile: Profile | undefined;
+}
+
+/** Adds `allow.everyone.if.no.acl.found` to `settings` if the login's rights reveal its value. */
+export async function readAclsOrRights(
   kafka: Kafka,
-  brokers: readonly BrokerConfigs[],
-  usesIam: boolean,
+  context: AccessReadingContext,
+  settings: Map<string, string>,
   gaps: ReasonByUnreadablePart,
-): Promise<AclWithEnumNames[] | undefined> {
-  const describeResult = usesIam
+): Promise<Pick<Profile, 'acls' | 'rights'>> {
+  const { brokers, usesAwsIam, expectedProfile } = context;
+  let isListingRefused = false;
+  const aclsOrGapReason = usesAwsIam
     ? IAM_GAP_REASON
-    : await listAcls(kafka).catch((error: unknown) =>
-        explainReadError(error, 'DESCRIBE on the cluster'),
-      );
-
-  // Another authorizer may keep its rules elsewhere, so its lack of ACLs says nothing about who has
-  // access.
-  const hasCustomAuthorizer = usesNonApacheClass(brokers, 'authorizer.class.name');
-  const aclsOrGapReason =
-    hasCustomAuthorizer && (describeResult ?? []).length === 0
-      ? CUSTOM_AUTHORIZER_GAP_REASON
-      : describeResult;
-  if (aclsOrGapReason === undefined) return undefined;
-
+    : await listAcls(kafka).catch((error: unknown) => {
+        isListingRefused =
+          error instanceof Refusal &&
+          getBrokerResponseError(error)?.errorCode === ErrorCode.CLUSTER_AUTHORIZATION_FAILED;
+        return explainReadError(error, 'DESCRIBE on the cluster');
+      });
+  if (aclsOrGapReason === undefined && !usesNonApacheClass(brokers, AUTHORIZER_CLASS_SETTING)) {
+    return {};
+  }
   gaps.set('topics', 'the cluster lists only those that the login may describe');
-  if (typeof aclsOrGapReason === 'string') {
-    gaps.set('acls', aclsOrGapReason);
-    return undefined;
+
+  // These gaps matter only if the profile gets the login's rights.
+  const rightsGaps: ReasonByUnreadablePart = new Map();
+  const groupIds = await withListedGroupIds(
+    kafka,
+    context.namedGroupIds,
+    'rights.groups.others',
+    rightsGaps,
+  );
+  const observations = [
+    ...context.topicRights,
+    ...(await observeOtherRights(kafka, groupIds, rightsGaps)),
+  ];
+
+  let acls: AclWithEnumNames[] | undefined;
+  if (Array.isArray(aclsOrGapReason)) {
+    // A shape validates a value in a profile file, so this drops ACLs that no profile can hold.
+    const validAcls = aclsOrGapReason.flatMap((acl) => tryParseWithShape(ACL_SHAPE, acl) ?? []);
+    const evidence = collectAclEvidence(validAcls, observations, context.principal);
+
+    if (expectedProfile?.acls !== undefined || areAclsReliable(validAcls, evidence, brokers)) {
+      acls = validAcls;
+      recordAuthorizerSettings(evidence, brokers, settings, gaps);
+      if (acls.length < aclsOrGapReason.length) {
+        gaps.set(
+          'acls.others',
+          'some ACLs have resources or operations that Blumfeld does not know',
+        );
+      }
+    } else {
+      gaps.set('acls', UNEXPLAINED_GAP_REASON);
+    }
+  } else {
+    gaps.set('acls', aclsOrGapReason ?? CUSTOM_AUTHORIZER_GAP_REASON);
+  }
+  if (
+    acls !== undefined &&
+    expectedProfile?.rights === undefined &&
+    !expectedProfile?.unknown.has('acls')
+  ) {
+    return { acls };
   }
 
-  if (hasCustomAuthorizer) {
+  const mayHideTopics = Array.isArray(aclsOrGapReason)
+    ? aclsOrGapReason.length > 0
+    : isListingRefused;
+  for (const [path, reason] of rightsGaps) gaps.set(path, reason);
+
+  const options = {
+    isTopicSelected: context.isTopicSelected,
+    mayHideTopics,
+    canDescribeBrokerConfigs: brokers.length > 0,
+  };
+  return { acls, rights: buildLoginRights(observations, options, gaps) };
+}
+
+const AUTHORIZER_CLASS_SETTING = 'authorizer.class.name';
+
+const isListed = (brokers: readonly BrokerConfigs[], name: string): boolean =>
+  brokers.some((configs) => configs.has(name));
+
+const hasApacheAuthorizer = (brokers: readonly BrokerConfigs[]): boolean =>
+  brokers.some((configs) => configs.get(AUTHORIZER_CLASS_SETTING)) &&
+  !usesNonApacheClass(brokers, AUTHORIZER_CLASS_SETTING);
+
+/** Only some releases list the authorizer's settings that are set. `super.users` shows which. */
+const isAllowWithoutAclUnset = (brokers: readonly BrokerConfigs[]): boolean =>
+  isListed(brokers, 'super.users') && !isListed(brokers, ALLOW_WITHOUT_ACL_SETTING);
+
+function areAclsReliable(
+  acls: readonly AclWithEnumNames[],
+  evidence: AclEvidence,
+  brokers: readonly BrokerConfigs[],
+): boolean {
+  // Apache Kafka's hidden settings concern only super users, and resources without any ACL.
+  if (hasApacheAuthorizer(brokers)) return acls.length > 0 || isAllowWithoutAclUnset(brokers);
+
+  const explainsUncoveredResources =
+    !evidence.wasAllowedWithoutAcl || inferAllowWithoutAcl(evidence) === true;
+  return acls.length > 0 && evidence.explainsCoveredResources && explainsUncoveredResources;
+}
+
+function inferAllowWithoutAcl({
+  wasAllowedWithoutAcl,
+  wasRefusedWithoutAcl,
+  wasRefused,
+}: AclEvidence): boolean | undefined {
+  // A super user is allowed everything with either value.
+  return wasRefused && wasAllowedWithoutAcl !== wasRefusedWithoutAcl
+    ? wasAllowedWithoutAcl
+    : undefined;
+}
+
+function recordAuthorizerSettings(
+  evidence: AclEvidence,
+  brokers: readonly BrokerConfigs[],
+  settings: Map<string, string>,
+  gaps: ReasonByUnreadablePart,
+): void {
+  if (usesNonApacheClass(brokers, AUTHORIZER_CLASS_SETTING)) {
     gaps.set('authorizer', CUSTOM_AUTHORIZER_GAP_REASON);
-  } else if (!brokers.some((configs) => configs.get('authorizer.class.name'))) {
+  } else if (!hasApacheAuthorizer(brokers)) {
     gaps.set('authorizer', "the cluster does not show whether it is Apache Kafka's");
   }
 
-  for (const { name } of AUTHORIZER_SETTINGS) {
-    if (brokers.some((configs) => typeof configs.get(name) === 'string')) continue;
+  const allowsWithoutAcl =
+    settings.get(ALLOW_WITHOUT_ACL_SETTING) ?? inferAllowWithoutAcl(evidence);
+  // The setting would explain the login's rights as well as `super.users` would.
+  const mayHaveAllowedLogin =
+    evidence.explainsCoveredResources &&
+    evidence.wasAllowedWithoutAcl &&
+    !isAllowWithoutAclUnset(brokers);
+  if (allowsWithoutAcl !== undefined) {
+    settings.set(ALLOW_WITHOUT_ACL_SETTING, String(allowsWithoutAcl));
+  } else if (isListed(brokers, ALLOW_WITHOUT_ACL_SETTING) || mayHaveAllowedLogin) {
+    gaps.set(
+      UNCOVERED_RESOURCES_GAP,
+      `resources without any ACL are open to all, until "settings" has ${ALLOW_WITHOUT_ACL_SETTING}`,
+    );
+  }
 
-    const reason = brokers.some((configs) => configs.has(name))
+  for (const { name } of AUTHORIZER_SETTINGS) {
+    if (settings.has(name)) continue;
+
+    const reason = isListed(brokers, name)
       ? 'it is set, but the cluster hides the value;'
       : 'the cluster does not show it; if it is set,';
     gaps.set(`settings.${name}`, `${reason} write it into "settings"`);
   }
-
-  // A shape validates a value in a profile file, so this drops ACLs that no profile can hold.
-  const acls = aclsOrGapReason.flatMap((acl) => tryParseWithShape(ACL_SHAPE, acl) ?? []);
-  if (acls.length < aclsOrGapReason.length) {
-    gaps.set('acls.others', 'some ACLs have resources or operations that Blumfeld does not know');
-  }
-  return acls;
 }
 
 export async function readQuotas(

@@ -6,7 +6,7 @@ import { RegistryRefusal } from '../../registry/client/registry-requests.ts';
 import type { SchemaRegistry } from '../../registry/client/schema-registry.ts';
 import { parseSubject, resolveRelativeSubject } from '../../registry/subject.ts';
 import { COMPATIBILITY_LEVEL_SHAPE, SUBJECT_SHAPE } from '../format.ts';
-import type { ProfileSchemas, ProfileSubject } from '../profile.ts';
+import type { Profile, ProfileSchemas, ProfileSubject, ProfileTopic } from '../profile.ts';
 import { tryParseWithShape, type ReasonByUnreadablePart, CANNOT_IMITATE_REASON } from './gaps.ts';
 
 const MAX_CONCURRENT_SUBJECTS = 8;
@@ -57,6 +57,45 @@ export async function readSchemas(
 
   removeUnresolvedSubjects(subjects, gaps);
   return { compatibility: await readCompatibilityLevel(registry, undefined, gaps), subjects };
+}
+
+/**
+ * Without its schemas, a topic would refuse the ids that the cluster accepts. A config that
+ * `expectedProfile` has stays, so that it can be compared.
+ */
+export function removeValidationWithoutSchemas(
+  topics: Map<string, ProfileTopic>,
+  schemas: ProfileSchemas | undefined,
+  expectedProfile: Profile | undefined,
+  gaps: ReasonByUnreadablePart,
+): void {
+  for (const [name, topic] of topics) {
+    const configs = new Map(topic.configs);
+    for (const part of ['key', 'value']) {
+      const config = `confluent.${part}.schema.validation`;
+      if (
+        configs.get(config) !== 'true' ||
+        expectedProfile?.topics.get(name)?.configs.has(config)
+      ) {
+        continue;
+      }
+
+      const usesRecordNames = configs
+        .get(`confluent.${part}.subject.name.strategy`)
+        ?.endsWith('RecordNameStrategy');
+      const hasSchemas = usesRecordNames
+        ? (schemas?.subjects.size ?? 0) > 0
+        : schemas?.subjects.has(`${name}-${part}`);
+      if (hasSchemas) continue;
+
+      configs.delete(config);
+      topics.set(name, { ...topic, configs });
+      gaps.set(
+        `topics.${name}.configs.${config}`,
+        'validation is off, because no schemas of the topic were read; --schema-registry reads them',
+      );
+    }
+  }
 }
 
 const createGapRecorder =

@@ -15,6 +15,7 @@ import {
   explainReadError,
   explainReadErrorCode,
 } from './gaps.ts';
+import { fetchMetadataWithOperations, toObservedTopicRights } from './observed-rights.ts';
 import type { ReleaseCapabilities } from './release.ts';
 
 export interface TopicSelection {
@@ -47,19 +48,13 @@ export async function readTopics(
   release: ReleaseCapabilities,
   gaps: ReasonByUnreadablePart,
 ) {
-  const cluster = await kafka.sendToAnyBroker('metadata', {
-    topics: null,
-    allowAutoTopicCreation: false,
-  });
+  const cluster = await fetchMetadataWithOperations(kafka, null);
 
   const listedNames = new Set(cluster.topics.map(({ name }) => name));
-  const missingTopics = [...selection.expectedTopics]
-    .filter((name) => !listedNames.has(name))
-    .map((name) => ({ name }));
+  const missingTopics = [...selection.expectedTopics].filter((name) => !listedNames.has(name));
   let unlistedTopics: typeof cluster.topics = [];
   if (missingTopics.length > 0) {
-    const request = { topics: missingTopics, allowAutoTopicCreation: false };
-    const response = await kafka.sendToAnyBroker('metadata', request);
+    const response = await fetchMetadataWithOperations(kafka, missingTopics);
     unlistedTopics = response.topics;
   }
 
@@ -126,10 +121,15 @@ export async function readTopics(
     }
   }
 
-  return { topics, inheritedSettings, brokerCount: Math.max(1, brokerIds.size) };
+  return {
+    topics,
+    topicRights: allTopics.map(toObservedTopicRights),
+    inheritedSettings,
+    brokerCount: Math.max(1, brokerIds.size),
+  };
 }
 
-function isTopicSelected(name: string, selection: TopicSelection): boolean {
+export function isTopicSelected(name: string, selection: TopicSelection): boolean {
   if (selection.expectedTopics.has(name)) return true;
   return name !== SCHEMAS_TOPIC && selection.matches(name);
 }

@@ -9,6 +9,8 @@ import { Broker, type BrokerOptions } from '../../../src/library/broker.ts';
 import { Cluster } from '../../../src/library/cluster.ts';
 import { PRODUCTION, profileWriter, SHOWN, shownBy, withClient } from '../../support/profiles.ts';
 import { ConfigResourceType } from '../../../src/wire/config-resource.ts';
+import { buildBatch } from '../../../src/wire/record-batch-builder.ts';
+import { address, PlainClient } from '../../support/plain-client.ts';
 
 async function produce({ bootstrapServers }: Broker, topic: string, acks = -1): Promise<string> {
   const producer = new Kafka({ brokers: [bootstrapServers], logLevel: logLevel.NOTHING, retry: { retries: 0 } }).producer();
@@ -138,6 +140,40 @@ describe('a start with a profile', () => {
     expect(await (await broker.ownRegistry())?.getVersion('order', 4, new AbortController().signal)).to.include({ id: 70 });
     expect(said('topics.old.configs.message.format.version: it has no effect')).to.have.length(1);
   });
+
+  it('lists once the topics that only the options have', async () => {
+    await using broker = await start({ topics: { orders: 1 } }, { topics: { orders: 2, refunds: 1, audit: 1 } });
+    await broker.reset();
+    expect(said('topics that the profile lacks: refunds, audit;')).to.have.length(1);
+  });
+
+  it('warns of a * that is meant as a prefix', async () => {
+    const acls = ['billing.*', '*'].map((resourceName) => ({ ...PRODUCTION.acls[0], resourceName, permissionType: 'Deny' }));
+    await (await start({ acls })).stop();
+    expect(said('the ACLs for "billing.*" match only')).to.have.length(1);
+  });
+
+  it('suggests the release that a missing file resembles', async () => {
+    expect(await start({}, { like: '3.9.x' }).then((broker) => broker.stop(), String)).to.include('write kafka:3.9');
+  });
+
+  for (const step of ['reset', 'clear', 'restore'] as const)
+    it(`forgets the usage of quotas in ${step}, also for a connection that stays`, async () => {
+      const quotas = [{ clientId: null, values: { producer_byte_rate: 1000 } }];
+      await using broker = await start({ topics: { orders: 1 }, quotas }, { clock: 'virtual' });
+      await broker.snapshot('empty');
+      const client = new PlainClient(address(broker.bootstrapServers));
+      const measureThrottleMs = async (sizeBytes: number) => {
+        const record = { key: null, value: Buffer.alloc(sizeBytes), timestamp: 1 };
+        const records = buildBatch({ baseOffset: 0, partitionLeaderEpoch: -1, records: [record] });
+        const topicData = [{ name: 'orders', partitionData: [{ index: 0, records }] }];
+        return (await client.call('produce', { acks: 1, timeoutMs: 1000, topicData }, 9, 'app')).throttleTimeMs;
+      };
+
+      expect(await measureThrottleMs(500_000)).to.be.above(0);
+      await (step === 'restore' ? broker.restore('empty') : broker[step]());
+      expect(await measureThrottleMs(10).finally(() => client.close())).to.equal(0);
+    });
 
   const versions = (...all: object[]) => ({ schemas: { subjects: { a: { versions: all } } } });
   for (const [place, profile] of Object.entries({

@@ -57,6 +57,7 @@ class Brokers:
         self._set_up_snapshots: SetUpSnapshots | None = None
         self._loss_detector: SetUpLossDetector | None = None
         self._loss_warnings: list[str] = []
+        self._topics_missing_in_profile: set[str] = set()
 
     def start(self) -> None:
         """Starts the broker of tests without options, and does not wait for it."""
@@ -171,7 +172,10 @@ class Brokers:
                 if created.get(name, {} if like or self._before_each == "restore" else None) == topic:
                     continue
                 kafka.delete_topic(name)
-            kafka.create_topic(name, **(_merge_with_profile(kafka, name, topic) if like else topic))
+            profile_topic = kafka._control.get(f"profile/topics/{segment(name)}") if like else {}
+            if profile_topic.get("isMissing"):
+                self._topics_missing_in_profile.add(name)
+            kafka.create_topic(name, **(_merge_with_profile(topic, profile_topic) if like else topic))
             created[name] = topic
 
     def _with(self, kind: type[AnyBlumfeld], options: Mapping[str, Any]) -> AnyBlumfeld:
@@ -196,6 +200,10 @@ class Brokers:
     def list_warnings(self) -> list[str]:
         servers = [kafka._server for kafka in self._running.values()]
         lines = [line for server in servers if isinstance(server, Process) for line in server.profile_warnings]
+        if self._topics_missing_in_profile:
+            names = ", ".join(sorted(self._topics_missing_in_profile))
+            remedy = "create them in your cluster, and write the profile again"
+            lines.append(f"markers create topics that the profile lacks: {names}; {remedy}")
         return [*lines, *self._loss_warnings]
 
     def stop(self) -> None:
@@ -203,9 +211,8 @@ class Brokers:
             kafka.stop()
 
 
-def _merge_with_profile(kafka: Blumfeld, name: str, topic: Topic) -> dict[str, Any]:
+def _merge_with_profile(topic: Topic, profile_topic: Mapping[str, Any]) -> dict[str, Any]:
     """The options of a marker override only what they name, as those of `Blumfeld(topics=...)` do."""
-    profile_topic = kafka._control.get(f"profile/topics/{segment(name)}")
     return {
         "partitions": topic.get("partitions", profile_topic.get("partitions")),
         "replicas": topic.get("replicas", profile_topic.get("replicationFactor")),

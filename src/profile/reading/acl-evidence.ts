@@ -1,0 +1,81 @@
+/** Compares the ACLs that a cluster lists with what it has allowed the login. */
+import { type AclWithEnumNames, toNumericAcl } from '../../admin/acls.ts';
+import { groupBy } from '../../basics/grouped-by.ts';
+import { AclOperation, IMPLYING_OPERATIONS, WILDCARD } from '../../wire/acl.ts';
+import { type OperationName, REPORTED_OPERATIONS } from '../login-rights.ts';
+import type { ObservedRights } from './observed-rights.ts';
+
+export interface AclEvidence {
+  /** Whether Apache Kafka's rules give each observed decision on the resources that have ACLs. */
+  readonly explainsCoveredResources: boolean;
+  /** Whether the login was allowed something on a resource that has no ACL. */
+  readonly wasAllowedWithoutAcl: boolean;
+  readonly wasRefusedWithoutAcl: boolean;
+  /** If true, the login is not a super user. */
+  readonly wasRefused: boolean;
+}
+
+export function collectAclEvidence(
+  acls: readonly AclWithEnumNames[],
+  observations: readonly ObservedRights[],
+  principal: string,
+): AclEvidence {
+  const aclsByPattern = groupBy(
+    acls,
+    ({ resourceType, patternType, resourceName }) =>
+      `${resourceType} ${patternType} ${resourceName}`,
+  );
+  const evidence = {
+    explainsCoveredResources: true,
+    wasAllowedWithoutAcl: false,
+    wasRefusedWithoutAcl: false,
+    wasRefused: false,
+  };
+
+  for (const { resourceType, name, canDescribe, operations } of observations) {
+    const prefixPatterns = Array.from(
+      { length: name.length },
+      (_unused, index) => `PREFIXED ${name.slice(0, index + 1)}`,
+    );
+    const resourceAcls = [`LITERAL ${name}`, `LITERAL ${WILDCARD}`, ...prefixPatterns].flatMap(
+      (pattern) => aclsByPattern.get(`${resourceType} ${pattern}`) ?? [],
+    );
+    // An ACL for the login's host would not apply to a test, so it explains nothing.
+    const loginAcls = resourceAcls.filter(
+      (acl) => acl.host === WILDCARD && [principal, 'User:*'].includes(acl.principal),
+    );
+
+    const observedOperations = operations
+      ? REPORTED_OPERATIONS[resourceType]
+      : (['DESCRIBE'] as const);
+    for (const operation of observedOperations) {
+      const wasAllowed = operations?.includes(operation) ?? canDescribe;
+      evidence.wasRefused ||= !wasAllowed;
+
+      if (resourceAcls.length > 0) {
+        evidence.explainsCoveredResources &&= isAllowedByAcls(loginAcls, operation) === wasAllowed;
+      } else {
+        evidence.wasAllowedWithoutAcl ||= wasAllowed;
+        evidence.wasRefusedWithoutAcl ||= !wasAllowed;
+      }
+    }
+  }
+
+  return evidence;
+}
+
+function isAllowedByAcls(acls: readonly AclWithEnumNames[], operation: OperationName): boolean {
+  const implyingOperations =
+    operation === 'ALL' ? undefined : IMPLYING_OPERATIONS.get(AclOperation[operation]);
+  const matchingAcls = acls.filter(
+    (acl) =>
+      acl.operation === operation ||
+      acl.operation === 'ALL' ||
+      (acl.permissionType === 'ALLOW' &&
+        implyingOperations?.has(toNumericAcl(acl).operation) === true),
+  );
+  return (
+    matchingAcls.length > 0 &&
+    matchingAcls.every(({ permissionType }) => permissionType === 'ALLOW')
+  );
+}
