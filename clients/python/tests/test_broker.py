@@ -55,6 +55,16 @@ class TestMessages:
             blumfeld.messages("payments")
         assert caught.value.code == "missing"
 
+    def test_says_how_to_create_the_topic_of_a_record(self, blumfeld: Blumfeld) -> None:
+        with pytest.raises(BlumfeldError, match=r"there is no topic payments.*topics=\['payments'\]") as caught:
+            blumfeld.produce("payments", "a")
+        assert caught.value.code == "missing"
+
+        blumfeld.create_topic("payments", 1)
+        with pytest.raises(BlumfeldError) as caught:
+            blumfeld.produce("payments", "a", partition=1)
+        assert "topics=" not in str(caught.value)
+
 
 class TestWaits:
     def test_returns_what_met_the_condition(self, blumfeld: Blumfeld) -> None:
@@ -182,6 +192,25 @@ def test_restarts_with_its_data(blumfeld: Blumfeld) -> None:
 
 
 @pytest.mark.blumfeld(topics="orders")
+def test_starts_again_after_its_stop() -> None:
+    kafka = Blumfeld(topics="orders")
+    faults = kafka.faults
+
+    for value in ("first", "second"):
+        with kafka:
+            kafka.produce("orders", value)
+            assert values(kafka.start()) == [value]
+            faults.clear()
+
+
+def test_refuses_to_start_a_stopped_fork(blumfeld: Blumfeld) -> None:
+    fork = blumfeld.fork()
+    fork.stop()
+
+    with pytest.raises(BlumfeldError, match=r"call fork\(\)"):
+        fork.start()
+
+
 def test_loses_records(blumfeld: Blumfeld) -> None:
     for value in ("one", "two", "three"):
         blumfeld.produce("orders", value)

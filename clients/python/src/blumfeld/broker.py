@@ -6,6 +6,7 @@ Functions import the classes of their results, so that the process starts before
 
 from __future__ import annotations
 
+import os
 import time
 from collections.abc import Callable, Iterable, Mapping, Sequence
 from datetime import datetime
@@ -54,6 +55,7 @@ class Blumfeld:
 
     #: pytest's fixture creates the topics of a test's markers with it.
     _after_reset: Callable[[], None] | None = None
+    _is_stopped = False
 
     def __init__(
         self,
@@ -91,7 +93,13 @@ class Blumfeld:
         self._options = Options(
             topics, settings, users, tls, like_production, data_dir, requests, like, schemas, worst_case
         )
-        self._server: Server = start_server(["start", *self._options.flags()], self._options.passwords())
+        self._launch(["start", *self._options.flags()])
+
+    def _launch(self, arguments: Sequence[str]) -> None:
+        self._server: Server = start_server(arguments, self._options.passwords())
+        self._arguments = arguments
+        self._owner_pid = os.getpid()
+        self._is_stopped = False
 
     @property
     def bootstrap_servers(self) -> str:
@@ -434,13 +442,27 @@ class Blumfeld:
         return copy
 
     def start(self: AnyBlumfeld) -> AnyBlumfeld:
-        """Waits until the broker is ready. Only needed to notice early that it cannot start."""
+        """
+        Waits until the broker is ready. Only needed to notice early that it cannot start.
+
+        After `stop()`, it starts a new broker at a new address, which is empty unless it has a `data_dir`.
+        """
+        if self._is_stopped and isinstance(self._server, _Fork):
+            raise BlumfeldError("a stopped copy cannot start again; call fork() for a new one", "unavailable")
+
+        # `stop()` in a forked process leaves the broker of its parent running.
+        if self._is_stopped and os.getpid() == self._owner_pid:
+            self._launch(self._arguments)
+            # `faults`, `time` and `aio` keep this object.
+            self._control._server = self._server
+
         _ = self._server.addresses
         return self
 
     def stop(self) -> None:
         """Stops the broker. May be called repeatedly."""
         self._server.stop()
+        self._is_stopped = True
 
     def __enter__(self: AnyBlumfeld) -> AnyBlumfeld:
         return self.start()

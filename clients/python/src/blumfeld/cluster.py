@@ -6,7 +6,7 @@ from collections.abc import Mapping
 from pathlib import Path
 from typing import TYPE_CHECKING, Literal
 
-from .broker import Blumfeld, start_server
+from .broker import Blumfeld
 from .control import Control, segment
 from .errors import BlumfeldError
 from .faults import Faults
@@ -54,7 +54,7 @@ class Cluster(Blumfeld):
             topics, settings, users, tls, like_production, data_dir, requests, like, schemas, worst_case
         )
         arguments = ["cluster", "--brokers", str(brokers), "--controllers", str(controllers), *self._options.flags()]
-        self._server = start_server(arguments, self._options.passwords())
+        self._launch(arguments)
 
     @property
     def brokers(self) -> list[ClusterBroker]:

@@ -9,6 +9,7 @@ from datetime import datetime
 from typing import Any, Union
 
 from .control import Control, segment
+from .errors import BlumfeldError
 
 __tracebackhide__ = True  # pytest shows the line of the caller instead
 
@@ -128,7 +129,13 @@ def produce(
         "partition": partition,
         "timestamp": timestamp,
     }
-    stored = control.call("POST", f"topics/{segment(topic)}/messages", body=body)
+    try:
+        stored = control.call("POST", f"topics/{segment(topic)}/messages", body=body)
+    except BlumfeldError as error:
+        # A missing partition has the same code.
+        if error.code == "missing" and all(entry["name"] != topic for entry in control.get("topics")["topics"]):
+            error.args = (f"{error}. To create it, pass topics={[topic]}, or call create_topic({topic!r})",)
+        raise
     return stored["partition"], stored["offset"]
 
 
