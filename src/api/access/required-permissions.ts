@@ -4,6 +4,7 @@
  */
 import { AclOperation, CLUSTER_RESOURCE_NAME, ResourceType } from '../../wire/acl.ts';
 import type { ApiName } from '../../wire/generated/apis.ts';
+import { INTERNAL_TOPICS } from '../../wire/topic-name.ts';
 import type { Authorizer } from '../authorizer.ts';
 import type { Request, RequestContext, Response } from '../context.ts';
 import { parseCreateDelegationTokenRequest } from '../shared/token-creation.ts';
@@ -48,7 +49,11 @@ export function listRequiredPermissions<N extends ApiName>(
 
   const { apiVersion, requester, image } = context;
   HANDLER_CHECKS[name]?.(request, { apiVersion, requester, image, authorizer });
-  return permissions;
+
+  // Clients ask about these while they wait for a coordinator, and go on after a denial.
+  return name === 'metadata'
+    ? permissions.filter(({ resourceName }) => !INTERNAL_TOPICS.has(resourceName))
+    : permissions;
 }
 
 function createRecordingAuthorizer(permissions: Permission[]): Authorizer {

@@ -60,6 +60,14 @@ describe('The ACLs that a run needed', () => {
     expect(getReview().gaps).to.deep.equal([]);
   });
 
+  it("leave out Metadata about Kafka's internal topics", async () => {
+    const { connect, getReview } = await startReviewed();
+    const topics = ['__consumer_offsets', '__transaction_state', 'orders'].map((name) => ({ name }));
+    await connect().call('metadata', { topics, allowAutoTopicCreation: true }, 4, 'billing');
+
+    expect(listAcls(getReview())).to.deep.equal(['billing DESCRIBE TOPIC orders']);
+  });
+
   it('belong to the user, and suffice as the printed entries of a profile', async () => {
     const users = { billing: 'secret' };
     const sasl = { mechanism: 'plain', username: 'billing', password: 'secret' } as const;
