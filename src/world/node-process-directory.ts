@@ -6,8 +6,9 @@ import { lstatSync, mkdtempSync, readdirSync, rmSync } from 'node:fs';
 import { hostname, tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { describeCurrentProcess, isProcessRunning } from './node-claimant.ts';
+import { setTemporaryNamePrefix } from './node-temporary.ts';
 
-const PID_AND_SUFFIX_PATTERN = /^(\d+)-\w{6}$/;
+const PID_AND_SUFFIX_PATTERN = /^(\d+)-[\w.]+$/;
 
 /** Containers may share the temporary directory, but cannot see each other's processes. */
 function buildNamePrefix(): string {
@@ -16,8 +17,14 @@ function buildNamePrefix(): string {
   return `blumfeld-${hash.digest('hex').slice(0, 8)}-`;
 }
 
+const buildProcessPrefix = (): string => `${buildNamePrefix()}${process.pid}-`;
+
 export const createProcessDirectory = (): string =>
-  mkdtempSync(join(tmpdir(), `${buildNamePrefix()}${process.pid}-`));
+  mkdtempSync(join(tmpdir(), buildProcessPrefix()));
+
+/** For brokers in the program's thread, which cannot get a `TMPDIR` of their own. */
+export const nameTemporaryPathsAfterProcess = (): void =>
+  setTemporaryNamePrefix(buildProcessPrefix());
 
 export function removeProcessDirectory(path: string): void {
   try {

@@ -11,9 +11,27 @@ import { removeUnlessInUse } from './files-in-use.ts';
 
 const temporaryPaths = new Set<string>();
 
+/** The fixtures and the library each have their own copy of this module. */
+const NAME_PREFIX_KEY = Symbol.for('blumfeld.temporaryNamePrefix');
+const globals = globalThis as { [NAME_PREFIX_KEY]?: string };
+
+/** The prefix replaces `blumfeld-` in the names of later directories. */
+export function setTemporaryNamePrefix(prefix: string): void {
+  globals[NAME_PREFIX_KEY] = prefix;
+}
+
+function applyNamePrefix(name: string): string {
+  const prefix = globals[NAME_PREFIX_KEY];
+  if (prefix === undefined) return name;
+
+  // `NAME.snapshots` and `NAME/folder` have to match the name that their directory already has.
+  const isReserved = temporaryPaths.has(join(tmpdir(), name.replace(/[./].*/, '')));
+  return isReserved ? name : name.replace(/^blumfeld-/, prefix);
+}
+
 /** Returns a path for a new directory, but does not create the directory. */
 export function reserveTemporaryPath(name: string): string {
-  const path = join(tmpdir(), name);
+  const path = join(tmpdir(), applyNamePrefix(name));
   if (temporaryPaths.size === 0) process.once('exit', removeAll);
   temporaryPaths.add(path);
   return path;

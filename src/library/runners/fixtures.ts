@@ -1,4 +1,5 @@
 /** `useBroker` and `useCluster`, which are the same for all runners. */
+import { findClosestName } from '../../basics/nearest-name.ts';
 import { Broker } from '../broker.ts';
 import { Cluster } from '../cluster.ts';
 import type { ClusterOptions } from '../cluster/cluster-options.ts';
@@ -41,6 +42,14 @@ export interface Fixtures {
 
 const KAFKA_CLASSES = { Broker, Cluster };
 
+const FIXTURE_OPTION_NAMES = Object.keys({
+  thread: true,
+  env: true,
+  beforeEach: true,
+  endWaits: true,
+  skipOnOtherKafka: true,
+} satisfies Record<keyof FixtureOptions, true>);
+
 /** A set-up file and a test file may each get their own copy of this module. */
 const DECLARED_FIXTURES_KEY = Symbol.for('blumfeld.declaredFixtures');
 /** The message, two frames of this file, and two of the caller. */
@@ -72,6 +81,24 @@ function getDeclaredKafka(className: KafkaClassName): Broker | Cluster {
   );
 }
 
+/**
+ * The broker does not know the options of fixtures. It also warns only at its start, which never
+ * comes if the file cannot load without the option.
+ */
+function dropMisspelledOptions(className: KafkaClassName, startOptions: object): void {
+  for (const [name, value] of Object.entries(startOptions)) {
+    const suggestion =
+      findClosestName(name, FIXTURE_OPTION_NAMES) ??
+      FIXTURE_OPTION_NAMES.find((optionName) => name.startsWith(optionName));
+    if (suggestion === undefined || value === undefined) continue;
+
+    process.stderr.write(
+      `Blumfeld: use${className} has no option ${name}, and ignores it; did you mean ${suggestion}?\n`,
+    );
+    Reflect.deleteProperty(startOptions, name);
+  }
+}
+
 function createSuiteFixture(
   className: KafkaClassName,
   { thread, env, ...otherOptions }: BrokerOptions & FixtureOptions,
@@ -85,6 +112,8 @@ function createSuiteFixture(
   }
 
   const { rules, startOptions } = splitFixtureRules(otherOptions);
+  dropMisspelledOptions(className, startOptions);
+
   const defaultLike = startOptions.like === undefined && process.env['BLUMFELD_LIKE']?.trim();
   // The report contains the errors of recorded requests.
   const options = { requests: true, ...startOptions, ...(defaultLike && { like: defaultLike }) };

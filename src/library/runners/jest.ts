@@ -36,6 +36,12 @@ function getJestState(): JestState {
 export function fixturesOf(jest: Jest) {
   let latestFixture: SuiteFixture | undefined;
   const fixtures = createFixtures((fixture) => {
+    if (typeof jest.beforeAll !== 'function') {
+      throw new Error(
+        'Jest has no hooks yet; list this file in setupFilesAfterEnv instead of setupFiles',
+      );
+    }
+
     latestFixture = fixture;
     const { timeoutMs } = fixture;
 

@@ -85,6 +85,12 @@ async function startFixture(context: Context, fixture: SuiteFixture): Promise<vo
 /** `mocha`: the global object, whose hooks Mocha replaces for each file. */
 export const fixturesOf = (mocha: Mocha): Fixtures =>
   createFixtures((fixture) => {
+    if (typeof mocha.before !== 'function') {
+      throw new Error(
+        'Mocha has no hook `before` here; load a set-up file with --file instead of --require, and use the interface bdd',
+      );
+    }
+
     const createHook = (run: (context: Context) => Promise<void>): MochaCallback =>
       function () {
         this.timeout(fixture.timeoutMs);

@@ -1,4 +1,8 @@
 /** A fixture whose broker runs in the test's thread. It says when the broker needs its own. */
+import {
+  nameTemporaryPathsAfterProcess,
+  removeDirectoriesOfDeadProcesses,
+} from '../../world/node-process-directory.ts';
 import { EventLoopBlockMeter, probeTimers } from '../../world/node-sandbox.ts';
 import type { Broker } from '../broker.ts';
 import type { Cluster } from '../cluster.ts';
@@ -22,6 +26,9 @@ export class SharedThreadFixture extends SuiteFixture {
 
   constructor(open: () => Promise<Broker | Cluster>, rules: FixtureRules, hasCustomClock: boolean) {
     super(async () => {
+      nameTemporaryPathsAfterProcess();
+      removeDirectoriesOfDeadProcesses();
+
       const timerState = hasCustomClock ? 'working' : await probeTimers();
       if (timerState === 'working') return open();
 

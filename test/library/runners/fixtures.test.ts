@@ -1,0 +1,72 @@
+/** Fixtures in programs that end before their hooks have run. */
+import { spawnSync } from 'node:child_process';
+import { mkdtempSync, readdirSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { expect } from 'chai';
+import { BROKER_OPTION_VALIDATORS } from '../../../src/library/options.ts';
+import * as jestRunner from '../../../src/library/runners/jest.ts';
+import * as mochaRunner from '../../../src/library/runners/mocha.ts';
+
+const PROGRAM_START = `
+  const startHooks = [];
+  const ignore = () => {};
+  const hooks = { beforeAll: (hook) => startHooks.push(hook), beforeEach: ignore, afterEach: ignore, afterAll: ignore };
+  const { useBroker, useCluster } = require('./build/bin/runners/jest-hooks.cjs').fixturesOf(hooks);
+  const startFixtures = async () => { for (const hook of startHooks) await hook(); };`;
+
+describe('a declared fixture', function () {
+  this.timeout(120_000);
+  let directory: string;
+  beforeEach(() => void (directory = mkdtempSync(join(tmpdir(), 'blumfeld-'))));
+  afterEach(() => rmSync(directory, { recursive: true }));
+
+  const runProgram = (code: string) =>
+    spawnSync(process.execPath, ['-e', PROGRAM_START + code], { env: { ...process.env, TMPDIR: directory }, encoding: 'utf8' });
+
+  it('names the right kind of set-up file if the runner has no hooks yet', () => {
+    expect(() => jestRunner.fixturesOf({} as never).useBroker()).to.throw('setupFilesAfterEnv');
+    expect(() => mochaRunner.fixturesOf({} as never).useBroker()).to.throw('--file');
+  });
+
+  it('warns of its misspelled options before the file has loaded', () => {
+    const { stderr } = runProgram("useBroker({ envs: 'A', envVars: 'A' }); useCluster({ treads: true, Env: undefined })");
+
+    expect(stderr.trim().split('\n')).to.deep.equal([
+      'Blumfeld: useBroker has no option envs, and ignores it; did you mean env?',
+      'Blumfeld: useBroker has no option envVars, and ignores it; did you mean env?',
+      'Blumfeld: useCluster has no option treads, and ignores it; did you mean thread?',
+    ]);
+  });
+
+  it('takes no option of a broker or cluster for a misspelled one', () => {
+    const names = [...Object.keys(BROKER_OPTION_VALIDATORS), 'brokers', 'controllers'];
+    expect(runProgram(`useCluster({ ${names.map((name) => `${name}: 1`).join()} })`).stderr).to.equal('');
+  });
+
+  it('removes the data, snapshots and forks of an interrupted process', () => {
+    const { signal, stderr } = runProgram(`
+      const broker = useBroker();
+      const cluster = useCluster({ brokers: 1 });
+      startFixtures().then(async () => {
+        await broker.snapshot('saved');
+        await broker.fork();
+        await cluster.snapshot('saved');
+        process.kill(process.pid, 'SIGINT');
+      });`);
+    expect(signal, stderr).to.equal('SIGINT');
+    expect(readdirSync(directory)).to.have.length.of.at.least(4);
+
+    const nextRun = runProgram(`
+      (async () => {
+        const earlierBroker = await require('blumfeld').Broker.start({ port: 0 });
+        const brokers = [earlierBroker, useBroker(), useBroker()];
+        await startFixtures();
+        console.log(brokers.every(({ dataDirs }) => fs.existsSync(dataDirs[0])));
+        for (const broker of brokers) await broker.snapshot('saved');
+        process.exit();
+      })();`);
+    expect(nextRun.stdout, nextRun.stderr).to.equal('true\n');
+    expect(readdirSync(directory)).to.deep.equal([]);
+  });
+});
