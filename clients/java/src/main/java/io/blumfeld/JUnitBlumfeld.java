@@ -5,11 +5,13 @@ import java.util.Collections;
 import java.util.Deque;
 import java.util.HashMap;
 import java.util.HashSet;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentLinkedDeque;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.BeforeAll;
@@ -40,6 +42,7 @@ final class JUnitBlumfeld extends Blumfeld
                 TestExecutionExceptionHandler,
                 TestWatcher {
     private static final Namespace NAMESPACE = Namespace.create(JUnitBlumfeld.class);
+    private static final String INITIALIZER_SNAPSHOT_PREFIX = "before-each-initializer-";
     /** These extensions start an application, whose consumers continue to run between tests. */
     private static final Set<String> APPLICATIONS =
             Set.of("SpringExtension", "QuarkusTestExtension", "MicronautJunit5Extension");
@@ -201,8 +204,17 @@ final class JUnitBlumfeld extends Blumfeld
     }
 
     private void saveData(TestClass testClass) {
-        testClass.snapshot = new SetUpSnapshot(this, "before-each-" + (testClass.depth + 1));
+        String prefix = testClass.hasSetUpMethods ? "before-each-" : INITIALIZER_SNAPSHOT_PREFIX;
+        testClass.snapshot = new SetUpSnapshot(this, prefix + (testClass.depth + 1));
         wasCalledBeforeTests = false;
+    }
+
+    /** An initializer may only have read the address, and its class expects no snapshot for that. */
+    @Override
+    public List<Snapshot> snapshots() {
+        return super.snapshots().stream()
+                .filter(snapshot -> !snapshot.name().startsWith(INITIALIZER_SNAPSHOT_PREFIX))
+                .collect(Collectors.toUnmodifiableList());
     }
 
     private void returnToData(TestClass testClass) {

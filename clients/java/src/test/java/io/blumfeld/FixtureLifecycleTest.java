@@ -129,6 +129,25 @@ class FixtureLifecycleTest {
                 output);
     }
 
+    static class WithAddressInField {
+        @RegisterExtension
+        static Blumfeld kafka = Blumfeld.broker().build();
+
+        final String address = kafka.bootstrapServers();
+
+        @RepeatedTest(2)
+        void listsOnlyItsOwnSnapshot() {
+            kafka.snapshot("saved");
+            assertEquals(1, kafka.snapshots().size());
+        }
+    }
+
+    @Test
+    @OnlyWithBlumfeld
+    void anInitializerAddsNoSnapshotToTheList() {
+        runClass(WithAddressInField.class, 2, 0);
+    }
+
     static class WithInitializer {
         @RegisterExtension
         static Blumfeld kafka = Blumfeld.broker().build();
