@@ -8,12 +8,12 @@ import { expect } from 'chai';
 import kafkajs from 'kafkajs';
 import { loadedPart } from '../packaging/loaded-part.ts';
 import { Broker as BrokerClass } from '../src/library/broker.ts';
+import { PARTS, readPart } from './support/bundle-parts.ts';
 import { runCommand } from './support/child-broker.ts';
 import { address, PlainClient } from './support/plain-client.ts';
 import { TokenServer } from './support/token-server.ts';
 import { writeOnce } from './support/without-retries.ts';
 
-const PARTS = 'build/bin/parts';
 /** One class from each part that is loaded separately. */
 const APART = ['StandardAuthorizer', 'RegistryState', 'KeySet', 'ControllerListener', 'ControllerChannel', 'QuorumNetwork'];
 
@@ -22,7 +22,7 @@ describe('the parts of the package', function () {
 
   const files = readdirSync(PARTS).filter((name) => name.endsWith('.cjs'));
   const filesWith = (name: string): string[] =>
-    files.filter((file) => new RegExp(`\\b(?:class ${name}|${name}=class)\\b`).test(readFileSync(join(PARTS, file), 'utf8')));
+    files.filter((file) => new RegExp(`\\b(?:class ${name}|${name}=class)\\b`).test(readPart(file)));
   const isRead = (file: string): boolean => ['start.cjs', 'shared.cjs'].includes(file);
 
   it('are separate from the files that every startup loads', () => {
@@ -33,9 +33,7 @@ describe('the parts of the package', function () {
   });
 
   it("keep the clients' halves of the codecs out of the startup", () => {
-    const filesWithCodec = files.filter((file) =>
-      readFileSync(join(PARTS, file), 'utf8').includes('function readProduceResponse('),
-    );
+    const filesWithCodec = files.filter((file) => readPart(file).includes('function readProduceResponse('));
     expect(filesWithCodec).to.not.have.length(0);
     expect(filesWithCodec.filter(isRead)).to.deep.equal([]);
   });
@@ -67,7 +65,7 @@ describe('the parts of the package', function () {
   });
 
   it('load the Kafka client only for commands that need it', () => {
-    const users = files.filter((file) => readFileSync(join(PARTS, file), 'utf8').includes('./client.cjs'));
+    const users = files.filter((file) => readPart(file).includes('./client.cjs'));
     expect(users).to.have.members(['command.cjs']);
   });
 
@@ -131,7 +129,7 @@ describe('the parts of the package', function () {
     // A part has code of the mode if it has one of its classes, or the table of its delays.
     const ofMode = [
       ...['WorstCase', 'PendingSteps', 'DelayedSteps', 'ClientRequestDelayer', 'RaceRegistry'].flatMap(filesWith),
-      ...files.filter((file) => readFileSync(join(PARTS, file), 'utf8').includes('maxWaitMs:900')),
+      ...files.filter((file) => readPart(file).includes('maxWaitMs:900')),
     ];
     const loadedWith = async (worstCase: boolean): Promise<string[]> => {
       await using broker = await Broker.start({ port: 0, control: 0, requests: true, topics: { orders: 1 }, worstCase });
@@ -149,7 +147,7 @@ describe('the parts of the package', function () {
   it('load the signatures of the IAM login only with its first client', async () => {
     const load = createRequire(import.meta.url);
     const { Broker } = load(resolve('build/bin/broker.cjs')) as { readonly Broker: typeof BrokerClass };
-    const ofIam = files.filter((file) => readFileSync(join(PARTS, file), 'utf8').includes('aws4_request'));
+    const ofIam = files.filter((file) => readPart(file).includes('aws4_request'));
     const isLoaded = (): boolean => ofIam.some((file) => isRead(file) || resolve(PARTS, file) in load.cache);
     const settings = { 'sasl.enabled.mechanisms': 'AWS_MSK_IAM' };
     await using broker = await Broker.start({ port: 0, users: { billing: 'secret' }, settings, logLevel: 'error' });

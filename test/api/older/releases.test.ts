@@ -1,6 +1,5 @@
 /** Tests brokers that imitate an older release, with requests in the versions that only these releases serve. */
-import { readdirSync, readFileSync } from 'node:fs';
-import { join } from 'node:path';
+import { readdirSync } from 'node:fs';
 import { expect } from 'chai';
 import { APIS_WITH_ALL_VERSIONS } from '../../../src/api/older/codecs.ts';
 import { Broker } from '../../../src/library/broker.ts';
@@ -12,10 +11,10 @@ import { OLDER_APIS } from '../../../src/wire/generated/older/older-apis.ts';
 import { buildMessageSet } from '../../../src/wire/record/message-set-builder.ts';
 import { MAGIC_POSITION } from '../../../src/wire/record-batch.ts';
 import { ZERO_UUID } from '../../../src/wire/uuid.ts';
+import { PARTS, readPart } from '../../support/bundle-parts.ts';
 import { address, NoAnswer, PlainClient } from '../../support/plain-client.ts';
 import { batchOf } from '../../support/small-broker.ts';
 
-const PARTS = 'build/bin/parts';
 const TOPIC = 'orders';
 const NOTHING = Buffer.alloc(0);
 
@@ -681,8 +680,7 @@ describe('A cluster like an older release', () => {
 
 describe('The code for older releases', () => {
   it('is in a file that a broker without the option does not load', () => {
-    const partsWith = (text: string): string[] =>
-      readdirSync(PARTS).filter((name) => readFileSync(join(PARTS, name), 'latin1').includes(text));
+    const partsWith = (text: string): string[] => readdirSync(PARTS).filter((name) => readPart(name).includes(text));
     const files = partsWith('OLDER_APIS');
     expect(files).to.have.lengthOf(1);
     // Only the option and the actions of the command `profile` load it.
