@@ -193,8 +193,11 @@ async function collectRisks(
 
 function collectHarmParts({ running }: Laboratory, sinceMs: number): Partial<ReportParts> {
   const races = (running.worstCase?.races.list() ?? []).filter(({ timeMs }) => timeMs >= sinceMs);
+  const observer = observeHarms(running);
+  observer.recordFailedTest(sinceMs);
+
   return {
-    observations: [observeHarms(running).collectTest(sinceMs)],
+    observations: [observer.collectTest(sinceMs)],
     // They get their final rating when the parts of all brokers are merged.
     races: races.map(({ timeMs, delay, clientId, cause, remedy }) => ({
       timeMs,

@@ -1,9 +1,12 @@
 /** The harm that brokers see without the worst case. `races.test.ts` has the delays, and `compat/harm` real clients. */
 import { expect } from 'chai';
+import { formatScreenReport } from '../../src/cli/run/report-text.ts';
 import type { HarmObserver } from '../../src/lab/harm/harm-observer.ts';
 import { createHarm } from '../../src/lab/harm/harm.ts';
 import { judgeHarms } from '../../src/lab/harm/judge.ts';
 import { formatHarms } from '../../src/lab/harm/text.ts';
+import { mergeReportParts } from '../../src/lab/report/text.ts';
+import { mergeReviews } from '../../src/lab/review/review.ts';
 import { Broker } from '../../src/library/broker.ts';
 import { Cluster } from '../../src/library/cluster.ts';
 import { encodeAssignment, encodeSubscription } from '../../src/wire/consumer-protocol.ts';
@@ -55,6 +58,9 @@ function fetchFrom(client: PlainClient, fetchOffset: number, isolationLevel = 0)
 
 const startAtEnd = async (client: PlainClient) => fetchFrom(client, await listEndOffset(client));
 
+const requestAutomaticTopic = (name: string) =>
+  connect().call('metadata', { topics: [{ name }], allowAutoTopicCreation: true }, 9, 'app');
+
 async function join(groupId: string) {
   const lookupClient = connect();
   const protocols = [{ name: 'range', metadata: encodeSubscription({ topics: ['orders'] }) }];
@@ -80,6 +86,12 @@ async function join(groupId: string) {
   await client.call('syncGroup', { groupId, memberId, generationId, assignments: [{ memberId, assignment }] }, 3, 'app');
   return {
     client,
+    rejoin: async () => {
+      const response = await client.call('joinGroup', { ...request, memberId }, 3, 'app');
+      const assignments = [{ memberId, assignment }];
+      await client.call('syncGroup', { groupId, memberId, generationId: response.generationId, assignments }, 3, 'app');
+    },
+    fetchCommits: () => client.call('offsetFetch', { groupId, topics: [{ name: 'orders', partitionIndexes: [0] }] }, 5, 'app'),
     leave: () => client.call('leaveGroup', { groupId, memberId }, 2, 'app'),
     commit: (committedOffset: number) => {
       const topics = [{ name: 'orders', partitions: [{ partitionIndex: 0, committedOffset, committedMetadata: '' }] }];
@@ -132,6 +144,89 @@ describe('The harm that a broker sees', function () {
 
     expect(judgeRun().harms).to.deep.equal([]);
   });
+
+  for (const [title, fetchOffsets, hasCommit, expectedCauses] of [
+    ['has not fetched the record', [], false, ['app of the group billing skipped 1 record of orders-0']],
+    ['may have read the record', [0], false, []],
+    ['has read the record', [0, 1], false, []],
+    ['has committed', [], true, []],
+  ] as const)
+    it(`has ${expectedCauses.length} skips after the rebalance of a member that ${title}`, async () => {
+      await start();
+      const { client, commit, rejoin, fetchCommits } = await join('billing');
+      await fetchCommits();
+      await startAtEnd(client);
+      await produce(batchOf(['a']));
+      for (const offset of fetchOffsets) await fetchFrom(client, offset);
+      if (hasCommit) await commit(1);
+
+      await rejoin();
+      await fetchCommits();
+      await startAtEnd(client);
+      expect(listCauses()).to.deep.equal(expectedCauses);
+    });
+
+  it('lists a consumer of an empty topic apart, and last', async () => {
+    await start();
+    await (await join('idle')).leave();
+    await kafka.reset();
+    await produce(batchOf(['a']));
+    await (await join('billing')).leave();
+    await connect().call('metadata', { topics: [{ name: 'missing' }], allowAutoTopicCreation: false }, 9, 'app');
+
+    const screen = formatScreenReport({ ...judgeRun(), review: mergeReviews([]) }, 1);
+    expect(screen).to.match(/billing never started.*Possible harm:.*On topics without records:.*idle never started/s);
+    expect(screen).to.not.include('waitFor');
+  });
+
+  it('describes the consumer of a failed test first, although it starts after the report', async () => {
+    await start();
+    await produce(batchOf(['a']));
+    await (await join('passing')).leave();
+    await kafka.reset();
+
+    await produce(batchOf(['a']));
+    const { client } = await join('failing');
+    await kafka.report({ explainMs: 0 });
+    await fetchFrom(client, 0);
+    await kafka.reset();
+    expect(listCertainHarms()[0]).to.include({ cause: 'app of the group failing never started to read orders', count: 2 });
+  });
+
+  it('names the setting that forbids automatic topics, and repeats no error', async () => {
+    await start({ 'auto.create.topics.enable': false });
+    for (let i = 0; i < 5; i++) await requestAutomaticTopic('missing');
+
+    expect(listCertainHarms()[0]).to.include({ kind: 'gave-up', setting: 'auto.create.topics.enable=false' });
+    expect(await kafka.report({ explainMs: 0 }))
+      .to.include('auto.create.topics.enable=false')
+      .and.include('received:\n  app: Metadata missing: UNKNOWN_TOPIC_OR_PARTITION\n  the same 4 more times')
+      .and.not.include('waited');
+  });
+
+  it('is not certain for a client that refreshes the metadata of a deleted topic', async () => {
+    await start({ 'auto.create.topics.enable': false });
+    await connect().call('deleteTopics', { topicNames: ['orders'], timeoutMs: 20_000 }, 4, 'app');
+    await requestAutomaticTopic('orders');
+
+    expect(judgeRun().harms.map(({ isCertain }) => isCertain)).to.deep.equal([false]);
+  });
+
+  for (const groupType of ['share', 'streams'] as const)
+    it(`says that it does not follow the start of a ${groupType} member`, async () => {
+      await start();
+      await connect().call(
+        `${groupType}GroupHeartbeat`,
+        { groupId: 'g', memberId: 'm', memberEpoch: 0 },
+        groupType === 'share' ? 1 : 0,
+        'app',
+      );
+      expect(await kafka.report({ explainMs: 0 })).to.include(`members of ${groupType} groups`);
+
+      await kafka.reset();
+      expect(await kafka.report({ explainMs: 0 })).to.not.include('members of');
+      expect(judgeRun().gaps.join()).to.include(`members of ${groupType} groups`);
+    });
 
   it('is none for deleted records', async () => {
     await start();
@@ -328,6 +423,16 @@ describe('The harm that a broker sees', function () {
 });
 
 describe('The text of harms', () => {
+  it('has no risks before the likely cause', () => {
+    expect(mergeReportParts([{ risks: ['risk'], causes: [{ rank: 0, text: 'cause' }] }]).text).to.equal('cause');
+  });
+
+  it('names all topics if its rows are not limited', () => {
+    const details = { kind: 'gave-up', isCertain: true, cause: '', evidence: '', remedy: '' } as const;
+    const harm = createHarm({ timeMs: 0 }, { ...details, count: 6, topics: ['a', 'b', 'c', 'd', 'e', 'last'] });
+    expect(formatHarms([harm], Infinity)).to.include('last');
+  });
+
   it('fits its rows, and says how much it leaves out', () => {
     const harm = createHarm(
       { timeMs: 0 },

@@ -4,6 +4,8 @@ import {
   escapeJsonControlCharacters,
 } from '../../basics/control-characters.ts';
 import { truncateText } from '../../basics/shortened.ts';
+import { compareMinorLast } from '../../lab/harm/harm.ts';
+import { formatReadyRequest } from '../../lab/harm/remedies.ts';
 import { formatHarms } from '../../lab/harm/text.ts';
 import { formatReview } from '../../lab/review/review.ts';
 import type { RunReport } from './report.ts';
@@ -20,18 +22,20 @@ export function formatScreenReport({ harms, gaps }: RunReport, exitCode: number)
   if (harms.length === 0) return [title, ...gapLines].join('\n');
 
   const lastLines = [
+    ...formatReadyRequest(harms),
     ...gapLines,
     'blumfeld run --report prints all findings, and the ACLs that the run needed.',
   ];
   const maxRows = SCREEN_ROWS - countRows([title, ...lastLines]);
-  const harmLines = fitLines(formatHarms(harms, maxRows).split('\n'), maxRows);
+  const harmLines = fitLines(formatRunHarms(harms, maxRows).split('\n'), maxRows);
   return [title, ...harmLines, ...lastLines].join('\n');
 }
 
 export function formatFullReport({ harms, gaps, review }: RunReport, exitCode: number): string {
   const paragraphs = [
     formatTitle(harms, exitCode),
-    formatHarms(harms, Infinity),
+    formatRunHarms(harms, Infinity),
+    ...formatReadyRequest(harms),
     formatReview(review),
     gaps.length === 0 ? '' : [GAPS_TITLE, ...gaps.map(escapeControlCharacters)].join('\n  '),
   ];
@@ -47,6 +51,10 @@ export function formatJsonReport(
   const report = { exitCode, warnings, harms, ...review, gaps: [...gaps, ...review.gaps] };
   return `${escapeJsonControlCharacters(JSON.stringify(report, undefined, 2))}\n`;
 }
+
+/** A run has passing tests too, so a possible harm says more than a minor one. */
+const formatRunHarms = (harms: RunReport['harms'], maxRows: number): string =>
+  formatHarms(harms.toSorted(compareMinorLast), maxRows);
 
 function formatTitle(harms: RunReport['harms'], exitCode: number): string {
   const resultText = exitCode === 0 ? 'passed' : `failed with exit code ${exitCode}`;

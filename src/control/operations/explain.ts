@@ -76,6 +76,9 @@ const Harm = Type.Object({
   setting: Type.Optional(
     Type.String({ description: 'The setting that led to it, as `name=value`' }),
   ),
+  hasOnlyEmptyTopics: Type.Optional(
+    Type.Boolean({ description: 'Its topics had no records, so the client has missed none' }),
+  ),
 });
 
 const OBSERVATIONS_SCHEMA = {

@@ -79,6 +79,7 @@ export class ErrorTracker {
     ApiName,
     { budget: WorkBudget; unreadAtMsByClient: Map<string, number> }
   >();
+  readonly #deletedTopics = new Set<string>();
   #unreadClientCount = 0;
 
   constructor(context: TrackerContext) {
@@ -86,7 +87,19 @@ export class ErrorTracker {
   }
 
   get factCount(): number {
-    return this.#errorByKey.size + this.#attemptAtMsByKey.size + this.#unreadClientCount;
+    return (
+      this.#errorByKey.size +
+      this.#attemptAtMsByKey.size +
+      this.#deletedTopics.size +
+      this.#unreadClientCount
+    );
+  }
+
+  recordDeletion({ header }: ObservedRequest): void {
+    for (const resource of extractRequestedResources(header, this.#context.services)) {
+      const { topic } = truncateResourceNames(resource);
+      if (topic !== undefined) this.#deletedTopics.add(topic);
+    }
   }
 
   /** Call it when the request arrives: a client that waits for a response has not given up. */
@@ -153,9 +166,7 @@ export class ErrorTracker {
 
     const { services } = this.#context;
     const resources = extractRequestedResources(header, services);
-    const mayCreateTopics =
-      request.body['allowAutoTopicCreation'] === true &&
-      services.configs.boolean('auto.create.topics.enable');
+    const mayCreateTopics = services.configs.boolean('auto.create.topics.enable');
 
     for (const failure of request.listErrors()) {
       const { errorCode = 0, reason } = failure;
@@ -163,9 +174,11 @@ export class ErrorTracker {
       const origin = request.findFailureOrigin(error);
       const isTransient = RETRIABLE_ERRORS.has(errorCode) || RECOVERABLE_ERRORS.has(error);
       const isProvoked = origin.delay !== undefined || origin.isInjected;
-      if (!isProvoked && (isExpectedError(api, error) || (hasOutlivedReset && isTransient))) {
-        continue;
-      }
+      const expectsCreation =
+        request.body['allowAutoTopicCreation'] === true && error === 'UNKNOWN_TOPIC_OR_PARTITION';
+      const isCreationForbidden = expectsCreation && !mayCreateTopics && !isProvoked;
+      const isCausedByReset = hasOutlivedReset && isTransient && !isCreationForbidden;
+      if (!isProvoked && (isExpectedError(api, error) || isCausedByReset)) continue;
 
       const resource = resources.find((candidate) => isErrorOfResource(failure, candidate));
       if (resource === undefined) continue;
@@ -192,13 +205,15 @@ export class ErrorTracker {
         action: describeAction(header, names),
         error,
         reason,
-        createsTopic: mayCreateTopics && error === 'UNKNOWN_TOPIC_OR_PARTITION',
+        createsTopic: mayCreateTopics && expectsCreation,
+        isCreationForbidden,
+        hasOutlivedReset,
         mayBeHarmless: mayBeExpected || (isBackgroundRequest && isTransient),
       });
     }
   }
 
-  collect(): Pick<ObservedPeriod, 'lastErrors' | 'attempts'> {
+  collect(): Pick<ObservedPeriod, 'lastErrors' | 'attempts' | 'deletedTopics'> {
     const unreadAttempts = [...this.#stateByApi].flatMap(([api, { unreadAtMsByClient }]) =>
       Array.from(
         unreadAtMsByClient,
@@ -210,6 +225,7 @@ export class ErrorTracker {
         ...error,
         hasTopic: this.#context.services.image.topicsByName.has(error.topic ?? ''),
       })),
+      deletedTopics: [...this.#deletedTopics],
       attempts: [...this.#attemptAtMsByKey, ...unreadAttempts],
     };
   }

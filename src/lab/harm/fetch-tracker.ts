@@ -11,14 +11,39 @@ import type {
   FetchingConnection,
   FirstFetch,
   ObservedPeriod,
+  RepeatedFetch,
   StoredBatch,
 } from './observations.ts';
-import { addWait, type ObservedRequest, type TrackerContext } from './observed-request.ts';
+import {
+  addWait,
+  type ObservedRequest,
+  type ResponseListener,
+  type TrackerContext,
+} from './observed-request.ts';
 import type { RecentBatch, WriteTracker } from './write-tracker.ts';
+
+interface FetchTimes {
+  readonly atMs: number;
+  /** The time of the response, unless further requests may have gone unobserved. */
+  idleSinceAtMs?: number;
+}
+
+interface LastFetch {
+  readonly offset: number;
+  readonly times: FetchTimes;
+}
+
+interface FetchTarget {
+  readonly topic: string;
+  readonly index: number;
+  readonly offset: number;
+}
 
 interface ConnectionState {
   readonly fetchingConnection: FetchingConnection;
-  readonly partitionNames: Set<string>;
+  readonly lastFetchByPartition: Map<string, LastFetch>;
+  /** In a session, a request also reads the partitions that it does not name. */
+  lastSessionFetch?: FetchTimes;
 }
 
 interface PendingLookup extends EndOffsetLookup {
@@ -39,6 +64,7 @@ export class FetchTracker {
   readonly #stateByConnection: WeakMap<object, ConnectionState>;
   readonly #fetchingConnections = new Set<FetchingConnection>();
   readonly #firstFetches: FirstFetch[] = [];
+  readonly #repeatedFetches: RepeatedFetch[] = [];
   /** These two are by partition and client id, because some clients fetch on another connection. */
   readonly #lookups = new Map<string, PendingLookup[]>();
   readonly #failedLookups = new Map<
@@ -55,7 +81,9 @@ export class FetchTracker {
   }
 
   get factCount(): number {
-    return this.#fetchingConnections.size + this.#firstFetches.length;
+    return (
+      this.#fetchingConnections.size + this.#firstFetches.length + this.#repeatedFetches.length
+    );
   }
 
   /** Call it with the response. */
@@ -116,69 +144,105 @@ export class FetchTracker {
   }
 
   /** Call it when the request arrives. */
-  recordFetch(request: ObservedRequest): void {
+  observeFetch(request: ObservedRequest): ResponseListener {
     const { clientId, connection, atMs } = request;
-    const state = getOrAdd(this.#stateByConnection, connection, () => ({
-      fetchingConnection: { clientId, topics: [], lastAtMs: atMs },
-      partitionNames: new Set<string>(),
-    }));
+    const state = getOrAdd(
+      this.#stateByConnection,
+      connection,
+      (): ConnectionState => ({
+        fetchingConnection: { clientId, topics: [], lastAtMs: atMs },
+        lastFetchByPartition: new Map(),
+      }),
+    );
     state.fetchingConnection.lastAtMs = atMs;
 
     this.#fetchingConnections.add(state.fetchingConnection);
-    this.#recordNewPartitions(request, state);
+
+    const times: FetchTimes = { atMs };
+    this.#recordPartitions(request, state, times);
+    if (request.decodeRequest<'fetch'>().sessionId !== 0) state.lastSessionFetch = times;
+
+    return () => {
+      if (!request.isSample) times.idleSinceAtMs = this.#context.readMonotonicMs();
+    };
   }
 
-  #recordNewPartitions(request: ObservedRequest, state: ConnectionState): void {
-    const { clientId, connection, atMs } = request;
-    const { partitionNames, fetchingConnection } = state;
-    const { image, clock } = this.#context.services;
+  #recordPartitions(request: ObservedRequest, state: ConnectionState, times: FetchTimes): void {
+    const { lastFetchByPartition, fetchingConnection, lastSessionFetch } = state;
+    const { image } = this.#context.services;
 
     for (const { topic: name, topicId, partitions } of request.decodeRequest<'fetch'>().topics) {
       const topic = name ? truncateToLimitMemory(name) : image.topicsById.get(topicId)?.name;
       if (topic === undefined) continue;
 
       for (const { partition, fetchOffset } of partitions) {
-        if (partitionNames.size >= MAX_PARTITIONS_PER_CONNECTION) return;
         const partitionName = formatPartitionName(topic, partition);
-        if (partitionNames.has(partitionName)) continue;
+        const lastFetch = lastFetchByPartition.get(partitionName);
+        if (!lastFetch && lastFetchByPartition.size >= MAX_PARTITIONS_PER_CONNECTION) return;
 
-        partitionNames.add(partitionName);
+        const offset = Number(fetchOffset);
+        lastFetchByPartition.set(partitionName, { offset, times });
 
-        if (fetchingConnection.topics.at(-1)?.topic !== topic) {
-          fetchingConnection.topics.push({ topic, firstAtMs: atMs });
+        if (lastFetch === undefined) {
+          if (fetchingConnection.topics.at(-1)?.topic !== topic) {
+            fetchingConnection.topics.push({ topic, firstAtMs: request.atMs });
+          }
+          this.#recordFirstFetch(request, { topic, index: partition, offset });
+        } else if (offset > lastFetch.offset) {
+          this.#recordRepeatedFetch(
+            request,
+            { topic, index: partition, offset },
+            lastFetch,
+            lastSessionFetch,
+          );
         }
-
-        const endLookup = this.#takeEndLookup(request, topic, partition, Number(fetchOffset));
-        this.#firstFetches.push({
-          clientId,
-          connectionId: connection.id,
-          topic,
-          partitionName,
-          timeMs: clock.now(),
-          atMs,
-          endLookup,
-        });
       }
     }
   }
 
-  #takeEndLookup(
-    request: ObservedRequest,
-    topic: string,
-    index: number,
-    fetchOffset: number,
-  ): EndOffsetLookup | undefined {
+  #recordFirstFetch(request: ObservedRequest, target: FetchTarget): void {
+    const { topic, index } = target;
     const lookups = this.#lookups.get(buildLookupKey(request, topic, index)) ?? [];
-    const candidates = lookups.filter(
-      ({ offset, atMs }) => offset === fetchOffset && request.atMs - atMs < LOOKUP_VALIDITY_MS,
-    );
-    const lookup =
-      candidates.find(({ connectionId }) => connectionId === request.connection.id) ??
-      candidates.at(-1);
-    if (lookup === undefined) return undefined;
+    const lookup = findEndLookup(lookups, request, target.offset);
+    if (lookup !== undefined) lookups.splice(lookups.indexOf(lookup), 1);
 
-    lookups.splice(lookups.indexOf(lookup), 1);
-    return { ...lookup, batches: this.#selectReadableBatches(request, topic, index, lookup) };
+    const endLookup = lookup && {
+      ...lookup,
+      batches: this.#selectReadableBatches(request, topic, index, lookup),
+    };
+    this.#firstFetches.push({ ...this.#describeFetch(request, target), endLookup });
+  }
+
+  /** Keeps the lookup, which may be that of a new consumer with the same client id. */
+  #recordRepeatedFetch(
+    request: ObservedRequest,
+    target: FetchTarget,
+    { offset: lastOffset, times }: LastFetch,
+    lastSessionFetch = times,
+  ): void {
+    const { topic, index } = target;
+    const lookups = this.#lookups.get(buildLookupKey(request, topic, index));
+    const lookup = lookups && findEndLookup(lookups, request, target.offset);
+    if (lookup === undefined || lookup.atMs < times.atMs) return;
+
+    const batches = this.#selectReadableBatches(request, topic, index, lookup).filter(
+      ({ firstOffset }) => firstOffset >= lastOffset,
+    );
+    this.#repeatedFetches.push({
+      ...this.#describeFetch(request, target),
+      endLookup: { ...lookup, batches },
+      previousAtMs: times.atMs,
+      idleSinceAtMs: (lastSessionFetch.atMs > times.atMs ? lastSessionFetch : times).idleSinceAtMs,
+    });
+  }
+
+  #describeFetch(
+    { clientId, connection, atMs }: ObservedRequest,
+    { topic, index }: FetchTarget,
+  ): FirstFetch {
+    const partitionName = formatPartitionName(topic, index);
+    const timeMs = this.#context.services.clock.now();
+    return { clientId, connectionId: connection.id, topic, partitionName, timeMs, atMs };
   }
 
   /** A consumer from the earliest offset would not get deleted or aborted records either. */
@@ -208,8 +272,9 @@ export class FetchTracker {
     return retainedBatches.filter((batch) => !isAborted(batch));
   }
 
-  collect(): Pick<ObservedPeriod, 'fetchingConnections' | 'firstFetches'> {
+  collect(): Pick<ObservedPeriod, 'fetchingConnections' | 'firstFetches' | 'repeatedFetches'> {
     return {
+      repeatedFetches: this.#repeatedFetches,
       fetchingConnections: [...this.#fetchingConnections],
       firstFetches: this.#firstFetches,
     };
@@ -218,3 +283,17 @@ export class FetchTracker {
 
 const buildLookupKey = ({ clientId }: ObservedRequest, topic: string, index: number): string =>
   `${formatPartitionName(topic, index)} ${clientId}`;
+
+function findEndLookup(
+  lookups: readonly PendingLookup[],
+  request: ObservedRequest,
+  fetchOffset: number,
+): PendingLookup | undefined {
+  const candidates = lookups.filter(
+    ({ offset, atMs }) => offset === fetchOffset && request.atMs - atMs < LOOKUP_VALIDITY_MS,
+  );
+  return (
+    candidates.find(({ connectionId }) => connectionId === request.connection.id) ??
+    candidates.at(-1)
+  );
+}

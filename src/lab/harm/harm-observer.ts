@@ -25,6 +25,7 @@ import { TrafficSampler } from './traffic-sampler.ts';
 
 const MAX_FACTS_PER_PERIOD = 10_000;
 const MAX_ARCHIVED_FACTS = 20_000;
+const MAX_FAILED_TESTS_PER_PERIOD = 100;
 const NO_FINDINGS: HarmFindings = { harms: [], gaps: [] };
 
 const OVERFLOW_GAP =
@@ -140,7 +141,7 @@ export class HarmObserver implements TrackerContext {
       this.#period.writes.recordAppend(partition, records, result);
 
     clientErrors.onBeforeClear = () => {
-      const period = this.#collectWithRefusals();
+      const period = this.#collectForRun();
       this.#resetAtMs = this.readMonotonicMs();
       this.#endPeriod(period, new PeriodTracker(this));
     };
@@ -166,6 +167,7 @@ export class HarmObserver implements TrackerContext {
     this.requestCount++;
     const request = new ObservedRequest(header, connection, {}, this.readMonotonicMs());
     request.failedResponse = response;
+    request.isSample = true;
     ignoreInvalidBytes(() => this.#period.observe(request, firstRequestAtMs < this.#resetAtMs)());
   }
 
@@ -186,6 +188,7 @@ export class HarmObserver implements TrackerContext {
     const { firstRequestAtMs, samplerByApi } = this.#registerConnection(request);
     if (isSampledApi(request.api)) {
       samplerByApi[request.api].recordSample(this.#samplingEpoch, request.atMs);
+      request.isSample = samplerByApi[request.api].isSkipping;
     }
 
     const hasOutlivedReset = firstRequestAtMs < this.#resetAtMs;
@@ -260,7 +263,7 @@ export class HarmObserver implements TrackerContext {
   #retirePeriod(period: ObservedPeriod): void {
     if (this.isInCluster) {
       this.#completeFromAtMs = period.endAtMs;
-      this.#addFindings({ harms: period.harms, gaps: [OVERFLOW_GAP] });
+      this.#addFindings({ harms: period.harms, gaps: [...period.gaps, OVERFLOW_GAP] });
     } else {
       this.#addFindings(judgeHarms([this.#toObservations([period], NO_FINDINGS, 0)]));
     }
@@ -270,14 +273,27 @@ export class HarmObserver implements TrackerContext {
     this.#earlierFindings = mergeHarmFindings([this.#earlierFindings, findings]);
   }
 
-  #collectWithRefusals(): ObservedPeriod {
+  #collectForRun(): ObservedPeriod {
     const period = this.#period.collect();
-    return { ...period, harms: [...period.harms, ...listRefusals(this.#runningBroker)] };
+    return {
+      ...period,
+      failedTests: [...this.#period.failedTests],
+      harms: [...period.harms, ...listRefusals(this.#runningBroker)],
+    };
+  }
+
+  /** The test ends now, although its clients may go on. */
+  recordFailedTest(startTimeMs: number): void {
+    const { failedTests } = this.#period;
+    if (failedTests.length >= MAX_FAILED_TESTS_PER_PERIOD) return;
+
+    const endTimeMs = this.services.clock.now();
+    failedTests.push({ startTimeMs, endTimeMs, endAtMs: this.readMonotonicMs() });
   }
 
   /** Everything since the start, as if the run ended now. */
   collectRun(): HarmObservations {
-    const periods = [...this.#archive.map(({ period }) => period), this.#collectWithRefusals()];
+    const periods = [...this.#archive.map(({ period }) => period), this.#collectForRun()];
     const { harms, gaps } = this.#earlierFindings;
     return this.#toObservations(periods, { harms, gaps: [...gaps, ...this.#listGapsSince(0)] }, 0);
   }

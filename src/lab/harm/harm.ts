@@ -11,7 +11,7 @@ export const HARM_KINDS = [
   'delayed-response',
 ] as const;
 
-/** Its texts are sentences without a full stop, about the first of the equal harms. */
+/** Its texts are sentences without a full stop, about one of the equal harms. */
 export interface Harm {
   readonly kind: (typeof HARM_KINDS)[number];
   /** False if the broker cannot see whether the application was affected. */
@@ -35,6 +35,10 @@ export interface Harm {
   readonly exclusion?: string | undefined;
   /** The broker's setting that led to it, as `name=value`. */
   readonly setting?: string | undefined;
+  /** The report on a failed test has covered its time. */
+  readonly isInFailedTest?: boolean | undefined;
+  /** Its topics had no records, so the client has missed none. */
+  readonly hasOnlyEmptyTopics?: boolean | undefined;
 }
 
 export interface HarmFindings {
@@ -74,11 +78,36 @@ export const createHarm = (subject: HarmSubject, details: HarmDetails): Harm => 
   ...details,
 });
 
-export const isCausedByTiming = ({ delays, setting }: Harm): boolean =>
+export const hasKnownOrigin = ({ delays, setting }: Harm): boolean =>
   delays.length > 0 || setting !== undefined;
 
+export const isConsumerStartHarm = ({ kind }: Harm): boolean =>
+  kind === 'skipped-records' || kind === 'never-started';
+
+export const isCausedByTiming = (harm: Harm): boolean =>
+  harm.delays.length > 0 || (harm.setting !== undefined && isConsumerStartHarm(harm));
+
+/** Many passing tests start a consumer, and close it at once. */
+export const isMinorHarm = ({ isCertain, hasOnlyEmptyTopics, isInFailedTest }: Harm): boolean =>
+  isCertain && hasOnlyEmptyTopics === true && isInFailedTest !== true;
+
+export const compareMinorLast = (a: Harm, b: Harm): number =>
+  Number(isMinorHarm(a)) - Number(isMinorHarm(b));
+
+const compareFailedTestsFirst = (a: Harm, b: Harm): number =>
+  Number(b.isInFailedTest === true) - Number(a.isInFailedTest === true);
+
 /** Tests invent new names for their topics, groups and clients, so names make no difference. */
-const buildEqualityKey = ({ kind, isCertain, api, error, delays, setting, cause }: Harm): string =>
+const buildEqualityKey = ({
+  kind,
+  isCertain,
+  api,
+  error,
+  delays,
+  setting,
+  cause,
+  hasOnlyEmptyTopics,
+}: Harm): string =>
   JSON.stringify([
     kind,
     isCertain,
@@ -86,11 +115,14 @@ const buildEqualityKey = ({ kind, isCertain, api, error, delays, setting, cause 
     error,
     delays.toSorted(),
     setting,
+    hasOnlyEmptyTopics === true,
     kind === 'refusal' && cause,
   ]);
 
 export function mergeHarmFindings(findings: readonly HarmFindings[]): HarmFindings {
-  const allHarms = findings.flatMap(({ harms }) => harms).sort((a, b) => a.timeMs - b.timeMs);
+  const allHarms = findings
+    .flatMap(({ harms }) => harms)
+    .sort((a, b) => compareFailedTestsFirst(a, b) || a.timeMs - b.timeMs);
   const mergedHarms = [...groupBy(allHarms, buildEqualityKey).values()]
     .map((equalHarms) => equalHarms.reduce(addHarm))
     .sort(compareImportance);
@@ -102,7 +134,9 @@ export function mergeHarmFindings(findings: readonly HarmFindings[]): HarmFindin
 
 const compareImportance = (a: Harm, b: Harm): number =>
   Number(b.isCertain) - Number(a.isCertain) ||
-  Number(isCausedByTiming(b)) - Number(isCausedByTiming(a)) ||
+  compareFailedTestsFirst(a, b) ||
+  compareMinorLast(a, b) ||
+  Number(hasKnownOrigin(b)) - Number(hasKnownOrigin(a)) ||
   HARM_KINDS.indexOf(a.kind) - HARM_KINDS.indexOf(b.kind) ||
   b.count - a.count;
 

@@ -10,8 +10,8 @@ import type {
   FirstFetch,
   MemberStart,
   ObservedPeriod,
+  RepeatedFetch,
 } from './observations.ts';
-import { formatReadyCondition } from './remedies.ts';
 import { MAX_RECENT_BATCHES } from './write-tracker.ts';
 
 /** An application may have started its consumer so long before the first request. */
@@ -23,8 +23,13 @@ interface ConsumerStart {
   readonly waits: readonly ClientWait[];
 }
 
+interface MemberAtTestEnd extends MemberStart {
+  readonly endAtMs: number;
+}
+
 interface SkippedPartition extends ConsumerStart {
   readonly fetch: FirstFetch;
+  readonly isAfterRebalance?: boolean;
   readonly isCertain: boolean;
   readonly batches: EndOffsetLookup['batches'];
 }
@@ -34,7 +39,13 @@ export function findSkippedRecords(
   period: ObservedPeriod,
   concurrentPeriods: readonly ObservedPeriod[],
 ): readonly Harm[] {
-  if (period.firstFetches.every(({ endLookup }) => endLookup === undefined)) return [];
+  if (
+    [...period.firstFetches, ...period.repeatedFetches].every(
+      ({ endLookup }) => endLookup === undefined,
+    )
+  ) {
+    return [];
+  }
 
   const members = concurrentPeriods.flatMap((concurrentPeriod) => concurrentPeriod.members);
   const membersByClient = groupBy(members, ({ clientId }) => clientId);
@@ -60,11 +71,58 @@ export function findSkippedRecords(
     });
   });
 
+  const resetPartitions = period.repeatedFetches.flatMap(
+    (fetch) => findSkipAfterRebalance(fetch, members) ?? [],
+  );
+
   const partitionsByConsumer = groupBy(
-    skippedPartitions,
-    ({ fetch, isCertain }) => `${fetch.connectionId} ${fetch.topic} ${isCertain}`,
+    [...skippedPartitions, ...resetPartitions],
+    ({ fetch, isCertain, isAfterRebalance }) =>
+      `${fetch.connectionId} ${fetch.topic} ${isCertain} ${isAfterRebalance}`,
   );
   return [...partitionsByConsumer.values()].flatMap(describeSkippedRecords);
+}
+
+/**
+ * Without a reset between its two fetches, the consumer has read the records, and asked for its
+ * lag.
+ */
+function findSkipAfterRebalance(
+  fetch: RepeatedFetch,
+  members: readonly MemberStart[],
+): SkippedPartition | undefined {
+  const { clientId, partitionName, endLookup, previousAtMs, idleSinceAtMs = Infinity } = fetch;
+  const owners = members.filter(
+    ({ partitions, leftAtMs, disconnectedAtMs }) =>
+      (partitions[partitionName]?.assignedAtMs ?? Infinity) < fetch.atMs &&
+      (leftAtMs ?? disconnectedAtMs ?? Infinity) > previousAtMs,
+  );
+
+  const starts = owners
+    .filter((member) => member.clientId === clientId)
+    .flatMap((member) => {
+      const reset = member.offsetResets.findLast(
+        ({ assignedAtMs, atMs, partitionNames }) =>
+          assignedAtMs > previousAtMs &&
+          atMs < endLookup.atMs &&
+          partitionNames.includes(partitionName),
+      );
+      if (reset === undefined) return [];
+
+      // Until the assignment, another member may have read the records.
+      const { groupId } = member;
+      const hadOtherOwner = owners.some((owner) => owner !== member && owner.groupId === groupId);
+      const stoppedAtMs = Math.max(member.beganAtMs, Math.min(reset.joinedAtMs, idleSinceAtMs));
+      return {
+        groupId,
+        waits: reset.waits,
+        beganAtMs: hadOtherOwner ? reset.assignedAtMs : stoppedAtMs,
+      };
+    });
+  if (starts.length === 0) return undefined;
+
+  const skippedPartition = findSkippedBatches(fetch, endLookup, starts);
+  return skippedPartition && { ...skippedPartition, isAfterRebalance: true };
 }
 
 /**
@@ -172,7 +230,7 @@ function describeSkippedRecords(partitions: readonly SkippedPartition[]): readon
   const [firstPartition] = partitions;
   if (firstPartition === undefined) return [];
 
-  const { fetch, isCertain, batches, beganAtMs, groupId, waits } = firstPartition;
+  const { fetch, isCertain, batches, beganAtMs, groupId, waits, isAfterRebalance } = firstPartition;
   const recordCount = partitions
     .flatMap((partition) => partition.batches)
     .reduce((sum, batch) => sum + batch.recordCount, 0);
@@ -184,10 +242,17 @@ function describeSkippedRecords(partitions: readonly SkippedPartition[]): readon
   );
 
   const writeMs = Math.round(Math.abs((batches[0]?.atMs ?? 0) - beganAtMs));
-  const writeText = `Offset ${batches[0]?.firstOffset} was written ${writeMs} ms ${isCertain ? 'after' : 'before'} the consumer began`;
+  const writeText = `Offset ${batches[0]?.firstOffset} was written ${writeMs} ms ${isCertain ? 'after' : 'before'}`;
   const lookupMs = Math.round((fetch.endLookup?.atMs ?? 0) - beganAtMs);
-  const readyStep =
-    groupId === undefined ? "wait for the consumer's position()" : formatReadyCondition(groupId);
+  const [evidence, alternative] = isAfterRebalance
+    ? [
+        `${writeText} the consumer stopped reading. A rebalance without a commit moved it to the end`,
+        'commit before a rebalance',
+      ]
+    : [
+        `${writeText} the consumer began, and it started at the end after ${lookupMs} ms`,
+        'send once it has a position',
+      ];
 
   return [
     createHarm(
@@ -197,8 +262,8 @@ function describeSkippedRecords(partitions: readonly SkippedPartition[]): readon
         isCertain,
         ...attributeWaits(waits),
         cause: `${formatConsumer(fetch.clientId, groupId)} skipped ${recordsText} of ${partitionNames}`,
-        evidence: `${writeText}, and it started at the end after ${lookupMs} ms`,
-        remedy: `Set auto.offset.reset=earliest, or before you send, ${readyStep}`,
+        evidence,
+        remedy: `Set auto.offset.reset=earliest (in some clients fromBeginning or OffsetOldest), or ${alternative}`,
       },
     ),
   ];
@@ -219,32 +284,65 @@ export function findUnstartedConsumers(
     subscribedTopics,
     beganAtMs,
     leftAtMs,
-  }: MemberStart): boolean =>
+    endAtMs,
+  }: MemberAtTestEnd): boolean =>
     assignedTopics !== undefined &&
     (connectionsByClient.get(clientId) ?? []).some(
       ({ lastAtMs, topics }) =>
         lastAtMs > beganAtMs &&
         topics.some(
           ({ topic, firstAtMs }) =>
-            firstAtMs < (leftAtMs ?? period.endAtMs) &&
+            firstAtMs < (leftAtMs ?? endAtMs) &&
             (assignedTopics.includes(topic) || subscribedTopics.includes(topic)),
         ),
     );
 
   // A refused member may have gone on at another coordinator. One without partitions has nothing to
   // fetch.
-  return period.members
+  const unstartedMembers = period.members
+    .map((member) => rewindToTestEnd(member, period))
     .filter(({ isRejoin, isUndecided }) => !isRejoin && isUndecided !== true)
     .filter(({ hasFailed, isRefusedByDelay }) => !hasFailed || isRefusedByDelay === true)
-    .filter((member) => member.assignedTopics?.length !== 0 && !hasFetched(member))
-    .map((member) => describeUnstartedConsumer(member, period.endAtMs));
+    .filter((member) => member.assignedTopics?.length !== 0 && !hasFetched(member));
+
+  // A delay is noted only for the first of the members that wait together.
+  return [...groupBy(unstartedMembers, ({ groupId }) => groupId).values()].flatMap((members) => {
+    const sharedWaits = members
+      .flatMap(({ waits }) => waits)
+      .filter(({ setting }) => setting !== undefined);
+    return members.map((member) => {
+      const joinedWaits = sharedWaits.filter(
+        ({ startAtMs, endAtMs }) => startAtMs < member.beganAtMs && member.beganAtMs < endAtMs,
+      );
+      return describeUnstartedConsumer({ ...member, waits: [...member.waits, ...joinedWaits] });
+    });
+  });
 }
 
-function describeUnstartedConsumer(member: MemberStart, periodEndAtMs: number): Harm {
+/** The consumer of a test that has timed out goes on, and may start too late. */
+function rewindToTestEnd(member: MemberStart, period: ObservedPeriod): MemberAtTestEnd {
+  const failedTest = period.failedTests?.find(
+    ({ startTimeMs, endAtMs }) => startTimeMs <= member.timeMs && member.beganAtMs < endAtMs,
+  );
+  if (failedTest === undefined) return { ...member, endAtMs: period.endAtMs };
+
+  const { endAtMs } = failedTest;
+  const keepIfEarlier = (atMs = Infinity): number | undefined =>
+    atMs < endAtMs ? atMs : undefined;
+  return {
+    ...member,
+    endAtMs,
+    leftAtMs: keepIfEarlier(member.leftAtMs),
+    disconnectedAtMs: keepIfEarlier(member.disconnectedAtMs),
+    waits: member.waits.filter(({ startAtMs }) => startAtMs < endAtMs),
+  };
+}
+
+function describeUnstartedConsumer(member: MemberAtTestEnd): Harm {
   const { clientId, groupId, assignedTopics, subscribedTopics, beganAtMs, hasOtherMembers } =
     member;
   const leftAtMs = member.leftAtMs ?? member.disconnectedAtMs;
-  const lifetimeMs = Math.round((leftAtMs ?? periodEndAtMs) - beganAtMs);
+  const lifetimeMs = Math.round((leftAtMs ?? member.endAtMs) - beganAtMs);
   const topics = assignedTopics ?? subscribedTopics;
 
   const missingStep = assignedTopics === undefined ? 'assignment' : 'first fetch';
@@ -263,7 +361,7 @@ function describeUnstartedConsumer(member: MemberStart, periodEndAtMs: number): 
     evidence: waitsForOthers ? `${evidence}. The group waited for its earlier members` : evidence,
     remedy: waitsForOthers
       ? 'Call close() on the earlier consumers, or give each test its own group.id'
-      : `Poll until the records arrive, or while it polls, ${formatReadyCondition(groupId)}`,
+      : 'Poll until the records arrive, with a longer timeout for the poll and the test',
   });
 }
 

@@ -109,10 +109,32 @@ export function findAbandonedRequests(
     period.lastErrors.filter((lastError) => !wasRetried(lastError)),
     ({ atMs, topic, error }) => `${atMs} ${topic} ${error}`,
   );
-  return [...errorsByRequest.values()].flatMap((errors) =>
-    errors.slice(0, 1).map(describeLastError),
+  const formerTopics = new Set(
+    concurrentPeriods.flatMap(({ writtenTopics, deletedTopics }) => [
+      ...writtenTopics,
+      ...deletedTopics,
+    ]),
   );
+  return [...errorsByRequest.values()].flatMap(([lastError]) => {
+    if (lastError === undefined) return [];
+
+    // Clients refresh the metadata of a deleted topic in the background.
+    const hasExisted = lastError.hasTopic === true || formerTopics.has(lastError.topic ?? '');
+    return lastError.isCreationForbidden && !hasExisted
+      ? describeForbiddenCreation(lastError)
+      : describeLastError(lastError);
+  });
 }
+
+const describeForbiddenCreation = (lastError: LastError): Harm => ({
+  ...describeLastError(lastError),
+  // The reset may have deleted a topic that the client no longer needs.
+  isCertain: !lastError.hasOutlivedReset,
+  setting: 'auto.create.topics.enable=false',
+  evidence: 'The topic does not exist, and the client expected the broker to create it',
+  remedy:
+    'Correct the name, or create the topic first: with an admin client, --topic NAME, or the topics of a fixture or profile',
+});
 
 function describeLastError(lastError: LastError): Harm {
   const { clientId, api, action, error, reason, count, delay, raceCause, isInjected } = lastError;

@@ -47,17 +47,41 @@ export function judgeHarms(
       ...findHarms((atMs) => atMs >= observedFromAtMs),
       ...findHarms((atMs) => atMs < observedFromAtMs).map(markUncertain),
       ...period.harms,
-    ]);
+    ]).map(createHarmRater(period, concurrentPeriods));
   };
 
   return mergeHarmFindings(
     observations.map(({ periods, earlierFindings, sinceMs, worstCase }) => ({
-      gaps: earlierFindings.gaps,
+      gaps: [earlierFindings, ...periods].flatMap(({ gaps }) => gaps),
       harms: [...earlierFindings.harms, ...periods.flatMap(judgePeriod)]
         .filter((harm) => harm.lastTimeMs >= sinceMs && isRelevant(harm))
         .map((harm) => withExclusion(harm, worstCase)),
     })),
   );
+}
+
+/** Adds what tells the harms of failed tests from those of passing ones. */
+function createHarmRater(
+  { emptyTopics, failedTests = [] }: ObservedPeriod,
+  concurrentPeriods: readonly ObservedPeriod[],
+): (harm: Harm) => Harm {
+  const writtenTopics = new Set(concurrentPeriods.flatMap((period) => period.writtenTopics));
+  const unusedTopics = new Set(emptyTopics.filter((topic) => !writtenTopics.has(topic)));
+
+  return (harm) => {
+    const { kind, api, topics, timeMs } = harm;
+    const isReader = kind === 'never-started' || (kind === 'gave-up' && api === 'ListOffsets');
+    const hasOnlyEmptyTopics =
+      isReader && topics.length > 0 && topics.every((topic) => unusedTopics.has(topic));
+    const isInFailedTest = failedTests.some(
+      ({ startTimeMs, endTimeMs }) => startTimeMs <= timeMs && timeMs <= endTimeMs,
+    );
+    return {
+      ...harm,
+      ...(hasOnlyEmptyTopics && { hasOnlyEmptyTopics }),
+      ...(isInFailedTest && { isInFailedTest }),
+    };
+  };
 }
 
 /** Before this time, a client may have gone on at a broker that does not know it. */
@@ -78,6 +102,7 @@ const selectFacts = (
   ...period,
   members: period.members.filter(({ beganAtMs }) => isSelected(beganAtMs)),
   firstFetches: period.firstFetches.filter(({ atMs }) => isSelected(atMs)),
+  repeatedFetches: period.repeatedFetches.filter(({ atMs }) => isSelected(atMs)),
   unstoredWrites: period.unstoredWrites.filter(({ atMs }) => isSelected(atMs)),
   lastErrors: period.lastErrors.filter(({ atMs }) => isSelected(atMs)),
 });

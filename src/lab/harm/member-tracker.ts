@@ -1,5 +1,5 @@
 /** Follows each new member of a consumer group to its assignment and its committed offsets. */
-import { appendToMultiMap } from '../../basics/map-entries.ts';
+import { appendToMultiMap, getOrAdd } from '../../basics/map-entries.ts';
 import {
   CONSUMER_PROTOCOL_TYPE,
   decodeAssignment,
@@ -28,6 +28,13 @@ interface PendingRequest {
   readonly setting: string | undefined;
 }
 
+interface Rebalance {
+  readonly joinedAtMs: number;
+  readonly assignedAtMs: number;
+  /** The assigned partitions for whose committed offsets the member has not asked since. */
+  readonly uncheckedPartitions: Set<string>;
+}
+
 const REBALANCE_DELAY_SETTING = 'group.initial.rebalance.delay.ms';
 /** A client takes its next step within this time after a FindCoordinator request. */
 export const MAX_LOOKUP_PAUSE_MS = 3000;
@@ -50,6 +57,9 @@ export class MemberTracker {
   readonly #memberById = new Map<string, MemberStart>();
   readonly #memberByConnection = new WeakMap<object, MemberStart>();
   readonly #pendingRequestByMember = new Map<MemberStart, PendingRequest>();
+  readonly #joinedAtMsByMember = new Map<MemberStart, number>();
+  readonly #rebalanceByMember = new Map<MemberStart, Rebalance>();
+  readonly #unfollowedGroupTypes = new Set<'share' | 'streams'>();
 
   constructor(context: TrackerContext) {
     this.#context = context;
@@ -63,6 +73,8 @@ export class MemberTracker {
     if (api === 'consumerGroupHeartbeat') return this.#observeHeartbeat(request);
     if (api === 'offsetFetch') return this.#observeOffsetFetch(request);
     if (api === 'leaveGroup') this.#recordLeave(request);
+    if (api === 'shareGroupHeartbeat') this.#unfollowedGroupTypes.add('share');
+    if (api === 'streamsGroupHeartbeat') this.#unfollowedGroupTypes.add('streams');
     return undefined;
   }
 
@@ -105,6 +117,7 @@ export class MemberTracker {
       memberId === '' ? this.#beginMember(request, groupId, topics) : this.#findMember(memberId);
     if (member === undefined) return undefined;
     this.#recordActivity(member, request);
+    getOrAdd(this.#joinedAtMsByMember, member, () => request.atMs);
     if (member.assignedTopics !== undefined) return undefined;
 
     const delayMs = this.#context.services.settings.int(REBALANCE_DELAY_SETTING);
@@ -167,29 +180,51 @@ export class MemberTracker {
   #observeOffsetFetch(request: ObservedRequest): ResponseListener | undefined {
     const member = this.#memberByConnection.get(request.connection);
     if (member === undefined) return undefined;
-    if (Object.values(member.partitions).every(({ hasCommit }) => hasCommit !== undefined)) {
-      return undefined;
-    }
+    const rebalance = this.#rebalanceByMember.get(member);
+    if (rebalance === undefined || rebalance.uncheckedPartitions.size === 0) return undefined;
 
     const { groupId, groups } = request.decodeRequest<'offsetFetch'>();
     if (truncateToLimitMemory(groups[0]?.groupId ?? groupId) !== member.groupId) return undefined;
 
-    this.#beginWait(member, request, undefined);
+    const isStarting = Object.values(member.partitions).some(
+      ({ hasCommit }) => hasCommit === undefined,
+    );
+    if (isStarting) this.#beginWait(member, request, undefined);
     return () => {
       this.#endWait(member, request);
-      const response = request.decodeResponse<'offsetFetch'>();
-      for (const { name, partitions, ...ids } of response.groups[0]?.topics ?? response.topics) {
-        const topicId = 'topicId' in ids ? String(ids.topicId) : '';
-        const topic = name || (this.#context.services.image.topicsById.get(topicId)?.name ?? '');
-
-        for (const { partitionIndex, committedOffset, errorCode } of partitions) {
-          const partition = member.partitions[formatPartitionName(topic, partitionIndex)];
-          if (partition !== undefined && errorCode === ErrorCode.NONE) {
-            partition.hasCommit ??= committedOffset >= 0;
-          }
-        }
-      }
+      this.#recordCommittedOffsets(member, request, rebalance);
     };
+  }
+
+  #recordCommittedOffsets(
+    member: MemberStart,
+    request: ObservedRequest,
+    { uncheckedPartitions, ...rebalanceTimes }: Rebalance,
+  ): void {
+    const partitionNames: string[] = [];
+    const response = request.decodeResponse<'offsetFetch'>();
+    for (const { name, partitions, ...ids } of response.groups[0]?.topics ?? response.topics) {
+      const topicId = 'topicId' in ids ? String(ids.topicId) : '';
+      const topic = name || (this.#context.services.image.topicsById.get(topicId)?.name ?? '');
+
+      for (const { partitionIndex, committedOffset, errorCode } of partitions) {
+        const partitionName = formatPartitionName(topic, partitionIndex);
+        const partition = member.partitions[partitionName];
+        if (partition === undefined || errorCode !== ErrorCode.NONE) continue;
+
+        partition.hasCommit ??= committedOffset >= 0;
+        const isFirstCheck = uncheckedPartitions.delete(partitionName);
+        const isReassigned =
+          member.isRejoin || partition.assignedAtMs < rebalanceTimes.assignedAtMs;
+        if (isFirstCheck && isReassigned && committedOffset < 0) partitionNames.push(partitionName);
+      }
+    }
+    if (partitionNames.length === 0) return;
+
+    const { atMs, annotations } = request;
+    const waits = [this.#toWait({ atMs, annotations, setting: undefined })];
+    member.offsetResets.push({ ...rebalanceTimes, atMs, partitionNames, waits });
+    this.factCount += partitionNames.length;
   }
 
   #recordLeave(request: ObservedRequest): void {
@@ -234,6 +269,7 @@ export class MemberTracker {
       waits: [],
       hasFailed: false,
       partitions: {},
+      offsetResets: [],
     };
     appendToMultiMap(this.#membersByGroup, groupId, member);
     this.factCount += 1 + member.subscribedTopics.length;
@@ -276,7 +312,12 @@ export class MemberTracker {
         .slice(0, MAX_PARTITIONS_PER_MEMBER)
         .map((index) => formatPartitionName(truncateToLimitMemory(topic), index)),
     );
-    for (const name of partitionNames.slice(0, MAX_PARTITIONS_PER_MEMBER)) {
+    const uncheckedPartitions = new Set(partitionNames.slice(0, MAX_PARTITIONS_PER_MEMBER));
+    const joinedAtMs = this.#joinedAtMsByMember.get(member) ?? assignedAtMs;
+    this.#joinedAtMsByMember.delete(member);
+    this.#rebalanceByMember.set(member, { joinedAtMs, assignedAtMs, uncheckedPartitions });
+
+    for (const name of uncheckedPartitions) {
       if (member.partitions[name] !== undefined) continue;
       member.partitions[name] = { assignedAtMs };
       this.factCount++;
@@ -309,13 +350,17 @@ export class MemberTracker {
     };
   }
 
-  collect(): Pick<ObservedPeriod, 'coordinatorLookups' | 'members'> {
+  collect(): Pick<ObservedPeriod, 'coordinatorLookups' | 'members' | 'gaps'> {
     const members = [...this.#membersByGroup.values()].flat().map((member) => {
       const waits = [...member.waits];
       const pendingRequest = this.#pendingRequestByMember.get(member);
       if (pendingRequest !== undefined) addWait(waits, this.#toWait(pendingRequest));
       return { ...member, waits, hasFailed: this.#hasFailed(member) };
     });
-    return { coordinatorLookups: this.#lookups, members };
+    const gaps = Array.from(
+      this.#unfollowedGroupTypes,
+      (groupType) => `members of ${groupType} groups were not checked for a late start`,
+    );
+    return { coordinatorLookups: this.#lookups, members, gaps };
   }
 }

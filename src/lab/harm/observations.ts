@@ -26,6 +26,15 @@ export interface CoordinatorLookup {
   readonly waits: ClientWait[];
 }
 
+/** After a rebalance, a member has found no committed offset for these partitions. */
+export interface OffsetReset {
+  readonly joinedAtMs: number;
+  readonly assignedAtMs: number;
+  readonly atMs: number;
+  readonly partitionNames: readonly string[];
+  readonly waits: readonly ClientWait[];
+}
+
 export interface MemberStart {
   readonly clientId: string;
   readonly groupId: string;
@@ -43,9 +52,10 @@ export interface MemberStart {
   assignedTopics?: readonly string[];
   /** By name, each partition that it has ever had. */
   readonly partitions: Record<string, { readonly assignedAtMs: number; hasCommit?: boolean }>;
+  readonly offsetResets: OffsetReset[];
   /** Whether the broker has stopped following it in the middle of a test. */
   readonly isUndecided?: boolean;
-  leftAtMs?: number;
+  leftAtMs?: number | undefined;
   disconnectedAtMs?: number | undefined;
 }
 
@@ -83,6 +93,22 @@ export interface FirstFetch {
   readonly atMs: number;
   /** Set if the fetch begins at the end that the client has asked for. */
   readonly endLookup?: EndOffsetLookup | undefined;
+}
+
+/** A connection has moved on to the end that its client has asked for, by reading or by a reset. */
+export interface RepeatedFetch extends FirstFetch {
+  /** Has only the batches from the previous fetch offset on. */
+  readonly endLookup: EndOffsetLookup;
+  readonly previousAtMs: number;
+  /** The connection has got no records of the partition since. Undefined if that is not known. */
+  readonly idleSinceAtMs: number | undefined;
+}
+
+/** A test for which the broker has written a report. */
+export interface FailedTest {
+  readonly startTimeMs: number;
+  readonly endTimeMs: number;
+  readonly endAtMs: number;
 }
 
 /** Why a request has failed. */
@@ -139,6 +165,10 @@ export interface LastError extends FailureOrigin, HarmSubject {
   readonly mayBeHarmless: boolean;
   /** Whether the request has made the broker create the topic that it has missed. */
   readonly createsTopic: boolean;
+  /** Whether the client has asked for that, and the broker's setting forbids it. */
+  readonly isCreationForbidden: boolean;
+  /** Whether its connection is older than the latest reset. */
+  readonly hasOutlivedReset: boolean;
   /** Whether the broker has its topic by now. */
   readonly hasTopic?: boolean;
 }
@@ -151,6 +181,15 @@ export interface ObservedPeriod {
   readonly members: readonly MemberStart[];
   readonly fetchingConnections: readonly FetchingConnection[];
   readonly firstFetches: readonly FirstFetch[];
+  readonly repeatedFetches: readonly RepeatedFetch[];
+  readonly writtenTopics: readonly string[];
+  readonly deletedTopics: readonly string[];
+  /** Those topics of `members` and `lastErrors` that are known to have no records at the end. */
+  readonly emptyTopics: readonly string[];
+  /** Only for the report on a whole run. */
+  readonly failedTests?: readonly FailedTest[];
+  /** What was not checked. */
+  readonly gaps: readonly string[];
   readonly unstoredWrites: readonly UnstoredWrite[];
   readonly storedRecords: readonly StoredRecords[];
   readonly lastErrors: readonly LastError[];

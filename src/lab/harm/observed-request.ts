@@ -31,6 +31,8 @@ export class ObservedRequest {
   /** The decoded response, if it has an error. */
   failedResponse: object | undefined;
   isDelayRecorded = false;
+  /** Whether the observer may skip the next requests of this API and connection. */
+  isSample = false;
   readonly #header: ParsedRequestHeader;
   readonly #bodyPosition: number;
   #body: Struct | undefined;

@@ -1,4 +1,5 @@
 /** Passes the requests between two resets to the trackers that need them. */
+import { ErrorCode } from '../../wire/generated/errors.ts';
 import type { ClientConnection } from '../broker-access.ts';
 import { setAndEvictOldest } from '../client-errors.ts';
 import {
@@ -10,7 +11,7 @@ import { ErrorTracker } from './error-tracker.ts';
 import { FetchTracker } from './fetch-tracker.ts';
 import { createHarm, formatClient, type Harm } from './harm.ts';
 import { MemberTracker } from './member-tracker.ts';
-import type { ObservedPeriod } from './observations.ts';
+import type { FailedTest, ObservedPeriod } from './observations.ts';
 import type { ObservedRequest, ResponseListener, TrackerContext } from './observed-request.ts';
 import { canStillBeStored, WriteTracker } from './write-tracker.ts';
 
@@ -22,6 +23,7 @@ const MEMBER_DELAYS: ReadonlySet<string> = new Set(['rebalance', 'offsets']);
 export class PeriodTracker {
   readonly writes: WriteTracker;
   readonly members: MemberTracker;
+  readonly failedTests: FailedTest[] = [];
   readonly #fetches: FetchTracker;
   readonly #errors: ErrorTracker;
   readonly #harmByKey = new Map<string, Harm>();
@@ -54,11 +56,12 @@ export class PeriodTracker {
   observe(request: ObservedRequest, hasOutlivedReset: boolean): ResponseListener {
     const { api, annotations } = request;
     const retriedErrors = this.#errors.recordAttempt(request);
-    const onMemberResponse = this.members.observe(request);
-    if (api === 'fetch') this.#fetches.recordFetch(request);
+    const onResponse =
+      api === 'fetch' ? this.#fetches.observeFetch(request) : this.members.observe(request);
+    if (api === 'deleteTopics') this.#errors.recordDeletion(request);
 
     return () => {
-      onMemberResponse?.();
+      onResponse?.();
       if (api === 'listOffsets') this.#fetches.recordListOffsets(request);
       if (annotations.race !== undefined) this.#recordDelayedResponse(request);
       if (this.#context.services.quotas.hasAnyQuota) this.#recordThrottling(request);
@@ -135,13 +138,33 @@ export class PeriodTracker {
     setAndEvictOldest(this.#harmByKey, key, { ...harm, count });
   }
 
+  /** False if only another broker knows. */
+  #isTopicEmpty(topic: string): boolean {
+    const { image, partitions } = this.#context.services;
+    return [...(image.topicsByName.get(topic)?.partitions.keys() ?? [])].every((index) => {
+      const partition = partitions.find(topic, index);
+      return (
+        partition?.unavailabilityError === ErrorCode.NONE &&
+        partition.log.logEndOffset === partition.log.logStartOffset
+      );
+    });
+  }
+
   /** A copy, which later requests do not change. */
   collect(): ObservedPeriod {
+    const memberFacts = this.members.collect();
+    const errorFacts = this.#errors.collect();
+    const topics = new Set([
+      ...memberFacts.members.flatMap((member) => member.assignedTopics ?? member.subscribedTopics),
+      ...errorFacts.lastErrors.flatMap(({ topic }) => topic ?? []),
+    ]);
+
     const period: ObservedPeriod = {
       ...this.writes.collect(),
-      ...this.members.collect(),
+      ...memberFacts,
       ...this.#fetches.collect(),
-      ...this.#errors.collect(),
+      ...errorFacts,
+      emptyTopics: [...topics].filter((topic) => this.#isTopicEmpty(topic)),
       harms: [...this.#harmByKey.values()],
       startAtMs: this.#startAtMs,
       endAtMs: this.#context.readMonotonicMs(),

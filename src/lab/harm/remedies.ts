@@ -1,9 +1,34 @@
 /** What a user can type to avoid a harm. */
+import { escapeControlCharacters } from '../../basics/control-characters.ts';
 import { getErrorAdvice } from '../../inspect/explain/errors.ts';
+import { type Harm, isConsumerStartHarm } from './harm.ts';
 
 export const getErrorRemedy = (error: string): string =>
   getErrorAdvice(error)?.remedy ?? `Retry on ${error}`;
 
-/** The name stays a string literal, whatever it contains. */
-export const formatReadyCondition = (groupId: string): string =>
-  `waitFor({ group: '${groupId.replaceAll(/['\\]/g, '\\$&')}', ready: true })`;
+const findLateGroup = (harms: readonly Harm[]): string | undefined =>
+  harms
+    .filter((harm) => harm.isCertain && isConsumerStartHarm(harm))
+    .flatMap(({ groups }) => groups)[0];
+
+/** The broker does not know the language of a fixture. Empty if no group was late. */
+export function formatReadyCalls(harms: readonly Harm[]): readonly string[] {
+  const groupId = findLateGroup(harms);
+  if (groupId === undefined) return [];
+
+  const quoteGroupId = (quote: string): string =>
+    `${quote}${groupId.replaceAll('\\', '\\\\').replaceAll(quote, `\\${quote}`)}${quote}`;
+  return [
+    `Node.js: waitFor({ group: ${quoteGroupId("'")}, ready: true })`,
+    `Python: wait_for(group=${quoteGroupId('"')}, ready=True)`,
+    `Java: waitFor(Condition.group(${quoteGroupId('"')}).ready())`,
+  ].map(escapeControlCharacters);
+}
+
+/** For the command of `blumfeld run`, which may have no fixture. Empty if no group was late. */
+export const formatReadyRequest = (harms: readonly Harm[]): readonly string[] =>
+  findLateGroup(harms) === undefined
+    ? []
+    : [
+        'To wait for a consumer without a fixture: run --control 0, and GET $BLUMFELD_CONTROL/api/wait?group=GROUP&ready=true',
+      ];

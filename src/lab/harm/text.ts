@@ -2,13 +2,17 @@
 import { escapeControlCharacters } from '../../basics/control-characters.ts';
 import { formatCountWithNoun, pluralize } from '../../basics/plural.ts';
 import { formatTruncatedList } from '../../basics/shortened.ts';
-import type { Harm } from './harm.ts';
+import { type Harm, isConsumerStartHarm, isMinorHarm } from './harm.ts';
 
 const COLUMNS = 120;
 const MAX_OTHER_NAMES = 3;
 
 /** `harms`: the most important first. A long line counts as several rows. */
 export function formatHarms(harms: readonly Harm[], maxRows: number): string {
+  if (maxRows === Infinity) {
+    return formatLines(harms, harms.length, harms.length, Infinity).join('\n');
+  }
+
   // A headline for each harm says more than the details of a few.
   const minDetailedCount = Math.min(harms.length, 2);
   for (
@@ -33,10 +37,16 @@ function formatLines(
   harms: readonly Harm[],
   detailedCount: number,
   listedCount: number,
+  maxOtherNames = MAX_OTHER_NAMES,
 ): readonly string[] {
+  const startsWithMinorHarm = harms.slice(0, 1).some(isMinorHarm);
+  const titles = harms.map((harm) => {
+    if (isMinorHarm(harm) && !startsWithMinorHarm) return 'On topics without records:';
+    return harm.isCertain ? 'Harm that the broker saw:' : 'Possible harm:';
+  });
+
   const lines = harms.slice(0, listedCount).flatMap((harm, index) => {
-    const title = harm.isCertain ? 'Harm that the broker saw:' : 'Possible harm:';
-    const titleLines = harm.isCertain === harms[index - 1]?.isCertain ? [] : [title];
+    const titleLines = titles[index] === titles[index - 1] ? [] : titles.slice(index, index + 1);
     if (index >= detailedCount) {
       const exclusionText = harm.exclusion === undefined ? '' : ` Exclude: ${harm.exclusion}`;
       return [...titleLines, `  ${formatHeadline(harm)}${exclusionText}`];
@@ -44,7 +54,7 @@ function formatLines(
     return [
       ...titleLines,
       `  ${formatHeadline(harm)}`,
-      ...formatDetails(harm).map((line) => `    ${line}`),
+      ...formatDetails(harm, maxOtherNames).map((line) => `    ${line}`),
     ];
   });
 
@@ -66,7 +76,7 @@ function formatHeadline({ timeMs, delays, cause, count }: Harm): string {
   return `${formatTime(timeMs)} ${delaysText}${cause}${count === 1 ? '' : ` (${count} times)`}.`;
 }
 
-function formatDetails(harm: Harm): readonly string[] {
+function formatDetails(harm: Harm, maxOtherNames: number): readonly string[] {
   const { count, evidence, remedy, kind } = harm;
   const otherNames = Object.entries({
     client: harm.clientIds,
@@ -76,7 +86,7 @@ function formatDetails(harm: Harm): readonly string[] {
     .filter(([, names]) => count > 1 && names.length > 1)
     .map(
       ([noun, [, ...names]]) =>
-        `${pluralize(names.length, noun)} ${formatTruncatedList(names, MAX_OTHER_NAMES)}`,
+        `${pluralize(names.length, noun)} ${formatTruncatedList(names, maxOtherNames)}`,
     );
 
   // The remedy of a refusal may be a command, to which a full stop would stick.
@@ -91,8 +101,10 @@ function formatDetails(harm: Harm): readonly string[] {
 }
 
 /** Names the setting, and the way around the delays. Empty if there is neither. */
-export function formatOrigin({ setting, delays, exclusion }: Harm): string {
-  const settingText = setting === undefined ? [] : [`The group waited for ${setting}`];
+export function formatOrigin(harm: Harm): string {
+  const { setting, delays, exclusion } = harm;
+  const settingPrefix = isConsumerStartHarm(harm) ? 'The group waited for' : 'The broker has';
+  const settingText = setting === undefined ? [] : [`${settingPrefix} ${setting}`];
   const exclusionText =
     exclusion === undefined
       ? []

@@ -13,6 +13,10 @@ export class TrafficSampler {
   #skipInterval = 0;
   #remainingSkipCount = 0;
 
+  get isSkipping(): boolean {
+    return this.#skipInterval > 0;
+  }
+
   /** A new `epoch` means that a client may be starting or retrying. */
   trySkip(epoch: number): boolean {
     return epoch === this.#epoch && this.#remainingSkipCount-- > 0;

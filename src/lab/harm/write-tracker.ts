@@ -48,6 +48,7 @@ export class WriteTracker {
   /** By topic, and then by the checksum of the batch. */
   readonly #unstoredWrites = new Map<string, Map<number, UnstoredWrite>>();
   readonly #storedRecordsByTopic = new Map<string, StoredRecords>();
+  readonly #writtenTopics = new Set<string>();
   readonly #budget = new WorkBudget(BUDGET_BYTES, BUDGET_BYTES_PER_SECOND);
 
   constructor(context: TrackerContext) {
@@ -67,6 +68,10 @@ export class WriteTracker {
     const batch = new RecordBatch(records);
     if (!result.isDuplicate) {
       const recentBatches = getOrAdd(this.#recentBatchesByPartition, partition, () => []);
+      if (recentBatches.length === 0 && !this.#writtenTopics.has(partition.topic)) {
+        this.#writtenTopics.add(partition.topic);
+        this.factCount++;
+      }
       if (recentBatches.length === MAX_RECENT_BATCHES) recentBatches.shift();
       recentBatches.push({
         atMs,
@@ -224,8 +229,9 @@ export class WriteTracker {
     }
   }
 
-  collect(): Pick<ObservedPeriod, 'unstoredWrites' | 'storedRecords'> {
+  collect(): Pick<ObservedPeriod, 'unstoredWrites' | 'storedRecords' | 'writtenTopics'> {
     return {
+      writtenTopics: [...this.#writtenTopics],
       unstoredWrites: [...this.#unstoredWrites.values()].flatMap((writes) => [...writes.values()]),
       storedRecords: [...this.#storedRecordsByTopic.values()],
     };

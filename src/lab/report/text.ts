@@ -6,9 +6,10 @@ import { escapeMultilineText, escapeControlCharacters } from '../../basics/contr
 import { groupBy } from '../../basics/grouped-by.ts';
 import { formatCountWithNoun } from '../../basics/plural.ts';
 import { appendOmittedCount } from '../../basics/shortened.ts';
-import { type Harm, isCausedByTiming } from '../harm/harm.ts';
+import { type Harm, hasKnownOrigin, isCausedByTiming } from '../harm/harm.ts';
 import { coversAllBrokers, judgeHarms } from '../harm/judge.ts';
 import type { HarmObservations } from '../harm/observations.ts';
+import { formatReadyCalls } from '../harm/remedies.ts';
 import { formatHarms } from '../harm/text.ts';
 import { type RaceRating, rateRace } from './races.ts';
 
@@ -128,7 +129,7 @@ function computeRankLimit({
 }
 
 /** The last errors and the likely cause cover the other possible harms. */
-const isWorthPrinting = (harm: Harm): boolean => harm.isCertain || isCausedByTiming(harm);
+const isWorthPrinting = (harm: Harm): boolean => harm.isCertain || hasKnownOrigin(harm);
 
 function formatReport({
   reset,
@@ -149,9 +150,10 @@ function formatReport({
     reset,
     formatList('The faults that were injected:', truncateLines(MAX_FAULTS, faultLines)),
     formatHarms(harms.filter(isWorthPrinting), MAX_HARM_ROWS),
+    formatList('To wait for a consumer while it polls:', formatReadyCalls(harms)),
     formatList(
       'The last errors that clients received:',
-      errors.map(({ text }) => escapeControlCharacters(text)),
+      collapseRepetitions(errors.map(({ text }) => escapeControlCharacters(text))),
     ),
     formatList('The ACLs have refused clients:', truncateLines(MAX_DENIALS, denials)),
     causes[0]?.text ?? '',
@@ -161,13 +163,26 @@ function formatReport({
   // Nearly every test has a risk, which alone is no reason for a report.
   if (paragraphs.every((paragraph) => paragraph === '')) return '';
 
-  // The report ends with the likely cause and the gaps.
+  // The report ends with the likely cause and the gaps, and risks above a cause would hide it.
   const risksText = formatList(
     'Risks for production:',
-    truncateLines(MAX_RISKS, risks).map(escapeControlCharacters),
+    truncateLines(MAX_RISKS, causes.length === 0 ? risks : []).map(escapeControlCharacters),
   );
   const allParagraphs = paragraphs.toSpliced(-2, 0, risksText);
   return escapeMultilineText(allParagraphs.filter((paragraph) => paragraph !== '').join('\n\n'));
+}
+
+/** A count is no shorter than one repetition. */
+function collapseRepetitions(lines: readonly string[]): readonly string[] {
+  return lines.flatMap((line, index) => {
+    if (line === lines[index - 1]) return [];
+
+    let count = 1;
+    while (lines[index + count] === line) count++;
+    return count > 2
+      ? [line, `the same ${count - 1} more times`]
+      : lines.slice(index, index + count);
+  });
 }
 
 const truncateLines = (maxLines: number, lines: readonly string[]): readonly string[] =>
