@@ -166,6 +166,34 @@ describe('The harm that a broker sees', function () {
       expect(listCauses()).to.deep.equal(expectedCauses);
     });
 
+  it('names a group that rebalances again and again', async () => {
+    await start();
+    const { client, rejoin } = await join('billing');
+    await fetchFrom(client, 0);
+    await rejoin();
+    expect(judgeRun().harms).to.deep.equal([]);
+
+    for (let i = 0; i < 3; i++) await rejoin();
+    expect(await kafka.report({ explainMs: 0 })).to.include('The group billing rebalanced again and again');
+  });
+
+  it('names a wait that took most of the time of a consumer, as possible', async () => {
+    await start({ 'group.initial.rebalance.delay.ms': 100 });
+    await produce(batchOf(['a']));
+    await fetchFrom((await join('billing')).client, 0);
+
+    const judgeAfterReading = (readingMs: number) => {
+      const observations = observers.map((observer) => observer.collectRun());
+      for (const period of observations.flatMap(({ periods }) => periods)) {
+        const wait = { startAtMs: period.endAtMs - 700, endAtMs: period.endAtMs, delay: 'offsets' };
+        Object.assign(period.members[0] ?? {}, { waits: [wait], leftAtMs: period.endAtMs + readingMs });
+      }
+      return judgeHarms(observations).harms;
+    };
+    expect(judgeAfterReading(700)[0]).to.deep.include({ isCertain: false, delays: ['offsets'] });
+    expect(judgeAfterReading(10_000)).to.deep.equal([]);
+  });
+
   it('lists a consumer of an empty topic apart, and last', async () => {
     await start();
     await (await join('idle')).leave();
@@ -340,6 +368,7 @@ describe('The harm that a broker sees', function () {
 
     expect(listCauses()).to.deep.equal(['User:ANONYMOUS may not describe the topic orders']);
     expect(listCertainHarms()[0]).to.deep.include({ clientIds: ['app'], topics: ['orders'] });
+    expect(listCertainHarms()[0]?.evidence).to.include('--operation Write');
   });
 
   it('has the refusals of limits', async () => {
@@ -425,6 +454,11 @@ describe('The harm that a broker sees', function () {
 describe('The text of harms', () => {
   it('has no risks before the likely cause', () => {
     expect(mergeReportParts([{ risks: ['risk'], causes: [{ rank: 0, text: 'cause' }] }]).text).to.equal('cause');
+  });
+
+  it('does not claim the same number of records for similar harms', () => {
+    const details = { kind: 'skipped-records', isCertain: true, cause: 'skipped 2', evidence: '', remedy: '', count: 7 } as const;
+    expect(formatHarms([createHarm({ timeMs: 0 }, details)], 10)).to.include('skipped 2 (and 6 similar cases)');
   });
 
   it('names all topics if its rows are not limited', () => {

@@ -8,6 +8,7 @@ export const HARM_KINDS = [
   'skipped-records',
   'gave-up',
   'never-started',
+  'frequent-rebalances',
   'delayed-response',
 ] as const;
 
@@ -78,8 +79,8 @@ export const createHarm = (subject: HarmSubject, details: HarmDetails): Harm => 
   ...details,
 });
 
-export const hasKnownOrigin = ({ delays, setting }: Harm): boolean =>
-  delays.length > 0 || setting !== undefined;
+export const hasKnownOrigin = ({ kind, delays, setting }: Harm): boolean =>
+  delays.length > 0 || setting !== undefined || kind === 'frequent-rebalances';
 
 export const isConsumerStartHarm = ({ kind }: Harm): boolean =>
   kind === 'skipped-records' || kind === 'never-started';

@@ -23,7 +23,7 @@ interface ConsumerStart {
   readonly waits: readonly ClientWait[];
 }
 
-interface MemberAtTestEnd extends MemberStart {
+export interface MemberAtTestEnd extends MemberStart {
   readonly endAtMs: number;
 }
 
@@ -320,7 +320,7 @@ export function findUnstartedConsumers(
 }
 
 /** The consumer of a test that has timed out goes on, and may start too late. */
-function rewindToTestEnd(member: MemberStart, period: ObservedPeriod): MemberAtTestEnd {
+export function rewindToTestEnd(member: MemberStart, period: ObservedPeriod): MemberAtTestEnd {
   const failedTest = period.failedTests?.find(
     ({ startTimeMs, endAtMs }) => startTimeMs <= member.timeMs && member.beganAtMs < endAtMs,
   );
@@ -365,19 +365,19 @@ function describeUnstartedConsumer(member: MemberAtTestEnd): Harm {
   });
 }
 
-const formatConsumer = (clientId: string, groupId: string | undefined): string =>
+export const formatConsumer = (clientId: string, groupId: string | undefined): string =>
   `${formatClient(clientId)}${groupId === undefined ? '' : ` of the group ${groupId}`}`;
 
-const measureWait = ({ startAtMs, endAtMs }: ClientWait): number => endAtMs - startAtMs;
+export const measureWait = ({ startAtMs, endAtMs }: ClientWait): number => endAtMs - startAtMs;
 
 /** A wait of less than a tenth of the longest one has not used up the time of a test. */
-function selectLongWaits(waits: readonly ClientWait[]): readonly ClientWait[] {
+export function selectLongWaits(waits: readonly ClientWait[]): readonly ClientWait[] {
   const longestMs = Math.max(0, ...waits.map(measureWait));
   return waits.filter((wait) => measureWait(wait) >= longestMs / 10);
 }
 
 /** The longest wait first. */
-function attributeWaits(waits: readonly ClientWait[]): Pick<Harm, 'delays' | 'setting'> {
+export function attributeWaits(waits: readonly ClientWait[]): Pick<Harm, 'delays' | 'setting'> {
   const sortedWaits = waits.toSorted((a, b) => measureWait(b) - measureWait(a));
   return {
     delays: [...new Set(sortedWaits.flatMap(({ delay }) => delay ?? []))],

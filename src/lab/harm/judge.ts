@@ -8,6 +8,7 @@ import { formatDelayExclusion } from '../worst-case/selection.ts';
 import { type Harm, type HarmFindings, mergeHarmFindings } from './harm.ts';
 import { findSkippedRecords, findUnstartedConsumers } from './judge-consumers.ts';
 import { findAbandonedRequests, findLostWrites } from './judge-failures.ts';
+import { findFrequentRebalances, findLateStarts } from './judge-slow-members.ts';
 import type { HarmObservations, ObservedPeriod } from './observations.ts';
 
 const HARM_FINDERS = [
@@ -15,6 +16,8 @@ const HARM_FINDERS = [
   findSkippedRecords,
   findAbandonedRequests,
   findUnstartedConsumers,
+  findFrequentRebalances,
+  findLateStarts,
 ];
 
 export function coversAllBrokers(observations: readonly HarmObservations[]): boolean {
@@ -124,7 +127,21 @@ function removeRepetitions(harms: readonly Harm[]): readonly Harm[] {
   const isRepetition = ({ error, delays, groups, isCertain }: Harm): boolean =>
     (delays.length === 0 && refusalErrors.has(error)) ||
     (!isCertain && groups.some((group) => unstartedGroups.has(group)));
-  return harms.filter((harm) => harm.kind !== 'gave-up' || !isRepetition(harm));
+
+  // So does a certain harm say more than the delayed response that led to it.
+  const listDelayKeys = ({ clientIds, topics, delays }: Harm): readonly string[] =>
+    topics.flatMap((topic) => delays.map((delay) => `${delay} ${topic} ${clientIds.join()}`));
+  const harmfulDelayKeys = new Set(
+    harms.filter(({ isCertain }) => isCertain).flatMap(listDelayKeys),
+  );
+
+  return harms
+    .filter((harm) => harm.kind !== 'gave-up' || !isRepetition(harm))
+    .filter(
+      (harm) =>
+        harm.kind !== 'delayed-response' ||
+        !listDelayKeys(harm).some((key) => harmfulDelayKeys.has(key)),
+    );
 }
 
 function withExclusion(harm: Harm, worstCase: string | undefined): Harm {

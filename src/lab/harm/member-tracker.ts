@@ -38,6 +38,8 @@ interface Rebalance {
 const REBALANCE_DELAY_SETTING = 'group.initial.rebalance.delay.ms';
 /** A client takes its next step within this time after a FindCoordinator request. */
 export const MAX_LOOKUP_PAUSE_MS = 3000;
+const FREQUENT_REBALANCE_COUNT = 4;
+const FREQUENT_REBALANCE_WINDOW_MS = 30_000;
 const MAX_NAMES = 100;
 const MAX_PARTITIONS_PER_MEMBER = 1000;
 
@@ -47,6 +49,9 @@ const JOIN_PROGRESS_CODES: ReadonlySet<number> = new Set([
   ErrorCode.MEMBER_ID_REQUIRED,
   ErrorCode.REBALANCE_IN_PROGRESS,
 ]);
+
+export const hasFrequentRebalances = ({ rebalancesAtMs }: MemberStart): boolean =>
+  rebalancesAtMs.length >= FREQUENT_REBALANCE_COUNT;
 
 export class MemberTracker {
   factCount = 0;
@@ -138,6 +143,14 @@ export class MemberTracker {
   #recordSync(request: ObservedRequest): void {
     const member = this.#findMember(request.decodeRequest<'syncGroup'>().memberId);
     if (member === undefined) return;
+
+    if (!hasFrequentRebalances(member)) {
+      const windowStartAtMs = request.atMs - FREQUENT_REBALANCE_WINDOW_MS;
+      member.rebalancesAtMs = [
+        ...member.rebalancesAtMs.filter((atMs) => atMs > windowStartAtMs),
+        request.atMs,
+      ];
+    }
 
     const { errorCode, assignment } = request.decodeResponse<'syncGroup'>();
     this.#recordJoinResult(member, request, errorCode, '');
@@ -270,6 +283,7 @@ export class MemberTracker {
       hasFailed: false,
       partitions: {},
       offsetResets: [],
+      rebalancesAtMs: [],
     };
     appendToMultiMap(this.#membersByGroup, groupId, member);
     this.factCount += 1 + member.subscribedTopics.length;

@@ -52,6 +52,8 @@ export interface MemberStart {
   assignedTopics?: readonly string[];
   /** By name, each partition that it has ever had. */
   readonly partitions: Record<string, { readonly assignedAtMs: number; hasCommit?: boolean }>;
+  /** The ends of its latest rebalances, or of the first ones that followed each other closely. */
+  rebalancesAtMs: readonly number[];
   readonly offsetResets: OffsetReset[];
   /** Whether the broker has stopped following it in the middle of a test. */
   readonly isUndecided?: boolean;

@@ -106,7 +106,7 @@ export class PeriodTracker {
           evidence:
             race.isStale === true
               ? 'The application may have used this response'
-              : 'The application may expect another order',
+              : 'The application may rely on the timing of this response',
           remedy: race.remedy,
         },
       ),

@@ -71,9 +71,14 @@ function formatTime(timeMs: number): string {
   return `${time.toTimeString().slice(0, 8)}.${String(time.getMilliseconds()).padStart(3, '0')}`;
 }
 
-function formatHeadline({ timeMs, delays, cause, count }: Harm): string {
+function formatHeadline({ kind, timeMs, delays, cause, count }: Harm): string {
+  // The other cases may have other numbers of records.
+  const countText =
+    kind === 'skipped-records' || kind === 'lost-write'
+      ? `and ${formatCountWithNoun(count - 1, 'similar case')}`
+      : `${count} times`;
   const delaysText = delays.length === 0 ? '' : `${delays.join(', ')}: `;
-  return `${formatTime(timeMs)} ${delaysText}${cause}${count === 1 ? '' : ` (${count} times)`}.`;
+  return `${formatTime(timeMs)} ${delaysText}${cause}${count === 1 ? '' : ` (${countText})`}.`;
 }
 
 function formatDetails(harm: Harm, maxOtherNames: number): readonly string[] {
