@@ -26,7 +26,7 @@ public class Harms {
     while (input.hasNextLine()) {
       String[] words = input.nextLine().split(" ");
       try {
-        sendToNewTopic(words[2], words[1].equals("careless"), words[words.length - 1]);
+        sendToNewTopic(words[2], words[1].equals("careless"), words[3]);
         System.out.println(words[2] + " ok");
       } catch (Exception error) {
         System.out.println(words[2] + " " + error);

@@ -32,7 +32,7 @@ async def plain_round_trips(name, _):
 
 
 for line in sys.stdin:
-    program, variant, run_name, *_, bootstrap = line.split()
+    program, variant, run_name, bootstrap, _acks = line.split()
     try:
         asyncio.run(globals()[program.replace("-", "_")](run_name, variant == "careless"))
         print(run_name, "ok", flush=True)

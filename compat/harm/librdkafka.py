@@ -104,7 +104,7 @@ def plain_equal_client_ids(name, _):
 
 
 for line in sys.stdin:
-    program, variant, run_name, *_, bootstrap = line.split()
+    program, variant, run_name, bootstrap, _acks = line.split()
     try:
         globals()[program.replace("-", "_")](run_name, variant == "careless")
         print(run_name, "ok", flush=True)
