@@ -42,7 +42,7 @@ function describePartitionProducers(
     return { partitionIndex, errorCode: partition, errorMessage, activeProducers: [] };
   }
 
-  const activeProducers = [...partition.log.producerState.entries()].map((entry) => ({
+  const activeProducers = [...partition.log.listProducers()].map((entry) => ({
     producerId: entry.producerId,
     producerEpoch: entry.producerEpoch,
     lastSequence: entry.lastSequence,

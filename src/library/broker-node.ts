@@ -4,6 +4,7 @@
  */
 import { basename } from 'node:path';
 import type { BrokerServices } from '../api/context.ts';
+import { MetadataLog } from '../host/metadata/metadata-log.ts';
 import { collectConfigAndAccessRecords } from '../machine/metadata/image-records.ts';
 import type { Explanation, Question } from '../lab/explain.ts';
 import { Faults } from '../lab/faults.ts';
@@ -46,6 +47,7 @@ import {
   loadAutoSecurity,
   formatConnectableHost,
   createWorld,
+  isEphemeral,
 } from './setup.ts';
 import type { SchemaRegistry } from '../registry/client/schema-registry.ts';
 import { openEmbeddedRegistry, type EmbeddedRegistry } from './registry/own-registry.ts';
@@ -311,6 +313,7 @@ export class BrokerNode implements BrokerTarget, InProcessTarget {
           onTransactionStep: options.onTransactionStep,
           eventLoopMeter,
           ownsProcess: options.ownsProcess,
+          isTemporaryPath: options.isTemporaryPath,
         });
 
       // Loaded before the listeners open, so that the summary lacks no request.
@@ -604,6 +607,14 @@ export class BrokerNode implements BrokerTarget, InProcessTarget {
       await closeHttpServers(this.#servers);
       const laboratory = await this.#laboratory;
       await laboratory?.close();
+
+      const { controller } = this.runningBroker.services;
+      if (
+        controller instanceof MetadataLog &&
+        this.settings.optional('metadata.log.dir') === null
+      ) {
+        controller.willBeDeletedAfterStop = isEphemeral(this.#options);
+      }
       if (!this.#isDown) await this.#stopRunning();
     } finally {
       await this.#removeData();

@@ -180,6 +180,8 @@ export interface BrokerSources
    * and of a slow stop.
    */
   readonly ownsProcess?: boolean;
+  /** @internal Lets the simulation treat its data directories as temporary ones. */
+  readonly isTemporaryPath?: (path: string) => boolean;
 }
 
 type PlainObject = Readonly<Record<string, unknown>>;

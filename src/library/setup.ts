@@ -95,7 +95,7 @@ export function createWorld(options: BrokerSources): Omit<World, 'network'> {
 }
 
 /** If no data directory is configured, the data is deleted when the broker stops. */
-const isEphemeral = ({ dataDir, sources }: BrokerSources): boolean =>
+export const isEphemeral = ({ dataDir, sources }: BrokerSources): boolean =>
   dataDir === undefined &&
   !sources.some(({ values }) => values.has('log.dirs') || values.has('log.dir'));
 

@@ -88,6 +88,8 @@ export class Checkpoints {
 
   saveLogStartOffsets(): Promise<void> {
     return this.#save(LOG_START_FILE, (log) => {
+      if (log.isDormant) return undefined;
+
       const firstSegment = log.segmentList()[0];
       // Otherwise the name of the first segment gives the start offset on the next startup.
       const needsEntry = firstSegment !== undefined && log.logStartOffset > firstSegment.baseOffset;

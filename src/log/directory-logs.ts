@@ -7,6 +7,7 @@
  * are not, since no client fetches from them. Source: KIP-113.
  */
 import { CLUSTER_METADATA_TOPIC } from '../wire/topic-name.ts';
+import type { LogIdentity } from './dormant-log.ts';
 import type { Log } from './log.ts';
 import type { OpenLogRequest, LogOpener } from './log-opener.ts';
 import { METADATA_DIRECTORY } from './metadata-topic.ts';
@@ -18,6 +19,8 @@ export class DirectoryLogs {
   readonly #futureLogsByPartition = new Map<string, Log>();
   readonly #disabledTailMemory = new TailCacheMemory(0);
   readonly #currentLogsByPartition = new Map<string, Log>();
+  /** The current logs that are not dormant. */
+  readonly #activeLogs = new Set<Log>();
   readonly #pendingOpensByPartition = new Map<string, Promise<Log>>();
   readonly #openLog: LogOpener;
   readonly #tailMemory: TailCacheMemory;
@@ -38,6 +41,7 @@ export class DirectoryLogs {
       pendingOpen = this.#openLog(key, request, this.#tailMemory)
         .then((log) => {
           this.#currentLogsByPartition.set(key, log);
+          if (!log.isDormant) this.#activeLogs.add(log);
           return log;
         })
         .finally(() => this.#pendingOpensByPartition.delete(key));
@@ -71,9 +75,17 @@ export class DirectoryLogs {
 
     const key = formatPartitionDirectoryName(futureLog.topic, futureLog.partition);
     this.#currentLogsByPartition.set(key, futureLog);
+    this.#activeLogs.add(futureLog);
+  }
+
+  /** Ignores a log that has been unregistered. */
+  markActive({ topic, partition }: LogIdentity): void {
+    const log = this.get(topic, partition);
+    if (log?.isDormant === false) this.#activeLogs.add(log);
   }
 
   unregister(log: Log): void {
+    this.#activeLogs.delete(log);
     const key = formatPartitionDirectoryName(log.topic, log.partition);
     if (this.#currentLogsByPartition.get(key) === log) this.#currentLogsByPartition.delete(key);
     if (this.#futureLogsByPartition.get(key) === log) this.#futureLogsByPartition.delete(key);
@@ -104,6 +116,17 @@ export class DirectoryLogs {
   /** The current logs, including the metadata log. */
   values(): Iterable<Log> {
     return this.#currentLogsByPartition.values();
+  }
+
+  /** The current logs that are not dormant, including the metadata log. */
+  listActiveLogs(): Iterable<Log> {
+    return this.#activeLogs;
+  }
+
+  *listActivePartitionLogs(): Iterable<Log> {
+    for (const log of this.#activeLogs) {
+      if (log.topic !== CLUSTER_METADATA_TOPIC) yield log;
+    }
   }
 
   /** The current logs of partitions, without the metadata log. */

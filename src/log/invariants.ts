@@ -27,6 +27,8 @@ interface SegmentContent {
  * checked.
  */
 export function checkLogInvariants(log: Log): void {
+  if (log.isDormant) return;
+
   const fail = (message: string): never => {
     throw new Error(`${log.directory}: ${message}`);
   };

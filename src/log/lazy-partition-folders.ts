@@ -2,7 +2,8 @@
  * The file system of one log directory. Creating a partition is cheap, because its directory is not
  * synced until a file in it is synced. If thousands of partitions are created at once, the response
  * does not wait for all their directories. A directory that is not created immediately is created
- * on its first use, or a few turns of the event loop later.
+ * on its first use, or a few turns of the event loop later. In a temporary log directory, only the
+ * first use creates it.
  *
  * Invariants: the first sync in a new directory also syncs the name of this directory and its small
  * files. Until then, replacements of the small files are held back, since recovery can restore
@@ -24,6 +25,7 @@ interface DeferredReplacement {
 }
 
 const NO_REPLACEMENTS: readonly DeferredReplacement[] = [];
+const NO_PATHS: readonly string[] = [];
 
 /** Number of directories that are created before the response. */
 const MAX_EAGERLY_CREATED_FOLDERS = 50;
@@ -31,7 +33,7 @@ const MAX_EAGERLY_CREATED_FOLDERS = 50;
 /** A directory that is not created yet, and the empty files to create in it. */
 interface PendingFolder {
   readonly topicId: string | null;
-  readonly emptyFilePaths: string[];
+  emptyFilePaths: readonly string[];
 }
 
 const folderOf = (path: string): string => path.slice(0, path.lastIndexOf('/'));
@@ -72,10 +74,14 @@ export class LazyPartitionFolders implements Files {
     this.#runUnlessClosed = runUnlessClosed;
   }
 
+  createFolderOnFirstUse(folder: string, topicId: string | null): void {
+    this.#deferredReplacementsByFolder.set(folder, NO_REPLACEMENTS);
+    this.#pendingFolders.set(folder, { topicId, emptyFilePaths: NO_PATHS });
+  }
+
   /** If many directories are requested at once, the rest are created after the last request. */
   scheduleFolderCreation(folder: string, topicId: string | null): void {
-    this.#deferredReplacementsByFolder.set(folder, NO_REPLACEMENTS);
-    this.#pendingFolders.set(folder, { topicId, emptyFilePaths: [] });
+    this.createFolderOnFirstUse(folder, topicId);
     this.#hasNewRequest = true;
 
     this.#requestedFolderCount++;
@@ -137,8 +143,10 @@ export class LazyPartitionFolders implements Files {
    */
   deferCreation(path: string): boolean {
     const pendingFolder = this.#pendingFolders.get(folderOf(path));
-    pendingFolder?.emptyFilePaths.push(path);
-    return pendingFolder !== undefined;
+    if (pendingFolder === undefined) return false;
+
+    pendingFolder.emptyFilePaths = pendingFolder.emptyFilePaths.concat([path]);
+    return true;
   }
 
   /** Returns the file system, after creating the directory at `path` or around it if necessary. */

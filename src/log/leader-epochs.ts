@@ -108,7 +108,7 @@ export class LeaderEpochs {
 
     const retainedEntries = this.#epochEntries.slice(0, retainedCount);
     const hasEpoch = retainedEntries.at(-1)?.epoch === entry.epoch;
-    this.#epochEntries = hasEpoch ? retainedEntries : [...retainedEntries, entry];
+    this.#epochEntries = hasEpoch ? retainedEntries : retainedEntries.concat([entry]);
     return true;
   }
 

@@ -24,7 +24,7 @@ export async function closeLog(
     );
   }
 
-  markClosed(log);
+  markLogClosed(log);
   for (const timer of log.removalTimers) timer.cancel();
   log.writer.abort();
 
@@ -39,7 +39,7 @@ export async function closeLog(
 
 /** The segment and its indexes have always been empty, so they have no content to sync. */
 function closeUnusedLog(log: LogState, sync: () => Promise<void>): Promise<void> {
-  markClosed(log);
+  markLogClosed(log);
   log.segments.active.indexes.finalizeAndUnload();
   return sync();
 }
@@ -47,7 +47,7 @@ function closeUnusedLog(log: LogState, sync: () => Promise<void>): Promise<void>
 async function flushAndClose(log: LogState): Promise<void> {
   const { writer, segments, producerState, leaderEpochs, handles, reader } = log;
   await writer.flush();
-  markClosed(log);
+  markLogClosed(log);
 
   const { active: activeSegment } = segments;
   activeSegment.indexes.finalizeAndUnload();
@@ -70,7 +70,7 @@ async function flushAndClose(log: LogState): Promise<void> {
   await reader.waitForPendingReads();
 }
 
-function markClosed(log: LogState): void {
+export function markLogClosed(log: LogState): void {
   log.isClosed = true;
   log.reader.close();
 }

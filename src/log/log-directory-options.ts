@@ -28,6 +28,11 @@ export interface LogDirectoryOptions extends FileRemovalOptions {
    * the file have to match.
    */
   readonly identity: MetaProperties;
+  /**
+   * True if the directory is deleted when the broker ends, and no other program uses it. An unused
+   * partition then gets no folder.
+   */
+  readonly isTemporary?: boolean;
   /** log.initial.task.delay.ms */
   readonly initialTaskDelayMs?: number;
   /** log.flush.scheduler.interval.ms: how often flush.ms is checked; default never. */

@@ -51,6 +51,8 @@ export class LogDirectory {
   readonly nodeId: number;
   readonly directoryId: string;
   readonly cleanShutdown: boolean;
+  /** See LogDirectoryOptions. */
+  readonly isTemporary: boolean;
   /** Broker epoch in .kafka_cleanshutdown; -1 if the file was missing or had none. */
   readonly previousBrokerEpoch: number;
   /** A cordoned directory keeps its partitions, but gets no new partitions (KIP-1066). */
@@ -89,6 +91,7 @@ export class LogDirectory {
     this.failure = failure;
     this.#options = options;
     this.path = options.path;
+    this.isTemporary = options.isTemporary === true;
     this.#dynamicSettings = options.dynamicSettings ?? DEFAULT_DYNAMIC_LOG_SETTINGS;
     this.clusterId = metaProperties.clusterId;
     this.nodeId = metaProperties.nodeId;
@@ -113,26 +116,35 @@ export class LogDirectory {
       files: options.files,
       clock: options.clock,
       path: options.path,
-      listLogs: () =>
-        [...this.#logRegistry.listCurrentAndFuturePartitionLogs()].filter((log) =>
-          this.#folders.isCreated(log.directory),
-        ),
+      listLogs: () => this.#listLogsWithFolders(),
       guardStorage: (run) => this.#guardStorage(run),
     });
 
+    const { tailCacheMemory = new TailCacheMemory() } = options;
     const openLog = createLogOpener({
       directoryOptions: options,
       folders: this.#folders,
       handles: this.#handles,
       checkpoints: this.#checkpoints,
+      tailCacheMemory,
+      onActivated: (identity) => this.#logRegistry.markActive(identity),
       onFailure: (storageFailure) => this.#fail(storageFailure),
       onTruncated: (topic, partition, offset) => this.#onLogTruncated(topic, partition, offset),
       getDynamicSettings: () => this.#dynamicSettings,
     });
-    this.#logRegistry = new DirectoryLogs(
-      openLog,
-      options.tailCacheMemory ?? new TailCacheMemory(),
-    );
+    this.#logRegistry = new DirectoryLogs(openLog, tailCacheMemory);
+  }
+
+  #listLogsWithFolders(): Log[] {
+    const registry = this.#logRegistry;
+    const candidateLogs = this.isTemporary
+      ? [...registry.listActivePartitionLogs(), ...registry.listFutureLogs()]
+      : [...registry.listCurrentAndFuturePartitionLogs()];
+    return candidateLogs.filter((log) => this.#hasFolder(log));
+  }
+
+  #hasFolder(log: Log): boolean {
+    return !(this.isTemporary && log.isDormant) && this.#folders.isCreated(log.directory);
   }
 
   /**
@@ -252,8 +264,18 @@ export class LogDirectory {
     receivedLog?: RestoredLogFolder,
   ): Promise<Log> {
     const { cleanShutdown } = this;
+    // An operator may put a folder into a kept directory at any time.
+    const isKnownToBeNew = this.isTemporary && this.#areAllLogsOpened && receivedLog === undefined;
     return this.#guardStorage(() =>
-      this.#logRegistry.open({ topic, partition, topicId, config, cleanShutdown, receivedLog }),
+      this.#logRegistry.open({
+        topic,
+        partition,
+        topicId,
+        config,
+        cleanShutdown,
+        receivedLog,
+        isKnownToBeNew,
+      }),
     );
   }
 
@@ -345,7 +367,8 @@ export class LogDirectory {
    * not been created yet.
    */
   async #closeAndRename(log: Log, state: 'delete' | 'stray'): Promise<string | undefined> {
-    const existsOnDisk = !this.#folders.cancelCreation(log.directory);
+    const existsOnDisk = this.#hasFolder(log);
+    this.#folders.cancelCreation(log.directory);
     this.unregister(log);
     this.#checkpoints.markPartitionDeleted(formatPartitionDirectoryName(log.topic, log.partition));
 
@@ -358,8 +381,12 @@ export class LogDirectory {
     const path = `${this.path}/${newName}`;
 
     // Pending responses can be sent from the segments even while the log is being closed.
+    const markSegmentsDeleted = (folder: string): void => {
+      if (log.isDormant) return;
+      for (const segment of log.segmentList()) segment.markPartitionDeleted(folder);
+    };
     try {
-      for (const segment of log.segmentList()) segment.markPartitionDeleted(log.directory);
+      markSegmentsDeleted(log.directory);
     } catch (error) {
       this.#failOrRethrow(error);
     }
@@ -380,7 +407,7 @@ export class LogDirectory {
 
       await this.#guardStorage(async () => {
         this.#options.files.rename(log.directory, path);
-        for (const segment of log.segmentList()) segment.markPartitionDeleted(path);
+        markSegmentsDeleted(path);
       });
     });
 
@@ -457,6 +484,11 @@ export class LogDirectory {
     return this.#logRegistry.listPartitionLogs();
   }
 
+  /** Those of them that are not dormant. Only they can have work. */
+  listActivePartitionLogs(): Iterable<Log> {
+    return this.#logRegistry.listActivePartitionLogs();
+  }
+
   getDiskSpace(): { readonly totalBytes: number; readonly usableBytes: number } {
     return this.#options.files.space(this.path);
   }
@@ -482,18 +514,21 @@ export class LogDirectory {
 
   configure(dynamicSettings: DynamicLogSettings): void {
     this.#dynamicSettings = dynamicSettings;
-    for (const { producerState } of this.#logRegistry.list()) {
+    const logs = [...this.#logRegistry.listActiveLogs(), ...this.listFutureLogs()];
+    for (const { producerState } of logs) {
       producerState.expirationMs = dynamicSettings.producerIdExpirationMs;
       producerState.verifiesTransactions = dynamicSettings.verifiesTransactions;
     }
   }
 
   *listCompactedLogs(): Iterable<Log> {
-    for (const log of this.listPartitionLogs()) {
+    for (const log of this.listActivePartitionLogs()) {
+      if (!log.config.cleanupPolicy.includes('compact')) continue;
+
       // A promoted future log is compacted only after its directory is renamed.
       const hasFinalName =
         log.directory === `${this.path}/${formatPartitionDirectoryName(log.topic, log.partition)}`;
-      if (hasFinalName && log.config.cleanupPolicy.includes('compact')) yield log;
+      if (hasFinalName) yield log;
     }
   }
 
@@ -589,10 +624,13 @@ export class LogDirectory {
 
     const isClean = options.clean && this.failure === undefined;
     try {
-      if (isClean) this.#folders.createAllPending();
+      if (isClean && !this.isTemporary) this.#folders.createAllPending();
       const logs = this.#logRegistry.list();
 
       const close = (log: Log): Promise<void> => {
+        // A log without a folder is empty, and a restart creates it again.
+        if (!this.#hasFolder(log)) return log.close({ isClean: false });
+
         const sync = (): Promise<void> =>
           this.#folders.syncUnusedFolder(log.directory, options.isOnlyBroker === true);
         return log.close({
@@ -601,8 +639,8 @@ export class LogDirectory {
         });
       };
 
-      while (logs.length > 0) {
-        const nextLogs = logs.splice(0, MAX_CONCURRENT_CLOSES);
+      for (let i = 0; i < logs.length; i += MAX_CONCURRENT_CLOSES) {
+        const nextLogs = logs.slice(i, i + MAX_CONCURRENT_CLOSES);
         await Promise.all(nextLogs.map(close));
       }
 

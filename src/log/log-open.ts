@@ -17,13 +17,15 @@ import { ProducerState } from './producer-state.ts';
 import { listFileNames, type RecoveredLog, recoverLog, type RecoveryOptions } from './recovery.ts';
 import { Segment } from './segment.ts';
 import { randomizeRollJitter, scheduleFileRemoval } from './segment-lifecycle.ts';
-import { isDeletedFileName } from './segment-names.ts';
+import { formatOffsetAsFileNamePrefix, isDeletedFileName, LOG_SUFFIX } from './segment-names.ts';
 import { LogSegments } from './segments.ts';
 import { LogTailCache, TailCacheMemory } from './tail-cache.ts';
 import { formatPartitionName } from '../wire/topic-name.ts';
 
+const FIRST_SEGMENT_FILE = `${formatOffsetAsFileNamePrefix(0)}${LOG_SUFFIX}`;
+
 // Shared by thousands of logs.
-const NO_LISTENERS: LogState['writeListeners'] = [];
+export const NO_WRITE_LISTENERS: LogState['writeListeners'] = [];
 const NO_REMOVAL_TIMERS: LogState['removalTimers'] = [];
 
 export async function openLogState(options: LogOptions): Promise<LogState> {
@@ -46,27 +48,22 @@ export async function openLogState(options: LogOptions): Promise<LogState> {
     directory,
     fileNames,
     config: options.config,
-    producerStateOptions: {
-      files,
-      directory,
-      partitionName: formatPartitionName(options.topic, options.partition),
-      expirationMs:
-        options.producerIdExpirationMs ?? DEFAULT_DYNAMIC_LOG_SETTINGS.producerIdExpirationMs,
-      verifiesTransactions: options.verifiesTransactions,
-    },
+    producerStateOptions: buildProducerStateOptions(options),
     leaderEpochs,
     recoveryPoint: options.recoveryPoint ?? 0,
     logStartOffset: options.logStartOffset ?? 0,
     cleanShutdown,
   };
 
-  const recoveredLog =
-    isNew && recoveryOptions.logStartOffset === 0
-      ? createEmptyLog(recoveryOptions)
-      : await recoverLog(recoveryOptions);
+  const isEmpty = isNew && recoveryOptions.logStartOffset === 0;
+  if (isEmpty) handles.create(formatFirstSegmentPath(directory));
+  const recoveredLog = isEmpty
+    ? buildEmptyLog(options, handles)
+    : await recoverLog(recoveryOptions);
   if (options.config.compressionType === 'zstd') await prepareToCompress(ZSTD);
 
-  const log = assembleLogState(options, recoveredLog, { topicId, handles, leaderEpochs });
+  const components = { topicId, handles, leaderEpochs, compactionGate: new CompactionGate() };
+  const log = assembleLogState(options, recoveredLog, components);
   const { writer, segments } = log;
   if (options.fileNames === undefined) leaderEpochs.save();
   leaderEpochs.setFailureHandler(writer);
@@ -91,25 +88,45 @@ export async function openLogState(options: LogOptions): Promise<LogState> {
   return log;
 }
 
-/**
- * Creates a log in an empty directory, where there is nothing to recover. Throws StorageFailure.
- */
-function createEmptyLog({
-  files,
-  handles,
-  clock,
-  directory,
-  producerStateOptions,
-}: RecoveryOptions): RecoveredLog {
+/** Does not access the disk. The caller creates the file of the first segment. */
+export function createEmptyLogState(
+  options: LogOptions,
+  { leaderEpochs, compactionGate }: Pick<LogState, 'leaderEpochs' | 'compactionGate'>,
+): LogState {
+  const { topicId, handles = new FileHandleCache(options.files) } = options;
+  const components = { topicId, handles, leaderEpochs, compactionGate };
+  const log = assembleLogState(options, buildEmptyLog(options, handles), components);
+
+  leaderEpochs.setFailureHandler(log.writer);
+  // The first sync has to include the new directory.
+  log.writer.markSegmentsUnsynced([]);
+  return log;
+}
+
+export const formatFirstSegmentPath = (directory: string): string =>
+  `${directory}/${FIRST_SEGMENT_FILE}`;
+
+function buildProducerStateOptions(options: LogOptions): RecoveryOptions['producerStateOptions'] {
+  return {
+    files: options.files,
+    directory: options.directory,
+    partitionName: formatPartitionName(options.topic, options.partition),
+    expirationMs:
+      options.producerIdExpirationMs ?? DEFAULT_DYNAMIC_LOG_SETTINGS.producerIdExpirationMs,
+    verifiesTransactions: options.verifiesTransactions,
+  };
+}
+
+function buildEmptyLog(options: LogOptions, handles: FileHandleCache): RecoveredLog {
+  const { files, clock, directory } = options;
   const segment = new Segment({ files, handles, clock, directory }, 0, 0);
-  handles.create(segment.path);
   segment.indexes.initializeEmpty();
 
   const segments = new LogSegments();
   segments.add(segment);
   const producerState = new ProducerState({
     snapshots: new ProducerSnapshots(files, directory, []),
-    ...producerStateOptions,
+    ...buildProducerStateOptions(options),
   });
 
   return { segments, producerState, logStartOffset: 0, recoveryPoint: 0, logEndOffset: 0 };
@@ -118,10 +135,10 @@ function createEmptyLog({
 function assembleLogState(
   options: LogOptions,
   recoveredLog: RecoveredLog,
-  components: Pick<LogState, 'topicId' | 'handles' | 'leaderEpochs'>,
+  components: Pick<LogState, 'topicId' | 'handles' | 'leaderEpochs' | 'compactionGate'>,
 ): LogState {
   const { segments, producerState, logStartOffset } = recoveredLog;
-  const { topicId, handles, leaderEpochs } = components;
+  const { topicId, handles, leaderEpochs, compactionGate } = components;
   const tailMemory = options.tailCacheMemory ?? new TailCacheMemory();
 
   const writer = new LogWriter({
@@ -160,11 +177,11 @@ function assembleLogState(
     highWatermark: logStartOffset,
     // Where a power failure may have left a gap in the records.
     gapOffset: recoveredLog.gapOffset,
-    writeListeners: NO_LISTENERS,
+    writeListeners: NO_WRITE_LISTENERS,
     failure: undefined,
     isClosed: false,
     // Lets other work pause and resume the compaction of this log.
-    compactionGate: new CompactionGate(),
+    compactionGate,
     removalTimers: NO_REMOVAL_TIMERS,
     pendingRemoval: undefined,
   };

@@ -1,10 +1,16 @@
 /** Opens the logs of one log directory with the offsets of its checkpoint files. */
+import { prepareToCompress, ZSTD } from '../wire/compression/codec.ts';
+import { CLUSTER_METADATA_TOPIC } from '../wire/topic-name.ts';
 import type { StorageFailure } from '../world/files.ts';
 import type { Checkpoints } from './checkpoints.ts';
+import { CompactionGate } from './compaction/compaction-gate.ts';
+import type { DormantLogOwner, LogIdentity } from './dormant-log.ts';
 import type { FileHandleCache } from './file-handles.ts';
 import type { CheckpointedLogOffsets } from './log-copy.ts';
 import type { LogConfig } from './log-config.ts';
 import type { DynamicLogSettings, LogDirectoryOptions } from './log-directory-options.ts';
+import { LeaderEpochs } from './leader-epochs.ts';
+import { formatFirstSegmentPath, NO_WRITE_LISTENERS } from './log-open.ts';
 import { Log } from './log.ts';
 import { formatPartitionDirectoryName } from './partition-directory-name.ts';
 import type { LazyPartitionFolders } from './lazy-partition-folders.ts';
@@ -18,6 +24,8 @@ export interface OpenLogRequest {
   readonly cleanShutdown: boolean;
   /** The files in the partition's directory; undefined if the directory was not listed yet. */
   readonly fileNames?: readonly string[];
+  /** Saves the look for an existing folder. */
+  readonly isKnownToBeNew?: boolean;
   /** Set for a new partition whose log begins with the files of another folder. */
   readonly receivedLog?: RestoredLogFolder | undefined;
 }
@@ -39,6 +47,9 @@ export interface LogOpenerOptions {
     DynamicLogSettings,
     'producerIdExpirationMs' | 'verifiesTransactions'
   >;
+  /** That of the current logs. */
+  readonly tailCacheMemory: TailCacheMemory;
+  readonly onActivated: (identity: LogIdentity) => void;
   readonly onFailure: (failure: StorageFailure) => void;
   readonly onTruncated: (topic: string, partition: number, offset: number) => void;
 }
@@ -51,11 +62,73 @@ export type LogOpener = (
 ) => Promise<Log>;
 
 export function createLogOpener(options: LogOpenerOptions): LogOpener {
-  return async (folderName, request, tailMemory) => {
-    const { topic, partition, topicId, config, cleanShutdown, fileNames, receivedLog } = request;
-    const { folders, handles, checkpoints, getDynamicSettings, onFailure, onTruncated } = options;
-    const { files, clock, random, path, batchThread, onRemovalRefused } = options.directoryOptions;
+  const { folders, handles, checkpoints, getDynamicSettings, onFailure, onTruncated } = options;
+  const { files, clock, random, path, batchThread, onRemovalRefused } = options.directoryOptions;
+  const { isTemporary = false } = options.directoryOptions;
+
+  const buildOptions: DormantLogOwner['buildOptions'] = (identity, directory, config) => {
+    const { topic, partition, topicId } = identity;
     const { producerIdExpirationMs, verifiesTransactions } = getDynamicSettings();
+    return {
+      files: folders,
+      clock,
+      random,
+      directory,
+      topic,
+      partition,
+      topicId,
+      config,
+      handles,
+      producerIdExpirationMs,
+      verifiesTransactions,
+      tailCacheMemory: options.tailCacheMemory,
+      batchThread,
+      onFailure,
+      onTruncated,
+      onRemovalRefused,
+    };
+  };
+
+  // The folder of the metadata log also gets files that do not pass through `folders`.
+  const isTemporaryPartition = ({ topic }: LogIdentity): boolean =>
+    isTemporary && topic !== CLUSTER_METADATA_TOPIC;
+
+  const owner: DormantLogOwner = {
+    buildOptions,
+    closeFiles: (identity, directory) => {
+      if (!isTemporaryPartition(identity)) handles.closeFile(formatFirstSegmentPath(directory));
+    },
+    onActivated: (identity, directory) => {
+      if (isTemporaryPartition(identity)) {
+        folders.createFolderOnFirstUse(directory, identity.topicId);
+        handles.create(formatFirstSegmentPath(directory));
+      }
+      options.onActivated(identity);
+    },
+  };
+
+  const createDormantLog = (request: OpenLogRequest, directory: string): Log => {
+    const { topicId, config } = request;
+    if (!isTemporaryPartition(request)) {
+      folders.scheduleFolderCreation(directory, topicId);
+      handles.create(formatFirstSegmentPath(directory));
+    }
+
+    return Log.createDormant(request, {
+      owner,
+      directory,
+      config,
+      createdMs: clock.now(),
+      leaderEpochs: new LeaderEpochs(folders, directory, false),
+      compactionGate: new CompactionGate(),
+      writeListeners: NO_WRITE_LISTENERS,
+      gapEpochByProducerId: undefined,
+      isClosed: false,
+    });
+  };
+
+  return async (folderName, request, tailMemory) => {
+    const { topic, partition, config, cleanShutdown, fileNames, receivedLog } = request;
     const partitionKey = formatPartitionDirectoryName(topic, partition);
     const directory = `${path}/${folderName}`;
 
@@ -65,10 +138,15 @@ export function createLogOpener(options: LogOpenerOptions): LogOpener {
       folders.markUnsyncedCopy(directory);
     }
 
-    const isNew = fileNames === undefined && files.stat(directory) === undefined;
+    const isNew =
+      request.isKnownToBeNew === true ||
+      (fileNames === undefined && files.stat(directory) === undefined);
     const isFutureLog = folderName !== partitionKey;
     if (isNew) await checkpoints.removeStaleEntries(partitionKey);
-    if (isNew && !isFutureLog) folders.scheduleFolderCreation(directory, topicId);
+    if (isNew && !isFutureLog) {
+      if (config.compressionType === 'zstd') await prepareToCompress(ZSTD);
+      return createDormantLog(request, directory);
+    }
 
     // For a new log, the checkpoints can only have offsets of a deleted partition of the same name.
     const savedOffsets = isNew ? undefined : checkpoints;
@@ -78,27 +156,13 @@ export function createLogOpener(options: LogOpenerOptions): LogOpener {
       receivedLog?.logStartOffset ?? savedOffsets?.logStartOffsets.get(partitionKey) ?? 0;
 
     const log = await Log.open({
-      files: folders,
-      clock,
-      random,
-      directory,
-      topic,
-      partition,
-      topicId,
-      config,
-      fileNames: isNew && !isFutureLog ? [] : fileNames,
+      ...buildOptions(request, directory, config),
+      fileNames,
       recoveryPoint,
       logStartOffset,
       cleanShutdown: receivedLog === undefined && (cleanShutdown || isNew),
       isUnsyncedCopy: receivedLog !== undefined,
-      handles,
-      producerIdExpirationMs,
-      verifiesTransactions,
       tailCacheMemory: tailMemory,
-      batchThread,
-      onFailure,
-      onTruncated,
-      onRemovalRefused,
     });
 
     // The metadata log may record the future log's directory before any file in it is synced.

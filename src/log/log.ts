@@ -22,6 +22,12 @@ import { iterateBatchRecords, type KafkaRecord } from '../wire/record.ts';
 import type { StorageFailure } from '../world/files.ts';
 import { readLog, readQueuedBatches } from './bounded-read.ts';
 import type { CompactionGate } from './compaction/compaction-gate.ts';
+import {
+  buildActiveLogState,
+  type CommonLogState,
+  type DormantLogState,
+  type LogIdentity,
+} from './dormant-log.ts';
 import { loadEarlierProducerBatches } from './earlier-batches.ts';
 import { appendToLog, validateRecordsOnWorkerThread } from './log-append.ts';
 import type { LeaderEpochEndOffset, LeaderEpochs } from './leader-epochs.ts';
@@ -46,6 +52,7 @@ import {
 } from './log-state.ts';
 import { advanceLogStartOffset, deleteOldSegments } from './retention.ts';
 import { truncateFullyAndStartAt, truncateLogTo } from './log-truncation.ts';
+import type { ProducerEntry } from './producer-entry.ts';
 import type { ProducerState } from './producer-state.ts';
 import type { Segment } from './segment.ts';
 import { scheduleFileRemoval, replaceSegments, rollSegment } from './segment-lifecycle.ts';
@@ -59,48 +66,99 @@ export class Log {
   readonly partition: number;
   readonly topicId: string | null;
   readonly leaderEpochs: LeaderEpochs;
-  readonly producerState: ProducerState;
   readonly compactionGate: CompactionGate;
-  readonly #state: LogState;
+  /** Exactly one of these two is set. */
+  #activeState: LogState | undefined;
+  #dormantState: DormantLogState | undefined;
 
-  private constructor(state: LogState) {
-    this.#state = state;
-    this.topic = state.options.topic;
-    this.partition = state.options.partition;
-    this.topicId = state.topicId;
+  private constructor(
+    { topic, partition, topicId }: LogIdentity,
+    state: LogState | DormantLogState,
+  ) {
+    this.topic = topic;
+    this.partition = partition;
+    this.topicId = topicId;
     this.leaderEpochs = state.leaderEpochs;
-    this.producerState = state.producerState;
     this.compactionGate = state.compactionGate;
+
+    if ('owner' in state) this.#dormantState = state;
+    else this.#activeState = state;
   }
 
   /** Opens the log in the directory, or creates an empty one. Rejects with StorageFailure. */
   static async open(options: LogOptions): Promise<Log> {
-    return new Log(await openLogState(options));
+    const { topic, partition } = options;
+    const state = await openLogState(options);
+    return new Log({ topic, partition, topicId: state.topicId }, state);
+  }
+
+  static createDormant(identity: LogIdentity, state: DormantLogState): Log {
+    return new Log(identity, state);
+  }
+
+  /** Activates a dormant log. */
+  get #state(): LogState {
+    return this.#activeState ?? this.#activate();
+  }
+
+  get #commonState(): CommonLogState {
+    return this.#dormantState ?? this.#state;
+  }
+
+  #activate(): LogState {
+    const dormantState = this.#dormantState as DormantLogState;
+    this.#activeState = buildActiveLogState(this, dormantState);
+    this.#dormantState = undefined;
+
+    if (!dormantState.isClosed) dormantState.owner.onActivated(this, dormantState.directory);
+    return this.#activeState;
+  }
+
+  /** A dormant log is new and empty. Work on all logs should skip it: see dormant-log.ts. */
+  get isDormant(): boolean {
+    return this.#activeState === undefined;
+  }
+
+  get producerState(): ProducerState {
+    return this.#state.producerState;
+  }
+
+  listProducers(): Iterable<ProducerEntry> {
+    return this.#activeState?.producerState.entries() ?? [];
+  }
+
+  /** See `allowSequenceGap` of ProducerState. */
+  allowSequenceGap(epochByProducerId: ReadonlyMap<number, number>): void {
+    if (this.#dormantState === undefined) {
+      this.producerState.allowSequenceGap(epochByProducerId);
+    } else if (epochByProducerId.size > 0) {
+      this.#dormantState.gapEpochByProducerId = epochByProducerId;
+    }
   }
 
   get directory(): string {
-    return this.#state.directory;
+    return this.#commonState.directory;
   }
 
   get config(): LogConfig {
-    return this.#state.config;
+    return this.#commonState.config;
   }
 
   get failure(): StorageFailure | undefined {
-    return this.#state.failure;
+    return this.#activeState?.failure;
   }
 
   get isClosed(): boolean {
-    return this.#state.isClosed;
+    return this.#commonState.isClosed;
   }
 
   get logStartOffset(): number {
-    return this.#state.startOffset;
+    return this.#activeState?.startOffset ?? 0;
   }
 
   /** One past the last assigned offset, even if its record is not written yet. */
   get logEndOffset(): number {
-    return this.#state.writer.queuedEndOffset;
+    return this.#activeState?.writer.queuedEndOffset ?? 0;
   }
 
   /**
@@ -108,11 +166,11 @@ export class Log {
    * acknowledged and read.
    */
   get writtenOffset(): number {
-    return this.#state.writer.writtenOffset;
+    return this.#activeState?.writer.writtenOffset ?? 0;
   }
 
   get highWatermark(): number {
-    return this.#state.highWatermark;
+    return this.#activeState?.highWatermark ?? 0;
   }
 
   /**
@@ -120,7 +178,7 @@ export class Log {
    * there is none.
    */
   get lastStableOffset(): number {
-    return computeLastStableOffset(this.#state);
+    return this.#activeState === undefined ? 0 : computeLastStableOffset(this.#activeState);
   }
 
   /**
@@ -128,16 +186,16 @@ export class Log {
    * again.
    */
   get gapOffset(): number | undefined {
-    return this.#state.gapOffset;
+    return this.#activeState?.gapOffset;
   }
 
   clearGapOffset(): void {
-    this.#state.gapOffset = undefined;
+    if (!this.isDormant) this.#state.gapOffset = undefined;
   }
 
   /** All records below this offset are synced. */
   get recoveryPoint(): number {
-    return this.#state.writer.recoveryPoint;
+    return this.#activeState?.writer.recoveryPoint ?? 0;
   }
 
   /** Time of the last sync; if there was none, the time when the log was opened. */
@@ -146,11 +204,11 @@ export class Log {
   }
 
   get sizeInBytes(): number {
-    return this.#state.segments.sizeInBytes;
+    return this.#activeState?.segments.sizeInBytes ?? 0;
   }
 
   get segmentCount(): number {
-    return this.#state.segments.count;
+    return this.#activeState?.segments.count ?? 1;
   }
 
   /** For checks and for the modules of this folder. Other code must not change the segments. */
@@ -196,7 +254,8 @@ export class Log {
    * disk fails.
    */
   onWritten(listener: (failure?: StorageFailure) => void): void {
-    this.#state.writeListeners = [...this.#state.writeListeners, listener];
+    // A spread would reserve memory for many more elements.
+    this.#commonState.writeListeners = this.#commonState.writeListeners.concat([listener]);
   }
 
   /**
@@ -363,12 +422,12 @@ export class Log {
   }
 
   updateConfig(config: LogConfig): void {
-    const wasCompacted = this.#state.config.cleanupPolicy.includes('compact');
+    const wasCompacted = this.#commonState.config.cleanupPolicy.includes('compact');
     // A running compaction would remove records that the new policy keeps.
     if (wasCompacted && !config.cleanupPolicy.includes('compact')) void this.compactionGate.abort();
 
-    this.#state.config = config;
-    this.#state.writer.flushMessages = config.flushMessages;
+    this.#commonState.config = config;
+    if (!this.isDormant) this.#state.writer.flushMessages = config.flushMessages;
   }
 
   /**
@@ -401,7 +460,13 @@ export class Log {
    * as a crash does.
    */
   async close(options: LogCloseOptions): Promise<void> {
-    if (this.#state.isClosed) return;
+    if (this.isClosed) return;
+    if (this.#dormantState !== undefined && !options.isClean) {
+      this.#dormantState.isClosed = true;
+      this.#dormantState.owner.closeFiles(this, this.directory);
+      return;
+    }
+
     await this.compactionGate.pause();
     await closeLog(this.#state, options);
   }

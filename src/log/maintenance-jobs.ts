@@ -35,7 +35,7 @@ export function startLogMaintenanceJobs(
   );
 
   scheduler.schedulePeriodic(options.producerIdExpirationCheckIntervalMs ?? 600_000, () =>
-    scheduler.forEach(logs.values(), (log) => log.removeExpiredProducers()),
+    scheduler.forEach(logs.listActiveLogs(), (log) => log.removeExpiredProducers()),
   );
   scheduler.schedulePeriodic(
     options.retentionCheckIntervalMs ?? 300_000,
@@ -48,7 +48,7 @@ export function startLogMaintenanceJobs(
  * Syncs the logs whose flush.ms has passed. Ignores the error if a log is closed during its sync.
  */
 async function flushDueLogs(logs: DirectoryLogs, nowMs: number): Promise<void> {
-  const dueLogs = [...logs.values()].filter(
+  const dueLogs = [...logs.listActiveLogs()].filter(
     (log) => log.recoveryPoint < log.logEndOffset && nowMs - log.lastFlushMs >= log.config.flushMs,
   );
 
@@ -64,7 +64,7 @@ async function flushDueLogs(logs: DirectoryLogs, nowMs: number): Promise<void> {
  * snapshots.
  */
 function deleteOldSegments(scheduler: JobScheduler, logs: DirectoryLogs): Promise<void> {
-  return scheduler.forEach(logs.listPartitionLogs(), (log) => {
+  return scheduler.forEach(logs.listActivePartitionLogs(), (log) => {
     // The job yields between logs, so this one may have been deleted or replaced meanwhile.
     const isCurrentLog = logs.get(log.topic, log.partition) === log;
     if (isCurrentLog && !log.config.cleanupPolicy.includes('compact')) log.deleteOldSegments();

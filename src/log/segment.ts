@@ -83,7 +83,7 @@ export class Segment {
    */
   #deletionState: DeletionState | undefined;
   rollJitterMs = 0;
-  #createdMs: number;
+  createdMs: number;
   /** Greatest timestamp of the first batch; undefined if not read yet. */
   #firstTimestamp: number | undefined;
 
@@ -95,7 +95,7 @@ export class Segment {
     this.#suffix = suffix;
     this.path = `${context.directory}/${formatOffsetAsFileNamePrefix(baseOffset)}${LOG_SUFFIX}${suffix}`;
     this.size = size;
-    this.#createdMs = context.clock.now();
+    this.createdMs = context.clock.now();
     this.indexes = new SegmentIndexes(this);
   }
 
@@ -292,11 +292,11 @@ export class Segment {
    */
   computeAgeForRollMs(timestamp: number): number {
     const firstTimestamp = this.getFirstBatchTimestamp();
-    return firstTimestamp >= 0 ? timestamp - firstTimestamp : this.clock.now() - this.#createdMs;
+    return firstTimestamp >= 0 ? timestamp - firstTimestamp : this.clock.now() - this.createdMs;
   }
 
   getLastModifiedMs(): number {
-    return this.files.stat(this.path)?.modifiedMs ?? this.#createdMs;
+    return this.files.stat(this.path)?.modifiedMs ?? this.createdMs;
   }
 
   /**
@@ -445,7 +445,7 @@ export class Segment {
 
     this.indexes.truncateTo(nextOffset);
     this.#firstTimestamp = undefined;
-    if (position === 0) this.#createdMs = this.clock.now();
+    if (position === 0) this.createdMs = this.clock.now();
     // The greatest timestamp may have been removed. Retention would keep the segment too long.
     this.#recomputeMaxTimestamp();
   }

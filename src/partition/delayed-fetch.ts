@@ -7,6 +7,7 @@
  * deadline or a closed connection. After that, no partition wakes it.
  */
 import { ErrorCode } from '../wire/generated/errors.ts';
+import type { Clock } from '../world/clock.ts';
 import { hasEnoughItemsToYield, ClockTimeSlicer } from '../world/slices.ts';
 import type { Deadline, DeadlineQueue } from './deadlines.ts';
 import type { FetchedData, FetchedPartition } from './fetch-sessions.ts';
@@ -22,6 +23,7 @@ import {
 } from './partition-read.ts';
 
 export interface DelayedFetchScheduler extends YieldScheduler {
+  readonly clock: Clock;
   readonly deadlines: DeadlineQueue;
 }
 
@@ -79,6 +81,8 @@ class DelayedFetch {
   #totalBytes = 0;
   #deadline: Deadline | undefined;
   #hasEnded = false;
+  /** The partitions whose offsets may change without a call of `wake`, once they are needed. */
+  #activePartitions: readonly Partition[] | undefined;
 
   constructor(options: DelayedFetchOptions) {
     this.#options = options;
@@ -90,7 +94,8 @@ class DelayedFetch {
 
   start(): void {
     const { connection, scheduler, maxWaitMs, results, areResultsStale } = this.#options;
-    this.#deadline = scheduler.deadlines.after(maxWaitMs, () => this.#end(true));
+    if (this.isFromFollower) this.#setFollowerDeadline(maxWaitMs);
+    else this.#deadline = scheduler.deadlines.after(maxWaitMs, () => this.#end(true));
     trackForConnection(connection, this);
 
     for (const { partition: partitionRequest, sizeInBytes } of results) {
@@ -111,8 +116,45 @@ class DelayedFetch {
     }
   }
 
+  /**
+   * Time that a test skips ends the wait only if the follower would learn something. Otherwise, it
+   * would fetch all its partitions again in each of the clock's steps.
+   */
+  #setFollowerDeadline(waitMs: number): void {
+    const { clock, deadlines } = this.#options.scheduler;
+    const steadyDeadlineMs = clock.steady.monotonic() + waitMs;
+
+    const onDeadline = (): void => {
+      const remainingMs = steadyDeadlineMs - clock.steady.monotonic();
+      if (remainingMs < 1 || this.#hasUpdateForFollower()) this.#end(true);
+      else this.#deadline = deadlines.after(remainingMs, onDeadline);
+    };
+    this.#deadline = deadlines.after(waitMs, onDeadline);
+  }
+
+  #hasUpdateForFollower(): boolean {
+    const hasUpdate = (partition: Partition): boolean => {
+      const request = this.#statesByPartition.get(partition)?.partitionRequest;
+      if (request === undefined || !partition.isLeader) return true;
+
+      const { writtenOffset, highWatermark, logStartOffset } = partition.log;
+      return (
+        request.fetchOffset !== writtenOffset ||
+        request.returnedHighWatermark !== highWatermark ||
+        request.returnedLogStartOffset !== logStartOffset
+      );
+    };
+
+    this.#activePartitions ??= [...this.#statesByPartition.keys()].filter(
+      (partition) => hasUpdate(partition) || !partition.log.isDormant,
+    );
+    return this.#activePartitions.some(hasUpdate);
+  }
+
   wake(partition: Partition): void {
     if (this.#hasEnded) return;
+
+    this.#activePartitions = undefined;
     if (this.#partitionsToCheck.size === 0) void RESOLVED_PROMISE.then(() => this.#tryComplete());
     this.#partitionsToCheck.add(partition);
   }

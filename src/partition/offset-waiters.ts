@@ -15,8 +15,11 @@ interface Waiter {
   readonly callback: OffsetReachedCallback;
 }
 
+/** Shared by thousands of partitions; stays empty. */
+const NO_WAITERS: Waiter[] = [];
+
 export class OffsetWaiters {
-  #waiters: Waiter[] = [];
+  #waiters = NO_WAITERS;
 
   get size(): number {
     return this.#waiters.length;
@@ -51,13 +54,13 @@ export class OffsetWaiters {
     if (dueCount === 0) return;
 
     const dueWaiters = dueCount === waiters.length ? waiters : waiters.splice(0, dueCount);
-    if (dueWaiters === waiters) this.#waiters = [];
+    if (dueWaiters === waiters) this.#waiters = NO_WAITERS;
     for (const waiter of dueWaiters) waiter.callback(ErrorCode.NONE);
   }
 
   fail(failure: ErrorCode): void {
     const waiters = this.#waiters;
-    this.#waiters = [];
+    this.#waiters = NO_WAITERS;
     for (const waiter of waiters) waiter.callback(failure);
   }
 }

@@ -91,6 +91,14 @@ export interface PartitionOptions {
 /** In DeleteRecords, this offset stands for the high watermark. */
 const HIGH_WATERMARK_SENTINEL = -1;
 
+const NO_LEADER_AND_ISR: LeaderAndIsr = {
+  leader: -1,
+  leaderEpoch: -1,
+  partitionEpoch: -1,
+  replicas: [],
+  isr: [],
+};
+
 export class Partition {
   readonly topic: string;
   readonly topicId: string;
@@ -108,7 +116,8 @@ export class Partition {
   #log: Log | undefined;
   readonly #writeWaiters = new OffsetWaiters();
   readonly #commitWaiters = new OffsetWaiters();
-  readonly #waitingFetches = new Set<WaitingFetch>();
+  /** Created by the first fetch, since even an empty set is large. */
+  #waitingFetches: Set<WaitingFetch> | undefined;
   /**
    * Callbacks that wait until the log start offset of all live replicas has reached their offset.
    */
@@ -117,13 +126,7 @@ export class Partition {
   readonly #trafficHooks: TrafficMetricsHooks | undefined;
   /** Defined only while this broker leads the partition and has followers. */
   #isrTracker: IsrTracker | undefined;
-  #leaderAndIsr: LeaderAndIsr = {
-    leader: -1,
-    leaderEpoch: -1,
-    partitionEpoch: -1,
-    replicas: [],
-    isr: [],
-  };
+  #leaderAndIsr = NO_LEADER_AND_ISR;
   #failure: ErrorCode = ErrorCode.NONE;
   #epochStartOffset = -1;
   #pendingTruncation: Promise<void> | undefined;
@@ -240,11 +243,12 @@ export class Partition {
       this.#writeWaiters.size +
       this.#commitWaiters.size +
       this.#lowWatermarkWaiters.size +
-      this.#waitingFetches.size
+      (this.#waitingFetches?.size ?? 0)
     );
   }
 
   get hasWaitingConsumer(): boolean {
+    if (this.#waitingFetches === undefined) return false;
     return [...this.#waitingFetches].some(({ isFromFollower }) => isFromFollower !== true);
   }
 
@@ -402,15 +406,17 @@ export class Partition {
   }
 
   addWaitingFetch(waitingFetch: WaitingFetch): void {
+    this.#waitingFetches ??= new Set();
     this.#waitingFetches.add(waitingFetch);
     if (waitingFetch.isFromFollower !== true) this.worstCaseDelays?.onConsumerWaiting(this);
   }
 
   removeWaitingFetch(waitingFetch: WaitingFetch): void {
-    this.#waitingFetches.delete(waitingFetch);
+    this.#waitingFetches?.delete(waitingFetch);
   }
 
   wakeWaitingFetches(): void {
+    if (this.#waitingFetches === undefined) return;
     for (const waitingFetch of this.#waitingFetches) waitingFetch.wake(this);
   }
 

@@ -164,6 +164,17 @@ export class Partitions {
     }
   }
 
+  /** Omits partitions that are offline, and those whose logs are dormant and therefore empty. */
+  listActive(): Partition[] {
+    return this.#replicaDirectories.directories.flatMap((directory) =>
+      [...directory.listActivePartitionLogs()].flatMap((log) => {
+        const partition = this.find(log.topic, log.partition);
+        const isOnline = partition?.unavailabilityError === ErrorCode.NONE;
+        return isOnline && partition.log === log ? [partition] : [];
+      }),
+    );
+  }
+
   /** Omits partitions whose logs are only prepared, or are about to be deleted. */
   *listInDirectory(directory: LogDirectory): Iterable<Partition> {
     for (const partition of this.#replicaDirectories.listPartitions(directory)) {

@@ -5,6 +5,7 @@ import type { FetchedPartition } from '../../src/partition/fetch-sessions.ts';
 import { type FetchOptions, fetchPartitions } from '../../src/partition/fetch.ts';
 import type { Partition } from '../../src/partition/partition.ts';
 import { ErrorCode } from '../../src/wire/generated/errors.ts';
+import { VirtualClock } from '../../src/world/virtual-clock.ts';
 import { batchOf } from '../support/small-broker.ts';
 import {
   BATCH_BYTES,
@@ -49,6 +50,28 @@ describe('A fetch of partitions', () => {
     const [result] = await fetch(wanted, { maxWaitMs: 0, ...options });
     assert.ok(result);
     return { ...result.data, batchCount: result.sizeInBytes / BATCH_BYTES };
+  }
+
+  for (const [event, cause] of Object.entries<(steadyClock: VirtualClock) => void>({
+    'its time has really passed': (steadyClock) => steadyClock.advanceNow(500),
+    'the high watermark has changed': () => partition.log.setHighWatermark(4),
+    'the log start offset has changed': () => partition.log.advanceLogStartOffset(1),
+  })) {
+    it(`lets a follower wait through skipped time until ${event}`, async () => {
+      // The other follower holds the high watermark back.
+      partition = await fixture.createReplica({ replicas: [1, 0, 2], epochs: [0, 0, 2, 2], highWatermark: 3 });
+      const steadyClock = new VirtualClock();
+      const clock = Object.assign(fixture.broker.clock, { steady: steadyClock });
+      const response = observe(fetch({ fetchOffset: 4, returnedHighWatermark: 3, returnedLogStartOffset: 0 }, FOLLOWER));
+      clock.advanceNow(1000);
+      await fixture.broker.turn();
+      assert.equal(response.isDone, false);
+
+      cause(steadyClock);
+      clock.advanceNow(500);
+      await fixture.broker.turn();
+      assert.equal(response.isDone, true);
+    });
   }
 
   it('reads up to the last stable offset, the high watermark or the log end offset', async () => {

@@ -21,6 +21,8 @@ export interface Plan {
   readonly profile?: (() => Pick<BrokerSources, 'imitation' | 'brokersOfCluster'>) | undefined;
   /** The value of `--worst-case`. Default: 0. */
   readonly worstCase?: number | string;
+  /** Unused partitions get no folders, as in a temporary data directory. */
+  readonly isTemporary?: boolean;
   readonly doClocksDiffer?: boolean;
 }
 

@@ -182,9 +182,12 @@ const placeOf = ({ node, partition }: Replica): string => `${partition.name} on 
 
 /** The cleaner may change all segments but the last one. */
 const firstUncompacted = (log: Log): number =>
-  log.config.cleanupPolicy.includes('compact') ? ([...log.segmentList()].at(-1)?.baseOffset ?? 0) : 0;
+  !log.isDormant && log.config.cleanupPolicy.includes('compact') ? ([...log.segmentList()].at(-1)?.baseOffset ?? 0) : 0;
 
 function* batchesIn(log: Log, from: Place, startOffset: number) {
+  // A check must not activate the log.
+  if (log.isDormant) return;
+
   for (const segment of log.segmentList()) {
     const { path } = segment;
     if (from.path !== '' && segment.baseOffset < from.offset && path !== from.path) continue;

@@ -167,7 +167,7 @@ export class SimulatedNode {
       log: { error: report, warn, info: say, debug: () => undefined },
       onFatal: exit,
     });
-    Broker.startFrom({ ...sources, ...plan.profile?.() }).then(
+    Broker.startFrom({ ...sources, ...plan.profile?.(), isTemporaryPath: () => plan.isTemporary === true }).then(
       (broker) => clock.isRunning && this.ready(broker),
       (error: unknown) => clock.isRunning && exit(error),
     );

@@ -38,6 +38,8 @@ const TURNS: readonly (keyof typeof WORKLOADS)[] = [
 
 /** It has no common divisor with the number of turns, so every workload gets the mode. */
 const WORST_CASE_EVERY = 4;
+/** It has no common divisor with either number. */
+const TEMPORARY_EVERY = 5;
 
 export const RECENT_RELEASES = ['kafka:4.0', 'kafka:4.1', 'kafka:4.2', 'kafka:4.3'];
 
@@ -78,9 +80,10 @@ export async function simulate(seed: number, onlyFault?: string): Promise<Simula
     ...(random.oneIn(4) && { 'log.flush.interval.messages': '1' }),
   };
   const { worstCase = seed % WORST_CASE_EVERY === 0 ? selectDelays(seed) : 0 } = resolveWorstCaseOption(undefined, process.env);
+  const isTemporary = seed % TEMPORARY_EVERY === 0;
   setPoisonReleasedBuffers(true);
   try {
-    const world = await workload.run({ seed, layout, faults, like, worstCase, settings }, random);
+    const world = await workload.run({ seed, layout, faults, like, worstCase, settings, isTemporary }, random);
     for (const event of [layout, ...(world.plan.like === undefined ? [] : [world.plan.like])]) world.count(event);
     return world;
   } finally {

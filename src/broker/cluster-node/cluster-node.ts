@@ -16,6 +16,8 @@ export interface StorageOptions {
   readonly loggers: Loggers;
   /** The cluster id for data directories that are not formatted yet. */
   readonly clusterId: string | undefined;
+  /** Lets the simulation treat its data directories as temporary ones. */
+  readonly isTemporaryPath?: ((path: string) => boolean) | undefined;
   /** What a new metadata log starts with. */
   readonly formatOptions?: StorageFormatOptions | undefined;
   /** The release that the broker imitates. Default: the newest. */

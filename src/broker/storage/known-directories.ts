@@ -87,9 +87,10 @@ export function findReplicasOnEmptiedDisks(
 ): ReplicaAssignment[] {
   if (isOnlyVoter && image.brokers.size < 2) return [];
 
-  const isUnused = ({ path, failure }: LogDirectory): boolean =>
+  // In a temporary directory, unused partitions have no folders.
+  const isUnused = ({ path, failure, isTemporary }: LogDirectory): boolean =>
     failure === undefined &&
-    (isOnlyVoter || files.stat(`${path}/${RECOVERY_POINT_FILE}`) === undefined) &&
+    ((isOnlyVoter && !isTemporary) || files.stat(`${path}/${RECOVERY_POINT_FILE}`) === undefined) &&
     listPartitionFolders(files, path).every(({ topic }) => topic === CLUSTER_METADATA_TOPIC);
   const unusedIds = directories.filter(isUnused).map(({ directoryId }) => directoryId);
   if (unusedIds.length === 0) return [];

@@ -77,6 +77,7 @@ export async function openStorage(
             'if it stays, check its permissions, and close programs that have it open, such as a virus scanner',
         ),
     },
+    options.isTemporaryPath,
   );
 
   batchThread.onFailure(({ message }) =>

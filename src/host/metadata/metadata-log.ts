@@ -122,6 +122,8 @@ export class MetadataLog implements Controller, Metadata {
   #controller: ActiveController | undefined;
   #brokerEpoch = -1;
   #isOpen = false;
+  /** Set before the last stop of a temporary broker. */
+  willBeDeletedAfterStop = false;
   #stopPromise: Promise<void> | undefined;
 
   private constructor(
@@ -364,7 +366,10 @@ export class MetadataLog implements Controller, Metadata {
   async #stop(): Promise<void> {
     try {
       if (this.isOnlyVoter && this.failure === undefined) {
-        await this.submit('fenceBroker', { brokerId: this.#options.nodeId });
+        // Fencing writes a record for each partition. The empty change waits for earlier ones, too.
+        const hasNoReader = this.willBeDeletedAfterStop && this.image.brokers.size === 1;
+        if (hasNoReader) await this.submitInternalChange(() => ({ records: [], reply: null }));
+        else await this.submit('fenceBroker', { brokerId: this.#options.nodeId });
       }
     } finally {
       this.quorum.stop();

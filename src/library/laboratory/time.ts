@@ -3,8 +3,7 @@
  * while it moves.
  */
 import { createRequestGate } from '../../lab/gate.ts';
-import type { Partitions } from '../../partition/partitions.ts';
-import { ErrorCode } from '../../wire/generated/errors.ts';
+import type { LogDirectory } from '../../log/log-directory.ts';
 import type { Clock } from '../../world/clock.ts';
 import { MovableSystemClock } from '../../world/machine-time.ts';
 import { NodeClock } from '../../world/node-clock.ts';
@@ -54,7 +53,7 @@ function toAdvanceableClock(
   }
 
   return new MovableSystemClock(clock, {
-    isBusy: () => getBrokers().some(({ services }) => isDiskBusy(services.partitions)),
+    isBusy: () => getBrokers().some(({ services }) => services.logDirectories.some(isDiskBusy)),
     pauseRequests: () => {
       // The middleware holds requests back until `open` is called.
       const { middleware, open } = createRequestGate(({ servedApi }) =>
@@ -74,11 +73,10 @@ export const createClusterTestClock = (
   getBrokers: () => readonly ClockControlledBroker[],
 ): VirtualClock => createTestClock(clock, getBrokers, INTER_BROKER_APIS);
 
-function isDiskBusy(partitions: Partitions): boolean {
-  for (const partition of partitions.listAll()) {
-    if (partition.unavailabilityError !== ErrorCode.NONE) continue;
+function isDiskBusy(directory: LogDirectory): boolean {
+  if (directory.failure !== undefined) return false;
 
-    const { log } = partition;
+  for (const log of directory.listActivePartitionLogs()) {
     if (log.writtenOffset < log.logEndOffset || log.compactionGate.isCompacting) return true;
   }
   return false;

@@ -1,4 +1,5 @@
 /** CreateTopics, DeleteTopics and CreatePartitions (Kafka's ReplicationControlManager). */
+import { getOrAdd } from '../../basics/map-entries.ts';
 import type { Request, Response } from '../../wire/message-types.ts';
 import { ErrorCode } from '../../wire/generated/errors.ts';
 import type { MetadataRecordDraft } from '../../wire/metadata-record.ts';
@@ -53,6 +54,10 @@ type TopicNamesByLowerCase = Map<string, string> | undefined;
 type NewTopic = Request<'createTopics'>['topics'][number];
 type TopicResult = Response<'createTopics'>['topics'][number];
 
+type ConfigDescriber = (
+  configs: ReadonlyMap<string, string>,
+) => NonNullable<TopicResult['configs']>;
+
 /**
  * Results start with the topics that were validated, in request order. Duplicate and prohibited
  * names follow.
@@ -80,9 +85,10 @@ export function* createTopics(
 
   const records: MetadataRecordDraft[] = [];
   const namesByLowerCase = indexNamesByLowerCase(context);
+  const describeConfigs = createConfigDescriber(context);
   const results: TopicResult[] = [];
   for (const topic of candidates) {
-    results.push(yield* createTopic(topic, records, context, namesByLowerCase));
+    results.push(yield* createTopic(topic, records, context, namesByLowerCase, describeConfigs));
     yield;
   }
 
@@ -128,6 +134,7 @@ function* createTopic(
   records: MetadataRecordDraft[],
   context: CreateTopicsContext,
   namesByLowerCase: TopicNamesByLowerCase,
+  describeConfigs: ConfigDescriber,
 ): StepwiseTask<TopicResult> {
   const { name } = topic;
   const nameError =
@@ -163,8 +170,6 @@ function* createTopic(
     records.push(buildPartitionRecord(topicId, partition, version)),
   );
 
-  const layers = buildConfigLayers(context.image, context.nodeId, context.brokerConfigs);
-  const effectiveConfigs = describeCreatedTopicConfigs(validatedConfigs.configs, layers);
   return {
     name,
     topicId,
@@ -173,14 +178,25 @@ function* createTopic(
     topicConfigErrorCode: ErrorCode.NONE,
     numPartitions: partitions.length,
     replicationFactor: partitions[0]?.replicas.length ?? 0,
-    configs: effectiveConfigs.map((config) => ({
-      name: config.name,
-      value: config.value,
-      readOnly: false,
-      configSource: config.source,
-      isSensitive: false,
-    })),
+    configs: describeConfigs(validatedConfigs.configs),
   };
+}
+
+/** Topics with equal configs share one description, since a request may have a thousand of them. */
+function createConfigDescriber(context: ControllerContext): ConfigDescriber {
+  const layers = buildConfigLayers(context.image, context.nodeId, context.brokerConfigs);
+  const descriptionByConfigs = new Map<string, ReturnType<ConfigDescriber>>();
+
+  return (configs) =>
+    getOrAdd(descriptionByConfigs, JSON.stringify([...configs]), () =>
+      describeCreatedTopicConfigs(configs, layers).map(({ name, value, source }) => ({
+        name,
+        value,
+        readOnly: false,
+        configSource: source,
+        isSensitive: false,
+      })),
+    );
 }
 
 function buildTopicErrorResult(name: string, { error, message }: ApiError): TopicResult {
