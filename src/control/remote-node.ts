@@ -51,8 +51,12 @@ export function createRemoteSnapshotNode(
     finish: (folders) => runStep('finish', toSnapshotRequest(folders)),
     // Copies the snapshot's logs for the partitions that the node will host.
     receive: (folders) => runStep<DirectoryIdsByReplica>('receive', toSnapshotRequest(folders)),
-    replaceTopics: (folders, logLocations) =>
-      runStep('replace-topics', { ...toSnapshotRequest(folders), places: logLocations }),
+    replaceTopics: (folders, logLocations, unusedPartitionNames) =>
+      runStep('replace-topics', {
+        ...toSnapshotRequest(folders),
+        places: logLocations,
+        unused: unusedPartitionNames,
+      }),
     raiseNewPartitionLeaderEpoch: async (epoch) =>
       (await runStep<{ readonly epoch: number }>('first-leader-epoch', { epoch })).epoch,
     // Returns the configs, quotas, ACLs and users that the node had at startup.

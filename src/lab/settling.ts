@@ -266,7 +266,8 @@ const createReplicationCheck: CheckFactory = ({ partitions }, scope, stuckWork) 
   const formatReplicationMessage = ({ name }: Partition): string =>
     `the newest records of ${name} are not on enough replicas`;
 
-  let targetOffsets = Array.from(partitions.listAll())
+  let targetOffsets = partitions
+    .listActive()
     .filter(({ isLeader, topic }) => isLeader && isTopicInScope(topic, scope))
     .map((partition) => [partition, partition.log.logEndOffset] as const);
 

@@ -45,7 +45,7 @@ export const LABORATORY: Workload = {
   layouts: ['single broker', 'single broker', 'single broker', 'one controller', 'three controllers'],
   events: [
     ...[...Object.keys(OPERATIONS), 'interrupted'].map((name) => `laboratory: ${name}`),
-    ...['fault during the start', 'topic kept', 'topic replaced'].map((name) => `profile: ${name}`),
+    ...['fault during the start', 'topic kept', 'topic kept by a restore', 'topic replaced'].map((name) => `profile: ${name}`),
   ],
   async run(plan, random) {
     const settings = {
@@ -200,8 +200,12 @@ async function replace(lab: Lab, what: string, use: Use, saved: () => Saved | un
   const { world } = lab;
   const topicId = () => world.image?.topicsByName.get(SELDOM)?.id;
   const formerId = topicId();
+  const leaderEpoch = () => world.image?.partition(SELDOM, 0)?.leaderEpoch;
+  const formerEpoch = leaderEpoch();
   const release = (): void => {
     problem = lab.checker.replaced(saved());
+    if (saved() !== undefined && formerEpoch !== undefined && leaderEpoch() === formerEpoch)
+      world.count('profile: topic kept by a restore');
     if (world.plan.profile === undefined || saved() !== undefined) return;
     problem ??= profileDifference(world.image);
     world.count(`profile: topic ${topicId() === formerId ? 'kept' : 'replaced'}`);

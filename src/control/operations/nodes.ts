@@ -263,13 +263,24 @@ export const NODE_OPERATIONS: readonly Operation[] = [
     (node, request, laboratory) => node.receive(resolveClusterSnapshotFolders(laboratory, request)),
     LogLocationsSchema,
   ),
-  defineNodeStep(
-    'replace-topics',
-    'Replace all topics with those of a snapshot',
-    Type.Object({ snapshot: Type.String(), places: LogLocationsSchema }),
-    (node, request, laboratory) =>
-      node.replaceTopics(resolveClusterSnapshotFolders(laboratory, request), request.places),
-  ),
+  {
+    ...defineNodeStep(
+      'replace-topics',
+      'Replace all topics with those of a snapshot',
+      Type.Object({
+        snapshot: Type.String(),
+        places: LogLocationsSchema,
+        unused: UnusedPartitionNames,
+      }),
+      (node, request, laboratory) =>
+        node.replaceTopics(
+          resolveClusterSnapshotFolders(laboratory, request),
+          request.places,
+          request.unused,
+        ),
+    ),
+    maxBodyBytes: MAX_STATE_BYTES,
+  },
   defineNodeStep(
     'first-leader-epoch',
     'Raise the leader epoch with which new partitions start',

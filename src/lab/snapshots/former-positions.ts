@@ -118,8 +118,8 @@ class FormerPositions {
     this.#survivors = survivors;
 
     const { partitions } = survivors.runningBroker.services;
-    for (const { topic, index, unavailabilityError, log } of partitions.listAll()) {
-      if (unavailabilityError === ErrorCode.NONE && log.logEndOffset > 0) {
+    for (const { topic, index, log } of partitions.listActive()) {
+      if (log.logEndOffset > 0) {
         this.#endOffsetsAtReset.set(toPartitionName({ topic, partition: index }), log.logEndOffset);
       }
     }

@@ -83,7 +83,7 @@ export function listOpenTransactionWrites({
   return Array.from(partitions.listAll()).flatMap((partition) => {
     if (!partition.isLeader) return [];
 
-    const openProducers = Array.from(partition.log.producerState.entries()).filter(
+    const openProducers = Array.from(partition.log.listProducers()).filter(
       (producerEntry) => producerEntry.currentTxnFirstOffset >= 0,
     );
     return openProducers.map(({ producerId, currentTxnFirstOffset, lastBatch, lastTimestamp }) => ({
@@ -146,7 +146,7 @@ export async function restoreTransactionalProducers(
   );
   for (const partition of partitions.listAll()) {
     if (partition.unavailabilityError === ErrorCode.NONE) {
-      partition.log.producerState.allowSequenceGap(epochByProducerId);
+      partition.log.allowSequenceGap(epochByProducerId);
     }
   }
 

@@ -94,7 +94,7 @@ async function waitForPendingWrites({
     await controller.waitForAbandonedRequests?.().catch(rethrowAsConflict);
   }
 
-  await Promise.all(Array.from(partitions.listAll(), waitForPartitionWrites));
+  await Promise.all(partitions.listActive().map(waitForPartitionWrites));
 }
 
 function rethrowAsConflict(error: unknown): never {

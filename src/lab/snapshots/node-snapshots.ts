@@ -8,6 +8,7 @@ import type { StepwiseTask } from '../../basics/stepwise.ts';
 import { ControllerUnavailable } from '../../host/metadata/controller.ts';
 import { MetadataLog } from '../../host/metadata/metadata-log.ts';
 import { formatPartitionDirectoryName } from '../../log/partition-directory-name.ts';
+import type { MetadataImage } from '../../machine/metadata/image.ts';
 import { getMetadataRecordVersions } from '../../machine/metadata/record-versions.ts';
 import type { PartitionImage } from '../../machine/metadata/topic-image.ts';
 import type { Partition } from '../../partition/partition.ts';
@@ -62,7 +63,7 @@ import {
   toUnfinishedSnapshotFolder,
   writeSnapshotContents,
 } from './snapshot-folder.ts';
-import { findUnusedPartitions, findUnusedTopics } from './unused-topics.ts';
+import { findUnusedPartitions, findUnusedTopics, isSameTopic } from './unused-topics.ts';
 
 /** A part of the snapshot: the partitions of `__transaction_state`, or all other partitions. */
 export type SnapshotPart = 'transactions' | 'others';
@@ -74,7 +75,7 @@ export interface PreResetClientState {
   readonly groups: readonly GroupDescription[];
   readonly producers: readonly PreResetProducer[];
   readonly schemas: readonly NewRecord[];
-  /** With a profile: the partitions that a reset may keep. */
+  /** With a profile: the partitions that a reset or a restore may keep. */
   readonly unused?: readonly string[];
   /** After a reset, the schemas of a profile return. */
   readonly isReset?: boolean;
@@ -125,12 +126,14 @@ export interface SnapshotNode {
   /** Copies the logs of a snapshot for the partitions that this broker will host. */
   receive(folders: readonly string[]): Promise<DirectoryIdsByReplica>;
   /**
-   * Replaces all topics with the topics of a snapshot, with higher leader epochs. Only the
-   * controller can do this.
+   * Replaces all topics with the topics of a snapshot, with higher leader epochs. A topic that is
+   * the same in both stays if all its partitions are in `unusedPartitionNames`. Only the controller
+   * can do this.
    */
   replaceTopics(
     folders: readonly string[],
     directoryIds: Readonly<DirectoryIdsByReplica>,
+    unusedPartitionNames?: readonly string[],
   ): Promise<void>;
   /**
    * Makes a controller start new partitions with at least this leader epoch. Returns the epoch with
@@ -171,6 +174,12 @@ export interface SnapshotNode {
   settle(metadataOffset: number): Promise<void>;
 }
 
+interface LoadedSnapshot {
+  readonly folders: readonly string[];
+  readonly contents: SnapshotContents;
+  readonly snapshotImage: MetadataImage;
+}
+
 const POLL_INTERVAL_MS = 5;
 const WAIT_TIMEOUT_MS = 30_000;
 /**
@@ -203,6 +212,8 @@ export class NodeSnapshots implements SnapshotNode {
   #willReplaceTopics = false;
   #formerGroups: readonly GroupDescription[] = [];
   #earlyCopies: PrecopiedLogsByFolder = new Map();
+  /** From `receive` until `release`, so that a single broker decodes it only once. */
+  #receivedSnapshot: LoadedSnapshot | undefined;
 
   constructor(broker: BrokerAccess, undo: () => Promise<void>) {
     this.#broker = broker;
@@ -234,7 +245,7 @@ export class NodeSnapshots implements SnapshotNode {
     // Most records are then on disk before clients have to wait.
     if (!willReplaceTopics) {
       await forEachConcurrently(
-        [...this.#services.partitions.listAll()],
+        this.#services.partitions.listActive(),
         this.#services.clock,
         flushPartition,
       );
@@ -308,6 +319,7 @@ export class NodeSnapshots implements SnapshotNode {
     this.#finishRecordingReset?.();
     this.#finishRecordingReset = undefined;
     this.#earlyCopies = new Map();
+    this.#receivedSnapshot = undefined;
     this.#willReplaceTopics = false;
     this.#releaseHold();
 
@@ -404,7 +416,8 @@ export class NodeSnapshots implements SnapshotNode {
   }
 
   async receive(folders: readonly string[]): Promise<DirectoryIdsByReplica> {
-    const contents = await this.#runTimeSliced(this.#readContentsOrThrow(folders));
+    this.#receivedSnapshot = await this.#loadSnapshot(folders);
+    const { contents, snapshotImage } = this.#receivedSnapshot;
     const requiredDirectoryCount =
       1 + Math.max(0, ...contents.partitions.map(({ place: folderIndex }) => folderIndex));
     if (requiredDirectoryCount > folders.length) {
@@ -414,7 +427,6 @@ export class NodeSnapshots implements SnapshotNode {
       );
     }
 
-    const snapshotImage = await this.#runTimeSliced(buildSnapshotImage(contents));
     const directoryIds: DirectoryIdsByReplica = {};
     await forEachConcurrently(
       contents.partitions,
@@ -445,17 +457,34 @@ export class NodeSnapshots implements SnapshotNode {
   async replaceTopics(
     folders: readonly string[],
     directoryIds: Readonly<DirectoryIdsByReplica>,
+    unusedPartitionNames: readonly string[] = [],
   ): Promise<void> {
-    const contents = await this.#runTimeSliced(this.#readContentsOrThrow(folders));
-    const snapshotImage = await this.#runTimeSliced(buildSnapshotImage(contents));
+    const { contents, snapshotImage } =
+      this.#receivedSnapshot?.folders === folders
+        ? this.#receivedSnapshot
+        : await this.#loadSnapshot(folders);
+
+    const topicsWithRecords = new Set(contents.partitions.map(({ topic }) => topic));
+    const keptTopics = this.#findUnusedTopics(unusedPartitionNames).filter(
+      (name) =>
+        !topicsWithRecords.has(name) && isSameTopic(name, this.#services.image, snapshotImage),
+    );
+
     return this.#awaitMetadataChange(
       replaceTopics(
         this.#controller,
         snapshotImage,
         (partition) => this.#selectReplicas(partition),
         directoryIds,
+        new Set(keptTopics),
       ),
     );
+  }
+
+  #findUnusedTopics(unusedPartitionNames: readonly string[]): readonly string[] {
+    // The topics of the profile that still have its partition counts and configs.
+    const unchangedTopics = this.#broker.listUnchangedTopics?.() ?? [];
+    return findUnusedTopics(unchangedTopics, unusedPartitionNames, this.#services);
   }
 
   /**
@@ -510,10 +539,7 @@ export class NodeSnapshots implements SnapshotNode {
     const topicsToRecreate = coordinators.flatMap(({ topic }) =>
       keptTopics.has(topic.definition.name) ? [] : [topic.definition],
     );
-    // The topics of the profile that still have its partition counts and configs.
-    const unchangedTopics = this.#broker.listUnchangedTopics?.() ?? [];
-    const unusedTopics = findUnusedTopics(unchangedTopics, unusedPartitionNames, this.#services);
-    for (const name of unusedTopics) keptTopics.add(name);
+    for (const name of this.#findUnusedTopics(unusedPartitionNames)) keptTopics.add(name);
 
     // Clients that stay connected may ignore metadata with a lower leader epoch than they have
     // seen.
@@ -643,11 +669,13 @@ export class NodeSnapshots implements SnapshotNode {
     return runInTimeSlices(work, new ClockTimeSlicer(this.#services.clock));
   }
 
-  *#readContentsOrThrow(folders: readonly string[]): StepwiseTask<SnapshotContents> {
-    const contents = yield* readSnapshotContents(this.#broker.files, folders);
+  async #loadSnapshot(folders: readonly string[]): Promise<LoadedSnapshot> {
+    const contents = readSnapshotContents(this.#broker.files, folders);
     if (contents === undefined) {
       throw new Refusal('missing', `there is no snapshot in ${folders[0]}`);
     }
-    return contents;
+
+    const snapshotImage = await this.#runTimeSliced(buildSnapshotImage(contents));
+    return { folders, contents, snapshotImage };
   }
 }

@@ -27,7 +27,7 @@ import {
   buildNewPartitionImage,
 } from '../../machine/metadata/replica-placement.ts';
 import { ConfigResourceType } from '../../wire/config-resource.ts';
-import type { MetadataRecordDraft } from '../../wire/metadata-record.ts';
+import { type MetadataRecordDraft, readMetadataRecord } from '../../wire/metadata-record.ts';
 import { Refusal } from '../../wire/refusal.ts';
 import type { RunningBroker, BrokerAccess } from '../broker-access.ts';
 import type { CopiedPartition, SnapshotContents } from './snapshot-folder.ts';
@@ -35,7 +35,9 @@ import { formatPartitionName } from '../../wire/topic-name.ts';
 
 export function* buildSnapshotImage({ records }: SnapshotContents): StepwiseTask<MetadataImage> {
   const snapshotImage = new MetadataImage();
-  yield* forEachStepwise(records, (record) => snapshotImage.apply(record, new MetadataChanges()));
+  yield* forEachStepwise(records, (record) =>
+    snapshotImage.apply(readMetadataRecord(Buffer.from(record, 'base64')), new MetadataChanges()),
+  );
   return snapshotImage;
 }
 
@@ -84,6 +86,7 @@ export async function replaceTopics(
   snapshotImage: MetadataImage,
   selectReplicas: ReplicaSelector,
   directoryIds: Readonly<Record<string, string>>,
+  keptTopics: ReadonlySet<string>,
 ): Promise<void> {
   // Logs of the snapshot may have higher leader epochs than the current metadata.
   for (const image of [controller.image, snapshotImage]) raiseInitialLeaderEpoch(controller, image);
@@ -91,12 +94,12 @@ export async function replaceTopics(
   // `decide` runs a function on the controller's state, and commits the records that it returns.
   await Promise.all([
     controller.submitInternalChange(({ image }) => ({
-      records: buildResetRecords(image, new Set(), collectConfigAndAccessRecords(snapshotImage)),
+      records: buildResetRecords(image, keptTopics, collectConfigAndAccessRecords(snapshotImage)),
       reply: null,
     })),
     controller.submitInternalChange((context) => ({
       records: [
-        ...generateTopicRecords(snapshotImage, selectReplicas, directoryIds, context),
+        ...generateTopicRecords(snapshotImage, selectReplicas, directoryIds, keptTopics, context),
         ...buildProducerIdsRecords(snapshotImage, controller.brokerEpoch, context),
       ],
       reply: null,
@@ -108,10 +111,13 @@ function* generateTopicRecords(
   snapshotImage: MetadataImage,
   selectReplicas: ReplicaSelector,
   directoryIds: Readonly<Record<string, string>>,
+  keptTopics: ReadonlySet<string>,
   context: ControllerContext,
 ): Generator<MetadataRecordDraft> {
   const version = getMetadataRecordVersions(context.image).partitionRecord;
   for (const { name, id, partitions } of snapshotImage.topicsById.values()) {
+    if (keptTopics.has(name)) continue;
+
     yield { kind: 'TopicRecord', value: { name, topicId: id }, version: 0 };
     for (const [config, value] of snapshotImage.configsOf(ConfigResourceType.TOPIC, name)) {
       yield {

@@ -6,12 +6,7 @@
 import { mapStepwise, type StepwiseTask } from '../../basics/stepwise.ts';
 import { parsePartitionDirectoryName } from '../../log/partition-directory-name.ts';
 import type { CheckpointedLogOffsets } from '../../log/log-copy.ts';
-import {
-  type MetadataRecord,
-  type MetadataRecordDraft,
-  readMetadataRecord,
-  writeMetadataRecord,
-} from '../../wire/metadata-record.ts';
+import { type MetadataRecordDraft, writeMetadataRecord } from '../../wire/metadata-record.ts';
 import type { Files } from '../../world/files.ts';
 import { Refusal } from '../../wire/refusal.ts';
 
@@ -25,7 +20,8 @@ export interface CopiedPartition extends CheckpointedLogOffsets {
 
 export interface SnapshotContents {
   readonly createdMs: number;
-  readonly records: readonly MetadataRecord[];
+  /** Metadata records in Base64. */
+  readonly records: readonly string[];
   readonly partitions: readonly CopiedPartition[];
 }
 
@@ -161,30 +157,21 @@ export const writeSnapshotContents = (files: Files, folder: string, text: string
   files.replaceFile(`${folder}/${CONTENTS_FILE}`, text);
 
 /** Returns undefined for an unknown snapshot. */
-export function* readSnapshotContents(
+export function readSnapshotContents(
   files: Files,
   folders: readonly string[],
-): StepwiseTask<SnapshotContents | undefined> {
+): SnapshotContents | undefined {
   // An earlier rollback may have failed on a disk error.
   rollBackCommit(files, folders);
-  const storedContents = readContentsFile(files, folders[0] as string);
-  if (storedContents === undefined) return undefined;
-
-  const records = yield* mapStepwise(storedContents.records, (record) =>
-    readMetadataRecord(Buffer.from(record, 'base64')),
-  );
-  return { ...storedContents, records };
+  return readContentsFile(files, folders[0] as string);
 }
 
 function readContentsFile(files: Files, folder: string) {
   const path = `${folder}/${CONTENTS_FILE}`;
   if (files.stat(path) === undefined) return undefined;
 
-  const storedContents = JSON.parse(files.readFile(path).toString('utf8')) as {
+  const storedContents = JSON.parse(files.readFile(path).toString('utf8')) as SnapshotContents & {
     readonly format: number;
-    readonly createdMs: number;
-    readonly partitions: readonly CopiedPartition[];
-    readonly records: readonly string[];
   };
   if (storedContents.format !== FORMAT_VERSION) {
     // 'conflict': the request is valid, but the stored state does not allow it.

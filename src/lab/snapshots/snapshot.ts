@@ -96,6 +96,8 @@ export async function copyLogs(
   const unchangedLogs = new Set<Log>();
   const outdatedFolders = new Set(earlyCopies.keys());
   for (const logToCopy of context.listLogs()) {
+    if (logToCopy.log.isDormant) continue;
+
     const folder = getTargetFolder(logToCopy, context);
     const copy = earlyCopies.get(folder);
     const isUnchanged =
@@ -133,7 +135,8 @@ function forEachFlushedLog(
 ): Promise<void> {
   const logs = listLogs().map(({ log }) => log);
   return withCompactionPaused(logs, async () => {
-    await forEachConcurrently(logs, clock, async (log) => {
+    const activeLogs = logs.filter(({ isDormant }) => !isDormant);
+    await forEachConcurrently(activeLogs, clock, async (log) => {
       if (log.isClosed) return;
       const activeSegmentBytes = log.segmentList().at(-1)?.size ?? 0;
       if (activeSegmentBytes > MAX_COPIED_SEGMENT_BYTES) log.roll();

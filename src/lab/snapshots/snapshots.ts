@@ -182,7 +182,7 @@ export class Snapshots implements SnapshotStore {
       new Refusal('missing', `${folders[0]} has no snapshot`),
   ): Promise<void> {
     return this.#runExclusively(async () => {
-      const contents = await this.#runTimeSliced(readSnapshotContents(this.#files, folders));
+      const contents = readSnapshotContents(this.#files, folders);
       if (contents === undefined) throw await createMissingError();
 
       const nodes = await this.#getNodes();
@@ -199,8 +199,8 @@ export class Snapshots implements SnapshotStore {
           Object.assign(directoryIds, await broker.receive(folders));
         });
 
-        await replaceClusterState(nodes, () =>
-          nodes.controller.replaceTopics(folders, directoryIds),
+        await replaceClusterState(nodes, (unusedPartitions) =>
+          nodes.controller.replaceTopics(folders, directoryIds, unusedPartitions),
         );
       });
     });
@@ -288,7 +288,7 @@ async function replaceClusterState(
   const writesBefore = await collectOpenWrites();
 
   await syncNewPartitionLeaderEpoch(nodes);
-  // `unused`: the partitions of a cluster profile that no test has used, which a reset may keep.
+  // `unused`: the partitions of a cluster profile that no test has used, which may be kept.
   await applyChange(clientStates.flatMap(({ unused: unusedPartitions = [] }) => unusedPartitions));
   await syncNewPartitionLeaderEpoch(nodes);
   await waitForMetadataSync(nodes);

@@ -1,8 +1,10 @@
 /**
- * Finds the topics that a reset need not create again. A profile may have thousands of partitions,
- * and a test uses a few.
+ * Finds the topics that a reset or a restore need not create again. A profile may have thousands of
+ * partitions, and a test uses a few.
  */
 import type { BrokerServices } from '../../api/context.ts';
+import type { MetadataImage } from '../../machine/metadata/image.ts';
+import { ConfigResourceType } from '../../wire/config-resource.ts';
 import { ErrorCode } from '../../wire/generated/errors.ts';
 import { formatPartitionName } from '../../wire/topic-name.ts';
 
@@ -42,4 +44,23 @@ export function findUnusedTopics(
         partitionEpoch === 0 && unusedPartitionSet.has(formatPartitionName(name, index)),
     ),
   );
+}
+
+/** Whether the topic has the same id, configs and replicas in both images. */
+export function isSameTopic(
+  name: string,
+  image: MetadataImage,
+  otherImage: MetadataImage,
+): boolean {
+  return computeTopicFingerprint(name, image) === computeTopicFingerprint(name, otherImage);
+}
+
+function computeTopicFingerprint(name: string, image: MetadataImage): string {
+  const topic = image.topicsByName.get(name);
+  const assignments = Array.from(topic?.partitions.values() ?? [], ({ replicas }) => replicas);
+  return JSON.stringify([
+    topic?.id,
+    assignments,
+    ...image.configsOf(ConfigResourceType.TOPIC, name),
+  ]);
 }
