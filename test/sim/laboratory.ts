@@ -108,6 +108,8 @@ async function scenario(world: SimulatedWorld): Promise<void> {
     ...(hasProfile ? [repeat(new Client(world, 'changer'), 400, (client) => departFromProfile(client, checker), isOver)] : []),
   ]);
   for (const operation of possible.toReversed()) await operation(lab);
+  // While clients work, few topics stay unused from a snapshot until its restore.
+  if (hasProfile) for (const operation of [reset, snapshot, restore]) await operation(lab);
   await checker.checkFiles();
   await finish(world);
 }
