@@ -5,6 +5,8 @@ const PUBLIC = /src\/(?:broker\/broker|broker\/cluster|cli\/explain)\.[jt]s|bin\
 /** The members that the release marks as internal, and the layout of its bundle. */
 const INTERNAL =
   /\.(?:services|laboratory|timed|registryHost|ownRegistry|onEach|narrow|holdIn)\b|\b(?:services|laboratory|timed|registryHost)\b[^{}\n]*\}(?: =|\) =>)|bin\/parts/;
+/** This program knows the bounded caches of a heap snapshot by the names of private members. Today's version has today's names. */
+const HEAP_PROGRAM = 'support/churn.js';
 /** Released programs read the ids and the topics from `services`, so these stay. */
 const KEPT = /\.services\.(?:clusterId|nodeId|image\.topicsBy)/g;
 /** Tests use this code of the release as a client, or to create their input. */
@@ -15,7 +17,7 @@ const DEPENDENT = ['reports a missing topic and an invalid cursor'];
 
 export function reasonToLeaveOut({ text, sources }: TestCode): string | undefined {
   if (![text, ...sources].some((one) => PUBLIC.test(one))) return 'use neither the library nor the command';
-  if (INTERNAL.test(text.replaceAll(KEPT, ''))) return 'use internal members';
+  if (INTERNAL.test(text.replaceAll(KEPT, '')) || text.includes(HEAP_PROGRAM)) return 'use internal members';
   if (sources.some((path) => !PUBLIC.test(path) && !TOOLS.test(path))) return 'call internal functions';
   if (DEPENDENT.some((title) => text.startsWith(`it("${title}"`))) return 'depend on a test that is left out';
   return undefined;
