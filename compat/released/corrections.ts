@@ -48,4 +48,14 @@ export const CORRECTIONS: readonly Correction[] = [
     wrongResult: 'A race counted as likely although the client had retried and lost nothing.',
     tests: [],
   },
+  {
+    ifYou: 'write a profile again',
+    wrongResult: 'Such profiles allowed what the login may not do, or refused what the cluster allows.',
+    tests: [],
+  },
+  {
+    ifYou: "use `blumfeld profile --check` with an application's login",
+    wrongResult: 'The command reported a match after the login had lost its right to a topic.',
+    tests: [],
+  },
 ];
