@@ -94,7 +94,7 @@ function createDescribableTopicsFilter({
 }: RequestContext): ((topics: readonly string[]) => ReadonlySet<string>) | undefined {
   if (authorizer === undefined || authorizer.allowsAll) return undefined;
 
-  const logContext = { apiName: 'ConsumerGroupHeartbeat', kind: 'denialIsExpected' } as const;
+  const logContext = { apiName: 'ConsumerGroupHeartbeat', kind: 'optionalPermission' } as const;
   return (topics) =>
     authorizer.allowed(requester, AclOperation.DESCRIBE, ResourceType.TOPIC, topics, logContext);
 }

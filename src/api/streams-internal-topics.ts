@@ -61,7 +61,7 @@ function findDeniedTopics(
 ): readonly string[] {
   if (authorizer === undefined || authorizer.allowsAll) return [];
 
-  const logContext = { apiName: 'StreamsGroupHeartbeat', kind: 'denialIsExpected' } as const;
+  const logContext = { apiName: 'StreamsGroupHeartbeat', kind: 'optionalPermission' } as const;
   const { CREATE } = AclOperation;
   const allowedClusterNames = authorizer.allowed(
     requester,

@@ -63,7 +63,7 @@ export interface SharedControlOptions {
 
 /** What applies to the whole cluster: resets, snapshots, forks, messages and groups. */
 export interface ControlledCluster extends RestorableKafka {
-  getDataSource(
+  getInspectionSource(
     input: ValidatedInput,
     brokers: readonly ControlledBroker[],
   ): ReturnType<ClusterInspectionSourceFactory>;
@@ -415,7 +415,7 @@ async function runOnCluster(
   { cluster }: ControlOptions,
 ) {
   const createSource: ClusterInspectionSourceFactory = (sourceInput) =>
-    cluster?.getDataSource(sourceInput, brokers) ??
+    cluster?.getInspectionSource(sourceInput, brokers) ??
     Promise.reject(new Error('there is no cluster'));
 
   if (operation.runsOn === 'inspectionSource' && operation.runAcrossBrokers === undefined) {

@@ -391,7 +391,7 @@ export class BrokerNode implements BrokerTarget, InProcessTarget {
     return [this.runningBroker];
   }
 
-  async getDataSource() {
+  async getInspectionSource() {
     return (await this.laboratory).inspectionSource;
   }
 

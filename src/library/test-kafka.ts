@@ -31,8 +31,8 @@ export interface TestTarget
   extends Pick<TestKafka, 'faults' | 'time' | 'reset' | 'clear' | 'explain' | 'stop'> {
   /** Waits until every change that was acknowledged to a client is visible on the brokers. */
   settle(topic?: string): Promise<unknown>;
-  getDataSource(): Promise<InspectionSource>;
-  /** Runs a function that writes. Default: with the client of the data source. */
+  getInspectionSource(): Promise<InspectionSource>;
+  /** Runs a function that writes. Default: with the client of the inspection source. */
   applyChange?<T>(change: (kafka: Kafka) => Promise<T>): Promise<T>;
   /** Keeps the data of a set-up in another Kafka, which has no snapshots. */
   readonly setUpStore?: Pick<SnapshotStore, 'snapshot' | 'restore'>;
@@ -141,7 +141,7 @@ export abstract class TestKafka {
 
   async #applyChange<T>(topic: string, change: (kafka: Kafka) => Promise<T>): Promise<T> {
     await this.#target.settle(topic);
-    const { kafka } = await this.#target.getDataSource();
+    const { kafka } = await this.#target.getInspectionSource();
     const result = await (this.#target.applyChange?.(change) ?? change(kafka));
 
     await this.#target.settle(topic);
@@ -155,7 +155,7 @@ export abstract class TestKafka {
 
     await this.#target.settle(topic);
     const { readTopicMessages } = await import('../lab/messages.ts');
-    return readTopicMessages(await this.#target.getDataSource(), topic, options);
+    return readTopicMessages(await this.#target.getInspectionSource(), topic, options);
   }
 
   /**
@@ -166,7 +166,7 @@ export abstract class TestKafka {
     await Promise.all([validateArguments('tail', topic), warnOfUnknownOptions('tail', options)]);
 
     const { tailTopic } = await import('../lab/messages.ts');
-    const source = await this.#target.getDataSource();
+    const source = await this.#target.getInspectionSource();
     yield* tailTopic(source, topic, () => this.#target.settle(topic), options);
   }
 
@@ -188,7 +188,7 @@ export abstract class TestKafka {
 
         if (waitsForStateNotEvent(condition)) await this.#target.settle();
         const { waitFor } = await import('../lab/waiting.ts');
-        return waitFor(await this.#target.getDataSource(), condition, {
+        return waitFor(await this.#target.getInspectionSource(), condition, {
           ...options,
           takeEarlyRequests,
         });
@@ -301,7 +301,7 @@ export abstract class TestKafka {
   async fingerprintData(scope: FingerprintScope): Promise<DataFingerprints> {
     if (scope === 'contents') await this.#target.settle();
     const { fingerprintData } = await import('../lab/snapshots/fingerprints.ts');
-    return fingerprintData(await this.#target.getDataSource(), scope);
+    return fingerprintData(await this.#target.getInspectionSource(), scope);
   }
 
   /** @internal */

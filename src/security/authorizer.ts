@@ -187,7 +187,7 @@ export class StandardAuthorizer {
   ): boolean {
     const filterContext = {
       apiName: auditContext?.apiName ?? 'unknown',
-      kind: 'denialIsExpected',
+      kind: 'optionalPermission',
     } as const;
     const allowedNames = this.allowed(
       requester,

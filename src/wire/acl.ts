@@ -78,12 +78,12 @@ export interface AuthorizationLogContext {
   /** Kafka's name of the request. */
   readonly apiName: string;
   /**
-   * `denialIsExpected`: the client requested all resources that it may see, so a denial is not an
+   * `optionalPermission`: the request can go on without the permission, so a denial is not an
    * unauthorized attempt. `permissionQuery`: the client only asked which operations are allowed
    * (KIP-430). `denialRefusesQuietly`: a denial refuses the client, but is logged like an expected
    * one. Undefined: the client named the resource in its request.
    */
-  readonly kind?: 'denialIsExpected' | 'permissionQuery' | 'denialRefusesQuietly';
+  readonly kind?: 'optionalPermission' | 'permissionQuery' | 'denialRefusesQuietly';
 }
 
 /** A decision of the authorizer that refuses a client. */

@@ -185,7 +185,7 @@ describe('The harm that a broker sees', function () {
     const judgeAfterReading = (readingMs: number) => {
       const observations = observers.map((observer) => observer.collectRun());
       for (const period of observations.flatMap(({ periods }) => periods)) {
-        const wait = { startAtMs: period.endAtMs - 700, endAtMs: period.endAtMs, delay: 'offsets' };
+        const wait = { startAtMs: period.endAtMs - 700, endAtMs: period.endAtMs, worstCaseDelayName: 'offsets' };
         Object.assign(period.members[0] ?? {}, { waits: [wait], leftAtMs: period.endAtMs + readingMs });
       }
       return judgeHarms(observations).harms;

@@ -117,7 +117,7 @@ describe('StandardAuthorizer', () => {
     const authorizer = authorizerWith([{ permissionType: DENY }]);
     authorizer.allowed(alice, READ, TOPIC, ['orders', 'orders'], { apiName: 'Fetch' });
     authorizer.allowed(alice, READ, GROUP, ['g'], { apiName: 'JoinGroup' });
-    authorizer.allowed(alice, READ, GROUP, ['g'], { apiName: 'ListGroups', kind: 'denialIsExpected' });
+    authorizer.allowed(alice, READ, GROUP, ['g'], { apiName: 'ListGroups', kind: 'optionalPermission' });
     expect(lines).to.deep.equal([
       'Principal = User:alice is Denied operation = READ from host = 127.0.0.1 on resource = Topic:LITERAL:orders for request = Fetch ' +
         'with resourceRefCount = 2 based on rule MatchingAcl(acl=StandardAcl[resourceType=TOPIC, resourceName=orders, ' +

@@ -66,7 +66,7 @@ export const guardDescribeGroups: AuthorizationGuard<'describeGroups'> = (reques
 };
 
 export const guardListGroups: AuthorizationGuard<'listGroups'> = (request, access) => {
-  if (access.isAllowedOnCluster(AclOperation.DESCRIBE, 'denialIsExpected')) {
+  if (access.isAllowedOnCluster(AclOperation.DESCRIBE, 'optionalPermission')) {
     return access.handle(request);
   }
 
@@ -77,7 +77,7 @@ export const guardListGroups: AuthorizationGuard<'listGroups'> = (request, acces
       GROUP,
       response.groups,
       ({ groupId }) => groupId,
-      'denialIsExpected',
+      'optionalPermission',
     ).allowed,
   }));
 };

@@ -62,7 +62,7 @@ function createRecordingAuthorizer(permissions: Permission[]): Authorizer {
     allowed: (_requester, operation, resourceType, names, logContext) => {
       // After this denial, the guard asks for the narrower alternative, if there is one.
       const kind = logContext?.kind;
-      if (kind === 'denialIsExpected' || kind === 'permissionQuery') return new Set();
+      if (kind === 'optionalPermission' || kind === 'permissionQuery') return new Set();
 
       for (const resourceName of names) permissions.push({ operation, resourceType, resourceName });
       return new Set(names);

@@ -27,7 +27,7 @@ export const guardCreateTopics: AuthorizationGuard<'createTopics'> = (request, a
   const unrepeatedTopics = filterUnrepeatedTopics(request.topics).filter(
     ({ name }) => name !== CLUSTER_METADATA_TOPIC,
   );
-  const deniedTopics = access.isAllowedOnCluster(AclOperation.CREATE, 'denialIsExpected')
+  const deniedTopics = access.isAllowedOnCluster(AclOperation.CREATE, 'optionalPermission')
     ? []
     : access.splitByPermission(AclOperation.CREATE, TOPIC, unrepeatedTopics, getTopicName).denied;
 
@@ -36,7 +36,7 @@ export const guardCreateTopics: AuthorizationGuard<'createTopics'> = (request, a
     TOPIC,
     unrepeatedTopics,
     getTopicName,
-    'denialIsExpected',
+    'optionalPermission',
   );
   const topicsWithHiddenConfigs = new Set(describeConfigsSplit.denied.map(getTopicName));
 
@@ -122,7 +122,7 @@ export const guardDeleteTopics: AuthorizationGuard<'deleteTopics'> = (request, a
   // `olderRelease` is the older Kafka release that this broker imitates, if any.
   const { image, settings, olderRelease } = access.context;
   if (!settings.boolean('delete.topic.enable')) return access.handle(request);
-  if (access.isAllowedOnCluster(AclOperation.DELETE, 'denialIsExpected')) {
+  if (access.isAllowedOnCluster(AclOperation.DELETE, 'optionalPermission')) {
     return access.handle(request);
   }
 

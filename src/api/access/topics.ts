@@ -118,7 +118,7 @@ export const guardOffsetForLeaderEpoch: AuthorizationGuard<'offsetForLeaderEpoch
   request,
   access,
 ) => {
-  if (access.isAllowedOnCluster(AclOperation.CLUSTER_ACTION, 'denialIsExpected')) {
+  if (access.isAllowedOnCluster(AclOperation.CLUSTER_ACTION, 'optionalPermission')) {
     return access.handle(request);
   }
 
@@ -202,7 +202,7 @@ export const guardMetadata: AuthorizationGuard<'metadata'> = (request, access) =
     request.allowAutoTopicCreation &&
     settings.boolean('auto.create.topics.enable');
   const uncreatableTopics =
-    shouldAutoCreate && !access.isAllowedOnCluster(AclOperation.CREATE, 'denialIsExpected')
+    shouldAutoCreate && !access.isAllowedOnCluster(AclOperation.CREATE, 'optionalPermission')
       ? access.splitByPermission(AclOperation.CREATE, TOPIC, missingTopics, getTopicName).denied
       : [];
 
@@ -245,7 +245,7 @@ function guardAllTopicsMetadata(request: Request<'metadata'>, access: RequestAcc
       TOPIC,
       response.topics,
       ({ name }) => name ?? '',
-      'denialIsExpected',
+      'optionalPermission',
     );
     return withAuthorizedOperations({ ...response, topics: allowed }, access, []);
   });

@@ -14,7 +14,7 @@ export const guardInitProducerId: AuthorizationGuard<'initProducerId'> = (reques
   const { transactionalId } = request;
   if (transactionalId === null) {
     const canWrite =
-      access.isAllowedOnCluster(AclOperation.IDEMPOTENT_WRITE, 'denialIsExpected') ||
+      access.isAllowedOnCluster(AclOperation.IDEMPOTENT_WRITE, 'optionalPermission') ||
       access.isAllowedOnAnyResource(AclOperation.WRITE, TOPIC);
     return canWrite
       ? access.handle(request)
@@ -95,7 +95,7 @@ export const guardTxnOffsetCommit: AuthorizationGuard<'txnOffsetCommit'> = (requ
  */
 export const guardWriteTxnMarkers: AuthorizationGuard<'writeTxnMarkers'> = (request, access) => {
   const canEndTransactions =
-    access.isAllowedOnCluster(AclOperation.ALTER, 'denialIsExpected') ||
+    access.isAllowedOnCluster(AclOperation.ALTER, 'optionalPermission') ||
     access.isAllowedOnCluster(AclOperation.CLUSTER_ACTION);
   return canEndTransactions
     ? access.handle(request)

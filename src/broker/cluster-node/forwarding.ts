@@ -176,7 +176,7 @@ function describeOutage(
     return outageReason;
   }
 
-  const auditContext = { apiName: 'DescribeQuorum', kind: 'denialIsExpected' } as const;
+  const auditContext = { apiName: 'DescribeQuorum', kind: 'optionalPermission' } as const;
   const isAllowed =
     authorizer.allowed(
       requester,

@@ -28,14 +28,14 @@ export function watchSchemaValidationConfigs(broker: LocalBroker): void {
 
   const configure = (name: string): void => {
     const configs = image.configsOf(ConfigResourceType.TOPIC, name);
-    const validatedParts = RECORD_PARTS.filter(
+    const keyAndValueConfigs = RECORD_PARTS.filter(
       (part) => configs.get(`confluent.${part}.schema.validation`)?.trim().toLowerCase() === 'true',
     ).map((part) => ({
       part,
       strategy: configs.get(`confluent.${part}.subject.name.strategy`)?.trim() ?? DEFAULT_STRATEGY,
     }));
 
-    if (validatedParts.length > 0) topics.set(name, { name, parts: validatedParts });
+    if (keyAndValueConfigs.length > 0) topics.set(name, { name, keyAndValueConfigs });
     else topics.delete(name);
     schemas.validation = topics.size > 0 ? validation : undefined;
   };

@@ -137,7 +137,7 @@ export class ClusterControl implements RestorableKafka {
     });
   }
 
-  async getDataSource(
+  async getInspectionSource(
     input: ValidatedInput,
     nodeClients: readonly ControlledBroker[],
   ): Promise<InspectionSource> {

@@ -158,7 +158,7 @@ export function buildExplanation(
 }
 
 /** Whether the explanation says no more than its summary, as that of a healthy group does. */
-export const hasOnlySummary = ({ summary, causes }: Explanation): boolean =>
+export const hasNoCauseBeyondSummary = ({ summary, causes }: Explanation): boolean =>
   summary !== undefined && causes.every(({ cause }) => cause === summary.text);
 
 /** The control interface of releases up to 1.1 sends the summary only as a part of the text. */
@@ -175,7 +175,7 @@ function recoverLegacySummary({ text, causes, ...caveats }: Explanation): Summar
 export function formatExplanationParagraphs(explanation: Explanation): readonly string[] {
   const { text, causes, doubt: uncertaintyNote } = explanation;
   const summary = explanation.summary ?? recoverLegacySummary(explanation);
-  if (hasOnlySummary({ ...explanation, summary })) return [text];
+  if (hasNoCauseBeyondSummary({ ...explanation, summary })) return [text];
 
   const paragraphs = causes.map(({ basis, cause, evidence, possibilities = [], remedy }) =>
     [

@@ -3,7 +3,7 @@ import {
   type Cause,
   buildExplanation,
   type Explanation,
-  hasOnlySummary,
+  hasNoCauseBeyondSummary,
 } from '../../inspect/explain/cause.ts';
 import type { Question } from '../../inspect/explain/question.ts';
 import type { RunningBroker } from '../broker-access.ts';
@@ -74,7 +74,7 @@ export function addHarmCause(
 
 /** The diagnosis knows more about errors that no delay has caused, and about today's members. */
 function addsToExplanation(harm: Harm, explanation: Explanation): boolean {
-  if (harm.kind === 'never-started' && hasOnlySummary(explanation)) return false;
+  if (harm.kind === 'never-started' && hasNoCauseBeyondSummary(explanation)) return false;
   if (harm.delays.length > 0) return true;
 
   const isConsumerHarm = harm.kind === 'skipped-records' || isCausedByTiming(harm);

@@ -1,4 +1,4 @@
-/** Keeps each error until its client asks about the same subject again. */
+/** Keeps each error until its client asks about the same resource again. */
 import { getOrAdd } from '../../basics/map-entries.ts';
 import type { ApiName } from '../../wire/generated/apis.ts';
 import { ERROR_NAMES, type ErrorName } from '../../wire/generated/errors.ts';
@@ -18,7 +18,8 @@ import { WorkBudget } from './work-budget.ts';
 /** The errors that a request retries, by key. */
 export type RetriedErrors = ReadonlyMap<string, LastError>;
 
-const createErrorSet = (...names: ErrorName[]): ReadonlySet<string> => new Set(names);
+const createErrorSet = (...resourceNames: ErrorName[]): ReadonlySet<string> =>
+  new Set(resourceNames);
 
 /** Steps of the protocol, and ways to say that nothing is left to do. */
 const ROUTINE_ERRORS = createErrorSet(
@@ -77,21 +78,21 @@ export class ErrorTracker {
   /** The latest request that was not decoded, by API and client id. It may have been a retry. */
   readonly #stateByApi = new Map<
     ApiName,
-    { budget: WorkBudget; unreadAtMsByClient: Map<string, number> }
+    { budget: WorkBudget; undecodedAtMsByClient: Map<string, number> }
   >();
   readonly #deletedTopics = new Set<string>();
-  #unreadClientCount = 0;
+  #undecodedClientCount = 0;
 
   constructor(context: TrackerContext) {
     this.#context = context;
   }
 
-  get factCount(): number {
+  get observationCount(): number {
     return (
       this.#errorByKey.size +
       this.#attemptAtMsByKey.size +
       this.#deletedTopics.size +
-      this.#unreadClientCount
+      this.#undecodedClientCount
     );
   }
 
@@ -107,21 +108,21 @@ export class ErrorTracker {
     const { isInCluster, services } = this.#context;
     if (!isInCluster && this.#errorByKey.size === 0) return undefined;
 
-    const { api, clientId, atMs } = request;
-    const { budget, unreadAtMsByClient } = getOrAdd(this.#stateByApi, api, () => ({
+    const { api, clientId, monotonicMs } = request;
+    const { budget, undecodedAtMsByClient } = getOrAdd(this.#stateByApi, api, () => ({
       budget: new WorkBudget(BUDGET_RESOURCES, BUDGET_RESOURCES_PER_SECOND),
-      unreadAtMsByClient: new Map<string, number>(),
+      undecodedAtMsByClient: new Map<string, number>(),
     }));
-    if (!budget.isAvailable(atMs)) {
-      if (!unreadAtMsByClient.has(clientId)) this.#unreadClientCount++;
-      unreadAtMsByClient.set(clientId, atMs);
+    if (!budget.isAvailable(monotonicMs)) {
+      if (!undecodedAtMsByClient.has(clientId)) this.#undecodedClientCount++;
+      undecodedAtMsByClient.set(clientId, monotonicMs);
       return undefined;
     }
 
     const resources = extractRequestedResources(request.header, services);
     budget.spend(resources.length);
     if (api === 'metadata' && request.body['topics'] === null) {
-      this.#attemptAtMsByKey.set(buildAnySubjectKey(clientId, api), atMs);
+      this.#attemptAtMsByKey.set(buildAnyResourceKey(clientId, api), monotonicMs);
     }
 
     const retriedErrors = new Map<string, LastError>();
@@ -129,7 +130,7 @@ export class ErrorTracker {
       const error = this.#errorByKey.get(key);
       if (error !== undefined) retriedErrors.set(key, error);
       this.#errorByKey.delete(key);
-      if (isInCluster) this.#attemptAtMsByKey.set(key, atMs);
+      if (isInCluster) this.#attemptAtMsByKey.set(key, monotonicMs);
     }
     return retriedErrors;
   }
@@ -140,26 +141,26 @@ export class ErrorTracker {
     resource: MessageResource,
   ): readonly string[] {
     const { topic, topicId, partition, groupId, transactionalId } = resource;
-    const keys = [buildKey(clientId, api, resource)];
-    if (topic !== undefined) keys.push(buildKey(clientId, 'metadata', { topic }));
+    const keys = [buildResourceKey(clientId, api, resource)];
+    if (topic !== undefined) keys.push(buildResourceKey(clientId, 'metadata', { topic }));
     if ((groupId ?? transactionalId) !== undefined) {
-      keys.push(buildKey(clientId, 'findCoordinator', resource));
+      keys.push(buildResourceKey(clientId, 'findCoordinator', resource));
     }
     // At the time of the error, the broker may have known the topic only by its id.
     if (api === 'fetch' || api === 'metadata') {
-      keys.push(buildKey(clientId, api, { topicId, partition }));
+      keys.push(buildResourceKey(clientId, api, { topicId, partition }));
     }
-    if (api === 'listOffsets') keys.push(buildKey(clientId, 'fetch', resource));
+    if (api === 'listOffsets') keys.push(buildResourceKey(clientId, 'fetch', resource));
     return keys;
   }
 
-  /** `hasOutlivedReset`: the connection is older than the latest reset, which causes errors. */
+  /** A reset causes errors on the connections that are older than it. */
   recordErrors(
     request: ObservedRequest,
     retriedErrors: RetriedErrors | undefined,
-    hasOutlivedReset: boolean,
+    wasConnectedBeforeReset: boolean,
   ): void {
-    const { api, clientId, atMs, header } = request;
+    const { api, clientId, monotonicMs, header } = request;
     if (IGNORED_APIS.has(api) || request.annotations.errorSource === 'clear') return;
     // Blumfeld's commands and fixtures print the errors that matter themselves.
     if (isBlumfeldClient(clientId, request.connection.clientSoftwareName)) return;
@@ -173,51 +174,56 @@ export class ErrorTracker {
       const error = ERROR_NAMES.get(errorCode) ?? String(errorCode);
       const origin = request.findFailureOrigin(error);
       const isTransient = RETRIABLE_ERRORS.has(errorCode) || RECOVERABLE_ERRORS.has(error);
-      const isProvoked = origin.delay !== undefined || origin.isInjected;
+      const isCausedByFaultOrDelay = origin.worstCaseDelayName !== undefined || origin.isInjected;
+
       const expectsCreation =
         request.body['allowAutoTopicCreation'] === true && error === 'UNKNOWN_TOPIC_OR_PARTITION';
-      const isCreationForbidden = expectsCreation && !mayCreateTopics && !isProvoked;
-      const isCausedByReset = hasOutlivedReset && isTransient && !isCreationForbidden;
-      if (!isProvoked && (isExpectedError(api, error) || isCausedByReset)) continue;
+      const isCreationForbidden = expectsCreation && !mayCreateTopics && !isCausedByFaultOrDelay;
+      const isCausedByReset = wasConnectedBeforeReset && isTransient && !isCreationForbidden;
+      if (!isCausedByFaultOrDelay && (isRoutineError(api, error) || isCausedByReset)) continue;
 
       const resource = resources.find((candidate) => isErrorOfResource(failure, candidate));
       if (resource === undefined) continue;
 
-      const key = buildKey(clientId, api, resource);
+      const key = buildResourceKey(clientId, api, resource);
       const { count = 0 } = retriedErrors?.get(key) ?? {};
-      const names = truncateResourceNames({ ...resource, topic: resource.topic ?? failure.topic });
+      const resourceNames = truncateResourceNames({
+        ...resource,
+        topic: resource.topic ?? failure.topic,
+      });
+
       const isBackgroundRequest =
         BACKGROUND_API_PATTERN.test(api) ||
-        (api === 'metadata' && origin.delay === undefined) ||
+        (api === 'metadata' && origin.worstCaseDelayName === undefined) ||
         (api === 'initProducerId' && resource.transactionalId === undefined);
-      const mayBeExpected =
-        !isProvoked && (NOT_FOUND_ERRORS.has(error) || RECOVERABLE_ERRORS.has(error));
+      const isCommonInCorrectPrograms =
+        !isCausedByFaultOrDelay && (NOT_FOUND_ERRORS.has(error) || RECOVERABLE_ERRORS.has(error));
 
       this.#errorByKey.set(key, {
         ...origin,
-        ...names,
+        ...resourceNames,
         clientId,
-        retryKeys: [key, buildAnySubjectKey(clientId, api)],
+        retryKeys: [key, buildAnyResourceKey(clientId, api)],
         timeMs: services.clock.now(),
-        atMs,
+        monotonicMs,
         count: count + 1,
         api: header.servedApi.api.name,
-        action: describeAction(header, names),
+        action: describeAction(header, resourceNames),
         error,
         reason,
         createsTopic: mayCreateTopics && expectsCreation,
         isCreationForbidden,
-        hasOutlivedReset,
-        mayBeHarmless: mayBeExpected || (isBackgroundRequest && isTransient),
+        wasConnectedBeforeReset,
+        mayBeHarmless: isCommonInCorrectPrograms || (isBackgroundRequest && isTransient),
       });
     }
   }
 
   collect(): Pick<ObservedPeriod, 'lastErrors' | 'attempts' | 'deletedTopics'> {
-    const unreadAttempts = [...this.#stateByApi].flatMap(([api, { unreadAtMsByClient }]) =>
+    const undecodedAttempts = [...this.#stateByApi].flatMap(([api, { undecodedAtMsByClient }]) =>
       Array.from(
-        unreadAtMsByClient,
-        ([clientId, atMs]) => [buildAnySubjectKey(clientId, api), atMs] as const,
+        undecodedAtMsByClient,
+        ([clientId, monotonicMs]) => [buildAnyResourceKey(clientId, api), monotonicMs] as const,
       ),
     );
     return {
@@ -226,12 +232,12 @@ export class ErrorTracker {
         hasTopic: this.#context.services.image.topicsByName.has(error.topic ?? ''),
       })),
       deletedTopics: [...this.#deletedTopics],
-      attempts: [...this.#attemptAtMsByKey, ...unreadAttempts],
+      attempts: [...this.#attemptAtMsByKey, ...undecodedAttempts],
     };
   }
 }
 
-function isExpectedError(api: ApiName, error: string): boolean {
+function isRoutineError(api: ApiName, error: string): boolean {
   if (NOT_FOUND_ERRORS.has(error)) return api !== 'metadata' && api !== 'listOffsets';
   return (
     ROUTINE_ERRORS.has(error) ||
@@ -239,15 +245,15 @@ function isExpectedError(api: ApiName, error: string): boolean {
   );
 }
 
-const buildAnySubjectKey = (clientId: string, api: ApiName): string =>
+const buildAnyResourceKey = (clientId: string, api: ApiName): string =>
   `${MEMBERSHIP_API_PATTERN.test(api) ? 'membership' : api} ${clientId}`;
 
-function buildKey(clientId: string, api: ApiName, resource: MessageResource): string {
+function buildResourceKey(clientId: string, api: ApiName, resource: MessageResource): string {
   const {
     groupId,
     transactionalId,
     topic = resource.topicId ?? '',
     partition = '',
   } = truncateResourceNames(resource);
-  return `${buildAnySubjectKey(clientId, api)}\n${groupId ?? transactionalId ?? `${topic} ${partition}`}`;
+  return `${buildAnyResourceKey(clientId, api)}\n${groupId ?? transactionalId ?? `${topic} ${partition}`}`;
 }

@@ -23,7 +23,7 @@ import {
 import type { RecentBatch, WriteTracker } from './write-tracker.ts';
 
 interface FetchTimes {
-  readonly atMs: number;
+  readonly monotonicMs: number;
   /** The time of the response, unless further requests may have gone unobserved. */
   idleSinceAtMs?: number;
 }
@@ -69,7 +69,7 @@ export class FetchTracker {
   readonly #lookups = new Map<string, PendingLookup[]>();
   readonly #failedLookups = new Map<
     string,
-    { beganAtMs: number; atMs: number; waits: ClientWait[] }
+    { beganAtMs: number; monotonicMs: number; waits: ClientWait[] }
   >();
 
   /** The connections of `previousTracker` are not taken for new consumers. */
@@ -80,7 +80,7 @@ export class FetchTracker {
       previousTracker === undefined ? new WeakMap() : previousTracker.#stateByConnection;
   }
 
-  get factCount(): number {
+  get observationCount(): number {
     return (
       this.#fetchingConnections.size + this.#firstFetches.length + this.#repeatedFetches.length
     );
@@ -115,20 +115,32 @@ export class FetchTracker {
     index: number,
     offset: number | undefined,
   ): void {
-    const atMs = this.#context.readMonotonicMs();
+    const monotonicMs = this.#context.readMonotonicMs();
     const key = buildLookupKey(request, topic, index);
     const failedLookup = this.#failedLookups.get(key);
-    const isRetry = failedLookup !== undefined && atMs - failedLookup.atMs < LOOKUP_VALIDITY_MS;
-    const beganAtMs = isRetry ? failedLookup.beganAtMs : request.atMs;
+    const isRetry =
+      failedLookup !== undefined && monotonicMs - failedLookup.monotonicMs < LOOKUP_VALIDITY_MS;
+    const beganAtMs = isRetry ? failedLookup.beganAtMs : request.monotonicMs;
 
     // A refused client has waited until this retry.
-    const waits = isRetry ? failedLookup.waits.map((wait) => ({ ...wait, endAtMs: atMs })) : [];
+    const waits = isRetry
+      ? failedLookup.waits.map((wait) => ({ ...wait, endAtMs: monotonicMs }))
+      : [];
     const { race } = request.annotations;
     if (race?.isStale !== true) {
-      addWait(waits, { startAtMs: request.atMs, endAtMs: atMs, delay: race?.delay });
+      addWait(waits, {
+        startAtMs: request.monotonicMs,
+        endAtMs: monotonicMs,
+        worstCaseDelayName: race?.delay,
+      });
     }
     if (offset === undefined) {
-      setAndEvictOldest(this.#failedLookups, key, { beganAtMs, atMs, waits }, MAX_LOOKUP_KEYS);
+      setAndEvictOldest(
+        this.#failedLookups,
+        key,
+        { beganAtMs, monotonicMs, waits },
+        MAX_LOOKUP_KEYS,
+      );
       return;
     }
 
@@ -138,27 +150,34 @@ export class FetchTracker {
       .filter(({ firstOffset }) => firstOffset < offset);
     if (batches.length === 0) return;
 
-    const lookup = { connectionId: request.connection.id, beganAtMs, atMs, offset, waits, batches };
+    const lookup = {
+      connectionId: request.connection.id,
+      beganAtMs,
+      monotonicMs,
+      offset,
+      waits,
+      batches,
+    };
     const lookups = [...(this.#lookups.get(key) ?? []), lookup].slice(-MAX_LOOKUPS_PER_KEY);
     setAndEvictOldest(this.#lookups, key, lookups, MAX_LOOKUP_KEYS);
   }
 
   /** Call it when the request arrives. */
   observeFetch(request: ObservedRequest): ResponseListener {
-    const { clientId, connection, atMs } = request;
+    const { clientId, connection, monotonicMs } = request;
     const state = getOrAdd(
       this.#stateByConnection,
       connection,
       (): ConnectionState => ({
-        fetchingConnection: { clientId, topics: [], lastAtMs: atMs },
+        fetchingConnection: { clientId, topics: [], lastAtMs: monotonicMs },
         lastFetchByPartition: new Map(),
       }),
     );
-    state.fetchingConnection.lastAtMs = atMs;
+    state.fetchingConnection.lastAtMs = monotonicMs;
 
     this.#fetchingConnections.add(state.fetchingConnection);
 
-    const times: FetchTimes = { atMs };
+    const times: FetchTimes = { monotonicMs };
     this.#recordPartitions(request, state, times);
     if (request.decodeRequest<'fetch'>().sessionId !== 0) state.lastSessionFetch = times;
 
@@ -185,7 +204,7 @@ export class FetchTracker {
 
         if (lastFetch === undefined) {
           if (fetchingConnection.topics.at(-1)?.topic !== topic) {
-            fetchingConnection.topics.push({ topic, firstAtMs: request.atMs });
+            fetchingConnection.topics.push({ topic, firstAtMs: request.monotonicMs });
           }
           this.#recordFirstFetch(request, { topic, index: partition, offset });
         } else if (offset > lastFetch.offset) {
@@ -223,7 +242,7 @@ export class FetchTracker {
     const { topic, index } = target;
     const lookups = this.#lookups.get(buildLookupKey(request, topic, index));
     const lookup = lookups && findEndLookup(lookups, request, target.offset);
-    if (lookup === undefined || lookup.atMs < times.atMs) return;
+    if (lookup === undefined || lookup.monotonicMs < times.monotonicMs) return;
 
     const batches = this.#selectReadableBatches(request, topic, index, lookup).filter(
       ({ firstOffset }) => firstOffset >= lastOffset,
@@ -231,18 +250,19 @@ export class FetchTracker {
     this.#repeatedFetches.push({
       ...this.#describeFetch(request, target),
       endLookup: { ...lookup, batches },
-      previousAtMs: times.atMs,
-      idleSinceAtMs: (lastSessionFetch.atMs > times.atMs ? lastSessionFetch : times).idleSinceAtMs,
+      previousAtMs: times.monotonicMs,
+      idleSinceAtMs: (lastSessionFetch.monotonicMs > times.monotonicMs ? lastSessionFetch : times)
+        .idleSinceAtMs,
     });
   }
 
   #describeFetch(
-    { clientId, connection, atMs }: ObservedRequest,
+    { clientId, connection, monotonicMs }: ObservedRequest,
     { topic, index }: FetchTarget,
   ): FirstFetch {
     const partitionName = formatPartitionName(topic, index);
     const timeMs = this.#context.services.clock.now();
-    return { clientId, connectionId: connection.id, topic, partitionName, timeMs, atMs };
+    return { clientId, connectionId: connection.id, topic, partitionName, timeMs, monotonicMs };
   }
 
   /** A consumer from the earliest offset would not get deleted or aborted records either. */
@@ -290,7 +310,8 @@ function findEndLookup(
   fetchOffset: number,
 ): PendingLookup | undefined {
   const candidates = lookups.filter(
-    ({ offset, atMs }) => offset === fetchOffset && request.atMs - atMs < LOOKUP_VALIDITY_MS,
+    ({ offset, monotonicMs }) =>
+      offset === fetchOffset && request.monotonicMs - monotonicMs < LOOKUP_VALIDITY_MS,
   );
   return (
     candidates.find(({ connectionId }) => connectionId === request.connection.id) ??

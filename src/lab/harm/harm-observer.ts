@@ -1,9 +1,10 @@
 /**
- * Collects the facts from which `judge.ts` concludes harm. It sees each response as the client gets
- * it. Under load, it examines only samples of the successful Produce and Fetch requests.
+ * Collects the observations from which `judge.ts` concludes harm. It sees each response as the
+ * client gets it. Under load, it examines only samples of the successful Produce and Fetch
+ * requests.
  *
  * A reset ends a period. A single broker judges that period at once. A broker of a cluster keeps
- * its facts, up to a limit, because the other brokers' facts are missing.
+ * its observations, up to a limit, because the other brokers' observations are missing.
  */
 import type { BrokerServices } from '../../api/context.ts';
 import type { Dispatch, MutableConnection, ResponseChunks } from '../../api/dispatching.ts';
@@ -23,8 +24,8 @@ import { PeriodTracker } from './period-tracker.ts';
 import { listRefusals } from './refusals.ts';
 import { TrafficSampler } from './traffic-sampler.ts';
 
-const MAX_FACTS_PER_PERIOD = 10_000;
-const MAX_ARCHIVED_FACTS = 20_000;
+const MAX_OBSERVATIONS_PER_PERIOD = 10_000;
+const MAX_ARCHIVED_OBSERVATIONS = 20_000;
 const MAX_FAILED_TESTS_PER_PERIOD = 100;
 const NO_FINDINGS: HarmFindings = { harms: [], gaps: [] };
 
@@ -65,14 +66,14 @@ export const findHarmObserver = ({ services }: RunningBroker): HarmObserver | un
   observerByLoggers.get(services.loggers);
 
 export class HarmObserver implements TrackerContext {
-  /** Rises when there may be new facts. */
+  /** Rises when there may be new observations. */
   requestCount = 0;
   #runningBroker: RunningBroker;
   readonly #clock: Clock;
   #latestAtMs = 0;
   #period: PeriodTracker;
   /** The periods that have ended. Those since `#resetAtMs` belong to the current test. */
-  #archive: { readonly period: ObservedPeriod; readonly factCount: number }[] = [];
+  #archive: { readonly period: ObservedPeriod; readonly observationCount: number }[] = [];
   #earlierFindings = NO_FINDINGS;
   readonly #startedAtMs: number;
   #completeFromAtMs = 0;
@@ -177,7 +178,7 @@ export class HarmObserver implements TrackerContext {
     connection: MutableConnection,
   ): ReturnType<Dispatch> {
     this.requestCount++;
-    if (this.#period.factCount > MAX_FACTS_PER_PERIOD) {
+    if (this.#period.observationCount > MAX_OBSERVATIONS_PER_PERIOD) {
       this.#overflowAtMs = this.readMonotonicMs();
       this.#endPeriod(this.#period.collectSettled(), new PeriodTracker(this, this.#period));
     }
@@ -187,14 +188,14 @@ export class HarmObserver implements TrackerContext {
     const request = new ObservedRequest(header, connection, annotations, this.readMonotonicMs());
     const { firstRequestAtMs, samplerByApi } = this.#registerConnection(request);
     if (isSampledApi(request.api)) {
-      samplerByApi[request.api].recordSample(this.#samplingEpoch, request.atMs);
+      samplerByApi[request.api].recordSample(this.#samplingEpoch, request.monotonicMs);
       request.isSample = samplerByApi[request.api].isSkipping;
     }
 
-    const hasOutlivedReset = firstRequestAtMs < this.#resetAtMs;
-    const onResponse = ignoreInvalidBytes(() => period.observe(request, hasOutlivedReset));
+    const wasConnectedBeforeReset = firstRequestAtMs < this.#resetAtMs;
+    const onResponse = ignoreInvalidBytes(() => period.observe(request, wasConnectedBeforeReset));
 
-    const complete = (
+    const handleResponse = (
       responseChunks: ResponseChunks,
       failedResponse = responseChunks && getResponseIfHasError(responseChunks),
     ): ResponseChunks => {
@@ -208,9 +209,9 @@ export class HarmObserver implements TrackerContext {
       if (onResponse !== undefined && !connection.closed) ignoreInvalidBytes(onResponse);
       return responseChunks;
     };
-    const fail = (error: unknown): never => {
+    const handleError = (error: unknown): never => {
       // A failed Produce request with acks=0 throws this error, with the response that is not sent.
-      if (error instanceof UnreportedError) complete(undefined, error.response);
+      if (error instanceof UnreportedError) handleResponse(undefined, error.response);
       throw error;
     };
 
@@ -219,18 +220,20 @@ export class HarmObserver implements TrackerContext {
       if (annotations.faults !== undefined || annotations.race !== undefined) {
         ignoreInvalidBytes(() => period.recordHeldRequest(request));
       }
-      return response instanceof Promise ? response.then(complete, fail) : complete(response);
+      return response instanceof Promise
+        ? response.then(handleResponse, handleError)
+        : handleResponse(response);
     } catch (error) {
-      return fail(error);
+      return handleError(error);
     }
   }
 
-  #registerConnection({ connection, atMs }: ObservedRequest): ObservedConnection {
+  #registerConnection({ connection, monotonicMs }: ObservedRequest): ObservedConnection {
     return getOrAdd(this.#connections, connection, () => {
       connection.onClosed(this.#recordClosedConnection.bind(this, connection));
       return {
         connection,
-        firstRequestAtMs: atMs,
+        firstRequestAtMs: monotonicMs,
         samplerByApi: { produce: new TrafficSampler(), fetch: new TrafficSampler() },
       };
     });
@@ -245,16 +248,19 @@ export class HarmObserver implements TrackerContext {
     if (this.#period.writes.hasOmittedWrites) {
       this.#addFindings({ harms: [], gaps: [OVERFLOW_GAP] });
     }
-    this.#archive.push({ period, factCount: 1 + this.#period.factCount + period.harms.length });
+    this.#archive.push({
+      period,
+      observationCount: 1 + this.#period.observationCount + period.harms.length,
+    });
     this.#period = nextTracker;
     this.#samplingEpoch++;
 
-    let factCount = this.#archive.reduce((sum, entry) => sum + entry.factCount, 0);
+    let observationCount = this.#archive.reduce((sum, entry) => sum + entry.observationCount, 0);
     this.#archive = this.#archive.filter((entry) => {
       const isNeeded = this.isInCluster || entry.period.endAtMs > this.#resetAtMs;
-      if (isNeeded && factCount <= MAX_ARCHIVED_FACTS) return true;
+      if (isNeeded && observationCount <= MAX_ARCHIVED_OBSERVATIONS) return true;
 
-      factCount -= entry.factCount;
+      observationCount -= entry.observationCount;
       this.#retirePeriod(entry.period);
       return false;
     });
@@ -309,8 +315,10 @@ export class HarmObserver implements TrackerContext {
     return this.#toObservations([...periods, this.#period.collect()], findings, sinceMs);
   }
 
-  #listGapsSince(atMs: number): readonly string[] {
-    return this.#overflowAtMs >= atMs || this.#period.writes.hasOmittedWrites ? [OVERFLOW_GAP] : [];
+  #listGapsSince(monotonicMs: number): readonly string[] {
+    return this.#overflowAtMs >= monotonicMs || this.#period.writes.hasOmittedWrites
+      ? [OVERFLOW_GAP]
+      : [];
   }
 
   #toObservations(

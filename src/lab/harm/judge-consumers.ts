@@ -94,7 +94,7 @@ function findSkipAfterRebalance(
   const { clientId, partitionName, endLookup, previousAtMs, idleSinceAtMs = Infinity } = fetch;
   const owners = members.filter(
     ({ partitions, leftAtMs, disconnectedAtMs }) =>
-      (partitions[partitionName]?.assignedAtMs ?? Infinity) < fetch.atMs &&
+      (partitions[partitionName]?.assignedAtMs ?? Infinity) < fetch.monotonicMs &&
       (leftAtMs ?? disconnectedAtMs ?? Infinity) > previousAtMs,
   );
 
@@ -102,9 +102,9 @@ function findSkipAfterRebalance(
     .filter((member) => member.clientId === clientId)
     .flatMap((member) => {
       const reset = member.offsetResets.findLast(
-        ({ assignedAtMs, atMs, partitionNames }) =>
+        ({ assignedAtMs, monotonicMs, partitionNames }) =>
           assignedAtMs > previousAtMs &&
-          atMs < endLookup.atMs &&
+          monotonicMs < endLookup.monotonicMs &&
           partitionNames.includes(partitionName),
       );
       if (reset === undefined) return [];
@@ -136,19 +136,19 @@ function* matchFetchesToMembers(
   let matchedUntilAtMs = 0;
   let fetchCount = 0;
   for (const fetch of fetches) {
-    const atMs = fetch.endLookup?.atMs ?? fetch.atMs;
+    const monotonicMs = fetch.endLookup?.monotonicMs ?? fetch.monotonicMs;
     const candidates = members.filter(({ partitions, leftAtMs, disconnectedAtMs }) => {
       const assignedAtMs = partitions[fetch.partitionName]?.assignedAtMs ?? Infinity;
       return (
         assignedAtMs > matchedUntilAtMs &&
-        assignedAtMs < atMs &&
-        (leftAtMs ?? disconnectedAtMs ?? Infinity) > atMs
+        assignedAtMs < monotonicMs &&
+        (leftAtMs ?? disconnectedAtMs ?? Infinity) > monotonicMs
       );
     });
     yield [fetch, candidates];
 
     if (++fetchCount >= candidates.length) {
-      matchedUntilAtMs = Math.max(matchedUntilAtMs, atMs);
+      matchedUntilAtMs = Math.max(matchedUntilAtMs, monotonicMs);
       fetchCount = 0;
     }
   }
@@ -177,7 +177,7 @@ function findMemberStart(
 
   const earlierJoinsAtMs = otherMembers
     .map(({ beganAtMs }) => beganAtMs)
-    .filter((atMs) => atMs < member.beganAtMs);
+    .filter((monotonicMs) => monotonicMs < member.beganAtMs);
   const previousJoinAtMs = Math.max(0, ...earlierJoinsAtMs);
   const lookups = periods
     .flatMap(({ coordinatorLookups }) => coordinatorLookups)
@@ -205,16 +205,16 @@ function findSkippedBatches(
 ): SkippedPartition | undefined {
   const [latestStart] = memberStarts.toSorted((a, b) => b.beganAtMs - a.beganAtMs);
   const { beganAtMs } = latestStart ?? endLookup;
-  const isCertain = endLookup.batches.some(({ atMs }) => atMs > beganAtMs);
+  const isCertain = endLookup.batches.some(({ monotonicMs }) => monotonicMs > beganAtMs);
   const batches = endLookup.batches.filter(
-    ({ atMs }) => atMs > beganAtMs - (isCertain ? 0 : UNSEEN_START_MS),
+    ({ monotonicMs }) => monotonicMs > beganAtMs - (isCertain ? 0 : UNSEEN_START_MS),
   );
   const [firstBatch] = batches;
   if (firstBatch === undefined) return undefined;
 
   const isGroupKnown = memberStarts.every(({ groupId }) => groupId === latestStart?.groupId);
   const waits = [...(latestStart?.waits ?? []), ...endLookup.waits].filter(
-    ({ endAtMs }) => isCertain && endAtMs > firstBatch.atMs,
+    ({ endAtMs }) => isCertain && endAtMs > firstBatch.monotonicMs,
   );
   return {
     fetch,
@@ -234,16 +234,16 @@ function describeSkippedRecords(partitions: readonly SkippedPartition[]): readon
   const recordCount = partitions
     .flatMap((partition) => partition.batches)
     .reduce((sum, batch) => sum + batch.recordCount, 0);
-  const mayBeMore =
+  const isLowerBound =
     !isCertain || partitions.some((partition) => partition.batches.length === MAX_RECENT_BATCHES);
-  const recordsText = `${mayBeMore ? 'at least ' : ''}${formatCountWithNoun(recordCount, 'record')}`;
+  const recordsText = `${isLowerBound ? 'at least ' : ''}${formatCountWithNoun(recordCount, 'record')}`;
   const partitionNames = formatNameList(
     partitions.map((partition) => partition.fetch.partitionName),
   );
 
-  const writeMs = Math.round(Math.abs((batches[0]?.atMs ?? 0) - beganAtMs));
+  const writeMs = Math.round(Math.abs((batches[0]?.monotonicMs ?? 0) - beganAtMs));
   const writeText = `Offset ${batches[0]?.firstOffset} was written ${writeMs} ms ${isCertain ? 'after' : 'before'}`;
-  const lookupMs = Math.round((fetch.endLookup?.atMs ?? 0) - beganAtMs);
+  const lookupMs = Math.round((fetch.endLookup?.monotonicMs ?? 0) - beganAtMs);
   const [evidence, alternative] = isAfterRebalance
     ? [
         `${writeText} the consumer stopped reading. A rebalance without a commit moved it to the end`,
@@ -260,7 +260,7 @@ function describeSkippedRecords(partitions: readonly SkippedPartition[]): readon
       {
         kind: 'skipped-records',
         isCertain,
-        ...attributeWaits(waits),
+        ...listWaitCauses(waits),
         cause: `${formatConsumer(fetch.clientId, groupId)} skipped ${recordsText} of ${partitionNames}`,
         evidence,
         remedy: `Set auto.offset.reset=earliest (in some clients fromBeginning or OffsetOldest), or ${alternative}`,
@@ -301,7 +301,7 @@ export function findUnstartedConsumers(
   // fetch.
   const unstartedMembers = period.members
     .map((member) => rewindToTestEnd(member, period))
-    .filter(({ isRejoin, isUndecided }) => !isRejoin && isUndecided !== true)
+    .filter(({ isRejoin, isOutcomeUnknown }) => !isRejoin && isOutcomeUnknown !== true)
     .filter(({ hasFailed, isRefusedByDelay }) => !hasFailed || isRefusedByDelay === true)
     .filter((member) => member.assignedTopics?.length !== 0 && !hasFetched(member));
 
@@ -327,8 +327,8 @@ export function rewindToTestEnd(member: MemberStart, period: ObservedPeriod): Me
   if (failedTest === undefined) return { ...member, endAtMs: period.endAtMs };
 
   const { endAtMs } = failedTest;
-  const keepIfEarlier = (atMs = Infinity): number | undefined =>
-    atMs < endAtMs ? atMs : undefined;
+  const keepIfEarlier = (monotonicMs = Infinity): number | undefined =>
+    monotonicMs < endAtMs ? monotonicMs : undefined;
   return {
     ...member,
     endAtMs,
@@ -356,7 +356,7 @@ function describeUnstartedConsumer(member: MemberAtTestEnd): Harm {
     kind: 'never-started',
     isCertain: true,
     topics,
-    ...attributeWaits(selectLongWaits(member.waits)),
+    ...listWaitCauses(selectLongWaits(member.waits)),
     cause: `${formatConsumer(clientId, groupId)} never started to read ${formatNameList(topics) || 'its topics'}`,
     evidence: waitsForOthers ? `${evidence}. The group waited for its earlier members` : evidence,
     remedy: waitsForOthers
@@ -377,10 +377,10 @@ export function selectLongWaits(waits: readonly ClientWait[]): readonly ClientWa
 }
 
 /** The longest wait first. */
-export function attributeWaits(waits: readonly ClientWait[]): Pick<Harm, 'delays' | 'setting'> {
+export function listWaitCauses(waits: readonly ClientWait[]): Pick<Harm, 'delays' | 'setting'> {
   const sortedWaits = waits.toSorted((a, b) => measureWait(b) - measureWait(a));
   return {
-    delays: [...new Set(sortedWaits.flatMap(({ delay }) => delay ?? []))],
+    delays: [...new Set(sortedWaits.flatMap(({ worstCaseDelayName }) => worstCaseDelayName ?? []))],
     setting: sortedWaits.find(({ setting }) => setting !== undefined)?.setting,
   };
 }

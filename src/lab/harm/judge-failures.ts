@@ -25,13 +25,13 @@ export function findLostWrites(
     const storedRecords = storedRecordsByTopic.get(write.topic) ?? [];
     const laterBatches = storedRecords
       .flatMap(({ batches }) => batches)
-      .filter(({ atMs }) => atMs > write.atMs);
+      .filter(({ monotonicMs }) => monotonicMs > write.monotonicMs);
     const storedHashes = new Set(laterBatches.flatMap(({ recordHashes }) => recordHashes));
     const lostCount = write.recordHashes?.filter((hash) => !storedHashes.has(hash)).length;
     if (lostCount === 0) return [];
 
     const mayBeStored =
-      storedRecords.some(({ unreadAtMs }) => unreadAtMs > write.atMs) ||
+      storedRecords.some(({ unhashedWriteAtMs }) => unhashedWriteAtMs > write.monotonicMs) ||
       (lostCount === undefined && laterBatches.length > 0);
     return describeLostWrite(write, lostCount ?? write.recordCount, !mayBeStored && !write.isHeld);
   });
@@ -42,7 +42,9 @@ function describeLostWrite(write: UnstoredWrite, lostCount: number, isCertain: b
   const isOvertaken = lastError === OUT_OF_ORDER && error !== OUT_OF_ORDER;
   // A producer that has got past a delay has failed for another reason.
   const cause =
-    isOvertaken || error === lastError ? write : { ...write, delay: undefined, error: lastError };
+    isOvertaken || error === lastError
+      ? write
+      : { ...write, worstCaseDelayName: undefined, error: lastError };
 
   const sentences = [describeRefusal(cause)];
   if (isUnacknowledged) {
@@ -61,7 +63,7 @@ function describeLostWrite(write: UnstoredWrite, lostCount: number, isCertain: b
     kind: 'lost-write',
     isCertain,
     error: lastError,
-    delays: toList(cause.delay),
+    delays: toList(cause.worstCaseDelayName),
     cause: `${formatClient(clientId)} ${isCertain ? 'lost' : 'may have lost'} ${recordsText} for ${partitionName}`,
     evidence: sentences.join('. '),
     remedy: isOvertaken
@@ -74,19 +76,26 @@ function describeRefusal({
   error,
   lastError,
   reason,
-  delay,
+  worstCaseDelayName,
   raceCause,
   isInjected,
 }: UnstoredWrite): string {
   if (error === undefined) return 'An injected fault kept the batch from the log';
-  if (delay !== undefined && raceCause !== undefined) return raceCause;
+  if (worstCaseDelayName !== undefined && raceCause !== undefined) return raceCause;
 
   const reasonText = error === lastError ? formatReason(reason) : '';
   return `${isInjected ? 'An injected fault' : 'The broker'} refused the batch with ${error}${reasonText}`;
 }
 
-function chooseWriteRemedy({ error, delay, isInjected, isUnacknowledged }: UnstoredWrite): string {
-  if (error !== undefined && delay === undefined && !isInjected) return getErrorRemedy(error);
+function chooseWriteRemedy({
+  error,
+  worstCaseDelayName,
+  isInjected,
+  isUnacknowledged,
+}: UnstoredWrite): string {
+  if (error !== undefined && worstCaseDelayName === undefined && !isInjected) {
+    return getErrorRemedy(error);
+  }
   if (isUnacknowledged) return 'Set acks=all, so that the producer can retry';
   return 'Leave retries on, and wait for the result of each send or call flush()';
 }
@@ -101,13 +110,15 @@ export function findAbandonedRequests(
     concurrentPeriods.flatMap(({ attempts }) => attempts),
     ([key]) => key,
   );
-  const wasRetried = ({ retryKeys, atMs }: LastError): boolean =>
-    retryKeys.some((key) => attemptsByKey.get(key)?.some(([, attemptAtMs]) => attemptAtMs > atMs));
+  const wasRetried = ({ retryKeys, monotonicMs }: LastError): boolean =>
+    retryKeys.some((key) =>
+      attemptsByKey.get(key)?.some(([, attemptAtMs]) => attemptAtMs > monotonicMs),
+    );
 
   // One request may have failed for many partitions.
   const errorsByRequest = groupBy(
     period.lastErrors.filter((lastError) => !wasRetried(lastError)),
-    ({ atMs, topic, error }) => `${atMs} ${topic} ${error}`,
+    ({ monotonicMs, topic, error }) => `${monotonicMs} ${topic} ${error}`,
   );
   const formerTopics = new Set(
     concurrentPeriods.flatMap(({ writtenTopics, deletedTopics }) => [
@@ -129,7 +140,7 @@ export function findAbandonedRequests(
 const describeForbiddenCreation = (lastError: LastError): Harm => ({
   ...describeLastError(lastError),
   // The reset may have deleted a topic that the client no longer needs.
-  isCertain: !lastError.hasOutlivedReset,
+  isCertain: !lastError.wasConnectedBeforeReset,
   setting: 'auto.create.topics.enable=false',
   evidence: 'The topic does not exist, and the client expected the broker to create it',
   remedy:
@@ -137,7 +148,8 @@ const describeForbiddenCreation = (lastError: LastError): Harm => ({
 });
 
 function describeLastError(lastError: LastError): Harm {
-  const { clientId, api, action, error, reason, count, delay, raceCause, isInjected } = lastError;
+  const { clientId, api, action, error, reason, count, worstCaseDelayName, raceCause, isInjected } =
+    lastError;
   const result = isInjected ? `an injected ${error}` : `${error}${formatReason(reason)}`;
 
   return createHarm(lastError, {
@@ -145,7 +157,7 @@ function describeLastError(lastError: LastError): Harm {
     isCertain: !lastError.mayBeHarmless,
     api,
     error,
-    delays: toList(delay),
+    delays: toList(worstCaseDelayName),
     cause: raceCause ?? `${formatClient(clientId)} ${action}, which failed with ${result}`,
     evidence:
       count === 1 ? 'It has not asked again' : `It has not asked again after ${count} attempts`,

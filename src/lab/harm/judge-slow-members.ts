@@ -3,7 +3,7 @@ import { groupBy } from '../../basics/grouped-by.ts';
 import { formatNameList } from '../../inspect/explain/cause.ts';
 import { createHarm, formatClient, type Harm } from './harm.ts';
 import {
-  attributeWaits,
+  listWaitCauses,
   formatConsumer,
   measureWait,
   rewindToTestEnd,
@@ -47,7 +47,7 @@ export function findLateStarts(
     const endAtMs = member.leftAtMs ?? member.disconnectedAtMs ?? testEndAtMs;
     const waits = selectLongWaits(member.waits).filter(
       (wait) =>
-        wait.delay !== undefined &&
+        wait.worstCaseDelayName !== undefined &&
         endAtMs - wait.endAtMs < MAX_READING_TIME_PER_WAIT * measureWait(wait),
     );
     const topics = (member.assignedTopics ?? []).filter((topic) => writtenTopics.has(topic));
@@ -58,7 +58,7 @@ export function findLateStarts(
       kind: 'delayed-response',
       isCertain: false,
       topics,
-      ...attributeWaits(waits),
+      ...listWaitCauses(waits),
       cause: `${formatConsumer(member.clientId, member.groupId)} started late to read ${formatNameList(topics)}`,
       evidence: `It waited for ${waitMs} of its ${Math.round(endAtMs - member.beganAtMs)} ms in the group`,
       remedy: 'If the test has timed out, give it a longer timeout',

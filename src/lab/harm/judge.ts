@@ -1,6 +1,6 @@
 /**
  * Concludes harm from the observations of one broker, or of all brokers of one cluster. What the
- * facts do not prove is at most possible.
+ * observations do not prove is at most possible.
  */
 import { groupBy } from '../../basics/grouped-by.ts';
 import type { DelayName } from '../worst-case/delays.ts';
@@ -43,12 +43,14 @@ export function judgeHarms(
     const concurrentPeriods = allPeriods.filter(
       ({ startAtMs, endAtMs }) => startAtMs < period.endAtMs && endAtMs > period.startAtMs,
     );
-    const findHarms = (isSelected: (atMs: number) => boolean): readonly Harm[] =>
-      HARM_FINDERS.flatMap((find) => find(selectFacts(period, isSelected), concurrentPeriods));
+    const findHarms = (isSelected: (monotonicMs: number) => boolean): readonly Harm[] =>
+      HARM_FINDERS.flatMap((find) =>
+        find(selectObservations(period, isSelected), concurrentPeriods),
+      );
 
     return removeRepetitions([
-      ...findHarms((atMs) => atMs >= observedFromAtMs),
-      ...findHarms((atMs) => atMs < observedFromAtMs).map(markUncertain),
+      ...findHarms((monotonicMs) => monotonicMs >= observedFromAtMs),
+      ...findHarms((monotonicMs) => monotonicMs < observedFromAtMs).map(markUncertain),
       ...period.harms,
     ]).map(createHarmRater(period, concurrentPeriods));
   };
@@ -73,9 +75,10 @@ function createHarmRater(
 
   return (harm) => {
     const { kind, api, topics, timeMs } = harm;
-    const isReader = kind === 'never-started' || (kind === 'gave-up' && api === 'ListOffsets');
+    const isConsumerHarm =
+      kind === 'never-started' || (kind === 'gave-up' && api === 'ListOffsets');
     const hasOnlyEmptyTopics =
-      isReader && topics.length > 0 && topics.every((topic) => unusedTopics.has(topic));
+      isConsumerHarm && topics.length > 0 && topics.every((topic) => unusedTopics.has(topic));
     const isInFailedTest = failedTests.some(
       ({ startTimeMs, endTimeMs }) => startTimeMs <= timeMs && timeMs <= endTimeMs,
     );
@@ -98,16 +101,16 @@ function findCommonStartAtMs(observations: readonly HarmObservations[]): number 
   return Math.max(...startsAtMs);
 }
 
-const selectFacts = (
+const selectObservations = (
   period: ObservedPeriod,
-  isSelected: (atMs: number) => boolean,
+  isSelected: (monotonicMs: number) => boolean,
 ): ObservedPeriod => ({
   ...period,
   members: period.members.filter(({ beganAtMs }) => isSelected(beganAtMs)),
-  firstFetches: period.firstFetches.filter(({ atMs }) => isSelected(atMs)),
-  repeatedFetches: period.repeatedFetches.filter(({ atMs }) => isSelected(atMs)),
-  unstoredWrites: period.unstoredWrites.filter(({ atMs }) => isSelected(atMs)),
-  lastErrors: period.lastErrors.filter(({ atMs }) => isSelected(atMs)),
+  firstFetches: period.firstFetches.filter(({ monotonicMs }) => isSelected(monotonicMs)),
+  repeatedFetches: period.repeatedFetches.filter(({ monotonicMs }) => isSelected(monotonicMs)),
+  unstoredWrites: period.unstoredWrites.filter(({ monotonicMs }) => isSelected(monotonicMs)),
+  lastErrors: period.lastErrors.filter(({ monotonicMs }) => isSelected(monotonicMs)),
 });
 
 const markUncertain = (harm: Harm): Harm => ({

@@ -22,7 +22,7 @@ import {
 type Assignment = readonly { readonly topic: string; readonly partitions: readonly number[] }[];
 
 interface PendingRequest {
-  readonly atMs: number;
+  readonly monotonicMs: number;
   readonly annotations: RequestAnnotations;
   /** The setting that makes it wait. */
   readonly setting: string | undefined;
@@ -54,7 +54,7 @@ export const hasFrequentRebalances = ({ rebalancesAtMs }: MemberStart): boolean 
   rebalancesAtMs.length >= FREQUENT_REBALANCE_COUNT;
 
 export class MemberTracker {
-  factCount = 0;
+  observationCount = 0;
   readonly #context: TrackerContext;
   readonly #lookups: CoordinatorLookup[] = [];
   readonly #lookupByConnection = new WeakMap<object, CoordinatorLookup>();
@@ -96,21 +96,25 @@ export class MemberTracker {
   }
 
   #recordCoordinatorLookup(request: ObservedRequest): void {
-    const { clientId, connection, annotations, atMs } = request;
+    const { clientId, connection, annotations, monotonicMs } = request;
     const { keyType, key, coordinatorKeys } = request.decodeRequest<'findCoordinator'>();
     if (keyType !== GROUP_KEY_TYPE) return;
 
     const groupId = truncateToLimitMemory(coordinatorKeys[0] ?? key);
     let lookup = this.#lookupByConnection.get(connection);
-    if (lookup?.groupId !== groupId || atMs - lookup.lastAtMs > MAX_LOOKUP_PAUSE_MS) {
-      lookup = { clientId, groupId, beganAtMs: atMs, lastAtMs: atMs, waits: [] };
+    if (lookup?.groupId !== groupId || monotonicMs - lookup.lastAtMs > MAX_LOOKUP_PAUSE_MS) {
+      lookup = { clientId, groupId, beganAtMs: monotonicMs, lastAtMs: monotonicMs, waits: [] };
       this.#lookupByConnection.set(connection, lookup);
       this.#lookups.push(lookup);
-      this.factCount++;
+      this.observationCount++;
     }
 
-    lookup.lastAtMs = atMs;
-    addWait(lookup.waits, { startAtMs: atMs, endAtMs: atMs, delay: annotations.race?.delay });
+    lookup.lastAtMs = monotonicMs;
+    addWait(lookup.waits, {
+      startAtMs: monotonicMs,
+      endAtMs: monotonicMs,
+      worstCaseDelayName: annotations.race?.delay,
+    });
   }
 
   #observeJoin(request: ObservedRequest): ResponseListener | undefined {
@@ -122,7 +126,7 @@ export class MemberTracker {
       memberId === '' ? this.#beginMember(request, groupId, topics) : this.#findMember(memberId);
     if (member === undefined) return undefined;
     this.#recordActivity(member, request);
-    getOrAdd(this.#joinedAtMsByMember, member, () => request.atMs);
+    getOrAdd(this.#joinedAtMsByMember, member, () => request.monotonicMs);
     if (member.assignedTopics !== undefined) return undefined;
 
     const delayMs = this.#context.services.settings.int(REBALANCE_DELAY_SETTING);
@@ -145,10 +149,10 @@ export class MemberTracker {
     if (member === undefined) return;
 
     if (!hasFrequentRebalances(member)) {
-      const windowStartAtMs = request.atMs - FREQUENT_REBALANCE_WINDOW_MS;
+      const windowStartAtMs = request.monotonicMs - FREQUENT_REBALANCE_WINDOW_MS;
       member.rebalancesAtMs = [
-        ...member.rebalancesAtMs.filter((atMs) => atMs > windowStartAtMs),
-        request.atMs,
+        ...member.rebalancesAtMs.filter((monotonicMs) => monotonicMs > windowStartAtMs),
+        request.monotonicMs,
       ];
     }
 
@@ -170,15 +174,19 @@ export class MemberTracker {
     const member = knownMember;
     if (member === undefined) return undefined;
     if (memberEpoch < 0) {
-      member.leftAtMs ??= request.atMs;
+      member.leftAtMs ??= request.monotonicMs;
       return undefined;
     }
 
     this.#recordActivity(member, request);
     return () => {
-      const { atMs, annotations } = request;
+      const { monotonicMs, annotations } = request;
       const response = request.decodeResponse<'consumerGroupHeartbeat'>();
-      addWait(member.waits, { startAtMs: atMs, endAtMs: atMs, delay: annotations.race?.delay });
+      addWait(member.waits, {
+        startAtMs: monotonicMs,
+        endAtMs: monotonicMs,
+        worstCaseDelayName: annotations.race?.delay,
+      });
       this.#recordJoinResult(member, request, response.errorCode, response.memberId ?? memberId);
 
       const { topicsById } = this.#context.services.image;
@@ -234,17 +242,17 @@ export class MemberTracker {
     }
     if (partitionNames.length === 0) return;
 
-    const { atMs, annotations } = request;
-    const waits = [this.#toWait({ atMs, annotations, setting: undefined })];
-    member.offsetResets.push({ ...rebalanceTimes, atMs, partitionNames, waits });
-    this.factCount += partitionNames.length;
+    const { monotonicMs, annotations } = request;
+    const waits = [this.#toWait({ monotonicMs, annotations, setting: undefined })];
+    member.offsetResets.push({ ...rebalanceTimes, monotonicMs, partitionNames, waits });
+    this.observationCount += partitionNames.length;
   }
 
   #recordLeave(request: ObservedRequest): void {
     const leave = request.decodeRequest<'leaveGroup'>();
     for (const { memberId } of [leave, ...leave.members]) {
       const member = this.#findMember(memberId);
-      if (member !== undefined) member.leftAtMs ??= request.atMs;
+      if (member !== undefined) member.leftAtMs ??= request.monotonicMs;
     }
   }
 
@@ -258,7 +266,7 @@ export class MemberTracker {
     fullGroupId: string,
     topics: readonly string[],
   ): MemberStart {
-    const { clientId, connection, atMs } = request;
+    const { clientId, connection, monotonicMs } = request;
     const groupId = truncateToLimitMemory(fullGroupId);
     const members = (this.#membersByGroup.get(groupId) ?? []).filter(
       ({ leftAtMs }) => leftAtMs === undefined,
@@ -275,7 +283,7 @@ export class MemberTracker {
       clientId,
       groupId,
       timeMs: this.#context.services.clock.now(),
-      beganAtMs: atMs,
+      beganAtMs: monotonicMs,
       subscribedTopics: topics.slice(0, MAX_NAMES).map(truncateToLimitMemory),
       isRejoin: getConnectionActivity(connection).memberIds !== undefined,
       hasOtherMembers: members.some(({ assignedTopics }) => assignedTopics !== undefined),
@@ -286,7 +294,7 @@ export class MemberTracker {
       rebalancesAtMs: [],
     };
     appendToMultiMap(this.#membersByGroup, groupId, member);
-    this.factCount += 1 + member.subscribedTopics.length;
+    this.observationCount += 1 + member.subscribedTopics.length;
     return member;
   }
 
@@ -313,7 +321,7 @@ export class MemberTracker {
     if (memberId === '' || this.#findMember(memberId) === member) return;
 
     this.#memberById.set(truncateToLimitMemory(memberId), member);
-    this.factCount++;
+    this.observationCount++;
   }
 
   #recordAssignment(member: MemberStart, assignment: Assignment): void {
@@ -334,16 +342,16 @@ export class MemberTracker {
     for (const name of uncheckedPartitions) {
       if (member.partitions[name] !== undefined) continue;
       member.partitions[name] = { assignedAtMs };
-      this.factCount++;
+      this.observationCount++;
     }
   }
 
   #beginWait(
     member: MemberStart,
-    { atMs, annotations }: ObservedRequest,
+    { monotonicMs, annotations }: ObservedRequest,
     setting: string | undefined,
   ): void {
-    this.#pendingRequestByMember.set(member, { atMs, annotations, setting });
+    this.#pendingRequestByMember.set(member, { monotonicMs, annotations, setting });
   }
 
   #endWait(member: MemberStart, { failedResponse }: ObservedRequest): void {
@@ -355,11 +363,11 @@ export class MemberTracker {
     addWait(member.waits, failedResponse === undefined ? wait : { ...wait, setting: undefined });
   }
 
-  #toWait({ atMs, annotations, setting }: PendingRequest): ClientWait {
+  #toWait({ monotonicMs, annotations, setting }: PendingRequest): ClientWait {
     return {
-      startAtMs: atMs,
+      startAtMs: monotonicMs,
       endAtMs: this.#context.readMonotonicMs(),
-      delay: annotations.race?.delay,
+      worstCaseDelayName: annotations.race?.delay,
       setting,
     };
   }

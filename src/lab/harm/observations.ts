@@ -1,9 +1,10 @@
 /**
  * What one broker has seen of its clients, as plain JSON. A client that fails at one broker may go
- * on at another, so only the facts of all brokers together show harm.
+ * on at another, so only the observations of all brokers together show harm.
  *
- * A field that ends in `atMs` orders the facts. It comes from the machine's monotonic clock, which
- * all processes share and tests do not move. `timeMs` is the broker's time, for people.
+ * `monotonicMs`, like each field that ends in `AtMs`, orders the observations. It comes from the
+ * machine's monotonic clock, which all processes share and tests do not move. `timeMs` is the
+ * broker's time, for people.
  */
 import type { Harm, HarmFindings, HarmSubject } from './harm.ts';
 
@@ -11,8 +12,7 @@ import type { Harm, HarmFindings, HarmSubject } from './harm.ts';
 export interface ClientWait {
   readonly startAtMs: number;
   readonly endAtMs: number;
-  /** The name of a delay of the worst case. */
-  readonly delay?: string | undefined;
+  readonly worstCaseDelayName?: string | undefined;
   /** As `name=value`. */
   readonly setting?: string | undefined;
 }
@@ -30,7 +30,7 @@ export interface CoordinatorLookup {
 export interface OffsetReset {
   readonly joinedAtMs: number;
   readonly assignedAtMs: number;
-  readonly atMs: number;
+  readonly monotonicMs: number;
   readonly partitionNames: readonly string[];
   readonly waits: readonly ClientWait[];
 }
@@ -56,7 +56,7 @@ export interface MemberStart {
   rebalancesAtMs: readonly number[];
   readonly offsetResets: OffsetReset[];
   /** Whether the broker has stopped following it in the middle of a test. */
-  readonly isUndecided?: boolean;
+  readonly isOutcomeUnknown?: boolean;
   leftAtMs?: number | undefined;
   disconnectedAtMs?: number | undefined;
 }
@@ -69,7 +69,7 @@ export interface FetchingConnection {
 }
 
 export interface StoredBatch {
-  readonly atMs: number;
+  readonly monotonicMs: number;
   readonly firstOffset: number;
   readonly recordCount: number;
 }
@@ -78,7 +78,7 @@ export interface StoredBatch {
 export interface EndOffsetLookup {
   /** Its first attempt. */
   readonly beganAtMs: number;
-  readonly atMs: number;
+  readonly monotonicMs: number;
   readonly offset: number;
   readonly waits: readonly ClientWait[];
   /** The latest batches before the offset. */
@@ -92,7 +92,7 @@ export interface FirstFetch {
   readonly topic: string;
   readonly partitionName: string;
   readonly timeMs: number;
-  readonly atMs: number;
+  readonly monotonicMs: number;
   /** Set if the fetch begins at the end that the client has asked for. */
   readonly endLookup?: EndOffsetLookup | undefined;
 }
@@ -115,7 +115,7 @@ export interface FailedTest {
 
 /** Why a request has failed. */
 export interface FailureOrigin {
-  readonly delay?: string | undefined;
+  readonly worstCaseDelayName?: string | undefined;
   /** The sentence about the request that has met the delay. */
   readonly raceCause?: string | undefined;
   readonly raceRemedy?: string | undefined;
@@ -129,7 +129,7 @@ export interface UnstoredWrite extends FailureOrigin {
   readonly partitionName: string;
   readonly transactionalId: string | undefined;
   readonly timeMs: number;
-  readonly atMs: number;
+  readonly monotonicMs: number;
   readonly recordCount: number;
   /** Those of its records that no later batch has had. Undefined if they were not read. */
   recordHashes: readonly number[] | undefined;
@@ -147,8 +147,8 @@ export interface UnstoredWrite extends FailureOrigin {
 export interface StoredRecords {
   readonly topic: string;
   /** The latest write whose records were not read. */
-  unreadAtMs: number;
-  readonly batches: { readonly atMs: number; readonly recordHashes: readonly number[] }[];
+  unhashedWriteAtMs: number;
+  readonly batches: { readonly monotonicMs: number; readonly recordHashes: readonly number[] }[];
 }
 
 /** An error after which the client has not asked this broker again. */
@@ -156,7 +156,7 @@ export interface LastError extends FailureOrigin, HarmSubject {
   readonly clientId: string;
   /** The keys of `attempts` that show a retry. */
   readonly retryKeys: readonly string[];
-  readonly atMs: number;
+  readonly monotonicMs: number;
   readonly count: number;
   readonly api: string;
   /** Such as `asked for the offsets of orders-0`. */
@@ -170,12 +170,12 @@ export interface LastError extends FailureOrigin, HarmSubject {
   /** Whether the client has asked for that, and the broker's setting forbids it. */
   readonly isCreationForbidden: boolean;
   /** Whether its connection is older than the latest reset. */
-  readonly hasOutlivedReset: boolean;
+  readonly wasConnectedBeforeReset: boolean;
   /** Whether the broker has its topic by now. */
   readonly hasTopic?: boolean;
 }
 
-/** The facts between two resets. */
+/** The observations between two resets. */
 export interface ObservedPeriod {
   readonly startAtMs: number;
   readonly endAtMs: number;
@@ -195,9 +195,9 @@ export interface ObservedPeriod {
   readonly unstoredWrites: readonly UnstoredWrite[];
   readonly storedRecords: readonly StoredRecords[];
   readonly lastErrors: readonly LastError[];
-  /** The latest request of each client on each subject. */
-  readonly attempts: readonly (readonly [key: string, atMs: number])[];
-  /** These need no facts of other brokers. */
+  /** The latest request of each client on each resource. */
+  readonly attempts: readonly (readonly [key: string, monotonicMs: number])[];
+  /** These need no observations of other brokers. */
   readonly harms: readonly Harm[];
 }
 
@@ -210,9 +210,9 @@ export interface HarmObservations {
   readonly sinceMs: number;
   /** A node of a cluster gets a new observer at each start. */
   readonly startedAtMs: number;
-  /** The broker has dropped its facts from before this time. */
+  /** The broker has dropped its observations from before this time. */
   readonly completeFromAtMs: number;
   readonly periods: readonly ObservedPeriod[];
-  /** What was concluded from facts that are no longer kept. */
+  /** What was concluded from observations that are no longer kept. */
   readonly earlierFindings: HarmFindings;
 }

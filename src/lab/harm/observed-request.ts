@@ -26,7 +26,7 @@ export class ObservedRequest {
   readonly clientId: string;
   readonly connection: MutableConnection;
   readonly annotations: RequestAnnotations;
-  readonly atMs: number;
+  readonly monotonicMs: number;
   responseChunks: ResponseChunks;
   /** The decoded response, if it has an error. */
   failedResponse: object | undefined;
@@ -41,13 +41,13 @@ export class ObservedRequest {
     header: ParsedRequestHeader,
     connection: MutableConnection,
     annotations: RequestAnnotations,
-    atMs: number,
+    monotonicMs: number,
   ) {
     this.api = header.servedApi.name;
     this.clientId = truncateToLimitMemory(header.clientId);
     this.connection = connection;
     this.annotations = annotations;
-    this.atMs = atMs;
+    this.monotonicMs = monotonicMs;
     this.#header = header;
     this.#bodyPosition = header.body.position;
   }
@@ -83,16 +83,22 @@ export class ObservedRequest {
     const { race, faults, errorSource } = this.annotations;
     const isInjected = error === undefined ? faults !== undefined : errorSource === 'fault';
     if (isInjected || race === undefined || race.error !== error) return { isInjected };
-    return { isInjected, delay: race.delay, raceCause: race.cause, raceRemedy: race.remedy };
+    return {
+      isInjected,
+      worstCaseDelayName: race.delay,
+      raceCause: race.cause,
+      raceRemedy: race.remedy,
+    };
   }
 }
 
 /** Keeps one wait for each delay or setting, however often a client retries. */
 export function addWait(waits: ClientWait[], wait: ClientWait): void {
-  if (wait.delay === undefined && wait.setting === undefined) return;
+  if (wait.worstCaseDelayName === undefined && wait.setting === undefined) return;
 
   const index = waits.findIndex(
-    ({ delay, setting }) => delay === wait.delay && setting === wait.setting,
+    ({ worstCaseDelayName, setting }) =>
+      worstCaseDelayName === wait.worstCaseDelayName && setting === wait.setting,
   );
   const earlierWait = waits[index];
   if (earlierWait === undefined) waits.push(wait);

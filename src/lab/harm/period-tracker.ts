@@ -44,16 +44,16 @@ export class PeriodTracker {
     this.#errors = new ErrorTracker(context);
   }
 
-  get factCount(): number {
+  get observationCount(): number {
     return (
-      this.writes.factCount +
-      this.members.factCount +
-      this.#fetches.factCount +
-      this.#errors.factCount
+      this.writes.observationCount +
+      this.members.observationCount +
+      this.#fetches.observationCount +
+      this.#errors.observationCount
     );
   }
 
-  observe(request: ObservedRequest, hasOutlivedReset: boolean): ResponseListener {
+  observe(request: ObservedRequest, wasConnectedBeforeReset: boolean): ResponseListener {
     const { api, annotations } = request;
     const retriedErrors = this.#errors.recordAttempt(request);
     const onResponse =
@@ -67,7 +67,7 @@ export class PeriodTracker {
       if (this.#context.services.quotas.hasAnyQuota) this.#recordThrottling(request);
 
       const hasFailed = request.failedResponse !== undefined;
-      if (hasFailed) this.#errors.recordErrors(request, retriedErrors, hasOutlivedReset);
+      if (hasFailed) this.#errors.recordErrors(request, retriedErrors, wasConnectedBeforeReset);
       if (hasFailed && api === 'produce') this.writes.recordUnstoredBatches(request);
     };
   }
@@ -152,18 +152,20 @@ export class PeriodTracker {
 
   /** A copy, which later requests do not change. */
   collect(): ObservedPeriod {
-    const memberFacts = this.members.collect();
-    const errorFacts = this.#errors.collect();
+    const memberObservations = this.members.collect();
+    const errorObservations = this.#errors.collect();
     const topics = new Set([
-      ...memberFacts.members.flatMap((member) => member.assignedTopics ?? member.subscribedTopics),
-      ...errorFacts.lastErrors.flatMap(({ topic }) => topic ?? []),
+      ...memberObservations.members.flatMap(
+        (member) => member.assignedTopics ?? member.subscribedTopics,
+      ),
+      ...errorObservations.lastErrors.flatMap(({ topic }) => topic ?? []),
     ]);
 
     const period: ObservedPeriod = {
       ...this.writes.collect(),
-      ...memberFacts,
+      ...memberObservations,
       ...this.#fetches.collect(),
-      ...errorFacts,
+      ...errorObservations,
       emptyTopics: [...topics].filter((topic) => this.#isTopicEmpty(topic)),
       harms: [...this.#harmByKey.values()],
       startAtMs: this.#startAtMs,
@@ -181,9 +183,9 @@ export class PeriodTracker {
       ...period,
       members: period.members.map((member) => ({
         ...member,
-        isUndecided: member.leftAtMs === undefined,
+        isOutcomeUnknown: member.leftAtMs === undefined,
       })),
-      lastErrors: period.lastErrors.filter(({ atMs }) => atMs < settledAtMs),
+      lastErrors: period.lastErrors.filter(({ monotonicMs }) => monotonicMs < settledAtMs),
       unstoredWrites: period.unstoredWrites.filter(
         (write) => !canStillBeStored(write) || write.timeMs < settledTimeMs,
       ),

@@ -7,7 +7,7 @@ const MAX_SKIPPED_REQUESTS = 511;
 const MAX_SAMPLE_PAUSE_MS = 1000;
 
 export class TrafficSampler {
-  #epoch = -1;
+  #samplingEpoch = -1;
   #sampleCount = 0;
   #sampledAtMs = 0;
   #skipInterval = 0;
@@ -19,17 +19,18 @@ export class TrafficSampler {
 
   /** A new `epoch` means that a client may be starting or retrying. */
   trySkip(epoch: number): boolean {
-    return epoch === this.#epoch && this.#remainingSkipCount-- > 0;
+    return epoch === this.#samplingEpoch && this.#remainingSkipCount-- > 0;
   }
 
-  recordSample(epoch: number, atMs: number): void {
-    this.#sampleCount = epoch === this.#epoch ? this.#sampleCount + 1 : 0;
+  recordSample(epoch: number, monotonicMs: number): void {
+    this.#sampleCount = epoch === this.#samplingEpoch ? this.#sampleCount + 1 : 0;
     const isBusy =
-      this.#sampleCount > START_REQUEST_COUNT && atMs - this.#sampledAtMs < MAX_SAMPLE_PAUSE_MS;
+      this.#sampleCount > START_REQUEST_COUNT &&
+      monotonicMs - this.#sampledAtMs < MAX_SAMPLE_PAUSE_MS;
 
     this.#skipInterval = isBusy ? Math.min(2 * this.#skipInterval + 1, MAX_SKIPPED_REQUESTS) : 0;
     this.#remainingSkipCount = this.#skipInterval;
-    this.#epoch = epoch;
-    this.#sampledAtMs = atMs;
+    this.#samplingEpoch = epoch;
+    this.#sampledAtMs = monotonicMs;
   }
 }

@@ -11,10 +11,10 @@ export class WorkBudget {
     this.#balance = capacity;
   }
 
-  isAvailable(atMs: number): boolean {
-    const refill = (atMs - this.#refilledAtMs) * this.#refillPerMs;
+  isAvailable(monotonicMs: number): boolean {
+    const refill = (monotonicMs - this.#refilledAtMs) * this.#refillPerMs;
     this.#balance = Math.min(this.#capacity, this.#balance + refill);
-    this.#refilledAtMs = atMs;
+    this.#refilledAtMs = monotonicMs;
     return this.#balance > 0;
   }
 

@@ -29,8 +29,8 @@ const MAX_UNSTORED_WRITES_PER_TOPIC = 100;
 const RECORD_COST_BYTES = 2000;
 const BUDGET_BYTES = 8_000_000;
 const BUDGET_BYTES_PER_SECOND = 200_000;
-/** So many hashes take the memory of one other fact. */
-const HASHES_PER_FACT = 20;
+/** So many hashes take the memory of one other observation. */
+const HASHES_PER_OBSERVATION = 20;
 const MAX_HASHED_BATCHES_PER_TOPIC = 100;
 
 /** The log has the batch in spite of these errors. */
@@ -41,7 +41,7 @@ const ERRORS_AFTER_APPEND: ReadonlySet<number | undefined> = new Set([
 ]);
 
 export class WriteTracker {
-  factCount = 0;
+  observationCount = 0;
   hasOmittedWrites = false;
   readonly #context: TrackerContext;
   readonly #recentBatchesByPartition = new WeakMap<object, RecentBatch[]>();
@@ -64,17 +64,17 @@ export class WriteTracker {
     records: Buffer,
     result: AppendResult & { ok: true },
   ): void {
-    const atMs = this.#context.readMonotonicMs();
+    const monotonicMs = this.#context.readMonotonicMs();
     const batch = new RecordBatch(records);
     if (!result.isDuplicate) {
       const recentBatches = getOrAdd(this.#recentBatchesByPartition, partition, () => []);
       if (recentBatches.length === 0 && !this.#writtenTopics.has(partition.topic)) {
         this.#writtenTopics.add(partition.topic);
-        this.factCount++;
+        this.observationCount++;
       }
       if (recentBatches.length === MAX_RECENT_BATCHES) recentBatches.shift();
       recentBatches.push({
-        atMs,
+        monotonicMs,
         firstOffset: result.firstOffset,
         recordCount: result.lastOffset - result.firstOffset + 1,
         crc: batch.crc,
@@ -84,45 +84,52 @@ export class WriteTracker {
 
     // In a cluster, another broker may have refused these records.
     if (this.#context.isInCluster || this.#unstoredWrites.has(partition.topic)) {
-      this.#compareWithUnstoredWrites(partition.topic, batch, atMs);
+      this.#compareWithUnstoredWrites(partition.topic, batch, monotonicMs);
     }
   }
 
-  #compareWithUnstoredWrites(topic: string, batch: RecordBatch, atMs: number): void {
+  #compareWithUnstoredWrites(topic: string, batch: RecordBatch, monotonicMs: number): void {
     const writes = this.#unstoredWrites.get(topic);
     const sameWrite = writes?.get(batch.crc);
     if (sameWrite !== undefined && canStillBeStored(sameWrite)) this.#removeWrite(topic, batch.crc);
 
     const storedRecords = getOrAdd(this.#storedRecordsByTopic, topic, () => {
-      this.factCount++;
-      return { topic, unreadAtMs: 0, batches: [] };
+      this.observationCount++;
+      return { topic, unhashedWriteAtMs: 0, batches: [] };
     });
-    const recordHashes = this.#hashRecords(batch, atMs);
+    const recordHashes = this.#hashRecords(batch, monotonicMs);
     if (recordHashes === undefined) {
-      storedRecords.unreadAtMs = atMs;
+      storedRecords.unhashedWriteAtMs = monotonicMs;
       return;
     }
-    if (this.#context.isInCluster) this.#keepHashes(storedRecords, recordHashes, atMs);
+    if (this.#context.isInCluster) this.#keepHashes(storedRecords, recordHashes, monotonicMs);
 
     const storedHashes = new Set(recordHashes);
     for (const [crc, write] of writes ?? []) {
       if (!canStillBeStored(write)) continue;
       write.recordHashes = write.recordHashes?.filter((hash) => !storedHashes.has(hash));
-      if (write.recordHashes === undefined) storedRecords.unreadAtMs = atMs;
+      if (write.recordHashes === undefined) storedRecords.unhashedWriteAtMs = monotonicMs;
       else if (write.recordHashes.length === 0) this.#removeWrite(topic, crc);
     }
   }
 
-  #keepHashes(storedRecords: StoredRecords, recordHashes: readonly number[], atMs: number): void {
+  #keepHashes(
+    storedRecords: StoredRecords,
+    recordHashes: readonly number[],
+    monotonicMs: number,
+  ): void {
     const { batches } = storedRecords;
-    batches.push({ atMs, recordHashes });
-    this.factCount += recordHashes.length / HASHES_PER_FACT;
+    batches.push({ monotonicMs, recordHashes });
+    this.observationCount += recordHashes.length / HASHES_PER_OBSERVATION;
 
     const evictedBatch =
       batches.length > MAX_HASHED_BATCHES_PER_TOPIC ? batches.shift() : undefined;
     if (evictedBatch === undefined) return;
-    this.factCount -= evictedBatch.recordHashes.length / HASHES_PER_FACT;
-    storedRecords.unreadAtMs = Math.max(storedRecords.unreadAtMs, evictedBatch.atMs);
+    this.observationCount -= evictedBatch.recordHashes.length / HASHES_PER_OBSERVATION;
+    storedRecords.unhashedWriteAtMs = Math.max(
+      storedRecords.unhashedWriteAtMs,
+      evictedBatch.monotonicMs,
+    );
   }
 
   #removeWrite(topic: string, crc: number): void {
@@ -130,7 +137,7 @@ export class WriteTracker {
     const write = writes?.get(crc);
     if (writes === undefined || write === undefined) return;
 
-    this.factCount -= countFacts(write);
+    this.observationCount -= countObservations(write);
     writes.delete(crc);
     if (writes.size === 0) this.#unstoredWrites.delete(topic);
   }
@@ -162,7 +169,7 @@ export class WriteTracker {
         const recentBatches = this.listRecentBatches(partitions.find(topic, index));
         if (recentBatches.some(({ crc }) => crc === batch.crc)) continue;
 
-        const recordHashes = this.#hashRecords(batch, request.atMs);
+        const recordHashes = this.#hashRecords(batch, request.monotonicMs);
         this.#addWrite(batch.crc, {
           ...origin,
           clientId: request.clientId,
@@ -170,7 +177,7 @@ export class WriteTracker {
           partitionName: formatPartitionName(topic, index),
           transactionalId: transactionalId ? truncateToLimitMemory(transactionalId) : undefined,
           timeMs: clock.now(),
-          atMs: request.atMs,
+          monotonicMs: request.monotonicMs,
           recordCount: recordHashes?.length ?? Math.max(1, batch.count),
           recordHashes,
           isUnacknowledged: acks === 0,
@@ -208,11 +215,11 @@ export class WriteTracker {
         ? write
         : { ...firstAttempt, timeMs, reason, lastError: lastError ?? firstAttempt.lastError };
     getOrAdd(this.#unstoredWrites, topic, () => new Map()).set(crc, mergedWrite);
-    this.factCount += countFacts(mergedWrite);
+    this.observationCount += countObservations(mergedWrite);
   }
 
-  #hashRecords(batch: RecordBatch, atMs: number): readonly number[] | undefined {
-    if (!this.#budget.isAvailable(atMs)) return undefined;
+  #hashRecords(batch: RecordBatch, monotonicMs: number): readonly number[] | undefined {
+    if (!this.#budget.isAvailable(monotonicMs)) return undefined;
     const isTooLarge =
       batch.count > MAX_HASHED_BATCH_RECORDS || batch.buffer.length > MAX_HASHED_BATCH_BYTES;
     if (isTooLarge || batch.magic !== 2) return undefined;
@@ -238,8 +245,8 @@ export class WriteTracker {
   }
 }
 
-const countFacts = ({ recordCount }: UnstoredWrite): number =>
-  1 + Math.min(recordCount, MAX_HASHED_BATCH_RECORDS) / HASHES_PER_FACT;
+const countObservations = ({ recordCount }: UnstoredWrite): number =>
+  1 + Math.min(recordCount, MAX_HASHED_BATCH_RECORDS) / HASHES_PER_OBSERVATION;
 
 /** After a refusal with acks=0, equal records are another write. */
 export const canStillBeStored = ({ isUnacknowledged, error }: UnstoredWrite): boolean =>

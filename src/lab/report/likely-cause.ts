@@ -6,7 +6,11 @@ import { listGroupSummaries } from '../../admin/groups.ts';
 import { getErrorMessage } from '../../basics/thrown.ts';
 import type { Kafka } from '../../client/kafka.ts';
 import { fetchTopics } from '../../client/metadata.ts';
-import { type Cause, type Explanation, hasOnlySummary } from '../../inspect/explain/cause.ts';
+import {
+  type Cause,
+  type Explanation,
+  hasNoCauseBeyondSummary,
+} from '../../inspect/explain/cause.ts';
 import type { Question } from '../../inspect/explain/question.ts';
 import type { Clock } from '../../world/clock.ts';
 import { withTimeoutFallback } from '../../world/pause.ts';
@@ -82,22 +86,22 @@ async function searchBestCause(
       }
 
       // A further group would take seconds.
-      if (rank < CAUSE_RANKS.symptom || topic === undefined) return bestCauses;
+      if (rank < CAUSE_RANKS.unexplainedSymptom || topic === undefined) return bestCauses;
     }
 
     // Lower ranks are better. The worst is that of a symptom in a topic that the test did not use.
-    if (bestCauses.some(({ rank }) => rank < CAUSE_RANKS.unused)) break;
+    if (bestCauses.some(({ rank }) => rank < CAUSE_RANKS.symptomInUnusedTopic)) break;
   }
   return bestCauses;
 }
 
 function rankCause({ basis }: Cause, explanation: Explanation, isTopicUsed: boolean): number {
-  const isHealthy = hasOnlySummary(explanation);
+  const isHealthy = hasNoCauseBeyondSummary(explanation);
   // 'seen': the cluster's state shows the cause. `doubt` is set if no cause is certain.
   if (basis !== 'seen' || (explanation.doubt === undefined && !isHealthy)) {
     return CAUSE_RANKS[basis];
   }
-  return isTopicUsed ? CAUSE_RANKS.symptom : CAUSE_RANKS.unused;
+  return isTopicUsed ? CAUSE_RANKS.unexplainedSymptom : CAUSE_RANKS.symptomInUnusedTopic;
 }
 
 /**

@@ -48,9 +48,16 @@ export interface TestFailureReport extends ReportParts {
 
 /**
  * The lowest rank of each kind of cause. `told`, `seen` and `guess` are the values of a cause's
- * `basis`. A `symptom` has no certain reason. `unused`: no request has named its topic.
+ * `basis`. An `unexplainedSymptom` has no certain reason. `symptomInUnusedTopic`: no request has
+ * named its topic.
  */
-export const CAUSE_RANKS = { told: 0, seen: 10, symptom: 20, guess: 30, unused: 40 } as const;
+export const CAUSE_RANKS = {
+  told: 0,
+  seen: 10,
+  unexplainedSymptom: 20,
+  guess: 30,
+  symptomInUnusedTopic: 40,
+} as const;
 
 export const MAX_REPORTED_ERRORS = 5;
 const MAX_HARM_ROWS = 20;
@@ -118,14 +125,14 @@ function computeRankLimit({
   const finalHarms = observations === undefined ? harms.filter(isWorthPrinting) : [];
   const explainsSymptoms = (harm: Harm): boolean =>
     harm.kind === 'skipped-records' || (isCausedByTiming(harm) && harm.kind !== 'delayed-response');
-  if (finalHarms.some(explainsSymptoms)) return CAUSE_RANKS.symptom;
+  if (finalHarms.some(explainsSymptoms)) return CAUSE_RANKS.unexplainedSymptom;
 
   const hasOtherFinding =
     finalHarms.length > 0 ||
     reset !== '' ||
     errors.length + denials.length > 0 ||
     faults.some(({ hits }) => hits > 0);
-  return hasOtherFinding ? CAUSE_RANKS.unused : Infinity;
+  return hasOtherFinding ? CAUSE_RANKS.symptomInUnusedTopic : Infinity;
 }
 
 /** The last errors and the likely cause cover the other possible harms. */

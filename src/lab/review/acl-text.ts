@@ -41,10 +41,12 @@ function formatAclCommand(acl: NeededAcl): string {
   const command = `${buildAllowAclCommand(principal, label, resourceName, operation)}${patternFlag}`;
 
   // kafka-acls trims names, and would take an escape for a part of the name.
-  const isTypeable = [principal, resourceName].every(
+  const canPassNamesAsArguments = [principal, resourceName].every(
     (name) => escapeControlCharacters(name).trim() === name,
   );
-  return isTypeable ? command : `# A name cannot be typed, so use an admin client for: ${command}`;
+  return canPassNamesAsArguments
+    ? command
+    : `# A name cannot be typed, so use an admin client for: ${command}`;
 }
 
 function* generateHints(acls: readonly NeededAcl[]): Iterable<string> {

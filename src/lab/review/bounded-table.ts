@@ -24,8 +24,8 @@ export class BoundedTable<Row> {
     const existingRow = this.#rowsByKey.get(keyText);
     if (existingRow !== undefined) return existingRow;
 
-    const hasRoom = this.#rowsByKey.size < MAX_ROWS && keyText.length <= MAX_KEY_LENGTH;
-    if (hasRoom) this.#rowsByKey.set(keyText, newRow);
+    const isWithinLimits = this.#rowsByKey.size < MAX_ROWS && keyText.length <= MAX_KEY_LENGTH;
+    if (isWithinLimits) this.#rowsByKey.set(keyText, newRow);
     else this.hasDroppedRows = true;
     return newRow;
   }

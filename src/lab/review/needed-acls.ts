@@ -117,12 +117,12 @@ function removeImpliedAcls(acls: readonly NeededAcl[]): NeededAcl[] {
     if (acl.operation === 'IDEMPOTENT_WRITE') return !canWriteTopic || acl.apis.includes('Produce');
 
     const includesAcl = (otherAcl: NeededAcl): boolean =>
-      otherAcl !== acl && implies(otherAcl, acl);
+      otherAcl !== acl && impliesAcl(otherAcl, acl);
     return !aclsByName.get(acl.resourceName)?.some(includesAcl) && !prefixedAcls.some(includesAcl);
   });
 }
 
-function implies(widerAcl: ProfileAcl, acl: ProfileAcl): boolean {
+function impliesAcl(widerAcl: ProfileAcl, acl: ProfileAcl): boolean {
   const coversName =
     widerAcl.patternType === 'PREFIXED'
       ? acl.resourceName.startsWith(widerAcl.resourceName)

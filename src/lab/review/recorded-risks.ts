@@ -67,9 +67,11 @@ function replayRequests(requests: readonly RecordedRequest[]): RiskTracker {
 function pairTopicIdsWithNames(request: object, names: readonly string[]): [string, string][] {
   const { topics, topicData } = request as Record<string, readonly TopicReference[] | undefined>;
   const references = topicData ?? topics ?? [];
-  const ids = new Set(
+  const topicIds = new Set(
     references.flatMap(({ name, topic, topicId }) => (name || topic ? [] : (topicId ?? []))),
   );
 
-  return ids.size === names.length ? [...ids].map((id, index) => [id, names[index] ?? '']) : [];
+  return topicIds.size === names.length
+    ? [...topicIds].map((id, index) => [id, names[index] ?? ''])
+    : [];
 }

@@ -32,7 +32,7 @@ export interface ReviewNotes {
 
 type ResponseListener = (response: ResponseChunks) => void;
 
-const MAX_NOTED_PERMISSIONS_PER_CONNECTION = 1000;
+const MAX_RECORDED_PERMISSIONS_PER_CONNECTION = 1000;
 
 interface ObservedConnection {
   readonly client: TrackedClient;
@@ -42,7 +42,7 @@ interface ObservedConnection {
   /** What the guards get. Its version is set for each request. */
   readonly context: Omit<RequestContext, 'apiVersion'> & { apiVersion: number };
   /** Spares commits and heartbeats the search among the ACLs. */
-  readonly notedPermissionKeys: Set<string>;
+  readonly recordedPermissionKeys: Set<string>;
 }
 
 export class ReviewObserver {
@@ -72,7 +72,7 @@ export class ReviewObserver {
         try {
           onResponse = this.#observeRequest(header, connection, services);
         } catch {
-          this.#noteUnreadableMessage(header);
+          this.#recordUndecodableMessage(header);
         }
 
         const response = next(header, connection, isDuringShutdown);
@@ -116,7 +116,7 @@ export class ReviewObserver {
     }
 
     if (name !== 'offsetCommit' || updateLastCommit(observedConnection, request)) {
-      this.#noteRequiredPermissions(observedConnection, header, request);
+      this.#recordRequiredPermissions(observedConnection, header, request);
     }
     tracker.trackRequest(client, servedApi.api.name, request);
 
@@ -134,7 +134,7 @@ export class ReviewObserver {
     if (!APIS_AUTHORIZED_BY_RESPONSE.has(name)) return undefined;
 
     return this.#createDecodingListener(header, (response) =>
-      this.#noteRequiredPermissions(observedConnection, header, request, response),
+      this.#recordRequiredPermissions(observedConnection, header, request, response),
     );
   }
 
@@ -146,28 +146,28 @@ export class ReviewObserver {
   ): void {
     const summary = summarizeProduceRequest(request);
     const hasNewTopic = this.#riskTracker.trackProduce(connection.client, request, summary);
-    if (hasNewTopic) this.#noteRequiredPermissions(connection, header, request);
+    if (hasNewTopic) this.#recordRequiredPermissions(connection, header, request);
 
     const { client, repeatedRequests } = connection;
     const writes = client.writesByTopic.get(findSingleTopic(client, request['topicData']) ?? '');
     if (writes !== undefined && !hasNewTopic) {
-      const noteWriteTime = (): void => {
+      const recordWriteTime = (): void => {
         writes.lastWriteMs = this.#riskTracker.advanceTime(this.#clock.now());
       };
       repeatedRequests.addProduce(
         header,
         request,
-        request['transactionalId'] ? undefined : noteWriteTime,
+        request['transactionalId'] ? undefined : recordWriteTime,
       );
     }
 
     const needsClusterAcl = connection.context.olderRelease?.behaviourFlags.needsIdempotentWriteAcl;
     if (needsClusterAcl === true && summary.isIdempotent && !request['transactionalId']) {
-      this.#notePermission(connection, header, IDEMPOTENT_WRITE_PERMISSION);
+      this.#recordPermission(connection, header, IDEMPOTENT_WRITE_PERMISSION);
     }
   }
 
-  #noteRequiredPermissions(
+  #recordRequiredPermissions(
     connection: ObservedConnection,
     header: ParsedRequestHeader,
     request: Struct,
@@ -178,20 +178,20 @@ export class ReviewObserver {
     context.apiVersion = header.apiVersion;
 
     const permissions = listRequiredPermissions(name, request as never, context, response as never);
-    for (const permission of permissions) this.#notePermission(connection, header, permission);
+    for (const permission of permissions) this.#recordPermission(connection, header, permission);
   }
 
-  #notePermission(
-    { context, notedPermissionKeys }: ObservedConnection,
+  #recordPermission(
+    { context, recordedPermissionKeys }: ObservedConnection,
     { servedApi: { api }, clientId }: ParsedRequestHeader,
     permission: Permission,
   ): void {
     const key = `${api.key} ${permission.operation} ${permission.resourceType} ${permission.resourceName}`;
-    if (notedPermissionKeys.has(key)) return;
-    if (notedPermissionKeys.size >= MAX_NOTED_PERMISSIONS_PER_CONNECTION) {
-      notedPermissionKeys.clear();
+    if (recordedPermissionKeys.has(key)) return;
+    if (recordedPermissionKeys.size >= MAX_RECORDED_PERMISSIONS_PER_CONNECTION) {
+      recordedPermissionKeys.clear();
     }
-    notedPermissionKeys.add(key);
+    recordedPermissionKeys.add(key);
 
     this.#aclCollector.addPermission(permission, context.principal, clientId, api.name);
   }
@@ -223,7 +223,7 @@ export class ReviewObserver {
       client: new TrackedClient(clientId, { get: (id) => services.image.topicsById.get(id) }),
       context: Object.assign(Object.create(services) as BrokerServices, requestFields),
       repeatedRequests: new RepeatedRequests(),
-      notedPermissionKeys: new Set<string>(),
+      recordedPermissionKeys: new Set<string>(),
     };
     this.#observedConnections.set(connection, observedConnection);
     return observedConnection;
@@ -237,14 +237,16 @@ export class ReviewObserver {
       if (chunks === undefined) return;
 
       // The memory of the response is reused once it is sent.
-      const copies = chunks.map((chunk) => (Buffer.isBuffer(chunk) ? Buffer.from(chunk) : chunk));
-      decodeResponseBody(header, copies)
+      const copiedChunks = chunks.map((chunk) =>
+        Buffer.isBuffer(chunk) ? Buffer.from(chunk) : chunk,
+      );
+      decodeResponseBody(header, copiedChunks)
         .then(onResponse)
-        .catch(() => this.#noteUnreadableMessage(header));
+        .catch(() => this.#recordUndecodableMessage(header));
     };
   }
 
-  #noteUnreadableMessage({ servedApi }: ParsedRequestHeader): void {
+  #recordUndecodableMessage({ servedApi }: ParsedRequestHeader): void {
     this.#gaps.add(`a message of ${servedApi.api.name} could not be read`);
   }
 }

@@ -310,8 +310,8 @@ export class RiskTracker {
 function storeCommittedOffset(group: GroupState, partitionName: string, offset: number): boolean {
   const offsets = group.committedOffsetByPartition;
   const previousOffset = offsets.get(partitionName);
-  const canAdd = offset > 0 && offsets.size < MAX_PARTITIONS_PER_GROUP;
-  if (previousOffset === undefined && !canAdd) return false;
+  const canAddPartition = offset > 0 && offsets.size < MAX_PARTITIONS_PER_GROUP;
+  if (previousOffset === undefined && !canAddPartition) return false;
 
   offsets.set(partitionName, offset);
   return offset !== previousOffset;

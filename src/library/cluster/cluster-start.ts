@@ -357,7 +357,7 @@ export class RunningCluster implements RestorableKafka {
     this.target = createClusterTestTarget(this);
   }
 
-  async getDataSource(): Promise<InspectionSource> {
+  async getInspectionSource(): Promise<InspectionSource> {
     const { createLocalClusterInspectionSource } = await import('../../lab/sources/own-source.ts');
     this.#inspectionSource ??= createLocalClusterInspectionSource(
       () => this.target.listRunningBrokers(),

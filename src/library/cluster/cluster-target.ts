@@ -3,7 +3,7 @@ import type { RestorableKafka } from '../../lab/snapshots/restorable.ts';
 import { type InProcessTarget, type TestTarget, emitBlumfeldWarning } from '../test-kafka.ts';
 import type { ClusterBroker } from './cluster-broker.ts';
 
-interface TargetCluster extends RestorableKafka, Pick<TestTarget, 'getDataSource' | 'stop'> {
+interface TargetCluster extends RestorableKafka, Pick<TestTarget, 'getInspectionSource' | 'stop'> {
   readonly components: Pick<TestTarget, 'faults' | 'time'> & {
     readonly brokers: readonly ClusterBroker[];
   };
@@ -42,10 +42,10 @@ export function createClusterTestTarget(cluster: TargetCluster): TestTarget {
     requireInProcess: () => inProcessTarget,
     // `timed` has the internals of a broker, and is undefined while it is stopped.
     listRunningBrokers: () => brokers.flatMap(({ timed: runningBroker }) => runningBroker ?? []),
-    getDataSource: async () => {
+    getInspectionSource: async () => {
       const { getRunningLaboratories } = await importClusterQueries();
       // This rejects if no broker runs.
-      return getRunningLaboratories(brokers).then(() => cluster.getDataSource());
+      return getRunningLaboratories(brokers).then(() => cluster.getInspectionSource());
     },
     explain: (question) =>
       waitUntilSettled(question.topic).then(async () => {

@@ -70,7 +70,7 @@ export async function createExternalKafkaTarget(
     },
     requireInProcess: throwNeedsBlumfeld,
     listRunningBrokers: () => [],
-    getDataSource: async () => ({
+    getInspectionSource: async () => ({
       ...createExternalKafkaSource(requireCluster().readOnlyKafka),
       shutdownSignal: stopController.signal,
       warn: fixture.cluster.warnOnce,

@@ -8,11 +8,11 @@ import { collectTransitiveReferences } from '../schemas/parsing.ts';
 import { RegistryState } from '../state/registry-state.ts';
 import { SchemasTopic, type SchemasTopicOptions } from '../topic/schemas-topic.ts';
 import type { SchemaWithReferences } from './codec.ts';
-import { type PartValidationConfig, createSchemaCheck } from './schema-check.ts';
+import { type KeyOrValueValidationConfig, createSchemaCheck } from './schema-check.ts';
 
 export interface TopicValidationConfig {
   readonly name: string;
-  readonly parts: readonly PartValidationConfig[];
+  readonly keyAndValueConfigs: readonly KeyOrValueValidationConfig[];
 }
 
 export class RegistrySchemas {
@@ -75,7 +75,7 @@ export class RegistrySchemas {
     const cachedCheck = this.#checkByTopic.get(topic);
     if (cachedCheck !== undefined) return cachedCheck;
 
-    const check = createSchemaCheck(this.#state, topic.name, topic.parts);
+    const check = createSchemaCheck(this.#state, topic.name, topic.keyAndValueConfigs);
     this.#checkByTopic.set(topic, check);
     return check;
   }

@@ -36,7 +36,7 @@ const STRATEGIES: Readonly<Record<string, SubjectNameStrategy>> = {
 const MAX_LISTED_SUBJECTS = 3;
 const ID_PREFIX_BYTES = 5;
 
-export interface PartValidationConfig {
+export interface KeyOrValueValidationConfig {
   readonly part: RecordPart;
   /**
    * A class of Confluent's serializers, such as
@@ -49,10 +49,10 @@ export interface PartValidationConfig {
 export function createSchemaCheck(
   state: RegistryState,
   topic: string,
-  parts: readonly PartValidationConfig[],
+  keyAndValueConfigs: readonly KeyOrValueValidationConfig[],
 ): RecordCheck {
   const [keyCheck, valueCheck] = (['key', 'value'] as const).map((part) => {
-    const config = parts.find((candidate) => candidate.part === part);
+    const config = keyAndValueConfigs.find((candidate) => candidate.part === part);
     return config && new RecordPartCheck(state, topic, config);
   });
 
@@ -77,7 +77,7 @@ class RecordPartCheck {
   readonly #headerName: Buffer;
   readonly #deriveSubjects: SubjectNameStrategy;
 
-  constructor(state: RegistryState, topic: string, { part, strategy }: PartValidationConfig) {
+  constructor(state: RegistryState, topic: string, { part, strategy }: KeyOrValueValidationConfig) {
     this.#state = state;
     this.#topic = topic;
     this.#part = part;
