@@ -5,7 +5,7 @@ const PUBLIC = /src\/(?:broker\/broker|broker\/cluster|cli\/explain)\.[jt]s|bin\
 /** The members that the release marks as internal, and the layout of its bundle. */
 const INTERNAL =
   /\.(?:services|laboratory|timed|registryHost|ownRegistry|onEach|narrow|holdIn)\b|\b(?:services|laboratory|timed|registryHost)\b[^{}\n]*\}(?: =|\) =>)|bin\/parts/;
-/** This program knows the bounded caches of a heap snapshot by the names of private members. Today's version has today's names. */
+/** This program knows the bounded caches of a heap snapshot by the names of private members. */
 const HEAP_PROGRAM = 'support/churn.js';
 /** Released programs read the ids and the topics from `services`, so these stay. */
 const KEPT = /\.services\.(?:clusterId|nodeId|image\.topicsBy)/g;
