@@ -44,6 +44,7 @@ const GOES_ON: readonly (readonly [text: RegExp, said: RegExp])[] = [
 ];
 
 const inOneLine = (text: string): string => text.trim().replaceAll(/\s+/g, ' ');
+const withoutTimes = (text: string): string => inOneLine(text).replaceAll(/\d\d:\d\d:\d\d\.\d{3}|\d+ ms/g, 'TIME');
 
 /** Matches the whole output that a page shows, in which `...` stands for a part of a line. */
 const asShown = (text: string): RegExp =>
@@ -199,7 +200,7 @@ function defineExampleTests(pages: readonly string[], isWorstCase: boolean): voi
     expect(text).to.include(fetches);
     const red = { ...shown, text: text.replace(/\.timeout\([\d_]+\)/, '.timeout(120_000)') };
     const printed = await runProgram(red).catch(String);
-    expect(inOneLine(printed), printed).to.include(inOneLine(report.text)).and.include('1 failing');
+    expect(withoutTimes(printed), printed).to.include(withoutTimes(report.text)).and.include('1 failing');
     const [removed = '', added = ''] = correction.text.split('\n').map((line) => line.slice(1));
     await runProgram({ ...red, text: red.text.replace(removed, added) });
   }).timeout(300_000);
