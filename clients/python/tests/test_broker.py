@@ -191,7 +191,6 @@ def test_restarts_with_its_data(blumfeld: Blumfeld) -> None:
     assert values(blumfeld) == ["one", "two"]
 
 
-@pytest.mark.blumfeld(topics="orders")
 def test_starts_again_after_its_stop() -> None:
     kafka = Blumfeld(topics="orders")
     faults = kafka.faults
@@ -211,6 +210,7 @@ def test_refuses_to_start_a_stopped_fork(blumfeld: Blumfeld) -> None:
         fork.start()
 
 
+@pytest.mark.blumfeld(topics="orders")
 def test_loses_records(blumfeld: Blumfeld) -> None:
     for value in ("one", "two", "three"):
         blumfeld.produce("orders", value)
