@@ -111,26 +111,20 @@ async function start(folder: string, name: BrokerName, jars: string, keys: Keys)
 }
 
 /** Replaces values that differ between the brokers: server nonces, ports, cluster ids, and the list of APIs in ApiVersions. */
-const masked = (answer: Buffer, { port, limitedPort, signedPort, fetchedPort }: Side): string =>
-  answer
+function masked(answer: Buffer, port: number): string {
+  const portBytes = Buffer.alloc(4);
+  portBytes.writeInt32BE(port);
+
+  // The port is replaced before the escapes, because one of its bytes can be a backslash.
+  return answer
     .subarray(0, answer.length > 300 ? 6 : answer.length)
     .toString('latin1')
+    .replaceAll(portBytes.toString('latin1'), '<port>')
     .replaceAll(/.?r=client-nonce[0-9a-z]+/g, '<nonces>')
     .replaceAll(/v=[A-Za-z0-9+/]+=*/g, 'v=<signature>')
     .replaceAll(/[^ -~]/g, (byte) => `\\${byte.charCodeAt(0).toString(16).padStart(2, '0')}`)
-    .replace(/(?<=\\17)[\w-]{22}/, '<cluster>')
-    .replaceAll(portText(port), '<port>')
-    .replaceAll(portText(limitedPort), '<port>')
-    .replaceAll(portText(signedPort), '<port>')
-    .replaceAll(portText(fetchedPort), '<port>');
-
-const portText = (port: number): string => {
-  const bytes = Buffer.alloc(4);
-  bytes.writeInt32BE(port);
-  return [...bytes]
-    .map((byte) => (byte >= 32 && byte < 127 ? String.fromCharCode(byte) : `\\${byte.toString(16).padStart(2, '0')}`))
-    .join('');
-};
+    .replace(/(?<=\\17)[\w-]{22}/, '<cluster>');
+}
 
 async function talk(side: Side, { lines, isLimited, isSigned, isFetched, answers = 1 }: Scenario): Promise<string[]> {
   let port = side.port;
@@ -145,7 +139,7 @@ async function talk(side: Side, { lines, isLimited, isSigned, isFetched, answers
     const when = (): string => (performance.now() - begun > DELAY_MS - 50 ? 'late' : 'at once');
     try {
       last = await client.next();
-      heard.push(`${when()}: ${masked(last, side)}`);
+      heard.push(`${when()}: ${masked(last, port)}`);
     } catch (error) {
       if (!(error instanceof NoAnswer)) throw error;
       heard.push(`${error.message === 'silence' ? 'later' : when()}: ${error.message}`);
