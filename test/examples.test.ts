@@ -4,7 +4,17 @@
  */
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { chmodSync, mkdirSync, mkdtempSync, readdirSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
+import {
+  chmodSync,
+  cpSync,
+  mkdirSync,
+  mkdtempSync,
+  readdirSync,
+  readFileSync,
+  rmSync,
+  symlinkSync,
+  writeFileSync,
+} from 'node:fs';
 import { networkInterfaces, tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { rootCertificates } from 'node:tls';
@@ -27,12 +37,16 @@ const TOOLS_ELSEWHERE = /(?:^|\| |-- )(?:docker|kcat|mvn|go) /m;
 /** `compat/first-record` runs the service in the guide to `prove`, which takes half a minute. */
 const SERVICE = /process\.env\.KAFKA_BOOTSTRAP_SERVERS/;
 
+/** The three steps of the README. Two of them need an application, so they have their own tests. */
+const [DEVELOP_STEP, ...STEPS_WITH_TESTS] = examplesIn('README.md')
+  .map(({ text }) => text.trim())
+  .filter((text) => text.startsWith('blumfeld '));
+
 /** The examples of these pages have to fail, or depend on each other. */
 const YOUR_CLUSTER = 'docs/your-cluster.md';
 const WORST_CASE = 'docs/worst-case.md';
 const WRITE_PATH = 'docs/write-path.md';
-const PRODUCTION = 'docs/production.md';
-const WITH_OWN_TEST = new Set([YOUR_CLUSTER, WORST_CASE, WRITE_PATH, PRODUCTION]);
+const WITH_OWN_TEST = new Set([YOUR_CLUSTER, WORST_CASE, WRITE_PATH]);
 
 /** Its program asserts nothing, but the page says what it prints. */
 const EXPLAIN = 'docs/explain.md';
@@ -153,6 +167,7 @@ function defineExampleTests(pages: readonly string[], isWorstCase: boolean): voi
   for (const example of pages.filter((path) => !WITH_OWN_TEST.has(path)).flatMap(examplesIn)) {
     const { place, language, text } = example;
     if (NOT_RUN.has(language) || ELSEWHERE.has(language) || TOOLS_ELSEWHERE.test(text) || SERVICE.test(text)) continue;
+    if (STEPS_WITH_TESTS.includes(text.trim())) continue;
     it(`${place} runs`, async () => {
       if (language === 'js' || language === 'ts') {
         const output = await runProgram(example);
@@ -192,6 +207,57 @@ function defineExampleTests(pages: readonly string[], isWorstCase: boolean): voi
   // The other examples show mistakes.
   if (isWorstCase) return;
 
+  describe('the three steps of README.md', function () {
+    this.timeout(300_000);
+    const [test = '', check = ''] = STEPS_WITH_TESTS;
+    const project = join(folder, 'billing');
+
+    before(async () => {
+      cpSync('test/fixtures/three-steps', project, { recursive: true });
+      symlinkSync(join(folder, 'bin'), join(project, 'bin'));
+      writeFileSync(join(project, 'package.json'), JSON.stringify({ scripts: { test: 'node $TEST_FILE' } }));
+
+      const settings = { 'auto.create.topics.enable': false };
+      await using production = await Broker.start({ port: 0, settings, topics: { orders: 1, invoices: 1 } });
+      const [readProfile = ''] = /blumfeld profile [^`]+/.exec(readFileSync('README.md', 'utf8')) ?? [];
+      await run(readProfile.replace('prod:9093', production.bootstrapServers), project);
+    });
+
+    it('step 1 gives the application a broker, whose records a command shows', async () => {
+      await run(`exec ${DEVELOP_STEP} --port 0`, project, /ready on .*\n/, async (readyLine) => {
+        const setAddress = `export KAFKA_BOOTSTRAP_SERVERS=${/ready on (\S+:\d+)/.exec(readyLine)?.[1]}`;
+        await run(`${setAddress}\nnode without-fixture.mjs`, project);
+
+        expect(await run(`${setAddress}\nblumfeld consume invoices`, project)).to.include('invoice for a book');
+      });
+    });
+
+    for (const testFile of ['without-fixture.mjs', 'with-fixture.mjs']) {
+      const runStep = (step: string, mistake = ''): Promise<string> =>
+        run(`TEST_FILE=${testFile} MISTAKE=${mistake} npm_config_update_notifier=false ${step} > tests.txt`, project);
+
+      it(`steps 2 and 3 pass the right application in ${testFile}`, async () => {
+        for (const step of [test, check]) {
+          await runStep(step);
+          expect(readFileSync(join(project, 'tests.txt'), 'utf8')).to.match(/pass 1$/m);
+        }
+      });
+
+      it(`step 2 names the lost write of ${testFile}`, async () => {
+        const failure = await runStep(test, 'large-record').catch(String);
+
+        expect(failure, failure).to.match(/^AssertionError[^]*invoices[^]*MESSAGE_TOO_LARGE/);
+      });
+
+      it(`only step 3 fails ${testFile} for a topic that production lacks, and names it`, async () => {
+        await runStep(test, 'unknown-topic');
+        const failure = await runStep(check, 'unknown-topic').catch(String);
+
+        expect(failure, failure).to.match(/^AssertionError[^]*audit[^]*UNKNOWN_TOPIC_OR_PARTITION/);
+      });
+    }
+  });
+
   it(`${WORST_CASE} has a test that fails with the report shown, and passes with the correction`, async () => {
     const [, shown, report, correction] = examplesIn(WORST_CASE) as [Example, Example, Example, Example];
     // No timeout decides the result. One fetch may be under way, the next has the record, and the third follows its handling.
@@ -225,19 +291,6 @@ function defineExampleTests(pages: readonly string[], isWorstCase: boolean): voi
     const printed = await runProgram({ ...test, text: test.text.replace(/\);\s*$/, ').timeout(120_000);') }).catch(String);
     expect(inOneLine(printed), printed).to.include(inOneLine(report.text)).and.include('1 failing');
     for (const example of others) await runThere(example);
-  }).timeout(300_000);
-
-  it(`${PRODUCTION} has a set-up for CI in which only a careless test fails`, async () => {
-    const [laptop, ci, ...others] = examplesIn(PRODUCTION) as [Example, Example, ...Example[]];
-    expect(others).to.deep.equal([]);
-    const profile = { brokers: 3, settings: { 'auto.create.topics.enable': false }, topics: { invoices: { partitions: 1 } } };
-    writeFileSync(join(folder, 'production.json'), JSON.stringify(profile));
-    writeFileSync(join(folder, 'package.json'), JSON.stringify({ scripts: { test: 'blumfeld produce $TOPIC one' } }));
-    const writeTo = (topic: string, { text }: Example): Promise<string> =>
-      run(`TOPIC=${topic} npm_config_update_notifier=false ${text}`, folder);
-    await writeTo('orders', laptop);
-    expect(await writeTo('orders', ci).catch(String)).to.match(/^AssertionError[^]*orders does not exist/);
-    await writeTo('invoices', ci);
   }).timeout(300_000);
 
   for (const mistake of [MISTAKES.node, MISTAKES.transaction]) {
