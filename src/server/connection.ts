@@ -7,7 +7,11 @@
  *   effects. Only consecutive Produce requests overlap: the next one starts once the previous one
  *   has appended its batches, and a single write covers them all. So a request that waits before
  *   its append, for whatever reason, keeps its place.
- *   docs/reference/requests.md lists what the overlap must not change.
+ *   docs/reference/requests.md lists what clients can notice of the overlap.
+ * - Nothing overlaps while quotas are set, so a quota throttles the next request. At most five
+ *   requests of an idempotent producer overlap, so its retained batches cover all of them.
+ * - If a bad request, an error with acks=0 or an expired login closes the connection, earlier
+ *   requests are answered, and later ones do not start.
  * - The connection outlasts its client until each Produce request that has arrived is answered,
  *   whatever the request waits for.
  * - While requests wait, at most READ_AHEAD_BYTES, plus one chunk, are read beyond the next
