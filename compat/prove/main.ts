@@ -68,9 +68,12 @@ async function prove({ command, name, form, mistake }: Variant, run: number, fol
   const input = join(folder, 'orders.ndjson');
   writeFileSync(input, lines);
   const events = mistake?.event ?? CHOSEN_EVENTS[form];
+  const outage = process.env['OUTAGE'];
   const isSink = form.endsWith('sink');
   const flags = [
-    ...['--json', '--seed', String(run), '--input', `orders=${input}`, '--topic', `orders:${partitions}:1:compact`],
+    ...['--json', '--seed', String(run), '--topic', `orders:${partitions}:1:compact`],
+    ...(form === 'loader' ? [] : ['--input', `orders=${input}`]),
+    ...(outage === undefined ? [] : ['--outage', outage]),
     ...['--keep', join(folder, 'runs')],
     ...(events === undefined ? [] : ['--only', events]),
     ...(isSink ? ['--check', CHECK] : []),

@@ -1,5 +1,14 @@
 /** The mistakes that MISTAKE plants in the programs. README.md describes each of them, with a public report. */
-export type Form = 'service' | 'transactional' | 'sink' | 'batch-sink' | 'word-count' | 'windows' | 'shared';
+export type Form =
+  | 'service'
+  | 'transactional'
+  | 'sink'
+  | 'batch-sink'
+  | 'word-count'
+  | 'windows'
+  | 'shared'
+  | 'static'
+  | 'loader';
 
 /** The forms of a billing program, which each client has. */
 export const BILLING_FORMS: readonly Form[] = ['service', 'transactional', 'sink'];
@@ -8,6 +17,8 @@ export const OTHER_FORMS: Readonly<Record<string, readonly Form[]>> = {
   batches: ['batch-sink'],
   streams: ['word-count', 'windows'],
   'share-group': ['shared'],
+  'static-member': ['static'],
+  loader: ['loader'],
 };
 /** The right programs that start or commit slowly get only these events. */
 export const CHOSEN_EVENTS: Readonly<Partial<Record<Form, string>>> = {
@@ -15,6 +26,7 @@ export const CHOSEN_EVENTS: Readonly<Partial<Record<Form, string>>> = {
   'word-count': 'killed,lost-answer',
   windows: 'killed,bad-record,idle-week',
   shared: 'killed,second-instance,more-partitions,rough-weather',
+  static: 'killed',
 };
 
 export interface Mistake {
@@ -36,6 +48,7 @@ export const MISTAKES: Readonly<Record<string, Mistake>> = {
   'no-flush': { form: 'service', event: 'deployed' },
   'counts-twice': { form: 'service', event: 'record-twice' },
   'ignores-errors': { form: 'service', event: 'refused-write' },
+  'skips-after-retries': { form: 'service', event: 'refused-write', except: ['confluent-kafka', 'java', 'franz-go'] },
   'acks-one': { form: 'service', event: 'leader-dies' },
   'not-idempotent': { form: 'service', event: 'lost-answer', needsPromise: true },
   'dies-of-bad-record': { form: 'service', event: 'bad-record' },
@@ -52,4 +65,6 @@ export const MISTAKES: Readonly<Record<string, Mistake>> = {
   'default-commits': { form: 'batch-sink', event: 'killed' },
   'at-least-once': { form: 'windows', event: 'killed' },
   'acknowledges-first': { form: 'shared', event: 'killed' },
+  'logs-fatal-error': { form: 'static', event: 'killed' },
+  'ignores-flush': { form: 'loader', event: 'broker-restarts' },
 };

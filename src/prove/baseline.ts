@@ -9,7 +9,7 @@ import { formatLaggingPartitions } from './lag.ts';
 import { buildComparisonNotes } from './notes.ts';
 import { explainNothingToCompare } from './nothing-compared.ts';
 import type { StrikePlan } from './plan.ts';
-import { adviseOnOffByOneCommit, describePersistentErrors } from './remedy.ts';
+import { adviseOnOffByOneCommit, describePersistentErrors, FLUSH_ADVICE } from './remedy.ts';
 import { COMMIT_APIS } from './requests.ts';
 import {
   countRequestsByApi,
@@ -129,14 +129,20 @@ export function findTestRunProblem({
     const reason = `${describeCommandFailure(outputTail)} with exit code ${exitCode}`;
     return isConnected ? reason : `${reason}. ${NOT_CONNECTED_MESSAGE}`;
   }
+
+  // A producer may end even before it has connected.
+  const mayBeProducer = !hasTestResults(outputTail) && requests.every(({ api }) => api !== 'Fetch');
+  const flushHint = mayBeProducer
+    ? `\nIf it sends records, they may have stayed in its buffer. ${FLUSH_ADVICE}`
+    : '';
   if (!isConnected) {
-    return `the command succeeds, but no event can strike it. ${NOT_CONNECTED_MESSAGE}`;
+    return `the command succeeds, but no event can strike it. ${NOT_CONNECTED_MESSAGE}${flushHint}`;
   }
 
   const requestCountByApi = countRequestsByApi(requests);
   const canBeStruck = ['Produce', ...COMMIT_APIS].some((api) => requestCountByApi.has(api));
   if (canBeStruck) return undefined;
-  return 'the command neither writes records nor commits offsets, so that no event can strike it';
+  return `the command neither writes records nor commits offsets, so that no event can strike it${flushHint}`;
 }
 
 export function findServiceRunProblem(run: RunResult): string | undefined {

@@ -6,7 +6,8 @@ import { COMMIT_APIS, OFFSET_COMMIT_APIS } from './requests.ts';
 import type { BaselineStats, RunResult } from './run.ts';
 import { verifySecondInstanceSharedWork, startSecondInstance } from './second-instance.ts';
 import type { InputRecord } from './setup.ts';
-import type { StrikePoint } from './strike.ts';
+import { restartWithStaleSessions, stopBrokerForOutage } from './stale-sessions.ts';
+import type { Strike, StrikePoint } from './strike.ts';
 import type { ApplicationTrialRun } from './trial.ts';
 
 /** A commit that comes before its write gets through in this time. */
@@ -41,6 +42,20 @@ export interface StrikeContext {
   release(): void;
 }
 
+/** The strike of an event that lasts as long as it does in production. */
+interface EventOutage {
+  /** Takes the place of the event's description. */
+  describe(durationText: string): string;
+  /** The best places for it, in this order. Otherwise, it is the last strike. */
+  readonly preferredPoints?: readonly StrikePoint[];
+  /** Whether the fault also hits each later request of its API for the same topics. */
+  readonly repeatsFault?: true;
+  /** Whether the application may give up on a write, and put its record among the dead letters. */
+  readonly failsWrites?: true;
+  /** Runs in place of `onStrike`. */
+  run(context: StrikeContext): Promise<unknown>;
+}
+
 export interface ProofEvent {
   readonly name: string;
   /** What happens, for people. */
@@ -73,6 +88,7 @@ export interface ProofEvent {
   ): Promise<unknown>;
   /** Runs at each strike. */
   onStrike?(context: StrikeContext): Promise<unknown>;
+  readonly outage?: EventOutage;
   /** Runs after a strike, when the application has caught up. Returns the records that follow. */
   onCaughtUp?(context: StrikeContext): Promise<readonly InputRecord[]>;
   /** Whether the application has to report the event, so that tests may fail. */
@@ -90,6 +106,23 @@ export interface ProofEvent {
    * error.
    */
   readonly forbidsApplicationErrorExit?: true;
+}
+
+export async function carryOutStrike(
+  event: ProofEvent,
+  { isOutage }: Strike,
+  context: StrikeContext,
+): Promise<void> {
+  if (isOutage !== true || event.outage === undefined) {
+    await event.onStrike?.(context);
+    return;
+  }
+
+  await event.outage.run(context);
+
+  const { repeatingFaults, traffic } = context.trial;
+  for (const fault of repeatingFaults) fault.remove();
+  traffic.markActivity();
 }
 
 const verifyRequestHit: ProofEvent['verifyEventOccurred'] = ({ strikeHits }) =>
@@ -154,15 +187,17 @@ const AFTER_FETCH_POINT: StrikePoint = {
  */
 const HELD_WRITE_POINT: StrikePoint = { ...DURING_WRITE_POINT, fallback: AFTER_FETCH_POINT };
 
-const listAllStrikePoints = (sinkFallback: StrikePoint): readonly StrikePoint[] => [
+const AFTER_WRITE_POINT: StrikePoint = {
+  ...DURING_WRITE_POINT,
+  isAfterBrokerStoresRequest: true,
+  description: 'right after the broker had stored a write',
+  fallback: AFTER_COMMIT_POINT,
+};
+
+const listAllStrikePoints = (afterWritePoint: StrikePoint): readonly StrikePoint[] => [
   HELD_WRITE_POINT,
   DURING_COMMIT_POINT,
-  {
-    ...DURING_WRITE_POINT,
-    isAfterBrokerStoresRequest: true,
-    description: 'right after the broker had stored a write',
-    fallback: sinkFallback,
-  },
+  afterWritePoint,
   AFTER_COMMIT_POINT,
   BETWEEN_REQUESTS_POINT,
 ];
@@ -177,17 +212,26 @@ export const PROOF_EVENTS: readonly ProofEvent[] = [
     description: 'the process ended, and was started again',
     verifyEventOccurred: (run) => verifySignalReceived('SIGKILL', run),
     defaultStrikeCount: 8,
-    strikePoints: listAllStrikePoints(AFTER_COMMIT_POINT),
+    strikePoints: listAllStrikePoints(AFTER_WRITE_POINT),
     stopSignal: 'SIGKILL',
     strikesEachTopic: true,
     onStrike: (context) => restartProcess(context, 'SIGKILL'),
+    outage: {
+      describe: () => 'the process ended, and was started again before its session had expired',
+      // A transaction is open at these places.
+      preferredPoints: [AFTER_COMMIT_POINT, AFTER_WRITE_POINT],
+      async run(context) {
+        await stopProcess(context, 'SIGKILL');
+        await context.trial.outage.during(() => restartWithStaleSessions(context.trial));
+      },
+    },
   },
   {
     name: 'deployed',
     description: 'the process got SIGTERM, and was started again',
     verifyEventOccurred: (run) => verifySignalReceived('SIGTERM', run),
     defaultStrikeCount: 5,
-    strikePoints: listAllStrikePoints(AFTER_FETCH_POINT),
+    strikePoints: listAllStrikePoints({ ...AFTER_WRITE_POINT, fallback: AFTER_FETCH_POINT }),
     stopSignal: 'SIGTERM',
     onStrike: (context) => restartProcess(context, 'SIGTERM'),
   },
@@ -280,6 +324,14 @@ export const PROOF_EVENTS: readonly ProofEvent[] = [
     strikePoints: createWriteStrikePoints((point) => point.error('TOPIC_AUTHORIZATION_FAILED')),
     requiresAppToReportError: true,
     strikesEachTopic: true,
+    outage: {
+      describe: (durationText) =>
+        `the broker refused the writes to a topic with TOPIC_AUTHORIZATION_FAILED for ${durationText}`,
+      repeatsFault: true,
+      failsWrites: true,
+      run: ({ trial }) =>
+        trial.outage.during(() => trial.outage.wait(trial.setup.outageMs, () => trial.hasJobEnded)),
+    },
   },
   {
     name: 'more-partitions',
@@ -309,7 +361,7 @@ export const PROOF_EVENTS: readonly ProofEvent[] = [
   },
   {
     name: 'broker-restarts',
-    description: 'the connection of a write broke, and the broker was away for half a second',
+    description: 'the connection of a write broke, and the broker was away for a while',
     verifyEventOccurred: ({ observations }) =>
       observations.brokerRestarts > 0 || 'the broker has not restarted',
     defaultStrikeCount: 2,
@@ -317,6 +369,13 @@ export const PROOF_EVENTS: readonly ProofEvent[] = [
       { apis: ['Produce', ...COMMIT_APIS], configureFault: (point) => point.disconnect() },
     ],
     onStrike: ({ trial }) => trial.restartBroker(BROKER_DOWNTIME_MS),
+    outage: {
+      describe: (durationText) => `a connection broke, and the broker was away for ${durationText}`,
+      // Otherwise, a quick retry could finish the work before the broker has stopped.
+      repeatsFault: true,
+      failsWrites: true,
+      run: ({ trial }) => trial.outage.during(() => stopBrokerForOutage(trial)),
+    },
   },
   {
     name: 'second-instance',
@@ -344,23 +403,23 @@ export const PROOF_EVENTS: readonly ProofEvent[] = [
   },
   {
     name: 'rough-weather',
-    description: 'leaders and coordinators moved, and answers were late or lost',
+    description: 'single requests got retriable errors, and answers were late or lost',
     verifyEventOccurred: verifyRequestHit,
     defaultStrikeCount: 5,
     strikePoints: [
       {
         apis: ['Produce'],
-        description: 'when a leader moved during a write',
+        description: 'when a write got NOT_LEADER_OR_FOLLOWER',
         configureFault: (point) => point.error('NOT_LEADER_OR_FOLLOWER'),
       },
       {
         apis: OFFSET_COMMIT_APIS,
-        description: 'when the coordinator moved during a commit',
+        description: 'when a commit got NOT_COORDINATOR',
         configureFault: (point) => point.error('NOT_COORDINATOR'),
       },
       {
         apis: ['Produce'],
-        description: 'when a disk failed during a write',
+        description: 'when a write got KAFKA_STORAGE_ERROR',
         configureFault: (point) => point.error('KAFKA_STORAGE_ERROR'),
       },
       {
@@ -485,7 +544,12 @@ export function listReachableStrikePoints(
 }
 
 /** Ends the process, and starts another one. */
-async function restartProcess(
+async function restartProcess(context: StrikeContext, signal: NodeJS.Signals): Promise<void> {
+  await stopProcess(context, signal);
+  await context.trial.restartApplication();
+}
+
+async function stopProcess(
   { trial, baselineStats, strikePoint, release }: StrikeContext,
   signal: NodeJS.Signals,
 ): Promise<void> {
@@ -507,5 +571,4 @@ async function restartProcess(
   // The broker may not have noticed yet that the connection is closed.
   // `drop` closes the connections of the requests that a fault holds.
   for (const fault of trial.broker.faults.list()) fault.drop();
-  await trial.restartApplication();
 }

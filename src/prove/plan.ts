@@ -28,11 +28,34 @@ export interface StrikePlan {
   readonly strikes: readonly Strike[];
 }
 
+/** One strike is the event's outage, except in tests, which have time limits. */
+export function buildStrikePlans(
+  event: ProofEvent,
+  baselineStats: BaselineStats,
+  setup: ProofSetup,
+): StrikePlan[] {
+  const plans = buildShortStrikePlans(event, baselineStats, setup);
+  if (event.outage === undefined || setup.outageMs === 0 || baselineStats.kind === 'tests') {
+    return plans;
+  }
+
+  const allStrikes = plans.flatMap(({ strikes }) => strikes);
+  const [outageStrike = allStrikes.at(-1)] = (event.outage.preferredPoints ?? []).flatMap((point) =>
+    allStrikes.filter(({ strikePoint }) => strikePoint === point),
+  );
+  return plans.map(({ strikes }) => ({
+    event,
+    strikes: strikes.map((strike) =>
+      strike === outageStrike ? { ...strike, isOutage: true } : strike,
+    ),
+  }));
+}
+
 /**
  * Tests and `--at` get one strike for each place, and a new run after a strike that ends the
  * process.
  */
-export function buildStrikePlans(
+function buildShortStrikePlans(
   event: ProofEvent,
   baselineStats: BaselineStats,
   { seed, strikeAtFraction, strikeCount, input }: ProofSetup,
@@ -154,8 +177,8 @@ export const countStrikesOnWrites = (
  */
 export function installStrikeFault(
   trial: ApplicationTrialRun,
-  { stopSignal }: ProofEvent,
-  { strikePoint, topic, startWorkFraction, endWorkFraction, randomFraction }: Strike,
+  { stopSignal, outage }: ProofEvent,
+  { strikePoint, topic, startWorkFraction, endWorkFraction, randomFraction, isOutage }: Strike,
   baselineStats: BaselineStats,
   skippedFraction = 0,
 ): Fault | undefined {
@@ -188,6 +211,18 @@ export function installStrikeFault(
   // Work that a commit has overtaken may be done a few milliseconds later.
   if (stopSignal !== undefined && strikePoint.isAfterBrokerStoresRequest === true) {
     fault.onHit(() => void trial.kill(stopSignal));
+  }
+
+  // The retry may come before the run notices the hit.
+  if (isOutage === true && outage?.repeatsFault === true) {
+    fault.onHit(({ partitions }) => {
+      for (const hitTopic of new Set(partitions.map((partition) => partition.topic))) {
+        const topicPoint = broker.faults.on(api, { topic: hitTopic });
+        trial.repeatingFaults.push(
+          strikePoint.configureFault(topicPoint, baselineStats.usesAcksAll).everyTime(),
+        );
+      }
+    });
   }
 
   return fault;

@@ -7,6 +7,7 @@
  * - It has failed if it took place, and if a control run without the event is clean.
  */
 import type { FaultHit } from '../lab/faults/fault.ts';
+import { formatDuration } from '../basics/duration.ts';
 import { formatCountWithNoun } from '../basics/plural.ts';
 import { getErrorMessage } from '../basics/thrown.ts';
 import { type Baseline, runApplicationOnce } from './baseline.ts';
@@ -26,7 +27,7 @@ import type { RunResult } from './run.ts';
 import { extractFailureLines } from './test-output.ts';
 import type { ProofSetup } from './setup.ts';
 import { matchesNormalizedName } from './topic-names.ts';
-import { explainMistimedStrikes, type Strike, type StrikeHit } from './strike.ts';
+import { explainMistimedStrikes, includesOutage, type Strike, type StrikeHit } from './strike.ts';
 import {
   formatDefectCounts,
   judgeRun,
@@ -145,8 +146,18 @@ async function runStrikePlans(
     attempts.push(await runAndJudge(setup, plan, baseline));
   };
 
-  for (const plan of buildStrikePlans(event, stats, setup)) await runAttempt(plan);
+  const plans = buildStrikePlans(event, stats, setup);
+  for (const plan of plans) await runAttempt(plan);
   const plannedStrikeCount = sumOverRuns(attempts, (run) => run.attemptedStrikeCount);
+
+  const outageStrikes = plans.flatMap(({ strikes }) =>
+    strikes.filter(({ isOutage }) => isOutage === true),
+  );
+  const isOutageMissing = (): boolean =>
+    outageStrikes.length > 0 && !attempts.some(({ run }) => includesOutage(run.strikeHits));
+  if (isOutageMissing()) {
+    await runAttempt({ event, strikes: outageStrikes.map(moveToFirstRequest) });
+  }
 
   const strikesEachTopic =
     event.strikesEachTopic === true || (stats.kind === 'tests' && plannedStrikeCount > 0);
@@ -159,7 +170,7 @@ async function runStrikePlans(
   const reportedAttempt = hasFailed(worstAttempt)
     ? await confirmFailure(setup, worstAttempt, baseline)
     : worstAttempt;
-  const outcome = buildOutcome(event, reportedAttempt, attempts);
+  const outcome = buildOutcome(event, reportedAttempt, attempts, setup);
   if (outcome.verdict === 'failed' || outcome.verdict === 'not-judged') return outcome;
 
   // Clean runs prove little if most strikes have missed. But a command without input may do all its
@@ -169,6 +180,11 @@ async function runStrikePlans(
     stats.kind === 'service' ? plannedStrikeCount / 2 : Math.min(plannedStrikeCount, 1);
   if (strikes.hit < minHitCount) {
     const note = `only ${strikes.hit} of ${formatCountWithNoun(strikes.tried, 'strike')} hit. Give it more work, or pass --without`;
+    return { ...outcome, verdict: 'not-judged', note };
+  }
+
+  if (isOutageMissing()) {
+    const note = 'the strike with the outage never hit. Give it more work, or pass --outage 0';
     return { ...outcome, verdict: 'not-judged', note };
   }
 
@@ -204,16 +220,19 @@ function buildOutcome(
   event: ProofEvent,
   { run, judgement }: Attempt,
   attempts: readonly Attempt[],
+  { outageMs }: ProofSetup,
 ): Omit<EventOutcome, 'event' | 'durationMs'> {
   const lastHit = run.strikeHits.at(-1);
   const hasDamage = judgement.verdict === 'failed' || judgement.verdict === 'twice';
   const strikePointText =
     run.strikeHits.length === 1 ? lastHit?.strike.strikePoint.description : undefined;
   const strikeSuffix = strikePointText === undefined ? '' : `; this strike hit ${strikePointText}`;
+  const outage = lastHit?.strike.isOutage === true ? event.outage : undefined;
+  const description = outage?.describe(formatDuration(outageMs)) ?? event.description;
 
   return {
     ...judgement,
-    about: `${event.description}${strikeSuffix}`,
+    about: `${description}${strikeSuffix}`,
     strikes: {
       tried: sumOverRuns(attempts, ({ attemptedStrikeCount }) => attemptedStrikeCount),
       hit: sumOverRuns(attempts, ({ strikeHits }) => strikeHits.length),
@@ -376,12 +395,14 @@ async function runAndJudge(
   }
 
   // The command sent fewer, larger requests than before. Its first one is certain to come.
-  // The fractions place a strike: where its share of the work starts, and where within that share.
-  const earliestStrikes = strikes.map(
-    (strike): Strike => ({ ...strike, startWorkFraction: 0, randomFraction: 0 }),
-  );
-  return runAndJudge(setup, { event, strikes: earliestStrikes }, baseline, name);
+  return runAndJudge(setup, { event, strikes: strikes.map(moveToFirstRequest) }, baseline, name);
 }
+
+const moveToFirstRequest = (strike: Strike): Strike => ({
+  ...strike,
+  startWorkFraction: 0,
+  randomFraction: 0,
+});
 
 const withoutVerdict = (judgement: Judgement, note: string): Judgement => ({
   ...judgement,

@@ -16,6 +16,7 @@ import {
 import { CHECK_OUTPUT_PSEUDO_TOPIC } from './rows.ts';
 import type { RunResult } from './run.ts';
 import { findTopicsWrittenAndRead } from './side-topics.ts';
+import { includesOutage } from './strike.ts';
 import { matchesNormalizedName } from './topic-names.ts';
 import type { Judgement } from './verdict.ts';
 import { ACKS_ALL } from '../wire/special-values.ts';
@@ -77,6 +78,9 @@ export function suggestRemedy(event: ProofEvent, judgement: Judgement, run: RunR
     return 'Give each row or request the id of its record, and let the receiver skip ids that it knows.';
   }
   if (isResent) return adviseOnResentWrite(run);
+  if (isOnlyProducer(run)) {
+    return 'Give each record an id that stays the same when it is sent again, and let the readers skip ids that they know.';
+  }
   return hasSent(run, 'TxnOffsetCommit')
     ? 'The application commits offsets in transactions. Probably a result is not in the same transaction as the offset of its input.'
     : 'Write in transactions that include the offsets, or let the readers skip records that they know.';
@@ -140,6 +144,9 @@ export function adviseOnOffByOneCommit({
 const SWITCH_CLIENT_ADVICE =
   'Use a client that supports transactions, or pass --without aborted-input if no producer of the input uses them.';
 
+export const FLUSH_ADVICE =
+  'Flush the producer before the process ends, and exit with an error if a record is left or has failed.';
+
 const STALLED_PROCESS_ADVICE =
   'The process runs, but no longer works. End it if the consumer or the producer fails for good, so that it is started again.';
 
@@ -162,6 +169,11 @@ function adviseOnHalt(
   }
   if (name === 'more-partitions') return adviseOnNewPartition(run);
 
+  const lastHeartbeat = run.requests.findLast(({ api }) => GROUP_MEMBERSHIP_APIS.includes(api));
+  if (lastHeartbeat?.error === 'UNRELEASED_INSTANCE_ID') {
+    return `The new process got UNRELEASED_INSTANCE_ID, because the old one still had its group.instance.id. ${STALLED_PROCESS_ADVICE}`;
+  }
+
   const hitRequests = run.strikeHits.flatMap(
     ({ hit }) => findRequestHitByFault(run.requests, hit) ?? [],
   );
@@ -182,16 +194,25 @@ const adviseOnNewPartition = (run: RunResult): string =>
     ? 'Probably the group starts at the end of new partitions: let it start at their beginning (auto.offset.reset=earliest).'
     : SUBSCRIBE_ADVICE;
 
-function adviseOnLostRecords({ name, hasUnreadableRecord }: ProofEvent, run: RunResult): string {
+function adviseProducerOnLostRecords({ stopSignal }: ProofEvent, run: RunResult): string {
+  const markAdvice = 'Mark a record as sent only after the broker has acknowledged it.';
+  if (stopSignal === 'SIGTERM') return `${markAdvice} Flush the producer at SIGTERM.`;
+  if (stopSignal !== undefined || run.exitCodes.some((exitCode) => exitCode !== 0)) {
+    return markAdvice;
+  }
+
+  return run.exitCodes.length > 0
+    ? `The command succeeded, although records were not written. ${FLUSH_ADVICE}`
+    : `Probably the error of a write was ignored, or its retries ran out. ${markAdvice}`;
+}
+
+function adviseOnLostRecords(event: ProofEvent, run: RunResult): string {
+  const { name, hasUnreadableRecord, outage } = event;
   const hasProcessEnded = name === 'killed' || name === 'deployed' || run.exitCodes.length > 0;
   const hasCommits = run.requests.some(({ api }) => COMMIT_APIS.includes(api));
-  const hasFetches = hasSent(run, 'Fetch') || hasSent(run, 'ShareFetch');
-  const isProducer = !hasFetches && !hasCommits && !hasMembers(run);
 
   if (name === 'leader-dies' && hasWriteWithoutAcksAll(run)) return 'Produce with acks=all.';
-  if (isProducer && hasProcessEnded) {
-    return 'Mark a record as sent only after the broker has acknowledged it.';
-  }
+  if (isOnlyProducer(run)) return adviseProducerOnLostRecords(event, run);
 
   if (name === 'more-partitions' && !hasProcessEnded) return adviseOnNewPartition(run);
   if (hasUnreadableRecord === true && !hasProcessEnded) {
@@ -210,6 +231,12 @@ function adviseOnLostRecords({ name, hasUnreadableRecord }: ProofEvent, run: Run
 
   if (name === 'second-instance' || name === 'session-ends') {
     return 'Probably records in memory were dropped when their partition was revoked. Write them before the commit.';
+  }
+  if (outage?.failsWrites === true && includesOutage(run.strikeHits)) {
+    return (
+      'Probably a record was skipped after an error, or when its retries ran out, as many error handlers do by default. ' +
+      'Retry until the write succeeds, end the process before the commit, or write the record to a dead-letter topic.'
+    );
   }
   return 'Handle the errors of each write before the commit: probably one was ignored, or came too late.';
 }
@@ -240,6 +267,10 @@ function adviseOnWrongRecords(
     return 'Remember the ids of processed records, and skip those that come again. If producers never repeat a record, pass --without record-twice.';
   }
 
+  if (isOnlyProducer(run)) {
+    return 'Probably a record was built anew when it was sent again, or state in memory was lost. Store each record before you send it.';
+  }
+
   const keepsStateInTopic = [...findTopicsWrittenAndRead(run)].some((readBackTopic) =>
     run.compactedTopics.has(readBackTopic),
   );
@@ -252,6 +283,13 @@ function adviseOnWrongRecords(
     'Store results and offsets together, or skip records that were processed before.'
   );
 }
+
+/** Advice on commits and offsets would not fit such an application. */
+const isOnlyProducer = (run: RunResult): boolean =>
+  run.isProducer === true ||
+  (run.inputPartitionCountByTopic.size === 0 &&
+    !hasMembers(run) &&
+    !['Fetch', ...COMMIT_APIS].some((api) => hasSent(run, api)));
 
 const hasSent = ({ requests }: RunResult, apiName: string): boolean =>
   requests.some(({ api }) => api === apiName);

@@ -4,7 +4,7 @@
  */
 import type { Fault } from '../lab/faults.ts';
 import { CommitTimer } from './commit-timer.ts';
-import { listReachableStrikePoints } from './events.ts';
+import { carryOutStrike, listReachableStrikePoints } from './events.ts';
 import { type InputBatch, setShareGroupToEarliest } from './input.ts';
 import { sumLag } from './lag.ts';
 import { installStrikeFault, type StrikePlan } from './plan.ts';
@@ -75,8 +75,11 @@ export async function runService(
       );
     }
 
+    const launchedMs = clock.monotonic();
     trial.start();
     await waitUntilReadingInput(trial, setup);
+    trial.startupMs = clock.monotonic() - launchedMs;
+
     for (const groupId of listShareGroupIds(trial.traffic.requests)) {
       await setShareGroupToEarliest(groupId, trial.kafka);
     }
@@ -157,12 +160,15 @@ async function produceInputWithStrikes(
   };
 
   const timer = new CommitTimer(trial, clock, baselineStats.commitIntervalMs);
-  const startedMs = clock.monotonic();
+  let budgetEndMs = clock.monotonic() + STRIKE_TIME_BUDGET_FACTOR * stuckTimeoutMs;
   for (const [index, strike] of strikes.entries()) {
     const isOverTimeBudget =
       setup.strikeCount === undefined &&
-      clock.monotonic() - startedMs > STRIKE_TIME_BUDGET_FACTOR * stuckTimeoutMs;
-    if (isOverTimeBudget && index >= listReachableStrikePoints(event, baselineStats).length) break;
+      strike.isOutage !== true &&
+      clock.monotonic() > budgetEndMs;
+    if (isOverTimeBudget && index >= listReachableStrikePoints(event, baselineStats).length) {
+      continue;
+    }
 
     if (event.onBeforeInput === undefined) {
       await trial.produceInput(takeUpTo(strike.startWorkFraction));
@@ -226,7 +232,9 @@ async function produceInputWithStrikes(
       });
     }
 
-    if (isHit) await event.onStrike?.(strikeContext);
+    const hitMs = clock.monotonic();
+    if (isHit) await carryOutStrike(event, strike, strikeContext);
+    if (strike.isOutage === true) budgetEndMs += clock.monotonic() - hitMs;
     fault?.remove();
     if (!isHit || event.onCaughtUp === undefined) continue;
 

@@ -90,6 +90,8 @@ export interface ProofSetup {
   readonly strikeCount: number | undefined;
   /** The place of a single strike, as a share of the work. */
   readonly strikeAtFraction: number | undefined;
+  /** The length of an outage. With 0, all strikes are short. */
+  readonly outageMs: number;
   /** A service without writes and commits for this time is done, if it has read everything. */
   readonly settleTimeMs: number;
   /**

@@ -32,6 +32,8 @@ export interface Strike {
   readonly endWorkFraction: number;
   /** From 0 to 1. Selects the request or the time within the portion. */
   readonly randomFraction: number;
+  /** Whether it lasts, as the `outage` of its event describes. */
+  readonly isOutage?: boolean;
 }
 
 /** A strike that has hit its place. */
@@ -43,6 +45,9 @@ export interface StrikeHit {
   /** Why it has not come at the planned moment of the work, and what to do. */
   readonly mistimingReason?: string | undefined;
 }
+
+export const includesOutage = (strikeHits: readonly StrikeHit[]): boolean =>
+  strikeHits.some(({ strike }) => strike.isOutage === true);
 
 /**
  * Says why these strikes cannot show that an event is survived: all those at one place were

@@ -20,6 +20,20 @@ const MAX_EXCERPT_LINES = 12;
 /** A line of a stack trace in JavaScript or Java. Long traces would displace the error itself. */
 const STACK_FRAME_PATTERN = /^\s+at /;
 
+/** TOPIC_AUTHORIZATION_FAILED by its name, its exception or its message. */
+const REFUSED_WRITE_PATTERN =
+  /topic[ _]?authorization[ _]?(?:failed|exception|error)|not authorized to access (?:this )?topic/i;
+
+/** An entry of a log has a time of day or a level. Maven reports failed tests after `[ERROR]`. */
+const LOG_ENTRY_PATTERN =
+  /\d\d:\d\d:\d\d|\blevel"?[:=]|^%\d\||(?<!^\[)\b(?:ERROR|WARN|WARNING|INFO|DEBUG)\b/;
+
+/** Logs do not count: clients log the error even if the application ignores it. */
+export const reportsRefusedWrite = (output: string): boolean =>
+  output
+    .split('\n')
+    .some((line) => REFUSED_WRITE_PATTERN.test(line) && !LOG_ENTRY_PATTERN.test(line));
+
 /** Returns the output from the first failed test on. */
 function findFirstFailedTest(
   output: string,

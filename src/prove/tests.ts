@@ -2,6 +2,7 @@
  * Runs a command without input while an event strikes: tests, or a producer, which may run for
  * ever.
  */
+import { carryOutStrike } from './events.ts';
 import { installStrikeFault, type StrikePlan } from './plan.ts';
 import { GROUP_MEMBERSHIP_APIS } from './requests.ts';
 import { ResultsMonitor } from './results.ts';
@@ -130,7 +131,7 @@ function installStrikes(
 
       pendingFaultByStrike.delete(strike);
       trial.strikeHits.push({ strike, timeMs: clock.now(), hit });
-      await event.onStrike?.({
+      await carryOutStrike(event, strike, {
         trial,
         baselineStats,
         strikePoint: strike.strikePoint,
@@ -199,6 +200,7 @@ function detectTestRunEnd(
 ): EndReason | undefined {
   const idleMs = trial.traffic.getIdleMs();
   if (elapsedMs < OVERDUE_DURATION_FACTOR * baselineStats.durationMs) return undefined;
+  if (trial.outage.isRecovering) return undefined;
   if (idleMs > setup.stuckTimeoutMs) return 'stuck';
 
   const hangsAfterFailure =
@@ -229,14 +231,14 @@ async function detectRelayEnd(
 
   // Missing records may still come: a relay may wait until the locks of the process before it have
   // expired.
-  if (idleMs > stuckTimeoutMs) {
+  if (idleMs > stuckTimeoutMs && !trial.outage.isRecovering) {
     if (traffic.requests.length === 0) {
       throw new Error(`the application has not connected within ${formatWholeSeconds(elapsedMs)}`);
     }
     return 'done';
   }
 
-  if (elapsedMs > (RUN_TIMEOUT_FACTOR + 1) * stuckTimeoutMs) {
+  if (elapsedMs > (RUN_TIMEOUT_FACTOR + 1) * Math.max(stuckTimeoutMs, setup.outageMs)) {
     throw createStillWritingError(elapsedMs);
   }
 

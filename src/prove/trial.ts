@@ -13,12 +13,14 @@ import { fetchTopics } from '../client/metadata.ts';
 import { toPartitionKey } from '../client/partition-offsets.ts';
 import { Refusal } from '../wire/refusal.ts';
 import type { Broker } from '../library/broker.ts';
+import type { Fault } from '../lab/faults.ts';
 import type { Laboratory } from '../lab/laboratory.ts';
 import type { OutputRecord } from './comparison.ts';
 import { type Backlog, measureBacklog } from './backlog.ts';
 import { type InputBatch, buildInputBatches, produceAbortedTransaction } from './input.ts';
 import { type ConsumerLag, measureLag, type GroupSubscription } from './lag.ts';
 import { createEmptyObservations, type SecondInstanceState } from './observed.ts';
+import { Outage } from './outage.ts';
 import { toOutputRecord } from './outputs.ts';
 import type { InputRecord, LaunchedProcess, CheckCommandOutput, ProofSetup } from './setup.ts';
 import type { StrikeHit } from './strike.ts';
@@ -31,6 +33,8 @@ import { formatPartitionName, SCHEMAS_TOPIC } from '../wire/topic-name.ts';
 
 const MAX_RESTARTS = 3;
 const RESTART_DELAY_MS = 300;
+/** A start that takes this many times longer than the first one is late. */
+const OVERDUE_STARTUP_FACTOR = 2;
 /**
  * Time to react to SIGTERM, which a container needs to hear. The data of the run is not needed any
  * more.
@@ -54,6 +58,7 @@ export interface ProcessExit {
   readonly exitCode: number;
   /** The last lines that the application had printed by then. */
   readonly outputTail: string;
+  readonly isDuringOutage?: boolean;
 }
 
 const toRecordId = (partitionLabel: string, offset: number): string =>
@@ -68,6 +73,14 @@ export class ApplicationTrialRun {
   readonly broker: Broker;
   readonly #laboratory: Laboratory;
   readonly traffic: TrafficMonitor;
+  readonly outage: Outage;
+  /** The faults that hit each request until the outage ends. */
+  readonly repeatingFaults: Fault[] = [];
+  /** The time that a service took until it first read its input. */
+  startupMs = 0;
+  /** When the present process was started, if that was during an outage. */
+  #startedInOutageAtMs: number | undefined;
+  #replacedSessionExpiry: (() => void | Promise<void>) | undefined;
   /** When the application ended by itself. */
   readonly exits: ProcessExit[] = [];
   readonly #inputRecordIds = new Set<string>();
@@ -106,6 +119,7 @@ export class ApplicationTrialRun {
     this.broker = broker;
     this.#laboratory = laboratory;
     this.traffic = traffic;
+    this.outage = new Outage(setup);
     this.isExpectedToExit = setup.input.length === 0;
   }
 
@@ -146,6 +160,11 @@ export class ApplicationTrialRun {
     return this.setup.input.some((record) => record.topic === topic);
   }
 
+  /** A job is started again only after an outage, which therefore need not go on. */
+  get hasJobEnded(): boolean {
+    return this.isExpectedToExit && !this.isRunning;
+  }
+
   get isRunning(): boolean {
     return this.#program !== undefined;
   }
@@ -161,16 +180,29 @@ export class ApplicationTrialRun {
     return [...fetchedPartitions].some((label) => this.isInputTopic(stripPartitionIndex(label)));
   }
 
+  /**
+   * Whether the present process still has time to begin reading. One that met an outage at its
+   * start may have given up for good.
+   */
+  get isStarting(): boolean {
+    if (this.isReadingInput) return false;
+    if (!this.isRunning || this.#startedInOutageAtMs === undefined) return true;
+
+    const elapsedMs = this.setup.clock.monotonic() - this.#startedInOutageAtMs;
+    return this.outage.isRecovering || elapsedMs < OVERDUE_STARTUP_FACTOR * this.startupMs;
+  }
+
   get hasWrittenSinceInput(): boolean {
     return this.traffic.writeCount > this.#writesBeforeInput;
   }
 
   /**
    * Whether the application has ended so often that it is not started again. A correct one may end
-   * at each strike.
+   * at each strike, and any number of times during an outage.
    */
   get hasExhaustedRestarts(): boolean {
-    return this.exits.length >= MAX_RESTARTS + Math.max(1, this.strikeHits.length);
+    const countedExits = this.exits.filter(({ isDuringOutage }) => isDuringOutage !== true);
+    return countedExits.length >= MAX_RESTARTS + Math.max(1, this.strikeHits.length);
   }
 
   /** Returns the partitions of these topics that the application has not read since it started. */
@@ -227,6 +259,7 @@ export class ApplicationTrialRun {
   start(): void {
     const program = this.setup.launch(this.broker, this.#folder);
     this.#program = program;
+    this.#startedInOutageAtMs = this.outage.isActive ? this.setup.clock.monotonic() : undefined;
     this.traffic.onRestart();
 
     this.#exitPromise = program.exitCodePromise
@@ -242,10 +275,15 @@ export class ApplicationTrialRun {
 
     this.#program = undefined;
     this.captureRaceConditions();
-    this.exits.push({ exitCode, outputTail: this.outputTail });
+    this.exits.push({
+      exitCode,
+      outputTail: this.outputTail,
+      isDuringOutage: this.outage.isActive,
+    });
 
     if (this.isExpectedToExit || this.hasExhaustedRestarts) return;
     await sleep(this.setup.clock, RESTART_DELAY_MS);
+    if (this.outage.isActive) await this.outage.backOffRestart();
     await this.restartApplication();
   }
 
@@ -260,9 +298,16 @@ export class ApplicationTrialRun {
   restartApplication(): Promise<void> {
     return this.#runExclusively(async () => {
       if (this.#isClosed || this.#program !== undefined) return;
-      await this.#expireSessionsAndTransactions();
+      if (this.#replacedSessionExpiry === undefined) await this.#expireSessionsAndTransactions();
+      else await this.#replacedSessionExpiry();
       if (!this.#isClosed) this.start();
     });
+  }
+
+  /** Later restarts call `onRestart`, if given, and leave the old sessions and transactions. */
+  async replaceSessionExpiry(onRestart: (() => void | Promise<void>) | undefined): Promise<void> {
+    this.#replacedSessionExpiry = onRestart;
+    await this.#lastChange;
   }
 
   restartBroker(pauseMs: number): Promise<void> {
@@ -323,7 +368,7 @@ export class ApplicationTrialRun {
   /** The members of all groups. */
   async listGroupMembers(): Promise<readonly GroupMemberDescription[]> {
     const { kafka } = this;
-    const groups = await this.#retryWhileRefused(async () =>
+    const groups = await this.retryWhileRefused(async () =>
       describeGroups(await listGroups(kafka), kafka, kafka.sendToAnyBroker),
     );
     return groups.flatMap(({ members }) => members);
@@ -383,7 +428,7 @@ export class ApplicationTrialRun {
 
   async produceAbortedInput(records: readonly InputRecord[]): Promise<void> {
     await produceAbortedTransaction(await this.#buildBatches(records), this.kafka, (step) =>
-      this.#retryWhileRefused(step),
+      this.retryWhileRefused(step),
     );
     this.observations.abortedRecords += records.length;
   }
@@ -394,11 +439,11 @@ export class ApplicationTrialRun {
   }
 
   measureLag(): Promise<ConsumerLag> {
-    return this.#retryWhileRefused(() => measureLag(this.#inputTopics, this.kafka));
+    return this.retryWhileRefused(() => measureLag(this.#inputTopics, this.kafka));
   }
 
   measureBacklog(): Promise<Backlog> {
-    return this.#retryWhileRefused(async () => {
+    return this.retryWhileRefused(async () => {
       const backlog = await measureBacklog(this.#inputTopics, this.broker, this.kafka);
       if (backlog.uncommittedSubscriptions.every(({ topic }) => this.isInputTopic(topic))) {
         return backlog;
@@ -416,7 +461,7 @@ export class ApplicationTrialRun {
   }
 
   /** The broker refuses questions about a group or a topic while it creates or loads them. */
-  async #retryWhileRefused<T>(operation: () => Promise<T>): Promise<T> {
+  async retryWhileRefused<T>(operation: () => Promise<T>): Promise<T> {
     for (let tries = 1; ; tries++) {
       try {
         return await operation();

@@ -21,7 +21,13 @@ import { explainUncomparedValues } from './nothing-compared.ts';
 import { formatRecordIfCheckCommandRow, CHECK_OUTPUT_PSEUDO_TOPIC } from './rows.ts';
 import type { RunResult } from './run.ts';
 import { findIntermediateTopics, hasDeadLetterRetryOrErrorName } from './side-topics.ts';
-import { haveTestsPassed, hasTestResults, describeCommandFailure } from './test-output.ts';
+import { includesOutage } from './strike.ts';
+import {
+  reportsRefusedWrite,
+  haveTestsPassed,
+  hasTestResults,
+  describeCommandFailure,
+} from './test-output.ts';
 import { mergeFieldPaths } from './varying.ts';
 
 /**
@@ -91,7 +97,12 @@ export function judgeRun(run: RunResult, event: ProofEvent, expected: ExpectedRe
 
   // A strike is one injection of the event.
   const strikeCount = run.strikeHits.length;
-  let defects = findDefects(checkedDifference, event, expected, strikeCount, notes);
+  // A write that fails for a whole outage is as final as a refused one.
+  const hasFailedWrites = event.outage?.failsWrites === true && includesOutage(run.strikeHits);
+  const judgedEvent: ProofEvent = hasFailedWrites
+    ? { ...event, requiresAppToReportError: true }
+    : event;
+  let defects = findDefects(checkedDifference, judgedEvent, expected, strikeCount, notes);
   if (event.hasUnreadableRecord === true) {
     defects = withoutIncreasedCounts(defects, expected, strikeCount, notes);
   }
@@ -373,6 +384,16 @@ function judgeTestExit(
     return {
       verdict: 'not-judged',
       note: `${problem}, so that nothing shows whether it noticed the error`,
+    };
+  }
+
+  // Tests also fail if the application drops the error, because they miss the record.
+  if (!reportsRefusedWrite(outputTail)) {
+    return {
+      verdict: 'not-judged',
+      note:
+        `${problem}, but not with TOPIC_AUTHORIZATION_FAILED, so the application may have ignored or only logged the error. ` +
+        'Let the test fail with the error of the write, or prove the application itself in place of its tests',
     };
   }
 

@@ -141,7 +141,7 @@ function findBlockedReason(
   trial: ApplicationTrialRun,
   { isRebalancing }: Backlog,
 ): string | undefined {
-  if (!trial.isReadingInput) return 'the application has been started again, and does not read yet';
+  if (trial.isStarting) return 'the application has been started again, and does not read yet';
   return isRebalancing ? 'the group is still rebalancing' : undefined;
 }
 
@@ -180,7 +180,7 @@ export async function waitUntilCaughtUp(
   for await (const status of pollServiceStatus(trial, setup, baselineStats, shouldStop)) {
     const { backlog, idleMs, stalledMs, isDrained, isOnlyCommitPending } = status;
     if (isDrained && idleMs > CAUGHT_UP_IDLE_MS) return true;
-    if (stalledMs > maxStallMs) return !backlog.hasCommittedInput;
+    if (stalledMs > maxStallMs && !trial.outage.isRecovering) return !backlog.hasCommittedInput;
     if (idleMs < minIdleMs || !isOnlyCommitPending) continue;
 
     if (trial.hasWrittenSinceInput && !needsCommit) return true;
@@ -232,6 +232,7 @@ export async function waitUntilServiceFinished(
 
     // Results may still be missing. Without this wait, those that are only late would count as
     // lost.
+    if (trial.outage.isRecovering) continue;
     const inactiveMs = Math.min(idleMs, unchangedForMs + settleTimeMs);
     if (isDrained && unchangedForMs > 0 && inactiveMs >= lateResultsWaitMs) return undefined;
     if (!mayCommit(backlog, baselineStats) && inactiveMs >= waitWithoutCommitsMs) return undefined;

@@ -79,6 +79,11 @@ describe('blumfeld prove', () => {
     expect([...ignoredFields].map(([topic, paths]) => [topic, ...paths])).to.deep.equal([['a.b', 'value.id', 'value.at']]);
   });
 
+  it('takes the length of an outage only with a unit, or as 0', () => {
+    expect(['0', '2m30s'].map((text) => parsed('--outage', text).outageMs)).to.deep.equal([0, 150_000]);
+    for (const text of ['30', 'long']) expect(() => parsed('--outage', text)).to.throw(`--outage ${text} is not valid`);
+  });
+
   it('gives the schema registry the port of --schema-registry', () => {
     expect(parsed('--schema-registry', '18081').broker.schemaRegistry?.port).to.equal(18081);
   });

@@ -48,6 +48,12 @@ describe('A command without any event', () => {
     expect([betweenFor('Produce', 'OffsetCommit'), betweenFor('OffsetCommit')]).to.deep.equal([1, 2]);
   });
 
+  it('is told to flush if it ends without a write, unless it runs tests', () => {
+    expect(reasonFor(0, '')).to.include('Flush the producer');
+    expect(reasonFor(0, '', 'Metadata')).to.include('Flush the producer');
+    expect(reasonFor(0, '2 passing', 'Metadata')).not.to.include('Flush');
+  });
+
   it('has to end', () => {
     expect(reasonFor(undefined, '2 passing', 'Fetch')).to.match(/^the process stays .* a client is probably still open$/);
     expect(reasonFor(undefined, 'ready', 'Fetch')).to.match(/^the command does not end.*--input TOPIC=FILE$/);

@@ -31,7 +31,7 @@ function setupWith(...args: string[]): ProofSetup {
   const machine = { clock: new NodeClock(), files, abortController: new AbortController(), reportProgress: () => undefined };
   const setup = createProofSetup(options, machine, (sources) => Broker.startFrom(sources));
   const number = proofs++;
-  return { ...setup, settleTimeMs: 200, prepareRun: (run) => setup.prepareRun(`${number}-${run}`) };
+  return { ...setup, settleTimeMs: 200, outageMs: 300, prepareRun: (run) => setup.prepareRun(`${number}-${run}`) };
 }
 
 function sink(mistake: string, check = 'cat "$BLUMFELD_RUN_DIR/rows"'): ProofSetup {

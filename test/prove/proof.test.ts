@@ -43,6 +43,7 @@ function setupFor(
     seed: 1,
     strikeCount: undefined,
     strikeAtFraction: 0.5,
+    outageMs: 0,
     settleTimeMs: 100,
     stuckTimeoutMs: 30_000,
     isTestCommand: false,
@@ -104,6 +105,29 @@ describe('Proving an application', () => {
     const { verdict, lost, evidence } = await outcomeOf('refused-write', setupFor(careless, { idempotent: true }));
     expect([verdict, lost.length]).to.deep.equal(['failed', 1]);
     expect(evidence.join('\n')).to.match(/Produce invoices: TOPIC_AUTHORIZATION_FAILED {3}<- here/);
+  });
+
+  it('finds a record that is skipped after three tries, but only with an outage', async () => {
+    const createSetup = (outageMs: number, giveUp?: Handle): ProofSetup => {
+      const handle: Handle = (payload, producer) => {
+        const write = () => bill(payload, producer);
+        return write()
+          .catch(write)
+          .catch(write)
+          .catch(() => giveUp?.(payload, producer));
+      };
+      return { ...setupFor(handle, { idempotent: false }), outageMs };
+    };
+    const writeDeadLetter: Handle = async ({ message: { key, value } }, producer) => {
+      await producer.send({ topic: 'orders-dlq', messages: [{ key, value }] });
+    };
+
+    const setups = [createSetup(1500), createSetup(0), createSetup(1500, writeDeadLetter)];
+    const outcomes = await Promise.all(setups.map((setup) => outcomeOf('refused-write', setup)));
+
+    expect(outcomes.map(({ verdict }) => verdict)).to.deep.equal(['failed', 'survived', 'survived']);
+    expect(outcomes[0]?.about).to.include('for 1s 500ms');
+    expect(outcomes[0]?.remedy).to.include('retries ran out');
   });
 
   it('strikes often, and narrows a failure down to the strike that causes it', async () => {
@@ -386,6 +410,13 @@ describe('Proving an application', () => {
     expect(wrong.evidence[0]).to.include('race "producer-ids": hasty');
   });
 
+  it('does not judge tests that fail without the error of the refused write', async () => {
+    const setup = { ...setupForTests({ idempotent: true }), readOutputTail: () => 'not ok 1 - counts\nexpected 4, got 3' };
+    const { verdict, note } = await outcomeOf('refused-write', setup);
+    expect(verdict).to.equal('not-judged');
+    expect(note).to.include('the test counts failed, but not with TOPIC_AUTHORIZATION_FAILED');
+  });
+
   it('accepts that tests fail when a write is refused', async () => {
     const { verdict, note } = await outcomeOf('refused-write', setupForTests({ idempotent: true }));
     expect([verdict, note]).to.deep.equal(['survived', 'the test writes failed, so the error was noticed']);
@@ -412,8 +443,8 @@ function setupForTests(options: { readonly idempotent: boolean }, others = 0): P
       for (let n = 0; n < others; n++) await careful.send({ topic: 'invoices', messages: [{ key: 'a', value: `invoice ${n}` }] });
       await producer.connect();
       for (const value of ['1', '2', '3', '4']) await producer.send({ topic, messages: [{ key: 'a', value }] });
-    } catch {
-      printed = 'not ok 1 - writes';
+    } catch (error) {
+      printed = `not ok 1 - writes\n${String(error)}`;
       return 1;
     } finally {
       await Promise.all([producer.disconnect(), careful.disconnect()]);

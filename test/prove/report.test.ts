@@ -34,7 +34,8 @@ const LOST: EventOutcome = { ...SURVIVED, verdict: 'failed', lost: [INVOICE] };
 /** The advice for an application that loses a record and sends these requests. */
 function adviceFor(event: string, ...apis: readonly string[]): string {
   const requests = apis.map((api, timeMs) => ({ api, timeMs, correlationId: timeMs, durationMs: 0 }));
-  const run = { requests, strikeHits: [], exitCodes: [], isTest: false } as unknown as RunResult;
+  const inputPartitionCountByTopic = new Map(apis.includes('Fetch') ? [['orders', 1]] : []);
+  const run = { requests, inputPartitionCountByTopic, strikeHits: [], exitCodes: [], isTest: false } as unknown as RunResult;
   return suggestRemedy(PROOF_EVENTS.find(({ name }) => name === event) as ProofEvent, LOST, run);
 }
 
@@ -50,6 +51,16 @@ describe('The report of a proof', () => {
     expect(() => parseAcceptedFailures(`${formatOutcomeJson(LOST, [])}\n{"event":"killed"}`)).to.throw(
       'line 2 is not a line of blumfeld prove --json',
     );
+  });
+
+  it('tells a producer nothing about commits, and a job that has succeeded to flush', () => {
+    for (const { name } of PROOF_EVENTS.filter(({ needsInput, isWorstCase }) => !needsInput && !isWorstCase)) {
+      expect(adviceFor(name, 'Produce'), name).not.to.match(/commit|offset/i);
+    }
+
+    const run = { requests: [], strikeHits: [], exitCodes: [0], isTest: true, isProducer: true } as unknown as RunResult;
+    const event = PROOF_EVENTS.find(({ name }) => name === 'broker-restarts') as ProofEvent;
+    expect(suggestRemedy(event, LOST, run)).to.include('Flush the producer before the process ends');
   });
 
   it('shows the last commit before the event, and the requests around it', () => {
@@ -77,7 +88,7 @@ describe('The report of a proof', () => {
   it('advises applications that commit nothing to use a group, and others to wait for their writes', () => {
     expect(adviceFor('killed', 'Fetch', 'Produce')).to.match(/^Commit offsets in a group/);
     expect(adviceFor('killed', 'Produce', 'OffsetCommit')).to.match(/^Probably a record counted as done/);
-    expect(adviceFor('refused-write', 'Produce')).to.match(/^Handle the errors of each write/);
+    expect(adviceFor('refused-write', 'Fetch', 'Produce')).to.match(/^Handle the errors of each write/);
   });
 
   it('is a JUnit report with text that XML allows', () => {

@@ -1,6 +1,12 @@
 /** The output of test runners, as their current releases print it. */
 import { expect } from 'chai';
-import { extractFailureLines, haveTestsPassed, hasTestResults, describeCommandFailure } from '../../src/prove/test-output.ts';
+import {
+  extractFailureLines,
+  haveTestsPassed,
+  hasTestResults,
+  describeCommandFailure,
+  reportsRefusedWrite,
+} from '../../src/prove/test-output.ts';
 
 const FAILURES: Readonly<Record<string, readonly [printed: string, reason: string]>> = {
   TAP: ['ok 1 - connects\nnot ok 2 - reads an order\n  ---\n  error: 3 is not 4\n', 'the test reads an order failed'],
@@ -54,5 +60,27 @@ describe('The output of test runners', () => {
       'Error: no config',
     ]);
     expect(describeCommandFailure('no config')).to.equal('the command failed');
+  });
+});
+
+describe('The error of a refused write', () => {
+  it('counts in the report of a test', () => {
+    const lines = [
+      '  KafkaJSProtocolError: Not authorized to access topics: [Topic authorization failed]',
+      'E   cimpl.KafkaException: KafkaError{code=TOPIC_AUTHORIZATION_FAILED,val=29}',
+      '[ERROR]   OrdersTest.writes:31 » Execution org.apache.kafka.common.errors.TopicAuthorizationException',
+      '    orders_test.go:31: kafka server: The client is not authorized to access this topic',
+    ];
+    expect(lines.filter(reportsRefusedWrite)).to.deep.equal(lines);
+  });
+
+  it("does not count in a client's log", () => {
+    const lines = [
+      '{"level":"ERROR","logger":"kafkajs","error":"Not authorized to access topics: [Topic authorization failed]"}',
+      '[kafka-producer-network-thread | orders] ERROR Metadata - Topic authorization failed for topics [orders]',
+      '%5|1700000000.123|PARTCNT|rdkafka#producer-1| Broker: Topic authorization failed',
+      '2026/01/02 10:00:00 TOPIC_AUTHORIZATION_FAILED',
+    ];
+    expect(lines.filter(reportsRefusedWrite)).to.deep.equal([]);
   });
 });

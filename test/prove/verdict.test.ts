@@ -29,7 +29,7 @@ const runOf = (parts: Partial<RunResult>): RunResult =>
     inputPartitionCountByTopic: new Map([['orders', 3]]),
     requests: [],
     compactedTopics: new Set(),
-    strikeHits: [{ hit: { api: 'Produce' } }],
+    strikeHits: [{ strike: {}, hit: { api: 'Produce' } }],
     exitCodes: [],
     exitDetails: [],
     hasExhaustedRestarts: false,

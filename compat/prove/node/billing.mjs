@@ -51,7 +51,8 @@ async function insert(order) {
 const unfinished = [];
 
 async function write(sender, topic, key, value) {
-  const sent = sender.send({ topic, acks: has('acks-one') ? 1 : -1, messages: [{ key, value }] });
+  const send = () => sender.send({ topic, acks: has('acks-one') ? 1 : -1, messages: [{ key, value }] });
+  const sent = has('skips-after-retries') ? send().catch(send).catch(send).catch(console.error) : send();
   if (has('not-awaited', 'no-flush')) unfinished.push(sent.catch(console.error));
   else await (has('ignores-errors') ? sent.catch(console.error) : sent);
 }

@@ -24,11 +24,12 @@ def has(*mistakes):
 
 
 servers = {"bootstrap.servers": os.environ["KAFKA_BOOTSTRAP_SERVERS"]}
+static_member = {"group.protocol": "consumer", "group.instance.id": "billing-1"}
 consumer = Consumer(
     {
         **servers,
         "group.id": "billing",
-        "heartbeat.interval.ms": 500,
+        **(static_member if form == "static" else {"heartbeat.interval.ms": 500}),
         "fetch.wait.max.ms": 250,
         "auto.offset.reset": "latest" if has("starts-at-end") else "earliest",
         "isolation.level": "read_uncommitted" if has("reads-uncommitted") else "read_committed",
@@ -202,7 +203,7 @@ def run():
         while (message := consumer.poll(0 if batch else 0.25)) is not None:
             if not message.error():
                 batch.append(message)
-            elif message.error().fatal():
+            elif (message.error().fatal() or message.error().code() == KafkaError._FATAL) and not has("logs-fatal-error"):
                 raise KafkaException(message.error())
             else:
                 print(message.error(), file=sys.stderr)

@@ -1,4 +1,5 @@
 /** Parses the arguments of `blumfeld prove`. */
+import { parseDurationMs } from '../../basics/duration.ts';
 import type { Environment } from '../../basics/environment.ts';
 import { type AcceptedFailures, parseAcceptedFailures } from '../../prove/accepted.ts';
 import { PROOF_EVENTS, type ProofEvent } from '../../prove/events.ts';
@@ -89,6 +90,14 @@ export const PROVE_FLAGS = {
     parse: createIntegerParser(1, 1000),
     defaultDescription: '2 to 8 times',
   }),
+  outage: valueFlag(
+    'DURATION',
+    'the length of [an outage](prove.md#strikes), such as `150s`; with 0, all strikes are short',
+    {
+      parse: parseOutageMs,
+      default: '15s',
+    },
+  ),
   seed: valueFlag('N', 'selects the moments of the strikes', {
     parse: createIntegerParser(0),
     default: '1',
@@ -155,6 +164,7 @@ export interface ProveOptions extends RunOptions {
   readonly isExactlyOnce: boolean | undefined;
   readonly strikeAtFraction: number | undefined;
   readonly strikeCount: number | undefined;
+  readonly outageMs: number;
   readonly seed: number;
   readonly compareModeByTopic: ReadonlyMap<string, ComparisonMode>;
   readonly ignoredFields: FieldPathsByTopic;
@@ -221,6 +231,7 @@ export function parseProveOptions(
       deliveryGuarantee === undefined ? undefined : deliveryGuarantee === 'exactly-once',
     strikeAtFraction,
     strikeCount: values.strikes,
+    outageMs: values.outage,
     seed: values.seed,
     compareModeByTopic: new Map(values.compare.map(parseCompareFlag)),
     ignoredFields: parseIgnoredFields(values.ignore),
@@ -235,6 +246,18 @@ export function parseProveOptions(
     },
     keptRunsDirectory: values.keep,
   };
+}
+
+function parseOutageMs(text: string, flag: string): number {
+  const message = `${flag} ${text} is not valid; use a duration with a unit, such as 30s or 2m30s, or 0`;
+  // Whoever writes 30 hardly means milliseconds.
+  if (Number(text) > 0) throw new Error(message);
+
+  try {
+    return parseDurationMs(text);
+  } catch (cause) {
+    throw new Error(message, { cause });
+  }
 }
 
 function selectEvents(

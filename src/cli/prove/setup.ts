@@ -87,6 +87,7 @@ export function createProofSetup(
     seed,
     strikeCount,
     strikeAtFraction,
+    outageMs: options.outageMs,
     settleTimeMs: SETTLE_TIME_MS,
     stuckTimeoutMs: STUCK_TIMEOUT_MS,
     isTestCommand: command.some((arg) => TEST_COMMAND_PATTERN.test(basename(arg))),
