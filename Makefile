@@ -14,6 +14,7 @@ installed := node_modules/.package-lock.json
 codecs := build/.codecs
 compiled := build/.compiled
 built := build/.built
+command := build/bin/main.cjs
 rooms := src test protocol packaging compat
 sources := $(shell find $(rooms) -type f \( -name '*.ts' -o -name '*.json' -o -path 'src/console/*' \) \
 	-not -path 'src/wire/generated/*' 2> /dev/null)
@@ -42,8 +43,9 @@ endif
 help: ## lists the targets
 	@awk -F ':.*## ' '/^[a-z-]+:.*## / { printf "  make %-11s %s\n", $$1, $$2 }' Makefile
 
-run: $(built) ## runs the broker on localhost:9092 with its data in ./data, after a build if necessary (PORT=, DATA=)
-	@node build/bin/main.cjs start --port $(PORT) --data-dir $(DATA)
+# Once everything is compiled, an incremental build is faster than one of only the shipped code.
+run: $(if $(wildcard $(compiled)),$(built),$(command)) ## runs the broker on localhost:9092 with its data in ./data, after a build if necessary (PORT=, DATA=)
+	@node $(command) start --port $(PORT) --data-dir $(DATA)
 
 test: test-rooms check ## runs `make check`, the tests of the rooms, and kafkajs against a broker
 	@echo 'Left out: commands, prove, hostile input, simulations, memory, more end-to-end tests, packaging and examples' \
@@ -107,8 +109,9 @@ $(installed): package-lock.json
 	@npm ci --no-fund --no-audit --loglevel=error
 	@touch $@
 
-build/%.wasm: src/wire/compression/%.as.ts src/wire/compression/match.as.ts asconfig.json $(installed)
-	@$(path) asc $< --outFile $@
+# Only a rule with a pattern makes several files in one run.
+build/lz4-%.wasm build/zstd-%.wasm: $(filter %.as.ts,$(shipped)) asconfig.json $(installed)
+	@node packaging/compile-wasm.mjs
 
 $(codecs): build/lz4-block.wasm build/zstd-block.wasm $(contract)
 	@echo "Generating the codecs for Kafka's protocol" >&2
@@ -130,3 +133,9 @@ $(built): $(codecs) $(shipped) tsconfig.json | $(compiled)
 	@echo "Bundling the command line, the library and the console" >&2
 	@npm run --silent bundle
 	@touch $@
+
+# Only what runs: without the tests, compat and the check of types.
+$(command): $(codecs) $(shipped) tsconfig.json tsconfig.package.json
+	@echo "Compiling and bundling the broker" >&2
+	@$(path) tsc -p tsconfig.package.json
+	@npm run --silent bundle
