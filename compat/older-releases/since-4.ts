@@ -111,7 +111,7 @@ async function compare(folder: string, jars: string, like: string, checks: Check
   const own = await newDirectory(join(folder, 'blumfeld'), SETTINGS);
   const [kafka, blumfeld] = await Promise.all([
     startApacheKafka(await newDirectory(join(folder, 'kafka'), SETTINGS), jars),
-    new Broker('Blumfeld', own, () => runBlumfeld(['start', own.properties, '--like', like, '--like-production'])).start(),
+    new Broker('Blumfeld', own, () => runBlumfeld(['start', own.properties, '--like', like, '--kafka-defaults'])).start(),
   ]);
   const brokers = { kafka: address(kafka.address), blumfeld: address(blumfeld.address) };
   const clients = Object.values(brokers).map(clientOf);

@@ -29,7 +29,7 @@ export const nodesOf = (jars: string, folder: string, { controllers, settings = 
   new Nodes(jars, folder, {
     // A small heap is sufficient for a node with a few partitions.
     javaOf: () => ({ flags: ['-Xmx256m'] }),
-    run: (args) => runBlumfeld([...args, '--like-production', '--log-level', 'info']),
+    run: (args) => runBlumfeld([...args, '--kafka-defaults', '--log-level', 'info']),
     ...shape,
     controllers: typeof controllers === 'number' ? Array.from({ length: controllers }, () => 'Apache Kafka') : controllers,
     firstControllerId: FIRST_CONTROLLER_ID,

@@ -16,6 +16,8 @@ export interface CommandSyntax<F extends Flags = Flags> {
   /** A paragraph at the end of the help. */
   readonly note?: string;
   readonly flags: F;
+  /** For a command with many flags: the names of those that its help shows first. */
+  readonly commonFlags?: readonly string[];
   /**
    * Returns the arguments to parse. If it also returns `positionals`, these are passed on unparsed.
    */
@@ -23,10 +25,10 @@ export interface CommandSyntax<F extends Flags = Flags> {
     args: readonly string[],
     flags: Flags,
   ): { readonly argsToParse: readonly string[]; readonly positionals?: readonly string[] };
-  /** Finds the flag that corresponds to a short flag of another tool. */
-  suggestForShortFlag?(
+  /** Finds what replaces a flag of another tool. `flag` has its dashes. */
+  suggestForUnknownFlag?(
     command: string,
-    letter: string,
+    flag: string,
     flagNames: readonly string[],
   ): string | undefined;
 }
@@ -115,17 +117,18 @@ function tokenizeArguments(command: string, syntax: CommandSyntax, args: readonl
   } catch (error) {
     // The first sentence of Node's message names the problem.
     const problem = (error as Error).message.split(/\.?\n|\. /)[0] ?? '';
-    const [, dashes, unknownFlag = ''] = /^Unknown option '(--?)([^'=]*)/.exec(problem) ?? [];
+    const [, unknownFlag = ''] = /^Unknown option '([^'=]*)/.exec(problem) ?? [];
 
-    const flagNames = Object.keys(syntax.flags);
+    const flagNames = Object.keys(syntax.flags).filter((name) => !syntax.flags[name]?.isHidden);
     const suggestion =
-      dashes === '-'
-        ? syntax.suggestForShortFlag?.(command, unknownFlag, flagNames)
-        : withDashes(findClosestName(unknownFlag, flagNames));
+      syntax.suggestForUnknownFlag?.(command, unknownFlag, flagNames) ??
+      findClosestFlag(unknownFlag, flagNames);
     const hint = suggestion === undefined ? 'see' : `did you mean ${suggestion}? See`;
     throw new Error(`${problem}; ${hint} blumfeld ${command} --help`, { cause: error });
   }
 }
 
-const withDashes = (name: string | undefined): string | undefined =>
-  name === undefined ? undefined : `--${name}`;
+function findClosestFlag(flag: string, flagNames: readonly string[]): string | undefined {
+  const name = flag.startsWith('--') ? findClosestName(flag.slice(2), flagNames) : undefined;
+  return name === undefined ? undefined : `--${name}`;
+}

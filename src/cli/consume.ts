@@ -42,6 +42,7 @@ const FORMAT_HELP_TEXT =
 export const CONSUME_COMMAND = defineClientCommand({
   usage: 'TOPIC',
   description: 'prints the records of a topic in any Kafka cluster, from beginning to end',
+  commonFlags: ['bootstrap-server', 'from', 'follow', 'max', 'format', 'json'],
   flags: {
     from: valueFlag('POSITION', POSITION_HELP_TEXT, { default: 'beginning' }),
     follow: booleanFlag(

@@ -6,9 +6,6 @@ import type { Flag, Flags } from './flags.ts';
 const INDENT = ' '.repeat(32);
 const MAX_LINE_WIDTH = 130;
 
-/** The main help lists the flags of these commands. */
-const COMMANDS_WITH_LISTED_FLAGS = ['start', 'cluster', 'run'];
-
 export const listVisibleFlags = (flags: Flags): [string, Flag][] =>
   Object.entries(flags).filter(([, flag]) => flag.isHidden !== true);
 
@@ -77,34 +74,18 @@ const formatNote = ({ note }: CommandSyntax): string =>
   note === undefined ? '' : `\n${wrapWords(note.split(' '), '')}`;
 
 export function formatCommandHelp(name: string, command: CommandSyntax): string {
-  const flagEntries = listVisibleFlags(command.flags).map(formatFlagEntry);
+  const { flags, commonFlags = [] } = command;
+  const visibleFlags = listVisibleFlags(flags);
+  const commonEntries = commonFlags
+    .flatMap((commonName) => visibleFlags.filter(([flagName]) => flagName === commonName))
+    .map(formatFlagEntry);
+  const otherEntries = visibleFlags
+    .filter(([flagName]) => !commonFlags.includes(flagName))
+    .map(formatFlagEntry);
+
+  const flagEntries =
+    commonEntries.length === 0
+      ? otherEntries
+      : ['\n  Common options:\n', ...commonEntries, '\n  More options:\n', ...otherEntries];
   return [formatCommandEntry(name, command), ...flagEntries, formatNote(command)].join('');
-}
-
-export function formatMainHelp(commands: ReadonlyMap<string, CommandSyntax>): string {
-  const printedFlags = new Set<Flag>();
-  const entries = [...commands].flatMap(([name, command]) => {
-    const flags = COMMANDS_WITH_LISTED_FLAGS.includes(name) ? listVisibleFlags(command.flags) : [];
-    const newFlags = flags.filter(([, flag]) => !printedFlags.has(flag));
-    const sharedFlagUsages = flags
-      .filter(([, flag]) => printedFlags.has(flag))
-      .map((namedFlag) => `${formatFlagUsage(...namedFlag)},`);
-    for (const [, flag] of newFlags) printedFlags.add(flag);
-
-    const sharedFlagsEntry =
-      sharedFlagUsages.length === 0
-        ? ''
-        : formatHelpEntry(wrapWords(sharedFlagUsages, '      ').replace(/,\n$/, ''), 'as above');
-    return [formatCommandEntry(name, command), ...newFlags.map(formatFlagEntry), sharedFlagsEntry];
-  });
-
-  return `blumfeld: a broker with the protocol and the file formats of Apache Kafka
-
-${entries.join('')}  blumfeld kafka-topics, kafka-console-consumer and so on
-                                tools of Apache Kafka, with their flags
-  blumfeld completion bash|zsh  prints a script for shell completion
-  blumfeld --licenses           prints the licences of Blumfeld and of the software that it contains
-  blumfeld --version
-  blumfeld COMMAND --help
-${[...commands.values()].map(formatNote).join('')}`;
 }

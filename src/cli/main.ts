@@ -4,15 +4,17 @@ import { CLUSTER_NODE_COMMAND, KAFKA_TOOL_NAMES } from './client-commands.ts';
 import { loadAllCommands, COMMAND_LOADERS } from './commands.ts';
 
 async function buildHelpText(): Promise<string> {
-  const { formatMainHelp } = await import('./help.ts');
-  const { formatUserManualLocation } = await import('./manual.ts');
-  return `${formatMainHelp(await loadAllCommands())}\n${formatUserManualLocation()}`;
+  return (await import('./main-help.ts')).formatMainHelp();
 }
 
 async function main([command, ...args]: readonly string[]): Promise<number> {
   if (command === undefined) {
     process.stderr.write(await buildHelpText());
     return 1;
+  }
+
+  if (command === 'help' && COMMAND_LOADERS.has(args[0] ?? '')) {
+    return main([...args.slice(0, 1), '--help']);
   }
 
   const loadCommand = COMMAND_LOADERS.get(command);

@@ -56,6 +56,8 @@ import {
   createIntegerParser,
 } from './flags.ts';
 import { getOwnValue } from '../basics/own-value.ts';
+import { formatShellCommand } from '../basics/shell-command.ts';
+import { NodeFiles } from '../world/node-files.ts';
 
 const FLAGS = {
   key: valueFlag('KEY', 'key for all records'),
@@ -111,6 +113,7 @@ export const PRODUCE_COMMAND = defineClientCommand({
   usage: 'TOPIC [VALUE...]',
   description:
     'writes records to a topic of any Kafka cluster: each line of standard input, or each VALUE',
+  commonFlags: ['bootstrap-server', 'key', 'key-separator', 'header', 'text', 'json'],
   flags: FLAGS,
   createAction(values, [topic, ...valueArgs]) {
     if (topic === undefined) throw new Error('Which topic? Write blumfeld produce TOPIC');
@@ -134,6 +137,13 @@ export const PRODUCE_COMMAND = defineClientCommand({
       if ((values[flag]?.length ?? 0) > 0) {
         warn(`--${flag} has no effect with --json; write it into the lines`);
       }
+    }
+
+    const fileName = values.raw ? undefined : valueArgs.find(isExistingFile);
+    if (fileName !== undefined) {
+      warn(
+        `${fileName} is a file, but its name is taken as the record; write < ${formatShellCommand(fileName)} for its lines, or add --raw if the name is intended`,
+      );
     }
 
     const createPlainParser = values.json ? undefined : createPlainParserFactory(values);
@@ -178,6 +188,15 @@ export const PRODUCE_COMMAND = defineClientCommand({
     };
   },
 });
+
+function isExistingFile(path: string): boolean {
+  try {
+    return new NodeFiles().stat(path)?.directory === false;
+  } catch {
+    // A value need not be a valid path: it may be too long, for example.
+    return false;
+  }
+}
 
 function openStdinInput(
   values: FlagValues<typeof FLAGS>,

@@ -1,15 +1,17 @@
-/** `blumfeld topic`: lists, creates, describes and deletes topics in any Kafka cluster. */
+/** `blumfeld topic`: lists, creates, describes, clears and deletes topics in any Kafka cluster. */
 import { describeConfigs } from '../admin/configs.ts';
 import { findLostReplicas } from '../admin/lost-replicas.ts';
 import { type Topic, fetchTopics } from '../client/metadata.ts';
 import { listOffsetsAtTimestamp, toPartitionKey } from '../client/partition-offsets.ts';
 import { createTopics, deleteTopics } from '../admin/topic-changes.ts';
+import { clearTopic } from '../admin/topic-clearing.ts';
 import { MAX_PARTITIONS, MAX_REPLICAS, parseTopicSpec } from '../broker/settings/environment.ts';
 import { throwOnErrorCode } from '../client/protocol-errors.ts';
 import { ConfigResourceType, ConfigSource } from '../wire/config-resource.ts';
 import { ErrorCode } from '../wire/generated/errors.ts';
 import { EARLIEST_TIMESTAMP, LATEST_TIMESTAMP } from '../wire/list-offsets-timestamp.ts';
 import { type CommandAction, defineClientCommand, type CommandSession } from './client/command.ts';
+import { Failure } from './client/failure.ts';
 import { warn } from './client/output.ts';
 import {
   repeatableFlag,
@@ -18,6 +20,7 @@ import {
   type FlagValues,
   createIntegerParser,
 } from './flags.ts';
+import { onShutdownSignals } from './signals.ts';
 
 const CREATE_FLAG_DETAILS = {
   onlyForSubcommand: 'create',
@@ -43,22 +46,23 @@ const FLAGS = {
 };
 
 /**
- * These flags name a part of a topic. If `delete` ignored them, it would delete more than the user
- * named.
+ * These flags name a part of a topic. If `clear` or `delete` ignored them, it would delete more
+ * than the user named.
  */
-const FLAGS_REJECTED_BY_DELETE: readonly (keyof typeof FLAGS)[] = [
+const FLAGS_REJECTED_BY_DELETIONS: readonly (keyof typeof FLAGS)[] = [
   'partitions',
   'replicas',
   'config',
 ];
 
 export const TOPIC_COMMAND = defineClientCommand({
-  positionalChoices: [['list', 'create', 'describe', 'delete']],
+  positionalChoices: [['list', 'create', 'describe', 'clear', 'delete']],
   usage: '[NAME...]',
-  description: 'manages topics of any Kafka cluster',
+  description: 'manages topics of any Kafka cluster; `clear` deletes their records',
+  commonFlags: ['bootstrap-server', 'partitions', 'config', 'json'],
   flags: FLAGS,
   rejectsOtherSubcommandFlag: (subcommand, flag) =>
-    subcommand === 'delete' && FLAGS_REJECTED_BY_DELETE.includes(flag),
+    ['clear', 'delete'].includes(subcommand) && FLAGS_REJECTED_BY_DELETIONS.includes(flag),
   warnsOfUnreachableBrokers: true,
   createAction(values, [subcommand, ...names]) {
     if (subcommand === 'list' && names.length === 0) {
@@ -66,6 +70,7 @@ export const TOPIC_COMMAND = defineClientCommand({
     }
     if (names.length === 0) throw new Error(`Which topic? Write blumfeld topic ${subcommand} NAME`);
     if (subcommand === 'create') return buildCreateAction(values, names);
+    if (subcommand === 'clear') return (session) => runClear(session, names);
     if (subcommand === 'delete') return (session) => runDelete(session, names, values['if-exists']);
     if (subcommand === 'describe') return (session) => runDescribe(session, names);
     throw new Error('blumfeld topic list takes no names');
@@ -135,6 +140,42 @@ export function parseConfigEntry(text: string): [string, string] {
     throw new Error(`${subject} has no value or no name; write NAME=VALUE`);
   }
   return [text.slice(0, equalsIndex).trim(), text.slice(equalsIndex + 1)];
+}
+
+async function runClear(
+  { client, output, isJson }: CommandSession,
+  names: readonly string[],
+): Promise<void> {
+  // A deletion cannot be undone, so a wrong name must fail before the first one.
+  const topics = await fetchTopics(client, [...new Set(names)]);
+  const internalTopic = topics.find(({ isInternal }) => isInternal);
+  if (internalTopic !== undefined) {
+    throw new Failure(`Kafka deletes no records of its internal topic ${internalTopic.name}`);
+  }
+
+  // An immediate exit could leave a compacted topic with the wrong policy.
+  let isInterrupted = false;
+  onShutdownSignals(() => {
+    isInterrupted = true;
+  });
+
+  for (const topic of topics) {
+    const { name } = topic;
+    if (isInterrupted) throw new Failure(`Interrupted before topic ${name} was cleared`);
+
+    const startOffsets = await clearTopic(topic, client, () =>
+      warn(
+        `Topic ${name} is compacted, so it gets cleanup.policy=compact,delete until it is cleared`,
+      ),
+    );
+
+    const partitions = startOffsets.map(({ partition, startOffset }) => ({
+      partition,
+      start: startOffset,
+    }));
+    if (isJson) await output.writeJson({ topic: name, cleared: true, partitions });
+    else await output.writeLine(`Cleared topic ${name}`);
+  }
 }
 
 async function runDelete(

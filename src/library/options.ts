@@ -70,7 +70,15 @@ export interface BrokerOptions {
    * or SCRAM.
    */
   readonly users?: Readonly<Record<string, string>>;
-  /** `true` selects Apache Kafka's defaults instead of the defaults for development. */
+  /**
+   * `true` selects Apache Kafka's defaults instead of the defaults for development. Groups and
+   * transactions then need three brokers.
+   */
+  readonly kafkaDefaults?: boolean;
+  /**
+   * The former name of `kafkaDefaults`. It still works in each language, also as a flag:
+   * `--like-production`.
+   */
   readonly likeProduction?: boolean;
   /**
    * `true` takes each step as late as Apache Kafka may, so that races show. A number up to 10
@@ -291,6 +299,7 @@ export const BROKER_OPTION_VALIDATORS: Readonly<Record<keyof BrokerOptions, Opti
       ),
     isSecret: true,
   }),
+  kafkaDefaults: markBlumfeldOnly(allowNull(booleanValidator)),
   likeProduction: markBlumfeldOnly(allowNull(booleanValidator)),
   worstCase: allowNull({
     description: `true, false, or a factor for the delays from 0 to ${MAX_WORST_CASE_SCALE}, or names of delays such as '-coordinators'`,

@@ -7,7 +7,7 @@ import { BROKER_CONFIGS } from '../../src/wire/generated/configs.ts';
 
 const found = (values: Record<string, string>): Settings =>
   new Settings([{ origin: 'server.properties', values: new Map(Object.entries(values)), isFound: true }], {
-    likeProduction: true,
+    kafkaDefaults: true,
   });
 
 /** Configs that releases 0.10.2, 1.1, 2.4, 2.8, 3.3, 3.6 or 3.9 have, but 4.4 lacks. */

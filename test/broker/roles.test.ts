@@ -9,7 +9,7 @@ function warningsOf(roles: string): readonly string[] {
     ['process.roles', roles],
     ['listeners', 'PLAINTEXT://:9092,CONTROLLER://:9093'],
   ]);
-  const settings = new Settings([{ origin: 'server.properties', values }], { likeProduction: true });
+  const settings = new Settings([{ origin: 'server.properties', values }], { kafkaDefaults: true });
   return findUnusedListenerWarnings(settings, parseListenerConfigs(settings));
 }
 

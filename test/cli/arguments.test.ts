@@ -3,7 +3,8 @@ import { expect } from 'chai';
 import { parseArguments } from '../../src/cli/arguments.ts';
 import { loadAllCommands } from '../../src/cli/commands.ts';
 import { repeatableFlag, valueFlag, booleanFlag, createIntegerParser } from '../../src/cli/flags.ts';
-import { formatCommandHelp, formatMainHelp } from '../../src/cli/help.ts';
+import { formatCommandHelp } from '../../src/cli/help.ts';
+import { formatMainHelp } from '../../src/cli/main-help.ts';
 
 const PAINT = {
   positionalChoices: [['wall', 'door']],
@@ -52,6 +53,25 @@ describe('the declaration of a command', () => {
     ]);
   });
 
+  it('has its common flags first in the help', () => {
+    const help = formatCommandHelp('paint', { ...PAINT, commonFlags: ['coats', 'colour'] });
+    expect(help.match(/--[a-z]+|\w+(?= options:)/g)).to.deep.equal(['Common', '--coats', '--colour', 'More', '--dry', '--leave']);
+  });
+
+  it('calls only flags common that exist', async () => {
+    for (const [name, { flags, commonFlags = [] }] of await loadAllCommands()) {
+      expect(Object.keys(flags), name).to.include.members([...commonFlags]);
+    }
+  });
+
+  it('has a line in the main help, which fits one screen', async () => {
+    const help = formatMainHelp();
+    const names = [...(await loadAllCommands()).keys(), 'kafka-topics'];
+    expect(help.match(/(?<=^ {2}blumfeld )\S+(?= {2})/gm)).to.have.members(names);
+    expect(help.split('\n')).to.have.length.at.most(36);
+    expect(help).not.to.match(/^(?!The manual).{81}/m);
+  });
+
   it('assigns flags only to subcommands that exist', async () => {
     const unknown = [...(await loadAllCommands())].flatMap(([name, { flags, positionalChoices }]) =>
       Object.values(flags).flatMap(({ onlyForSubcommand }) =>
@@ -65,7 +85,7 @@ describe('the declaration of a command', () => {
 
   it('leads to help with at most 130 characters a line', async () => {
     const commands = await loadAllCommands();
-    const texts = [formatMainHelp(commands), ...[...commands].map(([name, command]) => formatCommandHelp(name, command))];
+    const texts = [...commands].map(([name, command]) => formatCommandHelp(name, command));
     expect(texts.flatMap((text) => text.match(/^.{131,}$/gm) ?? [])).to.deep.equal([]);
   });
 });

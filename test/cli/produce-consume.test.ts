@@ -57,6 +57,21 @@ describe('blumfeld produce and consume', function () {
     expect(await hintFor('consume', '-Q', 'x')).to.equal("2 blumfeld: Unknown option '-Q'; see blumfeld consume --help\n");
   });
 
+  it('suggest what replaces the long flags of other tools', async () => {
+    expect((await run(['consume', 'x', '--from-beginning'])).stderr).to.include('--from beginning, which is the default?');
+    expect((await run(['consume', 'x', '--max-messages=1'])).stderr).to.include('did you mean --max?');
+    expect((await run(['produce', 'x', '--file', 'seed.jsonl'])).stderr).to.include('blumfeld produce TOPIC < FILE?');
+  });
+
+  it('warn if a value is the name of a file', async () => {
+    const { code, stderr } = await run(['produce', 'file-names', 'package.json']);
+    expect(code).to.equal(0);
+    expect(stderr).to.include('write < package.json for its lines');
+
+    await produce(['file-names', '--raw', 'package.json']);
+    await produce(['file-names', 'src', 'package.json/x', '', 'x'.repeat(5000)]);
+  });
+
   it('write each line as a record, and print the same lines again', async () => {
     await produce(['lines', '--raw'], 'one\ntwo\r\n\nlast');
     expect((await run(['consume', 'lines'])).stdout.toString()).to.equal('one\ntwo\r\n\nlast\n');

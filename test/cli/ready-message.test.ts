@@ -6,7 +6,7 @@ const FACTS: ReadyMessageInfo = {
   bootstrapServers: 'localhost:9092',
   dataDirs: ['/data'],
   startupMs: 213,
-  isLikeProduction: false,
+  hasKafkaDefaults: false,
   isOpenToNetwork: true,
   controlUrl: 'http://localhost:9080/?token=secret',
 };
@@ -37,6 +37,11 @@ describe('the ready message', () => {
 });
 
 describe('make', () => {
+  it('compiles only the shipped code for the first run', () => {
+    const { stdout } = spawnSync('make', ['--always-make', '--dry-run', 'run', 'compiled=missing'], { encoding: 'utf8' });
+    expect(stdout.match(/tsc -p \S+/g)).to.deep.equal(['tsc -p tsconfig.package.json']);
+  });
+
   it('reports each build step that takes long', () => {
     const { stdout } = spawnSync('make', ['--always-make', '--dry-run', 'build'], { encoding: 'utf8' });
     const steps = stdout

@@ -44,7 +44,7 @@ export class TransactionalBroker {
       { origin: 'few partitions', values: few },
       { origin: 'test', values },
     ];
-    this.settings = new Settings(sources, { likeProduction: false });
+    this.settings = new Settings(sources, { kafkaDefaults: false });
     if (transactionVersion > 0) this.finalize(transactionVersion);
     this.#coordinators = this.#start();
   }

@@ -61,7 +61,7 @@ export async function starts(jars: string): Promise<Start[]> {
 function refusal(values: Readonly<Record<string, string>>): string | null {
   try {
     const settings = new Settings([{ origin: 'server.properties', values: new Map(Object.entries(values)) }], {
-      likeProduction: true,
+      kafkaDefaults: true,
     });
     checkRoles(settings);
     checkCompactionSettings(settings);

@@ -24,7 +24,7 @@ import {
 } from './settings-warnings.ts';
 
 /**
- * Blumfeld's own defaults for development: one replica and no rebalance delay. `--like-production`
+ * Blumfeld's own defaults for development: one replica and no rebalance delay. `--kafka-defaults`
  * disables them. They apply only to configs that no source sets. They count as explicitly set, so
  * DescribeConfigs shows them as static broker configs.
  */
@@ -123,7 +123,7 @@ export class Settings extends ConfigValues {
    */
   constructor(
     sources: readonly SettingsSource[],
-    options: { readonly likeProduction?: boolean; readonly like?: string | undefined } = {},
+    options: { readonly kafkaDefaults?: boolean; readonly like?: string | undefined } = {},
   ) {
     super();
     // `like` names the Kafka release that the broker imitates.
@@ -157,7 +157,7 @@ export class Settings extends ConfigValues {
     }
 
     const developmentEntries =
-      options.likeProduction === true ? [] : selectDevelopmentDefaults(explicitSettings);
+      options.kafkaDefaults === true ? [] : selectDevelopmentDefaults(explicitSettings);
     this.developmentDefaults = new Map(developmentEntries);
 
     const nodeId =

@@ -10,7 +10,7 @@ import { type Command, defineCommand } from '../command.ts';
 import { type Flags, booleanFlag, type FlagValues } from '../flags.ts';
 import { CONNECTION_FLAGS, loadClientConfig, createKafkaClient } from './client-config.ts';
 import { EXIT_CODE, Failure, toCommandFailure } from './failure.ts';
-import { suggestForKcatFlag } from './kcat-flags.ts';
+import { suggestForUnknownFlag } from './flag-suggestions.ts';
 import { CommandOutput, warn } from './output.ts';
 
 export interface CommandSession {
@@ -111,7 +111,7 @@ export function defineClientCommand<F extends Flags>(
     // The command's own flags come first, and replace shared flags with the same name.
     flags: { ...declaration.flags, ...CLIENT_FLAGS, ...declaration.flags },
     splitArgs: (args) => ({ argsToParse: joinNegativeValues(args) }),
-    suggestForShortFlag: suggestForKcatFlag,
+    suggestForUnknownFlag,
     describeError: (error) => ({
       line: `blumfeld: ${escapeMultilineText(getErrorMessage(error))}`,
       exitCode: EXIT_CODE.usageError,

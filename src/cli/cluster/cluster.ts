@@ -16,6 +16,7 @@ export const CLUSTER_COMMAND = defineCommand({
   usage: '[options]',
   description:
     'runs several brokers and their controllers as separate processes; `KAFKA_...` variables have no effect',
+  commonFlags: ['brokers', 'controllers', 'port', 'data-dir', 'temporary', 'topic', 'like'],
   flags: CLUSTER_FLAGS,
   run: async (args) => runCluster(await parseClusterOptions(args)),
 });

@@ -451,10 +451,9 @@ function buildSettingsByNodeId(
   security: ClusterSecurity | undefined,
 ): ReadonlyMap<number, NodeSettings> {
   const { brokers, dataDir, overrides, nodeOptions } = options;
-  // `likeProduction` selects Apache Kafka's defaults instead of those for development.
   const defaults = buildClusterDefaults({
     brokers,
-    sessionTimeoutMs: nodeOptions.likeProduction ? undefined : BROKER_SESSION_TIMEOUT_MS,
+    sessionTimeoutMs: nodeOptions.kafkaDefaults ? undefined : BROKER_SESSION_TIMEOUT_MS,
   });
 
   const controllers = addresses.slice(brokers).map(({ address }) => address);

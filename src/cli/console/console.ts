@@ -90,6 +90,7 @@ function parseListenConfig(
 export const CONSOLE_COMMAND = defineClientCommand({
   usage: '[options]',
   description: 'shows any Kafka cluster in a browser',
+  commonFlags: ['bootstrap-server', 'command-config', 'allow-changes'],
   flags: FLAGS,
   createAction(values, positionals) {
     if (positionals.length > 0) {

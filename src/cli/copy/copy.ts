@@ -91,6 +91,7 @@ const FLAGS = {
 export const COPY_COMMAND = defineClientCommand({
   usage: '--from HOST:PORT --topic NAME',
   description: 'copies records from any Kafka cluster to a local one, to debug with real data',
+  commonFlags: ['from', 'topic', 'last', 'since', 'mask-all-except', 'bootstrap-server'],
   flags: FLAGS,
   createAction(values, positionals) {
     const [unexpectedArg] = positionals;

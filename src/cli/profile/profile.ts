@@ -19,6 +19,7 @@ function parseTopicPattern(text: string, flag: string): string {
 export const PROFILE_COMMAND = defineClientCommand({
   usage: '',
   description: 'prints the profile of any Kafka cluster, for `--like FILE`',
+  commonFlags: ['bootstrap-server', 'command-config', 'topics', 'check'],
   flags: {
     topics: valueFlag('REGEX', 'selects the topics whose whole name matches', {
       parse: parseTopicPattern,

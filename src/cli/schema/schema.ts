@@ -59,6 +59,7 @@ export const SCHEMA_COMMAND = defineClientCommand({
   usage: '[SUBJECT] [VERSION|FILE]',
   description:
     'manages the schemas of any schema registry; `list SUBJECT` prints its versions, and `show ID` a schema',
+  commonFlags: ['schema-registry', 'bootstrap-server', 'json'],
   flags: FLAGS,
   rejectsOtherSubcommandFlag: () => true,
   createAction(values, [subcommand = '', ...args]) {

@@ -63,9 +63,10 @@ export const BROKER_FLAGS = {
       defaultDescription: '`BLUMFELD_LIKE`, else Apache Kafka 4.4',
     },
   ),
-  'like-production': booleanFlag(
-    "uses Apache Kafka's defaults instead of [those for development](settings.md)",
+  'kafka-defaults': booleanFlag(
+    "uses Apache Kafka's defaults instead of [those for development](settings.md); groups and transactions then need three brokers",
   ),
+  'like-production': booleanFlag('another name of `--kafka-defaults`', { isHidden: true }),
   ...SECURITY_FLAGS,
 };
 
@@ -128,7 +129,7 @@ export function parseNodeOptions(
     });
 
   return {
-    likeProduction: values['like-production'],
+    kafkaDefaults: values['kafka-defaults'] || values['like-production'],
     ...(imitatedSystem === '' ? {} : { like: imitatedSystem }),
     ...resolveWorstCaseOption(worstCaseFlag, environment),
     requests: values.requests === true,
@@ -188,12 +189,8 @@ export function parseStartOptions(
   { values, positionals }: ParsedArguments<typeof START_FLAGS>,
   environment: Environment,
 ): StartOptions {
-  const {
-    'log-level': logLevel,
-    'like-production': likeProduction,
-    port,
-    'in-container': isInContainer,
-  } = values;
+  const { 'log-level': logLevel, port, 'in-container': isInContainer } = values;
+  const nodeOptions = parseNodeOptions(values, environment);
   const files = new NodeFiles();
 
   const rawSources = collectSettingsSources(environment, positionals, values, isInContainer);
@@ -206,7 +203,8 @@ export function parseStartOptions(
   const isTemporary = shouldUseTemporaryDir(values);
   const dataDir = isTemporary
     ? undefined
-    : (values['data-dir'] ?? resolveDefaultDataDir(sources, likeProduction, isInContainer));
+    : (values['data-dir'] ??
+      resolveDefaultDataDir(sources, nodeOptions.kafkaDefaults, isInContainer));
   if (dataDir !== undefined) sources.push(createDataDirSource(dataDir, '--data-dir', files));
   if (isInContainer) sources.push(buildVolumeWarnings(files, sources));
 
@@ -244,7 +242,7 @@ export function parseStartOptions(
     ],
     clock: new NodeClock(),
     logLevel,
-    ...parseNodeOptions(values, environment),
+    ...nodeOptions,
     readyFile: values['ready-file'],
     isInContainer,
     stopAtEof: values['stop-at-eof'],
@@ -359,19 +357,19 @@ function createHostOverride(host: string, sources: readonly SettingsSource[]): S
 }
 
 /**
- * Returns the default data directory, or undefined if the settings contain one. With --like-production,
+ * Returns the default data directory, or undefined if the settings contain one. With --kafka-defaults,
  * the default is Apache Kafka's.
  */
 function resolveDefaultDataDir(
   sources: readonly SettingsSource[],
-  likeProduction: boolean,
+  hasKafkaDefaults: boolean,
   isInContainer: boolean,
 ): string | undefined {
   if (sources.some(({ values }) => values.has('log.dirs') || values.has('log.dir'))) {
     return undefined;
   }
 
-  const defaultDirectory = likeProduction
+  const defaultDirectory = hasKafkaDefaults
     ? (new Settings([]).list('log.dir')[0] ?? DEFAULT_DATA_DIR)
     : DEFAULT_DATA_DIR;
   return isInContainer

@@ -7,7 +7,7 @@ export interface ReadyMessageInfo {
   readonly bootstrapServers: string;
   readonly dataDirs: readonly string[];
   readonly startupMs: number;
-  readonly isLikeProduction: boolean;
+  readonly hasKafkaDefaults: boolean;
   /** True if the internal topics get several replicas. */
   readonly isReplicated?: boolean;
   /** True if a setting or a profile delays the first rebalance of a group. */
@@ -33,7 +33,7 @@ export function formatReadyMessage(info: ReadyMessageInfo, isTerminal: boolean):
     bootstrapServers,
     dataDirs,
     startupMs,
-    isLikeProduction,
+    hasKafkaDefaults,
     imitatedRelease,
     isOpenToNetwork,
     controlUrl,
@@ -45,10 +45,11 @@ export function formatReadyMessage(info: ReadyMessageInfo, isTerminal: boolean):
     ...(info.delaysInitialRebalance === true ? [] : ['no rebalance delay']),
     ...(info.isReplicated === true ? [] : ['one replica']),
   ].join(', ');
-  const shouldListDefaults = !isLikeProduction && defaults !== '';
+  const shouldListDefaults = !hasKafkaDefaults && defaults !== '';
   const worstCaseText = formatWorstCaseNotice(info.worstCase, isTerminal);
 
   if (!isTerminal) {
+    // Programs may compare the whole line, so it has the other name of --kafka-defaults.
     const developmentText = shouldListDefaults
       ? ` (development defaults: ${defaults}; --like-production for Apache Kafka's)`
       : '';
@@ -77,7 +78,7 @@ export function formatReadyMessage(info: ReadyMessageInfo, isTerminal: boolean):
     ...(schemaRegistryUrl === undefined ? [] : [`Schema registry: ${schemaRegistryUrl}`]),
     ...(imitatedRelease === undefined ? [] : [`Behaves like ${imitatedRelease}`]),
     ...(shouldListDefaults
-      ? [`Development defaults: ${defaults} (--like-production: Apache Kafka's)`]
+      ? [`Development defaults: ${defaults} (--kafka-defaults: Apache Kafka's)`]
       : []),
     ...(isOpenToNetwork
       ? ['Open to the network without authentication (--host localhost: only for this machine)']

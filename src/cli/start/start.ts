@@ -31,6 +31,7 @@ export const START_COMMAND = defineCommand({
   note:
     'Settings come from environment variables (KAFKA_LOG_RETENTION_MS, KAFKA_CFG_..., KAFKA_CREATE_TOPICS), then the ' +
     'properties file, then the options; later ones override earlier ones.',
+  commonFlags: ['port', 'data-dir', 'temporary', 'topic', 'override', 'like'],
   flags: START_FLAGS,
   async run(args) {
     const parsedOptions = parseStartOptions(args, process.env);
@@ -145,7 +146,7 @@ function collectReadyInfo(broker: Broker, options: StartOptions): ReadyMessageIn
     bootstrapServers: broker.bootstrapServers,
     dataDirs: broker.dataDirs,
     startupMs: Math.round(options.clock.getProcessUptimeMs()),
-    isLikeProduction: options.likeProduction === true,
+    hasKafkaDefaults: options.kafkaDefaults === true,
     isReplicated: broker.settings.int('offsets.topic.replication.factor') > 1,
     delaysInitialRebalance: broker.settings.int('group.initial.rebalance.delay.ms') > 0,
     imitatedRelease: options.like,

@@ -66,6 +66,7 @@ import type { ControlConfig, ControlServer } from '../laboratory/control-config.
 import type { ClusterForkOptions } from '../laboratory/fork.ts';
 import { resolveClockOption } from '../laboratory/clock-option.ts';
 import { createLogger } from '../../server/logger.ts';
+import { usesKafkaDefaults } from '../kafka-defaults.ts';
 import type { BrokerSources } from '../options.ts';
 import { createWorkerThreads } from '../../broker/storage/worker-threads.ts';
 import type { SettingsSource } from '../../broker/settings/settings.ts';
@@ -157,8 +158,7 @@ async function startClusterFromSources(sources: ClusterSources): Promise<Running
     threads: createWorkerThreads(),
   };
 
-  // `likeProduction` keeps Apache Kafka's defaults instead of the faster ones for tests.
-  const sessionTimeoutMs = sharedSources.likeProduction === true ? undefined : SESSION_TIMEOUT_MS;
+  const sessionTimeoutMs = usesKafkaDefaults(sharedSources) ? undefined : SESSION_TIMEOUT_MS;
   const defaults = {
     origin: 'default',
     values: buildClusterDefaults({ brokers: brokerCount, sessionTimeoutMs }),

@@ -7,6 +7,7 @@ import type { Clock } from '../../world/clock.ts';
 import { SharedVirtualClock } from '../../world/shared-time.ts';
 import { VirtualClock } from '../../world/virtual-clock.ts';
 import { withRealTimeTimerFallback } from '../../world/with-real-time.ts';
+import { usesKafkaDefaults } from '../kafka-defaults.ts';
 import type { BrokerSources } from '../options.ts';
 import type { SettingsSource } from '../../broker/settings/settings.ts';
 import { isVirtualClockOption } from './clock-option.ts';
@@ -49,16 +50,16 @@ export function createWorstCaseSetup(
 
 /** The mode never shortens the wait that a profile or Apache Kafka's defaults would give. */
 function buildRebalanceSettings(
-  { imitation, likeProduction }: BrokerSources,
+  options: BrokerSources,
   scale: number,
 ): ReadonlyMap<string, string> {
   const names = ['group.initial.rebalance.delay.ms', 'group.streams.initial.rebalance.delay.ms'];
   const kafkaDefaultMs = DELAYS.rebalance.maxWaitMs;
-  const defaultMs = likeProduction === true ? kafkaDefaultMs : 0;
+  const defaultMs = usesKafkaDefaults(options) ? kafkaDefaultMs : 0;
   const delayMs = Math.round(kafkaDefaultMs * scale);
 
   const shorterSettings = names.filter(
-    (name) => Number(imitation?.profile.settings.get(name) ?? defaultMs) < delayMs,
+    (name) => Number(options.imitation?.profile.settings.get(name) ?? defaultMs) < delayMs,
   );
   return new Map(shorterSettings.map((name) => [name, String(delayMs)]));
 }

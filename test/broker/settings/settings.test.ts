@@ -6,8 +6,8 @@ import { SettingsError } from '../../../src/config/settings-error.ts';
 import { DEFAULT_LOG_CONFIG } from '../../../src/log/log-config.ts';
 import { BROKER_CONFIGS, TOPIC_CONFIGS } from '../../../src/wire/generated/configs.ts';
 
-const settingsOf = (values: Record<string, string>, likeProduction = false): Settings =>
-  new Settings([{ origin: 'server.properties', values: new Map(Object.entries(values)) }], { likeProduction });
+const settingsOf = (values: Record<string, string>, kafkaDefaults = false): Settings =>
+  new Settings([{ origin: 'server.properties', values: new Map(Object.entries(values)) }], { kafkaDefaults });
 
 const ACTED_ON = new Set(BROKER_CONFIGS.filter(({ does }) => does !== undefined).map(({ name }) => name));
 
@@ -49,7 +49,7 @@ describe('Settings', () => {
     expect(settingsOf({}).int('group.consumer.heartbeat.interval.ms')).to.equal(500);
   });
 
-  it('have development defaults, which explicit values and likeProduction override', () => {
+  it('have development defaults, which explicit values and kafkaDefaults override', () => {
     const development = settingsOf({ 'offsets.topic.replication.factor': '2' });
     expect(development.int('group.initial.rebalance.delay.ms')).to.equal(0);
     expect(development.int('offsets.topic.replication.factor')).to.equal(2);

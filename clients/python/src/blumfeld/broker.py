@@ -64,12 +64,13 @@ class Blumfeld:
         settings: Settings | None = None,
         users: Mapping[str, str] | None = None,
         tls: Literal["auto"] | None = None,
-        like_production: bool = False,
+        kafka_defaults: bool = False,
         data_dir: Path | str | None = None,
         requests: bool = False,
         like: Path | str | None = None,
         schemas: Mapping[str, Path | str] | None = None,
         worst_case: bool | float | str | None = None,
+        like_production: bool = False,
     ) -> None:
         """
         `topics` exist from the start and after each `reset`: `"orders"`, `["orders", "payments"]`, or `{"orders": 3}`
@@ -87,11 +88,15 @@ class Blumfeld:
         `schemas`, such as `{"orders-value": "order.avsc"}`, are in the schema registry from the start and after each
         `reset`. Files end in `.avsc`, `.proto` or `.json`.
 
-        `like_production` selects Apache Kafka's defaults instead of the defaults for development. `data_dir` keeps the
-        data after the end of the broker; by default, the data is temporary. `requests` records requests from the start.
+        `kafka_defaults` selects Apache Kafka's defaults instead of the defaults for development. Groups and
+        transactions then need three brokers. `like_production` is its former name.
+
+        `data_dir` keeps the data after the end of the broker; by default, the data is temporary. `requests` records
+        requests from the start.
         """
+        kafka_defaults = kafka_defaults or like_production
         self._options = Options(
-            topics, settings, users, tls, like_production, data_dir, requests, like, schemas, worst_case
+            topics, settings, users, tls, kafka_defaults, data_dir, requests, like, schemas, worst_case
         )
         self._launch(["start", *self._options.flags()])
 

@@ -38,20 +38,22 @@ class Cluster(Blumfeld):
         settings: Settings | None = None,
         users: Mapping[str, str] | None = None,
         tls: Literal["auto"] | None = None,
-        like_production: bool = False,
+        kafka_defaults: bool = False,
         data_dir: Path | str | None = None,
         requests: bool = False,
         like: Path | str | None = None,
         schemas: Mapping[str, Path | str] | None = None,
         worst_case: bool | float | str | None = None,
+        like_production: bool = False,
     ) -> None:
         """
         With three controllers, the cluster survives the loss of any one node.
 
         The other options are those of `Blumfeld`. `settings` apply to all nodes.
         """
+        kafka_defaults = kafka_defaults or like_production
         self._options = Options(
-            topics, settings, users, tls, like_production, data_dir, requests, like, schemas, worst_case
+            topics, settings, users, tls, kafka_defaults, data_dir, requests, like, schemas, worst_case
         )
         arguments = ["cluster", "--brokers", str(brokers), "--controllers", str(controllers), *self._options.flags()]
         self._launch(arguments)

@@ -33,7 +33,7 @@ class Options:
     settings: Settings | None = None
     users: Mapping[str, str] | None = None
     tls: Literal["auto"] | None = None
-    like_production: bool = False
+    kafka_defaults: bool = False
     data_dir: Path | str | None = None
     requests: bool = False
     like: Path | str | None = None
@@ -59,7 +59,7 @@ class Options:
             flags += [f"--worst-case={self.worst_case.strip() or 'false'}"]
         elif self.worst_case is not None:
             flags += [f"--worst-case-scale={text_of(self.worst_case)}"]
-        switches = {"--like-production": self.like_production, "--requests": self.requests}
+        switches = {"--kafka-defaults": self.kafka_defaults, "--requests": self.requests}
         return [*flags, *(flag for flag, is_set in switches.items() if is_set)]
 
     def passwords(self) -> dict[str, str]:

@@ -28,7 +28,7 @@ if TYPE_CHECKING:
 
 FIXTURES = {"blumfeld", "blumfeld_session"}
 MARKER = (
-    "blumfeld(topics, settings, schemas, users, tls, like, like_production, worst_case, brokers, controllers): the "
+    "blumfeld(topics, settings, schemas, users, tls, like, kafka_defaults, worst_case, brokers, controllers): the "
     "options of the broker or cluster for a test. Topics are added; tests with the same other options share a broker."
 )
 

@@ -145,9 +145,17 @@ public final class BlumfeldBuilder {
         return flags("--like", profileOrRelease);
     }
 
-    /** Uses Apache Kafka's defaults instead of the defaults for development. */
+    /**
+     * Uses Apache Kafka's defaults instead of the defaults for development. Groups and transactions then need three
+     * brokers.
+     */
+    public BlumfeldBuilder kafkaDefaults() {
+        return flags("--kafka-defaults");
+    }
+
+    /** The former name of {@link #kafkaDefaults}. */
     public BlumfeldBuilder likeProduction() {
-        return flags("--like-production");
+        return kafkaDefaults();
     }
 
     /**

@@ -1,0 +1,37 @@
+/** `blumfeld --help`, which has to fit one screen. */
+import { formatUserManualLocation } from './manual.ts';
+
+export const formatMainHelp = (): string => `A Kafka broker for development and tests
+
+Run brokers:
+  blumfeld start            runs a broker, with a console for the browser
+  blumfeld cluster          runs several brokers and their controllers
+  blumfeld run              runs your tests with a temporary broker
+  blumfeld prove            checks an application under production's failures
+
+Work with any Kafka cluster:
+  blumfeld produce          writes records
+  blumfeld consume          prints records
+  blumfeld copy             copies records to a local cluster, and masks them
+  blumfeld topic            lists, creates, describes, clears or deletes topics
+  blumfeld group            shows the lag of groups, and resets their offsets
+  blumfeld config           shows and changes configs
+  blumfeld schema           manages the schemas of a registry
+  blumfeld schema-registry  runs a schema registry
+  blumfeld console          shows the cluster in a browser
+  blumfeld explain          finds out why a client makes no progress
+  blumfeld profile          describes the cluster in a file, for --like
+  blumfeld kafka-topics     and other tools of Apache Kafka, with their flags
+
+Work on a data directory:
+  blumfeld dump             prints a log, index, snapshot or checkpoint file
+  blumfeld verify           reports damage
+  blumfeld export-quorum    moves the metadata to new controllers
+
+Examples:
+  blumfeld start --topic orders:3
+  blumfeld run -- npm test
+  blumfeld run --like production.json --worst-case -- npm test
+
+More: blumfeld COMMAND --help, --version, --licenses, completion bash|zsh
+${formatUserManualLocation()}`;
