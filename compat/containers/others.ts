@@ -16,6 +16,16 @@ async function keepsData(compose: Compose): Promise<void> {
   match(await topics('others-bitnami', 47_094, '--list'), /^orders$/m);
 }
 
+async function startsFromScript(compose: Compose): Promise<void> {
+  const exec = (...command: string[]): Promise<string> => docker('exec', 'others-bitnami-script', ...command);
+  await compose('up', '--detach');
+  await untilTrue('the container is healthy', async () => (await exec('blumfeld-health')) === '');
+
+  const configs = await exec('blumfeld', 'config', 'describe', 'broker', '1', '--all');
+  match(configs, /^num\.partitions +7 /m);
+  match(configs, /^group\.initial\.rebalance\.delay\.ms +3000 /m);
+}
+
 /**
  * Tests a service that waits until the broker is healthy. Podman needs systemd to run health checks, which is often missing in
  * containers and on test machines. Therefore, the test runs the health checks itself.
@@ -37,5 +47,6 @@ async function startsOnceHealthy(compose: Compose): Promise<void> {
 
 export const otherImages = (image: string): readonly (readonly [name: string, test: () => Promise<void>])[] => [
   ["Compose, data on Bitnami's volume", () => withCompose(image, 'others/bitnami.yaml', keepsData)],
+  ["Compose, a script for Bitnami's image", () => withCompose(image, 'others/bitnami-script.yaml', startsFromScript)],
   ['Compose, a service that waits for a healthy broker', () => withCompose(image, 'others/health.yaml', startsOnceHealthy)],
 ];

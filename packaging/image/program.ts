@@ -35,6 +35,8 @@ const WRITABLE = [
   'kafka',
   'kafka/data',
   'mnt/shared/config',
+  'opt/bitnami/kafka/config',
+  'opt/bitnami/kafka/config/certs',
   'opt/kafka',
   'opt/kafka/config',
   'opt/kafka/config/kraft',
@@ -67,6 +69,7 @@ export function programFiles(
     ...filesIn(FILES, '').map((file) => ({ ...file, isWritable: WRITABLE.includes(dirname(file.path)) })),
     ...TOOLS.flatMap((name) => [name, `${name}.sh`].map((one) => ({ path: `usr/bin/${one}`, to: 'blumfeld' }))),
     { path: 'opt/bitnami/scripts/kafka/run.sh', to: '/etc/kafka/docker/run' },
+    ...['entrypoint.sh', 'run.sh'].map((path) => ({ path, to: `/opt/bitnami/scripts/kafka/${path}` })),
     ...['usr/bin', ...TOOL_FOLDERS].map((place) => ({
       path: `${place}/kafka-server-start.sh`,
       to: '/usr/bin/kafka-server-start',

@@ -27,6 +27,9 @@ const BITNAMI_CERTIFICATE_DIRECTORIES = [
   '/bitnami/kafka/config/certs',
 ];
 
+/** Compose files name this file without mounting it, and give the users in Bitnami's variables. */
+const BITNAMI_JAAS_FILE = '/opt/bitnami/kafka/config/kafka_jaas.conf';
+
 const BITNAMI_MECHANISMS = 'PLAIN,SCRAM-SHA-256,SCRAM-SHA-512';
 
 const USER_VARIABLES = [
@@ -80,7 +83,11 @@ export function withContainerImageSecurity(
   if (saslListeners.length > 0) {
     addUsers(values, variables, saslListeners, explicitSettings);
     const file = systemProperties.get(JAAS_FILE_PROPERTY);
-    if (file !== undefined) addJaasFile(values, files, file, saslListeners, explicitSettings);
+    const isReplacedByVariables =
+      file === BITNAMI_JAAS_FILE && files.stat(file) === undefined && readUsers(variables).size > 0;
+    if (file !== undefined && !isReplacedByVariables) {
+      addJaasFile(values, files, file, saslListeners, explicitSettings);
+    }
   }
 
   const unusedVariables =

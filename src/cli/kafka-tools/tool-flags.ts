@@ -180,6 +180,10 @@ const TOOLS = {
         'value',
         'add-config add-config-file topic client user broker broker-logger ip client-metrics group',
       ),
+      zookeeper: {
+        alternative:
+          '--bootstrap-server, or --add-scram in STORAGE_FORMAT_ARGS for a user before the first start',
+      },
     },
   },
   'kafka-acls': {

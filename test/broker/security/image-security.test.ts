@@ -18,7 +18,7 @@ describe('Security settings of container images', () => {
       files.writeFile(path, text);
     }
     const source = { origin: 'environment', values: new Map(Object.entries(given)), isFound: true };
-    return new Settings(withContainerImageSecurity([source], environment, files), { likeProduction: true });
+    return new Settings(withContainerImageSecurity([source], environment, files), { kafkaDefaults: true });
   };
   const explicit = (...given: Parameters<typeof settingsOf>): Record<string, string> =>
     Object.fromEntries(settingsOf(...given).explicit());
@@ -41,6 +41,14 @@ describe('Security settings of container images', () => {
     expect(() => settingsOf(variables, { listeners: 'SSL://:9092' })).to.throw(
       'KAFKA_SSL_KEYSTORE_CREDENTIALS names /etc/kafka/secrets/credentials, which cannot be read: ENOENT',
     );
+  });
+
+  it("need no JAAS file where Bitnami's image would write one from its variables", () => {
+    const jaasOption = { KAFKA_OPTS: '-Djava.security.auth.login.config=/opt/bitnami/kafka/config/kafka_jaas.conf' };
+    const users = { KAFKA_CLIENT_USERS: 'alice', KAFKA_CLIENT_PASSWORDS: 'secret' };
+    const settings = { listeners: 'SASL_PLAINTEXT://:9092' };
+    expect(explicit({ ...jaasOption, ...users }, settings)).to.deep.equal(explicit(users, settings));
+    expect(() => settingsOf(jaasOption, settings)).to.throw('kafka_jaas.conf, which cannot be read');
   });
 
   it('in a JAAS file from KAFKA_OPTS apply to the listeners and mechanisms that the file names', () => {
