@@ -77,7 +77,7 @@ describe('docs/', () => {
   });
 
   it('lists exactly the broker’s loggers in settings.md', () => {
-    const rows = readFileSync('docs/reference/settings.md', 'utf8').match(/^\| `(?:root|kafka|org)[^|]*\|/gm) ?? [];
+    const rows = readFileSync('docs/reference/settings.md', 'utf8').match(/^\| `(?:root|kafka|org)\b[^|]*\|/gm) ?? [];
     const named = rows.flatMap((row) => [...row.matchAll(/`([^`]+)`/g)].map(([, name]) => name));
     expect(named).to.have.members(LOGGERS);
   });

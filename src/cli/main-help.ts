@@ -31,7 +31,7 @@ Work on a data directory:
 Examples:
   blumfeld start --topic orders:3
   blumfeld run -- npm test
-  blumfeld run --like production.json --worst-case -- npm test
+  blumfeld run --like production.json --worst-case=-coordinators -- npm test
 
 More: blumfeld COMMAND --help, --version, --licenses, completion bash|zsh
 ${formatUserManualLocation()}`;
