@@ -1,5 +1,5 @@
 /**
- * Finds the source of a build. Only the unchanged commit with the tag `vVERSION` is the release. This file is JavaScript, because
+ * Finds the source of a build. Published files come from the unchanged tag `vVERSION`. This file is JavaScript, because
  * pip asks for the version before anything is compiled.
  */
 import { spawnSync } from 'node:child_process';
@@ -41,11 +41,11 @@ function digestOf(checkout) {
   return digest.digest('hex').slice(0, 8);
 }
 
-/** The text for `blumfeld --version`, which is empty for the release. */
+/** The text for `blumfeld --version`. A clone may lack the tags, so a commit without one can still be a release. */
 export function originOf(checkout, version) {
   const { commit, hasChanges, isRelease } = sourceOf(checkout, version);
   if (commit === undefined) return 'built from an unknown commit';
-  return isRelease ? '' : `built from commit ${commit}${hasChanges ? ' with changes' : ''}, not from the release`;
+  return isRelease ? '' : `built from commit ${commit}${hasChanges ? ' with changes' : ''}`;
 }
 
 /** A package manager keeps what it has if the version is the same, so different sources get different versions. */

@@ -36,13 +36,16 @@ describe('The version', () => {
     git('commit', '-m', 'first');
     git('tag', 'v1.2.30');
     const commit = git('rev-parse', '--short', 'HEAD').toString().trim();
-    const other = `built from commit ${commit}, not from the release`;
+    const other = `built from commit ${commit}`;
     expect([originOf(checkout, '1.2.3'), archived()]).to.deep.equal([other, other]);
 
     git('tag', 'v1.2.3');
     expect([originOf(checkout, '1.2.3'), archived()]).to.deep.equal(['', '']);
+    git('clone', '--no-tags', '.', '../without-tags');
+    expect(originOf(join(folder, 'without-tags'), '1.2.3')).to.equal(`built from commit ${commit}`);
+
     appendFileSync(join(checkout, '.gitattributes'), '\n');
-    expect(originOf(checkout, '1.2.3')).to.equal(`built from commit ${commit} with changes, not from the release`);
+    expect(originOf(checkout, '1.2.3')).to.equal(`built from commit ${commit} with changes`);
   });
 
   it('of a package differs for different sources, and has no label only in the release', () => {
