@@ -7,6 +7,8 @@ import { changedFiles, neededBy, readPlan, type Suite } from './plan.ts';
 
 const plan = readPlan();
 const turns = [...new Set(plan.flatMap(({ place }) => /^turn:(.+)/.exec(place)?.[1] ?? []))];
+/** Almost every change would build a whole release, and rewrite the reports of the benchmarks. */
+const dailySuites = plan.filter(({ folder }) => folder !== 'make' && folder !== 'bench');
 
 const suitesIn = (place: string): readonly Suite[] => plan.filter((suite) => suite.place === place);
 
@@ -24,8 +26,7 @@ function selected(command: string | undefined, argument: string | undefined): re
   const fixed = suitesIn('fixed');
   if (command === undefined) return plan;
   if (command === 'turn') return turn(argument);
-  if (command === 'release') return suitesIn('release');
-  if (command === 'changed') return neededBy(plan, changedFiles(argument ?? 'main'));
+  if (command === 'changed') return neededBy(dailySuites, changedFiles(argument ?? 'main'));
   // The turn begins after the suites that compare timing, and before the short ones.
   if (command === 'ci') return fixed.toSpliced(Math.floor(fixed.length / 3), 0, ...turn(turnOfCi()));
   if (command !== 'fixed') throw new Error(`there is no list ${command}; use fixed, turn, ci, release or changed`);
@@ -53,7 +54,7 @@ try {
   const [output, command, argument] = process.argv.slice(2);
   if (output === 'turn') console.log(turnOfCi());
   else if (output === 'list') printList(selected(command, argument));
-  else printQueue(selected(command, argument), command === 'release' || command === 'changed');
+  else printQueue(selected(command, argument), command === 'changed');
 } catch (error) {
   console.error(`not ok: ${error instanceof Error ? error.message : String(error)}`);
   process.exitCode = 2;

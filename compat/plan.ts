@@ -1,8 +1,15 @@
 /** Reads plan.txt, and finds the suites that a change needs. */
-import { execFileSync } from 'node:child_process';
+import { execFileSync, spawnSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 
+export interface SuiteCost {
+  readonly seconds: number;
+  readonly cpuSeconds: number;
+}
+
 export interface Suite {
+  /** `FOLDER/NAME`. */
+  readonly id: string;
   readonly place: string;
   readonly reason: string | undefined;
   readonly folder: string;
@@ -10,51 +17,95 @@ export interface Suite {
   readonly seconds: number | undefined;
   readonly cpuSeconds: number | undefined;
   readonly paths: readonly RegExp[];
+  /** Set if CI runs only a short form. */
+  readonly wholeCost: SuiteCost | undefined;
+  /** The suite that makes all checks of this one, too. */
+  readonly containerId: string | undefined;
+  readonly isAlone: boolean;
+  readonly needsPackages: boolean;
+  readonly locks: readonly string[];
 }
 
-const LINE = /^(?:(?:paths|reason) \S+ .+|suite (?:fixed|(?:turn|release):\S+) \S+ \S+ (?:(?:\d+|\?) ){2}\S+)$/;
+const PLAN_PATH = 'compat/plan.txt';
+const DEFINITION_LINE = /^(?:paths|reason|variables) \S+ .+$/;
+const SUITE_LINE =
+  /^suite (?:fixed|(?:turn|release):\S+) \S+ \S+ (?:(?:\d+|\?) ){2}\S+(?: (?:alone|packages|(?:lock|in):\S+|whole:\d+\/\d+))*$/;
 
 const secondsOf = (text = '?'): number | undefined => (text === '?' ? undefined : Number(text));
 const patternOf = (text: string): RegExp => new RegExp(`^${text.replaceAll('.', '\\.').replaceAll('*', '.*')}`);
 
-export function readPlan(text = readFileSync('compat/plan.txt', 'utf8')): readonly Suite[] {
+function parseLines(text: string): string[][] {
   const lines = text
     .split('\n')
     .filter((line) => !/^\s*(?:#|$)/.test(line))
-    .map((line) => line.trim().split(/\s+/));
-  const wrong = lines.find((words) => !LINE.test(words.join(' ')));
-  if (wrong !== undefined) throw new Error(`compat/plan.txt has the invalid line "${wrong.join(' ')}"; see compat/README.md`);
+    .map((line) => line.trim().replaceAll(/\s+/g, ' '));
+  const invalidLine = lines.find((line) => !DEFINITION_LINE.test(line) && !SUITE_LINE.test(line));
+  if (invalidLine !== undefined) throw new Error(`${PLAN_PATH} has the invalid line "${invalidLine}"; see compat/README.md`);
+  return lines.map((line) => line.split(' '));
+}
 
-  function definition(kind: string, name: string): string[] {
-    const found = lines.filter((words) => words[0] === kind && words[1] === name);
-    if (found.length === 0) throw new Error(`compat/plan.txt has no line "${kind} ${name}"; add it, or correct the name`);
-    return found.flatMap((words) => words.slice(2));
-  }
+function findDefinition(lines: readonly string[][], kind: string, name: string): string[] {
+  const matchingLines = lines.filter((words) => words[0] === kind && words[1] === name);
+  if (matchingLines.length === 0) throw new Error(`${PLAN_PATH} has no line "${kind} ${name}"; add it, or correct the name`);
+  return matchingLines.flatMap((words) => words.slice(2));
+}
 
-  return lines
-    .filter(([kind]) => kind === 'suite')
-    .map(([, place = '', folder = '', name = '', seconds, cpuSeconds, paths = '']) => {
-      const reason = /^release:(.+)/.exec(place)?.[1];
-      const ownCode = new RegExp(`^compat/${folder}/(?!.*\\.md$)`);
-      return {
-        place: reason === undefined ? place : 'release',
-        reason: reason === undefined ? undefined : definition('reason', reason).join(' '),
-        folder,
-        name,
-        seconds: secondsOf(seconds),
-        cpuSeconds: secondsOf(cpuSeconds),
-        paths: paths === '-' ? [] : [ownCode, ...paths.split(',').flatMap((one) => definition('paths', one).map(patternOf))],
-      };
-    });
+function parseSuite(words: readonly string[], lines: readonly string[][]): Suite {
+  const [, place = '', folder = '', name = '', seconds, cpuSeconds, paths = '', ...traits] = words;
+  const findTraits = (prefix: string): string[] =>
+    traits.filter((trait) => trait.startsWith(prefix)).map((trait) => trait.slice(prefix.length));
+  const reason = /^release:(.+)/.exec(place)?.[1];
+  const ownCode = new RegExp(`^compat/${folder}/(?!.*\\.(?:md|svg)$)`);
+  const [wholeSeconds, wholeCpuSeconds = 0] = findTraits('whole:').flatMap((cost) => cost.split('/').map(Number));
+
+  return {
+    id: `${folder}/${name}`,
+    place: reason === undefined ? place : 'release',
+    reason: reason === undefined ? undefined : findDefinition(lines, 'reason', reason).join(' '),
+    folder,
+    name,
+    seconds: secondsOf(seconds),
+    cpuSeconds: secondsOf(cpuSeconds),
+    paths:
+      paths === '-'
+        ? []
+        : [ownCode, ...paths.split(',').flatMap((group) => findDefinition(lines, 'paths', group).map(patternOf))],
+    wholeCost: wholeSeconds === undefined ? undefined : { seconds: wholeSeconds, cpuSeconds: wholeCpuSeconds },
+    containerId: paths === '-' ? `${folder}/all` : findTraits('in:')[0],
+    isAlone: reason === 'timing' || traits.includes('alone'),
+    needsPackages: traits.includes('packages'),
+    locks: findTraits('lock:'),
+  };
+}
+
+export function readPlan(text = readFileSync(PLAN_PATH, 'utf8')): readonly Suite[] {
+  const lines = parseLines(text);
+  return lines.filter(([kind]) => kind === 'suite').map((words) => parseSuite(words, lines));
+}
+
+export function readPatterns(kind: 'paths' | 'variables', name: string): readonly RegExp[] {
+  return findDefinition(parseLines(readFileSync(PLAN_PATH, 'utf8')), kind, name).map(patternOf);
 }
 
 export function neededBy(plan: readonly Suite[], files: readonly string[]): readonly Suite[] {
   return plan.filter(({ paths }) => paths.some((pattern) => files.some((file) => pattern.test(file))));
 }
 
+export function runGit(args: readonly string[], cwd = '.'): string {
+  return execFileSync('git', args, { cwd, encoding: 'utf8', stdio: 'pipe' });
+}
+
 /** A moved file counts with both of its paths. */
+const DIFF = ['diff', '--name-only', '--no-renames', '-z'];
+const splitPaths = (output: string): string[] => output.split('\0').slice(0, -1);
+
 export function changedFiles(base: string, cwd = '.'): readonly string[] {
-  const git = (...args: string[]): string => execFileSync('git', args, { cwd, encoding: 'utf8', stdio: 'pipe' });
-  const tracked = git('diff', '--name-only', '--no-renames', '-z', git('merge-base', base, 'HEAD').trim());
-  return (tracked + git('ls-files', '--others', '--exclude-standard', '-z')).split('\0').slice(0, -1);
+  const ancestor = runGit(['merge-base', base, 'HEAD'], cwd).trim();
+  return splitPaths(runGit([...DIFF, ancestor], cwd) + runGit(['ls-files', '--others', '--exclude-standard', '-z'], cwd));
+}
+
+/** Compares with the commit itself, which a rebase may have removed from the history. Returns nothing if the clone lacks it. */
+export function filesChangedSince(commit: string): readonly string[] | undefined {
+  const { status, stdout } = spawnSync('git', [...DIFF, commit, 'HEAD'], { encoding: 'utf8' });
+  return status === 0 ? splitPaths(stdout) : undefined;
 }

@@ -92,7 +92,7 @@ async function checksumOf(path: string): Promise<string> {
 checkTools();
 checkVersions(version);
 // A commit or a tag changes no source file, so make has not bundled again.
-run(process.execPath, 'build/packaging/bundle.js');
+if (readFileSync('build/origin.txt', 'utf8') !== origin) run(process.execPath, 'build/packaging/bundle.js');
 rmSync(folder, { recursive: true, force: true });
 mkdirSync(folder, { recursive: true });
 const program = packed(folder);
@@ -128,5 +128,5 @@ process.stdout.write(sums.join(''));
 
 const steps = /^`make release` ends with[^]*?^```sh\n([^]*?)^```$/m.exec(readFileSync('CONTRIBUTING.md', 'utf8'))?.[1];
 if (steps === undefined) throw new Error('CONTRIBUTING.md does not contain the steps that publish a release');
-if (origin !== '') process.stdout.write(`\nThese files are ${origin}. Build the tag v${version} before you publish.\n`);
+if (origin !== '') process.stdout.write(`\nThese files are ${origin}. The first step below builds those to publish.\n`);
 process.stdout.write(`\nTo publish version ${version}:\n\n${steps.replaceAll('VERSION', version)}`);

@@ -13,7 +13,7 @@ jobs:
     steps:
       - uses: actions/checkout@v6
       - id: list
-        run: echo "names=$(node -p "JSON.stringify(fs.readdirSync('compat').filter((name) => fs.existsSync('compat/' + name + '/suites')))")" >> "$GITHUB_OUTPUT"
+        run: echo "names=$(compat/run declared | cut -d ' ' -f 1 | uniq | jq -Rnc '[inputs]')" >> "$GITHUB_OUTPUT"
   compat:
     needs: folders
     strategy:

@@ -1,7 +1,7 @@
 /**
  * Runs Blumfeld's brokers and controllers in clusters with nodes of Apache Kafka.
  * `node build/compat/quorum/main.js BROKER-JARS TOOLS-JARS [SCENARIO...]`
- * Runs all scenarios, or only those with the given names.
+ * Runs the scenarios with the given names, or all except `beside`, which needs an idle machine.
  */
 import { join } from 'node:path';
 import { SEED } from '../../test/support/property.ts';
@@ -77,7 +77,7 @@ const PLAYS: Readonly<Record<string, (checks: Checks, folder: string) => Promise
 };
 
 const checks = new Checks();
-for (const name of chosen.length > 0 ? chosen : Object.keys(PLAYS)) {
+for (const name of chosen.length > 0 ? chosen : Object.keys(PLAYS).filter((scenario) => scenario !== 'beside')) {
   const play = PLAYS[name];
   if (play === undefined) throw new Error(`unknown scenario ${name}; choose from ${Object.keys(PLAYS).join()}`);
   const begun = Date.now();

@@ -1,6 +1,6 @@
 /** Tests how the checks are chosen: the place of each suite, the suites of a change, and the seed. */
 import { execFileSync, spawnSync } from 'node:child_process';
-import { mkdirSync, readdirSync, writeFileSync } from 'node:fs';
+import { mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect } from 'chai';
 import { changedFiles, neededBy, readPlan, type Suite } from '../../compat/plan.ts';
@@ -25,6 +25,18 @@ describe('the plan of the suites', () => {
     expect(run('list')).to.have.length(plan.length + 1);
   });
 
+  it('names only containing suites that it has', () => {
+    expect(plan.map(({ id }) => id)).to.include.members(plan.flatMap(({ containerId }) => containerId ?? []));
+  });
+
+  it('marks a short form in each folder that does less in CI', () => {
+    const shortenedFolders = readdirSync('compat', { recursive: true, encoding: 'utf8' })
+      .filter((path) => /\/(?:suites|.*\.ts)$/.test(path) && readFileSync(join('compat', path), 'utf8').includes('COMPAT_PART'))
+      .map((path) => path.split('/')[0]);
+    const markedSuites = plan.filter(({ wholeCost, paths }) => wholeCost !== undefined || paths.length === 0);
+    expect(markedSuites.map(({ folder }) => folder)).to.include.members(shortenedFolders);
+  });
+
   it('gives CI the fixed part and one turn', () => {
     const lines = run('list', 'ci').slice(0, -1);
     const turn = /turn:(\S+)/.exec(lines.join('\n'))?.[1] ?? '';
@@ -33,7 +45,8 @@ describe('the plan of the suites', () => {
 
   it('has a suite for each file of the product', () => {
     const files = readdirSync('src', { recursive: true, encoding: 'utf8' }).filter((name) => name.endsWith('.ts'));
-    expect(files.filter((name) => neededBy(plan, [`src/${name}`]).length === 0)).to.deep.equal([]);
+    const suites = plan.filter(({ folder }) => folder !== 'make' && folder !== 'bench');
+    expect(files.filter((name) => neededBy(suites, [`src/${name}`]).length === 0)).to.deep.equal([]);
   });
 
   it('selects suites by their paths and by the code in their folder', () => {
