@@ -31,7 +31,7 @@ export async function rolling(checks: Checks, jars: string, toolJars: string, fo
 
   const follow = async (command: string, id: number): Promise<void> => {
     if (command === 'kafka-server-stop.sh' || command === 'kill -TERM PID') return nodes.stop(id);
-    if (command === 'blumfeld start broker-1.properties --like-production') return nodes.start(id, 'Blumfeld');
+    if (command === 'blumfeld start broker-1.properties --kafka-defaults') return nodes.start(id, 'Blumfeld');
     if (command === 'kafka-server-start.sh -daemon broker-1.properties') return nodes.start(id, 'Apache Kafka');
     const [tool, ...args] = command.replace('broker-1:9092', `127.0.0.1:${nodes.portOf(id)}`).split(' ');
     if (tool !== 'kafka-topics.sh') throw new Error(`${GUIDE} has a command that this suite cannot follow: ${command}`);
