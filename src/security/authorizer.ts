@@ -48,6 +48,8 @@ export interface AuditLog {
 
 export interface AuthorizerOptions extends AuthorizerSettings {
   readonly log: AuditLog;
+  /** Whether the broker imitates a release with ZooKeeper. */
+  readonly hasZooKeeper?: boolean;
 }
 
 type AuthorizationRule = IndexedAcl | 'SuperUser' | 'DefaultAllow' | 'DefaultDeny';
@@ -214,6 +216,9 @@ export class StandardAuthorizer {
         else deniedPatterns.add(`${acl.patternType}${acl.resourceName}`);
       }
     }
+
+    // The authorizer for ZooKeeper does not check whether any resource is without an ACL.
+    if (this.#options.hasZooKeeper === true && this.#options.allowsWithoutAcl) return true;
 
     return allowAcls.some((acl) => isWildcard(acl) || !isOverridden(acl, deniedPatterns));
   }

@@ -133,6 +133,15 @@ describe('StandardAuthorizer', () => {
     const deny = { permissionType: DENY };
     const prefix = { patternType: PREFIXED };
 
+    it('allows it with ZooKeeper if resources without an ACL are open, unless all are denied', () => {
+      const writesAnyWith = (acl: Partial<Acl>, hasZooKeeper: boolean): boolean =>
+        authorizerWith([{ resourceName: '*', ...acl }], { allowsWithoutAcl: true, hasZooKeeper }).allowsAny(alice, WRITE, TOPIC);
+
+      expect(writesAnyWith({ operation: READ }, false)).to.equal(false);
+      expect(writesAnyWith({ operation: READ }, true)).to.equal(true);
+      expect(writesAnyWith({ operation: WRITE, ...deny }, true)).to.equal(false);
+    });
+
     it('ignores an ALLOW that a DENY overrides', () => {
       expect(writesAny()).to.equal(false);
       expect(writesAny({})).to.equal(true);

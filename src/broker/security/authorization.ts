@@ -47,7 +47,7 @@ export function createAuthorizerFactory(
   };
 
   const createFromImage = ({ acls }: MetadataImage): StandardAuthorizer => {
-    const authorizer = new StandardAuthorizer({ ...authorizerConfig, log });
+    const authorizer = new StandardAuthorizer({ ...authorizerConfig, hasZooKeeper, log });
     for (const [id, acl] of acls) authorizer.put(id, acl);
     return authorizer;
   };
