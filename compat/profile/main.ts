@@ -13,7 +13,14 @@ import { loginFile, PLAIN_MODULE } from '../apache-kafka/secured-directory.ts';
 import { Checks } from '../checks.ts';
 import { ADMIN, APPLICATION, PREFIXES, randomCluster, USERS } from './random-cluster.ts';
 import { administer, startRealCluster } from './real-cluster.ts';
-import { createGroups, GROUP_IDS, listRefusals, needsUnreportedRight, type RefusedRequest } from './rights.ts';
+import {
+  createGroups,
+  GROUP_IDS,
+  listRefusals,
+  listRefusedDeletions,
+  needsUnreportedRight,
+  type RefusedRequest,
+} from './rights.ts';
 import { Side } from './side.ts';
 import { isOfApplication, play, randomSteps, type Step } from './steps.ts';
 
@@ -31,7 +38,7 @@ type Answers = ReadonlyMap<Step, readonly string[]>;
 interface Login {
   readonly user: string;
   readonly profile: ProfileJson;
-  readonly refusals: readonly RefusedRequest[];
+  readonly refusals: RefusedRequest[];
 }
 
 /** The members in which the profile of a Blumfeld may differ from the one with which it has started. */
@@ -114,6 +121,12 @@ async function withBlumfeld(
   return (await child.ended).stderr;
 }
 
+/** A topic can be deleted only once, so each user tries other ones. A cluster that deletes no topics checks no right. */
+function listTopicsToDelete(user: string): string[] {
+  if (cluster.settings.some(({ name, value }) => name === 'delete.topic.enable' && value === 'false')) return [];
+  return cluster.topics.filter((_topic, index) => USERS[index % USERS.length] === user).map(({ name }) => name);
+}
+
 async function observeApacheKafka(folder: string) {
   const running = await startRealCluster(cluster, jars, join(folder, 'kafka'));
   const side = new Side(running.servers);
@@ -132,6 +145,8 @@ async function observeApacheKafka(folder: string) {
       });
     const answers = new Map<Step, readonly string[]>();
     for (const step of steps) answers.set(step, await play(step, cluster, side));
+
+    for (const { user, refusals } of logins) refusals.push(...(await listRefusedDeletions(listTopicsToDelete(user), side, user)));
     return { whole, partial, logins, answers };
   } finally {
     side.close();
@@ -177,7 +192,9 @@ async function compareRights({ user, profile, refusals }: Login, folder: string)
   const hasAcls = profile['acls'] !== undefined;
   await withBlumfeld('start', withSuperUser(profile), folder, async (side) => {
     // The login's own rights apply under any name.
-    const actualRefusals = await listRefusals(cluster, side, hasAcls ? user : APPLICATION);
+    const loginName = hasAcls ? user : APPLICATION;
+    const actualRefusals = await listRefusals(cluster, side, loginName);
+    actualRefusals.push(...(await listRefusedDeletions(listTopicsToDelete(user), side, loginName)));
     const extraRefusals = subtract(actualRefusals, refusals);
     const wrongRefusals = extraRefusals.filter((refusal) => hasAcls || !needsUnreportedRight(refusal, refusals));
     console.log(

@@ -1,4 +1,4 @@
-/** Tries each right of a user on all topics and groups, with requests that leave them as they are. */
+/** Tries each right of a user on all topics and groups, and lists the refusals. */
 import { CLUSTER_RESOURCE_NAME } from '../../src/wire/acl.ts';
 import { ConfigOperation, ConfigResourceType } from '../../src/wire/config-resource.ts';
 import type { ApiName } from '../../src/wire/generated/apis.ts';
@@ -48,6 +48,16 @@ export function needsUnreportedRight({ api, resourceName }: RefusedRequest, clus
     );
   const mayCreateAnyTopic = clusterRefusals.every((refusal) => refusal.api !== 'createTopics');
   return isHidden(resourceName) || (api === 'createTopics' && mayCreateAnyTopic && isHidden(CLUSTER_RESOURCE_NAME));
+}
+
+/** Deletes the topics that the user may delete, so this comes last. */
+export async function listRefusedDeletions(topicNames: readonly string[], side: Side, user: string): Promise<RefusedRequest[]> {
+  const refusals: RefusedRequest[] = [];
+  for (const name of topicNames) {
+    const [error] = errorsOf(await side.ask('deleteTopics', { topicNames: [name], timeoutMs }, undefined, user));
+    if (error === 'TOPIC_AUTHORIZATION_FAILED') refusals.push({ api: 'deleteTopics', resourceName: name, error });
+  }
+  return refusals;
 }
 
 /** Returns the authorization errors. */

@@ -282,6 +282,8 @@ function compareRights(comparison: Comparison): void {
     return;
   }
 
+  notCompared.set('rights.transactionalIds', 'no cluster reports them');
+
   const formatOperations = (operations: readonly OperationName[] | undefined) =>
     operations && (operations.join(' ') || 'none');
   compareIfSetInFile(

@@ -97,6 +97,9 @@ export const getEnforcedRights = ({ acls, rights }: Profile): LoginRights | unde
 const RIGHTS_GAP_PATTERN = /^(?:acls|rights|authorizer|topics$|settings\.(?:super|allow)\.)/;
 const CONFIGS_GAP_PATTERN = /^(?:settings|quotas|groups\.others)$|\.configs$/;
 
+const UNKNOWN_AUTO_CREATION_NOTE =
+  'auto.create.topics.enable is unknown, so a misspelt topic may be created; write it into "settings"';
+
 /** An application's login leaves many gaps, which get three lines: rights, configs and the rest. */
 export function summarizeProfileGaps(profile: Profile): string[] {
   const gaps = findMissingProfileParts(profile);
@@ -110,6 +113,9 @@ export function summarizeProfileGaps(profile: Profile): string[] {
   return (['rights', 'configs', 'other'] as const).flatMap((kind) => {
     const texts = formatMissingProfileParts(new Map(gapsByKind.get(kind)));
     if (kind === 'rights' && hasRights) texts.push(UNCHECKED_RIGHTS_NOTE);
+    if (kind === 'configs' && !hasRights && !profile.settings.has('auto.create.topics.enable')) {
+      texts.push(UNKNOWN_AUTO_CREATION_NOTE);
+    }
     return texts.length === 0 ? [] : texts.join(' | ');
   });
 }

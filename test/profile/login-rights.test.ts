@@ -186,6 +186,37 @@ describe("a profile from an application's login", function () {
     expect(warnings.join()).to.include('rights on the topic "declared" are NOT checked');
   });
 
+  it('deletes a topic only with the right on it, or with all rights on the cluster', async () => {
+    const topics = { orders: ['Read'], scratch: ['Delete'] };
+    const deletedTopics = [];
+
+    for (const cluster of [undefined, ['Describe'], ['All']]) {
+      const like = writeProfile({ topics: { orders: 1, scratch: 1 }, rights: { cluster, topics } });
+      await using copy = await Broker.start({ port: 0, like, log });
+      const request = { topicNames: Object.keys(topics), timeoutMs: 60_000 };
+      const { responses } = await withClient(copy, (kafka) => kafka.sendToController('deleteTopics', request));
+      deletedTopics.push(new Set(responses.filter(({ errorCode }) => errorCode === ErrorCode.NONE).map(({ name }) => name)));
+    }
+
+    expect(deletedTopics).to.deep.equal([new Set(['scratch']), new Set(['scratch']), new Set(['orders', 'scratch'])]);
+  });
+
+  it('warns of each way in which the broker may allow more than the cluster', async () => {
+    const like = writeProfile({ topics: { orders: 2, audit: 2 }, acls: [], rights: {}, unknown: { settings: 'refused' } });
+    await using _copy = await Broker.start({ port: 0, like, log, topics: { orders: 2, audit: 8 } });
+
+    expect(warnings.join())
+      .to.include('auto.create.topics.enable is unknown')
+      .and.include('other numbers of partitions than the profile: audit (8, not 2);')
+      .and.include('"rights" has no effect');
+  });
+
+  it('says that a check leaves out transactional ids', async () => {
+    const profile = await readProfile(billing);
+
+    expect([...diffProfiles(profile, profile).notCompared.keys()]).to.include('rights.transactionalIds');
+  });
+
   it('has the ACLs if they explain its rights', async () => {
     await createAcl(DESCRIBE_CLUSTER_ACL, admin);
     const { acls, rights, settings } = await readProfile(billing);

@@ -147,7 +147,18 @@ function* generateWarnings(
   const extraTopics = topics.map(({ name }) => name).filter((name) => lacksTopic(profile, name));
   if (extraTopics.length > 0) {
     const topicList = formatTruncatedList(extraTopics, MAX_LISTED_DIFFERENCES);
-    yield `the options create topics that the profile lacks: ${topicList}; create them in your cluster, and write the profile again`;
+    yield `the options create topics that the profile lacks: ${topicList}; check that your cluster has them, and write the profile again with them`;
+  }
+
+  const resizedTopics = topics.flatMap(({ name, partitions }) => {
+    const profilePartitions = profile.topics.get(name)?.partitions ?? partitions;
+    return partitions === profilePartitions
+      ? []
+      : `${name} (${partitions}, not ${profilePartitions})`;
+  });
+  if (resizedTopics.length > 0) {
+    const topicList = formatTruncatedList(resizedTopics, MAX_LISTED_DIFFERENCES);
+    yield `the options give other numbers of partitions than the profile: ${topicList}; leave them out to test with those of your cluster`;
   }
 
   yield* generateAclWarnings(profile, settings);

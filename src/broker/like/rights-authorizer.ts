@@ -24,6 +24,9 @@ import { SCHEMAS_TOPIC } from '../../wire/topic-name.ts';
 
 const MAX_WARNINGS = 20;
 
+/** These override the rights on every topic, so they are refused if they are unknown. */
+const CLUSTER_OPERATIONS_ON_ALL_TOPICS: readonly OperationName[] = ['CREATE', 'DELETE'];
+
 interface RestrictionContext {
   readonly image: MetadataImage;
   readonly superUsers: ReadonlySet<string>;
@@ -82,12 +85,17 @@ export function createRightsRestriction(
     if (resourceType === ResourceType.GROUP && REPORTED_OPERATIONS.GROUP.includes(operation)) {
       return explainMissingOperation(findGroupOperations(name), operation, 'groups');
     }
-    if (resourceType === ResourceType.CLUSTER && REPORTED_OPERATIONS.CLUSTER.includes(operation)) {
-      // An unchecked CREATE would override the rights on every topic.
-      const operations = rights.cluster ?? (operation === 'CREATE' ? [] : undefined);
-      return explainMissingOperation(operations, operation, 'cluster');
+
+    // Only ALL gives every reported operation in practice, and it covers the others, too.
+    const hasAllClusterRights = rights.cluster?.length === REPORTED_OPERATIONS.CLUSTER.length;
+    if (resourceType !== ResourceType.CLUSTER || hasAllClusterRights) return undefined;
+
+    if (CLUSTER_OPERATIONS_ON_ALL_TOPICS.includes(operation)) {
+      return explainMissingOperation(rights.cluster ?? [], operation, 'cluster');
     }
-    return undefined;
+    return REPORTED_OPERATIONS.CLUSTER.includes(operation)
+      ? explainMissingOperation(rights.cluster, operation, 'cluster')
+      : undefined;
   };
 
   const warnIfUnchecked = (resourceType: ResourceType, name: string, log: Logger): void => {

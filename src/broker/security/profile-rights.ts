@@ -27,6 +27,10 @@ export function* generateAclWarnings(profile: Profile, settings: BrokerConfigs):
   const { acls } = profile;
   if (acls === undefined || !hasAuthorizer) return;
 
+  if (profile.rights !== undefined) {
+    yield '"rights" has no effect, because the profile has "acls"; remove one of them';
+  }
+
   const starredNames = acls
     .filter(
       ({ resourceName, patternType }) =>
