@@ -1,4 +1,4 @@
-// Publishes the rows of an outbox, and marks each sent row with a file. MISTAKE selects a mistake of relays in ../README.md.
+// Publishes the rows of an outbox, and marks each sent row with a file. MISTAKE selects a mistake. It runs for ever unless ENDS is set.
 import { readdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';

@@ -1,4 +1,4 @@
-// Stores each order as a line of a file, in place of a database. MISTAKE selects one of the mistakes of sinks in ../README.md.
+// Stores each order as a line of a file, in place of a database. MISTAKE selects a mistake.
 import { appendFileSync, existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
