@@ -7,6 +7,7 @@ import { text } from 'node:stream/consumers';
 import { Checks } from '../checks.ts';
 import { BILLING_FORMS, CHOSEN_EVENTS, type Form, type Mistake, MISTAKES, OTHER_FORMS } from './mistakes.ts';
 import { ordersOf } from './orders.ts';
+import { CALLER_FLAGS, startStore } from './store.ts';
 
 const MS_PER_SECOND = 1000;
 /** A sink stores each row as the name of an empty file. */
@@ -70,20 +71,25 @@ async function prove({ command, name, form, mistake }: Variant, run: number, fol
   const events = mistake?.event ?? CHOSEN_EVENTS[form];
   const outage = process.env['OUTAGE'];
   const isSink = form.endsWith('sink');
+  const isEndpoint = form.endsWith('endpoint');
+  const store = form.startsWith('store') ? await startStore() : undefined;
   const flags = [
     ...['--json', '--seed', String(run), '--topic', `orders:${partitions}:1:compact`],
-    ...(form === 'loader' ? [] : ['--input', `orders=${input}`]),
+    ...(isEndpoint ? CALLER_FLAGS : []),
+    ...(store?.flags ?? []),
+    ...(form === 'loader' || isEndpoint ? [] : ['--input', `orders=${input}`]),
     ...(outage === undefined ? [] : ['--outage', outage]),
     ...['--keep', join(folder, 'runs')],
     ...(events === undefined ? [] : ['--only', events]),
     ...(isSink ? ['--check', CHECK] : []),
-    ...(isSink || mistake?.needsPromise === true ? ['--promise', 'exactly-once'] : []),
+    ...(isSink || form === 'store-client' || mistake?.needsPromise === true ? ['--promise', 'exactly-once'] : []),
   ];
   const program = spawn(process.execPath, ['build/bin/main.cjs', 'prove', ...flags, '--', ...command], {
     env: { ...process.env, FORM: form, MISTAKE: mistake === undefined ? '' : name },
     stdio: ['ignore', 'pipe', 'pipe'],
   });
   const [output, errors] = await Promise.all([text(program.stdout), text(program.stderr), once(program, 'close')]);
+  store?.stop();
   const printed = output.split('\n').filter(Boolean);
   return { exitCode: program.exitCode, outcomes: printed.map((line) => JSON.parse(line) as Proof['outcomes'][number]), errors };
 }

@@ -8,7 +8,10 @@ export type Form =
   | 'windows'
   | 'shared'
   | 'static'
-  | 'loader';
+  | 'loader'
+  | 'endpoint'
+  | 'store-endpoint'
+  | 'store-client';
 
 /** The forms of a billing program, which each client has. */
 export const BILLING_FORMS: readonly Form[] = ['service', 'transactional', 'sink'];
@@ -19,14 +22,18 @@ export const OTHER_FORMS: Readonly<Record<string, readonly Form[]>> = {
   'share-group': ['shared'],
   'static-member': ['static'],
   loader: ['loader'],
+  endpoint: ['endpoint', 'store-endpoint'],
+  store: ['store-client'],
 };
-/** The right programs that start or commit slowly get only these events. */
+/** The right programs that start or commit slowly, or that show one flag, get only these events. */
 export const CHOSEN_EVENTS: Readonly<Partial<Record<Form, string>>> = {
   'batch-sink': 'killed',
   'word-count': 'killed,lost-answer',
   windows: 'killed,bad-record,idle-week',
   shared: 'killed,second-instance,more-partitions,rough-weather',
   static: 'killed',
+  'store-endpoint': 'killed,dependency-away,dependency-lost-answer',
+  'store-client': 'killed,deployed,dependency-away,dependency-lost-answer',
 };
 
 export interface Mistake {
@@ -67,4 +74,10 @@ export const MISTAKES: Readonly<Record<string, Mistake>> = {
   'acknowledges-first': { form: 'shared', event: 'killed' },
   'logs-fatal-error': { form: 'static', event: 'killed' },
   'ignores-flush': { form: 'loader', event: 'broker-restarts' },
+  'responds-first': { form: 'endpoint', event: 'killed' },
+  'refuses-for-good': { form: 'endpoint', event: 'refused-write' },
+  'accepts-without-row': { form: 'store-endpoint', event: 'dependency-away' },
+  'logs-and-commits': { form: 'store-client', event: 'dependency-away' },
+  'repeats-insert': { form: 'store-client', event: 'dependency-lost-answer' },
+  'claims-first': { form: 'store-client', event: 'killed' },
 };

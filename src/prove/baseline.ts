@@ -23,6 +23,9 @@ import type { ProofSetup } from './setup.ts';
 import { extractFailureLines, hasTestResults, describeCommandFailure } from './test-output.ts';
 import { runTests } from './tests.ts';
 import { detectVaryingFields } from './varying.ts';
+import { buildCallNotes, withExpectedCalls } from './call-baseline.ts';
+import { explainUnusedDependency } from './dependency-calls.ts';
+import { runEndpoint } from './endpoint.ts';
 
 export interface Baseline {
   readonly expected: ExpectedResults;
@@ -46,9 +49,14 @@ export function runApplicationOnce(
   // An event is a disturbance, such as a crash. A strike is one occurrence of it in a run.
   // The worst case is a broker that delays its steps as long as Kafka may, to expose races.
   const setup = { ...baseSetup, startBroker: () => baseSetup.startBroker(plan?.event.isWorstCase) };
-  const runApplication = setup.input.length > 0 ? runService : runTests;
+  const runApplication = selectRunner(setup);
   const planWithStrikes = plan?.strikes.length === 0 ? undefined : plan;
   return runApplication(setup, name, baselineStats, planWithStrikes);
+}
+
+function selectRunner({ prepareCaller, input }: ProofSetup): typeof runService {
+  if (prepareCaller !== undefined) return runEndpoint;
+  return input.length > 0 ? runService : runTests;
 }
 
 /** Throws an Error if the application fails without an event. */
@@ -59,9 +67,12 @@ export async function recordBaseline(
   const firstRun = await runApplicationOnce(setup, 'quiet-1');
   assertBaselineRunSucceeded(firstRun, setup);
 
+  const isCalled = firstRun.calls !== undefined;
   const firstRunRecords = collectOutputRecords(firstRun);
   const matchesFirstRun: BaselineStats['isComplete'] = (outputs, rows) => {
     const records = collectOutputRecords({ outputs, checkCommandRows: rows });
+    if (isCalled) return records.length >= firstRunRecords.length;
+
     const { remainingDifference: difference } = detectVaryingFields(
       firstRunRecords,
       records,
@@ -77,15 +88,21 @@ export async function recordBaseline(
   const secondRun = await runApplicationOnce(setup, 'quiet-2', firstRunStats);
   assertBaselineRunSucceeded(secondRun, setup);
 
-  const expected = deriveExpectedResults(firstRun, secondRun, setup, isExactlyOnce);
-  const baselineStats = computeBaselineStats([firstRun, secondRun], (outputs, rows) => {
-    const { difference } = compareWithExpected(expected, { outputs, checkCommandRows: rows });
+  const runs = [firstRun, secondRun] as const;
+  const expectedRecords = deriveExpectedResults(firstRun, secondRun, setup, isExactlyOnce);
+  const expected = isCalled ? withExpectedCalls(expectedRecords, runs) : expectedRecords;
+  const baselineStats = computeBaselineStats(runs, (outputs, rows, acceptedIds = []) => {
+    const { difference } = compareWithExpected(expected, {
+      outputs,
+      checkCommandRows: rows,
+      calls: { acceptedIds },
+    });
     return expected.outputs.length > 0 && difference.lost.length + difference.wrong.length === 0;
   });
 
   const notes = [
     ...(setup.schemas?.notes ?? []),
-    ...buildComparisonNotes(expected, firstRun, setup),
+    ...(isCalled ? buildCallNotes(expected) : buildComparisonNotes(expected, firstRun, setup)),
     ...setup.describeRecordedRisks(firstRun.requests, {
       isTest: firstRun.isTest,
       normalizeTopicName: expected.normalizeTopicName,
@@ -95,7 +112,9 @@ export async function recordBaseline(
     expected,
     stats: baselineStats,
     notes,
-    inconclusiveReason: explainNothingToCompare([firstRun, secondRun], expected),
+    inconclusiveReason:
+      explainUnusedDependency(baselineStats.dependencyUsages ?? []) ??
+      explainNothingToCompare(runs, expected),
   };
 }
 

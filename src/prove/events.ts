@@ -9,6 +9,7 @@ import type { InputRecord } from './setup.ts';
 import { restartWithStaleSessions, stopBrokerForOutage } from './stale-sessions.ts';
 import type { Strike, StrikePoint } from './strike.ts';
 import type { ApplicationTrialRun } from './trial.ts';
+import { createDependencyPoint, expandDependencyPoint } from './dependency-calls.ts';
 
 /** A commit that comes before its write gets through in this time. */
 const EARLY_COMMIT_WAIT_MS = 700;
@@ -212,7 +213,11 @@ export const PROOF_EVENTS: readonly ProofEvent[] = [
     description: 'the process ended, and was started again',
     verifyEventOccurred: (run) => verifySignalReceived('SIGKILL', run),
     defaultStrikeCount: 8,
-    strikePoints: listAllStrikePoints(AFTER_WRITE_POINT),
+    strikePoints: [
+      ...listAllStrikePoints(AFTER_WRITE_POINT),
+      createDependencyPoint({ selection: 'each', holdsResponse: false }),
+      createDependencyPoint({ selection: 'last', holdsResponse: true }),
+    ],
     stopSignal: 'SIGKILL',
     strikesEachTopic: true,
     onStrike: (context) => restartProcess(context, 'SIGKILL'),
@@ -231,7 +236,10 @@ export const PROOF_EVENTS: readonly ProofEvent[] = [
     description: 'the process got SIGTERM, and was started again',
     verifyEventOccurred: (run) => verifySignalReceived('SIGTERM', run),
     defaultStrikeCount: 5,
-    strikePoints: listAllStrikePoints({ ...AFTER_WRITE_POINT, fallback: AFTER_FETCH_POINT }),
+    strikePoints: [
+      ...listAllStrikePoints({ ...AFTER_WRITE_POINT, fallback: AFTER_FETCH_POINT }),
+      createDependencyPoint({ selection: 'first', holdsResponse: false }),
+    ],
     stopSignal: 'SIGTERM',
     onStrike: (context) => restartProcess(context, 'SIGTERM'),
   },
@@ -529,16 +537,23 @@ export const selectStrikeApi = (
  */
 export function listReachableStrikePoints(
   { strikePoints }: ProofEvent,
-  { requestCountByApi, kind }: Pick<BaselineStats, 'requestCountByApi' | 'kind'>,
+  {
+    requestCountByApi,
+    kind,
+    dependencyUsages = [],
+  }: Pick<BaselineStats, 'requestCountByApi' | 'kind' | 'dependencyUsages'>,
 ): readonly StrikePoint[] {
   const isReached = (strikePoint: StrikePoint): boolean =>
     strikePoint.apis.length === 0
-      ? kind === 'service'
+      ? kind === 'service' || strikePoint.dependencyCall !== undefined
       : selectStrikeApi(strikePoint, requestCountByApi) !== undefined;
 
+  // The fallbacks guess when a sink is at work, which its calls to a dependency show.
+  const hasDependency = dependencyUsages.length > 0;
   return strikePoints
+    .flatMap((strikePoint) => expandDependencyPoint(strikePoint, dependencyUsages))
     .map((strikePoint) =>
-      isReached(strikePoint) ? strikePoint : (strikePoint.fallback ?? strikePoint),
+      isReached(strikePoint) || hasDependency ? strikePoint : (strikePoint.fallback ?? strikePoint),
     )
     .filter(isReached);
 }
@@ -553,16 +568,20 @@ async function stopProcess(
   { trial, baselineStats, strikePoint, release }: StrikeContext,
   signal: NodeJS.Signals,
 ): Promise<void> {
+  const { dependencyCall } = strikePoint;
+  const holdsFirstCall = dependencyCall?.target?.callNumber === 1 && !dependencyCall.holdsResponse;
+  const holdsWrite = strikePoint === HELD_WRITE_POINT || holdsFirstCall;
+
   // An early commit on a timer may take a whole interval.
-  if (signal === 'SIGKILL' && strikePoint === HELD_WRITE_POINT) {
+  if (signal === 'SIGKILL' && (holdsWrite || dependencyCall !== undefined)) {
     const commitIntervalMs = Math.min(baselineStats.commitIntervalMs, AUTO_COMMIT_MS);
-    await trial.sleep(EARLY_COMMIT_WAIT_MS + commitIntervalMs);
+    await trial.sleep(EARLY_COMMIT_WAIT_MS + (holdsWrite ? commitIntervalMs : 0));
   }
 
   const exitPromise = trial.kill(signal);
   if (signal !== 'SIGKILL') {
     // A process that shuts down cleanly waits for the held request, and could not end without it.
-    const holdMs = strikePoint === HELD_WRITE_POINT ? SIGTERM_WRITE_HOLD_MS : EARLY_COMMIT_WAIT_MS;
+    const holdMs = holdsWrite ? SIGTERM_WRITE_HOLD_MS : EARLY_COMMIT_WAIT_MS;
     const hasEnded = await Promise.race([exitPromise.then(() => true), trial.sleep(holdMs)]);
     if (hasEnded !== true) release();
   }
@@ -571,4 +590,5 @@ async function stopProcess(
   // The broker may not have noticed yet that the connection is closed.
   // `drop` closes the connections of the requests that a fault holds.
   for (const fault of trial.broker.faults.list()) fault.drop();
+  for (const dependency of trial.dependencies) dependency.cutHeldConnections();
 }

@@ -29,6 +29,7 @@ import {
   type FieldPathsByTopic,
   collectValuesByPath,
 } from './varying.ts';
+import { type CallResultKind, type CallsAndResults, compareCallResults } from './call-results.ts';
 
 // An event is an injected failure. Rows are results outside Kafka, which `--check` prints.
 /** The name of the rows in `--ignore`. */
@@ -62,9 +63,13 @@ export interface ExpectedResults {
   /** Whether the command prints the results of tests. */
   readonly printsTestResults: boolean;
   readonly isExactlyOnce: boolean;
+  /** With `--caller`: the results that each accepted call needs. Nothing else is compared then. */
+  readonly callResultKinds?: readonly CallResultKind[];
 }
 
-type RunOutputs = Pick<RunResult, 'outputs' | 'checkCommandRows'>;
+interface RunOutputs extends Pick<RunResult, 'outputs' | 'checkCommandRows'> {
+  readonly calls?: { readonly acceptedIds: readonly string[] };
+}
 
 export type ComparisonOptions = Pick<
   ProofSetup,
@@ -171,6 +176,16 @@ export function compareWithExpected(
   run: RunOutputs,
   retryTopics: readonly string[] = [],
 ): ComparisonResult {
+  if (expected.callResultKinds !== undefined) {
+    return {
+      difference: compareCallResults(
+        expected.callResultKinds,
+        collectCallsAndResults(expected, run),
+      ),
+      incidentalFields: new Map(),
+    };
+  }
+
   const { outputs, varyingFields, normalizeTopicName, comparisons } = expected;
   const skippedTopics = retryTopics.filter((topic) => !comparisons.has(topic));
   const results = collectNormalizedResults(run, normalizeTopicName, skippedTopics);
@@ -188,6 +203,16 @@ export function compareWithExpected(
     incidentalFields,
   };
 }
+
+export const collectCallsAndResults = (
+  { normalizeTopicName, comparisons }: ExpectedResults,
+  run: RunOutputs,
+): CallsAndResults => ({
+  acceptedIds: run.calls?.acceptedIds ?? [],
+  records: collectNormalizedResults(run, normalizeTopicName).filter(
+    ({ topic }) => comparisons.get(topic)?.mode !== 'none',
+  ),
+});
 
 const collectNormalizedResults = (
   run: RunOutputs,
@@ -283,6 +308,11 @@ export const listTopicsCheckedForLoss = ({
 
 /** Names all that a verdict rests on. */
 export function describeComparedData(expected: ExpectedResults): string {
+  if (expected.callResultKinds !== undefined) {
+    const labels = expected.callResultKinds.flatMap(({ topics }) => topics.map(toTopicLabel));
+    return `the ids of the accepted calls with ${[...new Set(labels)].join(', ')}`;
+  }
+
   const descriptions = listTopicsCheckedForLoss(expected).map(([topic, count]) => {
     const recordNoun = expected.comparisons.get(topic)?.mode === 'last' ? 'last value' : 'record';
     const noun = topic === CHECK_OUTPUT_PSEUDO_TOPIC ? 'row' : recordNoun;

@@ -7,6 +7,7 @@ import { listTopicsCheckedForLoss, type ExpectedResults, toTopicLabel } from './
 import { findChangedCheckCommandRows, CHECK_OUTPUT_PSEUDO_TOPIC, parseRows } from './rows.ts';
 import type { RunResult } from './run.ts';
 import { hasDeadLetterOrRetryName, hasDeadLetterRetryOrErrorName } from './side-topics.ts';
+import { explainUncomparedCalls } from './call-baseline.ts';
 
 const CHECK_FLAG_ADVICE =
   'If it writes to a database or another service, pass --check COMMAND, which prints that state';
@@ -19,6 +20,7 @@ export function explainNothingToCompare(
   const [firstRun] = runs;
   const rowsProblem = runs.map(findRowsProblem).find((reason) => reason !== undefined);
   if (rowsProblem !== undefined) return rowsProblem;
+  if (firstRun.calls !== undefined) return explainUncomparedCalls(runs, expected);
   if (expected.ignoredDifferenceKindsByTopic.get(CHECK_OUTPUT_PSEUDO_TOPIC)?.has('lost') === true) {
     return '--check prints other rows after each run without an event. Leave out the columns that vary, or empty the state with --between';
   }

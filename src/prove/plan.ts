@@ -5,8 +5,9 @@ import { selectStrikeApi, type ProofEvent, listReachableStrikePoints } from './e
 import { COMMIT_APIS } from './requests.ts';
 import type { BaselineStats } from './run.ts';
 import type { ProofSetup } from './setup.ts';
-import type { StrikePoint, Strike, StrikeHit } from './strike.ts';
+import type { StrikePoint, Strike, StrikeFault, StrikeHit } from './strike.ts';
 import type { ApplicationTrialRun } from './trial.ts';
+import { groupBy } from '../basics/grouped-by.ts';
 
 /**
  * With a single strike, the share of the work before it if `--at` is 1, and the share in which it
@@ -16,6 +17,8 @@ const MAX_START_FRACTION = 0.7;
 const STRIKE_WINDOW_FRACTION = 0.2;
 /** A chunk needs several records, so that a strike can hit the middle of a batch. */
 const MIN_RECORDS_PER_STRIKE = 4;
+/** Some more calls show that the service has recovered. */
+const MIN_CALLS_PER_STRIKE = 6;
 /** The first and the last chunk of a run. */
 const CHUNKS_WITHOUT_STRIKE = 2;
 
@@ -43,10 +46,19 @@ export function buildStrikePlans(
   const [outageStrike = allStrikes.at(-1)] = (event.outage.preferredPoints ?? []).flatMap((point) =>
     allStrikes.filter(({ strikePoint }) => strikePoint === point),
   );
+  // Each dependency is away once.
+  const strikesByDependency = groupBy(
+    allStrikes,
+    ({ strikePoint }) => strikePoint.dependencyCall?.target?.usage.name,
+  );
+  const outageStrikes = strikesByDependency.has(undefined)
+    ? [outageStrike]
+    : [...strikesByDependency.values()].map((strikes) => strikes.at(-1));
+
   return plans.map(({ strikes }) => ({
     event,
     strikes: strikes.map((strike) =>
-      strike === outageStrike ? { ...strike, isOutage: true } : strike,
+      outageStrikes.includes(strike) ? { ...strike, isOutage: true } : strike,
     ),
   }));
 }
@@ -73,13 +85,18 @@ function buildShortStrikePlans(
     return Number(hash % 1000n) / 1000;
   };
 
-  const plannedCount = strikeCount ?? event.defaultStrikeCount;
+  const plannedCount = strikeCount ?? Math.max(event.defaultStrikeCount, strikePoints.length);
   const plannedPoints = drawStrikePoints(strikePoints, plannedCount, getRandomFraction);
 
   // Strikes for which the input is too short get further runs.
-  const chunkCount = Math.floor(input.length / MIN_RECORDS_PER_STRIKE);
+  const { calls } = baselineStats;
+  const chunkCount = Math.floor(
+    calls === undefined
+      ? input.length / MIN_RECORDS_PER_STRIKE
+      : calls.acceptedIds.length / MIN_CALLS_PER_STRIKE,
+  );
   const maxStrikesPerRun =
-    baselineStats.kind === 'service'
+    baselineStats.kind === 'service' || calls !== undefined
       ? Math.max(1, chunkCount - CHUNKS_WITHOUT_STRIKE)
       : Number.POSITIVE_INFINITY;
   const runCount = Math.max(1, Math.ceil(plannedCount / maxStrikesPerRun));
@@ -169,7 +186,10 @@ export const countStrikesOnWrites = (
   strikeHits: readonly StrikeHit[],
 ): number =>
   event.onBeforeInput === undefined && event.onCaughtUp === undefined
-    ? strikeHits.filter(({ hit }) => hit?.api === 'Produce').length
+    ? strikeHits.filter(
+        ({ hit, strike }) =>
+          hit?.api === 'Produce' || strike.strikePoint.dependencyCall !== undefined,
+      ).length
     : 0;
 
 /**
@@ -177,10 +197,39 @@ export const countStrikesOnWrites = (
  */
 export function installStrikeFault(
   trial: ApplicationTrialRun,
+  event: ProofEvent,
+  strike: Strike,
+  baselineStats: BaselineStats,
+  skippedFraction = 0,
+): StrikeFault | undefined {
+  const { dependencyCall } = strike.strikePoint;
+  if (dependencyCall?.target !== undefined) {
+    const { usage, callNumber } = dependencyCall.target;
+    const skippedRecordCount = Math.floor(
+      (skippedFraction * usage.callCount) / usage.callCountPerRecord,
+    );
+    const skippedCallCount = skippedRecordCount * usage.callCountPerRecord;
+    return trial
+      .dependencyOf(strike.strikePoint)
+      .installFault(skippedCallCount + callNumber, dependencyCall.holdsResponse);
+  }
+
+  const brokerFault = installBrokerFault(trial, event, strike, baselineStats, skippedFraction);
+  if (brokerFault === undefined) return undefined;
+  return {
+    brokerFault,
+    isHit: () => brokerFault.hits.length > 0,
+    release: () => brokerFault.release(),
+    remove: () => brokerFault.remove(),
+  };
+}
+
+function installBrokerFault(
+  trial: ApplicationTrialRun,
   { stopSignal, outage }: ProofEvent,
   { strikePoint, topic, startWorkFraction, endWorkFraction, randomFraction, isOutage }: Strike,
   baselineStats: BaselineStats,
-  skippedFraction = 0,
+  skippedFraction: number,
 ): Fault | undefined {
   // A trial is one run of the application. `traffic` tracks the requests that it sends.
   const { broker, traffic } = trial;

@@ -177,7 +177,9 @@ async function runStrikePlans(
   // work in one request.
   const { strikes } = outcome;
   const minHitCount =
-    stats.kind === 'service' ? plannedStrikeCount / 2 : Math.min(plannedStrikeCount, 1);
+    stats.kind === 'service' || stats.kind === 'endpoint'
+      ? plannedStrikeCount / 2
+      : Math.min(plannedStrikeCount, 1);
   if (strikes.hit < minHitCount) {
     const note = `only ${strikes.hit} of ${formatCountWithNoun(strikes.tried, 'strike')} hit. Give it more work, or pass --without`;
     return { ...outcome, verdict: 'not-judged', note };

@@ -59,6 +59,14 @@ export function suggestRemedy(event: ProofEvent, judgement: Judgement, run: RunR
 
   if (event.name === 'aborted-input') return adviseOnAbortedInput(judgement, run);
 
+  const hasWeakAcks = event.name === 'leader-dies' && hasWriteWithoutAcksAll(run);
+  if (run.calls !== undefined && lostRecords.length > 0 && !hasWeakAcks) {
+    return 'Accept a call only after its record is acknowledged, or stored in an outbox that keeps it until then. Refuse the call if that fails.';
+  }
+  if (isDependencyEvent(event) && judgement.order.length === 0) {
+    return adviseOnFailedCall(judgement, run);
+  }
+
   // A wrong value that equals another expected one shows as a loss and a duplicate.
   const hasReplacedValues = lostRecords.length > 1 && lostRecords.length === duplicates.length;
   if (wrongRecords.length > 0 || hasReplacedValues) {
@@ -84,6 +92,25 @@ export function suggestRemedy(event: ProofEvent, judgement: Judgement, run: RunR
   return hasSent(run, 'TxnOffsetCommit')
     ? 'The application commits offsets in transactions. Probably a result is not in the same transaction as the offset of its input.'
     : 'Write in transactions that include the offsets, or let the readers skip records that they know.';
+}
+
+const isDependencyEvent = ({ strikePoints }: ProofEvent): boolean =>
+  strikePoints[0]?.dependencyCall !== undefined;
+
+function adviseOnFailedCall(
+  { lost: lostRecords, wrong: wrongRecords }: Judgement,
+  run: RunResult,
+): string {
+  const repeatAdvice =
+    'A call that seems to have failed may have been carried out: store the id of the record in the same transaction as its effect, and skip known ids.';
+  if (lostRecords.length + wrongRecords.length === 0) return repeatAdvice;
+
+  const lossAdvice =
+    'Probably the error of a call was ignored, its retries ran out, or the record was marked as done before its last step. ' +
+    `Retry until the call succeeds, or end the process${isOnlyProducer(run) ? '' : ' before the commit'}.`;
+  return lostRecords.length > 0
+    ? lossAdvice
+    : `${repeatAdvice} Also let no failed call skip its record.`;
 }
 
 const adviseOnResentWrite = (run: RunResult): string =>
@@ -156,10 +183,8 @@ const SUBSCRIBE_ADVICE =
 /** A row is a result outside Kafka, such as in a database. Rows have a placeholder topic. */
 const isRow = ({ topic }: OutputRecord): boolean => topic === CHECK_OUTPUT_PSEUDO_TOPIC;
 
-function adviseOnHalt(
-  { name, hasUnreadableRecord, stopSignal }: ProofEvent,
-  run: RunResult,
-): string {
+function adviseOnHalt(event: ProofEvent, run: RunResult): string {
+  const { name, hasUnreadableRecord, stopSignal } = event;
   if (name === 'tombstone') return 'Handle records whose value is null: they delete their key.';
   if (hasUnreadableRecord === true) {
     return 'Catch the error of the decoder, write such a record to a dead-letter topic, and go on.';
@@ -168,6 +193,9 @@ function adviseOnHalt(
     return 'Each new process ends, too. What it printed probably names the cause.';
   }
   if (name === 'more-partitions') return adviseOnNewPartition(run);
+  if (isDependencyEvent(event)) {
+    return 'Probably the application keeps a broken connection, or its consumer has stopped at the error. Connect again, or end the process.';
+  }
 
   const lastHeartbeat = run.requests.findLast(({ api }) => GROUP_MEMBERSHIP_APIS.includes(api));
   if (lastHeartbeat?.error === 'UNRELEASED_INSTANCE_ID') {

@@ -61,9 +61,13 @@ export function formatProofReport({
 
   const lines = ['', heading, ''];
   if (inconclusiveReason === undefined) {
+    const ignoredText =
+      expected.callResultKinds === undefined
+        ? formatIgnoredFields(expected.varyingFields)
+        : 'all other fields, and the order';
     lines.push(
       ...formatRow('compared', describeComparedData(expected)),
-      ...formatRow('ignored', formatIgnoredFields(expected.varyingFields) || 'no field'),
+      ...formatRow('ignored', ignoredText || 'no field'),
     );
   }
 
@@ -185,9 +189,11 @@ export function formatProgressLine(outcome: EventOutcome): string {
   return `${seconds.padStart(5)} s  ${hitRatio.padStart(5)} strikes  ${summarizeOutcome(outcome)}`;
 }
 
+export const padEventName = (name: string): string => `${name}  `.padEnd(EVENT_NAME_WIDTH);
+
 /** The event and what it has cost. */
 const summarizeOutcome = (outcome: EventOutcome): string =>
-  `${outcome.event.padEnd(EVENT_NAME_WIDTH)}${describeOutcomeImpact(outcome)}`;
+  `${padEventName(outcome.event)}${describeOutcomeImpact(outcome)}`;
 
 export function describeOutcomeImpact({
   verdict,

@@ -57,7 +57,8 @@ export class ResultsMonitor {
     if (fingerprint !== this.#lastFingerprint) this.#lastChangeMs = this.#lastPollMs;
     this.#lastFingerprint = fingerprint;
 
-    this.isComplete = this.#baselineStats?.isComplete(outputs, rows) === true;
+    const acceptedIds = this.#trial.callerSetup?.readAcceptedIds();
+    this.isComplete = this.#baselineStats?.isComplete(outputs, rows, acceptedIds) === true;
     const resultCount = outputs.length + (rows?.linesAfterInput.length ?? 0);
     this.isFarAboveBaselineCount =
       this.#baselineStats !== undefined &&

@@ -11,9 +11,10 @@ import {
 } from './requests.ts';
 import type { CheckCommandOutput } from './setup.ts';
 import { findTopicsWrittenAndRead } from './side-topics.ts';
-import type { StrikeHit } from './strike.ts';
+import type { DependencyUsage, StrikeHit } from './strike.ts';
 import type { ProcessExit, ApplicationTrialRun } from './trial.ts';
 import { ACKS_ALL } from '../wire/special-values.ts';
+import type { Dependency } from './dependency.ts';
 
 export const NOT_CONNECTED_MESSAGE =
   'It has sent nothing to the broker of this run: KAFKA_BOOTSTRAP_SERVERS contains the address, and --env NAME sets another variable';
@@ -27,9 +28,17 @@ const MS_PER_SECOND = 1000;
 
 /**
  * A `service` gets input. A `job` and a `relay` write without any: a job ends by itself, and a
- * relay runs for ever.
+ * relay runs for ever. An `endpoint` gets the calls of `--caller`.
  */
-export type ApplicationKind = 'service' | 'tests' | 'job' | 'relay';
+export type ApplicationKind = 'service' | 'tests' | 'job' | 'relay' | 'endpoint';
+
+export interface CallerResult {
+  readonly acceptedIds: readonly string[];
+  /** The calls as a forwarder sees them. */
+  readonly exchangeCount: number;
+  /** Whether the service has accepted a call after each strike. */
+  readonly recovery: 'recovered' | 'stuck' | 'no-call-left';
+}
 
 /** What the runs without an event (an injected failure) have shown. */
 export interface BaselineStats {
@@ -52,8 +61,14 @@ export interface BaselineStats {
   readonly subscriptions: readonly GroupSubscription[];
   readonly longestPauseMs: number;
   readonly durationMs: number;
+  readonly calls?: CallerResult | undefined;
+  readonly dependencyUsages?: readonly DependencyUsage[];
   /** Whether these outputs contain all that the application should write. */
-  isComplete(outputs: readonly OutputRecord[], rows?: CheckCommandOutput): boolean;
+  isComplete(
+    outputs: readonly OutputRecord[],
+    rows?: CheckCommandOutput,
+    acceptedIds?: readonly string[],
+  ): boolean;
 }
 
 export interface RunResult {
@@ -89,6 +104,9 @@ export interface RunResult {
   readonly isTest: boolean;
   /** Whether the command writes without input, and is no test. */
   readonly isProducer?: boolean;
+  /** Absent without `--caller`. */
+  readonly calls?: CallerResult;
+  readonly dependencies?: readonly Pick<Dependency, 'name' | 'callCount' | 'callCountPerRecord'>[];
 }
 
 /**
@@ -125,6 +143,7 @@ export async function collectRunResult(
     remainingLag,
     outputTail,
     isTest: trial.isExpectedToExit,
+    dependencies: trial.dependencies,
   };
 }
 
@@ -165,8 +184,22 @@ export function computeBaselineStats(
     ...measureCommitTiming(runs[0]),
     longestPauseMs: maxOverRuns(({ longestPauseMs }) => longestPauseMs),
     durationMs: maxOverRuns(({ durationMs }) => durationMs),
+    calls: runs.at(-1)?.calls,
+    dependencyUsages: measureDependencyUsage(runs.at(-1)),
     isComplete,
   };
+}
+
+/** The last run ends as soon as the work is done, so it has the fewest calls that only poll. */
+function measureDependencyUsage(run: RunResult | undefined): DependencyUsage[] {
+  if (run === undefined) return [];
+
+  const recordCount = Math.max(1, run.calls?.acceptedIds.length ?? run.outputs.length);
+  return (run.dependencies ?? []).map(({ name, callCount, callCountPerRecord }) => ({
+    name,
+    callCount,
+    callCountPerRecord: Math.max(1, callCountPerRecord ?? Math.round(callCount / recordCount)),
+  }));
 }
 
 const keepsStateInTopics = (run: RunResult): boolean =>
@@ -178,6 +211,8 @@ const listCompactedInputs = (run: RunResult): string[] =>
   [...run.inputPartitionCountByTopic.keys()].filter((topic) => run.compactedTopics.has(topic));
 
 function classifyApplication(runs: readonly RunResult[]): ApplicationKind {
+  if (runs.some(({ calls }) => calls !== undefined)) return 'endpoint';
+
   const isTest = runs.some((run) => run.isTest);
   if (runs.every(({ isProducer }) => isProducer === true)) return isTest ? 'job' : 'relay';
   return isTest ? 'tests' : 'service';

@@ -2,7 +2,6 @@
  * Runs a service once. It gets its input in chunks, and each strike of the plan belongs to one of
  * them.
  */
-import type { Fault } from '../lab/faults.ts';
 import { CommitTimer } from './commit-timer.ts';
 import { carryOutStrike, listReachableStrikePoints } from './events.ts';
 import { type InputBatch, setShareGroupToEarliest } from './input.ts';
@@ -16,7 +15,7 @@ import {
   collectRunResult,
 } from './run.ts';
 import type { InputRecord, ProofSetup } from './setup.ts';
-import type { Strike } from './strike.ts';
+import type { Strike, StrikeFault } from './strike.ts';
 import { extractFailureLines } from './test-output.ts';
 import { allowAnyTimestamps } from './timestamps.ts';
 import { ApplicationTrialRun } from './trial.ts';
@@ -47,6 +46,8 @@ const STRIKE_TIME_BUDGET_FACTOR = 1 / 4;
  * window of regular input.
  */
 const FIRST_CHUNK_FRACTION = 0.53;
+/** The records whose calls to dependencies are counted one by one. */
+const COUNTED_RECORD_COUNT = 3;
 
 /**
  * An event is a kind of failure, such as a crash. A strike injects it once, at a strike point: a
@@ -112,7 +113,10 @@ async function produceBaselineInput(
 ): Promise<void> {
   const isFirstRun = baselineStats === undefined;
   const firstChunkSize = isFirstRun ? Math.floor(input.length * FIRST_CHUNK_FRACTION) : 0;
-  const remainingInput = input.slice(firstChunkSize);
+  const countedRecordCount =
+    isFirstRun || trial.dependencies.length === 0 ? 0 : COUNTED_RECORD_COUNT;
+  await countDependencyCalls(trial, baselineStats, input.slice(0, countedRecordCount));
+  const remainingInput = input.slice(firstChunkSize + countedRecordCount);
 
   const deferredParity = isFirstRun ? 1 : 0;
   const isDeferredBatch = ({ topic, partition }: InputBatch): boolean =>
@@ -134,6 +138,25 @@ async function produceBaselineInput(
     const isLastStep = index === steps.length - 1;
     if (hasProduced && !isLastStep) {
       await waitUntilCaughtUp(trial, setup, baselineStats, waitCondition);
+    }
+  }
+}
+
+async function countDependencyCalls(
+  trial: ApplicationTrialRun,
+  baselineStats: BaselineStats | undefined,
+  records: readonly InputRecord[],
+): Promise<void> {
+  for (const [recordIndex, record] of records.entries()) {
+    const previousCounts = trial.dependencies.map(({ callCount }) => callCount);
+    await trial.produceInput([record]);
+    await waitUntilCaughtUp(trial, trial.setup, baselineStats);
+    // The first record may also open connections and prepare statements.
+    if (recordIndex === 0) continue;
+
+    for (const [index, dependency] of trial.dependencies.entries()) {
+      const callCount = dependency.callCount - (previousCounts[index] ?? 0);
+      dependency.callCountPerRecord = Math.max(callCount, dependency.callCountPerRecord ?? 0);
     }
   }
 }
@@ -227,7 +250,7 @@ async function produceInputWithStrikes(
       trial.strikeHits.push({
         strike,
         timeMs: clock.now(),
-        hit: fault?.hits[0],
+        hit: fault?.brokerFault?.hits[0],
         mistimingReason: isKill ? mistimingReason : undefined,
       });
     }
@@ -263,13 +286,24 @@ async function produceUntilHit(
   baselineStats: BaselineStats,
   { strikePoint, randomFraction }: Strike,
   { chunk, takeNextChunk, timer }: StrikeInput,
-  installFault: () => Fault | undefined,
+  installFault: () => StrikeFault | undefined,
 ): Promise<{
   readonly isHit: boolean;
-  readonly fault?: Fault | undefined;
+  readonly fault?: StrikeFault | undefined;
   readonly mistimingReason?: string | undefined;
 }> {
   const { commitIntervalMs, timePerRecordMs } = baselineStats;
+  if (strikePoint.dependencyCall !== undefined) {
+    const fault = installFault();
+    const isHit = (): boolean => fault?.isHit() === true;
+    // With a single record, even a service that works in batches soon makes the last of its calls.
+    for (const records of [chunk.slice(0, 1), chunk.slice(1)]) {
+      await trial.produceInput(records);
+      await waitUntilCaughtUp(trial, setup, baselineStats, isHit);
+    }
+    return { isHit: isHit(), fault };
+  }
+
   if (strikePoint.followsFetch === true) {
     return {
       isHit: await produceAndAwaitProcessing(trial, setup, baselineStats, chunk, randomFraction),
@@ -294,6 +328,7 @@ async function produceUntilHit(
     strikePoint.apis === COMMIT_APIS &&
     strikePoint.isAfterBrokerStoresRequest === true &&
     setup.runCheckCommand !== undefined &&
+    trial.dependencies.length === 0 &&
     commitIntervalMs > 0;
   if (needsCommitTimer && !timer.canPredictNextCommit && remainingRecords.length > 1) {
     // One record causes a commit, which shows when the next one is due.
@@ -302,13 +337,13 @@ async function produceUntilHit(
   }
 
   const fault = installFault();
-  const isHit = (): boolean => fault?.hits[0] !== undefined;
+  const isHit = (): boolean => fault?.isHit() === true;
   let mistimingReason: string | undefined;
-  if (needsCommitTimer && fault !== undefined) {
+  if (needsCommitTimer && fault?.brokerFault !== undefined) {
     mistimingReason = await timer.produceBeforeCommit(
       remainingRecords,
       takeNextChunk,
-      fault,
+      fault.brokerFault,
       randomFraction,
     );
   } else {

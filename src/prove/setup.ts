@@ -7,6 +7,7 @@ import type { describeRecordedRisks } from '../lab/review/recorded-risks.ts';
 import type { Broker } from '../library/broker.ts';
 import type { Clock } from '../world/clock.ts';
 import type { FieldPathsByTopic } from './varying.ts';
+import type { ForwardedRoute } from './forwarder.ts';
 
 export interface InputRecord extends NewRecord {
   readonly topic: string;
@@ -71,6 +72,19 @@ export interface LaunchedProcess {
 export const INSTANCE_NUMBERS = [1, 2] as const;
 export type InstanceNumber = (typeof INSTANCE_NUMBERS)[number];
 
+/** The command of `--caller` in one run. */
+export interface CallerSetup extends ForwardedRoute {
+  launch(): LaunchedProcess;
+  /** Throws an Error if it has printed too much. */
+  readAcceptedIds(): readonly string[];
+  readErrorTail(): string;
+}
+
+export interface DependencyRoute extends ForwardedRoute {
+  /** The variable that has its address. */
+  readonly name: string;
+}
+
 export interface ProofSetup {
   /** The records to feed to a service. Tests and producers have none. */
   readonly input: readonly InputRecord[];
@@ -118,6 +132,9 @@ export interface ProofSetup {
   readonly runCheckCommand?:
     | ((broker: Broker, folder: string) => Promise<readonly string[] | Error>)
     | undefined;
+  /** Absent without `--caller`. */
+  readonly prepareCaller?: ((broker: Broker, folder: string) => CallerSetup) | undefined;
+  listDependencyRoutes?(folder: string): readonly DependencyRoute[];
   /** The last lines that the application printed in this folder. */
   readOutputTail(folder: string, instance?: InstanceNumber): string;
   getOutputSizeBytes(folder: string): number;

@@ -1,5 +1,22 @@
 /** A strike is one injection of a fault: its place, its plan, and the request that it has hit. */
 import type { FaultFrequency, FaultHit, FaultPoint } from '../lab/faults/fault.ts';
+import type { Fault } from '../lab/faults.ts';
+
+/** How often the application calls a service of `--dependency` without an event. */
+export interface DependencyUsage {
+  readonly name: string;
+  readonly callCount: number;
+  readonly callCountPerRecord: number;
+}
+
+export interface DependencyCall {
+  /** Which of the calls for one record get a strike. */
+  readonly selection: 'first' | 'each' | 'last';
+  /** Whether the dependency does the work first. */
+  readonly holdsResponse: boolean;
+  /** Set by `expandDependencyPoint`. The number counts from 1 among the calls for one record. */
+  readonly target?: { readonly usage: DependencyUsage; readonly callNumber: number };
+}
 
 /** Where a failure scenario (an event) injects its fault, and what happens to the request. */
 export interface StrikePoint {
@@ -12,6 +29,8 @@ export interface StrikePoint {
   readonly isAfterBrokerStoresRequest?: true;
   /** Whether the moment between requests comes early in the batch that a fetch has delivered. */
   readonly followsFetch?: true;
+  /** Set if the place is a call to a service of `--dependency`, and no request to the broker. */
+  readonly dependencyCall?: DependencyCall;
   /** Describes the place, if the event has several. */
   readonly description?: string;
   /** Gets the strikes of this place if the application uses none of its APIs. */
@@ -34,6 +53,15 @@ export interface Strike {
   readonly randomFraction: number;
   /** Whether it lasts, as the `outage` of its event describes. */
   readonly isOutage?: boolean;
+}
+
+/** Waits for the place of a strike, at the broker or at the forwarder of a dependency. */
+export interface StrikeFault {
+  readonly brokerFault?: Fault;
+  readonly isHit: () => boolean;
+  /** Lets the held request continue. */
+  readonly release: () => void;
+  readonly remove: () => void;
 }
 
 /** A strike that has hit its place. */

@@ -126,11 +126,10 @@ function installStrikes(
   return async () => {
     const previousPendingCount = pendingFaultByStrike.size;
     for (const [strike, fault] of pendingFaultByStrike) {
-      const hit = fault?.hits[0];
-      if (fault === undefined || hit === undefined) continue;
+      if (fault?.isHit() !== true) continue;
 
       pendingFaultByStrike.delete(strike);
-      trial.strikeHits.push({ strike, timeMs: clock.now(), hit });
+      trial.strikeHits.push({ strike, timeMs: clock.now(), hit: fault.brokerFault?.hits[0] });
       await carryOutStrike(event, strike, {
         trial,
         baselineStats,

@@ -22,14 +22,21 @@ import { type ConsumerLag, measureLag, type GroupSubscription } from './lag.ts';
 import { createEmptyObservations, type SecondInstanceState } from './observed.ts';
 import { Outage } from './outage.ts';
 import { toOutputRecord } from './outputs.ts';
-import type { InputRecord, LaunchedProcess, CheckCommandOutput, ProofSetup } from './setup.ts';
-import type { StrikeHit } from './strike.ts';
+import type {
+  CallerSetup,
+  InputRecord,
+  LaunchedProcess,
+  CheckCommandOutput,
+  ProofSetup,
+} from './setup.ts';
+import type { StrikeHit, StrikePoint } from './strike.ts';
 import { TrafficMonitor } from './traffic.ts';
 import { ConfigResourceType } from '../wire/config-resource.ts';
 import { ErrorCode } from '../wire/generated/errors.ts';
 import { groupBy } from '../basics/grouped-by.ts';
 import { GROUP_KEY_TYPE, TRANSACTION_KEY_TYPE } from '../wire/special-values.ts';
 import { formatPartitionName, SCHEMAS_TOPIC } from '../wire/topic-name.ts';
+import { Dependency } from './dependency.ts';
 
 const MAX_RESTARTS = 3;
 const RESTART_DELAY_MS = 300;
@@ -73,6 +80,8 @@ export class ApplicationTrialRun {
   readonly broker: Broker;
   readonly #laboratory: Laboratory;
   readonly traffic: TrafficMonitor;
+  readonly dependencies: readonly Dependency[];
+  readonly callerSetup: CallerSetup | undefined;
   readonly outage: Outage;
   /** The faults that hit each request until the outage ends. */
   readonly repeatingFaults: Fault[] = [];
@@ -119,6 +128,10 @@ export class ApplicationTrialRun {
     this.broker = broker;
     this.#laboratory = laboratory;
     this.traffic = traffic;
+    this.dependencies = (setup.listDependencyRoutes?.(folder) ?? []).map(
+      (route) => new Dependency(route),
+    );
+    this.callerSetup = setup.prepareCaller?.(broker, folder);
     this.outage = new Outage(setup);
     this.isExpectedToExit = setup.input.length === 0;
   }
@@ -145,7 +158,22 @@ export class ApplicationTrialRun {
       }
     }
 
-    return new ApplicationTrialRun(setup, folder, broker, laboratory, traffic);
+    const trial = new ApplicationTrialRun(setup, folder, broker, laboratory, traffic);
+    try {
+      for (const dependency of trial.dependencies) await dependency.open(setup.signal);
+    } catch (error) {
+      await trial.close();
+      throw error;
+    }
+    return trial;
+  }
+
+  dependencyOf({ dependencyCall }: StrikePoint): Dependency {
+    const dependency = this.dependencies.find(
+      ({ name }) => name === dependencyCall?.target?.usage.name,
+    );
+    if (dependency === undefined) throw new Error('the strike names no service of --dependency');
+    return dependency;
   }
 
   get kafka(): Kafka {
@@ -591,6 +619,7 @@ export class ApplicationTrialRun {
 
   async close(): Promise<void> {
     await this.#stopAll();
+    for (const dependency of this.dependencies) await dependency.close();
     await this.broker.stop();
     await this.setup.removeRunFolder(this.#folder);
   }

@@ -111,6 +111,7 @@ export function judgeRun(run: RunResult, event: ProofEvent, expected: ExpectedRe
   if (haltReason !== undefined) defects = withoutPendingResults(defects, run, expected, notes);
   else if (listRestartExitCodes(run).length > 0) notes.push(describeExits(run, event));
 
+  if (run.calls?.recovery === 'stuck') notes.push('the service accepted no call after the strike');
   if (isHangingAfterTestsPassed(run)) {
     notes.push('the tests passed, but the process stayed: a client is probably still open');
   }
@@ -133,12 +134,20 @@ export function judgeRun(run: RunResult, event: ProofEvent, expected: ExpectedRe
   const verdict =
     haltReason === undefined && !hasCrashed ? decideVerdict(defects, expected) : 'failed';
 
-  const inconclusiveReason = verdict === 'failed' ? undefined : explainUncomparedValues(expected);
+  const inconclusiveReason =
+    verdict === 'failed'
+      ? undefined
+      : (explainUncomparedValues(expected) ?? explainUncheckedRecovery(run));
   if (inconclusiveReason !== undefined) {
     return { ...commonFields, verdict: 'not-judged', note: inconclusiveReason };
   }
   return { ...commonFields, verdict, note: notes.length === 0 ? undefined : notes.join('; ') };
 }
+
+const explainUncheckedRecovery = ({ calls }: RunResult): string | undefined =>
+  calls?.recovery === 'no-call-left'
+    ? '--caller ended before the service had accepted a call after a strike. Let it go on after a refused call, and make more calls'
+    : undefined;
 
 export function formatDefectCounts(defects: Defects): string[] {
   const countTexts: string[] = [];

@@ -4,9 +4,10 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect } from 'chai';
 import { freePort } from '../../compat/free-port.ts';
+import { CALLER_FLAGS, startStore, type Store } from '../../compat/prove/store.ts';
 import { Broker } from '../../src/library/broker.ts';
 import { parseArguments } from '../../src/cli/arguments.ts';
-import { parseProveOptions } from '../../src/cli/prove/options.ts';
+import { ALL_EVENTS, parseProveOptions } from '../../src/cli/prove/options.ts';
 import { PROVE_COMMAND } from '../../src/cli/prove/prove.ts';
 import { createProofSetup } from '../../src/cli/prove/setup.ts';
 import type { FaultPoint } from '../../src/lab/faults.ts';
@@ -47,7 +48,7 @@ const job = (...variables: string[]): ProofSetup => producer('ENDS=1', ...variab
 async function outcomesOf(setup: ProofSetup, ...names: string[]): Promise<EventOutcome[]> {
   const baseline = await recordBaseline(setup, undefined);
   return Promise.all(
-    PROOF_EVENTS.filter(({ name }) => names.includes(name)).map((event) => runAndJudgeFaultScenario(setup, event, baseline)),
+    ALL_EVENTS.filter(({ name }) => names.includes(name)).map((event) => runAndJudgeFaultScenario(setup, event, baseline)),
   );
 }
 
@@ -205,5 +206,77 @@ describe('The evidence for a verdict', () => {
     await Promise.all([askUntilClosed(), trial.restartBroker(0)]);
     await trial.close();
     expect([...counts]).to.deep.equal([1]);
+  });
+});
+
+describe('Proving with --caller and --dependency', () => {
+  let store: Store;
+
+  beforeEach(async () => {
+    store = await startStore();
+  });
+
+  afterEach(() => store.stop());
+
+  const createSetup = (program: string, mistake: string, flags: readonly string[]): ProofSetup => ({
+    ...setupWith(
+      '--topic',
+      'orders:2',
+      ...flags,
+      '--',
+      'env',
+      `MISTAKE=${mistake}`,
+      process.execPath,
+      `compat/prove/node/${program}.mjs`,
+    ),
+    outageMs: 1000,
+  });
+  const createEndpoint = (mistake: string, flags = CALLER_FLAGS): ProofSetup => ({
+    ...createSetup('endpoint', mistake, flags),
+    stuckTimeoutMs: 8000,
+    strikeCount: 1,
+  });
+  const createStoreClient = (mistake: string): ProofSetup => ({
+    ...createSetup('store-client', mistake, store.flags),
+    input: ORDERS,
+  });
+
+  it('passes an endpoint that refuses calls while its database is away', async () => {
+    const setup = createEndpoint('', [...CALLER_FLAGS, ...store.flags]);
+    expect(costsOf(await outcomesOf(setup, 'dependency-away'))).to.deep.equal(['survived']);
+  });
+
+  it('finds the row that a sink doubles when the answer of its database is lost', async () => {
+    const setup = { ...createStoreClient('repeats-insert'), strikeCount: 1 };
+    expect(costsOf(await outcomesOf(setup, 'dependency-lost-answer'))).to.deep.equal(['doubled']);
+  });
+
+  it('does not judge an application that never uses the forwarded port', async () => {
+    const setup = createSetup('relay', '', ['--topic', 'events', ...store.flags.slice(0, 2)]);
+    const [outcome] = await outcomesOf({ ...setup, stuckTimeoutMs: 8000 }, 'dependency-away');
+    expect(outcome).to.include({ verdict: 'not-judged' });
+    expect(outcome?.note).to.include('never used the port of --dependency STORE_URL');
+  });
+
+  it('says that a caller has not called the service', async () => {
+    expect(await errorOf(createEndpoint('', ['--caller', 'echo 1']))).to.include(
+      'has not called localhost:$BLUMFELD_INSTANCE_PORT',
+    );
+  });
+
+  thorough('finds the accepted calls that an endpoint loses', async () => {
+    expect(costsOf(await outcomesOf(createEndpoint('responds-first'), 'refused-write'))).to.deep.equal(['lost']);
+  });
+
+  thorough('finds an endpoint that never accepts a call again', async () => {
+    const [outcome] = await outcomesOf(createEndpoint('refuses-for-good'), 'refused-write');
+    expect(outcome).to.include({ verdict: 'failed', halt: 'stuck' });
+  });
+
+  thorough('does not judge an endpoint whose caller ends at the first refusal', async () => {
+    const flags = CALLER_FLAGS.map((text) => text.replace('echo $n', 'echo $n || exit'));
+    const [outcome] = await outcomesOf(createEndpoint('', flags), 'refused-write');
+    expect(outcome).to.include({ verdict: 'not-judged' });
+    expect(outcome?.note).to.include('go on after a refused call');
   });
 });

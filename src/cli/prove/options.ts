@@ -36,6 +36,13 @@ import {
   JSON_ONLY_PLACEHOLDER_BYTES,
 } from './schemas.ts';
 import { parseRunOptions, COMMON_RUN_AND_PROVE_FLAGS, type RunOptions } from '../run/options.ts';
+import { DEPENDENCY_EVENTS } from '../../prove/dependency-events.ts';
+import {
+  type DependencyOption,
+  parseDependencies,
+  toPrintableDependencyFlag,
+} from './dependencies.ts';
+import { createPasswordHider, type PasswordHider } from './passwords.ts';
 
 export const PROVE_FLAGS = {
   input: repeatableFlag(
@@ -44,6 +51,14 @@ export const PROVE_FLAGS = {
     {
       defaultDescription: 'COMMAND runs tests, or is a producer',
     },
+  ),
+  caller: valueFlag(
+    'COMMAND',
+    '[calls the service](prove.md#a-service-that-is-called) at `localhost:$BLUMFELD_INSTANCE_PORT`, and prints the id of each accepted call',
+  ),
+  dependency: repeatableFlag(
+    'VARIABLE[=ADDRESS]',
+    'lets [a database or another service](prove.md#a-database-that-fails) fail, too, whose URL or HOST:PORT the application reads from this variable',
   ),
   'from-schema-registry': valueFlag(
     'URL',
@@ -92,7 +107,7 @@ export const PROVE_FLAGS = {
   }),
   outage: valueFlag(
     'DURATION',
-    'the length of [an outage](prove.md#strikes), such as `150s`; with 0, all strikes are short',
+    'the length of [an outage](prove.md#outages), such as `150s`; with 0, all strikes are short',
     {
       parse: parseOutageMs,
       default: '15s',
@@ -147,6 +162,8 @@ const SELECTION_AND_REPORT_FLAGS: readonly (keyof typeof PROVE_FLAGS)[] = [
   'accept',
 ];
 
+export const ALL_EVENTS = [...PROOF_EVENTS, ...DEPENDENCY_EVENTS];
+
 const DELIVERY_GUARANTEES = ['exactly-once', 'at-least-once'];
 
 /** Leaves the number of partitions or replicas to the broker. */
@@ -160,6 +177,11 @@ export interface ProveOptions extends RunOptions {
   readonly hasExplicitEvents: boolean;
   readonly beforeEachRunCommand: string | undefined;
   readonly checkCommand: string | undefined;
+  readonly callerCommand: string | undefined;
+  /** The port of a called service that cannot take a free one. */
+  readonly fixedServicePort: number | undefined;
+  readonly dependencies: readonly DependencyOption[];
+  readonly hidePasswords: PasswordHider;
   /** Undefined: exactly-once if the application writes in transactions. */
   readonly isExactlyOnce: boolean | undefined;
   readonly strikeAtFraction: number | undefined;
@@ -197,7 +219,20 @@ export function parseProveOptions(
     throw new Error('--at makes a single strike; leave out --at or --strikes');
   }
 
-  const events = selectEvents(values.only, values.without);
+  if (values.caller !== undefined && values.input.length > 0) {
+    throw new Error(
+      '--caller and --input each give the service its work; make a proof with each of them',
+    );
+  }
+  const fixedPortText =
+    values.caller === undefined ? undefined : environment['BLUMFELD_INSTANCE_PORT'];
+
+  const dependencies = parseDependencies(values.dependency, environment);
+  const hidePasswords = createPasswordHider(
+    dependencies.flatMap(({ directVariables }) => Object.values(directVariables).map(String)),
+  );
+
+  const events = selectEvents(values.only, values.without, dependencies.length > 0);
   const inputRecords = values.input.flatMap((text) => readInputFile(text, files));
   const input = withTimestamps(inputRecords, new NodeClock().now());
 
@@ -227,6 +262,12 @@ export function parseProveOptions(
     hasExplicitEvents: values.only.length > 0,
     beforeEachRunCommand: values.between,
     checkCommand: values.check,
+    callerCommand: values.caller,
+    fixedServicePort: fixedPortText
+      ? parsePort(fixedPortText, 'BLUMFELD_INSTANCE_PORT')
+      : undefined,
+    dependencies,
+    hidePasswords,
     isExactlyOnce:
       deliveryGuarantee === undefined ? undefined : deliveryGuarantee === 'exactly-once',
     strikeAtFraction,
@@ -242,7 +283,11 @@ export function parseProveOptions(
       values.accept === undefined ? new Map() : readAcceptFile(values.accept, files),
     formatRerunCommand(event) {
       const flags = ['--only', event, ...toRerunArgs(givenFlags)];
-      return formatShellCommand('blumfeld', 'prove', ...flags, '--', ...command);
+      return formatShellCommand(
+        'blumfeld',
+        'prove',
+        ...[...flags, '--', ...command].map(hidePasswords),
+      );
     },
     keptRunsDirectory: values.keep,
   };
@@ -263,8 +308,9 @@ function parseOutageMs(text: string, flag: string): number {
 function selectEvents(
   onlyValues: readonly string[],
   withoutValues: readonly string[],
+  hasDependency: boolean,
 ): readonly ProofEvent[] {
-  const names = PROOF_EVENTS.map(({ name }) => name);
+  const names = ALL_EVENTS.map(({ name }) => name);
   const parseEventNames = (texts: readonly string[], flag: string): readonly string[] =>
     texts
       .flatMap((text) => text.split(','))
@@ -277,7 +323,12 @@ function selectEvents(
 
   const includedNames = parseEventNames(onlyValues.length > 0 ? onlyValues : names, '--only');
   const excludedNames = parseEventNames(withoutValues, '--without');
-  return PROOF_EVENTS.filter(
+  const dependencyEvent = DEPENDENCY_EVENTS.find(({ name }) => includedNames.includes(name));
+  if (!hasDependency && onlyValues.length > 0 && dependencyEvent !== undefined) {
+    throw new Error(`--only ${dependencyEvent.name} needs --dependency VARIABLE`);
+  }
+
+  return (hasDependency ? ALL_EVENTS : PROOF_EVENTS).filter(
     ({ name }) => includedNames.includes(name) && !excludedNames.includes(name),
   );
 }
@@ -421,5 +472,8 @@ function readAcceptFile(path: string, files: Files): AcceptedFailures {
 function toRerunArgs(givenFlags: ParsedArguments<typeof PROVE_FLAGS>['givenFlags']): string[] {
   return givenFlags
     .filter(({ name }) => !SELECTION_AND_REPORT_FLAGS.some((flag) => flag === name))
-    .flatMap(({ name, value }) => (value === undefined ? [`--${name}`] : [`--${name}`, value]));
+    .flatMap(({ name, value }) => {
+      if (value === undefined) return [`--${name}`];
+      return [`--${name}`, name === 'dependency' ? toPrintableDependencyFlag(value) : value];
+    });
 }

@@ -12,13 +12,14 @@ import { isAcceptedFailure } from '../../prove/accepted.ts';
 import { formatJunitReport } from '../../prove/junit.ts';
 import { recordBaseline } from '../../prove/baseline.ts';
 import { type EventOutcome, runAndJudgeFaultScenario } from '../../prove/proof.ts';
-import { type ProofEvent, PROOF_EVENTS } from '../../prove/events.ts';
+import type { ProofEvent } from '../../prove/events.ts';
 import {
   PROVE_EXIT_CODES,
   getProofExitCode,
   formatOutcomeJson,
   formatProgressLine,
   formatProofReport,
+  padEventName,
 } from '../../prove/report.ts';
 import type { ProofSetup } from '../../prove/setup.ts';
 import { getErrorMessage } from '../../basics/thrown.ts';
@@ -29,9 +30,10 @@ import { defineCommand } from '../command.ts';
 import { splitAtCommand } from '../run/options.ts';
 import { ProgressReporter } from './progress.ts';
 import { createProofSetup } from './setup.ts';
-import { PROVE_FLAGS, parseProveOptions, type ProveOptions } from './options.ts';
+import { ALL_EVENTS, PROVE_FLAGS, parseProveOptions, type ProveOptions } from './options.ts';
 import { onShutdownSignals } from '../signals.ts';
 import { applyProfileForProof } from './profile.ts';
+import { hidePasswordsInRecords } from './passwords.ts';
 
 export const PROVE_COMMAND = defineCommand({
   usage: '[options] -- COMMAND',
@@ -46,8 +48,8 @@ export const PROVE_COMMAND = defineCommand({
   }),
   async run(args) {
     if (args.values.list) {
-      const lines = PROOF_EVENTS.map(
-        ({ name, description }) => `${name.padEnd(17)}${description}\n`,
+      const lines = ALL_EVENTS.map(
+        ({ name, description }) => `${padEventName(name)}${description}\n`,
       );
       process.stdout.write(lines.join(''));
       return PROVE_EXIT_CODES.survived;
@@ -101,7 +103,7 @@ async function proveAllEvents(
   files: Files,
   progress: ProgressReporter,
 ): Promise<number> {
-  const { json, junitFile, acceptedFailures, command, formatRerunCommand } = options;
+  const { json, junitFile, acceptedFailures, command, formatRerunCommand, hidePasswords } = options;
   if (junitFile !== undefined) files.makeDirectory(dirname(junitFile));
 
   const startedMs = setup.clock.monotonic();
@@ -114,7 +116,10 @@ async function proveAllEvents(
   const events = baseline.stats.kind === 'tests' ? selectEventsForTests(options) : options.events;
   for (const event of events) {
     progress.beginStep(event.name);
-    const outcome = await runAndJudgeFaultScenario(setup, event, baseline);
+    const outcome = hidePasswordsInRecords(
+      await runAndJudgeFaultScenario(setup, event, baseline),
+      hidePasswords,
+    );
     outcomes.push(outcome);
 
     if (json) {
@@ -139,7 +144,7 @@ async function proveAllEvents(
 
   if (!json) process.stdout.write(escapeMultilineText(formatProofReport(proof)));
   if (junitFile !== undefined) {
-    files.writeFile(junitFile, formatJunitReport(command.join(' '), proof));
+    files.writeFile(junitFile, formatJunitReport(hidePasswords(command.join(' ')), proof));
   }
 
   setup.signal.throwIfAborted();

@@ -2,7 +2,6 @@
 import { basename, join, resolve } from 'node:path';
 import { describeRecordedRisks } from '../../lab/review/recorded-risks.ts';
 import type { Broker, BrokerSources } from '../../library/broker.ts';
-import { findFreePorts } from '../../library/cluster/cluster-ports.ts';
 import {
   KEEP_ALL_RECORDS_SETTINGS,
   type InstanceNumber,
@@ -11,12 +10,18 @@ import {
 } from '../../prove/setup.ts';
 import type { Clock } from '../../world/clock.ts';
 import type { Files } from '../../world/files.ts';
-import { NodeNetwork } from '../../world/node-network.ts';
 import { runInBackground } from '../../world/node-program.ts';
 import { removeTemporaryDirectory, reserveTemporaryPath } from '../../world/node-temporary.ts';
-import { readLastLines, runCheckCommand, runBeforeEachRunCommand } from './user-commands.ts';
+import {
+  prepareCallerCommand,
+  readLastLines,
+  runCheckCommand,
+  runBeforeEachRunCommand,
+} from './user-commands.ts';
 import type { ProveOptions } from './options.ts';
 import { buildCommandEnvironment } from '../run/environment.ts';
+import type { Environment } from '../../basics/environment.ts';
+import { planRunPorts, type RunPorts } from './ports.ts';
 
 const OUTPUT_FILE_BY_INSTANCE = { 1: 'output.log', 2: 'output-2.log' };
 const SETTLE_TIME_MS = 1500;
@@ -66,15 +71,24 @@ export function createProofSetup(
     keptRunsDirectory,
     beforeEachRunCommand,
     checkCommand,
+    callerCommand,
+    hidePasswords,
   } = options;
 
-  const machineContext = { clock, files, signal: abortController.signal };
-  const portsByFolder = new Map<string, readonly number[]>();
-  const buildRunEnvironment = (folder: string, instance: InstanceNumber = 1) => ({
+  const machineContext = { clock, files, signal: abortController.signal, hidePasswords };
+  const portsByFolder = new Map<string, RunPorts>();
+  const portsOf = (folder: string): RunPorts => {
+    const ports = portsByFolder.get(folder);
+    if (ports === undefined) throw new Error(`the run in ${folder} is not prepared`);
+    return ports;
+  };
+
+  const buildRunEnvironment = (folder: string, instance: InstanceNumber = 1): Environment => ({
     ...process.env,
+    ...portsOf(folder).directVariables,
     BLUMFELD_RUN_DIR: folder,
     BLUMFELD_INSTANCE_DIR: getInstanceDirectory(folder, instance),
-    BLUMFELD_INSTANCE_PORT: portsByFolder.get(folder)?.[instance - 1]?.toString(),
+    BLUMFELD_INSTANCE_PORT: portsOf(folder).instancePorts[instance - 1]?.toString(),
   });
 
   return {
@@ -128,8 +142,7 @@ export function createProofSetup(
         files.makeDirectory(getInstanceDirectory(folder, instance));
       }
 
-      const ports = await findFreePorts(new NodeNetwork(), '127.0.0.1', INSTANCE_NUMBERS.length);
-      portsByFolder.set(folder, ports);
+      portsByFolder.set(folder, await planRunPorts(options));
 
       if (beforeEachRunCommand !== undefined) {
         await runBeforeEachRunCommand(
@@ -145,7 +158,10 @@ export function createProofSetup(
     launch: (broker, folder, instance = 1) =>
       runInBackground(
         command,
-        buildCommandEnvironment(broker, options, buildRunEnvironment(folder, instance)),
+        buildCommandEnvironment(broker, options, {
+          ...buildRunEnvironment(folder, instance),
+          ...portsOf(folder).forwardedVariables,
+        }),
         join(folder, OUTPUT_FILE_BY_INSTANCE[instance]),
         (code) => {
           const problem = code === 'ENOENT' ? 'is not a command' : `cannot be run: ${code}`;
@@ -164,8 +180,24 @@ export function createProofSetup(
               machineContext,
             ),
 
+    prepareCaller:
+      callerCommand === undefined
+        ? undefined
+        : (broker, folder) => {
+            const { callerRoute } = portsOf(folder);
+            const environment = buildCommandEnvironment(broker, options, {
+              ...buildRunEnvironment(folder),
+              BLUMFELD_INSTANCE_PORT: String(callerRoute.listenAddress.port),
+            });
+            return {
+              ...callerRoute,
+              ...prepareCallerCommand(callerCommand, environment, folder, machineContext),
+            };
+          },
+    listDependencyRoutes: (folder) => portsOf(folder).dependencyRoutes,
+
     readOutputTail: (folder, instance = 1) =>
-      readLastLines(files, join(folder, OUTPUT_FILE_BY_INSTANCE[instance])),
+      hidePasswords(readLastLines(files, join(folder, OUTPUT_FILE_BY_INSTANCE[instance]))),
     getOutputSizeBytes: (folder) => files.stat(join(folder, OUTPUT_FILE_BY_INSTANCE[1]))?.size ?? 0,
     async removeRunFolder(folder) {
       if (keptRunsDirectory === undefined) await removeTemporaryDirectory(files, folder);

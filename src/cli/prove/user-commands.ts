@@ -1,4 +1,6 @@
-/** Runs the commands of `--between` and `--check`, and reads what programs have printed. */
+/**
+ * Runs the commands of `--between`, `--check` and `--caller`, and reads what programs have printed.
+ */
 import { join } from 'node:path';
 import { stripVTControlCharacters } from 'node:util';
 import type { Environment } from '../../basics/environment.ts';
@@ -7,6 +9,8 @@ import { sleep } from '../../basics/sleep.ts';
 import type { Clock } from '../../world/clock.ts';
 import type { Files } from '../../world/files.ts';
 import { type RunningProgram, runInBackground } from '../../world/node-program.ts';
+import type { CallerSetup } from '../../prove/setup.ts';
+import type { PasswordHider } from './passwords.ts';
 
 /** Enough for the summary of a test runner. */
 const DEFAULT_TAIL_LINES = 300;
@@ -15,12 +19,14 @@ const CHECK_TIMEOUT_SECONDS = 60;
 const MS_PER_SECOND = 1000;
 const MAX_OUTPUT_MEBIBYTES = 16;
 const MAX_OUTPUT_BYTES = MAX_OUTPUT_MEBIBYTES * 1024 * 1024;
+const MAX_CALLER_OUTPUT_BYTES = 256 * 1024;
 const POLL_INTERVAL_MS = 20;
 
 interface MachineContext {
   readonly clock: Clock;
   readonly files: Files;
   readonly signal: AbortSignal;
+  readonly hidePasswords: PasswordHider;
 }
 
 /** Throws an Error if the command fails. */
@@ -35,7 +41,11 @@ export async function runBeforeEachRunCommand(
   const status = await waitForExitCode(program, machine);
   if (status !== 0) {
     const outputTail = readLastLines(machine.files, path);
-    throw new Error(`--between ${command} ended with exit code ${status}\n${outputTail}`.trimEnd());
+    throw new Error(
+      machine.hidePasswords(
+        `--between ${command} ended with exit code ${status}\n${outputTail}`.trimEnd(),
+      ),
+    );
   }
 }
 
@@ -49,7 +59,8 @@ export async function runCheckCommand(
   folder: string,
   machine: MachineContext,
 ): Promise<string[] | Error> {
-  const { clock, files } = machine;
+  const { clock, files, hidePasswords } = machine;
+  const flagText = `--check ${hidePasswords(command)}`;
   const paths = { output: join(folder, 'check.txt'), errors: join(folder, 'check.log') };
   for (const path of Object.values(paths)) files.writeFile(path, '');
 
@@ -58,23 +69,53 @@ export async function runCheckCommand(
   const status = await waitForExitCode(program, machine, () => {
     if (Object.values(paths).some((path) => (files.stat(path)?.size ?? 0) > MAX_OUTPUT_BYTES)) {
       throw new Error(
-        `--check ${command} prints more than ${MAX_OUTPUT_MEBIBYTES} MiB; select only the rows of this run`,
+        `${flagText} prints more than ${MAX_OUTPUT_MEBIBYTES} MiB; select only the rows of this run`,
       );
     }
     if (clock.monotonic() > deadlineMs) {
       throw new Error(
-        `--check ${command} has not ended after ${CHECK_TIMEOUT_SECONDS} s; it has to print the rows and end`,
+        `${flagText} has not ended after ${CHECK_TIMEOUT_SECONDS} s; it has to print the rows and end`,
       );
     }
   });
 
   if (status !== 0) {
-    const errorTail = readLastLines(files, paths.errors, ERROR_TAIL_LINES);
-    return new Error(`--check ${command} ended with exit code ${status}\n${errorTail}`.trimEnd());
+    const errorTail = hidePasswords(readLastLines(files, paths.errors, ERROR_TAIL_LINES));
+    return new Error(`${flagText} ended with exit code ${status}\n${errorTail}`.trimEnd());
   }
   return decodeTextFile(files.readFile(paths.output))
     .split(/\r?\n/)
     .filter((line) => line.trim() !== '');
+}
+
+export function prepareCallerCommand(
+  command: string,
+  environment: Environment,
+  folder: string,
+  { files, hidePasswords }: MachineContext,
+): Pick<CallerSetup, 'launch' | 'readAcceptedIds' | 'readErrorTail'> {
+  const paths = { output: join(folder, 'caller.txt'), errors: join(folder, 'caller.log') };
+  for (const path of Object.values(paths)) files.writeFile(path, '');
+
+  return {
+    // Python would keep the ids in a buffer, because they go to a file.
+    launch: () =>
+      runInBackground(command, { PYTHONUNBUFFERED: '1', ...environment }, paths, () => undefined),
+    readAcceptedIds() {
+      if ((files.stat(paths.output)?.size ?? 0) > MAX_CALLER_OUTPUT_BYTES) {
+        throw new Error(
+          '--caller prints more than 256 KiB; let it make 50 to 200 calls, and print only their ids',
+        );
+      }
+
+      // An id from JSON may still have its quotes.
+      return stripVTControlCharacters(decodeTextFile(files.readFile(paths.output)))
+        .split('\n')
+        .map((line) => hidePasswords(line.trim().replace(/^"(.*)"$/, '$1')))
+        .filter((id) => id !== '');
+    },
+    readErrorTail: () => hidePasswords(readLastLines(files, paths.errors, ERROR_TAIL_LINES)),
+  };
 }
 
 /**

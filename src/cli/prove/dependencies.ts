@@ -1,0 +1,143 @@
+/**
+ * Parses `--dependency`. The application gets the value that it always has, such as a URL with a
+ * login, in which only the address is replaced. No message contains such a value.
+ */
+import type { Environment } from '../../basics/environment.ts';
+import { formatHostAndPort } from '../../basics/host-and-port.ts';
+import type { NetworkAddress } from '../../prove/forwarder.ts';
+
+const MAX_PORT = 65_535;
+
+const DEFAULT_PORT_BY_SCHEME: ReadonlyMap<string, string> = new Map([
+  ['postgres', '5432'],
+  ['postgresql', '5432'],
+  ['mysql', '3306'],
+  ['mariadb', '3306'],
+  ['sqlserver', '1433'],
+  ['redis', '6379'],
+  ['rediss', '6379'],
+  ['valkey', '6379'],
+  ['mongodb', '27017'],
+  ['amqp', '5672'],
+  ['http', '80'],
+  ['https', '443'],
+]);
+
+const FLAG_PATTERN = /^([A-Za-z_][\w.]*)(?:,([A-Za-z_][\w.]*))?(?:=(.*))?$/s;
+const ADDRESS_SOURCE = String.raw`(?<host>\[[\da-f:.]+\]|[\w.-]+)(?::(?<port>\d+))?`;
+
+/** Each matches the text before the address, and the address. */
+const ADDRESS_PATTERNS = [
+  // The driver of MySQL for Go: user:password@tcp(host:port)/database
+  String.raw`^(?<prefix>(?:.*@)?tcp\()${ADDRESS_SOURCE}(?=\))`,
+  // JDBC has its login behind the address, where an @ means nothing.
+  String.raw`^(?<prefix>jdbc:(?<scheme>\w+)[\w:]*:@?//)${ADDRESS_SOURCE}(?=$|[/?;])`,
+  // People do not always escape their password, so the last @ before the parameters ends it.
+  String.raw`^(?<prefix>(?<scheme>\w+)[\w+:-]*://(?:(?:(?!\?\w+=).)*@)?)${ADDRESS_SOURCE}(?=(?:[/;][^@?]*)?(?:$|\?\w+=))`,
+  String.raw`^(?<prefix>)${ADDRESS_SOURCE}(?=$|,\w+=)`,
+].map((source) => new RegExp(source, 'i'));
+
+/** As libpq and ADO.NET write them: `host=db port=5432`, `Host=db;Port=5432`. */
+const HOST_KEYWORD_PATTERN = /(?<=(?:^|[\s;])(?:host|server)=)[\w.-]+(?=$|[\s;])/i;
+const PORT_KEYWORD_PATTERN = /(?<=(?:^|[\s;])port=)\d+(?=$|[\s;])/i;
+
+export interface DependencyOption {
+  /** Its variable, or those of its host and its port. */
+  readonly name: string;
+  readonly serviceAddress: NetworkAddress;
+  /** The variables that lead to the service itself. */
+  readonly directVariables: Environment;
+  buildForwardedVariables(address: NetworkAddress): Environment;
+}
+
+interface AddressInValue {
+  readonly host: string | undefined;
+  readonly port: string | undefined;
+  replaceAddress(address: NetworkAddress): string;
+}
+
+/** Throws an Error whose message is one sentence. */
+export function parseDependencies(
+  texts: readonly string[],
+  environment: Environment,
+): DependencyOption[] {
+  const dependencies = texts.map((text) => parseDependency(text.trim(), environment));
+  const variables = dependencies.flatMap(({ name }) => name.split(','));
+  const repeatedVariable = variables.find((name, index) => variables.indexOf(name) < index);
+  if (repeatedVariable === undefined) return dependencies;
+  throw new Error(
+    `--dependency names ${repeatedVariable} twice; give each service its own variable`,
+  );
+}
+
+function parseDependency(text: string, environment: Environment): DependencyOption {
+  const [, variable, portVariable, givenValue] = FLAG_PATTERN.exec(text) ?? [];
+  if (variable === undefined) {
+    throw new Error(
+      '--dependency must begin with the name of a variable, as in --dependency DATABASE_URL or --dependency REDIS=localhost:6379',
+    );
+  }
+
+  const variables = portVariable === undefined ? [variable] : [variable, portVariable];
+  const name = variables.join();
+  const readVariable = (variableName: string): string => {
+    const variableValue = environment[variableName]?.trim();
+    if (variableValue) return variableValue;
+    throw new Error(
+      `--dependency ${name}: ${variableName} is not set; export it, or pass --dependency ${name}=HOST:PORT`,
+    );
+  };
+
+  const value = givenValue ?? variables.map(readVariable).join(':');
+  const { host, port, replaceAddress } = findAddress(value);
+  if (host === undefined || !(Number(port) >= 1 && Number(port) <= MAX_PORT)) {
+    throw new Error(
+      `--dependency ${name}: its value must have one host and its TCP port, as in localhost:5432 or postgres://app@localhost:5432/shop; ` +
+        'if they are in two variables, name both: --dependency PGHOST,PGPORT',
+    );
+  }
+
+  const serviceAddress = { host: host.replaceAll(/[[\]]/g, ''), port: Number(port) };
+  const buildVariables = (address: NetworkAddress): Environment =>
+    portVariable === undefined
+      ? { [variable]: replaceAddress(address) }
+      : { [variable]: address.host, [portVariable]: String(address.port) };
+  return {
+    name,
+    serviceAddress,
+    directVariables:
+      portVariable === undefined ? { [variable]: value } : buildVariables(serviceAddress),
+    buildForwardedVariables: buildVariables,
+  };
+}
+
+function findAddress(value: string): AddressInValue {
+  if (/^\d+$/.test(value)) {
+    return { host: 'localhost', port: value, replaceAddress: ({ port }) => String(port) };
+  }
+
+  const match = ADDRESS_PATTERNS.map((pattern) => pattern.exec(value)).find(Boolean);
+  if (match?.groups === undefined) {
+    return {
+      host: HOST_KEYWORD_PATTERN.exec(value)?.[0],
+      port: PORT_KEYWORD_PATTERN.exec(value)?.[0],
+      replaceAddress: ({ host, port }) =>
+        value.replace(HOST_KEYWORD_PATTERN, host).replace(PORT_KEYWORD_PATTERN, String(port)),
+    };
+  }
+
+  const { prefix = '', scheme = '', host, port } = match.groups;
+  return {
+    // With SRV records, the client looks up other hosts under this name.
+    host: prefix.includes('+srv://') ? undefined : host,
+    port: port ?? DEFAULT_PORT_BY_SCHEME.get(scheme.toLowerCase()),
+    replaceAddress: (address) =>
+      `${prefix}${formatHostAndPort(address)}${value.slice(match[0].length)}`,
+  };
+}
+
+/** Leaves out a value that may contain a login. The flag then reads it from the environment. */
+export function toPrintableDependencyFlag(text: string): string {
+  const [name = '', ...valueParts] = text.split('=');
+  return /@|=|\?/.test(valueParts.join('=')) ? name : text;
+}

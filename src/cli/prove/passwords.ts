@@ -1,0 +1,67 @@
+/** Hides the passwords of `--dependency`, which applications print when they cannot connect. */
+import { safeDecodeUriComponent } from '../../basics/url-decoded.ts';
+import type { OutputRecord } from '../../prove/comparison.ts';
+import type { EventOutcome } from '../../prove/proof.ts';
+
+const HIDDEN_TEXT = '[hidden]';
+/** A shorter password also occurs by chance. */
+const MIN_DISTINCTIVE_LENGTH = 6;
+
+const PASSWORD_PATTERNS = [
+  /^(?:[\w+:-]+:\/\/)?[^:/=]*:(?!\/\/)((?:(?!\?\w+=).)+)@/g,
+  /(?:password|pwd|secret|token|key)=(?:'([^']+)'|"([^"]+)"|([^\s&;]+))/gi,
+  /,password=([^,]+)/gi,
+];
+
+/** The text that comes right before a password. */
+const PASSWORD_LABEL_SOURCE = String.raw`(?:password|pwd|secret|token|key)["']?\s?[=:]\s?["']?`;
+
+export type PasswordHider = (text: string) => string;
+
+const escapeForPattern = (text: string): string => text.replaceAll(/[$()*+.?[\\\]^{|}]/g, '\\$&');
+
+export function createPasswordHider(connectionStrings: readonly string[]): PasswordHider {
+  const sources = connectionStrings.flatMap((connectionString) =>
+    findPasswords(connectionString).map((password) => {
+      const source = escapeForPattern(password);
+      // In postgres://postgres:postgres@db, to hide each occurrence would give the password away.
+      const isAlsoAnotherPart = connectionString.split(password).length > 2;
+      return password.length < MIN_DISTINCTIVE_LENGTH || isAlsoAnotherPart
+        ? `(?<=:)${source}(?=@)|(?<=${PASSWORD_LABEL_SOURCE})${source}`
+        : source;
+    }),
+  );
+  if (sources.length === 0) return (text) => text;
+
+  // One password may begin with another.
+  const pattern = new RegExp(sources.sort((a, b) => b.length - a.length).join('|'), 'gi');
+  return (text) => text.replaceAll(pattern, HIDDEN_TEXT);
+}
+
+const findPasswords = (connectionString: string): string[] =>
+  PASSWORD_PATTERNS.flatMap((pattern) => [...connectionString.matchAll(pattern)])
+    .map((match) => match.slice(1).join(''))
+    .flatMap((password) => [password, safeDecodeUriComponent(password)]);
+
+/** A dead letter may quote the error of a connection. */
+export function hidePasswordsInRecords(
+  outcome: EventOutcome,
+  hidePasswords: PasswordHider,
+): EventOutcome {
+  const hideInRecord = ({ topic, key, value }: OutputRecord): OutputRecord => ({
+    topic,
+    key: key && hidePasswords(key),
+    value: value && hidePasswords(value),
+  });
+
+  return {
+    ...outcome,
+    lost: outcome.lost.map(hideInRecord),
+    doubled: outcome.doubled.map(hideInRecord),
+    order: outcome.order.map(hideInRecord),
+    wrong: outcome.wrong.map(({ expected, found: actual }) => ({
+      expected: expected && hideInRecord(expected),
+      found: hideInRecord(actual),
+    })),
+  };
+}

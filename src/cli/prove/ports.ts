@@ -1,0 +1,55 @@
+/** Chooses the ports of one run: those of the application, and those of the forwarders. */
+import type { Environment } from '../../basics/environment.ts';
+import { findFreePorts } from '../../library/cluster/cluster-ports.ts';
+import type { ForwardedRoute } from '../../prove/forwarder.ts';
+import { type DependencyRoute, INSTANCE_NUMBERS } from '../../prove/setup.ts';
+import { NodeNetwork } from '../../world/node-network.ts';
+import type { ProveOptions } from './options.ts';
+
+export interface RunPorts {
+  readonly instancePorts: readonly number[];
+  readonly callerRoute: ForwardedRoute;
+  readonly dependencyRoutes: readonly DependencyRoute[];
+  /** The variables of `--dependency` for the application. */
+  readonly forwardedVariables: Environment;
+  /** The same for all other commands. */
+  readonly directVariables: Environment;
+}
+
+const mergeVariables = (environments: readonly Environment[]): Environment =>
+  Object.fromEntries(environments.flatMap((environment) => Object.entries(environment)));
+
+export async function planRunPorts({
+  dependencies,
+  fixedServicePort,
+}: ProveOptions): Promise<RunPorts> {
+  const network = new NodeNetwork();
+  const portCount = INSTANCE_NUMBERS.length + 1 + dependencies.length;
+  const [firstPort = 0, secondPort = 0, callerPort = 0, ...dependencyPorts] = await findFreePorts(
+    network,
+    '127.0.0.1',
+    portCount,
+  );
+  const servicePort = fixedServicePort ?? firstPort;
+
+  const dependencyRoutes = dependencies.map((dependency, index) => {
+    // A certificate for localhost stays valid. Otherwise, some clients take this name for a socket
+    // file.
+    const host = dependency.serviceAddress.host === 'localhost' ? 'localhost' : '127.0.0.1';
+    return { ...dependency, network, listenAddress: { host, port: dependencyPorts[index] ?? 0 } };
+  });
+
+  return {
+    instancePorts: [servicePort, secondPort],
+    callerRoute: {
+      network,
+      listenAddress: { host: 'localhost', port: callerPort },
+      serviceAddress: { host: 'localhost', port: servicePort },
+    },
+    dependencyRoutes,
+    forwardedVariables: mergeVariables(
+      dependencyRoutes.map((route) => route.buildForwardedVariables(route.listenAddress)),
+    ),
+    directVariables: mergeVariables(dependencies.map(({ directVariables }) => directVariables)),
+  };
+}
