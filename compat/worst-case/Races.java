@@ -95,6 +95,19 @@ public record Races(Admin admin, String name, boolean isCareless, String acks) {
     }
   }
 
+  void sendAfterSeek() throws Exception {
+    var partitions = createTopic(1);
+    try (var producer = producer(Map.of("acks", acks)); var consumer = consumer(Map.of("client.id", name + "-reader"))) {
+      await("the count", 1, () -> consumer.partitionsFor(name).size());
+      consumer.assign(partitions);
+      // The consumer looks up the end only when it needs its position.
+      consumer.seekToEnd(partitions);
+      if (!isCareless) consumer.position(partitions.get(0));
+      producer.send(new ProducerRecord<>(name, "a")).get();
+      check("the position", 0L, consumer.position(partitions.get(0)));
+    }
+  }
+
   void run(String program) throws Exception {
     switch (program) {
       case "config-after-change" -> configAfterChange();
@@ -105,6 +118,7 @@ public record Races(Admin admin, String name, boolean isCareless, String acks) {
       case "list-after-creation" -> listAfterCreation();
       case "count-after-new-partitions" -> countAfterNewPartitions();
       case "send-after-assignment" -> sendAfterAssignment();
+      case "send-after-seek" -> sendAfterSeek();
       default -> throw new IllegalArgumentException("there is no program " + program);
     }
   }
@@ -148,7 +162,8 @@ public record Races(Admin admin, String name, boolean isCareless, String acks) {
 
   static Map<String, Object> settings(String clientId, Map<String, Object> more) {
     var all = new HashMap<>(more);
-    all.putAll(Map.of("bootstrap.servers", bootstrap, "client.id", clientId, "metric.reporters", ""));
+    all.putIfAbsent("client.id", clientId);
+    all.putAll(Map.of("bootstrap.servers", bootstrap, "metric.reporters", ""));
     return all;
   }
 

@@ -3,65 +3,8 @@ import { join } from 'node:path';
 import { groupBy } from '../../src/basics/grouped-by.ts';
 import { Checks } from '../checks.ts';
 import { ACKS_ALL, type Client, startClient, type Variant } from './client.ts';
+import { type Program, PROGRAMS } from './programs.ts';
 import { startWorstCaseCluster, type Target, threeApacheKafkas, worstCase } from './target.ts';
-
-interface Program {
-  readonly name: string;
-  /** The failure that the race causes. A program without it has no careless variant. */
-  readonly failure?: RegExp;
-  /** The rounds do not overlap: each would end the other's delay of the metadata, or make the client too slow. */
-  readonly isAlone?: true;
-  /** How the selection differs from the usual delays. */
-  readonly delays?: string;
-  /** The program also runs with these values of acks, besides all. */
-  readonly otherAcks?: readonly number[];
-}
-
-const PROGRAMS: Readonly<Record<string, readonly Program[]>> = {
-  kafkajs: [
-    // A new coordinator crashes the consumer, which then starts so late that no other delay matters.
-    { name: 'send-after-run', failure: /has skipped the record/, delays: '-coordinators', otherAcks: [1, 0] },
-    { name: 'transaction-after-run', failure: /has skipped the record/, delays: '-coordinators' },
-    {
-      name: 'reply-before-acknowledgement',
-      failure: /nobody expected the reply/,
-      delays: '-coordinators,-rebalance,+acknowledgement',
-      isAlone: true,
-      otherAcks: [1],
-    },
-    {
-      name: 'two-writes-in-one-fetch',
-      failure: /the second record is dropped/,
-      delays: '-coordinators,-rebalance,+fetch',
-      otherAcks: [1, 0],
-    },
-    { name: 'transactions-back-to-back', failure: /CONCURRENT_TRANSACTIONS/ },
-    { name: 'acks-0-to-new-topic', failure: /the record is lost/ },
-    { name: 'subscribe-to-missing-topic', failure: /UNKNOWN_TOPIC_OR_PARTITION/, isAlone: true },
-    { name: 'create-topics', isAlone: true },
-  ],
-  librdkafka: [
-    { name: 'watermarks-of-new-topic', failure: /NOT_LEADER_FOR_PARTITION|UNKNOWN_PARTITION/, isAlone: true },
-    { name: 'silence-as-end', failure: /read 0 of 3 records/, otherAcks: [1, 0] },
-    { name: 'order-across-partitions', failure: /the order is/, otherAcks: [1, 0] },
-    { name: 'partitions-of-new-topic', failure: /the topic has 0 partitions/, isAlone: true },
-    { name: 'list-after-deletion', failure: /still listed/, isAlone: true },
-    { name: 'send-after-assign', failure: /has skipped the record/, delays: '-coordinators,+list-offsets', otherAcks: [1, 0] },
-    { name: 'read-after-asynchronous-commit', failure: /the committed offset is 0/, delays: '-coordinators,+commit' },
-    { name: 'send-without-flush', failure: /the end is 1/, delays: '-coordinators,+produce', isAlone: true, otherAcks: [1, 0] },
-    { name: 'first-committed', delays: '-coordinators' },
-  ],
-  java: [
-    { name: 'config-after-change', failure: /the policy is delete/, isAlone: true },
-    { name: 'one-poll', failure: /the number of partitions is [12]/, otherAcks: [1, 0] },
-    { name: 'one-poll-new-protocol', failure: /the number of partitions is [12]/, otherAcks: [1, 0] },
-    { name: 'end-after-commit', failure: /the end is 0/ },
-    { name: 'end-after-acks-1', failure: /the end is 0/ },
-    { name: 'list-after-creation', failure: /being listed is false/, isAlone: true },
-    { name: 'count-after-new-partitions', failure: /the count is 1/, isAlone: true },
-    { name: 'send-after-assignment', failure: /the number of records is 0/, otherAcks: [1, 0] },
-  ],
-};
 
 const AT_ONCE = 10;
 const [clients = '', roundsText, jars] = process.argv.slice(2);

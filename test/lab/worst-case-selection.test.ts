@@ -157,6 +157,68 @@ describe('With selected delays', () => {
     expect(await readEndOffset(READ_COMMITTED)).to.equal(2n);
   });
 
+  describe('a client without a group', () => {
+    const clients: PlainClient[] = [];
+    beforeEach(() => start('-coordinators'));
+    afterEach(() => clients.splice(0).forEach((client) => client.close()));
+
+    async function connect(clientId: string) {
+      const client = new PlainClient(address(broker.bootstrapServers));
+      clients.push(client);
+      await client.call('metadata', { topics: [] }, 4, clientId);
+      await clock.advance(1);
+
+      return {
+        write: () => client.call('produce', buildProduceRequest(1), 8, clientId),
+        findCoordinator: () => client.call('findCoordinator', { key: 'billing', keyType: 0 }, 2, clientId),
+        async readOffset(timestamp = -1, isolationLevel = 0) {
+          const topics = [{ name: 'orders', partitions: [{ partitionIndex: 0, timestamp }] }];
+          const response = await client.call('listOffsets', { replicaId: -1, isolationLevel, topics }, 5, clientId);
+          return response.topics[0]?.partitions[0]?.offset;
+        },
+      };
+    }
+
+    it('skips a write with acks=1 after it has connected, and then sees late ends', async () => {
+      const consumer = await connect('shop');
+      const producer = await connect('shop');
+      await producer.write();
+      expect(await consumer.readOffset()).to.equal(1n);
+
+      await producer.write();
+      expect(await consumer.readOffset()).to.equal(1n);
+    });
+
+    it('skips a transaction after it has connected', async () => {
+      const consumer = await connect('reader');
+      await commitTransaction();
+      expect(await consumer.readOffset(-1, READ_COMMITTED)).to.equal(2n);
+    });
+
+    it('skips a write between its bootstrap and its next connection', async () => {
+      await connect('reader');
+      await produce(1);
+      expect(await (await connect('reader')).readOffset()).to.equal(1n);
+    });
+
+    it("skips a write after its search for a coordinator, also with the producer's client id", async () => {
+      await (await connect('shop')).findCoordinator();
+      await (await connect('shop')).write();
+      expect(await (await connect('shop')).readOffset()).to.equal(1n);
+    });
+
+    it('gets the former end if it has written, asks for both ends, or connects after the write', async () => {
+      const monitor = await connect('monitor');
+      const producer = await connect('shop');
+      await producer.write();
+      await monitor.readOffset(-2);
+
+      for (const client of [producer, monitor, await connect('shop'), await connect('reader')]) {
+        expect(await client.readOffset()).to.equal(0n);
+      }
+    });
+  });
+
   it('a waiting consumer gets a transaction before the bound of markers', async () => {
     await start('-coordinators');
     const batchCounts = fetchBatchCounts([0], READ_COMMITTED);

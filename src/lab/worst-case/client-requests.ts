@@ -86,6 +86,7 @@ export class ClientRequestDelayer {
       }
 
       const request = { header, connection, resources };
+      this.#startingConsumers.recordRequest(request);
       this.#beginRequestDelays(firstResource, services);
       if (firstResource.api === 'fetch') {
         this.#fetchersByConnection.set(connection, {
@@ -115,7 +116,7 @@ export class ClientRequestDelayer {
         );
       };
       return forwardWithOptionalDelays(this.#pendingSteps, request, () => {
-        const preparation = this.#startingConsumers.prepareRequest(resources, services.partitions);
+        const preparation = this.#startingConsumers.prepareRequest(request, services.partitions);
         return preparation?.then(runAfterSteps) ?? runAfterSteps();
       });
     };

@@ -12,6 +12,7 @@ import { READ_COMMITTED } from '../../wire/special-values.ts';
 import { OFFSETS_TOPIC, formatPartitionName, TRANSACTION_TOPIC } from '../../wire/topic-name.ts';
 import type { Struct } from '../decoding.ts';
 import type { MessageResource } from '../faults/message-resources.ts';
+import { LATE_MARKERS_ADVICE, SEPARATE_PARTITIONS_ADVICE } from './cluster-advice.ts';
 import type { DelayName } from './selection.ts';
 
 export type { DelayName };
@@ -151,8 +152,7 @@ export const DELAYS: Readonly<Record<DelayName, Delay>> = {
         isReadRequest(resource) && request['isolationLevel'] === READ_COMMITTED;
       return isCommittedRead ? toPartitionSubject(resource) : undefined;
     },
-    advice:
-      'Kafka writes the markers of a transaction after EndTxn has returned: retry on CONCURRENT_TRANSACTIONS, and wait for the records and offsets',
+    advice: LATE_MARKERS_ADVICE,
   },
   'high-watermark': {
     ...POST_ACKNOWLEDGEMENT_TIMING,
@@ -186,8 +186,7 @@ export const DELAYS: Readonly<Record<DelayName, Delay>> = {
   partitions: {
     maxWaitMs: 50,
     getSubject: () => undefined,
-    advice:
-      'Partitions have different leaders, so their records arrive separately and in any order: poll until all have arrived, and expect an order only within a partition',
+    advice: SEPARATE_PARTITIONS_ADVICE,
   },
   // `slow-requests.ts` applies the other delays. Each request has a delay of its own.
   /** It has to outlast `produce`, so that the record is written first. */

@@ -1,17 +1,43 @@
 /**
  * A former end offset is the worst case for a client that checks a write. But it is the best case
  * for a consumer that starts at the end, which then gets a record that it would otherwise skip. So
- * such a consumer gets the true end. It is known by its requests for a partition: OffsetFetch, and
- * then ListOffsets.
+ * such a consumer gets the true end.
+ *
+ * Both send the same ListOffsets request, so only their earlier requests tell them apart. A member
+ * has sent OffsetFetch. A consumer without a group was there before the write, and has done nothing
+ * but find its brokers.
  */
+import { getOrAdd } from '../../basics/map-entries.ts';
+import type { Partition } from '../../partition/partition.ts';
 import type { Partitions } from '../../partition/partitions.ts';
 import type { Clock } from '../../world/clock.ts';
 import { setAndEvictOldest, truncateToLimitMemory } from '../client-errors.ts';
 import { type RequestedResource, toPartitionSubject } from './delays.ts';
 import type { PendingSteps } from './pending-steps.ts';
+import { isStaleRead } from './race-signs.ts';
+import type { ClientRequest } from './race-watch.ts';
 
 /** A later ListOffsets request is no part of the consumer's start. */
 const MAX_START_DURATION_MS = 10_000;
+
+/** Only producers and admin clients send these. */
+const NON_CONSUMER_API_PATTERN = /^(?:produce|initProducerId|create|delete|describe|.*[aA]lter)/;
+
+interface ConnectionHistory {
+  readonly firstRequestAtMs: number;
+  mayBeConsumer: boolean;
+  /** The partitions of which it has got an offset. */
+  readonly listedPartitions: WeakSet<Partition>;
+}
+
+/** A consumer may open its connection to the leader only when it needs the end. */
+interface ClientHistory {
+  readonly firstRequestAtMs: number;
+  /** If so, the first request may be that of a producer or admin client with the same id. */
+  hasOtherRole: boolean;
+  /** Its latest search for the coordinator of a group, unless it has fetched since. */
+  coordinatorLookupAtMs?: number | undefined;
+}
 
 const toConsumerKey = (resource: RequestedResource): string =>
   [resource.clientId, resource.topic ?? ''].map((name) => truncateToLimitMemory(name)).join(' ');
@@ -21,37 +47,99 @@ export class StartingConsumers {
   readonly #pendingSteps: PendingSteps;
   /** By client id and topic. */
   readonly #offsetFetchMsByConsumer = new Map<string, number>();
+  readonly #writeMsByTopic = new Map<string, number>();
+  readonly #historyByConnection = new WeakMap<object, ConnectionHistory>();
+  readonly #historyByClientId = new Map<string, ClientHistory>();
 
   constructor(clock: Clock, pendingSteps: PendingSteps) {
     this.#clock = clock;
     this.#pendingSteps = pendingSteps;
   }
 
-  /** Returns a promise if the request has to wait for the true end. */
-  prepareRequest(
-    resources: readonly RequestedResource[],
-    partitions: Partitions,
-  ): Promise<void> | undefined {
-    const api = resources[0]?.api;
-    if (api === 'offsetFetch' || api === 'fetch') {
-      for (const key of new Set(resources.map(toConsumerKey))) {
-        if (api === 'fetch') this.#offsetFetchMsByConsumer.delete(key);
-        else setAndEvictOldest(this.#offsetFetchMsByConsumer, key, this.#clock.monotonic());
+  /** Call it when the request arrives. */
+  recordRequest(request: ClientRequest): void {
+    const { header, resources } = request;
+    const api = header.servedApi.name;
+    const nowMs = this.#clock.monotonic();
+    const { connectionHistory, clientHistory } = this.#getOrAddHistories(request);
+
+    if (NON_CONSUMER_API_PATTERN.test(api)) {
+      connectionHistory.mayBeConsumer = false;
+      clientHistory.hasOtherRole = true;
+    }
+
+    for (const resource of resources) {
+      if (api === 'produce') {
+        setAndEvictOldest(this.#writeMsByTopic, truncateToLimitMemory(resource.topic ?? ''), nowMs);
+      } else if (api === 'findCoordinator' && resource.groupId !== undefined) {
+        clientHistory.coordinatorLookupAtMs = nowMs;
+      } else if (api === 'offsetFetch') {
+        setAndEvictOldest(this.#offsetFetchMsByConsumer, toConsumerKey(resource), nowMs);
+      } else if (api === 'fetch') {
+        this.#offsetFetchMsByConsumer.delete(toConsumerKey(resource));
+        clientHistory.coordinatorLookupAtMs = undefined;
       }
     }
-    if (api !== 'listOffsets') return undefined;
+  }
 
-    const startingResources = resources.filter((resource) => this.#isStarting(resource));
+  /** Returns a promise if the request has to wait for the true end. */
+  prepareRequest(request: ClientRequest, partitions: Partitions): Promise<void> | undefined {
+    if (request.header.servedApi.name !== 'listOffsets') return undefined;
+
+    const { listedPartitions } = this.#getOrAddHistories(request).connectionHistory;
+    const startingResources: RequestedResource[] = [];
+    for (const resource of request.resources) {
+      const partition = partitions.find(resource.topic ?? '', resource.partition ?? -1);
+      // The request is refused, and the client's retry is still its start.
+      if (partition === undefined || this.#pendingSteps.find('leader', partition.name)) continue;
+
+      const isFirstEndLookup =
+        !listedPartitions.has(partition) && isStaleRead('high-watermark', resource);
+      listedPartitions.add(partition);
+
+      const isStarting =
+        // This delay exists for the consumers that no earlier request shows.
+        this.#pendingSteps.isSelected('list-offsets') ||
+        this.#isRecent(this.#offsetFetchMsByConsumer.get(toConsumerKey(resource))) ||
+        (isFirstEndLookup && this.#mayHaveBegunBeforeWrite(request, partition));
+      if (isStarting) startingResources.push(resource);
+    }
+
     if (startingResources.length === 0) return undefined;
     return revealRecords(this.#pendingSteps, startingResources, partitions);
   }
 
-  #isStarting(resource: RequestedResource): boolean {
-    // This delay exists for consumers that start without OffsetFetch, and so cannot be known.
-    if (this.#pendingSteps.isSelected('list-offsets')) return true;
+  #mayHaveBegunBeforeWrite(request: ClientRequest, partition: Partition): boolean {
+    const { connectionHistory, clientHistory } = this.#getOrAddHistories(request);
+    if (!connectionHistory.mayBeConsumer) return false;
+    if (this.#isRecent(clientHistory.coordinatorLookupAtMs)) return true;
 
-    const offsetFetchMs = this.#offsetFetchMsByConsumer.get(toConsumerKey(resource)) ?? -Infinity;
-    return this.#clock.monotonic() - offsetFetchMs < MAX_START_DURATION_MS;
+    const { firstRequestAtMs } = clientHistory.hasOtherRole ? connectionHistory : clientHistory;
+    const writeAtMs =
+      this.#pendingSteps.find('markers', partition.name)?.beganAtMs ??
+      this.#writeMsByTopic.get(partition.topic);
+    return writeAtMs !== undefined && firstRequestAtMs < writeAtMs;
+  }
+
+  #isRecent(monotonicMs = -Infinity): boolean {
+    return this.#clock.monotonic() - monotonicMs < MAX_START_DURATION_MS;
+  }
+
+  #getOrAddHistories({ header, connection }: ClientRequest) {
+    const firstRequestAtMs = this.#clock.monotonic();
+    const connectionHistory = getOrAdd(this.#historyByConnection, connection, () => ({
+      firstRequestAtMs,
+      mayBeConsumer: true,
+      listedPartitions: new WeakSet(),
+    }));
+
+    const clientId = truncateToLimitMemory(header.clientId);
+    const clientHistory: ClientHistory = this.#historyByClientId.get(clientId) ?? {
+      firstRequestAtMs,
+      hasOtherRole: false,
+    };
+    setAndEvictOldest(this.#historyByClientId, clientId, clientHistory);
+    return { connectionHistory, clientHistory };
   }
 }
 

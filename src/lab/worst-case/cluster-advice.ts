@@ -1,0 +1,6 @@
+/** Reports on clusters also give this advice, and must not load the table of the delays. */
+export const LATE_MARKERS_ADVICE =
+  'Kafka writes the markers of a transaction after EndTxn has returned: retry on CONCURRENT_TRANSACTIONS, and wait for the records and offsets';
+
+export const SEPARATE_PARTITIONS_ADVICE =
+  'Partitions have different leaders, so their records arrive separately and in any order: poll until all have arrived, and expect an order only within a partition';
