@@ -7,7 +7,7 @@ import type { Plugin } from 'esbuild';
 import { parseSync, Visitor } from 'rolldown/utils';
 
 const REQUEST_PATH_FILES =
-  /build[\\/]src[\\/](?:(?:log|wire|server|partition)[\\/]|world[\\/]node-(?:clock|connection|outgoing))/;
+  /build[\\/]src[\\/](?:(?:log|wire|server|partition|lab[\\/](?:harm|review))[\\/]|world[\\/]node-(?:clock|connection|outgoing))/;
 
 export function withPlainMembers(path: string, code: string): string {
   const characters = code.split('');

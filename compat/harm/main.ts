@@ -9,33 +9,36 @@ import { FEW_PARTITIONS } from '../../test/support/one-transaction.ts';
 import { Checks } from '../checks.ts';
 import { type Client, startClient, type Variant } from '../worst-case/client.ts';
 
-/** By client and program: the kind and the origin of the harm after a failure. A program with `null` is correct. */
+/** A cluster needs no delay for that. */
+const SEPARATE_PARTITIONS = /^possible delayed-response( partitions)?: Partitions have different leaders/;
+
+/** By client and program: the kind, the origin and the remedy of the harm after a failure. A program with `null` is correct. */
 const EXPECTED_HARMS: Readonly<Record<string, Readonly<Record<string, RegExp | null>>>> = {
   kafkajs: {
     'send-after-run': /^skipped-records .*offsets/,
     'transactions-back-to-back': /^gave-up markers/,
     'acks-0-to-new-topic': /^lost-write (leader|topics)/,
-    'subscribe-to-missing-topic': /gave-up .*UNKNOWN_TOPIC/,
+    'subscribe-to-missing-topic': /gave-up .*UNKNOWN_TOPIC.*auto.create.topics.enable/,
     'create-topics': null,
   },
   librdkafka: {
     // In a cluster, a request may precede the metadata with which the delay begins.
-    'watermarks-of-new-topic': /gave-up (leader|topics|UNKNOWN_TOPIC)/,
+    'watermarks-of-new-topic': /gave-up (leader|topics|UNKNOWN_TOPIC.*only later)/,
     'silence-as-end': /^never-started (rebalance|election|loading)/,
-    'order-across-partitions': /^possible delayed-response partitions/,
-    'partitions-of-new-topic': /gave-up (topics|UNKNOWN_TOPIC)/,
+    'order-across-partitions': SEPARATE_PARTITIONS,
+    'partitions-of-new-topic': /gave-up (topics|UNKNOWN_TOPIC.*only later)/,
     'list-after-deletion': /^possible delayed-response topics/,
   },
   java: {
     'config-after-change': /^possible delayed-response configs/,
-    'one-poll': /^possible delayed-response partitions/,
-    'one-poll-new-protocol': /^possible delayed-response partitions/,
+    'one-poll': SEPARATE_PARTITIONS,
+    'one-poll-new-protocol': SEPARATE_PARTITIONS,
     'end-after-commit': /^possible delayed-response markers/,
     'end-after-acks-1': /^possible delayed-response high-watermark/,
     'list-after-creation': /^possible delayed-response topics/,
     'count-after-new-partitions': /^possible delayed-response topics/,
     // It leaves as soon as it sees its position, often without a fetch.
-    'send-after-assignment': /^(skipped-records|never-started) .*offsets/,
+    'send-after-assignment': /^(skipped-records|never-started) .*offsets.*auto.offset.reset=earliest/,
   },
   'harm-librdkafka': {
     'assign-at-end': /^skipped-records leader/,
@@ -73,10 +76,9 @@ async function checkProgram(client: Client, program: string, variant: Variant, e
     const result = await client.run(program, variant, 1, kafka.bootstrapServers);
     const { harms } = judgeHarms(observers.map((observer) => observer.collectRun()));
 
-    const isExpected = (harm: Harm): boolean => variant === 'careless' && expectedHarm?.test(summarizeHarm(harm)) === true;
-    // Partitions with different leaders arrive separately without any delay, and a leader does not know another broker's markers.
-    const isInvisible = target === 'cluster' && variant === 'careless' && /one-poll|order-across|end-after-commit/.test(program);
-    const isCauseNamed = result === 'ok' || isInvisible || harms.some(isExpected);
+    const isExpected = (harm: Harm): boolean =>
+      variant === 'careless' && expectedHarm?.test(`${summarizeHarm(harm)}: ${harm.remedy}`) === true;
+    const isCauseNamed = result === 'ok' || harms.some(isExpected);
     const isHarmInvented = harms.some((harm) => harm.isCertain && (result === 'ok' || !isExpected(harm)));
 
     const text = `${result}\n${formatHarms(harms, 100)}`;

@@ -1,5 +1,6 @@
 /** The harm that brokers see without the worst case. `races.test.ts` has the delays, and `compat/harm` real clients. */
 import { expect } from 'chai';
+import kafkajs from 'kafkajs';
 import { formatScreenReport } from '../../src/cli/run/report-text.ts';
 import type { HarmObserver } from '../../src/lab/harm/harm-observer.ts';
 import { createHarm } from '../../src/lab/harm/harm.ts';
@@ -93,8 +94,8 @@ async function join(groupId: string) {
     },
     fetchCommits: () => client.call('offsetFetch', { groupId, topics: [{ name: 'orders', partitionIndexes: [0] }] }, 5, 'app'),
     leave: () => client.call('leaveGroup', { groupId, memberId }, 2, 'app'),
-    commit: (committedOffset: number) => {
-      const topics = [{ name: 'orders', partitions: [{ partitionIndex: 0, committedOffset, committedMetadata: '' }] }];
+    commit: (committedOffset: number, committedMetadata = '') => {
+      const topics = [{ name: 'orders', partitions: [{ partitionIndex: 0, committedOffset, committedMetadata }] }];
       return client.call('offsetCommit', { groupId, memberId, generationIdOrMemberEpoch: generationId, topics }, 5, 'app');
     },
   };
@@ -313,6 +314,54 @@ describe('The harm that a broker sees', function () {
     expect(judgeRun().harms).to.deep.equal([]);
   });
 
+  it('tells a member that left at the end, beyond a new record, from one that needed more time', async () => {
+    await start();
+    for (const groupId of ['slow', 'skipping']) {
+      const { client, leave } = await join(groupId);
+      await produce(batchOf(['a']));
+      if (groupId === 'skipping') await listEndOffset(client);
+      await leave();
+    }
+
+    const findRemedy = (groupId: string) => listCertainHarms().find(({ groups }) => groups.includes(groupId))?.remedy;
+    expect(findRemedy('slow')).to.include('longer timeout');
+    expect(findRemedy('skipping')).to.include('auto.offset.reset=earliest');
+  });
+
+  it('is possible in the worst case if a consumer reads from several leaders, or asks for the end before a marker', async () => {
+    kafka = await Cluster.start({ brokers: 2, worstCase: 'markers', topics: { orders: 2 }, settings: FEW_PARTITIONS });
+    observers = await startHarmObservers(kafka);
+    const client = new kafkajs.Kafka({
+      brokers: kafka.bootstrapServers.split(','),
+      logLevel: kafkajs.logLevel.NOTHING,
+      retry: { retries: 10 },
+    });
+    const producer = client.producer({ transactionalId: 'billing' });
+    await producer.connect();
+    const transaction = await producer.transaction();
+    await transaction.send({ topic: 'orders', messages: [0, 1].map((partition) => ({ partition, value: 'a' })) });
+
+    const listPossibleCauses = () => judgeRun().harms.flatMap(({ kind, cause }) => (kind === 'delayed-response' ? cause : []));
+    const metadata = await requestAutomaticTopic('orders');
+    for (const { partitionIndex, leaderId } of metadata.topics[0]?.partitions ?? []) {
+      expect(listPossibleCauses()).to.deep.equal([]);
+      const topics = [{ topic: 'orders', partitions: [{ partition: partitionIndex, fetchOffset: 0, partitionMaxBytes: 1000 }] }];
+      await connect(leaderId).call('fetch', { maxWaitMs: 0, minBytes: 0, topics }, 11, 'app');
+    }
+    expect(listPossibleCauses().join()).to.match(/^app read orders-. and orders-. from different brokers$/);
+
+    const countStaleEnds = async () => {
+      for (const nodeId of [1, 2]) await listEndOffset(connect(nodeId), 1);
+      return judgeRun().harms.find(({ cause }) => cause.endsWith('got the end before a transaction'))?.count;
+    };
+    expect(await countStaleEnds()).to.equal(1);
+
+    await transaction.commit();
+    await producer.disconnect();
+    await kafka.messages('orders');
+    expect(await countStaleEnds()).to.equal(1);
+  });
+
   it('counts equal harms together across resets and restarts, but reports only those of the test', async () => {
     await start();
     for (const groupId of ['billing', 'audit']) {
@@ -368,7 +417,10 @@ describe('The harm that a broker sees', function () {
 
     expect(listCauses()).to.deep.equal(['User:ANONYMOUS may not describe the topic orders']);
     expect(listCertainHarms()[0]).to.deep.include({ clientIds: ['app'], topics: ['orders'] });
-    expect(listCertainHarms()[0]?.evidence).to.include('--operation Write');
+    for (const operation of ['Write', 'Read']) {
+      const command = `kafka-acls --add --allow-principal User:ANONYMOUS --operation ${operation} --topic orders`;
+      expect(listCertainHarms()[0]?.remedy).to.include(command);
+    }
   });
 
   it('has the refusals of limits', async () => {
@@ -388,6 +440,20 @@ describe('The harm that a broker sees', function () {
 
     expect(observers[0]?.requestCount).to.be.below(300);
     expect(listCertainHarms().at(-1)).to.include({ kind: 'lost-write', count: 3 });
+  });
+
+  it('misses no refused commit of a busy connection, nor its retry', async () => {
+    await start({ 'offset.metadata.max.bytes': 10 });
+    const { commit } = await join('billing');
+    for (let i = 0; i < 100; i++) await commit(i);
+    expect(observers[0]?.requestCount).to.be.below(100);
+
+    const hasGivenUp = () =>
+      judgeHarms(observers.map((observer) => observer.collectTest(0))).harms.some(({ kind }) => kind === 'gave-up');
+    await commit(100, 'x'.repeat(11));
+    expect(hasGivenUp()).to.equal(true);
+    await commit(100);
+    expect(hasGivenUp()).to.equal(false);
   });
 
   it('keeps a bounded number of facts, and says so', async () => {

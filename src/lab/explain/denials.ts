@@ -104,24 +104,22 @@ export function explainDenial(
     return { cause, evidence, remedy: 'Add that ACL with kafka-acls' };
   }
 
-  const command = buildAllowAclCommand(
-    principal,
-    resourceTypeName,
-    name ?? 'NAME',
-    requiredOperation,
-  );
+  const buildCommand = (operationName: string): string =>
+    buildAllowAclCommand(principal, resourceTypeName, name ?? 'NAME', operationName);
+  // The first request for a topic does not show what the client will do with it. With Describe
+  // alone, its next request would be refused.
   if (requiredOperation === 'DESCRIBE' && resourceTypeName === 'topic') {
     return {
       cause,
       evidence,
-      remedy: `A producer needs Write, and a consumer Read. For other clients: ${command}`,
+      remedy: `Write and Read include Describe. For a producer: ${buildCommand('WRITE')} ; for a consumer: ${buildCommand('READ')}`,
     };
   }
 
   return {
     cause,
     evidence,
-    remedy: command,
+    remedy: buildCommand(requiredOperation),
     ...(name !== undefined && {
       action: buildAllowAclAction(principal, resourceTypeName, name, requiredOperation),
     }),

@@ -47,6 +47,8 @@ interface ConnectionState {
 }
 
 interface PendingLookup extends EndOffsetLookup {
+  readonly clientId: string;
+  readonly partitionName: string;
   readonly connectionId: number;
   readonly batches: readonly RecentBatch[];
 }
@@ -82,21 +84,16 @@ export class FetchTracker {
 
   get observationCount(): number {
     return (
-      this.#fetchingConnections.size + this.#firstFetches.length + this.#repeatedFetches.length
+      this.#fetchingConnections.size +
+      this.#lookups.size +
+      this.#firstFetches.length +
+      this.#repeatedFetches.length
     );
   }
 
   /** Call it with the response. */
   recordListOffsets(request: ObservedRequest): void {
-    const endPartitionNames = new Set(
-      request
-        .decodeRequest<'listOffsets'>()
-        .topics.flatMap(({ name, partitions }) =>
-          partitions
-            .filter(({ timestamp }) => Number(timestamp) === LATEST_TIMESTAMP)
-            .map(({ partitionIndex }) => formatPartitionName(name, partitionIndex)),
-        ),
-    );
+    const endPartitionNames = listEndLookupPartitions(request);
     if (endPartitionNames.size === 0) return;
 
     for (const { name, partitions } of request.decodeResponse<'listOffsets'>().topics) {
@@ -151,6 +148,8 @@ export class FetchTracker {
     if (batches.length === 0) return;
 
     const lookup = {
+      clientId: request.clientId,
+      partitionName: formatPartitionName(topic, index),
       connectionId: request.connection.id,
       beganAtMs,
       monotonicMs,
@@ -292,14 +291,38 @@ export class FetchTracker {
     return retainedBatches.filter((batch) => !isAborted(batch));
   }
 
-  collect(): Pick<ObservedPeriod, 'fetchingConnections' | 'firstFetches' | 'repeatedFetches'> {
+  collect(): Pick<
+    ObservedPeriod,
+    'fetchingConnections' | 'firstFetches' | 'repeatedFetches' | 'unusedEndLookups'
+  > {
+    const unusedEndLookups = [...this.#lookups.values()]
+      .flatMap((lookups) => lookups.slice(-1))
+      .map(({ clientId, partitionName, monotonicMs, batches }) => ({
+        clientId,
+        partitionName,
+        monotonicMs,
+        lastWriteAtMs: batches.at(-1)?.monotonicMs ?? 0,
+      }));
     return {
+      unusedEndLookups,
       repeatedFetches: this.#repeatedFetches,
       fetchingConnections: [...this.#fetchingConnections],
       firstFetches: this.#firstFetches,
     };
   }
 }
+
+/** The names of the partitions for whose end a ListOffsets request asks. */
+export const listEndLookupPartitions = (request: ObservedRequest): ReadonlySet<string> =>
+  new Set(
+    request
+      .decodeRequest<'listOffsets'>()
+      .topics.flatMap(({ name, partitions }) =>
+        partitions
+          .filter(({ timestamp }) => Number(timestamp) === LATEST_TIMESTAMP)
+          .map(({ partitionIndex }) => formatPartitionName(name, partitionIndex)),
+      ),
+  );
 
 const buildLookupKey = ({ clientId }: ObservedRequest, topic: string, index: number): string =>
   `${formatPartitionName(topic, index)} ${clientId}`;

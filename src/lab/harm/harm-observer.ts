@@ -1,7 +1,7 @@
 /**
  * Collects the observations from which `judge.ts` concludes harm. It sees each response as the
- * client gets it. Under load, it examines only samples of the successful Produce and Fetch
- * requests.
+ * client gets it. Under load, it examines only samples of the successful Produce, Fetch and
+ * OffsetCommit requests.
  *
  * A reset ends a period. A single broker judges that period at once. A broker of a cluster keeps
  * its observations, up to a limit, because the other brokers' observations are missing.
@@ -39,14 +39,16 @@ const CONSUMER_START_APIS: ReadonlySet<string> = new Set([
   'listOffsets',
 ]);
 
+type SampledApi = 'produce' | 'fetch' | 'offsetCommit';
+
 interface ObservedConnection {
   readonly connection: MutableConnection;
   readonly firstRequestAtMs: number;
-  readonly samplerByApi: Readonly<Record<'produce' | 'fetch', TrafficSampler>>;
+  readonly samplerByApi: Readonly<Record<SampledApi, TrafficSampler>>;
 }
 
-const isSampledApi = (api: string): api is 'produce' | 'fetch' =>
-  api === 'produce' || api === 'fetch';
+const isSampledApi = (api: string): api is SampledApi =>
+  api === 'produce' || api === 'fetch' || api === 'offsetCommit';
 
 /** The loggers are the service that a node keeps when it restarts. */
 const observerByLoggers = new WeakMap<object, HarmObserver>();
@@ -100,6 +102,10 @@ export class HarmObserver implements TrackerContext {
     return this.services.image.brokers.size > 1;
   }
 
+  get hasLateRemoteMarkers(): boolean {
+    return this.isInCluster && this.#runningBroker.worstCase?.isSelected('markers') === true;
+  }
+
   readMonotonicMs(): number {
     // A virtual clock stands still between requests.
     this.#latestAtMs = Math.max(this.#latestAtMs + 0.0001, this.#clock.monotonic());
@@ -149,6 +155,9 @@ export class HarmObserver implements TrackerContext {
   }
 
   #trySkip({ servedApi: { name } }: ParsedRequestHeader, connection: MutableConnection): boolean {
+    // It may be the retry of a commit that another broker has refused.
+    if (name === 'offsetCommit' && this.isInCluster) return false;
+
     return (
       isSampledApi(name) &&
       this.#connections.get(connection)?.samplerByApi[name].trySkip(this.#samplingEpoch) === true
@@ -234,7 +243,11 @@ export class HarmObserver implements TrackerContext {
       return {
         connection,
         firstRequestAtMs: monotonicMs,
-        samplerByApi: { produce: new TrafficSampler(), fetch: new TrafficSampler() },
+        samplerByApi: {
+          produce: new TrafficSampler(),
+          fetch: new TrafficSampler(),
+          offsetCommit: new TrafficSampler(),
+        },
       };
     });
   }

@@ -107,6 +107,7 @@ const buildEqualityKey = ({
   delays,
   setting,
   cause,
+  remedy,
   hasOnlyEmptyTopics,
 }: Harm): string =>
   JSON.stringify([
@@ -118,6 +119,7 @@ const buildEqualityKey = ({
     setting,
     hasOnlyEmptyTopics === true,
     kind === 'refusal' && cause,
+    kind === 'never-started' && remedy,
   ]);
 
 export function mergeHarmFindings(findings: readonly HarmFindings[]): HarmFindings {

@@ -11,11 +11,17 @@ import type {
   MemberStart,
   ObservedPeriod,
   RepeatedFetch,
+  UnusedEndLookup,
 } from './observations.ts';
 import { MAX_RECENT_BATCHES } from './write-tracker.ts';
 
 /** An application may have started its consumer so long before the first request. */
 const UNSEEN_START_MS = 1500;
+
+const EARLIEST_REMEDY =
+  'Set auto.offset.reset=earliest (in some clients fromBeginning or OffsetOldest)';
+
+const POSITION_REMEDY = 'send once it has a position';
 
 interface ConsumerStart {
   readonly beganAtMs: number;
@@ -251,7 +257,7 @@ function describeSkippedRecords(partitions: readonly SkippedPartition[]): readon
       ]
     : [
         `${writeText} the consumer began, and it started at the end after ${lookupMs} ms`,
-        'send once it has a position',
+        POSITION_REMEDY,
       ];
 
   return [
@@ -263,7 +269,7 @@ function describeSkippedRecords(partitions: readonly SkippedPartition[]): readon
         ...listWaitCauses(waits),
         cause: `${formatConsumer(fetch.clientId, groupId)} skipped ${recordsText} of ${partitionNames}`,
         evidence,
-        remedy: `Set auto.offset.reset=earliest (in some clients fromBeginning or OffsetOldest), or ${alternative}`,
+        remedy: `${EARLIEST_REMEDY}, or ${alternative}`,
       },
     ),
   ];
@@ -305,6 +311,8 @@ export function findUnstartedConsumers(
     .filter(({ hasFailed, isRefusedByDelay }) => !hasFailed || isRefusedByDelay === true)
     .filter((member) => member.assignedTopics?.length !== 0 && !hasFetched(member));
 
+  const endLookups = concurrentPeriods.flatMap(({ unusedEndLookups }) => unusedEndLookups);
+
   // A delay is noted only for the first of the members that wait together.
   return [...groupBy(unstartedMembers, ({ groupId }) => groupId).values()].flatMap((members) => {
     const sharedWaits = members
@@ -314,9 +322,33 @@ export function findUnstartedConsumers(
       const joinedWaits = sharedWaits.filter(
         ({ startAtMs, endAtMs }) => startAtMs < member.beganAtMs && member.beganAtMs < endAtMs,
       );
-      return describeUnstartedConsumer({ ...member, waits: [...member.waits, ...joinedWaits] });
+      const harm = describeUnstartedConsumer({
+        ...member,
+        waits: [...member.waits, ...joinedWaits],
+      });
+      const endLookup = endLookups.find((lookup) => isBeyondNewRecord(lookup, member));
+      if (endLookup === undefined) return harm;
+
+      // More time would not help a consumer that starts there.
+      return {
+        ...harm,
+        evidence: `${harm.evidence}. It had got the end of ${endLookup.partitionName}, beyond a record that was written after it began`,
+        remedy: `${EARLIEST_REMEDY}, or ${POSITION_REMEDY}`,
+      };
     });
   });
+}
+
+function isBeyondNewRecord(lookup: UnusedEndLookup, member: MemberAtTestEnd): boolean {
+  const partition = member.partitions[lookup.partitionName];
+  if (lookup.clientId !== member.clientId || partition === undefined) return false;
+
+  return (
+    partition.hasCommit !== true &&
+    lookup.lastWriteAtMs > member.beganAtMs &&
+    lookup.monotonicMs > partition.assignedAtMs &&
+    lookup.monotonicMs < (member.leftAtMs ?? member.disconnectedAtMs ?? member.endAtMs)
+  );
 }
 
 /** The consumer of a test that has timed out goes on, and may start too late. */

@@ -8,6 +8,7 @@ import { formatDelayExclusion } from '../worst-case/selection.ts';
 import { type Harm, type HarmFindings, mergeHarmFindings } from './harm.ts';
 import { findSkippedRecords, findUnstartedConsumers } from './judge-consumers.ts';
 import { findAbandonedRequests, findLostWrites } from './judge-failures.ts';
+import { findReadsFromSeveralLeaders } from './judge-leaders.ts';
 import { findFrequentRebalances, findLateStarts } from './judge-slow-members.ts';
 import type { HarmObservations, ObservedPeriod } from './observations.ts';
 
@@ -35,6 +36,7 @@ export function judgeHarms(
     ...observations.map((observation) => observation.completeFromAtMs),
   );
   const observedFromAtMs = findCommonStartAtMs(observations);
+  const isWorstCase = observations.some(({ worstCase }) => worstCase !== undefined);
 
   const judgePeriod = (period: ObservedPeriod): readonly Harm[] => {
     // Another broker no longer knows whether the clients went on.
@@ -52,6 +54,7 @@ export function judgeHarms(
       ...findHarms((monotonicMs) => monotonicMs >= observedFromAtMs),
       ...findHarms((monotonicMs) => monotonicMs < observedFromAtMs).map(markUncertain),
       ...period.harms,
+      ...(isWorstCase ? findReadsFromSeveralLeaders(period, concurrentPeriods) : []),
     ]).map(createHarmRater(period, concurrentPeriods));
   };
 

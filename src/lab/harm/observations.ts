@@ -85,6 +85,14 @@ export interface EndOffsetLookup {
   readonly batches: readonly StoredBatch[];
 }
 
+/** A client has got the end of a partition with new records, and has not fetched from there. */
+export interface UnusedEndLookup {
+  readonly clientId: string;
+  readonly partitionName: string;
+  readonly monotonicMs: number;
+  readonly lastWriteAtMs: number;
+}
+
 /** The first fetch of a connection from a partition. */
 export interface FirstFetch {
   readonly clientId: string;
@@ -184,6 +192,7 @@ export interface ObservedPeriod {
   readonly fetchingConnections: readonly FetchingConnection[];
   readonly firstFetches: readonly FirstFetch[];
   readonly repeatedFetches: readonly RepeatedFetch[];
+  readonly unusedEndLookups: readonly UnusedEndLookup[];
   readonly writtenTopics: readonly string[];
   readonly deletedTopics: readonly string[];
   /** Those topics of `members` and `lastErrors` that are known to have no records at the end. */

@@ -13,6 +13,8 @@ export interface TrackerContext {
   /** A restart replaces them. */
   readonly services: BrokerServices;
   readonly isInCluster: boolean;
+  /** Whether another broker may delay the markers of transactions. */
+  readonly hasLateRemoteMarkers: boolean;
   /** Each call returns a later time. */
   readMonotonicMs(): number;
 }

@@ -1,5 +1,6 @@
 /** Passes the requests between two resets to the trackers that need them. */
 import { ErrorCode } from '../../wire/generated/errors.ts';
+import { READ_COMMITTED } from '../../wire/special-values.ts';
 import type { ClientConnection } from '../broker-access.ts';
 import { setAndEvictOldest } from '../client-errors.ts';
 import {
@@ -7,8 +8,9 @@ import {
   extractRequestedResources,
   truncateResourceNames,
 } from '../requests/requested-resources.ts';
+import { LATE_MARKERS_ADVICE } from '../worst-case/cluster-advice.ts';
 import { ErrorTracker } from './error-tracker.ts';
-import { FetchTracker } from './fetch-tracker.ts';
+import { FetchTracker, listEndLookupPartitions } from './fetch-tracker.ts';
 import { createHarm, formatClient, type Harm } from './harm.ts';
 import { MemberTracker } from './member-tracker.ts';
 import type { FailedTest, ObservedPeriod } from './observations.ts';
@@ -64,6 +66,7 @@ export class PeriodTracker {
       onResponse?.();
       if (api === 'listOffsets') this.#fetches.recordListOffsets(request);
       if (annotations.race !== undefined) this.#recordDelayedResponse(request);
+      else if (api === 'listOffsets') this.#recordMissingMarkers(request);
       if (this.#context.services.quotas.hasAnyQuota) this.#recordThrottling(request);
 
       const hasFailed = request.failedResponse !== undefined;
@@ -111,6 +114,38 @@ export class PeriodTracker {
         },
       ),
     );
+  }
+
+  /** Only the coordinator knows whether the transaction has ended. */
+  #recordMissingMarkers(request: ObservedRequest): void {
+    const { services, hasLateRemoteMarkers } = this.#context;
+    if (!hasLateRemoteMarkers || request.body['isolationLevel'] !== READ_COMMITTED) return;
+
+    const { header, clientId } = request;
+    const endPartitionNames = listEndLookupPartitions(request);
+    for (const resource of extractRequestedResources(header, services)) {
+      const partition = services.partitions.find(resource.topic ?? '', resource.partition ?? -1);
+      if (partition?.isLeader !== true || partition.unavailabilityError !== ErrorCode.NONE) {
+        continue;
+      }
+      if (partition.log.lastStableOffset >= partition.highWatermark) continue;
+      if (!endPartitionNames.has(partition.name)) continue;
+
+      this.#countHarm(
+        createHarm(
+          { topic: partition.topic, clientId, timeMs: services.clock.now() },
+          {
+            kind: 'delayed-response',
+            isCertain: false,
+            api: header.servedApi.api.name,
+            delays: ['markers'],
+            cause: `${formatClient(clientId)} ${describeAction(header, resource)}, and got the end before a transaction`,
+            evidence: 'The transaction was still open, or its markers had not arrived',
+            remedy: LATE_MARKERS_ADVICE,
+          },
+        ),
+      );
+    }
   }
 
   #recordThrottling({ connection, clientId }: ObservedRequest): void {

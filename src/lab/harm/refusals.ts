@@ -1,6 +1,6 @@
 /** What ACLs, limits and logins have refused, from the errors that every broker remembers. */
 import { getErrorAdvice } from '../../inspect/explain/errors.ts';
-import { AclOperation, ResourceType } from '../../wire/acl.ts';
+import { ResourceType } from '../../wire/acl.ts';
 import { ERROR_NAMES, type ErrorName } from '../../wire/generated/errors.ts';
 import type { RunningBroker } from '../broker-access.ts';
 import { getRefusedConnectionAdvice } from '../explain/connections.ts';
@@ -51,12 +51,6 @@ function listAclRefusals({ clientErrors, services }: RunningBroker): readonly Ha
     const { cause, evidence, remedy } = report;
     const clientText =
       clientError === undefined ? '' : `${formatClient(clientError.clientId)} got ${error}. `;
-    // The first request for a topic does not show what the client will do with it.
-    const isTopicLookup =
-      denial.resourceType === ResourceType.TOPIC && denial.operation === AclOperation.DESCRIBE;
-    const nextAclText = isTopicLookup
-      ? '. A producer also needs --operation Write, and a consumer --operation Read'
-      : '';
     return createHarm(
       { ...clientError, timeMs: denial.timeMs },
       {
@@ -64,7 +58,7 @@ function listAclRefusals({ clientErrors, services }: RunningBroker): readonly Ha
         isCertain: true,
         error,
         cause,
-        evidence: `${clientText}${evidence}${nextAclText}`,
+        evidence: `${clientText}${evidence}`,
         remedy,
       },
     );

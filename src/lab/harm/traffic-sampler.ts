@@ -1,4 +1,4 @@
-/** Selects the Produce and Fetch requests of one connection that the observer examines. */
+/** Selects the requests of one API and connection that the observer examines. */
 
 /** A consumer has begun to fetch from its new partitions after so many requests. */
 const START_REQUEST_COUNT = 16;
