@@ -34,6 +34,7 @@ export const RUN_COMMAND = defineCommand({
     '`SCHEMA_REGISTRY_URL` the URL of its schema registry. `KAFKA_SECURITY_PROTOCOL`, `KAFKA_SSL_CA_LOCATION` and ' +
     '`KAFKA_SASL_USERNAME`, `_PASSWORD` and `_MECHANISM` contain the login',
   flags: RUN_FLAGS,
+  commonFlags: ['like', 'worst-case', 'topic', 'env', 'brokers', 'report'],
   splitArgs: splitAtCommand,
   async run({ values, positionals, givenFlags }, name) {
     const options = parseRunOptions(name, values, positionals, process.env);

@@ -7,6 +7,7 @@ import { listSummaryFiles, readSummary, type RunDirectories } from './summaries.
 const RUN_BROKER_ONLY_FLAGS: readonly (keyof typeof RUN_FLAGS)[] = [
   'brokers',
   'controllers',
+  'kafka-defaults',
   'like-production',
   'override',
   'schema',
