@@ -15,9 +15,11 @@ import { recordBaseline } from '../../src/prove/baseline.ts';
 import { type ProofEvent, PROOF_EVENTS } from '../../src/prove/events.ts';
 import { type EventOutcome, runAndJudgeFaultScenario } from '../../src/prove/proof.ts';
 import type { ProofSetup } from '../../src/prove/setup.ts';
+import { restartWithStaleSessions } from '../../src/prove/stale-sessions.ts';
 import { ApplicationTrialRun } from '../../src/prove/trial.ts';
 import { NodeClock } from '../../src/world/node-clock.ts';
 import { NodeFiles } from '../../src/world/node-files.ts';
+import { eventually } from '../support/kafkajs.ts';
 import { address, PlainClient } from '../support/plain-client.ts';
 import { THOROUGH } from '../support/property.ts';
 
@@ -156,6 +158,42 @@ function program(name: string, ...variables: string[]): ProofSetup {
   const flags = ['--strikes', '2', '--override', 'group.initial.rebalance.delay.ms=0'];
   return { ...setupWith('--topic', 'orders:2', '--topic', 'results', ...flags, '--', ...command), input };
 }
+
+describe('An outage', () => {
+  it('allows any number of exits, but only while it lasts', async () => {
+    const launch = () => ({ exitCodePromise: Promise.resolve(1), signal: () => undefined });
+    const trial = await ApplicationTrialRun.open({ ...job(), launch }, 'exits');
+    const exitFiveTimes = async (): Promise<void> => {
+      for (let i = 0; i < 5; i++) await trial.restartApplication();
+    };
+
+    await trial.outage.during(exitFiveTimes);
+    const wasExhaustedByOutage = trial.hasExhaustedRestarts;
+    await exitFiveTimes();
+    await trial.close();
+
+    expect([trial.exits.length, wasExhaustedByOutage, trial.hasExhaustedRestarts]).to.deep.equal([10, false, true]);
+  });
+
+  it('keeps a killed member until its successor has joined, and then removes only the killed one', async () => {
+    const trial = await ApplicationTrialRun.open({ ...program('flushes'), outageMs: 6000 }, 'successor');
+    const listMemberIds = async () => (await trial.listGroupMembers()).map(({ memberId }) => memberId);
+    try {
+      trial.start();
+      const [killedId] = await eventually(listMemberIds, (ids) => ids.length === 1);
+      await trial.kill();
+
+      const [bothIds] = await Promise.all([
+        eventually(listMemberIds, (ids) => ids.length === 2),
+        restartWithStaleSessions(trial),
+      ]);
+
+      expect(await listMemberIds()).to.deep.equal(bothIds.filter((id) => id !== killedId));
+    } finally {
+      await trial.close();
+    }
+  });
+});
 
 describe('The evidence for a verdict', () => {
   it('is missing if the second process cannot open its port, and there with a port for each instance', async () => {
