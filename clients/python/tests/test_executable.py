@@ -3,6 +3,7 @@ from __future__ import annotations
 import hashlib
 import lzma
 import os
+import subprocess
 import sys
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
@@ -78,3 +79,31 @@ def test_runs_the_packaged_script_with_node(package: Path, monkeypatch: pytest.M
     monkeypatch.setenv("PATH", str(package))
     with pytest.raises(BlumfeldError, match=r"node is not in the PATH; install Node\.js 20\.19"):
         command_of()
+
+
+@pytest.mark.skipif(sys.platform == "win32", reason="the programs are shell scripts")
+@pytest.mark.parametrize(
+    ("executable", "folders", "result"),
+    [
+        ("", ["pip", "npm"], (0, b"blumfeld\n")),
+        ("blumfeld", ["pip"], (0, b"blumfeld\n")),
+        ("blumfeld", ["pip", "npm"], (7, b"two words\n")),
+    ],
+)
+def test_the_command_runs_a_broker_and_never_only_itself(
+    package: Path, tmp_path: Path, executable: str, folders: list[str], result: tuple[int, bytes]
+) -> None:
+    for folder, script in {"pip": f'exec "{sys.executable}" -m blumfeld "$@"', "npm": 'echo "$1"; exit 7'}.items():
+        program = tmp_path / folder / "blumfeld"
+        program.parent.mkdir()
+        program.write_text(f"#!/bin/sh\n{script}\n")
+        program.chmod(0o755)
+    environment = {
+        **os.environ,
+        "BLUMFELD_EXECUTABLE": executable,
+        "PATH": os.pathsep.join(str(tmp_path / folder) for folder in folders),
+        "PYTHONPATH": os.pathsep.join(sys.path),
+    }
+
+    process = subprocess.run(["blumfeld", "two words"], env=environment, stdout=subprocess.PIPE, timeout=60)
+    assert (process.returncode, process.stdout) == result

@@ -6,7 +6,7 @@ import os
 import shutil
 import sys
 import tempfile
-from collections.abc import Iterator, Mapping
+from collections.abc import Collection, Iterator, Mapping
 from contextlib import contextmanager, suppress
 from pathlib import Path
 
@@ -20,17 +20,26 @@ SCRIPTS = (".cjs", ".js", ".mjs")
 INSTEAD = f"set {VARIABLE} to build/bin/main.cjs of a built checkout, which needs Node.js"
 
 
-def command_of() -> list[str]:
+def command_of(skipped_programs: Collection[str] = ()) -> list[str]:
     """Returns the first arguments of a command line that runs Blumfeld."""
-    given = os.environ.get(VARIABLE, "")
-    if given == "":
-        script = _packaged_file("blumfeld.cjs")
-        return [str(packaged())] if script is None else _with_node(str(script))
-    found = given if Path(given).is_file() else shutil.which(given)
-    if found is None:
-        raise BlumfeldError(f"{VARIABLE} names {given}, which is neither a file nor a command in the PATH", "missing")
-    # The PATH of Windows cannot run scripts, and a copied script may not be executable.
-    return _with_node(found) if found.endswith(SCRIPTS) else [found]
+    name = os.environ.get(VARIABLE, "")
+    for program in _find_programs(name) if name else []:
+        if program not in skipped_programs:
+            # The PATH of Windows cannot run scripts, and a copied script may not be executable.
+            return _with_node(program) if program.endswith(SCRIPTS) else [program]
+
+    script = _packaged_file("blumfeld.cjs")
+    return [str(packaged())] if script is None else _with_node(str(script))
+
+
+def _find_programs(name: str) -> list[str]:
+    if Path(name).is_file():
+        return [name]
+
+    programs = [program for folder in os.get_exec_path() if (program := shutil.which(name, path=folder or "."))]
+    if not programs:
+        raise BlumfeldError(f"{VARIABLE} names {name}, which is neither a file nor a command in the PATH", "missing")
+    return programs
 
 
 def _with_node(script: str) -> list[str]:
