@@ -134,8 +134,9 @@ $(built): $(codecs) $(shipped) tsconfig.json | $(compiled)
 	@npm run --silent bundle
 	@touch $@
 
-# Only what runs: without the tests, compat and the check of types.
+# Only what runs. Declarations take most of the compiler's time, so they are left out unless an installation has built them.
+has_types := $(wildcard build/bin/types)
 $(command): $(codecs) $(shipped) tsconfig.json tsconfig.package.json
 	@echo "Compiling and bundling the broker" >&2
-	@$(path) tsc -p tsconfig.package.json
-	@npm run --silent bundle
+	@$(path) tsc -p tsconfig.package.json $(if $(has_types),,--declaration false)
+	@node build/packaging/bundle.js $(if $(has_types),,--without-types)

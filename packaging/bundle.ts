@@ -56,7 +56,7 @@ const CODEC = /wire\/generated\/(?!server-apis)[a-z-]+\.js$/;
 rmSync(bin, { recursive: true, force: true });
 const source = join(here, '../src');
 const origin = originOf(join(here, '../..'), readPackageVersion());
-const ofLibrary = await bundleLibrary(COMMON, bin);
+const ofLibrary = await bundleLibrary(COMMON, bin, !process.argv.includes('--without-types'));
 await bundleRunners(COMMON, bin);
 const entryPoints = {
   command: join(source, 'cli/main.js'),

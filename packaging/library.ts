@@ -8,7 +8,6 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { type BuildOptions, buildSync } from 'esbuild';
 import { inputsOf } from './notices.ts';
-import { bundleTypes } from './types.ts';
 
 const here = fileURLToPath(new URL('.', import.meta.url));
 
@@ -22,7 +21,7 @@ export const { Broker, Cluster } = library;
 const CODE_OF = 'const codeOf=id=>require(`./parts/${id.slice(2,-4)}.cjs`);';
 
 /** Returns the paths of the bundled files. */
-export async function bundleLibrary(options: BuildOptions, bin: string): Promise<string[]> {
+export async function bundleLibrary(options: BuildOptions, bin: string, hasTypes: boolean): Promise<string[]> {
   mkdirSync(bin, { recursive: true });
   const { metafile } = buildSync({
     ...options,
@@ -32,7 +31,9 @@ export async function bundleLibrary(options: BuildOptions, bin: string): Promise
     outfile: join(bin, 'broker.cjs'),
   });
   writeFileSync(join(bin, 'broker.js'), "export { Broker, Cluster } from './broker.cjs';\n");
+  if (!hasTypes) return inputsOf(metafile);
 
+  const { bundleTypes } = await import('./types.ts');
   const ofTypes = await bundleTypes(here, join(bin, 'types'));
   writeFileSync(join(bin, 'broker.d.ts'), "export * from './types/library.js';\n");
   return [...inputsOf(metafile), ...ofTypes];
