@@ -96,18 +96,24 @@ describe('the npm package', function () {
     expect(JSON.parse(readFileSync(join(modules, 'blumfeld/package.json'), 'utf8'))).not.to.have.property('scripts');
   });
 
-  it('is built when a program installs the path of a checkout', () => {
+  it('is built when a program installs the path of a checkout, also after make run, which builds no types', () => {
     const checkout = join(folder, 'checkout');
     const program = join(folder, 'program');
     const { scripts } = JSON.parse(readFileSync('package.json', 'utf8')) as { readonly scripts: object };
     const build = `node -e "fs.writeFileSync('built', '')"`;
-    for (const path of ['packaging', 'build', 'node_modules']) mkdirSync(join(checkout, path), { recursive: true });
+    for (const path of ['packaging', 'protocol', 'src', 'build/bin', 'node_modules'])
+      mkdirSync(join(checkout, path), { recursive: true });
     writeFileSync(join(checkout, 'package.json'), JSON.stringify({ name: 'blumfeld', scripts: { ...scripts, build } }));
     copyFileSync('packaging/prepare.ts', join(checkout, 'packaging/prepare.ts'));
     symlinkSync(resolve('node_modules/.bin'), join(checkout, 'node_modules/.bin'));
     mkdirSync(program);
     writeFileSync(join(program, 'package.json'), '{}');
     execFileSync('npm', ['install', '--silent', '--offline', '--no-audit', '--no-fund', '../checkout'], { cwd: program });
+    expect(readdirSync(checkout)).to.include('built');
+
+    rmSync(join(checkout, 'built'));
+    writeFileSync(join(checkout, 'build/bin/main.cjs'), '');
+    execFileSync(process.execPath, ['build/prepare.mjs'], { cwd: checkout });
     expect(readdirSync(checkout)).to.include('built');
   });
 
