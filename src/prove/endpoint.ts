@@ -97,7 +97,12 @@ class EndpointRun {
     await trial.captureInitialState(this.#baselineStats?.checkPrintsRowsBeforeInput);
 
     const getElapsedMs = this.#startStopwatch();
-    const recovery = await this.#makeCalls(plan).finally(() => this.#caller.close());
+    let recovery: CallerResult['recovery'];
+    try {
+      recovery = await this.#makeCalls(plan);
+    } finally {
+      await this.#caller.close();
+    }
     if (recovery !== 'stuck') await this.#waitForResults();
 
     // There is no lag without input, so an empty map marks the service as stuck.

@@ -68,6 +68,11 @@ describe('blumfeld prove --dependency', () => {
     );
   });
 
+  it('prints no command that would take another database from the environment', () => {
+    expect(parseFlags(['--dependency', 'DB=redis://:s3cret@x']).formatRerunCommand('killed')).to.include('DB=[hidden]');
+    expect(() => parseFlags(['--dependency', 'DB=[hidden]'], { DB: 'other:1' })).to.throw('--dependency DB');
+  });
+
   it('adds two events', () => {
     const addedEvents = parseFlags(['--dependency', 'DB=x:1']).events.slice(parseFlags([]).events.length);
     expect(addedEvents.map(({ name }) => name)).to.deep.equal(['dependency-away', 'dependency-lost-answer']);

@@ -5,6 +5,7 @@
 import type { Environment } from '../../basics/environment.ts';
 import { formatHostAndPort } from '../../basics/host-and-port.ts';
 import type { NetworkAddress } from '../../prove/forwarder.ts';
+import { HIDDEN_TEXT } from './passwords.ts';
 
 const MAX_PORT = 65_535;
 
@@ -136,8 +137,11 @@ function findAddress(value: string): AddressInValue {
   };
 }
 
-/** Leaves out a value that may contain a login. The flag then reads it from the environment. */
+/**
+ * Hides a value that may contain a login. With only the name, the flag would read the environment,
+ * and `--between` might empty another database.
+ */
 export function toPrintableDependencyFlag(text: string): string {
   const [name = '', ...valueParts] = text.split('=');
-  return /@|=|\?/.test(valueParts.join('=')) ? name : text;
+  return /@|=|\?/.test(valueParts.join('=')) ? `${name}=${HIDDEN_TEXT}` : text;
 }

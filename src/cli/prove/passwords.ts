@@ -3,7 +3,7 @@ import { safeDecodeUriComponent } from '../../basics/url-decoded.ts';
 import type { OutputRecord } from '../../prove/comparison.ts';
 import type { EventOutcome } from '../../prove/proof.ts';
 
-const HIDDEN_TEXT = '[hidden]';
+export const HIDDEN_TEXT = '[hidden]';
 /** A shorter password also occurs by chance. */
 const MIN_DISTINCTIVE_LENGTH = 6;
 
