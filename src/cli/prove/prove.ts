@@ -40,6 +40,20 @@ export const PROVE_COMMAND = defineCommand({
   description:
     'runs an application again and again, each time with one event of production, and reports what was lost, doubled or wrong',
   flags: PROVE_FLAGS,
+  commonFlags: [
+    'input',
+    'caller',
+    'topic',
+    'check',
+    'between',
+    'dependency',
+    'promise',
+    'only',
+    'without',
+    'list',
+    'outage',
+    'keep',
+  ],
   splitArgs: splitAtCommand,
   describeError: (error) => ({
     line: `blumfeld: ${getErrorMessage(error)}`,
