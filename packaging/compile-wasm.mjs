@@ -1,4 +1,5 @@
 /** Compiles the compressors in AssemblyScript to build/. This file is JavaScript, because it runs before the compiler. */
+/// <reference types="node" />
 import { setFlagsFromString } from 'node:v8';
 
 // The compiler is itself WebAssembly. Loading and optimizing it takes longer than its work, so it is loaded once and not optimized.
