@@ -19,6 +19,26 @@ export function* forEachStepwise<T>(items: Iterable<T>, callback: (item: T) => v
   }
 }
 
+const SINGLE_ITEM_STEPS = 512;
+const ITEMS_PER_LATER_STEP = 32;
+
+/**
+ * For items that cost less than a `yield` through several generators. The first items are a step
+ * each, so that small work can also be interrupted everywhere.
+ */
+export const endsGrowingStep = (index: number): boolean =>
+  index < SINGLE_ITEM_STEPS || index % ITEMS_PER_LATER_STEP === 0;
+
+export function* forEachInGrowingSteps<T>(
+  items: readonly T[],
+  callback: (item: T, index: number) => void,
+): StepwiseTask {
+  for (let i = 0; i < items.length; i++) {
+    callback(items[i] as T, i);
+    if (endsGrowingStep(i)) yield;
+  }
+}
+
 export function* mapStepwise<T, R>(items: Iterable<T>, mapItem: (item: T) => R): StepwiseTask<R[]> {
   const results: R[] = [];
   for (const item of items) {

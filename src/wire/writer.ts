@@ -262,7 +262,7 @@ export class Writer {
       this.#appendWithoutCopy(value);
     } else {
       const position = this.#reserve(value.length);
-      value.copy(this.#block, position);
+      this.#block.set(value, position);
     }
   }
 

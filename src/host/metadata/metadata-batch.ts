@@ -5,17 +5,17 @@ import {
   readControlRecord,
   writeControlRecord,
 } from '../../wire/control-record.ts';
-import {
-  type MetadataRecord,
-  type MetadataRecordDraft,
-  readMetadataRecord,
-  writeMetadataRecord,
-} from '../../wire/metadata-record.ts';
+import type { MetadataRecord, MetadataRecordDraft } from '../../wire/metadata-record.ts';
 import { assembleBatch, buildBatch, encodeRecord } from '../../wire/record-batch-builder.ts';
 import type { RecordBatch } from '../../wire/record-batch.ts';
 import { iterateBatchRecords, decodeBatchRecords } from '../../wire/record.ts';
 import { Writer } from '../../wire/writer.ts';
-import { runToCompletion, type StepwiseTask } from '../../basics/stepwise.ts';
+import {
+  forEachInGrowingSteps,
+  runToCompletion,
+  type StepwiseTask,
+} from '../../basics/stepwise.ts';
+import { MetadataSequenceDecoder, MetadataSequenceEncoder } from '../../wire/metadata-sequence.ts';
 
 export interface RecordWithOffset<R> {
   readonly offset: number;
@@ -66,38 +66,43 @@ export interface EncodedBatch {
 export function encodeMetadataBatch(
   drafts: readonly MetadataRecordDraft[],
   header: BatchHeaderInfo,
-): EncodedBatch {
-  return runToCompletion(encodeMetadataBatchStepwise(drafts, header));
+): Pick<EncodedBatch, 'bytes'> {
+  return { bytes: runToCompletion(encodeDrafts(drafts, header)) };
 }
 
 export function* encodeMetadataBatchStepwise(
   drafts: readonly MetadataRecordDraft[],
   header: BatchHeaderInfo,
 ): StepwiseTask<EncodedBatch> {
+  const records: MetadataRecord[] = [];
+  return { bytes: yield* encodeDrafts(drafts, header, records), records };
+}
+
+function* encodeDrafts(
+  drafts: readonly MetadataRecordDraft[],
+  header: BatchHeaderInfo,
+  decodedRecords?: MetadataRecord[],
+): StepwiseTask<Buffer> {
   const { baseOffset, leaderEpoch, nowMs } = header;
   if (drafts.length === 0) {
     throw new Error(`a batch at offset ${baseOffset} needs at least one record`);
   }
 
   const writer = new Writer();
-  const records: MetadataRecord[] = [];
-  for (const draft of drafts) {
-    // Version 0 applies to drafts that name no version.
-    const value = writeMetadataRecord(draft, 0);
-    encodeRecord(writer, { key: null, value, timestamp: nowMs }, records.length, 0);
-    records.push(readMetadataRecord(value));
-    yield;
-  }
+  const encoder = new MetadataSequenceEncoder();
+  yield* forEachInGrowingSteps(drafts, (draft, index) => {
+    const value = encoder.encode(draft, decodedRecords);
+    encodeRecord(writer, { key: null, value, timestamp: nowMs }, index, 0);
+  });
 
-  const bytes = assembleBatch(writer.concat(), {
+  return assembleBatch(writer.concat(), {
     baseOffset,
     partitionLeaderEpoch: leaderEpoch,
-    lastOffsetDelta: records.length - 1,
-    count: records.length,
+    lastOffsetDelta: drafts.length - 1,
+    count: drafts.length,
     baseTimestamp: nowMs,
     maxTimestamp: nowMs,
   });
-  return { bytes, records };
 }
 
 export function encodeControlBatch(
@@ -121,11 +126,12 @@ export function* decodeMetadataBatchStepwise(
   batch: RecordBatch,
 ): StepwiseTask<RecordWithOffset<MetadataRecord>[]> {
   const entries: RecordWithOffset<MetadataRecord>[] = [];
+  const decoder = new MetadataSequenceDecoder();
   for (const { offset, value } of iterateBatchRecords(batch)) {
     if (value === null) {
       throw new Error(`the metadata log has a record without a value at offset ${offset}`);
     }
-    entries.push({ offset, record: readMetadataRecord(value) });
+    entries.push({ offset, record: decoder.decode(value) });
     yield;
   }
   return entries;

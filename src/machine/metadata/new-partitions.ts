@@ -31,8 +31,23 @@ export function resolveReplicationFactor(
   );
 }
 
-/** Partitions of a new topic, placed by the controller. */
-export function* createAutoPlacedPartitions(
+/** Places the new topics of one request. On a single broker, equal topics get equal partitions. */
+export function createPartitionPlacer(
+  context: ControllerContext,
+): (topic: Request<'createTopics'>['topics'][number]) => PartitionCreationTask {
+  if (context.image.brokers.size > 1) return (topic) => createAutoPlacedPartitions(topic, context);
+
+  const resultsByCounts = new Map<string, readonly PartitionImage[] | ApiError>();
+  return function* (topic) {
+    const counts = `${topic.numPartitions} ${topic.replicationFactor}`;
+    const result =
+      resultsByCounts.get(counts) ?? (yield* createAutoPlacedPartitions(topic, context));
+    resultsByCounts.set(counts, result);
+    return result;
+  };
+}
+
+function* createAutoPlacedPartitions(
   topic: Request<'createTopics'>['topics'][number],
   context: ControllerContext,
 ): PartitionCreationTask {

@@ -83,7 +83,7 @@ export function buildPartitionRecord(
   partition: PartitionImage,
   version: number,
 ): MetadataRecordDraft {
-  const value: PartitionRecordDraft = {
+  const value: { -readonly [K in keyof PartitionRecordDraft]: PartitionRecordDraft[K] } = {
     topicId,
     partitionId: partition.index,
     replicas: partition.replicas,
@@ -94,12 +94,13 @@ export function buildPartitionRecord(
     leaderRecoveryState: partition.recovering ? 1 : 0,
     leaderEpoch: partition.leaderEpoch,
     partitionEpoch: partition.partitionEpoch,
-    ...(version >= 1 ? { directories: getDirectoriesOrDefault(partition) } : {}),
-    ...(version >= 2 && partition.elr.length > 0 ? { eligibleLeaderReplicas: partition.elr } : {}),
-    ...(version >= 2 && partition.lastKnownElr.length > 0
-      ? { lastKnownElr: partition.lastKnownElr }
-      : {}),
   };
+
+  // Spreads would take much longer, and there may be thousands of partitions.
+  const { elr, lastKnownElr } = partition;
+  if (version >= 1) value.directories = getDirectoriesOrDefault(partition);
+  if (version >= 2 && elr.length > 0) value.eligibleLeaderReplicas = elr;
+  if (version >= 2 && lastKnownElr.length > 0) value.lastKnownElr = lastKnownElr;
   return { kind: 'PartitionRecord', value, version };
 }
 

@@ -4,9 +4,14 @@
  * transactions, so loading a snapshot drops an open transaction.
  */
 import type { MetadataRecord } from '../../wire/metadata-record.ts';
-import type { StepwiseTask } from '../../basics/stepwise.ts';
+import { forEachInGrowingSteps, type StepwiseTask } from '../../basics/stepwise.ts';
 import type { MetadataImage } from './image.ts';
 import type { MetadataChanges } from './metadata-change.ts';
+
+const isTransactionMarker = ({ kind }: MetadataRecord): boolean =>
+  kind === 'BeginTransactionRecord' ||
+  kind === 'EndTransactionRecord' ||
+  kind === 'AbortTransactionRecord';
 
 export class MetadataReplay {
   readonly image: MetadataImage;
@@ -30,6 +35,10 @@ export class MetadataReplay {
 
   /** Throws when the records of transactions are out of order. */
   replay(record: MetadataRecord, changes: MetadataChanges): void {
+    if (!this.inTransaction && !isTransactionMarker(record)) {
+      return this.image.apply(record, changes);
+    }
+
     for (const readyRecord of this.#bufferOrReleaseRecords(record)) {
       this.image.apply(readyRecord, changes);
     }
@@ -39,11 +48,13 @@ export class MetadataReplay {
    * Others can see half a change at each `yield`, so this is not for an image that handlers read.
    */
   *replayAll(records: readonly MetadataRecord[], changes: MetadataChanges): StepwiseTask {
+    const apply = (record: MetadataRecord): void => this.image.apply(record, changes);
+    if (!this.inTransaction && !records.some(isTransactionMarker)) {
+      return yield* forEachInGrowingSteps(records, apply);
+    }
+
     for (const record of records) {
-      for (const readyRecord of this.#bufferOrReleaseRecords(record)) {
-        this.image.apply(readyRecord, changes);
-        yield;
-      }
+      yield* forEachInGrowingSteps(this.#bufferOrReleaseRecords(record), apply);
     }
   }
 

@@ -6,7 +6,7 @@ import type { ControllerContext } from './decision.ts';
 import { getMetadataRecordVersions } from './record-versions.ts';
 import { StripedReplicaPlacer } from './replica-stripes.ts';
 import { DIRECTORY_MIGRATING, DIRECTORY_UNASSIGNED } from '../../wire/directory-id.ts';
-import type { PartitionImage } from './topic-image.ts';
+import { brokerLists, directoryLists, type PartitionImage } from './topic-image.ts';
 
 /** Returns the replicas of one new partition at each call, preferred leader first. */
 export type ReplicaPlacer = () => readonly number[];
@@ -86,15 +86,18 @@ export function buildNewPartitionImage(
   const leader = isr[0];
   if (leader === undefined) return undefined;
 
+  const noBrokers = brokerLists.intern([]);
   return {
     index,
-    replicas,
-    directories: replicas.map((broker) => chooseDefaultDirectory(broker, context)),
-    isr,
-    elr: [],
-    lastKnownElr: [],
-    removingReplicas: [],
-    addingReplicas: [],
+    replicas: brokerLists.intern(replicas),
+    directories: directoryLists.intern(
+      replicas.map((broker) => chooseDefaultDirectory(broker, context)),
+    ),
+    isr: brokerLists.intern(isr),
+    elr: noBrokers,
+    lastKnownElr: noBrokers,
+    removingReplicas: noBrokers,
+    addingReplicas: noBrokers,
     leader,
     recovering: false,
     leaderEpoch: context.firstLeaderEpoch ?? 0,

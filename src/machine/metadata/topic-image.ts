@@ -5,6 +5,7 @@
 import type { PartitionChangeRecordDraft } from '../../wire/generated/records/partition-change-record.ts';
 import type { PartitionRecord } from '../../wire/generated/records/partition-record.ts';
 import { DIRECTORY_MIGRATING } from '../../wire/directory-id.ts';
+import { haveSamePartitionState } from '../../wire/metadata-sequence.ts';
 
 /** In a PartitionChangeRecord: leader and leader epoch stay. */
 export const NO_LEADER_CHANGE = -2;
@@ -47,7 +48,7 @@ class ListInterner<T> {
   readonly #singletonLists = new Map<T, readonly T[]>();
 
   intern(list: readonly T[]): readonly T[] {
-    const [firstItem] = list;
+    const firstItem = list[0];
     if (firstItem === undefined) return this.#emptyList;
     if (list.length > 1) return list.slice();
 
@@ -60,15 +61,30 @@ class ListInterner<T> {
   }
 }
 
-const brokerLists = new ListInterner<number>();
-const directoryLists = new ListInterner<string>();
+export const brokerLists = new ListInterner<number>();
+export const directoryLists = new ListInterner<string>();
 
 /** Only the image itself may use this. */
 export interface MutableTopicImage extends TopicImage {
   readonly partitions: Map<number, PartitionImage>;
 }
 
+/** Partitions that are created together often differ only in their index. */
+let lastConversion:
+  | { readonly record: PartitionRecord; readonly image: PartitionImage }
+  | undefined;
+
+/** Each result is a new object, since the controller tells partitions apart by their images. */
 export function toPartitionImage(record: PartitionRecord): PartitionImage {
+  if (lastConversion !== undefined && haveSamePartitionState(lastConversion.record, record)) {
+    return { ...lastConversion.image, index: record.partitionId };
+  }
+
+  lastConversion = { record, image: buildPartitionImage(record) };
+  return lastConversion.image;
+}
+
+function buildPartitionImage(record: PartitionRecord): PartitionImage {
   return {
     index: record.partitionId,
     replicas: brokerLists.intern(record.replicas),
@@ -131,5 +147,5 @@ function normalizeDirectories(
   if (directories.some((id) => id !== DIRECTORY_MIGRATING)) {
     return directoryLists.intern(directories);
   }
-  return new Array<string>(replicaCount).fill(DIRECTORY_MIGRATING);
+  return directoryLists.intern(new Array<string>(replicaCount).fill(DIRECTORY_MIGRATING));
 }

@@ -11,7 +11,8 @@ import type { ControllerResult, ControllerContext } from './decision.ts';
 import {
   createAdditionalPartitions,
   createManuallyAssignedPartitions,
-  createAutoPlacedPartitions,
+  createPartitionPlacer,
+  type PartitionCreationTask,
   resolveReplicationFactor,
 } from './new-partitions.ts';
 import {
@@ -30,7 +31,7 @@ import {
   isWindowsDeviceName,
   findTopicNameError,
 } from '../../wire/topic-name.ts';
-import { forEachStepwise, type StepwiseTask } from '../../basics/stepwise.ts';
+import { endsGrowingStep, forEachStepwise, type StepwiseTask } from '../../basics/stepwise.ts';
 
 const MAX_PARTITIONS_PER_REQUEST = 10_000;
 
@@ -58,6 +59,14 @@ type ConfigDescriber = (
   configs: ReadonlyMap<string, string>,
 ) => NonNullable<TopicResult['configs']>;
 
+/** What the topics of one request share. */
+interface CreateTopicsState {
+  readonly records: MetadataRecordDraft[];
+  readonly namesByLowerCase: TopicNamesByLowerCase;
+  readonly describeConfigs: ConfigDescriber;
+  readonly placePartitions: (topic: NewTopic) => PartitionCreationTask;
+}
+
 /**
  * Results start with the topics that were validated, in request order. Duplicate and prohibited
  * names follow.
@@ -84,11 +93,15 @@ export function* createTopics(
   }
 
   const records: MetadataRecordDraft[] = [];
-  const namesByLowerCase = indexNamesByLowerCase(context);
-  const describeConfigs = createConfigDescriber(context);
+  const requestState: CreateTopicsState = {
+    records,
+    namesByLowerCase: indexNamesByLowerCase(context),
+    describeConfigs: createConfigDescriber(context),
+    placePartitions: createPartitionPlacer(context),
+  };
   const results: TopicResult[] = [];
   for (const topic of candidates) {
-    results.push(yield* createTopic(topic, records, context, namesByLowerCase, describeConfigs));
+    results.push(yield* createTopic(topic, context, requestState));
     yield;
   }
 
@@ -131,10 +144,8 @@ function failAllIfMessageTooLong(results: TopicResult[]): TopicResult[] {
 
 function* createTopic(
   topic: NewTopic,
-  records: MetadataRecordDraft[],
   context: CreateTopicsContext,
-  namesByLowerCase: TopicNamesByLowerCase,
-  describeConfigs: ConfigDescriber,
+  { records, namesByLowerCase, describeConfigs, placePartitions }: CreateTopicsState,
 ): StepwiseTask<TopicResult> {
   const { name } = topic;
   const nameError =
@@ -148,7 +159,7 @@ function* createTopic(
   const partitionCreation =
     topic.assignments.length > 0
       ? createManuallyAssignedPartitions(topic, context)
-      : createAutoPlacedPartitions(topic, context);
+      : placePartitions(topic);
   const partitions = yield* partitionCreation;
   if ('error' in partitions) return buildTopicErrorResult(name, partitions);
   if (!context.tryConsumeMutationQuota(partitions.length)) {
@@ -166,9 +177,10 @@ function* createTopic(
 
   const version = getMetadataRecordVersions(context.image).partitionRecord;
   records.push({ kind: 'TopicRecord', value: { name, topicId } }, ...validatedConfigs.records);
-  yield* forEachStepwise(partitions, (partition) =>
-    records.push(buildPartitionRecord(topicId, partition, version)),
-  );
+  for (const partition of partitions) {
+    records.push(buildPartitionRecord(topicId, partition, version));
+    if (endsGrowingStep(records.length)) yield;
+  }
 
   return {
     name,
