@@ -27,11 +27,15 @@ export async function withLoadedClusterProfile<
   const { loadProfile } = await import('../broker/like/imitation.ts');
   const loadedProfile = await loadProfile(options.like, { keepsInitialRebalanceDelay });
 
+  const runDirectory = process.env['BLUMFELD_REPORT_DIR'];
+  const warningsModule = runDirectory ? await import('./shared-warnings.ts') : undefined;
+  const claimWarning = warningsModule?.createWarningClaimer(runDirectory ?? '', options.like);
+
   const { release, profile } = loadedProfile;
   return {
     ...(profile.schemas && registry && { schemaRegistry: registry }),
     ...options,
     like: release?.name,
-    imitation: loadedProfile,
+    imitation: { ...loadedProfile, ...(claimWarning && { claimWarning }) },
   };
 }

@@ -4,7 +4,7 @@
  */
 import { rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
-import { join } from 'node:path';
+import { dirname, join } from 'node:path';
 import { getErrorMessage } from '../basics/thrown.ts';
 import type { Files } from './files.ts';
 import { removeUnlessInUse } from './files-in-use.ts';
@@ -39,6 +39,13 @@ export function reserveTemporaryPath(name: string): string {
 
 /** Whether `reserveTemporaryPath` returned this path. No other process uses such a path. */
 export const isTemporaryPath = (path: string): boolean => temporaryPaths.has(path);
+
+/** Names a temporary directory of the parent process, which removes it. */
+export const PARENT_TEMPORARY_DIR_VARIABLE = 'BLUMFELD_TEMPORARY_DIR_OF_CLUSTER';
+
+/** Whether this process or its parent is going to remove the directory. */
+export const willBeRemoved = (path: string): boolean =>
+  isTemporaryPath(path) || dirname(path) === process.env[PARENT_TEMPORARY_DIR_VARIABLE];
 
 export function untrackTemporaryPath(path: string): void {
   temporaryPaths.delete(path);

@@ -37,6 +37,8 @@ export interface LoadedProfile extends ProfileFile {
   readonly schemas: SchemaImport | undefined;
   /** Set if clients get the rights of the profile's login. */
   readonly restrictAuthorizer: AuthorizerRestriction | undefined;
+  /** Returns false if a broker in another process has logged this warning. */
+  readonly claimWarning?: (message: string) => boolean;
   /** The profile's settings, except those that the other sources set, even in another unit. */
   getSettingsNotOverridden(otherSources: readonly SettingsSource[]): SettingsSource;
   /** The profile's topics and the given ones, whose counts and configs take precedence. */

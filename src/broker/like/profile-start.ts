@@ -118,6 +118,7 @@ export async function applyProfile(
   ];
   const log = services.loggers.getLogger('kafka.server.BrokerServer');
   for (const message of generateWarnings(options, services, allDifferences, groupGaps)) {
+    if (loadedProfile.claimWarning?.(message) === false) continue;
     log.warn(`profile ${loadedProfile.file}: ${message}`);
   }
 

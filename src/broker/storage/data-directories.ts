@@ -19,7 +19,7 @@ import { TailCacheMemory } from '../../log/tail-cache.ts';
 import { DIRECTORY_LOST } from '../../wire/directory-id.ts';
 import { randomUuid } from '../../wire/uuid.ts';
 import { type Files, StorageFailure } from '../../world/files.ts';
-import { isTemporaryPath } from '../../world/node-temporary.ts';
+import { willBeRemoved } from '../../world/node-temporary.ts';
 import type { World } from '../../world/world.ts';
 import { isFileSystemCaseInsensitive } from './case-insensitive-disks.ts';
 import { SettingsError } from '../../config/settings-error.ts';
@@ -105,7 +105,7 @@ export async function openDirectories(
   { resolveClusterId, metadataDirectoryId }: NewDirectoryIdentity,
   batchThread: RecordBatchWorkerThread,
   events: DirectoryEvents,
-  isTemporary = isTemporaryPath,
+  isTemporary = willBeRemoved,
 ): Promise<DataDirectories> {
   const { logDirs: paths, metadata: metadataPath } = resolveDirectoryPaths(settings);
   const nodeId = settings.int('node.id');

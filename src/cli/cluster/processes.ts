@@ -2,6 +2,7 @@
  * The processes of a cluster: controllers and brokers. Each runs `blumfeld start` with a properties
  * file next to its data.
  */
+import { dirname, resolve } from 'node:path';
 import {
   inspectClusterDirectory,
   lockClusterDirectory,
@@ -40,6 +41,7 @@ import type { ClusterCommandOptions } from './options.ts';
 import { CLUSTER_NODE_COMMAND } from '../client-commands.ts';
 import { isProfilePath } from '../../library/like-option.ts';
 import { BROKER_COUNT_ENV_VARIABLE } from './node-control.ts';
+import { isTemporaryPath, PARENT_TEMPORARY_DIR_VARIABLE } from '../../world/node-temporary.ts';
 
 /**
  * This broker creates the topics before it is ready. The active controller creates them again after
@@ -242,6 +244,8 @@ export class ClusterProcesses {
       stopNode: async (nodeId, restartOptions) => processes?.stopNode(nodeId, restartOptions),
     });
 
+    // The forks of a temporary cluster are in a temporary folder.
+    const isTemporary = isTemporaryPath(dataDir) || isTemporaryPath(dirname(dataDir));
     const inheritedVariables = Object.entries(process.env).filter(
       ([name]) => !EXCLUDED_ENV_PATTERN.test(name),
     );
@@ -249,6 +253,7 @@ export class ClusterProcesses {
       ...Object.fromEntries(inheritedVariables),
       ...control.environment,
       CLUSTER_ID: clusterId,
+      [PARENT_TEMPORARY_DIR_VARIABLE]: isTemporary ? resolve(dataDir) : '',
     };
 
     const nodes: NodeProcess[] = [];
