@@ -52,6 +52,16 @@ const OF_ANY_NODE = {
 } satisfies Record<string, Fault>;
 
 const OF_CLUSTERS = {
+  'time skipped': async ({ world, random }) => {
+    for (let i = random.between(1, 8); i > 0; i--) {
+      const stepMs = random.between(100, 2000);
+      for (const node of world.nodes) {
+        node.clock.skip(stepMs);
+        node.sicken(0);
+      }
+      await world.scheduler.sleep(random.below(50), 'fault');
+    }
+  },
   'replaced disk': (strike) => die(strike, 'kill') && replaceDisk(strike),
   'all nodes stop': stopAll,
   'all nodes stop, and a disk is replaced': async (strike) => (await stopAll(strike)) && replaceDisk(strike),

@@ -139,16 +139,18 @@ export function clockError(random: SeededRandom): ClockError {
  */
 export class SimulatedClock implements Clock {
   isRunning = true;
-  readonly steady: Clock = this;
   /** So small that ordinary requests give way, and other events and crashes happen in the middle of their work. */
   readonly maxItemsPerSlice = 3;
+  /** Ignores `skip`. */
+  readonly steady: Clock = this.createSteadyClock();
+  private skippedMs = 0;
   /** Resolves when the process exits or dies. */
   readonly ended: Promise<void>;
   private end: () => void = () => undefined;
   private readonly scheduler: Scheduler;
   private readonly random: SeededRandom;
   private readonly error: ClockError;
-  private readonly timers = new Set<Timer>();
+  private readonly timers = new Set<Timer & { shorten(ms: number): void }>();
   /** Timer callbacks that wait because the process is suspended. Undefined while the process runs. */
   private late: (() => void)[] | undefined;
 
@@ -172,10 +174,29 @@ export class SimulatedClock implements Clock {
   }
 
   monotonic(): number {
-    return this.scheduler.nowMs * this.error.rate;
+    return this.scheduler.nowMs * this.error.rate + this.skippedMs;
   }
 
-  after(delayMs: number, run: () => void): Timer {
+  private createSteadyClock(): Clock {
+    return {
+      maxItemsPerSlice: this.maxItemsPerSlice,
+      now: () => this.now(),
+      monotonic: () => this.scheduler.nowMs * this.error.rate,
+      after: (delayMs, run) => this.after(delayMs, () => void run(), true),
+      endOfTurn: (run) => this.endOfTurn(run),
+      get steady() {
+        return this;
+      },
+    };
+  }
+
+  /** One step of a test's `advance`: timers become due, but no time passes between the nodes. The date stays. */
+  skip(ms: number): void {
+    this.skippedMs += ms * this.error.rate;
+    for (const timer of this.timers) timer.shorten(ms);
+  }
+
+  after(delayMs: number, run: () => void, isSteady = false): Timer {
     if (!this.isRunning) return { cancel: () => undefined };
     // Real timers never run early, but sometimes late.
     const lateMs = this.random.oneIn(4) ? this.random.below(3) : 0;
@@ -186,8 +207,16 @@ export class SimulatedClock implements Clock {
       this.timers.delete(timer);
       this.run(run);
     };
-    const event = this.scheduler.at(Math.max(0, Math.ceil(delayMs / this.error.rate)) + lateMs, 'timer', fire);
-    const timer: Timer = {
+    const waitMs = Math.max(0, Math.ceil(delayMs / this.error.rate)) + lateMs;
+    let dueMs = this.scheduler.nowMs + waitMs;
+    let event = this.scheduler.at(waitMs, 'timer', fire);
+    const timer = {
+      shorten: (ms: number) => {
+        if (isSteady || dueMs <= this.scheduler.nowMs) return;
+        dueMs -= ms;
+        event.cancel();
+        event = this.scheduler.at(Math.max(0, dueMs - this.scheduler.nowMs), 'timer', fire);
+      },
       cancel: () => {
         this.timers.delete(timer);
         event.cancel();
