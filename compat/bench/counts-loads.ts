@@ -145,7 +145,8 @@ export const COUNTED_LOADS: readonly CountedLoad[] = [
   },
   {
     name: 'a Produce to 1,000 partitions',
-    warm: 12,
+    // After 12 requests, the counts still depend on which functions V8 has optimized.
+    warm: 50,
     counted: 8,
     prepare: async (stage) => {
       const topicIds = await createTopics(stage.connect(), 10, 100);
