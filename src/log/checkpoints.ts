@@ -9,7 +9,7 @@
  */
 import type { Files } from '../world/files.ts';
 import { runInTimeSlices, type TimeSlicerClock, ClockTimeSlicer } from '../world/slices.ts';
-import { forEachStepwise } from '../basics/stepwise.ts';
+import type { StepwiseTask } from '../basics/stepwise.ts';
 import {
   formatCheckpoint,
   formatOffsetCheckpointLine,
@@ -29,14 +29,30 @@ export interface CheckpointsOptions {
   readonly path: string;
   /** False if the disk has failed, so that the files cannot be read. */
   readonly isReadable: boolean;
-  /** The logs to list. Called each time a file is written. */
-  listLogs(): Iterable<Log>;
+  /** The logs to list, except dormant ones. Called for each save. */
+  listActiveLogs(): readonly Log[];
+  /** The other logs to list. Called only if `countDormantLogChanges` has risen. */
+  listDormantLogs(): readonly Log[];
+  countDormantLogChanges(): number;
   /**
    * Runs disk operations: a StorageFailure takes the directory offline and is passed on to the
    * caller.
    */
   guardStorage<T>(run: () => Promise<T>): Promise<T>;
 }
+
+/** The lines of the dormant logs, whose offsets are all 0. */
+interface DormantEntries {
+  readonly changeCount: number;
+  readonly lines: readonly string[];
+}
+
+interface WrittenEntries {
+  readonly activeText: string;
+  readonly dormantLines: readonly string[];
+}
+
+const NO_LINES: readonly string[] = [];
 
 export class Checkpoints {
   /** These four maps contain the offsets that were read on startup, by `topic-partition`. */
@@ -53,7 +69,7 @@ export class Checkpoints {
   readonly #checkpointedLogs = new WeakSet<Log>();
   readonly #logsBeingRemoved = new WeakSet<Log>();
   readonly #options: CheckpointsOptions;
-  readonly #writtenTextByFile = new Map<string, string>();
+  readonly #writtenEntriesByFile = new Map<string, WrittenEntries>();
   #saveQueue: Promise<void> = Promise.resolve();
   /**
    * Deleted partitions that the files may still list, each with the value of `deletionCount` after
@@ -65,8 +81,10 @@ export class Checkpoints {
   readonly #savedDeletionCountByFile = new Map(
     [RECOVERY_POINT_FILE, LOG_START_FILE, HIGH_WATERMARK_FILE].map((fileName) => [fileName, 0]),
   );
-  /** True while the offsets that were read on startup may include deleted partitions. */
-  #areStartupOffsetsStale = true;
+  /** The offsets that were read on startup, while they may include deleted partitions. */
+  #staleStartupOffsets: readonly ReadonlyMap<string, number>[];
+  #dormantEntries: DormantEntries | undefined;
+  #removalCount = 0;
 
   constructor(options: CheckpointsOptions) {
     this.#options = options;
@@ -80,6 +98,12 @@ export class Checkpoints {
     this.logStartOffsets = readOffsets(LOG_START_FILE);
     this.highWatermarks = readOffsets(HIGH_WATERMARK_FILE);
     this.cleanerOffsets = readOffsets(CLEANER_CHECKPOINT_FILE);
+    this.#staleStartupOffsets = [
+      this.recoveryPoints,
+      this.logStartOffsets,
+      this.highWatermarks,
+      this.cleanerOffsets,
+    ].filter(({ size }) => size > 0);
   }
 
   saveRecoveryPoints(): Promise<void> {
@@ -88,8 +112,6 @@ export class Checkpoints {
 
   saveLogStartOffsets(): Promise<void> {
     return this.#save(LOG_START_FILE, (log) => {
-      if (log.isDormant) return undefined;
-
       const firstSegment = log.segmentList()[0];
       // Otherwise the name of the first segment gives the start offset on the next startup.
       const needsEntry = firstSegment !== undefined && log.logStartOffset > firstSegment.baseOffset;
@@ -109,11 +131,11 @@ export class Checkpoints {
     await this.saveRecoveryPoints();
     await this.saveLogStartOffsets();
     await this.saveHighWatermarks();
-    if (this.cleanerOffsets.size > 0 || this.#writtenTextByFile.has(CLEANER_CHECKPOINT_FILE)) {
+    if (this.cleanerOffsets.size > 0 || this.#writtenEntriesByFile.has(CLEANER_CHECKPOINT_FILE)) {
       await this.#saveCleanerOffsets();
     }
 
-    this.#areStartupOffsetsStale = false;
+    this.#staleStartupOffsets = [];
   }
 
   /**
@@ -131,6 +153,7 @@ export class Checkpoints {
    */
   async removeLogs(logs: readonly Log[]): Promise<void> {
     for (const log of logs) this.#logsBeingRemoved.add(log);
+    this.#removalCount++;
     if (logs.some((log) => this.#checkpointedLogs.has(log))) await this.#savePartitionNames();
     for (const log of logs) this.#checkpointedLogs.delete(log);
   }
@@ -140,7 +163,7 @@ export class Checkpoints {
    * count as replaced.
    */
   async dropEntriesOfUnopenedLogs(): Promise<void> {
-    const logs = [...this.#options.listLogs()];
+    const logs = [...this.#options.listActiveLogs(), ...this.#options.listDormantLogs()];
     const openPartitionNames = new Set(
       logs.map(({ topic, partition }) => formatPartitionDirectoryName(topic, partition)),
     );
@@ -165,15 +188,19 @@ export class Checkpoints {
    * its records as deleted or as compacted.
    */
   async removeStaleEntries(partitionName: string): Promise<void> {
-    const wasListedOnStartup = [
-      this.recoveryPoints,
-      this.logStartOffsets,
-      this.highWatermarks,
-      this.cleanerOffsets,
-    ].some((startupOffsets) => startupOffsets.has(partitionName));
+    if (this.hasStaleEntries(partitionName)) await this.saveAll();
+  }
 
-    const wasDeleted = this.#deletionNumberByPartition.has(partitionName);
-    if (wasDeleted || (this.#areStartupOffsetsStale && wasListedOnStartup)) await this.saveAll();
+  /** False if `hasStaleEntries` is false for all names. */
+  get mayHaveStaleEntries(): boolean {
+    return this.#deletionNumberByPartition.size > 0 || this.#staleStartupOffsets.length > 0;
+  }
+
+  hasStaleEntries(partitionName: string): boolean {
+    return (
+      this.#deletionNumberByPartition.has(partitionName) ||
+      this.#staleStartupOffsets.some((offsets) => offsets.has(partitionName))
+    );
   }
 
   getCleanedOffset(log: Log): number | undefined {
@@ -234,33 +261,72 @@ export class Checkpoints {
     const savePromise = this.#saveQueue.then(() =>
       this.#options.guardStorage(async () => {
         const deletionCount = this.#deletionCount;
-        const lines: string[] = [];
-        const formatSteps = forEachStepwise([...this.#options.listLogs()], (log) => {
-          if (this.#logsBeingRemoved.has(log)) return;
-          this.#checkpointedLogs.add(log);
-          const offset = getOffset(log);
-          if (offset !== undefined) {
-            lines.push(
-              formatOffsetCheckpointLine({ topic: log.topic, partition: log.partition, offset }),
-            );
-          }
-        });
-        await runInTimeSlices(formatSteps, new ClockTimeSlicer(this.#options.clock));
+        const { activeLines, dormantLines } = await runInTimeSlices(
+          this.#formatFile(fileName, getOffset),
+          new ClockTimeSlicer(this.#options.clock),
+        );
 
-        const text = formatCheckpoint(lines);
         const path = `${this.#options.path}/${fileName}`;
-        const hasChanged = this.#writtenTextByFile.get(fileName) !== text;
+        const activeText = activeLines.join();
+        const writtenEntries = this.#writtenEntriesByFile.get(fileName);
+        const hasChanged =
+          writtenEntries?.activeText !== activeText || writtenEntries.dormantLines !== dormantLines;
         // The `stat` detects a failed disk even if nothing else is written.
         if (hasChanged || this.#options.files.stat(path) === undefined) {
-          await this.#options.files.replaceFile(path, text);
+          await this.#options.files.replaceFile(
+            path,
+            formatCheckpoint(activeLines.concat(dormantLines)),
+          );
         }
 
-        this.#writtenTextByFile.set(fileName, text);
+        this.#writtenEntriesByFile.set(fileName, { activeText, dormantLines });
         this.#onFileSaved(fileName, deletionCount);
       }),
     );
 
     this.#saveQueue = savePromise.catch(() => undefined);
     return savePromise;
+  }
+
+  *#formatFile(fileName: string, getOffset: (log: Log) => number | undefined) {
+    // Both lists are taken before the first pause, or a log that is activated could be in neither.
+    const activeLogs = this.#options.listActiveLogs();
+    const listsEmptyLogs = fileName === RECOVERY_POINT_FILE || fileName === HIGH_WATERMARK_FILE;
+    const dormantLines = listsEmptyLogs ? yield* this.#formatDormantLogs() : NO_LINES;
+    return { dormantLines, activeLines: yield* this.#formatLogs(activeLogs, getOffset) };
+  }
+
+  /** Returns the same list as long as its content is the same. */
+  *#formatDormantLogs(): StepwiseTask<readonly string[]> {
+    const changeCount = this.#options.countDormantLogChanges() + this.#removalCount;
+    if (this.#dormantEntries?.changeCount === changeCount) return this.#dormantEntries.lines;
+
+    const formerLines = this.#dormantEntries?.lines ?? NO_LINES;
+    const lines = yield* this.#formatLogs(this.#options.listDormantLogs(), () => 0);
+    this.#dormantEntries = {
+      changeCount,
+      lines: lines.join() === formerLines.join() ? formerLines : lines,
+    };
+    return this.#dormantEntries.lines;
+  }
+
+  *#formatLogs(
+    logs: readonly Log[],
+    getOffset: (log: Log) => number | undefined,
+  ): StepwiseTask<string[]> {
+    const lines: string[] = [];
+    for (const log of logs) {
+      if (this.#logsBeingRemoved.has(log)) continue;
+
+      this.#checkpointedLogs.add(log);
+      const offset = getOffset(log);
+      if (offset !== undefined) {
+        lines.push(
+          formatOffsetCheckpointLine({ topic: log.topic, partition: log.partition, offset }),
+        );
+      }
+      yield;
+    }
+    return lines;
   }
 }

@@ -15,6 +15,8 @@ import { formatPartitionDirectoryName } from './partition-directory-name.ts';
 import { TailCacheMemory } from './tail-cache.ts';
 
 export class DirectoryLogs {
+  /** Rises whenever a log is added, activated or unregistered. */
+  changeCount = 0;
   /** Future logs, at most one for each partition. */
   readonly #futureLogsByPartition = new Map<string, Log>();
   readonly #disabledTailMemory = new TailCacheMemory(0);
@@ -40,14 +42,27 @@ export class DirectoryLogs {
     if (pendingOpen === undefined) {
       pendingOpen = this.#openLog(key, request, this.#tailMemory)
         .then((log) => {
-          this.#currentLogsByPartition.set(key, log);
-          if (!log.isDormant) this.#activeLogs.add(log);
+          this.register(key, log);
           return log;
         })
         .finally(() => this.#pendingOpensByPartition.delete(key));
       this.#pendingOpensByPartition.set(key, pendingOpen);
     }
     return pendingOpen;
+  }
+
+  /** Whether the partition has a current log, or is getting one. */
+  has(partitionName: string): boolean {
+    return (
+      this.#currentLogsByPartition.has(partitionName) ||
+      this.#pendingOpensByPartition.has(partitionName)
+    );
+  }
+
+  register(partitionName: string, log: Log): void {
+    this.changeCount++;
+    this.#currentLogsByPartition.set(partitionName, log);
+    if (!log.isDormant) this.#activeLogs.add(log);
   }
 
   /**
@@ -80,11 +95,13 @@ export class DirectoryLogs {
 
   /** Ignores a log that has been unregistered. */
   markActive({ topic, partition }: LogIdentity): void {
+    this.changeCount++;
     const log = this.get(topic, partition);
     if (log?.isDormant === false) this.#activeLogs.add(log);
   }
 
   unregister(log: Log): void {
+    this.changeCount++;
     this.#activeLogs.delete(log);
     const key = formatPartitionDirectoryName(log.topic, log.partition);
     if (this.#currentLogsByPartition.get(key) === log) this.#currentLogsByPartition.delete(key);

@@ -39,6 +39,8 @@ interface PendingFolder {
 const folderOf = (path: string): string => path.slice(0, path.lastIndexOf('/'));
 
 export class LazyPartitionFolders implements Files {
+  /** Rises whenever `isCreated` becomes true for a folder. */
+  createdFolderCount = 0;
   readonly #files: Files;
   readonly #logDirectoryPath: string;
   /**
@@ -58,6 +60,7 @@ export class LazyPartitionFolders implements Files {
   #requestedFolderCount = 0;
   /** Whether a directory was requested since `#createPendingInBackground` last gave way. */
   #hasNewRequest = false;
+  #isLargeRunExpected = false;
   readonly #clock: TimeSlicerClock;
   /** Calls `run` and returns true, unless the log directory is closed. */
   readonly #runUnlessClosed: (run: () => void) => boolean;
@@ -79,6 +82,11 @@ export class LazyPartitionFolders implements Files {
     this.#pendingFolders.set(folder, { topicId, emptyFilePaths: NO_PATHS });
   }
 
+  /** Call it before a run of requests. The response to a large one waits for no directory. */
+  expectRequests(count: number): void {
+    this.#isLargeRunExpected = count > MAX_EAGERLY_CREATED_FOLDERS;
+  }
+
   /** If many directories are requested at once, the rest are created after the last request. */
   scheduleFolderCreation(folder: string, topicId: string | null): void {
     this.createFolderOnFirstUse(folder, topicId);
@@ -86,6 +94,7 @@ export class LazyPartitionFolders implements Files {
 
     this.#requestedFolderCount++;
     if (this.#requestedFolderCount === 1) void this.#createPendingInBackground();
+    if (this.#isLargeRunExpected) return;
     if (this.#requestedFolderCount <= MAX_EAGERLY_CREATED_FOLDERS) this.#createIfPending(folder);
   }
 
@@ -118,6 +127,7 @@ export class LazyPartitionFolders implements Files {
     if (pendingFolder === undefined) return;
 
     this.#pendingFolders.delete(folder);
+    this.createdFolderCount++;
     this.#files.makeDirectory(folder);
     if (pendingFolder.topicId !== null) {
       writePartitionMetadata(this.#files, folder, pendingFolder.topicId);

@@ -23,7 +23,12 @@ import {
   type DynamicLogSettings,
   type LogDirectoryOptions,
 } from './log-directory-options.ts';
-import { createLogOpener, type RestoredLogFolder } from './log-opener.ts';
+import {
+  createLogFactory,
+  type LogFactory,
+  type NewLogRequest,
+  type RestoredLogFolder,
+} from './log-opener.ts';
 import type { Log } from './log.ts';
 import { type MetaProperties, ensureMetaProperties } from './meta-properties.ts';
 import { METADATA_DIRECTORY, METADATA_TOPIC_ID } from './metadata-topic.ts';
@@ -66,6 +71,7 @@ export class LogDirectory {
   readonly #folders: LazyPartitionFolders;
   readonly #handles: FileHandleCache;
   readonly #unlock: () => void;
+  readonly #logFactory: LogFactory;
   readonly #logRegistry: DirectoryLogs;
   readonly #checkpoints: Checkpoints;
   #dynamicSettings: DynamicLogSettings;
@@ -116,12 +122,18 @@ export class LogDirectory {
       files: options.files,
       clock: options.clock,
       path: options.path,
-      listLogs: () => this.#listLogsWithFolders(),
+      listActiveLogs: () =>
+        [...this.listActivePartitionLogs(), ...this.listFutureLogs()].filter((log) =>
+          this.#hasFolder(log),
+        ),
+      listDormantLogs: () => this.#listDormantLogsWithFolders(),
+      countDormantLogChanges: () =>
+        this.#logRegistry.changeCount + this.#folders.createdFolderCount,
       guardStorage: (run) => this.#guardStorage(run),
     });
 
     const { tailCacheMemory = new TailCacheMemory() } = options;
-    const openLog = createLogOpener({
+    this.#logFactory = createLogFactory({
       directoryOptions: options,
       folders: this.#folders,
       handles: this.#handles,
@@ -132,15 +144,12 @@ export class LogDirectory {
       onTruncated: (topic, partition, offset) => this.#onLogTruncated(topic, partition, offset),
       getDynamicSettings: () => this.#dynamicSettings,
     });
-    this.#logRegistry = new DirectoryLogs(openLog, tailCacheMemory);
+    this.#logRegistry = new DirectoryLogs(this.#logFactory.openLog, tailCacheMemory);
   }
 
-  #listLogsWithFolders(): Log[] {
-    const registry = this.#logRegistry;
-    const candidateLogs = this.isTemporary
-      ? [...registry.listActivePartitionLogs(), ...registry.listFutureLogs()]
-      : [...registry.listCurrentAndFuturePartitionLogs()];
-    return candidateLogs.filter((log) => this.#hasFolder(log));
+  #listDormantLogsWithFolders(): Log[] {
+    if (this.isTemporary) return [];
+    return [...this.listPartitionLogs()].filter((log) => log.isDormant && this.#hasFolder(log));
   }
 
   #hasFolder(log: Log): boolean {
@@ -277,6 +286,35 @@ export class LogDirectory {
         isKnownToBeNew,
       }),
     );
+  }
+
+  /** Announces the number of logs that one change creates. 0 ends the announcement. */
+  expectNewLogs(count: number): void {
+    this.#folders.expectRequests(count);
+  }
+
+  /** Whether `createDeferred` may create the logs of this new topic at any later time. */
+  canDeferLogs(topic: string, partitionCount: number): boolean {
+    if (!this.isTemporary || !this.#areAllLogsOpened || this.failure !== undefined) return false;
+    if (!this.#checkpoints.mayHaveStaleEntries) return true;
+
+    for (let i = 0; i < partitionCount; i++) {
+      if (this.#checkpoints.hasStaleEntries(formatPartitionDirectoryName(topic, i))) return false;
+    }
+    return true;
+  }
+
+  /** Does not access the disk. The codec of the config must be loaded. */
+  createDeferred(request: NewLogRequest, createdMs: number): Log {
+    const name = formatPartitionDirectoryName(request.topic, request.partition);
+    if (this.#logRegistry.has(name)) throw new Error(`${name} already has a log in ${this.path}`);
+
+    const log = this.#logFactory.createDormantLog(request, `${this.path}/${name}`, createdMs);
+    this.#logRegistry.register(name, log);
+
+    // An open log could create its folder after the directory has been removed.
+    if (this.#isStopped) void log.close({ isClean: false });
+    return log;
   }
 
   /** Creates an empty future log, which will replace the partition's log in another directory. */

@@ -61,7 +61,15 @@ export type LogOpener = (
   tailMemory: TailCacheMemory,
 ) => Promise<Log>;
 
-export function createLogOpener(options: LogOpenerOptions): LogOpener {
+export interface LogFactory {
+  readonly openLog: LogOpener;
+  /** For a partition that has neither a folder nor entries in the checkpoints. */
+  createDormantLog(request: NewLogRequest, directory: string, createdMs?: number): Log;
+}
+
+export type NewLogRequest = LogIdentity & { readonly config: LogConfig };
+
+export function createLogFactory(options: LogOpenerOptions): LogFactory {
   const { folders, handles, checkpoints, getDynamicSettings, onFailure, onTruncated } = options;
   const { files, clock, random, path, batchThread, onRemovalRefused } = options.directoryOptions;
   const { isTemporary = false } = options.directoryOptions;
@@ -107,7 +115,11 @@ export function createLogOpener(options: LogOpenerOptions): LogOpener {
     },
   };
 
-  const createDormantLog = (request: OpenLogRequest, directory: string): Log => {
+  const createDormantLog = (
+    request: NewLogRequest,
+    directory: string,
+    createdMs = clock.now(),
+  ): Log => {
     const { topicId, config } = request;
     if (!isTemporaryPartition(request)) {
       folders.scheduleFolderCreation(directory, topicId);
@@ -118,7 +130,8 @@ export function createLogOpener(options: LogOpenerOptions): LogOpener {
       owner,
       directory,
       config,
-      createdMs: clock.now(),
+      createdMs,
+      loadedState: undefined,
       leaderEpochs: new LeaderEpochs(folders, directory, false),
       compactionGate: new CompactionGate(),
       writeListeners: NO_WRITE_LISTENERS,
@@ -127,7 +140,7 @@ export function createLogOpener(options: LogOpenerOptions): LogOpener {
     });
   };
 
-  return async (folderName, request, tailMemory) => {
+  const openLog: LogOpener = async (folderName, request, tailMemory) => {
     const { topic, partition, config, cleanShutdown, fileNames, receivedLog } = request;
     const partitionKey = formatPartitionDirectoryName(topic, partition);
     const directory = `${path}/${folderName}`;
@@ -179,6 +192,14 @@ export function createLogOpener(options: LogOpenerOptions): LogOpener {
     // A log that ends below its stored high watermark has lost committed records, and may have
     // older records at these offsets. It waits for the high watermark of its leader.
     if (!isNew && highWatermark <= log.logEndOffset) log.setHighWatermark(highWatermark);
+
+    // In a temporary directory, a dormant log is known to have no folder.
+    const mayBeDormant = !isTemporary && !isFutureLog && topic !== CLUSTER_METADATA_TOPIC;
+    if (mayBeDormant && checkpoints.getCleanedOffset(log) === undefined) {
+      log.makeDormantIfEmpty(owner);
+    }
     return log;
   };
+
+  return { openLog, createDormantLog };
 }

@@ -25,7 +25,9 @@ import type { CompactionGate } from './compaction/compaction-gate.ts';
 import {
   buildActiveLogState,
   type CommonLogState,
+  type DormantLogOwner,
   type DormantLogState,
+  buildDormantLogState,
   type LogIdentity,
 } from './dormant-log.ts';
 import { loadEarlierProducerBatches } from './earlier-batches.ts';
@@ -96,6 +98,14 @@ export class Log {
     return new Log(identity, state);
   }
 
+  /** Only for a log that has just been opened. */
+  makeDormantIfEmpty(owner: DormantLogOwner): void {
+    if (this.logEndOffset > 0 || this.segmentCount > 1 || this.gapOffset !== undefined) return;
+
+    this.#dormantState = buildDormantLogState(this.#state, owner);
+    this.#activeState = undefined;
+  }
+
   /** Activates a dormant log. */
   get #state(): LogState {
     return this.#activeState ?? this.#activate();
@@ -114,7 +124,7 @@ export class Log {
     return this.#activeState;
   }
 
-  /** A dormant log is new and empty. Work on all logs should skip it: see dormant-log.ts. */
+  /** A dormant log is empty. Work on all logs should skip it: see dormant-log.ts. */
   get isDormant(): boolean {
     return this.#activeState === undefined;
   }
@@ -461,7 +471,11 @@ export class Log {
    */
   async close(options: LogCloseOptions): Promise<void> {
     if (this.isClosed) return;
-    if (this.#dormantState !== undefined && !options.isClean) {
+    if (
+      this.#dormantState !== undefined &&
+      this.#dormantState.loadedState === undefined &&
+      !options.isClean
+    ) {
       this.#dormantState.isClosed = true;
       this.#dormantState.owner.closeFiles(this, this.directory);
       return;

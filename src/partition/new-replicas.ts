@@ -8,7 +8,7 @@ import type { LogDirectory } from '../log/log-directory.ts';
 import type { RestoredLogFolder } from '../log/log-opener.ts';
 import type { Log } from '../log/log.ts';
 import type { PartitionImage, TopicImage } from '../machine/metadata/topic-image.ts';
-import { DIRECTORY_LOST, directoryOf } from '../wire/directory-id.ts';
+import { DIRECTORY_LOST, DIRECTORY_MIGRATING, directoryOf } from '../wire/directory-id.ts';
 import { ErrorCode } from '../wire/generated/errors.ts';
 import { StorageFailure } from '../world/files.ts';
 import type { TimeSlicer } from '../world/slices.ts';
@@ -16,6 +16,8 @@ import { Partition, type ReplicaControl } from './partition.ts';
 import type { WorstCaseDelays } from './worst-case-delays.ts';
 import type { ReplicaDirectories } from './replica-directories.ts';
 import type { TrafficMetricsHooks } from './traffic.ts';
+import type { DeferredTopic } from './deferred-topics.ts';
+import { INTERNAL_TOPICS } from '../wire/topic-name.ts';
 
 export interface NewReplicasOptions {
   readonly nodeId: number;
@@ -108,20 +110,52 @@ export class NewReplicas {
     return partitions;
   }
 
+  /** Whether nothing is due for these partitions of a new topic until their first use. */
+  canDefer(topicName: string, partitionImages: readonly PartitionImage[]): boolean {
+    const { nodeId, replicaDirectories } = this.#options;
+    const directory = replicaDirectories.directories[0];
+    if (replicaDirectories.directories.length > 1 || INTERNAL_TOPICS.has(topicName)) return false;
+    if (directory?.canDeferLogs(topicName, partitionImages.length) !== true) return false;
+
+    return partitionImages.every(
+      ({ replicas, leader, partitionEpoch, directories }) =>
+        replicas.length === 1 &&
+        leader === nodeId &&
+        partitionEpoch === 0 &&
+        // Older metadata versions record no directories.
+        (directories[0] === directory.directoryId || directories[0] === DIRECTORY_MIGRATING),
+    );
+  }
+
+  createDeferredPartitions({
+    topic,
+    partitionImages,
+    config,
+    createdMs,
+  }: DeferredTopic): Partition[] {
+    const directory = this.#options.replicaDirectories.directories[0] as LogDirectory;
+    return partitionImages.map(({ index }) => {
+      const request = { topic: topic.name, partition: index, topicId: topic.id, config };
+      const logOrError =
+        directory.failure === undefined
+          ? directory.createDeferred(request, createdMs)
+          : ErrorCode.KAFKA_STORAGE_ERROR;
+      return this.#buildPartition(
+        topic,
+        index,
+        typeof logOrError === 'number' ? logOrError : directory,
+        logOrError,
+      );
+    });
+  }
+
   async #createPartition(
     topic: TopicImage,
     partitionImage: PartitionImage,
     config: LogConfig,
     restoredLogs: RestoredLogsByPartition | undefined,
   ): Promise<Partition> {
-    const {
-      nodeId,
-      replicaDirectories,
-      replicaControl,
-      trafficHooks,
-      worstCaseDelays,
-      assignDirectory,
-    } = this.#options;
+    const { nodeId, replicaDirectories } = this.#options;
 
     const { index } = partitionImage;
     const restoredLog = restoredLogs?.get(index);
@@ -135,6 +169,23 @@ export class NewReplicas {
         ? directoryOrError
         : await openLog(directoryOrError, topic, index, config, restoredLog);
 
+    return this.#buildPartition(topic, index, directoryOrError, log);
+  }
+
+  #buildPartition(
+    topic: TopicImage,
+    index: number,
+    directoryOrError: LogDirectory | ErrorCode,
+    log: Log | ErrorCode,
+  ): Partition {
+    const {
+      nodeId,
+      replicaDirectories,
+      replicaControl,
+      trafficHooks,
+      worstCaseDelays,
+      assignDirectory,
+    } = this.#options;
     const partition = new Partition({
       nodeId,
       topic: topic.name,

@@ -4,7 +4,7 @@
  *
  * Invariants:
  * - every partition that the image assigns to this broker exists once `start`, or the `apply` of
- *   its change, has completed;
+ *   its change, has completed. The look-ups create those of deferred topics (deferred-topics.ts);
  * - changes are applied one at a time, in order. A failure goes to the caller, and not to later
  *   changes;
  * - `find` still returns a partition whose disk has failed. Its `failure` is then set.
@@ -42,6 +42,8 @@ import type { TrafficMetricsHooks } from './traffic.ts';
 import { ConfigResourceType } from '../wire/config-resource.ts';
 import { formatPartitionName } from '../wire/topic-name.ts';
 import { type TimeSlicer, ClockTimeSlicer } from '../world/slices.ts';
+import { type DeferredTopic, DeferredTopics, type PartitionVisitor } from './deferred-topics.ts';
+import type { LogConfig } from '../log/log-config.ts';
 
 /** Receives the leader changes of one topic. Coordinators use it for their internal topics. */
 export interface LeadershipListener {
@@ -74,6 +76,11 @@ export interface PartitionsOptions {
 const MAX_RENAMES_BEFORE_REPLY = 50;
 const NEW_PARTITIONS_PER_STEP = 100;
 
+const LOG_CONFIG_RESOURCE_TYPES: readonly number[] = [
+  ConfigResourceType.TOPIC,
+  ConfigResourceType.BROKER,
+];
+
 export class Partitions {
   readonly clock: Clock;
   readonly deadlines: DeadlineQueue;
@@ -91,6 +98,9 @@ export class Partitions {
   readonly #logConfigs: LogConfigCache;
   readonly #partitionsByTopicName = new Map<string, (Partition | undefined)[]>();
   readonly #partitionsByTopicId = new Map<string, (Partition | undefined)[]>();
+  readonly #deferredTopics = new DeferredTopics();
+  /** The topics that `prepare` has chosen to defer, until `apply`. */
+  readonly #deferredConfigsByTopicId = new Map<string, LogConfig>();
   readonly #listenersByTopic = new Map<string, LeadershipListener[]>();
   readonly #leaderPartitions = new Set<Partition>();
   readonly #readPartitions: FetchPartitionsFunction = (options) =>
@@ -127,7 +137,40 @@ export class Partitions {
   }
 
   find(topic: string, index: number): Partition | undefined {
-    return this.#partitionsByTopicName.get(topic)?.[index];
+    const partitions =
+      this.#partitionsByTopicName.get(topic) ??
+      this.#createIfDeferred(this.#deferredTopics.idOf(topic));
+    return partitions?.[index];
+  }
+
+  #createIfDeferred(topicId: string | undefined): readonly (Partition | undefined)[] | undefined {
+    const deferredTopic = topicId === undefined ? undefined : this.#deferredTopics.take(topicId);
+    if (deferredTopic === undefined) return undefined;
+
+    const { topic, partitionImages, visitors } = deferredTopic;
+    const partitions = this.#newReplicas.createDeferredPartitions(deferredTopic);
+    this.#register(topic, partitions);
+    this.#applyLeaderAndIsr(topic, partitionImages);
+
+    for (const visit of visitors) partitions.forEach(visit);
+    return this.#partitionsByTopicId.get(topic.id);
+  }
+
+  isTopicDeferred(topicId: string): boolean {
+    return this.#deferredTopics.has(topicId);
+  }
+
+  listDeferredTopics(): readonly DeferredTopic[] {
+    return this.#deferredTopics.list();
+  }
+
+  /**
+   * Visits all current partitions, but those of deferred topics only when they are created. These
+   * get only the latest visitor of each purpose.
+   */
+  visitAllLazily(purpose: string, visit: PartitionVisitor): void {
+    for (const partition of this.listCreated()) visit(partition);
+    this.#deferredTopics.setVisitor(purpose, visit);
   }
 
   /**
@@ -153,10 +196,26 @@ export class Partitions {
   }
 
   findById(topicId: string, index: number): Partition | undefined {
-    return this.#partitionsByTopicId.get(topicId)?.[index];
+    return (this.#partitionsByTopicId.get(topicId) ?? this.#createIfDeferred(topicId))?.[index];
   }
 
+  /**
+   * Creates the partitions of deferred topics. Most work needs only `listCreated` or `listActive`.
+   */
   *listAll(): Iterable<Partition> {
+    for (const topicId of [
+      ...this.#partitionsByTopicId.keys(),
+      ...this.#deferredTopics.listIds(),
+    ]) {
+      this.#createIfDeferred(topicId);
+      for (const partition of this.#partitionsByTopicId.get(topicId) ?? []) {
+        if (partition !== undefined) yield partition;
+      }
+    }
+  }
+
+  /** Omits deferred topics, which are empty. */
+  *listCreated(): Iterable<Partition> {
     for (const partitions of this.#partitionsByTopicName.values()) {
       for (const partition of partitions) {
         if (partition !== undefined) yield partition;
@@ -175,8 +234,14 @@ export class Partitions {
     );
   }
 
+  /** Creates the partitions of deferred topics. */
+  listInDirectory(directory: LogDirectory): Iterable<Partition> {
+    for (const topicId of this.#deferredTopics.listIds()) this.#createIfDeferred(topicId);
+    return this.listCreatedInDirectory(directory);
+  }
+
   /** Omits partitions whose logs are only prepared, or are about to be deleted. */
-  *listInDirectory(directory: LogDirectory): Iterable<Partition> {
+  *listCreatedInDirectory(directory: LogDirectory): Iterable<Partition> {
     for (const partition of this.#replicaDirectories.listPartitions(directory)) {
       if (this.findById(partition.topicId, partition.index) === partition) yield partition;
     }
@@ -198,6 +263,7 @@ export class Partitions {
 
   /** Adds a listener, and calls it immediately for partitions that this broker already leads. */
   addLeadershipListener(topic: string, listener: LeadershipListener): void {
+    this.#createIfDeferred(this.#deferredTopics.idOf(topic));
     appendToMultiMap(this.#listenersByTopic, topic, listener);
     for (const partition of this.#leaderPartitions) {
       if (partition.topic === topic) listener.onLeader(partition);
@@ -339,26 +405,61 @@ export class Partitions {
    */
   prepare(changes: readonly MetadataChange[], pendingImage: MetadataImage): Promise<void> {
     const configOf = this.#logConfigs.createNewTopicLookup(pendingImage);
+    const { directories } = this.#replicaDirectories;
+    const partitionCount = changes.reduce((sum, change) => sum + countNewPartitions(change), 0);
+
     return this.#enqueueChange(async () => {
-      const timeSlicer = new ClockTimeSlicer(this.clock);
-      for (const change of changes) {
-        const { topic, partitions } = extractNewPartitions(change);
-        if (topic === undefined) continue;
-
-        const isNameStillInUse =
-          change.kind === 'topicCreated' &&
-          this.#partitionsByTopicName.get(topic.name)?.some(Boolean);
-        if (isNameStillInUse) continue;
-
-        await this.#newReplicas.preparePartitions(
-          topic,
-          this.#filterLocalReplicas(partitions),
-          configOf(topic.name),
-          timeSlicer,
-          this.#getRestoredLogs(change),
-        );
-      }
+      for (const directory of directories) directory.expectNewLogs(partitionCount);
+      await this.#prepareChanges(changes, configOf);
+      for (const directory of directories) directory.expectNewLogs(0);
     });
+  }
+
+  async #prepareChanges(
+    changes: readonly MetadataChange[],
+    configOf: (topic: string) => LogConfig,
+  ): Promise<void> {
+    // `apply` gets later changes of a new topic as a part of its creation.
+    const mayDeferTopics = changes.every(({ kind }) => kind === 'topicCreated');
+
+    const timeSlicer = new ClockTimeSlicer(this.clock);
+    for (const change of changes) {
+      const { topic, partitions } = extractNewPartitions(change);
+      if (topic === undefined) continue;
+
+      const isNameStillInUse =
+        change.kind === 'topicCreated' &&
+        (this.#partitionsByTopicName.get(topic.name)?.some(Boolean) === true ||
+          this.#deferredTopics.idOf(topic.name) !== undefined);
+      if (isNameStillInUse) continue;
+
+      const config = configOf(topic.name);
+      if (mayDeferTopics && this.#tryToDefer(topic, config)) {
+        if (config.compressionType === 'zstd') await prepareToCompress(ZSTD);
+        if (timeSlicer.shouldYield()) await timeSlicer.yieldToEventLoop();
+        continue;
+      }
+
+      await this.#newReplicas.preparePartitions(
+        topic,
+        this.#filterLocalReplicas(partitions),
+        config,
+        timeSlicer,
+        this.#getRestoredLogs(change),
+      );
+    }
+  }
+
+  #tryToDefer(topic: TopicImage, config: LogConfig): boolean {
+    if (this.restoredLogsByTopicId.has(topic.id) || this.#listenersByTopic.has(topic.name)) {
+      return false;
+    }
+
+    const partitionImages = [...topic.partitions.values()];
+    if (!this.#newReplicas.canDefer(topic.name, partitionImages)) return false;
+
+    this.#deferredConfigsByTopicId.set(topic.id, config);
+    return true;
   }
 
   #getRestoredLogs(change: MetadataChange): RestoredLogsByPartition | undefined {
@@ -443,6 +544,7 @@ export class Partitions {
         return this.#applyPartitions(change.topic, [change.partition], timeSlicer);
 
       case 'configsChanged':
+        if (!LOG_CONFIG_RESOURCE_TYPES.includes(change.resource.type)) return;
         return this.#reloadLogConfigs(
           change.resource.type === ConfigResourceType.TOPIC ? change.resource.name : undefined,
         );
@@ -509,6 +611,19 @@ export class Partitions {
   #publishPreparedPartitions(change: MetadataChange): boolean {
     const { topic, partitions } = extractNewPartitions(change);
     if (topic === undefined) return false;
+
+    const config = this.#deferredConfigsByTopicId.get(topic.id);
+    if (config !== undefined) {
+      this.#deferredConfigsByTopicId.delete(topic.id);
+      this.#deferredTopics.add({
+        topic,
+        partitionImages: [...partitions],
+        config,
+        createdMs: this.clock.now(),
+      });
+      return true;
+    }
+    this.#createIfDeferred(topic.id);
 
     const localImages = this.#filterLocalReplicas(partitions);
     const preparedPartitions = this.#newReplicas.takeAll(topic.id, localImages);
@@ -587,6 +702,7 @@ export class Partitions {
    */
   #unregister({ id, name }: TopicImage): readonly Partition[] {
     const partitions = this.#partitionsByTopicId.get(id) ?? [];
+    this.#deferredTopics.take(id);
     this.#logConfigs.evict(name);
     this.#partitionsByTopicId.delete(id);
     this.#partitionsByTopicName.delete(name);
@@ -648,6 +764,7 @@ export class Partitions {
    */
   async #reloadLogConfigs(topic: string | undefined): Promise<void> {
     this.#logConfigs.invalidate(topic);
+    if (topic !== undefined) this.#createIfDeferred(this.#deferredTopics.idOf(topic));
 
     const partitions =
       topic === undefined ? this.listAll() : (this.#partitionsByTopicName.get(topic) ?? []);
@@ -681,6 +798,11 @@ function extractNewPartitions(change: MetadataChange): {
     return { topic: change.topic, partitions: change.topic.partitions.values() };
   }
   return change.kind === 'partitionsAdded' ? change : { partitions: [] };
+}
+
+function countNewPartitions(change: MetadataChange): number {
+  if (change.kind === 'topicCreated') return change.topic.partitions.size;
+  return change.kind === 'partitionsAdded' ? change.partitions.length : 0;
 }
 
 function addToIndex(

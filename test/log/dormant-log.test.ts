@@ -3,7 +3,7 @@ import { DEFAULT_LOG_CONFIG } from '../../src/log/log-config.ts';
 import { DEFAULT_DYNAMIC_LOG_SETTINGS, type LogDirectoryOptions } from '../../src/log/log-directory-options.ts';
 import { StorageFailure } from '../../src/world/files.ts';
 import { NOTHING_SURVIVES } from '../sim/stopped-disk.ts';
-import { baseOffsets, batch, DIRECTORY, foldersIn, openDirectory, put, TOPIC_ID, watchDisk } from './log-fixture.ts';
+import { baseOffsets, batch, DIRECTORY, foldersIn, openDirectory, put, TOPIC_ID, turn, watchDisk } from './log-fixture.ts';
 
 async function startDirectory(options: Partial<LogDirectoryOptions>, disk = watchDisk()) {
   const fixture = await openDirectory(disk.files, options);
@@ -12,6 +12,66 @@ async function startDirectory(options: Partial<LogDirectoryOptions>, disk = watc
   const createLog = (partition = 0) => fixture.directory.create('topic', partition, TOPIC_ID, DEFAULT_LOG_CONFIG);
   return { ...fixture, disk, createLog };
 }
+
+describe('The empty logs of a kept directory', () => {
+  const listHighWatermarks = ({ files }: Awaited<ReturnType<typeof startDirectory>>) =>
+    files
+      .readFile('/data/replication-offset-checkpoint')
+      .toString()
+      .match(/topic.*/g)
+      ?.sort();
+
+  for (const clean of [true, false]) {
+    it(`are dormant after a ${clean ? 'stop' : 'kill'}, and get the configs of that time with their first record`, async () => {
+      const firstStart = await startDirectory({});
+      await firstStart.createLog();
+      await firstStart.directory.stop({ clean, brokerEpoch: 1 });
+
+      const { createLog, directory, clock, files } = await startDirectory({}, firstStart.disk);
+      const log = await createLog();
+      log.updateConfig({ ...DEFAULT_LOG_CONFIG, retentionMs: 7 });
+      directory.configure({ ...DEFAULT_DYNAMIC_LOG_SETTINGS, producerIdExpirationMs: 5 });
+      await clock.advance(700_000);
+      expect(log.isDormant).to.equal(true);
+
+      put(log, batch());
+      await log.flush();
+      expect([log.config.retentionMs, log.producerState.expirationMs]).to.deep.equal([7, 5]);
+      const lastStart = await startDirectory({}, watchDisk(files.imagineCrash(NOTHING_SURVIVES)));
+      expect(await baseOffsets(await lastStart.createLog())).to.deep.equal([0]);
+    });
+  }
+
+  it('are in each checkpoint, which does not visit them again', async () => {
+    const fixture = await startDirectory({});
+    const writtenLog = await fixture.createLog(0);
+    const emptyLog = await fixture.createLog(1);
+    put(writtenLog, batch());
+    await fixture.directory.checkpoint();
+
+    Object.defineProperty(emptyLog, 'topic', { get: () => expect.fail('the empty log was visited') });
+    writtenLog.setHighWatermark(1);
+    await fixture.directory.checkpoint();
+    expect(listHighWatermarks(fixture)).to.deep.equal(['topic 0 1', 'topic 1 0']);
+  });
+
+  it('enter and leave the checkpoints with their folders', async () => {
+    const fixture = await startDirectory({});
+    const { createLog, directory, files } = fixture;
+    const saveCheckpoint = () => directory.checkpoint().then(() => listHighWatermarks(fixture));
+    await createLog(0);
+    directory.expectNewLogs(1000);
+    const log = await createLog(1);
+    expect(await saveCheckpoint()).to.deep.equal(['topic 0 0']);
+
+    while (foldersIn(files).length < 2) await turn();
+    expect(await saveCheckpoint()).to.deep.equal(['topic 0 0', 'topic 1 0']);
+    log.setHighWatermark(put(log, batch()) + 1);
+    expect(await saveCheckpoint()).to.deep.equal(['topic 0 0', 'topic 1 1']);
+    await directory.delete('topic', 0);
+    expect(await saveCheckpoint()).to.deep.equal(['topic 1 1']);
+  });
+});
 
 for (const isTemporary of [false, true]) {
   describe(`A new log in a ${isTemporary ? 'temporary' : 'kept'} directory`, () => {
@@ -76,7 +136,7 @@ for (const isTemporary of [false, true]) {
       const expectedNames = isTemporary ? ['topic-0'] : ['topic-0', 'topic-1', 'topic-2'];
       const checkpointText = files.readFile('/data/replication-offset-checkpoint').toString();
       expect(foldersIn(files)).to.deep.equal(expectedNames);
-      expect(checkpointText.replaceAll(' ', '-').match(/topic-\d/g)).to.deep.equal(expectedNames);
+      expect(checkpointText.replaceAll(' ', '-').match(/topic-\d/g)).to.have.members(expectedNames);
     });
   });
 }

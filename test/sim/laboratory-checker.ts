@@ -47,7 +47,7 @@ const topicsIn = (image: MetadataImage | undefined): string =>
 
 const ledBy = (brokers: readonly BrokerServices[]): Partition[] =>
   brokers.flatMap(({ partitions }) =>
-    [...partitions.listAll()].filter((one) => one.isLeader && !one.isInternal && !one.unavailabilityError),
+    [...partitions.listCreated()].filter((one) => one.isLeader && !one.isInternal && !one.unavailabilityError),
   );
 
 function contentOf({ log }: Partition): SavedLog {
@@ -157,6 +157,11 @@ export class LaboratoryChecker implements Checker {
   difference(saved: Saved | undefined, image: MetadataImage | undefined, brokers: readonly BrokerServices[]): string | undefined {
     const topics = saved?.topics ?? this.topicsOfStart;
     if (topicsIn(image) !== topics) return `the topics are ${topicsIn(image)}, and should be ${topics}`;
+    // A deferred topic is empty, and stays deferred unless it should have records.
+    for (const { partitions } of brokers)
+      for (const { topic } of partitions.listDeferredTopics())
+        for (const index of topic.partitions.keys())
+          if (saved?.logs.get(`${topic.name}-${index}`)?.batches.length) partitions.find(topic.name, index);
     for (const partition of ledBy(brokers)) {
       const { batches = [], certainTo = Infinity } = saved?.logs.get(partition.name) ?? {};
       const { logStartOffset, config } = partition.log;

@@ -133,7 +133,7 @@ async function settle(lab: Lab): Promise<void> {
     const laboratories = await Promise.all(world.brokers.flatMap(({ broker }) => broker?.laboratory ?? []));
     const brokers = laboratories.map(({ running }) => running);
     const led = (): Partition[] =>
-      brokers.flatMap(({ services }) => [...services.partitions.listAll()].filter(({ isLeader }) => isLeader));
+      brokers.flatMap(({ services }) => [...services.partitions.listCreated()].filter(({ isLeader }) => isLeader));
     const ends = new Map(led().map((one) => [one, { epoch: one.leaderEpoch, offset: one.log.logEndOffset }]));
     const clock = new SimulatedClock(world.scheduler, world.random);
     const settlingOf = ({ services, worstCase }: RunningBroker) =>

@@ -79,7 +79,7 @@ export class SimulatedWorld extends Environment {
     const replicas: Replica[] = [];
     for (const node of this.brokers) {
       if (node.broker === undefined || node.isFailing) continue;
-      for (const partition of node.broker.services.partitions.listAll())
+      for (const partition of node.broker.services.partitions.listCreated())
         if (partition.unavailabilityError === 0) replicas.push({ node, partition });
     }
     return replicas;

@@ -177,6 +177,8 @@ export class SmallBroker {
       listFutureLogs: () => [],
       openLogs: () => Promise.resolve(),
       prepareToDelete: () => Promise.resolve(),
+      expectNewLogs: () => undefined,
+      canDeferLogs: () => false,
       deletionsSynced: () => Promise.resolve(),
       get: (topic: string, index: number) => this.#logs.get(key(topic, index)),
       create: async (topic: string, index: number, topicId: string, config: LogConfig) => {

@@ -16,6 +16,7 @@ import { waitForCoordinatorsToLoad } from '../members.ts';
 import { createInProcessClient } from '../own-broker.ts';
 import { waitForEndOfTurn } from '../../world/slices.ts';
 import { moveConsumersToClearedOffsets } from './lagging-consumers.ts';
+import type { LogConfig } from '../../log/log-config.ts';
 
 export interface PartitionEndOffset extends TopicPartition {
   readonly topicId: string;
@@ -25,10 +26,9 @@ export interface PartitionEndOffset extends TopicPartition {
 const REPLICATION_TIMEOUT_MS = 30_000;
 
 /** The stores of Kafka Streams stay in the application, so their changelogs have to stay, too. */
-const isExemptFromClearing = ({ isInternal, topic, log }: Partition): boolean =>
-  isInternal ||
+const isExemptFromClearing = (topic: string, config: LogConfig): boolean =>
   topic === SCHEMAS_TOPIC ||
-  (topic.endsWith('-changelog') && log.config.cleanupPolicy.includes('compact'));
+  (topic.endsWith('-changelog') && config.cleanupPolicy.includes('compact'));
 
 /**
  * Returns the ends of the partitions that this broker leads and that will be cleared. `brokerIds`:
@@ -54,7 +54,7 @@ export async function collectEndOffsets(
 
   // Requests that a fault has held append their records in this turn.
   await waitForEndOfTurn(clock);
-  const leaderPartitions = Array.from(partitions.listAll()).filter(
+  const leaderPartitions = Array.from(partitions.listCreated()).filter(
     (partition) => partition.isLeader,
   );
   for (const { name, unavailabilityError } of leaderPartitions) {
@@ -62,7 +62,9 @@ export async function collectEndOffsets(
   }
 
   const endOffsetPromises = leaderPartitions.map(async (partition) => {
-    if (isExemptFromClearing(partition)) return [];
+    if (partition.isInternal || isExemptFromClearing(partition.topic, partition.log.config)) {
+      return [];
+    }
 
     const { topic, topicId, index, log } = partition;
     const offset = log.logEndOffset;
@@ -71,7 +73,16 @@ export async function collectEndOffsets(
     );
     return topicExists ? [{ topic, topicId, partition: index, offset }] : [];
   });
-  return (await Promise.all(endOffsetPromises)).flat();
+  const deferredEndOffsets = partitions.listDeferredTopics().flatMap(({ topic, config }) => {
+    if (isExemptFromClearing(topic.name, config)) return [];
+    return Array.from(topic.partitions.keys(), (partition) => ({
+      topic: topic.name,
+      topicId: topic.id,
+      partition,
+      offset: 0,
+    }));
+  });
+  return (await Promise.all(endOffsetPromises)).flat().concat(deferredEndOffsets);
 }
 
 /** `endOffsets`: those of all brokers. */
@@ -88,7 +99,11 @@ export async function clearRecordsUpToOffsets(
   runningBroker.clientErrors.clear();
   // Forgets which delays of `--worst-case` the clients have run into.
   runningBroker.worstCase?.races.clear();
-  await Promise.all(endOffsets.map((partitionEnd) => deleteRecords(broker, partitionEnd)));
+  await Promise.all(
+    endOffsets
+      .filter(({ offset }) => offset > 0)
+      .map((partitionEnd) => deleteRecords(broker, partitionEnd)),
+  );
 
   await waitForCoordinatorsToLoad(runningBroker);
   if (!runningBroker.services.groups.topic.exists) return;

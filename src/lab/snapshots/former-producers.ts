@@ -10,6 +10,7 @@ import {
   type Transaction,
 } from '../../machine/transaction/transaction.ts';
 import { ErrorCode } from '../../wire/generated/errors.ts';
+import type { PartitionVisitor } from '../../partition/deferred-topics.ts';
 
 /** The state of a transactional id without its partitions, which is plain JSON. */
 export interface PreResetProducer extends Omit<Transaction, 'partitions'> {
@@ -80,7 +81,7 @@ export async function captureTransactionalProducers(
 export function listOpenTransactionWrites({
   partitions,
 }: BrokerServices): readonly OpenTransactionWrite[] {
-  return Array.from(partitions.listAll()).flatMap((partition) => {
+  return Array.from(partitions.listCreated()).flatMap((partition) => {
     if (!partition.isLeader) return [];
 
     const openProducers = Array.from(partition.log.listProducers()).filter(
@@ -144,11 +145,14 @@ export async function restoreTransactionalProducers(
   const epochByProducerId = new Map(
     continuingProducers.map(({ producerId, producerEpoch }) => [producerId, producerEpoch]),
   );
-  for (const partition of partitions.listAll()) {
+  const allowSequenceGap: PartitionVisitor = (partition) => {
     if (partition.unavailabilityError === ErrorCode.NONE) {
       partition.log.allowSequenceGap(epochByProducerId);
     }
-  }
+  };
+  // An empty list must not replace the producers of an earlier reset in an empty log.
+  if (epochByProducerId.size === 0) partitions.listActive().forEach(allowSequenceGap);
+  else partitions.visitAllLazily('sequence gaps', allowSequenceGap);
 
   await Promise.all(
     formerProducers.map(({ transactionalId, isInterrupted, ...state }) =>

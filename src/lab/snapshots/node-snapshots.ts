@@ -59,7 +59,7 @@ import {
   commitSnapshotFolders,
   readSnapshotContents,
   type SnapshotContents,
-  serializeSnapshotContents,
+  encodeSnapshotRecords,
   toUnfinishedSnapshotFolder,
   writeSnapshotContents,
 } from './snapshot-folder.ts';
@@ -212,8 +212,12 @@ export class NodeSnapshots implements SnapshotNode {
   #willReplaceTopics = false;
   #formerGroups: readonly GroupDescription[] = [];
   #earlyCopies: PrecopiedLogsByFolder = new Map();
-  /** From `receive` until `release`, so that a single broker decodes it only once. */
+  /** From `receive` until `release`, so that a single broker reads it only once. */
   #receivedSnapshot: LoadedSnapshot | undefined;
+  /** That of the last snapshot that was taken or restored. Suites restore it before each test. */
+  #lastMetadata:
+    | { readonly records: readonly string[]; readonly snapshotImage: MetadataImage }
+    | undefined;
 
   constructor(broker: BrokerAccess, undo: () => Promise<void>) {
     this.#broker = broker;
@@ -355,7 +359,7 @@ export class NodeSnapshots implements SnapshotNode {
 
     const listLogs = (): readonly LogToCopy[] =>
       logDirectories.flatMap((directory, index) =>
-        Array.from(partitions.listInDirectory(directory)).flatMap((partition) => {
+        Array.from(partitions.listCreatedInDirectory(directory)).flatMap((partition) => {
           const { topic, isLeader } = partition;
           const partOfTopic: SnapshotPart =
             topic === transactionTopicName ? 'transactions' : 'others';
@@ -369,7 +373,7 @@ export class NodeSnapshots implements SnapshotNode {
         }),
       );
 
-    for (const partition of partitions.listAll()) assertPartitionOnline(partition);
+    for (const partition of partitions.listCreated()) assertPartitionOnline(partition);
     return {
       listLogs,
       files: this.#broker.files,
@@ -405,13 +409,14 @@ export class NodeSnapshots implements SnapshotNode {
     );
     for (const file of partFiles) removeFileUnlessInUse(files, `${folder}/${file}`);
 
-    const contents = {
-      createdMs: clock.now(),
-      records: collectClusterMetadataRecords(image),
-      partitions,
-    };
-    const serializedContents = await this.#runTimeSliced(serializeSnapshotContents(contents));
-    await writeSnapshotContents(files, folder, serializedContents);
+    const createdMs = clock.now();
+    const snapshotImage = image.copy();
+    const records = await this.#runTimeSliced(
+      encodeSnapshotRecords(collectClusterMetadataRecords(snapshotImage)),
+    );
+    this.#lastMetadata = { records, snapshotImage };
+
+    await writeSnapshotContents(files, folder, { createdMs, partitions, records });
     await commitSnapshotFolders(files, folders);
   }
 
@@ -675,7 +680,15 @@ export class NodeSnapshots implements SnapshotNode {
       throw new Refusal('missing', `there is no snapshot in ${folders[0]}`);
     }
 
+    const { records } = contents;
+    const lastMetadata = this.#lastMetadata;
+    const isDecoded =
+      lastMetadata?.records.length === records.length &&
+      lastMetadata.records.every((record, index) => record === records[index]);
+    if (isDecoded) return { folders, contents, snapshotImage: lastMetadata.snapshotImage };
+
     const snapshotImage = await this.#runTimeSliced(buildSnapshotImage(contents));
+    this.#lastMetadata = { records, snapshotImage };
     return { folders, contents, snapshotImage };
   }
 }

@@ -31,12 +31,12 @@ export function beginTopicReplacement({ services }: LocalBroker): () => void {
     resetCount++;
     resetNumbers.set(services, resetCount);
 
-    for (const partition of services.partitions.listAll()) {
+    services.partitions.visitAllLazily('state at reset', (partition) => {
       if (partition.unavailabilityError === ErrorCode.NONE) {
         endOffsets.set(partition, partition.log.logEndOffset);
       }
       resetEpochByPartition.set(partition, partition.leaderEpoch);
-    }
+    });
 
     replacementByBroker.delete(services);
     complete();

@@ -4,7 +4,7 @@
  */
 import type { BrokerServices } from '../../api/context.ts';
 import { getOrAdd } from '../../basics/map-entries.ts';
-import { forEachStepwise, type StepwiseTask } from '../../basics/stepwise.ts';
+import { forEachInGrowingSteps, type StepwiseTask } from '../../basics/stepwise.ts';
 import type { MetadataLog } from '../../host/metadata/metadata-log.ts';
 import { cloneLogCopy } from '../../log/log-copy.ts';
 import {
@@ -27,16 +27,19 @@ import {
   buildNewPartitionImage,
 } from '../../machine/metadata/replica-placement.ts';
 import { ConfigResourceType } from '../../wire/config-resource.ts';
-import { type MetadataRecordDraft, readMetadataRecord } from '../../wire/metadata-record.ts';
+import type { MetadataRecordDraft } from '../../wire/metadata-record.ts';
 import { Refusal } from '../../wire/refusal.ts';
 import type { RunningBroker, BrokerAccess } from '../broker-access.ts';
 import type { CopiedPartition, SnapshotContents } from './snapshot-folder.ts';
 import { formatPartitionName } from '../../wire/topic-name.ts';
+import { MetadataSequenceDecoder } from '../../wire/metadata-sequence.ts';
 
 export function* buildSnapshotImage({ records }: SnapshotContents): StepwiseTask<MetadataImage> {
   const snapshotImage = new MetadataImage();
-  yield* forEachStepwise(records, (record) =>
-    snapshotImage.apply(readMetadataRecord(Buffer.from(record, 'base64')), new MetadataChanges()),
+  const decoder = new MetadataSequenceDecoder();
+  const changes = new MetadataChanges();
+  yield* forEachInGrowingSteps(records, (record) =>
+    snapshotImage.apply(decoder.decode(Buffer.from(record, 'base64')), changes),
   );
   return snapshotImage;
 }
@@ -156,9 +159,9 @@ function* generateTopicRecords(
  */
 export function raiseInitialLeaderEpoch(controller: MetadataLog, image: MetadataImage): void {
   for (const { partitions } of image.topicsById.values()) {
-    for (const { leaderEpoch } of partitions.values()) {
+    partitions.forEach(({ leaderEpoch }) => {
       controller.firstLeaderEpoch = Math.max(controller.firstLeaderEpoch, leaderEpoch + 1);
-    }
+    });
   }
 }
 
@@ -209,11 +212,13 @@ export const getReplicasAfterReassignment = ({
 export function hasCreatedAllLocalReplicas({
   services: { image, partitions, nodeId },
 }: RunningBroker): boolean {
-  return Array.from(image.topicsById.values()).every((topic) =>
-    Array.from(topic.partitions.values()).every(({ index, leader, leaderEpoch, replicas }) => {
-      if (!replicas.includes(nodeId)) return true;
-      const partition = partitions.findById(topic.id, index);
-      return partition?.leaderId === leader && partition.leaderEpoch >= leaderEpoch;
-    }),
+  return Array.from(image.topicsById.values()).every(
+    (topic) =>
+      partitions.isTopicDeferred(topic.id) ||
+      Array.from(topic.partitions.values()).every(({ index, leader, leaderEpoch, replicas }) => {
+        if (!replicas.includes(nodeId)) return true;
+        const partition = partitions.findById(topic.id, index);
+        return partition?.leaderId === leader && partition.leaderEpoch >= leaderEpoch;
+      }),
   );
 }

@@ -6,9 +6,10 @@
 import { mapStepwise, type StepwiseTask } from '../../basics/stepwise.ts';
 import { parsePartitionDirectoryName } from '../../log/partition-directory-name.ts';
 import type { CheckpointedLogOffsets } from '../../log/log-copy.ts';
-import { type MetadataRecordDraft, writeMetadataRecord } from '../../wire/metadata-record.ts';
+import type { MetadataRecordDraft } from '../../wire/metadata-record.ts';
 import type { Files } from '../../world/files.ts';
 import { Refusal } from '../../wire/refusal.ts';
+import { MetadataSequenceEncoder } from '../../wire/metadata-sequence.ts';
 
 /** A partition whose log is in the snapshot. Empty partitions have no log there. */
 export interface CopiedPartition extends CheckpointedLogOffsets {
@@ -135,35 +136,39 @@ function rollBackCommit(files: Files, folders: readonly string[]): void {
   }
 }
 
-/** The text of the contents file. */
-export function* serializeSnapshotContents({
-  createdMs,
-  records,
-  partitions,
-}: Omit<SnapshotContents, 'records'> & {
-  readonly records: readonly MetadataRecordDraft[];
-}): StepwiseTask<string> {
-  const encodedRecords = yield* mapStepwise(records, (record) =>
-    writeMetadataRecord(record, 0).toString('base64'),
-  );
-  return JSON.stringify({ format: FORMAT_VERSION, createdMs, partitions, records: encodedRecords });
+export function encodeSnapshotRecords(
+  records: readonly MetadataRecordDraft[],
+): StepwiseTask<string[]> {
+  const encoder = new MetadataSequenceEncoder();
+  return mapStepwise(records, (record) => encoder.encode(record).toString('base64'));
 }
 
 /**
  * Writes the contents file. This is the last step, because a folder without this file does not
  * count as a snapshot.
  */
-export const writeSnapshotContents = (files: Files, folder: string, text: string): Promise<void> =>
-  files.replaceFile(`${folder}/${CONTENTS_FILE}`, text);
+export const writeSnapshotContents = (
+  files: Files,
+  folder: string,
+  { createdMs, partitions, records }: SnapshotContents,
+): Promise<void> =>
+  files.replaceFile(
+    `${folder}/${CONTENTS_FILE}`,
+    JSON.stringify({ format: FORMAT_VERSION, createdMs, partitions, records }),
+  );
+
+export function hasSnapshot(files: Files, folders: readonly string[]): boolean {
+  // An earlier rollback may have failed on a disk error.
+  rollBackCommit(files, folders);
+  return files.stat(`${folders[0]}/${CONTENTS_FILE}`) !== undefined;
+}
 
 /** Returns undefined for an unknown snapshot. */
 export function readSnapshotContents(
   files: Files,
   folders: readonly string[],
 ): SnapshotContents | undefined {
-  // An earlier rollback may have failed on a disk error.
-  rollBackCommit(files, folders);
-  return readContentsFile(files, folders[0] as string);
+  return hasSnapshot(files, folders) ? readContentsFile(files, folders[0] as string) : undefined;
 }
 
 function readContentsFile(files: Files, folder: string) {

@@ -23,8 +23,8 @@ import {
   resolveSnapshotFolders,
   listSnapshots,
   createMissingSnapshotError,
+  hasSnapshot,
   readSnapshotContents,
-  type SnapshotContents,
   type SnapshotInfo,
 } from './snapshot-folder.ts';
 import { formatPartitionName } from '../../wire/topic-name.ts';
@@ -182,11 +182,10 @@ export class Snapshots implements SnapshotStore {
       new Refusal('missing', `${folders[0]} has no snapshot`),
   ): Promise<void> {
     return this.#runExclusively(async () => {
-      const contents = readSnapshotContents(this.#files, folders);
-      if (contents === undefined) throw await createMissingError();
+      if (!hasSnapshot(this.#files, folders)) throw await createMissingError();
 
       const nodes = await this.#getNodes();
-      await this.#runTimeSliced(assertReplicasAreRunning(contents, nodes));
+      await this.#runTimeSliced(assertReplicasAreRunning(this.#files, folders, nodes));
 
       await runAndReleaseBrokers(nodes, async () => {
         // A broker that has yet to create the same topics for a failed restore would give the logs
@@ -354,10 +353,12 @@ async function runOnAllNodes(
 
 /** A broker that is its own controller gets all partitions. */
 function* assertReplicasAreRunning(
-  contents: SnapshotContents,
+  files: Files,
+  folders: readonly string[],
   { controller, brokers }: SnapshotClusterNodes,
 ): StepwiseTask {
-  if (brokers.includes(controller)) return;
+  const contents = brokers.includes(controller) ? undefined : readSnapshotContents(files, folders);
+  if (contents === undefined) return;
 
   const { topicsByName } = yield* buildSnapshotImage(contents);
   const runningBrokerIds = new Set(brokers.map(({ id }) => id));

@@ -10,10 +10,10 @@ import { formatPartitionName } from '../../wire/topic-name.ts';
 
 /**
  * The names of the partitions that this broker leads, and that have neither had a record nor have a
- * waiting consumer.
+ * waiting consumer. `TOPIC_ID/*` stands for all partitions of a topic.
  */
 export function findUnusedPartitions({ partitions }: BrokerServices): readonly string[] {
-  return Array.from(partitions.listAll())
+  const partitionNames = Array.from(partitions.listCreated())
     .filter(
       (partition) =>
         partition.unavailabilityError === ErrorCode.NONE &&
@@ -22,7 +22,12 @@ export function findUnusedPartitions({ partitions }: BrokerServices): readonly s
         !partition.hasWaitingConsumer,
     )
     .map(({ name }) => name);
+  return partitionNames.concat(
+    partitions.listDeferredTopics().map(({ topic }) => formatWholeTopic(topic.id)),
+  );
 }
+
+const formatWholeTopic = (topicId: string): string => `${topicId}/*`;
 
 /**
  * `unusedPartitionNames`: the unused partitions of all brokers. One with a later epoch may have
@@ -38,12 +43,15 @@ export function findUnusedTopics(
   if (topicsByName.has(services.getShareStateTopic().name)) return [];
 
   const unusedPartitionSet = new Set(unusedPartitionNames);
-  return topicNames.filter((name) =>
-    Array.from(topicsByName.get(name)?.partitions.values() ?? []).every(
+  return topicNames.filter((name) => {
+    const topic = topicsByName.get(name);
+    if (topic === undefined || unusedPartitionSet.has(formatWholeTopic(topic.id))) return true;
+
+    return [...topic.partitions.values()].every(
       ({ index, partitionEpoch }) =>
         partitionEpoch === 0 && unusedPartitionSet.has(formatPartitionName(name, index)),
-    ),
-  );
+    );
+  });
 }
 
 /** Whether the topic has the same id, configs and replicas in both images. */
@@ -52,15 +60,20 @@ export function isSameTopic(
   image: MetadataImage,
   otherImage: MetadataImage,
 ): boolean {
-  return computeTopicFingerprint(name, image) === computeTopicFingerprint(name, otherImage);
-}
-
-function computeTopicFingerprint(name: string, image: MetadataImage): string {
   const topic = image.topicsByName.get(name);
-  const assignments = Array.from(topic?.partitions.values() ?? [], ({ replicas }) => replicas);
-  return JSON.stringify([
-    topic?.id,
-    assignments,
-    ...image.configsOf(ConfigResourceType.TOPIC, name),
-  ]);
+  const otherTopic = otherImage.topicsByName.get(name);
+  if (topic === undefined || topic.id !== otherTopic?.id) return false;
+  if (topic.partitions.size !== otherTopic.partitions.size) return false;
+
+  for (const { index, replicas } of topic.partitions.values()) {
+    const otherReplicas = otherTopic.partitions.get(index)?.replicas;
+    if (replicas !== otherReplicas && replicas.join() !== otherReplicas?.join()) return false;
+  }
+
+  const configs = image.configsOf(ConfigResourceType.TOPIC, name);
+  const otherConfigs = otherImage.configsOf(ConfigResourceType.TOPIC, name);
+  return (
+    configs.size === otherConfigs.size &&
+    [...configs].every(([config, value]) => otherConfigs.get(config) === value)
+  );
 }
