@@ -28,6 +28,7 @@ export async function measureBacklog(
   inputTopics: readonly string[],
   broker: Broker,
   kafka: Kafka,
+  hasAbortedInput: boolean,
 ): Promise<Backlog> {
   const topics = (await fetchTopics(kafka)).filter(({ isInternal }) => !isInternal);
   const topicNames = topics.map(({ name }) => name);
@@ -43,10 +44,10 @@ export async function measureBacklog(
 
   // The markers of transactions have offsets, too, but many clients never commit past them. A lag
   // in offsets would never reach 0, so the records are counted instead.
-  const laggingOtherPartitions = partitions.filter(
-    (partition) => !isInput(partition) && getLag(partition) > 0,
+  const countedPartitions = partitions.filter(
+    (partition) => (hasAbortedInput || !isInput(partition)) && getLag(partition) > 0,
   );
-  for (const topicPartition of laggingOtherPartitions) {
+  for (const topicPartition of countedPartitions) {
     const { topic, partition } = topicPartition;
     const startOffset = Math.max(0, getEndOffset(topicPartition) - getLag(topicPartition));
     const remainingRecords = await broker.messages(topic, { partition, from: startOffset });
@@ -70,7 +71,9 @@ export async function measureBacklog(
     ...lag,
     lagByPartition,
     hasCommittedInput,
-    hasLagInNonInputTopics: laggingOtherPartitions.some((partition) => getLag(partition) > 0),
+    hasLagInNonInputTopics: countedPartitions.some(
+      (partition) => !isInput(partition) && getLag(partition) > 0,
+    ),
     uncommittedSubscriptions,
     memberCount: groups.reduce((sum, { members }) => sum + members.length, 0),
     hasOpenTransaction: blockedPartitions.length > 0,

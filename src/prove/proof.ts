@@ -167,8 +167,10 @@ async function runStrikePlans(
   }
 
   const worstAttempt = findWorstAttempt(attempts);
+  const reportProgress = (text: string): void =>
+    setup.reportProgress(`confirming a failure; ${text}`);
   const reportedAttempt = hasFailed(worstAttempt)
-    ? await confirmFailure(setup, worstAttempt, baseline)
+    ? await confirmFailure({ ...setup, reportProgress }, worstAttempt, baseline)
     : worstAttempt;
   const outcome = buildOutcome(event, reportedAttempt, attempts, setup);
   if (outcome.verdict === 'failed' || outcome.verdict === 'not-judged') return outcome;

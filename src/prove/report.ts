@@ -13,6 +13,7 @@ import { formatDefectCounts } from './verdict.ts';
 
 const MAX_LISTED_TOPICS = 5;
 const EVENT_NAME_WIDTH = 17;
+const STRIKES_WIDTH = 13;
 const ROW_LABEL_WIDTH = 11;
 const MS_PER_SECOND = 1000;
 
@@ -186,7 +187,8 @@ function summarizeRecordCounts({ inputCountByTopic, outputCountByTopic }: Expect
 export function formatProgressLine(outcome: EventOutcome): string {
   const seconds = (outcome.durationMs / MS_PER_SECOND).toFixed(1);
   const hitRatio = `${outcome.strikes.hit}/${outcome.strikes.tried}`;
-  return `${seconds.padStart(5)} s  ${hitRatio.padStart(5)} strikes  ${summarizeOutcome(outcome)}`;
+  const strikesText = outcome.strikes.tried === 0 ? '' : `${hitRatio} strikes`;
+  return `${seconds.padStart(5)} s  ${strikesText.padStart(STRIKES_WIDTH)}  ${summarizeOutcome(outcome)}`;
 }
 
 export const padEventName = (name: string): string => `${name}  `.padEnd(EVENT_NAME_WIDTH);

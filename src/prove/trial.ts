@@ -472,7 +472,13 @@ export class ApplicationTrialRun {
 
   measureBacklog(): Promise<Backlog> {
     return this.retryWhileRefused(async () => {
-      const backlog = await measureBacklog(this.#inputTopics, this.broker, this.kafka);
+      const hasAbortedInput = this.observations.abortedRecords > 0;
+      const backlog = await measureBacklog(
+        this.#inputTopics,
+        this.broker,
+        this.kafka,
+        hasAbortedInput,
+      );
       if (backlog.uncommittedSubscriptions.every(({ topic }) => this.isInputTopic(topic))) {
         return backlog;
       }

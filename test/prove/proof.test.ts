@@ -175,6 +175,16 @@ describe('Proving an application', () => {
     expect(uncommittedSubscriptions).to.deep.equal([{ groupId: 'billing', topic: 'retries' }]);
   });
 
+  it('does not wait for a commit of aborted input', async () => {
+    const trial = await ApplicationTrialRun.open(setupFor(bill, { idempotent: true }), 'aborted');
+    await trial.commitInitialOffsets([{ groupId: 'billing', topic: 'orders' }]);
+    await trial.produceInput(INPUT.slice(0, 1));
+    await trial.produceAbortedInput(INPUT);
+
+    const backlog = await trial.measureBacklog().finally(() => trial.close());
+    expect([sumLag(backlog), backlog.hasLagInNonInputTopics]).to.deep.equal([1, false]);
+  });
+
   it('does not judge a service if too few strikes hit', async () => {
     const setup = { ...setupFor(bill, { idempotent: true }), strikeAtFraction: undefined, strikeCount: 1 };
     const baseline = await recordBaseline(setup, false);

@@ -129,7 +129,7 @@ async function proveAllEvents(
   const outcomes: EventOutcome[] = [];
   const events = baseline.stats.kind === 'tests' ? selectEventsForTests(options) : options.events;
   for (const event of events) {
-    progress.beginStep(event.name);
+    progress.beginStep(`${event.name} (${outcomes.length + 1} of ${events.length})`);
     const outcome = hidePasswordsInRecords(
       await runAndJudgeFaultScenario(setup, event, baseline),
       hidePasswords,
