@@ -251,9 +251,12 @@ function adviseOnLostRecords(event: ProofEvent, run: RunResult): string {
     return 'Commit offsets in a group (group.id), so that a new process continues where the last one ended.';
   }
   if (hasProcessEnded) {
+    const autoCommitAdvice = hasSent(run, 'OffsetCommit')
+      ? ' If the client commits by itself, set enable.auto.commit=false, or enable.auto.offset.store=false in librdkafka.'
+      : '';
     return (
       'Probably a record counted as done before its result was stored: its offset was committed, or its id was marked as seen. ' +
-      'Wait for the write or the row first.'
+      `Wait for the write or the row first.${autoCommitAdvice}`
     );
   }
 
