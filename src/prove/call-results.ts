@@ -161,7 +161,7 @@ export function compareCallResults(
 
   return {
     lost: differences.flatMap(({ topic, lostIds }) =>
-      lostIds.map((id) => ({ topic, key: null, value: `of the accepted call ${id}` })),
+      lostIds.map((id) => ({ topic, key: null, value: `(accepted call ${id})` })),
     ),
     doubled: differences.flatMap(({ doubled }) => doubled),
     added: [...new Set(deadLetters)],

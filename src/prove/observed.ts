@@ -1,5 +1,6 @@
 /** What a run has shown of its event. Each event reads its evidence here or in the requests. */
 import type { RatedRace } from '../lab/worst-case/races.ts';
+import type { Strike } from './strike.ts';
 
 /** The process that `second-instance` starts. */
 export interface SecondInstanceState {
@@ -20,6 +21,8 @@ export interface RunObservations {
   extraInputRecordCount: number;
   abortedRecords: number;
   recordsInNewPartitions: number;
+  /** The strikes that were left out, because the service had stalled after an earlier one. */
+  postponedStrikes?: readonly Strike[];
   secondInstance?: SecondInstanceState;
   /**
    * The races up to the application's first exit, the latest first. Undefined if the broker delayed

@@ -143,7 +143,11 @@ async function runStrikePlans(
   const runAttempt = async (plan: StrikePlan): Promise<void> => {
     // One failure decides the verdict.
     if (attempts.some(hasFailed)) return;
-    attempts.push(await runAndJudge(setup, plan, baseline));
+    const attempt = await runAndJudge(setup, plan, baseline);
+    attempts.push(attempt);
+
+    const { postponedStrikes } = attempt.run.observations;
+    if (postponedStrikes !== undefined) await runAttempt({ event, strikes: postponedStrikes });
   };
 
   const plans = buildStrikePlans(event, stats, setup);

@@ -279,7 +279,7 @@ function formatSampleRecord(name: string, records: readonly OutputRecord[]): str
   const location =
     firstRecord.topic === CHECK_OUTPUT_PSEUDO_TOPIC
       ? 'row'
-      : `${firstRecord.topic} ${firstRecord.key ?? ''}`;
+      : `${firstRecord.topic} ${firstRecord.key ?? ''}`.trimEnd();
   const markerNote = isAbortMarker(firstRecord)
     ? ' (the bytes of a marker that aborts a transaction)'
     : '';

@@ -20,6 +20,7 @@ import { extractFailureLines } from './test-output.ts';
 import { allowAnyTimestamps } from './timestamps.ts';
 import { ApplicationTrialRun } from './trial.ts';
 import { waitUntilCaughtUp, waitUntilServiceFinished, UNTIL_COMMITTED } from './waiting.ts';
+import { toPartitionKey } from '../client/partition-offsets.ts';
 
 const POLL_INTERVAL_MS = 50;
 const DELIVERY_POLL_INTERVAL_MS = 5;
@@ -203,7 +204,14 @@ async function produceInputWithStrikes(
         index === 0 && event.stopSignal !== undefined && baselineStats.subscriptions.length > 0;
       const waitCondition = needsCommit ? UNTIL_COMMITTED : undefined;
       const hasCaughtUp = await waitUntilCaughtUp(trial, setup, baselineStats, waitCondition);
-      if (!hasCaughtUp) break;
+
+      // A further strike might revive a service that an earlier one has stopped. Before the first
+      // strike, a stall says nothing about the event.
+      if (!hasCaughtUp && trial.attemptedStrikeCount > 0) {
+        trial.observations.postponedStrikes = strikes.slice(index);
+        await trial.produceInput(remainingInput);
+        return;
+      }
     }
 
     // A short input, or a strike that took several chunks, may leave too few records for the share
@@ -297,10 +305,16 @@ async function produceUntilHit(
     const fault = installFault();
     const isHit = (): boolean => fault?.isHit() === true;
     // With a single record, even a service that works in batches soon makes the last of its calls.
-    for (const records of [chunk.slice(0, 1), chunk.slice(1)]) {
-      await trial.produceInput(records);
-      await waitUntilCaughtUp(trial, setup, baselineStats, isHit);
+    const [heldPartition] = (await trial.produceInput(chunk.slice(0, 1))).map(toPartitionKey);
+    await waitUntilCaughtUp(trial, setup, baselineStats, isHit);
+
+    // Only the commit of a later record in the same partition can overtake the held one.
+    const laterBatches = await trial.produceInput(chunk.slice(1));
+    if (!laterBatches.some((batch) => toPartitionKey(batch) === heldPartition)) {
+      await trial.produceInput(takeNextChunk());
     }
+
+    await waitUntilCaughtUp(trial, setup, baselineStats, isHit);
     return { isHit: isHit(), fault };
   }
 

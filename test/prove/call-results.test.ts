@@ -30,11 +30,11 @@ describe('The results of calls', () => {
   });
 
   it('are lost although a longer id or another field contains the id', () => {
-    expect(listDefects(buildOrder, [1, 10, 11], [10, 11])).to.deep.equal(['orders of the accepted call 1']);
+    expect(listDefects(buildOrder, [1, 10, 11], [10, 11])).to.deep.equal(['orders (accepted call 1)']);
   });
 
   it('are found by ids that no earlier run had', () => {
-    expect(listDefects(buildOrder, [701, 702], [701, 701])).to.deep.equal(['orders of the accepted call 702', 'twice']);
+    expect(listDefects(buildOrder, [701, 702], [701, 701])).to.deep.equal(['orders (accepted call 702)', 'twice']);
   });
 
   it('are not found by a serial number that equals the id without an event', () => {
@@ -45,12 +45,12 @@ describe('The results of calls', () => {
 
   it('are needed in each topic that has all ids without an event', () => {
     const build: RecordBuilder = (id) => [buildRecord({ id }), buildRecord({ id }, 'audit')];
-    expect(listDefects(build, [5], [5], (id) => buildRecord({ id }))).to.deep.equal(['audit of the accepted call 5']);
+    expect(listDefects(build, [5], [5], (id) => buildRecord({ id }))).to.deep.equal(['audit (accepted call 5)']);
   });
 
   it('may be divided among topics', () => {
     const build: RecordBuilder = (id) => buildRecord({ id }, id % 2 === 0 ? 'even' : 'odd');
-    expect(listDefects(build, [1, 2, 3], [1, 2])).to.deep.equal(['odd or even of the accepted call 3']);
+    expect(listDefects(build, [1, 2, 3], [1, 2])).to.deep.equal(['odd or even (accepted call 3)']);
   });
 
   it('cannot be compared if the caller also prints responses, or if a text has several ids', () => {

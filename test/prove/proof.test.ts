@@ -130,6 +130,35 @@ describe('Proving an application', () => {
     expect(outcomes[0]?.remedy).to.include('retries ran out');
   });
 
+  it('makes up for the strikes that a stalled service has missed', async () => {
+    const input = [...INPUT, ...INPUT].map((record, index) => ({ ...record, value: Buffer.from(String(index)) }));
+    let struckTrial: StrikeContext['trial'] | undefined;
+    const stallUntilLastInput: Handle = async (payload, producer) => {
+      await bill(payload, producer);
+      const trial = struckTrial;
+      if (trial === undefined) return;
+      while (trial.inputChunks.reduce((sum, { count }) => sum + count, 0) < input.length) await trial.sleep(20);
+    };
+    const event: ProofEvent = {
+      ...eventNamed('record-twice'),
+      verifyEventOccurred: () => true,
+      onStrike: async ({ trial }) => (struckTrial ??= trial),
+    };
+    const setup: ProofSetup = {
+      ...setupFor(stallUntilLastInput, { idempotent: true }),
+      input,
+      strikeAtFraction: undefined,
+      strikeCount: 2,
+      stuckTimeoutMs: 12_000,
+    };
+
+    // With state in topics, only a commit shows that a service has caught up.
+    const baseline = await recordBaseline(setup, false);
+    const stats = { ...baseline.stats, hasStateTopics: true };
+    const { verdict, strikes } = await runAndJudgeFaultScenario(setup, event, { ...baseline, stats });
+    expect([verdict, strikes.hit]).to.deep.equal(['survived', 2]);
+  });
+
   it('strikes often, and narrows a failure down to the strike that causes it', async () => {
     const input = [...INPUT, ...INPUT].map((one, n) => ({ ...one, value: Buffer.from(String(n)) }));
     const careless: Handle = (payload, producer) =>
