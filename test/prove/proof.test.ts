@@ -210,7 +210,8 @@ describe('Proving an application', () => {
     await trial.produceInput(INPUT.slice(0, 1));
     await trial.produceAbortedInput(INPUT);
 
-    const backlog = await trial.measureBacklog().finally(() => trial.close());
+    const backlog = await trial.measureBacklog();
+    await trial.close();
     expect([sumLag(backlog), backlog.hasLagInNonInputTopics]).to.deep.equal([1, false]);
   });
 
