@@ -66,7 +66,7 @@ describe('Three combined nodes', function () {
     rmSync(cluster.dataDir(3), { recursive: true });
     await cluster.start(3);
     const file = join(cluster.dataDir(3), 'meta.properties');
-    expect(await said(3, 'has no vote')).to.contain(`set directory.id=${directories[2]} in ${file}`);
+    expect(await said(3, 'this controller has no vote')).to.contain(`set directory.id=${directories[2]} in ${file}`);
 
     await cluster.everywhere(({ brokers }) => cluster.ids.every((id) => brokers.get(id)?.fenced === false));
     await cluster.createTopic('single', 3, 1);
@@ -78,7 +78,8 @@ describe('Three combined nodes', function () {
     for (const index of [0, 1, 2]) expect(await cluster.values('single', index)).to.deep.equal(['a']);
     await cluster.kill(1);
     expect(await cluster.createTopic('orders', 1, 1)).to.equal(ErrorCode.NONE);
-    expect(cluster.warnings.filter((line) => line.includes('no vote'))).to.have.length(1);
+    // On a busy machine, the warning of an outage may mention the vote, too.
+    expect(cluster.warnings.filter((line) => line.includes('this controller has no vote'))).to.have.length(1);
   });
 });
 
