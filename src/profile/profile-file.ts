@@ -29,14 +29,16 @@ export interface ProfileFile {
 /** Throws a SettingsError. */
 export function readProfile(file: string, files: Files): ProfileFile {
   let bytes: Buffer | undefined;
+  let isMissing = false;
   try {
-    if ((files.stat(file)?.size ?? 0) <= MAX_PROFILE_BYTES) bytes = files.readFile(file);
+    const stats = files.stat(file);
+    isMissing = stats === undefined;
+    if ((stats?.size ?? 0) <= MAX_PROFILE_BYTES) bytes = files.readFile(file);
   } catch (error) {
     const release = RELEASE_LIKE_NAME_PATTERN.exec(file)?.[1];
     const advice = release === undefined ? '' : `; if you mean a release, write kafka:${release}`;
-    throw new SettingsError(
-      `the profile ${file} cannot be read: ${getErrorMessage(error)}${advice}`,
-    );
+    const reason = isMissing ? 'there is no such file' : getErrorMessage(error);
+    throw new SettingsError(`the profile ${file} cannot be read: ${reason}${advice}`);
   }
 
   if (bytes !== undefined && bytes.length <= MAX_PROFILE_BYTES) return parseProfile(bytes, file);

@@ -257,7 +257,7 @@ describe('blumfeld profile', function () {
     truncateSync(large, MAX_PROFILE_BYTES + 1);
     for (const [args, exitCode, message] of [
       [['--check', whole], 3, 'rejected this client'],
-      [['--check', join(folder, 'none.json')], 2, 'none.json cannot be read'],
+      [['--check', join(folder, 'none.json')], 2, 'none.json cannot be read: there is no such file'],
       [['--check', large], 2, 'a profile may have 64 MiB'],
       [['--check', saved('wrong.json', '{\n"release":"kafka:2.9"}')], 2, 'wrong.json:2:1: release: "kafka:2.9" is not a release'],
       [['--topics', '*'], 2, 'is not a regular expression'],

@@ -233,6 +233,18 @@ describe('The harm that a broker sees', function () {
       .and.not.include('waited');
   });
 
+  for (const [name, hint] of [
+    ['ordres', 'some were stored in orders'],
+    ['invoices', 'check that it flushes'],
+  ] as const)
+    it(`points to the producer if a client misses ${name}, to which nobody has written`, async () => {
+      await start();
+      await produce(batchOf(['a']));
+      await connect().call('metadata', { topics: [{ name }], allowAutoTopicCreation: false }, 9, 'app');
+
+      expect(judgeRun().harms[0]?.evidence).to.include(hint);
+    });
+
   it('is not certain for a client that refreshes the metadata of a deleted topic', async () => {
     await start({ 'auto.create.topics.enable': false });
     await connect().call('deleteTopics', { topicNames: ['orders'], timeoutMs: 20_000 }, 4, 'app');

@@ -1,5 +1,6 @@
 /** Concludes which writes were lost, and which clients gave up. */
 import { groupBy } from '../../basics/grouped-by.ts';
+import { findClosestName } from '../../basics/nearest-name.ts';
 import { formatCountWithNoun } from '../../basics/plural.ts';
 import { createHarm, formatClient, type Harm, toList } from './harm.ts';
 import type { LastError, ObservedPeriod, UnstoredWrite } from './observations.ts';
@@ -126,15 +127,31 @@ export function findAbandonedRequests(
       ...deletedTopics,
     ]),
   );
+  const allWrittenTopics = concurrentPeriods.flatMap(({ writtenTopics }) => writtenTopics);
   return [...errorsByRequest.values()].flatMap(([lastError]) => {
     if (lastError === undefined) return [];
 
     // Clients refresh the metadata of a deleted topic in the background.
     const hasExisted = lastError.hasTopic === true || formerTopics.has(lastError.topic ?? '');
-    return lastError.isCreationForbidden && !hasExisted
-      ? describeForbiddenCreation(lastError)
+    if (hasExisted) return describeLastError(lastError);
+    if (lastError.isCreationForbidden) return describeForbiddenCreation(lastError);
+    return lastError.error === 'UNKNOWN_TOPIC_OR_PARTITION' && !lastError.createsTopic
+      ? describeUnwrittenTopic(lastError, allWrittenTopics)
       : describeLastError(lastError);
   });
+}
+
+/** The first write creates a topic, so the mistake may be the producer's. */
+function describeUnwrittenTopic(lastError: LastError, writtenTopics: readonly string[]): Harm {
+  const harm = describeLastError(lastError);
+  if (lastError.topic === undefined || harm.delays.length > 0) return harm;
+
+  const similarTopic = findClosestName(lastError.topic, writtenTopics);
+  const hint =
+    similarTopic === undefined
+      ? '; if a producer should have created it, check that it flushes'
+      : `, but some were stored in ${similarTopic}`;
+  return { ...harm, evidence: `${harm.evidence}. No record has arrived for this topic${hint}` };
 }
 
 const describeForbiddenCreation = (lastError: LastError): Harm => ({
