@@ -58,4 +58,14 @@ export const CORRECTIONS: readonly Correction[] = [
     wrongResult: 'The command reported a match after the login had lost its right to a topic.',
     tests: [],
   },
+  {
+    ifYou: 'run `prove` with a service or producer that has passed',
+    wrongResult: 'An application survived although it loses records in an outage of some seconds.',
+    tests: [],
+  },
+  {
+    ifYou: 'run `prove` with tests that fail at a refused write',
+    wrongResult: 'A red test counted as evidence that the application had noticed the error.',
+    tests: [],
+  },
 ];
