@@ -325,17 +325,19 @@ interface CommittedTopic extends TopicReference {
   }[];
 }
 
-function* listCommittedOffsets(
+function listCommittedOffsets(
   client: TrackedClient,
   topics: readonly CommittedTopic[],
-): Iterable<[partitionName: string, offset: number]> {
+): (readonly [string, number])[] {
+  const offsets: (readonly [string, number])[] = [];
   for (const topicEntry of topics) {
     const topic = client.findTopicName(topicEntry);
     if (topic === undefined) continue;
 
     for (const { partitionIndex, committedOffset, errorCode } of topicEntry.partitions) {
       if ((errorCode ?? ErrorCode.NONE) !== ErrorCode.NONE) continue;
-      yield [formatPartitionName(topic, partitionIndex), Number(committedOffset)];
+      offsets.push([formatPartitionName(topic, partitionIndex), Number(committedOffset)]);
     }
   }
+  return offsets;
 }
