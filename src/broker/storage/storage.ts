@@ -35,8 +35,6 @@ import type { ClusterNode, StorageOptions } from '../cluster-node/cluster-node.t
 import type { NodeListeners } from '../cluster-node/listening.ts';
 import type { Cleanup } from '../cleanup.ts';
 
-const SNAPSHOT_INTERVAL_SETTING = 'metadata.log.max.snapshot.interval.ms';
-
 export interface Storage extends ClusterNode {
   readonly directories: DataDirectories;
   readonly partitions: Partitions;
@@ -351,10 +349,6 @@ function openMetadata(
   const host = advertisedAddress?.host || (controllerListener?.host ?? '');
   const clientPort = clientListeners[0]?.port ?? 0;
 
-  // Each hour that a test skips would write all partitions. Snapshots by size still bound the log.
-  const skipsTimedSnapshots =
-    directories.metadata.isTemporary && !settings.explicit().has(SNAPSHOT_INTERVAL_SETTING);
-
   const log = options.loggers.getLogger('org.apache.kafka.raft.KafkaRaftClient');
   return MetadataLog.open({
     files,
@@ -394,7 +388,7 @@ function openMetadata(
     worstCaseDelays: options.worstCase?.delayedSteps,
     snapshotRules: {
       maxBytesBetweenSnapshots: settings.long('metadata.log.max.record.bytes.between.snapshots'),
-      maxIntervalMs: skipsTimedSnapshots ? 0 : settings.long(SNAPSHOT_INTERVAL_SETTING),
+      maxIntervalMs: settings.long('metadata.log.max.snapshot.interval.ms'),
       retentionBytes: settings.long('metadata.max.retention.bytes'),
       retentionMs: settings.long('metadata.max.retention.ms'),
     },
