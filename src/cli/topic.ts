@@ -58,7 +58,8 @@ const FLAGS_REJECTED_BY_DELETIONS: readonly (keyof typeof FLAGS)[] = [
 export const TOPIC_COMMAND = defineClientCommand({
   positionalChoices: [['list', 'create', 'describe', 'clear', 'delete']],
   usage: '[NAME...]',
-  description: 'manages topics of any Kafka cluster; `clear` deletes their records',
+  description:
+    'manages topics of any Kafka cluster; `clear` deletes their records, for which a compacted topic briefly gets another cleanup.policy',
   commonFlags: ['bootstrap-server', 'partitions', 'config', 'json'],
   flags: FLAGS,
   rejectsOtherSubcommandFlag: (subcommand, flag) =>
