@@ -435,14 +435,21 @@ describe('The harm that a broker sees', function () {
     }
   });
 
-  it('has the refusals of limits', async () => {
+  it('has the refusal of a limit whose records were stored later', async () => {
+    await start({ 'message.max.bytes': 1000 });
+    const values = ['a'.repeat(600), 'b'.repeat(600)];
+    await produce(batchOf(values));
+    for (const value of values) await produce(batchOf([value]));
+
+    expect(listCertainHarms().map(({ kind, error }) => `${kind} ${error}`)).to.deep.equal(['refusal MESSAGE_TOO_LARGE']);
+  });
+
+  it('has an oversized record only once', async () => {
     await start({ 'message.max.bytes': 1000 });
     await produce(batchOf(['a'.repeat(2000)]));
 
-    expect(listCertainHarms().map(({ kind, error }) => `${kind} ${error}`)).to.deep.equal([
-      'refusal MESSAGE_TOO_LARGE',
-      'lost-write MESSAGE_TOO_LARGE',
-    ]);
+    expect(listCertainHarms().map(({ kind, error }) => `${kind} ${error}`)).to.deep.equal(['lost-write MESSAGE_TOO_LARGE']);
+    expect(listCertainHarms()[0]?.evidence).to.include('maximum configured value of 1000');
   });
 
   it('misses no refused write of a busy connection', async () => {

@@ -91,7 +91,7 @@ describe('A race in the worst case', () => {
     await offsetOf('orders');
     expect((await report()).text.replace(/\d\d:\S+/, 'TIME').split('\n')).to.deep.equal([
       'Harm that the broker saw:',
-      `  TIME leader: ${cause}.`,
+      `  TIME Worst-case delay leader: ${cause}.`,
       '    It has not asked again.',
       `    ${advice}.`,
       '    To run without this delay: --worst-case=-leader',
@@ -128,7 +128,7 @@ describe('A race in the worst case', () => {
     const partitions = [{ partition: 0, fetchOffset: 1, partitionMaxBytes: 1000 }];
     await client.call('fetch', { maxWaitMs: 0, minBytes: 0, topics: [{ topic: 'new', partitions }] }, 11, CLIENT);
 
-    expect((await report()).text).to.match(/^Harm.*\n.* leader: billing skipped 1 record of new-0/);
+    expect((await report()).text).to.match(/^Harm.*\n.* Worst-case delay leader: billing skipped 1 record of new-0/);
   });
 
   it('loses a refused first batch that the second one overtakes', async () => {

@@ -141,7 +141,15 @@ function removeRepetitions(harms: readonly Harm[]): readonly Harm[] {
     harms.filter(({ isCertain }) => isCertain).flatMap(listDelayKeys),
   );
 
+  // A lost write quotes the refusal of a limit. That of an ACL stays, since it has its own remedy.
+  const getRefusalKey = ({ clientIds, topics, error, remedy }: Harm): string =>
+    JSON.stringify([clientIds, topics, error, remedy]);
+  const quotedRefusalKeys = new Set(
+    harms.filter(({ kind, isCertain }) => kind === 'lost-write' && isCertain).map(getRefusalKey),
+  );
+
   return harms
+    .filter((harm) => harm.kind !== 'refusal' || !quotedRefusalKeys.has(getRefusalKey(harm)))
     .filter((harm) => harm.kind !== 'gave-up' || !isRepetition(harm))
     .filter(
       (harm) =>

@@ -77,7 +77,10 @@ function formatHeadline({ kind, timeMs, delays, cause, count }: Harm): string {
     kind === 'skipped-records' || kind === 'lost-write'
       ? `and ${formatCountWithNoun(count - 1, 'similar case')}`
       : `${count} times`;
-  const delaysText = delays.length === 0 ? '' : `${delays.join(', ')}: `;
+  const delaysText =
+    delays.length === 0
+      ? ''
+      : `Worst-case ${pluralize(delays.length, 'delay')} ${delays.join(', ')}: `;
   return `${formatTime(timeMs)} ${delaysText}${cause}${count === 1 ? '' : ` (${countText})`}.`;
 }
 
