@@ -59,12 +59,16 @@ describe('a simulated world', function () {
   if (process.env['SEED'] !== undefined) return;
 
   if (THOROUGH)
-    it('reaches every fault, and the events of every workload', async () => {
+    it('reaches every fault, and the events of every workload', async function () {
+      // MORE_SEEDS bounds the search. Its real time depends on the suites beside it, to which it gives way.
+      this.timeout(0);
+
       const missed = (events: readonly string[]): string[] => events.filter((event) => !reached.has(event));
       for (let seed = FIRST + SEEDS; seed < FIRST + SEEDS + MORE_SEEDS; seed++) {
         // Some faults need healthy nodes, and hundreds of seeds may miss them among other faults.
         const [fault] = missed([...NODE_FAULTS, ...CLUSTER_FAULTS]);
         if (fault !== undefined) await runAlone(seed, fault);
+        else if (!reached.has('removal retried')) await runAlone(seed, 'deleted files in use');
         else if (missed([...OF_ANY_WORKLOAD, ...WORKLOADS[workloadOf(seed)].events]).length > 0) await run(seed);
       }
       expect(missed([...OF_ANY_WORKLOAD, ...Object.values(WORKLOADS).flatMap(({ events }) => events)])).to.deep.equal([]);
