@@ -256,7 +256,15 @@ describe('the npm package', function () {
     expect(execFileSync(process.execPath, args, { cwd: folder, encoding: 'utf8' })).to.equal('');
   });
 
-  for (const name of ['first-release', 'second-release', 'third-release', 'fourth-release', 'release-1.1', 'internals'])
+  for (const name of [
+    'first-release',
+    'second-release',
+    'third-release',
+    'fourth-release',
+    'release-1.1',
+    'release-1.2',
+    'internals',
+  ])
     it(`compiles and runs the kept program ${name}.mts`, () => {
       const program = resolve('test/fixtures/programs', `${name}.mts`);
       writeFileSync(join(folder, `${name}.mts`), readFileSync(program));

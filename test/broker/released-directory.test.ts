@@ -16,6 +16,8 @@ import { Kafka, logLevel } from 'kafkajs';
 import { Broker } from '../../src/library/broker.ts';
 import { Cluster } from '../../src/library/cluster.ts';
 
+const ARCHIVES_WITH_SCHEMAS = ['released-98233ab', 'released-95400d4', 'released-1.0.0', 'released-1.1.0', 'released-1.2.0'];
+
 describe('A data directory of an earlier release', () => {
   const folder = mkdtempSync(join(tmpdir(), 'blumfeld-released-'));
   after(() => rmSync(folder, { recursive: true, force: true }));
@@ -58,6 +60,7 @@ describe('A data directory of an earlier release', () => {
     ['released-95400d4', 'data'],
     ['released-1.0.0', 'data'],
     ['released-1.1.0', 'data'],
+    ['released-1.2.0', 'data'],
   ] as const) {
     it(`can be opened without data loss, and again after a clean shutdown: ${archive}`, async () => {
       const dataDir = join(unpacked(archive), path);
@@ -70,7 +73,7 @@ describe('A data directory of an earlier release', () => {
     });
   }
 
-  for (const archive of ['released-b212504', 'released-98233ab', 'released-95400d4', 'released-1.0.0', 'released-1.1.0'])
+  for (const archive of ['released-b212504', ...ARCHIVES_WITH_SCHEMAS])
     it(`still has its snapshots: ${archive}`, async () => {
       const dataDir = join(unpacked(archive), 'data');
       const broker = await Broker.start({ port: 0, dataDir, topics: { later: 1 }, logLevel: 'error' });
@@ -82,7 +85,7 @@ describe('A data directory of an earlier release', () => {
       await broker.stop();
     });
 
-  for (const archive of ['released-98233ab', 'released-95400d4', 'released-1.0.0', 'released-1.1.0'])
+  for (const archive of ARCHIVES_WITH_SCHEMAS)
     it(`still has its schemas, also in the snapshot: ${archive}`, async () => {
       const dataDir = join(unpacked(archive), 'data');
       await using broker = await Broker.start({ port: 0, dataDir, schemaRegistry: true, logLevel: 'error' });
