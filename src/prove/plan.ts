@@ -169,11 +169,16 @@ function buildPlan(
 }
 
 /** Strikes the first write to a topic, however late it comes. */
-export const buildTopicStrikePlan = (topic: string, event: ProofEvent): StrikePlan => ({
+export const buildTopicStrikePlan = (
+  topic: string,
+  event: ProofEvent,
+  isOutage = false,
+): StrikePlan => ({
   event,
   strikes: event.strikePoints.slice(0, 1).map((strikePoint) => ({
     strikePoint,
     topic,
+    isOutage,
     startWorkFraction: 0,
     endWorkFraction: 1,
     randomFraction: 0,

@@ -170,6 +170,16 @@ async function runStrikePlans(
     if (!wasTopicHit(topic, attempts)) await runAttempt(buildTopicStrikePlan(topic, event));
   }
 
+  // An outage refuses only the topics of one write, in which later records may hide the loss.
+  const lacksOutage = (topic: string): boolean =>
+    event.outage?.failsWrites === true &&
+    outageStrikes.length > 0 &&
+    wasTopicHit(topic, attempts) &&
+    !includesOutage(listTopicHits(topic, attempts));
+  for (const topic of topics) {
+    if (lacksOutage(topic)) await runAttempt(buildTopicStrikePlan(topic, event, true));
+  }
+
   const worstAttempt = findWorstAttempt(attempts);
   const reportProgress = (text: string): void =>
     setup.reportProgress(`confirming a failure; ${text}`);
@@ -191,7 +201,7 @@ async function runStrikePlans(
     return { ...outcome, verdict: 'not-judged', note };
   }
 
-  if (isOutageMissing()) {
+  if (isOutageMissing() || topics.some(lacksOutage)) {
     const note = 'the strike with the outage never hit. Give it more work, or pass --outage 0';
     return { ...outcome, verdict: 'not-judged', note };
   }
@@ -212,8 +222,11 @@ async function runStrikePlans(
 const appendNote = (existingNote: string | undefined, note: string): string =>
   existingNote === undefined ? note : `${existingNote}; ${note}`;
 
+const listTopicHits = (topic: string, attempts: readonly Attempt[]): StrikeHit[] =>
+  attempts.flatMap(({ run }) => run.strikeHits.filter((strikeHit) => isWriteTo(topic, strikeHit)));
+
 const wasTopicHit = (topic: string, attempts: readonly Attempt[]): boolean =>
-  attempts.some(({ run }) => run.strikeHits.some((strikeHit) => isWriteTo(topic, strikeHit)));
+  listTopicHits(topic, attempts).length > 0;
 
 function findWorstAttempt(attempts: readonly Attempt[]): Attempt {
   const getRank = ({ judgement }: Attempt): number =>

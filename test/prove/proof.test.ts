@@ -130,6 +130,28 @@ describe('Proving an application', () => {
     expect(outcomes[0]?.remedy).to.include('retries ran out');
   });
 
+  it('gives each topic an outage', async () => {
+    const topics = ['invoices', 'receipts'];
+    const createSetup = (carelessTopic: string): ProofSetup => {
+      const handle: Handle = async ({ message: { key, value } }, producer) => {
+        for (const topic of topics) {
+          const maxAttempts = topic === carelessTopic ? 3 : Infinity;
+          for (let attempt = 0; attempt < maxAttempts; attempt++) {
+            const [result] = await Promise.allSettled([producer.send({ topic, messages: [{ key, value }] })]);
+            if (result.status === 'fulfilled' || !String(result.reason).includes('Not authorized')) break;
+          }
+        }
+      };
+      const startBroker = () =>
+        Broker.start({ port: 0, topics: { orders: 2, invoices: 2, receipts: 2 }, settings: KEEP_ALL_RECORDS_SETTINGS });
+      return { ...setupFor(handle, { idempotent: false }), startBroker, outageMs: 1500 };
+    };
+
+    const outcomes = await Promise.all([...topics, 'none'].map((topic) => outcomeOf('refused-write', createSetup(topic))));
+
+    expect(outcomes.map(({ verdict }) => verdict)).to.deep.equal(['failed', 'failed', 'survived']);
+  });
+
   it('makes up for the strikes that a stalled service has missed', async () => {
     const input = [...INPUT, ...INPUT].map((record, index) => ({ ...record, value: Buffer.from(String(index)) }));
     let struckTrial: StrikeContext['trial'] | undefined;
