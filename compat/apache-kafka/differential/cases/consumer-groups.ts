@@ -91,14 +91,15 @@ const ASSIGNED: readonly Case[] = [
     await x.call('listGroups', { statesFilter: ['stable'], typesFilter: ['consumer'] }, { version: 5 });
   }),
   many('consumerGroupHeartbeat', 'assigned once in an interval', async (x) => {
-    const groupId = await x.group('g');
+    const topic = await x.topic('a', 4);
+    const groupId = await groupFor(x, [topic], 4);
     const configs = [{ name: 'consumer.assignment.interval.ms', configOperation: 0, value: '3000' }];
     await x.call('incrementalAlterConfigs', {
       resources: [{ resourceType: GROUP_RESOURCE, resourceName: groupId, configs }],
       validateOnly: false,
     });
     // Waits for a new topic. A broker that knows the topic has also applied the earlier config change.
-    const topic = await x.topic('a', 4);
+    await x.topic('b', 1);
     const first = await joined(x, groupId, 'm1', [topic]);
     const second = await joined(x, groupId, 'm2', [topic]);
     x.note('at once', [await beat(x, first), first.epoch, sizeOf(first), await beat(x, second), second.epoch, sizeOf(second)]);
