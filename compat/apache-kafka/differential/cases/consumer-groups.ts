@@ -137,7 +137,7 @@ async function joinAsClassic(x: Conversation, groupId: string, topic: Topic, mem
 const CHANGED: readonly Case[] = [
   many('consumerGroupHeartbeat', 'a classic group becomes a consumer group, and a classic one again', async (x) => {
     const topic = await x.topic('a', 2);
-    const groupId = await x.group('g');
+    const groupId = await groupFor(x, [topic], 2);
     const old = await joinAsClassic(x, groupId, topic, '');
     const { memberId } = old;
     const assignment = encodeAssignment([{ topic: topic.name, partitions: [0, 1] }], 3);
