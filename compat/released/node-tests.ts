@@ -24,6 +24,7 @@ import { changedPaths, extract, releasedPaths, type Suite, type TestFile } from 
 import { testReader } from './test-code.ts';
 
 const CACHE = resolve('build/released');
+const OPEN_RESOURCES = join(import.meta.dirname, 'open-resources.js');
 const ROOMS = ['src', 'test', 'compat', 'protocol', 'packaging'];
 const REPLACED = {
   'src/broker/broker.js': "export { Broker } from '../../bin/broker.js';\n",
@@ -88,10 +89,11 @@ export function nodeSuite(commit: string, work: string, folders: readonly string
   return { files: paths.map(fileAt), prepare: () => run };
 }
 
-function runMocha(root: string, file: string, report: string) {
+export function runMocha(root: string, file: string, report: string) {
   rmSync(report, { force: true });
   const mocha = ['node_modules/mocha/bin/mocha.js', '--no-config', '--exit', '--timeout=120000', '--reporter=json'];
-  const args = [...mocha, `--reporter-option=output=${report}`, '--require=build/test/support/end-of-run.js', file];
+  const requires = ['build/test/support/end-of-run.js', OPEN_RESOURCES].map((path) => `--require=${path}`);
+  const args = [...mocha, `--reporter-option=output=${report}`, ...requires, file];
   const { status, stderr } = spawnSync(process.execPath, args, { cwd: root, encoding: 'utf8', maxBuffer: Infinity });
   const crash = { results: [{ name: 'runs to its end', fault: `exit code ${status}\n${stderr}` }], skipped: 0 };
   if (!existsSync(report)) return crash;
@@ -102,7 +104,7 @@ function runMocha(root: string, file: string, report: string) {
   if (status !== 0 && failures.length === 0) return crash;
   const results = [
     ...passes.map(({ fullTitle }) => ({ name: fullTitle, fault: undefined })),
-    ...failures.map(({ fullTitle, err }) => ({ name: fullTitle, fault: err.stack ?? err.message ?? 'failed' })),
+    ...failures.map(({ fullTitle, err }) => ({ name: fullTitle, fault: `${err.stack ?? err.message ?? 'failed'}\n${stderr}` })),
   ];
   return { results, skipped: pending.length };
 }

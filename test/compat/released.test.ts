@@ -1,8 +1,12 @@
 /** Tests how compat/released selects the tests of the last release, and judges their results. */
+import { writeFileSync } from 'node:fs';
+import { join } from 'node:path';
 import { expect } from 'chai';
+import { runMocha } from '../../compat/released/node-tests.ts';
 import { reasonToLeaveOut } from '../../compat/released/public-tests.ts';
 import { testReader } from '../../compat/released/test-code.ts';
 import { type Result, verdictOfNames, verdictsOfChangelog, verdictsOfFile } from '../../compat/released/verdicts.ts';
+import { removeFolder, temporaryFolder } from '../../compat/temporary-folder.ts';
 
 const CORRECTIONS = [{ ifYou: 'count', wrongResult: 'one too many', tests: ['a.ts: counts'] }];
 const passes = (verdicts: readonly Result[]): boolean[] => verdicts.map(({ fault }) => fault === undefined);
@@ -66,5 +70,24 @@ describe('the tests of the last release', () => {
     expect(passes(verdictsOfChangelog(section, section + section, CORRECTIONS))).to.deep.equal([true, true]);
     expect(passes(verdictsOfChangelog(section, section + section, []))).to.deep.equal([false, true]);
     expect(passes(verdictsOfChangelog(section, section, CORRECTIONS))).to.deep.equal([true, false]);
+  });
+
+  it('name what a hook that never ends has left open', () => {
+    const folder = temporaryFolder('released');
+    const file = join(folder, 'hangs.cjs');
+    writeFileSync(
+      file,
+      `it('passes', () => undefined);
+      after(function (done) {
+        require('node:net').createServer().listen(0, '127.0.0.1', () => this.timeout(1));
+      });`,
+    );
+
+    try {
+      const faults = runMocha('.', file, join(folder, 'report.json')).results.flatMap(({ fault }) => fault ?? []);
+      expect(faults.join()).to.match(/Timeout of 1ms exceeded[^]*Open after the last test: .*TCP/);
+    } finally {
+      removeFolder(folder);
+    }
   });
 });
