@@ -97,8 +97,11 @@ def order_across_partitions(name, is_careless):
 
 
 def partitions_of_new_topic(name, is_careless):
+    # A new client may wait 50 ms before it connects, which is as long as the topic is missing.
+    admin = AdminClient(settings(name))
+    admin.list_topics(timeout=PATIENCE_S)
+
     def count():
-        admin = AdminClient(settings(name))
         partitions = admin.list_topics(name, PATIENCE_S).topics[name].partitions
         assert len(partitions) == 3, f"the topic has {len(partitions)} partitions"
 
