@@ -1,4 +1,5 @@
 /** Runs a broker in this process with a simulated disk, network and clock. Requests pass through its connections. */
+import { setTimeout } from 'node:timers/promises';
 import { Broker, type BrokerOptions } from '../../src/library/broker.ts';
 import type { ApiName, ApiTypes } from '../../src/wire/generated/apis.ts';
 import { VirtualClock } from '../../src/world/virtual-clock.ts';
@@ -9,10 +10,10 @@ import { requestFrame, responseIn } from '../support/requests.ts';
 
 export const DATA = '/data';
 const PORT = 9092;
-/**
- * Work that is still pending after this many turns of the event loop counts as hung, because nothing here waits for real time.
- */
+/** Simulated work ends within this many turns of the event loop, because it never waits for real time. */
 const PATIENCE_TURNS = 4000;
+/** The broker imports some code on first use, and the real disk can take longer than all these turns. */
+const PATIENCE_MS = 20_000;
 
 const turn = (): Promise<void> => new Promise((resolve) => setImmediate(resolve));
 
@@ -20,13 +21,26 @@ class Hangs extends Error {
   override readonly name = 'Hangs';
 }
 
+/** Throws Hangs with this message if `isDone` stays false. */
+async function waitUntil(isDone: () => boolean, message: string, patienceMs = PATIENCE_MS): Promise<void> {
+  for (let turns = 0; turns < PATIENCE_TURNS; turns++) {
+    if (isDone()) return;
+    await turn();
+  }
+
+  const deadlineMs = performance.now() + patienceMs;
+  while (!isDone()) {
+    if (performance.now() > deadlineMs) throw new Hangs(message);
+    await setTimeout(1);
+  }
+}
+
 /** Returns the result of `work`, or throws Hangs if `work` does not settle. */
-export async function within<T>(work: Promise<T>, what: string): Promise<T> {
+export async function within<T>(work: Promise<T>, what: string, patienceMs?: number): Promise<T> {
   let settled = false;
   const mark = (): void => void (settled = true);
   work.then(mark, mark);
-  for (let turns = 0; !settled && turns < PATIENCE_TURNS; turns++) await turn();
-  if (!settled) throw new Hangs(`${what} hangs`);
+  await waitUntil(() => settled, `${what} hangs`, patienceMs);
   return work;
 }
 
@@ -85,16 +99,15 @@ export class SmallWorld {
     const client = this.network.connect(PORT);
     client.connection.write([requestFrame(name, version, 1, draft)]);
     let bytes: Buffer = Buffer.alloc(0);
-    for (let turns = 0; turns < PATIENCE_TURNS; turns++) {
+    const isAnswered = (): boolean => {
       bytes = Buffer.concat([bytes, client.take()]);
-      if (bytes.length >= 4 && bytes.length >= 4 + bytes.readInt32BE(0)) {
-        client.connection.destroy();
-        return responseIn(name, version, bytes.subarray(4, 4 + bytes.readInt32BE(0)));
-      }
-      if (client.closed) return undefined;
-      await turn();
-    }
-    throw new Hangs(`${name} version ${version} is not answered`);
+      return bytes.length >= 4 && bytes.length >= 4 + bytes.readInt32BE(0);
+    };
+    await waitUntil(() => isAnswered() || client.closed, `${name} version ${version} is not answered`);
+    if (!isAnswered()) return undefined;
+
+    client.connection.destroy();
+    return responseIn(name, version, bytes.subarray(4, 4 + bytes.readInt32BE(0)));
   }
 
   async stop(): Promise<void> {
