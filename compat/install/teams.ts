@@ -158,7 +158,7 @@ function install(name: string, manager: Manager, commit: string, printed: string
   rmSync(cache, { recursive: true, force: true });
   check(`${step}: the tests`, manager.test, place);
   const broker = `${manager.language === 'node' ? '.' : `"${cache}"/*`}/node_modules/blumfeld/build/bin/main.cjs`;
-  check(`${step}: the broker of the tests has this commit`, `node ${broker} --version | grep 'commit ${commit},'`, place);
+  check(`${step}: the broker of the tests has this commit`, `node ${broker} --version | grep -F 'commit ${commit})'`, place);
   checkOutput(`${step}: the version`, check(`${step}: the command for the version`, manager.showVersion, place), version);
 }
 
