@@ -47,6 +47,7 @@ export function runCommand(
     }),
   );
   let stdout = '';
+  let unfinishedLine = '';
   let stderr = '';
   let isReady: (line: string) => void = () => undefined;
   let isNot: (error: Error) => void = () => undefined;
@@ -56,9 +57,14 @@ export function runCommand(
   });
   ready.catch(() => undefined);
   child.stdout.on('data', (chunk: Buffer) => {
-    stdout += chunk.toString();
-    const line = /^blumfeld is ready.*$/m.exec(stdout)?.[0];
-    if (line !== undefined && stdout.includes(`${line}\n`)) isReady(line);
+    const text = chunk.toString();
+    stdout += text;
+
+    // A search of the whole output after each chunk would take quadratic time.
+    const lines = `${unfinishedLine}${text}`.split('\n');
+    unfinishedLine = lines.pop() ?? '';
+    const readyLine = lines.find((line) => line.startsWith('blumfeld is ready'));
+    if (readyLine !== undefined) isReady(readyLine);
   });
   child.stderr.on('data', (chunk: Buffer) => void (stderr += chunk.toString()));
   const ended = once(child, 'close').then(([code, signal]: unknown[]) => {
