@@ -58,7 +58,10 @@ describe('the parts of the package', function () {
           const [{ script }] = runCompiled(path.resolve('${PARTS}'), require);
           if (script.cachedDataRejected === false) console.log('cache used');
         });`;
-      return execFileSync(process.execPath, ['--eval', program]).includes('cache used');
+
+      // With NODE_OPTIONS, compat/macos gives Node.js another platform than the one that has made the caches.
+      const env = { ...process.env, NODE_OPTIONS: undefined };
+      return execFileSync(process.execPath, ['--eval', program], { env }).includes('cache used');
     };
 
     expect([process.versions.node, '20.0.0'].map(isCacheUsedOn)).to.deep.equal([true, false]);
