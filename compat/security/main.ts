@@ -80,10 +80,20 @@ async function ask(client: string, [program = '', ...args]: readonly string[], i
   return got;
 }
 
-/** Replaces ports and times. */
+/**
+ * librdkafka adds a prefix, advice and sometimes another code to the reason for a failed TLS handshake. It adds none of them if
+ * the broker answers before the client's first read, which happens on a busy machine. The reason is the same in both forms.
+ */
+const keepHandshakeReason = (text: string): string =>
+  text.replace(
+    /^_(?:SSL|TRANSPORT): (\S+) SSL handshake failed: (.*?)(?:: (?:broker certificate|connecting to) .*)? \(after /,
+    '_TRANSPORT: $1 $2 (after ',
+  );
+
+/** Replaces ports, times, and the texts that depend on timing. */
 const plain = (texts: readonly string[], ports: readonly number[]): string =>
   ports
-    .reduce((text, port) => text.replaceAll(String(port), 'PORT'), texts.join('\n'))
+    .reduce((text, port) => text.replaceAll(String(port), 'PORT'), texts.map(keepHandshakeReason).join('\n'))
     .replaceAll(/\b\d{4}-\d\d-\d\dT[\d:.]+Z/g, 'TIME')
     .replaceAll(/\b\d+ ?ms\b/g, 'TIME')
     // librdkafka sometimes reports this error later, with another number of brokers.
