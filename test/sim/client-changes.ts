@@ -36,8 +36,8 @@ export async function followChanges(world: ClientWorld): Promise<void> {
   void world.supervise(reading());
   for (const change of ['upgrade', random.pick(['growth', 'new topic']), random.pick(['growth', 'new topic']), 'end']) {
     world.model.topics.delete(NAME);
-    // A broker that does not know a partition yet would drop its records with acks=0.
-    await world.scheduler.sleep(1000);
+    // A broker that does not know a partition yet would drop its records with acks=0. The delay `leader` adds up to 2 seconds.
+    await world.scheduler.sleep(world.plan.worstCase ? 3000 : 1000);
     const writer = await RecordWriter.open(kafka, NAME, { acks: random.pick([0, 1, -1]), isRoundRobin: true });
     for (let left = random.between(1, 40); left > 0; left--)
       writer.write({ key: null, value: Buffer.from(`${sent.push(sent.length + 1)}`.padEnd(30)) }, () => undefined);

@@ -31,8 +31,9 @@ export async function produceAndLeave(client: Client, target: Target): Promise<v
     world
       .replicas()
       .find(({ partition }) => partition.topicId === target.topic.id && partition.index === target.index && partition.isLeader);
-  // The leader of a new partition may refuse the first requests, and this producer does not retry.
-  if (world.plan.worstCase) await untilServed(client, target);
+  // The leader of a new partition may refuse the first requests, and this producer does not retry. A temporary broker
+  // creates a partition at its first use.
+  if (world.plan.worstCase || world.plan.isTemporary) await untilServed(client, target);
   let leader = leading();
   for (; leader === undefined; leader = leading()) await client.pause(20);
   const { node, partition } = leader;

@@ -134,7 +134,7 @@ async function writePart(
 ): Promise<readonly Written[]> {
   const [first] = batches;
   if (first === undefined) return [];
-  const apiVersion = protocol === 'implicit' ? client.random.between(12, 13) : client.version('produce', 3, 11);
+  const apiVersion = protocol === 'implicit' ? client.version('produce', 12, 13) : client.version('produce', 3, 11);
   const request = {
     transactionalId: id.name,
     acks: -1,
@@ -181,7 +181,7 @@ export async function askToCommitOffsets(
   { id, identity }: Attempt,
   offsets: readonly { readonly target: Target; readonly offset: number; readonly metadata: string }[],
 ): Promise<Outcome> {
-  const apiVersion = protocol === 'implicit' ? client.random.between(5, 6) : client.random.between(0, 4);
+  const apiVersion = protocol === 'implicit' ? client.version('txnOffsetCommit', 5, 6) : client.random.between(0, 4);
   const topics = byTopic(offsets, ({ target }) => target).map(([topic, those]) => ({
     ...(apiVersion >= 6 ? { topicId: topic.id } : { name: topic.name }),
     partitions: those.map(({ target, offset, metadata }) => ({
