@@ -1,16 +1,17 @@
 /**
  * Selects suites for compat/run. `queue COMMAND...` prints them for the script, and `list COMMAND...` prints them for people.
- * `turn` prints the name of CI's turn.
+ * `turn` prints the name of CI's turn, and `left-out BASE` the suites that `changed` does not run.
  */
 import { seedOfTree } from '../test/support/seed.ts';
-import { changedFiles, neededBy, readPlan, type Suite } from './plan.ts';
+import { type ChangeSelection, changedFiles, readPlan, selectForChange, type Suite } from './plan.ts';
 
 const plan = readPlan();
 const turns = [...new Set(plan.flatMap(({ place }) => /^turn:(.+)/.exec(place)?.[1] ?? []))];
-/** Almost every change would build a whole release, and rewrite the reports of the benchmarks. */
+/** Almost every change needs the targets of make and the benchmarks, so naming them would say nothing. */
 const dailySuites = plan.filter(({ folder }) => folder !== 'make' && folder !== 'bench');
 
 const suitesIn = (place: string): readonly Suite[] => plan.filter((suite) => suite.place === place);
+const selectSince = (base = 'main'): ChangeSelection => selectForChange(dailySuites, changedFiles(base));
 
 function turnOfCi(): string | undefined {
   const named = process.env['TURN'] ?? '';
@@ -26,7 +27,7 @@ function selected(command: string | undefined, argument: string | undefined): re
   const fixed = suitesIn('fixed');
   if (command === undefined) return plan;
   if (command === 'turn') return turn(argument);
-  if (command === 'changed') return neededBy(dailySuites, changedFiles(argument ?? 'main'));
+  if (command === 'changed') return selectSince(argument).toRun.map((suite) => ({ ...suite, ...suite.wholeCost }));
   // The turn begins after the suites that compare timing, and before the short ones.
   if (command === 'ci') return fixed.toSpliced(Math.floor(fixed.length / 3), 0, ...turn(turnOfCi()));
   if (command !== 'fixed') throw new Error(`there is no list ${command}; use fixed, turn, ci, release or changed`);
@@ -50,9 +51,18 @@ function printQueue(suites: readonly Suite[], isWhole: boolean): void {
   for (const { place, folder, name } of suites) console.log(isWhole ? 'whole' : place.split(':')[0], folder, name);
 }
 
+function printLeftOut({ leftToCi, leftToRelease }: ChangeSelection): void {
+  const describe = (command: string, suites: readonly Suite[]): string[] =>
+    suites.length === 0 ? [] : [`Left to \`${command}\`: ${suites.map(({ id }) => id).join(' ')}.`];
+
+  const sentences = [...describe('.ci/run', leftToCi), ...describe('compat/run release', leftToRelease)];
+  if (sentences.length > 0) console.log(sentences.join(' '));
+}
+
 try {
   const [output, command, argument] = process.argv.slice(2);
   if (output === 'turn') console.log(turnOfCi());
+  else if (output === 'left-out') printLeftOut(selectSince(command));
   else if (output === 'list') printList(selected(command, argument));
   else printQueue(selected(command, argument), command === 'changed');
 } catch (error) {

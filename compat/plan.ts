@@ -26,13 +26,24 @@ export interface Suite {
   readonly locks: readonly string[];
 }
 
+export interface ChangeSelection {
+  readonly toRun: readonly Suite[];
+  readonly leftToCi: readonly Suite[];
+  readonly leftToRelease: readonly Suite[];
+}
+
 const PLAN_PATH = 'compat/plan.txt';
 const DEFINITION_LINE = /^(?:paths|reason|variables) \S+ .+$/;
 const SUITE_LINE =
   /^suite (?:fixed|(?:turn|release):\S+) \S+ \S+ (?:(?:\d+|\?) ){2}\S+(?: (?:alone|packages|(?:lock|in):\S+|whole:\d+\/\d+))*$/;
 
 const secondsOf = (text = '?'): number | undefined => (text === '?' ? undefined : Number(text));
-const patternOf = (text: string): RegExp => new RegExp(`^${text.replaceAll('.', '\\.').replaceAll('*', '.*')}`);
+
+function patternOf(text: string): RegExp {
+  const start = text.replaceAll('.', '\\.').replaceAll('*', '.*');
+  // The documents among the sources are neither run nor shipped.
+  return new RegExp(/^(?:src|protocol|test)\//.test(text) ? `^${start}(?!.*\\.md$)` : `^${start}`);
+}
 
 function parseLines(text: string): string[][] {
   const lines = text
@@ -89,6 +100,18 @@ export function readPatterns(kind: 'paths' | 'variables', name: string): readonl
 
 export function neededBy(plan: readonly Suite[], files: readonly string[]): readonly Suite[] {
   return plan.filter(({ paths }) => paths.some((pattern) => files.some((file) => pattern.test(file))));
+}
+
+/** Of a suite that is too long for a turn, a change gets the parts that the turns have. */
+export function selectForChange(plan: readonly Suite[], files: readonly string[]): ChangeSelection {
+  const neededIds = new Set<string | undefined>(neededBy(plan, files).map(({ id }) => id));
+  const suites = plan.filter(({ id, paths, containerId }) => neededIds.has(paths.length === 0 ? containerId : id));
+
+  return {
+    toRun: suites.filter(({ place }) => place.startsWith('turn:')),
+    leftToCi: suites.filter(({ place }) => place === 'fixed'),
+    leftToRelease: suites.filter(({ place }) => place === 'release'),
+  };
 }
 
 export function runGit(args: readonly string[], cwd = '.'): string {

@@ -3,7 +3,7 @@ import { execFileSync, spawnSync } from 'node:child_process';
 import { mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect } from 'chai';
-import { changedFiles, neededBy, readPlan, type Suite } from '../../compat/plan.ts';
+import { changedFiles, neededBy, readPlan, selectForChange, type Suite } from '../../compat/plan.ts';
 import { removeFolder, temporaryFolder } from '../../compat/temporary-folder.ts';
 import { seedOfRun, seedOfTree } from '../support/seed.ts';
 
@@ -53,6 +53,51 @@ describe('the plan of the suites', () => {
     const small = readPlan('paths p src/*txn\nsuite fixed a all ? ? p\nsuite fixed a part ? ? -\nsuite turn:t b all 2 1 p');
     expect(namesOf(neededBy(small, ['src/api/end-txn.ts']))).to.deep.equal(['a all', 'b all']);
     expect(namesOf(neededBy(small, ['compat/a/suites', 'compat/b/README.md', 'test/src/txn.ts']))).to.deep.equal(['a all']);
+  });
+
+  for (const [file, needed, unneeded] of [
+    [
+      'src/host/groups/group-coordinator.ts',
+      ['groups blumfeld', 'apache-kafka consumer-groups'],
+      ['macos all', 'windows package'],
+    ],
+    ['src/host/host.ts', ['groups blumfeld', 'share blumfeld', 'apache-kafka transactions'], ['macos all']],
+    ['src/host/metadata/metadata-log.ts', ['cluster all'], ['macos all']],
+    ['src/world/node-tls.ts', ['security all', 'windows package'], ['cluster all']],
+    ['src/world/node-files.ts', ['apache-kafka damage', 'windows package'], ['security all']],
+    ['src/partition/partition.ts', ['cluster all', 'consistency cluster'], ['security all']],
+  ] as const) {
+    it(`gives ${file} the suites of its subject`, () => {
+      const selectedNames = namesOf(neededBy(plan, [file]));
+      expect(selectedNames).to.include.members(needed);
+      for (const name of unneeded) expect(selectedNames).not.to.include(name);
+    });
+  }
+
+  it('gives a document among the sources only the tests of make', () => {
+    const documents = ['src/machine/metadata/SPEC.md', 'protocol/README.md', 'test/sim/README.md'];
+    expect(namesOf(neededBy(plan, documents))).to.deep.equal(['make test', 'make test-system']);
+  });
+
+  it('has no path in src/ that matches nothing', () => {
+    const files = readdirSync('src', { recursive: true, encoding: 'utf8' }).map((name) => `src/${name}`);
+    const patterns = plan.flatMap(({ paths }) => paths).filter(({ source }) => source.startsWith('^src'));
+    expect(patterns.filter((pattern) => !files.some((file) => pattern.test(file)))).to.deep.equal([]);
+  });
+
+  it('leaves the fixed part of a change to CI, and runs only the turns of a suite of the release', () => {
+    const small = readPlan(`
+      paths p src/
+      reason long it is long
+      suite fixed a all 1 1 p
+      suite turn:t b all 1 1 p
+      suite turn:t c part 1 1 -
+      suite release:long c all 9 9 p
+    `);
+    const { toRun, leftToCi, leftToRelease } = selectForChange(small, ['src/a.ts']);
+
+    expect([toRun, leftToCi, leftToRelease].map(namesOf)).to.deep.equal([['b all', 'c part'], ['a all'], ['c all']]);
+    expect(selectForChange(small, ['docs/a.md']).toRun).to.deep.equal([]);
   });
 
   it('refuses missing reasons, unknown paths and unknown turns', () => {
