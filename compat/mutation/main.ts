@@ -9,7 +9,7 @@ import { copyBuild } from '../build-copy.ts';
 import { changedFiles } from '../plan.ts';
 import { removeFolder, temporaryFolder } from '../temporary-folder.ts';
 import { instrument, type Mutant } from './instrument.ts';
-import { CORE, drawSample, findTestPrefixes, listSources, listTests, readChangedLines } from './selection.ts';
+import { CORE, drawSample, findTestPrefixes, GUARDS, isInGuard, listSources, listTests, readChangedLines } from './selection.ts';
 import { TestProcess } from './test-process.ts';
 import { judgeMutant, measureTest, type Test } from './trial.ts';
 
@@ -28,6 +28,7 @@ const { values: flags, positionals: paths } = parseArgs({
     sample: { type: 'string' },
     tests: { type: 'string', multiple: true },
     'max-test-ms': { type: 'string' },
+    guards: { type: 'boolean', default: false },
     again: { type: 'boolean', default: false },
   },
 });
@@ -61,8 +62,9 @@ function plantMutants(folder: string, history: History): Mutant[] {
   const unknownPath = paths.find((path) => listSources([path]).length === 0);
   if (unknownPath !== undefined) throw new Error(`no source starts with ${unknownPath}. Give a path such as src/log/.`);
 
-  const mutatesChange = paths.length === 0 && flags.sample === undefined;
-  const defaultPaths = mutatesChange ? changedFiles(flags.base) : CORE;
+  const mutatesChange = paths.length === 0 && flags.sample === undefined && !flags.guards;
+  const areaPaths = flags.guards ? GUARDS : CORE;
+  const defaultPaths = mutatesChange ? changedFiles(flags.base) : areaPaths;
 
   const codeByFile = new Map<string, string>();
   const candidates: Mutant[] = [];
@@ -71,7 +73,7 @@ function plantMutants(folder: string, history: History): Mutant[] {
     const { code, mutants } = instrument(file, readFileSync(file, 'utf8'), nextId);
     const isSelected = mutatesChange ? readChangedLines(file, flags.base) : () => true;
     codeByFile.set(file, code);
-    candidates.push(...mutants.filter((mutant) => isSelected(mutant.line)));
+    candidates.push(...mutants.filter((mutant) => isSelected(mutant.line) && (!flags.guards || isInGuard(mutant))));
     nextId += mutants.length;
   }
 
@@ -110,7 +112,7 @@ async function judgeMutants(worker: TestProcess, mutants: readonly Mutant[], his
   const counts = { caught: 0, survived: 0, untested: 0 };
 
   for (const mutant of mutants) {
-    const prefixes = flags.tests ?? findTestPrefixes(mutant.file);
+    const prefixes = flags.tests ?? findTestPrefixes(mutant);
     const tests = testsByRoom.get(prefixes.join()) ?? (await measureTests(worker, prefixes, history));
     testsByRoom.set(prefixes.join(), tests);
 

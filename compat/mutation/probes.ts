@@ -52,6 +52,14 @@ export const probes = {
     return Boolean(value) !== forced && trigger(id) ? forced : value;
   },
 
+  replace(id: number, replacement: unknown, value: unknown): unknown {
+    return trigger(id) ? replacement : value;
+  },
+
+  keepAll(id: number, predicate: (...args: unknown[]) => unknown): (...args: unknown[]) => unknown {
+    return (...args) => probes.force(id, true, predicate(...args));
+  },
+
   compare(left: number, operator: Operator, right: number, firstId: number, ...replacements: Operator[]): boolean {
     const result = evaluate(left, operator, right);
     // An order of objects means nothing, and computing it can throw.

@@ -2,9 +2,10 @@
 import { execFileSync } from 'node:child_process';
 import { existsSync } from 'node:fs';
 import { randomOf } from '../../test/support/property.ts';
+import type { Mutant } from './instrument.ts';
 
 /** The prefixes of the core's sources, each with those of its tests. */
-const TESTS_BY_SOURCE: Record<string, readonly string[]> = {
+const TESTS_BY_CORE_SOURCE: Record<string, readonly string[]> = {
   'src/log/': ['test/log/'],
   'src/partition/': ['test/partition/'],
   'src/machine/': ['test/machine/'],
@@ -12,7 +13,57 @@ const TESTS_BY_SOURCE: Record<string, readonly string[]> = {
   'src/api/produce.ts': ['test/api/produce', 'test/api/large-batches', 'test/api/repeated-batches'],
   'src/api/fetch.ts': ['test/api/fetch'],
 };
-export const CORE = Object.keys(TESTS_BY_SOURCE);
+export const CORE = Object.keys(TESTS_BY_CORE_SOURCE);
+
+const SECURITY_TESTS = [
+  'test/security/',
+  'test/world/node-tls',
+  'test/world/node-http',
+  'test/world/node-documents',
+  'test/client/connections/',
+  'test/broker/security/',
+  'test/broker/tls-listeners',
+  'test/library/auto-security',
+  'test/library/registry-security',
+];
+const CONTROL_TESTS = ['guard', 'access', 'pages', 'operations', 'validation'].map((name) => `test/control/${name}`);
+const REGISTRY_TESTS = ['settings', 'subjects', 'references', 'modes', 'compatibility'].map((name) => `test/registry/${name}`);
+
+/** The same for the guards: the code that refuses or hides something. */
+const TESTS_BY_GUARD_SOURCE: Record<string, readonly string[]> = {
+  'src/security/': SECURITY_TESTS,
+  'src/world/node-tls': SECURITY_TESTS,
+  'src/world/node-http-tls.ts': SECURITY_TESTS,
+  'src/world/node-documents.ts': SECURITY_TESTS,
+  'src/client/connections/channel.ts': SECURITY_TESTS,
+  'src/client/connections/login.ts': SECURITY_TESTS,
+  'src/api/access/': ['test/api/access/', 'test/broker/security/authorization'],
+  'src/control/control.ts': CONTROL_TESTS,
+  'src/control/guard.ts': CONTROL_TESTS,
+  'src/control/pages.ts': CONTROL_TESTS,
+  'src/control/validation.ts': CONTROL_TESTS,
+  'src/registry/schemas/compatibility.ts': REGISTRY_TESTS,
+  'src/registry/schemas/deletion.ts': REGISTRY_TESTS,
+  'src/registry/schemas/registration.ts': REGISTRY_TESTS,
+  'src/registry/schemas/setting': REGISTRY_TESTS,
+  'src/registry/formats/avro/compatibility.ts': ['test/registry/formats/avro', 'test/registry/formats/evolution'],
+  'src/registry/formats/json/compatibility.ts': ['test/registry/formats/json', 'test/registry/formats/evolution'],
+  'src/registry/formats/protobuf/compatibility.ts': [
+    'test/registry/formats/protobuf-compatibility',
+    'test/registry/formats/evolution',
+  ],
+};
+export const GUARDS = Object.keys(TESTS_BY_GUARD_SOURCE);
+
+/** The guards of the files that mostly do something else. */
+const GUARD_FUNCTIONS_BY_FILE: Record<string, readonly string[]> = {
+  'src/client/connections/channel.ts': ['#openConnection'],
+  'src/control/control.ts': ['handleRequest', 'routeRequest', 'buildRouteTable', 'readJsonBody'],
+};
+
+export function isInGuard({ file, functionName = '' }: Mutant): boolean {
+  return GUARDS.some((prefix) => file.startsWith(prefix)) && (GUARD_FUNCTIONS_BY_FILE[file]?.includes(functionName) ?? true);
+}
 
 const git = (...args: string[]): string => execFileSync('git', args, { encoding: 'utf8', maxBuffer: 2 ** 28 }).trim();
 
@@ -25,9 +76,10 @@ export function listSources(prefixes: readonly string[]): string[] {
   return listFiles(prefixes).filter((file) => /^src\/(?!console\/).*(?<!\.as|\.d)\.ts$/.test(file));
 }
 
-export function findTestPrefixes(source: string): readonly string[] {
-  const entry = Object.entries(TESTS_BY_SOURCE).find(([prefix]) => source.startsWith(prefix));
-  return entry?.[1] ?? [`test/${source.split('/')[1]}/`];
+export function findTestPrefixes(mutant: Mutant): readonly string[] {
+  const testsBySource = isInGuard(mutant) ? TESTS_BY_GUARD_SOURCE : TESTS_BY_CORE_SOURCE;
+  const entry = Object.entries(testsBySource).find(([prefix]) => mutant.file.startsWith(prefix));
+  return entry?.[1] ?? [`test/${mutant.file.split('/')[1]}/`];
 }
 
 /** Returns the compiled files. Simulations are left out, because they are no part of `make test`. */

@@ -37,6 +37,22 @@ describe('mutation tests', () => {
     expect(triggered.map(({ replacement }) => replacement)).to.deep.equal(['<', 'false']);
   });
 
+  for (const [guard, body, original, mutated] of [
+    ['a filter', 'return [0, 1].filter(Boolean).length', 1, 2],
+    ['an option', 'return Object.keys({ port: 1, isStrict: true }).join()', 'port,isStrict', 'port'],
+    ['a check', "try { requireToken(); return 'served' } catch { return 'refused' }", 'refused', 'served'],
+    ['a permission', 'return AclOperation.DELETE', 6, 8],
+  ] as const) {
+    it(`remove ${guard}`, () => {
+      const guarded = instrument('guard.ts', `(() => { ${body} })()`, 0);
+      const context = { $probes: probes, AclOperation: { DELETE: 6, DESCRIBE: 8 }, requireToken: () => expect.fail() };
+
+      expect(runInNewContext(guarded.code, context)).to.equal(original);
+      activateMutant(0);
+      expect(runInNewContext(guarded.code, context)).to.equal(mutated);
+    });
+  }
+
   it('draw a sample that only the seed determines', () => {
     const items = Array.from({ length: 1000 }, (_, index) => index);
 
