@@ -1,4 +1,4 @@
-/** Contexts, configs, modes, aliases and data contracts. */
+/** Contexts, configs, aliases and data contracts. */
 import { expect } from 'chai';
 import { getEffectiveConfig } from '../../src/registry/schemas/settings.ts';
 import { RegistryState } from '../../src/registry/state/registry-state.ts';
@@ -40,6 +40,18 @@ describe('the settings of the schema registry', () => {
     expect(await valueOf('DELETE /config/a')).to.deep.equal({ compatibilityLevel: 'FORWARD' });
   });
 
+  it('refuse invalid configs, and change only the given fields', async () => {
+    const ruleSet = { domainRules: [{ name: 'upgrade', kind: 'TRANSFORM', mode: 'UPGRADE', type: 'JSONATA' }] };
+    expect(await registry.codeOf('PUT /config/a', { compatibility: 'SIDEWAYS' })).to.equal(42203);
+    expect(await registry.codeOf('PUT /config/a', { defaultRuleSet: ruleSet })).to.equal(42210);
+    expect(await registry.codeOf('PUT /config/a', { overrideRuleSet: ruleSet })).to.equal(42210);
+    expect(await registry.codeOf('PUT /config/%00', {})).to.equal(42208);
+    expect(await registry.codeOf('DELETE /config/a')).to.equal(40401);
+
+    await valueOf('PUT /config/a', { compatibility: 'FULL', normalize: true });
+    expect(await valueOf('PUT /config/a', { compatibility: null })).to.deep.equal({ normalize: true });
+  });
+
   it('compare only versions of the same compatibility group', async () => {
     await valueOf('PUT /config/a', { compatibilityGroup: 'major' });
     const versionOf = async (schema: string, major: string): Promise<unknown> => {
@@ -71,17 +83,6 @@ describe('the settings of the schema registry', () => {
     await registry.register('orders', 'x');
     await valueOf('PUT /config/old-orders', { alias: 'orders' });
     expect(await valueOf('GET /subjects/old-orders/versions/1')).to.include({ subject: 'orders' });
-  });
-
-  it('accept given ids only in the mode IMPORT, and no changes in the mode READONLY', async () => {
-    const given = { schema: 'x', id: 77, version: 5 };
-    expect((await registry.ask('POST /subjects/a/versions', given)).status).to.equal(422);
-    expect(await valueOf('PUT /mode/a', { mode: 'IMPORT' })).to.deep.equal({ mode: 'IMPORT' });
-    expect(await valueOf('POST /subjects/a/versions', given)).to.include({ id: 77, version: 5 });
-    expect(await valueOf('PUT /mode/a?force=true', { mode: 'READONLY' })).to.deep.equal({ mode: 'READONLY' });
-    expect((await registry.ask('DELETE /subjects/a')).status).to.equal(422);
-    expect(await valueOf('DELETE /mode/a')).to.deep.equal({ mode: 'READONLY' });
-    expect(await registry.register('b', 'y')).to.equal(78);
   });
 
   it('list the default context, take the limit 0 as none, and qualify references', async () => {

@@ -78,6 +78,70 @@ describe('the schema registry', () => {
     expect(await registry.register('orders', 'c')).to.equal(2);
   });
 
+  it('deletes a version in two steps, and the settings of its subject with the last one', async () => {
+    for (const schema of ['a', 'a b?', 'a c?']) await registry.register('orders', schema);
+    await valueOf('PUT /config/orders', { compatibility: 'NONE' });
+    await valueOf('PUT /mode/orders', { mode: 'READWRITE' });
+    const settingCodes = () => Promise.all(['config', 'mode'].map((setting) => registry.codeOf(`GET /${setting}/orders`)));
+
+    expect(await valueOf('DELETE /subjects/orders/versions/latest')).to.equal(3);
+    expect(await valueOf('DELETE /subjects/orders/versions/latest')).to.equal(2);
+    for (const [path, code] of [
+      ['missing', 40401],
+      ['missing/versions/1', 40401],
+      ['orders/versions/4', 40402],
+      ['orders/versions/2', 40406],
+      ['orders/versions/1?permanent=true', 40407],
+      ['orders/versions/2?permanent=true', 200],
+    ] as const) {
+      expect(await registry.codeOf(`DELETE /subjects/${path}`), path).to.equal(code);
+    }
+    expect(await settingCodes()).to.deep.equal([200, 200]);
+
+    expect(await valueOf('DELETE /subjects/orders')).to.deep.equal([1]);
+    for (const version of [1, 3]) await valueOf(`DELETE /subjects/orders/versions/${version}?permanent=true`);
+    expect(await settingCodes()).to.deep.equal([40408, 40409]);
+  });
+
+  it('keeps a version for the schemas of other subjects that refer to it, until they are deleted as far', async () => {
+    const references = [{ name: 'base', subject: 'base', version: 1 }];
+    await valueOf('PUT /config', { compatibility: 'NONE' });
+    await registry.register('base', 'a');
+    for (const subject of ['base', 'user']) await registry.register(subject, '@base b', { references });
+
+    expect(await registry.codeOf('DELETE /subjects/base/versions/1')).to.equal(42206);
+    for (const subject of ['user', 'base']) await valueOf(`DELETE /subjects/${subject}`);
+    expect(await registry.codeOf('DELETE /subjects/base?permanent=true')).to.equal(42206);
+
+    await registry.register('base', 'a');
+    expect(await valueOf('GET /subjects/base/versions?deleted=true')).to.deep.equal([1, 2, 3]);
+  });
+
+  it('accepts a given version only if it is the next one, or has the schema already', async () => {
+    const register = (body: object) => valueOf('POST /subjects/orders/versions', body);
+    const stamped = (version: number) => ({ version, metadata: { properties: { 'confluent:version': String(version) } } });
+    for (const schema of ['a', 'a b?']) await register({ schema });
+
+    expect(await register({ schema: 'a', version: 1 })).to.include({ version: 1 });
+    expect(await register({ schema: 'a b?', version: -1 })).to.include({ version: 2 });
+    for (const version of [2, 4])
+      expect(await registry.codeOf('POST /subjects/orders/versions', { schema: 'a', version })).to.equal(42201);
+    expect(await register({ schema: 'a', version: -1 })).to.deep.include(stamped(3));
+    expect(await register({ schema: 'a c?' })).to.deep.include(stamped(4));
+  });
+
+  it('completes a registration with the previous schema and with default metadata', async () => {
+    const register = (body: object) => valueOf('POST /subjects/orders/versions', body);
+    const metadata = { properties: { owner: 'shop' } };
+    expect(await errorOf('POST /subjects/orders/versions', {})).to.deep.equal([422, 42201, 'Empty schema']);
+    await register({ schema: 'a' });
+    expect(await register({})).to.include({ version: 1, schema: 'a' });
+
+    await valueOf('PUT /config/orders', { defaultMetadata: metadata });
+    expect(await register({ schema: 'a' })).to.deep.include({ version: 2, metadata });
+    expect(await register({ schema: 'a' })).to.include({ version: 2 });
+  });
+
   it('compares a new schema only once with each version', async () => {
     for (const schema of ['a', 'a b?', 'a b? c?']) await registry.register('orders', schema);
     const { parser } = registry.registry;

@@ -55,6 +55,8 @@ export interface SmallRegistry {
   ask(request: string, body?: object | string, headers?: Readonly<Record<string, string>>): Promise<Answered>;
   /** Registers a schema and returns its id. */
   register(subject: string, schema: string, more?: object): Promise<number>;
+  /** Returns the error code of a request, or 200. */
+  codeOf(request: string, body?: object): Promise<number>;
   stop(): Promise<void>;
 }
 
@@ -76,6 +78,10 @@ export async function smallRegistry(options: Parameters<typeof Broker.start>[0] 
           readonly id: number;
         }
       ).id;
+    },
+    async codeOf(request, body) {
+      const answer = await ask(request, body);
+      return answer.status === 200 ? 200 : (answer.body as { readonly error_code: number }).error_code;
     },
     stop: () => broker.stop(),
   };

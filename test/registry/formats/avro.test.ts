@@ -1,8 +1,8 @@
 /** Avro schemas: their canonical text, errors and compatibility, as Avro for Java and Confluent's registry define them. */
 import { expect } from 'chai';
 import { avroFormat } from '../../../src/registry/formats/avro/avro.ts';
-import { InvalidSchema } from '../../../src/registry/formats/format.ts';
-import { differencesOf, parsed } from './compared.ts';
+import { ComparisonWorkLimitExceeded, InvalidSchema } from '../../../src/registry/formats/format.ts';
+import { compareWithWorkLimit, differencesOf, parsed } from './compared.ts';
 
 const record = (fields: unknown, more: object = {}): object => ({ type: 'record', name: 'Order', fields, ...more });
 const field = (name: string, type: unknown, more: object = {}): object => ({ name, type, ...more });
@@ -115,6 +115,7 @@ describe('Avro schemas', () => {
   describe('are compatible', () => {
     const e = (symbols: readonly string[], more: object = {}): object => ({ type: 'enum', name: 'E', symbols, ...more });
     const fixed = (size: number): object => ({ type: 'fixed', name: 'F', size });
+    const manyFixed = (length: number) => Array.from({ length }, (_, index) => ({ ...fixed(1), name: `F${index}` }));
     const a = field('a', 'int');
     const rules: readonly (readonly [rule: string, older: unknown, newer: unknown, ...differences: string[]])[] = [
       ['if a field with a default value is added', record([a]), record([a, field('b', 'int', { default: 0 })])],
@@ -141,6 +142,29 @@ describe('Avro schemas', () => {
       ['unless the size changes', fixed(2), fixed(3), 'FIXED_SIZE_MISMATCH /size'],
       ['unless items change', { type: 'array', items: 'string' }, { type: 'array', items: 'int' }, 'TYPE_MISMATCH /items'],
       ['unless values change', { type: 'map', values: 'string' }, { type: 'map', values: 'int' }, 'TYPE_MISMATCH /values'],
+      ['if the size stays', fixed(2), fixed(2)],
+      [
+        'unless the alias names another type',
+        record([a]),
+        record([a], { name: 'Sale', aliases: ['Other'] }),
+        'NAME_MISMATCH /name',
+      ],
+      [
+        'unless a new enum has no default',
+        record([]),
+        record([field('a', e(['A']))]),
+        'READER_FIELD_MISSING_DEFAULT_VALUE /fields/0',
+      ],
+      [
+        'unless only the type of a new field has a default',
+        record([]),
+        record([field('a', e(['A'], { default: 'A' }))]),
+        'TYPE_MISMATCH /fields/0/type',
+      ],
+      ['if a recursive record stays', record([field('next', ['null', 'Order'])]), record([field('next', ['null', 'Order'])])],
+      ['if a large union has a wider type', '"int"', [...manyFixed(101), 'long']],
+      ['if a large union has the named type', fixed(2), [...manyFixed(101), 'long', fixed(2)]],
+      ['unless a large union lacks the type', fixed(2), manyFixed(101), 'MISSING_UNION_BRANCH /'],
       ['if a logical type changes', { type: 'int', logicalType: 'date' }, '"int"'],
     ];
     for (const [rule, older, newer, ...differences] of rules) {
@@ -148,6 +172,36 @@ describe('Avro schemas', () => {
         expect(differencesOf(avroFormat, older, newer)).to.deep.equal(differences);
       });
     }
+
+    it('unless the kind of a type changes', () => {
+      const types = [{ type: 'array', items: 'int' }, { type: 'map', values: 'int' }, record([]), e(['A']), fixed(1)];
+      for (const older of types) {
+        for (const newer of types) {
+          expect(differencesOf(avroFormat, older, newer)).to.deep.equal(older === newer ? [] : ['TYPE_MISMATCH /']);
+        }
+      }
+    });
+
+    it('unless a field and its alias both exist', () => {
+      const differences = differencesOf(
+        avroFormat,
+        record([a, field('b', 'int')]),
+        record([field('b', 'int', { aliases: ['a'] })]),
+      );
+      expect(differences.join()).to.contain('matches multiple fields');
+    });
+
+    it('within the work limit, unless they have thousands of pairs to compare', () => {
+      expect(compareWithWorkLimit(avroFormat, manyFixed(200))).to.deep.equal([]);
+      expect(() => compareWithWorkLimit(avroFormat, manyFixed(100))).to.throw(ComparisonWorkLimitExceeded);
+      expect(differencesOf(avroFormat, manyFixed(70), manyFixed(70))).to.deep.equal([]);
+    });
+
+    it('unless they nest too deeply', () => {
+      const cycle = (length: number, index = 0): unknown =>
+        index === length ? 'R0' : record([field('next', cycle(length, index + 1))], { name: `R${index}` });
+      expect(differencesOf(avroFormat, cycle(23), cycle(24)).join()).to.contain('too complex');
+    });
 
     it('and messages name both schemas', () => {
       const older = parsed(avroFormat, record([]));

@@ -19,3 +19,12 @@ export function differencesOf(
     return `${type} ${path}`.trim();
   });
 }
+
+/** Compares a schema with a copy of itself, as the registry does before it gives the work to a thread. */
+export const compareWithWorkLimit = (format: SchemaFormat, schema: unknown): readonly string[] =>
+  format.findIncompatibilities(
+    parsed(format, schema),
+    parsed(format, schema),
+    { reader: 'new', writer: 'old', policy: 'STRICT' },
+    true,
+  );

@@ -1,8 +1,8 @@
 /** JSON schemas: their canonical text, references, errors and compatibility, as Confluent's registry defines them. */
 import { expect } from 'chai';
-import { InvalidSchema, type ParsedSchema } from '../../../src/registry/formats/format.ts';
+import { ComparisonWorkLimitExceeded, InvalidSchema, type ParsedSchema } from '../../../src/registry/formats/format.ts';
 import { jsonSchemaFormat } from '../../../src/registry/formats/json/json-schema.ts';
-import { differencesOf, parsed } from './compared.ts';
+import { compareWithWorkLimit, differencesOf, parsed } from './compared.ts';
 
 const object = (properties: object, more: object = {}): object => ({ type: 'object', properties, ...more });
 const closed = { additionalProperties: false };
@@ -10,6 +10,14 @@ const string = { type: 'string' };
 const number = { type: 'number' };
 const integer = { type: 'integer' };
 const DRAFT_2020 = 'https://json-schema.org/draft/2020-12/schema';
+const withDefault = { ...string, default: '' };
+const required = { required: ['a'] };
+const bytes = { 'connect.type': 'bytes' };
+const tuple = (items: readonly unknown[], additionalItems: unknown = true): object => ({ type: 'array', items, additionalItems });
+const additional = (additionalProperties: unknown, properties = {}): object => object(properties, { additionalProperties });
+const unevaluated = (unevaluatedProperties: unknown, properties = {}): object =>
+  object(properties, { $schema: DRAFT_2020, unevaluatedProperties });
+const depending = (a: unknown): object => object({}, { dependencies: { a } });
 
 describe('JSON schemas', () => {
   it('lose only whitespace, and are sorted when normalized', () => {
@@ -152,12 +160,183 @@ describe('JSON schemas', () => {
         { $schema: DRAFT_2020, type: 'array', prefixItems: [string, string] },
         'ITEM_ADDED_TO_OPEN_CONTENT_MODEL #/items/1',
       ],
+      ['if the new item may be anything', tuple([string]), tuple([string, {}])],
+      ['if a closed tuple gets an item', tuple([string], false), tuple([string, string], false)],
+      [
+        'unless a new item excludes the other items',
+        tuple([string], number),
+        tuple([string, string], number),
+        'TYPE_CHANGED #/items/1',
+        'ITEM_ADDED_NOT_COVERED_BY_PARTIALLY_OPEN_CONTENT_MODEL #/items/1',
+      ],
+      ['unless an item of a tuple changes', tuple([string]), tuple([number]), 'TYPE_CHANGED #/items/0'],
+      ['if an open tuple loses an item', tuple([string, string]), tuple([string])],
+      [
+        'unless a closed tuple loses an item',
+        tuple([string, string], false),
+        tuple([string], false),
+        'ITEM_REMOVED_FROM_CLOSED_CONTENT_MODEL #/items/1',
+      ],
+      ['if that item was forbidden', tuple([string, false], false), tuple([string], false)],
+      ['if the other items cover a lost item', tuple([string, integer], number), tuple([string], number)],
+      ['unless items get a schema', { type: 'array' }, { type: 'array', items: string }, 'SCHEMA_ADDED'],
+      ['if items stay unique', { type: 'array', uniqueItems: true }, { type: 'array', uniqueItems: true }],
+
+      ['if a schema becomes the only condition', string, { allOf: [string] }],
+      ['unless it becomes one of several', string, { allOf: [string, { minLength: 1 }] }, 'TYPE_CHANGED #/'],
+      ['if the only alternative remains', { oneOf: [string] }, string],
+      ['unless one of several remains', { oneOf: [string, number] }, string, 'TYPE_CHANGED #/'],
+      ['if one of several conditions remains', { allOf: [string, { minLength: 1 }] }, string],
+      ['if conditions become fewer and wider', { allOf: [integer, { enum: [1] }] }, { allOf: [number] }],
+      ['if alternatives become more and wider', { oneOf: [integer] }, { oneOf: [string, number] }],
+      ['if oneOf becomes anyOf', { oneOf: [string, number] }, { anyOf: [string, number] }],
+      ['unless anyOf becomes oneOf', { anyOf: [string, number] }, { oneOf: [string, number] }, 'COMBINED_TYPE_CHANGED #/'],
+      ['unless allOf becomes oneOf', { allOf: [integer, number] }, { oneOf: [integer, number] }, 'COMBINED_TYPE_CHANGED #/'],
+      ['if a single schema changes its keyword', { oneOf: [string] }, { allOf: [string] }],
+      ['if one condition becomes the only alternative', { allOf: [integer, number] }, { oneOf: [number] }],
+      ['if the only condition becomes an alternative', { allOf: [string] }, { oneOf: [string, number] }],
+      [
+        'unless an alternative becomes the condition',
+        { oneOf: [string, number] },
+        { allOf: [string] },
+        'COMBINED_TYPE_CHANGED #/',
+      ],
+      [
+        'unless the only alternative gets a condition',
+        { oneOf: [number] },
+        { allOf: [number, integer] },
+        'COMBINED_TYPE_CHANGED #/',
+      ],
+      [
+        'unless alternatives are nested in one',
+        { oneOf: [string, number] },
+        { oneOf: [{ oneOf: [string, number] }] },
+        'SUM_TYPE_NARROWED #/',
+      ],
+      ['unless values are replaced', { enum: ['a'] }, { enum: ['b'] }, 'ENUM_ARRAY_CHANGED #/enum'],
+      ['unless a constant changes', { const: 'a' }, { const: 'b' }, 'ENUM_ARRAY_CHANGED #/const'],
+      ['if everything becomes valid', string, {}],
+      ['if nothing was valid', false, string],
+      ['if a decimal of Kafka Connect becomes a number', { ...string, ...bytes }, { ...number, ...bytes }],
+
+      ['if a property stays required', object({ a: string }, required), object({ a: string }, required)],
+      ['if a property with a default becomes required', object({ a: string }), object({ a: withDefault }, required)],
+      ['if a closed object gets such a property', object({}, closed), object({ a: withDefault }, { ...closed, ...required })],
+      [
+        'unless an open object gets it',
+        object({}),
+        object({ a: withDefault }, required),
+        'REQUIRED_PROPERTY_WITH_DEFAULT_ADDED_TO_OPEN_CONTENT_MODEL #/properties/a',
+      ],
+      [
+        'unless an open object gets a required property',
+        object({}),
+        object({ a: string }, required),
+        'REQUIRED_PROPERTY_ADDED_TO_OPEN_CONTENT_MODEL #/properties/a',
+      ],
+      ['if a closed object loses a forbidden property', object({ a: false }, closed), object({}, closed)],
+      [
+        'unless a new property excludes the other properties',
+        additional(number),
+        additional(number, { a: string }),
+        'TYPE_CHANGED #/properties/a',
+        'PROPERTY_ADDED_NOT_COVERED_BY_PARTIALLY_OPEN_CONTENT_MODEL #/properties/a',
+      ],
+      [
+        'if the matching pattern covers a lost property',
+        object({ b: string }),
+        object({}, { patternProperties: { '^a': number, '^b': string } }),
+      ],
+      [
+        'unless a nested property changes',
+        object({ a: object({ b: string }) }),
+        object({ a: object({ b: number }) }),
+        'TYPE_CHANGED #/properties/a/properties/b',
+      ],
+      ['if a closed object allows some properties', additional(false), additional(string)],
+      [
+        'unless an open one allows only some',
+        additional(true),
+        additional(string),
+        'ADDITIONAL_PROPERTIES_NARROWED #/additionalProperties',
+      ],
+
+      ['unless a dependency is added', object({}), depending(['b']), 'DEPENDENCY_ARRAY_ADDED #/dependencies/a'],
+      ['if a dependency shrinks', depending(['b', 'c']), depending(['b'])],
+      ['unless it grows', depending(['b']), depending(['b', 'c']), 'DEPENDENCY_ARRAY_EXTENDED #/dependencies/a'],
+      ['unless it changes', depending(['b']), depending(['c']), 'DEPENDENCY_ARRAY_CHANGED #/dependencies/a'],
+      ['unless a dependent schema is added', object({}), depending(string), 'DEPENDENCY_SCHEMA_ADDED #/dependencies/a'],
+      ['unless a dependent schema changes', depending(number), depending(string), 'TYPE_CHANGED #/dependencies/a'],
+
+      ['if unevaluated properties stay forbidden', unevaluated(false), unevaluated(false, { a: string })],
+      [
+        'unless they become forbidden',
+        unevaluated(string),
+        unevaluated(false),
+        'UNEVALUATED_PROPERTIES_REMOVED #/unevaluatedProperties',
+      ],
+      [
+        'unless they get a schema',
+        unevaluated(undefined),
+        unevaluated(string),
+        'UNEVALUATED_PROPERTIES_NARROWED #/unevaluatedProperties',
+      ],
+      [
+        'unless they could be anything',
+        unevaluated(true),
+        unevaluated(string),
+        'UNEVALUATED_PROPERTIES_NARROWED #/unevaluatedProperties',
+      ],
+      ['if they still may be anything', unevaluated(true, { a: string }), unevaluated(true)],
+      ['if their schema covers a lost property', unevaluated(integer, { a: integer }), unevaluated(number)],
+      [
+        'unless a lost property becomes forbidden',
+        unevaluated(false, { a: string }),
+        unevaluated(false),
+        'PROPERTY_REMOVED_FROM_CLOSED_CONTENT_MODEL #/properties/a',
+      ],
+      [
+        'if a closed object had none of them',
+        { ...unevaluated(number), ...closed },
+        { ...unevaluated(number, { a: string }), ...closed },
+      ],
     ];
     for (const [rule, older, newer, ...differences] of rules) {
       it(rule, () => {
         expect(differencesOf(jsonSchemaFormat, older, newer)).to.deep.equal(differences);
       });
     }
+
+    it('unless the kind of a schema changes', () => {
+      const schemas = [
+        { ...string, ...bytes },
+        number,
+        object({}),
+        { type: 'array' },
+        { allOf: [{ type: 'null' }] },
+        { not: string },
+        { enum: [1] },
+        { const: 2 },
+      ];
+      for (const older of schemas) {
+        for (const newer of schemas) {
+          expect(differencesOf(jsonSchemaFormat, older, newer)).to.deep.equal(older === newer ? [] : ['TYPE_CHANGED #/']);
+        }
+      }
+    });
+
+    it('within the work limit, unless they have hundreds of different parts', () => {
+      const wide = (part: object): object =>
+        object(Object.fromEntries(Array.from({ length: 500 }, (_, index) => [`p${index}`, part])), { definitions: { string } });
+      expect(compareWithWorkLimit(jsonSchemaFormat, wide({ $ref: '#/definitions/string' }))).to.deep.equal([]);
+      expect(() => compareWithWorkLimit(jsonSchemaFormat, wide(string))).to.throw(ComparisonWorkLimitExceeded);
+      expect(differencesOf(jsonSchemaFormat, wide(string), wide(string))).to.deep.equal([]);
+    });
+
+    it('unless they nest too deeply', () => {
+      const cycle = (length: number): object => (length === 0 ? { $ref: '#' } : object({ next: cycle(length - 1) }));
+      expect(differencesOf(jsonSchemaFormat, cycle(23), cycle(24)).join()).to.contain('too complex');
+    });
 
     it('with new properties of open objects under the policy LENIENT', () => {
       expect(differencesOf(jsonSchemaFormat, object({}), object({ a: string }), 'LENIENT')).to.deep.equal([]);
@@ -170,7 +349,10 @@ describe('JSON schemas', () => {
         definitions: { node: object({ value, next: { oneOf: [{ type: 'null' }, { $ref: '#/definitions/node' }] } }) },
       });
       expect(differencesOf(jsonSchemaFormat, tree(string), tree(string))).to.deep.equal([]);
-      expect(differencesOf(jsonSchemaFormat, tree(string), tree(number))).to.include('TYPE_CHANGED #/properties/value');
+      expect(differencesOf(jsonSchemaFormat, tree(string), tree(number))).to.have.members([
+        'TYPE_CHANGED #/properties/value',
+        'COMBINED_TYPE_SUBSCHEMAS_CHANGED #/properties/next',
+      ]);
     });
 
     it('and messages name both schemas', () => {

@@ -34,6 +34,22 @@ const COMPATIBLE: readonly [what: string, older: string, newer: string][] = [
     'message A { oneof x { int32 a = 1; int32 b = 2; } }',
     'message A { int32 a = 1; oneof x { int32 b = 2; } }',
   ],
+  ['a repeated string instead of one', 'message A { optional string a = 1; }', 'message A { repeated string a = 1; }'],
+  [
+    'a label that stays, comes or goes',
+    'message A { repeated int32 a = 1; int32 b = 2; optional int32 c = 3; }',
+    'message A { repeated int32 a = 1; optional int32 b = 2; int32 c = 3; }',
+  ],
+  [
+    'a removed group',
+    'syntax = "proto2"; message A { required group G = 1 {} }',
+    'syntax = "proto2"; message A { message G {} }',
+  ],
+  [
+    'a map instead of its entries',
+    'message A { repeated MEntry m = 1; message MEntry { option map_entry = true; string key = 1; int32 value = 2; } }',
+    'message A { map<string, int32> m = 1; }',
+  ],
   ['other constants of an enum', 'enum E { X = 0; Y = 1; }', 'enum E { Z = 0; }'],
   [
     'the entries of a map as a message',
@@ -81,6 +97,60 @@ describe('Protobuf schemas are incompatible because of', () => {
       expect(differences(older, newer)).to.deep.equal(messages);
     });
 
+  const B = (type: string): string => `message B { ${type} a = 1; }`;
+  const USES_B = 'message A { B b = 1; }';
+  const IMPORTS_B = `import "other.proto"; ${USES_B}`;
+  const CHANGES: readonly [what: string, older: string, newer: string, ...differences: string[]][] = [
+    [
+      'another type in a oneof',
+      'message A { oneof x { int32 a = 1; } }',
+      'message A { oneof x { string a = 1; } }',
+      'FIELD_SCALAR_KIND_CHANGED #/A/x/1',
+    ],
+    [
+      'a oneof with only new fields',
+      'message A { oneof x { int32 a = 1; } }',
+      'message A { oneof x { int32 b = 2; } }',
+      'ONEOF_FIELD_REMOVED #/A/x/1',
+    ],
+    [
+      'a oneof of which only a part stays',
+      'message A { oneof x { int32 a = 1; int32 b = 2; } }',
+      'message A { int32 a = 1; }',
+      'ONEOF_FIELD_REMOVED #/A/x/2',
+    ],
+    ['a changed message, which is reported once', USES_B + B('int32'), USES_B + B('string'), 'FIELD_SCALAR_KIND_CHANGED #/B/1'],
+    [
+      'a message that changes as it leaves a reference',
+      IMPORTS_B,
+      USES_B + B('string'),
+      'FIELD_SCALAR_KIND_CHANGED #/B/1',
+      'FIELD_NAMED_TYPE_CHANGED #/A/1',
+    ],
+    [
+      'a message that changes as it moves to a reference',
+      USES_B + B('string'),
+      IMPORTS_B,
+      'FIELD_SCALAR_KIND_CHANGED #/B/1',
+      'FIELD_NAMED_TYPE_CHANGED #/A/1',
+      'MESSAGE_REMOVED #/B',
+    ],
+  ];
+  for (const [what, older, newer, ...expected] of CHANGES)
+    it(what, () => {
+      const reference = `syntax = "proto3"; ${B('int32')}`;
+      const found = differences(older, newer, [reference, reference]);
+      expect(found.map((message) => /"(\w+)".*path '(\S+)'/.exec(message)?.slice(1).join(' '))).to.deep.equal(expected);
+    });
+
+  it('another name of a type that an imported schema lacks', () => {
+    const parse = (type: string) =>
+      protobufFormat.parse(`syntax = "proto3"; message A { ${type} a = 1; }`, new Map(), { isRegistered: true });
+    const count = (older: string, newer: string) =>
+      protobufFormat.findIncompatibilities(parse(newer), parse(older), NEW_READS_OLD).length;
+    expect([count('Missing', 'Missing'), count('Missing', 'A'), count('A', 'Missing')]).to.deep.equal([0, 1, 1]);
+  });
+
   it('a change in a referenced schema, which is reported where it is used', () => {
     const text = 'import "other.proto"; message A { other.B b = 1; }';
     const other = (type: string): string => `syntax = "proto3"; package other; message B { ${type} a = 1; B next = 2; }`;
@@ -99,5 +169,5 @@ it('Protobuf schemas with many recursive references are compared quickly', () =>
     `syntax = "proto3"; package other; ${all.map((at) => `message M${at} { ${type} a = 100; ${all.map((to) => `M${to} m${to} = ${to + 1};`).join(' ')} }`).join('\n')}`;
   const text = 'import "other.proto"; message A { other.M0 m = 1; }';
   expect(differences(text, text, [other('int32'), other('int64')])).to.deep.equal([]);
-  expect(differences(text, text, [other('int32'), other('string')]).length).to.be.within(1, 1001);
+  expect(differences(text, text, [other('int32'), other('string')]).length).to.equal(1000);
 });
