@@ -35,8 +35,11 @@ function through<T>(
 }
 
 /** Returns a function that calls the broker's handlers. If there is an authorizer, the broker checks each request with it. */
-export function handlersOf(broker: Pick<Broker, 'services'>, authorizer?: Authorizer): Ask {
-  const handlers = authorizer === undefined ? HANDLERS : wrapHandlersInGuards(HANDLERS);
+export function handlersOf(
+  broker: Pick<Broker, 'services'>,
+  authorizer?: Authorizer,
+  handlers = authorizer === undefined ? HANDLERS : wrapHandlersInGuards(HANDLERS),
+): Ask {
   return async (name, apiVersion, draft) => {
     const api = APIS[name] as unknown as Api<typeof name>;
     const handler: Handler<typeof name> | null = handlers[name];

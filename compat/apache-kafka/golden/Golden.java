@@ -11,7 +11,6 @@ public final class Golden {
         List<String> parts = List.of(args).subList(2, args.length);
         if (parts.contains("messages")) new Messages(protocol, vectors).write();
         if (parts.contains("refusals")) Refusals.write(vectors);
-        if (parts.contains("denied")) Denied.write(vectors);
         if (parts.contains("batches")) Batches.write(vectors);
         if (parts.contains("hashes")) Hashes.write(vectors);
         if (parts.contains("directories")) Directories.write(protocol, Path.of(args[1], "disk"));

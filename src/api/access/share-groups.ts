@@ -206,3 +206,19 @@ export const guardDeleteShareGroupOffsets: AuthorizationGuard<'deleteShareGroupO
       : response,
   );
 };
+
+/** Unlike the other errors of these requests as a whole, a denial has a message. */
+export function guardShareStateChange<
+  N extends 'initializeShareGroupState' | 'deleteShareGroupState',
+>(request: Request<N>, access: RequestAccess<N>): HandlerResult<N> {
+  if (access.isAllowedOnCluster(AclOperation.CLUSTER_ACTION)) return access.handle(request);
+
+  const errorCode = ErrorCode.CLUSTER_AUTHORIZATION_FAILED;
+  const errorMessage = getDefaultErrorMessage(errorCode);
+  const response = access.buildErrorResponse(request, errorCode);
+  const results = response.results.map(({ topicId, partitions }) => ({
+    topicId,
+    partitions: partitions.map((partition) => ({ ...partition, errorMessage })),
+  }));
+  return { ...response, results };
+}

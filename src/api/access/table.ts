@@ -41,6 +41,7 @@ import {
   guardDescribeShareGroupOffsets,
   guardShareGroupDescribe,
   guardShareGroupHeartbeat,
+  guardShareStateChange,
 } from './share-groups.ts';
 import {
   guardStreamsGroupDescribe,
@@ -191,10 +192,10 @@ const GUARDS: GuardTable = {
   addRaftVoter: requireClusterPermissionWithMessage(AclOperation.ALTER),
   removeRaftVoter: requireClusterPermissionWithMessage(AclOperation.ALTER),
   updateRaftVoter: requireClusterAction,
-  initializeShareGroupState: requireClusterPermission(AclOperation.CLUSTER_ACTION),
+  initializeShareGroupState: guardShareStateChange,
   readShareGroupState: requireClusterPermission(AclOperation.CLUSTER_ACTION),
   writeShareGroupState: requireClusterPermission(AclOperation.CLUSTER_ACTION),
-  deleteShareGroupState: requireClusterPermission(AclOperation.CLUSTER_ACTION),
+  deleteShareGroupState: guardShareStateChange,
   readShareGroupStateSummary: requireClusterPermission(AclOperation.CLUSTER_ACTION),
   streamsGroupHeartbeat: guardIfProtocolEnabled('streams', guardStreamsGroupHeartbeat),
   streamsGroupDescribe: guardIfProtocolEnabled('streams', guardStreamsGroupDescribe),

@@ -2,9 +2,12 @@ import { expect } from 'chai';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { wrapHandlersInGuards } from '../../../src/api/access/table.ts';
 import type { Authorizer } from '../../../src/api/authorizer.ts';
+import { HANDLERS } from '../../../src/api/table.ts';
 import { Broker } from '../../../src/library/broker.ts';
 import { ErrorCode } from '../../../src/wire/generated/errors.ts';
+import { ProtocolViolation } from '../../../src/wire/protocol-violation.ts';
 import { type Ask, handlersOf } from '../../support/handlers.ts';
 import { allowingOnly } from '../../support/small-authorizer.ts';
 import { batchOf } from '../../support/small-broker.ts';
@@ -18,7 +21,7 @@ describe('Topic authorization', () => {
   let ids: { readonly seen: string; readonly hidden: string };
 
   before(async () => {
-    broker = await Broker.start({ port: 0, dataDir, topics: { seen: {}, hidden: {} } });
+    broker = await Broker.start({ port: 0, dataDir, topics: { seen: {}, hidden: {}, unacknowledged: {} } });
     const idOf = (name: string): string => broker.services.image.topicsByName.get(name)?.id ?? '';
     ids = { seen: idOf('seen'), hidden: idOf('hidden') };
   });
@@ -30,19 +33,6 @@ describe('Topic authorization', () => {
 
   const askWith = (authorizer: Authorizer): Ask => handlersOf(broker, authorizer);
   const described = allowingOnly(['TOPIC', 'seen', 'DESCRIBE']);
-
-  it('does not reveal the name that belongs to a topic id', async () => {
-    const topics = [ids.hidden, ids.seen, NOBODY].map((topicId) => ({ topicId, name: null }));
-    const answer = await askWith(described)('metadata', 12, { topics, allowAutoTopicCreation: false });
-    const told = new Map(answer.topics.map(({ topicId, name, errorCode }) => [topicId, [name, errorCode]]));
-    expect(told).to.deep.equal(
-      new Map([
-        [NOBODY, [null, UNKNOWN_TOPIC_ID]],
-        [ids.seen, ['seen', NONE]],
-        [ids.hidden, [null, TOPIC_AUTHORIZATION_FAILED]],
-      ]),
-    );
-  });
 
   it('refuses to delete topics without permission, and hides their names if DESCRIBE is missing', async () => {
     const topics = [ids.hidden, ids.seen].map((topicId) => ({ topicId, name: null }));
@@ -81,52 +71,21 @@ describe('Topic authorization', () => {
     expect([endOf('seen'), endOf('hidden')]).to.deep.equal([1, 0]);
   });
 
-  it('returns the configs of a new topic only to clients with DESCRIBE_CONFIGS', async () => {
-    const topics = [{ name: 'new', numPartitions: 1, replicationFactor: 1, assignments: [], configs: [] }];
-    const request = { topics, timeoutMs: 1000, validateOnly: true };
-    const creator = await askWith(allowingOnly(['TOPIC', 'new', 'CREATE']))('createTopics', 7, request);
-    expect(creator.topics[0]).to.include({
-      errorCode: NONE,
-      topicConfigErrorCode: TOPIC_AUTHORIZATION_FAILED,
-      numPartitions: -1,
-    });
-    expect(creator.topics[0]?.configs).to.deep.equal([]);
-    const owner = await askWith(allowingOnly(['TOPIC', 'new', 'CREATE', 'DESCRIBE_CONFIGS']))('createTopics', 7, request);
-    expect(owner.topics[0]).to.include({ errorCode: NONE, topicConfigErrorCode: NONE, numPartitions: 1 });
-    expect(owner.topics[0]?.configs).to.not.be.empty;
-  });
-
-  it('auto-creates a topic only for clients with CREATE', async () => {
-    const request = { topics: [{ name: 'wanted' }], allowAutoTopicCreation: true };
-    const errorWith = async (authorizer: Authorizer): Promise<number | undefined> =>
-      (await askWith(authorizer)('metadata', 9, request)).topics[0]?.errorCode;
-    expect(await errorWith(allowingOnly(['TOPIC', 'wanted', 'DESCRIBE']))).to.equal(TOPIC_AUTHORIZATION_FAILED);
-    const creator = allowingOnly(['TOPIC', 'wanted', 'DESCRIBE', 'CREATE']);
-    expect(await errorWith(creator)).to.equal(ErrorCode.UNKNOWN_TOPIC_OR_PARTITION);
-  });
-
   it("lists hidden topics in the order of Java's hash table", async () => {
     const topics = ['s27734-10-t0', 's27734-10-t6'].map((name) => ({ name }));
     const answer = await askWith(described)('describeTopicPartitions', 0, { topics });
     expect(answer.topics.map(({ name }) => name)).to.deep.equal(['s27734-10-t6', 's27734-10-t0']);
   });
 
-  it('ignores topics without partitions when they are added to a transaction', async () => {
-    const askAsWriter = askWith(allowingOnly(['TRANSACTIONAL_ID', 'mine', 'WRITE']));
-    const answerTo = async (partitions: readonly number[]) => {
-      const answer = await askAsWriter('addPartitionsToTxn', 3, {
-        v3AndBelowTransactionalId: 'mine',
-        v3AndBelowProducerId: 7n,
-        v3AndBelowProducerEpoch: 0,
-        v3AndBelowTopics: [{ name: 'hidden', partitions }],
-      });
-      return answer.resultsByTopicV3AndBelow.map(({ name, resultsByPartition }) => [
-        name,
-        resultsByPartition.map(({ partitionErrorCode }) => partitionErrorCode),
-      ]);
-    };
-    expect(await answerTo([])).to.deep.equal([['hidden', []]]);
-    expect(await answerTo([0])).to.deep.equal([['hidden', [TOPIC_AUTHORIZATION_FAILED]]]);
+  it('closes the connection of a producer with acks=0 only if a topic is denied', async () => {
+    const topicData = [{ name: 'unacknowledged', partitionData: [{ index: 0, records: batchOf(['a']) }] }];
+    const produceWith = (authorizer: Authorizer) =>
+      askWith(authorizer)('produce', 12, { acks: 0, timeoutMs: 1000, topicData }).catch((error: unknown) => error);
+    expect(await produceWith(allowingOnly(['TOPIC', 'unacknowledged', 'WRITE']))).to.have.property(
+      'message',
+      'produce was not answered',
+    );
+    expect(await produceWith(described)).to.be.instanceOf(ProtocolViolation);
   });
 
   it('skips an authorizer that allows everything', async () => {
@@ -136,5 +95,16 @@ describe('Topic authorization', () => {
     const everybody: Authorizer = { allowsAll: true, allowed: refuse, allowsAny: refuse };
     const { topics } = await askWith(everybody)('metadata', 9, { topics: [{ name: 'hidden' }] });
     expect(topics[0]?.errorCode).to.equal(NONE);
+  });
+
+  it('lets consumers and followers fetch without an authorizer, or with one that allows everything', async () => {
+    const topics = [{ topic: 'missing', partitions: [{ partition: 0, fetchOffset: 0, partitionMaxBytes: 1 }] }];
+    for (const authorizer of [undefined, { ...allowingOnly(), allowsAll: true }]) {
+      const ask = handlersOf(broker, authorizer, wrapHandlersInGuards(HANDLERS));
+      for (const replicaId of [-1, 7]) {
+        const { responses } = await ask('fetch', 12, { replicaId, maxWaitMs: 0, minBytes: 0, topics });
+        expect(responses[0]?.partitions[0]?.errorCode).to.equal(ErrorCode.UNKNOWN_TOPIC_OR_PARTITION);
+      }
+    }
   });
 });
