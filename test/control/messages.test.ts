@@ -1,5 +1,6 @@
 /** Messages and time over HTTP. */
 import { expect } from 'chai';
+import { createKafkaClient, loadClientConfig } from '../../src/cli/client/client-config.ts';
 import { Broker } from '../../src/library/broker.ts';
 import type { MessageList } from '../../src/control/operations/messages.ts';
 import { client } from '../support/kafkajs.ts';
@@ -114,10 +115,13 @@ describe('the control interface for messages and time', () => {
   });
 
   it('searches the decoded records of internal topics', async () => {
-    const kafka = client(broker.bootstrapServers).admin();
-    await kafka.connect();
-    await kafka.setOffsets({ groupId: 'billing', topic: 'orders', partitions: [{ partition: 1, offset: '3' }] });
-    await kafka.disconnect();
+    const kafka = createKafkaClient(
+      loadClientConfig({ servers: broker.bootstrapServers, file: undefined, properties: new Map() }, {}),
+    );
+    const partitions = [{ partitionIndex: 1, committedOffset: 3n, committedMetadata: '' }];
+    await kafka.sendToCoordinator('billing', 'offsetCommit', { groupId: 'billing', topics: [{ name: 'orders', partitions }] });
+    kafka.close();
+
     const where = encodeURIComponent('key.topic == "orders" && value.offset == 3');
     const { messages } = await ask<MessageList>('GET', `topics/__consumer_offsets/messages?where=${where}`);
     expect(messages).to.have.length(1);
