@@ -1,6 +1,11 @@
 import { type IncomingMessage, request } from 'node:http';
 import { once } from 'node:events';
 import { expect } from 'chai';
+import { type ControlOptions, createControlHandler } from '../../src/control/control.ts';
+import type { ControlledBroker } from '../../src/control/controlled-broker.ts';
+import { CONTROL_OPERATIONS } from '../../src/control/table.ts';
+import { NODE_OPERATIONS } from '../../src/control/operations/nodes.ts';
+import type { HttpRequest } from '../../src/world/http.ts';
 import { Broker } from '../../src/library/broker.ts';
 
 interface Answer {
@@ -94,5 +99,89 @@ describe('the token of the control interface', () => {
     const cookie = `theme=dark; blumfeld-${new URL(url).port}=${broker.controlToken}`;
     expect(await ask(url, { cookie })).to.include({ status: 200 });
     expect(await ask(url, { cookie: `blumfeld-1=${broker.controlToken}` })).to.include({ status: 401 });
+  });
+});
+
+describe('the handler of the control interface', () => {
+  const WITH_TOKEN = { headers: { host: 'localhost', authorization: 'Bearer token' } };
+  const READ_ONLY = { externalKafka: { allowsChanges: false } };
+  const WRITABLE = { externalKafka: { allowsChanges: true } };
+
+  function send(method: string, target: string, request: Partial<HttpRequest> = {}, options: Partial<ControlOptions> = {}) {
+    const handle = createControlHandler({
+      access: { token: 'token', allowedHostNames: [], isSecured: false },
+      version: '1',
+      readPageFile: () => 'page',
+      log: console,
+      brokers: [{ runOperation: async () => ({}) } as unknown as ControlledBroker],
+      isCluster: false,
+      ...options,
+    });
+    const { signal } = new AbortController();
+    return handle({
+      method,
+      target,
+      headers: { host: 'localhost' },
+      localHost: '',
+      signal,
+      body: async () => Buffer.alloc(0),
+      ...request,
+    });
+  }
+
+  it('needs the token for each method but GET, except to check a schema', async () => {
+    const openOperations = [...CONTROL_OPERATIONS, ...NODE_OPERATIONS].filter(
+      ({ method, isMutating }) => method !== 'GET' && !isMutating,
+    );
+    expect(openOperations.map(({ method, path }) => `${method} ${path}`)).to.deep.equal(['POST subjects/{subject}/check']);
+    for (const query of ['', '?token=token'])
+      expect(await send('DELETE', `/api/topics/orders${query}`)).to.include({ status: 401 });
+  });
+
+  it('refuses a request without a host, and forbids browsers to store, embed or sniff its responses', async () => {
+    const { status, headers } = await send('GET', '/', { headers: {} });
+    expect(status).to.equal(403);
+    expect(headers).to.deep.equal({
+      'cache-control': 'no-store',
+      'content-type': 'application/json',
+      'cross-origin-resource-policy': 'same-origin',
+      'referrer-policy': 'no-referrer',
+      'x-content-type-options': 'nosniff',
+      'x-frame-options': 'DENY',
+    });
+  });
+
+  it('serves pages and the OpenAPI document only for reading', async () => {
+    expect(await send('HEAD', '/')).to.include({ status: 200 });
+    for (const path of ['/', '/openapi.json']) expect(await send('POST', path)).to.include({ status: 404 });
+  });
+
+  it('refuses and hides changes of another Kafka, unless they are allowed', async () => {
+    expect(await send('GET', '/api/topics', {}, READ_ONLY)).to.include({ status: 200 });
+    expect(await send('DELETE', '/api/topics/orders', WITH_TOKEN, READ_ONLY)).to.include({ status: 409 });
+    expect(await send('DELETE', '/api/topics/orders', WITH_TOKEN, WRITABLE)).to.include({ status: 200 });
+
+    const readDocument = async (options: Partial<ControlOptions>) => {
+      let text = '';
+      const { body } = await send('GET', '/openapi.json', {}, options);
+      for await (const chunk of typeof body === 'string' ? [body] : body) text += chunk;
+      return text;
+    };
+    expect(await readDocument(READ_ONLY))
+      .to.include('"get":')
+      .and.not.include('"delete":');
+    expect(await readDocument(WRITABLE)).to.include('"delete":');
+  });
+
+  it('warns about a body that is neither UTF-8 nor UTF-16', async () => {
+    const json = '{"name":"alice","password":"größer"}';
+    for (const [bytes, warns] of [
+      [Buffer.from(json), false],
+      [Buffer.from(`\ufeff${json}`, 'utf16le'), false],
+      [Buffer.from(json, 'latin1'), true],
+    ] as const) {
+      const { status, headers } = await send('PUT', '/api/users', { ...WITH_TOKEN, body: async () => bytes }, WRITABLE);
+      expect([status, 'blumfeld-warning' in headers]).to.deep.equal([200, warns]);
+    }
   });
 });

@@ -38,4 +38,18 @@ describe('the pages of the console', () => {
   it('return an error for a missing script, which an open page may request after an upgrade', () => {
     expect(() => at('/assets/main-OLDOLDOL.js')).to.throw('there is no /assets/main-OLDOLDOL.js');
   });
+
+  it('let only the decoder compile code, and give it no network', () => {
+    const { headers } = serveConsoleFile('/assets/decoder-ABCDEFGH.js', () => '');
+    expect(headers['content-security-policy']).to.equal("default-src 'none'; script-src 'self' 'unsafe-eval'");
+  });
+
+  it('say in the HTML what the console of another Kafka has to hide', () => {
+    const read = () => '<html >';
+    expect(serveConsoleFile('/', read, { allowsChanges: false }).body).to.equal('<html data-any-kafka data-read-only >');
+    expect(serveConsoleFile('/', read, { allowsChanges: true, clusters: [] }).body).to.equal(
+      '<html data-any-kafka data-clusters >',
+    );
+    expect(serveConsoleFile('/assets/main.js', read, { allowsChanges: false }).body).to.equal('<html >');
+  });
 });

@@ -1,7 +1,7 @@
 /** Tests each rule of StandardAuthorizer, and compares its decisions with a linear search through all ACLs. */
 import { expect } from 'chai';
 import type { Authorizer } from '../../src/api/authorizer.ts';
-import { type AuthorizerOptions, StandardAuthorizer } from '../../src/security/authorizer.ts';
+import { type AuthorizerOptions, readAuthorizerSettings, StandardAuthorizer } from '../../src/security/authorizer.ts';
 import { type Acl, AclOperation, ResourceType } from '../../src/wire/acl.ts';
 import type { Requester } from '../../src/wire/requester.ts';
 import { randomOf, SEED } from '../support/property.ts';
@@ -142,6 +142,17 @@ describe('StandardAuthorizer', () => {
       expect(writesAnyWith({ operation: WRITE, ...deny }, true)).to.equal(false);
     });
 
+    it('respects super users, ALL, address ranges and the type of a pattern', () => {
+      expect(authorizerWith([], { superUsers: new Set(['User:alice']) }).allowsAny(alice, WRITE, TOPIC)).to.equal(true);
+      expect(authorizerWith([{}], { hasZooKeeper: true }).allowsAny(alice, WRITE, TOPIC)).to.equal(false);
+      expect(writesAny({ operation: ALL })).to.equal(true);
+      for (const host of ['10.0.0.0/8', 'invalid/8']) expect(writesAny({ host }), host).to.equal(false);
+      expect(writesAny({}, { ...deny, ...prefix })).to.equal(false);
+
+      const deniedPrefixes = ['*', 'h'].map((resourceName) => ({ ...deny, ...prefix, resourceName }));
+      expect(writesAny({ resourceName: '*' }, ...deniedPrefixes)).to.equal(true);
+    });
+
     it('ignores an ALLOW that a DENY overrides', () => {
       expect(writesAny()).to.equal(false);
       expect(writesAny({})).to.equal(true);
@@ -185,6 +196,71 @@ describe('StandardAuthorizer', () => {
       const wanted = searched([...kept.values()], requester, operation, name);
       expect(may(authorizer, operation, name, requester), JSON.stringify([i, requester, operation, name])).to.equal(wanted);
     }
+  });
+
+  it('opens a resource again when its last ACL is removed, if resources without an ACL are open', () => {
+    const authorizer = authorizerWith([{ principal: 'User:bob' }], { allowsWithoutAcl: true });
+    expect(may(authorizer, READ)).to.equal(false);
+    authorizer.put('0', undefined);
+    expect(may(authorizer, READ)).to.equal(true);
+  });
+
+  it('does not apply the wildcard to a longer name that begins with it', () => {
+    expect(may(authorizerWith([{ resourceName: '*' }]), READ, '*a')).to.equal(false);
+  });
+
+  it('reports only the denials that refuse a client, with the first matching DENY', () => {
+    const authorizer = authorizerWith([READ, ALL, READ].map((operation) => ({ operation, permissionType: DENY })));
+    const denials: unknown[] = [];
+    authorizer.onDenial(
+      ({ apiName, name, matchedDenyAcl }) => void denials.push([apiName, name, matchedDenyAcl && [matchedDenyAcl.operation]]),
+    );
+
+    for (const kind of ['optionalPermission', 'permissionQuery', 'denialRefusesQuietly'] as const) {
+      authorizer.allowed(alice, READ, TOPIC, ['orders'], { apiName: kind, kind });
+      authorizer.allowsAny(alice, READ, TOPIC, { apiName: kind, kind });
+    }
+
+    expect(denials).to.deep.equal([
+      ['denialRefusesQuietly', 'orders', [ALL]],
+      ['denialRefusesQuietly', undefined, undefined],
+    ]);
+  });
+
+  it('logs allowed operations at DEBUG with the last matching ALLOW, but no queries of permissions', () => {
+    const logged: string[] = [];
+    const debugLog: AuthorizerOptions['log'] = {
+      isLevelEnabled: (level) => level !== 'TRACE',
+      info: (line) => void logged.push(`INFO ${line}`),
+      debug: (line) => void logged.push(`DEBUG ${line}`),
+    };
+    const acls = [{ operation: ALL }, {}, { operation: ALL }, { resourceName: 'payments', operation: ALL, permissionType: DENY }];
+    const authorizer = authorizerWith(acls, { log: debugLog });
+
+    authorizer.allowed(alice, READ, TOPIC, ['orders', 'payments']);
+    authorizer.allowed(alice, READ, TOPIC, ['orders'], { apiName: 'Metadata', kind: 'permissionQuery' });
+
+    expect(logged).to.have.length(2);
+    expect(logged[0]).to.match(/^DEBUG .* is Allowed .* resourceRefCount = 1 .* operation=READ,/);
+    expect(logged[1]).to.match(/^INFO .* is Denied .* operation=ALL,/);
+  });
+
+  it("stands in for ZooKeeper's authorizer but no other, and refuses a super user without a type", () => {
+    const read = (className: string, superUsers: string) =>
+      readAuthorizerSettings(
+        {
+          explicit: () =>
+            new Map([
+              ['authorizer.class.name', className],
+              ['super.users', superUsers],
+            ]),
+        },
+        true,
+      );
+
+    expect(read('kafka.security.authorizer.AclAuthorizer', 'User:a').superUsers).to.deep.equal(new Set(['User:a']));
+    expect(() => read('kafka.security.authorizer.AclAuthorizer', 'a')).to.throw('write User:a');
+    expect(() => read('com.example.Authorizer', '')).to.throw('cannot be loaded');
   });
 });
 

@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs';
 import { expect } from 'chai';
 import * as fc from 'fast-check';
-import { formatDerName } from '../../src/security/distinguished-name.ts';
+import { formatDerName, formatSubjectForDisplay } from '../../src/security/distinguished-name.ts';
 import { checked } from '../support/property.ts';
 
 /** Names in DER, each with its text in Java 17 (X500Principal.getName). */
@@ -33,5 +33,11 @@ describe('The subject of a certificate', () => {
       }),
       300,
     );
+  });
+
+  it('is displayed in hexadecimal digits where it is no text', () => {
+    const subject = der(0x30, der(0x31, der(0x30, der(6, Buffer.from([0x55, 4, 3])), der(2, Buffer.from([7])))));
+    const earlierFields = Array.from({ length: 4 }, () => der(0x30));
+    expect(formatSubjectForDisplay(der(0x30, der(0x30, ...earlierFields, subject)))).to.equal('CN=#020107');
   });
 });

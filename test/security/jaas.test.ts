@@ -73,4 +73,10 @@ describe('A JAAS file', () => {
     );
     expect(() => parseJaasSections(`KafkaServer {\n ${PLAIN} required;\n}`, 'jaas.conf')).to.throw('; is missing after the } of');
   });
+
+  it('may not repeat a section, and needs a name and an equals sign in each option', () => {
+    expect(() => parseJaasSections('A {}; A {}; \n', 'jaas.conf')).to.throw('there are two sections A');
+    expect(parseJaasSections('A { /* none */ };\n', 'jaas.conf').size).to.equal(1);
+    for (const option of ['1="a";', 'a "=" b;']) expect(() => optionsIn(option)).to.throw('is not an option');
+  });
 });

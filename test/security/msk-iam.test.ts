@@ -9,7 +9,7 @@ import type { ClientConfig } from '../../src/client/kafka-client.ts';
 import { LOGIN_MODULES } from '../../src/security/login-modules.ts';
 import { createIamResponder } from '../../src/security/msk-iam/responder.ts';
 import { authenticateIamBearerToken, authenticateIamJson } from '../../src/security/msk-iam/check.ts';
-import { encodeIamJson, encodeIamToken } from '../../src/security/msk-iam/messages.ts';
+import { decodeIamJson, decodeIamToken, encodeIamJson, encodeIamToken } from '../../src/security/msk-iam/messages.ts';
 import { type AwsKeys, computeSignature, type SignedRequest, signRequest } from '../../src/security/msk-iam/signature.ts';
 import { ErrorCode } from '../../src/wire/generated/errors.ts';
 import { NodeRandom } from '../../src/world/node-random.ts';
@@ -92,6 +92,7 @@ for (const form of FORMS)
       expect([after(900), after(-900)]).to.deep.equal(['billing', 'billing']);
       expect(after(901)).to.contain('expired at 20231114T221319Z, and it is 20231114T221320Z');
       expect(after(-901)).to.contain("check the client's clock");
+      expect(verdict(signedWith('X-Amz-Expires', '604800'))).to.equal('billing');
       expect(verdict(signedWith('X-Amz-Expires', '0.25'))).to.equal('billing');
     });
 
@@ -104,6 +105,7 @@ for (const form of FORMS)
         'X-Amz-Expires': ['', '-1', 'NaN', '604801'],
         'X-Amz-Credential': [
           'billing',
+          'billing/20231114//kafka-cluster/aws4_request',
           `billing/20231114/${REGION}/s3/aws4_request`,
           `billing/20231113/${REGION}/kafka-cluster/aws4_request`,
         ],
@@ -139,6 +141,18 @@ for (const form of FORMS)
           .and.not.to.match(SECRET);
     });
   });
+
+describe('the message of an IAM login', () => {
+  it('contains the session token', () => {
+    expect(decodeIamJson(encodeIamJson(signed()))?.query.get('X-Amz-Security-Token')).to.equal(KEYS.sessionToken);
+  });
+
+  it('is invalid without a host, or with a repeated parameter', () => {
+    for (const host of [undefined, '', 7])
+      expect(decodeIamJson(Buffer.from(JSON.stringify({ version: '2020_10_22', host })))).to.equal(undefined);
+    expect(decodeIamToken(Buffer.from(`https://${HOST}/?a=1&a=2`).toString('base64url'))).to.equal(undefined);
+  });
+});
 
 describe('a broker with the IAM login', () => {
   const lines: string[] = [];

@@ -22,4 +22,10 @@ describe('ssl.principal.mapping.rules', () => {
     for (const rules of ['garbage', 'RULE:a/b', 'RULE:(a/b/', 'RULE:a/$1/', 'RULE:(a)/$/'])
       expect(() => createPrincipalMapper(rules), rules).to.throw(SettingsError, /ssl\.principal\.mapping\.rules/);
   });
+
+  it('takes as many digits of a reference as name a group, and rejects unknown names', () => {
+    expect(createPrincipalMapper('RULE:a/$0$0/')('a')).to.equal('aa');
+    expect(createPrincipalMapper(`RULE:${'(.)'.repeat(10)}/$10-$11/`)('abcdefghij')).to.equal('j-a1');
+    expect(() => createPrincipalMapper(`RULE:(?<a>.)/\${b}/`)).to.throw('has no such group');
+  });
 });

@@ -14,8 +14,9 @@ describe('The certificate of a listener', () => {
   };
 
   it('causes a warning from 30 days before it expires', () => {
-    expect(warningOf(31)).to.equal(undefined);
+    expect(warningOf(30)).to.equal(undefined);
     expect(warningOf(31, 29)).to.match(/^The certificate of listener CLIENTS expires on 2030-06-08: /);
+    expect(warningOf(0)).to.include('expired on');
     expect(warningOf(-1)).to.match(/^The certificate of listener CLIENTS expired on 2030-05-09: /);
   });
 });

@@ -33,9 +33,10 @@ export class ScramClient {
     this.first = Buffer.from(`n,${authorizationId === undefined ? '' : `a=${authorizationId}`},${this.#bare}`);
   }
 
-  final(challenge: Buffer): Buffer {
+  final(challenge: Buffer, otherNonce?: string): Buffer {
     const said = challenge.toString();
-    const [, nonce = '', salt = '', iterations = ''] = /^r=([^,]+),s=([^,]+),i=(\d+)$/.exec(said) ?? [];
+    const [, serverNonce = '', salt = '', iterations = ''] = /^r=([^,]+),s=([^,]+),i=(\d+)$/.exec(said) ?? [];
+    const nonce = otherNonce ?? serverNonce;
     const size = this.#hash === 'sha256' ? 32 : 64;
     const salted = pbkdf2Sync(this.#password, Buffer.from(salt, 'base64'), Number(iterations), size, this.#hash);
     const hmac = (key: Buffer, text: string): Buffer => createHmac(this.#hash, key).update(text).digest();

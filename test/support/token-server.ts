@@ -34,8 +34,8 @@ export class TokenServer {
         : createSecureServer({ cert: identity.certificate, key: identity.key }, answer);
   }
 
-  /** Starts the server. `identity` enables TLS. */
-  static async start(alg = 'RS256', identity?: CertificateWithKey): Promise<TokenServer> {
+  /** Starts the server. `identity` enables TLS. The default is not RSA, whose keys are slow to generate. */
+  static async start(alg = 'ES256', identity?: CertificateWithKey): Promise<TokenServer> {
     const server = new TokenServer(identity);
     await server.addKey('first', alg);
     server.#server.listen(0, '127.0.0.1');
@@ -52,7 +52,7 @@ export class TokenServer {
     return JSON.stringify({ keys: [...this.#keys.values()].map(({ shown }) => shown) });
   }
 
-  async addKey(kid: string, alg = 'RS256', more: JWK | object = {}): Promise<void> {
+  async addKey(kid: string, alg = 'ES256', more: JWK | object = {}): Promise<void> {
     const { publicKey, privateKey } = await generateKeyPair(alg, { extractable: true });
     this.#keys.set(kid, { alg, privateKey, shown: { ...(await exportJWK(publicKey)), kid, use: 'sig', ...more } });
   }

@@ -1,4 +1,4 @@
-import { once } from 'node:events';
+import { EventEmitter, once } from 'node:events';
 import { connect as connectPlain, type Socket } from 'node:net';
 import { connect, type ConnectionOptions, type TLSSocket } from 'node:tls';
 import { expect } from 'chai';
@@ -11,6 +11,10 @@ import { KillableWorld } from '../../src/world/killable-world.ts';
 import { NodeClock } from '../../src/world/node-clock.ts';
 import { NodeFiles } from '../../src/world/node-files.ts';
 import { NodeRandom } from '../../src/world/node-random.ts';
+import { explainHandshakeError } from '../../src/world/node-tls-peer.ts';
+import { getSecureContext } from '../../src/world/node-tls.ts';
+import { loadTlsOptions } from '../../src/security/tls-configs.ts';
+import { createBrokerConfigs } from '../support/security.ts';
 
 const DAY_MS = 24 * 60 * 60 * 1000;
 const times = { notBeforeMs: Date.now() - DAY_MS, notAfterMs: Date.now() + DAY_MS };
@@ -218,5 +222,107 @@ describe('NodeNetwork with TLS', () => {
     expect(failures[0]).to.include('security.protocol=SSL');
     // As in Apache Kafka, a fatal internal_error tells clients that the listener needs TLS.
     expect(Buffer.concat(answer).toString('hex')).to.equal('15030300020250');
+  });
+
+  it('offers only the enabled versions', async () => {
+    const current = { terms: termsWith({ protocols: ['TLSv1.2'] }) };
+    await listen(current);
+    expect((await call()).getProtocol()).to.equal('TLSv1.2');
+
+    current.terms = termsWith({ protocols: ['TLSv1.3'] });
+    expect(await call({ maxVersion: 'TLSv1.2' }).catch(String)).to.include('alert protocol version');
+  });
+
+  it('offers only the enabled cipher suites, in its own order', async () => {
+    const suites = ['ECDHE-ECDSA-AES256-GCM-SHA384', 'ECDHE-ECDSA-CHACHA20-POLY1305'];
+    await listen({ terms: termsWith({ protocols: ['TLSv1.2'], ciphers: suites.join(':') }) });
+
+    expect((await call({ ciphers: suites.toReversed().join(':') })).getCipher().name).to.equal(suites[0]);
+    expect(await call({ ciphers: 'ECDHE-ECDSA-AES128-GCM-SHA256' }).catch(String)).to.include('alert handshake failure');
+  });
+
+  it('takes no certificate that it would not verify', async () => {
+    await listen({ terms: termsWith() });
+    await echoed(await call(shown(client)));
+    expect(accepted[0]?.tlsPeer?.certificates).to.deep.equal([]);
+  });
+
+  it('verifies an optional certificate with TLS 1.2, and insists on a required one', async () => {
+    const current = { terms: termsWith({ protocols: ['TLSv1.2'], clientAuth: 'requested' }) };
+    await listen(current);
+    expect(await echoed(await call())).to.equal('hello');
+
+    const stranger = await call(shown(createCertificate({ subject: [{ CN: 'alice' }], ...times })));
+    await once(stranger.resume(), 'close');
+    expect(failures.pop()).to.include('self-signed');
+
+    current.terms = { ...current.terms, clientAuth: 'required' };
+    expect(await call().catch(String)).to.include('alert handshake failure');
+  });
+
+  it('sends pending data before it ends a connection, and reports no failure', async () => {
+    await listen({ terms: termsWith() });
+    const socket = await call();
+    await echoed(socket);
+
+    accepted[0]?.write([Buffer.alloc(500_000)]);
+    accepted[0]?.end();
+    expect(Buffer.concat((await socket.toArray()) as Buffer[])).to.have.length(500_000);
+    expect(failures).to.deep.equal([]);
+  });
+
+  it('reports a client that leaves during the handshake, without a reason', async () => {
+    await listen({ terms: termsWith() });
+    const failing = failure();
+    sockets.push(connectPlain(listening.port, '127.0.0.1').end(), connectPlain(listening.port, '127.0.0.1').end('\x16'));
+    await failing;
+
+    expect(failures).to.deep.equal([undefined]);
+    for (const code of ['ECONNRESET', 'EPIPE'])
+      expect(explainHandshakeError(Object.assign(new Error(code), { code }))).to.equal(undefined);
+  });
+
+  it('closes a connection that is ended before its handshake', async () => {
+    const accept = (connection: Connection): void => connection.end();
+    listening = await new NodeNetwork().listen('127.0.0.1', 0, accept, { terms: termsWith(), failed: () => undefined });
+    expect(await connectPlain(listening.port, '127.0.0.1').toArray()).to.deep.equal([]);
+  });
+
+  it('reports no failed handshake if an established connection breaks', async () => {
+    const closed = new EventEmitter();
+    const accept = (connection: Connection): void =>
+      connection.start({
+        data: (chunk) => void connection.write([Buffer.from(chunk)]),
+        drain: () => undefined,
+        closed: () => void closed.emit('close'),
+      });
+    listening = await new NodeNetwork().listen('127.0.0.1', 0, accept, {
+      terms: termsWith(),
+      failed: (_, reason) => void failures.push(reason),
+    });
+    const socket = connectPlain(listening.port, '127.0.0.1');
+    await echoed(await call({ socket }));
+
+    socket.resetAndDestroy();
+    await once(closed, 'close');
+    expect(failures).to.deep.equal([]);
+  });
+
+  it('loads its certificates once, and enables no other version or cipher suite for a weak one', async () => {
+    const configs = createBrokerConfigs({
+      'ssl.keystore.location': 'test/fixtures/stores/sha1.p12',
+      'ssl.keystore.password': 'secret1',
+    });
+    const { identities } = loadTlsOptions(configs, new NodeFiles());
+    const current = { terms: termsWith({ identities, ciphers: 'ECDHE-RSA-AES256-GCM-SHA384' }) };
+    const options: ConnectionOptions = { rejectUnauthorized: false, maxVersion: 'TLSv1.2' };
+    await listen(current);
+
+    expect(getSecureContext(current.terms)).to.equal(getSecureContext(current.terms));
+    expect(await echoed(await call(options))).to.equal('hello');
+    expect(await call({ ...options, ciphers: 'ECDHE-RSA-AES128-GCM-SHA256' }).catch(String)).to.include('alert');
+
+    current.terms = termsWith({ identities, ciphers: 'TLS_AES_256_GCM_SHA384' });
+    expect(await call(options).catch(String)).to.include('alert');
   });
 });

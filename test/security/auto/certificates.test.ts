@@ -46,6 +46,11 @@ describe('Created certificates', () => {
         keyType,
         ...times,
       });
+      const { publicKey, raw } = new X509Certificate(cert);
+      expect(publicKey.asymmetricKeyType).to.equal(keyType);
+      // The critical extension keyUsage: signatures, and with RSA also the encryption of keys.
+      expect(raw.toString('hex')).to.include(`551d0f0101ff04040302${keyType === 'rsa' ? '05a0' : '0780'}`);
+
       const server = createServer({ cert, key }, (socket) => void socket.end('hello')).listen(0, '127.0.0.1');
       await once(server, 'listening');
       const { port } = server.address() as AddressInfo;
@@ -60,4 +65,22 @@ describe('Created certificates', () => {
       }
     });
   }
+
+  it('have the extensions and the encodings of times that RFC 5280 requires', () => {
+    const { certificate } = createCertificate({
+      subject: [{ CN: 'alice' }],
+      issuer: ca,
+      notBeforeMs,
+      notAfterMs: Date.UTC(2050, 0, 1),
+    });
+    const { keyUsage, subjectAltName, raw } = new X509Certificate(certificate);
+
+    expect(
+      new X509Certificate(createCertificate({ subject: [{ CN: 'CA' }], isAuthority: true, ...times }).certificate).keyUsage,
+    ).to.equal(undefined);
+    expect(keyUsage).to.deep.equal(['1.3.6.1.5.5.7.3.1', '1.3.6.1.5.5.7.3.2']);
+    expect(subjectAltName).to.equal(undefined);
+    expect(raw.toString('hex'), 'critical basicConstraints without cA').to.include('551d130101ff04023000');
+    expect(raw.toString('latin1')).to.include('\x17\x0d260101000000Z\x18\x0f20500101000000Z');
+  });
 });

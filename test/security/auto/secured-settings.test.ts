@@ -72,4 +72,26 @@ describe('The settings of --tls auto and --user', () => {
       'org.apache.kafka.common.security.plain.PlainLoginModule required "user_a b@c"="x\\"y\\\\z\\n;";',
     );
   });
+
+  it('weaken nothing that the file has configured', () => {
+    const withTls = secured({ listeners: 'SASL_PLAINTEXT://:9092' }, true, none);
+    expect(withTls['listeners']).to.equal('SASL_SSL://:9092');
+    expect(Object.keys(withTls).filter((name) => name.includes('.sasl.'))).to.deep.equal([]);
+
+    const closed = secured({ listeners: 'PLAINTEXT://:9092', 'allow.everyone.if.no.acl.found': 'false' });
+    expect(closed).to.not.have.property('allow.everyone.if.no.acl.found');
+  });
+
+  it('leave a listener with an unknown protocol to the validation of the settings', () => {
+    expect(secured({ listeners: 'OTHER://:9092' }, true, none)).to.deep.equal({ listeners: 'OTHER://:9092' });
+  });
+
+  it('do not repeat the settings of a listener that keeps its name', () => {
+    const given = {
+      listeners: 'OWN://:9092',
+      'listener.security.protocol.map': 'OWN:PLAINTEXT',
+      'listener.name.own.ssl.keystore.type': 'JKS',
+    };
+    expect(secured(given)).to.include({ 'listener.name.own.ssl.keystore.type': 'PEM' });
+  });
 });

@@ -26,7 +26,7 @@ describe('The stored certificates of --tls auto', () => {
 
   it('are created only once, and are readable only by their owner', async () => {
     const first = await startAt(NOW);
-    const second = await startAt(NOW + 300 * DAY_MS);
+    const second = await startAt(NOW + 400 * DAY_MS);
     expect(second).to.deep.equal(first);
     for (const name of ['tls-ca.pem', 'tls-ca.key', 'tls-server.pem'])
       expect(statSync(join(folder, name)).mode & 0o777, name).to.equal(0o600);
@@ -49,6 +49,7 @@ describe('The stored certificates of --tls auto', () => {
 
   it('get a new CA if the old one has expired', async () => {
     const first = await startAt(NOW);
+    expect((await startAt(NOW + 3649 * DAY_MS)).ca).to.equal(first.ca);
     const later = await startAt(NOW + 3651 * DAY_MS);
     expect(later.ca).to.not.equal(first.ca);
     expect(new X509Certificate(later.server.certificate).verify(new X509Certificate(later.ca).publicKey)).to.equal(true);
@@ -67,5 +68,16 @@ describe('The stored certificates of --tls auto', () => {
     expect(await refusal()).to.include(`${caKey} is not the key of ${ca}`);
     writeFileSync(caKey, key);
     await startAt(NOW);
+  });
+
+  it('are renewed if they lack an address, or if the CA is a new one', async () => {
+    await startAt(NOW);
+    const { server } = await startAt(NOW, [...HOSTS, '127.0.0.2']);
+    expect(new X509Certificate(server.certificate).checkIP('127.0.0.2')).to.equal('127.0.0.2');
+
+    unlinkSync(join(folder, 'tls-ca.pem'));
+    expect(await refusal()).to.include('tls-ca.key to get a new CA');
+    unlinkSync(join(folder, 'tls-ca.key'));
+    expect((await startAt(NOW)).server).to.not.deep.equal(server);
   });
 });

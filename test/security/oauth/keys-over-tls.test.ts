@@ -28,7 +28,7 @@ describe('The keys of a token server with TLS', () => {
   let server: TokenServer;
   let folder: string;
   before(async () => {
-    server = await TokenServer.start('RS256', identity);
+    server = await TokenServer.start('ES256', identity);
     folder = mkdtempSync(join(tmpdir(), 'blumfeld-keys-'));
   });
   after(async () => {
@@ -77,7 +77,7 @@ describe('The keys of a token server with TLS', () => {
   it('prevent startup if the trust store in these options does not exist', () => {
     const configs = { ...settingsFor(server.url), [ALLOWED]: server.url };
     const start = () => bearerMechanism({ options: { 'ssl.truststore.location': '/nowhere.jks' }, configs });
-    expect(start).to.throw(SettingsError, 'ssl.truststore.location=/nowhere.jks does not exist');
+    expect(start).to.throw(SettingsError, 'its login module cannot be used: ssl.truststore.location=/nowhere.jks does not exist');
   });
 
   it("are not read if the server's certificate is not trusted", async () => {

@@ -50,8 +50,16 @@ describe('OAUTHBEARER with signed tokens', () => {
     ['that expires before it is issued', { iat: inSeconds(20), exp: inSeconds(10) }, INVALID],
     ['that expires before it is valid', { nbf: inSeconds(20), exp: inSeconds(10) }, INVALID],
     ['without a user name', { sub: ' ' }, INVALID],
+    ['with a number as user name', { sub: 7 }, INVALID],
+    ['that expires when it is issued', { iat: inSeconds(60) }, DONE],
+    ['with scopes', { scope: ['a', 'b'] }, DONE],
+    ['with a number as scope', { scope: [7] }, INVALID],
+    ['with a blank scope in another claim', { scp: ' ' }, INVALID, { 'sasl.oauthbearer.scope.claim.name': 'scp' }],
+    ['with a blank scope, if no claim is configured', { scope: ' ' }, INVALID, { 'sasl.oauthbearer.scope.claim.name': '' }],
+    ['with a user, if no claim is configured', {}, DONE, { 'sasl.oauthbearer.sub.claim.name': '' }],
+    ['without a configured validator', {}, DONE, { 'sasl.oauthbearer.jwt.validator.class': '' }],
     ['with a duplicate scope', { scope: ['a', 'a'] }, INVALID],
-    ['that names the user in another claim', { email: 'alice' }, DONE, { 'sasl.oauthbearer.sub.claim.name': 'email' }],
+    ['that names the user in another claim', { sub: 'id', email: 'alice' }, DONE, { 'sasl.oauthbearer.sub.claim.name': 'email' }],
     [
       'of any issuer for any audience, if both are allowed',
       { iss: undefined, aud: 'x' },
@@ -70,7 +78,7 @@ describe('OAUTHBEARER with signed tokens', () => {
     });
   }
 
-  for (const alg of ['PS512', 'ES256', 'ES384', 'EdDSA']) {
+  for (const alg of ['RS256', 'PS512', 'ES384', 'EdDSA']) {
     it(`supports the algorithm ${alg}`, async () => {
       const other = await TokenServer.start(alg);
       try {
@@ -203,13 +211,16 @@ describe('OAUTHBEARER with signed tokens', () => {
   const MISTAKES: readonly (readonly [string, Readonly<Record<string, string>>])[] = [
     ['sasl.oauthbearer.expected.audience', { 'sasl.oauthbearer.expected.audience': '' }],
     ['sasl.oauthbearer.expected.issuer', { 'sasl.oauthbearer.expected.issuer': '' }],
-    ['sasl.oauthbearer.jwks.endpoint.url', { 'sasl.oauthbearer.jwks.endpoint.url': '' }],
-    ['ftp://example.com', { 'sasl.oauthbearer.jwks.endpoint.url': 'ftp://example.com' }],
+    ['set sasl.oauthbearer.jwks.endpoint.url', { 'sasl.oauthbearer.jwks.endpoint.url': '' }],
+    ['com.example.Handler', { 'sasl.server.callback.handler.class': 'com.example.Handler' }],
+    ['clock.skew.seconds is "-1"', { 'sasl.oauthbearer.clock.skew.seconds': '-1' }],
+    ['https://, which is not an http', { 'sasl.oauthbearer.jwks.endpoint.url': 'https://' }],
+    ['ftp://example.com, which is not an http', { 'sasl.oauthbearer.jwks.endpoint.url': 'ftp://example.com' }],
     [`-D${ALLOWED}=`, { [ALLOWED]: 'https://example.com' }],
     ['com.example.Validator', { 'sasl.oauthbearer.jwt.validator.class': 'com.example.Validator' }],
   ];
   for (const [named, configs] of MISTAKES) {
-    it(`rejects an invalid ${named} on startup`, () => {
+    it(`fails on startup with an error that contains: ${named}`, () => {
       expect(() => mechanismFor('https://example.com/keys', configs)).to.throw(SettingsError, named);
     });
   }

@@ -34,6 +34,18 @@ describe('OAUTHBEARER with unsecured tokens', () => {
       `done alice ${NOW_MS}`,
       { AllowableClockSkewMs: '1' },
     ],
+    ['issued just now', { sub: 'alice', iat: inSeconds(0) }, DONE],
+    ['with a text as issue time', { sub: 'alice', iat: '1' }, INVALID],
+    [
+      'that expires when it is issued',
+      { sub: 'alice', iat: inSeconds(0), exp: inSeconds(0) },
+      INVALID,
+      { AllowableClockSkewMs: '1' },
+    ],
+    ['with an object as user name', { sub: {} }, INVALID],
+    ['with null as user name', { sub: null }, `done null ${NOW_MS + 60_000}`],
+    ['with a number as scope', { sub: 'alice', scope: 7 }, INVALID],
+    ['with the scopes in another claim', { sub: 'alice', scp: [7] }, DONE, { ScopeClaimName: 'scp', RequiredScope: '7' }],
     ['with the user name in another claim', { user: 'alice' }, DONE, { PrincipalClaimName: 'user' }],
     ['with the required scopes', { sub: 'alice', scope: ['a', 'b'] }, DONE, { RequiredScope: 'a b' }],
     [
@@ -84,5 +96,17 @@ describe('OAUTHBEARER with unsecured tokens', () => {
       const options = { [`unsecuredValidator${name}`]: value };
       expect(() => bearerMechanism({ options })).to.throw(SettingsError, `unsecuredValidator${name}`);
     }
+  });
+
+  it('rejects a fourth part, and characters outside of base64url', async () => {
+    const token = unsecuredToken({ sub: 'alice' });
+    for (const invalidToken of [`${token}.`, `~${token}`]) expect(await answerTo(saying(invalidToken))).to.equal(INVALID);
+  });
+
+  it("may be selected by the name of Kafka's handler", async () => {
+    const handler =
+      'org.apache.kafka.common.security.oauthbearer.internals.unsecured.OAuthBearerUnsecuredValidatorCallbackHandler';
+    const configs = { 'sasl.server.callback.handler.class': handler };
+    expect(await answerTo(saying(unsecuredToken({ sub: 'alice' })), { configs })).to.equal(DONE);
   });
 });

@@ -3,6 +3,7 @@ import { readFileSync } from 'node:fs';
 import { expect } from 'chai';
 import { readKeyOrTrustStore } from '../../../src/security/stores/store.ts';
 import { StoreProblem } from '../../../src/security/stores/entries.ts';
+import { issueCertificate } from '../../support/security.ts';
 
 const stored = (name: string): Buffer => readFileSync(`test/fixtures/stores/${name}`);
 const STORE = 'secret1';
@@ -33,7 +34,7 @@ describe('Key stores and trust stores', () => {
     });
   }
 
-  for (const name of ['trust.p12', 'trust.jks']) {
+  for (const name of ['trust.p12', 'trust.jks', 'one-round.p12', '3des.p12']) {
     it(`may contain only certificates: ${name}`, () => {
       const { keys, trustedCertificates } = readKeyOrTrustStore(
         stored(name),
@@ -66,6 +67,7 @@ describe('Key stores and trust stores', () => {
       ['older-openssl.p12', { storePassword: wrong, keyPassword: undefined }, 'store'],
       ['openssl.p12', { storePassword: STORE, keyPassword: wrong }, 'key'],
       ['openssl.p12', { storePassword: undefined, keyPassword: undefined }, 'store'],
+      ['mac.p12', { storePassword: wrong, keyPassword: STORE }, 'store'],
       ['keytool.jks', { storePassword: wrong, keyPassword: KEY }, 'store'],
       ['keytool.jks', { storePassword: STORE, keyPassword: undefined }, 'key'],
       ['encrypted.pem', { storePassword: undefined, keyPassword: wrong }, 'key'],
@@ -93,6 +95,54 @@ describe('Key stores and trust stores', () => {
         }
       }
     }
+  });
+
+  const read = (bytes: Buffer | string, storePassword?: string, keyPassword?: string) =>
+    readKeyOrTrustStore(Buffer.from(bytes), { storePassword, keyPassword }, true);
+
+  it('give a trust store the certificate of a key, but neither the key nor other certificates beside it', () => {
+    for (const name of ['mac.p12', 'open.p12', 'keytool.jks', 'encrypted.pem']) {
+      const { keys, trustedCertificates } = readKeyOrTrustStore(
+        stored(name),
+        { storePassword: STORE, keyPassword: undefined },
+        false,
+      );
+      expect([keys, trustedCertificates.map((one) => one.toString('base64'))], name).to.deep.equal([[], [reference]]);
+    }
+  });
+
+  it('give each key an alias, and the chain of its own issuers', () => {
+    const issuer = issueCertificate('CA', { isAuthority: true });
+    const leaf = issueCertificate('leaf', { issuer });
+    const other = issueCertificate('other');
+    const text = leaf.key + other.key + other.certificate + issuer.certificate + leaf.certificate;
+
+    const { keys } = read(text.replaceAll('-BEGIN', '- BEGIN'));
+    expect(keys.map(({ alias, chain }) => [alias, ...chain.map((one) => new X509Certificate(one).subject)])).to.deep.equal([
+      ['kafka', 'CN=leaf', 'CN=CA'],
+      ['kafka1', 'CN=other'],
+    ]);
+    expect(read(stored('mac.p12'), STORE).keys[0]?.alias).to.equal('1');
+  });
+
+  it('may have version 1 of JKS, which names no type of certificate', () => {
+    const bytes = Buffer.from(stored('trust.jks').toString('latin1').replace('\0\x05X.509', ''), 'latin1').fill(1, 7, 8);
+    expect(read(bytes).trustedCertificates[0]?.toString('base64')).to.equal(reference);
+  });
+
+  it('cause an error that says what is wrong', () => {
+    const { key } = issueCertificate('broker');
+    expect(() => read(key)).to.throw('has no certificate for its private key');
+    expect(() => read(key.replace('\nM', '\nA'))).to.throw('has a private key that cannot be read');
+
+    for (const bytes of ['', Buffer.from(reference, 'base64')]) expect(() => read(bytes)).to.throw('is neither PEM nor');
+    expect(() => read(stored('trust.jks').fill(0xce, 0, 4))).to.throw('is of the type JCEKS');
+    expect(() => read(stored('trust.jks').subarray(0, 100))).to.throw('is truncated or damaged');
+    expect(() => read(stored('keytool.jks').fill(3, 15, 16)), 'an unknown type of entry').to.throw('is truncated or damaged');
+
+    expect(() => read(stored('mac.p12'))).to.throw('has an encrypted private key');
+    expect(() => read(stored('mac.p12'), STORE, KEY)).to.throw('has a private key with another password');
+    expect(() => read(stored('3des.p12'), KEY)).to.throw('is damaged, or its password is wrong');
   });
 });
 
