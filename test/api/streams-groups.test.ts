@@ -143,18 +143,24 @@ describe('Streams groups', () => {
     expect(status?.[0]?.statusDetail).to.equal(
       'Internal topics are missing: denied-counts; Unauthorized to CREATE on topics denied-counts.',
     );
-    const stranger = handlersOf(broker, allowingOnly(['GROUP', 'denied', 'READ', 'DESCRIBE']));
-    const refused = await stranger('streamsGroupHeartbeat', 1, joining('denied', 'cleanup.policy', 'compact'));
-    expect(refused.errorCode).to.equal(ErrorCode.TOPIC_AUTHORIZATION_FAILED);
-    const { groups } = await stranger('streamsGroupDescribe', 1, {
-      groupIds: ['denied', 'g'],
-      includeAuthorizedOperations: false,
-      includeTopologyDescription: false,
-    });
-    expect(groups.map(({ groupId, errorCode }) => [groupId, errorCode])).to.deep.equal([
-      ['g', ErrorCode.GROUP_AUTHORIZATION_FAILED],
-      ['denied', ErrorCode.TOPIC_AUTHORIZATION_FAILED],
-    ]);
+
+    for (const [groupId, type, name] of [
+      ['own', 'TOPIC', 'own-counts'],
+      ['any', 'CLUSTER', 'kafka-cluster'],
+    ] as const) {
+      const creator = allowingOnly(
+        ['GROUP', groupId, 'READ'],
+        ['TOPIC', 'lines', 'DESCRIBE'],
+        ['TOPIC', `${groupId}-counts`, 'DESCRIBE'],
+        [type, name, 'CREATE'],
+      );
+      const response = await handlersOf(broker, creator)(
+        'streamsGroupHeartbeat',
+        1,
+        joining(groupId, 'cleanup.policy', 'compact'),
+      );
+      expect(response.status?.[0]?.statusDetail).to.equal(`Internal topics are missing: ${groupId}-counts`);
+    }
   });
 
   it('can be deleted once they have no members', async () => {

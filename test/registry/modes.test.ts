@@ -1,5 +1,7 @@
 /** What each mode allows, and when a mode may change. The tests share a registry, so each has its own context. */
 import { expect } from 'chai';
+import { changeMode } from '../../src/registry/schemas/setting-changes.ts';
+import { RegistryState } from '../../src/registry/state/registry-state.ts';
 import { type SmallRegistry, smallRegistry } from '../support/small-registry.ts';
 
 const NOT_PERMITTED = 42205;
@@ -55,6 +57,25 @@ describe('the modes of the schema registry', () => {
     await valueOf('PUT /config/:.copy:a', { defaultMetadata: { properties: { owner: 'shop' } } });
     expect(await register({ schema: 'x', id: 9 })).to.include({ version: 7 });
     expect(await registry.register(':.copy:b', 'new')).to.equal(10);
+
+    await valueOf('DELETE /config/:.copy:a');
+    await setMode(':.copy:a', 'READONLY');
+    expect(await register({ schema: 'x', id: 9, version: 5 })).to.include({ error_code: NOT_PERMITTED });
+  });
+
+  it('import a schema that refers to a deleted one', async () => {
+    await registry.register(':.deleted:base', 'x');
+    await valueOf('DELETE /subjects/:.deleted:base');
+    await setMode(':.deleted:user', 'IMPORT');
+    const references = [{ name: 'base', subject: 'base', version: 1 }];
+    expect(await registry.register(':.deleted:user', '@base', { id: 7, references })).to.equal(7);
+  });
+
+  it('are stored as one record, and removed with a tombstone', () => {
+    const valuesOf = (mode: string | null) =>
+      changeMode(new RegistryState('NONE'), 'a', mode, false).records.map(({ value }) => value);
+    expect(valuesOf('IMPORT')).to.deep.equal(['{"subject":"a","mode":"IMPORT"}']);
+    expect(valuesOf(null)).to.deep.equal([null]);
   });
 
   it('import one schema as several versions', async () => {

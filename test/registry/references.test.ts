@@ -1,6 +1,7 @@
 /** Schemas that refer to others, while these are deleted, replaced or missing. */
 import { expect } from 'chai';
 import { protobufFormat } from '../../src/registry/formats/protobuf/protobuf.ts';
+import { isPermitted } from '../../src/registry/permissions.ts';
 import { registryOver, type SmallRegistry, smallRegistry } from '../support/small-registry.ts';
 
 describe('references between schemas', () => {
@@ -26,6 +27,15 @@ describe('references between schemas', () => {
     const found = await registry.ask('POST /subjects/order', { schema: 'y' });
     expect(found.body).to.include({ id });
     expect((await registry.ask('POST /subjects/order', { schema: 'x' })).status).to.equal(404);
+  });
+
+  it('give no permission for a subject that refers to itself, or for a context', async () => {
+    await registry.register('own', 'x');
+    await registry.register('own', 'x y?', { references: [{ name: 'own', subject: 'own', version: 1 }] });
+    const state = await registry.registry.readState();
+
+    expect(isPermitted(state, () => false, 'own', 'read')).to.equal(false);
+    expect(isPermitted(state, (topic) => topic !== undefined, ':.shop:', 'configure')).to.equal(false);
   });
 
   it('may be missing in imported schemas, which stay usable after a restart', async () => {

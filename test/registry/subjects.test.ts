@@ -142,6 +142,18 @@ describe('the schema registry', () => {
     expect(await register({ schema: 'a' })).to.include({ version: 2 });
   });
 
+  it('writes no records for a known context, or for settings that a deleted subject never had', async () => {
+    const recordCount = () => registry.broker.services.partitions.find('_schemas', 0)?.log.logEndOffset ?? 0;
+    await registry.register(':.shop:a', 'a');
+    const firstCount = recordCount();
+    await registry.register(':.shop:b', 'a');
+    expect(recordCount() - firstCount).to.equal(1);
+
+    // The soft deletion, the highest ids, and the tombstone of the version.
+    for (const query of ['', '?permanent=true']) await valueOf(`DELETE /subjects/:.shop:b${query}`);
+    expect(recordCount() - firstCount).to.equal(1 + 3);
+  });
+
   it('compares a new schema only once with each version', async () => {
     for (const schema of ['a', 'a b?', 'a b? c?']) await registry.register('orders', schema);
     const { parser } = registry.registry;

@@ -69,11 +69,7 @@ final class Broker implements AutoCloseable {
     }
 
     void format() throws Exception {
-        format(properties());
-    }
-
-    void format(List<String> own) throws Exception {
-        List<String> properties = new ArrayList<>(own);
+        List<String> properties = new ArrayList<>(properties());
         properties.add("log.dirs=" + data);
         format(properties, "--standalone");
         Files.write(folder.resolve("server.properties"), properties);

@@ -126,6 +126,12 @@ const TOPIC_ROWS = [
     { version: 12, note: 'ids' },
   ),
   row('metadata', [], (resources) => ({ topics: withIds(resources, { name: 'seen' }) }), { version: 11, note: 'ids' }),
+  row(
+    'metadata',
+    ['DESCRIBE TOPIC seen'],
+    (resources) => ({ topics: [...withIds(resources, { name: null }, ['seen']), { name: 'hidden' }] }),
+    { note: 'id and name' },
+  ),
   row('metadata', [], { topics: [] }, { note: 'no topics' }),
   row('metadata', [], { topics: [{ name: null }] }, { version: 11, note: 'no name' }),
   // The name is checked after the permission, so this topic is never created.
@@ -154,6 +160,15 @@ const TOPIC_ROWS = [
     ['CREATE TOPIC new'],
     { topics: [newTopic('hidden'), { ...newTopic('new'), numPartitions: 1_000_000 }], validateOnly: true },
     { note: 'too many partitions', or: 'CREATE CLUSTER' },
+  ),
+  row(
+    'createTopics',
+    ['CREATE TOPIC new'],
+    {
+      topics: [newTopic('hidden'), { ...newTopic('new'), configs: [{ name: 'x'.repeat(32_767), value: '' }] }],
+      validateOnly: true,
+    },
+    { note: 'too long a message', or: 'CREATE CLUSTER' },
   ),
   row('createPartitions', ['ALTER TOPIC seen'], {
     topics: named({ count: 2, assignments: null }, [...TOPICS, 'twice', 'twice']),

@@ -1,6 +1,7 @@
 import { expect } from 'chai';
+import { buildRedactedGroup } from '../../../src/api/access/consumer-groups.ts';
 import { listRequiredPermissions } from '../../../src/api/access/required-permissions.ts';
-import type { HandlerTable, Request, RequestContext } from '../../../src/api/context.ts';
+import type { HandlerTable, Request, RequestContext, Response } from '../../../src/api/context.ts';
 import { buildErrorResponse } from '../../../src/api/refusals/table.ts';
 import { Broker } from '../../../src/library/broker.ts';
 import { AclOperation } from '../../../src/wire/acl.ts';
@@ -20,10 +21,15 @@ describe('The required permissions of a request', () => {
 
   after(() => broker.stop());
 
-  async function listFor<N extends ApiName>(api: N, version: number, draft: ApiTypes[N]['requestDraft']): Promise<string[]> {
+  async function listFor<N extends ApiName>(
+    api: N,
+    version: number,
+    draft: ApiTypes[N]['requestDraft'],
+    response?: Response<N>,
+  ): Promise<string[]> {
     let permissions: string[] = [];
     const handler = (request: Request<N>, context: RequestContext) => {
-      permissions = listRequiredPermissions(api, request, context).map(
+      permissions = listRequiredPermissions(api, request, context, response).map(
         ({ operation, resourceName }) => `${OPERATION_NAMES.get(operation)} ${resourceName}`,
       );
       return buildErrorResponse(api, request, ErrorCode.INVALID_REQUEST, version, null);
@@ -41,6 +47,12 @@ describe('The required permissions of a request', () => {
       'DESCRIBE changelog',
     ]);
     expect(await listFor('metadata', 12, { topics })).to.deep.equal(['DESCRIBE changelog']);
+  });
+
+  it('leave out the operations that a response only reports', async () => {
+    const request = { groupIds: ['mine'], includeAuthorizedOperations: true };
+    const response = { throttleTimeMs: 0, groups: [{ ...buildRedactedGroup('mine'), authorizedOperations: 0 }] };
+    expect(await listFor('consumerGroupDescribe', 1, request, response)).to.deep.equal(['DESCRIBE mine']);
   });
 
   it('name one of two alternatives', async () => {

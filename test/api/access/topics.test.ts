@@ -2,6 +2,7 @@ import { expect } from 'chai';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { until } from '../../../compat/until.ts';
 import { wrapHandlersInGuards } from '../../../src/api/access/table.ts';
 import type { Authorizer } from '../../../src/api/authorizer.ts';
 import { HANDLERS } from '../../../src/api/table.ts';
@@ -86,6 +87,25 @@ describe('Topic authorization', () => {
       'produce was not answered',
     );
     expect(await produceWith(described)).to.be.instanceOf(ProtocolViolation);
+  });
+
+  it('denies a topic before it refuses missing records', async () => {
+    const topicData = [{ name: 'hidden', partitionData: [{ index: 0, records: null }] }];
+    const { responses } = await askWith(described)('produce', 12, { acks: 1, timeoutMs: 1000, topicData });
+    expect(responses[0]?.partitionResponses[0]?.errorCode).to.equal(TOPIC_AUTHORIZATION_FAILED);
+  });
+
+  it('matches the regular expression of a consumer only with topics that it may describe', async () => {
+    const ask = askWith(allowingOnly(['GROUP', 'mine', 'READ', 'DESCRIBE'], ['TOPIC', 'seen', 'DESCRIBE']));
+    const join = { groupId: 'mine', memberId: 'a', memberEpoch: 0, rebalanceTimeoutMs: 60_000, topicPartitions: [] };
+    await ask('findCoordinator', 4, { coordinatorKeys: ['mine'] });
+
+    const { assignment } = await until(
+      'an assignment',
+      () => ask('consumerGroupHeartbeat', 1, { ...join, subscribedTopicRegex: 'seen|hidden' }),
+      (response) => (response.assignment?.topicPartitions.length ?? 0) > 0,
+    );
+    expect(assignment?.topicPartitions.map(({ topicId }) => topicId)).to.deep.equal([ids.seen]);
   });
 
   it('skips an authorizer that allows everything', async () => {

@@ -197,6 +197,12 @@ describe('Avro schemas', () => {
       expect(differencesOf(avroFormat, manyFixed(70), manyFixed(70))).to.deep.equal([]);
     });
 
+    it('and the comparison ends after 1,000 differences', () => {
+      const fields = Array.from({ length: 1000 }, (_, index) => field(`new${index}`, 'int'));
+      const ambiguous = field('b', 'int', { aliases: ['a'] });
+      expect(differencesOf(avroFormat, record([a, field('b', 'int')]), record([...fields, ambiguous]))).to.have.length(1000);
+    });
+
     it('unless they nest too deeply', () => {
       const cycle = (length: number, index = 0): unknown =>
         index === length ? 'R0' : record([field('next', cycle(length, index + 1))], { name: `R${index}` });

@@ -287,6 +287,17 @@ describe('JSON schemas', () => {
         unevaluated(string),
         'UNEVALUATED_PROPERTIES_NARROWED #/unevaluatedProperties',
       ],
+      [
+        'if an object with patterns gets a property',
+        { ...unevaluated(true), patternProperties: { '^b': string } },
+        unevaluated(true, { a: string }),
+      ],
+      [
+        'unless only a huge pattern covers a lost property',
+        object({ a: string }),
+        object({}, { patternProperties: { [`a|${'b{1000}'.repeat(100)}`]: string } }),
+        'PROPERTY_REMOVED_FROM_CLOSED_CONTENT_MODEL #/properties/a',
+      ],
       ['if they still may be anything', unevaluated(true, { a: string }), unevaluated(true)],
       ['if their schema covers a lost property', unevaluated(integer, { a: integer }), unevaluated(number)],
       [
@@ -333,8 +344,16 @@ describe('JSON schemas', () => {
       expect(differencesOf(jsonSchemaFormat, wide(string), wide(string))).to.deep.equal([]);
     });
 
+    const cycle = (length: number, $ref = '#'): object => (length === 0 ? { $ref } : object({ next: cycle(length - 1, $ref) }));
+
+    it('and the comparison ends after 1,000 differences', () => {
+      const properties = Object.fromEntries(Array.from({ length: 1000 }, (_, index) => [`p${index}`, string]));
+      const older = tuple([object({}), cycle(23, '#/items/1')]);
+      const newer = tuple([object(properties), cycle(24, '#/items/1')]);
+      expect(differencesOf(jsonSchemaFormat, older, newer)).to.have.length(1000);
+    });
+
     it('unless they nest too deeply', () => {
-      const cycle = (length: number): object => (length === 0 ? { $ref: '#' } : object({ next: cycle(length - 1) }));
       expect(differencesOf(jsonSchemaFormat, cycle(23), cycle(24)).join()).to.contain('too complex');
     });
 

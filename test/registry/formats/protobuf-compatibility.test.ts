@@ -143,6 +143,12 @@ describe('Protobuf schemas are incompatible because of', () => {
       expect(found.map((message) => /"(\w+)".*path '(\S+)'/.exec(message)?.slice(1).join(' '))).to.deep.equal(expected);
     });
 
+  it('a referenced message that replaces one of the same name', () => {
+    const reference = `syntax = "proto3"; package other; ${B('string')}`;
+    const using = (type: string): string => `import "other.proto"; ${B('int32')} message C { ${type} b = 1; }`;
+    expect(differences(using('B'), using('other.B'), [reference, reference]).join()).to.contain('FIELD_NAMED_TYPE_CHANGED');
+  });
+
   it('another name of a type that an imported schema lacks', () => {
     const parse = (type: string) =>
       protobufFormat.parse(`syntax = "proto3"; message A { ${type} a = 1; }`, new Map(), { isRegistered: true });
