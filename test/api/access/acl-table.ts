@@ -69,6 +69,12 @@ const RECORD_ROWS = [
   row('produce', [], { ...PRODUCE, topicData: named(TRANSACTIONAL_BATCH) }, { version: 11, note: 'no transactional id' }),
   row('produce', [], { ...PRODUCE, topicData: named(batch(Buffer.alloc(0))) }, { version: 12, note: 'no batch' }),
   row('produce', [], { ...PRODUCE, topicData: named(batch(Buffer.alloc(80))) }, { version: 12, note: 'unreadable batch' }),
+  row(
+    'produce',
+    [],
+    { ...PRODUCE, topicData: named(batch(batchOf(['a']).fill(7, 22, 23))) },
+    { version: 6, note: 'unknown codec' },
+  ),
   row('fetch', ['READ TOPIC seen'], (resources) => ({ ...FETCH, topics: withIds(resources, FETCHED) })),
   row('fetch', ['READ TOPIC seen'], FETCH_BY_NAME, { version: 12 }),
   row('fetch', ['CLUSTER_ACTION CLUSTER'], { ...FETCH_BY_NAME, replicaId: 7 }, { version: 12, note: 'follower' }),
