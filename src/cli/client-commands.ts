@@ -45,3 +45,6 @@ export function getArgsWithKafkaToolName(
  * `start`.
  */
 export const CLUSTER_NODE_COMMAND = 'cluster-node';
+
+/** The internal command with which `--testcontainers` runs a tool or a registry of a container. */
+export const CONTAINER_PROCESS_COMMAND = 'container-process';

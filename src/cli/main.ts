@@ -1,6 +1,10 @@
 #!/usr/bin/env node
 /** The `blumfeld` command. Each subcommand is loaded on demand. */
-import { CLUSTER_NODE_COMMAND, KAFKA_TOOL_NAMES } from './client-commands.ts';
+import {
+  CLUSTER_NODE_COMMAND,
+  CONTAINER_PROCESS_COMMAND,
+  KAFKA_TOOL_NAMES,
+} from './client-commands.ts';
 import { loadAllCommands, COMMAND_LOADERS } from './commands.ts';
 
 async function buildHelpText(): Promise<string> {
@@ -26,6 +30,8 @@ async function main([command, ...args]: readonly string[]): Promise<number> {
   switch (command) {
     case CLUSTER_NODE_COMMAND:
       return (await import('./cluster/node.ts')).runClusterNode(args);
+    case CONTAINER_PROCESS_COMMAND:
+      return (await import('./testcontainers/container-process.ts')).runContainerProcess(args);
     case 'fixture':
       return (await import('./fixture.ts')).runFixtureCommand(args);
     case 'kafka-storage':

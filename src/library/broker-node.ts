@@ -210,6 +210,7 @@ export class BrokerNode implements BrokerTarget, InProcessTarget {
 
       const impliedSources = [
         releaseDefaults,
+        ...(options.baseSources ?? []),
         imitation?.getSettingsNotOverridden(options.sources),
         worstCase?.defaults,
       ].filter((source) => source !== undefined);

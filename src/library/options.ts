@@ -155,6 +155,8 @@ export interface BrokerSources
   > {
   readonly port?: number;
   readonly sources: readonly SettingsSource[];
+  /** @internal Settings that yield to a profile and to the worst case, unlike `sources`. */
+  readonly baseSources?: readonly SettingsSource[];
   /** Undefined: no control interface. */
   readonly control?: ControlConfig;
   /** Undefined: the broker has no schema registry of its own. */

@@ -20,6 +20,13 @@ export interface ChildHandle {
   kill(): void;
 }
 
+export const forkChild = (args: readonly string[], environment: Environment): ChildProcess =>
+  fork(process.argv[1] ?? '', [...args], {
+    env: environment,
+    detached: process.platform !== 'win32',
+    stdio: ['ignore', 'pipe', 'pipe', 'ipc'],
+  });
+
 /**
  * `onStderrLine` receives each line that the child writes to standard error once it is ready, after
  * the earlier ones that are kept.
@@ -30,11 +37,7 @@ export function startChild(
   onStderrLine: (line: string) => void,
   shouldForwardStartupLine: (earlyLine: string) => boolean,
 ): ChildHandle {
-  const child = fork(process.argv[1] ?? '', [...args], {
-    env: environment,
-    detached: process.platform !== 'win32',
-    stdio: ['ignore', 'pipe', 'pipe', 'ipc'],
-  });
+  const child = forkChild(args, environment);
   let startupStderr = '';
   let isReady = false;
 

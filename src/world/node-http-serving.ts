@@ -5,6 +5,7 @@
 import { once } from 'node:events';
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from 'node:http';
 import type { Socket } from 'node:net';
+import { readAtMost } from '../basics/bounded-bytes.ts';
 import type { HttpResponse, HttpHandler, HttpRequest } from './http.ts';
 import type { TlsPeer } from './network.ts';
 import { unmapIpv4Address } from './node-addresses.ts';
@@ -139,14 +140,7 @@ async function readBody(
     response.writeContinue();
   }
 
-  let chunks: Buffer[] = [];
-  let length = 0;
-  for await (const chunk of request as AsyncIterable<Buffer>) {
-    length += chunk.length;
-    if (length <= maxBytes) chunks.push(chunk);
-    else chunks = [];
-  }
-  return length <= maxBytes ? Buffer.concat(chunks) : undefined;
+  return readAtMost(request, maxBytes);
 }
 
 async function sendResponse(

@@ -33,6 +33,7 @@ describe('blumfeld run', () => {
     expect(stdout).to.match(/^(127\.0\.0\.1:\d+),\1,\1,\1\n$/);
     expect(code).to.equal(0);
     expect(stderr).to.match(/^blumfeld: no Kafka client used the broker, .* KAFKA_BOOTSTRAP_SERVERS or A or B or C, .*\n$/);
+    for (const remedy of ['--testcontainers', '--env', '--port', 'cleanTest']) expect(stderr).to.include(remedy);
     expect(readdirSync(folder)).to.deep.equal([]);
   });
 
@@ -41,6 +42,15 @@ describe('blumfeld run', () => {
     const { code, stdout } = await run('--', process.execPath, '-e', shown);
     expect([code, stdout]).to.deep.equal([0, '[]\n']);
   });
+
+  for (const flags of [[], ['--brokers', '1']]) {
+    it(`opens the schema registry on a fixed port ${flags.join(' ')}`, async () => {
+      const port = await freePort();
+      const shown = `fetch('http://127.0.0.1:${port}/subjects').then(async (answer) => console.log(await answer.text()))`;
+      const { stdout } = await run(...flags, '--schema-registry', `${port}`, '--', process.execPath, '-e', shown);
+      expect(stdout).to.equal('[]\n');
+    });
+  }
 
   it('creates the topics before the command starts', async () => {
     const { code, stdout } = await run('--env', 'ORDERS_KAFKA', '--topic', 'orders:3', process.execPath, '-e', TOPICS);

@@ -15,7 +15,7 @@ import { splitCommaList } from '../../config/list.ts';
 import { createListenerConfigReader } from '../../config/listener-configs.ts';
 import { loadTlsOptions, TlsConfigError } from '../../security/tls-configs.ts';
 import { getErrorMessage } from '../../basics/thrown.ts';
-import type { TlsCaller, TlsTerms } from '../../world/network.ts';
+import type { Network, TlsCaller, TlsTerms } from '../../world/network.ts';
 import { NodeClock } from '../../world/node-clock.ts';
 import { NodeFiles } from '../../world/node-files.ts';
 import { NodeNetwork } from '../../world/node-network.ts';
@@ -158,12 +158,19 @@ export function loadClientConfig(
   };
 }
 
+let clientNetwork: Network | undefined;
+
+/** Gives all later clients of this process another network, such as that of a container. */
+export function setClientNetwork(network: Network): void {
+  clientNetwork = network;
+}
+
 /** Returns a client that uses the network and the clock of this machine. */
 export const createKafkaClient = (config: ClientConfig): KafkaClient =>
   new KafkaClient(
     config,
     {
-      network: new NodeNetwork(),
+      network: clientNetwork ?? new NodeNetwork(),
       clock: new NodeClock(),
       random: new NodeRandom(),
       warn: warnOfOutage,

@@ -9,7 +9,7 @@ import type { FlagValues } from '../flags.ts';
 import type { RunningKafka } from './environment.ts';
 import type { RUN_FLAGS } from './options.ts';
 
-const FIXED_CLUSTER_ARGS = ['--temporary', '--host', '127.0.0.1', '--schema-registry', '0'];
+const FIXED_CLUSTER_ARGS = ['--temporary', '--host', '127.0.0.1'];
 
 /** Resolves when the cluster is ready for clients. */
 export async function startCluster(
@@ -33,6 +33,7 @@ export async function startCluster(
     brokers,
     controllers,
     port,
+    'schema-registry': String(runFlagValues['schema-registry'] ?? 0),
     'no-control': control === undefined,
   };
 

@@ -1,11 +1,12 @@
 /** What `blumfeld run` prints and writes after its command. */
+import { escapeControlCharacters } from '../../basics/control-characters.ts';
 import { writeReportFile } from './report-file.ts';
 import {
   copySummariesToOuterRun,
   type RunDirectories,
   waitForFinalSummaries,
 } from './summaries.ts';
-import { findUnusedBrokerWarning } from './unused-broker.ts';
+import { findUnappliedFlagsWarning, findUnusedBrokerWarning } from './unused-broker.ts';
 
 interface EndedRun {
   readonly exitCode: number;
@@ -14,12 +15,17 @@ interface EndedRun {
   readonly givenFlagNames: readonly string[];
   /** The value of `--report`: empty if the flag has no file. */
   readonly reportFile: string | undefined;
+  readonly containerWarnings: readonly string[] | undefined;
 }
 
 export async function reportEndOfRun(endedRun: EndedRun): Promise<void> {
   const { exitCode, directories, addressVariables, givenFlagNames, reportFile } = endedRun;
-  const warning = findUnusedBrokerWarning(directories, addressVariables, givenFlagNames);
-  if (warning !== undefined) process.stderr.write(`blumfeld: ${warning}\n`);
+  const warnings = [
+    ...(endedRun.containerWarnings ?? []).map(escapeControlCharacters),
+    findUnappliedFlagsWarning(givenFlagNames),
+    findUnusedBrokerWarning(directories, addressVariables, givenFlagNames),
+  ].filter((warning) => warning !== undefined);
+  for (const warning of warnings) process.stderr.write(`blumfeld: ${warning}\n`);
 
   const needsReport = exitCode !== 0 || reportFile !== undefined;
   if (!needsReport && directories.outerRun === undefined) return;
@@ -36,6 +42,5 @@ export async function reportEndOfRun(endedRun: EndedRun): Promise<void> {
   const formatReport = reportFile === undefined ? formatScreenReport : formatFullReport;
   process.stderr.write(`${formatReport(report, exitCode)}\n`);
 
-  const warnings = warning === undefined ? [] : [warning];
   if (reportFile) writeReportFile(reportFile, formatJsonReport(report, exitCode, warnings));
 }

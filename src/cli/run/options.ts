@@ -7,6 +7,7 @@ import type { BrokerSources } from '../../library/broker.ts';
 import { BOOTSTRAP_SERVERS_VARIABLE, isVariableName } from '../../library/client-variables.ts';
 import { MAX_BROKERS, MAX_CONTROLLERS } from '../../library/cluster/cluster-settings.ts';
 import { parseTopicSpec } from '../../broker/settings/environment.ts';
+import { splitCommaList } from '../../config/list.ts';
 import {
   type Flags,
   optionalValueFlag,
@@ -45,6 +46,11 @@ export const RUN_FLAGS = {
     'prints [the whole report](command.md#the-report-of-run), with the needed ACLs and the risks, and writes it to FILE as JSON',
     { defaultDescription: 'one screen, if the command fails' },
   ),
+  testcontainers: optionalValueFlag(
+    'IMAGE',
+    'serves each Kafka container of [Testcontainers](testcontainers.md) with a broker; IMAGE names further images, separated by commas',
+    { parse: (text) => splitCommaList(text) },
+  ),
   brokers: valueFlag('N', 'starts [a cluster](cluster.md) with this number of brokers', {
     parse: createIntegerParser(1, MAX_BROKERS),
     defaultDescription: 'a single broker, or 3 with `--controllers`',
@@ -61,6 +67,14 @@ export const RUN_FLAGS = {
       defaultDescription: 'free ports',
     },
   ),
+  'schema-registry': valueFlag(
+    'PORT',
+    "the schema registry's port, for tests with a fixed address",
+    {
+      parse: parsePort,
+      defaultDescription: 'a free port',
+    },
+  ),
   control: valueFlag(
     'PORT',
     'opens [the control interface](console.md#the-control-interface); 0 selects a free port. `BLUMFELD_CONTROL` and ' +
@@ -74,6 +88,8 @@ export interface RunOptions {
   readonly broker: BrokerSources;
   /** Environment variables that will contain the broker's address. */
   readonly addressVariables: readonly string[];
+  /** With `--testcontainers`: the images that it serves besides the known ones. */
+  readonly furtherImages: readonly string[] | undefined;
   readonly command: readonly string[];
 }
 
@@ -105,14 +121,19 @@ export function parseRunOptions(
   }
 
   const control =
-    values.control === undefined ? undefined : parseControlConfig(values, environment);
+    values.control === undefined
+      ? undefined
+      : parseControlConfig({ control: values.control }, environment);
   return {
     broker: {
       ...parseSecurityOptions(values, environment, new NodeFiles()),
       ...(control === undefined ? {} : { control }),
       ...parseNodeOptions(values, environment),
       port: values.port ?? 0,
-      schemaRegistry: { port: 0, schemas: parseSchemaFlags(values.schema) },
+      schemaRegistry: {
+        port: values['schema-registry'] ?? 0,
+        schemas: parseSchemaFlags(values.schema),
+      },
       sources: [
         { origin: 'default', values: new Map([['listeners', 'PLAINTEXT://127.0.0.1:0']]) },
         parseFlagSettingsSource('--override', values.override),
@@ -120,6 +141,7 @@ export function parseRunOptions(
       topics: values.topic.map((text) => parseTopicSpec(text, '--topic')),
     },
     addressVariables,
+    furtherImages: values.testcontainers,
     command,
   };
 }

@@ -9,6 +9,7 @@ import { getErrorMessage } from '../../basics/thrown.ts';
 import { Broker } from '../../library/broker.ts';
 import { type RunningProgram, runProgram, signalToExitStatus } from '../../world/node-program.ts';
 import { defineCommand } from '../command.ts';
+import type { TestcontainersSocket } from '../testcontainers/testcontainers.ts';
 import { reportEndOfRun } from './ending.ts';
 import {
   buildCommandEnvironment,
@@ -34,7 +35,7 @@ export const RUN_COMMAND = defineCommand({
     '`SCHEMA_REGISTRY_URL` the URL of its schema registry. `KAFKA_SECURITY_PROTOCOL`, `KAFKA_SSL_CA_LOCATION` and ' +
     '`KAFKA_SASL_USERNAME`, `_PASSWORD` and `_MECHANISM` contain the login',
   flags: RUN_FLAGS,
-  commonFlags: ['like', 'worst-case', 'topic', 'env', 'brokers', 'report'],
+  commonFlags: ['testcontainers', 'like', 'worst-case', 'topic', 'env', 'brokers', 'report'],
   splitArgs: splitAtCommand,
   async run({ values, positionals, givenFlags }, name) {
     const options = parseRunOptions(name, values, positionals, process.env);
@@ -50,7 +51,7 @@ export const RUN_COMMAND = defineCommand({
     process.env['BLUMFELD_REPORT_DIR'] = directories.runBrokers.path;
 
     const isCluster = values.brokers !== undefined || values.controllers !== undefined;
-    const { exitCode, hasCommandStarted } = await runWithBroker(
+    const { exitCode, hasCommandStarted, containerWarnings } = await runWithBroker(
       options,
       buildFixtureVariables(options, directories.fixtures.path),
       async () =>
@@ -64,6 +65,7 @@ export const RUN_COMMAND = defineCommand({
       addressVariables: options.addressVariables,
       givenFlagNames: givenFlags.map((flag) => flag.name),
       reportFile,
+      containerWarnings,
     }).catch((error: unknown) => {
       // The exit code stays the command's.
       process.stderr.write(
@@ -73,6 +75,12 @@ export const RUN_COMMAND = defineCommand({
     return exitCode;
   },
 });
+
+interface CommandResult {
+  readonly exitCode: number;
+  readonly hasCommandStarted: boolean;
+  readonly containerWarnings?: readonly string[] | undefined;
+}
 
 const startBroker = ({ broker }: RunOptions): Promise<RunningKafka> =>
   Broker.startFrom({
@@ -85,7 +93,8 @@ async function runWithBroker(
   options: RunOptions,
   fixtureVariables: Environment,
   startKafka: () => Promise<RunningKafka>,
-): Promise<{ readonly exitCode: number; readonly hasCommandStarted: boolean }> {
+): Promise<CommandResult> {
+  let socket: TestcontainersSocket | undefined;
   let broker: RunningKafka | undefined;
   let program: RunningProgram | undefined;
   let signalDuringStartup: NodeJS.Signals | undefined;
@@ -109,6 +118,10 @@ async function runWithBroker(
         'blumfeld: run starts Blumfeld; BLUMFELD_KAFKA applies only to the libraries for tests\n',
       );
     }
+    if (options.furtherImages !== undefined) {
+      const { openTestcontainersSocket } = await import('../testcontainers/testcontainers.ts');
+      socket = await openTestcontainersSocket(options.furtherImages, options.broker);
+    }
     broker = await startKafka();
     // If a signal arrives during startup, the command does not run.
     if (signalDuringStartup !== undefined) {
@@ -119,6 +132,7 @@ async function runWithBroker(
     const environment = buildCommandEnvironment(broker, options, {
       ...process.env,
       ...fixtureVariables,
+      ...socket?.variables,
     });
     let hasCommandStarted = true;
     program = runProgram(options.command, environment, (code) => {
@@ -128,8 +142,8 @@ async function runWithBroker(
     });
 
     const exitCode = await program.exitCodePromise;
-    return { exitCode, hasCommandStarted };
+    return { exitCode, hasCommandStarted, containerWarnings: socket?.listWarnings(exitCode) };
   } finally {
-    await broker?.stop();
+    await Promise.all([socket?.close(), broker?.stop()]);
   }
 }

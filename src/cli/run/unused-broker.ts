@@ -16,6 +16,40 @@ const RUN_BROKER_ONLY_FLAGS: readonly (keyof typeof RUN_FLAGS)[] = [
   'user',
 ];
 
+/** A container has one broker, with the listeners of its own variables. */
+const FLAGS_NOT_FOR_CONTAINERS: readonly (keyof typeof RUN_FLAGS)[] = [
+  'brokers',
+  'controllers',
+  'control',
+  'tls',
+  'user',
+];
+
+export function findUnappliedFlagsWarning(givenFlagNames: readonly string[]): string | undefined {
+  const names = FLAGS_NOT_FOR_CONTAINERS.filter((name) => givenFlagNames.includes(name));
+  if (names.length === 0 || !givenFlagNames.includes('testcontainers')) return undefined;
+
+  const flagList = names.map((name) => `--${name}`).join(', ');
+  return `${flagList} applied only to the broker in KAFKA_BOOTSTRAP_SERVERS, and to no container`;
+}
+
+/** Why no client came, with the remedies. */
+function listUsualCauses(
+  addressVariables: readonly string[],
+  givenFlagNames: readonly string[],
+): string[] {
+  const containerCauses = givenFlagNames.includes('testcontainers')
+    ? []
+    : ['If the tests start Kafka with Testcontainers, add --testcontainers.'];
+
+  return [
+    ...containerCauses,
+    `If the tests do not read ${addressVariables.join(' or ')}, name their variable with --env.`,
+    'If they use a fixed port, stop any other broker there, and name the port with --port.',
+    'If a build tool took the results from its cache, use gradle cleanTest test --no-build-cache, or go test -count=1.',
+  ];
+}
+
 export function findUnusedBrokerWarning(
   { runBrokers, fixtures }: RunDirectories,
   addressVariables: readonly string[],
@@ -29,10 +63,8 @@ export function findUnusedBrokerWarning(
   if (!isKnownToBeUnused) return undefined;
 
   if (listSummaryFiles(fixtures).length === 0 && !fixtures.hasFile(OTHER_KAFKA_FILE)) {
-    return (
-      'no Kafka client used the broker, and no fixture started one; if the tests do not read ' +
-      `${addressVariables.join(' or ')}, name their variable with --env, or their port with --port`
-    );
+    const causes = listUsualCauses(addressVariables, givenFlagNames);
+    return `no Kafka client used the broker, and no fixture started one. ${causes.join(' ')}`;
   }
 
   const unusedFlags = RUN_BROKER_ONLY_FLAGS.filter((name) => givenFlagNames.includes(name));

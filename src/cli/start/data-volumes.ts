@@ -14,7 +14,7 @@ import type { Files } from '../../world/files.ts';
  * The data directories in images of Confluent, Bitnami, Apache Kafka 4 and 3, wurstmeister and
  * Debezium.
  */
-const DATA_DIRECTORIES = [
+export const DATA_DIRECTORIES = [
   '/var/lib/kafka/data',
   '/bitnami/kafka/data',
   '/tmp/kraft-combined-logs',

@@ -26,6 +26,7 @@ import { readSettingsFile } from '../../broker/settings/properties-file.ts';
 import { Settings, type SettingsSource } from '../../broker/settings/settings.ts';
 import { SettingsError } from '../../config/settings-error.ts';
 import { bracketIpv6Host } from '../../basics/host-and-port.ts';
+import type { Files } from '../../world/files.ts';
 import { NodeClock } from '../../world/node-clock.ts';
 import { NodeFiles } from '../../world/node-files.ts';
 import type { ParsedArguments } from '../arguments.ts';
@@ -188,12 +189,12 @@ export type StartOptions = BrokerSources & {
 export function parseStartOptions(
   { values, positionals }: ParsedArguments<typeof START_FLAGS>,
   environment: Environment,
+  files: Files = new NodeFiles(),
 ): StartOptions {
   const { 'log-level': logLevel, port, 'in-container': isInContainer } = values;
   const nodeOptions = parseNodeOptions(values, environment);
-  const files = new NodeFiles();
 
-  const rawSources = collectSettingsSources(environment, positionals, values, isInContainer);
+  const rawSources = collectSettingsSources(environment, positionals, values, isInContainer, files);
   const resolvedSources = resolveConfigProviders(rawSources, environment, files);
   const sources = [
     ...withContainerImageSecurity(withDerivedListeners(resolvedSources, port), environment, files),
@@ -204,7 +205,7 @@ export function parseStartOptions(
   const dataDir = isTemporary
     ? undefined
     : (values['data-dir'] ??
-      resolveDefaultDataDir(sources, nodeOptions.kafkaDefaults, isInContainer));
+      resolveDefaultDataDir(sources, nodeOptions.kafkaDefaults, isInContainer, files));
   if (dataDir !== undefined) sources.push(createDataDirSource(dataDir, '--data-dir', files));
   if (isInContainer) sources.push(buildVolumeWarnings(files, sources));
 
@@ -265,12 +266,12 @@ function collectSettingsSources(
   positionals: readonly string[],
   flags: SettingFlags,
   isInContainer: boolean,
+  files: Files,
 ): SettingsSource[] {
   // Parses the overrides first, because a stray argument may be part of a secret, which error
   // messages must not show.
   const flagSources = parseSettingFlags(flags);
 
-  const files = new NodeFiles();
   const straySettingName = positionals
     .find((text) => /^[a-z.]+=/.test(text) && files.stat(text) === undefined)
     ?.split('=')[0];
@@ -364,6 +365,7 @@ function resolveDefaultDataDir(
   sources: readonly SettingsSource[],
   hasKafkaDefaults: boolean,
   isInContainer: boolean,
+  files: Files,
 ): string | undefined {
   if (sources.some(({ values }) => values.has('log.dirs') || values.has('log.dir'))) {
     return undefined;
@@ -372,7 +374,5 @@ function resolveDefaultDataDir(
   const defaultDirectory = hasKafkaDefaults
     ? (new Settings([]).list('log.dir')[0] ?? DEFAULT_DATA_DIR)
     : DEFAULT_DATA_DIR;
-  return isInContainer
-    ? findDataDirectory(new NodeFiles(), resolve(defaultDirectory))
-    : defaultDirectory;
+  return isInContainer ? findDataDirectory(files, resolve(defaultDirectory)) : defaultDirectory;
 }

@@ -1,0 +1,125 @@
+/** Starts the broker of a container in this process, with the settings that the image would use. */
+import { join } from 'node:path';
+import { getErrorMessage } from '../../basics/thrown.ts';
+import { hasMultipleControllers } from '../../broker/roles.ts';
+import { Settings, type SettingsSource } from '../../broker/settings/settings.ts';
+import { splitCommaList } from '../../config/list.ts';
+import { Broker, type BrokerSources } from '../../library/broker.ts';
+import { isLoopback } from '../../server/listener-config.ts';
+import { createLogger } from '../../server/logger.ts';
+import { NodeClock } from '../../world/node-clock.ts';
+import { parseArguments } from '../arguments.ts';
+import { formatKafkaReadyLines } from '../start/container.ts';
+import { DATA_DIRECTORIES } from '../start/data-volumes.ts';
+import { parseStartOptions, START_FLAGS, type StartOptions } from '../start/options.ts';
+import { type Container, type ContainerServer, EXIT_CODE_AFTER } from './container.ts';
+import { createUnsupportedError } from './failures.ts';
+import { selectRelease } from './images.ts';
+
+export interface ServerContext {
+  /** The options of the broker of `run`. */
+  readonly runBroker: BrokerSources;
+  readonly listContainers: () => readonly Container[];
+  /** Aborted when the run ends. */
+  readonly signal: AbortSignal;
+  /** Prints each message once. */
+  readonly warn: (message: string) => void;
+}
+
+const PROPERTIES_FILES = ['/mnt/shared', '/bitnami/kafka', '/opt/bitnami/kafka'].map(
+  (folder) => `${folder}/config/server.properties`,
+);
+const DIRECTORY_SETTINGS = ['log.dirs', 'log.dir', 'metadata.log.dir'];
+
+/** The libraries' own variables cause these warnings, which only the container's log gets. */
+const EXPECTED_WARNING_PATTERN = /no ZooKeeper|Apache Kafka has no such settings/;
+
+export async function startContainerBroker(
+  container: Container,
+  context: ServerContext,
+): Promise<ContainerServer> {
+  const { runBroker, warn } = context;
+  const { image } = container.member;
+  const { sources, topics, formatting, clusterId } = readImageOptions(container);
+  const values = new Map(sources.flatMap((source) => [...source.values]));
+  const like = runBroker.like ?? selectRelease(image, values.has('zookeeper.connect'), warn);
+
+  refuseCluster(container, new Settings(sources, { like }), context);
+  refuseDataVolume(container, values);
+
+  const clock = new NodeClock();
+  const log = createLogger(clock, (line) => {
+    container.log.write('stdout', line);
+    const message = line.replace(/^\S+ \S+ /, '').trim();
+    if (!EXPECTED_WARNING_PATTERN.test(message)) warn(`${image}: ${message}`);
+  });
+
+  const broker = await Broker.startFrom({
+    ...(like && { like }),
+    worstCase: runBroker.worstCase ?? false,
+    kafkaDefaults: runBroker.kafkaDefaults === true,
+    ...(runBroker.schemaRegistry?.schemas && {
+      schemaRegistry: { ...runBroker.schemaRegistry, port: 0 },
+    }),
+    baseSources: sources.map((source) => withHostPaths(source, container)),
+    sources: runBroker.sources.filter(({ origin }) => origin === '--override'),
+    topics: [...runBroker.topics, ...topics],
+    formatting,
+    ...(clusterId && { clusterId }),
+    dataDir: join(container.folder, 'data'),
+    world: { network: container.ports.createBrokerNetwork(() => container.buildOwnRoutes()) },
+    log,
+    logLevel: 'warn',
+    onFatal: (reason) => {
+      warn(`the broker of ${image} failed: ${reason.message}`);
+      container.stop(EXIT_CODE_AFTER.failure).catch((error) => warn(getErrorMessage(error)));
+    },
+  });
+
+  const readyLines = formatKafkaReadyLines(broker.nodeId, new Date(clock.now()));
+  const title = `Blumfeld serves this container${like === undefined ? '' : `, like ${like}`}\n`;
+  for (const line of [title, ...readyLines.split(/(?<=\n)/)]) container.log.write('stdout', line);
+  return broker;
+}
+
+function readImageOptions({ files, variables }: Container): StartOptions {
+  const propertiesFile = PROPERTIES_FILES.find((path) => files.isFile(path)) ?? [];
+  const syntax = { usage: '', description: '', flags: START_FLAGS };
+  const args = parseArguments('start', syntax, ['--in-container', propertiesFile].flat());
+  return parseStartOptions(args, variables, files);
+}
+
+function withHostPaths(source: SettingsSource, { files }: Container): SettingsSource {
+  const values = files.translateSettings(source.values);
+  for (const name of DIRECTORY_SETTINGS) values.delete(name);
+  return { ...source, values };
+}
+
+function refuseCluster(container: Container, settings: Settings, context: ServerContext): void {
+  const zooKeeper = findSharedZooKeeper(container);
+  const usesSameZooKeeper = (other: Container): boolean =>
+    other !== container &&
+    other.isRunning &&
+    other.member.sharesNetworkWith(container.member) &&
+    findSharedZooKeeper(other) === zooKeeper;
+
+  const isNodeOfCluster =
+    settings.list('process.roles').length === 1 ||
+    hasMultipleControllers(settings) ||
+    (zooKeeper !== undefined && context.listContainers().some(usesSameZooKeeper));
+  if (isNodeOfCluster) throw createUnsupportedError('form one cluster of several containers');
+}
+
+function findSharedZooKeeper({ variables }: Container): string | undefined {
+  const address = variables['KAFKA_ZOOKEEPER_CONNECT'] ?? variables['KAFKA_CFG_ZOOKEEPER_CONNECT'];
+  return isLoopback(address?.split(':')[0] ?? '') ? undefined : address;
+}
+
+/** The test would expect the data in the volume, or in its next container. */
+function refuseDataVolume({ files }: Container, values: ReadonlyMap<string, string>): void {
+  const directories = DIRECTORY_SETTINGS.flatMap((name) => splitCommaList(values.get(name) ?? ''));
+  const mountedPath = [...directories, ...DATA_DIRECTORIES].find((path) => files.findMount(path));
+  if (mountedPath !== undefined) {
+    throw createUnsupportedError(`keep the data in a volume at ${mountedPath}`);
+  }
+}

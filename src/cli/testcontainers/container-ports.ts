@@ -1,0 +1,122 @@
+/**
+ * The ports of a container. Each has a relay on loopback, because libraries need a published port
+ * before the broker starts, and because many containers use the same ports inside.
+ */
+import { getErrorMessage } from '../../basics/thrown.ts';
+import type { GivenNetwork } from '../../world/network.ts';
+import { PortRelay } from '../../world/node-relay.ts';
+import { createUnsupportedError, EngineError } from './failures.ts';
+import type { ContainerConfig } from './messages.ts';
+import { RoutedNetwork, type Routes } from './routed-network.ts';
+
+export const LOCAL_HOSTS = ['localhost', '127.0.0.1', '0.0.0.0', '::1'];
+
+export class ContainerPorts {
+  /** The host port that the tests ask for, by the container's port. 0 stands for a free one. */
+  readonly #requestedHostPorts = new Map<number, number>();
+  readonly #relayByPort = new Map<number, PortRelay>();
+  readonly #usesHostNetwork: boolean;
+
+  constructor({ ExposedPorts, HostConfig }: ContainerConfig, imagePort: number) {
+    this.#usesHostNetwork = HostConfig?.NetworkMode === 'host';
+
+    if (HostConfig?.PublishAllPorts) {
+      for (const name of [`${imagePort}`, ...Object.keys(ExposedPorts ?? {})]) {
+        this.#requestedHostPorts.set(Number.parseInt(name, 10), 0);
+      }
+    }
+
+    for (const [name, bindings] of Object.entries(HostConfig?.PortBindings ?? {})) {
+      const hostPorts = (bindings ?? []).map(({ HostPort }) => Number.parseInt(HostPort ?? '', 10));
+      const [fixedPort = 0, otherFixedPort] = new Set(hostPorts.filter((port) => port > 0));
+      if (otherFixedPort !== undefined) {
+        throw createUnsupportedError(`publish ${name} on several ports`);
+      }
+      this.#requestedHostPorts.set(Number.parseInt(name, 10), fixedPort);
+    }
+  }
+
+  async publish(): Promise<void> {
+    for (const port of this.#requestedHostPorts.keys()) await this.openRelay(port);
+  }
+
+  listPublished(): { readonly port: number; readonly hostPort: number }[] {
+    return [...this.#relayByPort]
+      .filter(([port]) => this.#requestedHostPorts.has(port))
+      .map(([port, relay]) => ({ port, hostPort: relay.port }));
+  }
+
+  isListening(port: number): boolean {
+    return this.#relayByPort.get(port)?.targetPort !== undefined;
+  }
+
+  async openRelay(port: number): Promise<PortRelay> {
+    const hostPort = this.#getRequestedHostPort(port);
+    try {
+      const relay = this.#relayByPort.get(port) ?? (await PortRelay.open(hostPort));
+      this.#relayByPort.set(port, relay);
+      return relay;
+    } catch (error) {
+      throw new EngineError(500, `port ${hostPort} cannot be published: ${getErrorMessage(error)}`);
+    }
+  }
+
+  /** A listener without an advertised address advertises its relay, so that is routed, too. */
+  buildRoutes(hosts: readonly string[]): Routes {
+    return Object.fromEntries(
+      [...this.#relayByPort].flatMap(([port, relay]) => [
+        ...LOCAL_HOSTS.map((host) => [`${host}:${relay.port}`, relay.port] as const),
+        ...hosts.map((host) => [`${host}:${port}`, relay.port] as const),
+      ]),
+    );
+  }
+
+  /** With this network, the broker keeps its listeners' settings, but binds free ports. */
+  createBrokerNetwork(getRoutes: () => Routes): GivenNetwork {
+    const network = new RoutedNetwork(getRoutes);
+    return {
+      addressOf: (host) => network.addressOf(host),
+      connectTo: (host, port, tls, signal) => network.connectTo(host, port, tls, signal),
+      listen: async (_host, port, accept, tls) => {
+        const relay = await this.openRelay(port);
+        const socket = await network.listen(
+          '127.0.0.1',
+          0,
+          (connection) => accept(Object.assign(connection, { localPort: relay.port })),
+          tls,
+        );
+
+        relay.targetPort = socket.port;
+        return { ...socket, port: relay.port };
+      },
+    };
+  }
+
+  setPaused(isPaused: boolean): void {
+    for (const relay of this.#relayByPort.values()) relay.setPaused(isPaused);
+  }
+
+  /**
+   * Frees the fixed ports for other containers. The others stay reserved, because the start script
+   * advertises them after a restart, too.
+   */
+  async disconnect(): Promise<void> {
+    for (const [port, relay] of this.#relayByPort) {
+      relay.disconnect();
+      relay.setPaused(false);
+      if (this.#getRequestedHostPort(port) === 0) continue;
+
+      this.#relayByPort.delete(port);
+      await relay.close();
+    }
+  }
+
+  async close(): Promise<void> {
+    for (const relay of this.#relayByPort.values()) await relay.close();
+    this.#relayByPort.clear();
+  }
+
+  #getRequestedHostPort(port: number): number {
+    return this.#usesHostNetwork ? port : (this.#requestedHostPorts.get(port) ?? 0);
+  }
+}

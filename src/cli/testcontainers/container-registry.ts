@@ -1,0 +1,96 @@
+/** Serves a container of Confluent's schema registry with `blumfeld schema-registry`. */
+import { sleep } from '../../basics/sleep.ts';
+import { getErrorMessage } from '../../basics/thrown.ts';
+import { splitCommaList } from '../../config/list.ts';
+import { NodeClock } from '../../world/node-clock.ts';
+import type { ServerContext } from './container-broker.ts';
+import { startContainerProcess } from './container-process.ts';
+import {
+  type Container,
+  type ContainerServer,
+  EXIT_CODE_AFTER,
+  PORT_BY_IMAGE_KIND,
+} from './container.ts';
+import { createUnsupportedError } from './failures.ts';
+import type { Routes } from './routed-network.ts';
+
+const BROKERS_VARIABLE = 'SCHEMA_REGISTRY_KAFKASTORE_BOOTSTRAP_SERVERS';
+/** Tests may start both containers at the same time. */
+const BROKER_TIMEOUT_MS = 10_000;
+const POLL_INTERVAL_MS = 20;
+/** The line of Confluent's registry for which tests wait. */
+const READY_LINE = 'INFO Server started, listening for requests...\n';
+
+export async function startContainerRegistry(
+  container: Container,
+  context: ServerContext,
+): Promise<ContainerServer> {
+  const routes = await waitForRoutesToBroker(container, context);
+  const variables = container.files.translateVariables(container.variables);
+  const port = /:(\d+)/.exec(variables['SCHEMA_REGISTRY_LISTENERS'] ?? '')?.[1];
+  const relay = await container.ports.openRelay(Number(port ?? PORT_BY_IMAGE_KIND.registry));
+
+  let startupOutput = '';
+  const command = ['schema-registry', '--host', '127.0.0.1', '--port', '0'];
+  const child = startContainerProcess(command, { routes, variables }, (stream, bytes) => {
+    container.log.write(stream, bytes);
+    if (container.isServing) return;
+
+    startupOutput += bytes.toString();
+    container.waiters.recheckAll();
+  });
+
+  const findPort = (): string | undefined => /is ready on \S+:(\d+)\n/.exec(startupOutput)?.[1];
+  await Promise.race([child.exitCode, container.waiters.waitUntil(() => findPort() !== undefined)]);
+  if (findPort() === undefined) throw new Error(startupOutput.trim());
+
+  relay.targetPort = Number(findPort());
+  container.log.write('stdout', READY_LINE);
+
+  let isStopping = false;
+  child.exitCode
+    .then(() => (isStopping ? undefined : container.stop(EXIT_CODE_AFTER.failure)))
+    .catch((error) => context.warn(getErrorMessage(error)));
+
+  return {
+    stop: async () => {
+      isStopping = true;
+      child.kill();
+      await child.exitCode;
+    },
+  };
+}
+
+async function waitForRoutesToBroker(
+  { variables, member }: Container,
+  { listContainers, signal }: ServerContext,
+): Promise<Routes> {
+  const addresses = splitCommaList(variables[BROKERS_VARIABLE] ?? '').map((address) =>
+    address.replace(/^.*:\/\//, ''),
+  );
+  if (addresses.length === 0) {
+    throw createUnsupportedError(`serve a schema registry without ${BROKERS_VARIABLE}`);
+  }
+
+  const isAddressed = (broker: Container): boolean => {
+    // A broker's IP address is loopback, and it counts only within a shared network.
+    const sharesNetwork = member.sharesNetworkWith(broker.member);
+    const routes = sharesNetwork ? broker.buildOwnRoutes() : broker.ports.buildRoutes([]);
+    return addresses.some((address) => address in routes);
+  };
+
+  const clock = new NodeClock();
+  const deadlineMs = clock.monotonic() + BROKER_TIMEOUT_MS;
+  while (clock.monotonic() < deadlineMs && !signal.aborted) {
+    const brokers = listContainers().filter(
+      ({ kind, isServing }) => kind === 'broker' && isServing,
+    );
+    const broker = brokers.find(isAddressed);
+    if (broker !== undefined) return broker.buildOwnRoutes();
+    await sleep(clock, POLL_INTERVAL_MS);
+  }
+
+  throw createUnsupportedError(
+    `connect the schema registry to ${addresses.join()}, which is no Kafka container in its network`,
+  );
+}

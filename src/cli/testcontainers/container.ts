@@ -1,0 +1,191 @@
+/** The life cycle of a container that Blumfeld serves. Its server is a broker or a registry. */
+import { join } from 'node:path';
+import { ConditionWaiters } from '../../basics/conditions.ts';
+import type { Environment } from '../../basics/environment.ts';
+import { getErrorMessage } from '../../basics/thrown.ts';
+import { NodeClock } from '../../world/node-clock.ts';
+import { NodeFiles } from '../../world/node-files.ts';
+import { NodeRandom } from '../../world/node-random.ts';
+import { ContainerFiles } from './container-files.ts';
+import { ContainerPorts, LOCAL_HOSTS } from './container-ports.ts';
+import { EngineError } from './failures.ts';
+import type { ImageKind } from './images.ts';
+import { type ContainerConfig, listCommandWords, parseVariables } from './messages.ts';
+import { NetworkMember } from './network-member.ts';
+import { Output } from './output.ts';
+import type { Routes } from './routed-network.ts';
+import { readStartPlan } from './start-script.ts';
+
+export interface ContainerServer {
+  stop(): Promise<void>;
+}
+
+interface ContainerOptions {
+  readonly config: ContainerConfig;
+  readonly kind: ImageKind;
+  readonly name: string | null;
+  readonly parentFolder: string;
+  readonly startServer: (container: Container) => Promise<ContainerServer>;
+}
+
+export const PORT_BY_IMAGE_KIND = { broker: 9092, registry: 8081 };
+export const SHORT_ID_LENGTH = 12;
+export const EXIT_CODE_AFTER = { failure: 1, kill: 137, stop: 143 };
+
+export const createId = (): string => new NodeRandom().bytes(32).toString('hex');
+
+export class Container {
+  readonly #clock = new NodeClock();
+  readonly id = createId();
+  readonly createdAtMs = this.#clock.now();
+  readonly config: ContainerConfig;
+  readonly kind: ImageKind;
+  readonly name: string;
+  readonly hostname: string;
+  readonly folder: string;
+  readonly files: ContainerFiles;
+  readonly ports: ContainerPorts;
+  readonly member: NetworkMember;
+  readonly log = new Output();
+  /** They are checked after each change of the state. */
+  readonly waiters = new ConditionWaiters(this.#clock);
+
+  status: 'created' | 'running' | 'paused' | 'exited' | 'removing' = 'created';
+  exitCode = 0;
+  startedAtMs: number | undefined;
+  finishedAtMs: number | undefined;
+  /** Those of the container, and then also those of its start script. */
+  variables: Environment;
+  zooKeeperPort: number | undefined;
+
+  readonly #startServer: ContainerOptions['startServer'];
+  #server: ContainerServer | undefined;
+  #echoedLineCount = 0;
+  #lastChange: Promise<unknown> = Promise.resolve();
+
+  constructor({ config, kind, name, parentFolder, startServer }: ContainerOptions) {
+    const shortId = this.id.slice(0, SHORT_ID_LENGTH);
+    this.config = config;
+    this.kind = kind;
+    this.name = name || `blumfeld-${shortId}`;
+    this.hostname = config.Hostname || shortId;
+    this.folder = join(parentFolder, shortId);
+    this.files = new ContainerFiles(join(this.folder, 'files'), config);
+    this.ports = new ContainerPorts(config, PORT_BY_IMAGE_KIND[kind]);
+    this.member = new NetworkMember(config, [this.name, this.hostname, shortId]);
+    this.variables = parseVariables(config.Env);
+    this.#startServer = startServer;
+  }
+
+  get isRunning(): boolean {
+    return this.status === 'running' || this.status === 'paused';
+  }
+
+  get isServing(): boolean {
+    return this.#server !== undefined;
+  }
+
+  buildOwnRoutes(): Routes {
+    return this.ports.buildRoutes([...LOCAL_HOSTS, ...this.member.hostNames]);
+  }
+
+  requireRunning(): void {
+    if (!this.isRunning) throw new EngineError(409, `container ${this.id} is not running`);
+  }
+
+  start(): Promise<void> {
+    return this.#change(async () => {
+      if (this.isRunning || this.status === 'removing') return;
+
+      this.status = 'running';
+      this.exitCode = 0;
+      this.startedAtMs = this.#clock.now();
+      this.#echoedLineCount = 0;
+      this.log.setOpen(true);
+      await this.#followStartScript();
+    });
+  }
+
+  /** The start script may be waiting for one of the new files. */
+  changeFiles(change: (files: ContainerFiles) => Promise<void> | void): Promise<void> {
+    return this.#change(async () => {
+      if (this.status === 'removing') throw new EngineError(404, `No such container: ${this.id}`);
+
+      await change(this.files);
+      if (this.isRunning && !this.isServing) await this.#followStartScript();
+    });
+  }
+
+  setPaused(isPaused: boolean): Promise<void> {
+    return this.#change(async () => {
+      this.requireRunning();
+      this.status = isPaused ? 'paused' : 'running';
+      this.ports.setPaused(isPaused);
+    });
+  }
+
+  stop(exitCode: number): Promise<void> {
+    return this.#change(() => this.#exit(exitCode));
+  }
+
+  remove(): Promise<void> {
+    return this.#change(async () => {
+      try {
+        await this.#exit(EXIT_CODE_AFTER.kill);
+      } finally {
+        this.status = 'removing';
+        await this.ports.close();
+        await new NodeFiles().removeLater(this.folder);
+      }
+    });
+  }
+
+  /** One change runs at a time, or a removal could miss a broker that is still starting. */
+  #change(run: () => Promise<void>): Promise<void> {
+    const change = this.#lastChange.then(run).finally(() => this.waiters.recheckAll());
+    this.#lastChange = change.catch(() => undefined);
+    return change;
+  }
+
+  /** A failure rejects the request, because a library would wait minutes for a line in the log. */
+  async #followStartScript(): Promise<void> {
+    try {
+      await this.ports.publish();
+
+      const plan = readStartPlan(listCommandWords(this.config), this.files);
+      for (const line of plan.echoedLines.slice(this.#echoedLineCount)) {
+        this.log.write('stdout', line);
+      }
+      this.#echoedLineCount = plan.echoedLines.length;
+      if (plan.outcome === 'waits-for-file') return;
+
+      this.variables = { ...parseVariables(this.config.Env), ...plan.variables };
+      this.zooKeeperPort = plan.zooKeeperPort;
+      this.#server = await this.#startServer(this);
+    } catch (error) {
+      const message = `${this.member.image} did not start: ${getErrorMessage(error)}`;
+      this.log.write('stderr', `blumfeld: ${message}\n`);
+      await this.#exit(EXIT_CODE_AFTER.failure);
+      throw new EngineError(500, message);
+    }
+  }
+
+  async #exit(exitCode: number): Promise<void> {
+    if (!this.isRunning) return;
+
+    try {
+      // After a kill, clients must not get the responses of a clean shutdown.
+      if (exitCode !== EXIT_CODE_AFTER.stop || this.status === 'paused') {
+        await this.ports.disconnect();
+      }
+      await this.#server?.stop();
+    } finally {
+      await this.ports.disconnect();
+      this.#server = undefined;
+      this.status = 'exited';
+      this.exitCode = exitCode;
+      this.finishedAtMs = this.#clock.now();
+      this.log.setOpen(false);
+    }
+  }
+}

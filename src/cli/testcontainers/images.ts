@@ -1,0 +1,92 @@
+/** The images whose containers Blumfeld serves, and the release of Apache Kafka in each tag. */
+import { parseOlderRelease } from '../../api/older/release.ts';
+
+export type ImageKind = 'broker' | 'registry';
+
+const APACHE_IMAGES = [
+  'apache/kafka',
+  'apache/kafka-native',
+  'bitnami/kafka',
+  'bitnamilegacy/kafka',
+];
+const CONFLUENT_IMAGES = ['confluentinc/cp-kafka', 'confluentinc/confluent-local'];
+const REGISTRY_IMAGES = ['confluentinc/cp-schema-registry'];
+
+const OTHER_BROKER_PATTERN = /(?:^|\/)(?:redpanda|blumfeld|cp-server|[\w-]*kafka(?:-native)?)$/;
+const BROKER_VARIABLE_PATTERN = /^KAFKA_(?:CFG_)?(?:ADVERTISED_)?LISTENERS$/;
+
+/** The release of Apache Kafka in the first release of each major version of Confluent's. */
+const KAFKA_BY_CONFLUENT_MAJOR = new Map([
+  [3, { major: 0, minor: 8 }],
+  [4, { major: 1, minor: 0 }],
+  [5, { major: 2, minor: 0 }],
+  [6, { major: 2, minor: 6 }],
+  [7, { major: 3, minor: 0 }],
+  [8, { major: 4, minor: 0 }],
+]);
+
+function parseImageName(image: string): { readonly repository: string; readonly tag: string } {
+  const [name = '', digest] = image.split('@');
+  const colonIndex = name.lastIndexOf(':');
+  if (colonIndex <= name.lastIndexOf('/')) return { repository: name, tag: digest ?? 'latest' };
+  return { repository: name.slice(0, colonIndex), tag: name.slice(colonIndex + 1) };
+}
+
+/** A company's registry puts a prefix before the names. */
+function isOneOf(image: string, names: readonly string[]): boolean {
+  const path = `/${parseImageName(image).repository}`;
+  return names.some((name) => path.endsWith(`/${parseImageName(name).repository}`));
+}
+
+export function findImageKind(
+  image: string,
+  furtherImages: readonly string[],
+): ImageKind | undefined {
+  if (isOneOf(image, REGISTRY_IMAGES)) return 'registry';
+  const brokerImages = [...APACHE_IMAGES, ...CONFLUENT_IMAGES, ...furtherImages];
+  return isOneOf(image, brokerImages) ? 'broker' : undefined;
+}
+
+export const looksLikeBroker = (image: string, variableNames: readonly string[]): boolean =>
+  OTHER_BROKER_PATTERN.test(parseImageName(image).repository) ||
+  variableNames.some((name) => BROKER_VARIABLE_PATTERN.test(name));
+
+/** Returns a value for `like`, or undefined for the newest release. */
+export function selectRelease(
+  image: string,
+  hasZooKeeper: boolean,
+  warn: (message: string) => void,
+): string | undefined {
+  const { tag } = parseImageName(image);
+  if (tag === 'latest') return undefined;
+
+  const version = readKafkaVersion(image, tag);
+  const candidates = hasZooKeeper ? [version] : [`${version}-kraft`, version];
+  const release = candidates.find(isImitated);
+  if (release !== undefined) return `kafka:${release}`;
+
+  warn(
+    `the tag of ${image} names no release that Blumfeld knows, so its broker behaves like the newest; select one with --like`,
+  );
+  return undefined;
+}
+
+/** Empty if the tag has no version, or if only the image's owner knows what it means. */
+function readKafkaVersion(image: string, tag: string): string {
+  const [, major, minor] = /^(\d+)\.(\d+)/.exec(tag) ?? [];
+  if (major === undefined) return '';
+  if (isOneOf(image, APACHE_IMAGES)) return `${major}.${minor}`;
+
+  const first = KAFKA_BY_CONFLUENT_MAJOR.get(Number(major));
+  if (first === undefined || !isOneOf(image, CONFLUENT_IMAGES)) return '';
+  return `${first.major}.${first.minor + Number(minor)}`;
+}
+
+function isImitated(release: string): boolean {
+  try {
+    parseOlderRelease(release);
+    return true;
+  } catch {
+    return false;
+  }
+}

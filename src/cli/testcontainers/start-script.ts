@@ -1,0 +1,137 @@
+/**
+ * Reads what a container's command asks of its image. The libraries' scripts wait for a file, set
+ * variables, prepare ZooKeeper or the storage, and call the image's own start. Nothing is executed,
+ * and any other statement is refused.
+ */
+import { createUnsupportedError } from './failures.ts';
+import type { ContainerFiles } from './container-files.ts';
+import { parseVariables } from './messages.ts';
+import {
+  createUnknownStatementError,
+  findEchoedText,
+  findInlineScript,
+  SHELL_PATTERN,
+  splitStatements,
+  type Statement,
+} from './statements.ts';
+
+export interface StartPlan {
+  readonly variables: Record<string, string>;
+  readonly echoedLines: string[];
+  /** Set if the script starts ZooKeeper in the container. */
+  zooKeeperPort?: number;
+  /** Undefined until the script reaches either of the two. */
+  outcome?: 'waits-for-file' | 'launches';
+}
+
+const MAX_SCRIPT_COUNT = 16;
+const DEFAULT_ZOOKEEPER_PORT = 2181;
+const CONFIGURE_SCRIPT = '/etc/confluent/docker/configure';
+const INIT_SCRIPTS_FOLDER = '/docker-entrypoint-initdb.d';
+
+const WAIT_LOOP_PATTERN = /while \[ +! +-f +(\S+) +\] *[;\n]\s*do\s+sleep [\d.]+ *[;\n]\s*done/g;
+/** Stands for that loop among the statements. */
+const WAIT_STATEMENT = 'wait-for-file';
+const OWN_ADDRESS_PATTERN = /\$\(hostname(?: -[iI])?(?: \| cut -d' ' -f1)?\)/g;
+
+const LAUNCH_PATTERN =
+  /^(?:\/etc\/(?:kafka|confluent)\/docker\/(?:run|launch)|(?:\S*\/entrypoint\.sh )?(?:\/opt\/bitnami\/scripts\/kafka)?\/run\.sh)$/;
+
+/** Steps that the broker of Blumfeld does by itself, or does not need. */
+const PREPARATION_PATTERNS = [
+  /^(?:(?:\.|source) )?\/etc\/(?:kafka|confluent)\/docker\/(?:bash-config|configure|ensure)$/,
+  /^sed -i \/KAFKA_ZOOKEEPER_CONNECT\/d \/etc\/confluent\/docker\/configure$/,
+  /^(?:chmod|set) /,
+];
+
+export function readStartPlan(command: readonly string[], files: ContainerFiles): StartPlan {
+  const plan: StartPlan = { variables: {}, echoedLines: [] };
+  const ownScript = [INIT_SCRIPTS_FOLDER, CONFIGURE_SCRIPT].find((path) => files.stat(path));
+  if (ownScript !== undefined) throw createUnsupportedError(`run ${ownScript}`);
+
+  const pending: Statement[] = [
+    { words: command.length > 0 ? command : ['/etc/kafka/docker/run'] },
+  ];
+  let scriptCount = 0;
+
+  for (let next = pending.shift(); next !== undefined; next = pending.shift()) {
+    const words = next.words[0] === 'exec' ? next.words.slice(1) : next.words;
+    if (plan.outcome === 'launches') throw createUnknownStatementError(words, 'beside the broker');
+
+    const script = findInlineScript(words) ?? readScriptFile(words, files);
+    if (script !== undefined && scriptCount++ < MAX_SCRIPT_COUNT) {
+      const text = script
+        .replaceAll(WAIT_LOOP_PATTERN, `${WAIT_STATEMENT} $1`)
+        .replaceAll(OWN_ADDRESS_PATTERN, '127.0.0.1');
+      pending.unshift(...splitStatements(text));
+    } else if (words[0] === WAIT_STATEMENT) {
+      if (!files.isFile(words[1] ?? '')) return { ...plan, outcome: 'waits-for-file' };
+    } else if (!applyStatement({ ...next, words }, plan)) {
+      throw createUnknownStatementError(words, 'in a start script');
+    }
+  }
+
+  if (plan.outcome === undefined)
+    throw createUnsupportedError('run a command that starts no server');
+  return plan;
+}
+
+function readScriptFile(words: readonly string[], files: ContainerFiles): string | undefined {
+  const [path = '', ...args] = SHELL_PATTERN.test(words[0] ?? '') ? words.slice(1) : words;
+  return args.length === 0 && files.isFile(path) ? files.readFile(path).toString() : undefined;
+}
+
+/** Returns whether the statement is known. */
+function applyStatement(statement: Statement, plan: StartPlan): boolean {
+  const { words, redirection } = statement;
+  const echoedText = findEchoedText(statement);
+  if (redirection !== undefined) {
+    return echoedText !== undefined && applyWrittenLine(echoedText.trim(), redirection.path, plan);
+  }
+
+  const line = words.join(' ');
+  const [program, ...args] = words;
+  if (echoedText !== undefined) {
+    plan.echoedLines.push(echoedText);
+  } else if (program === 'export' && args.every((arg) => arg.includes('='))) {
+    Object.assign(plan.variables, parseVariables(args));
+  } else if (program === 'zookeeper-server-start') {
+    plan.zooKeeperPort ??= DEFAULT_ZOOKEEPER_PORT;
+  } else if (LAUNCH_PATTERN.test(line)) {
+    plan.outcome = 'launches';
+  } else {
+    return PREPARATION_PATTERNS.some((pattern) => pattern.test(line));
+  }
+  return true;
+}
+
+function applyWrittenLine(line: string, path: string, plan: StartPlan): boolean {
+  if (path === '/etc/confluent/docker/ensure') return line === '';
+
+  if (path.endsWith('zookeeper.properties')) {
+    const port = /^clientPort=(\d+)$/.exec(line)?.[1];
+    if (port !== undefined) plan.zooKeeperPort = Number(port);
+    return true;
+  }
+
+  if (path !== CONFIGURE_SCRIPT || !line.startsWith('kafka-storage format ')) return false;
+
+  const [format, ...others] = splitStatements(line.replace('$(kafka-storage random-uuid)', ''));
+  applyFormatArgs(format?.words.slice(2) ?? [], plan);
+  return others.length === 0;
+}
+
+/** The images have variables for the same options. */
+function applyFormatArgs(args: string[], { variables }: StartPlan): void {
+  for (let arg = args.shift(); arg !== undefined; arg = args.shift()) {
+    if (arg === '-t' || arg === '--cluster-id') {
+      const clusterId = args.shift();
+      if (clusterId) variables['CLUSTER_ID'] = clusterId;
+    } else if (arg === '-c' || arg === '--config') {
+      args.shift();
+    } else if (arg !== '--ignore-formatted') {
+      const quotedArg = `'${arg.replaceAll("'", `'"'"'`)}'`;
+      variables['STORAGE_FORMAT_ARGS'] = `${variables['STORAGE_FORMAT_ARGS'] ?? ''} ${quotedArg}`;
+    }
+  }
+}

@@ -1,0 +1,70 @@
+/**
+ * Cuts a command of a container into statements, so that they can be compared with the known ones.
+ * This is no shell: it knows quotes and redirections, and refuses all other syntax.
+ */
+import { splitShellWords } from '../../basics/shell-words.ts';
+import { truncateText } from '../../basics/shortened.ts';
+import { createUnsupportedError, type EngineError } from './failures.ts';
+
+export interface Statement {
+  readonly words: readonly string[];
+  readonly redirection?: { readonly path: string; readonly isAppended: boolean };
+  /** `&&`, `&`, or anything else for a plain sequence. */
+  readonly terminator?: string;
+}
+
+const MAX_SCRIPT_LENGTH = 64 * 1024;
+const MAX_SHOWN_NAME_LENGTH = 80;
+
+export const SHELL_PATTERN = /^(?:(?:\/usr)?\/bin\/)?(?:ba)?sh$/;
+/** A comment, an operator, a word in which a shell would expand nothing, or other syntax. */
+const TOKEN_PATTERN =
+  /#.*|(?<operator>&&|>>|[\n;&>])|(?<word>(?:'[^']*'|"[^"$`\\]*"|[^\s'"$`\\;&|<>()])+)|(?<other>\S)/g;
+
+/** The script of `sh -c SCRIPT`. */
+export function findInlineScript([program = '', option = '', script]: readonly string[]) {
+  return SHELL_PATTERN.test(program) && /^-[lx]*c$/.test(option) ? script : undefined;
+}
+
+/** It names only the program, because arguments may be secrets. */
+export function createUnknownStatementError(words: readonly string[], place: string): EngineError {
+  const program = truncateText(words[0]?.split(/[=\s]/)[0] ?? '', MAX_SHOWN_NAME_LENGTH);
+  return createUnsupportedError(`run "${program}" ${place}`);
+}
+
+export function splitStatements(script: string): Statement[] {
+  if (script.length > MAX_SCRIPT_LENGTH) {
+    throw createUnsupportedError(`read a script of more than ${MAX_SCRIPT_LENGTH} characters`);
+  }
+
+  const statements: Statement[] = [];
+  let words: string[] = [];
+  let redirection: { readonly index: number; readonly isAppended: boolean } | undefined;
+
+  const text = `${script.replaceAll(/\\\r?\n/g, '')}\n`;
+  for (const { groups: { operator, word, other } = {} } of text.matchAll(TOKEN_PATTERN)) {
+    const isRedirection = operator?.startsWith('>') === true;
+    if (other !== undefined || (isRedirection && redirection !== undefined)) {
+      throw createUnknownStatementError(words, `with a shell's ${other ?? operator}`);
+    }
+
+    if (word !== undefined) words.push(...splitShellWords(word));
+    if (isRedirection) redirection = { index: words.length, isAppended: operator === '>>' };
+    if (operator === undefined || isRedirection || words.length === 0) continue;
+
+    const [path = ''] = redirection === undefined ? [] : words.splice(redirection.index, 1);
+    statements.push({
+      words,
+      terminator: operator,
+      ...(redirection && { redirection: { path, isAppended: redirection.isAppended } }),
+    });
+    words = [];
+    redirection = undefined;
+  }
+
+  return statements;
+}
+
+/** The output of a plain `echo`. */
+export const findEchoedText = ({ words: [program, ...args] }: Statement): string | undefined =>
+  program === 'echo' && !args[0]?.startsWith('-') ? `${args.join(' ')}\n` : undefined;

@@ -1,0 +1,133 @@
+/**
+ * `--testcontainers`: answers Docker's API on a socket that the command finds in DOCKER_HOST. Each
+ * Kafka container becomes a broker in this process, and all else goes to the real engine.
+ */
+import { join } from 'node:path';
+import { escapeControlCharacters } from '../../basics/control-characters.ts';
+import type { Environment } from '../../basics/environment.ts';
+import { getErrorMessage } from '../../basics/thrown.ts';
+import type { BrokerSources } from '../../library/broker.ts';
+import { serveOnUnixSocket } from '../../world/node-http-proxy.ts';
+import { NodeRandom } from '../../world/node-random.ts';
+import { SharedDirectory } from '../../world/node-shared-directory.ts';
+import { reserveTemporaryPath } from '../../world/node-temporary.ts';
+import { Dispatcher } from './dispatcher.ts';
+import { createUnsupportedError, EngineError } from './failures.ts';
+import { parseEngineRequest, toJsonResponse } from './messages.ts';
+import { MissingEngine } from './missing-engine.ts';
+import { findRealEngine } from './real-engine.ts';
+import { ServedContainers } from './served-containers.ts';
+
+export interface TestcontainersSocket {
+  /** For the command. */
+  readonly variables: Environment;
+  /** Removes all containers. */
+  close(): Promise<void>;
+  /** What the run has not checked, and what may have failed its command. */
+  listWarnings(exitCode: number): string[];
+}
+
+/** The limit of macOS. Node.js would cut a longer path, which then leaves the private folder. */
+const MAX_SOCKET_PATH_BYTES = 103;
+const MAX_PRINTED_MESSAGES = 100;
+/** Libraries expect these, for example if they remove a container twice. */
+const ROUTINE_STATUSES = [404, 409];
+
+const LIBRARY_VARIABLES: Environment = {
+  DOCKER_CONTEXT: undefined,
+  DOCKER_TLS_VERIFY: undefined,
+  DOCKER_CERT_PATH: undefined,
+  TC_HOST: undefined,
+  // Inside a container, the libraries would look for the ports at its gateway.
+  TESTCONTAINERS_HOST_OVERRIDE: 'localhost',
+  TESTCONTAINERS_CONNECTION_MODE: 'docker_host',
+};
+
+export async function openTestcontainersSocket(
+  furtherImages: readonly string[],
+  runBroker: BrokerSources,
+): Promise<TestcontainersSocket> {
+  if (process.platform === 'win32') {
+    throw createUnsupportedError(
+      'run on Windows, where Node.js cannot limit a named pipe to one user',
+    );
+  }
+
+  const engine = (await findRealEngine(process.env)) ?? new MissingEngine();
+  const { folder, socketPath } = createPrivateFolder();
+  const warn = createWarningPrinter();
+  const served = new ServedContainers(folder, { runBroker, warn });
+  const dispatcher = new Dispatcher(served, engine, furtherImages);
+
+  let isUsed = false;
+  const closeSocket = await serveOnUnixSocket(socketPath, async (request) => {
+    isUsed = true;
+    try {
+      return await dispatcher.dispatch(parseEngineRequest(request));
+    } catch (error) {
+      // Test runners often hide the cause of a failed start.
+      const status = error instanceof EngineError ? error.status : 500;
+      const message = getErrorMessage(error);
+      if (!ROUTINE_STATUSES.includes(status) && !request.signal.aborted) warn(message);
+      return toJsonResponse({ message: `blumfeld: ${message}` }, status);
+    }
+  });
+
+  return {
+    variables: { ...LIBRARY_VARIABLES, ...engine.variables, DOCKER_HOST: `unix://${socketPath}` },
+    close: () => {
+      closeSocket();
+      return served.removeAll();
+    },
+    listWarnings: (exitCode) =>
+      isUsed
+        ? listWarnings(dispatcher, exitCode)
+        : [
+            'no library used the socket of --testcontainers, so no container was checked; the tests must run, and get DOCKER_HOST',
+          ],
+  };
+}
+
+function createPrivateFolder(): { readonly folder: string; readonly socketPath: string } {
+  const folder = reserveTemporaryPath(`blumfeld-${new NodeRandom().bytes(8).toString('hex')}`);
+  const socketPath = join(folder, 'docker.sock');
+  if (Buffer.byteLength(socketPath) > MAX_SOCKET_PATH_BYTES) {
+    throw new Error(`${socketPath} is too long for a socket; set TMPDIR to a shorter path`);
+  }
+
+  new SharedDirectory(folder).create();
+  return { folder, socketPath };
+}
+
+/** A suite may start hundreds of equal containers. */
+function createWarningPrinter(): (message: string) => void {
+  const printedMessages = new Set<string>();
+
+  return (message) => {
+    if (printedMessages.has(message)) return;
+    if (printedMessages.size === MAX_PRINTED_MESSAGES) printedMessages.clear();
+
+    printedMessages.add(message);
+    process.stderr.write(`blumfeld: ${escapeControlCharacters(message)}\n`);
+  };
+}
+
+function listWarnings(dispatcher: Dispatcher, exitCode: number): string[] {
+  const { uncheckedImages, neighbourImages, hasServedBroker } = dispatcher;
+  const warnings = [...uncheckedImages].map(
+    (image) =>
+      `the real engine ran the broker ${image}, so its clients were not checked; if it takes the variables of Apache Kafka's image, write --testcontainers=${image}`,
+  );
+
+  if (!hasServedBroker && warnings.length === 0) {
+    warnings.push(
+      'the tests started no container that Blumfeld knows as Kafka, so none was checked; --testcontainers=IMAGE names a further image',
+    );
+  }
+  if (exitCode !== 0 && neighbourImages.size > 0) {
+    warnings.push(
+      `${[...neighbourImages].join(', ')} shared a network with Kafka, but real containers cannot reach the brokers of --testcontainers; if they must, use Blumfeld's image (docs/image.md)`,
+    );
+  }
+  return warnings;
+}

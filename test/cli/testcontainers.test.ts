@@ -1,0 +1,364 @@
+/** `--testcontainers` through Docker's API. The real libraries are in compat/testcontainers. */
+import { once } from 'node:events';
+import { existsSync, readdirSync, statSync, writeFileSync } from 'node:fs';
+import { createServer, type Server } from 'node:http';
+import { connect } from 'node:net';
+import { dirname, join } from 'node:path';
+import { text } from 'node:stream/consumers';
+import { gzipSync } from 'node:zlib';
+import { expect } from 'chai';
+import { packTar } from 'modern-tar';
+import { freePort } from '../../compat/free-port.ts';
+import { removeFolder, temporaryFolder } from '../../compat/temporary-folder.ts';
+import { findImageKind, selectRelease } from '../../src/cli/testcontainers/images.ts';
+import { runCommand } from '../support/child-broker.ts';
+import { type DockerApi, isolateEngine, openDockerApi } from '../support/docker-api.ts';
+import { client, createTopic } from '../support/kafkajs.ts';
+
+const TOPICS = 'kafka-topics --bootstrap-server localhost:9092';
+const CONFIGS = 'kafka-configs --bootstrap-server kafka:9092 --describe --all --broker 1';
+const inNetwork = (name: string) => ({ NetworkingConfig: { EndpointsConfig: { [name]: { Aliases: ['events'] } } } });
+const failureOf = (promise: Promise<unknown>): Promise<string> => promise.then(() => 'no failure', String);
+
+async function listTopics(address: string): Promise<string[]> {
+  const admin = client(address).admin();
+  await admin.connect();
+  return admin.listTopics().finally(() => admin.disconnect());
+}
+
+describe('--testcontainers', function () {
+  this.timeout(60_000);
+  let folder: string;
+  let docker: DockerApi;
+
+  before(() => void (folder = temporaryFolder('tc')));
+  after(() => removeFolder(folder));
+
+  it('knows images behind a prefix, and no other names', () => {
+    const images = [
+      'hub.example:5000/mirror/apache/kafka:4.0.0',
+      'ours/broker:1',
+      'notapache/kafka',
+      'confluentinc/cp-kafka-connect',
+    ];
+    expect(images.map((image) => findImageKind(image, ['ours/broker']))).to.deep.equal([
+      'broker',
+      'broker',
+      undefined,
+      undefined,
+    ]);
+  });
+
+  for (const [image, hasZooKeeper, release, warningCount] of [
+    ['confluentinc/cp-kafka:7.6.1', true, 'kafka:3.6', 0],
+    ['confluentinc/confluent-local:7.5.0', false, 'kafka:3.5-kraft', 0],
+    ['confluentinc/cp-kafka:5.4.3', true, 'kafka:2.4', 0],
+    ['confluentinc/cp-kafka:6.2.1', true, 'kafka:2.8', 0],
+    ['bitnami/kafka:3.6.1-debian-11-r0', false, 'kafka:3.6-kraft', 0],
+    ['apache/kafka', false, undefined, 0],
+    ['apache/kafka:9.9.0', false, undefined, 1],
+    ['ours/broker:3.1', false, undefined, 1],
+  ] as const) {
+    it(`serves ${image} as ${release ?? 'the newest release'}`, () => {
+      const warnings: string[] = [];
+      expect(selectRelease(image, hasZooKeeper, (warning) => void warnings.push(warning))).to.equal(release);
+      expect(warnings).to.have.length(warningCount);
+    });
+  }
+
+  describe('without an engine', () => {
+    before(async () => void (docker = await openDockerApi(folder)));
+    after(() => docker.end());
+
+    it('has a socket that only its user can open', () => {
+      expect([docker.socketPath, dirname(docker.socketPath)].map((path) => statSync(path).mode & 0o77)).to.deep.equal([0, 0]);
+    });
+
+    it('gives each container its own broker, whose data outlives a stop and a kill', async () => {
+      const [first, second] = await Promise.all([docker.startKafka(), docker.startKafka()]);
+      const topic = await createTopic(client(first.address), 'orders');
+      expect(await listTopics(second.address)).to.deep.equal([]);
+
+      for (const action of ['stop', 'kill']) {
+        await docker.call(`POST /containers/${first.id}/${action}`);
+        expect((await docker.inspect(first.id)).State.Status).to.equal('exited');
+        await docker.call(`POST /containers/${first.id}/start`);
+        expect(await listTopics(first.address)).to.deep.equal([topic]);
+      }
+    });
+
+    it('frees the fixed port and the folder of a container that is removed while it starts', async () => {
+      const port = await freePort();
+      const config = { Image: 'apache/kafka', HostConfig: { PortBindings: { '9092/tcp': [{ HostPort: `${port}` }] } } };
+      const filesBefore = readdirSync(dirname(docker.socketPath));
+
+      const id = await docker.create('POST /containers/create', config);
+      await Promise.allSettled([docker.call(`POST /containers/${id}/start`), docker.call(`DELETE /containers/${id}?force=1`)]);
+      expect(readdirSync(dirname(docker.socketPath))).to.deep.equal(filesBefore);
+
+      await docker.start(config);
+      expect(await listTopics(`localhost:${port}`)).to.deep.equal([]);
+      expect(await failureOf(docker.start(config))).to.include(`port ${port} cannot be published`);
+    });
+
+    it('holds requests during a pause', async () => {
+      const [paused, other] = await Promise.all([docker.startKafka(), docker.startKafka()]);
+      await docker.call(`POST /containers/${paused.id}/pause`);
+
+      const answer = listTopics(paused.address).then(() => 'paused');
+      const laterAnswer = createTopic(client(other.address), 'orders').then(() => 'other');
+      expect(await Promise.race([answer, laterAnswer])).to.equal('other');
+
+      await docker.call(`POST /containers/${paused.id}/unpause`);
+      expect(await answer).to.equal('paused');
+    });
+
+    it('applies variables and a copied JAAS file, also to the tools', async () => {
+      const module = 'org.apache.kafka.common.security.plain.PlainLoginModule required username="a"';
+      const login = 'security.protocol=SASL_PLAINTEXT\nsasl.mechanism=PLAIN\nsasl.jaas.config=';
+      const { id } = await docker.startKafka({
+        Env: [
+          'KAFKA_LISTENER_SECURITY_PROTOCOL_MAP=BROKER:SASL_PLAINTEXT,PLAINTEXT:PLAINTEXT',
+          'KAFKA_SASL_ENABLED_MECHANISMS=PLAIN',
+          'KAFKA_SASL_MECHANISM_INTER_BROKER_PROTOCOL=PLAIN',
+          'KAFKA_OPTS=-Djava.security.auth.login.config=/etc/jaas.conf',
+          'KAFKA_AUTO_CREATE_TOPICS_ENABLE=false',
+        ],
+        files: {
+          '/etc/jaas.conf': `KafkaServer { ${module} password="b" user_a="b"; };`,
+          '/right': `${login}${module} password="b";`,
+          '/wrong': `${login}${module} password="c";`,
+        },
+      });
+
+      expect((await docker.exec(id, `${CONFIGS} --command-config /right`)).output).to.include('auto.create.topics.enable=false');
+      expect((await docker.exec(id, `${CONFIGS} --command-config=/wrong`)).exitCode).to.equal(1);
+    });
+
+    it("answers probes by the broker's ports, and stops at a tool that fails", async () => {
+      const { id } = await docker.startKafka();
+      for (const [port, exitCode] of [
+        [9092, 0],
+        [9095, 1],
+      ] as const) {
+        for (const probe of [`nc -vz -w 1 localhost ${port}`, `true && (grep -i ':0*${port.toString(16)}' /proc/net/tcp*)`]) {
+          expect((await docker.exec(id, probe)).exitCode, probe).to.equal(exitCode);
+        }
+      }
+
+      const { output, exitCode } = await docker.exec(
+        id,
+        `${TOPICS} --create --topic a && ${TOPICS} --create --topic a && echo twice`,
+      );
+      expect(output).to.include('Created topic a').and.not.include('twice');
+      expect(exitCode).to.equal(1);
+    });
+
+    it('runs no other command, and writes nothing outside the folder of the container', async () => {
+      const path = join(folder, 'written');
+      const { id } = await docker.startKafka({ Env: [`KAFKA_LOG_DIRS=${path}`, `KAFKA_METADATA_LOG_DIR=${path}`] });
+
+      for (const script of [
+        `touch ${path}`,
+        `echo $(touch ${path})`,
+        `nc -z localhost 9092 && touch ${path}`,
+        `${TOPICS} --list | wc`,
+      ]) {
+        const { output, exitCode } = await docker.exec(id, script);
+        expect(exitCode, script).to.equal(125);
+        expect(output).to.include("Blumfeld's image");
+      }
+
+      await docker.copy(id, `${'../'.repeat(12)}${path}`, 'first\n');
+      await docker.exec(id, `echo second >> ${path}`);
+      expect(await docker.call(`GET /containers/${id}/archive?path=${path}`)).to.include('first\nsecond\n');
+      expect(existsSync(path)).to.equal(false);
+    });
+
+    it('refuses links, damaged archives, and bodies above their limits', async () => {
+      const id = await docker.create('POST /containers/create', { Image: 'apache/kafka' });
+      const put = (archive: Uint8Array) => failureOf(docker.call(`PUT /containers/${id}/archive?path=/`, archive));
+
+      expect(await put(await packTar([{ header: { name: 'a', size: 0, type: 'symlink', linkname: folder } }]))).to.include(
+        'not a plain file',
+      );
+      expect(await put(Buffer.alloc(2048, 'x'))).to.include('cannot be read');
+      expect(await put(gzipSync(Buffer.alloc(65 * 2 ** 20)))).to.include('64 MiB');
+      expect(await failureOf(docker.call('POST /containers/create', Buffer.alloc(5 * 2 ** 20)))).to.include('4 MiB');
+    });
+
+    for (const [problem, options] of Object.entries({
+      'run \\"curl\\" in a start script': { lastLines: 'curl --user me:secret\n/etc/kafka/docker/run' },
+      'beside the broker': { lastLines: `/etc/kafka/docker/run &\n${TOPICS} --create --topic a` },
+      'starts no server': { lastLines: 'echo done' },
+      'run \\"/start.sh\\"': { lastLines: '/start.sh' },
+      'form one cluster': { Env: ['KAFKA_CONTROLLER_QUORUM_VOTERS=1@a:9094,2@b:9094'] },
+      'keep the data in a volume': { config: { HostConfig: { Binds: ['data:/var/lib/kafka'] } } },
+    })) {
+      it(`says that it cannot: ${problem}`, async () => {
+        expect(await failureOf(docker.startKafka(options)))
+          .to.include(problem)
+          .and.include("Blumfeld's image")
+          .and.not.include('secret');
+      });
+    }
+
+    it('refuses a second broker with the same ZooKeeper, but not in another network', async () => {
+      const start = (network: string) =>
+        docker.startKafka({ Env: ['KAFKA_ZOOKEEPER_CONNECT=zookeeper:2181'], config: inNetwork(network) });
+      await start('first');
+      await start('second');
+      expect(await failureOf(start('first'))).to.include('form one cluster');
+    });
+
+    it('names an image that needs an engine', async () => {
+      expect(await failureOf(docker.start({ Image: 'postgres:17' }))).to.include('postgres:17 needs a container engine');
+    });
+
+    it('calls a container healthy only if it can run its check', async () => {
+      for (const [check, health] of [
+        ['nc -z localhost 9092', 'healthy'],
+        ['ps', 'unhealthy'],
+      ]) {
+        const { id } = await docker.startKafka({ config: { Healthcheck: { Test: ['CMD-SHELL', check] } } });
+        expect((await docker.inspect(id)).State.Health?.Status).to.equal(health);
+      }
+    });
+
+    it('serves a schema registry for the broker in its network', async () => {
+      await docker.startKafka({ config: inNetwork('other') });
+      const [registry, kafka] = await Promise.all([
+        docker.start({
+          Image: 'confluentinc/cp-schema-registry:7.6.1',
+          Env: ['SCHEMA_REGISTRY_KAFKASTORE_BOOTSTRAP_SERVERS=PLAINTEXT://events:9092'],
+          HostConfig: { NetworkMode: 'schemas', PublishAllPorts: true },
+        }),
+        docker.startKafka({ config: inNetwork('schemas') }),
+      ]);
+
+      const response = await fetch(`http://localhost:${await docker.findPort(registry)}/subjects/a/versions`, {
+        method: 'POST',
+        headers: { 'content-type': 'application/json' },
+        body: JSON.stringify({ schema: '"string"' }),
+      });
+      expect(await response.json()).to.include({ id: 1 });
+      expect(await listTopics(kafka.address)).to.deep.equal(['_schemas']);
+    });
+  });
+
+  describe('in a run', () => {
+    afterEach(() => docker.end());
+
+    it('lets the flags win over the tag and the variables, and reports the clients of containers', async () => {
+      const profile = join(folder, 'production.json');
+      writeFileSync(profile, JSON.stringify({ release: 'kafka:4.1', settings: { 'message.max.bytes': 5000 } }));
+      const flags = ['--like', profile, '--worst-case', '--topic', 'orders', '--override', 'num.partitions=7', '--report'];
+      docker = await openDockerApi(folder, ['run', '--testcontainers=ours/broker', ...flags]);
+
+      const Env = ['KAFKA_NUM_PARTITIONS=2', 'KAFKA_MESSAGE_MAX_BYTES=9000'];
+      const { id, address } = await docker.startKafka({ Env, config: { Image: 'ours/broker:3.1' } });
+      const { output } = await docker.exec(id, CONFIGS);
+      for (const setting of ['num.partitions=7', 'message.max.bytes=5000', 'group.initial.rebalance.delay.ms=3000']) {
+        expect(output).to.include(` ${setting} `);
+      }
+      expect(await docker.call(`GET /containers/${id}/logs?stdout=1`))
+        .to.include('production.json')
+        .and.include('Kafka Server started');
+      expect(await listTopics(address)).to.deep.equal(['orders']);
+
+      const topic = await createTopic(client(address), 'invoices');
+      expect((await docker.end()).stderr)
+        .to.include(topic)
+        .and.not.include('no Kafka client');
+    });
+
+    it('leaves no file after Ctrl-C, and ends a tool that still runs', async () => {
+      docker = await openDockerApi(folder);
+      const { id } = await docker.startKafka();
+      const Cmd = ['kafka-console-consumer', '--bootstrap-server', 'localhost:9092', '--topic', 'orders'];
+      await docker.call(`POST /exec/${await docker.create(`POST /containers/${id}/exec`, { Cmd })}/start`, { Detach: true });
+
+      expect((await docker.end('SIGINT')).code).to.equal(130);
+      expect(existsSync(dirname(docker.socketPath))).to.equal(false);
+    });
+
+    it('says that no library came, and which flags no container got', async () => {
+      docker = await openDockerApi(folder, ['run', '--testcontainers', '--control', '0']);
+      expect((await docker.end()).stderr)
+        .to.include('no library used the socket')
+        .and.include('--control applied only');
+    });
+  });
+
+  it('refuses an engine on another host before the command runs', async () => {
+    const variables = { ...isolateEngine(folder), DOCKER_HOST: 'ssh://me:secret@engine.invalid' };
+    const { code, stdout, stderr } = await runCommand(['run', '--testcontainers', '--', 'echo', 'ran'], variables).ended;
+    expect([code, stdout]).to.deep.equal([1, '']);
+    expect(stderr).to.include('another host').and.not.include('secret');
+  });
+
+  describe('with an engine', () => {
+    let engine: Server;
+    let requests: string[];
+
+    beforeEach(async () => {
+      requests = [];
+      engine = createServer((request, response) => {
+        void text(request).then((body) => {
+          const path = request.url ?? '';
+          requests.push(`${request.method} ${path} ${body}`);
+          if (path.endsWith('/create')) return response.writeHead(201).end(`{"Id":"real${requests.length}"}`);
+          return response.end(path.startsWith('/networks/') ? '{"Id":"1","Name":"shared"}' : '[{"Id":"real"}]');
+        });
+      });
+      engine.on('upgrade', (_request, socket, head) => {
+        socket.write(`HTTP/1.1 101 UPGRADED\r\n\r\n${head.toString()}`);
+        socket.pipe(socket);
+      });
+
+      await once(engine.listen(join(folder, 'engine.sock')), 'listening');
+      docker = await openDockerApi(folder);
+    });
+
+    afterEach(async () => {
+      await Promise.all([once(engine.close(), 'close'), docker.end()]);
+    });
+
+    it('forwards only what is not about Kafka, and lists the containers of both', async () => {
+      await docker.call('POST /images/create?fromImage=apache/kafka&tag=4.0.0');
+      const { id } = await docker.startKafka();
+      await docker.start({ Image: 'postgres' });
+
+      expect(requests.slice(1)).to.deep.equal([
+        'POST /v1.44/containers/create {"Image":"postgres"}',
+        'POST /v1.44/containers/real2/start ',
+      ]);
+      expect(await docker.call('GET /containers/json'))
+        .to.include(id)
+        .and.include('"real"');
+      expect(await docker.call('GET /containers/json?filters={"label":["a"]}')).not.to.include(id);
+      expect(docker.variables['TESTCONTAINERS_DOCKER_SOCKET_OVERRIDE']).to.match(/engine\.sock$|^\/var\/run\//);
+    });
+
+    it('passes an upgraded connection on, also after the end of its input', async () => {
+      const socket = connect(docker.socketPath);
+      socket.end('POST /exec/real/start HTTP/1.1\r\nHost: docker\r\nConnection: Upgrade\r\nUpgrade: tcp\r\n\r\ninput');
+      expect(await text(socket)).to.equal('HTTP/1.1 101 UPGRADED\r\n\r\ninput');
+    });
+
+    it('refuses a real container that needs the alias of a broker, in either order', async () => {
+      const startReal = (variable: string) => docker.start({ Image: 'app', Env: [variable], HostConfig: { NetworkMode: '1' } });
+      await docker.startKafka({ config: inNetwork('shared') });
+      await startReal('DATABASE=events');
+
+      expect(await failureOf(startReal('BROKERS=events:9092'))).to.include('network alias events');
+      expect(await failureOf(docker.startKafka({ config: inNetwork('shared') }))).to.include('network alias events');
+      expect((await docker.end('SIGHUP')).stderr).to.include('app shared a network with Kafka');
+    });
+
+    it('says that a broker of the engine was not checked', async () => {
+      await docker.start({ Image: 'redpandadata/redpanda:v24' });
+      expect((await docker.end()).stderr).to.include('redpandadata/redpanda:v24, so its clients were not checked');
+    });
+  });
+});
