@@ -1,6 +1,6 @@
 /** `kafka-storage format` with Apache Kafka's flags, and a cluster that starts from the formatted directory. */
 import { expect } from 'chai';
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { Broker } from '../../src/library/broker.ts';
@@ -10,6 +10,7 @@ import {
   formatVersionMapping,
 } from '../../src/cli/kafka-storage/format-features.ts';
 import { runKafkaStorage } from '../../src/cli/kafka-storage/kafka-storage.ts';
+import { runCommand } from '../support/child-broker.ts';
 
 describe('kafka-storage format', () => {
   /** The levels that Apache Kafka 4.4 writes for the same flags. */
@@ -49,6 +50,22 @@ describe('kafka-storage format', () => {
     );
     expect(() => formatFeatureDependencies(['metadata.version=99'])).to.throw('Unknown metadata.version 99');
   });
+
+  for (const hasLogs of [false, true]) {
+    it(`--standalone writes ${hasLogs ? 'no metadata log beside existing partitions' : 'the voter that Apache Kafka needs'}`, async () => {
+      const folder = mkdtempSync(join(tmpdir(), 'blumfeld-format-'));
+      try {
+        if (hasLogs) mkdirSync(join(folder, 'data', 'orders-0'), { recursive: true });
+        writeFileSync(join(folder, 'config'), 'listeners=PLAINTEXT://:9092,CONTROLLER://:9093\nlog.dirs=data\n');
+        const { stdout } = await runCommand(['kafka-storage', 'format', '-s', '-t', 'one', '-c', 'config'], {}, folder).ended;
+
+        expect(stdout).to.contain(hasLogs ? 'Formatting metadata directory' : 'Formatting dynamic metadata voter directory');
+        expect(existsSync(join(folder, 'data', '__cluster_metadata-0'))).to.equal(!hasLogs);
+      } finally {
+        rmSync(folder, { recursive: true });
+      }
+    });
+  }
 
   it('accepts any cluster id, which the broker uses with the feature levels when it first starts', async () => {
     const folder = mkdtempSync(join(tmpdir(), 'blumfeld-format-'));

@@ -7,6 +7,7 @@ import { parseHostAndPort, parseQuorumVoters, hasMultipleControllers } from '../
 import type { StorageFormatOptions, InitialVoter } from '../../broker/storage/formatting.ts';
 import { splitCommaList } from '../../config/list.ts';
 import type { BrokerConfigs } from '../../config/reader.ts';
+import { SettingsError } from '../../config/settings-error.ts';
 import { buildFeatureRecords } from '../../host/metadata/metadata-bootstrap.ts';
 import { MIN_SCRAM_METADATA_VERSION } from '../../machine/metadata/record-versions.ts';
 import { randomUuid, decodeUuid, ZERO_UUID } from '../../wire/uuid.ts';
@@ -36,6 +37,13 @@ export const parseStorageOptions = (args: readonly string[]): ToolOptions =>
     STORAGE_FLAGS.options,
   );
 
+interface FormatContext {
+  /** The feature levels of the older Kafka release that the node imitates. */
+  readonly imitatedLevels?: ReadonlyMap<string, number> | undefined;
+  /** Whether Apache Kafka may be the first to start on the directory. */
+  readonly mayStartApacheKafka?: boolean;
+}
+
 /**
  * `version` is the name of the metadata.version. `warn` gets the options that have no effect.
  * Throws an Error for the user.
@@ -44,9 +52,8 @@ export function buildStorageFormatOptions(
   options: ToolOptions,
   settings: BrokerConfigs,
   warn: (message: string) => void,
-  imitatedLevels?: ReadonlyMap<string, number>,
+  { imitatedLevels, mayStartApacheKafka = false }: FormatContext,
 ): StorageFormatOptions & { readonly version: string } {
-  // `imitatedLevels` are the feature levels of the older Kafka release that the node imitates.
   const { levels, version } = computeInitialFeatureLevels({
     imitatedLevels,
     release: options.value('release-version'),
@@ -62,7 +69,7 @@ export function buildStorageFormatOptions(
     throw new Error('SCRAM is only supported in metadata.version 3.5-IV2 or later.');
   }
 
-  const voters = resolveInitialVoters(options, settings, warn);
+  const voters = resolveInitialVoters(options, settings, warn, mayStartApacheKafka);
   const isDefault =
     userRecords.length === 0 &&
     voters === undefined &&
@@ -78,6 +85,7 @@ function resolveInitialVoters(
   options: ToolOptions,
   settings: BrokerConfigs,
   warn: (message: string) => void,
+  mayStartApacheKafka: boolean,
 ): StorageFormatOptions['voters'] {
   options.forbidTogether('initial-controllers', 'standalone', 'no-initial-controllers');
   options.forbidTogether('standalone', 'no-initial-controllers');
@@ -94,14 +102,27 @@ function resolveInitialVoters(
   }
   if (initialControllersText !== undefined) return parseInitialVoters(initialControllersText);
 
-  // With fewer bootstrap servers, a node without voters in its log makes itself the only voter
-  // anyway.
-  if (options.has('standalone') && hasMultipleControllers(settings)) {
-    return [createLocalVoter(settings)];
+  if (options.has('standalone')) {
+    // With fewer bootstrap servers, Blumfeld makes itself the only voter of a log that names none.
+    // Apache Kafka never does, and does not run without a controller listener.
+    const needsVoter =
+      hasMultipleControllers(settings) || (mayStartApacheKafka && hasFixedControllerPort(settings));
+    return needsVoter ? [createLocalVoter(settings)] : undefined;
   }
 
   const canJoin = settings.list('controller.quorum.bootstrap.servers').length > 0;
   return options.has('no-initial-controllers') && canJoin ? [] : undefined;
+}
+
+function hasFixedControllerPort(settings: BrokerConfigs): boolean {
+  try {
+    const [listener] = parseListenerConfigs(settings).controllerListeners;
+    return listener !== undefined && listener.port !== 0;
+  } catch (error) {
+    // Variables and flags may still complete the listeners of the file.
+    if (error instanceof SettingsError) return false;
+    throw error;
+  }
 }
 
 function createLocalVoter(settings: BrokerConfigs): InitialVoter {

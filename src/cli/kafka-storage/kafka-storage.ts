@@ -22,6 +22,7 @@ import { NodeRandom } from '../../world/node-random.ts';
 import { formatFeatureDependencies, formatVersionMapping } from './format-features.ts';
 import { buildStorageFormatOptions, parseStorageOptions } from './format-options.ts';
 import { findFormerDirectoryId } from './former-directory.ts';
+import { listLogDirectories } from './log-directories.ts';
 import type { ToolOptions } from '../kafka-tools/tool-options.ts';
 
 const USAGE =
@@ -64,14 +65,6 @@ function printAndSucceed(text: string): number {
   return 0;
 }
 
-function listLogDirectories(settings: Settings): string[] {
-  const dirs = settings.list('log.dirs');
-  const metadataDir = settings.optional('metadata.log.dir');
-  const metadataDirs = metadataDir === null ? [] : [metadataDir];
-  const dataDirs = dirs.length > 0 ? dirs : settings.list('log.dir');
-  return [...new Set([...metadataDirs, ...dataDirs])];
-}
-
 function printStorageInfo(settings: Settings): number {
   const files = new NodeFiles();
   const directories = listLogDirectories(settings);
@@ -99,17 +92,23 @@ async function formatDirectories(settings: Settings, options: ToolOptions): Prom
     throw new Error('The cluster ID is empty; create one with kafka-storage random-uuid');
   }
 
-  const formatPlan = buildStorageFormatOptions(
-    options,
-    settings,
-    (message) => void process.stderr.write(`${message}\n`),
-  );
   // The world is the access to the operating system, which simulations replace.
   const world = { files: new NodeFiles(), clock: new NodeClock() };
   const { files, clock } = world;
   const nodeId = settings.int('node.id');
 
   const directories = listLogDirectories(settings);
+  // Beside existing logs, a new metadata log would hide that the former one is missing.
+  const hasLogs = directories.some(
+    (path) => files.stat(path) !== undefined && files.list(path).some(({ directory }) => directory),
+  );
+  const formatPlan = buildStorageFormatOptions(
+    options,
+    settings,
+    (message) => void process.stderr.write(`${message}\n`),
+    { mayStartApacheKafka: !hasLogs },
+  );
+
   const formattedDirectories = directories.filter(
     (path) => readMetaProperties(files, path) !== undefined,
   );

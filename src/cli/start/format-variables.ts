@@ -38,7 +38,7 @@ export function readStorageFormatOptionsFromEnv(
         options,
         settings,
         (message) => warn(`${variable}: ${message}`),
-        imitatedFeatureLevels,
+        { imitatedLevels: imitatedFeatureLevels },
       );
     } catch (error) {
       throw new SettingsError(`${variable}: ${getErrorMessage(error)}`);
