@@ -167,6 +167,9 @@ export const START_FLAGS = {
     'FILE',
     'writes all settings to this properties file instead of starting a broker',
   ),
+  'for-apache-kafka': booleanFlag(
+    'with `--write-settings`: adds what [Apache Kafka needs](cluster.md#move-to-apache-kafka), and names what it ignores',
+  ),
 };
 
 /** `BrokerSources` are the parsed options of a broker, with the sources of its settings. */
@@ -183,6 +186,7 @@ export type StartOptions = BrokerSources & {
   readonly stopAtEof: boolean;
   /** If defined, the command writes the settings to this file and does not start a broker. */
   readonly settingsOutputFile: string | undefined;
+  readonly isForApacheKafka: boolean;
 };
 
 /** Throws an Error whose message is one sentence. */
@@ -191,6 +195,10 @@ export function parseStartOptions(
   environment: Environment,
   files: Files = new NodeFiles(),
 ): StartOptions {
+  if (values['for-apache-kafka'] && values['write-settings'] === undefined) {
+    throw new SettingsError('--for-apache-kafka needs --write-settings FILE');
+  }
+
   const { 'log-level': logLevel, port, 'in-container': isInContainer } = values;
   const nodeOptions = parseNodeOptions(values, environment);
 
@@ -248,6 +256,7 @@ export function parseStartOptions(
     isInContainer,
     stopAtEof: values['stop-at-eof'],
     settingsOutputFile: values['write-settings'],
+    isForApacheKafka: values['for-apache-kafka'],
     formatting: readStorageFormatOptionsFromEnv(environment),
     ...parseSecurityOptions(values, environment, files),
     ...(schemaRegistry && {

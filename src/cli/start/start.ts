@@ -5,7 +5,6 @@
 import { Broker } from '../../library/broker.ts';
 import { isWildcardHost, parseListenerConfigs } from '../../server/listener-config.ts';
 import { replaceUnresolvableHosts } from '../../broker/settings/older-listeners.ts';
-import { formatProperties } from '../../broker/settings/properties.ts';
 import { SecurityProtocol, usesSasl } from '../../wire/security-protocol.ts';
 import type { Timer } from '../../world/clock.ts';
 import { NodeFiles } from '../../world/node-files.ts';
@@ -45,13 +44,9 @@ export const START_COMMAND = defineCommand({
       : withLoadedClusterProfile({ ...parsedOptions, brokersOfCluster: Number(brokerCountText) }));
 
     if (options.settingsOutputFile !== undefined) {
-      const values = new Map(options.sources.flatMap((source) => [...source.values]));
-      // Only the file's owner may read it.
-      await new NodeFiles().replaceFile(
-        options.settingsOutputFile,
-        formatProperties(values),
-        'owner',
-      );
+      const { writeSettings } = await import('../write-settings/write-settings.ts');
+      const warnings = await writeSettings(options.settingsOutputFile, options);
+      for (const warning of warnings) process.stderr.write(`blumfeld: ${warning}\n`);
       return 0;
     }
 

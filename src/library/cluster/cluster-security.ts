@@ -5,10 +5,12 @@
  */
 import { SettingsError } from '../../config/settings-error.ts';
 import {
-  formatJaasConfig,
-  LOGIN_MODULES,
-  toJaasUserOptions,
-} from '../../security/login-modules.ts';
+  createNodePassword,
+  generateLoginSettings,
+  generateSuperUserSettings,
+  INTER_NODE_LISTENER_NAME,
+  NODE_USER,
+} from '../../security/auto/node-login-settings.ts';
 import { buildSecurityOverrides } from '../../security/auto/secured-settings.ts';
 import {
   type StoredCertificates,
@@ -38,9 +40,6 @@ export interface ClusterLocation {
   readonly host: string;
 }
 
-const INTER_NODE_LISTENER_NAME = 'NODES';
-const NODE_USER = 'blumfeld-node';
-const PASSWORD_BYTES = 24;
 const INTER_NODE_LISTENER = `${INTER_NODE_LISTENER_NAME}://127.0.0.1:0`;
 const PROTOCOLS = ['PLAINTEXT', 'SSL', 'SASL_PLAINTEXT', 'SASL_SSL'] as const;
 
@@ -66,7 +65,7 @@ export async function createClusterSecurity(
     tls === undefined ? undefined : await loadOrCreateCertificates(files, folder, [...hosts], now);
 
   const autoSecurity = { certificates, users: new Map(Object.entries(users)) };
-  const password = random.bytes(PASSWORD_BYTES).toString('base64url');
+  const password = createNodePassword(random);
   return {
     certificates,
     buildSettings: (nodeSettings) => {
@@ -90,12 +89,7 @@ function* generateInterNodeSettings(
   yield ['listener.security.protocol.map', protocolMappings.join(',')];
   yield ['sasl.mechanism.controller.protocol', 'PLAIN'];
   yield* generateLoginSettings('CONTROLLER', password);
-
-  if (nodeSettings.get('authorizer.class.name')) {
-    const superUsers = nodeSettings.get('super.users') ?? '';
-    const separator = superUsers === '' ? '' : ';';
-    yield ['super.users', `${superUsers}${separator}User:${NODE_USER}`];
-  }
+  yield* generateSuperUserSettings(nodeSettings);
 
   if (nodeSettings.get('process.roles') !== 'broker') return;
 
@@ -105,19 +99,4 @@ function* generateInterNodeSettings(
     if (nodeSettings.has(name)) yield [name, `${nodeSettings.get(name)},${INTER_NODE_LISTENER}`];
   }
   yield* generateLoginSettings(INTER_NODE_LISTENER_NAME, password);
-}
-
-function* generateLoginSettings(
-  listener: string,
-  password: string,
-): Iterable<readonly [string, string]> {
-  const prefix = `listener.name.${listener.toLowerCase()}`;
-  const options = [
-    ['username', NODE_USER] as const,
-    ['password', password] as const,
-    ...toJaasUserOptions([[NODE_USER, password]]),
-  ];
-
-  yield [`${prefix}.sasl.enabled.mechanisms`, 'PLAIN'];
-  yield [`${prefix}.plain.sasl.jaas.config`, formatJaasConfig(LOGIN_MODULES.PLAIN, options)];
 }

@@ -1,0 +1,39 @@
+/** Orders everything that gives a broker its settings: what it imitates, its sources and options. */
+import type { OlderRelease } from '../api/context.ts';
+import type { SettingsSource } from '../broker/settings/settings.ts';
+import type { Files } from '../world/files.ts';
+import type { BrokerSources } from './options.ts';
+import { buildOptionOverrides } from './setup.ts';
+
+/** `like` names the release of Apache Kafka to imitate. */
+export async function loadOlderRelease({
+  like,
+  imitation,
+}: BrokerSources): Promise<OlderRelease | undefined> {
+  if (like === undefined) return undefined;
+  if (imitation?.release !== undefined) return imitation.release;
+
+  const { parseOlderRelease } = await import('../api/older/release.ts');
+  return parseOlderRelease(like);
+}
+
+interface SourceInputs {
+  readonly olderRelease: OlderRelease | undefined;
+  readonly worstCaseDefaults?: SettingsSource | undefined;
+  readonly ephemeralDir: string | undefined;
+  readonly files: Files;
+}
+
+/** Later sources override earlier ones. The settings for `tls` and `users` derive from the result. */
+export function listSettingsSources(
+  options: BrokerSources,
+  { olderRelease, worstCaseDefaults, ephemeralDir, files }: SourceInputs,
+): readonly SettingsSource[] {
+  return [
+    olderRelease && { origin: olderRelease.name, values: olderRelease.defaults, isImplied: true },
+    options.imitation?.getSettingsNotOverridden(options.sources),
+    worstCaseDefaults,
+    ...options.sources,
+    buildOptionOverrides(options, ephemeralDir, files),
+  ].filter((source) => source !== undefined);
+}
