@@ -14,6 +14,7 @@ import {
   formatControllerDirectory,
 } from '../host/metadata/quorum-export.ts';
 import { createVoterRecord } from '../host/metadata/quorum-records.ts';
+import { FIRST_CONTROLLER_ID, getNodeFolderName } from '../library/cluster/cluster-settings.ts';
 import { type MetaProperties, readMetaProperties } from '../log/meta-properties.ts';
 import { METADATA_DIRECTORY } from '../log/metadata-topic.ts';
 import { formatHostAndPort } from '../basics/host-and-port.ts';
@@ -28,9 +29,13 @@ import { NodeRandom } from '../world/node-random.ts';
 import { defineCommand, describeErrorAsMessageOnly } from './command.ts';
 import { valueFlag } from './flags.ts';
 import { assertDirectoryNotInUse } from './verify/verify.ts';
+import { describeIgnoredStoredConfigs } from './write-settings/ignored-stored-configs.ts';
 
 const USAGE =
   'blumfeld export-quorum DIR takes --controllers ID@HOST:PORT,... and --to FOLDER, or --alone BROKER_DIR; see blumfeld export-quorum --help';
+
+const SETTINGS_NOTICE =
+  'The settings are NOT in the data directory. Without them, a broker deletes records after seven days, and checks no login or ACL.';
 
 const DEFAULT_CONTROLLER_PORT = 9093;
 const CONTROLLER_ADDRESS_PATTERN = /^(\d+)@(.+):(\d{1,5})$/;
@@ -44,6 +49,7 @@ interface NewController {
 export const EXPORT_QUORUM_COMMAND = defineCommand({
   usage: 'DIR [options]',
   description: 'moves the metadata of a stopped broker or cluster to new controllers, or back',
+  note: 'The command changes DIR, or BROKER_DIR, so copy it first. The settings are not in it: save them with blumfeld start --write-settings FILE and the options of the broker.',
   flags: {
     controllers: valueFlag('ID@HOST:PORT,...', 'the new controllers, with unused ids'),
     to: valueFlag('FOLDER', 'folder for their data directories'),
@@ -112,9 +118,18 @@ async function readMetadataDirectory(
   path: string,
 ): Promise<{ readonly identity: MetaProperties; readonly metadataCopy: MetadataCopy }> {
   if (files.stat(path)?.directory !== true) {
-    throw new Error(`${path} is not a directory; name a data directory`);
+    throw new Error(
+      `${path} is not a directory; name a data directory, such as data after blumfeld start, or cluster/controller after blumfeld cluster`,
+    );
   }
   await assertDirectoryNotInUse(files, path);
+
+  const controllerDir = join(path, getNodeFolderName(FIRST_CONTROLLER_ID));
+  if (!hasMetadata(files, path) && hasMetadata(files, controllerDir)) {
+    throw new Error(
+      `${path} holds a whole cluster; name the directory of the controller that was the last leader, such as ${controllerDir}`,
+    );
+  }
 
   const identity = readMetaProperties(files, path);
   if (identity === undefined || files.stat(`${path}/${METADATA_DIRECTORY}`) === undefined) {
@@ -187,6 +202,11 @@ async function exportToControllers(
     `Start each with Apache Kafka or Blumfeld: process.roles=controller, node.id and log.dirs as above, controller.listener.names=${listener},`,
     `controller.quorum.bootstrap.servers=${servers}. Then start the brokers on their directories with`,
     `process.roles=broker, controller.listener.names=${listener} and the same controller.quorum.bootstrap.servers.`,
+    SETTINGS_NOTICE,
+    "Base each node's file on that of blumfeld start OPTIONS --write-settings FILE --for-apache-kafka, with the broker's former options.",
+    "Copy the brokers' directories before they start. See docs/reference/cluster.md#from-a-single-broker-to-a-quorum",
+    `Format each further broker with kafka-storage.sh format --config FILE ${formatShellCommand(`--cluster-id=${identity.clusterId}`)}`,
+    ...describeIgnoredStoredConfigs(metadataCopy.state.committedImage),
   ];
 }
 
@@ -288,7 +308,11 @@ async function exportToBroker(
         `It has ${partitionNames}. Without it, these partitions start empty.`,
     );
   }
-  return lines;
+  return [
+    ...lines,
+    SETTINGS_NOTICE,
+    "Copy the directory, and add the broker's settings to that command. See docs/reference/cluster.md#back-to-a-single-broker",
+  ];
 }
 
 const hasMetadata = (files: Files, path: string): boolean =>

@@ -37,10 +37,13 @@ describe('blumfeld export-quorum', function () {
     expect(stdout).to.contain('controller.quorum.bootstrap.servers=one:9093,two:9093,[::1]:9094');
     const files = new NodeFiles();
     const clusterId = readMetaProperties(files, own)?.clusterId;
+    expect(stdout).to.contain('--write-settings FILE').and.to.contain(`--cluster-id=${clusterId}`);
     const paths = [101, 102, 103].map((id) => join(to, `controller-${id}`));
     const directoryIds = paths.map((path) => readMetaProperties(files, path)?.directoryId);
+    const oldEndOffset = readMetadataCopy(files, join(data, METADATA_DIRECTORY)).id.endOffset;
     for (const [at, path] of [...paths, own].entries()) {
-      const { state } = readMetadataCopy(files, join(path, METADATA_DIRECTORY));
+      const { state, id: snapshotId } = readMetadataCopy(files, join(path, METADATA_DIRECTORY));
+      expect(snapshotId.endOffset, 'a broker with the whole old log has to fetch the voters').to.be.above(oldEndOffset);
       expect(state.committedImage.topicsByName.get('orders')?.partitions.size).to.equal(3);
       expect(state.kraftVersion).to.equal(1);
       expect(state.voters?.map(({ voterId, voterDirectoryId }) => [voterId, voterDirectoryId])).to.deep.equal(
@@ -60,7 +63,8 @@ describe('blumfeld export-quorum', function () {
     cpSync(data, own, { recursive: true });
     const to = join(folder, 'lost');
     expect((await run(own, '--controllers', CONTROLLERS, '--to', to)).code).to.equal(0);
-    const { code, stderr } = await run(join(to, 'controller-102'), '--alone', own);
+    const { code, stdout, stderr } = await run(join(to, 'controller-102'), '--alone', own);
+    expect(stdout).to.contain('The settings are NOT in the data directory');
     expect([code, stderr]).to.deep.equal([0, '']);
     const broker = await Broker.start({ port: 0, dataDir: own });
     try {
@@ -124,6 +128,13 @@ describe('blumfeld export-quorum', function () {
     } finally {
       chmodSync(home, 0o755);
     }
+  });
+
+  it("names the controller's directory in that of blumfeld cluster", async () => {
+    const cluster = join(folder, 'cluster');
+    cpSync(data, join(cluster, 'controller'), { recursive: true });
+    const { stderr } = await run(cluster, '--controllers', CONTROLLERS, '--to', join(folder, 'unused'));
+    expect(stderr).to.contain(`such as ${join(cluster, 'controller')}`);
   });
 
   it('rejects harmful or invalid arguments without changing anything', async () => {

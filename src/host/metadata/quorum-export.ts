@@ -71,6 +71,15 @@ export function readMetadataCopy(files: Files, directory: string): MetadataCopy 
   return { state, id: { endOffset, epoch: state.committedImage.epoch } };
 }
 
+/**
+ * Only the snapshot names the new voters, so it skips one offset. Otherwise a broker that has the
+ * whole old log would never fetch it, and Apache Kafka could not find the active controller.
+ */
+const exportedSnapshotIdOf = ({ id }: MetadataCopy): SnapshotId => ({
+  ...id,
+  endOffset: id.endOffset + 1,
+});
+
 /** Formats a directory for a new controller with this metadata. */
 export async function formatControllerDirectory(
   files: Files,
@@ -106,9 +115,10 @@ export async function replaceMetadata(
   const oldFiles = files.list(directory).filter((entry) => !entry.directory);
   await writeMetadata(files, directory, copy, voters, nowMs);
 
+  const id = exportedSnapshotIdOf(copy);
   const retainedNames = new Set([
-    formatSnapshotName(copy.id),
-    `${formatOffsetAsFileNamePrefix(copy.id.endOffset)}${LOG_SUFFIX}`,
+    formatSnapshotName(id),
+    `${formatOffsetAsFileNamePrefix(id.endOffset)}${LOG_SUFFIX}`,
     'partition.metadata',
   ]);
   for (const { name } of oldFiles) {
@@ -120,10 +130,12 @@ export async function replaceMetadata(
 async function writeMetadata(
   files: Files,
   directory: string,
-  { state, id }: MetadataCopy,
+  copy: MetadataCopy,
   voters: readonly VotersRecordVoter[],
   nowMs: number,
 ): Promise<void> {
+  const { state } = copy;
+  const id = exportedSnapshotIdOf(copy);
   const records = withoutControllers(generateImageRecords(state.committedImage));
   const contents = {
     id,
