@@ -16,6 +16,7 @@ import { features } from './features.ts';
 import { leaderless } from './leaderless.ts';
 import { lostDisks } from './lost-disks.ts';
 import { changedVoters, dynamicVoters, staticVoters, swappedNodes } from './mixed-voters.ts';
+import { addBrokers, follow, moveBroker, moveCluster, moveToQuorum } from './moves.ts';
 import { replicated } from './replicated.ts';
 import { rolling } from './rolling.ts';
 import { secured } from './secured.ts';
@@ -57,6 +58,10 @@ const PLAYS: Readonly<Record<string, (checks: Checks, folder: string) => Promise
   features: (checks, folder) => features(checks, broker, toolJars, folder),
   combined: (checks, folder) => combined(checks, broker, folder),
   export: (checks, folder) => exported(checks, broker, folder),
+  move: (checks, folder) => follow(moveBroker, checks, broker, toolJars, folder),
+  'move-quorum': (checks, folder) => follow(moveToQuorum, checks, broker, toolJars, folder),
+  'move-cluster': (checks, folder) => follow(moveCluster, checks, broker, toolJars, folder),
+  'add-brokers': (checks, folder) => follow(addBrokers, checks, broker, toolJars, folder),
   rolling: (checks, folder) => rolling(checks, broker, toolJars, folder, SEED),
   secured: (checks, folder) => secured(checks, broker, folder),
   leaderless: (checks, folder) => leaderless(checks, broker, folder),

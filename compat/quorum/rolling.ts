@@ -3,29 +3,16 @@
  * Apache Kafka cluster are replaced by Blumfeld one at a time, and then by Apache Kafka again. The data directories stay the
  * same.
  */
-import { readFileSync } from 'node:fs';
 import { startToolServer } from '../apache-kafka/tool-server.ts';
 import type { BrokerName } from '../brokers.ts';
 import type { Checks } from '../checks.ts';
 import { type Act, underLoad } from './load.ts';
+import { PAGE, readBlocks } from './manual.ts';
 import { nodesOf } from './shape.ts';
 import { until } from '../until.ts';
 
-const GUIDE = 'docs/reference/cluster.md';
-const SECTION = '## Migrate a running cluster';
-
-/** Returns the commands in the guide for one broker, in both directions. */
-function guide(): readonly (readonly string[])[] {
-  const text = readFileSync(GUIDE, 'utf8');
-  const from = text.indexOf(SECTION);
-  const section = text.slice(from, text.indexOf('\n## ', from + SECTION.length));
-  const blocks = [...section.matchAll(/```text\n([^`]*)```/g)].map(([, block = '']) => block.trim().split('\n'));
-  if (from < 0 || blocks.length !== 2) throw new Error(`${GUIDE} has no section "${SECTION}" with two lists of commands`);
-  return blocks;
-}
-
 export async function rolling(checks: Checks, jars: string, toolJars: string, folder: string, seed: number): Promise<void> {
-  const commands = guide();
+  const commands = readBlocks('Migrate a running cluster', 2).map((block) => block.trim().split('\n'));
   const nodes = await nodesOf(jars, folder, { controllers: 1, brokers: ['Apache Kafka', 'Apache Kafka', 'Apache Kafka'] }).open();
   const tools = startToolServer(toolJars);
 
@@ -34,7 +21,7 @@ export async function rolling(checks: Checks, jars: string, toolJars: string, fo
     if (command === 'blumfeld start broker-1.properties --kafka-defaults') return nodes.start(id, 'Blumfeld');
     if (command === 'kafka-server-start.sh -daemon broker-1.properties') return nodes.start(id, 'Apache Kafka');
     const [tool, ...args] = command.replace('broker-1:9092', `127.0.0.1:${nodes.portOf(id)}`).split(' ');
-    if (tool !== 'kafka-topics.sh') throw new Error(`${GUIDE} has a command that this suite cannot follow: ${command}`);
+    if (tool !== 'kafka-topics.sh') throw new Error(`${PAGE} has a command that this suite cannot follow: ${command}`);
     await until(`nothing said by ${command}`, async () => {
       const { code, stdout } = await tools.run('org.apache.kafka.tools.TopicCommand', args);
       return code === 0 && stdout.trim() === '';
