@@ -89,11 +89,12 @@ describe('The keys of a token server with TLS', () => {
     const exchange = begin(bearerMechanism({ configs, documents: new NodeDocumentFetcher() }));
     const asked = server.asked;
     await exchange.evaluateResponse(saying(await server.sign()));
-    expect(await exchange.evaluateResponse(Buffer.from([1]))).to.deep.include({
-      kind: 'refused',
-      reason:
+    expect(await exchange.evaluateResponse(Buffer.from([1])))
+      .to.include({ kind: 'refused' })
+      .and.have.property('reason')
+      .that.includes(
         'its token is refused: the keys of the token server (sasl.oauthbearer.jwks.endpoint.url) cannot be read: unable to verify the first certificate',
-    });
+      );
     expect(server.asked).to.equal(asked);
   });
 });

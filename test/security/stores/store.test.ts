@@ -144,6 +144,17 @@ describe('Key stores and trust stores', () => {
     expect(() => read(stored('mac.p12'), STORE, KEY)).to.throw('has a private key with another password');
     expect(() => read(stored('3des.p12'), KEY)).to.throw('is damaged, or its password is wrong');
   });
+
+  it('trust no certificate beside a key unless both have the same localKeyId', () => {
+    const KEY_ID_OID = '2a864886f70d010915';
+    const UNKNOWN_OID = '2a864886f70d01097f';
+    const hex = stored('open.p12').toString('hex');
+    const withoutIds = hex.replaceAll(KEY_ID_OID, UNKNOWN_OID);
+
+    for (const changedHex of [withoutIds, withoutIds.replace(UNKNOWN_OID, KEY_ID_OID)]) {
+      expect(read(Buffer.from(changedHex, 'hex')).trustedCertificates).to.deep.equal([]);
+    }
+  });
 });
 
 function problemOf(run: () => unknown): StoreProblem {
