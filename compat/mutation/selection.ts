@@ -37,7 +37,12 @@ const TESTS_BY_GUARD_SOURCE: Record<string, readonly string[]> = {
   'src/world/node-documents.ts': SECURITY_TESTS,
   'src/client/connections/channel.ts': SECURITY_TESTS,
   'src/client/connections/login.ts': SECURITY_TESTS,
-  'src/api/access/': ['test/api/access/', 'test/broker/security/authorization'],
+  'src/api/access/': [
+    'test/api/access/',
+    'test/api/share-groups',
+    'test/api/streams-groups',
+    'test/broker/security/authorization',
+  ],
   'src/control/control.ts': CONTROL_TESTS,
   'src/control/guard.ts': CONTROL_TESTS,
   'src/control/pages.ts': CONTROL_TESTS,
