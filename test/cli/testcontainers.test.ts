@@ -23,7 +23,11 @@ const failureOf = (promise: Promise<unknown>): Promise<string> => promise.then((
 async function listTopics(address: string): Promise<string[]> {
   const admin = client(address).admin();
   await admin.connect();
-  return admin.listTopics().finally(() => admin.disconnect());
+  try {
+    return await admin.listTopics();
+  } finally {
+    await admin.disconnect();
+  }
 }
 
 describe('--testcontainers', function () {
@@ -211,6 +215,21 @@ describe('--testcontainers', function () {
       expect(await failureOf(start('first'))).to.include('form one cluster');
     });
 
+    it('lets the tools use --zookeeper and change advertised.listeners, if the container has ZooKeeper', async () => {
+      const { id, address } = await docker.startKafka({ Env: ['KAFKA_ZOOKEEPER_CONNECT=localhost:2181'] });
+      const listeners = `PLAINTEXT://${address.replace('localhost', '127.0.0.1')},BROKER://kafka:9092`;
+      const { output, exitCode } = await docker.exec(
+        id,
+        `kafka-topics --zookeeper localhost:2181 --create --topic a && kafka-configs --alter --bootstrap-server kafka:9092 \
+          --entity-type brokers --entity-name 1 --add-config advertised.listeners=[${listeners}]`,
+      );
+      expect(exitCode, output).to.equal(0);
+      expect(await listTopics(address)).to.deep.equal(['a']);
+
+      await docker.call(`POST /containers/${id}/restart`);
+      expect((await docker.exec(id, CONFIGS)).output).to.include(`advertised.listeners=${listeners}`);
+    });
+
     it('names an image that needs an engine', async () => {
       expect(await failureOf(docker.start({ Image: 'postgres:17' }))).to.include('postgres:17 needs a container engine');
     });
@@ -242,6 +261,7 @@ describe('--testcontainers', function () {
         body: JSON.stringify({ schema: '"string"' }),
       });
       expect(await response.json()).to.include({ id: 1 });
+      expect(await docker.call(`GET /containers/${registry}/logs?stdout=1`)).to.include(`:${await docker.findPort(registry)}`);
       expect(await listTopics(kafka.address)).to.deep.equal(['_schemas']);
     });
   });

@@ -99,5 +99,18 @@ export async function openDockerApi(folder: string, args: readonly string[] = ['
     return run.ended;
   }
 
-  return { variables, socketPath, call, create, inspect, findPort, copy, start, startKafka, exec, end };
+  return {
+    pid: run.process.pid ?? 0,
+    variables,
+    socketPath,
+    call,
+    create,
+    inspect,
+    findPort,
+    copy,
+    start,
+    startKafka,
+    exec,
+    end,
+  };
 }

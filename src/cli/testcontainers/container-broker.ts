@@ -2,11 +2,13 @@
 import { join } from 'node:path';
 import { getErrorMessage } from '../../basics/thrown.ts';
 import { hasMultipleControllers } from '../../broker/roles.ts';
+import { withDerivedListeners } from '../../broker/settings/older-listeners.ts';
 import { Settings, type SettingsSource } from '../../broker/settings/settings.ts';
 import { splitCommaList } from '../../config/list.ts';
 import { Broker, type BrokerSources } from '../../library/broker.ts';
-import { isLoopback } from '../../server/listener-config.ts';
+import { isLoopback, parseListenerConfigs } from '../../server/listener-config.ts';
 import { createLogger } from '../../server/logger.ts';
+import { SecurityProtocol } from '../../wire/security-protocol.ts';
 import { NodeClock } from '../../world/node-clock.ts';
 import { parseArguments } from '../arguments.ts';
 import { formatKafkaReadyLines } from '../start/container.ts';
@@ -32,7 +34,8 @@ const PROPERTIES_FILES = ['/mnt/shared', '/bitnami/kafka', '/opt/bitnami/kafka']
 const DIRECTORY_SETTINGS = ['log.dirs', 'log.dir', 'metadata.log.dir'];
 
 /** The libraries' own variables cause these warnings, which only the container's log gets. */
-const EXPECTED_WARNING_PATTERN = /no ZooKeeper|Apache Kafka has no such settings/;
+const EXPECTED_WARNING_PATTERN =
+  /no ZooKeeper|Apache Kafka has no such settings|may not have empty entries/;
 
 export async function startContainerBroker(
   container: Container,
@@ -42,9 +45,11 @@ export async function startContainerBroker(
   const { image } = container.member;
   const { sources, topics, formatting, clusterId } = readImageOptions(container);
   const values = new Map(sources.flatMap((source) => [...source.values]));
-  const like = runBroker.like ?? selectRelease(image, values.has('zookeeper.connect'), warn);
+  const hasZooKeeper = values.has('zookeeper.connect');
+  const like = runBroker.like ?? selectRelease(image, hasZooKeeper, warn);
+  const settings = new Settings(withDerivedListeners(sources), { like });
 
-  refuseCluster(container, new Settings(sources, { like }), context);
+  refuseCluster(container, settings, context);
   refuseDataVolume(container, values);
 
   const clock = new NodeClock();
@@ -61,7 +66,10 @@ export async function startContainerBroker(
     ...(runBroker.schemaRegistry?.schemas && {
       schemaRegistry: { ...runBroker.schemaRegistry, port: 0 },
     }),
-    baseSources: sources.map((source) => withHostPaths(source, container)),
+    baseSources: [
+      ...sources.map((source) => withHostPaths(source, container)),
+      ...listChangedSettings(container),
+    ],
     sources: runBroker.sources.filter(({ origin }) => origin === '--override'),
     topics: [...runBroker.topics, ...topics],
     formatting,
@@ -79,7 +87,29 @@ export async function startContainerBroker(
   const readyLines = formatKafkaReadyLines(broker.nodeId, new Date(clock.now()));
   const title = `Blumfeld serves this container${like === undefined ? '' : `, like ${like}`}\n`;
   for (const line of [title, ...readyLines.split(/(?<=\n)/)]) container.log.write('stdout', line);
-  return broker;
+  if (!hasZooKeeper) return broker;
+  return {
+    stop: () => broker.stop(),
+    zooKeeperBroker: {
+      nodeId: broker.nodeId,
+      findPlaintextPort: () => findPlaintextPort(settings),
+    },
+  };
+}
+
+const findPlaintextPort = (settings: Settings): number | undefined =>
+  parseListenerConfigs(settings).clientListeners.find(
+    ({ securityProtocol }) => securityProtocol === SecurityProtocol.PLAINTEXT,
+  )?.port;
+
+function listChangedSettings({ changedAdvertisedListeners }: Container): SettingsSource[] {
+  if (changedAdvertisedListeners === undefined) return [];
+  return [
+    {
+      origin: 'kafka-configs',
+      values: new Map([['advertised.listeners', changedAdvertisedListeners]]),
+    },
+  ];
 }
 
 function readImageOptions({ files, variables }: Container): StartOptions {

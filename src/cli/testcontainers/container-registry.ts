@@ -18,6 +18,7 @@ const BROKERS_VARIABLE = 'SCHEMA_REGISTRY_KAFKASTORE_BOOTSTRAP_SERVERS';
 /** Tests may start both containers at the same time. */
 const BROKER_TIMEOUT_MS = 10_000;
 const POLL_INTERVAL_MS = 20;
+const READY_PORT_PATTERN = /(?<=is ready on \S+:)\d+(?=\n)/;
 /** The line of Confluent's registry for which tests wait. */
 const READY_LINE = 'INFO Server started, listening for requests...\n';
 
@@ -33,14 +34,14 @@ export async function startContainerRegistry(
   let startupOutput = '';
   const command = ['schema-registry', '--host', '127.0.0.1', '--port', '0'];
   const child = startContainerProcess(command, { routes, variables }, (stream, bytes) => {
-    container.log.write(stream, bytes);
-    if (container.isServing) return;
+    if (container.isServing) return container.log.write(stream, bytes);
 
+    container.log.write(stream, bytes.toString().replace(READY_PORT_PATTERN, `${relay.port}`));
     startupOutput += bytes.toString();
     container.waiters.recheckAll();
   });
 
-  const findPort = (): string | undefined => /is ready on \S+:(\d+)\n/.exec(startupOutput)?.[1];
+  const findPort = (): string | undefined => READY_PORT_PATTERN.exec(startupOutput)?.[0];
   await Promise.race([child.exitCode, container.waiters.waitUntil(() => findPort() !== undefined)]);
   if (findPort() === undefined) throw new Error(startupOutput.trim());
 

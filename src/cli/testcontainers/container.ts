@@ -15,8 +15,11 @@ import { NetworkMember } from './network-member.ts';
 import { Output } from './output.ts';
 import type { Routes } from './routed-network.ts';
 import { readStartPlan } from './start-script.ts';
+import { LISTENERS_CHANGED_LINE, ZOOKEEPER_READY_LINE, type ZooKeeperBroker } from './zookeeper.ts';
 
 export interface ContainerServer {
+  /** Set for a broker that is configured for ZooKeeper. */
+  readonly zooKeeperBroker?: ZooKeeperBroker;
   stop(): Promise<void>;
 }
 
@@ -57,6 +60,7 @@ export class Container {
   /** Those of the container, and then also those of its start script. */
   variables: Environment;
   zooKeeperPort: number | undefined;
+  changedAdvertisedListeners: string | undefined;
 
   readonly #startServer: ContainerOptions['startServer'];
   #server: ContainerServer | undefined;
@@ -83,6 +87,10 @@ export class Container {
 
   get isServing(): boolean {
     return this.#server !== undefined;
+  }
+
+  get zooKeeperBroker(): ZooKeeperBroker | undefined {
+    return this.#server?.zooKeeperBroker;
   }
 
   buildOwnRoutes(): Routes {
@@ -113,6 +121,19 @@ export class Container {
 
       await change(this.files);
       if (this.isRunning && !this.isServing) await this.#followStartScript();
+    });
+  }
+
+  /** The broker restarts, because it cannot change this setting while it runs. */
+  changeAdvertisedListeners(listeners: string): Promise<void> {
+    return this.#change(async () => {
+      this.requireRunning();
+      await this.#server?.stop();
+      this.#server = undefined;
+
+      this.changedAdvertisedListeners = listeners;
+      await this.#followStartScript();
+      this.log.write('stdout', LISTENERS_CHANGED_LINE);
     });
   }
 
@@ -162,6 +183,7 @@ export class Container {
       this.variables = { ...parseVariables(this.config.Env), ...plan.variables };
       this.zooKeeperPort = plan.zooKeeperPort;
       this.#server = await this.#startServer(this);
+      if (this.zooKeeperPort !== undefined) this.log.write('stdout', ZOOKEEPER_READY_LINE);
     } catch (error) {
       const message = `${this.member.image} did not start: ${getErrorMessage(error)}`;
       this.log.write('stderr', `blumfeld: ${message}\n`);

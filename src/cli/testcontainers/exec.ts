@@ -17,6 +17,7 @@ import {
   splitStatements,
   type Statement,
 } from './statements.ts';
+import { findNewAdvertisedListeners, replaceZooKeeperFlag } from './zookeeper.ts';
 
 /** Libraries take a shell's 126 and 127 for an image without a shell, and then skip their check. */
 export const EXIT_CODE_OF_REFUSAL = 125;
@@ -112,7 +113,18 @@ export class Exec {
     if (tool === 'kafka-console-producer') {
       throw createUnsupportedError(`pass standard input to ${tool}`);
     }
-    return () => this.#runTool(tool, words.slice(1));
+
+    const broker = this.container.zooKeeperBroker;
+    const args = replaceZooKeeperFlag(words.slice(1), broker);
+    const listeners =
+      tool === 'kafka-configs' && broker && findNewAdvertisedListeners(args, broker.nodeId);
+    if (!listeners) return () => this.#runTool(tool, args);
+
+    return async () => {
+      await this.container.changeAdvertisedListeners(listeners);
+      this.output.write('stdout', `Completed updating config for broker ${broker.nodeId}.\n`);
+      return 0;
+    };
   }
 
   async #echo(text: string, { redirection }: Statement): Promise<number> {

@@ -88,7 +88,7 @@ export function matchesFilters({ query }: EngineRequest, listed: ListedObject): 
   const filters = tryParseJsonObjectOrArray(query.get('filters') ?? '') ?? {};
 
   return Object.entries(filters as Record<string, string[] | object>).every(([filter, given]) => {
-    const values = Array.isArray(given) ? given : Object.keys(given);
+    const values = Array.isArray(given) ? given.map(String) : Object.keys(given);
     if (filter === 'label') return values.every((label) => labels.includes(label));
     if (filter === 'id') return values.some((id) => listed.id.startsWith(id));
     if (filter !== 'name') return values.includes(listed.properties?.[filter] ?? '');

@@ -130,8 +130,9 @@ export class ServedContainers {
       });
     }
     if (action !== 'POST start') throw createUnsupportedError(`answer ${action} for a command`);
-    if (isRunning || exitCode !== null)
+    if (isRunning || exitCode !== null) {
       throw new EngineError(409, `exec ${id} has already started`);
+    }
 
     void exec.run(this.#context.warn);
     const { Detach }: { readonly Detach?: boolean } = await readJson(request);

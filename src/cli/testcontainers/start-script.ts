@@ -71,8 +71,9 @@ export function readStartPlan(command: readonly string[], files: ContainerFiles)
     }
   }
 
-  if (plan.outcome === undefined)
+  if (plan.outcome === undefined) {
     throw createUnsupportedError('run a command that starts no server');
+  }
   return plan;
 }
 
