@@ -253,7 +253,7 @@ function defineExampleTests(pages: readonly string[], isWorstCase: boolean): voi
         await runStep(test, 'unknown-topic');
         const failure = await runStep(check, 'unknown-topic').catch(String);
 
-        expect(failure, failure).to.match(/^AssertionError[^]*audit[^]*UNKNOWN_TOPIC_OR_PARTITION/);
+        expect(failure, failure).to.match(/^AssertionError[^]*Production lacks:\n +the topic audit/);
       });
     }
   });

@@ -11,6 +11,7 @@
  * - timeoutMs has no effect, since no other node takes part.
  */
 import type { Handler } from './context.ts';
+import { acceptFirstCreations } from './shared/first-creation.ts';
 
 const STRICT_QUOTA_FROM_VERSION = 6;
 
@@ -22,5 +23,9 @@ export const createTopics: Handler<'createTopics'> = async (request, context) =>
     requester: context.requester,
     mayChangePartitions: mutationQuota?.tryConsume,
   });
-  return { throttleTimeMs: mutationQuota?.getThrottleTimeMs() ?? 0, topics };
+  const throttleTimeMs = mutationQuota?.getThrottleTimeMs() ?? 0;
+
+  const rules = context.settings.imitatedBrokers?.topicCreation;
+  if (rules === undefined) return { throttleTimeMs, topics };
+  return { throttleTimeMs, topics: acceptFirstCreations(topics, request, rules, context) };
 };

@@ -5,6 +5,7 @@ export const COMMAND_LOADERS = new Map<string, () => Promise<Command>>([
   ['start', async () => (await import('./start/start.ts')).START_COMMAND],
   ['cluster', async () => (await import('./cluster/cluster.ts')).CLUSTER_COMMAND],
   ['run', async () => (await import('./run/run.ts')).RUN_COMMAND],
+  ['check', async () => (await import('./check/check.ts')).CHECK_COMMAND],
   ['prove', async () => (await import('./prove/prove.ts')).PROVE_COMMAND],
   ['topic', async () => (await import('./client.ts')).TOPIC_COMMAND],
   ['produce', async () => (await import('./client.ts')).PRODUCE_COMMAND],

@@ -7,6 +7,7 @@ Run brokers:
   blumfeld start            runs a broker, with a console for the browser
   blumfeld cluster          runs several brokers and their controllers
   blumfeld run              runs your tests with a temporary broker
+  blumfeld check            runs your tests, and lists what production lacks
   blumfeld prove            checks an application under production's failures
 
 Work with any Kafka cluster:
@@ -31,7 +32,7 @@ Work on a data directory:
 Examples:
   blumfeld start --topic orders:3
   blumfeld run -- npm test
-  blumfeld run --like production.json --worst-case=-coordinators -- npm test
+  blumfeld check --like production.json -- npm test
 
 More: blumfeld COMMAND --help, --version, --licenses, completion bash|zsh
 ${formatUserManualLocation()}`;

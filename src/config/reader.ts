@@ -1,6 +1,7 @@
 /**
  * Broker configs as typed values, by Kafka's names. The compiler knows every name and its type.
  */
+import type { CreateTopicsRequest } from '../wire/generated/create-topics.ts';
 import type { BrokerConfigTypes } from '../wire/generated/configs.ts';
 import type { ConfigValue } from './value.ts';
 
@@ -29,6 +30,8 @@ export interface ConfigReader {
  */
 export interface ImitatedBrokers {
   readonly count: number;
+  /** @internal Set under `blumfeld check`. */
+  readonly topicCreation?: TopicCreationRules;
   /** Receives the replication factor that was requested for a new topic. */
   recordReplicationFactor?(topic: string, topicId: string, replicationFactor: number): void;
   /**
@@ -43,6 +46,13 @@ export interface ImitatedBrokers {
     },
     registeredBrokerCount: number,
   ): number;
+}
+
+/** Tests may create the topics of a profile, which then keep its partitions and configs. */
+export interface TopicCreationRules {
+  /** The topics that a client has created since the start or the last reset. */
+  readonly createdNames: Set<string>;
+  findProfileTopic(name: string): CreateTopicsRequest['topics'][number] | undefined;
 }
 
 /** A broker's static configs: from its properties, environment and command line. */

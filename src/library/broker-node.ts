@@ -321,7 +321,10 @@ export class BrokerNode implements BrokerTarget, InProcessTarget {
       const runDirectory = process.env['BLUMFELD_REPORT_DIR'] ?? '';
       const summaryModule =
         runDirectory === '' ? undefined : await import('./run/summary-writer.ts');
-      const createSummaryWriter = await summaryModule?.loadSummaryWriterFactory(runDirectory);
+      const createSummaryWriter = await summaryModule?.loadSummaryWriterFactory(
+        runDirectory,
+        options,
+      );
 
       const runningBroker = await assembleBroker();
       onRunning(runningBroker);

@@ -8,6 +8,9 @@ import { isVirtualClockOption } from './laboratory/clock-option.ts';
 
 const RELEASE_PATTERN = /^\s*(?:kafka:|v?\d+(?:\.\d+)*(?:-[a-z]+)?\s*$)/i;
 
+/** `blumfeld check` gives its brokers a copy of the profile in a folder with this name. */
+export const CHECKED_PROFILE_FOLDER = 'blumfeld-checked-profile';
+
 export const isProfilePath = (like: string | undefined): like is string =>
   like !== undefined && !RELEASE_PATTERN.test(like);
 
@@ -25,7 +28,8 @@ export async function withLoadedClusterProfile<
   // With a virtual clock, a new group would wait forever.
   const keepsInitialRebalanceDelay = !isVirtualClockOption(options.clock);
   const { loadProfile } = await import('../broker/like/imitation.ts');
-  const loadedProfile = await loadProfile(options.like, { keepsInitialRebalanceDelay });
+  const isChecked = options.like.split(/[\\/]/).at(-2) === CHECKED_PROFILE_FOLDER;
+  const loadedProfile = await loadProfile(options.like, { keepsInitialRebalanceDelay, isChecked });
 
   const runDirectory = process.env['BLUMFELD_REPORT_DIR'];
   const warningsModule = runDirectory ? await import('./shared-warnings.ts') : undefined;

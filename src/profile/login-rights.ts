@@ -2,7 +2,7 @@
  * The rights of the login that has read a cluster, as the cluster itself reports them (KIP-430).
  */
 import type { AclWithEnumNames } from '../admin/acls.ts';
-import { WILDCARD } from '../wire/acl.ts';
+import { ResourceType, WILDCARD } from '../wire/acl.ts';
 
 export type OperationName = AclWithEnumNames['operation'];
 
@@ -42,7 +42,7 @@ export const UNCHECKED_RIGHTS_NOTE =
 export const isNamePrefix = (name: string): boolean => name.endsWith(WILDCARD);
 
 /** The entry with the exact name applies, or else the one with the longest prefix. */
-export function createOperationsLookup(operationsByName: OperationsByName) {
+function createOperationsLookup(operationsByName: OperationsByName) {
   const prefixEntries = [...operationsByName]
     .filter(([name]) => isNamePrefix(name))
     .map(([name, operations]) => ({ prefix: name.slice(0, -1), operations }))
@@ -51,4 +51,30 @@ export function createOperationsLookup(operationsByName: OperationsByName) {
   return (name: string): readonly OperationName[] | undefined =>
     operationsByName.get(name) ??
     prefixEntries.find(({ prefix }) => name.startsWith(prefix))?.operations;
+}
+
+/** These override the rights on every topic, so they are refused if they are unknown. */
+const CLUSTER_OPERATIONS_ON_ALL_TOPICS: readonly OperationName[] = ['CREATE', 'DELETE'];
+
+/** The result is undefined if the rights say nothing about this operation on the resource. */
+export function createRightsLookup(rights: LoginRights) {
+  const findTopicOperations = createOperationsLookup(rights.topics);
+  const findGroupOperations = createOperationsLookup(rights.groups);
+
+  return (
+    operation: OperationName,
+    resourceType: ResourceType,
+    name: string,
+  ): readonly OperationName[] | undefined => {
+    if (resourceType === ResourceType.TOPIC) return findTopicOperations(name);
+    if (resourceType === ResourceType.GROUP && REPORTED_OPERATIONS.GROUP.includes(operation)) {
+      return findGroupOperations(name);
+    }
+    if (resourceType !== ResourceType.CLUSTER) return undefined;
+
+    // Only ALL gives every reported operation in practice, and it covers the others, too.
+    if (rights.cluster?.length === REPORTED_OPERATIONS.CLUSTER.length) return [operation];
+    if (CLUSTER_OPERATIONS_ON_ALL_TOPICS.includes(operation)) return rights.cluster ?? [];
+    return REPORTED_OPERATIONS.CLUSTER.includes(operation) ? rights.cluster : undefined;
+  };
 }

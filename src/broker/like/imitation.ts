@@ -18,6 +18,7 @@ import type { Files } from '../../world/files.ts';
 import { NodeFiles } from '../../world/node-files.ts';
 import type { TopicToCreate } from '../settings/environment.ts';
 import type { SettingsSource } from '../settings/settings.ts';
+import { createTopicCreationRules, withoutRefusals } from './checked-profile.ts';
 import { createImitatedBrokers } from './replicas.ts';
 import { type AuthorizerRestriction, createRightsRestriction } from './rights-authorizer.ts';
 import type { SchemaImport } from './schemas.ts';
@@ -32,6 +33,8 @@ const SCHEMAS_REPLICATION_FACTOR = 3;
 // A profile is a file that describes a cluster to imitate.
 export interface LoadedProfile extends ProfileFile {
   readonly file: string;
+  /** Whether `blumfeld check` compares the topics and rights after the tests. */
+  readonly isChecked: boolean;
   readonly release: OlderRelease | undefined;
   readonly brokers: ImitatedBrokers;
   readonly schemas: SchemaImport | undefined;
@@ -45,14 +48,19 @@ export interface LoadedProfile extends ProfileFile {
   mergeTopics(configuredTopics: readonly TopicToCreate[]): readonly TopicToCreate[];
 }
 
+interface ProfileOptions {
+  readonly keepsInitialRebalanceDelay: boolean;
+  readonly isChecked?: boolean;
+}
+
 /** Rejects with SettingsError. */
 export async function loadProfile(
   file: string,
-  { keepsInitialRebalanceDelay }: { readonly keepsInitialRebalanceDelay: boolean },
+  { keepsInitialRebalanceDelay, isChecked = false }: ProfileOptions,
   files: Files = new NodeFiles(),
 ): Promise<LoadedProfile> {
   const profileFile = readProfile(file, files);
-  const { profile } = profileFile;
+  const profile = isChecked ? withoutRefusals(profileFile.profile) : profileFile.profile;
   const release = await resolveProfileRelease(profileFile);
   const brokers = createImitatedBrokers(profile, release);
 
@@ -75,9 +83,11 @@ export async function loadProfile(
   const rights = getEnforcedRights(profile);
   return {
     ...profileFile,
+    profile,
     file,
+    isChecked,
     release,
-    brokers,
+    brokers: isChecked ? { ...brokers, topicCreation: createTopicCreationRules(topics) } : brokers,
     schemas,
     restrictAuthorizer: rights && createRightsRestriction(rights, profile.topics, file),
     getSettingsNotOverridden: (otherSources) => ({
@@ -86,7 +96,11 @@ export async function loadProfile(
       // Like an existing properties file: unknown settings cause warnings instead of errors.
       isFound: true,
     }),
-    mergeTopics: (configuredTopics) => mergeTopics(topics, configuredTopics),
+    mergeTopics: (configuredTopics) =>
+      mergeTopics(
+        topics,
+        configuredTopics.filter(({ name }) => !isChecked || !profile.topics.has(name)),
+      ),
   };
 }
 

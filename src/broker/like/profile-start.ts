@@ -131,7 +131,7 @@ function* generateWarnings(
   differences: readonly string[],
   groupGaps: ReadonlyMap<string, string>,
 ): Iterable<string> {
-  const { profile, release, brokers, schemas } = loadedProfile;
+  const { profile, release, brokers, schemas, isChecked } = loadedProfile;
   // A profile describes a cluster to imitate. Its gaps are what it could not capture.
   for (const line of summarizeProfileGaps(profile)) {
     yield `not imitated: ${line}`;
@@ -146,7 +146,7 @@ function* generateWarnings(
   }
 
   const extraTopics = topics.map(({ name }) => name).filter((name) => lacksTopic(profile, name));
-  if (extraTopics.length > 0) {
+  if (extraTopics.length > 0 && !isChecked) {
     const topicList = formatTruncatedList(extraTopics, MAX_LISTED_DIFFERENCES);
     yield `the options create topics that the profile lacks: ${topicList}; check that your cluster has them, and write the profile again with them`;
   }
@@ -162,11 +162,12 @@ function* generateWarnings(
     yield `the options give other numbers of partitions than the profile: ${topicList}; leave them out to test with those of your cluster`;
   }
 
-  yield* generateAclWarnings(profile, settings);
+  const isInRun = loadedProfile.claimWarning !== undefined;
+  yield* generateAclWarnings(profile, settings, isInRun);
   yield* schemas?.warnings ?? [];
 
   const runningBrokerCount = clusterBrokerCount ?? image.brokers.size;
-  if (runningBrokerCount < brokers.count) {
+  if (runningBrokerCount < brokers.count && !isChecked) {
     const replicasText = formatCountWithNoun(runningBrokerCount, 'replica');
     yield `a replication factor up to ${brokers.count} is accepted, but each partition keeps at most ${replicasText}`;
   }

@@ -7,10 +7,9 @@ import { truncateToLimitMemory } from '../../lab/client-errors.ts';
 import type { MetadataImage } from '../../machine/metadata/image.ts';
 import { isBrokerManagedTopic } from '../../profile/format.ts';
 import {
-  createOperationsLookup,
+  createRightsLookup,
   type LoginRights,
   type OperationName,
-  REPORTED_OPERATIONS,
 } from '../../profile/login-rights.ts';
 import type { Logger } from '../../server/logger.ts';
 import {
@@ -23,9 +22,6 @@ import { formatPrincipal } from '../../wire/principal.ts';
 import { SCHEMAS_TOPIC } from '../../wire/topic-name.ts';
 
 const MAX_WARNINGS = 20;
-
-/** These override the rights on every topic, so they are refused if they are unknown. */
-const CLUSTER_OPERATIONS_ON_ALL_TOPICS: readonly OperationName[] = ['CREATE', 'DELETE'];
 
 interface RestrictionContext {
   readonly image: MetadataImage;
@@ -45,8 +41,7 @@ export function createRightsRestriction(
   profileTopics: ReadonlyMap<string, unknown>,
   file: string,
 ): AuthorizerRestriction {
-  const findTopicOperations = createOperationsLookup(rights.topics);
-  const findGroupOperations = createOperationsLookup(rights.groups);
+  const findOperations = createRightsLookup(rights);
   const warnedResources = new Set<string>();
 
   const explainMissingOperation = (
@@ -73,29 +68,16 @@ export function createRightsRestriction(
     name: string,
     image: MetadataImage,
   ): ProfileReason => {
-    if (resourceType === ResourceType.TOPIC) {
-      const operations = findTopicOperations(name);
-      if (operations !== undefined) return explainMissingOperation(operations, operation, 'topics');
-
-      const isCreatedByTest =
-        image.topicsByName.has(name) && !isBrokerManagedTopic(name) && name !== SCHEMAS_TOPIC;
-      return isCreatedByTest || profileTopics.has(name) ? undefined : unseenTopicReason;
+    const operations = findOperations(operation, resourceType, name);
+    if (resourceType !== ResourceType.TOPIC) {
+      const member = resourceType === ResourceType.GROUP ? 'groups' : 'cluster';
+      return explainMissingOperation(operations, operation, member);
     }
+    if (operations !== undefined) return explainMissingOperation(operations, operation, 'topics');
 
-    if (resourceType === ResourceType.GROUP && REPORTED_OPERATIONS.GROUP.includes(operation)) {
-      return explainMissingOperation(findGroupOperations(name), operation, 'groups');
-    }
-
-    // Only ALL gives every reported operation in practice, and it covers the others, too.
-    const hasAllClusterRights = rights.cluster?.length === REPORTED_OPERATIONS.CLUSTER.length;
-    if (resourceType !== ResourceType.CLUSTER || hasAllClusterRights) return undefined;
-
-    if (CLUSTER_OPERATIONS_ON_ALL_TOPICS.includes(operation)) {
-      return explainMissingOperation(rights.cluster ?? [], operation, 'cluster');
-    }
-    return REPORTED_OPERATIONS.CLUSTER.includes(operation)
-      ? explainMissingOperation(rights.cluster, operation, 'cluster')
-      : undefined;
+    const isCreatedByTest =
+      image.topicsByName.has(name) && !isBrokerManagedTopic(name) && name !== SCHEMAS_TOPIC;
+    return isCreatedByTest || profileTopics.has(name) ? undefined : unseenTopicReason;
   };
 
   const warnIfUnchecked = (resourceType: ResourceType, name: string, log: Logger): void => {
@@ -103,7 +85,7 @@ export function createRightsRestriction(
     if (warnedResources.size >= MAX_WARNINGS || (!isGroup && resourceType !== ResourceType.TOPIC)) {
       return;
     }
-    if ((isGroup ? findGroupOperations : findTopicOperations)(name) !== undefined) return;
+    if (findOperations('DESCRIBE', resourceType, name) !== undefined) return;
 
     const resource = `${isGroup ? 'group' : 'topic'} ${JSON.stringify(truncateToLimitMemory(name))}`;
     if (warnedResources.has(resource)) return;

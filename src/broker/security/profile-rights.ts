@@ -17,7 +17,11 @@ import { usesSasl, usesTls } from '../../wire/security-protocol.ts';
 
 const MAX_LISTED_NAMES = 5;
 
-export function* generateAclWarnings(profile: Profile, settings: BrokerConfigs): Iterable<string> {
+export function* generateAclWarnings(
+  profile: Profile,
+  settings: BrokerConfigs,
+  isInRun: boolean,
+): Iterable<string> {
   // A profile describes a real cluster that this broker imitates.
   const hasAuthorizer = settings.string('authorizer.class.name') !== '';
   // The gaps already say what the login's rights leave unchecked.
@@ -60,7 +64,11 @@ export function* generateAclWarnings(profile: Profile, settings: BrokerConfigs):
     } else if (user !== `User:${ANONYMOUS_PRINCIPAL.name}`) {
       yield `no ACL names ${user}; ${principalsText}`;
     } else {
-      yield `clients do not log in, and no ACL names ${user}; ${principalsText}; add --user NAME:PASSWORD, or --override super.users=${user} to allow everything`;
+      // The flags of a run do not reach its fixtures, and its start cannot know if there are any.
+      const remedy = isInRun
+        ? 'blumfeld check --principal NAME compares the rights of tests without a login'
+        : `add --user NAME:PASSWORD (in a test, the option users), or set super.users=${user} to allow everything`;
+      yield `clients do not log in, and no ACL names ${user}; ${principalsText}; ${remedy}`;
     }
   }
 

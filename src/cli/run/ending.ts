@@ -1,5 +1,6 @@
 /** What `blumfeld run` prints and writes after its command. */
 import { escapeControlCharacters } from '../../basics/control-characters.ts';
+import type { RunOptions } from './options.ts';
 import { writeReportFile } from './report-file.ts';
 import {
   copySummariesToOuterRun,
@@ -8,37 +9,53 @@ import {
 } from './summaries.ts';
 import { findUnappliedFlagsWarning, findUnusedBrokerWarning } from './unused-broker.ts';
 
-interface EndedRun {
+export interface CommandResult {
   readonly exitCode: number;
+  readonly hasCommandStarted: boolean;
+  readonly containerWarnings?: readonly string[] | undefined;
+}
+
+export interface EndedRun extends CommandResult {
+  readonly options: RunOptions;
   readonly directories: RunDirectories;
-  readonly addressVariables: readonly string[];
   readonly givenFlagNames: readonly string[];
   /** The value of `--report`: empty if the flag has no file. */
   readonly reportFile: string | undefined;
-  readonly containerWarnings: readonly string[] | undefined;
+}
+
+/** Returns what it has printed. */
+export function printWarnings(endedRun: EndedRun): string[] {
+  const { directories, options, givenFlagNames, containerWarnings = [] } = endedRun;
+  const warnings = [
+    ...containerWarnings.map(escapeControlCharacters),
+    findUnappliedFlagsWarning(givenFlagNames),
+    findUnusedBrokerWarning(directories, options.addressVariables, givenFlagNames),
+  ].filter((warning) => warning !== undefined);
+
+  for (const warning of warnings) process.stderr.write(`blumfeld: ${warning}\n`);
+  return warnings;
+}
+
+export async function finishSummaries(directories: RunDirectories): Promise<void> {
+  await waitForFinalSummaries(directories.fixtures);
+  copySummariesToOuterRun(directories);
 }
 
 export async function reportEndOfRun(endedRun: EndedRun): Promise<void> {
-  const { exitCode, directories, addressVariables, givenFlagNames, reportFile } = endedRun;
-  const warnings = [
-    ...(endedRun.containerWarnings ?? []).map(escapeControlCharacters),
-    findUnappliedFlagsWarning(givenFlagNames),
-    findUnusedBrokerWarning(directories, addressVariables, givenFlagNames),
-  ].filter((warning) => warning !== undefined);
-  for (const warning of warnings) process.stderr.write(`blumfeld: ${warning}\n`);
+  const { exitCode, directories, reportFile } = endedRun;
+  const warnings = printWarnings(endedRun);
 
   const needsReport = exitCode !== 0 || reportFile !== undefined;
   if (!needsReport && directories.outerRun === undefined) return;
 
-  await waitForFinalSummaries(directories.fixtures);
-  copySummariesToOuterRun(directories);
+  await finishSummaries(directories);
   if (!needsReport) return;
 
   const { buildRunReport } = await import('./report.ts');
   const { formatFullReport, formatJsonReport, formatScreenReport } = await import(
     './report-text.ts'
   );
-  const report = buildRunReport(directories);
+  const report = buildRunReport(directories, endedRun.options);
   const formatReport = reportFile === undefined ? formatScreenReport : formatFullReport;
   process.stderr.write(`${formatReport(report, exitCode)}\n`);
 

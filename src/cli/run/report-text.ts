@@ -4,38 +4,51 @@ import {
   escapeJsonControlCharacters,
 } from '../../basics/control-characters.ts';
 import { truncateText } from '../../basics/shortened.ts';
-import { compareMinorLast } from '../../lab/harm/harm.ts';
+import { compareMinorLast, explainsOnlyTimeouts } from '../../lab/harm/harm.ts';
 import { formatReadyRequest } from '../../lab/harm/remedies.ts';
 import { formatHarms } from '../../lab/harm/text.ts';
 import { formatReview } from '../../lab/review/review.ts';
 import type { RunReport } from './report.ts';
 
 const SCREEN_ROWS = 24;
+const MIN_HARM_ROWS = 8;
 const SCREEN_COLUMNS = 120;
 const MAX_GAPS_LENGTH = 3 * SCREEN_COLUMNS;
 const GAPS_TITLE = 'This report may be incomplete:';
 
-export function formatScreenReport({ harms, gaps }: RunReport, exitCode: number): string {
-  const title = formatTitle(harms, exitCode);
-  const gapsText = escapeControlCharacters(`${GAPS_TITLE} ${gaps.join('; ')}`);
-  const gapLines = gaps.length === 0 ? [] : [truncateText(gapsText, MAX_GAPS_LENGTH)];
-  if (harms.length === 0) return [title, ...gapLines].join('\n');
-
-  const lastLines = [
-    ...formatReadyRequest(harms),
-    ...gapLines,
-    'blumfeld run --report prints all findings, and the ACLs that the run needed.',
-  ];
-  const maxRows = SCREEN_ROWS - countRows([title, ...lastLines]);
-  const harmLines = fitLines(formatRunHarms(harms, maxRows).split('\n'), maxRows);
-  return [title, ...harmLines, ...lastLines].join('\n');
+export function formatScreenReport(report: RunReport, exitCode: number): string {
+  const title = formatTitle(report.harms, exitCode);
+  return [title, ...listScreenLines(report, [title], 'run')].join('\n');
 }
 
-export function formatFullReport({ harms, gaps, review }: RunReport, exitCode: number): string {
+/** The harms and gaps, in the rows that `otherLines` leave on the screen. */
+export function listScreenLines(
+  { harms, gaps, hasContainers }: RunReport,
+  otherLines: readonly string[],
+  commandName: string,
+): string[] {
+  const gapsText = escapeControlCharacters(`${GAPS_TITLE} ${gaps.join('; ')}`);
+  const gapLines = gaps.length === 0 ? [] : [truncateText(gapsText, MAX_GAPS_LENGTH)];
+  if (harms.length === 0) return gapLines;
+
+  const lastLines = [
+    ...(hasContainers ? [] : formatReadyRequest(harms)),
+    ...gapLines,
+    `blumfeld ${commandName} --report prints all findings, and the ACLs that the run needed.`,
+  ];
+  const maxRows = Math.max(MIN_HARM_ROWS, SCREEN_ROWS - countRows([...otherLines, ...lastLines]));
+  const harmLines = fitLines(formatRunHarms(harms, maxRows).split('\n'), maxRows);
+  return [...harmLines, ...lastLines];
+}
+
+export function formatFullReport(report: RunReport, exitCode: number): string {
+  const { gaps, review, hasContainers } = report;
+  const harms = report.harms.filter((harm) => exitCode !== 0 || !explainsOnlyTimeouts(harm));
+
   const paragraphs = [
-    formatTitle(harms, exitCode),
+    formatTitle(report.harms, exitCode),
     formatRunHarms(harms, Infinity),
-    ...formatReadyRequest(harms),
+    ...(hasContainers ? [] : formatReadyRequest(harms)),
     formatReview(review),
     gaps.length === 0 ? '' : [GAPS_TITLE, ...gaps.map(escapeControlCharacters)].join('\n  '),
   ];
@@ -47,8 +60,16 @@ export function formatJsonReport(
   { harms, gaps, review }: RunReport,
   exitCode: number,
   warnings: readonly string[],
+  firstMembers: object = {},
 ): string {
-  const report = { exitCode, warnings, harms, ...review, gaps: [...gaps, ...review.gaps] };
+  const report = {
+    ...firstMembers,
+    exitCode,
+    warnings,
+    harms,
+    ...review,
+    gaps: [...gaps, ...review.gaps],
+  };
   return `${escapeJsonControlCharacters(JSON.stringify(report, undefined, 2))}\n`;
 }
 

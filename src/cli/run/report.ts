@@ -5,16 +5,20 @@ import { formatTruncatedList } from '../../basics/shortened.ts';
 import { type Harm, type HarmFindings, mergeHarmFindings } from '../../lab/harm/harm.ts';
 import { judgeHarms } from '../../lab/harm/judge.ts';
 import { buildReview, mergeReviews, type Review } from '../../lab/review/review.ts';
+import { needsLoneApplication } from '../../lab/review/risks.ts';
 import {
   clusterKeyOf,
   type NodeSummary,
   OTHER_KAFKA_FILE,
 } from '../../library/run/run-directory.ts';
+import type { RunOptions } from './options.ts';
 import { listSummaryFiles, readSummary, type RunDirectories } from './summaries.ts';
 
 export interface RunReport extends HarmFindings {
   /** Empty without `--report`. */
   readonly review: Review;
+  /** The brokers of containers have no control interface. */
+  readonly hasContainers?: boolean;
 }
 
 const MAX_LISTED_BROKERS = 2;
@@ -23,7 +27,7 @@ const MAX_UNMERGED_REVIEWS = 100;
 /** No later request can undo these. */
 const IRREVERSIBLE_HARM_KINDS: readonly Harm['kind'][] = ['refusal', 'skipped-records'];
 
-export function buildRunReport(directories: RunDirectories): RunReport {
+export function buildRunReport(directories: RunDirectories, options?: RunOptions): RunReport {
   let findings = mergeHarmFindings([]);
   let reviews: Review[] = [];
   const gaps = new Set(listMissingSources(directories));
@@ -46,7 +50,11 @@ export function buildRunReport(directories: RunDirectories): RunReport {
       findings = mergeHarmFindings([findings, judgeCluster(summaries, isComplete)]);
 
       const notes = summaries.flatMap(({ reviewNotes }) => reviewNotes ?? []);
-      reviews.push(buildReview(notes));
+      const review = buildReview(notes);
+      reviews.push({
+        ...review,
+        risks: review.risks.filter((risk) => !needsLoneApplication(risk)),
+      });
       if (reviews.length > MAX_UNMERGED_REVIEWS) reviews = [mergeReviews(reviews)];
     }
   }
@@ -60,6 +68,7 @@ export function buildRunReport(directories: RunDirectories): RunReport {
     harms: findings.harms,
     gaps: [...gaps, ...findings.gaps],
     review: mergeReviews(reviews),
+    hasContainers: options?.furtherImages !== undefined,
   };
 }
 

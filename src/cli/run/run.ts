@@ -8,9 +8,10 @@ import type { Environment } from '../../basics/environment.ts';
 import { getErrorMessage } from '../../basics/thrown.ts';
 import { Broker } from '../../library/broker.ts';
 import { type RunningProgram, runProgram, signalToExitStatus } from '../../world/node-program.ts';
+import type { ParsedArguments } from '../arguments.ts';
 import { defineCommand } from '../command.ts';
 import type { TestcontainersSocket } from '../testcontainers/testcontainers.ts';
-import { reportEndOfRun } from './ending.ts';
+import { type CommandResult, type EndedRun, reportEndOfRun } from './ending.ts';
 import {
   buildCommandEnvironment,
   buildFixtureVariables,
@@ -18,7 +19,7 @@ import {
 } from './environment.ts';
 import { parseRunOptions, RUN_FLAGS, type RunOptions, splitAtCommand } from './options.ts';
 import { writeReportFile } from './report-file.ts';
-import { createRunDirectories } from './summaries.ts';
+import { createRunDirectories, type RunDirectories } from './summaries.ts';
 
 /** This process forwards these signals to the command. */
 const FORWARDED_SIGNALS = ['SIGTERM', 'SIGHUP'] as const;
@@ -37,36 +38,16 @@ export const RUN_COMMAND = defineCommand({
   flags: RUN_FLAGS,
   commonFlags: ['testcontainers', 'like', 'worst-case', 'topic', 'env', 'brokers', 'report'],
   splitArgs: splitAtCommand,
-  async run({ values, positionals, givenFlags }, name) {
-    const options = parseRunOptions(name, values, positionals, process.env);
-    const reportFile = values.report;
-    // A wrong path shows before the tests, and no former report passes for that of this run.
-    if (reportFile) writeReportFile(reportFile, '');
-
+  async run(args, name) {
     const directories = createRunDirectories(
       process.env['BLUMFELD_REPORT_DIR'],
-      reportFile !== undefined,
+      args.values.report !== undefined,
     );
-    // The broker in this process and the nodes of a cluster find it as those of fixtures do.
-    process.env['BLUMFELD_REPORT_DIR'] = directories.runBrokers.path;
-
-    const isCluster = values.brokers !== undefined || values.controllers !== undefined;
-    const { exitCode, hasCommandStarted, containerWarnings } = await runWithBroker(
-      options,
-      buildFixtureVariables(options, directories.fixtures.path),
-      async () =>
-        isCluster ? (await import('./cluster.ts')).startCluster(values) : startBroker(options),
-    );
+    const endedRun = await runCommandWithKafka(args, name, directories);
+    const { exitCode, hasCommandStarted } = endedRun;
     if (!hasCommandStarted) return exitCode;
 
-    await reportEndOfRun({
-      exitCode,
-      directories,
-      addressVariables: options.addressVariables,
-      givenFlagNames: givenFlags.map((flag) => flag.name),
-      reportFile,
-      containerWarnings,
-    }).catch((error: unknown) => {
+    await reportEndOfRun(endedRun).catch((error: unknown) => {
       // The exit code stays the command's.
       process.stderr.write(
         `blumfeld: the report failed: ${escapeControlCharacters(getErrorMessage(error))}\n`,
@@ -76,10 +57,29 @@ export const RUN_COMMAND = defineCommand({
   },
 });
 
-interface CommandResult {
-  readonly exitCode: number;
-  readonly hasCommandStarted: boolean;
-  readonly containerWarnings?: readonly string[] | undefined;
+export async function runCommandWithKafka(
+  { values, positionals, givenFlags }: ParsedArguments<typeof RUN_FLAGS>,
+  name: string,
+  directories: RunDirectories,
+): Promise<EndedRun> {
+  const options = parseRunOptions(name, values, positionals, process.env);
+  const reportFile = values.report;
+  // A wrong path shows before the tests, and no former report passes for that of this run.
+  if (reportFile) writeReportFile(reportFile, '');
+
+  // The broker in this process and the nodes of a cluster find it as those of fixtures do.
+  process.env['BLUMFELD_REPORT_DIR'] = directories.runBrokers.path;
+
+  const isCluster = values.brokers !== undefined || values.controllers !== undefined;
+  const result = await runWithBroker(
+    options,
+    buildFixtureVariables(options, directories.fixtures.path),
+    async () =>
+      isCluster ? (await import('./cluster.ts')).startCluster(values) : startBroker(options),
+  );
+
+  const givenFlagNames = givenFlags.map((flag) => flag.name);
+  return { ...result, options, directories, givenFlagNames, reportFile };
 }
 
 const startBroker = ({ broker }: RunOptions): Promise<RunningKafka> =>

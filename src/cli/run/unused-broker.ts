@@ -38,15 +38,15 @@ function listUsualCauses(
   addressVariables: readonly string[],
   givenFlagNames: readonly string[],
 ): string[] {
-  const containerCauses = givenFlagNames.includes('testcontainers')
-    ? []
-    : ['If the tests start Kafka with Testcontainers, add --testcontainers.'];
+  const cacheCause =
+    'If a build tool took the results from its cache, use gradle cleanTest test --no-build-cache, or go test -count=1.';
+  if (givenFlagNames.includes('testcontainers')) return [cacheCause];
 
   return [
-    ...containerCauses,
+    'If the tests start Kafka with Testcontainers, add --testcontainers.',
     `If the tests do not read ${addressVariables.join(' or ')}, name their variable with --env.`,
     'If they use a fixed port, stop any other broker there, and name the port with --port.',
-    'If a build tool took the results from its cache, use gradle cleanTest test --no-build-cache, or go test -count=1.',
+    cacheCause,
   ];
 }
 

@@ -92,6 +92,12 @@ export const isCausedByTiming = (harm: Harm): boolean =>
 export const isMinorHarm = ({ isCertain, hasOnlyEmptyTopics, isInFailedTest }: Harm): boolean =>
   isCertain && hasOnlyEmptyTopics === true && isInFailedTest !== true;
 
+export const LONGER_TIMEOUT_REMEDY = 'If the test has timed out, give it a longer timeout';
+
+/** If all tests have passed, none of them has waited in vain for such a consumer. */
+export const explainsOnlyTimeouts = ({ kind, remedy }: Harm): boolean =>
+  kind === 'never-started' || remedy === LONGER_TIMEOUT_REMEDY;
+
 export const compareMinorLast = (a: Harm, b: Harm): number =>
   Number(isMinorHarm(a)) - Number(isMinorHarm(b));
 

@@ -1,7 +1,7 @@
 /** Concludes what may have used up the time of a test, whose deadline the broker does not know. */
 import { groupBy } from '../../basics/grouped-by.ts';
 import { formatNameList } from '../../inspect/explain/cause.ts';
-import { createHarm, formatClient, type Harm } from './harm.ts';
+import { createHarm, formatClient, type Harm, LONGER_TIMEOUT_REMEDY } from './harm.ts';
 import {
   listWaitCauses,
   formatConsumer,
@@ -61,7 +61,7 @@ export function findLateStarts(
       ...listWaitCauses(waits),
       cause: `${formatConsumer(member.clientId, member.groupId)} started late to read ${formatNameList(topics)}`,
       evidence: `It waited for ${waitMs} of its ${Math.round(endAtMs - member.beganAtMs)} ms in the group`,
-      remedy: 'If the test has timed out, give it a longer timeout',
+      remedy: LONGER_TIMEOUT_REMEDY,
     });
   });
 }

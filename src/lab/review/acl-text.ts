@@ -10,7 +10,7 @@ import { formatShellCommand } from '../../basics/shell-command.ts';
 import { buildAllowAclCommand } from '../../inspect/explain/rights.ts';
 import { groupAclsByClient, type NeededAcl, type ProfileAcl } from './needed-acls.ts';
 
-const LABEL_BY_RESOURCE_TYPE = {
+export const LABEL_BY_RESOURCE_TYPE = {
   TOPIC: 'topic',
   GROUP: 'group',
   CLUSTER: 'cluster',
@@ -34,7 +34,7 @@ const formatClientHeading = ({ principal, clientId }: NeededAcl): string =>
     ? `# ${formatShellCommand(principal)}`
     : `# client id ${formatShellCommand(clientId)}`;
 
-function formatAclCommand(acl: NeededAcl): string {
+export function formatAclCommand(acl: ProfileAcl): string {
   const { principal, resourceType, resourceName, patternType, operation } = acl;
   const label = LABEL_BY_RESOURCE_TYPE[resourceType];
   const patternFlag = patternType === 'PREFIXED' ? ' --resource-pattern-type prefixed' : '';

@@ -9,6 +9,11 @@ type RowKey = readonly (string | number | null)[];
 export class BoundedTable<Row> {
   hasDroppedRows = false;
   readonly #rowsByKey = new Map<string, Row>();
+  readonly #maxRows: number;
+
+  constructor(maxRows = MAX_ROWS) {
+    this.#maxRows = maxRows;
+  }
 
   get rows(): Row[] {
     return [...this.#rowsByKey.values()];
@@ -24,7 +29,7 @@ export class BoundedTable<Row> {
     const existingRow = this.#rowsByKey.get(keyText);
     if (existingRow !== undefined) return existingRow;
 
-    const isWithinLimits = this.#rowsByKey.size < MAX_ROWS && keyText.length <= MAX_KEY_LENGTH;
+    const isWithinLimits = this.#rowsByKey.size < this.#maxRows && keyText.length <= MAX_KEY_LENGTH;
     if (isWithinLimits) this.#rowsByKey.set(keyText, newRow);
     else this.hasDroppedRows = true;
     return newRow;

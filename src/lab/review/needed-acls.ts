@@ -30,7 +30,55 @@ export interface NeededAcl extends ProfileAcl {
   readonly apis: readonly string[];
 }
 
+/** Unlike a needed ACL, it has the exact name, and always the client id. */
+export interface UsedRight extends Omit<ProfileAcl, 'patternType'> {
+  readonly clientId: string;
+  readonly apis: readonly string[];
+  /** For a group: the topics that its requests have named. */
+  readonly topics: readonly string[];
+}
+
+/** Each client needs several rights for each topic. */
+const MAX_USED_RIGHTS = 50_000;
+const MAX_TOPICS_PER_GROUP = 1000;
+
+export class UsedRights {
+  readonly #table: BoundedTable<{ right: UsedRight; apis: Set<string>; topics: Set<string> }>;
+
+  constructor(maxRights = MAX_USED_RIGHTS) {
+    this.#table = new BoundedTable(maxRights);
+  }
+
+  add(right: UsedRight): void {
+    const { principal, clientId, resourceType, resourceName, operation } = right;
+    const key = [principal, clientId, resourceType, resourceName, operation];
+    const { apis, topics } = this.#table.getOrAdd(key, {
+      right,
+      apis: new Set(),
+      topics: new Set(),
+    });
+
+    for (const api of right.apis) apis.add(api);
+    for (const topic of right.topics) {
+      if (topics.size < MAX_TOPICS_PER_GROUP) topics.add(topic);
+    }
+  }
+
+  toNotes(): { readonly rows: readonly UsedRight[]; readonly hasDroppedRows: boolean } {
+    const { rows, hasDroppedRows } = this.#table;
+    return {
+      rows: rows.map(({ right, apis, topics }) => ({
+        ...right,
+        apis: [...apis],
+        topics: [...topics],
+      })),
+      hasDroppedRows,
+    };
+  }
+}
+
 export class NeededAclCollector {
+  readonly usedRights = new UsedRights();
   readonly #table = new BoundedTable<NeededAcl & { readonly apis: string[] }>();
   readonly #gaps = new Set<string>();
 
@@ -42,8 +90,27 @@ export class NeededAclCollector {
     return [...this.#gaps, ...describeDroppedRows('ACLs', [this.#table])];
   }
 
-  addPermission(permission: Permission, principal: Principal, clientId: string, api: string): void {
+  addPermission(
+    permission: Permission,
+    principal: Principal,
+    clientId: string,
+    api: string,
+    topics: readonly string[] = [],
+  ): void {
     const { resourceName } = permission;
+    const right = {
+      principal: formatPrincipal(principal),
+      clientId: toClientIdPattern(clientId),
+      resourceType: findEnumName(
+        ResourceType,
+        permission.resourceType,
+      ) as NeededAcl['resourceType'],
+      resourceName,
+      operation: findEnumName(AclOperation, permission.operation) as NeededAcl['operation'],
+      apis: [api],
+    };
+    if (resourceName !== '') this.usedRights.add({ ...right, topics });
+
     if (resourceName === '' || resourceName === WILDCARD || principal.name === WILDCARD) {
       this.#gaps.add(
         'ACLs are missing for a name that is empty or *: no ACL covers only that name',
@@ -60,16 +127,13 @@ export class NeededAclCollector {
 
     const isAnonymous = isSamePrincipal(principal, ANONYMOUS_PRINCIPAL);
     this.add({
-      principal: formatPrincipal(principal),
-      clientId: isAnonymous ? toClientIdPattern(clientId) : null,
-      resourceType: findEnumName(
-        ResourceType,
-        permission.resourceType,
-      ) as NeededAcl['resourceType'],
+      principal: right.principal,
+      clientId: isAnonymous ? right.clientId : null,
+      resourceType: right.resourceType,
       resourceName: prefix || resourceName,
       patternType: prefix ? 'PREFIXED' : 'LITERAL',
-      operation: findEnumName(AclOperation, permission.operation) as NeededAcl['operation'],
-      apis: [api],
+      operation: right.operation,
+      apis: right.apis,
     });
   }
 

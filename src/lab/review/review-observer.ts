@@ -9,15 +9,17 @@ import {
   type Permission,
   type TopicReference,
 } from '../../api/access/required-permissions.ts';
-import type { BrokerServices, RequestContext } from '../../api/context.ts';
+import type { BrokerServices, Request, RequestContext } from '../../api/context.ts';
 import type { MutableConnection, ResponseChunks } from '../../api/dispatching.ts';
+import { ResourceType } from '../../wire/acl.ts';
+import { CONSUMER_PROTOCOL_TYPE, decodeSubscribedTopics } from '../../wire/consumer-protocol.ts';
 import { getResponseIfHasError, type ParsedRequestHeader } from '../../wire/header.ts';
 import type { Clock } from '../../world/clock.ts';
 import type { RunningBroker } from '../broker-access.ts';
 import { decodeRequestBody, decodeResponseBody, type Struct } from '../decoding.ts';
 import { isRequestOfOtherBroker } from '../faults/fetches.ts';
 import { tapResponse } from '../requests/recording.ts';
-import { type NeededAcl, NeededAclCollector } from './needed-acls.ts';
+import { type NeededAcl, NeededAclCollector, type UsedRights } from './needed-acls.ts';
 import { isBlumfeldClient } from './own-clients.ts';
 import { summarizeProduceRequest } from './produce-summary.ts';
 import { RepeatedRequests } from './repeated-requests.ts';
@@ -26,6 +28,8 @@ import { type RiskNotes, RiskTracker, TrackedClient } from './risk-tracker.ts';
 /** Plain JSON. */
 export interface ReviewNotes {
   readonly acls: readonly NeededAcl[];
+  /** A fixture of release 1.2 leaves them out. */
+  readonly usedRights?: ReturnType<UsedRights['toNotes']>;
   readonly risks: RiskNotes;
   readonly gaps: readonly string[];
 }
@@ -83,8 +87,13 @@ export class ReviewObserver {
   }
 
   getNotes(): ReviewNotes {
-    const { acls, gaps } = this.#aclCollector;
-    return { acls, risks: this.#riskTracker.getNotes(), gaps: [...this.#gaps, ...gaps] };
+    const { acls, usedRights, gaps } = this.#aclCollector;
+    return {
+      acls,
+      usedRights: usedRights.toNotes(),
+      risks: this.#riskTracker.getNotes(),
+      gaps: [...this.#gaps, ...gaps],
+    };
   }
 
   #observeRequest(
@@ -178,22 +187,33 @@ export class ReviewObserver {
     context.apiVersion = header.apiVersion;
 
     const permissions = listRequiredPermissions(name, request as never, context, response as never);
-    for (const permission of permissions) this.#recordPermission(connection, header, permission);
+    const topics = name === 'joinGroup' ? listSubscribedTopics(request) : listTopics(permissions);
+    for (const permission of permissions) {
+      const groupTopics = permission.resourceType === ResourceType.GROUP ? topics : [];
+      this.#recordPermission(connection, header, permission, groupTopics);
+    }
   }
 
   #recordPermission(
     { context, recordedPermissionKeys }: ObservedConnection,
     { servedApi: { api }, clientId }: ParsedRequestHeader,
     permission: Permission,
+    groupTopics: readonly string[] = [],
   ): void {
     const key = `${api.key} ${permission.operation} ${permission.resourceType} ${permission.resourceName}`;
-    if (recordedPermissionKeys.has(key)) return;
+    if (recordedPermissionKeys.has(key) && groupTopics.length === 0) return;
     if (recordedPermissionKeys.size >= MAX_RECORDED_PERMISSIONS_PER_CONNECTION) {
       recordedPermissionKeys.clear();
     }
     recordedPermissionKeys.add(key);
 
-    this.#aclCollector.addPermission(permission, context.principal, clientId, api.name);
+    this.#aclCollector.addPermission(
+      permission,
+      context.principal,
+      clientId,
+      api.name,
+      groupTopics,
+    );
   }
 
   #getObservedConnection(
@@ -249,6 +269,17 @@ export class ReviewObserver {
   #recordUndecodableMessage({ servedApi }: ParsedRequestHeader): void {
     this.#gaps.add(`a message of ${servedApi.api.name} could not be read`);
   }
+}
+
+const listTopics = (permissions: readonly Permission[]): string[] =>
+  permissions
+    .filter(({ resourceType }) => resourceType === ResourceType.TOPIC)
+    .map(({ resourceName }) => resourceName);
+
+function listSubscribedTopics(request: object): readonly string[] {
+  const { protocolType, protocols } = request as Request<'joinGroup'>;
+  const metadata = protocolType === CONSUMER_PROTOCOL_TYPE ? protocols[0]?.metadata : undefined;
+  return (metadata && decodeSubscribedTopics(metadata)) ?? [];
 }
 
 function findSingleTopic(client: TrackedClient, topicsField: unknown): string | undefined {

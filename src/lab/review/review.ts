@@ -1,9 +1,11 @@
 /** What a review before production asks of a run: the ACLs that it needed, and its risks. */
+import { groupBy } from '../../basics/grouped-by.ts';
 import { formatAclCommands, formatProfileAcls } from './acl-text.ts';
 import { BoundedTable, describeDroppedRows } from './bounded-table.ts';
 import { minimizeAcls, type NeededAcl, type ProfileAcl, toProfileAcls } from './needed-acls.ts';
 import type { ReviewNotes } from './review-observer.ts';
 import { findRisks, formatRisks, type Risk } from './risks.ts';
+import { replaceRandomParts } from './stable-names.ts';
 
 export interface Review {
   readonly acls: readonly NeededAcl[];
@@ -27,9 +29,15 @@ export function buildReview(notesOfNodes: readonly ReviewNotes[]): Review {
 export function mergeReviews(reviews: readonly Omit<Review, 'profileAcls'>[]): Review {
   const { acls, gaps: aclGaps } = minimizeAcls(reviews.flatMap((review) => review.acls));
 
-  const riskTable = new BoundedTable<Risk>();
-  for (const risk of reviews.flatMap(({ risks }) => risks)) {
-    riskTable.getOrAdd([risk.kind, risk.name, risk.clientId], risk);
+  const riskTable = new BoundedTable<Risk & { count?: number }>();
+  const equalRisks = groupBy(
+    reviews.flatMap(({ risks }) => risks),
+    ({ kind, name, clientId }) => JSON.stringify([kind, name, clientId]),
+  );
+  for (const risk of [...equalRisks.values()].flatMap((risks) => risks.slice(0, 1))) {
+    const patterns = [risk.name, risk.clientId].map((name) => replaceRandomParts(name, () => '*'));
+    const firstRisk = riskTable.getOrAdd([risk.kind, ...patterns], { ...risk });
+    if (firstRisk.name !== risk.name) firstRisk.count = (firstRisk.count ?? 1) + (risk.count ?? 1);
   }
 
   const gaps = new Set([

@@ -4,7 +4,7 @@
  */
 import { escapeControlCharacters } from '../../basics/control-characters.ts';
 import { groupBy } from '../../basics/grouped-by.ts';
-import { formatTruncatedList } from '../../basics/shortened.ts';
+import { appendOmittedCount, formatTruncatedList } from '../../basics/shortened.ts';
 import type { FirstFetch, MemberStart, RiskNotes } from './risk-tracker.ts';
 import { toClientIdPattern } from './stable-names.ts';
 
@@ -32,6 +32,8 @@ export interface Risk {
   readonly name: string;
   readonly clientId: string;
   readonly text: string;
+  /** Set if it stands for several risks whose names differ only in a random part. */
+  readonly count?: number;
 }
 
 /**
@@ -40,6 +42,9 @@ export interface Risk {
  */
 export const isUsualInTests = ({ kind }: Risk): boolean =>
   kind === 'write-after-commit' || kind === 'no-members';
+
+/** The write and the commit may belong to different tests. */
+export const needsLoneApplication = ({ kind }: Risk): boolean => kind === 'write-after-commit';
 
 /** Takes the notes of the brokers of one cluster. The result may contain a risk twice. */
 export function findRisks(notesOfBrokers: readonly RiskNotes[]): Risk[] {
@@ -119,7 +124,9 @@ export function formatRisks(risks: readonly Risk[], { showsClientIds = false } =
     const risksOfKind = risks.filter((risk) => risk.kind === kind);
     if (risksOfKind.length === 0) return [];
 
-    const names = formatDistinctNames(risksOfKind.map(({ name }) => name));
+    const names = formatDistinctNames(
+      risksOfKind.map(({ name, count = 1 }) => appendOmittedCount(name, count - 1, 'similar')),
+    );
     const clientIds = formatDistinctNames(risksOfKind.map(({ clientId }) => clientId || "''"));
     const subject = showsClientIds ? `${names} (client id ${clientIds})` : names;
     return escapeControlCharacters(`${subject}: ${text}`);

@@ -13,3 +13,20 @@ export function toClientIdPattern(clientId: string): string {
   const prefix = findPrefixBeforeUuid(clientId);
   return prefix === undefined ? clientId.replace(/-\d+$/, '-*') : `${prefix}*`;
 }
+
+/**
+ * A UUID; a hexadecimal word with a digit; a word that changes between letters and digits more than
+ * once; or a long number, such as a time.
+ */
+const RANDOM_PART_PATTERN = new RegExp(
+  [
+    EMBEDDED_UUID_PATTERN.source,
+    /(?<![a-z\d])(?=[a-f]*\d)[\da-f]{6,}(?![a-z\d])/.source,
+    /(?<![a-z\d])(?=[a-z]*\d+[a-z]+\d)[a-z\d]{6,}/.source,
+    /\d{4,}/.source,
+  ].join('|'),
+  'gi',
+);
+
+export const replaceRandomParts = (name: string, replace: (part: string) => string): string =>
+  name.replaceAll(RANDOM_PART_PATTERN, replace);

@@ -470,7 +470,7 @@ export class NodeSnapshots implements SnapshotNode {
         : await this.#loadSnapshot(folders);
 
     const topicsWithRecords = new Set(contents.partitions.map(({ topic }) => topic));
-    const keptTopics = this.#findUnusedTopics(unusedPartitionNames).filter(
+    const keptTopics = this.#keepUnusedTopics(unusedPartitionNames).filter(
       (name) =>
         !topicsWithRecords.has(name) && isSameTopic(name, this.#services.image, snapshotImage),
     );
@@ -486,7 +486,10 @@ export class NodeSnapshots implements SnapshotNode {
     );
   }
 
-  #findUnusedTopics(unusedPartitionNames: readonly string[]): readonly string[] {
+  #keepUnusedTopics(unusedPartitionNames: readonly string[]): readonly string[] {
+    // The next test may create them again, although they stay.
+    this.#services.settings.imitatedBrokers?.topicCreation?.createdNames.clear();
+
     // The topics of the profile that still have its partition counts and configs.
     const unchangedTopics = this.#broker.listUnchangedTopics?.() ?? [];
     return findUnusedTopics(unchangedTopics, unusedPartitionNames, this.#services);
@@ -544,7 +547,7 @@ export class NodeSnapshots implements SnapshotNode {
     const topicsToRecreate = coordinators.flatMap(({ topic }) =>
       keptTopics.has(topic.definition.name) ? [] : [topic.definition],
     );
-    for (const name of this.#findUnusedTopics(unusedPartitionNames)) keptTopics.add(name);
+    for (const name of this.#keepUnusedTopics(unusedPartitionNames)) keptTopics.add(name);
 
     // Clients that stay connected may ignore metadata with a lower leader epoch than they have
     // seen.

@@ -1,7 +1,7 @@
 /** Turns the option `worstCase` into the settings and the delays of a broker. */
 import type { OlderRelease } from '../../api/context.ts';
 import { DELAYS } from '../../lab/worst-case/delays.ts';
-import { parseDelaySelection } from '../../lab/worst-case/selection.ts';
+import { type DelaySelection, parseDelaySelection } from '../../lab/worst-case/selection.ts';
 import { WorstCase } from '../../lab/worst-case/worst-case.ts';
 import type { Clock } from '../../world/clock.ts';
 import { SharedVirtualClock } from '../../world/shared-time.ts';
@@ -38,6 +38,7 @@ export function createWorstCaseSetup(
     defaults: {
       origin: '--worst-case',
       values: delaysRebalance ? buildRebalanceSettings(options, selection.scale) : new Map(),
+      warnings: findHiddenRaceWarnings(selection),
     },
     create: () =>
       new WorstCase({
@@ -46,6 +47,23 @@ export function createWorstCaseSetup(
         hasZooKeeper,
       }),
   };
+}
+
+/** One delay of such a pair gives the slower side of the other one's race the time that it needs. */
+const HIDING_DELAY_PAIRS = [
+  ['list-offsets', 'produce'],
+  ['acknowledgement', 'fetch'],
+  ['produce', 'fetch'],
+] as const;
+
+function findHiddenRaceWarnings({ delays }: DelaySelection): string[] {
+  const pairs = HIDING_DELAY_PAIRS.filter((pair) => pair.every((delay) => delays.has(delay)));
+  if (pairs.length === 0) return [];
+
+  const pairList = pairs.map((pair) => pair.join(' with ')).join(', ');
+  return [
+    `these delays of the worst case hide races together: ${pairList}; name one of them in each run`,
+  ];
 }
 
 /** The mode never shortens the wait that a profile or Apache Kafka's defaults would give. */

@@ -13,8 +13,15 @@ export const REVIEW_REQUESTED_FILE = 'review';
 export const COMMAND_ENDED_FILE = 'ended';
 
 export const SUMMARY_SUFFIX = '.json';
-/** The command and a fixture may come from different releases. Raise it with each change. */
+/** The command and a fixture may come from different releases. Only new optional members keep it. */
 export const SUMMARY_FORMAT = 1;
+
+export interface NodeSetup {
+  /** `checked` is the profile of `blumfeld check`. Any other one refuses what its cluster would. */
+  readonly profile: 'checked' | 'strict' | 'none';
+  /** Those of the options. */
+  readonly topics: readonly string[];
+}
 
 export interface NodeSummary {
   readonly format: number;
@@ -26,6 +33,7 @@ export interface NodeSummary {
   readonly isFinal: boolean;
   /** Whether a client or the control interface has used the node. */
   readonly isUsed: boolean;
+  readonly setup?: NodeSetup | undefined;
   readonly harmObservations: HarmObservations;
   readonly reviewNotes?: ReviewNotes | undefined;
 }

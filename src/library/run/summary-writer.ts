@@ -11,9 +11,11 @@ import { startBackgroundTask } from '../../world/node-background-task.ts';
 import { NodeClock } from '../../world/node-clock.ts';
 import { NodeRandom } from '../../world/node-random.ts';
 import { SharedDirectory } from '../../world/node-shared-directory.ts';
+import type { BrokerSources } from '../options.ts';
 import {
   buildSummaryFileName,
   COMMAND_ENDED_FILE,
+  type NodeSetup,
   type NodeSummary,
   REVIEW_REQUESTED_FILE,
   SUMMARY_FORMAT,
@@ -37,6 +39,7 @@ type SummaryWriterFactory = (node: SummarizedNode) => NodeSummaryWriter | undefi
 /** Returns undefined if the variable has outlived its run, as in the daemon of a build tool. */
 export async function loadSummaryWriterFactory(
   path: string,
+  options?: BrokerSources,
 ): Promise<SummaryWriterFactory | undefined> {
   const directory = new SharedDirectory(path);
   if (!directory.exists()) return undefined;
@@ -51,8 +54,19 @@ export async function loadSummaryWriterFactory(
     if (!image.brokers.has(nodeId)) return undefined;
 
     const reviewObserver = reviewModule && new reviewModule.ReviewObserver(new NodeClock());
-    return new NodeSummaryWriter(directory, node, reviewObserver);
+    return new NodeSummaryWriter(
+      directory,
+      node,
+      reviewObserver,
+      options && describeSetup(options),
+    );
   };
+}
+
+function describeSetup({ imitation, topics, topicsOfCluster = [] }: BrokerSources): NodeSetup {
+  const names = [...topics, ...topicsOfCluster].map(({ name }) => name);
+  if (imitation === undefined) return { profile: 'none', topics: names };
+  return { profile: imitation.isChecked ? 'checked' : 'strict', topics: names };
 }
 
 function chooseFileName({ services, remoteBrokers }: RunningBroker): string {
@@ -69,6 +83,7 @@ export class NodeSummaryWriter {
   readonly #node: SummarizedNode;
   readonly #fileName: string;
   readonly #reviewObserver: ReviewObserver | undefined;
+  readonly #setup: NodeSetup | undefined;
   readonly #clock = new NodeClock();
   readonly #cancelPolling: () => void;
   #pollsUntilSave = 0;
@@ -80,7 +95,9 @@ export class NodeSummaryWriter {
     directory: SharedDirectory,
     node: SummarizedNode,
     reviewObserver: ReviewObserver | undefined,
+    setup: NodeSetup | undefined,
   ) {
+    this.#setup = setup;
     this.#directory = directory;
     this.#node = node;
     this.#fileName = chooseFileName(node.runningBroker);
@@ -164,6 +181,7 @@ export class NodeSummaryWriter {
       savedAtMs: this.#clock.now(),
       isFinal: this.#isFinal,
       isUsed: this.#isUsed,
+      setup: this.#setup,
       harmObservations: observeHarms(this.#node.runningBroker).collectRun(),
       reviewNotes: this.#reviewObserver?.getNotes(),
     };

@@ -100,7 +100,9 @@ export function* createTopics(
     placePartitions: createPartitionPlacer(context),
   };
   const results: TopicResult[] = [];
-  for (const topic of candidates) {
+  const creationRules = context.brokerConfigs.imitatedBrokers?.topicCreation;
+  for (const candidate of candidates) {
+    const topic = creationRules?.findProfileTopic(candidate.name) ?? candidate;
     results.push(yield* createTopic(topic, context, requestState));
     yield;
   }

@@ -1,0 +1,58 @@
+/** Under `blumfeld check`, a test may create a topic of the profile, although that exists. */
+import type { TopicCreationRules } from '../../config/reader.ts';
+import { buildConfigLayers } from '../../config/sources.ts';
+import { describeCreatedTopicConfigs } from '../../config/topic-configs.ts';
+import { ConfigResourceType } from '../../wire/config-resource.ts';
+import { ErrorCode } from '../../wire/generated/errors.ts';
+import type { Request, RequestContext, Response } from '../context.ts';
+
+type TopicResult = Response<'createTopics'>['topics'][number];
+
+export function acceptFirstCreations(
+  results: readonly TopicResult[],
+  { validateOnly }: Request<'createTopics'>,
+  rules: TopicCreationRules,
+  context: RequestContext,
+): TopicResult[] {
+  // The brokers of a cluster create the profile's topics with this request, too.
+  const { listenerName, isForwarded } = context.requester;
+  const controllerListeners = context.settings.list('controller.listener.names');
+  const isFromNode = controllerListeners.includes(listenerName) && isForwarded !== true;
+
+  return results.map((result) => {
+    const { name, errorCode } = result;
+    if (rules.findProfileTopic(name) === undefined || rules.createdNames.has(name)) return result;
+
+    const exists = errorCode === ErrorCode.TOPIC_ALREADY_EXISTS;
+    const isCreated = (exists || errorCode === ErrorCode.NONE) && !validateOnly;
+    if (isCreated && !isFromNode) rules.createdNames.add(name);
+    return exists ? (describeAsCreated(name, context) ?? result) : result;
+  });
+}
+
+function describeAsCreated(
+  name: string,
+  { image, nodeId, settings }: RequestContext,
+): TopicResult | undefined {
+  const topic = image.topicsByName.get(name);
+  if (topic === undefined) return undefined;
+
+  const configs = describeCreatedTopicConfigs(
+    image.configsOf(ConfigResourceType.TOPIC, name),
+    buildConfigLayers(image, nodeId, settings),
+  );
+  return {
+    name,
+    topicId: topic.id,
+    errorCode: ErrorCode.NONE,
+    errorMessage: null,
+    numPartitions: topic.partitions.size,
+    replicationFactor: topic.partitions.get(0)?.replicas.length ?? 0,
+    configs: configs.map((config) => ({
+      ...config,
+      configSource: config.source,
+      readOnly: false,
+      isSensitive: false,
+    })),
+  };
+}

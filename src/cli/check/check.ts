@@ -1,0 +1,141 @@
+/**
+ * `blumfeld check`: `run` in the worst case, with brokers that refuse nothing for the rights of the
+ * profile. After the tests, it compares what they have used with what production gives.
+ */
+import { basename, join } from 'node:path';
+import { getErrorMessage } from '../../basics/thrown.ts';
+import { loadProfile } from '../../broker/like/imitation.ts';
+import { splitCommaList } from '../../config/list.ts';
+import type { Harm } from '../../lab/harm/harm.ts';
+import { parseDelaySelection } from '../../lab/worst-case/selection.ts';
+import { CHECKED_PROFILE_FOLDER, isProfilePath } from '../../library/like-option.ts';
+import { NodeFiles } from '../../world/node-files.ts';
+import { defineCommand } from '../command.ts';
+import { type FlagValues, repeatableFlag, valueFlag } from '../flags.ts';
+import { type EndedRun, finishSummaries, printWarnings } from '../run/ending.ts';
+import { RUN_FLAGS, splitAtCommand } from '../run/options.ts';
+import { writeReportFile } from '../run/report-file.ts';
+import { formatFullReport, formatJsonReport, listScreenLines } from '../run/report-text.ts';
+import { buildRunReport, type RunReport } from '../run/report.ts';
+import { runCommandWithKafka } from '../run/run.ts';
+import { createRunDirectories, type RunDirectories } from '../run/summaries.ts';
+import { describeProduction } from './production.ts';
+import { collectUsage } from './usage.ts';
+import { formatVerdict } from './verdict-text.ts';
+import { buildVerdict, EXIT_CODE_BY_RESULT, type Verdict } from './verdict.ts';
+
+/** Production has long had its first group and its first transaction. */
+const DEFAULT_DELAYS = '-coordinators';
+
+const CHECK_FLAGS = {
+  'test-only': repeatableFlag(
+    'PATTERN',
+    'topics and groups that [only the tests use](check.md#what-belongs-to-the-tests), separated by commas; `*` stands for any text',
+    { parse: (text) => splitCommaList(text) },
+  ),
+  principal: valueFlag(
+    'NAME',
+    "the application's principal in the ACLs of the profile, such as `User:billing`",
+    {
+      parse: parsePrincipal,
+      defaultDescription: 'the login of each client',
+    },
+  ),
+  ...RUN_FLAGS,
+};
+
+export const CHECK_COMMAND = defineCommand({
+  usage: '[options] -- COMMAND',
+  description:
+    'runs tests as `run --worst-case=-coordinators` does, and then lists the topics and rights that they used and the cluster of `--like` lacks',
+  note: 'The exit code is 0 if the tests passed and nothing is lacking, 1 if they failed or something is, and 2 if nothing was checked.',
+  flags: CHECK_FLAGS,
+  commonFlags: ['like', 'test-only', 'principal', 'testcontainers', 'port', 'env', 'report'],
+  splitArgs: splitAtCommand,
+  describeError: (error) => ({
+    line: `blumfeld: ${getErrorMessage(error)}`,
+    exitCode: EXIT_CODE_BY_RESULT.unchecked,
+  }),
+  async run(args, name) {
+    const { values } = args;
+    const like = (values.like ?? process.env['BLUMFELD_LIKE']) || undefined;
+    const production = await loadProduction(like, values);
+
+    const directories = createRunDirectories(process.env['BLUMFELD_REPORT_DIR'], true);
+    const delays = process.env['BLUMFELD_WORST_CASE']?.trim() || DEFAULT_DELAYS;
+    const runValues = {
+      ...values,
+      like: isProfilePath(like) ? copyAsCheckedProfile(like, directories) : values.like,
+      'worst-case': values['worst-case'] ?? parseDelaySelection(delays, 'BLUMFELD_WORST_CASE'),
+    };
+
+    const endedRun = await runCommandWithKafka({ ...args, values: runValues }, name, directories);
+    if (!endedRun.hasCommandStarted) return EXIT_CODE_BY_RESULT.unchecked;
+
+    await finishSummaries(directories);
+    const verdict = buildVerdict({
+      exitCode: endedRun.exitCode,
+      usage: collectUsage(directories),
+      production,
+      release: production === undefined ? like : undefined,
+      hasWorstCase: endedRun.options.broker.worstCase !== undefined,
+      testOnlyPatterns: values['test-only'].flat(),
+    });
+
+    printVerdict(verdict, endedRun);
+    return EXIT_CODE_BY_RESULT[verdict.result];
+  },
+});
+
+function parsePrincipal(text: string): string {
+  const principal = text.trim();
+  if (principal === '') throw new Error('--principal is empty; write a name such as User:billing');
+  return principal.includes(':') ? principal : `User:${principal}`;
+}
+
+async function loadProduction(like: string | undefined, values: FlagValues<typeof CHECK_FLAGS>) {
+  if (isProfilePath(like)) {
+    const { profile } = await loadProfile(like, { keepsInitialRebalanceDelay: true });
+    return describeProduction(profile, values.principal);
+  }
+
+  if (values.principal === undefined && values['test-only'].length === 0) return undefined;
+  throw new Error('--principal and --test-only need a profile; name its file with --like');
+}
+
+/** Fixtures get the copy in BLUMFELD_LIKE. One that names the original itself stays strict. */
+function copyAsCheckedProfile(path: string, { runBrokers }: RunDirectories): string {
+  const files = new NodeFiles();
+  const folder = join(runBrokers.path, CHECKED_PROFILE_FOLDER);
+  const copyPath = join(folder, basename(path));
+
+  files.makeDirectory(folder);
+  files.writeFile(copyPath, files.readFile(path));
+  return copyPath;
+}
+
+function printVerdict(verdict: Verdict, endedRun: EndedRun): void {
+  const { exitCode, directories, reportFile } = endedRun;
+  const report = buildRunReport(directories, endedRun.options);
+  const isFull = reportFile !== undefined;
+  if (isFull) process.stderr.write(`${formatFullReport(report, exitCode)}\n\n`);
+
+  const verdictLines = formatVerdict(verdict, [], false).split('\n');
+  const harmLines = isFull
+    ? []
+    : listScreenLines(selectHarms(report, exitCode), verdictLines, 'check');
+  process.stderr.write(`${formatVerdict(verdict, harmLines, isFull)}\n`);
+
+  const warnings = printWarnings(endedRun);
+  if (reportFile) {
+    writeReportFile(reportFile, formatJsonReport(report, exitCode, warnings, { verdict }));
+  }
+}
+
+const isRefusal = ({ kind, error, delays, isCertain }: Harm): boolean =>
+  kind === 'refusal' ||
+  (kind === 'lost-write' && isCertain && error !== undefined && delays.length === 0);
+
+/** Tests may pass although a limit of production has refused a record. */
+const selectHarms = (report: RunReport, exitCode: number): RunReport =>
+  exitCode === 0 ? { ...report, harms: report.harms.filter(isRefusal) } : report;

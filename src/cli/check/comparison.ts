@@ -1,0 +1,168 @@
+/** Compares what the clients of a run have used with what production gives. */
+import { groupBy } from '../../basics/grouped-by.ts';
+import type { UsedRight } from '../../lab/review/needed-acls.ts';
+import { AclOperation, IMPLYING_OPERATIONS } from '../../wire/acl.ts';
+import type { Production } from './production.ts';
+import type { TestOnlyMatcher } from './test-only.ts';
+
+export interface Usage {
+  readonly rights: readonly UsedRight[];
+  /** The topics that flags, variables or the options of fixtures have created. */
+  readonly configuredTopics: readonly string[];
+}
+
+export interface Comparison {
+  readonly missingTopics: readonly string[];
+  /** Production lacks them, but would let the clients create them as they did here. */
+  readonly creatableTopics: readonly string[];
+  readonly presentTopics: readonly string[];
+  readonly unknownTopics: readonly string[];
+  readonly allowedRights: readonly UsedRight[];
+  readonly lackingRights: readonly UsedRight[];
+  readonly unknownRights: readonly UsedRight[];
+  /** Production refuses them, but tests usually need them. */
+  readonly rightsOfTests: readonly UsedRight[];
+  /** The names that `--test-only` has left out. */
+  readonly testOnlyNames: readonly string[];
+}
+
+const isOnTopic = ({ resourceType }: UsedRight): boolean => resourceType === 'TOPIC';
+const isOnlyDeletion = ({ apis }: UsedRight): boolean =>
+  apis.every((api) => api === 'DeleteTopics');
+
+export function compareWithProduction(
+  usage: Usage,
+  production: Production,
+  isTestOnly: TestOnlyMatcher,
+): Comparison {
+  const rightsByTopic = groupBy(usage.rights.filter(isOnTopic), ({ resourceName }) => resourceName);
+  const topics = new Set([...rightsByTopic.keys(), ...usage.configuredTopics]);
+
+  const topicsByState = groupBy([...topics].sort(), (name) => {
+    const state = production.findTopic(name);
+    if (isTestOnly(name)) return 'test-only';
+    if (state !== 'missing') return state;
+
+    const rights = rightsByTopic.get(name) ?? [];
+    if (rights.length > 0 && rights.every(isOnlyDeletion)) return 'only-deleted';
+    return rights.some((right) => wouldCreateTopic(right, production)) ? 'creatable' : 'missing';
+  });
+
+  const missingTopics = new Set(topicsByState.get('missing'));
+  const isUsualInTests = createTestRules(usage.rights, production, isTestOnly);
+  const rightsByState = groupBy(withoutImpliedRights(usage.rights, production), (right) => {
+    const { resourceName, operation } = right;
+    if (isTestOnly(resourceName, operation)) return 'test-only';
+
+    // Once production has the topic, these are the tests' own.
+    const changesTopic = isOnTopic(right) && (operation === 'CREATE' || isOnlyDeletion(right));
+    if (changesTopic && missingTopics.has(resourceName)) return 'part-of-missing-topic';
+
+    const decision = production.decide(right);
+    if (decision === 'allowed') return decision;
+    if (isUsualInTests(right)) return 'of-tests';
+    return decision === 'unknown' ? decision : 'lacking';
+  });
+
+  const testOnlyNames = [
+    ...(topicsByState.get('test-only') ?? []),
+    ...(rightsByState.get('test-only') ?? []).map(({ resourceName, operation }) =>
+      isTestOnly(resourceName) ? resourceName : `${resourceName}:${operation}`,
+    ),
+  ];
+  return {
+    missingTopics: [...missingTopics],
+    creatableTopics: topicsByState.get('creatable') ?? [],
+    presentTopics: topicsByState.get('present') ?? [],
+    unknownTopics: topicsByState.get('unknown') ?? [],
+    allowedRights: rightsByState.get('allowed') ?? [],
+    lackingRights: rightsByState.get('lacking') ?? [],
+    unknownRights: rightsByState.get('unknown') ?? [],
+    rightsOfTests: rightsByState.get('of-tests') ?? [],
+    testOnlyNames: [...new Set(testOnlyNames)],
+  };
+}
+
+function wouldCreateTopic(right: UsedRight, production: Production): boolean {
+  if (right.operation !== 'CREATE' || production.decide(right) !== 'allowed') return false;
+  return production.createsTopicsAutomatically || right.apis.some((api) => api !== 'Metadata');
+}
+
+/** Leaves out the rights that come with another one of the list. */
+function withoutImpliedRights(rights: readonly UsedRight[], production: Production): UsedRight[] {
+  const rightsByResource = groupBy(rights, (right) =>
+    JSON.stringify([production.findPrincipal(right), right.resourceType, right.resourceName]),
+  );
+
+  return [...rightsByResource.values()].flatMap((resourceRights) => {
+    const operations = [...new Set(resourceRights.map(({ operation }) => AclOperation[operation]))];
+    return resourceRights.filter((right) => {
+      // WRITE on any topic replaces it (KIP-679), but not in the releases whose Produce asks for it.
+      if (right.operation === 'IDEMPOTENT_WRITE') return right.apis.includes('Produce');
+
+      const implyingOperations = IMPLYING_OPERATIONS.get(AclOperation[right.operation]);
+      const isImplied = operations.some((operation) => implyingOperations?.has(operation));
+      return !isImplied || production.decide(right) === 'denied';
+    });
+  });
+}
+
+/** A test sets up the application's topics, writes its input, and reads its output. */
+function createTestRules(
+  rights: readonly UsedRight[],
+  production: Production,
+  isTestOnly: TestOnlyMatcher,
+): (right: UsedRight) => boolean {
+  const isOppositeOfLogin = (right: UsedRight, topic: string, operation: 'READ' | 'WRITE') => {
+    const isAllowed = (askedOperation: 'READ' | 'WRITE'): boolean =>
+      production.decide({
+        ...right,
+        resourceType: 'TOPIC',
+        resourceName: topic,
+        operation: askedOperation,
+      }) === 'allowed';
+    return !isAllowed(operation) && isAllowed(operation === 'READ' ? 'WRITE' : 'READ');
+  };
+
+  const areAllOfTests = (
+    right: UsedRight,
+    topics: readonly string[],
+    operation: 'READ' | 'WRITE',
+  ) =>
+    topics.length > 0 &&
+    topics.every(
+      (topic) => isTestOnly(topic, operation) || isOppositeOfLogin(right, topic, operation),
+    );
+
+  const topicRightsByClient = groupBy(rights.filter(isOnTopic), ({ clientId }) => clientId);
+  const listClientTopics = ({ clientId }: UsedRight, operation: 'READ' | 'WRITE'): string[] =>
+    (topicRightsByClient.get(clientId) ?? [])
+      .filter((right) => right.operation === operation)
+      .map(({ resourceName }) => resourceName);
+
+  const groupRights = rights.filter(({ resourceType }) => resourceType === 'GROUP');
+  const rightsByGroup = groupBy(groupRights, ({ resourceName }) => resourceName);
+
+  return (right) => {
+    const { resourceType, resourceName, operation } = right;
+    if (operation === 'IDEMPOTENT_WRITE') {
+      return areAllOfTests(right, listClientTopics(right, 'WRITE'), 'WRITE');
+    }
+
+    if (resourceType === 'GROUP') {
+      // A consumer that assigns its partitions itself may only look for its group's coordinator.
+      const topics = rightsByGroup.get(resourceName)?.flatMap((other) => other.topics) ?? [];
+      return areAllOfTests(
+        right,
+        topics.length > 0 ? topics : listClientTopics(right, 'READ'),
+        'READ',
+      );
+    }
+
+    if (resourceType !== 'TOPIC') return false;
+    if (operation === 'READ' || operation === 'WRITE') {
+      return isOppositeOfLogin(right, resourceName, operation);
+    }
+    return operation === 'CREATE' || isOnlyDeletion(right);
+  };
+}

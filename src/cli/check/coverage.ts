@@ -1,0 +1,81 @@
+/** Says what a comparison with production has checked, and what it has not. */
+import { formatCountWithNoun } from '../../basics/plural.ts';
+import { formatTruncatedList } from '../../basics/shortened.ts';
+import { findMissingProfileParts, UNCOVERED_RESOURCES_GAP } from '../../profile/profile.ts';
+import { WILDCARD } from '../../wire/acl.ts';
+import type { Comparison } from './comparison.ts';
+import { formatResource } from './lacks.ts';
+import type { Production } from './production.ts';
+import type { RunUsage } from './usage.ts';
+
+const MAX_LISTED_NAMES = 3;
+
+/** The other phrases cover these gaps, as far as they concern what the tests have used. */
+const COVERED_GAP_PATTERN =
+  /^(?:(?:acls|topics|settings|groups)$|acls\.uncovered|rights|topics\.|groups\.|settings\.(?:super|allow)\.)/;
+
+export const formatNames = (names: readonly string[]): string =>
+  formatTruncatedList([...new Set(names)], MAX_LISTED_NAMES);
+
+export function* listChecked(comparison: Comparison, { profile }: Production): Iterable<string> {
+  yield `${comparison.presentTopics.length} of production's topics`;
+
+  const rights = [...comparison.allowedRights, ...comparison.lackingRights];
+  const rightNames = new Set(rights.map((right) => `${right.operation} ${formatResource(right)}`));
+  if (rightNames.size > 0 && (profile.acls ?? profile.rights) !== undefined) {
+    yield formatCountWithNoun(rightNames.size, 'right');
+  }
+  if (profile.release !== undefined) yield `the release ${profile.release}`;
+}
+
+export function* listUnchecked(
+  comparison: Comparison,
+  usage: RunUsage,
+  production: Production,
+): Iterable<string> {
+  const { unknownTopics, presentTopics } = comparison;
+  const gaps = findMissingProfileParts(production.profile);
+
+  yield* listUncheckedRights(comparison, production);
+  if (gaps.has(UNCOVERED_RESOURCES_GAP)) yield 'rights on names without any ACL';
+  if (unknownTopics.length > 0) {
+    yield `whether production has ${formatNames(unknownTopics)} (the profile does not cover these names)`;
+  }
+
+  const unreadTopics = presentTopics.filter((name) => gaps.has(`topics.${name}.configs`));
+  if (unreadTopics.length > 0) {
+    yield `sizes and other configs of ${formatNames(unreadTopics)} (the login needs DESCRIBE_CONFIGS)`;
+  }
+  if (gaps.has('settings')) yield "the brokers' settings";
+  if (production.profile.schemas === undefined) yield 'schemas';
+
+  const isConfigOfUsedTopic = (path: string): boolean =>
+    presentTopics.some((name) => path.startsWith(`topics.${name}.configs.`));
+  const otherGaps = [...gaps.keys()].filter(
+    (path) => !COVERED_GAP_PATTERN.test(path) || isConfigOfUsedTopic(path),
+  );
+  if (otherGaps.length > 0) yield `${formatNames(otherGaps)} (see "unknown" in the profile)`;
+
+  if (usage.hasStrictBrokers) yield 'the clients of brokers with a profile of their own';
+  if (usage.hasBrokersWithoutProfile) {
+    yield 'the limits on brokers that tests started without the profile';
+  }
+}
+
+function* listUncheckedRights(
+  { unknownRights }: Comparison,
+  { profile }: Production,
+): Iterable<string> {
+  const { acls, rights } = profile;
+  if (acls === undefined && rights === undefined) yield 'rights (the profile has no ACLs)';
+  if (acls?.some(({ host }) => host !== WILDCARD)) yield 'the hosts in ACLs';
+  if (unknownRights.length === 0) return;
+
+  if (acls !== undefined) {
+    yield "the rights of clients without a login (name the application's with --principal)";
+  } else if (rights !== undefined) {
+    const hasGroup = unknownRights.some(({ resourceType }) => resourceType === 'GROUP');
+    const remedy = hasGroup ? ' (blumfeld profile --group NAME reads those of a group)' : '';
+    yield `rights on ${formatNames(unknownRights.map(formatResource))}${remedy}`;
+  }
+}

@@ -1,0 +1,95 @@
+/** Describes what production lacks, with the commands that would add it. */
+import { groupBy } from '../../basics/grouped-by.ts';
+import { formatShellCommand } from '../../basics/shell-command.ts';
+import { formatAclCommand, LABEL_BY_RESOURCE_TYPE } from '../../lab/review/acl-text.ts';
+import type { UsedRight } from '../../lab/review/needed-acls.ts';
+import { findPrefixBeforeUuid } from '../../lab/review/stable-names.ts';
+import { getEnforcedRights } from '../../profile/profile.ts';
+import type { Comparison, Usage } from './comparison.ts';
+import type { Production, Right } from './production.ts';
+import { suggestPattern } from './test-only.ts';
+
+export interface Lack {
+  readonly resourceType: Right['resourceType'];
+  readonly name: string;
+  /** Null for a missing topic. */
+  readonly operation: Right['operation'] | null;
+  readonly text: string;
+  readonly clientIds: readonly string[];
+  readonly command: string;
+  /** The value of `--test-only` that leaves it out. */
+  readonly testOnly: string;
+}
+
+/** A profile does not name the login that has read it. */
+const PLACEHOLDER_PRINCIPAL = 'User:NAME';
+
+const listClientIds = (rights: readonly UsedRight[]): string[] =>
+  [...new Set(rights.map(({ clientId }) => clientId))].sort();
+
+export const formatResource = ({ resourceType, resourceName }: Right): string =>
+  resourceType === 'CLUSTER'
+    ? 'the cluster'
+    : `the ${LABEL_BY_RESOURCE_TYPE[resourceType]} ${resourceName}`;
+
+export function listLacks(comparison: Comparison, usage: Usage, production: Production): Lack[] {
+  const { profile } = production;
+  const productionNames = [
+    ...new Set([
+      ...profile.topics.keys(),
+      ...comparison.allowedRights.map(({ resourceName }) => resourceName),
+    ]),
+  ];
+
+  const topicRights = usage.rights.filter(({ resourceType }) => resourceType === 'TOPIC');
+  const rightsByTopic = groupBy(topicRights, ({ resourceName }) => resourceName);
+  const mayBeHidden = getEnforcedRights(profile) !== undefined;
+  const topicLacks = comparison.missingTopics.map(
+    (name): Lack => ({
+      resourceType: 'TOPIC',
+      name,
+      operation: null,
+      text: `the topic ${name}${mayBeHidden ? ', or any right on it' : ''}`,
+      clientIds: listClientIds(rightsByTopic.get(name) ?? []),
+      command: formatShellCommand('kafka-topics', '--create', '--topic', name),
+      testOnly: suggestPattern(name, productionNames),
+    }),
+  );
+
+  const equalRights = groupBy(comparison.lackingRights, (right) =>
+    JSON.stringify([production.findPrincipal(right), formatResource(right), right.operation]),
+  );
+  const rightLacks = [...equalRights.values()].flatMap((rights) =>
+    rights.slice(0, 1).map((right) => ({
+      ...describeRight(right, production, productionNames),
+      clientIds: listClientIds(rights),
+    })),
+  );
+
+  // Random names are mostly those of tests, and must not push the others off the screen.
+  const isRandom = ({ testOnly }: Lack): number => Number(/[*?]/.test(testOnly));
+  return [...topicLacks, ...rightLacks].sort((a, b) => isRandom(a) - isRandom(b));
+}
+
+function describeRight(right: Right, production: Production, productionNames: readonly string[]) {
+  const { resourceType, resourceName: name, operation } = right;
+  const isInProduction = resourceType === 'CLUSTER' || productionNames.includes(name);
+  const prefix = isInProduction ? undefined : findPrefixBeforeUuid(name);
+  const command = formatAclCommand({
+    ...right,
+    principal: production.findPrincipal(right) ?? PLACEHOLDER_PRINCIPAL,
+    resourceName: prefix || name,
+    patternType: prefix ? 'PREFIXED' : 'LITERAL',
+  });
+
+  const denialText = production.decide(right) === 'denied' ? ' (first remove its DENY ACL)' : '';
+  return {
+    resourceType,
+    name,
+    operation,
+    text: `${operation} on ${formatResource(right)}${denialText}`,
+    command,
+    // The application's own rights on this name have to stay checked.
+    testOnly: isInProduction ? `${name}:${operation}` : suggestPattern(name, productionNames),
+  };
+}

@@ -1,0 +1,142 @@
+/** What a profile says about production: whether a topic exists, and whether a login has a right. */
+import { toNumericAcl } from '../../admin/acls.ts';
+import type { UsedRight } from '../../lab/review/needed-acls.ts';
+import { createRightsLookup } from '../../profile/login-rights.ts';
+import { isBrokerManagedTopic } from '../../profile/format.ts';
+import {
+  ALLOW_WITHOUT_ACL_SETTING,
+  findMissingProfileParts,
+  getEnforcedRights,
+  lacksTopic,
+  type Profile,
+  UNCOVERED_RESOURCES_GAP,
+} from '../../profile/profile.ts';
+import { StandardAuthorizer } from '../../security/authorizer.ts';
+import { AclOperation, CLUSTER_RESOURCE_NAME, ResourceType, WILDCARD } from '../../wire/acl.ts';
+import { ANONYMOUS_PRINCIPAL, formatPrincipal } from '../../wire/principal.ts';
+import { compileRe2Pattern } from '../../wire/re2-pattern.ts';
+import { SCHEMAS_TOPIC } from '../../wire/topic-name.ts';
+
+export type Right = Pick<UsedRight, 'principal' | 'resourceType' | 'resourceName' | 'operation'>;
+
+/** `denied` stands for a DENY ACL, against which no further ACL helps. */
+export type Decision = 'allowed' | 'refused' | 'denied' | 'unknown';
+
+export interface Production {
+  readonly profile: Profile;
+  readonly createsTopicsAutomatically: boolean;
+  findTopic(name: string): 'present' | 'missing' | 'unknown';
+  /** Undefined if neither `--principal` nor the client's login names one. */
+  findPrincipal(right: Right): string | undefined;
+  decide(right: Right): Decision;
+}
+
+const SILENT_LOG = { isLevelEnabled: () => false, info: () => undefined, debug: () => undefined };
+
+export function describeProduction(
+  profile: Profile,
+  namedPrincipal: string | undefined,
+): Production {
+  const topicPattern = compileRe2Pattern(profile.topicPattern ?? '.*');
+  const findTopic: Production['findTopic'] = (name) => {
+    if (profile.topics.has(name) || isBrokerManagedTopic(name) || name === SCHEMAS_TOPIC) {
+      return 'present';
+    }
+    return lacksTopic(profile, name) && topicPattern?.matches(name) !== false
+      ? 'missing'
+      : 'unknown';
+  };
+
+  const findPrincipal: Production['findPrincipal'] = ({ principal }) =>
+    namedPrincipal ?? (principal === formatPrincipal(ANONYMOUS_PRINCIPAL) ? undefined : principal);
+
+  const decideAlone =
+    profile.acls === undefined
+      ? createRightsJudge(profile, findTopic)
+      : createAclJudge(profile, findPrincipal);
+
+  return {
+    profile,
+    createsTopicsAutomatically: createsTopicsAutomatically(profile),
+    findTopic,
+    findPrincipal,
+    decide: (right) => {
+      const { resourceType, operation } = right;
+      const hasAlternative = resourceType === 'TOPIC' && ['CREATE', 'DELETE'].includes(operation);
+      const onCluster: Right = {
+        ...right,
+        resourceType: 'CLUSTER',
+        resourceName: CLUSTER_RESOURCE_NAME,
+      };
+      return hasAlternative && decideAlone(onCluster) === 'allowed'
+        ? 'allowed'
+        : decideAlone(right);
+    },
+  };
+}
+
+/** A misspelt name must not pass only because the cluster hides this setting. */
+function createsTopicsAutomatically(profile: Profile): boolean {
+  const setting = profile.settings.get('auto.create.topics.enable');
+  if (setting !== undefined) return setting.toLowerCase() === 'true';
+  return getEnforcedRights(profile) === undefined && !profile.unknown.has('settings');
+}
+
+function createRightsJudge(
+  { rights, unknown: gaps }: Profile,
+  findTopic: Production['findTopic'],
+): (right: Right) => Decision {
+  if (rights === undefined) return () => (gaps.has('acls') ? 'unknown' : 'allowed');
+
+  const findOperations = createRightsLookup(rights);
+  return ({ operation, resourceType, resourceName }) => {
+    const operations = findOperations(operation, ResourceType[resourceType], resourceName);
+    if (operations !== undefined) return operations.includes(operation) ? 'allowed' : 'refused';
+
+    // The login would have seen a topic that exists, and on which it has a right.
+    return resourceType === 'TOPIC' && findTopic(resourceName) === 'missing'
+      ? 'refused'
+      : 'unknown';
+  };
+}
+
+function createAclJudge(
+  profile: Profile,
+  findPrincipal: Production['findPrincipal'],
+): (right: Right) => Decision {
+  const { acls = [], settings } = profile;
+  const superUsers = new Set(
+    settings
+      .get('super.users')
+      ?.split(';')
+      .map((user) => user.trim()),
+  );
+  const allowsWithoutAcl =
+    settings.get(ALLOW_WITHOUT_ACL_SETTING)?.toLowerCase() === 'true' ||
+    findMissingProfileParts(profile).has(UNCOVERED_RESOURCES_GAP);
+  const authorizer = new StandardAuthorizer({ superUsers, allowsWithoutAcl, log: SILENT_LOG });
+
+  // The application's host is unknown, so it counts as one that the ACLs allow.
+  for (const [index, acl] of acls.entries()) {
+    const host = acl.permissionType === 'ALLOW' ? WILDCARD : acl.host;
+    authorizer.put(String(index), toNumericAcl({ ...acl, host }));
+  }
+
+  return (right) => {
+    const [type, ...nameParts] = findPrincipal(right)?.split(':') ?? [];
+    if (type === undefined) return 'unknown';
+
+    let decision: Decision = 'allowed';
+    authorizer.onDenial(({ matchedDenyAcl }) => {
+      decision = matchedDenyAcl === undefined ? 'refused' : 'denied';
+    });
+
+    const principal = { type, name: nameParts.join(':') };
+    const requester = { principal, host: '0.0.0.0', listenerName: '', securityProtocol: 0 };
+    const { operation, resourceType, resourceName } = right;
+    authorizer.allowed(requester, AclOperation[operation], ResourceType[resourceType], [
+      resourceName,
+    ]);
+    return decision;
+  };
+}

@@ -1,0 +1,39 @@
+/** The patterns of `--test-only`, such as `test-*` or `orders:ALTER`. */
+import { replaceRandomParts } from '../../lab/review/stable-names.ts';
+import { AclOperation } from '../../wire/acl.ts';
+import { compileRe2Pattern } from '../../wire/re2-pattern.ts';
+
+/** Without an operation, it asks whether the name belongs to the tests altogether. */
+export type TestOnlyMatcher = (name: string, operation?: string) => boolean;
+
+export function createTestOnlyMatcher(patterns: readonly string[]): TestOnlyMatcher {
+  const matchers = patterns.map((pattern): TestOnlyMatcher => {
+    const [, prefix = '', suffix = ''] = /^(.+):(\w+)$/.exec(pattern) ?? [];
+    const onlyOperation = Object.keys(AclOperation).find((name) => name === suffix.toUpperCase());
+
+    const source = (onlyOperation === undefined ? pattern : prefix)
+      .replaceAll(/[.+^$|\\(){}[\]]/g, '\\$&')
+      .replaceAll('?', '.')
+      .replaceAll('*', '.*');
+    const expression = compileRe2Pattern(`(?s)${source}`);
+    return (name, operation) =>
+      (onlyOperation === undefined || onlyOperation === operation) &&
+      expression?.matches(name) === true;
+  });
+
+  return (name, operation) => matchers.some((matches) => matches(name, operation));
+}
+
+/** Returns a pattern that also fits the next run, and hides none of production's names. */
+export function suggestPattern(name: string, productionNames: readonly string[]): string {
+  // The flag splits its value at commas, and trims the parts.
+  const typableName = name.replaceAll(/[,*:\s\p{Cc}]/gu, '?');
+  const widePattern = replaceRandomParts(typableName, () => '*');
+  if (widePattern === typableName) return typableName;
+
+  const matches = createTestOnlyMatcher([widePattern]);
+  const isTooWide = !/[a-z]/i.test(widePattern) || productionNames.some((other) => matches(other));
+  return isTooWide
+    ? replaceRandomParts(typableName, (part) => part.replaceAll(/[^-]/g, '?'))
+    : widePattern;
+}

@@ -1,0 +1,49 @@
+/** Collects from the summaries of all nodes what the clients of a run have used. */
+import { UsedRights } from '../../lab/review/needed-acls.ts';
+import { listSummaryFiles, readSummary, type RunDirectories } from '../run/summaries.ts';
+import type { Usage } from './comparison.ts';
+
+export interface RunUsage extends Usage {
+  /** Whether a client other than Blumfeld's own has asked for a topic, a group or the cluster. */
+  readonly hasClients: boolean;
+  /** False if a part of the use is lost, so that production may lack more than it shows. */
+  readonly isComplete: boolean;
+  /** Tests have used a broker with a profile of its own, or one that did not get `--like`. */
+  readonly hasStrictBrokers: boolean;
+  readonly hasBrokersWithoutProfile: boolean;
+}
+
+export function collectUsage({ runBrokers, fixtures }: RunDirectories): RunUsage {
+  const usedRights = new UsedRights(Infinity);
+  const configuredTopics = new Set<string>();
+  const usedProfiles = new Set<string>();
+  let isComplete = runBrokers.exists() && fixtures.exists();
+
+  for (const directory of [runBrokers, fixtures]) {
+    for (const fileName of listSummaryFiles(directory)) {
+      const { reviewNotes, setup } = readSummary(directory, fileName).summary ?? {};
+      if (reviewNotes?.usedRights === undefined || setup === undefined) {
+        isComplete = false;
+        continue;
+      }
+
+      const { rows, hasDroppedRows } = reviewNotes.usedRights;
+      if (rows.length > 0) usedProfiles.add(setup.profile);
+      // The test of such a broker may provoke a refusal on purpose.
+      if (setup.profile === 'strict') continue;
+
+      isComplete &&= !hasDroppedRows;
+      for (const right of rows) usedRights.add(right);
+      for (const topic of setup.topics) configuredTopics.add(topic);
+    }
+  }
+
+  return {
+    rights: usedRights.toNotes().rows,
+    configuredTopics: [...configuredTopics],
+    hasClients: usedProfiles.size > 0,
+    isComplete,
+    hasStrictBrokers: usedProfiles.has('strict'),
+    hasBrokersWithoutProfile: usedProfiles.has('none'),
+  };
+}

@@ -1,0 +1,81 @@
+/** The verdict of `blumfeld check` for a terminal. */
+import { escapeControlCharacters } from '../../basics/control-characters.ts';
+import { groupBy } from '../../basics/grouped-by.ts';
+import { appendOmittedCount, formatTruncatedList } from '../../basics/shortened.ts';
+import { formatNames } from './coverage.ts';
+import type { Lack } from './lacks.ts';
+import type { Verdict } from './verdict.ts';
+
+const MAX_LACK_LINES = 12;
+const MAX_USES = 6;
+const MAX_FURTHER_LACKS = 20;
+
+const TITLE_BY_RESULT = {
+  passed: 'blumfeld check passed',
+  failed: 'blumfeld check failed',
+  unchecked: 'blumfeld check cannot judge',
+};
+
+/** `harmLines` follow what production lacks, so that each cause stands above the details. */
+export function formatVerdict(
+  verdict: Verdict,
+  harmLines: readonly string[],
+  isFull: boolean,
+): string {
+  const { result, summary, lacks, testOnlyFlag, takenForTests, checked, notChecked } = verdict;
+  const formatSentence = (title: string, text: string): string[] =>
+    text === '' ? [] : [`${title}: ${text}.`];
+
+  const lines = [
+    `${TITLE_BY_RESULT[result]}: ${summary}.`,
+    ...(testOnlyFlag === null
+      ? []
+      : [
+          'Production lacks:',
+          ...formatLacks(lacks, isFull),
+          `Run these commands with production's --bootstrap-server, and read the profile again.`,
+          `If only the tests need these, add: ${testOnlyFlag}`,
+        ]),
+    ...harmLines,
+    ...verdict.notes,
+    ...formatSentence(
+      "Taken for the tests' own",
+      formatTruncatedList(takenForTests, isFull ? Infinity : MAX_USES),
+    ),
+    ...formatSentence('Checked', checked.join(', ')),
+    ...formatSentence('Not checked', notChecked.join('; ')),
+  ];
+  return lines.map(escapeControlCharacters).join('\n');
+}
+
+/** A topic and its rights share one entry. On one screen, so do the names of one pattern. */
+function formatLacks(lacks: readonly Lack[], isFull: boolean): string[] {
+  const entries = groupBy(lacks, ({ resourceType, name, testOnly }) =>
+    JSON.stringify([resourceType, testOnly, isFull && name]),
+  );
+
+  const lines: string[] = [];
+  const furtherTexts: string[] = [];
+  for (const [first, ...others] of entries.values()) {
+    if (first === undefined) continue;
+
+    if (isFull || lines.length < MAX_LACK_LINES) lines.push(...formatEntry(first, others));
+    else furtherTexts.push(first.text);
+  }
+
+  const furtherList = formatTruncatedList(furtherTexts, MAX_FURTHER_LACKS);
+  return furtherList ? [...lines, `  also ${furtherList}; --report prints their commands`] : lines;
+}
+
+function formatEntry(first: Lack, others: readonly Lack[]): string[] {
+  const lacks = [first, ...others];
+  const otherNameCount = new Set(lacks.map(({ name }) => name)).size - 1;
+  const clientIds = lacks.flatMap((lack) => lack.clientIds).map((id) => id || "''");
+  const usersText =
+    clientIds.length === 0 ? 'which an option created here' : `used by ${formatNames(clientIds)}`;
+
+  return [
+    `  ${appendOmittedCount(first.text, otherNameCount, 'more with such a name')}, ${usersText}`,
+    ...lacks.filter(({ name }) => name === first.name).map(({ command }) => `    ${command}`),
+  ];
+}
