@@ -61,7 +61,6 @@ import type { StorageOptions } from './cluster-node/cluster-node.ts';
 import type { NodeListeners } from './cluster-node/listening.ts';
 import { openStorage, type Storage } from './storage/storage.ts';
 import { createTopics, createInternalTopicCreator, adaptTopicsToSingleBroker } from './topics.ts';
-import { SlowStopReporter } from './slow-stop.ts';
 import { runCleanups, type Cleanup } from './cleanup.ts';
 import { formatPartitionName } from '../wire/topic-name.ts';
 import type { ApplyProfileOptions, ProfileState } from './like/profile-start.ts';
@@ -74,11 +73,6 @@ export interface ComposeBrokerOptions
   readonly profile?: ApplyProfileOptions | undefined;
   /** If set, the broker warns of long turns of the event loop. */
   readonly eventLoopMeter?: EventLoopMeter | undefined;
-  /**
-   * If true, a slow stop is a warning. Otherwise it has the level `info`, and stays out of the
-   * output of a program's tests.
-   */
-  readonly ownsProcess?: boolean | undefined;
   /** Lets tests stop a broker in the middle of a transaction. */
   readonly onTransactionStep?: ((step: TransactionStepName) => void) | undefined;
 }
@@ -90,7 +84,8 @@ export interface RunningBroker extends ObservedBroker {
   readonly profileState?: ProfileState | undefined;
   /** Keeps idle connections and the members of all groups while the clock advances by this time. */
   extendClientTimeouts(ms: number): void;
-  stop(): Promise<void>;
+  /** `onStep` gets the description of each step that may wait. */
+  stop(onStep?: (step: string) => void): Promise<void>;
 }
 
 const UNBOUND_LISTENER: ListenerAddress = { name: 'CONTROLLER', host: '', port: 0 };
@@ -183,11 +178,11 @@ export async function composeBroker(options: ComposeBrokerOptions): Promise<Runn
       if (canRevealWaitReason) listeners.waitReason = reason;
     };
 
-    let slowStopReporter: SlowStopReporter | undefined;
+    let onStopStep: StorageOptions['onStopStep'];
     const optionsWithCallbacks = {
       ...options,
       onControllerWaitReason: onWaiting,
-      onStopStep: (step: string) => slowStopReporter?.beginStep(step),
+      onStopStep: (step: string) => onStopStep?.(step),
     };
 
     const { services, metadata, telemetry, runControlledShutdown, remoteBrokers } =
@@ -263,26 +258,15 @@ export async function composeBroker(options: ComposeBrokerOptions): Promise<Runn
     if (isBroker(settings)) worstCase?.start();
 
     // Leadership moves to other brokers while this broker still serves requests.
-    const stop = async (): Promise<void> => {
+    const stop: RunningBroker['stop'] = async (onStep) => {
       isStopped = true;
       worstCase?.suspend();
 
-      const log = loggers.getLogger('kafka.server.BrokerServer');
-      const level = options.ownsProcess === true ? 'warn' : 'info';
-      const stopReporter = new SlowStopReporter(
-        options.shutdownGraceClock ?? world.clock,
-        (message) => log[level](message),
-      );
-      slowStopReporter = stopReporter;
-
-      try {
-        stopReporter.beginStep('waits for the controller to move its leaderships to other brokers');
-        await runControlledShutdown?.();
-        stopReporter.beginStep('finishes pending requests and closes its connections');
-        await runCleanups(cleanups);
-      } finally {
-        stopReporter.end();
-      }
+      onStopStep = onStep;
+      onStep?.('waits for the controller to move its leaderships to other brokers');
+      await runControlledShutdown?.();
+      onStep?.('finishes pending requests and closes its connections');
+      await runCleanups(cleanups);
     };
 
     const runningBroker: RunningBroker = {
@@ -462,7 +446,10 @@ async function openServices(
   };
   const coordinators = startBrokerCoordinators(options, dependencies);
   cleanups.push(() => stopCoordinators(coordinators));
-  cleanups.push(() => shareGroups.stop());
+  cleanups.push(() => {
+    options.onStopStep?.('stops its coordinators');
+    return shareGroups.stop();
+  });
 
   if (isBroker(settings) && metadata.isOnlyVoter) {
     await createTopics(
@@ -479,7 +466,10 @@ async function openServices(
     log,
     configs,
   });
-  cleanups.push(() => compaction.stop());
+  cleanups.push(() => {
+    options.onStopStep?.('waits for the log cleaner');
+    return compaction.stop();
+  });
 
   const fetchSessions = new FetchSessions({
     clock,

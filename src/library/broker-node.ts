@@ -13,6 +13,8 @@ import type { RecordedRequest } from '../lab/requests/recorded-request.ts';
 import type { RequestFilter } from '../lab/requests/request-recorder.ts';
 import type { MetadataRecordDraft } from '../wire/metadata-record.ts';
 import type { StoredCertificates } from '../security/auto/stored-certificates.ts';
+import { SlowStopReporter } from '../broker/slow-stop.ts';
+import type { Logger } from '../server/logger.ts';
 import { NodeClock } from '../world/node-clock.ts';
 import { StorageFailure } from '../world/files.ts';
 import type { KillableWorld } from '../world/killable-world.ts';
@@ -122,6 +124,7 @@ export class BrokerNode implements BrokerTarget, InProcessTarget {
   readonly #initialMetadataOffset: number;
   readonly #removeData: () => Promise<void>;
   readonly #servers: HttpServers;
+  readonly #log: Logger;
   #stopPromise: Promise<void> | undefined;
   #laboratory: Promise<Laboratory> | undefined;
   #faults: Faults | undefined;
@@ -143,7 +146,9 @@ export class BrokerNode implements BrokerTarget, InProcessTarget {
     removeData: () => Promise<void>,
     certificates: StoredCertificates | undefined,
     servers: HttpServers,
+    log: Logger,
   ) {
+    this.#log = log;
     this.#servers = servers;
     this.runningBroker = runningBroker;
     this.#assembleBroker = assembleBroker;
@@ -313,7 +318,6 @@ export class BrokerNode implements BrokerTarget, InProcessTarget {
           },
           onTransactionStep: options.onTransactionStep,
           eventLoopMeter,
-          ownsProcess: options.ownsProcess,
           isTemporaryPath: options.isTemporaryPath,
         });
 
@@ -337,6 +341,7 @@ export class BrokerNode implements BrokerTarget, InProcessTarget {
         removeData,
         autoSecurity?.certificates,
         servers,
+        log,
       );
 
       const summaryWriter = createSummaryWriter?.(broker);
@@ -568,7 +573,7 @@ export class BrokerNode implements BrokerTarget, InProcessTarget {
     ]);
 
     const previousBroker = this.runningBroker;
-    if (!this.#isDown) await this.#stopRunning();
+    if (!this.#isDown) await this.#reportSlowStop((reporter) => this.#stopRunning(reporter));
     if (this.#stopPromise !== undefined) return;
 
     // A call of `stop` ends the pause.
@@ -592,23 +597,46 @@ export class BrokerNode implements BrokerTarget, InProcessTarget {
     this.#isDown = false;
   }
 
-  #stopRunning(): Promise<void> {
+  async #reportSlowStop(stop: (reporter: SlowStopReporter) => Promise<void>): Promise<void> {
+    const { clock, world, ownsProcess } = this.#options;
+    const reporter = new SlowStopReporter({
+      subject: 'node',
+      // A test's clock may stand still, or jump.
+      clock: clock === undefined ? this.#world.clock : new NodeClock(),
+      log: this.#log,
+      ownsProcess,
+    });
+    // The stop of a killed node never ends.
+    void (world as Partial<KillableWorld> | undefined)?.whenKilled?.then(() => reporter.end());
+
+    try {
+      await stop(reporter);
+    } finally {
+      reporter.end();
+    }
+  }
+
+  #stopRunning(reporter: SlowStopReporter): Promise<void> {
     this.#isDown = true;
-    return this.runningBroker.stop();
+    return this.runningBroker.stop(reporter.beginStep);
   }
 
   stop(): Promise<void> {
-    this.#stopPromise ??= this.#shutDown();
+    this.#stopPromise ??= this.#reportSlowStop((reporter) => this.#shutDown(reporter));
     return this.#stopPromise;
   }
 
-  async #shutDown(): Promise<void> {
+  async #shutDown(reporter: SlowStopReporter): Promise<void> {
     this.#summaryWriter?.finish();
     this.#endPause();
+    reporter.beginStep('waits for the end of its restart');
     await this.#restartPromise?.catch(() => undefined);
 
     try {
+      reporter.beginStep('closes its HTTP servers');
       await closeHttpServers(this.#servers);
+
+      reporter.beginStep('ends its test functions and forks');
       const laboratory = await this.#laboratory;
       await laboratory?.close();
 
@@ -619,8 +647,9 @@ export class BrokerNode implements BrokerTarget, InProcessTarget {
       ) {
         controller.willBeDeletedAfterStop = isEphemeral(this.#options);
       }
-      if (!this.#isDown) await this.#stopRunning();
+      if (!this.#isDown) await this.#stopRunning(reporter);
     } finally {
+      if (isEphemeral(this.#options)) reporter.beginStep('removes its temporary data');
       await this.#removeData();
     }
   }

@@ -29,7 +29,7 @@ async function linesOfStop(syncMs: number, ownsProcess: boolean): Promise<string
   delays.push(syncMs);
   await broker.stop();
   expect(delays).to.deep.equal([]);
-  await clock.advance(5000);
+  await clock.advance(20_000);
   return lines;
 }
 
@@ -44,4 +44,26 @@ describe('the stop of a broker', () => {
         ['/data', '/other'].map((path) => `${level} this node is still stopping: it syncs the logs in ${path} to disk`),
       );
     });
+
+  it('warns of its step after ten seconds, also in a program', async () => {
+    const listWarnings = async (syncMs: number) => (await linesOfStop(syncMs, false)).filter((line) => line.startsWith('warn'));
+    expect(await listWarnings(9999)).to.deep.equal([]);
+    expect(await listWarnings(10_001)).to.deep.equal(
+      ['/data', '/other'].map((path) => `warn this node is still stopping: it syncs the logs in ${path} to disk`),
+    );
+  });
+
+  it('warns of a step of the library, which comes before those of the broker', async () => {
+    const clock = new VirtualClock();
+    const warnings: string[] = [];
+    const ignore = (): void => undefined;
+    const log = { error: ignore, warn: (line: string) => void warnings.push(line), info: ignore, debug: ignore };
+    const world = { clock, files: new FakeFiles(), network: new FakeNetwork() };
+    const broker = await Broker.start({ port: 9092, dataDir: '/data', world, log });
+    const laboratory = await broker.laboratory;
+    laboratory.close = () => clock.advance(10_001);
+
+    await broker.stop();
+    expect(warnings[0]).to.equal('this node is still stopping: it ends its test functions and forks');
+  });
 });

@@ -156,6 +156,7 @@ export class ControllerListener {
 
     runControllerTasks(this.#options, metadata);
     cleanups.push(async () => {
+      this.#options.onStopStep?.('resigns as the controller');
       await metadata.resign();
       await this.stop();
     });

@@ -111,6 +111,7 @@ export async function openStorage(
 
   stopOptions.brokerEpoch = controller.brokerEpoch;
   cleanups.push(async () => {
+    options.onStopStep?.('disconnects from other nodes and closes its metadata log');
     await node.close?.();
     await controller.stop();
     // Set only now: the next start trusts the mark of a clean shutdown, and skips recovery.
@@ -133,7 +134,10 @@ export async function openStorage(
     { directories, controller, assignments, configs },
     node.replication,
   );
-  cleanups.push(() => partitions.stop());
+  cleanups.push(() => {
+    options.onStopStep?.('waits for the pending work of its partitions');
+    return partitions.stop();
+  });
 
   const components = { directories, partitions, controller, assignments, configs };
   onFailure = (path, failure) => handleDirectoryFailure(options, components, path, failure);

@@ -65,7 +65,9 @@ import { createControlledBrokers, openControlServer } from '../laboratory/contro
 import type { ControlConfig, ControlServer } from '../laboratory/control-config.ts';
 import type { ClusterForkOptions } from '../laboratory/fork.ts';
 import { resolveClockOption } from '../laboratory/clock-option.ts';
-import { createLogger } from '../../server/logger.ts';
+import { SlowStopReporter } from '../../broker/slow-stop.ts';
+import { createLoggers } from '../setup.ts';
+import { createLogger, type Logger } from '../../server/logger.ts';
 import { usesKafkaDefaults } from '../kafka-defaults.ts';
 import type { BrokerSources } from '../options.ts';
 import { createWorkerThreads } from '../../broker/storage/worker-threads.ts';
@@ -91,6 +93,7 @@ interface ClusterComponents {
   readonly dataDir: string;
   readonly files: NodeFiles;
   readonly clock: Clock;
+  readonly log: Logger;
   /** Removes temporary data. */
   remove(): Promise<void>;
 }
@@ -242,6 +245,7 @@ async function startClusterFromSources(sources: ClusterSources): Promise<Running
     dataDir,
     files,
     clock,
+    log: createLoggers(sharedSources, clock).getLogger('kafka.server.BrokerServer'),
     remove,
   };
   const cluster = new RunningCluster(components);
@@ -659,18 +663,26 @@ export class RunningCluster implements RestorableKafka {
     this.#stopController.abort();
     for (const { end } of this.#restartPauses) end();
 
+    const { log } = this.components;
+    const reporter = new SlowStopReporter({ subject: 'cluster', clock: this.#realClock, log });
+
     try {
+      reporter.beginStep('closes its HTTP servers');
       await this.control?.close();
       await this.registry?.close();
+
+      reporter.beginStep('waits for its forks');
       const forks = await this.#forks;
       await forks?.close();
 
       // The brokers stop first, because their controlled shutdown needs an active controller.
-      for (const nodeGroup of [this.components.brokers, this.components.controllers]) {
-        await Promise.all(nodeGroup.map((node) => node.stop()));
+      for (const role of ['brokers', 'controllers'] as const) {
+        reporter.beginStep(`waits for its ${role}`);
+        await Promise.all(this.components[role].map((node) => node.stop()));
       }
     } finally {
-      await this.components.remove();
+      reporter.beginStep('removes any temporary data');
+      await this.components.remove().finally(() => reporter.end());
     }
   }
 }
