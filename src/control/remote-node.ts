@@ -74,6 +74,7 @@ export function createRemoteSnapshotNode(
     ends: async (brokerIds) =>
       (await runStep<{ readonly ends: readonly PartitionEndOffset[] }>('ends', { brokerIds })).ends,
     clear: (endOffsets) => runStep('clear', { ends: endOffsets }),
+    checkpointLogStartOffsets: () => runStep('checkpoint-log-start-offsets'),
     // Removes faults and recorded requests, and resets the clock.
     undo: () => runStep('undo'),
     // Returns the epoch in which the node is the active controller, or -1.

@@ -606,6 +606,10 @@ export class LogDirectory {
     return this.#checkpoints.saveAll();
   }
 
+  checkpointLogStartOffsets(): Promise<void> {
+    return this.#checkpoints.saveLogStartOffsets();
+  }
+
   async #guardStorage<T>(run: () => Promise<T>): Promise<T> {
     if (this.failure !== undefined) throw this.failure;
 

@@ -334,6 +334,12 @@ export const NODE_OPERATIONS: readonly Operation[] = [
     (node, { ends: endOffsets }) => node.clear(endOffsets),
   ),
   defineNodeStep(
+    'checkpoint-log-start-offsets',
+    'Write the log start offsets to disk',
+    EmptyObject,
+    (node) => node.checkpointLogStartOffsets(),
+  ),
+  defineNodeStep(
     'undo',
     'Remove faults and recorded requests, and reset the clock',
     EmptyObject,

@@ -161,6 +161,11 @@ export interface SnapshotNode {
   ends(brokerIds: readonly number[]): Promise<readonly PartitionEndOffset[]>;
   /** Deletes this broker's records below the ends of all brokers, and moves its groups there. */
   clear(endOffsets: readonly PartitionEndOffset[]): Promise<void>;
+  /**
+   * Writes the log start offsets to disk. Otherwise a kill before the next periodic checkpoint
+   * would bring back the records below them.
+   */
+  checkpointLogStartOffsets(): Promise<void>;
   /** Removes faults and recorded requests, and resets the clock. */
   undo(): Promise<void>;
   /** The epoch in which this node is the active controller; -1 if it is not. */
@@ -623,6 +628,16 @@ export class NodeSnapshots implements SnapshotNode {
   async clear(endOffsets: readonly PartitionEndOffset[]): Promise<void> {
     const { clearRecordsUpToOffsets } = await import('../clearing/clearing.ts');
     await clearRecordsUpToOffsets(this.#broker, endOffsets);
+  }
+
+  async checkpointLogStartOffsets(): Promise<void> {
+    for (const directory of this.#services.logDirectories) {
+      // Nothing opens the temporary data of a single broker after a kill.
+      const outlivesKill = !directory.isTemporary || directory.hasOtherBrokers();
+      if (outlivesKill && directory.failure === undefined) {
+        await directory.checkpointLogStartOffsets();
+      }
+    }
   }
 
   getActiveControllerEpoch(): Promise<number> {

@@ -126,6 +126,8 @@ export class Snapshots implements SnapshotStore {
       // `ends` lists the end offsets of led partitions; `clear` deletes the records below them.
       const endOffsets = await Promise.all(brokers.map((broker) => broker.ends(brokerIds)));
       await runOnAllNodes(brokers, (broker) => broker.clear(endOffsets.flat()));
+      // Only now do all followers have the start offsets of their leaders.
+      await runOnAllNodes(brokers, (broker) => broker.checkpointLogStartOffsets());
     });
   }
 
@@ -201,6 +203,8 @@ export class Snapshots implements SnapshotStore {
         await replaceClusterState(nodes, (unusedPartitions) =>
           nodes.controller.replaceTopics(folders, directoryIds, unusedPartitions),
         );
+        // The snapshot's segments may begin with records that were deleted before it was taken.
+        await runOnAllNodes(nodes.brokers, (broker) => broker.checkpointLogStartOffsets());
       });
     });
   }
@@ -362,15 +366,25 @@ function* assertReplicasAreRunning(
 
   const { topicsByName } = yield* buildSnapshotImage(contents);
   const runningBrokerIds = new Set(brokers.map(({ id }) => id));
-  for (const { topic, index } of contents.partitions) {
-    const partition = topicsByName.get(topic)?.partitions.get(index);
-    const stoppedBrokerId =
-      partition && getReplicasAfterReassignment(partition).find((id) => !runningBrokerIds.has(id));
-    if (stoppedBrokerId !== undefined) {
-      throw new Refusal(
-        'conflict',
-        `broker ${stoppedBrokerId} has a replica of ${formatPartitionName(topic, index)} and is not running; start it first`,
-      );
+  const copiedNames = new Set(
+    contents.partitions.map(({ topic, index }) => formatPartitionName(topic, index)),
+  );
+
+  for (const { name: topic, partitions } of topicsByName.values()) {
+    for (const partition of partitions.values()) {
+      const replicas = getReplicasAfterReassignment(partition);
+      const stoppedBrokerIds = replicas.filter((id) => !runningBrokerIds.has(id));
+      if (stoppedBrokerIds.length === 0) continue;
+
+      // An empty partition has no copy. Its topic keeps its id, so a stopped replica keeps its
+      // records until a running one makes it truncate them.
+      const name = formatPartitionName(topic, partition.index);
+      if (copiedNames.has(name) || stoppedBrokerIds.length === replicas.length) {
+        throw new Refusal(
+          'conflict',
+          `broker ${stoppedBrokerIds[0]} has a replica of ${name} and is not running; start it first`,
+        );
+      }
     }
   }
 }
