@@ -6,7 +6,7 @@ interface RuleCase {
   readonly rule: string;
   readonly options?: object;
   readonly setUp?: readonly string[];
-  readonly tests: readonly { readonly steps: readonly string[]; readonly fails?: boolean }[];
+  readonly tests: readonly { readonly steps: readonly string[]; readonly fails?: boolean; readonly isSkipped?: boolean }[];
   readonly output?: readonly string[];
 }
 
@@ -82,6 +82,8 @@ export const formatRuleTests = ({ cases }: RuleRun, commonOptions: object): stri
 /** Regular expressions that the output of the run has to match. */
 export const listRulePatterns = ({ cases }: RuleRun): readonly string[] =>
   cases.flatMap(({ name, tests, output = [] }) => [
-    ...tests.map(({ fails }, index) => (fails ? `^(?![^]*has passed: ${name} ${index})` : `has passed: ${name} ${index}`)),
+    ...tests.map(({ fails, isSkipped }, index) =>
+      fails || isSkipped ? `^(?![^]*has passed: ${name} ${index})` : `has passed: ${name} ${index}`,
+    ),
     ...output,
   ]);

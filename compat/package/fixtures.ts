@@ -167,7 +167,9 @@ async function checkRules(
     const isPlain = name === 'plain';
     if (!isPlain && !isThorough) continue;
 
-    const thread = (Math.floor(SEED / RUNNERS.length) + index + RUNNERS.indexOf(runner)) % 2 === 0;
+    // A fixture with its own thread fails instead.
+    const shouldSkip = cases.some(({ tests }) => tests.some(({ isSkipped }) => isSkipped));
+    const thread = !shouldSkip && (Math.floor(SEED / RUNNERS.length) + index + RUNNERS.indexOf(runner)) % 2 === 0;
     const file = `${name}.test.mjs`;
     const prefix = runFlags === undefined ? '' : `${BIN}/blumfeld run ${runFlags.join(' ')} -- `;
     const patterns = [...listRulePatterns(run), ...(isPlain ? HOOK_PATTERNS : [])];

@@ -3,7 +3,7 @@
  * BLUMFELD_KAFKA. Its arguments are the id of the calling thread, and the command that would start
  * their broker. Each line of its output is a JSON object: a `notice` for people, the addresses as
  * soon as it is the turn of this fixture, or an `error` with its `code`, `need` (the feature that
- * only Blumfeld has), `settings`, and `allTestsError` (the message if all tests have `like`).
+ * only Blumfeld has) and `settings`.
  */
 import { getErrorMessage } from '../basics/thrown.ts';
 import { SettingsError } from '../config/settings-error.ts';
@@ -83,10 +83,6 @@ export async function runFixtureCommand([
       code,
       need: requiredFeature,
       settings: error instanceof NeedsSettings ? error.settings : undefined,
-      allTestsError:
-        requiredFeature === 'the option like'
-          ? `all tests of the fixture would be skipped: ${getErrorMessage(error)}`
-          : undefined,
     });
     return 1;
   }

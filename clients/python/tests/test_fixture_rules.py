@@ -32,13 +32,23 @@ def format_configuration(options: dict[str, Any]) -> str:
     return "\n".join(lines)
 
 
+def has_own_fixture(case: dict[str, Any]) -> bool:
+    """pytest's configuration applies to the whole run, so its options never skip."""
+    return any("isSkipped" in test for test in case["tests"])
+
+
 def format_tests(case: dict[str, Any]) -> str:
     lines = ["import pytest", "from fixture_rule_steps import run_steps"]
+    if has_own_fixture(case):
+        lines.append("from blumfeld import Blumfeld")
+        lines.append("@pytest.fixture(scope='module')")
+        lines.append(f"def own():\n  with Blumfeld(**{case['options']}) as kafka: yield kafka")
     if "setUp" in case:
         lines.append("@pytest.fixture(scope='module', autouse=True)")
         lines.append(f"def set_up(blumfeld_session): run_steps(blumfeld_session, {case['setUp']})")
+    fixture = "own" if has_own_fixture(case) else "blumfeld"
     for index, test in enumerate(case["tests"]):
-        lines.append(f"def test_{index}(blumfeld): run_steps(blumfeld, {test['steps']})")
+        lines.append(f"def test_{index}({fixture}): run_steps({fixture}, {test['steps']})")
     return "\n".join(lines)
 
 
@@ -49,7 +59,7 @@ def test_rule(
 ) -> None:
     for name, content in TABLE["files"].items():
         (pytester.path / name).write_text(json.dumps(content), encoding="utf-8")
-    pytester.makeini(format_configuration(case.get("options", {})))
+    pytester.makeini(format_configuration({} if has_own_fixture(case) else case.get("options", {})))
     steps_source = Path(__file__).with_name("fixture_rule_steps.py").read_text(encoding="utf-8")
     pytester.makepyfile(test_case=format_tests(case), fixture_rule_steps=steps_source)
 
@@ -64,7 +74,8 @@ def test_rule(
     output = "\n".join([*result.outlines, *result.errlines])
     expected_failures = [test.get("fails", False) for test in case["tests"]]
     outcomes = re.findall(r"^test_case\.py::test_\d+ .*?(PASSED|FAILED|ERROR|SKIPPED)", output, re.M | re.S)
-    assert [outcome != "PASSED" for outcome in outcomes] == expected_failures, case["rule"]
+    assert [outcome in ("FAILED", "ERROR") for outcome in outcomes] == expected_failures, case["rule"]
+    assert [outcome == "SKIPPED" for outcome in outcomes] == ["isSkipped" in test for test in case["tests"]]
     assert (result.ret != 0) == any(expected_failures)
     for pattern in case.get("output", []):
         assert re.search(pattern, output), pattern

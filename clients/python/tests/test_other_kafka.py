@@ -130,3 +130,12 @@ def test_users_are_an_error_only_for_the_whole_run(pytester: pytest.Pytester) ->
     result = pytester.runpytest_subprocess("-o", "blumfeld_users=alice:secret")
     result.assert_outcomes(errors=1, skipped=1)
     result.stdout.fnmatch_lines(["*would skip all tests: *the option users needs Blumfeld*"])
+
+
+@pytest.mark.usefixtures("address")
+def test_like_in_the_configuration_is_an_error(pytester: pytest.Pytester) -> None:
+    pytester.makeini("[pytest]\nblumfeld_like = kafka:2.8")
+    pytester.makepyfile("def test_one(blumfeld): pass")
+    result = pytester.runpytest_subprocess()
+    result.assert_outcomes(errors=1)
+    result.stdout.fnmatch_lines(["*configuration would skip all tests: *the option like needs Blumfeld*"])

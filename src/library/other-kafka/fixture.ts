@@ -202,7 +202,7 @@ function notifyRunCommand(): void {
 }
 
 function checkOptions(options: BrokerSources, addresses: readonly Address[]): void {
-  // Fixtures fail for this option, so another one that only skips tests must not hide it.
+  // Fixtures fail if this option comes from BLUMFELD_LIKE, so their error has to name it.
   if (options.like) throw new NeedsBlumfeld('the option like');
 
   const optionValues: Record<string, unknown> = {

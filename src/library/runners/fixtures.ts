@@ -115,6 +115,10 @@ function createSuiteFixture(
   dropMisspelledOptions(className, startOptions);
 
   const defaultLike = startOptions.like === undefined && process.env['BLUMFELD_LIKE']?.trim();
+  // The variable applies to all fixtures, so the run would pass without any test. Clusters are
+  // skipped without it, too.
+  if (defaultLike && className === 'Broker') rules.skipOnOtherKafka ??= false;
+
   // The report contains the errors of recorded requests.
   const options = { requests: true, ...startOptions, ...(defaultLike && { like: defaultLike }) };
   if (thread === true || addressVariables.length > 0) {

@@ -24,7 +24,7 @@ export interface FixtureRules {
   readonly endWaits?: boolean | undefined;
   /**
    * With BLUMFELD_KAFKA: whether an option that needs Blumfeld skips the tests, or fails them.
-   * Without this option, they fail for `like` and settings, and with `thread` or `env`.
+   * Without this option, they fail for BLUMFELD_LIKE and settings, and with `thread` or `env`.
    */
   readonly skipOnOtherKafka?: boolean | undefined;
 }
@@ -54,9 +54,8 @@ export function splitFixtureRules<Options extends FixtureRules>(options: Options
   return { rules: { beforeEach, endWaits, skipOnOtherKafka }, startOptions };
 }
 
-/** Settings and `like` usually apply to all fixtures, so the run would pass without any test. */
-const isSkippedByDefault = (error: NeedsBlumfeld): boolean =>
-  !('settings' in error) && error.need !== 'the option like';
+/** Settings usually apply to all fixtures, so the run would pass without any test. */
+const isSkippedByDefault = (error: NeedsBlumfeld): boolean => !('settings' in error);
 
 function validateRules({ beforeEach = 'reset', ...switches }: FixtureRules): void {
   if (!CLEANUP_MODES.includes(beforeEach)) {

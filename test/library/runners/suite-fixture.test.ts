@@ -130,15 +130,29 @@ describe('the fixture of a suite', () => {
       expect(status).to.equal(endWaits ? 'rejected' : 'fulfilled');
     });
 
-  it('fails for like on another Kafka, unless it is told to skip', async () => {
-    const open = () => Promise.reject(new NeedsBlumfeld('the option like'));
-    const error = await errorOf(new SuiteFixture(open, {}).start());
-    expect(error.message).to.include('set skipOnOtherKafka');
-    expect(findNeedsBlumfeldError(error)).to.equal(undefined);
+  it('skips for its own like on another Kafka, and fails for that of the run unless it is told to skip', async () => {
+    await using server = await startServer();
+    const findSkipReason = async (options: Parameters<typeof useBroker>[0]) => {
+      useBroker(options);
+      await fixture.start();
+      await fixture.stop();
+      return fixture.skipError?.need;
+    };
 
-    fixture = new SuiteFixture(open, { skipOnOtherKafka: true });
-    await fixture.start();
-    expect(fixture.skipError?.need).to.equal('the option like');
+    process.env['BLUMFELD_KAFKA'] = server.bootstrapServers;
+    try {
+      expect(await findSkipReason({ like: 'kafka:3.0' })).to.equal('the option like');
+
+      process.env['BLUMFELD_LIKE'] = 'kafka:2.8';
+      const error = await errorOf(findSkipReason({}));
+      expect(error.message).to.include('set skipOnOtherKafka').and.include('BLUMFELD_LIKE');
+      expect(findNeedsBlumfeldError(error)).to.equal(undefined);
+      expect(await findSkipReason({ skipOnOtherKafka: true })).to.equal('the option like');
+      expect(await findSkipReason({ like: 'kafka:3.0' })).to.equal('the option like');
+    } finally {
+      delete process.env['BLUMFELD_KAFKA'];
+      delete process.env['BLUMFELD_LIKE'];
+    }
   });
 
   it('skips for other options on another Kafka, unless it has its own thread', async () => {

@@ -40,8 +40,6 @@ class NeedsBlumfeldError(SkipTest):
     code = NEEDS_BLUMFELD
     #: The settings that the Kafka lacks, each with the message for a setting of all tests.
     _settings: Mapping[str, str] = {}
-    #: The message if the option `like` is one of all tests.
-    _all_tests_error: str | None = None
 
 
 def needs_blumfeld(message: str, fields: Mapping[str, Any]) -> NeedsBlumfeldError:
@@ -49,7 +47,6 @@ def needs_blumfeld(message: str, fields: Mapping[str, Any]) -> NeedsBlumfeldErro
     needs[message] = fields.get("need", "Blumfeld")
     error = NeedsBlumfeldError(message)
     error._settings = fields.get("settings", {})
-    error._all_tests_error = fields.get("allTestsError")
     return error
 
 

@@ -44,8 +44,6 @@ class OtherKafkaPlugin:
         marker_options = {name for marker in markers for name in marker.kwargs}
         if fixturedef.argname in ("blumfeld", "blumfeld_session") and configured_options - marker_options:
             self._failures[error] = f"pytest's configuration would skip all tests: {error}"
-        elif error._all_tests_error is not None and not is_ours:
-            self._failures[error] = error._all_tests_error
 
         of_test = {name for marker in markers for name in marker.kwargs.get("settings", {})}
         if messages := [message for name, message in error._settings.items() if name not in of_test]:

@@ -43,7 +43,7 @@ final class OtherKafka implements Server {
 
     private final List<String> arguments;
     private final Map<String, String> variables;
-    /** A setting or option that the Kafka lacks then fails the tests, instead of skipping all of them. */
+    /** A setting that the Kafka lacks then fails the tests, instead of skipping all of them. */
     private final boolean isForAllTests = !Skipping.isInTestMethod();
     /** The line with the addresses, or with an error. */
     private final CompletableFuture<Map<String, Object>> result = new CompletableFuture<>();
@@ -161,8 +161,6 @@ final class OtherKafka implements Server {
         if (isForAllTests && line.containsKey("settings"))
             throw new BlumfeldException(
                     String.join("\n", ((Map<String, String>) line.get("settings")).values()), "invalid", null);
-        if (isForAllTests && line.containsKey("allTestsError"))
-            throw new BlumfeldException((String) line.get("allTestsError"), "invalid", null);
         if (line.containsKey("error")) throw Skipping.errorOf("the broker cannot start: " + line.get("error"), line);
         if (!isStopped) IN_USE.add(this);
         return new Addresses(

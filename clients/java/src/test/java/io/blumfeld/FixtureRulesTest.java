@@ -150,10 +150,14 @@ class FixtureRulesTest {
 
             String rule = (String) ruleCase.get("rule");
             List<Map<String, Object>> tests = getObjects(ruleCase, "tests");
-            for (int i = 0; i < tests.size(); i++)
-                assertEquals(!tests.get(i).containsKey("fails"), passedIndexes.contains(i), rule);
-            assertEquals(
-                    passedIndexes.size() < tests.size(), listener.getSummary().getTotalFailureCount() > 0, rule);
+            for (int i = 0; i < tests.size(); i++) {
+                Map<String, Object> test = tests.get(i);
+                boolean shouldPass = !test.containsKey("fails") && !test.containsKey("isSkipped");
+                assertEquals(shouldPass, passedIndexes.contains(i), rule);
+            }
+
+            boolean shouldFail = tests.stream().anyMatch(test -> test.containsKey("fails"));
+            assertEquals(shouldFail, listener.getSummary().getTotalFailureCount() > 0, rule);
         }
 
         private static void applyOption(BlumfeldBuilder builder, String name, Object value) {
