@@ -22,7 +22,11 @@ import org.springframework.core.io.DefaultResourceLoader;
 final class EmbeddedBlumfeldBroker {
     static final String BOOT_PROPERTY = "spring.kafka.bootstrap-servers";
     static final String EMBEDDED_PROPERTY = "spring.embedded.kafka.brokers";
-    static final boolean HAS_SPRING_KAFKA = isPresent("org.springframework.kafka.test.EmbeddedKafkaBroker");
+    /** Null without Spring Kafka. */
+    static final @Nullable Class<?> SPRING_BROKER_TYPE =
+            findClass("org.springframework.kafka.test.EmbeddedKafkaBroker");
+    /** Before Spring Kafka 3.1, the type is a class, and {@link EmbeddedBlumfeldKafkaBroker} cannot be loaded. */
+    static final boolean CAN_IMPLEMENT_SPRING_BROKER = SPRING_BROKER_TYPE != null && SPRING_BROKER_TYPE.isInterface();
 
     private static final String SNAPSHOT = "before-each";
     private static final Pattern FIRST_PORT = Pattern.compile("[^,]*:(\\d+)\\s*(,.*)?");
@@ -81,11 +85,14 @@ final class EmbeddedBlumfeldBroker {
     }
 
     static boolean isPresent(String className) {
+        return findClass(className) != null;
+    }
+
+    private static @Nullable Class<?> findClass(String className) {
         try {
-            Class.forName(className, false, EmbeddedBlumfeldBroker.class.getClassLoader());
-            return true;
+            return Class.forName(className, false, EmbeddedBlumfeldBroker.class.getClassLoader());
         } catch (ClassNotFoundException | LinkageError e) {
-            return false;
+            return null;
         }
     }
 

@@ -63,16 +63,17 @@ final class EmbeddedBlumfeldCustomizer implements ContextCustomizer {
         context.addApplicationListener(stopper);
         beans.registerDisposableBean("blumfeld", stopper::stop);
         beans.registerSingleton(EmbeddedBlumfeldBroker.class.getName(), broker);
-        if (EmbeddedBlumfeldBroker.HAS_SPRING_KAFKA)
+        if (EmbeddedBlumfeldBroker.SPRING_BROKER_TYPE != null)
             context.addBeanFactoryPostProcessor(factory -> addEmbeddedKafka(factory, broker));
     }
 
     /** Runs when Spring knows all beans, and has created none. A test may have its own {@code EmbeddedKafkaBroker}. */
     private static void addEmbeddedKafka(ConfigurableListableBeanFactory beans, EmbeddedBlumfeldBroker broker) {
         boolean hasOwn = beans.containsLocalBean(KAFKA_BEAN)
-                || beans.getBeanNamesForType(EmbeddedBlumfeldKafkaBroker.TYPE, true, false).length > 0;
+                || beans.getBeanNamesForType(EmbeddedBlumfeldBroker.SPRING_BROKER_TYPE, true, false).length > 0;
         if (hasOwn) return;
-        beans.registerSingleton(KAFKA_BEAN, new EmbeddedBlumfeldKafkaBroker(broker));
+        if (EmbeddedBlumfeldBroker.CAN_IMPLEMENT_SPRING_BROKER)
+            beans.registerSingleton(KAFKA_BEAN, new EmbeddedBlumfeldKafkaBroker(broker));
         broker.systemProperties.addAll(
                 List.of(EmbeddedBlumfeldBroker.EMBEDDED_PROPERTY, broker.bootstrapServersProperty));
         // As a system property, it would override the files of other contexts that start at the same time.

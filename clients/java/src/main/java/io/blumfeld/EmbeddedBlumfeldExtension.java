@@ -41,7 +41,7 @@ final class EmbeddedBlumfeldExtension
     @SuppressWarnings("deprecation")
     private static final class Running implements ExtensionContext.Store.CloseableResource, AutoCloseable {
         final EmbeddedBlumfeldBroker broker;
-        /** Null without Spring Kafka. */
+        /** Null without Spring Kafka 3.1 or newer. */
         @Nullable
         Object kafkaBroker;
 
@@ -55,7 +55,7 @@ final class EmbeddedBlumfeldExtension
             broker.systemProperties.addAll(
                     List.of(EmbeddedBlumfeldBroker.EMBEDDED_PROPERTY, broker.bootstrapServersProperty));
             broker.setSystemProperties();
-            if (!EmbeddedBlumfeldBroker.HAS_SPRING_KAFKA) return;
+            if (!EmbeddedBlumfeldBroker.CAN_IMPLEMENT_SPRING_BROKER) return;
             EmbeddedBlumfeldKafkaBroker created = new EmbeddedBlumfeldKafkaBroker(broker);
             kafkaBroker = created;
             withdraw = created.offerToCondition();
@@ -131,7 +131,7 @@ final class EmbeddedBlumfeldExtension
         if (running == null) return null;
         Class<?> type = parameter.getParameter().getType();
         if (type == Blumfeld.class) return running.broker.kafka;
-        return running.kafkaBroker != null && type == EmbeddedBlumfeldKafkaBroker.TYPE ? running.kafkaBroker : null;
+        return type == EmbeddedBlumfeldBroker.SPRING_BROKER_TYPE ? running.kafkaBroker : null;
     }
 
     @Override

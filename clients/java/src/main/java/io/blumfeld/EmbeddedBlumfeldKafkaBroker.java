@@ -29,12 +29,10 @@ import org.springframework.kafka.test.EmbeddedKafkaBroker;
 import org.springframework.kafka.test.condition.EmbeddedKafkaCondition;
 
 /**
- * The {@link EmbeddedKafkaBroker} of Spring Kafka 3 and 4. Tests expect the types of Spring's exceptions. No other class names
+ * The {@link EmbeddedKafkaBroker} of Spring Kafka 3.1 to 4. Tests expect the types of Spring's exceptions. No other class names
  * a type of Spring Kafka, which may be absent.
  */
 final class EmbeddedBlumfeldKafkaBroker implements EmbeddedKafkaBroker {
-    static final Class<?> TYPE = EmbeddedKafkaBroker.class;
-
     private static final Duration ASSIGNMENT_WAIT = Duration.ofSeconds(60);
     private static final Duration POLL = Duration.ofMillis(20);
 

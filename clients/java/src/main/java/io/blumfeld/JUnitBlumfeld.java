@@ -323,8 +323,8 @@ final class JUnitBlumfeld extends Blumfeld
 
     /** Other classes may inherit the same field, also from this class, whose application then stays in a cache with the address. */
     private boolean mayServeOthers(Class<?> testClass) {
-        return AnnotationSupport.findAnnotatedFields(testClass, RegisterExtension.class, ModifierSupport::isStatic)
-                .stream()
+        return AnnotationSupport.findAnnotatedFields(testClass, RegisterExtension.class).stream()
+                .filter(ModifierSupport::isStatic)
                 .filter(field -> ReflectionSupport.tryToReadFieldValue(field, null)
                                 .toOptional()
                                 .orElse(null)
