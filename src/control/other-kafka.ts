@@ -70,7 +70,10 @@ export function createExternalKafkaControlHandler(
     await cluster.waitUntilChangesVisible();
     const kafka = operation.isMutating ? cluster.kafka : cluster.readOnlyKafka;
     if (operation.runsOn === 'inspectionSource') {
-      return operation.run({ ...createExternalKafkaSource(kafka), warn: cluster.warnOnce }, input);
+      return operation.run(
+        { ...createExternalKafkaSource(kafka, cluster), warn: cluster.warnOnce },
+        input,
+      );
     }
     if (operation.runsOn === 'brokerOrKafka') return operation.runOnExternalKafka(kafka, input);
 

@@ -73,6 +73,8 @@ export class OtherKafka {
    * What the latest reset has done to clients that were still at work. Empty if there were none.
    */
   interruptedClientsWarning = '';
+  /** Replaced when a reset or restore begins to delete the topics, and when it has created them. */
+  resetInfo = { resetNumber: 0, isBeingReplaced: false };
   /** The time of the latest reset or clear. Kafka keeps the history of deleted groups. */
   #lastResetAtMs = 0;
   #clearedRecordCountByTopic: ReadonlyMap<string, number> = new Map();
@@ -266,7 +268,11 @@ export class OtherKafka {
     const previousSchemaRecords = buildIdPreservingRecords(await createRegistry().readState());
 
     await restoreAdminResources(state.adminResources, kafka);
-    const interruptedClients = await wipeCluster(state.topics, kafka);
+    const resetNumber = this.resetInfo.resetNumber + 1;
+    this.resetInfo = { resetNumber, isBeingReplaced: true };
+    const interruptedClients = await wipeCluster(state.topics, kafka).finally(() => {
+      this.resetInfo = { resetNumber, isBeingReplaced: false };
+    });
     this.#lastResetAtMs = kafka.clock.now();
     this.#clearedRecordCountByTopic = new Map();
 

@@ -1,7 +1,12 @@
 /** Another Kafka as the source of `messages`, `tail` and `waitFor`. */
 import type { Kafka } from '../client/kafka.ts';
 import { createKafkaClientInspectionSource } from '../lab/sources/kafka-source.ts';
-import { getReadableTopicOrThrow, type InspectionSource } from '../lab/sources/source.ts';
+import {
+  getReadableTopicOrThrow,
+  type InspectionSource,
+  type ReadableTopic,
+} from '../lab/sources/source.ts';
+import { ZERO_UUID } from '../wire/uuid.ts';
 import { NeedsBlumfeld } from './needs-blumfeld.ts';
 
 export const EXTERNAL_KAFKA_POLL_INTERVAL_MS = 25;
@@ -15,12 +20,32 @@ function rejectEventWait(kind: 'request' | 'fault'): never {
   );
 }
 
-export const createExternalKafkaSource = (kafka: Kafka): InspectionSource =>
+const createPollingSource = (kafka: Kafka): InspectionSource =>
   createKafkaClientInspectionSource(kafka, {
     pollIntervalMs: EXTERNAL_KAFKA_POLL_INTERVAL_MS,
     leaderTimeoutMs: 10_000,
     assertWaitConditionSupported: rejectEventWait,
   });
 
+export function createExternalKafkaSource(
+  kafka: Kafka,
+  cluster: { readonly resetInfo: Pick<ReadableTopic, 'resetNumber' | 'isBeingReplaced'> },
+): InspectionSource {
+  const source = createPollingSource(kafka);
+
+  return {
+    ...source,
+    // Before Apache Kafka 2.8, no topic id shows a `tail` that a reset has replaced its topic.
+    getTopicWithResetInfo: async (name, indexes) => {
+      const { resetInfo } = cluster;
+      const topic = await source.getTopic(name, indexes);
+      if (topic?.id !== ZERO_UUID) return topic;
+
+      const hasChanged = cluster.resetInfo !== resetInfo;
+      return { ...topic, ...resetInfo, ...(hasChanged && { isBeingReplaced: true }) };
+    },
+  };
+}
+
 export const fetchReadablePartitions = async (kafka: Kafka, topic: string) =>
-  (await getReadableTopicOrThrow(createExternalKafkaSource(kafka), topic, undefined)).partitions;
+  (await getReadableTopicOrThrow(createPollingSource(kafka), topic, undefined)).partitions;

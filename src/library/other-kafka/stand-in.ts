@@ -71,7 +71,7 @@ export async function createExternalKafkaTarget(
     requireInProcess: throwNeedsBlumfeld,
     listRunningBrokers: () => [],
     getInspectionSource: async () => ({
-      ...createExternalKafkaSource(requireCluster().readOnlyKafka),
+      ...createExternalKafkaSource(requireCluster().readOnlyKafka, requireCluster()),
       shutdownSignal: stopController.signal,
       warn: fixture.cluster.warnOnce,
     }),
