@@ -2,11 +2,12 @@
 import { alterConfigs, type ConfigChanges, describeConfigs } from '../admin/configs.ts';
 import type { Kafka } from '../client/kafka.ts';
 import { throwOnErrorCode } from '../client/protocol-errors.ts';
+import { RetryBackoff } from '../client/retries.ts';
 import { normalizeTimeSettingsToMs } from '../config/millisecond-settings.ts';
 import { ConfigResourceType, ConfigSource } from '../wire/config-resource.ts';
 import { crc32c } from '../wire/crc32c.ts';
 import { ErrorCode } from '../wire/generated/errors.ts';
-import { extractErrorReason } from '../wire/refusal.ts';
+import { extractErrorReason, Refusal } from '../wire/refusal.ts';
 import { NeedsSettings } from './needs-blumfeld.ts';
 import {
   type FixtureNotesByName,
@@ -19,6 +20,7 @@ import {
 const SETTING_NOTE_PREFIX = 'setting ';
 /** The notes of 1.0.0 have no checksum. */
 const NO_CHECKSUM = 1;
+const APPLY_TIMEOUT_MS = 30_000;
 const ALL_BROKERS = { type: ConfigResourceType.BROKER, name: '' };
 
 const DYNAMIC_CONFIG_SOURCES: readonly number[] = [
@@ -80,11 +82,7 @@ export async function applyFixtureBrokerSettings(
   const changeableSettings = new Map<string, SettingMismatch>();
   const unchangeableSettings = new Map<string, SettingMismatch>();
   for (const nodeId of await kafka.listBrokerIds()) {
-    const brokerResource = { type: ConfigResourceType.BROKER, name: String(nodeId) };
-    const { errorCode, errorMessage, configs } = await describeConfigs(brokerResource, kafka, [
-      ...requiredSettings.keys(),
-    ]);
-    throwOnErrorCode(`settings of broker ${nodeId}`, 'cannot be read', errorCode, errorMessage);
+    const configs = await fetchBrokerConfigs(nodeId, [...requiredSettings.keys()], kafka);
 
     for (const [name, value] of requiredSettings) {
       const currentConfig = configs.find((config) => config.name === name);
@@ -181,4 +179,41 @@ async function deleteSettingsAndNotes(
 async function alterBrokerDefaults(changes: ConfigChanges, kafka: Kafka): Promise<void> {
   const { errorCode, errorMessage } = await alterConfigs(ALL_BROKERS, changes, kafka);
   throwOnErrorCode('settings of the brokers', 'were not changed', errorCode, errorMessage);
+
+  for (const nodeId of await kafka.listBrokerIds()) await waitUntilApplied(changes, nodeId, kafka);
+}
+
+/** With ZooKeeper, a broker may show later notes before it has applied a change of its settings. */
+async function waitUntilApplied(
+  { added = [], deleted = [] }: ConfigChanges,
+  nodeId: number,
+  kafka: Kafka,
+): Promise<void> {
+  const names = [...added.map(([name]) => name), ...deleted];
+  const backoff = new RetryBackoff(kafka, APPLY_TIMEOUT_MS);
+
+  for (;;) {
+    const configs = await fetchBrokerConfigs(nodeId, names, kafka);
+    const pendingConfig = configs.find(({ name, configSource }) =>
+      deleted.includes(name)
+        ? configSource === ConfigSource.DYNAMIC_DEFAULT_BROKER_CONFIG
+        : !DYNAMIC_CONFIG_SOURCES.includes(configSource),
+    );
+    if (pendingConfig === undefined) return;
+
+    if (backoff.isExpired) {
+      throw new Refusal(
+        'timeout',
+        `broker ${nodeId} of BLUMFELD_KAFKA has not applied the change of ${pendingConfig.name}; see its log`,
+      );
+    }
+    await backoff.pause();
+  }
+}
+
+async function fetchBrokerConfigs(nodeId: number, names: readonly string[], kafka: Kafka) {
+  const brokerResource = { type: ConfigResourceType.BROKER, name: String(nodeId) };
+  const { errorCode, errorMessage, configs } = await describeConfigs(brokerResource, kafka, names);
+  throwOnErrorCode(`settings of broker ${nodeId}`, 'cannot be read', errorCode, errorMessage);
+  return configs;
 }
