@@ -156,7 +156,11 @@ export const SCENARIOS: Readonly<Record<string, Scenario>> = {
     play: regularExpression,
     without: { platformatic: 'it subscribes to names only' },
   },
-  'instance, rack and range assignor': { topics: { left: 4, right: 4 }, play: settings },
+  'instance, rack and range assignor': {
+    topics: { left: 4, right: 4 },
+    play: settings,
+    without: { 'java-4.0': 'it sends no rack, to Apache Kafka either' },
+  },
   'static member restarts alone': {
     topics: { t: 4 },
     play: staticMember,
@@ -184,7 +188,7 @@ export async function besideNewMember(group: Group, library: string): Promise<vo
 export async function together(group: Group, libraries: readonly string[]): Promise<void> {
   const members = libraries.map((library) => group.join(library));
   await group.shared(members);
-  const classic = group.join('java', { PROTOCOL: 'classic' });
+  const classic = group.join(libraries.find((name) => name.startsWith('java')) ?? 'java', { PROTOCOL: 'classic' });
   await group.shared([...members, classic]);
   await members[0]?.leave();
   await group.shared([...members.slice(1), classic]);
