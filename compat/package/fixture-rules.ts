@@ -72,7 +72,7 @@ function formatSuite({ name, options = {}, setUp = [], tests }: RuleCase, common
   return `describe('${name}', () => {
   const runSteps = createStepRunner(useBroker(${JSON.stringify({ ...commonOptions, ...options })}));
   before(() => runSteps(${JSON.stringify(setUp)}));
-  ${tests.map(({ steps }, index) => `it('${index}', () => runSteps(${JSON.stringify(steps)}, '${name} ${index}'));`).join('\n  ')}
+  ${tests.map(({ steps, isSkipped }, index) => `${isSkipped ? 'itOnBlumfeld' : 'it'}('${index}', () => runSteps(${JSON.stringify(steps)}, '${name} ${index}'));`).join('\n  ')}
 });`;
 }
 
