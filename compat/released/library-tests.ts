@@ -7,6 +7,7 @@ import { changedPaths, extract, git, releasedPaths, type Suite, type TestFile } 
 const JAVA_TESTS = 'clients/java/src/test';
 const PYTHON_TESTS = 'clients/python/tests';
 const PYTHON_PAGES = ['clients/python/README.md', 'docs/reference/python.md'];
+const FIXTURE_RULES = 'test/fixtures/fixture-rules.json';
 const INTERNAL = ['JsonTest.java', 'BrokerProcessTest.java', 'test_executable.py'];
 
 const get = (...args: readonly string[]): string => execFileSync('compat/get', args, { encoding: 'utf8' }).trim();
@@ -17,7 +18,7 @@ export function javaSuite(commit: string, work: string): Suite {
     files: filesOf(commit, JAVA_TESTS, /Test\.java$/, /@\w*Test\b/g),
     prepare(paths) {
       get('debian', 'javac', 'mvn');
-      extract(commit, work, JAVA_TESTS, ...INTERNAL.map((name) => `:!*/${name}`));
+      extract(commit, work, JAVA_TESTS, FIXTURE_RULES, ...INTERNAL.map((name) => `:!*/${name}`));
       cpSync('clients/java/src/main', join(project, 'src/main'), { recursive: true });
       // A released program may use a member that is now deprecated.
       writeFileSync(join(project, 'pom.xml'), readFileSync('clients/java/pom.xml', 'utf8').replace('<arg>-Werror</arg>', ''));
@@ -39,7 +40,7 @@ export function pythonSuite(commit: string, work: string): Suite {
     files: files.map((file) => (file.path.endsWith('/test_readme.py') ? withPages(file) : file)),
     prepare() {
       const python = get('python', 'compat/testing/python/requirements.txt');
-      extract(commit, work, PYTHON_TESTS, 'clients/python/pyproject.toml', ...PYTHON_PAGES);
+      extract(commit, work, PYTHON_TESTS, FIXTURE_RULES, 'clients/python/pyproject.toml', ...PYTHON_PAGES);
       const variables = {
         PYTHONDONTWRITEBYTECODE: '1',
         PYTHONPATH: resolve('clients/python/src'),
@@ -60,12 +61,14 @@ function filesOf(commit: string, folder: string, testFile: RegExp, test: RegExp)
   return releasedPaths(commit, folder)
     .filter((path) => testFile.test(path))
     .map((path) => {
-      const tests = [...git('show', `${commit}:${path}`).matchAll(test)];
+      const text = git('show', `${commit}:${path}`);
+      const tests = [...text.matchAll(test)];
+      const hasOtherRules = text.includes(FIXTURE_RULES) && changedPaths(commit, FIXTURE_RULES).length > 0;
       return {
         path,
         declared: tests.length,
         leftOut: INTERNAL.includes(basename(path)) ? tests.map(() => 'call internal functions') : [],
-        isUnchanged: () => changed.every((other) => other !== path && testFile.test(other)),
+        isUnchanged: () => !hasOtherRules && changed.every((other) => other !== path && testFile.test(other)),
       };
     });
 }

@@ -10,7 +10,7 @@ import { correctedIn, type Result, verdictOfNames, verdictsOfChangelog, verdicts
 const [suiteName = '', commit = '', work = ''] = process.argv.slice(2);
 
 const SUITES: Readonly<Record<string, () => Suite>> = {
-  node: () => nodeSuite(commit, work, ['test/lab', 'test/other-kafka', 'test/broker']),
+  node: () => nodeSuite(commit, work, ['test/lab', 'test/other-kafka', 'test/broker', 'test/library']),
   commands: () => nodeSuite(commit, work, ['test/cli', 'test/prove']),
   http: () => nodeSuite(commit, work, ['test/control', 'test/metrics', 'test/registry', 'test/e2e/schema-registry.test.ts']),
   java: () => javaSuite(commit, work),

@@ -27,13 +27,13 @@ const CACHE = resolve('build/released');
 const OPEN_RESOURCES = join(import.meta.dirname, 'open-resources.js');
 const ROOMS = ['src', 'test', 'compat', 'protocol', 'packaging'];
 const REPLACED = {
-  'src/broker/broker.js': "export { Broker } from '../../bin/broker.js';\n",
-  'src/broker/cluster.js': "export { Cluster } from '../../bin/broker.js';\n",
+  'src/library/broker.js': "export { Broker } from '../../bin/broker.js';\n",
+  'src/library/cluster.js': "export { Cluster } from '../../bin/broker.js';\n",
   // Suites run side by side, so all of them have to reserve their ports in the same way.
   'compat/free-port.js': readFileSync('build/compat/free-port.js', 'utf8'),
   // The tests of this command call it in their own process.
   'src/cli/explain.js': `import { runCommand } from '../../test/support/child-broker.js';
-    export const EXPLAIN = {
+    export const EXPLAIN_COMMAND = {
       async main(name, args) {
         const { code, stdout, stderr } = await runCommand([name, ...args], process.env).ended;
         process.stdout.write(stdout);

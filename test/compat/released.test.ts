@@ -13,7 +13,7 @@ const passes = (verdicts: readonly Result[]): boolean[] => verdicts.map(({ fault
 const importOf = (names: string, path: string): string => `import { ${names} } from ${JSON.stringify(path)};`;
 
 const FILES: Readonly<Record<string, string>> = {
-  'test/support.ts': `${importOf('Broker', '../src/broker/broker.ts')}
+  'test/support.ts': `${importOf('Broker', '../src/library/broker.ts')}
     export const start = () => Broker.start({ port: 0 });
     export const peek = (one) => one.laboratory;`,
   'test/a.ts': `${importOf('start, peek', './support.ts')} ${importOf('parse', '../src/lab/parse.ts')}
