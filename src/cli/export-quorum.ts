@@ -49,7 +49,7 @@ interface NewController {
 export const EXPORT_QUORUM_COMMAND = defineCommand({
   usage: 'DIR [options]',
   description: 'moves the metadata of a stopped broker or cluster to new controllers, or back',
-  note: 'The command changes DIR, or BROKER_DIR, so copy it first. The settings are not in it: save them with blumfeld start --write-settings FILE and the options of the broker.',
+  note: 'The command changes DIR, or BROKER_DIR, so copy it first. The settings are not in it: save them with blumfeld start --write-settings FILE --for-apache-kafka and the options of the broker.',
   flags: {
     controllers: valueFlag('ID@HOST:PORT,...', 'the new controllers, with unused ids'),
     to: valueFlag('FOLDER', 'folder for their data directories'),

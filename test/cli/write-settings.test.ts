@@ -26,17 +26,22 @@ describe('blumfeld start --write-settings', () => {
 
   const writeProfile = (members: object) => writeFileSync(join(folder, 'profile.json'), JSON.stringify(members));
 
-  it('includes the settings of --port, --tls, --user and --like, and adds no listener', async () => {
+  it('leaves out the flags that a start from the file repeats, and names them', async () => {
     writeProfile({ settings: { 'log.retention.ms': '-1' } });
-    const { values, stderr } = await write('--port 7000 --tls auto --user alice:secret --like profile.json');
-    expect(stderr).to.equal('');
-    expect(values).to.include({ listeners: 'SASL_SSL://:7000', 'log.retention.ms': '-1' });
-    expect(values).to.include.keys('authorizer.class.name', 'listener.name.sasl_ssl.ssl.keystore.key');
+    const { values, stderr } = await write('--port 7000 --tls auto --user alice:secret --like profile.json', 'num.partitions=2');
+    expect(values).to.have.all.keys('log.dirs', 'num.partitions');
+    expect(stderr).to.contain('lacks the settings of --port, --like, --tls, --user;');
+    expect(existsSync(join(folder, 'data'))).to.equal(false);
   });
 
-  it('names no temporary directory', async () => {
-    const { values } = await write('--temporary --tls auto');
-    expect(values).to.include({ listeners: 'SSL://:9092' }).and.not.to.have.property('log.dirs');
+  it('gives Apache Kafka the settings of these flags, and no temporary directory', async () => {
+    writeProfile({ settings: { 'log.retention.ms': '-1' } });
+    const { values } = await write(
+      '--for-apache-kafka --temporary --port 7000 --tls auto --user alice:secret --like profile.json',
+    );
+    expect(values['listeners']).to.contain('SASL_SSL://:7000');
+    expect(values).to.include({ 'log.retention.ms': '-1' }).and.not.to.have.property('log.dirs');
+    expect(values).to.include.keys('authorizer.class.name', 'listener.name.sasl_ssl.ssl.keystore.key');
   });
 
   it('gives Apache Kafka a controller on this machine, and the defaults for one broker', async () => {

@@ -165,7 +165,7 @@ export const START_FLAGS = {
   ),
   'write-settings': valueFlag(
     'FILE',
-    'writes all settings to this properties file instead of starting a broker',
+    'writes the settings to this properties file instead of starting a broker',
   ),
   'for-apache-kafka': booleanFlag(
     'with `--write-settings`: adds what [Apache Kafka needs](cluster.md#move-to-apache-kafka), and names what it ignores',

@@ -1,4 +1,4 @@
-/** `blumfeld start --write-settings`: writes the settings with which the broker would start. */
+/** `blumfeld start --write-settings`: writes a broker's settings to a properties file. */
 import { formatProperties } from '../../broker/settings/properties.ts';
 import { Settings, type SettingsSource } from '../../broker/settings/settings.ts';
 import { SettingsError } from '../../config/settings-error.ts';
@@ -18,17 +18,39 @@ export async function writeSettings(
   options: StartOptions,
 ): Promise<readonly string[]> {
   const files = new NodeFiles();
-  const sources = await collectSources(options, files);
-  const values = new Map(sources.flatMap((source) => [...source.values]));
-  // The temporary directory ends with this command.
-  if (isEphemeral(options)) values.delete('log.dirs');
+  const { values, warnings } = options.isForApacheKafka
+    ? await buildApacheKafkaFile(options, files)
+    : { values: mergeSources(options.sources), warnings: describeMissingFlags(file, options) };
 
   // The settings may contain passwords and keys.
-  const write = () => files.replaceFile(file, formatProperties(values), 'owner');
-  if (!options.isForApacheKafka) {
-    await write();
-    return [];
-  }
+  await files.replaceFile(file, formatProperties(values), 'owner');
+  return warnings;
+}
+
+const mergeSources = (sources: readonly SettingsSource[]): Map<string, string> =>
+  new Map(sources.flatMap((source) => [...source.values]));
+
+/** Scripts repeat these flags beside the file, where their settings would conflict with them. */
+function describeMissingFlags(file: string, options: StartOptions): readonly string[] {
+  const isGivenByFlag = {
+    '--port': options.port !== undefined,
+    '--like': options.like !== undefined || options.imitation !== undefined,
+    '--kafka-defaults': usesKafkaDefaults(options),
+    '--worst-case': Boolean(options.worstCase),
+    '--tls': options.tls !== undefined,
+    '--user': options.users !== undefined,
+  };
+  const flags = Object.entries(isGivenByFlag).flatMap(([flag, isGiven]) => (isGiven ? [flag] : []));
+  if (flags.length === 0) return [];
+
+  return [
+    `${file} lacks the settings of ${flags.join(', ')}; repeat each of these flags when you start from the file`,
+  ];
+}
+
+async function buildApacheKafkaFile(options: StartOptions, files: Files) {
+  const sources = await collectSources(options, files);
+  const values = mergeSources(sources);
 
   const settings = new Settings(sources, {
     kafkaDefaults: usesKafkaDefaults(options),
@@ -46,6 +68,8 @@ export async function writeSettings(
   }
   // It repeats node.id, and would contradict it in a copy of the file for another node.
   values.delete('broker.id');
+  // The temporary directory ends with this command.
+  if (isEphemeral(options)) values.delete('log.dirs');
 
   const warnings = listApacheKafkaDifferences({
     settings,
@@ -53,8 +77,7 @@ export async function writeSettings(
     profile: options.imitation?.profile,
     files,
   });
-  await write();
-  return warnings;
+  return { values, warnings };
 }
 
 async function collectSources(
