@@ -73,7 +73,7 @@ export function diagnoseLostReplicas(
   steps.push(`To elect it, run \`${command}\``);
   if (leaderlessPartitions.length > 1) {
     steps.push(
-      'Repeat this for each partition, or use --all-topic-partitions for all without a leader',
+      'Repeat this for each partition, or use --all-topic-partitions for all without a leader, but only while all brokers run',
     );
   }
 
