@@ -52,7 +52,7 @@ export const moveBroker: Procedure = async (checks, shell) => {
   await shell.run(`rm data/meta.properties
     blumfeld start ${options} --write-settings own.properties
     blumfeld kafka-storage format --ignore-formatted --config own.properties --cluster-id ${clusterId}
-    blumfeld start own.properties`);
+    blumfeld start ${options}`);
   await records.check('after the loss of meta.properties');
   await shell.stopAll();
 
@@ -61,6 +61,13 @@ export const moveBroker: Procedure = async (checks, shell) => {
   const features = await records.runClient('blumfeld kafka-features --bootstrap-server broker-1:9092 describe');
   const hasFeatures = /transaction\.version.*FinalizedVersionLevel: 2/.test(features);
   checks.check('Apache Kafka starts on a directory of kafka-storage format --standalone', hasFeatures ? undefined : features);
+
+  await records.runClient('blumfeld topic create first --bootstrap-server broker-1:9092');
+  await shell.stopAll();
+  await shell.run(`blumfeld start ${options}`);
+  await records.waitForBrokers(1);
+  const topics = await records.runClient('blumfeld topic list --bootstrap-server broker-1:9092');
+  checks.check('Blumfeld continues on that directory', topics.includes('first') ? undefined : topics);
 };
 
 export const addBrokers: Procedure = async (checks, shell) => {

@@ -10,6 +10,8 @@ import {
   formatVersionMapping,
 } from '../../src/cli/kafka-storage/format-features.ts';
 import { runKafkaStorage } from '../../src/cli/kafka-storage/kafka-storage.ts';
+import { readMetadataCopy } from '../../src/host/metadata/quorum-export.ts';
+import { NodeFiles } from '../../src/world/node-files.ts';
 import { runCommand } from '../support/child-broker.ts';
 
 describe('kafka-storage format', () => {
@@ -51,21 +53,62 @@ describe('kafka-storage format', () => {
     expect(() => formatFeatureDependencies(['metadata.version=99'])).to.throw('Unknown metadata.version 99');
   });
 
-  for (const hasLogs of [false, true]) {
-    it(`--standalone writes ${hasLogs ? 'no metadata log beside existing partitions' : 'the voter that Apache Kafka needs'}`, async () => {
-      const folder = mkdtempSync(join(tmpdir(), 'blumfeld-format-'));
-      try {
-        if (hasLogs) mkdirSync(join(folder, 'data', 'orders-0'), { recursive: true });
-        writeFileSync(join(folder, 'config'), 'listeners=PLAINTEXT://:9092,CONTROLLER://:9093\nlog.dirs=data\n');
-        const { stdout } = await runCommand(['kafka-storage', 'format', '-s', '-t', 'one', '-c', 'config'], {}, folder).ended;
+  describe('--standalone', () => {
+    let folder: string;
+    let dataDir: string;
 
-        expect(stdout).to.contain(hasLogs ? 'Formatting metadata directory' : 'Formatting dynamic metadata voter directory');
-        expect(existsSync(join(folder, 'data', '__cluster_metadata-0'))).to.equal(!hasLogs);
-      } finally {
-        rmSync(folder, { recursive: true });
-      }
+    beforeEach(() => {
+      folder = mkdtempSync(join(tmpdir(), 'blumfeld-format-'));
+      dataDir = join(folder, 'data');
+      writeFileSync(join(folder, 'config'), `listeners=PLAINTEXT://:9092,CONTROLLER://:9093\nlog.dirs=${dataDir}\n`);
     });
-  }
+    afterEach(() => rmSync(folder, { recursive: true }));
+
+    const listArguments = () => ['format', '-s', '-t', 'one', '-c', join(folder, 'config')];
+    const hasCheckpoint = () => existsSync(join(dataDir, '__cluster_metadata-0', '00000000000000000000-0000000000.checkpoint'));
+
+    async function startLikeOlderRelease(metadataDir = dataDir) {
+      const settings = { listeners: 'PLAINTEXT://127.0.0.1:0,CONTROLLER://127.0.0.1:0', 'metadata.log.dir': metadataDir };
+      const broker = await Broker.start({ dataDir, like: 'kafka:4.0', settings, logLevel: 'error' });
+      const { image } = broker.services;
+      await broker.stop();
+      const { state } = readMetadataCopy(new NodeFiles(), join(metadataDir, '__cluster_metadata-0'));
+      return { level: image.featureLevel('metadata.version'), voterPort: state.voters?.[0]?.endpoints?.[0]?.port };
+    }
+
+    it("writes a voter for Apache Kafka, and leaves the levels and the port to Blumfeld's first start", async () => {
+      const { stdout } = await runCommand(['kafka-storage', ...listArguments()]).ended;
+      expect(hasCheckpoint()).to.equal(true);
+      expect(await runCommand(['verify', dataDir]).ended).to.include({ code: 0 });
+
+      const { level, voterPort } = await startLikeOlderRelease();
+      expect(level).to.equal(25);
+      expect(voterPort).to.be.a('number').and.not.to.equal(9093);
+      expect(stdout).to.contain('Formatting metadata directory');
+    });
+
+    it('keeps the levels that a flag has chosen', async () => {
+      await runKafkaStorage([...listArguments(), '-r', '3.9']);
+      expect(await startLikeOlderRelease()).to.include({ level: 21 });
+    });
+
+    it('lets the first start choose another metadata.log.dir', async () => {
+      await runKafkaStorage(listArguments());
+      expect(await startLikeOlderRelease(join(folder, 'metadata'))).to.include({ level: 25 });
+    });
+
+    it('keeps the voter once Apache Kafka has begun a log', async () => {
+      await runKafkaStorage(listArguments());
+      writeFileSync(join(dataDir, '__cluster_metadata-0', '00000000000000000000.log'), '');
+      expect(await startLikeOlderRelease()).to.include({ voterPort: 9093 });
+    });
+
+    it('writes no metadata log beside existing partitions', async () => {
+      mkdirSync(join(dataDir, 'orders-0'), { recursive: true });
+      expect(await runKafkaStorage(listArguments())).to.equal(0);
+      expect(existsSync(join(dataDir, '__cluster_metadata-0'))).to.equal(false);
+    });
+  });
 
   it('accepts any cluster id, which the broker uses with the feature levels when it first starts', async () => {
     const folder = mkdtempSync(join(tmpdir(), 'blumfeld-format-'));

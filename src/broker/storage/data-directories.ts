@@ -8,6 +8,10 @@
  */
 import { isAbsolute, join } from 'node:path';
 import type { BrokerConfigs } from '../../config/reader.ts';
+import {
+  discardProvisionalBootstrap,
+  hasMetadataLog,
+} from '../../host/metadata/metadata-bootstrap.ts';
 import { LogDirectory } from '../../log/log-directory.ts';
 import type { LogDirectoryOptions } from '../../log/log-directory-options.ts';
 import { type MetaProperties, readMetaProperties } from '../../log/meta-properties.ts';
@@ -140,6 +144,9 @@ export async function openDirectories(
 
       const directory = await openDirectory(options, inspection, inspection.path === metadataPath);
       directoryByPath.set(inspection.path, directory);
+      if (directory.failure === undefined) {
+        await discardProvisionalBootstrap(world.files, inspection.path);
+      }
     }
     checkAnyUsable(paths, directoryByPath);
   } catch (error) {
@@ -194,7 +201,7 @@ function inspectDirectory(
       path,
       realPath: files.realPath(path),
       meta,
-      holdsMetadataLog: files.stat(`${path}/${METADATA_DIRECTORY}`) !== undefined,
+      holdsMetadataLog: hasMetadataLog(files, path),
       anyPartitionName: files.list(path).find(isPartition)?.name,
       failure: undefined,
     };

@@ -2,7 +2,11 @@
  * Writes what a new metadata log starts with: bootstrap records, and the voters of a dynamic quorum
  * (KIP-853).
  */
-import { LEGACY_BOOTSTRAP_FILE } from '../../host/metadata/metadata-bootstrap.ts';
+import {
+  BOOTSTRAP_SNAPSHOT_ID,
+  LEGACY_BOOTSTRAP_FILE,
+  PROVISIONAL_MARKER_FILE,
+} from '../../host/metadata/metadata-bootstrap.ts';
 import { formatSnapshotName, writeSnapshot } from '../../host/metadata/metadata-snapshot.ts';
 import type { ConfiguredVoter } from '../../host/quorum/quorum-service.ts';
 import { METADATA_DIRECTORY } from '../../log/metadata-topic.ts';
@@ -24,8 +28,6 @@ export interface StorageFormatOptions {
   /** The name of the voters' controller listener. */
   readonly listenerName: string;
 }
-
-const BOOTSTRAP_SNAPSHOT_ID = { endOffset: 0, epoch: 0 };
 
 /** `path`: the data directory that will contain the metadata log. */
 async function writeBootstrapSnapshot(
@@ -80,6 +82,18 @@ export async function formatMetadataDirectoryIfNew(
   if (names.every((name) => name.endsWith('.part'))) {
     await writeBootstrapSnapshot(world, path, formatOptions);
   }
+}
+
+/** The marker comes first, so that a crash leaves no checkpoint that Blumfeld would apply. */
+export async function writeProvisionalBootstrap(
+  world: Pick<World, 'files' | 'clock'>,
+  path: string,
+  formatOptions: StorageFormatOptions,
+): Promise<void> {
+  const directory = `${path}/${METADATA_DIRECTORY}`;
+  world.files.makeDirectory(directory);
+  world.files.open(`${directory}/${PROVISIONAL_MARKER_FILE}`, 'create').close();
+  await writeBootstrapSnapshot(world, path, formatOptions);
 }
 
 function toVoterRecord({ id, directoryId, host, port }: InitialVoter, name: string) {

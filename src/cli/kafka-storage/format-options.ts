@@ -37,23 +37,21 @@ export const parseStorageOptions = (args: readonly string[]): ToolOptions =>
     STORAGE_FLAGS.options,
   );
 
-interface FormatContext {
-  /** The feature levels of the older Kafka release that the node imitates. */
-  readonly imitatedLevels?: ReadonlyMap<string, number> | undefined;
-  /** Whether Apache Kafka may be the first to start on the directory. */
-  readonly mayStartApacheKafka?: boolean;
+interface FormatPlan extends StorageFormatOptions {
+  /** The name of the metadata.version. */
+  readonly version: string;
+  /** What Apache Kafka needs instead, since it never makes itself the voter. */
+  readonly forApacheKafka: StorageFormatOptions | undefined;
 }
 
-/**
- * `version` is the name of the metadata.version. `warn` gets the options that have no effect.
- * Throws an Error for the user.
- */
+/** `warn` gets the options that have no effect. Throws an Error for the user. */
 export function buildStorageFormatOptions(
   options: ToolOptions,
   settings: BrokerConfigs,
   warn: (message: string) => void,
-  { imitatedLevels, mayStartApacheKafka = false }: FormatContext,
-): StorageFormatOptions & { readonly version: string } {
+  imitatedLevels?: ReadonlyMap<string, number>,
+): FormatPlan {
+  // `imitatedLevels` are the feature levels of the older Kafka release that the node imitates.
   const { levels, version } = computeInitialFeatureLevels({
     imitatedLevels,
     release: options.value('release-version'),
@@ -69,23 +67,28 @@ export function buildStorageFormatOptions(
     throw new Error('SCRAM is only supported in metadata.version 3.5-IV2 or later.');
   }
 
-  const voters = resolveInitialVoters(options, settings, warn, mayStartApacheKafka);
+  const voters = resolveInitialVoters(options, settings, warn);
   const isDefault =
     userRecords.length === 0 &&
     voters === undefined &&
     !options.has('release-version') &&
     !options.has('feature');
 
-  const [listenerName = 'CONTROLLER'] = settings.list('controller.listener.names');
-  const records = isDefault ? [] : [...buildFeatureRecords(levels), ...userRecords];
-  return { version, records, voters, listenerName: listenerName.toUpperCase() };
+  const listenerName = (
+    settings.list('controller.listener.names')[0] ?? 'CONTROLLER'
+  ).toUpperCase();
+  const records = [...buildFeatureRecords(levels), ...userRecords];
+  const forApacheKafka =
+    options.has('standalone') && voters === undefined && canBeDynamicVoter(settings)
+      ? { records, voters: [createLocalVoter(settings)], listenerName }
+      : undefined;
+  return { version, records: isDefault ? [] : records, voters, listenerName, forApacheKafka };
 }
 
 function resolveInitialVoters(
   options: ToolOptions,
   settings: BrokerConfigs,
   warn: (message: string) => void,
-  mayStartApacheKafka: boolean,
 ): StorageFormatOptions['voters'] {
   options.forbidTogether('initial-controllers', 'standalone', 'no-initial-controllers');
   options.forbidTogether('standalone', 'no-initial-controllers');
@@ -102,19 +105,20 @@ function resolveInitialVoters(
   }
   if (initialControllersText !== undefined) return parseInitialVoters(initialControllersText);
 
-  if (options.has('standalone')) {
-    // With fewer bootstrap servers, Blumfeld makes itself the only voter of a log that names none.
-    // Apache Kafka never does, and does not run without a controller listener.
-    const needsVoter =
-      hasMultipleControllers(settings) || (mayStartApacheKafka && hasFixedControllerPort(settings));
-    return needsVoter ? [createLocalVoter(settings)] : undefined;
+  // With fewer bootstrap servers, a node without voters in its log makes itself the only voter
+  // anyway.
+  if (options.has('standalone') && hasMultipleControllers(settings)) {
+    return [createLocalVoter(settings)];
   }
 
   const canJoin = settings.list('controller.quorum.bootstrap.servers').length > 0;
   return options.has('no-initial-controllers') && canJoin ? [] : undefined;
 }
 
-function hasFixedControllerPort(settings: BrokerConfigs): boolean {
+function canBeDynamicVoter(settings: BrokerConfigs): boolean {
+  const isController = settings.list('process.roles').includes('controller');
+  if (!isController || parseQuorumVoters(settings).length > 0) return false;
+
   try {
     const [listener] = parseListenerConfigs(settings).controllerListeners;
     return listener !== undefined && listener.port !== 0;

@@ -7,7 +7,11 @@ import { dirname } from 'node:path';
 import { pluralize } from '../../basics/plural.ts';
 import { readSettingsFile } from '../../broker/settings/properties-file.ts';
 import { Settings } from '../../broker/settings/settings.ts';
-import { formatMetadataDirectoryIfNew } from '../../broker/storage/formatting.ts';
+import {
+  formatMetadataDirectoryIfNew,
+  writeProvisionalBootstrap,
+} from '../../broker/storage/formatting.ts';
+import { discardProvisionalBootstrap } from '../../host/metadata/metadata-bootstrap.ts';
 import {
   formatMetaProperties,
   META_PROPERTIES_FILE,
@@ -83,6 +87,9 @@ function printStorageInfo(settings: Settings): number {
   return 1;
 }
 
+const hasLogs = (files: NodeFiles, path: string): boolean =>
+  files.stat(path) !== undefined && files.list(path).some(({ directory }) => directory);
+
 async function formatDirectories(settings: Settings, options: ToolOptions): Promise<number> {
   const clusterId = options.value('cluster-id');
   if (clusterId === undefined) {
@@ -92,23 +99,17 @@ async function formatDirectories(settings: Settings, options: ToolOptions): Prom
     throw new Error('The cluster ID is empty; create one with kafka-storage random-uuid');
   }
 
+  const formatPlan = buildStorageFormatOptions(
+    options,
+    settings,
+    (message) => void process.stderr.write(`${message}\n`),
+  );
   // The world is the access to the operating system, which simulations replace.
   const world = { files: new NodeFiles(), clock: new NodeClock() };
   const { files, clock } = world;
   const nodeId = settings.int('node.id');
 
   const directories = listLogDirectories(settings);
-  // Beside existing logs, a new metadata log would hide that the former one is missing.
-  const hasLogs = directories.some(
-    (path) => files.stat(path) !== undefined && files.list(path).some(({ directory }) => directory),
-  );
-  const formatPlan = buildStorageFormatOptions(
-    options,
-    settings,
-    (message) => void process.stderr.write(`${message}\n`),
-    { mayStartApacheKafka: !hasLogs },
-  );
-
   const formattedDirectories = directories.filter(
     (path) => readMetaProperties(files, path) !== undefined,
   );
@@ -123,13 +124,22 @@ async function formatDirectories(settings: Settings, options: ToolOptions): Prom
 
   for (const path of directories.filter((directory) => !formattedDirectories.includes(directory))) {
     files.makeDirectory(path);
+    await discardProvisionalBootstrap(files, path);
     const hasMetadata = path === directories[0];
     if (hasMetadata) await formatMetadataDirectoryIfNew(world, path, formatPlan);
+
+    // Beside existing logs, a new metadata log would hide that the former one is missing.
+    const isNewNode = hasMetadata && !directories.some((directory) => hasLogs(files, directory));
+    const provisionalPlan = isNewNode ? formatPlan.forApacheKafka : undefined;
+    if (provisionalPlan !== undefined) {
+      await writeProvisionalBootstrap(world, path, provisionalPlan);
+    }
 
     const voter = hasMetadata ? formatPlan.voters?.find(({ id }) => id === nodeId) : undefined;
     const directoryId =
       findFormerDirectoryId(files, path, directories, nodeId) ??
       voter?.directoryId ??
+      provisionalPlan?.voters?.[0]?.directoryId ??
       randomUuid(new NodeRandom());
     const identity = { clusterId, nodeId, directoryId };
 

@@ -38,7 +38,7 @@ export function readStorageFormatOptionsFromEnv(
         options,
         settings,
         (message) => warn(`${variable}: ${message}`),
-        { imitatedLevels: imitatedFeatureLevels },
+        imitatedFeatureLevels,
       );
     } catch (error) {
       throw new SettingsError(`${variable}: ${getErrorMessage(error)}`);

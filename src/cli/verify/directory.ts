@@ -20,7 +20,7 @@ import {
   LOG_START_FILE,
   RECOVERY_POINT_FILE,
 } from '../../log/checkpoints.ts';
-import { LEGACY_BOOTSTRAP_FILE } from '../../host/metadata/metadata-bootstrap.ts';
+import { hasMetadataLog, LEGACY_BOOTSTRAP_FILE } from '../../host/metadata/metadata-bootstrap.ts';
 import { CLEAN_SHUTDOWN_FILE } from '../../log/clean-shutdown.ts';
 import { LOCK_FILE } from '../../log/log-directory.ts';
 import { getErrorMessage } from '../../basics/thrown.ts';
@@ -47,9 +47,7 @@ export function verifyDirectory(files: Files, path: string, findings: VerifyFind
   verifyMetaProperties(files, path, findings);
 
   const entries = files.list(path).toSorted((a, b) => (a.name < b.name ? -1 : 1));
-  const hasMetadata = entries.some(
-    ({ name, directory }) => directory && name === METADATA_DIRECTORY,
-  );
+  const hasMetadata = hasMetadataLog(files, path);
   const image = hasMetadata
     ? verifyMetadata(files, `${path}/${METADATA_DIRECTORY}`, isCleanShutdown, findings)
     : undefined;

@@ -23,7 +23,7 @@ const KNOWN_FILE_PATTERN =
   /^\d{20}\.(log|index|timeindex|txnindex|snapshot)$|^(leader-epoch-checkpoint|partition\.metadata)$/;
 
 /** Additional files that only the metadata log has. */
-const METADATA_FILE_PATTERN = /^\d{20}-\d{10}\.checkpoint$|^quorum-state$/;
+const METADATA_FILE_PATTERN = /^\d{20}-\d{10}\.checkpoint$|^quorum-state$|^provisional-bootstrap$/;
 const TEMPORARY_FILE_PATTERN = /\.(deleted|cleaned|swap|tmp|part)$/;
 
 export interface VerifyPartitionOptions {

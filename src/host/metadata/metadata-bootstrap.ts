@@ -1,16 +1,58 @@
 /** The first records of a metadata log, from the directory's bootstrap checkpoint or by default. */
 import { ConfigResourceType } from '../../wire/config-resource.ts';
+import { METADATA_DIRECTORY } from '../../log/metadata-topic.ts';
 import { INITIAL_FEATURES } from '../../machine/metadata/features.ts';
 import { ELR_VERSION_FEATURE } from '../../machine/metadata/record-versions.ts';
 import type { MetadataRecordDraft } from '../../wire/metadata-record.ts';
 import { parseBatches, type RecordBatch } from '../../wire/record-batch.ts';
 import type { Files } from '../../world/files.ts';
 import { decodeMetadataBatch } from './metadata-batch.ts';
-import { readSnapshot, listSnapshots } from './metadata-snapshot.ts';
+import { formatSnapshotName, readSnapshot, listSnapshots } from './metadata-snapshot.ts';
 import { METADATA_VERSION } from '../../wire/special-values.ts';
 
 /** kafka-storage before 4.4 writes the bootstrap records to this file. */
 export const LEGACY_BOOTSTRAP_FILE = 'bootstrap.checkpoint';
+
+export const BOOTSTRAP_SNAPSHOT_ID = { endOffset: 0, epoch: 0 };
+
+/**
+ * Marks a bootstrap checkpoint that counts only if Apache Kafka starts first. Blumfeld takes the
+ * voter and the default feature levels from the options of its first start instead.
+ */
+export const PROVISIONAL_MARKER_FILE = 'provisional-bootstrap';
+
+const hasProvisionalMarker = (files: Files, metadataDirectory: string): boolean =>
+  files.stat(metadataDirectory)?.directory === true &&
+  files.stat(`${metadataDirectory}/${PROVISIONAL_MARKER_FILE}`) !== undefined;
+
+/** A provisional checkpoint on which no node has started is no metadata log. */
+export function hasMetadataLog(files: Files, logDirectory: string): boolean {
+  const directory = `${logDirectory}/${METADATA_DIRECTORY}`;
+  if (files.stat(directory)?.directory !== true) return false;
+  if (!hasProvisionalMarker(files, directory)) return true;
+
+  const checkpointName = formatSnapshotName(BOOTSTRAP_SNAPSHOT_ID);
+  return files
+    .list(directory)
+    .some(({ name }) => name !== PROVISIONAL_MARKER_FILE && !name.startsWith(checkpointName));
+}
+
+/** Once Apache Kafka has started, its log depends on the checkpoint, and only the marker goes. */
+export async function discardProvisionalBootstrap(
+  files: Files,
+  logDirectory: string,
+): Promise<void> {
+  const directory = `${logDirectory}/${METADATA_DIRECTORY}`;
+  if (!hasProvisionalMarker(files, directory)) return;
+  if (hasMetadataLog(files, logDirectory)) {
+    return files.remove(`${directory}/${PROVISIONAL_MARKER_FILE}`);
+  }
+
+  // A crash must not leave the checkpoint without its marker.
+  files.remove(`${directory}/${formatSnapshotName(BOOTSTRAP_SNAPSHOT_ID)}`);
+  await files.syncDirectory(directory);
+  await files.removeLater(directory);
+}
 
 /** The bootstrap records, metadata.version first. */
 export function loadBootstrapRecords(
