@@ -46,12 +46,12 @@ import {
   createEphemeralPath,
   createLoggers,
   createNetwork,
-  buildOptionOverrides,
   loadAutoSecurity,
   formatConnectableHost,
   createWorld,
   isEphemeral,
 } from './setup.ts';
+import { listSettingsSources, loadOlderRelease } from './settings-sources.ts';
 import type { SchemaRegistry } from '../registry/client/schema-registry.ts';
 import { openEmbeddedRegistry, type EmbeddedRegistry } from './registry/own-registry.ts';
 import { SettingsError } from '../config/settings-error.ts';
@@ -195,17 +195,7 @@ export class BrokerNode implements BrokerTarget, InProcessTarget {
     let onFailure: (error: unknown) => void = () => undefined;
 
     try {
-      // `like` names the release of Apache Kafka to imitate.
-      let olderRelease = options.like === undefined ? undefined : imitation?.release;
-      if (options.like !== undefined && olderRelease === undefined) {
-        const { parseOlderRelease } = await import('../api/older/release.ts');
-        olderRelease = parseOlderRelease(options.like);
-      }
-      const releaseDefaults = olderRelease && {
-        origin: olderRelease.name,
-        values: olderRelease.defaults,
-        isImplied: true,
-      };
+      const olderRelease = await loadOlderRelease(options);
 
       // `worstCase` delays the broker's asynchronous steps, to expose race conditions in clients.
       const worstCaseModule = options.worstCase
@@ -213,17 +203,12 @@ export class BrokerNode implements BrokerTarget, InProcessTarget {
         : undefined;
       const worstCase = worstCaseModule?.createWorstCaseSetup(options, world.clock, olderRelease);
 
-      const impliedSources = [
-        releaseDefaults,
-        ...(options.baseSources ?? []),
-        imitation?.getSettingsNotOverridden(options.sources),
-        worstCase?.defaults,
-      ].filter((source) => source !== undefined);
-      const sources = [
-        ...impliedSources,
-        ...options.sources,
-        buildOptionOverrides(options, ephemeralDir, world.files),
-      ];
+      const sources = listSettingsSources(options, {
+        olderRelease,
+        worstCaseDefaults: worstCase?.defaults,
+        ephemeralDir,
+        files: world.files,
+      });
       const autoSecurity = await loadAutoSecurity(options, sources, world.files);
 
       const buildSettings = (extraSources: readonly SettingsSource[]): Settings => {

@@ -31,6 +31,7 @@ export function listSettingsSources(
 ): readonly SettingsSource[] {
   return [
     olderRelease && { origin: olderRelease.name, values: olderRelease.defaults, isImplied: true },
+    ...(options.baseSources ?? []),
     options.imitation?.getSettingsNotOverridden(options.sources),
     worstCaseDefaults,
     ...options.sources,
