@@ -95,6 +95,14 @@ describe('blumfeld start', () => {
     expect(stderr).to.match(/^blumfeld: .* has metadata\.version 99, and versions 7 to 33 are supported: .*\n$/);
   });
 
+  it('exits if it cannot log in to other brokers, although its metadata log is open by then', async () => {
+    const overrides = ['listeners=PLAINTEXT://127.0.0.1:0,CONTROLLER://127.0.0.1:0', 'inter.broker.listener.name=PLAINTEXT'];
+    const flags = ['--temporary', '--no-control', '--user', 'a:b', ...overrides.flatMap((text) => ['--override', text])];
+    const { code, stderr } = await runCommand(['start', ...flags]).ended;
+    expect(code).to.equal(1);
+    expect(stderr).to.contain('sasl.mechanism.inter.broker.protocol=GSSAPI is not supported');
+  });
+
   it('prefers settings on the command line to the properties file, and the file to the environment', async () => {
     const file = join(folder, 'server.properties');
     writeFileSync(

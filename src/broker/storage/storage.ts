@@ -249,9 +249,14 @@ async function openNode(
   };
   if (!hasBrokerRole || nodeListeners.listenerConfigs.controllerListeners.length === 0) return node;
 
-  const { createCombinedNodeServices } = await import('../cluster-node/combined.ts');
-  const combinedServices = await createCombinedNodeServices(options, controller);
-  return { ...node, ...combinedServices };
+  try {
+    const { createCombinedNodeServices } = await import('../cluster-node/combined.ts');
+    return { ...node, ...(await createCombinedNodeServices(options, controller)) };
+  } catch (error) {
+    // No cleanup knows the metadata log yet, and its timers would keep the process alive.
+    await controller.stop();
+    throw error;
+  }
 }
 
 const getLogManagerLogger = ({ loggers }: Pick<StorageOptions, 'loggers'>): Logger =>
