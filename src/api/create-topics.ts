@@ -11,7 +11,6 @@
  * - timeoutMs has no effect, since no other node takes part.
  */
 import type { Handler } from './context.ts';
-import { acceptFirstCreations } from './shared/first-creation.ts';
 
 const STRICT_QUOTA_FROM_VERSION = 6;
 
@@ -27,5 +26,7 @@ export const createTopics: Handler<'createTopics'> = async (request, context) =>
 
   const rules = context.settings.imitatedBrokers?.topicCreation;
   if (rules === undefined) return { throttleTimeMs, topics };
+
+  const { acceptFirstCreations } = await import('./shared/first-creation.ts');
   return { throttleTimeMs, topics: acceptFirstCreations(topics, request, rules, context) };
 };
