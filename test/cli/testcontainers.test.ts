@@ -105,9 +105,20 @@ describe('--testcontainers', function () {
       expect(await failureOf(docker.start(config))).to.include(`port ${port} cannot be published`);
     });
 
+    it('sends the output to a client that attaches before the start', async () => {
+      const id = await docker.create('POST /containers/create', { Image: 'apache/kafka' });
+      const socket = connect(docker.socketPath);
+      socket.write(`POST /containers/${id}/attach?stream=1&stdout=1 HTTP/1.1\r\nConnection: Upgrade\r\nUpgrade: tcp\r\n\r\n`);
+      await once(socket, 'readable');
+
+      for (const action of ['start', 'stop']) await docker.call(`POST /containers/${id}/${action}`);
+      expect(await text(socket)).to.include('Kafka Server started');
+    });
+
     it('holds requests during a pause', async () => {
       const [paused, other] = await Promise.all([docker.startKafka(), docker.startKafka()]);
       await docker.call(`POST /containers/${paused.id}/pause`);
+      expect(await failureOf(docker.exec(paused.id, 'nc -z localhost 9092'))).to.include('is paused');
 
       const answer = listTopics(paused.address).then(() => 'paused');
       const laterAnswer = createTopic(client(other.address), 'orders').then(() => 'other');
@@ -167,6 +178,9 @@ describe('--testcontainers', function () {
         `echo $(touch ${path})`,
         `nc -z localhost 9092 && touch ${path}`,
         `${TOPICS} --list | wc`,
+        'echo a 2>/dev/null',
+        'echo /etc/*',
+        'nc -z localhost 1 || nc -z localhost 9092',
       ]) {
         const { output, exitCode } = await docker.exec(id, script);
         expect(exitCode, script).to.equal(125);
@@ -228,6 +242,22 @@ describe('--testcontainers', function () {
 
       await docker.call(`POST /containers/${id}/restart`);
       expect((await docker.exec(id, CONFIGS)).output).to.include(`advertised.listeners=${listeners}`);
+    });
+
+    it('takes the start of ZooKeeper from a command, too', async () => {
+      const { id } = await docker.startKafka();
+      const script = "printf 'a=b\nclientPort=2182' > /zookeeper.properties\nzookeeper-server-start /zookeeper.properties";
+      const execId = await docker.create(`POST /containers/${id}/exec`, { Cmd: ['sh', '-c', script] });
+      await docker.call(`POST /exec/${execId}/start`, { Detach: true });
+      expect((await docker.exec(id, 'nc -z localhost 2182')).exitCode).to.equal(0);
+    });
+
+    it("starts with a script for both of Apache's images, once it is executable", async () => {
+      const { address } = await docker.startKafka({
+        config: { Cmd: ['sh', '-c', 'while [ ! -x /start.sh ]; do sleep 1; done; /start.sh'] },
+        lastLines: 'if [ -f /opt/kafka/kafka.Kafka ]; then\n  native $FLAGS\nelse\n  exec /etc/kafka/docker/run\nfi',
+      });
+      expect(await listTopics(address)).to.deep.equal([]);
     });
 
     it('names an image that needs an engine', async () => {

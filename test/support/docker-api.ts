@@ -42,7 +42,9 @@ export async function openDockerApi(folder: string, args: readonly string[] = ['
 
   async function call(route: string, body?: object) {
     const [method, path] = route.split(' ');
-    const outgoing = request({ socketPath, method, path: `/v1.44${path}`, agent: false });
+    // If the server closed the connection, the last, empty write of a large body could fail.
+    const headers = { connection: 'keep-alive' };
+    const outgoing = request({ socketPath, method, path: `/v1.44${path}`, headers, agent: false });
     outgoing.end(body instanceof Uint8Array ? body : JSON.stringify(body));
 
     const [response] = (await once(outgoing, 'response')) as [IncomingMessage];

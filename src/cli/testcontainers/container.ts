@@ -181,7 +181,7 @@ export class Container {
       if (plan.outcome === 'waits-for-file') return;
 
       this.variables = { ...parseVariables(this.config.Env), ...plan.variables };
-      this.zooKeeperPort = plan.zooKeeperPort;
+      this.zooKeeperPort ??= plan.zooKeeperPort;
       this.#server = await this.#startServer(this);
       if (this.zooKeeperPort !== undefined) this.log.write('stdout', ZOOKEEPER_READY_LINE);
     } catch (error) {
@@ -204,6 +204,7 @@ export class Container {
     } finally {
       await this.ports.disconnect();
       this.#server = undefined;
+      this.zooKeeperPort = undefined;
       this.status = 'exited';
       this.exitCode = exitCode;
       this.finishedAtMs = this.#clock.now();

@@ -10,6 +10,7 @@ import { type Container, createId } from './container.ts';
 import { createUnsupportedError } from './failures.ts';
 import { type ContainerConfig, listCommandWords, parseVariables } from './messages.ts';
 import { Output } from './output.ts';
+import { findZooKeeperStart } from './start-script.ts';
 import {
   createUnknownStatementError,
   findEchoedText,
@@ -17,7 +18,11 @@ import {
   splitStatements,
   type Statement,
 } from './statements.ts';
-import { findNewAdvertisedListeners, replaceZooKeeperFlag } from './zookeeper.ts';
+import {
+  findNewAdvertisedListeners,
+  replaceZooKeeperFlag,
+  ZOOKEEPER_READY_LINE,
+} from './zookeeper.ts';
 
 /** Libraries take a shell's 126 and 127 for an image without a shell, and then skip their check. */
 export const EXIT_CODE_OF_REFUSAL = 125;
@@ -77,8 +82,11 @@ export class Exec {
     const ports = findProbedPorts(script ?? words.join(' '));
     if (ports.length > 0) return this.#probe(ports, script?.startsWith('while') === true);
 
-    // All statements are checked first, so that a refused command has no effect.
     const statements: Statement[] = script === undefined ? [{ words }] : splitStatements(script);
+    const zooKeeperPort = findZooKeeperStart(statements);
+    if (zooKeeperPort !== undefined) return this.#standInForZooKeeper(zooKeeperPort);
+
+    // All statements are checked first, so that a refused command has no effect.
     const steps = statements.map((statement) => this.#prepare(statement));
 
     let exitCode = 0;
@@ -86,6 +94,16 @@ export class Exec {
       if (exitCode === 0 || statements[index - 1]?.terminator !== '&&') exitCode = await runStep();
     }
     return exitCode;
+  }
+
+  async #standInForZooKeeper(port: number): Promise<number> {
+    const { container } = this;
+    container.zooKeeperPort = port;
+    container.waiters.recheckAll();
+    this.output.write('stdout', ZOOKEEPER_READY_LINE);
+
+    await container.waiters.waitUntil(() => !container.isRunning);
+    return container.exitCode;
   }
 
   async #probe(ports: readonly number[], repeats: boolean): Promise<number> {
@@ -158,20 +176,28 @@ export class Exec {
   }
 }
 
-/** Empty unless the script consists of probes. */
+/** Empty unless the script consists of probes, and passes only if all its ports are open. */
 function findProbedPorts(script: string): number[] {
   if (script.length > MAX_PROBE_LENGTH) return [];
 
-  const ports: number[] = [];
-  let remainder = script;
-  for (const { pattern, radix } of PORT_PROBES) {
-    remainder = remainder.replaceAll(pattern, (_probe, port: string) => {
-      ports.push(Number.parseInt(port, radix));
-      return '';
-    });
-  }
+  const portGroups: number[][] = [];
+  const remainders = script.split('&&').map((alternatives) => {
+    const ports: number[] = [];
+    let remainder = alternatives;
+    for (const { pattern, radix } of PORT_PROBES) {
+      remainder = remainder.replaceAll(pattern, (_probe, port: string) => {
+        ports.push(Number.parseInt(port, radix));
+        return '';
+      });
+    }
 
-  return remainder.replaceAll(PROBE_SYNTAX_PATTERN, '') === '' ? ports : [];
+    portGroups.push(ports);
+    return remainder;
+  });
+
+  const hasOnlyProbes = remainders.join('&&').replaceAll(PROBE_SYNTAX_PATTERN, '') === '';
+  const needsAllPorts = portGroups.every((ports) => new Set(ports).size <= 1);
+  return hasOnlyProbes && needsAllPorts ? portGroups.flat() : [];
 }
 
 function translateFileArgs(args: readonly string[], files: ContainerFiles): string[] {

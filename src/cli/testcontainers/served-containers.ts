@@ -96,6 +96,8 @@ export class ServedContainers {
         return toJsonResponse(describeContainer(container, await this.#checkHealth(container)));
       case 'GET logs':
         return toStreamResponse(selectLog(container, request), container.config.Tty === true);
+      case 'POST attach':
+        return toStreamResponse(followOutput(container, request), container.config.Tty === true);
       case 'POST wait':
         return { status: 200, headers: JSON_HEADERS, stream: reportExit(container, request) };
       case 'GET archive':
@@ -110,6 +112,10 @@ export class ServedContainers {
       case 'POST exec': {
         const exec = new Exec(container, await readJson(request));
         container.requireRunning();
+        if (container.status === 'paused') {
+          throw new EngineError(409, `container ${container.id} is paused; unpause it first`);
+        }
+
         this.#execById.set(exec.id, exec);
         return toJsonResponse({ Id: exec.id }, 201);
       }
@@ -220,6 +226,20 @@ async function* selectLog({ log }: Container, request: EngineRequest): AsyncGene
       ? `${new Date(piece.timeMs).toISOString()} `
       : '';
     yield { ...piece, bytes: Buffer.concat([Buffer.from(prefix), piece.bytes]) };
+  }
+}
+
+/** Clients attach before the start, so that they miss nothing. */
+async function* followOutput(
+  container: Container,
+  request: EngineRequest,
+): AsyncGenerator<OutputPiece> {
+  const tailCount = container.status === 'created' || isEnabled(request, 'logs') ? Infinity : 0;
+  const signal = isEnabled(request, 'stream') ? request.http.signal : undefined;
+  await container.waiters.waitUntil(() => signal === undefined || container.status !== 'created');
+
+  for await (const piece of container.log.read(signal, tailCount)) {
+    if (isEnabled(request, piece.stream)) yield piece;
   }
 }
 

@@ -26,12 +26,17 @@ export interface StartPlan {
 
 const MAX_SCRIPT_COUNT = 16;
 const DEFAULT_ZOOKEEPER_PORT = 2181;
+const ZOOKEEPER_FILE = 'zookeeper.properties';
 const CONFIGURE_SCRIPT = '/etc/confluent/docker/configure';
 const INIT_SCRIPTS_FOLDER = '/docker-entrypoint-initdb.d';
 
-const WAIT_LOOP_PATTERN = /while \[ +! +-f +(\S+) +\] *[;\n]\s*do\s+sleep [\d.]+ *[;\n]\s*done/g;
+const WAIT_LOOP_PATTERN =
+  /while \[ +! +-[efrsx] +(\S+) +\] *[;\n]\s*do\s+sleep [\d.]+ *[;\n]\s*done/g;
 /** Stands for that loop among the statements. */
 const WAIT_STATEMENT = 'wait-for-file';
+/** A script for both of Apache's images takes the branch of the one with a JVM. */
+const NATIVE_BRANCH_PATTERN =
+  /^if \[ -[efx] \/opt\/kafka\/kafka\.Kafka \]; then\n(?:[ \t].*\n)+else\n((?:[ \t].*\n)+)fi$/m;
 const OWN_ADDRESS_PATTERN = /\$\(hostname(?: -[iI])?(?: \| cut -d' ' -f1)?\)/g;
 
 const LAUNCH_PATTERN =
@@ -61,6 +66,7 @@ export function readStartPlan(command: readonly string[], files: ContainerFiles)
     const script = findInlineScript(words) ?? readScriptFile(words, files);
     if (script !== undefined && scriptCount++ < MAX_SCRIPT_COUNT) {
       const text = script
+        .replace(NATIVE_BRANCH_PATTERN, '$1')
         .replaceAll(WAIT_LOOP_PATTERN, `${WAIT_STATEMENT} $1`)
         .replaceAll(OWN_ADDRESS_PATTERN, '127.0.0.1');
       pending.unshift(...splitStatements(text));
@@ -75,6 +81,18 @@ export function readStartPlan(command: readonly string[], files: ContainerFiles)
     throw createUnsupportedError('run a command that starts no server');
   }
   return plan;
+}
+
+/** ZooKeeper's port, if the statements only configure and start it. */
+export function findZooKeeperStart(statements: readonly Statement[]): number | undefined {
+  const { words, terminator } = statements.at(-1) ?? {};
+  if (words?.[0] !== 'zookeeper-server-start' || terminator === '&') return undefined;
+
+  const plan: StartPlan = { variables: {}, echoedLines: [], zooKeeperPort: DEFAULT_ZOOKEEPER_PORT };
+  const configuresZooKeeper = (statement: Statement): boolean =>
+    statement.redirection?.path.endsWith(ZOOKEEPER_FILE) === true &&
+    applyStatement(statement, plan);
+  return statements.slice(0, -1).every(configuresZooKeeper) ? plan.zooKeeperPort : undefined;
 }
 
 function readScriptFile(words: readonly string[], files: ContainerFiles): string | undefined {
@@ -109,8 +127,8 @@ function applyStatement(statement: Statement, plan: StartPlan): boolean {
 function applyWrittenLine(line: string, path: string, plan: StartPlan): boolean {
   if (path === '/etc/confluent/docker/ensure') return line === '';
 
-  if (path.endsWith('zookeeper.properties')) {
-    const port = /^clientPort=(\d+)$/.exec(line)?.[1];
+  if (path.endsWith(ZOOKEEPER_FILE)) {
+    const port = /^clientPort=(\d+)$/m.exec(line)?.[1];
     if (port !== undefined) plan.zooKeeperPort = Number(port);
     return true;
   }

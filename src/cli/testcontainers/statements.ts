@@ -17,9 +17,9 @@ const MAX_SCRIPT_LENGTH = 64 * 1024;
 const MAX_SHOWN_NAME_LENGTH = 80;
 
 export const SHELL_PATTERN = /^(?:(?:\/usr)?\/bin\/)?(?:ba)?sh$/;
-/** A comment, an operator, a word in which a shell would expand nothing, or other syntax. */
+/** A comment, `2>`, an operator, a word without substitutions, or other syntax. */
 const TOKEN_PATTERN =
-  /#.*|(?<operator>&&|>>|[\n;&>])|(?<word>(?:'[^']*'|"[^"$`\\]*"|[^\s'"$`\\;&|<>()])+)|(?<other>\S)/g;
+  /#.*|(?<descriptor>\d>)|(?<operator>&&|>>|[\n;&>])|(?<word>(?:'[^']*'|"[^"$`\\]*"|[^\s'"$`\\;&|<>()])+)|(?<other>\S)/g;
 
 /** The script of `sh -c SCRIPT`. */
 export function findInlineScript([program = '', option = '', script]: readonly string[]) {
@@ -32,6 +32,9 @@ export function createUnknownStatementError(words: readonly string[], place: str
   return createUnsupportedError(`run "${program}" ${place}`);
 }
 
+const findUnquotedWildcard = (word: string): string | undefined =>
+  /[*?]/.exec(word.replaceAll(/'[^']*'|"[^"]*"/g, ''))?.[0];
+
 export function splitStatements(script: string): Statement[] {
   if (script.length > MAX_SCRIPT_LENGTH) {
     throw createUnsupportedError(`read a script of more than ${MAX_SCRIPT_LENGTH} characters`);
@@ -42,10 +45,16 @@ export function splitStatements(script: string): Statement[] {
   let redirection: { readonly index: number; readonly isAppended: boolean } | undefined;
 
   const text = `${script.replaceAll(/\\\r?\n/g, '')}\n`;
-  for (const { groups: { operator, word, other } = {} } of text.matchAll(TOKEN_PATTERN)) {
+  for (const { groups: { descriptor, operator, word, other } = {} } of text.matchAll(
+    TOKEN_PATTERN,
+  )) {
     const isRedirection = operator?.startsWith('>') === true;
-    if (other !== undefined || (isRedirection && redirection !== undefined)) {
-      throw createUnknownStatementError(words, `with a shell's ${other ?? operator}`);
+    const wildcard = /^(?:echo|printf)$/.test(words[0] ?? '')
+      ? findUnquotedWildcard(word ?? '')
+      : undefined;
+    const unknownSyntax = other ?? descriptor ?? wildcard;
+    if (unknownSyntax !== undefined || (isRedirection && redirection !== undefined)) {
+      throw createUnknownStatementError(words, `with a shell's ${unknownSyntax ?? operator}`);
     }
 
     if (word !== undefined) words.push(...splitShellWords(word));
@@ -65,6 +74,10 @@ export function splitStatements(script: string): Statement[] {
   return statements;
 }
 
-/** The output of a plain `echo`. */
-export const findEchoedText = ({ words: [program, ...args] }: Statement): string | undefined =>
-  program === 'echo' && !args[0]?.startsWith('-') ? `${args.join(' ')}\n` : undefined;
+/** The output of an `echo` without options, or of a `printf` without a format. */
+export function findEchoedText({ words: [program, ...args] }: Statement): string | undefined {
+  const text = args.join(' ');
+  if (text.startsWith('-')) return undefined;
+  if (program === 'echo') return `${text}\n`;
+  return program === 'printf' && args.length === 1 && !/[%\\]/.test(text) ? text : undefined;
+}
