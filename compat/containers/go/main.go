@@ -4,11 +4,14 @@ package main
 import (
 	"context"
 	"fmt"
+	"io"
 	"os"
 	"time"
 
 	"github.com/testcontainers/testcontainers-go"
+	"github.com/testcontainers/testcontainers-go/exec"
 	"github.com/testcontainers/testcontainers-go/modules/kafka"
+	"github.com/testcontainers/testcontainers-go/wait"
 	"github.com/twmb/franz-go/pkg/kgo"
 )
 
@@ -58,7 +61,33 @@ func report(name, image string, options ...testcontainers.ContainerCustomizer) {
 	}
 }
 
+func useSecondContainer(ctx context.Context, _ testcontainers.Container) error {
+	request := testcontainers.ContainerRequest{Image: os.Getenv("SECOND_IMAGE"), WaitingFor: wait.ForLog("ready")}
+	second, err := testcontainers.GenericContainer(ctx, testcontainers.GenericContainerRequest{ContainerRequest: request, Started: true})
+	defer testcontainers.TerminateContainer(second)
+	if err != nil {
+		return err
+	}
+	exitCode, reader, err := second.Exec(ctx, []string{"sh", "-c", "printf hello; exit 3"}, exec.Multiplexed())
+	if err != nil {
+		return err
+	}
+	if output, _ := io.ReadAll(reader); exitCode != 3 || string(output) != "hello" {
+		return fmt.Errorf("exit code %d, output %q", exitCode, output)
+	}
+	return nil
+}
+
+func withSecondContainer(request *testcontainers.GenericContainerRequest) error {
+	hooks := testcontainers.ContainerLifecycleHooks{PostReadies: []testcontainers.ContainerHook{useSecondContainer}}
+	request.LifecycleHooks = append(request.LifecycleHooks, hooks)
+	return nil
+}
+
 func main() {
 	report("kafka.Run", os.Args[1])
 	report("kafka.Run with broker id 5", os.Args[1], otherID)
+	if os.Getenv("SECOND_IMAGE") != "" {
+		report("a second container", os.Args[1], testcontainers.CustomizeRequestOption(withSecondContainer))
+	}
 }

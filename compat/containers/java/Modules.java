@@ -8,6 +8,8 @@ import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.serialization.StringDeserializer;
 import org.apache.kafka.common.serialization.StringSerializer;
+import org.testcontainers.containers.GenericContainer;
+import org.testcontainers.containers.wait.strategy.Wait;
 import org.testcontainers.kafka.ConfluentKafkaContainer;
 import org.testcontainers.kafka.KafkaContainer;
 import org.testcontainers.utility.DockerImageName;
@@ -15,8 +17,9 @@ import org.testcontainers.utility.DockerImageName;
 public class Modules {
   public static void main(String[] args) {
     DockerImageName image = DockerImageName.parse(args[0]);
+    DockerImageName apacheImage = DockerImageName.parse(args[args.length - 1]);
     run("KafkaContainer", () -> {
-      try (KafkaContainer kafka = new KafkaContainer(image.asCompatibleSubstituteFor("apache/kafka"))) {
+      try (KafkaContainer kafka = new KafkaContainer(apacheImage.asCompatibleSubstituteFor("apache/kafka"))) {
         kafka.start();
         return exchange(kafka.getBootstrapServers());
       }
@@ -50,10 +53,20 @@ public class Modules {
         }
       });
     }
+
+    String secondImage = System.getenv("SECOND_IMAGE");
+    if (secondImage != null) run("a second container", () -> {
+      try (var kafka = new KafkaContainer(apacheImage); var second = new GenericContainer<>(secondImage)) {
+        kafka.start();
+        second.waitingFor(Wait.forLogMessage("ready\n", 1)).start();
+        var result = second.execInContainer("sh", "-c", "printf " + exchange(kafka.getBootstrapServers()) + "; exit 3");
+        return result.getExitCode() == 3 ? result.getStdout() : result.toString();
+      }
+    });
     System.exit(0);
   }
 
-  private static void run(String name, Callable<String> test) {
+  static void run(String name, Callable<String> test) {
     try {
       String read = test.call();
       System.out.println(read.equals("hello") ? "ok " + name : "FAIL " + name + ": read " + read);
@@ -62,7 +75,7 @@ public class Modules {
     }
   }
 
-  private static String exchange(String servers) throws Exception {
+  static String exchange(String servers) throws Exception {
     String text = StringSerializer.class.getName();
     Map<String, Object> writes = Map.of("bootstrap.servers", servers, "key.serializer", text, "value.serializer", text);
     try (KafkaProducer<String, String> producer = new KafkaProducer<>(writes)) {

@@ -4,11 +4,15 @@
   <groupId>blumfeld</groupId>
   <artifactId>containers</artifactId>
   <version>1</version>
+  <properties>
+    <module.name>testcontainers-kafka</module.name>
+    <module.version>2.0.5</module.version>
+  </properties>
   <dependencies>
     <dependency>
       <groupId>org.testcontainers</groupId>
-      <artifactId>testcontainers-kafka</artifactId>
-      <version>2.0.5</version>
+      <artifactId>${module.name}</artifactId>
+      <version>${module.version}</version>
     </dependency>
     <dependency>
       <groupId>org.apache.kafka</groupId>

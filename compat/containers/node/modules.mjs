@@ -5,11 +5,12 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { KafkaContainer } from '@testcontainers/kafka';
 import { Kafka, logLevel } from 'kafkajs';
+import { GenericContainer, Wait } from 'testcontainers';
 
 const PORT = 9093;
 const SECURE_PORT = 9096;
 /** Podman lists each port that the image exposes as one to publish, and the module waits for all of them. */
-const EXPOSED_PORTS = [9092, 8081];
+const EXPOSED_PORTS = process.env.EXPOSED_PORTS?.split(',').map(Number) ?? [];
 const CONTAINER = `blumfeld-modules-${process.pid}`;
 const LOGIN = { name: 'app-user', password: 'userPassword' };
 const [, , image] = process.argv;
@@ -79,4 +80,13 @@ for (const [name, container, port, client] of [
     console.log(`FAIL ${name}: ${error.message}`);
     remove();
   }
+}
+
+if (process.env.SECOND_IMAGE !== undefined) {
+  const kafka = await new KafkaContainer(older).start();
+  const second = await new GenericContainer(process.env.SECOND_IMAGE).withWaitStrategy(Wait.forLogMessage('ready')).start();
+  const read = await exchange(`${kafka.getHost()}:${kafka.getMappedPort(PORT)}`);
+  const { output, exitCode } = await second.exec(['sh', '-c', `printf ${read}; exit 3`]);
+  await Promise.all([kafka.stop(), second.stop()]);
+  console.log(output === 'hello' && exitCode === 3 ? 'ok a second container' : `FAIL a second container: ${exitCode}, ${output}`);
 }

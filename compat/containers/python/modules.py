@@ -1,7 +1,10 @@
 """The Kafka module of Testcontainers for Python, with this image."""
+import os
 import sys
 
 from kafka import KafkaConsumer, KafkaProducer
+from testcontainers.core.container import DockerContainer
+from testcontainers.core.waiting_utils import wait_for_logs
 from testcontainers.kafka import KafkaContainer
 
 
@@ -27,3 +30,10 @@ for name, container in {
         print(f"ok {name}" if read == b"hello" else f"FAIL {name}: read {read}", flush=True)
     except Exception as error:
         print(f"FAIL {name}: {error!r}", flush=True)
+
+if "SECOND_IMAGE" in os.environ:
+    with KafkaContainer(sys.argv[1]) as kafka, DockerContainer(os.environ["SECOND_IMAGE"]) as second:
+        wait_for_logs(second, "ready")
+        read = exchange(kafka.get_bootstrap_server()).decode()
+        result = tuple(second.exec(["sh", "-c", f"printf {read}; exit 3"]))
+    print("ok a second container" if result == (3, b"hello") else f"FAIL a second container: {result}")

@@ -1,15 +1,14 @@
-//! The Kafka module of Testcontainers for Rust, with this image. Blumfeld's own command is the client.
+//! The Kafka modules of Testcontainers for Rust, with this image. Blumfeld's own command is the client.
 use std::error::Error;
 use std::process::Command;
-use testcontainers_modules::kafka::apache::{Kafka, KAFKA_PORT};
-use testcontainers_modules::testcontainers::{runners::SyncRunner, ImageExt};
+use testcontainers_modules::kafka::{apache, confluent};
+use testcontainers_modules::testcontainers::core::{ExecCommand, WaitFor};
+use testcontainers_modules::testcontainers::{runners::SyncRunner, GenericImage, ImageExt};
 
-const NAME: &str = "kafka::apache::Kafka";
+type Text = Result<String, Box<dyn Error>>;
 
-fn exchange(image: &str) -> Result<String, Box<dyn Error>> {
-    let (name, tag) = image.split_once(':').unwrap_or((image, "latest"));
-    let kafka = Kafka::default().with_jvm_image().with_name(name).with_tag(tag).start()?;
-    let servers = format!("127.0.0.1:{}", kafka.get_host_port_ipv4(KAFKA_PORT)?);
+fn exchange(port: u16) -> Text {
+    let servers = format!("127.0.0.1:{port}");
     let client = "node build/bin/main.cjs";
     let script = format!(
         "echo hello | {client} produce --bootstrap-server {servers} greetings && {client} consume --bootstrap-server {servers} greetings"
@@ -18,11 +17,46 @@ fn exchange(image: &str) -> Result<String, Box<dyn Error>> {
     Ok(format!("{}{}", String::from_utf8(output.stdout)?, String::from_utf8(output.stderr)?))
 }
 
+fn split_tag(image: &str) -> (&str, &str) {
+    image.split_once(':').unwrap_or((image, "latest"))
+}
+
+fn report(name: &str, test: impl Fn() -> Text) {
+    match test() {
+        Ok(read) if read.contains("hello") => println!("ok {name}"),
+        Ok(read) => println!("FAIL {name}: read {read:?}"),
+        Err(error) => println!("FAIL {name}: {error}"),
+    }
+}
+
 fn main() {
-    let image = std::env::args().nth(1).expect("the image is the argument");
-    match exchange(&image) {
-        Ok(read) if read.contains("hello") => println!("ok {NAME}"),
-        Ok(read) => println!("FAIL {NAME}: read {read:?}"),
-        Err(error) => println!("FAIL {NAME}: {error}"),
+    let images: Vec<String> = std::env::args().skip(1).collect();
+    report("Apache's Kafka", || {
+        let (name, tag) = split_tag(images.last().expect("the image is the argument"));
+        let kafka = apache::Kafka::default().with_jvm_image().with_name(name).with_tag(tag).start()?;
+        exchange(kafka.get_host_port_ipv4(apache::KAFKA_PORT)?)
+    });
+
+    // This module changes advertised.listeners of a running broker, which Blumfeld's image refuses.
+    if images[0].starts_with("confluentinc/") {
+        report("Confluent's Kafka", || {
+            let kafka = confluent::Kafka::default().start()?;
+            exchange(kafka.get_host_port_ipv4(confluent::KAFKA_PORT)?)
+        });
+    }
+
+    if let Ok(image) = std::env::var("SECOND_IMAGE") {
+        report("a second container", || {
+            let _kafka = apache::Kafka::default().start()?;
+            let (name, tag) = split_tag(&image);
+            let second = GenericImage::new(name, tag).with_wait_for(WaitFor::message_on_stdout("ready")).start()?;
+            let command = ExecCommand::new(["sh", "-c", "printf hello; exit 3"]);
+            let mut result = second.exec(command)?;
+            let output = String::from_utf8(result.stdout_to_vec()?)?;
+            match result.exit_code()? {
+                Some(3) => Ok(output),
+                other => Err(format!("exit code {other:?}").into()),
+            }
+        });
     }
 }
