@@ -101,6 +101,32 @@ describe('blumfeld check', function () {
     });
   }
 
+  it('with --strict, notices the loss of either right on a topic that the application reads and writes', async () => {
+    const { lacking, testOnlyFlag, notes } = await check(LOGIN, SERVICE, ['--strict']);
+    expect(lacking).to.deep.equal(['WRITE on the topic orders', 'READ on the topic invoices']);
+    expect(testOnlyFlag).to.equal('--test-only orders:WRITE,invoices:READ');
+    expect(notes.join()).to.include('Replace User:NAME');
+  });
+
+  it("hides the topics of other logins, and says that the tests used none of production's", async () => {
+    const script = "console.log((await (await open('admin')).listTopics()).sort().join()); await write('test')";
+    const profile = { ...ADMINISTRATOR, topics: { ...TOPICS, salaries: 1 } };
+    const { code, stdout, summary, notChecked } = await check(profile, script, [...AS_BILLING, '--test-only', 'test']);
+
+    expect([code, stdout]).to.deep.equal([0, 'invoices,orders\n']);
+    expect(summary).to.include("none of production's topics");
+    expect(notChecked).to.include('orders, invoices, which no test used');
+  });
+
+  it('checks groups with random names if the profile was read with their prefix', async () => {
+    const like = writeProfile({ ...ADMINISTRATOR, acls: ACLS.map((acl) => ({ ...acl, principal: 'User:ANONYMOUS' })) });
+    const { stdout } = await runCommand(['run', '--like', like, '--', process.execPath, MAIN, 'profile', '--group', 'audit-*'])
+      .ended;
+
+    const { lacking } = await check(JSON.parse(stdout) as object, "await write('orders'); await read('orders', 'audit-1')");
+    expect(lacking).to.deep.equal(['READ on the group audit-1']);
+  });
+
   it('takes the principal from a login, and checks no rights without one', async () => {
     const anonymous = await check(ADMINISTRATOR, "await write('invoices')", []);
     expect(anonymous.code).to.equal(0);
@@ -205,7 +231,7 @@ describe('blumfeld check', function () {
       await write('refunds')`;
     const { stdout, lacking, notChecked } = await check(LOGIN, script);
     expect(stdout).to.include('Topic authorization failed');
-    expect(lacking).to.deep.equal(['the topic refunds, or any right on it', 'WRITE on the topic refunds']);
+    expect(lacking).to.deep.equal(['the topic refunds', 'WRITE on the topic refunds']);
     expect(notChecked.join()).to.include('a profile of their own');
   });
 

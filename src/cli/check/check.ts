@@ -9,9 +9,10 @@ import { splitCommaList } from '../../config/list.ts';
 import type { Harm } from '../../lab/harm/harm.ts';
 import { parseDelaySelection } from '../../lab/worst-case/selection.ts';
 import { CHECKED_PROFILE_FOLDER, isProfilePath } from '../../library/like-option.ts';
+import { formatProfile } from '../../profile/profile-text.ts';
 import { NodeFiles } from '../../world/node-files.ts';
 import { defineCommand } from '../command.ts';
-import { type FlagValues, repeatableFlag, valueFlag } from '../flags.ts';
+import { booleanFlag, type FlagValues, repeatableFlag, valueFlag } from '../flags.ts';
 import { type EndedRun, finishSummaries, printWarnings } from '../run/ending.ts';
 import { RUN_FLAGS, splitAtCommand } from '../run/options.ts';
 import { writeReportFile } from '../run/report-file.ts';
@@ -19,7 +20,7 @@ import { formatFullReport, formatJsonReport, listScreenLines } from '../run/repo
 import { buildRunReport, type RunReport } from '../run/report.ts';
 import { runCommandWithKafka } from '../run/run.ts';
 import { createRunDirectories, type RunDirectories } from '../run/summaries.ts';
-import { describeProduction } from './production.ts';
+import { describeProduction, type Production } from './production.ts';
 import { collectUsage } from './usage.ts';
 import { formatVerdict } from './verdict-text.ts';
 import { buildVerdict, EXIT_CODE_BY_RESULT, type Verdict } from './verdict.ts';
@@ -33,6 +34,7 @@ const CHECK_FLAGS = {
     'topics and groups that [only the tests use](check.md#what-belongs-to-the-tests), separated by commas; `*` stands for any text',
     { parse: (text) => splitCommaList(text) },
   ),
+  strict: booleanFlag("takes nothing for the tests' own that `--test-only` does not name"),
   principal: valueFlag(
     'NAME',
     "the application's principal in the ACLs of the profile, such as `User:billing`",
@@ -65,7 +67,7 @@ export const CHECK_COMMAND = defineCommand({
     const delays = process.env['BLUMFELD_WORST_CASE']?.trim() || DEFAULT_DELAYS;
     const runValues = {
       ...values,
-      like: isProfilePath(like) ? copyAsCheckedProfile(like, directories) : values.like,
+      like: like && production ? writeCheckedProfile(like, production, directories) : values.like,
       'worst-case': values['worst-case'] ?? parseDelaySelection(delays, 'BLUMFELD_WORST_CASE'),
     };
 
@@ -79,6 +81,7 @@ export const CHECK_COMMAND = defineCommand({
       production,
       release: production === undefined ? like : undefined,
       hasWorstCase: endedRun.options.broker.worstCase !== undefined,
+      isStrict: values.strict,
       testOnlyPatterns: values['test-only'].flat(),
     });
 
@@ -99,18 +102,32 @@ async function loadProduction(like: string | undefined, values: FlagValues<typeo
     return describeProduction(profile, values.principal);
   }
 
-  if (values.principal === undefined && values['test-only'].length === 0) return undefined;
-  throw new Error('--principal and --test-only need a profile; name its file with --like');
+  if (values.principal === undefined && values['test-only'].length === 0 && !values.strict) {
+    return undefined;
+  }
+  throw new Error(
+    '--principal, --test-only and --strict need a profile; name its file with --like',
+  );
 }
 
 /** Fixtures get the copy in BLUMFELD_LIKE. One that names the original itself stays strict. */
-function copyAsCheckedProfile(path: string, { runBrokers }: RunDirectories): string {
+function writeCheckedProfile(
+  path: string,
+  production: Production,
+  { runBrokers }: RunDirectories,
+): string {
   const files = new NodeFiles();
   const folder = join(runBrokers.path, CHECKED_PROFILE_FOLDER);
   const copyPath = join(folder, basename(path));
-
   files.makeDirectory(folder);
-  files.writeFile(copyPath, files.readFile(path));
+
+  // An unchanged copy keeps the line numbers of errors true.
+  const { profile, visibleTopics: topics } = production;
+  const hasHiddenTopics = topics.size < profile.topics.size;
+  files.writeFile(
+    copyPath,
+    hasHiddenTopics ? formatProfile({ ...profile, topics }) : files.readFile(path),
+  );
   return copyPath;
 }
 

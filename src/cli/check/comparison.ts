@@ -33,7 +33,7 @@ const isOnlyDeletion = ({ apis }: UsedRight): boolean =>
 export function compareWithProduction(
   usage: Usage,
   production: Production,
-  isTestOnly: TestOnlyMatcher,
+  { isTestOnly, isStrict }: { readonly isTestOnly: TestOnlyMatcher; readonly isStrict: boolean },
 ): Comparison {
   const rightsByTopic = groupBy(usage.rights.filter(isOnTopic), ({ resourceName }) => resourceName);
   const topics = new Set([...rightsByTopic.keys(), ...usage.configuredTopics]);
@@ -60,7 +60,7 @@ export function compareWithProduction(
 
     const decision = production.decide(right);
     if (decision === 'allowed') return decision;
-    if (isUsualInTests(right)) return 'of-tests';
+    if (!isStrict && isUsualInTests(right)) return 'of-tests';
     return decision === 'unknown' ? decision : 'lacking';
   });
 

@@ -42,12 +42,21 @@ export function* listUnchecked(
     yield `whether production has ${formatNames(unknownTopics)} (the profile does not cover these names)`;
   }
 
+  // With the ACLs of all users, the other topics may be those of other applications.
+  const { profile, visibleTopics } = production;
+  const areLoginTopics = profile.rights !== undefined || visibleTopics.size < profile.topics.size;
+  const usedTopics = new Set(presentTopics);
+  const unusedTopics = [...visibleTopics.keys()].filter((name) => !usedTopics.has(name));
+  if (areLoginTopics && unusedTopics.length > 0) {
+    yield `${formatNames(unusedTopics)}, which no test used`;
+  }
+
   const unreadTopics = presentTopics.filter((name) => gaps.has(`topics.${name}.configs`));
   if (unreadTopics.length > 0) {
     yield `sizes and other configs of ${formatNames(unreadTopics)} (the login needs DESCRIBE_CONFIGS)`;
   }
   if (gaps.has('settings')) yield "the brokers' settings";
-  if (production.profile.schemas === undefined) yield 'schemas';
+  if (profile.schemas === undefined) yield 'schemas';
 
   const isConfigOfUsedTopic = (path: string): boolean =>
     presentTopics.some((name) => path.startsWith(`topics.${name}.configs.`));
@@ -75,7 +84,7 @@ function* listUncheckedRights(
     yield "the rights of clients without a login (name the application's with --principal)";
   } else if (rights !== undefined) {
     const hasGroup = unknownRights.some(({ resourceType }) => resourceType === 'GROUP');
-    const remedy = hasGroup ? ' (blumfeld profile --group NAME reads those of a group)' : '';
+    const remedy = hasGroup ? ' (blumfeld profile --group NAME or PREFIX* reads them)' : '';
     yield `rights on ${formatNames(unknownRights.map(formatResource))}${remedy}`;
   }
 }

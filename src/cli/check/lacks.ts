@@ -4,7 +4,6 @@ import { formatShellCommand } from '../../basics/shell-command.ts';
 import { formatAclCommand, LABEL_BY_RESOURCE_TYPE } from '../../lab/review/acl-text.ts';
 import type { UsedRight } from '../../lab/review/needed-acls.ts';
 import { findPrefixBeforeUuid } from '../../lab/review/stable-names.ts';
-import { getEnforcedRights } from '../../profile/profile.ts';
 import type { Comparison, Usage } from './comparison.ts';
 import type { Production, Right } from './production.ts';
 import { suggestPattern } from './test-only.ts';
@@ -22,7 +21,7 @@ export interface Lack {
 }
 
 /** A profile does not name the login that has read it. */
-const PLACEHOLDER_PRINCIPAL = 'User:NAME';
+export const PLACEHOLDER_PRINCIPAL = 'User:NAME';
 
 const listClientIds = (rights: readonly UsedRight[]): string[] =>
   [...new Set(rights.map(({ clientId }) => clientId))].sort();
@@ -43,13 +42,12 @@ export function listLacks(comparison: Comparison, usage: Usage, production: Prod
 
   const topicRights = usage.rights.filter(({ resourceType }) => resourceType === 'TOPIC');
   const rightsByTopic = groupBy(topicRights, ({ resourceName }) => resourceName);
-  const mayBeHidden = getEnforcedRights(profile) !== undefined;
   const topicLacks = comparison.missingTopics.map(
     (name): Lack => ({
       resourceType: 'TOPIC',
       name,
       operation: null,
-      text: `the topic ${name}${mayBeHidden ? ', or any right on it' : ''}`,
+      text: `the topic ${name}`,
       clientIds: listClientIds(rightsByTopic.get(name) ?? []),
       command: formatShellCommand('kafka-topics', '--create', '--topic', name),
       testOnly: suggestPattern(name, productionNames),

@@ -24,6 +24,8 @@ export type Decision = 'allowed' | 'refused' | 'denied' | 'unknown';
 
 export interface Production {
   readonly profile: Profile;
+  /** Without those that production hides from `--principal`, and so from its list of topics. */
+  readonly visibleTopics: Profile['topics'];
   readonly createsTopicsAutomatically: boolean;
   findTopic(name: string): 'present' | 'missing' | 'unknown';
   /** Undefined if neither `--principal` nor the client's login names one. */
@@ -55,8 +57,19 @@ export function describeProduction(
       ? createRightsJudge(profile, findTopic)
       : createAclJudge(profile, findPrincipal);
 
+  const isVisible = (resourceName: string): boolean =>
+    namedPrincipal === undefined ||
+    profile.acls === undefined ||
+    decideAlone({
+      principal: namedPrincipal,
+      resourceType: 'TOPIC',
+      resourceName,
+      operation: 'DESCRIBE',
+    }) === 'allowed';
+
   return {
     profile,
+    visibleTopics: new Map([...profile.topics].filter(([name]) => isVisible(name))),
     createsTopicsAutomatically: createsTopicsAutomatically(profile),
     findTopic,
     findPrincipal,

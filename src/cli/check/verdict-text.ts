@@ -7,7 +7,7 @@ import type { Lack } from './lacks.ts';
 import type { Verdict } from './verdict.ts';
 
 const MAX_LACK_LINES = 12;
-const MAX_USES = 6;
+const MAX_USES = 12;
 const MAX_FURTHER_LACKS = 20;
 
 const TITLE_BY_RESULT = {
@@ -33,14 +33,14 @@ export function formatVerdict(
       : [
           'Production lacks:',
           ...formatLacks(lacks, isFull),
-          `Run these commands with production's --bootstrap-server, and read the profile again.`,
+          `For what the application needs, run the commands with production's --bootstrap-server, and read the profile again.`,
           `If only the tests need these, add: ${testOnlyFlag}`,
         ]),
     ...harmLines,
     ...verdict.notes,
     ...formatSentence(
       "Taken for the tests' own",
-      formatTruncatedList(takenForTests, isFull ? Infinity : MAX_USES),
+      formatTruncatedList(takenForTests, isFull ? Infinity : MAX_USES, 'more (see --report)'),
     ),
     ...formatSentence('Checked', checked.join(', ')),
     ...formatSentence('Not checked', notChecked.join('; ')),

@@ -1,8 +1,9 @@
 /** The verdict of `blumfeld check`, as it appears in JSON. */
 import { formatShellCommand } from '../../basics/shell-command.ts';
+import { getEnforcedRights } from '../../profile/profile.ts';
 import { type Comparison, compareWithProduction } from './comparison.ts';
 import { formatNames, listChecked, listUnchecked } from './coverage.ts';
-import { formatResource, type Lack, listLacks } from './lacks.ts';
+import { formatResource, type Lack, listLacks, PLACEHOLDER_PRINCIPAL } from './lacks.ts';
 import type { Production, Right } from './production.ts';
 import { createTestOnlyMatcher } from './test-only.ts';
 import type { RunUsage } from './usage.ts';
@@ -28,6 +29,7 @@ interface CheckedRun {
   readonly production: Production | undefined;
   readonly release: string | undefined;
   readonly hasWorstCase: boolean;
+  readonly isStrict: boolean;
   readonly testOnlyPatterns: readonly string[];
 }
 
@@ -58,17 +60,21 @@ export function buildVerdict(run: CheckedRun): Verdict {
     return { result: 'unchecked', summary, ...NO_FINDINGS };
   }
 
-  const findings = production
-    ? collectFindings(run, production)
-    : {
-        ...NO_FINDINGS,
-        checked: release === undefined ? [] : [`the release ${release}`],
-        notChecked: ["production's topics, rights and limits (name its profile with --like)"],
-      };
+  const isTestOnly = createTestOnlyMatcher(run.testOnlyPatterns);
+  const comparison =
+    production && compareWithProduction(usage, production, { isTestOnly, isStrict: run.isStrict });
+  const findings =
+    production && comparison
+      ? collectFindings(run, comparison, production)
+      : {
+          ...NO_FINDINGS,
+          checked: release === undefined ? [] : [`the release ${release}`],
+          notChecked: ["production's topics, rights and limits (name its profile with --like)"],
+        };
 
   const timingList = hasWorstCase ? 'checked' : 'notChecked';
   return {
-    ...conclude(run, testsText, findings),
+    ...conclude(run, testsText, findings, comparison),
     ...findings,
     [timingList]: [...findings[timingList], 'the timing of a slow cluster'],
   };
@@ -78,6 +84,7 @@ function conclude(
   { exitCode, usage, production }: CheckedRun,
   testsText: string,
   { lacks }: Findings,
+  comparison: Comparison | undefined,
 ): Pick<Verdict, 'result' | 'summary'> {
   if (lacks.length > 0) {
     const conjunction = exitCode === 0 ? 'but' : 'and';
@@ -92,21 +99,21 @@ function conclude(
     return { result: 'unchecked', summary };
   }
 
-  const summary = production
-    ? `${testsText}, and production lacks nothing that was checked`
-    : testsText;
-  return { result: 'passed', summary };
+  if (comparison === undefined) return { result: 'passed', summary: testsText };
+
+  const comparisonText =
+    comparison.presentTopics.length === 0
+      ? "but they used none of production's topics, so they say little about it"
+      : 'and production lacks nothing that was checked';
+  return { result: 'passed', summary: `${testsText}, ${comparisonText}` };
 }
 
 function collectFindings(
-  { usage, testOnlyPatterns }: CheckedRun,
+  run: CheckedRun,
+  comparison: Comparison,
   production: Production,
 ): Findings {
-  const comparison = compareWithProduction(
-    usage,
-    production,
-    createTestOnlyMatcher(testOnlyPatterns),
-  );
+  const { usage } = run;
   const lacks = listLacks(comparison, usage, production);
   const patterns = new Set(lacks.map(({ testOnly }) => testOnly));
 
@@ -115,9 +122,14 @@ function collectFindings(
     testOnlyFlag: lacks.length === 0 ? null : formatTestOnlyFlag([...patterns].join()),
     takenForTests: [
       ...new Set(comparison.rightsOfTests.map(describeUse).sort().reverse()),
-      ...comparison.testOnlyNames.map((name) => `${name} (--test-only)`),
+      ...(comparison.testOnlyNames.length === 0
+        ? []
+        : [`${formatNames(comparison.testOnlyNames)} (--test-only)`]),
     ],
-    notes: [...listNotes(comparison, production)],
+    notes: [
+      ...listTopicNotes(run, comparison, production),
+      ...listPrincipalNotes(comparison, production),
+    ],
     checked: [...listChecked(comparison, production)],
     notChecked: [...listUnchecked(comparison, usage, production)],
   };
@@ -134,10 +146,39 @@ function describeUse(right: Right): string {
   return verb ? `${verb} ${right.resourceName}` : `${right.operation} on ${formatResource(right)}`;
 }
 
-function* listNotes(comparison: Comparison, production: Production): Iterable<string> {
-  const { creatableTopics, lackingRights } = comparison;
+function* listTopicNotes(
+  { usage, exitCode }: CheckedRun,
+  { creatableTopics, missingTopics }: Comparison,
+  { profile, visibleTopics }: Production,
+): Iterable<string> {
+  const createdTopics = new Set(
+    usage.rights.flatMap(({ apis, resourceName }) =>
+      apis.includes('CreateTopics') ? resourceName : [],
+    ),
+  );
+
+  if (missingTopics.length > 0 && getEnforcedRights(profile) !== undefined) {
+    yield 'A topic also looks missing if the login has no right on it.';
+    if (missingTopics.some((name) => createdTopics.has(name))) {
+      yield 'If the login may create such topics, add their prefix to "rights.topics" in the profile, as in "app-*": ["ALL"].';
+    }
+  }
+
+  const replacedTopics = [...createdTopics].filter((name) => visibleTopics.has(name));
+  if (exitCode !== 0 && replacedTopics.length > 0) {
+    yield `Clients created ${formatNames(replacedTopics)}, and got production's partitions and configs instead of their own.`;
+  }
   if (creatableTopics.length > 0) {
     yield `Production does not have ${formatNames(creatableTopics)}, but would allow the creation as it happened here.`;
+  }
+}
+
+function* listPrincipalNotes(
+  { lackingRights }: Comparison,
+  production: Production,
+): Iterable<string> {
+  if (lackingRights.some((right) => production.findPrincipal(right) === undefined)) {
+    yield `Replace ${PLACEHOLDER_PRINCIPAL} with the application's login, or name that with --principal.`;
   }
 
   const aclPrincipals = new Set(production.profile.acls?.map(({ principal }) => principal));

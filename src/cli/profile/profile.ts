@@ -27,7 +27,7 @@ export const PROFILE_COMMAND = defineClientCommand({
     }),
     group: repeatableFlag(
       'NAME',
-      "also reads this group's rights and configs if the cluster does not list it",
+      "also reads this group's rights and configs if the cluster does not list it; `app-*` reads the rights on a prefix",
     ),
     ...REGISTRY_FLAGS,
     'schema-registry': {

@@ -155,12 +155,14 @@ interface LoginRightsOptions {
   readonly isTopicSelected: (topic: string) => boolean;
   /** Whether rules for single topics may hide them from a login that sees all other names. */
   readonly mayHideTopics: boolean;
+  /** Among these, `app-*` stands for its prefix: the rules for the prefix cover that name, too. */
+  readonly namedGroupIds: readonly string[];
   readonly canDescribeBrokerConfigs: boolean;
 }
 
 export function buildLoginRights(
   observations: readonly ObservedRights[],
-  { isTopicSelected, mayHideTopics, canDescribeBrokerConfigs }: LoginRightsOptions,
+  { isTopicSelected, mayHideTopics, namedGroupIds, canDescribeBrokerConfigs }: LoginRightsOptions,
   gaps: ReasonByUnreadablePart,
 ): LoginRights {
   const topics = new Map<string, readonly OperationName[]>();
@@ -175,7 +177,10 @@ export function buildLoginRights(
       if (isTopic && canDescribe && !mayHideTopics) {
         topics.set(WILDCARD, operations ?? REPORTED_OPERATIONS.TOPIC);
       }
-    } else if (isNamePrefix(name) || (isTopic && !isTopicSelected(name))) {
+    } else if (
+      (isNamePrefix(name) && !namedGroupIds.includes(name)) ||
+      (isTopic && !isTopicSelected(name))
+    ) {
       continue;
     } else if (canDescribe && operations === undefined) {
       gaps.set(`rights.${isTopic ? 'topics' : 'groups'}.${name}`, UNREPORTED_REASON);

@@ -118,6 +118,7 @@ export async function readAclsOrRights(
   const options = {
     isTopicSelected: context.isTopicSelected,
     mayHideTopics,
+    namedGroupIds: context.namedGroupIds,
     canDescribeBrokerConfigs: brokers.length > 0,
   };
   return { acls, rights: buildLoginRights(observations, options, gaps) };
