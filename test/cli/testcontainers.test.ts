@@ -78,6 +78,10 @@ describe('--testcontainers', function () {
       expect([docker.socketPath, dirname(docker.socketPath)].map((path) => statSync(path).mode & 0o77)).to.deep.equal([0, 0]);
     });
 
+    it('names no other broker or registry to the command', () => {
+      expect(docker.variables).not.to.have.any.keys('KAFKA_BOOTSTRAP_SERVERS', 'SCHEMA_REGISTRY_URL');
+    });
+
     it('gives each container its own broker, whose data outlives a stop and a kill', async () => {
       const [first, second] = await Promise.all([docker.startKafka(), docker.startKafka()]);
       const topic = await createTopic(client(first.address), 'orders');

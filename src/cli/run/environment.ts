@@ -12,12 +12,13 @@ import type { RunOptions } from './options.ts';
 /** A running broker or cluster. */
 export type RunningKafka = KafkaAddresses & Pick<Broker, 'stop'>;
 
-/** Adds the variables to those of this process. */
+/** Adds the variables to those of this process. Without the address, the others would mislead. */
 export function buildCommandEnvironment(
   broker: RunningKafka,
   { addressVariables, broker: { users } }: Pick<RunOptions, 'addressVariables' | 'broker'>,
   environment: Environment,
 ): Environment {
+  if (addressVariables.length === 0) return environment;
   return buildClientVariables(broker, addressVariables, users, environment);
 }
 

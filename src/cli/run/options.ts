@@ -109,8 +109,9 @@ export function parseRunOptions(
     throw new Error(`--report takes its file after an equals sign; write --report=${programName}`);
   }
 
+  // Frameworks start no container if a variable names a broker.
   const addressVariables = [
-    BOOTSTRAP_SERVERS_VARIABLE,
+    ...(values.testcontainers === undefined ? [BOOTSTRAP_SERVERS_VARIABLE] : []),
     ...values.env.flatMap((names) => names.split(',')),
   ];
   const invalidName = addressVariables.find((variableName) => !isVariableName(variableName));

@@ -30,7 +30,7 @@ export function findUnappliedFlagsWarning(givenFlagNames: readonly string[]): st
   if (names.length === 0 || !givenFlagNames.includes('testcontainers')) return undefined;
 
   const flagList = names.map((name) => `--${name}`).join(', ');
-  return `${flagList} applied only to the broker in KAFKA_BOOTSTRAP_SERVERS, and to no container`;
+  return `${flagList} applied only to the broker of --env and --port, and to no container`;
 }
 
 /** Why no client came, with the remedies. */

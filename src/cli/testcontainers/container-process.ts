@@ -5,6 +5,7 @@
 import type { Environment } from '../../basics/environment.ts';
 import { disconnectFromParent, forkChild, onParentDisconnect } from '../../world/node-children.ts';
 import { CONTAINER_PROCESS_COMMAND } from '../client-commands.ts';
+import type * as ClientModule from '../client.ts';
 import type { StreamName } from './output.ts';
 import { RoutedNetwork, type Routes } from './routed-network.ts';
 
@@ -43,12 +44,14 @@ export function startContainerProcess(
 }
 
 /** The child's side. Returns the exit code. */
-export async function runContainerProcess(args: readonly string[]): Promise<number> {
+export async function runContainerProcess(
+  args: readonly string[],
+  { runKafkaTool, SCHEMA_REGISTRY_COMMAND, setClientNetwork }: typeof ClientModule,
+): Promise<number> {
   const [routesJson = '{}', name = '', ...commandArgs] = args;
   const routes = JSON.parse(routesJson) as Routes;
   onParentDisconnect(() => process.exit(1));
 
-  const { runKafkaTool, SCHEMA_REGISTRY_COMMAND, setClientNetwork } = await import('../client.ts');
   setClientNetwork(new RoutedNetwork(() => routes));
 
   const exitCode = await (name === 'schema-registry'
