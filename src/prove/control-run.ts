@@ -2,6 +2,7 @@
  * The control run of a failed run: the same chunks of input at the same moments, without the
  * strikes. If it fails, too, the event was not the cause.
  */
+import { waitForService } from './follow-up.ts';
 import type { StrikePlan } from './plan.ts';
 import type { RunResult } from './run.ts';
 import type { StrikePoint } from './strike.ts';
@@ -26,6 +27,7 @@ export function buildRerunPlanWithoutFaults(
       defaultStrikeCount,
       strikePoints,
       verifyEventOccurred: () => true,
+      followUpSteps: (event.followUpSteps ?? []).map(() => waitForService),
       ...(forbidsApplicationErrorExit && { forbidsApplicationErrorExit }),
     },
     strikes: strikes

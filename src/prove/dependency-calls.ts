@@ -43,7 +43,8 @@ function selectCallNumbers(
   if (selection === 'last') return [callCountPerRecord];
 
   const callNumbers = Array.from({ length: callCountPerRecord }, (_unused, index) => index + 1);
-  return callNumbers.slice(-MAX_STRUCK_CALLS);
+  // Only the first call is sure to come before the result is stored.
+  return [...new Set([1, ...callNumbers.slice(-MAX_STRUCK_CALLS)])];
 }
 
 export function explainUnusedDependency(usages: readonly DependencyUsage[]): string | undefined {

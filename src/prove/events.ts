@@ -1,10 +1,13 @@
 /** The catalogue of events, and the places at which each one strikes. */
-import { addPartitions } from '../admin/topic-changes.ts';
-import { hashKeyToPartition } from '../client/partitioner.ts';
-import { fetchTopics } from '../client/metadata.ts';
+import { type FollowUpStep, waitForService } from './follow-up.ts';
+import { addInputPartitions, waitUntilNewPartitionsAreRead } from './more-partitions.ts';
 import { COMMIT_APIS, OFFSET_COMMIT_APIS } from './requests.ts';
 import type { BaselineStats, RunResult } from './run.ts';
-import { verifySecondInstanceSharedWork, startSecondInstance } from './second-instance.ts';
+import {
+  LEAVING_STEPS,
+  verifySecondInstanceSharedWork,
+  startSecondInstance,
+} from './second-instance.ts';
 import type { InputRecord } from './setup.ts';
 import { restartWithStaleSessions, stopBrokerForOutage } from './stale-sessions.ts';
 import type { Strike, StrikePoint } from './strike.ts';
@@ -22,7 +25,6 @@ const SIGTERM_WRITE_HOLD_MS = 3000;
 const AUTO_COMMIT_MS = 5000;
 const SLOW_WRITE_DELAY_MS = 1000;
 const BROKER_DOWNTIME_MS = 500;
-const METADATA_REFRESH_TIMEOUT_MS = 60_000;
 const WEEK_MS = 7 * 24 * 60 * 60 * 1000;
 const ABORTED_RECORD_COUNT = 3;
 /** No decoder accepts these bytes: no text, no JSON, no schema id, no message of Protobuf. */
@@ -92,6 +94,8 @@ export interface ProofEvent {
   readonly outage?: EventOutage;
   /** Runs after a strike, when the application has caught up. Returns the records that follow. */
   onCaughtUp?(context: StrikeContext): Promise<readonly InputRecord[]>;
+  /** What follows the last strike. Each input partition gets a record after each step. */
+  readonly followUpSteps?: readonly FollowUpStep[];
   /** Whether the application has to report the event, so that tests may fail. */
   readonly requiresAppToReportError?: true;
   /** Whether each strike adds an input record, which may have results of its own. */
@@ -299,9 +303,13 @@ export const PROOF_EVENTS: readonly ProofEvent[] = [
     // batch is noticed.
     onCaughtUp: ({ recordsAfter }) =>
       Promise.resolve([
-        ...recordsAfter.slice(0, 1).map((record) => withValue(record, UNDECODABLE_VALUE)),
-        ...recordsAfter,
+        ...recordsAfter
+          .slice(0, 1)
+          .flatMap((record) => [withValue(record, UNDECODABLE_VALUE), record])
+          .map((record) => ({ ...record, isPartOfStrike: true })),
+        ...recordsAfter.slice(1),
       ]),
+    followUpSteps: [waitForService],
   },
   {
     name: 'tombstone',
@@ -354,6 +362,7 @@ export const PROOF_EVENTS: readonly ProofEvent[] = [
         ? 'the application has internal topics for its partitions, which need a reset after it'
         : undefined,
     onCaughtUp: ({ trial, recordsAfter }) => addInputPartitions(trial, recordsAfter),
+    followUpSteps: [waitUntilNewPartitionsAreRead],
   },
   {
     name: 'leader-dies',
@@ -387,12 +396,13 @@ export const PROOF_EVENTS: readonly ProofEvent[] = [
   },
   {
     name: 'second-instance',
-    description: 'a second process of the application joined while the first one worked',
+    description: 'a second process joined while the first one worked, and each of them left once',
     verifyEventOccurred: verifySecondInstanceSharedWork,
     defaultStrikeCount: 1,
     strikePoints: WRITE_OR_COMMIT_POINTS,
     needsInput: true,
     onStrike: ({ trial, release }) => startSecondInstance(trial, release),
+    followUpSteps: LEAVING_STEPS,
   },
   {
     name: 'idle-week',
@@ -461,70 +471,6 @@ const withValue = (record: InputRecord, value: Buffer | null): InputRecord => ({
   decoded: { ...record.decoded, value: undefined },
 });
 
-/**
- * Clients look for new partitions only every few minutes, or after this error. They may ignore the
- * error during a rebalance, and some of them only read the partitions after a rebalance.
- */
-async function forceMetadataRefresh(
-  { broker }: ApplicationTrialRun,
-  topic: string,
-  groups: readonly string[],
-): Promise<void> {
-  const fault = broker.faults.on('Fetch', { topic }).error('NOT_LEADER_OR_FOLLOWER').everyTime();
-  try {
-    await broker.waitFor(
-      { request: 'Metadata', topic },
-      { timeoutMs: METADATA_REFRESH_TIMEOUT_MS },
-    );
-  } finally {
-    // Otherwise, an application that does not look for partitions could not read any more.
-    fault.remove();
-  }
-
-  for (const group of groups) await broker.rebalance(group);
-}
-
-/** Adds a partition to each input topic, and moves the records of some keys there. */
-async function addInputPartitions(
-  trial: ApplicationTrialRun,
-  recordsAfter: readonly InputRecord[],
-): Promise<readonly InputRecord[]> {
-  const partitionCountByTopic = new Map<string, number>();
-  const { groupIds } = await trial.measureLag();
-  const topicNames = [...new Set(recordsAfter.map(({ topic }) => topic))];
-
-  for (const { name, partitions } of await fetchTopics(trial.kafka, topicNames)) {
-    partitionCountByTopic.set(name, partitions.length);
-    await addPartitions(name, partitions.length + 1, trial.kafka);
-    // Clients that wait for records get the error after the next ones. The run may end before.
-    void forceMetadataRefresh(trial, name, groupIds).catch(() => undefined);
-  }
-
-  const lastRecordByTopic = new Map(recordsAfter.map((record) => [record.topic, record]));
-  return recordsAfter.map((record) => {
-    const { topic, key, partition } = record;
-    const oldPartitionCount = partitionCountByTopic.get(topic) ?? 1;
-    const newPartition = oldPartitionCount;
-    const lastRecord = lastRecordByTopic.get(topic);
-
-    // All records of a key move, as in clients that know the new partition. The last record always
-    // moves, so that the new partition is never empty.
-    const shouldMove =
-      key === null
-        ? record === lastRecord
-        : hashKeyToPartition(key, oldPartitionCount + 1) === newPartition ||
-          lastRecord?.key?.equals(key) === true;
-    if (shouldMove) {
-      trial.observations.recordsInNewPartitions++;
-      return { ...record, partition: newPartition };
-    }
-
-    const oldPartition =
-      partition ?? (key === null ? 0 : hashKeyToPartition(key, oldPartitionCount));
-    return { ...record, partition: oldPartition % oldPartitionCount };
-  });
-}
-
 /** Returns the API whose request is struck; undefined if the application uses none of them. */
 export const selectStrikeApi = (
   { apis }: StrikePoint,
@@ -564,6 +510,26 @@ async function restartProcess(context: StrikeContext, signal: NodeJS.Signals): P
   await context.trial.restartApplication();
 }
 
+/**
+ * Explicit commits hide a timer from the measurement, so the first strike at a place does not rely
+ * on it. Without input, there is nothing to commit.
+ */
+async function waitForCommitTimer(
+  trial: ApplicationTrialRun,
+  { commitIntervalMs }: BaselineStats,
+): Promise<void> {
+  const strikes = trial.strikeHits.map(({ strike }) => strike);
+  const strike = strikes.pop();
+  const isRepetition =
+    strike?.isRepetition === true ||
+    strikes.some(({ strikePoint }) => strikePoint === strike?.strikePoint);
+
+  const measuredMs = Math.min(commitIntervalMs, AUTO_COMMIT_MS);
+  const waitMs = isRepetition || trial.setup.input.length === 0 ? measuredMs : AUTO_COMMIT_MS;
+  trial.observations.hiddenTimerWaitMs += waitMs - measuredMs;
+  await trial.sleep(waitMs);
+}
+
 async function stopProcess(
   { trial, baselineStats, strikePoint, release }: StrikeContext,
   signal: NodeJS.Signals,
@@ -574,8 +540,8 @@ async function stopProcess(
 
   // An early commit on a timer may take a whole interval.
   if (signal === 'SIGKILL' && (holdsWrite || dependencyCall !== undefined)) {
-    const commitIntervalMs = Math.min(baselineStats.commitIntervalMs, AUTO_COMMIT_MS);
-    await trial.sleep(EARLY_COMMIT_WAIT_MS + (holdsWrite ? commitIntervalMs : 0));
+    await trial.sleep(EARLY_COMMIT_WAIT_MS);
+    if (holdsWrite) await waitForCommitTimer(trial, baselineStats);
   }
 
   const exitPromise = trial.kill(signal);

@@ -50,7 +50,7 @@ export async function buildInputBatches(
 }
 
 /** A record keeps its partition if the topic has it. */
-function choosePartition({ partition, key }: InputRecord, partitionCount: number): number {
+export function choosePartition({ partition, key }: InputRecord, partitionCount: number): number {
   if (key === null) return (partition ?? 0) % partitionCount;
   if (partition !== undefined && partition < partitionCount) return partition % partitionCount;
   return hashKeyToPartition(key, partitionCount);

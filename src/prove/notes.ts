@@ -48,6 +48,10 @@ export function buildComparisonNotes(
       '--ignore names it, but no record has this field',
     ),
     ...formatNote(
+      [...expected.inputCountByTopic.keys()].slice(0, -1),
+      'no records are kept for the time after an event, because the last topic of --input may refer to them',
+    ),
+    ...formatNote(
       singlePartitionTopics,
       'all input is in one partition. This weakens second-instance, because only one process gets records, and killed, deployed ' +
         'and session-ends, because no commit can cover the unfinished records of another partition',

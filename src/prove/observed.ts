@@ -5,6 +5,8 @@ import type { Strike } from './strike.ts';
 /** The process that `second-instance` starts. */
 export interface SecondInstanceState {
   step: 'started' | 'joined' | 'sharing';
+  /** The group members that were there before it. */
+  readonly olderMemberIds: readonly string[];
   /** Its exit code, if it has ended by itself. */
   exitCode?: number;
   /** Its last lines, if it has ended or does not share the work. */
@@ -21,6 +23,11 @@ export interface RunObservations {
   extraInputRecordCount: number;
   abortedRecords: number;
   recordsInNewPartitions: number;
+  readonly newPartitionNames: string[];
+  /** The time for which strikes have waited for a commit timer that no run had shown. */
+  hiddenTimerWaitMs: number;
+  /** Whether the service had stalled, so that it got its last input before the event's end. */
+  isFollowUpCutShort?: true;
   /** The strikes that were left out, because the service had stalled after an earlier one. */
   postponedStrikes?: readonly Strike[];
   secondInstance?: SecondInstanceState;
@@ -38,4 +45,6 @@ export const createEmptyObservations = (): RunObservations => ({
   extraInputRecordCount: 0,
   abortedRecords: 0,
   recordsInNewPartitions: 0,
+  newPartitionNames: [],
+  hiddenTimerWaitMs: 0,
 });

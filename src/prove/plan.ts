@@ -172,13 +172,13 @@ function buildPlan(
 export const buildTopicStrikePlan = (
   topic: string,
   event: ProofEvent,
-  isOutage = false,
+  kind: Pick<Strike, 'isOutage' | 'isRepetition'>,
 ): StrikePlan => ({
   event,
   strikes: event.strikePoints.slice(0, 1).map((strikePoint) => ({
+    ...kind,
     strikePoint,
     topic,
-    isOutage,
     startWorkFraction: 0,
     endWorkFraction: 1,
     randomFraction: 0,

@@ -26,6 +26,7 @@ import { CHECK_OUTPUT_PSEUDO_TOPIC } from './rows.ts';
 import type { RunResult } from './run.ts';
 import { extractFailureLines } from './test-output.ts';
 import type { ProofSetup } from './setup.ts';
+import { sortByDistanceToLoss } from './suspects.ts';
 import { matchesNormalizedName } from './topic-names.ts';
 import { explainMistimedStrikes, includesOutage, type Strike, type StrikeHit } from './strike.ts';
 import {
@@ -41,7 +42,7 @@ export interface EventOutcome extends Judgement {
   readonly event: string;
   /** The description of the event. */
   readonly about: string;
-  /** The request that the last strike has hit. */
+  /** The request that the shown strike has hit. */
   readonly struck: FaultHit | undefined;
   /** The number of strikes that hit a write. A broker sees no other work. */
   readonly writesHit?: number;
@@ -92,6 +93,8 @@ interface Attempt {
   readonly plan: StrikePlan;
   readonly run: RunResult;
   readonly judgement: Judgement;
+  /** The strike that the report shows in place of the last one. */
+  readonly suspectHit?: StrikeHit | undefined;
 }
 
 const hasFailed = ({ judgement }: Attempt): boolean => judgement.verdict === 'failed';
@@ -167,7 +170,10 @@ async function runStrikePlans(
     event.strikesEachTopic === true || (stats.kind === 'tests' && plannedStrikeCount > 0);
   const topics = strikesEachTopic ? listTopicsToStrike(expected) : [];
   for (const topic of topics) {
-    if (!wasTopicHit(topic, attempts)) await runAttempt(buildTopicStrikePlan(topic, event));
+    if (wasTopicHit(topic, attempts)) continue;
+
+    const isRepetition = topics.some((otherTopic) => wasTopicHit(otherTopic, attempts));
+    await runAttempt(buildTopicStrikePlan(topic, event, { isRepetition }));
   }
 
   // An outage refuses only the topics of one write, in which later records may hide the loss.
@@ -177,10 +183,16 @@ async function runStrikePlans(
     wasTopicHit(topic, attempts) &&
     !includesOutage(listTopicHits(topic, attempts));
   for (const topic of topics) {
-    if (lacksOutage(topic)) await runAttempt(buildTopicStrikePlan(topic, event, true));
+    if (lacksOutage(topic)) {
+      await runAttempt(buildTopicStrikePlan(topic, event, { isOutage: true }));
+    }
   }
 
   const worstAttempt = findWorstAttempt(attempts);
+  if (hasFailed(worstAttempt)) {
+    setup.reportFailure?.(event.name, summarizeDamage(worstAttempt.judgement));
+  }
+
   const reportProgress = (text: string): void =>
     setup.reportProgress(`confirming a failure; ${text}`);
   const reportedAttempt = hasFailed(worstAttempt)
@@ -211,6 +223,12 @@ async function runStrikePlans(
     return { ...outcome, verdict: 'not-judged', note: mistimingReason };
   }
 
+  if (attempts.some(({ run }) => run.observations.isFollowUpCutShort === true)) {
+    const note =
+      'the service stalled for a while, so it got its last input before the event was complete';
+    return { ...outcome, note: appendNote(outcome.note, note) };
+  }
+
   // A topic may be written only at the start.
   const missedTopics = topics.filter((topic) => !wasTopicHit(topic, attempts));
   if (missedTopics.length === 0) return outcome;
@@ -229,8 +247,9 @@ const wasTopicHit = (topic: string, attempts: readonly Attempt[]): boolean =>
   listTopicHits(topic, attempts).length > 0;
 
 function findWorstAttempt(attempts: readonly Attempt[]): Attempt {
+  // Among equal verdicts, one with a replay says more.
   const getRank = ({ judgement }: Attempt): number =>
-    VERDICTS_BY_SEVERITY.indexOf(judgement.verdict);
+    VERDICTS_BY_SEVERITY.indexOf(judgement.verdict) - (judgement.replay === undefined ? 0 : 0.5);
   return attempts.reduce((worstAttempt, attempt) =>
     getRank(attempt) < getRank(worstAttempt) ? attempt : worstAttempt,
   );
@@ -239,16 +258,16 @@ function findWorstAttempt(attempts: readonly Attempt[]): Attempt {
 /** Takes the details from one attempt, and counts the strikes of all of them. */
 function buildOutcome(
   event: ProofEvent,
-  { run, judgement }: Attempt,
+  { run, judgement, suspectHit }: Attempt,
   attempts: readonly Attempt[],
   { outageMs }: ProofSetup,
 ): Omit<EventOutcome, 'event' | 'durationMs'> {
-  const lastHit = run.strikeHits.at(-1);
+  const shownHit = suspectHit ?? run.strikeHits.at(-1);
   const hasDamage = judgement.verdict === 'failed' || judgement.verdict === 'twice';
   const strikePointText =
-    run.strikeHits.length === 1 ? lastHit?.strike.strikePoint.description : undefined;
+    run.strikeHits.length === 1 ? shownHit?.strike.strikePoint.description : undefined;
   const strikeSuffix = strikePointText === undefined ? '' : `; this strike hit ${strikePointText}`;
-  const outage = lastHit?.strike.isOutage === true ? event.outage : undefined;
+  const outage = shownHit?.strike.isOutage === true ? event.outage : undefined;
   const description = outage?.describe(formatDuration(outageMs)) ?? event.description;
 
   return {
@@ -259,10 +278,14 @@ function buildOutcome(
       hit: sumOverRuns(attempts, ({ strikeHits }) => strikeHits.length),
     },
     writesHit: sumOverRuns(attempts, ({ strikeHits }) => countStrikesOnWrites(event, strikeHits)),
-    struck: lastHit?.hit,
+    struck: shownHit?.hit,
     stuck: run.remainingLag,
     exits: run.exitCodes,
-    evidence: hasDamage ? formatLastStrikeOrRaces(run) : [],
+    evidence: hasDamage
+      ? formatLastStrikeOrRaces(
+          suspectHit === undefined ? run : { ...run, strikeHits: [suspectHit] },
+        )
+      : [],
     remedy: hasDamage ? suggestRemedy(event, judgement, run) : undefined,
     outputLines: selectFailureOutputLines(run, event, judgement),
   };
@@ -309,8 +332,18 @@ async function confirmFailure(
   const controlProblem = await findControlRunProblem(setup, failure, baseline);
   if (controlProblem !== undefined) return markInconclusive(controlProblem);
 
+  // No further strike hits a service that has stopped, so the last one is the likeliest cause.
+  const suspectHits =
+    judgement.halt === undefined
+      ? sortByDistanceToLoss(run.strikeHits, judgement.lost, setup.input)
+      : run.strikeHits.toReversed();
   if (run.strikeHits.length > 1) {
-    const singleStrikeAttempt = await isolateFailingStrike(setup, failure, baseline);
+    const singleStrikeAttempt = await isolateFailingStrike(
+      setup,
+      plan.event,
+      suspectHits ?? run.strikeHits,
+      baseline,
+    );
     if (singleStrikeAttempt !== undefined) return singleStrikeAttempt;
   }
 
@@ -330,8 +363,14 @@ async function confirmFailure(
   }
   if (run.strikeHits.length <= 1) return failure;
 
-  const note = `none of the ${run.strikeHits.length} strikes had this effect when it was repeated alone; the last one is shown`;
-  return { ...failure, judgement: { ...judgement, note: appendNote(judgement.note, note) } };
+  const suspectHit = suspectHits?.[0];
+  const shownText = suspectHit === undefined ? 'the last one' : 'the likeliest cause';
+  const note = `a short search found none of the ${run.strikeHits.length} strikes to have this effect alone; ${shownText} is shown`;
+  return {
+    ...failure,
+    suspectHit,
+    judgement: { ...judgement, note: appendNote(judgement.note, note) },
+  };
 }
 
 /** Returns undefined if the control is clean. */
@@ -368,18 +407,18 @@ async function findControlRunProblem(
   );
 }
 
-/** Repeats the strikes of a failed run one at a time, until one of them fails alone. */
+/** Repeats the strikes of a failed run one at a time, until one fails alone or the time is up. */
 async function isolateFailingStrike(
   setup: ProofSetup,
-  { run, judgement, plan: { event } }: Attempt,
+  event: ProofEvent,
+  strikeHits: readonly StrikeHit[],
   baseline: Baseline,
 ): Promise<Attempt | undefined> {
-  // No further strike hits a service that has stopped, so the last one is the likeliest cause.
-  const strikeHits = judgement.halt === undefined ? run.strikeHits : run.strikeHits.toReversed();
+  const deadlineMs = setup.clock.monotonic() + setup.stuckTimeoutMs;
   const runName = `${event.name}-alone`;
 
   for (const { strike } of strikeHits) {
-    if (setup.signal.aborted) break;
+    if (setup.signal.aborted || setup.clock.monotonic() > deadlineMs) break;
 
     const plan = { event, strikes: [strike] };
     const attempt = await runAndJudge(setup, plan, baseline, runName).catch(() => undefined);

@@ -82,6 +82,9 @@ export function suggestRemedy(event: ProofEvent, judgement: Judgement, run: RunR
     );
   }
 
+  if (judgement.replay !== undefined) {
+    return 'Unless the service replays its input on purpose, let it continue at the committed offset of an assigned partition.';
+  }
   if (duplicates.some(isRow)) {
     return 'Give each row or request the id of its record, and let the receiver skip ids that it knows.';
   }
@@ -177,6 +180,9 @@ export const FLUSH_ADVICE =
 const STALLED_PROCESS_ADVICE =
   'The process runs, but no longer works. End it if the consumer or the producer fails for good, so that it is started again.';
 
+const REASSIGNMENT_ADVICE =
+  'After each rebalance, work on all assigned partitions, including new ones and those that were revoked before.';
+
 const SUBSCRIBE_ADVICE =
   'Subscribe to the topic in a group (group.id) instead of assigning partitions by hand, so that it gets new partitions.';
 
@@ -193,6 +199,7 @@ function adviseOnHalt(event: ProofEvent, run: RunResult): string {
     return 'Each new process ends, too. What it printed probably names the cause.';
   }
   if (name === 'more-partitions') return adviseOnNewPartition(run);
+  if (name === 'second-instance') return `${STALLED_PROCESS_ADVICE} ${REASSIGNMENT_ADVICE}`;
   if (isDependencyEvent(event)) {
     return 'Probably the application keeps a broken connection, or its consumer has stopped at the error. Connect again, or end the process.';
   }
@@ -217,10 +224,24 @@ function adviseOnHalt(event: ProofEvent, run: RunResult): string {
   );
 }
 
-const adviseOnNewPartition = (run: RunResult): string =>
-  hasMembers(run)
+function adviseOnNewPartition(run: RunResult): string {
+  if (!hasMembers(run)) return SUBSCRIBE_ADVICE;
+
+  const { newPartitionNames } = run.observations;
+  const laggingNames = [...(run.remainingLag ?? [])].flatMap(([name, lag]) =>
+    lag > 0 ? [name] : [],
+  );
+  if (laggingNames.some((name) => !newPartitionNames.includes(name))) {
+    return `Partitions that were there before have stalled. ${REASSIGNMENT_ADVICE}`;
+  }
+
+  const hasSkippedRecords = newPartitionNames.some(
+    (name) => (run.readStarts.find(({ partitionName }) => partitionName === name)?.offset ?? 0) > 0,
+  );
+  return hasSkippedRecords
     ? 'Probably the group starts at the end of new partitions: let it start at their beginning (auto.offset.reset=earliest).'
-    : SUBSCRIBE_ADVICE;
+    : REASSIGNMENT_ADVICE;
+}
 
 function adviseProducerOnLostRecords({ stopSignal }: ProofEvent, run: RunResult): string {
   const markAdvice = 'Mark a record as sent only after the broker has acknowledged it.';
@@ -261,7 +282,7 @@ function adviseOnLostRecords(event: ProofEvent, run: RunResult): string {
   }
 
   if (name === 'second-instance' || name === 'session-ends') {
-    return 'Probably records in memory were dropped when their partition was revoked. Write them before the commit.';
+    return `Probably records in memory were dropped when their partition was revoked. Write them before the commit. ${REASSIGNMENT_ADVICE}`;
   }
   if (outage?.failsWrites === true && includesOutage(run.strikeHits)) {
     return (

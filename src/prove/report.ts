@@ -107,7 +107,11 @@ function formatVerdictRows(
   const missedNames = formatEventNames(filterByVerdict(outcomes, 'missed'));
   // `twice`: the application has only written some results more than once.
   const duplicateRows = filterByVerdict(outcomes, 'twice').flatMap((outcome) =>
-    formatRow('twice', `${summarizeOutcome(outcome)}   fine for at-least-once`),
+    formatRow(
+      'twice',
+      summarizeOutcome(outcome),
+      outcome.replay === undefined ? 'fine for at-least-once' : undefined,
+    ),
   );
   const failureRows = filterByVerdict(outcomes, 'failed').flatMap((outcome) =>
     formatRow(isKnownFailure(outcome) ? 'known' : 'FAILED', summarizeOutcome(outcome)),
@@ -203,6 +207,7 @@ export function describeOutcomeImpact({
   compared: comparedDataText,
   halt: haltReason,
   stuck: remainingLag,
+  replay,
   ...defects
 }: EventOutcome): string {
   if (verdict === 'survived') {
@@ -220,6 +225,7 @@ export function describeOutcomeImpact({
   const impacts = [
     ...(haltReason === undefined ? [] : [`${haltReason}${uncommittedText}`]),
     ...formatDefectCounts(defects),
+    ...(replay === undefined ? [] : [replay]),
   ];
   return impacts.length > 0 ? impacts.join(', ') : (note ?? 'stuck');
 }

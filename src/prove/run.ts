@@ -9,6 +9,8 @@ import {
   GROUP_MEMBERSHIP_APIS,
   getProduceFields,
 } from './requests.ts';
+import { findReread, type Reread } from './rereads.ts';
+import type { OffsetAtRequest } from './traffic.ts';
 import type { CheckCommandOutput } from './setup.ts';
 import { findTopicsWrittenAndRead } from './side-topics.ts';
 import type { DependencyUsage, StrikeHit } from './strike.ts';
@@ -80,6 +82,8 @@ export interface RunResult {
   /** For each input topic, the number of partitions that got records. */
   readonly inputPartitionCountByTopic: ReadonlyMap<string, number>;
   readonly requests: readonly RecordedRequest[];
+  readonly readStarts: readonly OffsetAtRequest[];
+  readonly reread: Reread | undefined;
   readonly longestPauseMs: number;
   readonly durationMs: number;
   readonly subscriptions: readonly GroupSubscription[];
@@ -129,6 +133,8 @@ export async function collectRunResult(
     checkCommandRows: await trial.readFinalRows(),
     inputPartitionCountByTopic: trial.inputPartitionCountByTopic,
     requests,
+    readStarts: traffic.readStarts,
+    reread: findReread(requests, traffic.readStarts, trial.inputEnds),
     subscriptions: (await trial.measureBacklog()).committedSubscriptions,
     longestPauseMs: traffic.longestPauseMs,
     durationMs,

@@ -1,9 +1,12 @@
-/** Starts a second process of a service, and sees whether it takes a share of the work. */
+/** Starts a second process of a service, lets it share the work, and ends one of the two. */
 import type { GroupMemberDescription } from '../admin/group-kinds.ts';
+import type { FollowUpStep } from './follow-up.ts';
 import type { SecondInstanceState } from './observed.ts';
 import type { RunResult } from './run.ts';
+import { listMembers } from './stale-sessions.ts';
 import { extractFailureLines } from './test-output.ts';
 import type { ApplicationTrialRun } from './trial.ts';
+import { UNTIL_COMMITTED, waitUntilCaughtUp, waitUntilRebalanced } from './waiting.ts';
 
 const POLL_INTERVAL_MS = 100;
 /**
@@ -28,7 +31,9 @@ export async function startSecondInstance(
 ): Promise<void> {
   const initialMembers = await trial.listGroupMembers();
   for (let startCount = 0; startCount < MAX_STARTS; startCount++) {
-    const secondInstance = trial.launchSecondInstance();
+    const secondInstance = trial.launchSecondInstance(
+      initialMembers.map(({ memberId }) => memberId),
+    );
     await waitForSecondInstance(trial, secondInstance, initialMembers, releaseHeldRequest);
     releaseHeldRequest();
     if (secondInstance.exitCode === undefined) break;
@@ -39,6 +44,49 @@ export async function startSecondInstance(
   }
 
   trial.traffic.markActivity();
+}
+
+const isSharing = ({ observations: { secondInstance } }: ApplicationTrialRun): boolean =>
+  secondInstance?.step === 'sharing' && secondInstance.exitCode === undefined;
+
+const createLeavingStep =
+  (endProcess: (trial: ApplicationTrialRun) => Promise<void>): FollowUpStep =>
+  async (trial, baselineStats) => {
+    if (!baselineStats.hasMembers || !isSharing(trial)) return true;
+
+    // Only commits show that no partition has stalled, which the next rebalance would hide.
+    const waitCondition = baselineStats.subscriptions.length > 0 ? UNTIL_COMMITTED : undefined;
+    if (!(await waitUntilCaughtUp(trial, trial.setup, baselineStats, waitCondition))) return false;
+
+    if (isSharing(trial)) await endProcess(trial);
+    await waitUntilRebalanced(trial, baselineStats);
+    return true;
+  };
+
+/** Partitions first return to the older process, and then all go to a newer one. */
+export const LEAVING_STEPS: readonly FollowUpStep[] = [
+  createLeavingStep(async (trial) => {
+    await trial.killSecondInstance();
+    await expelMembersOf('newer', trial);
+  }),
+  createLeavingStep(async (trial) => {
+    await startSecondInstance(trial, () => undefined);
+    if (!isSharing(trial)) return;
+
+    await trial.handOverToSecondInstance();
+    await expelMembersOf('older', trial);
+  }),
+];
+
+/** The group would wait for the sessions of killed and of static members. */
+function expelMembersOf(instance: 'older' | 'newer', trial: ApplicationTrialRun): Promise<void> {
+  const { olderMemberIds = [] } = trial.observations.secondInstance ?? {};
+  return trial.retryWhileRefused(async () => {
+    for (const member of await listMembers(trial)) {
+      const owner = olderMemberIds.includes(member.memberId) ? 'older' : 'newer';
+      if (owner === instance) await member.end();
+    }
+  });
 }
 
 async function waitForSecondInstance(

@@ -4,6 +4,7 @@
  */
 import { CommitTimer } from './commit-timer.ts';
 import { carryOutStrike, listReachableStrikePoints } from './events.ts';
+import { produceAroundSteps, reserveLastRecords } from './follow-up.ts';
 import { type InputBatch, setShareGroupToEarliest } from './input.ts';
 import { sumLag } from './lag.ts';
 import { installStrikeFault, type StrikePlan } from './plan.ts';
@@ -170,17 +171,31 @@ async function produceInputWithStrikes(
   input: readonly InputRecord[],
 ): Promise<void> {
   const { clock, stuckTimeoutMs } = setup;
-  let remainingInput = input;
+  const { followUpSteps = [] } = event;
+  const { earlyRecords, rounds } = await reserveLastRecords(trial, input, followUpSteps.length + 1);
+  const reservedCount = input.length - earlyRecords.length;
+
+  let remainingInput: readonly InputRecord[] = [...earlyRecords, ...rounds.flat()];
+  let lastInputIndex = 0;
   const takeRecords = (count: number): readonly InputRecord[] => {
     const chunk = remainingInput.slice(0, count);
     remainingInput = remainingInput.slice(chunk.length);
+    lastInputIndex = Math.max(
+      lastInputIndex,
+      input.findLastIndex((record) => record === chunk.at(-1)),
+    );
     return chunk;
   };
 
-  /** Takes the records up to this fraction of the whole input. */
+  // The chunks shrink if the plan leaves too little for the reserved records.
+  const plannedCount = input.length * (strikes.at(-1)?.endWorkFraction ?? 1);
+  const scale = Math.min(1, earlyRecords.length / plannedCount);
+
+  /** Takes the records up to this fraction of the whole input, but no reserved ones. */
   const takeUpTo = (fraction: number, minCount = 0): readonly InputRecord[] => {
-    const reservedCount = Math.floor(input.length * (1 - fraction));
-    return takeRecords(Math.max(minCount, remainingInput.length - reservedCount));
+    const laterCount = Math.floor(input.length * (1 - scale * fraction));
+    const count = Math.max(minCount, remainingInput.length - laterCount);
+    return takeRecords(Math.min(count, remainingInput.length - reservedCount));
   };
 
   const timer = new CommitTimer(trial, clock, baselineStats.commitIntervalMs);
@@ -189,7 +204,7 @@ async function produceInputWithStrikes(
     const isOverTimeBudget =
       setup.strikeCount === undefined &&
       strike.isOutage !== true &&
-      clock.monotonic() > budgetEndMs;
+      clock.monotonic() > budgetEndMs + trial.observations.hiddenTimerWaitMs;
     if (isOverTimeBudget && index >= listReachableStrikePoints(event, baselineStats).length) {
       continue;
     }
@@ -227,13 +242,14 @@ async function produceInputWithStrikes(
     // Each further chunk takes a commit interval, and only a kill is sure to end the work at once.
     const isKill = event.stopSignal === 'SIGKILL';
     const takeNextChunk = (): readonly InputRecord[] => {
-      const canTakeMore = isKill && remainingInput.length > remainingStrikeCount;
+      const canTakeMore = isKill && remainingInput.length - reservedCount >= remainingStrikeCount;
       return takeUpTo(0, canTakeMore ? computeChunkSize() : 0);
     };
 
     trial.attemptedStrikeCount++;
     await event.onBeforeInput?.(trial, baselineStats, input);
-    const strikeInput = { chunk: recordsBefore, takeNextChunk, timer };
+    const takeRest = (): readonly InputRecord[] => takeRecords(remainingInput.length);
+    const strikeInput = { chunk: recordsBefore, takeNextChunk, takeRest, timer };
     const { isHit, fault, mistimingReason } = await produceUntilHit(
       trial,
       setup,
@@ -259,6 +275,7 @@ async function produceInputWithStrikes(
         strike,
         timeMs: clock.now(),
         hit: fault?.brokerFault?.hits[0],
+        lastInputIndex,
         mistimingReason: isKill ? mistimingReason : undefined,
       });
     }
@@ -277,13 +294,14 @@ async function produceInputWithStrikes(
   }
 
   if (event.onCaughtUp === undefined) await waitUntilCaughtUp(trial, setup, baselineStats);
-  await trial.produceInput(remainingInput);
+  await produceAroundSteps(trial, baselineStats, remainingInput, followUpSteps);
 }
 
 interface StrikeInput {
   readonly chunk: readonly InputRecord[];
   /** Takes another chunk, which is empty if the later strikes need the rest. */
   readonly takeNextChunk: () => readonly InputRecord[];
+  readonly takeRest: () => readonly InputRecord[];
   readonly timer: CommitTimer;
 }
 
@@ -292,8 +310,8 @@ async function produceUntilHit(
   trial: ApplicationTrialRun,
   setup: ProofSetup,
   baselineStats: BaselineStats,
-  { strikePoint, randomFraction }: Strike,
-  { chunk, takeNextChunk, timer }: StrikeInput,
+  { strikePoint, randomFraction, topic }: Strike,
+  { chunk, takeNextChunk, takeRest, timer }: StrikeInput,
   installFault: () => StrikeFault | undefined,
 ): Promise<{
   readonly isHit: boolean;
@@ -365,6 +383,11 @@ async function produceUntilHit(
   }
 
   await waitUntilCaughtUp(trial, setup, baselineStats, isHit);
+  if (topic !== undefined && !isHit()) {
+    // Only one of the reserved records may lead to a write to this topic.
+    await trial.produceInput(takeRest());
+    await waitUntilCaughtUp(trial, setup, baselineStats, isHit);
+  }
   return { isHit: isHit(), fault, mistimingReason };
 }
 

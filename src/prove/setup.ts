@@ -22,6 +22,8 @@ export interface InputRecord extends NewRecord {
    * schema.
    */
   readonly partsWithoutSchemaId?: readonly ('key' | 'value')[];
+  /** Whether an event needs it at once, so that it is not kept for the time after the event. */
+  readonly isPartOfStrike?: boolean;
 }
 
 /** Input with schemas has the ids of a registry other than that of a run. */
@@ -118,6 +120,8 @@ export interface ProofSetup {
   readonly clock: Clock;
   /** Tells the user what the run is waiting for. */
   reportProgress(text: string): void;
+  /** Tells the user of a failure at once, because its confirmation may take minutes. */
+  reportFailure?(eventName: string, damageText: string): void;
   startBroker(isWorstCase?: boolean): Promise<Broker>;
   /** A test function, which a proof gets from outside, as it gets its broker. */
   readonly describeRecordedRisks: typeof describeRecordedRisks;

@@ -27,11 +27,15 @@ interface Session {
 /** As with Kafka's default timeouts, a member expires before its transaction. */
 const SESSION_KINDS = ['member', 'transaction'] as const;
 
-async function listMembers({ kafka, broker }: ApplicationTrialRun): Promise<Session[]> {
+export async function listMembers({
+  kafka,
+  broker,
+}: ApplicationTrialRun): Promise<(Session & { readonly memberId: string })[]> {
   const groups = await describeGroups(await listGroups(kafka), kafka, kafka.sendToAnyBroker);
   return groups.flatMap(({ groupId, members }) =>
     members.map(({ memberId }) => ({
       kind: 'member' as const,
+      memberId,
       id: JSON.stringify([groupId, memberId]),
       end: () => broker.expel(groupId, memberId),
     })),

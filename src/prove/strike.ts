@@ -53,6 +53,8 @@ export interface Strike {
   readonly randomFraction: number;
   /** Whether it lasts, as the `outage` of its event describes. */
   readonly isOutage?: boolean;
+  /** Whether an earlier run has already struck at its place. */
+  readonly isRepetition?: boolean;
 }
 
 /** Waits for the place of a strike, at the broker or at the forwarder of a dependency. */
@@ -70,6 +72,8 @@ export interface StrikeHit {
   readonly timeMs: number;
   /** Undefined between requests. */
   readonly hit: FaultHit | undefined;
+  /** How far a service had got its input by then. */
+  readonly lastInputIndex?: number;
   /** Why it has not come at the planned moment of the work, and what to do. */
   readonly mistimingReason?: string | undefined;
 }

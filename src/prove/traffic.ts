@@ -40,6 +40,13 @@ interface FetchResponse {
   }[];
 }
 
+/** An offset of a partition, at the time of a request. */
+export interface OffsetAtRequest {
+  readonly requestId: number;
+  readonly partitionName: string;
+  readonly offset: number;
+}
+
 const isFetch = ({ api }: RecordedRequest): boolean => api === 'Fetch' || api === 'ShareFetch';
 
 function hasDeliveredRecords({ response, responseBytes }: RecordedRequest): boolean {
@@ -62,6 +69,8 @@ export class TrafficMonitor {
   longestPauseMs = 0;
   /** Partitions that the application has read since it started, as `topic-partition`. */
   readonly fetchedPartitions = new Set<string>();
+  /** The fetches with which a connection has begun to read a partition, or has gone back in it. */
+  readonly readStarts: OffsetAtRequest[] = [];
   /** The commits with a higher offset than those before. */
   readonly commits: RecordedRequest[] = [];
   /** The time of the last one of the present process, or 0. */
@@ -184,7 +193,7 @@ export class TrafficMonitor {
     if (isAdvancing || ACTIVITY_APIS.has(request.api)) this.#lastActivityMs = now;
   }
 
-  #trackFetch({ request, connectionId }: RecordedRequest, now: number): void {
+  #trackFetch({ id, request, connectionId }: RecordedRequest, now: number): void {
     const { topics = [] } = (request ?? {}) as { readonly topics?: readonly FetchedTopic[] };
     for (const { topic, topicId, partitions } of topics) {
       for (const { partition, partitionIndex = partition, fetchOffset } of partitions) {
@@ -199,6 +208,13 @@ export class TrafficMonitor {
         const hasOffsetMoved = previousOffset !== undefined && previousOffset !== fetchOffset;
         if (isNewPartition || hasOffsetMoved) this.#lastActivityMs = now;
 
+        if (fetchOffset !== undefined && fetchOffset < (previousOffset ?? Infinity)) {
+          this.readStarts.push({
+            requestId: id,
+            partitionName: partitionLabel,
+            offset: fetchOffset,
+          });
+        }
         this.fetchedPartitions.add(partitionLabel);
         this.#fetchOffsets.set(key, fetchOffset);
       }

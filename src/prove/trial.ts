@@ -25,12 +25,13 @@ import { toOutputRecord } from './outputs.ts';
 import type {
   CallerSetup,
   InputRecord,
+  InstanceNumber,
   LaunchedProcess,
   CheckCommandOutput,
   ProofSetup,
 } from './setup.ts';
 import type { StrikeHit, StrikePoint } from './strike.ts';
-import { TrafficMonitor } from './traffic.ts';
+import { type OffsetAtRequest, TrafficMonitor } from './traffic.ts';
 import { ConfigResourceType } from '../wire/config-resource.ts';
 import { ErrorCode } from '../wire/generated/errors.ts';
 import { groupBy } from '../basics/grouped-by.ts';
@@ -95,6 +96,8 @@ export class ApplicationTrialRun {
   readonly #inputRecordIds = new Set<string>();
   /** When a service got input, and how many records. */
   readonly inputChunks: { readonly timeMs: number; readonly count: number }[] = [];
+  /** The end offset after each batch of input. */
+  readonly inputEnds: OffsetAtRequest[] = [];
   /** A strike is one injected disturbance, such as a crash. These have taken place. */
   readonly strikeHits: StrikeHit[] = [];
   readonly observations = createEmptyObservations();
@@ -103,6 +106,7 @@ export class ApplicationTrialRun {
   outputCountBeforeInput = 0;
   #initialRows: readonly string[] = [];
   #program: LaunchedProcess | undefined;
+  #instanceNumber: InstanceNumber = 1;
   #exitPromise: Promise<void> = Promise.resolve();
   #secondProgram: LaunchedProcess | undefined;
   /** Whether the application is expected to end. Otherwise, it is started again when it does. */
@@ -285,11 +289,14 @@ export class ApplicationTrialRun {
   }
 
   start(): void {
-    const program = this.setup.launch(this.broker, this.#folder);
-    this.#program = program;
+    const program = this.setup.launch(this.broker, this.#folder, this.#instanceNumber);
     this.#startedInOutageAtMs = this.outage.isActive ? this.setup.clock.monotonic() : undefined;
     this.traffic.onRestart();
+    this.#supervise(program);
+  }
 
+  #supervise(program: LaunchedProcess): void {
+    this.#program = program;
     this.#exitPromise = program.exitCodePromise
       .then((exitCode) => this.#onExit(program, exitCode))
       .catch((cause: unknown) => {
@@ -375,18 +382,39 @@ export class ApplicationTrialRun {
     await wait().finally(() => program?.signal('SIGCONT'));
   }
 
-  launchSecondInstance(): SecondInstanceState {
-    const secondInstance: SecondInstanceState = { step: 'started' };
+  launchSecondInstance(olderMemberIds: readonly string[]): SecondInstanceState {
+    const secondInstance: SecondInstanceState = { step: 'started', olderMemberIds };
     this.observations.secondInstance = secondInstance;
     // 2 is the number of the instance.
-    this.#secondProgram = this.setup.launch(this.broker, this.#folder, 2);
+    const program = this.setup.launch(this.broker, this.#folder, 2);
+    this.#secondProgram = program;
 
-    void this.#secondProgram.exitCodePromise.then((exitCode) => {
-      if (this.#isClosed) return;
+    void program.exitCodePromise.then((exitCode) => {
+      if (this.#isClosed || this.#secondProgram !== program) return;
       secondInstance.exitCode = exitCode;
       secondInstance.outputTail = this.secondInstanceOutput;
     });
     return secondInstance;
+  }
+
+  async killSecondInstance(): Promise<void> {
+    const program = this.#secondProgram;
+    this.#secondProgram = undefined;
+    if (program !== undefined) await this.#stop(program, 'SIGKILL', DEPLOYMENT_GRACE_MS);
+  }
+
+  /** Ends the first process with SIGTERM. From now on, the second one is started again if it exits. */
+  handOverToSecondInstance(): Promise<void> {
+    return this.#runExclusively(async () => {
+      const program = this.#secondProgram;
+      if (program === undefined) return;
+
+      const stopPromise = this.kill('SIGTERM');
+      this.#secondProgram = undefined;
+      this.#instanceNumber = 2;
+      this.#supervise(program);
+      await stopPromise;
+    });
   }
 
   get secondInstanceOutput(): string {
@@ -439,8 +467,11 @@ export class ApplicationTrialRun {
       count: batches.reduce((sum, batch) => sum + batch.records.length, 0),
     });
 
+    const requestId = this.traffic.requests.at(-1)?.id ?? 0;
     for (const batch of batches) {
       const baseOffset = await produceBatch(batch, batch.records, this.kafka);
+      const offset = baseOffset + batch.records.length;
+      this.inputEnds.push({ requestId, partitionName: toPartitionKey(batch), offset });
       for (const index of batch.records.keys()) {
         this.#inputRecordIds.add(toRecordId(toPartitionKey(batch), baseOffset + index));
       }
@@ -595,7 +626,7 @@ export class ApplicationTrialRun {
 
   /** The last lines that the application printed. */
   get outputTail(): string {
-    return this.setup.readOutputTail(this.#folder);
+    return this.setup.readOutputTail(this.#folder, this.#instanceNumber);
   }
 
   /** Returns the time since the application last worked or printed anything. */

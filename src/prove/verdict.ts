@@ -56,6 +56,8 @@ export interface Judgement extends Defects {
   readonly verdict: Verdict;
   /** What else people should know. */
   readonly note: string | undefined;
+  /** Names the offsets if results were written again for input that was committed. */
+  readonly replay?: string | undefined;
   /** What the verdict rests on. */
   readonly compared?: string;
   /** The fields that were not compared. */
@@ -120,6 +122,7 @@ export function judgeRun(run: RunResult, event: ProofEvent, expected: ExpectedRe
     compared: describeComparedData(expected),
     ignored: listFieldNames(mergeFieldPaths(expected.varyingFields, incidentalFields)),
     halt: haltReason,
+    replay: describeReplay(run, defects, expected),
     ...toReadableDefects(defects),
   };
 
@@ -142,6 +145,19 @@ export function judgeRun(run: RunResult, event: ProofEvent, expected: ExpectedRe
     return { ...commonFields, verdict: 'not-judged', note: inconclusiveReason };
   }
   return { ...commonFields, verdict, note: notes.length === 0 ? undefined : notes.join('; ') };
+}
+
+/** A service that only restores its state repeats no more than the results of uncommitted input. */
+function describeReplay(
+  { reread }: RunResult,
+  { doubled: duplicates }: Defects,
+  expected: ExpectedResults,
+): string | undefined {
+  if (reread === undefined) return undefined;
+
+  const { partitionName, fetchOffset, committedOffset, uncommittedCount } = reread;
+  if (dropResultsOfInputs(duplicates, expected, uncommittedCount).length === 0) return undefined;
+  return `${partitionName} was processed again from offset ${fetchOffset}, although offset ${committedOffset} was committed`;
 }
 
 const explainUncheckedRecovery = ({ calls }: RunResult): string | undefined =>

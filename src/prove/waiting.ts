@@ -145,6 +145,14 @@ function findBlockedReason(
   return isRebalancing ? 'the group is still rebalancing' : undefined;
 }
 
+/** Waits until the service neither starts nor rebalances. */
+export async function waitUntilRebalanced(
+  trial: ApplicationTrialRun,
+  baselineStats: BaselineStats,
+): Promise<void> {
+  await pollServiceStatus(trial, trial.setup, baselineStats).next();
+}
+
 /**
  * A `shouldStop` for `waitUntilCaughtUp` that never stops. With any `shouldStop`, writes alone do
  * not end the wait.

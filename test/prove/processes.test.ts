@@ -5,11 +5,7 @@ import { join } from 'node:path';
 import { expect } from 'chai';
 import { freePort } from '../../compat/free-port.ts';
 import { CALLER_FLAGS, startStore, type Store } from '../../compat/prove/store.ts';
-import { Broker } from '../../src/library/broker.ts';
-import { parseArguments } from '../../src/cli/arguments.ts';
-import { ALL_EVENTS, parseProveOptions } from '../../src/cli/prove/options.ts';
-import { PROVE_COMMAND } from '../../src/cli/prove/prove.ts';
-import { createProofSetup } from '../../src/cli/prove/setup.ts';
+import { ALL_EVENTS } from '../../src/cli/prove/options.ts';
 import type { FaultPoint } from '../../src/lab/faults.ts';
 import { recordBaseline } from '../../src/prove/baseline.ts';
 import { type ProofEvent, PROOF_EVENTS } from '../../src/prove/events.ts';
@@ -17,25 +13,14 @@ import { type EventOutcome, runAndJudgeFaultScenario } from '../../src/prove/pro
 import type { ProofSetup } from '../../src/prove/setup.ts';
 import { restartWithStaleSessions } from '../../src/prove/stale-sessions.ts';
 import { ApplicationTrialRun } from '../../src/prove/trial.ts';
-import { NodeClock } from '../../src/world/node-clock.ts';
-import { NodeFiles } from '../../src/world/node-files.ts';
 import { eventually } from '../support/kafkajs.ts';
 import { address, PlainClient } from '../support/plain-client.ts';
+import { setupWith } from '../support/proof-setup.ts';
 import { THOROUGH } from '../support/property.ts';
 
 const ORDERS = Array.from({ length: 24 }, (_unused, id) => ({ topic: 'orders', key: null, value: Buffer.from(`{"id":${id}}`) }));
-let proofs = 0;
 /** For tests that wait until a time limit has passed, or that depend on a race. */
 const thorough = THOROUGH ? it : it.skip;
-
-function setupWith(...args: string[]): ProofSetup {
-  const files = new NodeFiles();
-  const options = parseProveOptions(parseArguments('prove', PROVE_COMMAND, args), {}, files);
-  const machine = { clock: new NodeClock(), files, abortController: new AbortController(), reportProgress: () => undefined };
-  const setup = createProofSetup(options, machine, (sources) => Broker.startFrom(sources));
-  const number = proofs++;
-  return { ...setup, settleTimeMs: 200, outageMs: 300, prepareRun: (run) => setup.prepareRun(`${number}-${run}`) };
-}
 
 function sink(mistake: string, check = 'cat "$BLUMFELD_RUN_DIR/rows"'): ProofSetup {
   const command = ['env', `MISTAKE=${mistake}`, process.execPath, 'compat/prove/node/sink.mjs'];

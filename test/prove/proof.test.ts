@@ -202,6 +202,34 @@ describe('Proving an application', () => {
     expect(Number.parseInt(wrong.lost[0]?.value ?? '', 10)).to.be.at.least(input.length / 2);
   });
 
+  it('reports a failure at once, begins its search at the loss, and ends it in time', async () => {
+    const input = [...INPUT, ...INPUT].map((record, index) => ({ ...record, value: Buffer.from(String(100 + index)) }));
+    const steps: string[] = [];
+    const refusedOrders: number[] = [];
+    // Only the second refusal loses its record, so that no strike fails alone.
+    const handle: Handle = (payload, producer) =>
+      bill(payload, producer).catch(() =>
+        refusedOrders.push(Number(payload.message.value)) === 2 ? undefined : bill(payload, producer),
+      );
+    const clock = new NodeClock();
+    const monotonic = clock.monotonic.bind(clock);
+    clock.monotonic = () => monotonic() + (steps.includes('refused-write-alone') ? 60_000 : 0);
+    const setup = {
+      ...setupFor(handle, { idempotent: false }),
+      input,
+      clock,
+      strikeAtFraction: undefined,
+      strikeCount: 3,
+      prepareRun: async (name: string) => String(steps.push(name)),
+      reportFailure: (_event: string, damage: string) => void steps.push(damage),
+    };
+
+    const { note } = await outcomeOf('refused-write', setup);
+    expect(steps.slice(3)).to.deep.equal(['1 lost', 'refused-write-without', 'refused-write-alone']);
+    expect(refusedOrders[3]).to.be.within(109, 115);
+    expect(note).to.include('the likeliest cause is shown');
+  });
+
   it('does not judge the events that an interruption cuts short', async () => {
     const interruption = new AbortController();
     const setup = { ...setupFor(bill, { idempotent: true }), signal: interruption.signal };

@@ -35,7 +35,11 @@ const LOST: EventOutcome = { ...SURVIVED, verdict: 'failed', lost: [INVOICE] };
 function adviceFor(event: string, ...apis: readonly string[]): string {
   const requests = apis.map((api, timeMs) => ({ api, timeMs, correlationId: timeMs, durationMs: 0 }));
   const inputPartitionCountByTopic = new Map(apis.includes('Fetch') ? [['orders', 1]] : []);
-  const run = { requests, inputPartitionCountByTopic, strikeHits: [], exitCodes: [], isTest: false } as unknown as RunResult;
+  return adviceWith(event, { requests, inputPartitionCountByTopic });
+}
+
+function adviceWith(event: string, parts: object): string {
+  const run = { strikeHits: [], exitCodes: [], isTest: false, ...parts } as unknown as RunResult;
   return suggestRemedy(PROOF_EVENTS.find(({ name }) => name === event) as ProofEvent, LOST, run);
 }
 
@@ -81,7 +85,17 @@ describe('The report of a proof', () => {
   });
 
   it('advises groups to read new partitions from their beginning, and applications without a group to subscribe', () => {
-    expect(adviceFor('more-partitions', 'JoinGroup', 'Fetch')).to.include('auto.offset.reset=earliest');
+    const adviseGroup = (laggingName: string, offset: number): string =>
+      adviceWith('more-partitions', {
+        requests: [{ api: 'JoinGroup' }],
+        inputPartitionCountByTopic: new Map([['orders', 3]]),
+        observations: { newPartitionNames: ['orders-2'] },
+        remainingLag: new Map([[laggingName, 1]]),
+        readStarts: [{ partitionName: 'orders-2', offset }],
+      });
+    expect(adviseGroup('orders-2', 3)).to.include('auto.offset.reset=earliest');
+    expect(adviseGroup('orders-2', 0)).not.to.include('auto.offset.reset');
+    expect(adviseGroup('orders-0', 0)).to.include('were there before have stalled');
     expect(adviceFor('more-partitions', 'Fetch', 'OffsetCommit')).to.include('Subscribe to the topic');
   });
 

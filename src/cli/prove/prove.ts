@@ -104,7 +104,9 @@ export const PROVE_COMMAND = defineCommand({
       const setup = createProofSetup(options, machineContext, (sources) =>
         Broker.startFrom(sources),
       );
-      return await proveAllEvents(options, setup, files, progress);
+      const reportFailure = (eventName: string, damageText: string): void =>
+        progress.printLine(`    ...  ${eventName}: ${damageText}. Further runs look for the cause`);
+      return await proveAllEvents(options, { ...setup, reportFailure }, files, progress);
     } finally {
       progress.stopReporting();
     }

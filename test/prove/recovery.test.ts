@@ -1,0 +1,118 @@
+/** Proves services whose mistakes show only late in an event, each with its corrected twin. */
+import { expect } from 'chai';
+import { startStore } from '../../compat/prove/store.ts';
+import { recordBaseline } from '../../src/prove/baseline.ts';
+import { listReachableStrikePoints, PROOF_EVENTS, type ProofEvent } from '../../src/prove/events.ts';
+import { type EventOutcome, runAndJudgeFaultScenario } from '../../src/prove/proof.ts';
+import { describeOutcomeImpact } from '../../src/prove/report.ts';
+import type { ProofSetup } from '../../src/prove/setup.ts';
+import { setupWith } from '../support/proof-setup.ts';
+import { THOROUGH } from '../support/property.ts';
+
+const thorough = THOROUGH ? it : it.skip;
+const ORDERS = Array.from({ length: 24 }, (_unused, id) => ({
+  topic: 'orders',
+  partition: id % 2,
+  key: null,
+  value: Buffer.from(`{"id":${id}}`),
+}));
+
+function createService(variant: string, ...flags: string[]): ProofSetup {
+  const brokerFlags = ['--topic', 'orders:2', '--topic', 'results', '--override', 'group.initial.rebalance.delay.ms=0'];
+  const command = [process.execPath, 'test/fixtures/prove/recovery.mjs', variant];
+  return { ...setupWith(...brokerFlags, ...flags, '--', ...command), input: ORDERS, outageMs: 0 };
+}
+
+const findEvent = (name: string): ProofEvent => PROOF_EVENTS.find((event) => event.name === name) as ProofEvent;
+const KILLED = findEvent('killed');
+
+const killAt = (description: string): ProofEvent => ({
+  ...KILLED,
+  strikePoints: KILLED.strikePoints.filter((point) => point.description?.includes(description)),
+});
+
+/** The variants do the same without an event, so they share a baseline. */
+async function proveAll(event: ProofEvent, ...setups: [ProofSetup, ...ProofSetup[]]): Promise<EventOutcome[]> {
+  const baseline = await recordBaseline(setups[0], undefined);
+  return Promise.all(setups.map((setup) => runAndJudgeFaultScenario(setup, event, baseline)));
+}
+
+describe('The late parts of an event', function () {
+  this.timeout(240_000);
+
+  it('hold a write until a timer has committed that explicit commits hide', async () => {
+    const [right, wrong] = await proveAll(
+      killAt('while a write'),
+      createService('right', '--at', '0.5'),
+      createService('hidden-timer', '--at', '0.5'),
+    );
+    expect([right?.verdict, wrong?.verdict, wrong?.lost.length]).to.deep.equal(['survived', 'failed', 1]);
+  });
+
+  it('include the first of 13 calls for a record', () => {
+    const dependencyUsages = [{ name: 'STORE_URL', callCount: 130, callCountPerRecord: 13 }];
+    const points = listReachableStrikePoints(KILLED, { kind: 'service', requestCountByApi: new Map(), dependencyUsages });
+    expect(points.map(({ dependencyCall }) => dependencyCall?.target?.callNumber)).to.include(1);
+  });
+
+  thorough('hold one of 13 calls until a hidden timer has committed', async () => {
+    const event = {
+      ...KILLED,
+      strikePoints: KILLED.strikePoints.filter(({ dependencyCall }) => dependencyCall?.selection === 'each'),
+    };
+    const verdicts = ['right', 'hidden-timer'].map(async (variant) => {
+      const store = await startStore();
+      const [outcome] = await proveAll(event, createService(variant, ...store.flags)).finally(store.stop);
+      return outcome?.verdict;
+    });
+    expect(await Promise.all(verdicts)).to.deep.equal(['survived', 'failed']);
+  });
+
+  it('kill the newer process, return its partition to the older one, and then end that one', async () => {
+    const setup = createService('right');
+    const signals: string[] = [];
+    const launch: ProofSetup['launch'] = (broker, folder, instance = 1) => {
+      const { exitCodePromise, signal } = setup.launch(broker, folder, instance);
+      return {
+        exitCodePromise,
+        signal(name) {
+          signals.push(`${name} ${instance}`);
+          return signal(name);
+        },
+      };
+    };
+
+    const [wrong, right] = await proveAll(findEvent('second-instance'), createService('ignores-returned'), { ...setup, launch });
+    expect(wrong?.verdict).to.equal('failed');
+    expect(right?.verdict).to.be.oneOf(['survived', 'twice']);
+    expect(signals.slice(0, 2)).to.deep.equal(['SIGKILL 2', 'SIGTERM 1']);
+  });
+
+  thorough('find old partitions that stall after a new one is assigned', async () => {
+    const stalling = { ...createService('stalls-old'), stuckTimeoutMs: 12_000 };
+    const [right, wrong] = await proveAll(findEvent('more-partitions'), createService('right'), stalling);
+    expect(right?.verdict).to.be.oneOf(['survived', 'twice']);
+    expect([wrong?.verdict, wrong?.halt]).to.deep.equal(['failed', 'stuck']);
+    expect(wrong?.remedy).to.include('were there before have stalled');
+  });
+
+  it('give each partition a record at the end, even if the input is sorted by partition', async () => {
+    const setup = { ...createService('right', '--at', '1'), input: ORDERS.toSorted((a, b) => a.partition - b.partition) };
+    const partitions = new Set<number | undefined>();
+    const onStrike: ProofEvent['onStrike'] = async ({ recordsAfter }) =>
+      recordsAfter.map(({ partition }) => partitions.add(partition));
+
+    await proveAll({ ...findEvent('lost-answer'), onStrike }, setup);
+    expect([...partitions]).to.have.members([0, 1]);
+  });
+
+  it('name the offsets of a replay, but not those of a service that only restores its state', async () => {
+    const { strikesEachTopic: _strikesEachTopic, ...event } = killAt('while a commit');
+    const outcomes = await proveAll(event, createService('restores', '--at', '1'), createService('replays', '--at', '1'));
+    const [restoring, replaying] = outcomes.map(describeOutcomeImpact);
+
+    expect(outcomes.map(({ verdict }) => verdict)).to.deep.equal(['twice', 'twice']);
+    expect(restoring).to.equal('1 twice');
+    expect(replaying).to.match(/twice, orders-\d was processed again from offset 0, although offset \d+ was committed$/);
+  });
+});
