@@ -472,10 +472,17 @@ const withValue = (record: InputRecord, value: Buffer | null): InputRecord => ({
 });
 
 /** Returns the API whose request is struck; undefined if the application uses none of them. */
-export const selectStrikeApi = (
+export function selectStrikeApi(
   { apis }: StrikePoint,
   requestCountByApi: BaselineStats['requestCountByApi'],
-): string | undefined => apis.find((api) => requestCountByApi.has(api));
+): string | undefined {
+  const firstApi = apis.find((api) => requestCountByApi.has(api));
+  if (firstApi !== 'ShareAcknowledge') return firstApi;
+
+  // A client that acknowledges in its fetches may have sent this request only by chance.
+  const getCount = (api: string): number => requestCountByApi.get(api) ?? 0;
+  return getCount('ShareFetch') > getCount(firstApi) ? 'ShareFetch' : firstApi;
+}
 
 /**
  * The places that the application reaches. Only the input of a service shows that work is under way

@@ -2,7 +2,7 @@
 import { expect } from 'chai';
 import { startStore } from '../../compat/prove/store.ts';
 import { recordBaseline } from '../../src/prove/baseline.ts';
-import { listReachableStrikePoints, PROOF_EVENTS, type ProofEvent } from '../../src/prove/events.ts';
+import { listReachableStrikePoints, PROOF_EVENTS, type ProofEvent, selectStrikeApi } from '../../src/prove/events.ts';
 import { type EventOutcome, runAndJudgeFaultScenario } from '../../src/prove/proof.ts';
 import { describeOutcomeImpact } from '../../src/prove/report.ts';
 import type { ProofSetup } from '../../src/prove/setup.ts';
@@ -53,6 +53,11 @@ describe('The late parts of an event', function () {
     const dependencyUsages = [{ name: 'STORE_URL', callCount: 130, callCountPerRecord: 13 }];
     const points = listReachableStrikePoints(KILLED, { kind: 'service', requestCountByApi: new Map(), dependencyUsages });
     expect(points.map(({ dependencyCall }) => dependencyCall?.target?.callNumber)).to.include(1);
+  });
+
+  it('strike the request with which a share consumer usually acknowledges', () => {
+    const counts = new Map(Object.entries({ ShareAcknowledge: 1, ShareFetch: 4 }));
+    expect(killAt('while a commit').strikePoints.map((point) => selectStrikeApi(point, counts))).to.deep.equal(['ShareFetch']);
   });
 
   thorough('hold one of 13 calls until a hidden timer has committed', async () => {
