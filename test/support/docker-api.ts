@@ -67,7 +67,7 @@ export async function openDockerApi(folder: string, args: readonly string[] = ['
     return id;
   }
 
-  async function startKafka({ Env = [] as string[], files = {} as Record<string, string>, config = {}, lastLines = '' } = {}) {
+  async function startKafka({ Env = [] as string[], files = {}, config = {}, lastLines = '' } = {}) {
     const id = await start({
       Image: 'apache/kafka',
       Hostname: 'kafka',
@@ -78,7 +78,7 @@ export async function openDockerApi(folder: string, args: readonly string[] = ['
     });
 
     const address = `localhost:${await findPort(id)}`;
-    for (const [name, text] of Object.entries(files)) await copy(id, name, text);
+    for (const [name, text] of Object.entries<string>(files)) await copy(id, name, text);
     const listeners = `PLAINTEXT://${address},BROKER://kafka:9092`;
     await copy(
       id,
