@@ -24,6 +24,8 @@ const SIGTERM_WRITE_HOLD_MS = 3000;
 /** The default of `auto.commit.interval.ms`. */
 const AUTO_COMMIT_MS = 5000;
 const SLOW_WRITE_DELAY_MS = 1000;
+/** Longer than a usual `poll` waits, and far below the request timeouts of clients. */
+const SLOW_COORDINATOR_DELAY_MS = 1500;
 const BROKER_DOWNTIME_MS = 500;
 const WEEK_MS = 7 * 24 * 60 * 60 * 1000;
 const ABORTED_RECORD_COUNT = 3;
@@ -256,7 +258,13 @@ export const PROOF_EVENTS: readonly ProofEvent[] = [
     strikePoints: [DURING_WRITE_POINT, DURING_COMMIT_POINT],
     needsInput: true,
     findSkipReason: ({ hasMembers }) => (hasMembers ? undefined : 'no group has members'),
-    onStrike: ({ trial }) => trial.expelAllMembers(),
+    onStrike({ trial, strikePoint }) {
+      // The recovery from the other place stays quick, because it may race with the held write.
+      if (strikePoint === DURING_COMMIT_POINT) {
+        trial.broker.faults.on('OffsetFetch').delay(SLOW_COORDINATOR_DELAY_MS).once();
+      }
+      return trial.expelAllMembers();
+    },
   },
   {
     name: 'lost-answer',

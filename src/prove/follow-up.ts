@@ -61,7 +61,9 @@ export async function produceAroundSteps(
   for (const step of steps) {
     // A further step might revive a service that has stalled.
     if (!(await step(trial, baselineStats))) {
-      trial.observations.isFollowUpCutShort = true;
+      trial.observations.caveats.push(
+        'the service stalled for a while, so it got its last input before the event was complete',
+      );
       break;
     }
     await trial.produceInput(rounds.shift() ?? []);

@@ -26,8 +26,8 @@ export interface RunObservations {
   readonly newPartitionNames: string[];
   /** The time for which strikes have waited for a commit timer that no run had shown. */
   hiddenTimerWaitMs: number;
-  /** Whether the service had stalled, so that it got its last input before the event's end. */
-  isFollowUpCutShort?: true;
+  /** What has made the event milder. A verdict without a failure has these notes. */
+  readonly caveats: string[];
   /** The strikes that were left out, because the service had stalled after an earlier one. */
   postponedStrikes?: readonly Strike[];
   secondInstance?: SecondInstanceState;
@@ -47,4 +47,5 @@ export const createEmptyObservations = (): RunObservations => ({
   recordsInNewPartitions: 0,
   newPartitionNames: [],
   hiddenTimerWaitMs: 0,
+  caveats: [],
 });

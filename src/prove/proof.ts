@@ -223,18 +223,13 @@ async function runStrikePlans(
     return { ...outcome, verdict: 'not-judged', note: mistimingReason };
   }
 
-  if (attempts.some(({ run }) => run.observations.isFollowUpCutShort === true)) {
-    const note =
-      'the service stalled for a while, so it got its last input before the event was complete';
-    return { ...outcome, note: appendNote(outcome.note, note) };
-  }
-
+  const caveats = new Set(attempts.flatMap(({ run }) => run.observations.caveats));
   // A topic may be written only at the start.
   const missedTopics = topics.filter((topic) => !wasTopicHit(topic, attempts));
-  if (missedTopics.length === 0) return outcome;
+  if (missedTopics.length > 0) caveats.add(`it never struck a write to ${missedTopics.join(', ')}`);
 
-  const missedTopicsNote = `it never struck a write to ${missedTopics.join(', ')}`;
-  return { ...outcome, note: appendNote(outcome.note, missedTopicsNote) };
+  if (caveats.size === 0) return outcome;
+  return { ...outcome, note: appendNote(outcome.note, [...caveats].join('; ')) };
 }
 
 const appendNote = (existingNote: string | undefined, note: string): string =>

@@ -3,9 +3,12 @@ import { expect } from 'chai';
 import { startStore } from '../../compat/prove/store.ts';
 import { recordBaseline } from '../../src/prove/baseline.ts';
 import { listReachableStrikePoints, PROOF_EVENTS, type ProofEvent, selectStrikeApi } from '../../src/prove/events.ts';
+import { addInputPartitions } from '../../src/prove/more-partitions.ts';
 import { type EventOutcome, runAndJudgeFaultScenario } from '../../src/prove/proof.ts';
 import { describeOutcomeImpact } from '../../src/prove/report.ts';
 import type { ProofSetup } from '../../src/prove/setup.ts';
+import { ApplicationTrialRun } from '../../src/prove/trial.ts';
+import { address, PlainClient } from '../support/plain-client.ts';
 import { setupWith } from '../support/proof-setup.ts';
 import { THOROUGH } from '../support/property.ts';
 
@@ -99,6 +102,40 @@ describe('The late parts of an event', function () {
     expect(right?.verdict).to.be.oneOf(['survived', 'twice']);
     expect([wrong?.verdict, wrong?.halt]).to.deep.equal(['failed', 'stuck']);
     expect(wrong?.remedy).to.include('were there before have stalled');
+  });
+
+  it('note a forced rebalance, and an old partition without a further record', async () => {
+    const trial = await ApplicationTrialRun.open({ ...createService('right'), stuckTimeoutMs: 1 }, 'forced');
+    const member = new PlainClient(address(trial.broker.bootstrapServers));
+    try {
+      const groupId = 'shop';
+      await trial.commitInitialOffsets([{ groupId, topic: 'orders' }]);
+      const protocols = [{ name: 'fixed', metadata: Buffer.alloc(0) }];
+      const join = { groupId, memberId: '', sessionTimeoutMs: 300_000, protocolType: 'plain', protocols };
+      const { memberId, generationId } = await member.call('joinGroup', join, 0, 'member');
+      await member.call('syncGroup', { groupId, memberId, generationId, assignments: [] }, 0, 'member');
+
+      await addInputPartitions(trial, ORDERS.slice(0, 2));
+      while (!(await trial.measureLag()).isRebalancing) {
+        await member.call('metadata', { topics: [{ name: 'orders' }] }, 8, 'member');
+      }
+      expect(trial.observations.caveats.join()).to.match(/^orders-1 got no record.*orders-2 was not read.*rebalance of shop/);
+    } finally {
+      member.close();
+      await trial.close();
+    }
+  });
+
+  thorough('report an old partition whose only key has moved', async () => {
+    const input = ORDERS.map((order) => ({ ...order, key: Buffer.from(`customer-${order.partition}`) }));
+    const [outcome] = await proveAll(findEvent('more-partitions'), { ...createService('right'), input });
+    expect(outcome?.note).to.match(/orders-[01] got no record after the event/);
+  });
+
+  thorough('let a member that returns wait for its committed offsets', async () => {
+    const outcomes = await proveAll(findEvent('session-ends'), createService('right'), createService('impatient'));
+    expect(outcomes[0]?.verdict).to.be.oneOf(['survived', 'twice']);
+    expect(outcomes.map(({ replay }) => replay !== undefined)).to.deep.equal([false, true]);
   });
 
   it('give each partition a record at the end, even if the input is sorted by partition', async () => {
