@@ -63,9 +63,9 @@ describe('--testcontainers', function () {
     ['apache/kafka:9.9.0', false, undefined, 1],
     ['ours/broker:3.1', false, undefined, 1],
   ] as const) {
-    it(`serves ${image} as ${release ?? 'the newest release'}`, () => {
+    it(`serves ${image} as ${release ?? 'the newest release'}`, async () => {
       const warnings: string[] = [];
-      expect(selectRelease(image, hasZooKeeper, (warning) => void warnings.push(warning))).to.equal(release);
+      expect(await selectRelease(image, hasZooKeeper, (warning) => void warnings.push(warning))).to.equal(release);
       expect(warnings).to.have.length(warningCount);
     });
   }

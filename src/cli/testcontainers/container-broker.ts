@@ -46,7 +46,7 @@ export async function startContainerBroker(
   const { sources, topics, formatting, clusterId } = readImageOptions(container);
   const values = new Map(sources.flatMap((source) => [...source.values]));
   const hasZooKeeper = values.has('zookeeper.connect');
-  const like = runBroker.like ?? selectRelease(image, hasZooKeeper, warn);
+  const like = runBroker.like ?? (await selectRelease(image, hasZooKeeper, warn));
   const settings = new Settings(withDerivedListeners(sources), { like });
 
   refuseCluster(container, settings, context);

@@ -1,5 +1,4 @@
 /** The images whose containers Blumfeld serves, and the release of Apache Kafka in each tag. */
-import { parseOlderRelease } from '../../api/older/release.ts';
 
 export type ImageKind = 'broker' | 'registry';
 
@@ -52,18 +51,19 @@ export const looksLikeBroker = (image: string, variableNames: readonly string[])
   variableNames.some((name) => BROKER_VARIABLE_PATTERN.test(name));
 
 /** Returns a value for `like`, or undefined for the newest release. */
-export function selectRelease(
+export async function selectRelease(
   image: string,
   hasZooKeeper: boolean,
   warn: (message: string) => void,
-): string | undefined {
+): Promise<string | undefined> {
   const { tag } = parseImageName(image);
   if (tag === 'latest') return undefined;
 
   const version = readKafkaVersion(image, tag);
   const candidates = hasZooKeeper ? [version] : [`${version}-kraft`, version];
-  const release = candidates.find(isImitated);
-  if (release !== undefined) return `kafka:${release}`;
+  for (const release of candidates) {
+    if (await isImitated(release)) return `kafka:${release}`;
+  }
 
   warn(
     `the tag of ${image} names no release that Blumfeld knows, so its broker behaves like the newest; select one with --like`,
@@ -82,7 +82,8 @@ function readKafkaVersion(image: string, tag: string): string {
   return `${first.major}.${first.minor + Number(minor)}`;
 }
 
-function isImitated(release: string): boolean {
+async function isImitated(release: string): Promise<boolean> {
+  const { parseOlderRelease } = await import('../../api/older/release.ts');
   try {
     parseOlderRelease(release);
     return true;
