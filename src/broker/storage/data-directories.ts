@@ -144,9 +144,6 @@ export async function openDirectories(
 
       const directory = await openDirectory(options, inspection, inspection.path === metadataPath);
       directoryByPath.set(inspection.path, directory);
-      if (directory.failure === undefined) {
-        await discardProvisionalBootstrap(world.files, inspection.path);
-      }
     }
     checkAnyUsable(paths, directoryByPath);
   } catch (error) {
@@ -317,9 +314,13 @@ async function openDirectory(
   };
   if (failure !== undefined) return LogDirectory.createOffline(lostDirectoryOptions, failure);
 
+  let directory: LogDirectory | undefined;
   try {
-    return await LogDirectory.open(options);
+    directory = await LogDirectory.open(options);
+    await discardProvisionalBootstrap(options.files, options.path);
+    return directory;
   } catch (error) {
+    await directory?.stop({ clean: false, brokerEpoch: -1 });
     if (isMetadata || !(error instanceof StorageFailure)) throw withRemedy(options.path, error);
     return LogDirectory.createOffline(lostDirectoryOptions, error);
   }
