@@ -20,6 +20,7 @@ import { FEW_INTERNAL_PARTITIONS, newDirectory, startApacheKafka } from '../brok
 import { Checks } from '../checks.ts';
 import { removeFolder, temporaryFolder } from '../temporary-folder.ts';
 import { pause, until } from '../until.ts';
+import { claimsProblem, claimsTopicProblem } from './claims.ts';
 
 const PARTITIONS = 3;
 const ROUNDS = 4;
@@ -141,18 +142,16 @@ async function hasStarted([groupId, { flow, backlog, members = 1, style }]: (typ
   return commits >= members && processed.has(groupId);
 }
 
-const isOneLine = ({ text, causes, doubt }: Explanation): boolean => doubt === undefined && text === `${causes[0]?.cause}.`;
-
 async function judge(name: string, { library, flow }: Application): Promise<void> {
   const ways: ((question: Question) => Promise<Explanation>)[] = [(question) => explainViaKafkaProtocol(question, remote)];
   if (own !== undefined) ways.push((question) => own.explain(question));
   const before = processed.get(name) ?? 0;
   const answers: Explanation[] = [];
   for (let round = 0; round < ROUNDS; round++) answers.push(...(await Promise.all(ways.map((ask) => ask({ group: name })))));
-  const { causes } = await explainViaKafkaProtocol({ topic: name }, remote);
+  const topicAnswer = await explainViaKafkaProtocol({ topic: name }, remote);
   const faults = [
-    ...answers.filter((one) => !isOneLine(one)).map(({ text }) => text),
-    ...causes.filter(({ cause }) => cause !== `${name} is empty`).map(({ cause }) => cause),
+    ...answers.filter(claimsProblem).map(({ text }) => text),
+    ...(claimsTopicProblem(name, topicAnswer) ? [topicAnswer.text] : []),
     ...(flow !== undefined && processed.get(name) === before ? ['the application has processed no record'] : []),
   ];
   checks.check(`${name} (${library})`, faults.length === 0 ? undefined : faults.join('\n'));
