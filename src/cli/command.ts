@@ -6,6 +6,8 @@ import { escapeMultilineText } from '../basics/control-characters.ts';
 import { getErrorMessage } from '../basics/thrown.ts';
 import { type ParsedArguments, parseArguments, type CommandSyntax } from './arguments.ts';
 import type { Flags } from './flags.ts';
+import { findFlagMistakes } from './flag-mistakes.ts';
+import { warn } from './warn.ts';
 
 interface CommandDeclaration<F extends Flags> extends CommandSyntax<F> {
   /** Returns the exit code. */
@@ -38,7 +40,12 @@ export function defineCommand<F extends Flags>(declaration: CommandDeclaration<F
     try {
       const parsedArgs = parseArguments(name, declaration, args);
       const isHelpRequested = parsedArgs.givenFlags.some((flag) => flag.name === 'help');
-      if (!isHelpRequested) return await declaration.run(parsedArgs, name);
+      if (!isHelpRequested) {
+        for (const warning of findFlagMistakes(declaration.flags, parsedArgs.givenFlags)) {
+          warn(warning);
+        }
+        return await declaration.run(parsedArgs, name);
+      }
 
       const { formatCommandHelp } = await import('./help.ts');
       process.stdout.write(formatCommandHelp(name, declaration));

@@ -2,7 +2,7 @@
  * `blumfeld export-quorum`: moves the metadata of a stopped broker or cluster to new controllers,
  * or back to a broker in combined mode.
  */
-import { dirname, join, resolve } from 'node:path';
+import { dirname, join, resolve, sep } from 'node:path';
 import {
   groupPartitionsByDirectory,
   formatPartitionNames,
@@ -30,6 +30,7 @@ import { defineCommand, describeErrorAsMessageOnly } from './command.ts';
 import { valueFlag } from './flags.ts';
 import { assertDirectoryNotInUse } from './verify/verify.ts';
 import { describeIgnoredStoredConfigs } from './write-settings/ignored-stored-configs.ts';
+import { warn } from './warn.ts';
 
 const USAGE =
   'blumfeld export-quorum DIR takes --controllers ID@HOST:PORT,... and --to FOLDER, or --alone BROKER_DIR; see blumfeld export-quorum --help';
@@ -191,6 +192,13 @@ async function exportToControllers(
 
   // This is the last step, so that the old controller stays usable if an earlier step fails.
   await replaceMetadata(files, source, metadataCopy, voters, nowMs);
+
+  for (const { path } of newControllers) {
+    if (!path.startsWith(`${source}${sep}`)) continue;
+    warn(
+      `${path} is inside the data directory, where a broker expects only partitions; move the new folders out before a node starts`,
+    );
+  }
 
   const servers = controllers.map(formatHostAndPort).join(',');
   return [

@@ -14,6 +14,10 @@ interface FlagDetails {
   readonly onlyForSubcommand?: string;
   /** The flag is accepted, but not listed. */
   readonly isHidden?: boolean;
+  /** For an output file: whether it is written before or after the inputs are read. */
+  readonly writesFile?: 'before-reading' | 'after-reading';
+  /** Completes a warning that begins with the flag, for a value that is valid but hardly meant. */
+  readonly findMistake?: (text: string, laterTexts: readonly string[]) => string | undefined;
 }
 
 export interface Flag<T = unknown> extends FlagDetails {
@@ -103,7 +107,8 @@ export function createIntegerParser(min = 1, max = Number.MAX_SAFE_INTEGER): Fla
     if (count >= min && count <= max) return count;
 
     const range = max === Number.MAX_SAFE_INTEGER ? `${min} or more` : `${min} to ${max}`;
-    throw new Error(`${flag} ${text} is not valid; use ${range}`);
+    const hint = /^\d+\D/.test(text) ? ', with digits only' : '';
+    throw new Error(`${flag} ${text} is not valid; use ${range}${hint}`);
   };
 }
 

@@ -4,7 +4,6 @@ import type { ControlConfig } from '../../library/laboratory/control-config.ts';
 import { createLogger } from '../../server/logger.ts';
 import { getErrorMessage } from '../../basics/thrown.ts';
 import { NodeClock } from '../../world/node-clock.ts';
-import { NodeFiles } from '../../world/node-files.ts';
 import { NodeRandom } from '../../world/node-random.ts';
 import {
   parseHost,
@@ -22,6 +21,7 @@ import {
 import { readClustersFile } from './clusters-file.ts';
 import { CONTROL_FLAGS, formatControlUrl, parseControlConfig } from '../start/control-options.ts';
 import { onShutdownSignals } from '../signals.ts';
+import { removeReadyFile, writeReadyFile } from '../ready-file.ts';
 
 const LOOPBACK_HOST_PATTERN = /^(?:localhost|127\.[\d.]+|::1)$/;
 
@@ -39,6 +39,10 @@ const FLAGS = {
     {
       parse: createIntegerParser(),
       default: String(10 * 1024 * 1024),
+      findMistake: (text) =>
+        /^[1-9]\d{0,2}$/.test(text)
+          ? `${text} is in bytes a second; for ${text} MiB, write ${Number(text) * 1024 * 1024}`
+          : undefined,
     },
   ),
   control: { ...CONTROL_FLAGS.control, description: 'port of the console; 0 selects a free port' },
@@ -104,7 +108,6 @@ export const CONSOLE_COMMAND = defineClientCommand({
       'ready-file': readyFile,
     } = values;
     const { isRemotelyReachable, ...listenConfig } = parseListenConfig(values);
-    const files = new NodeFiles();
 
     const conflictingFlag = SINGLE_CLUSTER_FLAGS.find(
       (flag) => clustersFile !== undefined && values[flag] !== undefined,
@@ -157,9 +160,7 @@ export const CONSOLE_COMMAND = defineClientCommand({
           { controlUrl: controlServer.url, controlToken: controlServer.token },
           listenConfig,
         );
-        if (readyFile !== undefined) {
-          await files.replaceFile(readyFile, `${controlServer.url.replace('http://', '')}\n`);
-        }
+        await writeReadyFile(readyFile, controlServer.url.replace('http://', ''));
         process.stdout.write(`blumfeld console is ready on ${address}\n`);
 
         for (const { name, client: clusterClient } of clusters) {
@@ -171,7 +172,7 @@ export const CONSOLE_COMMAND = defineClientCommand({
 
         await stopRequested;
       } finally {
-        if (readyFile !== undefined) files.remove(readyFile);
+        removeReadyFile(readyFile);
         await controlServer.close();
       }
 

@@ -141,7 +141,9 @@ export const PROVE_FLAGS = {
   json: booleanFlag(
     'prints one JSON value for each event, with the [notes](prove.md#notes), instead of the report',
   ),
-  junit: valueFlag('FILE', 'writes a JUnit report with one test for each event, and the notes'),
+  junit: valueFlag('FILE', 'writes a JUnit report with one test for each event, and the notes', {
+    writesFile: 'after-reading',
+  }),
   accept: valueFlag(
     'FILE',
     'known bugs, from `--json`: only other events and other kinds of bugs lead to exit code 1',
@@ -351,7 +353,9 @@ function readInputFile(text: string, files: Files): InputRecord[] {
   if (topic === undefined || path === undefined) {
     throw new Error(`--input ${text} must have the form TOPIC=FILE`);
   }
-  if (files.stat(path) === undefined) throw new Error(`--input ${text}: there is no file ${path}`);
+  if (files.stat(path)?.directory !== false) {
+    throw new Error(`--input ${text}: there is no file ${path}`);
+  }
 
   const lineSplitter = new TextLineSplitter();
   const createWarnForLine = createLineWarningReporter(warn);

@@ -34,6 +34,7 @@ import { ALL_EVENTS, PROVE_FLAGS, parseProveOptions, type ProveOptions } from '.
 import { onShutdownSignals } from '../signals.ts';
 import { applyProfileForProof } from './profile.ts';
 import { hidePasswordsInRecords } from './passwords.ts';
+import { warn } from '../warn.ts';
 
 export const PROVE_COMMAND = defineCommand({
   usage: '[options] -- COMMAND',
@@ -120,7 +121,12 @@ async function proveAllEvents(
   progress: ProgressReporter,
 ): Promise<number> {
   const { json, junitFile, acceptedFailures, command, formatRerunCommand, hidePasswords } = options;
-  if (junitFile !== undefined) files.makeDirectory(dirname(junitFile));
+  if (junitFile !== undefined) {
+    files.makeDirectory(dirname(junitFile));
+    if (files.stat(junitFile)?.directory) {
+      warn(`--junit ${junitFile} is a directory, so the proof will fail at its end; name a file`);
+    }
+  }
 
   const startedMs = setup.clock.monotonic();
   progress.beginStep('without an event');

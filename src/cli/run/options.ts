@@ -44,7 +44,7 @@ export const RUN_FLAGS = {
   report: optionalValueFlag(
     'FILE',
     'prints [the whole report](command.md#the-report-of-run), with the needed ACLs and the risks, and writes it to FILE as JSON',
-    { defaultDescription: 'one screen, if the command fails' },
+    { defaultDescription: 'one screen, if the command fails', writesFile: 'before-reading' },
   ),
   testcontainers: optionalValueFlag(
     'IMAGE',

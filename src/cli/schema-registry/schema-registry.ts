@@ -23,6 +23,7 @@ import {
   findUnknownSettingWarnings,
 } from './settings.ts';
 import { onShutdownSignals } from '../signals.ts';
+import { removeReadyFile, writeReadyFile } from '../ready-file.ts';
 
 const FLAGS = {
   port: valueFlag('N', 'port of the registry; 0 selects a free port', {
@@ -97,10 +98,7 @@ export const SCHEMA_REGISTRY_COMMAND = defineClientCommand({
       );
 
       try {
-        if (readyFile !== undefined) {
-          const address = server.url.replace(/^https?:\/\//, '');
-          await files.replaceFile(readyFile, `${address}\n`);
-        }
+        await writeReadyFile(readyFile, server.url.replace(/^https?:\/\//, ''));
         process.stdout.write(`blumfeld schema registry is ready on ${server.url}\n`);
 
         // Reports an unreachable cluster early. The registry keeps running, because Kafka may still
@@ -112,7 +110,7 @@ export const SCHEMA_REGISTRY_COMMAND = defineClientCommand({
           );
         await stopRequested;
       } finally {
-        if (readyFile !== undefined) files.remove(readyFile);
+        removeReadyFile(readyFile);
         await server.close();
         registry.close();
       }

@@ -30,6 +30,10 @@ export const CONTROL_FLAGS = {
   'no-control': booleanFlag('disables the control interface'),
   'control-host': repeatableFlag('NAME', 'another host name for the control interface', {
     defaultDescription: '`localhost` and the hosts in `advertised.listeners`',
+    findMistake: (text) =>
+      text.split(',').some((name) => /:\/\/|^[^:]+:\d+$/.test(name))
+        ? 'has an address, which matches no request; write only the name, without a scheme or port'
+        : undefined,
   }),
   'schema-registry': valueFlag(
     'PORT',
@@ -42,6 +46,7 @@ export const CONTROL_FLAGS = {
   schema: repeatableFlag(
     'SUBJECT=FILE',
     'registers [this .avsc, .proto or .json file](schema-registry.md#schemas-from-files)',
+    { findMistake: findReplacedSchema },
   ),
 };
 
@@ -177,6 +182,13 @@ export function parseSchemaFlags(
       return [subject, file];
     }),
   );
+}
+
+function findReplacedSchema(text: string, laterTexts: readonly string[]): string | undefined {
+  const [subject] = text.split('=');
+  return laterTexts.some((later) => later !== text && later.startsWith(`${subject}=`))
+    ? `has several files for ${subject}, and registers only the last; add versions with blumfeld schema register`
+    : undefined;
 }
 
 /**

@@ -84,7 +84,11 @@ export const WORST_CASE_FLAGS = {
   'worst-case-scale': valueFlag(
     'FACTOR',
     `like \`--worst-case\`, and multiplies its delays by up to ${MAX_WORST_CASE_SCALE}; 0 turns it off`,
-    { parse: parseDelaySelection },
+    {
+      parse: parseDelaySelection,
+      findMistake: (text) =>
+        text === '' ? 'has an empty value, which turns the delays off; write a factor' : undefined,
+    },
   ),
 };
 
@@ -161,11 +165,16 @@ export const START_FLAGS = {
     'address to advertise to clients that connect through a published port of the container',
     {
       defaultDescription: '`localhost`, and the port to which the client connected',
+      findMistake: (text) =>
+        /^\d{1,5}$/.test(text)
+          ? `takes ${text} for a host; for a port, write localhost:${text}`
+          : undefined,
     },
   ),
   'write-settings': valueFlag(
     'FILE',
     'writes the settings to this properties file instead of starting a broker',
+    { writesFile: 'after-reading' },
   ),
   'for-apache-kafka': booleanFlag(
     'with `--write-settings`: adds what [Apache Kafka needs](cluster.md#move-to-apache-kafka), and names what it ignores',

@@ -5,6 +5,7 @@ import { decodeTextFile } from '../../basics/file-text.ts';
 import { SettingsError } from '../../config/settings-error.ts';
 import { type Files, StorageFailure } from '../../world/files.ts';
 import { repeatableFlag, valueFlag, type FlagValues } from '../flags.ts';
+import { warn } from '../warn.ts';
 
 export const SECURITY_FLAGS = {
   tls: valueFlag(
@@ -14,6 +15,12 @@ export const SECURITY_FLAGS = {
   user: repeatableFlag(
     'NAME[:PASSWORD]',
     'user for SASL. Without PASSWORD, reads `BLUMFELD_PASSWORD_NAME`; `:@FILE` reads a file',
+    {
+      findMistake: (text) =>
+        /:.*,[\w.-]+:/.test(text)
+          ? 'creates one user, whose password is all that follows the first colon; repeat the flag for each user'
+          : undefined,
+    },
   ),
 };
 
@@ -68,7 +75,13 @@ function parseUserFlag(
 /** Reads a password without the newline that editors and `echo` add. */
 function readPasswordFile(file: string, name: string, variable: string, files: Files): string {
   try {
-    return decodeTextFile(files.readFile(file)).replace(/\r?\n$/, '');
+    const password = decodeTextFile(files.readFile(file)).replace(/\r?\n$/, '');
+    if (password.includes('\n')) {
+      warn(
+        `--user ${name}:@FILE has several lines, which together are the password; keep only one`,
+      );
+    }
+    return password;
   } catch (error) {
     const code = error instanceof StorageFailure ? error.code : String(error);
     // The file name may be a password that starts with @, so the message does not show it.

@@ -17,6 +17,8 @@ import { type ReadyMessageInfo, formatReadyMessage } from './ready-message.ts';
 import { onStdinEnd, onShutdownSignals } from '../signals.ts';
 import { START_FLAGS, type StartOptions, parseStartOptions } from './options.ts';
 import { withLoadedClusterProfile } from '../../library/like-option.ts';
+import { removeReadyFile, writeReadyFile } from '../ready-file.ts';
+import { warn } from '../warn.ts';
 
 /**
  * If a signal arrives or the disk fails during startup, the process waits this long for the startup
@@ -46,7 +48,7 @@ export const START_COMMAND = defineCommand({
     if (options.settingsOutputFile !== undefined) {
       const { writeSettings } = await import('../write-settings/write-settings.ts');
       const warnings = await writeSettings(options.settingsOutputFile, options);
-      for (const warning of warnings) process.stderr.write(`blumfeld: ${warning}\n`);
+      for (const warning of warnings) warn(warning);
       return 0;
     }
 
@@ -86,7 +88,7 @@ export const START_COMMAND = defineCommand({
       if (graceTimer === undefined) await reportReady(broker, options);
       return await Promise.race([fatalExit, stopRequested]);
     } finally {
-      if (options.readyFile !== undefined) new NodeFiles().remove(options.readyFile);
+      removeReadyFile(options.readyFile);
       await broker.stop();
     }
   },
@@ -109,9 +111,7 @@ async function reportReady(broker: Broker, options: StartOptions): Promise<void>
   if (clusterNodePropertiesFile !== undefined && token !== undefined) {
     await writeNodeControlFile(new NodeFiles(), clusterNodePropertiesFile, { token, url });
   }
-  if (readyFile !== undefined) {
-    await new NodeFiles().replaceFile(readyFile, `${broker.bootstrapServers}\n`);
-  }
+  await writeReadyFile(readyFile, broker.bootstrapServers);
 
   process.stdout.write(formatReadyMessage(collectReadyInfo(broker, options), process.stdout.isTTY));
   if (isInContainer) {

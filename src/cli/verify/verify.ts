@@ -15,6 +15,8 @@ import { defineCommand, describeErrorAsMessageOnly } from '../command.ts';
 import { verifyDirectory } from './directory.ts';
 import { isDirectoryLocked } from '../../log/directory-lock.ts';
 import { LOCK_FILE } from '../../log/log-directory.ts';
+import { META_PROPERTIES_FILE } from '../../log/meta-properties.ts';
+import { warn } from '../warn.ts';
 
 /**
  * Returns all findings for the directory. Rejects with an Error if it is not a directory, or in
@@ -56,7 +58,8 @@ export const VERIFY_COMMAND = defineCommand({
       throw new Error('blumfeld verify DIR [--json] takes one data directory');
     }
 
-    const findings = await verifyStoppedBrokerDataDir(new NodeFiles(), resolve(path));
+    const files = new NodeFiles();
+    const findings = await verifyStoppedBrokerDataDir(files, resolve(path));
     const lines = findings.entries.map((finding) =>
       json
         ? escapeJsonControlCharacters(JSON.stringify(finding))
@@ -67,6 +70,11 @@ export const VERIFY_COMMAND = defineCommand({
     }
 
     process.stdout.write(lines.map((line) => `${line}\n`).join(''));
+    if (!files.list(path).some(({ name }) => name === META_PROPERTIES_FILE || name === LOCK_FILE)) {
+      warn(
+        `${path} may not be a data directory; name the one with a node's ${META_PROPERTIES_FILE}, not that of a cluster or partition`,
+      );
+    }
     return findings.errorCount === 0 ? 0 : 1;
   },
 });
