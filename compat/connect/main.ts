@@ -1,7 +1,7 @@
 /**
  * Kafka Connect copies the lines of a file to a topic, and from there to another file. The source connector writes exactly once.
- * Meanwhile, the worker and the broker are killed.
- * `node build/compat/connect/main.js FOLDER-OF-JARS`
+ * Meanwhile, the worker and the broker are killed. Then Connect reads a masked copy of its own JSON.
+ * `node build/compat/connect/main.js FOLDER-OF-JARS CLASS-PATH-OF-ENVELOPES`
  * The last line is `N passed, N failed`.
  */
 import { appendFileSync, existsSync, readFileSync, writeFileSync } from 'node:fs';
@@ -10,6 +10,7 @@ import { Kafka, logLevel } from 'kafkajs';
 import { removeFolder, temporaryFolder } from '../temporary-folder.ts';
 import { freePort } from '../free-port.ts';
 import { type CrashingBroker, startedIn } from '../streams/crashing-broker.ts';
+import { copyEnvelopesWithMasks, ENVELOPE_COUNT, ENVELOPE_TOPIC } from './masked-copy.ts';
 import { Worker } from './worker.ts';
 import { until } from '../until.ts';
 
@@ -148,9 +149,32 @@ const STEPS: readonly (readonly [name: string, run: (flow: Flow) => Promise<bool
     },
   ],
   [
+    'JsonConverter reads a masked copy of what it wrote: all values fit their types, and none is left',
+    (flow) => copyEnvelopesWithMasks(process.argv[3] ?? '', join(folder, 'unmasked'), flow.broker.address),
+  ],
+  [
+    'a sink writes every record of the masked copy',
+    async ({ worker }) => {
+      const file = join(folder, 'masked.txt');
+      await worker.tell('PUT', '/connectors/masked/config', {
+        'connector.class': 'org.apache.kafka.connect.file.FileStreamSinkConnector',
+        'key.converter': 'org.apache.kafka.connect.json.JsonConverter',
+        'value.converter': 'org.apache.kafka.connect.json.JsonConverter',
+        topics: ENVELOPE_TOPIC,
+        file,
+      });
+      await until('the sink has written all records, or has failed', async () => {
+        const status = await worker.tell('GET', '/connectors/masked/status');
+        return linesIn(file).length >= ENVELOPE_COUNT || JSON.stringify(status).includes('"FAILED"');
+      });
+      const lines = linesIn(file);
+      return lines.length === ENVELOPE_COUNT && lines.every((line, id) => line.includes(`Struct{id=${id},`));
+    },
+  ],
+  [
     'connectors are deleted, and the worker leaves',
     async (flow) => {
-      for (const name of ['source', 'sink']) await flow.worker.tell('DELETE', `/connectors/${name}`);
+      for (const name of ['source', 'sink', 'masked']) await flow.worker.tell('DELETE', `/connectors/${name}`);
       const left = await flow.worker.tell('GET', '/connectors');
       await flow.worker.kill('SIGTERM');
       return Object.keys(left).length === 0;

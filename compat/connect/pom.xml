@@ -1,4 +1,4 @@
-<!-- Kafka Connect's worker and its file connectors, of the newest release that both are published of. -->
+<!-- Kafka Connect's worker and its file connectors, of the newest release that both are published of, and Debezium's types. -->
 <project xmlns="http://maven.apache.org/POM/4.0.0">
   <modelVersion>4.0.0</modelVersion>
   <groupId>blumfeld.compat</groupId>
@@ -11,6 +11,7 @@
   <dependencies>
     <dependency><groupId>org.apache.kafka</groupId><artifactId>connect-runtime</artifactId><version>${kafka.version}</version></dependency>
     <dependency><groupId>org.apache.kafka</groupId><artifactId>connect-file</artifactId><version>${kafka.version}</version></dependency>
+    <dependency><groupId>io.debezium</groupId><artifactId>debezium-core</artifactId><version>3.2.0.Final</version></dependency>
     <dependency><groupId>org.slf4j</groupId><artifactId>slf4j-simple</artifactId><version>1.7.36</version></dependency>
   </dependencies>
 </project>

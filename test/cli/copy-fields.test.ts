@@ -183,3 +183,100 @@ describe('a masked value that is repeated in another field', () => {
     expect([await warningsFor('Zoe', 'Zoetrope'), await warningsFor('12', 'room 12')]).to.deep.equal([[], []]);
   });
 });
+
+describe(`masks in Kafka Connect's JSON (SEED=${SEED})`, () => {
+  const struct = (fields: Record<string, object>, name = 'shop.Row') => ({
+    type: 'struct',
+    name,
+    optional: false,
+    fields: Object.entries(fields).map(([field, schema]) => ({ ...schema, field })),
+  });
+  const STRING = { type: 'string' };
+  const WITH_DEFAULT = {
+    schema: struct({ city: { ...STRING, default: 'Hamburg' }, owner: { ...STRING, default: 'Rosalind' } }),
+    payload: { city: 'Bremen', owner: 'Rosalind' },
+  };
+
+  it('keep the schema of keys and values, and say so', async () => {
+    const value = { schema: struct({ id: { type: 'int32' }, 'line 12': STRING }), payload: { id: 7, 'line 12': 'Rosalind' } };
+    const copy = await copyOf({ value, key: JSON.stringify(value) }, 'mask-all-except', 'value.payload.id');
+    expect(copy.all.split(JSON.stringify(value.schema))).to.have.lengthOf(3);
+    expect(copy.all).to.not.include('Rosalind');
+    expect(copy.value['payload']).to.include({ id: 7 }).and.to.have.property('line 12');
+    expect(copy.warnings.join()).to.match(/names in key.schema stay readable.*names in value.schema stay readable/);
+  });
+
+  it('treat a default like its field', async () => {
+    for (const copy of [
+      await copyOf({ value: WITH_DEFAULT }, 'mask', 'value.payload.owner'),
+      await copyOf({ value: WITH_DEFAULT }, 'mask-all-except', 'value.payload.city'),
+    ])
+      expect(copy.all).to.include('Hamburg').and.to.not.include('Rosalind');
+  });
+
+  it('follow paths into the schema, and name a default that stays', async () => {
+    expect((await copyOf({ value: WITH_DEFAULT }, 'mask', 'value.schema')).all).to.not.match(/struct|shop|Hamburg/);
+    const copy = await copyOf({ value: WITH_DEFAULT }, 'mask-all-except', 'value.schema');
+    expect(copy.value['schema']).to.deep.equal(WITH_DEFAULT.schema);
+    expect(copy.warnings.join()).to.include('the defaults of masked fields stay readable');
+  });
+
+  it('do not count a default as a found field', async () => {
+    const value = { schema: { ...WITH_DEFAULT.schema, optional: true }, payload: null };
+    const copy = await copyOf({ value }, 'mask', 'value.payload.owner');
+    expect(copy.all).to.not.include('Rosalind');
+    expect(copy.warnings.join()).to.include('No record of topic t has value.payload.owner');
+  });
+
+  it('warn once about masked values that the names repeat', async () => {
+    const value = {
+      schema: struct({ db: STRING, table: STRING }, 'shop.orders.Value'),
+      payload: { db: 'shop', table: 'orders' },
+    };
+    expect((await copyOf({ value }, 'mask', 'value.payload.db', 'value.payload.table')).warnings).to.deep.equal([
+      'In 1 record of topic t, the names in the schema contain a masked value of value.payload.db, value.payload.table',
+    ]);
+  });
+
+  it('advise a path that lacks the payload', async () => {
+    const copy = await copyOf({ value: WITH_DEFAULT }, 'mask-all-except', 'value.city');
+    expect(copy.all).to.not.include('Bremen');
+    expect(copy.warnings.join()).to.include('write value.payload.city');
+  });
+
+  it('hide data in what only looks like a schema', async () => {
+    const secret = 'Rosalind';
+    const schemas = [
+      ...['type', 'name', 'doc', 'version', 'optional', 'field', 'items', 'other'].map((name) => ({ ...STRING, [name]: secret })),
+      ...['scale', 'allowed', 'other'].map((name) => ({ ...STRING, parameters: { [name]: secret } })),
+      struct({ [secret]: STRING }),
+    ];
+    for (const value of [
+      ...schemas.map((schema) => ({ schema, payload: 'text' })),
+      { schema: { type: 'double' }, payload: secret },
+      { schema: struct({}), payload: { other: secret } },
+      { schema: struct({ [`${secret}@example.org`]: { ...STRING, optional: true } }), payload: {} },
+      { schema: struct({ op: STRING }, 'shop.Envelope'), payload: { op: secret } },
+    ])
+      expect((await copyOf({ value }, 'mask', 'value')).all).to.not.include(secret);
+  });
+
+  it('hide the first of two members with one name', async () => {
+    const twice = '{"schema":null,"payload":"Rosalind","payload":null}';
+    expect((await copyOf({ key: twice, value: { twice } }, 'mask', 'key', 'value')).all).to.not.include('Rosalind');
+  });
+
+  it('give each int8 another one', async () => {
+    const payload = Array.from({ length: 256 }, (_, index) => index - 128);
+    const copy = await copyOf({ value: { schema: { type: 'array', items: { type: 'int8' } }, payload } }, 'mask', 'value');
+    expect(copy.value['payload']).to.have.members(payload).and.to.not.deep.equal(payload);
+  });
+
+  it("keep Debezium's operation, unless a mask names it", async () => {
+    const value = { schema: struct({ op: STRING }, 'shop.Envelope'), payload: { op: 'u' } };
+    const copy = await copyOf({ value }, 'mask', 'value');
+    expect(copy.value).to.deep.equal(value);
+    expect(copy.warnings.join()).to.include('value.payload.op stays readable');
+    expect((await copyOf({ value }, 'mask', 'value.payload.op')).value).to.not.deep.equal(value);
+  });
+});

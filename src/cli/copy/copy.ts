@@ -30,7 +30,7 @@ import {
 } from '../client/registry.ts';
 import { POSITION_HELP_TEXT, parseStartPosition } from '../client/start-position.ts';
 import { type TopicPartitions, parseTopicPartitions } from '../client/topic-partitions.ts';
-import { hasMasks, parseMaskedField, Unmaskable } from './fields.ts';
+import { adviseEnvelopePath, hasMasks, parseMaskedField, Unmaskable } from './fields.ts';
 import { ValueMasker } from './masks.ts';
 import { resolveCopyRanges, type RangeReader, type CopyStart } from './ranges.ts';
 import { type MaskableFormat, type CopyOptions, RecordCopier } from './records.ts';
@@ -285,6 +285,7 @@ async function requireMaskedFieldsExist(
   options: Omit<CopyOptions, 'getTargetSchemas'>,
 ): Promise<void> {
   const unmatchedFields = new Set(options.fields.filter(({ staysReadable }) => !staysReadable));
+  const envelopeParts = new Set<string>();
   let firstMaskError = '';
 
   const identitySchemaMapping: TargetSchemas = { resolveTargetId: (id) => Promise.resolve(id) };
@@ -309,6 +310,7 @@ async function requireMaskedFieldsExist(
         try {
           const { maskingFindings } = await copier.copyRecord(topicRecord);
           for (const field of maskingFindings.matchedFields) unmatchedFields.delete(field);
+          for (const part of maskingFindings.envelopeParts) envelopeParts.add(part);
         } catch (error) {
           rethrowUnlessUnmaskable(error);
           if (firstMaskError === '') {
@@ -325,7 +327,10 @@ async function requireMaskedFieldsExist(
 
   const names = [...unmatchedFields].map(({ pathText }) => pathText).join(' or ');
   if (firstMaskError === '') {
-    throw new Failure(`No record has ${names}, so nothing was copied; check the name`);
+    const advice = [...unmatchedFields].map((field) => adviseEnvelopePath(field, envelopeParts));
+    throw new Failure(
+      `No record has ${names}, so nothing was copied; check the name${advice.join('')}`,
+    );
   }
   throw new Failure(
     `No record that can be masked has ${names}, so nothing was copied: ${firstMaskError}`,

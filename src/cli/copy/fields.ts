@@ -13,7 +13,10 @@ import {
 } from '../../registry/formats/json-text.ts';
 import { type RecordPart, getSchemaIdHeaderName } from '../../registry/records/schema-id.ts';
 import { tryDecodeUtf8 } from '../client/output.ts';
+import { parseEnvelopeSchema, resemblesConnectEnvelope } from './connect-schema.ts';
+import { buildEnvelopeShape } from './connect-shapes.ts';
 import type { ValueMasker } from './masks.ts';
+import { ANY_SHAPE, type ValueShape } from './value-shape.ts';
 
 const MASKABLE_PARTS = ['key', 'value', 'header'] as const;
 type MaskablePart = (typeof MASKABLE_PARTS)[number];
@@ -44,6 +47,17 @@ export function parseMaskedField(flag: 'mask' | 'mask-all-except', text: string)
   return { pathText: text, part, pathSegments, staysReadable: flag === 'mask-all-except' };
 }
 
+/** For a field that was not found. Empty, unless the path leads past an envelope's two members. */
+export function adviseEnvelopePath(
+  { part, pathSegments }: MaskedField,
+  envelopeParts: ReadonlySet<string>,
+): string {
+  if (!envelopeParts.has(part) || /^(?:payload|schema)$/i.test(pathSegments[0] ?? 'payload')) {
+    return '';
+  }
+  return `; for Kafka Connect's JSON, write ${part}.payload.${pathSegments.join('.')}`;
+}
+
 /** Whether anything within the part has to be masked. */
 export function hasMasks(fields: readonly MaskedField[], part: MaskablePart): boolean {
   const partFields = fields.filter((field) => field.part === part);
@@ -52,34 +66,6 @@ export function hasMasks(fields: readonly MaskedField[], part: MaskablePart): bo
   const masksByDefault = fields.some(({ staysReadable }) => staysReadable);
   return masksByDefault && !partFields.some(({ pathSegments }) => pathSegments.length === 0);
 }
-
-/**
- * The name of a member. `field`: a part of the schema. `key`: data, as in a map. `unknown`: no
- * schema tells. `branch`: the type of a union's value, which is no part of a path.
- */
-type NameKind = 'field' | 'key' | 'unknown' | 'branch';
-
-/** What a schema says about a value. */
-export interface ValueShape {
-  describeMember?(name: string, object: JsonObject): readonly [NameKind, ValueShape];
-  getItemShape?(): ValueShape;
-  /** For an array whose items have different meanings. */
-  readonly tupleShapes?: readonly ValueShape[];
-  /** The mask of a string, if that of any text would not match the type. */
-  mask?(text: string, valueMasker: ValueMasker): Json;
-  /** For bytes: how the string encodes them. */
-  readonly encoding?: 'latin1' | 'base64';
-  /** The value says how to read other values, so only a mask with its own path changes it. */
-  readonly isMaskedOnlyByOwnPath?: boolean;
-  /**
-   * The text that the decoder prints for a field that is not set. It is no data, so it cannot leak.
-   */
-  readonly textOfUnsetField?: string | undefined;
-  /** What the value is, if paths cannot find the fields within it. */
-  readonly unaddressableDescription?: string;
-}
-
-export const ANY_SHAPE: ValueShape = {};
 
 /**
  * A value that cannot be masked, because its fields cannot be read, or because the mask does not
@@ -108,6 +94,12 @@ export class MaskingFindings {
   readonly readableFieldNames = new TextsByPath();
   /** Masked fields that contain readable names which could be the keys of a map. */
   readonly pathsWithReadableNames = new Set<string>();
+  /** The parts that are envelopes of Kafka Connect. */
+  readonly envelopeParts = new Set<string>();
+  /** The names in their schemas, in lower case. */
+  readonly readableSchemaNames = new Set<string>();
+  /** What the user has to know about these envelopes, above all what stays readable. */
+  readonly envelopeNotes = new Set<string>();
   isKeyMasked = false;
 }
 
@@ -118,6 +110,7 @@ interface FieldSearch {
 }
 
 interface ValueLocation {
+  readonly part: MaskablePart;
   readonly path: string;
   readonly searches: readonly FieldSearch[];
   /** The `--mask` that covers this place. */
@@ -205,6 +198,7 @@ export class RecordMasker {
       .map((field) => ({ field, pathSegments: field.pathSegments }));
 
     return this.#applyMatchedFields({
+      part,
       path: part,
       searches,
       coveringMask: undefined,
@@ -237,6 +231,7 @@ export class RecordMasker {
 
     for (const field of matchedFields) this.maskingFindings.matchedFields.add(field);
     return {
+      part: location.part,
       path: location.path,
       searches: location.searches.filter(({ pathSegments }) => pathSegments.length > 0),
       coveringMask:
@@ -279,14 +274,21 @@ export class RecordMasker {
       ? printJson(this.#maskJson(json ?? null, location, ANY_SHAPE))
       : this.#maskText(text, location);
 
-    // The JSON may have had a name twice, and only the last one was read.
-    const mayHaveUnreadDuplicate = isJson && location.searches.length > 0;
-    const hasChanged = this.#maskedCount > maskedCountBefore;
-    return hasChanged || mayHaveUnreadDuplicate ? Buffer.from(maskedValue) : bytes;
+    const isRewritten =
+      this.#maskedCount > maskedCountBefore ||
+      (isJson && (location.searches.length > 0 || hasUnreadMember(text, location)));
+    return isRewritten ? Buffer.from(maskedValue) : bytes;
   }
 
   #maskJson(json: Json, location: ValueLocation, shape: ValueShape): Json {
     if (json === null) return json;
+    if (shape.selectShape !== undefined) {
+      return this.#maskJson(json, location, shape.selectShape(json));
+    }
+    if (shape.defaultOf !== undefined) return this.#maskDefault(json, location, shape.defaultOf);
+    if (shape.neededAs !== undefined && this.#traceAndShouldKeep(json, location, shape)) {
+      return json;
+    }
     if (
       shape.isMaskedOnlyByOwnPath === true &&
       !isSameFieldName(location.coveringMask?.pathText ?? '', location.path)
@@ -311,13 +313,19 @@ export class RecordMasker {
         this.#maskJson(item, childLocation, tupleShapes?.[index] ?? itemShape),
       );
     }
-    if (isObject(json)) return this.#maskObject(json, location, shape);
+    if (isObject(json)) {
+      const mayBeEnvelope = shape === ANY_SHAPE && location.path === location.part;
+      const objectShape = mayBeEnvelope ? this.#detectEnvelopeShape(json, location.part) : shape;
+      return this.#maskObject(json, location, objectShape);
+    }
 
     const traceAndShouldMask = (text: string): boolean =>
       this.#traceAndShouldMask(location, text === shape.textOfUnsetField ? '' : text);
     if (json instanceof JsonNumber) {
       return traceAndShouldMask(json.text)
-        ? new JsonNumber(this.#valueMasker.maskText(json.text))
+        ? new JsonNumber(
+            shape.maskNumber?.(json, this.#valueMasker) ?? this.#valueMasker.maskText(json.text),
+          )
         : json;
     }
     // Either value would reveal the other one.
@@ -356,7 +364,85 @@ export class RecordMasker {
 
     const maskedCountBefore = this.#maskedCount;
     const maskedValue = this.#maskJson(nestedJson, location, ANY_SHAPE);
+    if (hasUnreadMember(text, location)) this.#maskedCount++;
     return this.#maskedCount > maskedCountBefore ? printJson(maskedValue) : text;
+  }
+
+  /** The shape of a key or value that no schema of a registry describes. */
+  #detectEnvelopeShape(object: JsonObject, part: MaskablePart): ValueShape {
+    if (!resemblesConnectEnvelope(object)) return ANY_SHAPE;
+
+    const schema = parseEnvelopeSchema(object);
+    if (schema !== undefined) {
+      this.maskingFindings.envelopeParts.add(part);
+      return buildEnvelopeShape(schema);
+    }
+
+    if (this.hasMasksForPart(part)) {
+      this.maskingFindings.envelopeNotes.add(
+        `the ${part} has a schema and a payload, but not as Kafka Connect writes them, so both are masked as plain JSON`,
+      );
+    }
+    return ANY_SHAPE;
+  }
+
+  /** Notes what a sink needs, and returns whether it stays. Only a mask that names it changes it. */
+  #traceAndShouldKeep(json: Json, location: ValueLocation, { neededAs }: ValueShape): boolean {
+    const { part, path } = location;
+    const isNamedByMask = this.#fields.some(({ pathText, pathSegments, staysReadable }) => {
+      if (staysReadable || pathSegments.length === 0) return false;
+      if (neededAs === 'value') return isSameFieldName(pathText, path);
+      return normalizeFieldName(`${path}.`).startsWith(normalizeFieldName(`${pathText}.`));
+    });
+    if (isNamedByMask) return false;
+
+    const { readableSchemaNames, envelopeNotes } = this.maskingFindings;
+    if (neededAs === 'name' && typeof json === 'string') {
+      readableSchemaNames.add(json.toLowerCase());
+    }
+    if (!isMasked(location)) return true;
+
+    const schemaContent = neededAs === 'symbols' ? 'symbols of enums' : 'types and names';
+    envelopeNotes.add(
+      neededAs === 'value'
+        ? `${path} stays readable, because Kafka Connect needs it`
+        : `the ${schemaContent} in ${part}.schema stay readable, because Kafka Connect needs them`,
+    );
+    return true;
+  }
+
+  /** Both the paths to a default and those to its field apply. */
+  #maskDefault(
+    json: Json,
+    location: ValueLocation,
+    { dataPath, shape }: NonNullable<ValueShape['defaultOf']>,
+  ): Json {
+    const { matchedFields, envelopeNotes } = this.maskingFindings;
+    const unmatchedDataFields = this.#fields.filter(
+      (field) =>
+        !matchedFields.has(field) && !location.searches.some((search) => search.field === field),
+    );
+    const dataLocation = dataPath.reduce(
+      (parent, name) => this.#descendToMember(parent, name, name),
+      this.#createRootLocation(location.part),
+    );
+
+    const defaultLocation = {
+      ...location,
+      searches: [...location.searches, ...dataLocation.searches],
+      coveringMask: location.coveringMask ?? dataLocation.coveringMask,
+      staysReadable: location.staysReadable || dataLocation.staysReadable,
+    };
+    if (isMasked(dataLocation) && !isMasked(defaultLocation)) {
+      envelopeNotes.add(
+        `the defaults of masked fields stay readable, because --mask-all-except keeps them in ${location.part}.schema; a sink reads the copy without this exception`,
+      );
+    }
+    const maskedDefault = this.#maskJson(json, defaultLocation, shape);
+
+    // A field counts as found only if the payload has it.
+    for (const field of unmatchedDataFields) matchedFields.delete(field);
+    return maskedDefault;
   }
 
   #maskObject(object: JsonObject, location: ValueLocation, shape: ValueShape): JsonObject {
@@ -414,6 +500,19 @@ function listPossibleDecodings(bytes: Buffer): readonly string[] {
 
 const hasFields = (json: Json | undefined): boolean =>
   isObject(json) || isArray(json) || (typeof json === 'string' && JSON_START_PATTERN.test(json));
+
+/** Of two members with the same name, the masks see only the last one. */
+function hasUnreadMember(text: string, location: ValueLocation): boolean {
+  if (!isMasked(location) && location.searches.length === 0) return false;
+
+  let hasDuplicate = false;
+  parseJson(text, {
+    onDuplicate: () => {
+      hasDuplicate = true;
+    },
+  });
+  return hasDuplicate;
+}
 
 function tryParseJson(text: string | undefined): Json | undefined {
   try {

@@ -11,6 +11,8 @@ const LOWERCASE_LETTERS = UPPERCASE_LETTERS.toLowerCase();
 const HEX_DIGITS = `${DIGITS}abcdef`;
 
 const FEISTEL_ROUNDS = 8;
+/** Enough for all years. Only numbers such as the float -0E99 have no valid mask. */
+const MAX_MASK_ATTEMPTS = 10_000;
 
 const NUMBER_PATTERN = /^(-?)(0|[1-9]\d*)(?:\.(\d+))?([eE][+-]?\d+)?$/;
 
@@ -39,7 +41,7 @@ const UUID_PATTERN = /^[\da-f]{8}(?:-[\da-f]{4}){3}-[\da-f]{12}$/i;
 const UUID_VERSION_INDEX = 14;
 const UUID_VARIANT_INDEX = 19;
 
-const DATE_TIME_PATTERN =
+export const DATE_TIME_PATTERN =
   /^(\d{4}-\d\d-\d\d(?:[T ]\d\d:\d\d(?::\d\d)?)?)(\.\d+)?(Z|[+-]\d\d(?::?\d\d)?)?$/;
 
 /** The lowest number and the count of numbers for year, month, day, hour, minute and second. */
@@ -110,6 +112,18 @@ export class ValueMasker {
     );
     maskedBytes[start] = (maskedBytes[start] ?? 0) | (firstByte & 0x80);
     return maskedBytes;
+  }
+
+  /** Masks a valid number until it is valid again. Unlike clamping, this keeps masks distinct. */
+  maskNumberWithin(text: string, isValid: (text: string) => boolean): string {
+    if (!isValid(text)) return this.maskText(text);
+
+    let mask = text;
+    for (let attempt = 0; attempt < MAX_MASK_ATTEMPTS; attempt++) {
+      mask = this.maskText(mask);
+      if (isValid(mask)) return mask;
+    }
+    return '0';
   }
 
   /** Returns another item of the list. */

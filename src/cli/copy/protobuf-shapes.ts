@@ -9,7 +9,7 @@ import { WELL_KNOWN_FILES } from '../../registry/formats/protobuf/known-files.ts
 import { parseProtoFile } from '../../registry/formats/protobuf/parser.ts';
 import { TypeScope } from '../../registry/formats/protobuf/scope.ts';
 import type { SchemaWithReferences } from '../../registry/records/codec.ts';
-import { ANY_SHAPE, type ValueShape } from './fields.ts';
+import { ANY_SHAPE, type ValueShape } from './value-shape.ts';
 
 const BYTES_SHAPE: ValueShape = { encoding: 'base64' };
 /** The only strings are `NaN` and the infinities. */

@@ -14,16 +14,11 @@ import type { ByRecordPart, LoadedFormat } from '../client/data-formats.ts';
 import type { TopicRecord } from '../client/record-format.ts';
 import type { InputRecord } from '../client/record-json.ts';
 import type { SchemaWithCodec, RecordSchemas } from '../client/record-schemas.ts';
-import {
-  type MaskedField,
-  RecordMasker,
-  type ValueShape,
-  type MaskingFindings,
-  Unmaskable,
-} from './fields.ts';
+import { type MaskedField, RecordMasker, type MaskingFindings, Unmaskable } from './fields.ts';
 import type { ValueMasker } from './masks.ts';
 import type { TargetSchemas } from './schemas.ts';
 import { getSchemaShape } from './shapes.ts';
+import type { ValueShape } from './value-shape.ts';
 
 type Headers = [name: Buffer, value: Buffer | null][];
 

@@ -4,7 +4,12 @@
  */
 import { unescape } from 'node:querystring';
 import { formatCountWithNoun } from '../../basics/plural.ts';
-import { isSameFieldName, type MaskedField, type MaskingFindings } from './fields.ts';
+import {
+  adviseEnvelopePath,
+  isSameFieldName,
+  type MaskedField,
+  type MaskingFindings,
+} from './fields.ts';
 
 /**
  * Values of fewer bytes occur within other text by chance. They count only as whole words, and
@@ -22,6 +27,9 @@ export class MaskReport {
   readonly #recordCountByField: Map<MaskedField, number>;
   /** The number of records for each finding. */
   readonly #recordCountByFinding = new Map<string, number>();
+  readonly #envelopeParts = new Set<string>();
+  /** Unlike findings, all of them are shown. */
+  readonly #recordCountByNote = new Map<string, number>();
   #hasMoreFindings = false;
   #recordCount = 0;
   #hasMaskedKeys = false;
@@ -38,8 +46,14 @@ export class MaskReport {
       this.#recordCountByField.set(field, (this.#recordCountByField.get(field) ?? 0) + 1);
     }
 
+    for (const part of maskingFindings.envelopeParts) this.#envelopeParts.add(part);
+    for (const note of maskingFindings.envelopeNotes) {
+      this.#recordCountByNote.set(note, (this.#recordCountByNote.get(note) ?? 0) + 1);
+    }
+
     const findings = new Set([
       ...findLeakedValues(maskingFindings),
+      ...findValuesInSchemaNames(maskingFindings),
       ...this.#findSameNamedReadablePaths(maskingFindings),
       ...describeUnmaskedNames(maskingFindings),
     ]);
@@ -83,15 +97,17 @@ export class MaskReport {
   /** The warnings name only paths, because a value in a warning would leak it. */
   formatWarnings(): readonly string[] {
     const unmatchedFields = [...this.#recordCountByField].filter(
-      ([{ staysReadable }, count]) => !staysReadable && count === 0 && this.#recordCount > 0,
+      ([, count]) => count === 0 && this.#recordCount > 0,
     );
 
     return [
-      ...unmatchedFields.map(
-        ([{ pathText }]) =>
-          `No record of topic ${this.#topic} has ${pathText}, so this mask has changed nothing there`,
-      ),
-      ...[...this.#recordCountByFinding].map(
+      ...unmatchedFields.flatMap(([field]) => {
+        const absence = `No record of topic ${this.#topic} has ${field.pathText}`;
+        const advice = adviseEnvelopePath(field, this.#envelopeParts);
+        if (field.staysReadable) return advice === '' ? [] : [`${absence}${advice}`];
+        return [`${absence}, so this mask has changed nothing there${advice}`];
+      }),
+      ...[...this.#recordCountByNote, ...this.#recordCountByFinding].map(
         ([finding, count]) =>
           `In ${formatCountWithNoun(count, 'record')} of topic ${this.#topic}, ${finding}`,
       ),
@@ -135,6 +151,22 @@ function* findLeakedValues({
       }
     }
   }
+}
+
+/** One finding for all, because Debezium's names repeat the server, the database and the table. */
+function findValuesInSchemaNames({
+  maskedTexts,
+  readableSchemaNames,
+}: MaskingFindings): readonly string[] {
+  if (readableSchemaNames.size === 0) return [];
+
+  const contains = createValueMatcher(readableSchemaNames);
+  const paths = [...maskedTexts]
+    .filter(([, values]) => [...values].some(contains))
+    .map(([path]) => path);
+  return paths.length === 0
+    ? []
+    : [`the names in the schema contain a masked value of ${paths.join(', ')}`];
 }
 
 function createValueMatcher(texts: ReadonlySet<string>): (value: string) => boolean {

@@ -14,7 +14,7 @@ import {
 } from '../../registry/formats/json-text.ts';
 import type { SchemaWithReferences } from '../../registry/records/codec.ts';
 import type { DataFormat } from '../../registry/records/plain/data-format.ts';
-import { ANY_SHAPE, type ValueShape } from './fields.ts';
+import { ANY_SHAPE, BASE64_SHAPE, type ValueShape } from './value-shape.ts';
 
 const shapeResolverBySchema = new WeakMap<SchemaWithReferences, (message: string) => ValueShape>();
 
@@ -29,7 +29,6 @@ export async function getSchemaShape(
 }
 
 const FIXED_SHAPE: ValueShape = { isMaskedOnlyByOwnPath: true };
-const BASE64_SHAPE: ValueShape = { encoding: 'base64' };
 /** The only strings are `NaN` and the infinities. */
 const FLOAT_SHAPE: ValueShape = { mask: (text) => text };
 

@@ -1,0 +1,161 @@
+/** Masks that are valid for the primitive types of Kafka Connect, and for its and Debezium's named ones. */
+import { JsonNumber } from '../../registry/formats/json-text.ts';
+import { type ConnectSchema, DECIMAL_NAME } from './connect-schema.ts';
+import { DATE_TIME_PATTERN } from './masks.ts';
+import { ANY_SHAPE, BASE64_SHAPE, type ValueShape } from './value-shape.ts';
+
+type IntegerRange = readonly [min: bigint, max: bigint];
+
+const DAY_MS = 86_400_000n;
+
+/** The years 1 to 9999, which databases store. */
+const dateRangeOf = (unitsPerDay: bigint): IntegerRange => [
+  -719_162n * unitsPerDay,
+  2_932_897n * unitsPerDay - 1n,
+];
+
+const RANGE_BY_TYPE = new Map<string, IntegerRange>([
+  ['int8', [-128n, 127n]],
+  ['int16', [-32_768n, 32_767n]],
+  ['org.apache.kafka.connect.data.Date', dateRangeOf(1n)],
+  ['org.apache.kafka.connect.data.Time', [0n, DAY_MS - 1n]],
+  ['org.apache.kafka.connect.data.Timestamp', dateRangeOf(DAY_MS)],
+  ['io.debezium.time.Date', dateRangeOf(1n)],
+  ['io.debezium.time.Time', [0n, DAY_MS - 1n]],
+  ['io.debezium.time.MicroTime', [0n, DAY_MS * 1000n - 1n]],
+  ['io.debezium.time.NanoTime', [0n, DAY_MS * 1_000_000n - 1n]],
+  ['io.debezium.time.Timestamp', dateRangeOf(DAY_MS)],
+  ['io.debezium.time.MicroTimestamp', dateRangeOf(DAY_MS * 1000n)],
+  ['io.debezium.time.Year', [1901n, 2155n]],
+]);
+
+/** Masks the digits, because other bytes of the same length could exceed a column's precision. */
+export const DECIMAL_SHAPE: ValueShape = {
+  mask(text, valueMasker) {
+    const bytes = Buffer.from(text, 'base64');
+    const value = BigInt.asIntN(bytes.length * 8, BigInt(`0x0${bytes.toString('hex')}`));
+    const maskedValue = BigInt(valueMasker.maskText(String(value)));
+
+    const magnitudeBits = (maskedValue < 0n ? ~maskedValue : maskedValue).toString(2).length;
+    const byteCount = Math.floor(magnitudeBits / 8) + 1;
+    const hexDigits = BigInt.asUintN(byteCount * 8, maskedValue).toString(16);
+    return Buffer.from(hexDigits.padStart(byteCount * 2, '0'), 'hex').toString('base64');
+  },
+};
+
+/** `substitute` stands in for what is no date, such as `infinity`. */
+const buildDateShape = (substitute: string): ValueShape => ({
+  mask: (text, valueMasker) =>
+    valueMasker.maskText(DATE_TIME_PATTERN.test(text) ? text : substitute),
+});
+const TIMESTAMP_SHAPE = buildDateShape('1970-01-01T00:00:00Z');
+
+const DATE_PREFIX = '1970-01-01T';
+const TIME_SHAPE: ValueShape = {
+  mask: (text, valueMasker) => valueMasker.maskText(DATE_PREFIX + text).slice(DATE_PREFIX.length),
+};
+
+const INTERVAL_SHAPE: ValueShape = {
+  mask: (text, valueMasker) =>
+    /^P(?:T?-?[\d.]+[YMDHS])+$/.test(text)
+      ? text.replaceAll(/\d+/g, (digits) => valueMasker.maskText(digits))
+      : valueMasker.maskText(text),
+};
+
+/** Only JSON's three words would not be JSON after the mask of a text. */
+const JSON_SHAPE: ValueShape = {
+  selectShape: (json) =>
+    typeof json === 'string' && /^\s*(?:true|false|null)\s*$/.test(json)
+      ? { mask: (text) => text.replace('true', 'false') }
+      : ANY_SHAPE,
+};
+
+const XML_SHAPE: ValueShape = {
+  mask: (text, valueMasker) =>
+    `<masked>${valueMasker.maskText(text).replaceAll(/[<>&]/g, ' ')}</masked>`,
+};
+
+const SHAPE_BY_STRING_NAME = new Map([
+  ['io.debezium.time.IsoDate', buildDateShape('1970-01-01Z')],
+  ['io.debezium.time.IsoTimestamp', TIMESTAMP_SHAPE],
+  ['io.debezium.time.ZonedTimestamp', TIMESTAMP_SHAPE],
+  ['io.debezium.time.IsoTime', TIME_SHAPE],
+  ['io.debezium.time.ZonedTime', TIME_SHAPE],
+  ['io.debezium.time.Interval', INTERVAL_SHAPE],
+  ['io.debezium.data.Json', JSON_SHAPE],
+  ['io.debezium.data.Xml', XML_SHAPE],
+]);
+
+export function buildPrimitiveShape(schema: ConnectSchema): ValueShape {
+  const { type, name, parameters } = schema;
+  switch (type) {
+    case 'string':
+      return SHAPE_BY_STRING_NAME.get(name) ?? buildEnumShape(listEnumSymbols(schema));
+    case 'bytes':
+      if (name === 'io.debezium.data.Bits') {
+        return buildBitsShape(Number(parameters.get('length')) || Infinity);
+      }
+      return name === DECIMAL_NAME ? DECIMAL_SHAPE : BASE64_SHAPE;
+    case 'float':
+      return buildFloatShape((text) => Number.isFinite(Math.fround(Number(text))));
+    case 'double':
+      return buildFloatShape((text) => Number.isFinite(Number(text)));
+    default: {
+      const range = RANGE_BY_TYPE.get(type) ?? RANGE_BY_TYPE.get(name);
+      return range === undefined ? ANY_SHAPE : buildIntegerShape(range);
+    }
+  }
+}
+
+export function listEnumSymbols({ name, parameters }: ConnectSchema): readonly string[] {
+  const allowed = parameters.get('allowed');
+  const isEnum = name === 'io.debezium.data.Enum' || name === 'io.debezium.data.EnumSet';
+  return isEnum && typeof allowed === 'string'
+    ? allowed.split(/(?<!\\),/).map((symbol) => symbol.replaceAll('\\,', ','))
+    : [];
+}
+
+function buildEnumShape(symbols: readonly string[]): ValueShape {
+  if (symbols.length === 0) return ANY_SHAPE;
+
+  return {
+    mask: (text, valueMasker) =>
+      (symbols.includes(text) ? [text] : text.split(','))
+        .map((item) =>
+          symbols.includes(item)
+            ? valueMasker.maskEnumSymbol(item, symbols)
+            : valueMasker.maskText(item),
+        )
+        .join(','),
+  };
+}
+
+/** The lowest bits come first. */
+const buildBitsShape = (bitCount: number): ValueShape => ({
+  mask(text, valueMasker) {
+    const bytes = valueMasker.maskBytes(Buffer.from(text, 'base64'));
+    for (const [index, byte] of bytes.entries()) {
+      bytes[index] = byte % 2 ** Math.min(8, bitCount - 8 * index);
+    }
+    return bytes.toString('base64');
+  },
+});
+
+const buildFloatShape = (isValid: (text: string) => boolean): ValueShape => ({
+  // The only strings are `NaN` and the infinities, which JsonConverter reads as 0.
+  mask: (_text, valueMasker) => new JsonNumber(valueMasker.maskText('0.0')),
+  maskNumber: ({ text }, valueMasker) => valueMasker.maskNumberWithin(text, isValid),
+});
+
+const buildIntegerShape = ([min, max]: IntegerRange): ValueShape => ({
+  maskNumber({ text, isInteger }, valueMasker) {
+    if (!isInteger) return valueMasker.maskText(text);
+
+    // The time 24:00 is valid, but all of its masks would be later.
+    const digits = BigInt(text) === max + 1n ? String(max) : text;
+    return valueMasker.maskNumberWithin(
+      digits,
+      (mask) => BigInt(mask) >= min && BigInt(mask) <= max,
+    );
+  },
+});
