@@ -33,19 +33,20 @@ export async function findLostReplicas(
   const partitionsAwaitingElection = leaderlessPartitions.filter(({ partitionIndex }) =>
     lostReplicas.partitionIndexes.includes(partitionIndex),
   );
-  const sizesByBroker = await fetchReplicaSizes(kafka, [
-    { name, partitions: partitionsAwaitingElection },
-  ]);
-  const warning = buildDataLossWarning(name, partitionsAwaitingElection, sizesByBroker);
+  const warning = await buildDataLossWarning(name, partitionsAwaitingElection, kafka);
   return diagnoseLostReplicas(name, partitionsAwaitingElection, brokers, warning);
 }
 
 /** An unclean election takes the first intact replica, even if another one has more records. */
-function buildDataLossWarning(
+export async function buildDataLossWarning(
   topic: string,
   partitionsAwaitingElection: Topic['partitions'],
-  sizesByBroker: ReadonlyMap<number, ReadonlyMap<string, number>>,
-): string {
+  kafka: Kafka,
+): Promise<string> {
+  const sizesByBroker = await fetchReplicaSizes(kafka, [
+    { name: topic, partitions: partitionsAwaitingElection },
+  ]);
+
   const laggingCandidateByPartition = new Map<string, number>();
   for (const partitionMetadata of partitionsAwaitingElection) {
     const { partitionIndex: partition, replicaNodes, offlineReplicas } = partitionMetadata;

@@ -58,9 +58,6 @@ export function diagnoseLostReplicas(
   const stoppedBrokerIds = offlineReplicaIds.filter((id) => !isBrokerRunning(id));
   const partitionNames = partitionIndexes.map((index) => formatPartitionName(topic, index));
 
-  const command =
-    `blumfeld kafka-leader-election --bootstrap-server ${formatHostAndPort(broker)} --election-type unclean ` +
-    `--topic ${topic} --partition ${partitionIndexes[0]}`;
   const firstStepPrefix =
     stoppedBrokerIds.length > 0
       ? `Start ${formatBrokerList('broker', stoppedBrokerIds)}. If there is still no leader, bring`
@@ -70,15 +67,25 @@ export function diagnoseLostReplicas(
     `${firstStepPrefix} the directory back, or elect an intact replica, which may lack the newest records`,
   ];
   if (precaution !== '') steps.push(precaution);
-  steps.push(`To elect it, run \`${command}\``);
-  if (leaderlessPartitions.length > 1) {
-    steps.push(
-      'Repeat this for each partition, or use --all-topic-partitions for all without a leader, but only while all brokers run',
-    );
-  }
+  steps.push(formatUncleanElection(topic, partitionIndexes, broker));
 
   const reason = describeLostDirectories(brokerIdsWithLostDirectory, partitionNames);
   return { partitionIndexes, reason, remedy: steps.join('. ') };
+}
+
+export function formatUncleanElection(
+  topic: string,
+  partitionIndexes: readonly number[],
+  broker: RunningBroker,
+): string {
+  const command =
+    `blumfeld kafka-leader-election --bootstrap-server ${formatHostAndPort(broker)} --election-type unclean ` +
+    `--topic ${topic} --partition ${partitionIndexes[0]}`;
+  const repetition =
+    partitionIndexes.length > 1
+      ? '. Repeat this for each partition, or use --all-topic-partitions for all without a leader, but only while all brokers run'
+      : '';
+  return `To elect it, run \`${command}\`${repetition}`;
 }
 
 function describeLostDirectories(

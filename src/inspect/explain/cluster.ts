@@ -14,6 +14,7 @@ import { computeCoordinatorPartition } from '../../wire/java-hash.ts';
 import { OFFSETS_TOPIC, formatPartitionName, TRANSACTION_TOPIC } from '../../wire/topic-name.ts';
 import { type Cause, formatNameList } from './cause.ts';
 import type { DiagnosisContext } from './diagnosis-context.ts';
+import { adviseOnMissingLeaders, adviseOnMissingReplicas } from './replica-advice.ts';
 
 /** Empty if the configs cannot be read. */
 export type ConfigValues = ReadonlyMap<string, string>;
@@ -92,15 +93,11 @@ export async function explainUnavailablePartitions(
       leaderId < 0 && !partitionsAwaitingElection.has(partitionIndex),
   );
   if (leaderlessPartitions.length > 0) {
-    const replicaBrokerIds = leaderlessPartitions.flatMap(({ isrNodes, replicaNodes }) =>
-      isrNodes.length > 0 ? isrNodes : replicaNodes,
-    );
-    const brokerList = formatNameList([...new Set(replicaBrokerIds.map(String))]);
     causes.push({
       basis: 'seen',
       cause: `${formatCountWithNoun(leaderlessPartitions.length, 'partition')} of ${name} cannot be read or written`,
       evidence: `There is no leader for ${formatPartitions(leaderlessPartitions)}`,
-      remedy: `Start broker ${brokerList}, which has the records`,
+      remedy: await adviseOnMissingLeaders(name, leaderlessPartitions, kafka),
     });
   }
 
@@ -116,7 +113,7 @@ export async function explainUnavailablePartitions(
       basis: 'seen',
       cause: `${formatPartitions(underMinIsrPartitions)} refuses producers with acks=all`,
       evidence: `It has ${formatCountWithNoun(isrNodes.length, 'replica')} in sync, and min.insync.replicas is ${minInSyncReplicas}`,
-      remedy: 'Start the other brokers, or lower min.insync.replicas',
+      remedy: await adviseOnMissingReplicas(underMinIsrPartitions, kafka),
     });
   }
 
