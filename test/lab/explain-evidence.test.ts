@@ -32,6 +32,7 @@ describe('explain, from evidence', () => {
   });
 
   const remotely = (question: Question, meanwhile?: () => Promise<void>) => explainRemotely(broker, question, meanwhile);
+  const passCommitWait = () => broker.time.advance('76s', { keepMembers: true });
   const first = async (answer: Promise<Explanation>): Promise<string> => {
     const [{ basis, cause, evidence } = {} as Cause] = (await answer).causes;
     return `${basis}: ${cause} | ${evidence}`;
@@ -105,6 +106,7 @@ describe('explain, from evidence', () => {
     await start();
     await send(['a', 'b']);
     await memberAt(1);
+    await passCommitWait();
     const { text } = await remotely(GROUP);
     expect(text).to.match(
       /^The group made no progress in 6 s, and has 1 unread record\. A guess: .* instead of that offset \+ 1\. /,
@@ -162,6 +164,7 @@ describe('explain, from evidence', () => {
     });
 
     it('finds that it passes over the second one', async () => {
+      await passCommitWait();
       let offset = 4;
       const { text } = await remotely(GROUP, () => write(0).then(() => commit(++offset)));
       expect(text).to.match(/^The group reads about [^.]*, but made no progress in orders-1\./);
@@ -193,6 +196,8 @@ describe('explain, from evidence', () => {
     await pass('30s');
     expect((await remotely(GROUP)).text).to.match(/^The group reads about [56] records a minute, and has 2 unread records\.$/);
     await pass('30s');
+    expect((await remotely(GROUP)).text).to.match(/^The group has not committed orders-0 for 6\d s/);
+    await pass('16s');
     expect((await remotely(GROUP)).text).to.match(/^The group made no progress/);
     await commit(4);
     await pass('30s');
@@ -202,6 +207,8 @@ describe('explain, from evidence', () => {
     await producer.send({ topic: 'orders', messages: ['e', 'f', 'g'].map((value) => ({ value, timestamp })) });
     await producer.disconnect();
     await commit(5);
+    expect((await remotely(GROUP)).text).to.match(/^The group has not committed/);
+    await passCommitWait();
     expect((await remotely(GROUP)).text).to.match(/^The group made no progress/);
   });
 
@@ -248,6 +255,7 @@ describe('explain, from evidence', () => {
     await start();
     await send(['{}', '{}', '{}']);
     const commit = await memberAt(1);
+    await passCommitWait();
     const { causes, unseen } = await remotely(GROUP);
     expect(causes[0]?.cause).to.equal('The group does not get past offset 1 of orders-0');
     expect(causes).to.have.length(1);
@@ -258,6 +266,7 @@ describe('explain, from evidence', () => {
     );
     await send(['{}', '{}'], CompressionTypes.Snappy);
     await commit(4);
+    await broker.time.advance('5m', { keepMembers: true });
     expect(await first(remotely(GROUP))).to.match(/^guess: .* at offset 4 of orders-0, which is compressed with snappy/);
     expect(JSON.stringify(await remotely(GROUP))).not.to.match(/skip/i);
   });

@@ -4,30 +4,29 @@ import { findClosestName } from '../../basics/nearest-name.ts';
 import { formatCountWithNoun } from '../../basics/plural.ts';
 import { toPartitionKey } from '../../client/partition-offsets.ts';
 import { type Cause, formatSeconds, SYMPTOM_MESSAGES } from './cause.ts';
+import { MAX_COMMIT_WAIT_MS } from './healthy-lag.ts';
 import { getRecentWindowStartMs } from './history.ts';
 import type { DiagnosisContext } from './diagnosis-context.ts';
 import { listMembersDepartedSince, formatMemberDepartures } from './membership.ts';
 import { measureCommittedOffsetIncrease, type GroupObservation } from './progress.ts';
 
-const RECENT_COMMIT_WINDOW_MS = 60_000;
+/** A commit after this time did not come from a member. */
+function findMemberlessSinceMs({ history }: GroupObservation, fromMs: number): number {
+  return history.memberships.reduce(
+    (latestMs, { endMs = Infinity }) => Math.max(latestMs, endMs),
+    fromMs,
+  );
+}
 
 /**
  * Whether a consumer with assign() commits without being a member. A single commit may also be a
  * reset of the offsets.
  */
-export function isManuallyAssigned(
-  { group, progress, history, nowMs, hadMembers }: GroupObservation,
-  fromMs: number,
-): boolean {
-  if (group.type === 'share' || history.memberships.some(({ endMs }) => endMs === undefined)) {
-    return false;
-  }
+export function isManuallyAssigned(observation: GroupObservation, fromMs: number): boolean {
+  const { group, progress, history, nowMs, hadMembers } = observation;
+  const sinceMs = findMemberlessSinceMs(observation, fromMs);
+  if (group.type === 'share' || sinceMs === Infinity) return false;
 
-  // From time 0 on, so all departures count.
-  const sinceMs = Math.max(
-    fromMs,
-    ...listMembersDepartedSince(history, 0).map(({ endMs }) => endMs),
-  );
   return progress.some((partitionProgress) => {
     const commitTimesMs = (history.commits.get(toPartitionKey(partitionProgress)) ?? [])
       .map(({ timeMs }) => timeMs)
@@ -38,8 +37,28 @@ export function isManuallyAssigned(
     // A member may have committed and left during the observation.
     const hasAdvanced = measureCommittedOffsetIncrease(partitionProgress) > 0;
     if (hasAdvanced && !hadMembers) return true;
-    return nowMs - lastMs <= Math.max(RECENT_COMMIT_WINDOW_MS, lastMs - firstMs);
+    return nowMs - lastMs <= Math.max(MAX_COMMIT_WAIT_MS, lastMs - firstMs);
   });
+}
+
+/** Only the next commit, or its absence, tells a consumer with assign() from a reset. */
+export function describeCommitWithoutMember(
+  observation: GroupObservation,
+  fromMs: number,
+): Cause | undefined {
+  const { group, history, nowMs } = observation;
+  const earliestMs = Math.max(
+    findMemberlessSinceMs(observation, fromMs),
+    nowMs - MAX_COMMIT_WAIT_MS,
+  );
+  if (history.lastCommitMs <= earliestMs) return undefined;
+
+  return {
+    basis: 'seen',
+    cause: `${SYMPTOM_MESSAGES.noMembers(group.groupId)} as a member, but a consumer with assign() or a reset has just committed its offsets`,
+    evidence: `The latest commit was ${formatSeconds(nowMs - history.lastCommitMs)} ago`,
+    remedy: 'If you have reset the offsets, start the consumers',
+  };
 }
 
 export async function explainUnknownGroup(
@@ -64,7 +83,7 @@ export async function explainUnknownGroup(
       possibilities: [`The consumer has the group.id ${similarGroupId}`],
     }),
     remedy:
-      "Find out from the consumer's log whether it runs, connects and polls, and with which group.id",
+      "This is normal for a consumer with assign() until its first commit, and for Flink without checkpoints. Otherwise, find out from the consumer's log whether it runs, connects and polls, and with which group.id",
   };
 }
 

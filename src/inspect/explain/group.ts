@@ -11,10 +11,22 @@ import {
 import { sleep } from '../../basics/sleep.ts';
 import { toPartitionKey } from '../../client/partition-offsets.ts';
 import { excludeMarkersAndAbortedFromLag } from '../messages/unread.ts';
-import { isManuallyAssigned, explainNoMembers, explainUnknownGroup } from './absence.ts';
-import { buildSummary, type Cause, formatSeconds } from './cause.ts';
+import {
+  describeCommitWithoutMember,
+  isManuallyAssigned,
+  explainNoMembers,
+  explainUnknownGroup,
+} from './absence.ts';
+import { buildSummary, type Cause, formatSeconds, type Summary } from './cause.ts';
 import { fetchCoordinatorStatus, guessQuotaCauses } from './cluster.ts';
 import { explainDeliveryLimitDrops } from './delivery-limit.ts';
+import {
+  AWAITED_COMMIT_REMEDY,
+  buildChangelogClause,
+  describeAwaitedCommit,
+  findChangelogTopics,
+  findPartitionsAwaitingCommit,
+} from './healthy-lag.ts';
 import {
   type GroupHistory,
   readGroupHistory,
@@ -79,6 +91,8 @@ const NO_MEMBER_ACTIVITY: MemberActivity = {
 interface ObservationWithTransactions extends GroupObservation {
   /** The partitions that one transaction has held back during the whole observation. */
   readonly blockedPartitions: readonly BlockedPartition[];
+  /** `progress` omits these topics. */
+  readonly changelogTopics: readonly string[];
 }
 
 const isStableOrEmpty = ({ state }: GroupDescription): boolean =>
@@ -206,11 +220,14 @@ async function observeGroup(
     .map((entry) =>
       hasWaitedAtLogEndSinceJoin(entry, { memberActivity }) ? { ...entry, lag: 0 } : entry,
     );
-  const commitRateByMember = await measureCommitRates(progress, history, kafka);
+  const changelogTopics = await findChangelogTopics({ progress, memberActivity }, context);
+  const inputProgress = progress.filter(({ topic }) => !changelogTopics.includes(topic));
+  const commitRateByMember = await measureCommitRates(inputProgress, history, kafka);
 
   return {
     group,
-    progress,
+    progress: inputProgress,
+    changelogTopics,
     observedMs,
     hadMembers:
       initialGroup.members.length > 0 || listMembersDepartedSince(history, startTimeMs).length > 0,
@@ -346,8 +363,16 @@ async function diagnoseActiveGroup(
     !isOffsetOutOfRange(entry) &&
     !isBlockedByTransaction(entry) &&
     !partitionsWithoutConsumer.includes(entry);
-  const unexplainedPartitions =
+  const suspectPartitions =
     memberActivity.causes.length > 0 ? [] : stalledPartitions.filter(isUnexplained);
+  const partitionsAwaitingCommit = await findPartitionsAwaitingCommit(
+    suspectPartitions,
+    observation,
+    context,
+  );
+  const unexplainedPartitions = suspectPartitions.filter(
+    (entry) => !partitionsAwaitingCommit.has(entry),
+  );
 
   const {
     causes: generalCauses,
@@ -365,10 +390,10 @@ async function diagnoseActiveGroup(
     ...explainConsumerStartAtLogEnd(observation),
   ];
 
-  const summary =
-    explainConsumerStartAtLogEnd(observation).length > 0
-      ? buildSummary('The group has read nothing')
-      : describeProgress(observation, stalledPartitions);
+  const summary = buildSummary(
+    summarizeActiveGroup(observation, stalledPartitions, partitionsAwaitingCommit),
+    buildChangelogClause(observation.changelogTopics),
+  );
   const [firstUnexplainedPartition] = unexplainedPartitions;
   if (firstUnexplainedPartition === undefined) {
     return {
@@ -376,7 +401,10 @@ async function diagnoseActiveGroup(
       causes,
       symptom: churnCause,
       guesses: timeoutGuesses,
-      findingIfHealthy: describeHealthyGroup(summary, observation),
+      findingIfHealthy: {
+        ...describeHealthyGroup(summary, observation),
+        ...(partitionsAwaitingCommit.size > 0 && { remedy: AWAITED_COMMIT_REMEDY }),
+      },
     };
   }
 
@@ -396,6 +424,23 @@ async function diagnoseActiveGroup(
       ? explainStalledPartitions(firstUnexplainedPartition, unexplainedPartitions, observation)
       : churnCause;
   return { summary, causes, symptom, guesses };
+}
+
+function summarizeActiveGroup(
+  observation: GroupObservation,
+  stalledPartitions: readonly ObservedPartition[],
+  partitionsAwaitingCommit: ReadonlySet<ObservedPartition>,
+): Summary {
+  if (explainConsumerStartAtLogEnd(observation).length > 0) {
+    return buildSummary('The group has read nothing');
+  }
+
+  const overduePartitions = stalledPartitions.filter(
+    (entry) => !partitionsAwaitingCommit.has(entry),
+  );
+  return overduePartitions.length === 0 && stalledPartitions.length > 0
+    ? describeAwaitedCommit(stalledPartitions, observation)
+    : describeProgress(observation, overduePartitions);
 }
 
 async function explainMissingTopicsOfFormerMembers(
@@ -465,6 +510,13 @@ async function diagnoseEmptyGroup(
   const committedPartitions = stalledPartitions.filter(
     ({ committedOffset }) => committedOffset >= 0,
   );
+  const recordCauses = await explainStalledRecords(group, committedPartitions, context);
+  const recentCommit = describeCommitWithoutMember(observation, getRecentWindowStartMs(context));
+  if (hasConsumed && recentCommit !== undefined) {
+    const certainRecordCauses = recordCauses.filter(({ basis }) => basis !== 'guess');
+    return { causes: [...causes, ...certainRecordCauses], findingIfHealthy: recentCommit };
+  }
+
   const topics = [...new Set(progress.map(({ topic }) => topic))];
   const lagClause = stalledPartitions.length > 0 ? buildLagClause(progress) : '';
   const summary = buildSummary('The group makes no progress', lagClause);
@@ -485,7 +537,7 @@ async function diagnoseEmptyGroup(
     symptom: churnCause ?? explainNoMembers(observation, context),
     guesses: [
       ...timeoutGuesses,
-      ...(await explainStalledRecords(group, committedPartitions, context)),
+      ...recordCauses,
       ...(await guessMissingReadAcls(group.groupId, topics, true, context)),
     ],
     isClientMissing: true,

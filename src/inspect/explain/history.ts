@@ -42,6 +42,8 @@ export interface GroupHistory {
   readonly memberships: readonly MembershipPeriod[];
   /** By `toPartitionKey`. Omits commits that repeat the previous offset. */
   readonly commits: ReadonlyMap<string, readonly OffsetCommitEvent[]>;
+  /** The time of the latest commit, even if it repeats an offset. It is 0 if there is none. */
+  readonly lastCommitMs: number;
   /** When committed offsets were deleted, by `toPartitionKey`. */
   readonly offsetDeletionMsByPartition: ReadonlyMap<string, number>;
   /** Whether it begins with the first members of the group. */
@@ -51,6 +53,7 @@ export interface GroupHistory {
 export const NO_HISTORY: GroupHistory = {
   memberships: [],
   commits: new Map(),
+  lastCommitMs: 0,
   offsetDeletionMsByPartition: new Map(),
   startsAtGroupCreation: false,
 };
@@ -95,6 +98,7 @@ export async function readGroupHistory(
     const activeMembershipById = new Map<string, MembershipPeriod>();
     const commits = new Map<string, OffsetCommitEvent[]>();
     const deletions = new Map<string, number>();
+    let lastCommitMs = 0;
     let isComplete = false;
     let sourceTopics: readonly string[] = [];
 
@@ -126,6 +130,7 @@ export async function readGroupHistory(
         const partitionLabel = toPartitionKey(record.key);
         const offset = Number(record.value?.offset ?? -1);
         if (record.value === null) deletions.set(partitionLabel, timeMs);
+        else lastCommitMs = timeMs;
         if (offset < 0) {
           commits.delete(partitionLabel);
         } else if (commits.get(partitionLabel)?.at(-1)?.offset !== offset) {
@@ -193,6 +198,7 @@ export async function readGroupHistory(
     return {
       memberships,
       commits,
+      lastCommitMs,
       offsetDeletionMsByPartition: deletions,
       startsAtGroupCreation: isComplete,
     };

@@ -174,7 +174,9 @@ export async function diagnoseTopic(
     context.completedChecks.add(`its limits: ${limits.join(', ')}`);
   }
 
-  const symptom = explainEmptyTopic(name, partitions, topics, configs, context);
+  const emptyTopicCause = explainEmptyTopic(name, partitions, topics, configs, context);
+  const isDeletedOnPurpose = emptyTopicCause?.cause === formatDeletionByClient(name);
+  const symptom = isDeletedOnPurpose ? undefined : emptyTopicCause;
   return {
     causes: [
       ...unavailabilityCauses,
@@ -183,6 +185,7 @@ export async function diagnoseTopic(
       ...((await brokerDiagnostics?.explainSkippedRecords(name)) ?? []),
     ],
     symptom,
+    ...(isDeletedOnPurpose && { findingIfHealthy: emptyTopicCause }),
     guesses: [
       ...(await guessMissingWriteAcls('topic', name, context)),
       ...guessWrongTimestamps(name, latestRecords, kafka.clock.now()),
@@ -232,6 +235,32 @@ export async function diagnoseConsumedTopics(
   return causes;
 }
 
+const formatDeletionByClient = (topic: string): string =>
+  `A client has deleted all records of ${topic}, as \`blumfeld topic clear\` does, or Kafka Streams after it has read a repartition topic`;
+
+/** Kafka's protocol does not tell who deleted records, but the configs may rule retention out. */
+function explainDeletedRecords(name: string, offsetCount: number, configs: ConfigValues): Cause {
+  const evidence = `Each partition now starts at its end offset, after ${formatCountWithNoun(offsetCount, 'offset')} in total`;
+
+  // Any other limit of the size leaves the newest records.
+  const limitName = configs.get('retention.bytes') === '0' ? 'retention.bytes' : 'retention.ms';
+  if (configs.get(limitName) === '-1') {
+    return {
+      basis: 'seen',
+      cause: formatDeletionByClient(name),
+      evidence: `${evidence}, and retention.ms=-1 keeps records forever`,
+      remedy: 'If you need the records, write them again',
+    };
+  }
+
+  return {
+    basis: 'seen',
+    cause: `All records of ${name} are deleted`,
+    evidence: `${evidence}. Either a client has deleted them, as \`blumfeld topic clear\` does, or retention has`,
+    remedy: `If no client has, raise ${formatSetting(configs, limitName)} of the topic, and check that the producer's timestamps are current and in milliseconds`,
+  };
+}
+
 /** Finds nothing if the topic has records, or if no leader responds. */
 function explainEmptyTopic(
   name: string,
@@ -246,12 +275,7 @@ function explainEmptyTopic(
   const writtenOffsetCount = partitions.reduce((sum, { log }) => sum + log.highWatermark, 0);
   // Records that a test has deleted with `clear()` do not count.
   if (writtenOffsetCount > resetHistory.getClearedOffsetSum(name)) {
-    return {
-      basis: 'seen',
-      cause: `All records of ${name} are deleted`,
-      evidence: `Each partition now starts at its end offset, after ${formatCountWithNoun(writtenOffsetCount, 'offset')} in total`,
-      remedy: `Raise ${formatSetting(configs, 'retention.ms')} or ${formatSetting(configs, 'retention.bytes')} of the topic, and check that the producer's timestamps are current and in milliseconds`,
-    };
+    return explainDeletedRecords(name, writtenOffsetCount, configs);
   }
 
   // A name that only begins like this one, such as that of its dead-letter topic, is no
@@ -274,6 +298,6 @@ function explainEmptyTopic(
         : 'No record was written to it since the broker was cleared',
     ...(similarName !== undefined && { possibilities: [misspellingGuess] }),
     remedy:
-      'Make the producer wait for the result of each send or call flush(), and log its errors',
+      'Make the producer wait for the result of each send or call flush(), and log its errors, if you expect records by now',
   };
 }

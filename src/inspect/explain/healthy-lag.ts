@@ -1,0 +1,174 @@
+/** The healthy reasons for a lag that does not shrink: a commit timer, and a changelog. */
+import { groupBy } from '../../basics/grouped-by.ts';
+import { pluralize } from '../../basics/plural.ts';
+import type { Kafka } from '../../client/kafka.ts';
+import { listOffsetsAtTimestamp, toPartitionKey } from '../../client/partition-offsets.ts';
+import { buildSummary, formatNameList, formatSeconds, type Summary } from './cause.ts';
+import { fetchTopicConfigs } from './cluster.ts';
+import type { DiagnosisContext } from './diagnosis-context.ts';
+import { getRecentWindowStartMs } from './history.ts';
+import { listMembersDepartedSince } from './membership.ts';
+import {
+  formatPartitionList,
+  getNextUnreadOffset,
+  type GroupObservation,
+  hasLag,
+  isFetchRepeated,
+  type ObservedPartition,
+} from './progress.ts';
+
+/** The longest usual commit interval is Kafka Connect's, 60 s. The commit itself takes time, too. */
+export const MAX_COMMIT_WAIT_MS = 75_000;
+
+type ObservedFetches = Pick<GroupObservation, 'progress' | 'memberActivity'>;
+
+/** Whether the member fetches the same records again, or none of its partitions. */
+function doFetchesShowStall(
+  partition: ObservedPartition,
+  { progress, memberActivity }: ObservedFetches,
+): boolean {
+  if (isFetchRepeated(partition, memberActivity)) return true;
+
+  return progress.every(
+    (other) =>
+      other.memberId !== partition.memberId ||
+      memberActivity.unfetchedPartitions.has(toPartitionKey(other)),
+  );
+}
+
+/**
+ * Returns the compacted topics with records that the group has never committed, although it commits
+ * others. A stream processor reads such a topic only to restore its state.
+ */
+export async function findChangelogTopics(
+  observation: ObservedFetches,
+  context: DiagnosisContext,
+): Promise<readonly string[]> {
+  const { progress } = observation;
+  const committedTopics = new Set(
+    progress.filter(({ committedOffset }) => committedOffset >= 0).map(({ topic }) => topic),
+  );
+  if (committedTopics.size === 0) return [];
+
+  const uncommittedPartitions = progress.filter(
+    (partition) => hasLag(partition) && !committedTopics.has(partition.topic),
+  );
+  const isStalled = (partition: ObservedPartition): boolean =>
+    partition.memberId === null || doFetchesShowStall(partition, observation);
+
+  const changelogTopics: string[] = [];
+  for (const [topic, partitions] of groupBy(uncommittedPartitions, ({ topic }) => topic)) {
+    if (partitions.some(isStalled)) continue;
+
+    const configs = await fetchTopicConfigs(topic, context);
+    if (configs.get('cleanup.policy')?.includes('compact') === true) changelogTopics.push(topic);
+  }
+  return changelogTopics;
+}
+
+export function buildChangelogClause(topics: readonly string[]): string {
+  if (topics.length === 0) return '';
+  return `; it has never committed the compacted ${pluralize(topics.length, 'topic')} ${formatNameList(topics)}, as is usual for a changelog`;
+}
+
+/** The time of the latest commit or rebalance. It is 0 if the history has neither. */
+function findCommitTimerStartMs(
+  partition: ObservedPartition,
+  { history }: GroupObservation,
+): number {
+  const lastCommitMs = history.commits.get(toPartitionKey(partition))?.at(-1)?.timeMs ?? 0;
+  return history.memberships.reduce(
+    (latestMs, { startMs, endMs }) => Math.max(latestMs, endMs ?? startMs),
+    lastCommitMs,
+  );
+}
+
+/** A consumer that crashes at a record would start its commit timer anew forever. */
+function keepsRestarting(
+  partition: ObservedPartition,
+  { history }: GroupObservation,
+  fromMs: number,
+): boolean {
+  const lastCommitMs = history.commits.get(toPartitionKey(partition))?.at(-1)?.timeMs ?? 0;
+  const departures = listMembersDepartedSince(history, Math.max(fromMs, lastCommitMs));
+  const firstEndMs = Math.min(...departures.map(({ endMs }) => endMs));
+  return departures.some(({ startMs }) => startMs >= firstEndMs);
+}
+
+/** Returns the partitions whose first unread record was written at or after this time. */
+async function findUnreadOnlySince(
+  partitions: readonly ObservedPartition[],
+  timeMs: number,
+  kafka: Kafka,
+): Promise<ReadonlySet<ObservedPartition>> {
+  const offsets = await listOffsetsAtTimestamp(kafka, partitions, Math.round(timeMs));
+  return new Set(
+    partitions.filter((partition) => {
+      const offset = offsets.get(toPartitionKey(partition)) ?? -1;
+      return offset >= 0 && offset <= getNextUnreadOffset(partition);
+    }),
+  );
+}
+
+/** Returns those of the `partitions` without progress whose commit is not overdue yet. */
+export async function findPartitionsAwaitingCommit(
+  partitions: readonly ObservedPartition[],
+  observation: GroupObservation,
+  context: DiagnosisContext,
+): Promise<ReadonlySet<ObservedPartition>> {
+  const { group, nowMs } = observation;
+  // A share consumer has no timer: it acknowledges records with its next fetch.
+  if (group.type === 'share') return new Set();
+
+  const fromMs = getRecentWindowStartMs(context);
+  const candidates = partitions.filter(
+    (partition) =>
+      !doFetchesShowStall(partition, observation) &&
+      !keepsRestarting(partition, observation, fromMs),
+  );
+
+  const earliestMs = nowMs - MAX_COMMIT_WAIT_MS;
+  const recentPartitions = await findUnreadOnlySince(candidates, earliestMs, context.kafka);
+  // A timestamp far in the future would hide a stall until then.
+  const misdatedPartitions = await findUnreadOnlySince(
+    [...recentPartitions],
+    nowMs + MAX_COMMIT_WAIT_MS,
+    context.kafka,
+  );
+
+  return new Set(
+    candidates.filter(
+      (partition) =>
+        findCommitTimerStartMs(partition, observation) > earliestMs ||
+        (recentPartitions.has(partition) && !misdatedPartitions.has(partition)),
+    ),
+  );
+}
+
+/** Says only what was seen, because a stuck consumer looks the same so far. */
+export function describeAwaitedCommit(
+  partitions: readonly ObservedPartition[],
+  observation: GroupObservation,
+): Summary {
+  const { memberActivity, nowMs, observedMs } = observation;
+  const isFetched = (partition: ObservedPartition): boolean =>
+    (memberActivity.positions.get(toPartitionKey(partition))?.fetchOffset ?? -1) >
+    getNextUnreadOffset(partition);
+  const fetchedPartitions = partitions.filter(isFetched);
+
+  const timerStartMs = Math.max(
+    ...partitions.map((partition) => findCommitTimerStartMs(partition, observation)),
+  );
+  // After an idle time, only the observation shows for how long records have waited.
+  const waitedMs = nowMs - timerStartMs < MAX_COMMIT_WAIT_MS ? nowMs - timerStartMs : observedMs;
+
+  return buildSummary(
+    fetchedPartitions.length > 0
+      ? `The group has fetched records of ${formatPartitionList(fetchedPartitions)}, and not committed`
+      : `The group has not committed ${formatPartitionList(partitions)}`,
+    { text: ` for ${formatSeconds(waitedMs)}`, withoutFigures: ' yet' },
+    `; some consumers commit once a minute, so a stall shows only after ${formatSeconds(MAX_COMMIT_WAIT_MS)}`,
+  );
+}
+
+export const AWAITED_COMMIT_REMEDY = `If the consumer seems stuck, look for an error in its log, or explain the group again in ${formatSeconds(MAX_COMMIT_WAIT_MS)}`;
