@@ -8,7 +8,7 @@ import {
   type UnionType,
 } from '../formats/avro/types.ts';
 import { type Json, JsonNumber, type JsonObject } from '../formats/json-text.ts';
-import { formatAvroDateOrTime } from './avro-times.ts';
+import { formatAvroDateOrTime, formatAvroDuration } from './avro-times.ts';
 import { formatJsonPath, createErrorAtJsonPath } from './mismatch.ts';
 import { formatDouble, formatFloat } from './numbers.ts';
 import { decodeUtf8Strictly, tryDecodePrintableText } from './utf8.ts';
@@ -108,12 +108,13 @@ export class AvroReader {
     }
   }
 
-  readBytesValue({ props }: PrimitiveType | FixedType, length: number): string {
+  readBytesValue(type: PrimitiveType | FixedType, length: number): string {
+    const { props } = type;
     const bytes = this.#readBytes(length);
     const isDecimal = getLogicalType(props) === 'decimal';
     if (this.#isHumanReadable) {
       return JSON.stringify(
-        isDecimal ? formatDecimal(bytes, scaleOf(props)) : formatReadableBytes(bytes),
+        AvroReader.#formatLogicalBytes(type, bytes) ?? formatReadableBytes(bytes),
       );
     }
 
@@ -122,6 +123,41 @@ export class AvroReader {
     return isDecimal && looksLikeText(text)
       ? formatDecimal(bytes, scaleOf(props))
       : JSON.stringify(text);
+  }
+
+  /** Returns undefined without a logical type that fits the bytes. */
+  static #formatLogicalBytes(
+    { kind, props }: PrimitiveType | FixedType,
+    bytes: Uint8Array,
+  ): string | undefined {
+    switch (getLogicalType(props)) {
+      case 'decimal':
+        return formatDecimal(bytes, scaleOf(props));
+      case 'big-decimal':
+        return kind === 'bytes' ? new AvroReader(bytes, true).#tryReadBigDecimal() : undefined;
+      case 'uuid':
+        return kind === 'fixed' && bytes.length === 16 ? formatUuidBytes(bytes) : undefined;
+      case 'duration':
+        return kind === 'fixed' && bytes.length === 12 ? formatAvroDuration(bytes) : undefined;
+      default:
+        return undefined;
+    }
+  }
+
+  /** Each value has its own scale, after its digits. */
+  #tryReadBigDecimal(): string | undefined {
+    try {
+      const unscaledBytes = this.#readBytes(this.#readSize());
+      const scale = Number(this.#readVarint());
+      this.expectEnd();
+
+      return scale >= 0 && scale <= MAX_DECIMAL_DIGITS
+        ? formatDecimal(unscaledBytes, scale)
+        : `${formatDecimal(unscaledBytes, 0)}E${-scale}`;
+    } catch {
+      // The rest of the record can still be read.
+      return undefined;
+    }
   }
 
   expectEnd(): void {
@@ -255,6 +291,11 @@ function formatDecimal(bytes: Uint8Array, scale: number): string {
   const fraction = scale === 0 ? '' : `.${digits.slice(pointIndex)}`;
   return `${sign}${digits.slice(0, pointIndex)}${fraction}`;
 }
+
+const formatUuidBytes = (bytes: Uint8Array): string =>
+  toHexPairs(bytes)
+    .join('')
+    .replace(/^(.{8})(.{4})(.{4})(.{4})/, '$1-$2-$3-$4-');
 
 /** Text as text, and other bytes in hex. */
 const formatReadableBytes = (bytes: Uint8Array): string =>

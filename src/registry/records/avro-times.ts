@@ -67,6 +67,15 @@ export function parseAvroDateOrTime(text: string, logicalType: string): bigint |
   return isTimeOfDay(format) && !isWithinDay(value, format) ? undefined : value;
 }
 
+/** Writes the months, days and milliseconds of a duration in ISO 8601, as in `P1M2DT3.5S`. */
+export function formatAvroDuration(bytes: Uint8Array): string {
+  const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.length);
+  const months = view.getUint32(0, true);
+  const days = view.getUint32(4, true);
+  const seconds = view.getUint32(8, true) / 1000;
+  return `P${months}M${days}DT${seconds}S`;
+}
+
 const isTimeOfDay = ({ sliceStart }: TimeFormat): boolean => sliceStart === TIME_START_INDEX;
 
 const isWithinDay = (value: bigint, { unitsPerMs }: TimeFormat): boolean =>

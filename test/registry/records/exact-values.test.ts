@@ -30,6 +30,35 @@ describe('values with an Avro schema', () => {
     expect(() => codecOf({ type: 'bytes', logicalType: 'big-decimal' }).encode('{"v":"1.50"}')).to.throw('v: expected');
   });
 
+  it('are readable with each logical type of bytes', () => {
+    // Avro 1.12.0 for Java wrote these bytes.
+    const cases = [
+      [{ type: 'bytes', logicalType: 'decimal', precision: 9, scale: 2 }, '0404e2', '12.50'],
+      [
+        { type: 'fixed', name: 'F', size: 9, logicalType: 'decimal', precision: 20, scale: 4 },
+        'ffbb1ad57319b89cd8',
+        '-496442094889306.6024',
+      ],
+      [{ type: 'bytes', logicalType: 'big-decimal' }, '0c0868fb0e6f14', '0.1761283695'],
+      [
+        { type: 'fixed', name: 'F', size: 16, logicalType: 'uuid' },
+        '352cccfc0946b8f0552cf1e4a8ab85dd',
+        '352cccfc-0946-b8f0-552c-f1e4a8ab85dd',
+      ],
+      [{ type: 'fixed', name: 'F', size: 12, logicalType: 'duration' }, '010000002500000072e59001', 'P1M37DT26273.138S'],
+      [{ type: 'bytes', logicalType: 'big-decimal' }, '0c08f27b5db101', '-226796111E1'],
+    ] as const;
+    for (const [type, hex, text] of cases)
+      expect(codecOf(type).decode(Buffer.from(hex, 'hex'), { isReadable: true })).to.equal(`{"v":"${text}"}`);
+  });
+
+  it('are shown in hex if they do not fit their logical type', () => {
+    for (const logicalType of ['big-decimal', 'uuid', 'duration'])
+      expect(codecOf({ type: 'bytes', logicalType }).decode(Buffer.from('02ff', 'hex'), { isReadable: true })).to.equal(
+        '{"v":"ff"}',
+      );
+  });
+
   it('keep decimals whose bytes look like text, also as defaults', () => {
     expect(jsonOf(codecOf(DECIMAL), '066e2f61')).to.equal('{"v":72210.89}');
     expect(hexOf(codecOf(DECIMAL), '{"v":72210.89}')).to.equal('066e2f61');
