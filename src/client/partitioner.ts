@@ -1,9 +1,11 @@
 /**
  * Chooses the partition for a record like Java's producer: by the murmur2 hash of its key, or else
- * one that has a leader.
+ * one that has a leader. On request, it hashes keys with CRC-32, like librdkafka.
  *
- * Source: org.apache.kafka.common.utils.Utils.murmur2; KIP-794 for records without a key.
+ * Source: org.apache.kafka.common.utils.Utils.murmur2; KIP-794 for records without a key;
+ * librdkafka's `consistent_random`.
  */
+import { loadNodeZlib } from '../wire/compression/node-zlib.ts';
 import type { Random } from '../world/random.ts';
 import type { WriterOptions } from './writer/writer-options.ts';
 
@@ -46,7 +48,13 @@ export class Partitioner {
   choosePartition(key: Buffer | null, recordSizeBytes: number): number {
     const { ignoresKeys, isRoundRobin, batchBytes = JAVA_DEFAULT_BATCH_BYTES } = this.#options;
     const availablePartitions = this.#availablePartitions;
-    if (key !== null && ignoresKeys !== true) return hashKeyToPartition(key, this.#partitionCount);
+    if (key !== null && ignoresKeys !== true) {
+      if (this.#options.partitioner !== 'librdkafka') {
+        return hashKeyToPartition(key, this.#partitionCount);
+      }
+      // librdkafka treats an empty key like none.
+      if (key.length > 0) return loadNodeZlib().crc32(key) % this.#partitionCount;
+    }
 
     if (isRoundRobin === true) {
       const index = this.#roundRobinCounter % availablePartitions.length;

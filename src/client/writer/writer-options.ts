@@ -37,6 +37,8 @@ export interface WriterOptions {
    */
   readonly maxInFlightRequests?: number | undefined;
   readonly metadataMaxAgeMs?: number | undefined;
+  /** The client whose default partitioner is applied to keys. */
+  readonly partitioner?: 'java' | 'librdkafka' | undefined;
   /** Treats all records like those without a key. */
   readonly ignoresKeys?: boolean | undefined;
   /** Each record without a key goes to the next partition. */
