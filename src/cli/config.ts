@@ -7,6 +7,8 @@ import type { Kafka } from '../client/kafka.ts';
 import { throwOnErrorCode } from '../client/protocol-errors.ts';
 import { ConfigResourceType, ConfigSource } from '../wire/config-resource.ts';
 import { defineClientCommand, type CommandSession } from './client/command.ts';
+import { warn } from './client/output.ts';
+import { warnAboutConfigUnits } from './client/unit-mistakes.ts';
 import { booleanFlag } from './flags.ts';
 import { parseConfigEntry } from './topic.ts';
 import { getOwnValue } from '../basics/own-value.ts';
@@ -57,6 +59,7 @@ export const CONFIG_COMMAND = defineClientCommand({
 
     const changes =
       subcommand === 'set' ? { added: configArgs.map(parseConfigEntry) } : { deleted: configArgs };
+    warnAboutConfigUnits(changes.added ?? []);
     return ({ client }) => applyConfigChanges(client, resource, changes);
   },
 });
@@ -86,6 +89,8 @@ async function printConfigs(
     result.errorMessage,
   );
 
+  warnAboutUnknownConfigs(resource, names, result.configs);
+
   const rows = result.configs
     .filter(
       ({ configSource }) =>
@@ -113,12 +118,31 @@ async function printConfigs(
   }
 }
 
+function warnAboutUnknownConfigs(
+  resource: Resource,
+  names: readonly string[],
+  configs: readonly { readonly name: string }[],
+): void {
+  for (const name of names) {
+    if (configs.some((config) => config.name === name)) continue;
+    // A value after the name may be a secret.
+    const shownName = name.replace(/=.*/s, '=...; write the name without a value');
+    warn(`${formatResourceTitle(resource)}: there is no config ${shownName}`);
+  }
+}
+
 async function applyConfigChanges(
   kafka: Kafka,
   resource: Resource,
   changes: ConfigChanges,
 ): Promise<void> {
   const configResource = { type: resource.resourceType, name: resource.name };
+  if (changes.deleted !== undefined) {
+    // Brokers accept the deletion of any name. The user may lack the right to describe configs.
+    const result = await describeConfigs(configResource, kafka).catch(() => undefined);
+    if (result?.errorCode === 0) warnAboutUnknownConfigs(resource, changes.deleted, result.configs);
+  }
+
   const { errorCode, errorMessage } = await alterConfigs(configResource, changes, kafka);
   throwOnErrorCode(formatResourceTitle(resource), 'was not changed', errorCode, errorMessage);
 }

@@ -4,9 +4,8 @@
  */
 import { escapeJsonControlCharacters } from '../basics/control-characters.ts';
 import { GroupMember } from '../client/member/group-member.ts';
-import { type Topic, fetchTopics } from '../client/metadata.ts';
+import { fetchTopic } from '../client/metadata.ts';
 import type { ReaderOptions } from '../client/reader/assigned-partition.ts';
-import { PartitionReader } from '../client/reader/partition-reader.ts';
 import { NodeClock } from '../world/node-clock.ts';
 import { type CommandAction, defineClientCommand, type CommandSession } from './client/command.ts';
 import {
@@ -15,7 +14,6 @@ import {
   loadKeyAndValueFormats,
   RECORD_PARTS,
 } from './client/data-formats.ts';
-import { EXIT_CODE, Failure } from './client/failure.ts';
 import { type NoOpConfigValues, warnAboutIgnoredConfigs } from './client/ignored-configs.ts';
 import {
   parseGroupMemberLimits,
@@ -27,11 +25,11 @@ import { compileRecordFormat, type TopicRecord } from './client/record-format.ts
 import { formatRecordAsJson } from './client/record-json.ts';
 import { SCHEMA_FLAGS, createRecordSchemasFactory } from './client/record-schemas.ts';
 import {
-  resolvePositionOffsets,
   POSITION_HELP_TEXT,
   parseStartPosition,
   type StartPosition,
 } from './client/start-position.ts';
+import { readTopicRange, type TopicRange } from './client/topic-range.ts';
 import { repeatableFlag, valueFlag, booleanFlag, createIntegerParser } from './flags.ts';
 import { READ_COMMITTED, READ_UNCOMMITTED } from '../wire/special-values.ts';
 
@@ -45,6 +43,7 @@ export const CONSUME_COMMAND = defineClientCommand({
   commonFlags: ['bootstrap-server', 'from', 'follow', 'max', 'format', 'json'],
   flags: {
     from: valueFlag('POSITION', POSITION_HELP_TEXT, { default: 'beginning' }),
+    until: valueFlag('POSITION', 'stops before this position, which is written as for `--from`'),
     follow: booleanFlag(
       'waits for new records, instead of stopping at the end offset that the topic had at the start',
     ),
@@ -58,6 +57,9 @@ export const CONSUME_COMMAND = defineClientCommand({
       'joins this group, continues at its committed offsets, and runs until it is stopped',
     ),
     uncommitted: booleanFlag('includes records of open and aborted transactions'),
+    readable: booleanFlag(
+      'prints decimals, dates and times of schemas [as a terminal shows them](schema-registry.md#the-readable-form), also in a pipe or with `--json`',
+    ),
     ...FORMAT_FLAGS,
     ...SCHEMA_FLAGS,
   },
@@ -68,7 +70,16 @@ export const CONSUME_COMMAND = defineClientCommand({
     }
 
     const format = compileRecordFormat(values.format);
-    const startPosition = parseStartPosition('--from', values.from, new NodeClock().now());
+    if (/^\w{2,}$/.test(values.format)) {
+      warn(
+        `--format ${values.format} prints only this word for each record; write --format '%k %s\\n' for keys and values, or --json`,
+      );
+    }
+
+    const nowMs = new NodeClock().now();
+    const startPosition = parseStartPosition('--from', values.from, nowMs);
+    const endPosition =
+      values.until === undefined ? undefined : parseStartPosition('--until', values.until, nowMs);
     const maxRecords = values.max ?? Infinity;
     const isolationLevel = values.uncommitted ? READ_UNCOMMITTED : READ_COMMITTED;
     const createRecordSchemas = createRecordSchemasFactory(values);
@@ -84,15 +95,18 @@ export const CONSUME_COMMAND = defineClientCommand({
           warn,
         );
 
+        const { isTerminal } = session.output;
+        const isReadable = values.readable || (isTerminal && !session.isJson);
         const schemas = createRecordSchemas(session.client);
-        const decoder = new FormatDecoder(await loadKeyAndValueFormats(formats));
+        const decoder = new FormatDecoder(await loadKeyAndValueFormats(formats), { isReadable });
         const printer = new Printer(session.output, maxRecords, async (topicRecord) => {
-          const schemaDecodedRecord = await schemas?.decode(topicRecord, partsWithoutFormat);
+          const schemaDecodedRecord = await schemas?.decode(topicRecord, partsWithoutFormat, {
+            isReadable,
+          });
           const record = decoder.decode(schemaDecodedRecord ?? topicRecord);
-          const { isTerminal } = session.output;
           if (!session.isJson) return format(record, isTerminal);
 
-          const line = `${formatRecordAsJson(record)}\n`;
+          const line = `${formatRecordAsJson(record, isReadable)}\n`;
           return Buffer.from(isTerminal ? escapeJsonControlCharacters(line) : line);
         });
 
@@ -102,7 +116,15 @@ export const CONSUME_COMMAND = defineClientCommand({
 
     const { group } = values;
     if (group !== undefined) {
-      if (typeof startPosition === 'object' || values.partition.length > 0) {
+      if (endPosition !== undefined) {
+        throw new Error(
+          '--until does not work with --group, whose members share the partitions; leave out --group, or stop with --max N instead',
+        );
+      }
+      if (values.partition.length > 0) {
+        throw new Error('A group assigns the partitions itself; use either --group or --partition');
+      }
+      if (typeof startPosition === 'object') {
         throw new Error(
           '--group continues at the committed offsets, so --from can only be beginning or end; change the offsets with blumfeld group reset',
         );
@@ -119,8 +141,14 @@ export const CONSUME_COMMAND = defineClientCommand({
     }
 
     const partitions = values.partition.flatMap((text) => text.split(',')).map(parsePartition);
-    const options = { partitions, startPosition, isFollowing: values.follow, isolationLevel };
-    return withPrinter((session, printer) => consume(session, topic, options, printer));
+    const range = {
+      partitions,
+      startPosition,
+      endPosition,
+      isFollowing: values.follow,
+      isolationLevel,
+    };
+    return withPrinter((session, printer) => consume(session, topic, range, printer));
   },
 });
 
@@ -187,73 +215,13 @@ function parsePartition(text: string): number {
   return Number(text);
 }
 
-interface ConsumeOptions {
-  /** Empty means all partitions. */
-  readonly partitions: readonly number[];
-  readonly startPosition: StartPosition;
-  readonly isFollowing: boolean;
-  readonly isolationLevel: number;
-}
-
 async function consume(
   { client }: CommandSession,
   name: string,
-  options: ConsumeOptions,
+  range: TopicRange,
   printer: Printer,
 ): Promise<void> {
-  const [topic] = (await fetchTopics(client, [name])) as [Topic];
-  const existingPartitions = topic.partitions.map(({ partitionIndex }) => partitionIndex);
-  const missingPartition = options.partitions.find(
-    (partition) => !existingPartitions.includes(partition),
-  );
-  if (missingPartition !== undefined) {
-    throw new Failure(`Topic ${name} has no partition ${missingPartition}`, EXIT_CODE.notFound);
-  }
-
-  const partitions = options.partitions.length > 0 ? options.partitions : existingPartitions;
-  const { isolationLevel, isFollowing } = options;
-  // Only the last records depend on the isolation level: `end` lies behind open transactions.
-  const isRelativeToEnd =
-    typeof options.startPosition === 'object' &&
-    'offset' in options.startPosition &&
-    options.startPosition.offset < 0;
-  const [startOffsets, endOffsets] = await Promise.all([
-    resolvePositionOffsets(
-      client,
-      topic,
-      partitions,
-      options.startPosition,
-      isRelativeToEnd ? isolationLevel : undefined,
-    ),
-    isFollowing
-      ? undefined
-      : resolvePositionOffsets(client, topic, partitions, 'latest', isolationLevel),
-  ]);
-
-  const timeoutMs = isFollowing ? Infinity : client.config.timeoutMs;
-  const reader = new PartitionReader(client, {
-    ...parseFetchLimits(client.config.properties),
-    isolationLevel,
-    autoOffsetReset: 'earliest',
-    timeoutMs,
-    failsIfTopicIsDeleted: true,
-    warn,
-  });
-
-  for (const [partition, offset] of startOffsets) {
-    reader.assign({
-      topic: name,
-      topicId: topic.topicId,
-      partition,
-      start: { offset },
-      endOffset: endOffsets?.get(partition),
-    });
-  }
-  if (isFollowing && options.partitions.length === 0) {
-    reader.watchForNewPartitions(name, existingPartitions.length);
-  }
-
-  for await (const { records } of reader) {
+  for await (const records of readTopicRange(client, await fetchTopic(client, name), range)) {
     if (records.length > 0) await printer.print(records);
     if (printer.hasReachedLimit) return;
   }
@@ -267,7 +235,7 @@ async function consumeAsMember(
   printer: Printer,
 ): Promise<void> {
   // Fails if the topic does not exist.
-  await fetchTopics(client, [topic]);
+  await fetchTopic(client, topic);
 
   const { properties: configs, timeoutMs } = client.config;
   const member = new GroupMember(client, {

@@ -8,6 +8,7 @@ import {
   deleteGroup,
   alterGroupOffsets,
   computeResetOffsets,
+  type NewOffset,
 } from '../admin/group-changes.ts';
 import {
   findGroup,
@@ -17,10 +18,16 @@ import {
 } from '../admin/groups.ts';
 import { ErrorCode } from '../wire/generated/errors.ts';
 import { Refusal } from '../wire/refusal.ts';
+import { formatPartitionName } from '../wire/topic-name.ts';
 import { NodeClock } from '../world/node-clock.ts';
 import { type CommandAction, defineClientCommand, type CommandSession } from './client/command.ts';
 import { EXIT_CODE, Failure } from './client/failure.ts';
-import { POSITION_HELP_TEXT, parseStartPosition } from './client/start-position.ts';
+import { warn } from './client/output.ts';
+import {
+  POSITION_HELP_TEXT,
+  parseStartPosition,
+  warnIfOutsideLog,
+} from './client/start-position.ts';
 import { type TopicPartitions, parseTopicPartitions } from './client/topic-partitions.ts';
 import { repeatableFlag, valueFlag, booleanFlag, type FlagValues } from './flags.ts';
 
@@ -168,12 +175,16 @@ function createResetAction(
       );
     }
 
+    const newOffsets = offsets.map(({ newOffset }) => newOffset);
+    warnIfOutsideLog('--to', position, newOffsets, client.clock.now());
+
     if (!values['dry-run']) {
       await withNonEmptyGroupError(
         group,
         'its offsets are moved',
         alterGroupOffsets(targetGroup, offsets, client),
       );
+      printFormerOffsets(group, offsets);
     }
 
     if (isJson) {
@@ -187,6 +198,19 @@ function createResetAction(
       );
     }
   };
+}
+
+/** Without them, nobody could undo a mistaken reset. */
+function printFormerOffsets(group: string, offsets: readonly NewOffset[]): void {
+  const formerOffsets = offsets
+    .filter(
+      ({ committedOffset, newOffset }) => committedOffset >= 0 && committedOffset !== newOffset,
+    )
+    .map(
+      ({ topic, partition, committedOffset }) =>
+        `${formatPartitionName(topic, partition)} at ${committedOffset}`,
+    );
+  if (formerOffsets.length > 0) warn(`Former offsets of ${group}: ${formerOffsets.join(', ')}`);
 }
 
 function parseTopicFlag(text: string): TopicPartitions {

@@ -21,6 +21,8 @@ import {
   type RecordPartEncoder,
   type KeyValueEncoders,
   ONE_RECORD_PER_LINE_ADVICE,
+  SPLIT_ARRAY_ADVICE,
+  beginsArrayOfRecords,
   type InputRecord,
 } from './client/record-json.ts';
 import {
@@ -35,6 +37,7 @@ import {
   createRecordSchemasFactory,
 } from './client/record-schemas.ts';
 import { type RawRecordBatches, RecordSender, type SenderOptions } from './client/record-sender.ts';
+import { assignTombstonesToPartitions, type Tombstone } from './client/tombstones.ts';
 import {
   CARRIAGE_RETURN_PROBLEM,
   type EncodingIssue,
@@ -67,6 +70,17 @@ const FLAGS = {
     parse: createIntegerParser(0),
     defaultDescription: 'chosen by key',
   }),
+  partitioner: valueFlag(
+    'CLIENT',
+    'chooses partitions by key like `java`, or like `librdkafka` and kcat',
+    {
+      parse: createChoiceParser(['java', 'librdkafka'] as const),
+      defaultDescription: '`java`',
+    },
+  ),
+  tombstone: booleanFlag(
+    '[deletes keys](command.md#tombstones) in the partitions that have them: `--key`, each VALUE, or each line',
+  ),
   delimiter: valueFlag('TEXT', 'separates records; if it is empty, the whole input is one record', {
     default: '\\n',
   }),
@@ -115,8 +129,14 @@ export const PRODUCE_COMMAND = defineClientCommand({
     'writes records to a topic of any Kafka cluster: each line of standard input, or each VALUE',
   commonFlags: ['bootstrap-server', 'key', 'key-separator', 'header', 'text', 'json'],
   flags: FLAGS,
-  createAction(values, [topic, ...valueArgs]) {
+  createAction(values, [topic, ...args]) {
     if (topic === undefined) throw new Error('Which topic? Write blumfeld produce TOPIC');
+
+    if (values.partition !== undefined && values.partitioner !== undefined) {
+      throw new Error('Use either --partition or --partitioner');
+    }
+    const valueArgs = values.tombstone ? selectTombstoneKeys(values, args) : args;
+    const writeInput = values.tombstone ? produceTombstones : produce;
 
     const codec = CODEC_NAMES.indexOf(values.compression) as CompressionCodec;
     const acks = getOwnValue(ACKS_BY_NAME, values.acks);
@@ -124,6 +144,7 @@ export const PRODUCE_COMMAND = defineClientCommand({
     const options: SenderOptions = {
       topic,
       partition: values.partition,
+      partitioner: values.partitioner,
       codec,
       acks,
       isRoundRobin: true,
@@ -139,12 +160,7 @@ export const PRODUCE_COMMAND = defineClientCommand({
       }
     }
 
-    const fileName = values.raw ? undefined : valueArgs.find(isExistingFile);
-    if (fileName !== undefined) {
-      warn(
-        `${fileName} is a file, but its name is taken as the record; write < ${formatShellCommand(fileName)} for its lines, or add --raw if the name is intended`,
-      );
-    }
+    if (!values.raw) warnAboutFileNames(args);
 
     const createPlainParser = values.json ? undefined : createPlainParserFactory(values);
     const createRecordSchemas = createRecordSchemasFactory(values);
@@ -161,8 +177,10 @@ export const PRODUCE_COMMAND = defineClientCommand({
       if (createPlainParser !== undefined) {
         const parseRecord = createPlainParser(encoders);
         const parseInput =
-          valueArgs.length > 0 ? parseRecord : withInputWarnings(values, encoders, parseRecord);
-        return produce(session, options, parseInput, input, lineSplitter);
+          valueArgs.length > 0 || values.tombstone
+            ? parseRecord
+            : withInputWarnings(values, encoders, parseRecord);
+        return writeInput(session, options, parseInput, input, lineSplitter);
       }
 
       const jsonInput = new JsonInput({
@@ -178,7 +196,7 @@ export const PRODUCE_COMMAND = defineClientCommand({
         );
 
       const retentionAdvice = ['add --now to write the present time'];
-      return produce(
+      return writeInput(
         session,
         { ...options, retentionAdvice },
         parseRecord,
@@ -188,6 +206,35 @@ export const PRODUCE_COMMAND = defineClientCommand({
     };
   },
 });
+
+/** Returns no keys if standard input has them. */
+function selectTombstoneKeys(
+  values: FlagValues<typeof FLAGS>,
+  args: readonly string[],
+): readonly string[] {
+  const hasOtherInput = args.length > 0 || values.json;
+  if (values['key-separator'] !== undefined || (values.key !== undefined && hasOtherInput)) {
+    throw new Error('A tombstone has only a key; write blumfeld produce TOPIC --tombstone KEY...');
+  }
+  return values.key === undefined ? args : [values.key];
+}
+
+function warnAboutFileNames(args: readonly string[]): void {
+  // curl reads a file for `@FILE`.
+  const fileName = args
+    .flatMap((arg) => (arg.startsWith('@') ? [arg, arg.slice(1)] : [arg]))
+    .find(isExistingFile);
+  if (fileName !== undefined) {
+    warn(
+      `${fileName} is a file, but its name is taken as the record; write < ${formatShellCommand(fileName)} for its lines, or add --raw if the name is intended`,
+    );
+  }
+  if (args.includes('-')) {
+    warn(
+      '- is taken as the record; leave it out to read standard input, or add --raw if it is intended',
+    );
+  }
+}
 
 function isExistingFile(path: string): boolean {
   try {
@@ -203,10 +250,11 @@ function openStdinInput(
   encoders: KeyValueEncoders,
 ): readonly [RawRecordBatches, TextLineSplitter?] {
   const delimiter = parseBackslashEscapes(values.delimiter);
-  const format = values['value-format'];
+  const part = values.tombstone ? 'key' : 'value';
+  const format = values[`${part}-format`];
   // Text may be empty. Other values are written as JSON, for which empty lines are skipped.
   const hasJsonValues =
-    encoders.value !== undefined && (format === undefined || !isPlainTextFormat(format));
+    encoders[part] !== undefined && (format === undefined || !isPlainTextFormat(format));
   const isJson = values.json || hasJsonValues;
 
   if (!isJson && !values.text) {
@@ -253,7 +301,11 @@ function withInputWarnings(
       );
     }
 
-    if (lineNumber === 1 && storesLinesVerbatim && /^\s*[[{]\s*$/.test(rawRecord.toString())) {
+    const isFirstOfLines = lineNumber === 1 && !values.raw && values.delimiter !== '';
+    const acceptsAnyJson = storesLinesVerbatim || values['value-format']?.name === 'json';
+    if (isFirstOfLines && acceptsAnyJson && beginsArrayOfRecords(rawRecord.toString())) {
+      warn(`Line 1 begins a JSON array, and each line becomes a record; ${SPLIT_ARRAY_ADVICE}`);
+    } else if (isFirstOfLines && storesLinesVerbatim && rawRecord.toString().trim() === '{') {
       warn(
         `Line 1 begins JSON with several lines, and each line becomes a record; ${ONE_RECORD_PER_LINE_ADVICE}`,
       );
@@ -275,12 +327,65 @@ async function produce(
   const onMissingTopic = (): Promise<void> => warnOfMissingTopic(client, options.topic);
   const sender = await RecordSender.open(client, { ...options, onMissingTopic });
 
+  let shouldWarnAboutTombstone = sender.partitionCount > 1 && !hasChosenPartitions(options);
+  const parseAndWarn: RecordParser = (rawRecord, lineNumber) => {
+    const record = parseRecord(rawRecord, lineNumber);
+    if (shouldWarnAboutTombstone && record.key !== null && record.value === null) {
+      shouldWarnAboutTombstone = false;
+      warn(
+        `Line ${lineNumber} is a tombstone, which misses its key if a client such as kcat chose another partition; add --tombstone to search for the key, or --partitioner java if Java's partition is right`,
+      );
+    }
+    return record;
+  };
+
   try {
-    await sender.sendAll(input, parseRecord, (line) => lineSplitter?.getLineNumber(line));
+    await sender.sendAll(input, parseAndWarn, (line) => lineSplitter?.getLineNumber(line));
   } catch (error) {
     // Otherwise, a pending read keeps the process running.
     process.stdin.destroy();
     throw error;
+  } finally {
+    await sender.close();
+  }
+}
+
+const hasChosenPartitions = ({ partition, partitioner }: SenderOptions): boolean =>
+  partition !== undefined || partitioner !== undefined;
+
+/** Reads the whole input first, so that one pass through the topic finds all keys. */
+async function produceTombstones(
+  { client }: CommandSession,
+  options: SenderOptions,
+  parseRecord: RecordParser,
+  input: RawRecordBatches,
+  lineSplitter?: TextLineSplitter,
+): Promise<void> {
+  // A misspelt topic must not be created.
+  await fetchTopics(client, [options.topic]);
+
+  const tombstones: Tombstone[] = [];
+  for await (const lines of input) {
+    for (const line of lines) {
+      const lineNumber = lineSplitter?.getLineNumber(line) ?? tombstones.length + 1;
+      const record = parseRecord(line, lineNumber);
+      if (record.key === null || record.value !== null) {
+        throw new Failure(
+          `Line ${lineNumber} is no tombstone, so nothing was written; --tombstone takes only lines with a key and "value":null`,
+        );
+      }
+      tombstones.push({ ...record, key: record.key });
+    }
+  }
+  if (tombstones.length === 0) return warn('The input has no keys, so no tombstone was written');
+
+  const records = hasChosenPartitions(options)
+    ? tombstones
+    : await assignTombstonesToPartitions(client, options.topic, tombstones);
+  const sender = await RecordSender.open(client, options);
+  try {
+    await sender.send(records);
+    await sender.flush();
   } finally {
     await sender.close();
   }
@@ -323,7 +428,10 @@ function createEncoderLoader(
         part === 'value' ? values.message : undefined,
       );
       if (encoder === undefined && requestedSchema !== undefined) {
-        throw new Failure(`There is no schema ${requestedSchema}`, EXIT_CODE.notFound);
+        const hint = isExistingFile(requestedSchema)
+          ? `; register this file with blumfeld schema register ${subject} ${formatShellCommand(requestedSchema)}, and leave out --${part}-schema`
+          : '';
+        throw new Failure(`There is no schema ${requestedSchema}${hint}`, EXIT_CODE.notFound);
       }
       return encoder;
     };
@@ -393,6 +501,15 @@ function createPlainParserFactory(
       return encoder.encodeJson(decodeUtf8Line(bytes));
     };
 
+    if (values.tombstone) {
+      return (line, lineNumber) =>
+        withErrorPrefix(`Key ${lineNumber}`, () => {
+          if (values.text) requireValidTextLine(line);
+          return { key: encodePart('key', line), value: null, headers, timestamp: undefined };
+        });
+    }
+
+    const expectsKeys = separator.length > 0 && keyText === undefined && !values.raw;
     const defaultKey =
       keyText === undefined
         ? null
@@ -401,6 +518,12 @@ function createPlainParserFactory(
     return (rawRecord, lineNumber) => {
       const separatorIndex = separator.length === 0 ? -1 : rawRecord.indexOf(separator);
       const hasKey = separatorIndex >= 0;
+      // A wrong separator shows at once. Later lines may have no key on purpose.
+      if (expectsKeys && !hasKey && lineNumber === 1) {
+        warn(
+          `Line ${lineNumber} lacks the key separator "${values['key-separator']}", so its record has no key`,
+        );
+      }
 
       return withErrorPrefix(`Line ${lineNumber}`, () => {
         const key = hasKey ? encodePart('key', rawRecord.subarray(0, separatorIndex)) : defaultKey;

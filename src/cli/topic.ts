@@ -10,9 +10,11 @@ import { throwOnErrorCode } from '../client/protocol-errors.ts';
 import { ConfigResourceType, ConfigSource } from '../wire/config-resource.ts';
 import { ErrorCode } from '../wire/generated/errors.ts';
 import { EARLIEST_TIMESTAMP, LATEST_TIMESTAMP } from '../wire/list-offsets-timestamp.ts';
+import { SCHEMAS_TOPIC } from '../wire/topic-name.ts';
 import { type CommandAction, defineClientCommand, type CommandSession } from './client/command.ts';
 import { Failure } from './client/failure.ts';
 import { warn } from './client/output.ts';
+import { warnAboutConfigUnits } from './client/unit-mistakes.ts';
 import {
   repeatableFlag,
   valueFlag,
@@ -116,6 +118,14 @@ function buildCreateAction(
     };
   });
 
+  warnAboutConfigUnits(new Map(topics.flatMap((topic) => Object.entries(topic.configs))));
+  const numericName = names.slice(1).find((name) => /^\d+$/.test(name));
+  if (numericName !== undefined) {
+    warn(
+      `${numericName} is taken as the name of another topic; the partitions of a new topic are set with --partitions ${numericName}`,
+    );
+  }
+
   return async ({ client, output, isJson }) => {
     const results = await createTopics(topics, client);
     for (const { name, errorCode, errorMessage, ...createdTopic } of results) {
@@ -169,6 +179,7 @@ async function runClear(
         `Topic ${name} is compacted, so it gets cleanup.policy=compact,delete until it is cleared`,
       ),
     );
+    warnIfSchemasWereDeleted(name);
 
     const partitions = startOffsets.map(({ partition, startOffset }) => ({
       partition,
@@ -177,6 +188,13 @@ async function runClear(
     if (isJson) await output.writeJson({ topic: name, cleared: true, partitions });
     else await output.writeLine(`Cleared topic ${name}`);
   }
+}
+
+function warnIfSchemasWereDeleted(topic: string | null): void {
+  if (topic !== SCHEMAS_TOPIC) return;
+  warn(
+    `Topic ${topic} held the schemas of the registry, so all schemas are deleted, and records that name their ids can no longer be decoded`,
+  );
 }
 
 async function runDelete(
@@ -188,6 +206,7 @@ async function runDelete(
     const isMissing = errorCode === ErrorCode.UNKNOWN_TOPIC_OR_PARTITION;
     if (!(isMissing && ifExists)) {
       throwOnErrorCode(`topic ${name}`, 'was not deleted', errorCode, errorMessage);
+      warnIfSchemasWereDeleted(name);
     }
 
     if (isJson) {

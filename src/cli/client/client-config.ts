@@ -76,6 +76,12 @@ export function readPropertiesFile(
 
   const { values, warnings = [] } = readSettingsFile(new NodeFiles(), file);
   for (const warning of warnings) warn(warning);
+
+  // Any text is valid as properties, also JSON and PEM.
+  const [firstName = ''] = values.keys();
+  if (/^(?:\{|\[(?:\{|$)|-----BEGIN)/.test(firstName)) {
+    warn(`${file} is no properties file, so it has no effect; write one NAME=VALUE in each line`);
+  }
   return values;
 }
 

@@ -4,7 +4,11 @@
 import { dirname, join, resolve } from 'node:path';
 import { formatCountWithNoun, pluralize } from '../../basics/plural.ts';
 import { getErrorMessage } from '../../basics/thrown.ts';
-import type { RecordCodec, SchemaWithReferences } from '../../registry/records/codec.ts';
+import type {
+  DecodeOptions,
+  RecordCodec,
+  SchemaWithReferences,
+} from '../../registry/records/codec.ts';
 import {
   type DataFormat,
   stringifyDataFormat,
@@ -148,9 +152,11 @@ const MAX_WARNINGS = 10;
 /** Decodes records, and marks and counts those that do not fit. */
 export class FormatDecoder {
   readonly #formats: ByRecordPart<LoadedFormat>;
+  readonly #options: DecodeOptions;
   #undecodableCount = 0;
 
-  constructor(formats: ByRecordPart<LoadedFormat>) {
+  constructor(formats: ByRecordPart<LoadedFormat>, options: DecodeOptions = {}) {
+    this.#options = options;
     this.#formats = formats;
   }
 
@@ -190,7 +196,7 @@ export class FormatDecoder {
     { format, codec, flag }: LoadedFormat,
   ): TopicRecord {
     try {
-      const json = codec.decode(bytes);
+      const json = codec.decode(bytes, this.#options);
       return {
         ...topicRecord,
         decoded: { ...topicRecord.decoded, [part]: json },

@@ -13,6 +13,7 @@ const FLAG_NAMES_BY_FOREIGN_FLAG: Readonly<Record<string, readonly string[]>> = 
   '-D': ['delimiter', 'format'],
   '-H': ['header'],
   '-z': ['compression'],
+  '-Z': ['tombstone'],
   '-c': ['max'],
   '-f': ['format'],
   '-G': ['group'],
@@ -27,6 +28,7 @@ const FLAG_NAMES_BY_FOREIGN_FLAG: Readonly<Record<string, readonly string[]>> = 
   '--offset': ['from', 'to'],
   '--producer.config': ['command-config'],
   '--replication-factor': ['replicas'],
+  '--to': ['until'],
 };
 
 /** The modes of kcat, which are commands of `blumfeld`. */

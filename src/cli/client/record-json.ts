@@ -20,6 +20,7 @@ import { truncateText } from '../../basics/shortened.ts';
 import { tryDecodeUtf8 } from './output.ts';
 import type { TopicRecord } from './record-format.ts';
 import { NUL_BYTES_MESSAGE } from './record-lines.ts';
+import { guessTimestampMs } from './unit-mistakes.ts';
 
 type JsonBytes = string | null | { readonly base64: string };
 
@@ -29,14 +30,10 @@ function toJsonBytes(bytes: Buffer | null): JsonBytes {
 }
 
 /** Returns one line. */
-export function formatRecordAsJson({
-  topic,
-  partition,
-  record,
-  decoded,
-  formats,
-  errors,
-}: TopicRecord): string {
+export function formatRecordAsJson(
+  { topic, partition, record, decoded, formats, errors }: TopicRecord,
+  isReadable = false,
+): string {
   const { offset, timestamp, key, value, headers } = record;
   const headerPairs = headers.map((header) => [header.key, toJsonBytes(header.value)] as const);
   const line = JSON.stringify({
@@ -49,6 +46,7 @@ export function formatRecordAsJson({
     ...(headerPairs.length > 0 ? { headers: headerPairs } : {}),
     formats,
     errors,
+    readable: isReadable && decoded !== undefined ? true : undefined,
   });
 
   // The JSON of a schema has integers with more digits than JavaScript's numbers.
@@ -97,6 +95,7 @@ const KNOWN_MEMBER_NAMES = [
   'decoded',
   'formats',
   'errors',
+  'readable',
   'topic',
   'partition',
   'offset',
@@ -146,6 +145,11 @@ export function parseJsonRecord(
   if (timestamp !== undefined && !Number.isSafeInteger(timestamp)) {
     throw new Error('has a timestamp that is not a number');
   }
+  if (typeof timestamp === 'number' && (guessTimestampMs(timestamp) ?? timestamp) !== timestamp) {
+    warn(
+      'has a timestamp that looks like seconds or microseconds; write milliseconds, with 13 digits',
+    );
+  }
 
   const sourceJsonByPart: JsonRecord['sourceJsonByPart'] = {};
   const expectedJsonByPart: JsonRecord['expectedJsonByPart'] = {};
@@ -165,8 +169,26 @@ export function parseJsonRecord(
       if (bytes !== null && toJsonObject(members['errors'])[part] === undefined) {
         encoder?.validateBytes?.(bytes);
       }
+
+      const hasSchema = encoder !== undefined && encoder.encodeText === undefined;
+      const namesSchema =
+        bytes?.[0] === 0 ||
+        headers.some(([name]) => name.toString() === getSchemaIdHeaderName(part));
+      if (hasSchema && !namesSchema && typeof members[part] === 'string') {
+        warn(
+          `has a string as its ${part}, which is stored as plain text, although the ${part}s have a schema; to encode it, write "decoded":{"${part}":JSON} instead of "${part}"`,
+        );
+      }
+
       if (!hasFormat) expectedJsonByPart[part] = decodedMembers[part];
       return bytes;
+    }
+
+    // Bytes that are shown in hex, for example, would be stored as this text.
+    if (usesDecoded && members['readable'] === true) {
+      throw new Error(
+        'has the readable form, which cannot be encoded exactly; run consume without --readable',
+      );
     }
 
     const json = line.extractJson(usesDecoded ? ['decoded', part] : [part]);
@@ -248,8 +270,13 @@ function extractJson(text: string, path: JsonPath): string {
   return printJson(json ?? null);
 }
 
-const NO_ARRAY_ADVICE = 'write one object in each line, without an array';
+const NO_ARRAY_ADVICE = "write one object in each line, without an array, as `jq -c '.[]'` does";
+export const SPLIT_ARRAY_ADVICE =
+  "for one record per item of the array, pass the input through `jq -c '.[]'`";
 export const ONE_RECORD_PER_LINE_ADVICE = 'write each record in one line, as `jq -c .` does';
+
+export const beginsArrayOfRecords = (line: string): boolean =>
+  /^\s*\[\s*(?:$|\{\s*(?:"|$))/.test(line);
 
 function parseJsonLine(line: string): unknown {
   let json: unknown;
@@ -270,6 +297,7 @@ function parseJsonLine(line: string): unknown {
 export function suggestJsonFix(line: string): string | undefined {
   if (line.trimEnd().includes('\r')) return 'save the file with LF or CRLF as line ends, not CR';
   if (/^\s*(?:#|\/\/|```)/.test(line)) return 'remove comments and Markdown from the file';
+  if (beginsArrayOfRecords(line)) return SPLIT_ARRAY_ADVICE;
   if (/(?:,\s*[\]}]|[\]}]\s*,)$/.test(line.trimEnd())) return 'remove the last comma';
   if (!/^\s*[[{]/.test(line)) return undefined;
 

@@ -7,7 +7,11 @@ import type { KafkaClient } from '../../client/kafka-client.ts';
 import type { SchemaRegistry } from '../../registry/client/schema-registry.ts';
 import { RegistryRefusal, RejectedLogin } from '../../registry/client/registry-requests.ts';
 import { InvalidSchema } from '../../registry/formats/format.ts';
-import type { RecordCodec, SchemaWithReferences } from '../../registry/records/codec.ts';
+import type {
+  DecodeOptions,
+  RecordCodec,
+  SchemaWithReferences,
+} from '../../registry/records/codec.ts';
 import {
   type RecordPart,
   findRecordSchemaId,
@@ -18,7 +22,12 @@ import { getErrorMessage } from '../../basics/thrown.ts';
 import { formatPartitionName, SCHEMAS_TOPIC } from '../../wire/topic-name.ts';
 import { booleanFlag, type FlagValues } from '../flags.ts';
 import type { TopicRecord } from './record-format.ts';
-import { suggestJsonFix, type RecordPartEncoder } from './record-json.ts';
+import {
+  beginsArrayOfRecords,
+  SPLIT_ARRAY_ADVICE,
+  suggestJsonFix,
+  type RecordPartEncoder,
+} from './record-json.ts';
 import {
   mayTopicHaveSchemaSubjects,
   ignoreNotFound,
@@ -86,7 +95,11 @@ export class RecordSchemas {
   }
 
   /** Decodes only these parts of the record. */
-  async decode(topicRecord: TopicRecord, parts: readonly RecordPart[]): Promise<TopicRecord> {
+  async decode(
+    topicRecord: TopicRecord,
+    parts: readonly RecordPart[],
+    options: DecodeOptions = {},
+  ): Promise<TopicRecord> {
     const keySchemaReference = parts.includes('key')
       ? findRecordSchemaId(topicRecord.record, 'key')
       : undefined;
@@ -98,8 +111,8 @@ export class RecordSchemas {
     return {
       ...topicRecord,
       decoded: {
-        key: await this.#decodePart('key', keySchemaReference, topicRecord),
-        value: await this.#decodePart('value', valueSchemaReference, topicRecord),
+        key: await this.#decodePart('key', keySchemaReference, topicRecord, options),
+        value: await this.#decodePart('value', valueSchemaReference, topicRecord, options),
       },
     };
   }
@@ -147,8 +160,9 @@ export class RecordSchemas {
           );
         }
 
+        const suffix = beginsArrayOfRecords(json) ? `; ${SPLIT_ARRAY_ADVICE}` : '';
         throw new Error(
-          `does not match schema ${registeredSchema.id} (${idOrSubject}): ${getErrorMessage(error)}`,
+          `does not match schema ${registeredSchema.id} (${idOrSubject}): ${getErrorMessage(error)}${suffix}`,
           { cause: error },
         );
       }
@@ -169,8 +183,12 @@ export class RecordSchemas {
     try {
       const resolvedSchema = await this.findSchema(id, subject);
       if (resolvedSchema !== undefined) {
-        const actualJson: unknown = JSON.parse(resolvedSchema.codec.decode(data));
-        return isDeepStrictEqual(actualJson, expectedJson)
+        const matchesForm = (isReadable: boolean): boolean =>
+          isDeepStrictEqual(
+            JSON.parse(resolvedSchema.codec.decode(data, { isReadable })),
+            expectedJson,
+          );
+        return matchesForm(false) || matchesForm(true)
           ? undefined
           : 'by which it reads here as data other than "decoded"';
       }
@@ -193,6 +211,7 @@ export class RecordSchemas {
     part: RecordPart,
     schemaReference: SchemaIdAndData | undefined,
     topicRecord: TopicRecord,
+    options: DecodeOptions,
   ): Promise<string | undefined> {
     if (schemaReference === undefined) return undefined;
 
@@ -233,7 +252,7 @@ export class RecordSchemas {
     }
 
     try {
-      return resolvedSchema?.codec.decode(schemaReference.data);
+      return resolvedSchema?.codec.decode(schemaReference.data, options);
     } catch (error) {
       return warnOnce(
         schemaReference.id,

@@ -33,7 +33,7 @@ const warnedClients = new WeakSet<KafkaClient>();
 
 export interface SenderOptions extends WriterOptions {
   readonly topic: string;
-  /** If undefined, the key selects the partition as in Java clients. */
+  /** If undefined, the key selects the partition. */
   readonly partition: number | undefined;
   /** Waits for the outcome of each group of records before it reads the next one. */
   readonly isSync?: boolean;
@@ -103,6 +103,10 @@ export class RecordSender {
       throw new Failure(`Topic ${topic} has no partition ${partition}`, EXIT_CODE.notFound);
     }
     return new RecordSender(client, writer, options);
+  }
+
+  get partitionCount(): number {
+    return this.#writer.partitionCount;
   }
 
   /**

@@ -10,11 +10,12 @@ import { EARLIEST_TIMESTAMP, LATEST_TIMESTAMP } from '../../wire/list-offsets-ti
 import { lacksTimeZone, parseIsoDate } from './date-time.ts';
 import { parseFetchLimits } from './java-configs.ts';
 import { warn } from './output.ts';
+import { guessTimestampMs } from './unit-mistakes.ts';
 import { READ_UNCOMMITTED } from '../../wire/special-values.ts';
 
 /** Describes the forms of a position in the help. */
 export const POSITION_HELP_TEXT =
-  '`beginning`, `end`, an offset, `-10` (the last 10), `15m` (15 minutes ago) or `2026-01-31T12:00` (UTC)';
+  '`beginning`, `end`, an offset, `-10` (the last 10), `15m` (15 minutes ago), `2026-01-31T12:00` (UTC) or `@MILLISECONDS`';
 
 export type StartPosition = Exclude<OffsetResetTarget, { readonly shiftBy: number }>;
 
@@ -22,8 +23,8 @@ export type StartPosition = Exclude<OffsetResetTarget, { readonly shiftBy: numbe
 const UTC_NAME_PATTERN = /\s*(?:UTC|GMT)(?=[+-]|$)/i;
 
 /**
- * Throws an Error that lists the valid forms. `reportWarning` reports a date that means another
- * time in the machine's zone.
+ * Throws an Error that lists the valid forms. `reportWarning` reports a value that was
+ * probably meant otherwise, such as a date in the machine's zone.
  */
 export function parseStartPosition(
   flag: string,
@@ -33,6 +34,9 @@ export function parseStartPosition(
 ): StartPosition {
   if (value === 'beginning' || value === 'earliest') return 'earliest';
   if (value === 'end' || value === 'latest') return 'latest';
+  if (value === '-0') {
+    reportWarning(`${flag} -0 is read as offset 0; for the end, write ${flag} end`);
+  }
   if (/^-?\d+$/.test(value)) return { offset: Number(value) };
   if (/^\d+[smhd]$/.test(value)) return { timeMs: now - parseDurationMs(value) };
 
@@ -43,12 +47,67 @@ export function parseStartPosition(
     if (lacksTimeZone(value)) {
       warnAboutTimeZone(`${flag} ${value}`, new Date(timeMs), reportWarning);
     }
+
+    const intendedMs = guessTimestampMs(timeMs) ?? timeMs;
+    if (value.startsWith('@') && intendedMs !== timeMs) {
+      const year = new Date(timeMs).getUTCFullYear();
+      reportWarning(
+        `${flag} ${value} counts milliseconds, so it lies in the year ${year}; ${formatTimeAdvice(flag, intendedMs)}`,
+      );
+    }
     return { timeMs };
   }
 
   throw new Error(
-    `${flag} ${value} is not a position; write beginning, end, an offset, -10 for the last 10, 15m for the time 15 minutes ago, or 2026-01-31T12:00 (in UTC; add +02:00 for another zone)`,
+    `${flag} ${value} is not a position; write beginning, end, an offset, -10 for the last 10, 15m for the time 15 minutes ago, @MILLISECONDS, or 2026-01-31T12:00 (in UTC; add +02:00 for another zone)`,
   );
+}
+
+const formatTimeAdvice = (flag: string, timeMs: number): string =>
+  `for the time ${new Date(timeMs).toISOString()}, write ${flag} @${timeMs}`;
+
+/** Returns advice for an offset that looks like a timestamp, or like the date 20260131. */
+export function suggestTimeForOffset(flag: string, offset: number): string | undefined {
+  const timeMs =
+    guessTimestampMs(offset) ??
+    parseIsoDate(String(offset).replace(/^(20\d\d)(\d\d)(\d\d)$/, '$1-$2-$3'));
+  return timeMs === undefined ? undefined : formatTimeAdvice(flag, timeMs);
+}
+
+/** Warns if no partition has the position. `usedOffsets` are limited to the ranges of the logs. */
+export function warnIfOutsideLog(
+  flag: string,
+  position: StartPosition,
+  usedOffsets: readonly number[],
+  nowMs: number,
+  waitAdvice?: string,
+): void {
+  if (typeof position === 'string') return;
+
+  if ('timeMs' in position) {
+    if (position.timeMs <= nowMs) return;
+    const time = new Date(position.timeMs).toISOString();
+    const suffix = waitAdvice === undefined ? '' : `; ${waitAdvice}`;
+    warn(
+      `${flag} ${time} lies in the future, so the present end is used, unless records have later timestamps${suffix}`,
+    );
+    return;
+  }
+
+  const { offset } = position;
+  if (usedOffsets.every((usedOffset) => usedOffset < offset)) {
+    const advice =
+      suggestTimeForOffset(flag, offset) ??
+      waitAdvice ??
+      `for a time, write ${flag} 15m or ${flag} @MILLISECONDS`;
+    warn(
+      `${flag} ${offset} is an offset beyond the end (${Math.max(...usedOffsets)}), so the end is used; ${advice}`,
+    );
+  } else if (offset > 0 && usedOffsets.every((usedOffset) => usedOffset > offset)) {
+    warn(
+      `${flag} ${offset} is an offset before the beginning (${Math.min(...usedOffsets)}), so the beginning is used`,
+    );
+  }
 }
 
 function warnAboutTimeZone(

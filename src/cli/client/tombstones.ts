@@ -1,0 +1,87 @@
+/**
+ * Finds the partitions for tombstones. A tombstone deletes its key only in its own partition, and
+ * no hash tells where the key is: clients differ in their partitioners, and topics grow.
+ */
+import { truncateText } from '../../basics/shortened.ts';
+import type { KafkaClient } from '../../client/kafka-client.ts';
+import { fetchTopic } from '../../client/metadata.ts';
+import { Refusal } from '../../wire/refusal.ts';
+import { READ_UNCOMMITTED } from '../../wire/special-values.ts';
+import { exitCodeOf, Failure } from './failure.ts';
+import { escapeBytesForTerminal, warn } from './output.ts';
+import type { InputRecord } from './record-json.ts';
+import { readTopicRange } from './topic-range.ts';
+
+const MAX_SHOWN_KEYS_LENGTH = 200;
+const LONG_SEARCH_MS = 10_000;
+const SKIP_SEARCH_ADVICE = '--partition N or --partitioner java|librdkafka writes without a search';
+
+export type Tombstone = InputRecord & { readonly key: Buffer };
+
+/** Returns a tombstone for each partition that has its key, and warns of keys that none has. */
+export async function assignTombstonesToPartitions(
+  client: KafkaClient,
+  topic: string,
+  tombstones: readonly Tombstone[],
+): Promise<InputRecord[]> {
+  const searchByKey = new Map(
+    tombstones.map((tombstone) => [
+      tombstone.key.toString('latin1'),
+      { tombstone, partitions: new Set<number>() },
+    ]),
+  );
+  await visitKeys(client, topic, (key, partition) =>
+    searchByKey.get(key.toString('latin1'))?.partitions.add(partition),
+  );
+
+  const searches = [...searchByKey.values()];
+  const missingKeys = searches
+    .filter(({ partitions }) => partitions.size === 0)
+    .map(({ tombstone }) => `"${escapeBytesForTerminal(tombstone.key)}"`);
+  if (missingKeys.length > 0) {
+    const shownKeys = truncateText(missingKeys.join(', '), MAX_SHOWN_KEYS_LENGTH);
+    warn(
+      `Topic ${topic} has no value for ${missingKeys.length} of the keys, so their tombstones go to Java's partitions and delete nothing there: ${shownKeys}; blumfeld consume ${topic} --json shows the exact keys`,
+    );
+  }
+
+  return searches.flatMap(({ tombstone, partitions }) =>
+    partitions.size === 0
+      ? [tombstone]
+      : [...partitions].map((partition) => ({ ...tombstone, partition })),
+  );
+}
+
+async function visitKeys(
+  client: KafkaClient,
+  name: string,
+  visit: (key: Buffer, partition: number) => void,
+): Promise<void> {
+  const chunks = readTopicRange(client, await fetchTopic(client, name), {
+    partitions: [],
+    startPosition: 'earliest',
+    isFollowing: false,
+    // An open transaction would hide its own keys, and all later ones.
+    isolationLevel: READ_UNCOMMITTED,
+  });
+  const noticeTimer = client.clock.after(LONG_SEARCH_MS, () =>
+    warn(`Still searching topic ${name} for the keys; ${SKIP_SEARCH_ADVICE}`),
+  );
+
+  try {
+    for await (const records of chunks) {
+      for (const { record, partition } of records) {
+        // The tombstone of an earlier attempt must not hide that a key is misspelt.
+        if (record.key !== null && record.value !== null) visit(record.key, partition);
+      }
+    }
+  } catch (error) {
+    if (!(error instanceof Refusal)) throw error;
+    throw new Failure(
+      `No tombstone was written, because the search for the keys failed: ${error.message}\n${SKIP_SEARCH_ADVICE}`,
+      exitCodeOf(error.kind),
+    );
+  } finally {
+    noticeTimer.cancel();
+  }
+}

@@ -1,0 +1,35 @@
+/** Recognizes numbers that are valid, but were probably meant in another unit. */
+import { formatDuration } from '../../basics/duration.ts';
+import { warn } from './output.ts';
+
+/** Seconds, milliseconds, microseconds or nanoseconds since 1970, for the years 2001 to 2096. */
+const EPOCH_TIME_PATTERN = /^[1-3]\d{9}(?:\d{3}){0,3}$/;
+const EPOCH_MS_DIGITS = 13;
+
+/** The configs whose low values cost records. */
+const RETENTION_TIME_PATTERN = /(?:^|\.)(?:retention|compaction\.lag|segment|roll)\.ms$/;
+const RETENTION_SIZE_PATTERN = /(?:^|\.)retention\.bytes$/;
+
+/** Returns the milliseconds for a number that looks like a time in any unit. */
+export function guessTimestampMs(number: number): number | undefined {
+  const digits = String(number);
+  if (!EPOCH_TIME_PATTERN.test(digits)) return undefined;
+  return Number(digits.padEnd(EPOCH_MS_DIGITS, '0').slice(0, EPOCH_MS_DIGITS));
+}
+
+export function warnAboutConfigUnits(configs: Iterable<readonly [string, unknown]>): void {
+  for (const [name, text] of configs) {
+    const value = Number(text);
+    // People write 0 and 1 on purpose, for "as little as possible".
+    if (!Number.isInteger(value) || value <= 1) continue;
+
+    const isHoursInSeconds = value % 3600 === 0 && value % 60_000 !== 0;
+    if (RETENTION_TIME_PATTERN.test(name) && (value < 1000 || isHoursInSeconds)) {
+      warn(
+        `${name}=${value} counts milliseconds, so it means ${formatDuration(value)}; for ${formatDuration(value * 1000)}, set ${name}=${value * 1000}`,
+      );
+    } else if (RETENTION_SIZE_PATTERN.test(name) && value < 1000) {
+      warn(`${name}=${value} counts bytes; for ${value} MiB, set ${name}=${value * 2 ** 20}`);
+    }
+  }
+}

@@ -1,0 +1,28 @@
+/** A broker for the tests of one `describe`, and the client commands for it. */
+import { expect } from 'chai';
+import { Broker } from '../../src/library/broker.ts';
+import { runClient } from './client-command.ts';
+
+export function useCommandBroker(options: Parameters<typeof Broker.start>[0] = {}) {
+  let broker: Broker;
+  before(async () => {
+    broker = await Broker.start({ port: 0, ...options });
+  });
+  after(() => broker.stop());
+
+  /** Spaces separate the arguments. */
+  const run = async (line: string, input: string | Buffer = '', expectedCode = 0) => {
+    const { code, stdout, stderr } = await runClient(broker.bootstrapServers, line.split(' '), input);
+    expect(code, `${line}: ${stderr}`).to.equal(expectedCode);
+    return { stdout: stdout.toString(), stderr };
+  };
+
+  /** Returns the output of a command that must not warn. */
+  const runQuietly = async (line: string, input?: string | Buffer): Promise<string> => {
+    const { stdout, stderr } = await run(line, input);
+    expect(stderr, line).to.equal('');
+    return stdout;
+  };
+
+  return { getBroker: () => broker, run, runQuietly };
+}
