@@ -1,4 +1,4 @@
-/** Identifies the original record of a dead letter from its headers, and restores this record. */
+/** Reads the headers that frameworks add to dead letters and to the records of retry topics. */
 import { base64ToBytes } from '../../basics/browser-base64.ts';
 import { decodeNumericHeader } from '../../registry/records/plain/known-headers.ts';
 import type { Message } from './message.ts';
@@ -9,64 +9,128 @@ export interface DeadLetterOrigin {
   readonly offset: number | undefined;
 }
 
+export interface RecordFailure {
+  readonly origin: DeadLetterOrigin;
+  /** The application consumes a retry topic itself. Sent back, its records would count twice. */
+  readonly isRetry: boolean;
+  /** The innermost exception of the latest attempt. Empty if the headers name none. */
+  readonly reason: string;
+  readonly stackTrace: string;
+  /** Whether the record has lost its own headers, and possibly its key and value. */
+  readonly isPartialCopy: boolean;
+}
+
+type FailedRecord = Pick<Message, 'headers' | 'timestamp'>;
+
 interface DeadLetterConvention {
   /** Headers that the framework has added to the record. */
   readonly addedHeaderPattern: RegExp;
-  /** Name of the header that contains the original topic. */
-  readonly topicHeader: string;
-  readonly partitionHeader: string;
-  readonly offsetHeader: string;
+  /** Precedes `topic`, `partition` and `offset` in the names of headers. */
+  readonly originPrefix: string;
+  /** Whether each further failure puts its headers before the earlier ones. */
+  readonly isNewestFirst?: boolean;
+  readonly isPartialCopy?: boolean;
+  isRetry?(topic: string, record: FailedRecord, stackTrace: string): boolean;
 }
 
-const createConvention = (prefix: string, addedHeaderPattern: RegExp): DeadLetterConvention => ({
-  addedHeaderPattern,
-  topicHeader: `${prefix}topic`,
-  partitionHeader: `${prefix}partition`,
-  offsetHeader: `${prefix}offset`,
-});
-
+/** `compat/run formats dead-letters` checks each convention against its framework. */
 const DEAD_LETTER_CONVENTIONS: readonly DeadLetterConvention[] = [
-  // Share groups (KIP-1191), Kafka Streams (KIP-1034), Kafka Connect (KIP-298), and Quarkus.
-  createConvention('__dlq.errors.', /^__dlq\.errors\./),
-  createConvention('__streams.errors.', /^__streams\.errors\./),
-  createConvention('__connect.errors.', /^__connect\.errors\./),
-  createConvention('dead-letter-', /^dead-letter-/),
-  // Spring Kafka, and Spring Cloud Stream.
-  createConvention(
-    'kafka_dlt-original-',
-    /^(?:kafka_(?:dlt|original|exception|backoff)-|retry_topic-)/,
-  ),
-  createConvention('x-original-', /^x-(?:original|exception)-/),
+  // Share groups (KIP-1191), Kafka Streams (KIP-1034), and Kafka Connect (KIP-298).
+  { originPrefix: '__dlq.errors.', addedHeaderPattern: /^__dlq\.errors\./, isPartialCopy: true },
+  { originPrefix: '__streams.errors.', addedHeaderPattern: /^__streams\.errors\./ },
+  { originPrefix: '__connect.errors.', addedHeaderPattern: /^__connect\.errors\./ },
+  // Quarkus, without and with retry topics. The name of a retry topic ends with its delay.
+  {
+    originPrefix: 'dead-letter-',
+    addedHeaderPattern: /^(?:dead-letter|deserialization-failure)-/,
+    isNewestFirst: true,
+  },
+  {
+    originPrefix: 'delayed-retry-',
+    addedHeaderPattern: /^delayed-retry-/,
+    isNewestFirst: true,
+    isRetry: (topic) => /_\d+$/.test(topic),
+  },
+  // Spring Kafka, without and with retry topics, and Spring Cloud Stream.
+  { originPrefix: 'kafka_dlt-original-', addedHeaderPattern: /^kafka_dlt-/ },
+  {
+    originPrefix: 'kafka_original-',
+    addedHeaderPattern: /^(?:kafka_(?:original|(?:key-)?exception|backoff)|retry_topic)-/,
+    isRetry: isSpringRetry,
+  },
+  { originPrefix: 'x-original-', addedHeaderPattern: /^x-(?:original|exception)-/ },
 ];
+
+const CLASS_HEADER_PATTERN = /exception(?:-fqcn|[.-]class[.-]name)?$/;
+const MESSAGE_HEADER_PATTERN = /(?:message|reason)$/;
+const STACK_TRACE_HEADER_PATTERN = /stacktrace$/;
 
 const UTF8_DECODER = new TextDecoder();
 
-/** Returns undefined for a record that is not a dead letter. */
-export function findDeadLetterOrigin({
-  headers,
-}: Pick<Message, 'headers'>): DeadLetterOrigin | undefined {
+/** Returns undefined for a record of `topic` that is neither a dead letter nor a retry. */
+export function findRecordFailure(topic: string, record: FailedRecord): RecordFailure | undefined {
   for (const convention of DEAD_LETTER_CONVENTIONS) {
-    // If the record has also failed in retry topics, the first header names the topic to which it
-    // was produced.
-    const readTextHeader = (name: string): string => {
-      const header = headers.find(({ key }) => key === name);
-      return (header && decodeHeaderValue(header)) ?? '';
-    };
+    const addedHeaders = record.headers.filter(({ key }) =>
+      convention.addedHeaderPattern.test(key),
+    );
+    const oldestFirst = convention.isNewestFirst ? addedHeaders.toReversed() : addedHeaders;
+    const origin = findOrigin(oldestFirst, convention.originPrefix);
+    if (origin === undefined) continue;
 
-    const topic = readTextHeader(convention.topicHeader);
-    if (topic === '') continue;
+    const readLatest = (pattern: RegExp): string =>
+      readHeaderText(oldestFirst.findLast(({ key }) => pattern.test(key)));
+    const stackTrace = readLatest(STACK_TRACE_HEADER_PATTERN);
+    const exceptionParts = [readLatest(CLASS_HEADER_PATTERN), readLatest(MESSAGE_HEADER_PATTERN)];
 
-    const readNumberHeader = (name: string): number | undefined =>
-      /^\d{1,15}$/.test(readTextHeader(name)) ? Number(readTextHeader(name)) : undefined;
     return {
-      topic,
-      partition: readNumberHeader(convention.partitionHeader),
-      offset: readNumberHeader(convention.offsetHeader),
+      origin,
+      isRetry: convention.isRetry?.(topic, record, stackTrace) ?? false,
+      reason: findRootCause(stackTrace) ?? exceptionParts.filter((part) => part !== '').join(': '),
+      stackTrace,
+      isPartialCopy: convention.isPartialCopy ?? false,
     };
   }
 
   return undefined;
 }
+
+/** The headers of later failures name retry topics, so the oldest ones count. */
+function findOrigin(oldestFirst: Message['headers'], prefix: string): DeadLetterOrigin | undefined {
+  const readText = (name: string): string =>
+    readHeaderText(oldestFirst.find(({ key }) => key === prefix + name));
+  const readNumber = (name: string): number | undefined =>
+    /^\d{1,15}$/.test(readText(name)) ? Number(readText(name)) : undefined;
+
+  const topic = readText('topic');
+  if (topic === '') return undefined;
+  return { topic, partition: readNumber('partition'), offset: readNumber('offset') };
+}
+
+/** Frameworks wrap the application's exception, and their other headers describe the wrapper. */
+function findRootCause(stackTrace: string): string | undefined {
+  const [, ...causes] = stackTrace.split('\nCaused by: ');
+  return causes
+    .at(-1)
+    ?.split(/\n\t(?:at|\.\.\.) /)[0]
+    ?.trim();
+}
+
+/**
+ * Spring gives retries and dead letters the same headers, and applications may rename the topics.
+ * But only a retry is due later than it has failed.
+ */
+function isSpringRetry(topic: string, record: FailedRecord, stackTrace: string): boolean {
+  if (/-retry(?:-\d+)?$/.test(topic)) return true;
+
+  // The record's timestamp is the second choice, because a short delay is over before the write.
+  const thrownAt = /TimestampedException: Exception thrown at (\S+Z)/.exec(stackTrace)?.[1];
+  const failedAtMs = thrownAt === undefined ? record.timestamp : Date.parse(thrownAt);
+  const dueHeader = record.headers.findLast(({ key }) => key === 'retry_topic-backoff-timestamp');
+  return dueHeader !== undefined && Number(readHeaderText(dueHeader)) > failedAtMs;
+}
+
+const readHeaderText = (header: Message['headers'][number] | undefined): string =>
+  (header && decodeHeaderValue(header)) ?? '';
 
 /** The text that filters compare. */
 export function decodeHeaderValue({ key, value }: Message['headers'][number]): string | null {

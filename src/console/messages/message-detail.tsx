@@ -5,8 +5,11 @@ import { formatCountWithNoun, formatDateTime, getTimeZone } from '../formatting.
 import { DetailPanel } from '../parts/detail.tsx';
 import { type FieldSelection, JsonTree } from '../parts/json-tree.tsx';
 import { sanitizeText } from '../sanitize.ts';
+import { isReadOnly } from '../served-as.ts';
 import { isColumnSelected, toggleColumn } from './chosen-columns.tsx';
 import { RecordContent } from './content.tsx';
+import { findRecordFailure } from './dead-letter.ts';
+import { FailureSummary } from './failure-summary.tsx';
 import { buildColumnPath } from './field-columns.ts';
 import { toEncodedContent, type RecordFormats, type Message, parseMessageId } from './message.ts';
 import { LazyProduceDialog } from './produce-dialog.ts';
@@ -35,6 +38,7 @@ export function MessageDetail({
   const recordLocation = parseMessageId(id);
   // The API sends `valueSize`, the full size, only with a truncated value.
   const isComplete = message !== undefined && message.valueSize === undefined;
+  const failure = message && findRecordFailure(topic, message);
 
   useEffect(() => {
     const isListedInFull = listedMessage !== undefined && listedMessage.valueSize === undefined;
@@ -72,17 +76,21 @@ export function MessageDetail({
         </>
       }
       actions={
-        <>
-          {isComplete && <ResendDeadLetterButton deadLetter={message} formats={formats} />}
-          <button disabled={!isComplete} onClick={() => setProducing(true)}>
-            Produce again
-          </button>
-        </>
+        <button disabled={!isComplete} onClick={() => setProducing(true)}>
+          Produce again
+        </button>
       }
       error={error}
     >
       {message !== undefined && (
         <div class="detail-body">
+          {failure !== undefined && (
+            <FailureSummary failure={failure}>
+              {isComplete && !isReadOnly && !failure.isRetry && (
+                <ResendDeadLetterButton deadLetter={message} failure={failure} formats={formats} />
+              )}
+            </FailureSummary>
+          )}
           {message.decoded !== undefined && (
             <section class="content">
               <h3>Decoded</h3>

@@ -11,7 +11,7 @@ import { MutationForm, showToast } from '../parts/change.tsx';
 import { Dialog } from '../parts/dialog.tsx';
 import { CheckboxField } from '../parts/fields.tsx';
 import { ErrorAlert } from '../parts/states.tsx';
-import { findDeadLetterOrigin } from './dead-letter.ts';
+import { findRecordFailure, type RecordFailure } from './dead-letter.ts';
 import type { Message } from './message.ts';
 import { LostRecord, restoreOriginalRecord } from './send-back.tsx';
 import { clearResendOffsets, markDeadLetterResent, loadResendOffsets } from './sent-back.ts';
@@ -75,15 +75,12 @@ export function ResendDeadLettersDialog({
     if (includeAlreadySent && sentCount === 0) clearResendOffsets(topicId);
 
     // After an error, continues with the record that has failed.
-    for (const [index, deadLetter] of deadLetters.entries()) {
+    for (const [index, { message, failure }] of deadLetters.entries()) {
       if (index < sentCount) continue;
       if (unmountController.current.signal.aborted) return;
 
-      const origin = findDeadLetterOrigin(deadLetter);
       try {
-        if (origin !== undefined) {
-          await produceRecord(origin.topic, await restoreOriginalRecord(deadLetter, origin));
-        }
+        await produceRecord(failure.origin.topic, await restoreOriginalRecord(message, failure));
       } catch (caughtError) {
         // LostRecord: the dead letter has no copy of its record, and the original is deleted.
         if (!(caughtError instanceof LostRecord)) throw caughtError;
@@ -91,7 +88,7 @@ export function ResendDeadLettersDialog({
       }
 
       // Marked only now, so that a record whose request has failed is offered again.
-      markDeadLetterResent(topicId, deadLetter);
+      markDeadLetterResent(topicId, message);
       setSentCount(index + 1);
     }
 
@@ -147,12 +144,18 @@ export function ResendDeadLettersDialog({
   );
 }
 
+interface DeadLetter {
+  readonly message: Message;
+  readonly failure: RecordFailure;
+}
+
 interface DeadLetterSearchResult {
-  readonly deadLetters: readonly Message[];
+  readonly deadLetters: readonly DeadLetter[];
   /** Whether the topic may have more letters. */
   readonly hasMore: boolean;
   /** Number of letters that are left out because they were sent back earlier. */
   readonly alreadySentCount: number;
+  readonly retryCount: number;
 }
 
 async function findDeadLetters(
@@ -160,10 +163,11 @@ async function findDeadLetters(
   nextOffsetByPartition: ReadonlyMap<number, number>,
   signal: AbortSignal,
 ): Promise<DeadLetterSearchResult> {
-  const deadLetters: Message[] = [];
+  const deadLetters: DeadLetter[] = [];
   let nextCursor: string | undefined;
   let loadedBytes = 0;
   let alreadySentCount = 0;
+  let retryCount = 0;
 
   do {
     const page = await fetchMessagePage(
@@ -172,12 +176,17 @@ async function findDeadLetters(
     );
 
     for (const message of page.messages) {
-      if (findDeadLetterOrigin(message) === undefined) continue;
+      const failure = findRecordFailure(topic, message);
+      if (failure === undefined) continue;
+      if (failure.isRetry) {
+        retryCount++;
+        continue;
+      }
       if (message.offset < (nextOffsetByPartition.get(message.partition) ?? 0)) {
         alreadySentCount++;
         continue;
       }
-      deadLetters.push(message);
+      deadLetters.push({ message, failure });
       loadedBytes += message.value?.length ?? 0;
     }
 
@@ -188,26 +197,35 @@ async function findDeadLetters(
     loadedBytes < MAX_LOADED_BYTES
   );
 
-  return { deadLetters, hasMore: nextCursor !== undefined, alreadySentCount };
+  return { deadLetters, hasMore: nextCursor !== undefined, alreadySentCount, retryCount };
 }
 
-function describeSearchResult({ deadLetters, alreadySentCount }: DeadLetterSearchResult): string {
+function describeSearchResult({
+  deadLetters,
+  alreadySentCount,
+  retryCount,
+}: DeadLetterSearchResult): string {
   const alreadySentText = formatCountWithNoun(alreadySentCount, 'record');
   const verb = pluralize(alreadySentCount, 'was', 'were');
   const alreadySentNote =
     alreadySentCount === 0 ? '' : ` ${alreadySentText} ${verb} sent back earlier.`;
+  const retryText = formatCountWithNoun(retryCount, 'record');
+  const retryNote =
+    retryCount === 0 ? '' : ` The application retries ${retryText} of this topic itself.`;
+  const notes = alreadySentNote + retryNote;
 
   if (deadLetters.length > 0) {
-    return `${describeOrigins(deadLetters)}. Each record goes to the partition it came from. The dead letters also stay in this topic.${alreadySentNote}`;
+    return `${describeOrigins(deadLetters)}. Each record goes to the partition it came from. The dead letters also stay in this topic.${notes}`;
   }
-  if (alreadySentCount > 0) return `This topic has no new dead letters.${alreadySentNote}`;
+  if (alreadySentCount > 0) return `This topic has no new dead letters.${notes}`;
+  if (retryCount > 0) return `This topic has no dead letters.${notes}`;
   return 'This topic has no dead letters: no record has headers that name its original topic.';
 }
 
-function describeOrigins(deadLetters: readonly Message[]): string {
+function describeOrigins(deadLetters: readonly DeadLetter[]): string {
   const countByTopic = new Map<string, number>();
-  for (const deadLetter of deadLetters) {
-    const topic = findDeadLetterOrigin(deadLetter)?.topic ?? '';
+  for (const { failure } of deadLetters) {
+    const { topic } = failure.origin;
     countByTopic.set(topic, (countByTopic.get(topic) ?? 0) + 1);
   }
 

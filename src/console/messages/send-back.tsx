@@ -2,31 +2,27 @@
 import type { JSX } from 'preact';
 import { useState } from 'preact/hooks';
 import { getErrorMessage } from '../../basics/thrown.ts';
-import {
-  stripDeadLetterHeaders,
-  findDeadLetterOrigin,
-  type DeadLetterOrigin,
-} from './dead-letter.ts';
+import { stripDeadLetterHeaders, type RecordFailure } from './dead-letter.ts';
 import type { RecordToProduce, RecordFormats, Message } from './message.ts';
 import { fetchFullMessage } from './source.ts';
 import { LazyProduceDialog } from './produce-dialog.ts';
 import { showToast } from '../parts/change.tsx';
 
-/** Renders nothing if the record is not a dead letter. */
 export function ResendDeadLetterButton({
   deadLetter,
+  failure,
   formats,
 }: {
   readonly deadLetter: Message;
+  readonly failure: RecordFailure;
   readonly formats: RecordFormats;
-}): JSX.Element | null {
+}): JSX.Element {
   const [record, setRecord] = useState<RecordToProduce | undefined>();
-  const origin = findDeadLetterOrigin(deadLetter);
-  if (origin === undefined) return null;
+  const { origin } = failure;
 
   const openDialog = async (): Promise<void> => {
     try {
-      setRecord(await restoreOriginalRecord(deadLetter, origin));
+      setRecord(await restoreOriginalRecord(deadLetter, failure));
     } catch (error) {
       showToast(getErrorMessage(error));
     }
@@ -34,7 +30,9 @@ export function ResendDeadLetterButton({
 
   return (
     <>
-      <button onClick={() => void openDialog()}>Send back to {origin.topic}</button>
+      <button aria-label={`Send back to ${origin.topic}`} onClick={() => void openDialog()}>
+        Send back
+      </button>
       {record !== undefined && (
         <LazyProduceDialog
           topic={{ name: origin.topic }}
@@ -52,20 +50,25 @@ export function ResendDeadLetterButton({
 export class LostRecord extends Error {}
 
 /**
- * Share groups write dead letters without key and value by default. Their record is still in the
- * original topic.
+ * Share groups never copy the headers of a record, and by default neither its key and value. The
+ * record is still in the original topic.
  */
 export async function restoreOriginalRecord(
   deadLetter: Message,
-  { topic, partition, offset }: DeadLetterOrigin,
+  { origin: { topic, partition, offset }, isPartialCopy }: RecordFailure,
 ): Promise<RecordToProduce> {
-  const headers = stripDeadLetterHeaders(deadLetter);
-  const containsRecord = deadLetter.key !== null || deadLetter.value !== null || headers.length > 0;
-  if (containsRecord || partition === undefined || offset === undefined) {
-    return { ...deadLetter, headers, partition };
+  const copy = { ...deadLetter, headers: stripDeadLetterHeaders(deadLetter), partition };
+  const hasContent = copy.key !== null || copy.value !== null || copy.headers.length > 0;
+  if ((hasContent && !isPartialCopy) || partition === undefined || offset === undefined) {
+    return copy;
   }
 
   const originalRecord = await fetchFullMessage(topic, partition, offset);
+  if (hasContent) {
+    // A topic that was created again has another record at this offset.
+    const isSameRecord = originalRecord?.key === copy.key && originalRecord.value === copy.value;
+    return isSameRecord ? originalRecord : copy;
+  }
   if (originalRecord !== undefined) return originalRecord;
 
   throw new LostRecord(

@@ -8,6 +8,7 @@ import type { TopicList } from '../../../src/control/operations/topics.ts';
 import { chooseInMenu, startBrowser, type Visit, visit } from '../../support/browser.ts';
 import { startConsole } from '../../support/console-command.ts';
 import { type Control, controlOf } from '../../support/control.ts';
+import { produceFailedRecords } from '../../support/dead-letters.ts';
 import { client, join } from '../../support/kafkajs.ts';
 
 for (const isAnyKafka of [false, true]) {
@@ -108,6 +109,36 @@ for (const isAnyKafka of [false, true]) {
       expect((await valuesOf('orders', 2)).slice(-2)).to.deep.equal([again, again]);
       expect(complaints).to.deep.equal([]);
       await page.context().close();
+    });
+
+    it('does not send back what waits in a retry topic', async () => {
+      await produceFailedRecords(control, 'renamed.again');
+      const { page } = await open('/topics/renamed.again?open=0-0');
+      const origin = page.getByRole('region', { name: 'Retry' }).getByRole('link', { name: 'renamed, partition 1, offset 0' });
+      expect(await origin.getAttribute('href')).to.equal('/topics/renamed?open=1-0');
+      expect(await page.getByRole('button', { name: 'Send back to' }).count()).to.equal(0);
+
+      await chooseInMenu(page, 'Change the topic', 'Send dead letters back');
+      await page.getByText('This topic has no dead letters. The application retries 2 records of this topic itself.').waitFor();
+      await page.context().close();
+    });
+
+    it('restores the headers that a share group has not copied, but only from the same record', async () => {
+      const headers = [{ key: 'source', value: 'web' }];
+      await produceFailedRecords(control, 'dlq.copied');
+
+      for (const value of ['ball', 'of a new topic']) {
+        await control.ask('POST', 'topics', { name: 'copied', partitions: 2 });
+        await control.ask('POST', 'topics/copied/messages', { partition: 1, key: 'customer-7', value, headers });
+        const { page } = await open('/topics/dlq.copied?open=0-0');
+        await page.getByRole('button', { name: 'Send back to copied' }).click();
+        await page.getByRole('dialog').getByRole('button', { name: 'Produce' }).click();
+        await page.getByText('Produced to copied').waitFor();
+
+        expect((await valuesOf('copied', 1))[1]).to.deep.equal(value === 'ball' ? { value, headers } : 'ball');
+        await page.context().close();
+        await control.ask('DELETE', 'topics/copied');
+      }
     });
 
     it('continues to send dead letters back after a cancelled dialog', async () => {

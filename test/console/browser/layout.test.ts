@@ -4,6 +4,7 @@ import type { Browser, Locator, Page } from 'playwright-core';
 import { Broker } from '../../../src/library/broker.ts';
 import { startBrowser, visit } from '../../support/browser.ts';
 import { controlOf } from '../../support/control.ts';
+import { produceFailedRecords } from '../../support/dead-letters.ts';
 import { client, eventually } from '../../support/kafkajs.ts';
 
 const DESKTOP = { width: 1440, height: 900 };
@@ -53,6 +54,34 @@ describe('the layout of the console', function () {
     const titles = page.getByRole('columnheader', { name: 'balance' });
     expect(await titles.allInnerTexts()).to.deep.equal(['before.balance', 'after.balance']);
     expect(await Promise.all([key, ...(await titles.all())].map(isCut))).to.deep.equal([false, false, false]);
+  });
+
+  it('shows the title and the exception of a dead letter without scrolling', async () => {
+    const origin = 'shop.fulfilment.orders.awaiting-payment-confirmation.europe-west.v1';
+    const headers = [
+      { key: 'dead-letter-topic', value: origin },
+      { key: 'dead-letter-reason', value: `No stock in ${'any warehouse '.repeat(500)}` },
+    ];
+    await produceFailedRecords({ ask }, 'recoverer-dlt');
+    await ask('POST', 'topics/recoverer-dlt/messages', { value: 'line\n'.repeat(100), headers });
+
+    for (const offset of [2, 0]) {
+      const page = await open(`/topics/recoverer-dlt?open=0-${offset}`);
+      for (const viewport of [DESKTOP, PHONE]) {
+        await page.setViewportSize(viewport);
+        const record = page.getByRole('complementary', { name: 'Record' });
+        const button = record.getByRole('button', { name: 'Send back to' });
+        await button.waitFor();
+
+        const title = await record.getByRole('heading', { level: 2 }).boundingBox();
+        expect(title?.height, 'a line each for the offset and the time').to.be.below(45);
+        for (const part of [button, record.getByText('No stock in').first()]) {
+          const box = (await part.boundingBox()) ?? expect.fail('not visible');
+          expect(box.y + box.height).to.be.below(viewport.height);
+          expect(box.x + box.width).to.be.below(viewport.width);
+        }
+      }
+    }
   });
 
   it('tells the example of an expression from an active one', async () => {
