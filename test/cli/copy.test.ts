@@ -413,6 +413,17 @@ describe('blumfeld copy', function () {
     ]);
   });
 
+  it('warns about a timestamp in the place of an offset or a count, and about a CA without a registry', async () => {
+    await produce('mistaken', 'one');
+    const asOffset = await copy('--topic', 'mistaken', '--since', '1767225600000', '--from-schema-registry-ca', 'ca.pem');
+    expect([asOffset.code, String(asOffset.stdout)]).to.deep.equal([0, 'Copied 0 records of topic mistaken\n']);
+    expect(asOffset.stderr).to.match(/beyond the end \(1\).*write --since @1767225600000/);
+    expect(asOffset.stderr).to.include('--from-schema-registry-ca has no effect without --from-schema-registry');
+
+    const asCount = await copy('--topic', 'mistaken', '--last', '1767225600000');
+    expect(asCount.stderr).to.match(/is a number of records.*write --since @1767225600000/);
+  });
+
   it('explains wrong arguments', async () => {
     const refused = async (...args: string[]) => (await copy(...args)).stderr;
     expect(await refused('--topic', 'x')).to.match(/^blumfeld: How many records\? Write either --last 1000/);

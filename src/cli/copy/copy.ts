@@ -124,6 +124,14 @@ export const COPY_COMMAND = defineClientCommand({
       source: createSourceRegistry(values),
       target: createRegistryFromFlags(values, process.env),
     };
+    for (const [flag, registry] of [
+      ['from-schema-registry', registries.source],
+      ['schema-registry', registries.target],
+    ] as const) {
+      if (registry === undefined && values[`${flag}-ca`] !== undefined) {
+        warn(`--${flag}-ca has no effect without --${flag} URL`);
+      }
+    }
 
     return async (session) => {
       const formats = await loadCopyFormats(requestedFormats);

@@ -3,8 +3,14 @@ import type { KafkaClient } from '../../client/kafka-client.ts';
 import { type Topic, fetchTopic, fetchTopics } from '../../client/metadata.ts';
 import { matchesWildcard } from '../../lab/faults/pattern.ts';
 import { EXIT_CODE, Failure } from '../client/failure.ts';
+import { warn } from '../client/output.ts';
 import type { TopicRecord } from '../client/record-format.ts';
-import { resolvePositionOffsets, type StartPosition } from '../client/start-position.ts';
+import {
+  resolvePositionOffsets,
+  type StartPosition,
+  suggestTimeForOffset,
+  warnIfOutsideLog,
+} from '../client/start-position.ts';
 import type { TopicPartitions } from '../client/topic-partitions.ts';
 import { READ_COMMITTED } from '../../wire/special-values.ts';
 
@@ -55,7 +61,23 @@ export async function resolveCopyRanges(
     }
   }
 
+  warnAboutMistakenStart(start, ranges, source.clock.now());
   return ranges;
+}
+
+function warnAboutMistakenStart(
+  start: CopyStart,
+  ranges: readonly CopyRange[],
+  nowMs: number,
+): void {
+  if (typeof start === 'object' && 'lastCount' in start) {
+    const advice = suggestTimeForOffset('--since', start.lastCount);
+    if (advice !== undefined) warn(`--last ${start.lastCount} is a number of records; ${advice}`);
+    return;
+  }
+
+  const usedOffsets = ranges.flatMap(({ startOffsets }) => [...startOffsets.values()]);
+  warnIfOutsideLog('--since', start, usedOffsets, nowMs);
 }
 
 /** Returns each topic once, even if several names and patterns select it. */
