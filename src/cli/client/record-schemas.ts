@@ -183,12 +183,10 @@ export class RecordSchemas {
     try {
       const resolvedSchema = await this.findSchema(id, subject);
       if (resolvedSchema !== undefined) {
-        const matchesForm = (isReadable: boolean): boolean =>
-          isDeepStrictEqual(
-            JSON.parse(resolvedSchema.codec.decode(data, { isReadable })),
-            expectedJson,
-          );
-        return matchesForm(false) || matchesForm(true)
+        const matchesForm = (options: DecodeOptions): boolean =>
+          isDeepStrictEqual(JSON.parse(resolvedSchema.codec.decode(data, options)), expectedJson);
+        const forms = [{}, { isReadable: true }, { isReadable: true, keepsLogicalBytes: true }];
+        return forms.some(matchesForm)
           ? undefined
           : 'by which it reads here as data other than "decoded"';
       }

@@ -9,6 +9,7 @@ import {
 } from '../formats/avro/types.ts';
 import { type Json, JsonNumber, type JsonObject } from '../formats/json-text.ts';
 import { formatAvroDateOrTime, formatAvroDuration } from './avro-times.ts';
+import type { DecodeOptions } from './codec.ts';
 import { formatJsonPath, createErrorAtJsonPath } from './mismatch.ts';
 import { formatDouble, formatFloat } from './numbers.ts';
 import { decodeUtf8Strictly, tryDecodePrintableText } from './utf8.ts';
@@ -22,15 +23,20 @@ export class AvroReader {
   readonly #bytes: Uint8Array;
   readonly #view: DataView;
   readonly #isHumanReadable: boolean;
+  readonly #keepsLogicalBytes: boolean;
   /** The place of the value that is being read. */
   readonly #path: (string | number)[] = [];
   #position = 0;
   #emptyItemCount = 0;
 
-  constructor(bytes: Uint8Array, isHumanReadable: boolean) {
+  constructor(
+    bytes: Uint8Array,
+    { isReadable = false, keepsLogicalBytes = false }: DecodeOptions = {},
+  ) {
     this.#bytes = bytes;
     this.#view = new DataView(bytes.buffer, bytes.byteOffset, bytes.length);
-    this.#isHumanReadable = isHumanReadable;
+    this.#isHumanReadable = isReadable;
+    this.#keepsLogicalBytes = keepsLogicalBytes;
   }
 
   /** Its errors name the field. */
@@ -113,9 +119,7 @@ export class AvroReader {
     const bytes = this.#readBytes(length);
     const isDecimal = getLogicalType(props) === 'decimal';
     if (this.#isHumanReadable) {
-      return JSON.stringify(
-        AvroReader.#formatLogicalBytes(type, bytes) ?? formatReadableBytes(bytes),
-      );
+      return JSON.stringify(this.#formatLogicalBytes(type, bytes) ?? formatReadableBytes(bytes));
     }
 
     const text = decodeLatin1(bytes);
@@ -126,15 +130,17 @@ export class AvroReader {
   }
 
   /** Returns undefined without a logical type that fits the bytes. */
-  static #formatLogicalBytes(
+  #formatLogicalBytes(
     { kind, props }: PrimitiveType | FixedType,
     bytes: Uint8Array,
   ): string | undefined {
-    switch (getLogicalType(props)) {
-      case 'decimal':
-        return formatDecimal(bytes, scaleOf(props));
+    const logicalType = getLogicalType(props);
+    if (logicalType === 'decimal') return formatDecimal(bytes, scaleOf(props));
+    if (this.#keepsLogicalBytes) return undefined;
+
+    switch (logicalType) {
       case 'big-decimal':
-        return kind === 'bytes' ? new AvroReader(bytes, true).#tryReadBigDecimal() : undefined;
+        return kind === 'bytes' ? new AvroReader(bytes).#tryReadBigDecimal() : undefined;
       case 'uuid':
         return kind === 'fixed' && bytes.length === 16 ? formatUuidBytes(bytes) : undefined;
       case 'duration':

@@ -24,8 +24,8 @@ export function createAvroCodec(
   const isRawBytes = usesRegistrySerializer && type.kind === 'bytes';
 
   return {
-    decode(data, { isReadable: isHumanReadable = false } = {}) {
-      const reader = new AvroReader(data, isHumanReadable);
+    decode(data, options) {
+      const reader = new AvroReader(data, options);
       const text = isRawBytes ? reader.readBytesValue(type, data.length) : reader.readRoot(type);
       reader.expectEnd();
       return text;

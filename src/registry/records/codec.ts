@@ -19,6 +19,8 @@ export interface DecodeOptions {
    * without the names of their types. `encode` accepts most of this form, too.
    */
   readonly isReadable?: boolean;
+  /** Leaves Avro's big-decimal, duration and uuid as bytes, which released tests may compare. */
+  readonly keepsLogicalBytes?: boolean;
 }
 
 /** Pairs of a field's name in a Protobuf schema and its name in JSON, where the two differ. */

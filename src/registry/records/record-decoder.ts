@@ -54,7 +54,7 @@ export class RecordDecoder {
         try {
           const codec = await this.#getCodec(schema.id, `${topic}-${part}`);
           // The readable form shows dates, times and decimals, and omits the type names of unions.
-          const json = codec.decode(schema.data, { isReadable: true });
+          const json = codec.decode(schema.data, { isReadable: true, keepsLogicalBytes: true });
           decodedParts[part] = parseLosslessJson(json);
         } catch (error) {
           decodedParts['error'] ??=

@@ -52,6 +52,12 @@ describe('values with an Avro schema', () => {
       expect(codecOf(type).decode(Buffer.from(hex, 'hex'), { isReadable: true })).to.equal(`{"v":"${text}"}`);
   });
 
+  it('keep the released form of a duration for tests', () => {
+    const codec = codecOf({ type: 'fixed', name: 'F', size: 12, logicalType: 'duration' });
+    const json = codec.decode(Buffer.alloc(12, 1), { isReadable: true, keepsLogicalBytes: true });
+    expect(json).to.equal(`{"v":"${'01 '.repeat(12).trim()}"}`);
+  });
+
   it('are shown in hex if they do not fit their logical type', () => {
     for (const logicalType of ['big-decimal', 'uuid', 'duration'])
       expect(codecOf({ type: 'bytes', logicalType }).decode(Buffer.from('02ff', 'hex'), { isReadable: true })).to.equal(
