@@ -7,7 +7,7 @@ import type { Kafka } from '../client/kafka.ts';
 import { throwOnErrorCode } from '../client/protocol-errors.ts';
 import { ConfigResourceType, ConfigSource } from '../wire/config-resource.ts';
 import { defineClientCommand, type CommandSession } from './client/command.ts';
-import { warn } from './client/output.ts';
+import { warn } from './warn.ts';
 import { warnAboutConfigUnits } from './client/unit-mistakes.ts';
 import { booleanFlag } from './flags.ts';
 import { parseConfigEntry } from './topic.ts';

@@ -22,7 +22,7 @@ import { formatPartitionName } from '../wire/topic-name.ts';
 import { NodeClock } from '../world/node-clock.ts';
 import { type CommandAction, defineClientCommand, type CommandSession } from './client/command.ts';
 import { EXIT_CODE, Failure } from './client/failure.ts';
-import { warn } from './client/output.ts';
+import { warn } from './warn.ts';
 import {
   POSITION_HELP_TEXT,
   parseStartPosition,

@@ -15,7 +15,7 @@ import {
 import { parseBackslashEscapes } from './client/escapes.ts';
 import { EXIT_CODE, Failure } from './client/failure.ts';
 import { JsonInput } from './client/json-input.ts';
-import { warn } from './client/output.ts';
+import { warn } from './warn.ts';
 import { ACKS_BY_NAME } from './client/producer-configs.ts';
 import {
   type RecordPartEncoder,

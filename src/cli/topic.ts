@@ -13,7 +13,7 @@ import { EARLIEST_TIMESTAMP, LATEST_TIMESTAMP } from '../wire/list-offsets-times
 import { SCHEMAS_TOPIC } from '../wire/topic-name.ts';
 import { type CommandAction, defineClientCommand, type CommandSession } from './client/command.ts';
 import { Failure } from './client/failure.ts';
-import { warn } from './client/output.ts';
+import { warn } from './warn.ts';
 import { warnAboutConfigUnits } from './client/unit-mistakes.ts';
 import {
   repeatableFlag,

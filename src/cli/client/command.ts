@@ -11,7 +11,8 @@ import { type Flags, booleanFlag, type FlagValues } from '../flags.ts';
 import { CONNECTION_FLAGS, loadClientConfig, createKafkaClient } from './client-config.ts';
 import { EXIT_CODE, Failure, toCommandFailure } from './failure.ts';
 import { suggestForUnknownFlag } from './flag-suggestions.ts';
-import { CommandOutput, warn } from './output.ts';
+import { CommandOutput } from './output.ts';
+import { warn } from '../warn.ts';
 
 export interface CommandSession {
   readonly client: KafkaClient;

@@ -20,7 +20,7 @@ import type { RecordPart } from '../../registry/records/schema-id.ts';
 import { NodeFiles } from '../../world/node-files.ts';
 import { valueFlag } from '../flags.ts';
 import { EXIT_CODE, Failure } from './failure.ts';
-import { warn } from './output.ts';
+import { warn } from '../warn.ts';
 import type { TopicRecord } from './record-format.ts';
 import { suggestJsonFix, type RecordPartEncoder } from './record-json.ts';
 import { readInputText } from './schema-file.ts';

@@ -4,7 +4,7 @@
  */
 import { findRecordSchemaId } from '../../registry/records/schema-id.ts';
 import { RECORD_PARTS } from './data-formats.ts';
-import { warn } from './output.ts';
+import { warn } from '../warn.ts';
 import {
   type KeyValueEncoders,
   type JsonRecord,

@@ -123,7 +123,3 @@ export class CommandOutput {
     await this.write(`${lines.join('\n')}\n`);
   }
 }
-
-/** Writes a line to standard error. The command continues. */
-export const warn = (text: string): void =>
-  void process.stderr.write(`blumfeld: ${escapeMultilineText(text)}\n`);

@@ -9,7 +9,7 @@ import { PartitionReader } from '../../client/reader/partition-reader.ts';
 import { EARLIEST_TIMESTAMP, LATEST_TIMESTAMP } from '../../wire/list-offsets-timestamp.ts';
 import { lacksTimeZone, parseIsoDate } from './date-time.ts';
 import { parseFetchLimits } from './java-configs.ts';
-import { warn } from './output.ts';
+import { warn } from '../warn.ts';
 import { guessTimestampMs } from './unit-mistakes.ts';
 import { READ_UNCOMMITTED } from '../../wire/special-values.ts';
 

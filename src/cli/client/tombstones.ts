@@ -8,7 +8,8 @@ import { fetchTopic } from '../../client/metadata.ts';
 import { Refusal } from '../../wire/refusal.ts';
 import { READ_UNCOMMITTED } from '../../wire/special-values.ts';
 import { exitCodeOf, Failure } from './failure.ts';
-import { escapeBytesForTerminal, warn } from './output.ts';
+import { escapeBytesForTerminal } from './output.ts';
+import { warn } from '../warn.ts';
 import type { InputRecord } from './record-json.ts';
 import { readTopicRange } from './topic-range.ts';
 

@@ -17,7 +17,7 @@ import {
   RECORD_PARTS,
 } from '../client/data-formats.ts';
 import { Failure } from '../client/failure.ts';
-import { warn } from '../client/output.ts';
+import { warn } from '../warn.ts';
 import { parseFetchLimits } from '../client/java-configs.ts';
 import type { InputRecord } from '../client/record-json.ts';
 import { RecordSchemas } from '../client/record-schemas.ts';

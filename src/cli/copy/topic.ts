@@ -14,7 +14,7 @@ import { ErrorCode } from '../../wire/generated/errors.ts';
 import { formatHostAndPort } from '../../basics/host-and-port.ts';
 import { EARLIEST_TIMESTAMP, LATEST_TIMESTAMP } from '../../wire/list-offsets-timestamp.ts';
 import { Failure, failureFromErrorCode } from '../client/failure.ts';
-import { warn } from '../client/output.ts';
+import { warn } from '../warn.ts';
 import type { CopyRange } from './ranges.ts';
 
 const TIMESTAMP_TYPE_CONFIG = 'message.timestamp.type';

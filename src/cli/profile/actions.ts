@@ -20,7 +20,8 @@ import { NodeFiles } from '../../world/node-files.ts';
 import { createKafkaClient } from '../client/client-config.ts';
 import type { CommandSession } from '../client/command.ts';
 import { EXIT_CODE, Failure, toCommandFailure } from '../client/failure.ts';
-import { ReaderGone, warn } from '../client/output.ts';
+import { ReaderGone } from '../client/output.ts';
+import { warn } from '../warn.ts';
 
 const MAX_VALUE_DISPLAY_LENGTH = 200;
 

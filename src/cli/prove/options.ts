@@ -25,7 +25,7 @@ import {
   booleanFlag,
   createIntegerParser,
 } from '../flags.ts';
-import { warn } from '../client/output.ts';
+import { warn } from '../warn.ts';
 import { createLineWarningReporter, parseJsonRecord } from '../client/record-json.ts';
 import { decodeUtf8Line, TextLineSplitter } from '../client/record-lines.ts';
 import { createSourceRegistry } from '../client/registry.ts';
