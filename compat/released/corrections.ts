@@ -10,6 +10,11 @@ export interface Correction {
 
 export const CORRECTIONS: readonly Correction[] = [
   {
+    ifYou: 'expect `explain` to name a stall at once',
+    wrongResult: 'A healthy consumer was called stuck between two of its commits.',
+    tests: [],
+  },
+  {
     ifYou: 'use `BLUMFELD_KAFKA` with `like` in a fixture',
     wrongResult: 'One such fixture failed a run whose other tests passed.',
     tests: ['clients/java/src/test/java/io/blumfeld/FixtureRulesTest.java: followsTheRules(Path)[4]'],
