@@ -26,7 +26,7 @@ import { EXIT_CODE, Failure } from './failure.ts';
 import { IGNORED_CONNECTION_CONFIGS, warnAboutIgnoredConfigs } from './ignored-configs.ts';
 import { createLenientConfigReader } from './java-configs.ts';
 import { warnAboutMisspeltConfigs } from './misspelt-names.ts';
-import { warn as warnOfOutage } from './output.ts';
+import { warn as warnOfOutage } from '../warn.ts';
 import { JAAS_FILE_PROPERTY, createSaslLogin } from './sasl-login.ts';
 import { valueFlag } from '../flags.ts';
 import type { ConfigWarningHandler } from '../../config/config-problem.ts';

@@ -2,7 +2,7 @@
 import type { AssignorName } from '../../client/member/assignors.ts';
 import { parseIsoDurationMs } from '../../basics/duration.ts';
 import type { NoOpConfigValues } from './ignored-configs.ts';
-import { warn as warnOnStandardError } from './output.ts';
+import { warn as warnOnStandardError } from '../warn.ts';
 
 const ASSIGNOR_BY_JAVA_CLASS: ReadonlyMap<string, AssignorName> = new Map([
   ['org.apache.kafka.clients.consumer.RangeAssignor', 'range'],

@@ -3,7 +3,7 @@ import type { KafkaClient } from '../../client/kafka-client.ts';
 import { type Topic, fetchTopic, fetchTopics } from '../../client/metadata.ts';
 import { matchesWildcard } from '../../lab/faults/pattern.ts';
 import { EXIT_CODE, Failure } from '../client/failure.ts';
-import { warn } from '../client/output.ts';
+import { warn } from '../warn.ts';
 import type { TopicRecord } from '../client/record-format.ts';
 import {
   resolvePositionOffsets,
