@@ -7,7 +7,7 @@ import { execFileSync } from 'node:child_process';
 import { mkdirSync, readFileSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { removeFolder, temporaryFolder } from '../temporary-folder.ts';
-import { readBatchSize, MIN_BATCH_BYTES } from '../../src/log/batch-header.ts';
+import { readBatchSize, MIN_BATCH_BYTES } from '../../src/log/segments/batch-header.ts';
 import { parseBatches, RecordBatch } from '../../src/wire/record-batch.ts';
 import { FACTS } from '../../test/support/protocol-data.ts';
 import type { PlainClient } from '../../test/support/plain-client.ts';

@@ -7,7 +7,7 @@
 import { cpSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { formatSnapshotName, listSnapshots } from '../../src/host/metadata/metadata-snapshot.ts';
-import { METADATA_DIRECTORY } from '../../src/log/metadata-topic.ts';
+import { METADATA_DIRECTORY } from '../../src/log/directories/metadata-topic.ts';
 import { parseBatches } from '../../src/wire/record-batch.ts';
 import { NodeFiles } from '../../src/world/node-files.ts';
 import type { PlainClient } from '../../test/support/plain-client.ts';

@@ -15,7 +15,7 @@ import { join } from 'node:path';
 import { removeFolder, temporaryFolder } from '../temporary-folder.ts';
 import { Checks } from '../checks.ts';
 import type { PlainClient } from '../../test/support/plain-client.ts';
-import { parseProducerSnapshot } from '../../src/log/producer-snapshot.ts';
+import { parseProducerSnapshot } from '../../src/log/producers/snapshot-format.ts';
 import { buildBatch } from '../../src/wire/record-batch-builder.ts';
 import { difference, factsOfPartition } from './compaction/facts.ts';
 import { load, TOPICS } from './compaction/load.ts';

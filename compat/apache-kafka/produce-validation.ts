@@ -5,7 +5,7 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { DEFAULT_LOG_CONFIG } from '../../src/log/log-config.ts';
-import { validateRecords } from '../../src/log/record-validator.ts';
+import { validateRecords } from '../../src/log/appending/record-validator.ts';
 import { ERROR_NAMES } from '../../src/wire/generated/errors.ts';
 import { checkProducedRecords } from '../../src/wire/produced-records.ts';
 import { decodeBatchRecords } from '../../src/wire/record.ts';

@@ -4,9 +4,9 @@
  * `BLUMFELD_FAULT=NAME node build/compat/consistency/broken-blumfeld.js start ...`
  */
 import { TransactionMarkers } from '../../src/host/transactions/transaction-markers.ts';
-import { METADATA_TOPIC_ID } from '../../src/log/metadata-topic.ts';
-import { ProducerAppendInfo } from '../../src/log/producer-append.ts';
-import { ProducerEntry } from '../../src/log/producer-entry.ts';
+import { METADATA_TOPIC_ID } from '../../src/log/directories/metadata-topic.ts';
+import { ProducerAppendInfo } from '../../src/log/producers/producer-append.ts';
+import { ProducerEntry } from '../../src/log/producers/producer-entry.ts';
 import { Partition } from '../../src/partition/partition.ts';
 import { Peer } from '../../src/client/connections/peer.ts';
 import type { ApiTypes } from '../../src/wire/generated/apis.ts';

@@ -3,7 +3,7 @@
  * stops all nodes and compares their files.
  */
 import { verifyStoppedBrokerDataDir } from '../../src/cli/verify/verify.ts';
-import { TRANSACTION_INDEX_SUFFIX } from '../../src/log/segment-names.ts';
+import { TRANSACTION_INDEX_SUFFIX } from '../../src/log/segments/segment-names.ts';
 import { NodeFiles } from '../../src/world/node-files.ts';
 import type { MetadataResponse } from '../../src/wire/generated/metadata.ts';
 import type { Address } from '../../test/support/plain-client.ts';

@@ -1,5 +1,5 @@
 /** Compares the metadata logs of stopped nodes byte by byte, and finds out from them which voters have led the quorum. */
-import { METADATA_DIRECTORY } from '../../src/log/metadata-topic.ts';
+import { METADATA_DIRECTORY } from '../../src/log/directories/metadata-topic.ts';
 import { readControlRecord } from '../../src/wire/control-record.ts';
 import { decodeBatchRecords } from '../../src/wire/record.ts';
 import type { RecordBatch } from '../../src/wire/record-batch.ts';

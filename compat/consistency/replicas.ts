@@ -5,10 +5,10 @@
  */
 import { createHash } from 'node:crypto';
 import { readFileBatches } from '../../src/cli/file-batches.ts';
-import { readOffsetCheckpoint } from '../../src/log/checkpoint-file.ts';
-import { HIGH_WATERMARK_FILE, LOG_START_FILE } from '../../src/log/checkpoints.ts';
-import { listPartitionFolders } from '../../src/log/partition-directory-name.ts';
-import { LOG_SUFFIX, parseOffsetFromFileName } from '../../src/log/segment-names.ts';
+import { readOffsetCheckpoint } from '../../src/log/files/checkpoint-file.ts';
+import { HIGH_WATERMARK_FILE, LOG_START_FILE } from '../../src/log/directories/checkpoints.ts';
+import { listPartitionFolders } from '../../src/log/directories/partition-directory-name.ts';
+import { LOG_SUFFIX, parseOffsetFromFileName } from '../../src/log/segments/segment-names.ts';
 import { readControlRecord } from '../../src/wire/control-record.ts';
 import { decodeBatchRecords } from '../../src/wire/record.ts';
 import type { RecordBatch } from '../../src/wire/record-batch.ts';

@@ -44,16 +44,16 @@ export const MISTAKES: Readonly<Record<string, Mistake>> = {
   'stop-leaves-topic-id-unsynced': {
     workload: 'records',
     onlyFault: 'clean stop, then a power cut',
-    changes: [['log/lazy-partition-folders.js', 'topicIdSync = this.#syncFile(', 'topicIdSync = String(']],
+    changes: [['log/directories/lazy-partition-folders.js', 'topicIdSync = this.#syncFile(', 'topicIdSync = String(']],
   },
   'stop-leaves-empty-replica-unsynced': {
     workload: 'records',
     onlyFault: 'clean stop, then a power cut',
-    changes: [['log/lazy-partition-folders.js', 'isOnlyBroker ? undefined', 'true ? undefined']],
+    changes: [['log/directories/lazy-partition-folders.js', 'isOnlyBroker ? undefined', 'true ? undefined']],
   },
   'snapshot-forgets-unanswered-batches': {
     workload: 'pipelines',
-    changes: [['log/earlier-batches.js', '!log.producerState.isFromSnapshot', 'true']],
+    changes: [['log/producers/earlier-batches.js', '!log.producerState.isFromSnapshot', 'true']],
   },
   'waiting-requests-leave-with-producer': {
     workload: 'pipelines',
@@ -67,7 +67,7 @@ export const MISTAKES: Readonly<Record<string, Mistake>> = {
     workload: 'topics',
     changes: [
       [
-        'log/checkpoints.js',
+        'log/directories/checkpoints.js',
         'new WeakMap()',
         `Object.fromEntries(['get', 'set', 'delete'].map((method) =>
           [method, (log, offset) => this.cleanerOffsets[method](log.topic + '-' + log.partition, offset)]))`,
@@ -76,7 +76,7 @@ export const MISTAKES: Readonly<Record<string, Mistake>> = {
   },
   'successor-counts-as-lost': {
     workload: 'topics',
-    changes: [['log/checkpoints.js', 'this.#checkpointedLogs.has(log)', 'false']],
+    changes: [['log/directories/checkpoints.js', 'this.#checkpointedLogs.has(log)', 'false']],
   },
   'successor-inherits-group-offsets': {
     workload: 'topics',
@@ -120,6 +120,6 @@ export const MISTAKES: Readonly<Record<string, Mistake>> = {
   },
   'truncation-changes-shared-segment': {
     workload: 'laboratory',
-    changes: [['log/segment.js', '?.links ?? 1) > 1', '?.links ?? 1) < 1']],
+    changes: [['log/segments/segment.js', '?.links ?? 1) > 1', '?.links ?? 1) < 1']],
   },
 };

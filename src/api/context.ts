@@ -15,8 +15,8 @@ import type { Controller, ForwardedCaller, Metadata } from '../host/metadata/con
 import type { QuorumService } from '../host/quorum/quorum-service.ts';
 import type { ShareCoordinator } from '../host/share/share-coordinator.ts';
 import type { SharePersister } from '../host/share/share-persister.ts';
-import type { LogDirectory } from '../log/log-directory.ts';
-import type { EventLoopBudget } from '../log/event-loop-budget.ts';
+import type { LogDirectory } from '../log/directories/log-directory.ts';
+import type { EventLoopBudget } from '../log/appending/event-loop-budget.ts';
 import type { MetadataImage } from '../machine/metadata/image.ts';
 import type { ClientQuotas, RequestQuotaUsage } from '../machine/quota/client-quotas.ts';
 import type { FetchSessions } from '../partition/fetch-sessions.ts';
@@ -47,7 +47,7 @@ export type {
 export type { QuorumApi, ReplicaProgress } from '../host/quorum/quorum-service.ts';
 export type { TopicPartitions } from '../machine/transaction/transaction.ts';
 export type { AppendResult, ReadBound } from '../log/log-contract.ts';
-export type { PrevalidationResult } from '../log/validator-contract.ts';
+export type { PrevalidationResult } from '../log/appending/validator-contract.ts';
 export type { FetchContext, FetchedData, FetchedPartition } from '../partition/fetch-sessions.ts';
 export type { RackAwareClient } from '../partition/nearest-replica.ts';
 export type { OffsetLookupResult } from '../partition/offset-lookup.ts';

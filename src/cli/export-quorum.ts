@@ -15,8 +15,8 @@ import {
 } from '../host/metadata/quorum-export.ts';
 import { createVoterRecord } from '../host/metadata/quorum-records.ts';
 import { FIRST_CONTROLLER_ID, getNodeFolderName } from '../library/cluster/cluster-settings.ts';
-import { type MetaProperties, readMetaProperties } from '../log/meta-properties.ts';
-import { METADATA_DIRECTORY } from '../log/metadata-topic.ts';
+import { type MetaProperties, readMetaProperties } from '../log/directories/meta-properties.ts';
+import { METADATA_DIRECTORY } from '../log/directories/metadata-topic.ts';
 import { formatHostAndPort } from '../basics/host-and-port.ts';
 import { pluralize } from '../basics/plural.ts';
 import { formatShellCommand } from '../basics/shell-command.ts';

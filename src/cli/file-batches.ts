@@ -2,7 +2,7 @@
  * Iterates over the batches of a `.log` or `.checkpoint` file in chunks, so that the file may be of
  * any size.
  */
-import { readBatchSize, readMagic, MIN_BATCH_BYTES } from '../log/batch-header.ts';
+import { readBatchSize, readMagic, MIN_BATCH_BYTES } from '../log/segments/batch-header.ts';
 import { RecordBatch } from '../wire/record-batch.ts';
 import type { OpenFile } from '../world/files.ts';
 

@@ -10,7 +10,7 @@
  * - After a failed commit the machine is discarded and, if this broker still leads, loaded again.
  */
 import type { Log } from '../log/log.ts';
-import type { VerificationGuard } from '../log/verification.ts';
+import type { VerificationGuard } from '../log/producers/verification.ts';
 import type { Instant, Machine, MachineStep } from '../machine/machine.ts';
 import type { Partition } from '../partition/partition.ts';
 import { appendEndMarker, type EndTransactionMarker } from '../partition/transaction-end.ts';

@@ -11,7 +11,7 @@ import {
   type TopicExpiryCounter,
 } from '../inspect/expiring.ts';
 import type { LogConfig } from '../log/log-config.ts';
-import { findSegmentsOverRetentionSize } from '../log/retention.ts';
+import { findSegmentsOverRetentionSize } from '../log/segments/retention.ts';
 import type { Partition } from '../partition/partition.ts';
 import { listLeaderPartitions } from './sources/own-source.ts';
 

@@ -8,7 +8,7 @@ import type { BrokerServices } from '../api/context.ts';
 import type { Dispatch, MutableConnection } from '../api/dispatching.ts';
 import { getOrAdd } from '../basics/map-entries.ts';
 import type { RemoteBrokerClient, RemoteBrokerApi } from '../host/coordinators.ts';
-import { EventLoopBudget } from '../log/event-loop-budget.ts';
+import { EventLoopBudget } from '../log/appending/event-loop-budget.ts';
 import { type Api, type ApiName, APIS } from '../wire/generated/apis.ts';
 import { ErrorCode } from '../wire/generated/errors.ts';
 import { writeRequestHeader } from '../wire/generated/request-header.ts';

@@ -3,12 +3,12 @@
  * every byte of the log.
  */
 import { parseBatches } from '../wire/record-batch.ts';
-import { readIndexEntries } from './index-entries.ts';
-import { OFFSET_ENTRY_SIZE, OffsetIndex } from './offset-index.ts';
+import { readIndexEntries } from './indexes/index-entries.ts';
+import { OFFSET_ENTRY_SIZE, OffsetIndex } from './indexes/offset-index.ts';
 import type { Log } from './log.ts';
-import type { Segment } from './segment.ts';
-import { OFFSET_INDEX_SUFFIX, TIME_INDEX_SUFFIX } from './segment-names.ts';
-import { TIME_ENTRY_SIZE, TimeIndex } from './time-index.ts';
+import type { Segment } from './segments/segment.ts';
+import { OFFSET_INDEX_SUFFIX, TIME_INDEX_SUFFIX } from './segments/segment-names.ts';
+import { TIME_ENTRY_SIZE, TimeIndex } from './indexes/time-index.ts';
 
 interface SegmentContent {
   /**

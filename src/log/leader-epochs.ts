@@ -10,7 +10,7 @@
  * pass an epoch that is missing in the file. Source: Apache Kafka's LeaderEpochFileCache.
  */
 import { type Files, StorageFailure } from '../world/files.ts';
-import { formatCheckpoint, readCheckpoint } from './checkpoint-file.ts';
+import { formatCheckpoint, readCheckpoint } from './files/checkpoint-file.ts';
 
 export const LEADER_EPOCH_FILE = 'leader-epoch-checkpoint';
 

@@ -4,14 +4,18 @@ import type { RecordCheck } from '../wire/record-cursor.ts';
 import type { Clock } from '../world/clock.ts';
 import type { FileRange, StorageFailure } from '../world/files.ts';
 import type { Random } from '../world/random.ts';
-import type { FileRemovalOptions } from './deleted-files.ts';
-import type { RecordBatchWorkerThread } from './batch-thread.ts';
-import type { FileHandleCache } from './file-handles.ts';
+import type { FileRemovalOptions } from './files/deleted-files.ts';
+import type { RecordBatchWorkerThread } from './appending/batch-thread.ts';
+import type { FileHandleCache } from './files/file-handles.ts';
 import type { LogConfig } from './log-config.ts';
-import type { EventLoopBudget } from './event-loop-budget.ts';
-import type { AppendOrigin, PrevalidationResult, RecordError } from './validator-contract.ts';
-import type { TailCacheMemory } from './tail-cache.ts';
-import type { VerificationGuard } from './verification.ts';
+import type { EventLoopBudget } from './appending/event-loop-budget.ts';
+import type {
+  AppendOrigin,
+  PrevalidationResult,
+  RecordError,
+} from './appending/validator-contract.ts';
+import type { TailCacheMemory } from './reading/tail-cache.ts';
+import type { VerificationGuard } from './producers/verification.ts';
 
 export interface LogOptions extends FileRemovalOptions {
   readonly clock: Clock;

@@ -2,15 +2,15 @@
 import type { Timer } from '../world/clock.ts';
 import { StorageFailure } from '../world/files.ts';
 import type { CompactionGate } from './compaction/compaction-gate.ts';
-import type { FileHandleCache } from './file-handles.ts';
+import type { FileHandleCache } from './files/file-handles.ts';
 import type { LeaderEpochs } from './leader-epochs.ts';
 import type { LogConfig } from './log-config.ts';
 import type { LogOptions } from './log-contract.ts';
-import type { LogReader } from './log-reader.ts';
-import type { LogWriter } from './log-writer.ts';
-import type { ProducerState } from './producer-state.ts';
-import type { LogSegments } from './segments.ts';
-import type { LogTailCache } from './tail-cache.ts';
+import type { LogReader } from './reading/log-reader.ts';
+import type { LogWriter } from './appending/log-writer.ts';
+import type { ProducerState } from './producers/producer-state.ts';
+import type { LogSegments } from './segments/segments.ts';
+import type { LogTailCache } from './reading/tail-cache.ts';
 
 export interface LogState {
   readonly options: LogOptions;

@@ -20,7 +20,7 @@
 import type { RecordBatch } from '../wire/record-batch.ts';
 import { iterateBatchRecords, type KafkaRecord } from '../wire/record.ts';
 import type { StorageFailure } from '../world/files.ts';
-import { readLog, readQueuedBatches } from './bounded-read.ts';
+import { readLog, readQueuedBatches } from './reading/bounded-read.ts';
 import type { CompactionGate } from './compaction/compaction-gate.ts';
 import {
   buildActiveLogState,
@@ -29,14 +29,14 @@ import {
   type DormantLogState,
   buildDormantLogState,
   type LogIdentity,
-} from './dormant-log.ts';
-import { loadEarlierProducerBatches } from './earlier-batches.ts';
-import { appendToLog, validateRecordsOnWorkerThread } from './log-append.ts';
+} from './lifecycle/dormant-log.ts';
+import { loadEarlierProducerBatches } from './producers/earlier-batches.ts';
+import { appendToLog, validateRecordsOnWorkerThread } from './appending/log-append.ts';
 import type { LeaderEpochEndOffset, LeaderEpochs } from './leader-epochs.ts';
-import { closeLog, type LogCloseOptions } from './log-close.ts';
+import { closeLog, type LogCloseOptions } from './lifecycle/log-close.ts';
 import type { LogConfig } from './log-config.ts';
-import { openLogState } from './log-open.ts';
-import type { TimestampedOffset } from './log-reader.ts';
+import { openLogState } from './lifecycle/log-open.ts';
+import type { TimestampedOffset } from './reading/log-reader.ts';
 import type {
   AppendOptions,
   AppendResult,
@@ -44,7 +44,7 @@ import type {
   LogReadResult,
   LogReadOptions,
 } from './log-contract.ts';
-import { copyLog, type LogCopy } from './log-copy.ts';
+import { copyLog, type LogCopy } from './lifecycle/log-copy.ts';
 import {
   runDiskOperation,
   runDiskOperationAsync,
@@ -52,16 +52,16 @@ import {
   type LogState,
   setHighWatermark,
 } from './log-state.ts';
-import { advanceLogStartOffset, deleteOldSegments } from './retention.ts';
-import { truncateFullyAndStartAt, truncateLogTo } from './log-truncation.ts';
-import type { ProducerEntry } from './producer-entry.ts';
-import type { ProducerState } from './producer-state.ts';
-import type { Segment } from './segment.ts';
-import { scheduleFileRemoval, replaceSegments, rollSegment } from './segment-lifecycle.ts';
-import type { TailCacheMemory, BatchReadResult } from './tail-cache.ts';
-import type { PrevalidationResult } from './validator-contract.ts';
-import type { TransactionFirstBatch } from './verification.ts';
-import type { AbortedTransaction } from './transaction-index.ts';
+import { advanceLogStartOffset, deleteOldSegments } from './segments/retention.ts';
+import { truncateFullyAndStartAt, truncateLogTo } from './lifecycle/log-truncation.ts';
+import type { ProducerEntry } from './producers/producer-entry.ts';
+import type { ProducerState } from './producers/producer-state.ts';
+import type { Segment } from './segments/segment.ts';
+import { scheduleFileRemoval, replaceSegments, rollSegment } from './segments/segment-lifecycle.ts';
+import type { TailCacheMemory, BatchReadResult } from './reading/tail-cache.ts';
+import type { PrevalidationResult } from './appending/validator-contract.ts';
+import type { TransactionFirstBatch } from './producers/verification.ts';
+import type { AbortedTransaction } from './indexes/transaction-index.ts';
 
 export class Log {
   readonly topic: string;

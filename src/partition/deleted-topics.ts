@@ -5,11 +5,11 @@
  *
  * The reply to a large deletion does not wait for the directories, so the next startup completes
  * the deletion from this list. A new topic of the same name must inherit nothing:
- * `log/checkpoints.ts` removes the name before it is used again, and coordinators delete the
+ * `log/directories/checkpoints.ts` removes the name before it is used again, and coordinators delete the
  * offsets and the share state of missing topics when they load.
  */
 import type { Log } from '../log/log.ts';
-import type { TopicDeletionCheck } from '../log/partition-loading.ts';
+import type { TopicDeletionCheck } from '../log/directories/partition-loading.ts';
 import { readMetadataRecord } from '../wire/metadata-record.ts';
 import { iterateBatchRecords } from '../wire/record.ts';
 import type { TimeSlicer } from '../world/slices.ts';

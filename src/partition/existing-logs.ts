@@ -10,9 +10,9 @@
  * the future log is behind.
  */
 import type { LogConfig } from '../log/log-config.ts';
-import type { LogDirectory } from '../log/log-directory.ts';
+import type { LogDirectory } from '../log/directories/log-directory.ts';
 import type { Log } from '../log/log.ts';
-import type { LogConfigLookup, TopicDeletionCheck } from '../log/partition-loading.ts';
+import type { LogConfigLookup, TopicDeletionCheck } from '../log/directories/partition-loading.ts';
 import type { MetadataImage } from '../machine/metadata/image.ts';
 import { directoryOf } from '../wire/directory-id.ts';
 import { formatPartitionName } from '../wire/topic-name.ts';

@@ -4,8 +4,8 @@
  * same, but the replica has no log.
  */
 import type { LogConfig } from '../log/log-config.ts';
-import type { LogDirectory } from '../log/log-directory.ts';
-import type { RestoredLogFolder } from '../log/log-opener.ts';
+import type { LogDirectory } from '../log/directories/log-directory.ts';
+import type { RestoredLogFolder } from '../log/directories/checkpointed-opener.ts';
 import type { Log } from '../log/log.ts';
 import type { PartitionImage, TopicImage } from '../machine/metadata/topic-image.ts';
 import { DIRECTORY_LOST, DIRECTORY_MIGRATING, directoryOf } from '../wire/directory-id.ts';

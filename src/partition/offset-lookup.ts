@@ -2,10 +2,10 @@
  * Finds the offsets for the timestamps in ListOffsets, including special timestamps such as
  * "latest".
  */
-import { CorruptBatch } from '../log/corrupt-batch.ts';
+import { CorruptBatch } from '../log/segments/corrupt-batch.ts';
 import type { Log } from '../log/log.ts';
 import type { ReadBound } from '../log/log-contract.ts';
-import type { TimestampedOffset } from '../log/log-reader.ts';
+import type { TimestampedOffset } from '../log/reading/log-reader.ts';
 import { DecodeError } from '../wire/decode-error.ts';
 import { ErrorCode } from '../wire/generated/errors.ts';
 import {

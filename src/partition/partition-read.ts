@@ -14,9 +14,9 @@
  * partitions, it also pauses after it is decoded, after its session is opened, and before its
  * response is encoded. A reset waits for each of these pauses.
  */
-import { CorruptBatch } from '../log/corrupt-batch.ts';
+import { CorruptBatch } from '../log/segments/corrupt-batch.ts';
 import type { LogReadResult, ReadBound } from '../log/log-contract.ts';
-import { OffsetOutOfRange } from '../log/offset-out-of-range.ts';
+import { OffsetOutOfRange } from '../log/reading/offset-out-of-range.ts';
 import { ErrorCode } from '../wire/generated/errors.ts';
 import type { FetchResponsePartitionDataDraft } from '../wire/generated/fetch.ts';
 import { ZERO_UUID } from '../wire/uuid.ts';

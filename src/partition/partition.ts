@@ -14,9 +14,9 @@
  */
 import type { Log } from '../log/log.ts';
 import type { AppendResult, ReadBound } from '../log/log-contract.ts';
-import type { EventLoopBudget } from '../log/event-loop-budget.ts';
-import type { AppendOrigin, PrevalidationResult } from '../log/validator-contract.ts';
-import type { TransactionFirstBatch, VerificationGuard } from '../log/verification.ts';
+import type { EventLoopBudget } from '../log/appending/event-loop-budget.ts';
+import type { AppendOrigin, PrevalidationResult } from '../log/appending/validator-contract.ts';
+import type { TransactionFirstBatch, VerificationGuard } from '../log/producers/verification.ts';
 import type { RecordCheck } from '../wire/record-cursor.ts';
 import { INTERNAL_TOPICS, formatPartitionName } from '../wire/topic-name.ts';
 import { ErrorCode } from '../wire/generated/errors.ts';

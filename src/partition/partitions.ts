@@ -10,9 +10,9 @@
  * - `find` still returns a partition whose disk has failed. Its `failure` is then set.
  */
 import { appendToMultiMap } from '../basics/map-entries.ts';
-import type { LogDirectory } from '../log/log-directory.ts';
+import type { LogDirectory } from '../log/directories/log-directory.ts';
 import type { Log } from '../log/log.ts';
-import { isFutureDirectoryNameShortEnough } from '../log/partition-directory-name.ts';
+import { isFutureDirectoryNameShortEnough } from '../log/directories/partition-directory-name.ts';
 import type { MetadataImage } from '../machine/metadata/image.ts';
 import type { MetadataChange } from '../machine/metadata/metadata-change.ts';
 import type { PartitionImage, TopicImage } from '../machine/metadata/topic-image.ts';

@@ -4,7 +4,7 @@
  * otherwise, the uncordoned directory with the fewest partitions. Source: Apache Kafka's
  * LogManager.getOrCreateLog and nextLogDirs.
  */
-import type { LogDirectory } from '../log/log-directory.ts';
+import type { LogDirectory } from '../log/directories/log-directory.ts';
 import { isRealDirectoryId } from '../wire/directory-id.ts';
 import { ErrorCode } from '../wire/generated/errors.ts';
 import type { Partition } from './partition.ts';

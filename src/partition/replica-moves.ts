@@ -17,7 +17,7 @@
  * Source: Apache Kafka's ReplicaAlterLogDirsThread and LogManager.replaceCurrentWithFutureLog.
  * Apache Kafka renames the future log first.
  */
-import type { LogDirectory } from '../log/log-directory.ts';
+import type { LogDirectory } from '../log/directories/log-directory.ts';
 import type { Log } from '../log/log.ts';
 import { ErrorCode } from '../wire/generated/errors.ts';
 import { RecordBatch } from '../wire/record-batch.ts';

@@ -23,8 +23,8 @@
  *   response.
  */
 import type { Authentication } from '../api/context.ts';
-import { EventLoopBudget } from '../log/event-loop-budget.ts';
-import { MAX_RETAINED_BATCHES } from '../log/producer-entry.ts';
+import { EventLoopBudget } from '../log/appending/event-loop-budget.ts';
+import { MAX_RETAINED_BATCHES } from '../log/producers/producer-entry.ts';
 import { FrameReader, releaseFrame } from '../wire/frame.ts';
 import type { ApiName } from '../wire/generated/apis.ts';
 import {

@@ -3,7 +3,7 @@ import { mkdirSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { expect } from 'chai';
 import { Broker, type BrokerOptions } from '../../src/library/broker.ts';
-import { writePartitionMetadata } from '../../src/log/partition-metadata.ts';
+import { writePartitionMetadata } from '../../src/log/directories/partition-metadata.ts';
 import { NodeFiles } from '../../src/world/node-files.ts';
 import { handlersOf } from '../support/handlers.ts';
 import { idOf } from '../support/small-broker.ts';

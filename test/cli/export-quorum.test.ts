@@ -5,8 +5,8 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { Broker } from '../../src/library/broker.ts';
 import { readMetadataCopy } from '../../src/host/metadata/quorum-export.ts';
-import { readMetaProperties } from '../../src/log/meta-properties.ts';
-import { METADATA_DIRECTORY } from '../../src/log/metadata-topic.ts';
+import { readMetaProperties } from '../../src/log/directories/meta-properties.ts';
+import { METADATA_DIRECTORY } from '../../src/log/directories/metadata-topic.ts';
 import { NodeFiles } from '../../src/world/node-files.ts';
 import { runCommand } from '../support/child-broker.ts';
 

@@ -7,7 +7,7 @@ import { join } from 'node:path';
 import { Broker } from '../../src/library/broker.ts';
 import type { Finding } from '../../src/cli/verify/findings.ts';
 import { verifyStoppedBrokerDataDir } from '../../src/cli/verify/verify.ts';
-import { TIME_ENTRY_SIZE } from '../../src/log/time-index.ts';
+import { TIME_ENTRY_SIZE } from '../../src/log/indexes/time-index.ts';
 import { readInt64 } from '../../src/wire/int64.ts';
 import { parseBatches } from '../../src/wire/record-batch.ts';
 import type { FakeFiles } from '../sim/fake-files.ts';

@@ -2,8 +2,8 @@
 import { expect } from 'chai';
 import { compareMetadataLogs } from '../../compat/consistency/metadata-logs.ts';
 import { buildBatch } from '../../src/wire/record-batch-builder.ts';
-import { METADATA_DIRECTORY } from '../../src/log/metadata-topic.ts';
-import { LOG_SUFFIX, formatOffsetAsFileNamePrefix } from '../../src/log/segment-names.ts';
+import { METADATA_DIRECTORY } from '../../src/log/directories/metadata-topic.ts';
+import { LOG_SUFFIX, formatOffsetAsFileNamePrefix } from '../../src/log/segments/segment-names.ts';
 import { RecordBatch } from '../../src/wire/record-batch.ts';
 import { FakeFiles } from '../sim/fake-files.ts';
 

@@ -8,7 +8,7 @@ import { Settings } from '../../src/broker/settings/settings.ts';
 import { GroupCoordinator } from '../../src/host/groups/group-coordinator.ts';
 import { OFFSETS_TOPIC } from '../../src/wire/topic-name.ts';
 import { DEFAULT_LOG_CONFIG } from '../../src/log/log-config.ts';
-import { LogDirectory } from '../../src/log/log-directory.ts';
+import { LogDirectory } from '../../src/log/directories/log-directory.ts';
 import { MetadataImage } from '../../src/machine/metadata/image.ts';
 import { MetadataChanges } from '../../src/machine/metadata/metadata-change.ts';
 import { Partition } from '../../src/partition/partition.ts';

@@ -8,7 +8,7 @@ import { RemoteController } from '../../src/host/metadata/remote-controller.ts';
 import { NodeSnapshots } from '../../src/lab/snapshots/node-snapshots.ts';
 import { Snapshots } from '../../src/lab/snapshots/snapshots.ts';
 import { Log } from '../../src/log/log.ts';
-import { writePartitionMetadata } from '../../src/log/partition-metadata.ts';
+import { writePartitionMetadata } from '../../src/log/directories/partition-metadata.ts';
 import { ErrorCode } from '../../src/wire/generated/errors.ts';
 import { NodeFiles } from '../../src/world/node-files.ts';
 import { FakeFiles } from '../sim/fake-files.ts';

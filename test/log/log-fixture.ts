@@ -1,12 +1,12 @@
 /** A log on an in-memory disk, and batches for it. */
-import { FileHandleCache } from '../../src/log/file-handles.ts';
+import { FileHandleCache } from '../../src/log/files/file-handles.ts';
 import { DEFAULT_LOG_CONFIG, type LogConfig } from '../../src/log/log-config.ts';
-import type { LogDirectoryOptions } from '../../src/log/log-directory-options.ts';
-import { LogDirectory } from '../../src/log/log-directory.ts';
+import type { LogDirectoryOptions } from '../../src/log/directories/log-directory-options.ts';
+import { LogDirectory } from '../../src/log/directories/log-directory.ts';
 import { Log } from '../../src/log/log.ts';
 import type { LogOptions } from '../../src/log/log-contract.ts';
-import { formatOffsetAsFileNamePrefix } from '../../src/log/segment-names.ts';
-import { Segment } from '../../src/log/segment.ts';
+import { formatOffsetAsFileNamePrefix } from '../../src/log/segments/segment-names.ts';
+import { Segment } from '../../src/log/segments/segment.ts';
 import { buildBatch } from '../../src/wire/record-batch-builder.ts';
 import { RecordBatch } from '../../src/wire/record-batch.ts';
 import type { OpenFile } from '../../src/world/files.ts';

@@ -1,9 +1,9 @@
 import { expect } from 'chai';
 import { checkLogInvariants } from '../../src/log/invariants.ts';
-import { CorruptBatch } from '../../src/log/corrupt-batch.ts';
+import { CorruptBatch } from '../../src/log/segments/corrupt-batch.ts';
 import type { Log } from '../../src/log/log.ts';
-import { OffsetOutOfRange } from '../../src/log/offset-out-of-range.ts';
-import { TailCacheMemory } from '../../src/log/tail-cache.ts';
+import { OffsetOutOfRange } from '../../src/log/reading/offset-out-of-range.ts';
+import { TailCacheMemory } from '../../src/log/reading/tail-cache.ts';
 import { ErrorCode } from '../../src/wire/generated/errors.ts';
 import { parseBatches, MAX_TIMESTAMP_POSITION, RecordBatch } from '../../src/wire/record-batch.ts';
 import { decodeBatchRecords } from '../../src/wire/record.ts';

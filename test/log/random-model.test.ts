@@ -9,12 +9,12 @@
  */
 import { dirname } from 'node:path';
 import { expect } from 'chai';
-import { findEndOfCompleteBatches } from '../../src/log/batch-header.ts';
+import { findEndOfCompleteBatches } from '../../src/log/segments/batch-header.ts';
 import { checkLogInvariants } from '../../src/log/invariants.ts';
 import { DEFAULT_LOG_CONFIG, type LogConfig } from '../../src/log/log-config.ts';
 import { Log } from '../../src/log/log.ts';
-import { ProducerState } from '../../src/log/producer-state.ts';
-import { TailCacheMemory } from '../../src/log/tail-cache.ts';
+import { ProducerState } from '../../src/log/producers/producer-state.ts';
+import { TailCacheMemory } from '../../src/log/reading/tail-cache.ts';
 import { parseBatches, RecordBatch } from '../../src/wire/record-batch.ts';
 import { buildBatch } from '../../src/wire/record-batch-builder.ts';
 import { VirtualClock } from '../../src/world/virtual-clock.ts';

@@ -1,6 +1,6 @@
 /** The partitions of broker 1 in three log directories in memory, without the rest of a broker. */
 import { DEFAULT_LOG_CONFIG } from '../../src/log/log-config.ts';
-import { LogDirectory } from '../../src/log/log-directory.ts';
+import { LogDirectory } from '../../src/log/directories/log-directory.ts';
 import type { Log } from '../../src/log/log.ts';
 import { MetadataChanges } from '../../src/machine/metadata/metadata-change.ts';
 import type { Partition } from '../../src/partition/partition.ts';

@@ -1,6 +1,6 @@
 /** Reads and waits of consumers and followers. Expected values follow Apache Kafka's Partition.readRecords and DelayedFetch. */
 import assert from 'node:assert/strict';
-import { CorruptBatch } from '../../src/log/corrupt-batch.ts';
+import { CorruptBatch } from '../../src/log/segments/corrupt-batch.ts';
 import type { FetchedPartition } from '../../src/partition/fetch-sessions.ts';
 import { type FetchOptions, fetchPartitions } from '../../src/partition/fetch.ts';
 import type { Partition } from '../../src/partition/partition.ts';

@@ -4,7 +4,7 @@
  */
 import { expect } from 'chai';
 import { listOffsets } from '../../src/api/list-offsets.ts';
-import { CorruptBatch } from '../../src/log/corrupt-batch.ts';
+import { CorruptBatch } from '../../src/log/segments/corrupt-batch.ts';
 import { DecodeError } from '../../src/wire/decode-error.ts';
 import { MAX_TIMESTAMP } from '../../src/wire/list-offsets-timestamp.ts';
 import { ErrorCode } from '../../src/wire/generated/errors.ts';

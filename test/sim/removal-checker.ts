@@ -1,5 +1,5 @@
 /** A node removes deleted files once no other program has them open. */
-import { REMOVAL_RETRY_MS } from '../../src/log/deleted-files.ts';
+import { REMOVAL_RETRY_MS } from '../../src/log/files/deleted-files.ts';
 import { type Checker, Observer } from './checker.ts';
 
 export class RemovalChecker extends Observer implements Checker {

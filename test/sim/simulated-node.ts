@@ -5,7 +5,7 @@ import { parseBrokerOptions } from '../../src/library/options.ts';
 import type { Facts } from '../../src/server/logger.ts';
 import { registerWorkerJobHandlers } from '../../src/broker/storage/thread.ts';
 import { OtherHistory } from '../../src/host/quorum/history.ts';
-import { isDeletedFileName } from '../../src/log/segment-names.ts';
+import { isDeletedFileName } from '../../src/log/segments/segment-names.ts';
 import { StorageFailure } from '../../src/world/files.ts';
 import { createInlineThreads } from '../../src/world/inline-threads.ts';
 import './preloaded.ts';

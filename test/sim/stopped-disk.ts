@@ -1,5 +1,5 @@
 /** Checks that a power cut after a clean shutdown takes nothing from the partitions that Blumfeld or Apache Kafka needs. */
-import { listPartitionFolders } from '../../src/log/partition-directory-name.ts';
+import { listPartitionFolders } from '../../src/log/directories/partition-directory-name.ts';
 import type { Random } from '../../src/world/random.ts';
 import type { FakeFiles } from './fake-files.ts';
 import { SeededRandom } from './seeded-random.ts';

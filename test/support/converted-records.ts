@@ -1,6 +1,6 @@
 /** Compares the conversions between message formats with what a release of Apache Kafka did with the same bytes. */
 import { DEFAULT_LOG_CONFIG, type LogConfig } from '../../src/log/log-config.ts';
-import { validateRecords } from '../../src/log/record-validator.ts';
+import { validateRecords } from '../../src/log/appending/record-validator.ts';
 import { parseOlderRelease } from '../../src/api/older/release.ts';
 import { ErrorCode } from '../../src/wire/generated/errors.ts';
 import { downConvertRecords } from '../../src/wire/record/down-conversion.ts';

@@ -6,7 +6,7 @@ import type { Requester } from '../../src/wire/requester.ts';
 import { EffectiveBrokerConfigs } from '../../src/config/effective-values.ts';
 import { type ConnectionInfo, type RequestContext, type Handler, NO_REPLY, type Reply } from '../../src/api/context.ts';
 import { DEFAULT_LOG_CONFIG, type LogConfig } from '../../src/log/log-config.ts';
-import type { LogDirectory } from '../../src/log/log-directory.ts';
+import type { LogDirectory } from '../../src/log/directories/log-directory.ts';
 import { Log } from '../../src/log/log.ts';
 import { MetadataImage } from '../../src/machine/metadata/image.ts';
 import { MetadataChanges } from '../../src/machine/metadata/metadata-change.ts';

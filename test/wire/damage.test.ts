@@ -4,7 +4,7 @@
  */
 import { expect } from 'chai';
 import { DEFAULT_LOG_CONFIG } from '../../src/log/log-config.ts';
-import { validateRecords } from '../../src/log/record-validator.ts';
+import { validateRecords } from '../../src/log/appending/record-validator.ts';
 import { readControlRecord } from '../../src/wire/control-record.ts';
 import { readGroupRecord, readShareRecord, readTransactionRecord } from '../../src/wire/coordinator-record.ts';
 import { DecodeError } from '../../src/wire/decode-error.ts';

@@ -6,7 +6,7 @@ import { readExactBaseTimestamp, readExactMaxTimestamp, readExactTimestamps } fr
 import { parseBatches, type RecordBatch } from '../../../src/wire/record-batch.ts';
 import { DEFAULT_MAX_DECOMPRESSED_BYTES, decompressRecordSection, decodeBatchRecords } from '../../../src/wire/record.ts';
 import { RecordCursor } from '../../../src/wire/record-cursor.ts';
-import { parseTransactionIndex } from '../../../src/log/transaction-index.ts';
+import { parseTransactionIndex } from '../../../src/log/indexes/transaction-index.ts';
 
 function factsOfBatch(batch: RecordBatch, where: string): string[] {
   const { magic, baseOffset, lastOffset, count, attributes, partitionLeaderEpoch } = batch;

@@ -2,9 +2,9 @@
 import { existsSync, readFileSync, readdirSync, renameSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { extname, join } from 'node:path';
 import { LEADER_EPOCH_FILE } from '../../../src/log/leader-epochs.ts';
-import { BATCH_OVERHEAD, readBatchSize, readLastOffset } from '../../../src/log/batch-header.ts';
-import { canSegmentHoldOffset } from '../../../src/log/batch-search.ts';
-import { parseOffsetFromFileName } from '../../../src/log/segment-names.ts';
+import { BATCH_OVERHEAD, readBatchSize, readLastOffset } from '../../../src/log/segments/batch-header.ts';
+import { canSegmentHoldOffset } from '../../../src/log/segments/batch-search.ts';
+import { parseOffsetFromFileName } from '../../../src/log/segments/segment-names.ts';
 import { parseBatches } from '../../../src/wire/record-batch.ts';
 import type { SeededRandom } from '../../../test/sim/seeded-random.ts';
 

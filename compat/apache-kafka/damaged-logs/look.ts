@@ -1,5 +1,5 @@
 /** Reads everything that clients can find out about a log. Then appends records and reads the log again. */
-import { BATCH_OVERHEAD, readBatchSize, readLastOffset, MIN_BATCH_BYTES } from '../../../src/log/batch-header.ts';
+import { BATCH_OVERHEAD, readBatchSize, readLastOffset, MIN_BATCH_BYTES } from '../../../src/log/segments/batch-header.ts';
 import { RecordBatch } from '../../../src/wire/record-batch.ts';
 import { buildBatch } from '../../../src/wire/record-batch-builder.ts';
 import { decodeBatchRecords } from '../../../src/wire/record.ts';

@@ -7,9 +7,9 @@
  * the metadata but had no directories, and the broker could not start again.
  */
 import type { Controller, Metadata } from '../../host/metadata/controller.ts';
-import type { LogDirectory } from '../../log/log-directory.ts';
-import { META_PROPERTIES_FILE } from '../../log/meta-properties.ts';
-import { formatPartitionDirectoryName } from '../../log/partition-directory-name.ts';
+import type { LogDirectory } from '../../log/directories/log-directory.ts';
+import { META_PROPERTIES_FILE } from '../../log/directories/meta-properties.ts';
+import { formatPartitionDirectoryName } from '../../log/directories/partition-directory-name.ts';
 import type { TopicImage } from '../../machine/metadata/topic-image.ts';
 import { type Files, StorageFailure } from '../../world/files.ts';
 

@@ -1,7 +1,7 @@
 /** Runs the log cleaner with the effective configs. */
 import type { BrokerConfigs, ConfigReader } from '../../config/reader.ts';
 import { type CleanerSettings, LogCleaner } from '../../log/compaction/log-cleaner.ts';
-import type { LogDirectory } from '../../log/log-directory.ts';
+import type { LogDirectory } from '../../log/directories/log-directory.ts';
 import type { World } from '../../world/world.ts';
 import type { Logger } from '../../server/logger.ts';
 import { SettingsError } from '../../config/settings-error.ts';

@@ -5,7 +5,7 @@
  */
 import { isAbsolute, resolve } from 'node:path';
 import { splitCommaList } from '../../config/list.ts';
-import { META_PROPERTIES_FILE } from '../../log/meta-properties.ts';
+import { META_PROPERTIES_FILE } from '../../log/directories/meta-properties.ts';
 import type { Files } from '../../world/files.ts';
 import type { SettingsSource } from '../settings/settings.ts';
 

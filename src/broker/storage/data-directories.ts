@@ -12,14 +12,14 @@ import {
   discardProvisionalBootstrap,
   hasMetadataLog,
 } from '../../host/metadata/metadata-bootstrap.ts';
-import { LogDirectory } from '../../log/log-directory.ts';
-import type { LogDirectoryOptions } from '../../log/log-directory-options.ts';
-import { type MetaProperties, readMetaProperties } from '../../log/meta-properties.ts';
-import { METADATA_DIRECTORY } from '../../log/metadata-topic.ts';
-import { parsePartitionDirectoryName } from '../../log/partition-directory-name.ts';
+import { LogDirectory } from '../../log/directories/log-directory.ts';
+import type { LogDirectoryOptions } from '../../log/directories/log-directory-options.ts';
+import { type MetaProperties, readMetaProperties } from '../../log/directories/meta-properties.ts';
+import { METADATA_DIRECTORY } from '../../log/directories/metadata-topic.ts';
+import { parsePartitionDirectoryName } from '../../log/directories/partition-directory-name.ts';
 import type { FileSystemNameRules } from '../../machine/metadata/topic-operations.ts';
-import type { RecordBatchWorkerThread } from '../../log/batch-thread.ts';
-import { TailCacheMemory } from '../../log/tail-cache.ts';
+import type { RecordBatchWorkerThread } from '../../log/appending/batch-thread.ts';
+import { TailCacheMemory } from '../../log/reading/tail-cache.ts';
 import { DIRECTORY_LOST } from '../../wire/directory-id.ts';
 import { randomUuid } from '../../wire/uuid.ts';
 import { type Files, StorageFailure } from '../../world/files.ts';

@@ -9,7 +9,7 @@ import {
 } from '../../host/metadata/metadata-bootstrap.ts';
 import { formatSnapshotName, writeSnapshot } from '../../host/metadata/metadata-snapshot.ts';
 import type { ConfiguredVoter } from '../../host/quorum/quorum-service.ts';
-import { METADATA_DIRECTORY } from '../../log/metadata-topic.ts';
+import { METADATA_DIRECTORY } from '../../log/directories/metadata-topic.ts';
 import type { MetadataRecordDraft } from '../../wire/metadata-record.ts';
 import type { World } from '../../world/world.ts';
 

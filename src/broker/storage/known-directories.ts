@@ -5,10 +5,10 @@
  */
 import { appendToMultiMap } from '../../basics/map-entries.ts';
 import { formatTruncatedList } from '../../basics/shortened.ts';
-import { RECOVERY_POINT_FILE } from '../../log/checkpoints.ts';
-import type { LogDirectory } from '../../log/log-directory.ts';
-import { META_PROPERTIES_FILE } from '../../log/meta-properties.ts';
-import { listPartitionFolders } from '../../log/partition-directory-name.ts';
+import { RECOVERY_POINT_FILE } from '../../log/directories/checkpoints.ts';
+import type { LogDirectory } from '../../log/directories/log-directory.ts';
+import { META_PROPERTIES_FILE } from '../../log/directories/meta-properties.ts';
+import { listPartitionFolders } from '../../log/directories/partition-directory-name.ts';
 import type { MetadataImage } from '../../machine/metadata/image.ts';
 import type { ReplicaAssignment } from '../../partition/replica-moves.ts';
 import { DIRECTORY_LOST, directoryOf, isRealDirectoryId } from '../../wire/directory-id.ts';

@@ -2,13 +2,13 @@
  * Finds replicas whose logs are missing at startup, although the checkpoints of their directory
  * name them.
  */
-import type { LogDirectory } from '../../log/log-directory.ts';
+import type { LogDirectory } from '../../log/directories/log-directory.ts';
 import {
   formatPartitionDirectoryName,
   listPartitionFolders,
-} from '../../log/partition-directory-name.ts';
-import { readPartitionMetadata } from '../../log/partition-metadata.ts';
-import { LOG_SUFFIX } from '../../log/segment-names.ts';
+} from '../../log/directories/partition-directory-name.ts';
+import { readPartitionMetadata } from '../../log/directories/partition-metadata.ts';
+import { LOG_SUFFIX } from '../../log/segments/segment-names.ts';
 import type { MetadataImage } from '../../machine/metadata/image.ts';
 import {
   isDirectoryReportedLost,

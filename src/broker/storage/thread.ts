@@ -7,7 +7,7 @@
  */
 import { serveGroupWorkerTasks } from '../../host/groups/group-work.ts';
 import { serveRecordFilterWorkerJobs } from '../../inspect/filter/filter-work.ts';
-import { serveRecordBatchWorkerJobs } from '../../log/batch-work.ts';
+import { serveRecordBatchWorkerJobs } from '../../log/appending/batch-work.ts';
 import { serveCompaction } from '../../log/compaction/thread-worker.ts';
 import { serveSchemaWork } from '../../registry/schemas/thread.ts';
 import type { Files } from '../../world/files.ts';

@@ -8,8 +8,8 @@ import {
   escapeJsonControlCharacters,
   escapeMultilineText,
 } from '../../basics/control-characters.ts';
-import { parsePartitionDirectoryName } from '../../log/partition-directory-name.ts';
-import { parseOffsetFromFileName } from '../../log/segment-names.ts';
+import { parsePartitionDirectoryName } from '../../log/directories/partition-directory-name.ts';
+import { parseOffsetFromFileName } from '../../log/segments/segment-names.ts';
 import type { Files } from '../../world/files.ts';
 import { NodeFiles } from '../../world/node-files.ts';
 import {
@@ -24,13 +24,13 @@ import { dumpJson, dumpLeaderEpochs, dumpOffsetCheckpoint, dumpProperties } from
 import { booleanFlag } from '../flags.ts';
 import { defineCommand, describeErrorAsMessageOnly } from '../command.ts';
 import { CLUSTER_METADATA_TOPIC } from '../../wire/topic-name.ts';
-import { CLEAN_SHUTDOWN_FILE } from '../../log/clean-shutdown.ts';
+import { CLEAN_SHUTDOWN_FILE } from '../../log/directories/clean-shutdown.ts';
 import {
   CLEANER_CHECKPOINT_FILE,
   HIGH_WATERMARK_FILE,
   LOG_START_FILE,
   RECOVERY_POINT_FILE,
-} from '../../log/checkpoints.ts';
+} from '../../log/directories/checkpoints.ts';
 import { LEGACY_BOOTSTRAP_FILE } from '../../host/metadata/metadata-bootstrap.ts';
 import { getOwnValue } from '../../basics/own-value.ts';
 

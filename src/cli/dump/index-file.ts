@@ -1,9 +1,12 @@
 /** Dumps `.index`, `.timeindex`, `.txnindex` and `.snapshot` files. */
-import { readIndexEntries } from '../../log/index-entries.ts';
-import { OFFSET_ENTRY_SIZE, OffsetIndex } from '../../log/offset-index.ts';
-import { parseProducerSnapshot } from '../../log/producer-snapshot.ts';
-import { TIME_ENTRY_SIZE, TimeIndex } from '../../log/time-index.ts';
-import { parseTransactionIndex, TRANSACTION_ENTRY_SIZE } from '../../log/transaction-index.ts';
+import { readIndexEntries } from '../../log/indexes/index-entries.ts';
+import { OFFSET_ENTRY_SIZE, OffsetIndex } from '../../log/indexes/offset-index.ts';
+import { parseProducerSnapshot } from '../../log/producers/snapshot-format.ts';
+import { TIME_ENTRY_SIZE, TimeIndex } from '../../log/indexes/time-index.ts';
+import {
+  parseTransactionIndex,
+  TRANSACTION_ENTRY_SIZE,
+} from '../../log/indexes/transaction-index.ts';
 import type { Files } from '../../world/files.ts';
 import { type DumpItem, createDumpItem } from './item.ts';
 

@@ -1,5 +1,5 @@
 /** Dumps text files: checkpoints as entries, properties as names and values. */
-import { readCheckpoint } from '../../log/checkpoint-file.ts';
+import { readCheckpoint } from '../../log/files/checkpoint-file.ts';
 import type { Files } from '../../world/files.ts';
 import { type DumpItem, createDumpItem } from './item.ts';
 

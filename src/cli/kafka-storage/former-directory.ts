@@ -3,10 +3,10 @@
  * replicas and its vote.
  */
 import { readMetadataCopy } from '../../host/metadata/quorum-export.ts';
-import { readMetaProperties } from '../../log/meta-properties.ts';
-import { METADATA_DIRECTORY } from '../../log/metadata-topic.ts';
-import { parsePartitionDirectoryName } from '../../log/partition-directory-name.ts';
-import { LOG_SUFFIX } from '../../log/segment-names.ts';
+import { readMetaProperties } from '../../log/directories/meta-properties.ts';
+import { METADATA_DIRECTORY } from '../../log/directories/metadata-topic.ts';
+import { parsePartitionDirectoryName } from '../../log/directories/partition-directory-name.ts';
+import { LOG_SUFFIX } from '../../log/segments/segment-names.ts';
 import { directoryOf } from '../../wire/directory-id.ts';
 import type { Files } from '../../world/files.ts';
 

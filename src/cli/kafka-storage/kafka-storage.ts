@@ -16,7 +16,7 @@ import {
   formatMetaProperties,
   META_PROPERTIES_FILE,
   readMetaProperties,
-} from '../../log/meta-properties.ts';
+} from '../../log/directories/meta-properties.ts';
 import { RELEASE } from '../../wire/generated/release.ts';
 import { getErrorMessage } from '../../basics/thrown.ts';
 import { randomUuid } from '../../wire/uuid.ts';

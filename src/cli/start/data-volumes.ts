@@ -6,8 +6,8 @@ import { resolve } from 'node:path';
 import type { SettingsSource } from '../../broker/settings/settings.ts';
 import { splitCommaList } from '../../config/list.ts';
 import { SettingsError } from '../../config/settings-error.ts';
-import { parsePartitionDirectoryName } from '../../log/partition-directory-name.ts';
-import { META_PROPERTIES_FILE } from '../../log/meta-properties.ts';
+import { parsePartitionDirectoryName } from '../../log/directories/partition-directory-name.ts';
+import { META_PROPERTIES_FILE } from '../../log/directories/meta-properties.ts';
 import type { Files } from '../../world/files.ts';
 
 /**

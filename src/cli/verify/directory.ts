@@ -2,13 +2,13 @@
  * Verifies a data directory: its meta.properties, the metadata log, every partition, and whether
  * the checkpoint files match the logs.
  */
-import { readCheckpoint, readOffsetCheckpoint } from '../../log/checkpoint-file.ts';
-import { META_PROPERTIES_FILE, readMetaProperties } from '../../log/meta-properties.ts';
-import { METADATA_DIRECTORY } from '../../log/metadata-topic.ts';
+import { readCheckpoint, readOffsetCheckpoint } from '../../log/files/checkpoint-file.ts';
+import { META_PROPERTIES_FILE, readMetaProperties } from '../../log/directories/meta-properties.ts';
+import { METADATA_DIRECTORY } from '../../log/directories/metadata-topic.ts';
 import {
   formatPartitionDirectoryName,
   parsePartitionDirectoryName,
-} from '../../log/partition-directory-name.ts';
+} from '../../log/directories/partition-directory-name.ts';
 import type { MetadataImage } from '../../machine/metadata/image.ts';
 import type { Files } from '../../world/files.ts';
 import type { VerifyFindings } from './findings.ts';
@@ -19,10 +19,10 @@ import {
   HIGH_WATERMARK_FILE,
   LOG_START_FILE,
   RECOVERY_POINT_FILE,
-} from '../../log/checkpoints.ts';
+} from '../../log/directories/checkpoints.ts';
 import { hasMetadataLog, LEGACY_BOOTSTRAP_FILE } from '../../host/metadata/metadata-bootstrap.ts';
-import { CLEAN_SHUTDOWN_FILE } from '../../log/clean-shutdown.ts';
-import { LOCK_FILE } from '../../log/log-directory.ts';
+import { CLEAN_SHUTDOWN_FILE } from '../../log/directories/clean-shutdown.ts';
+import { LOCK_FILE } from '../../log/directories/log-directory.ts';
 import { getErrorMessage } from '../../basics/thrown.ts';
 import { formatPartitionName } from '../../wire/topic-name.ts';
 

@@ -10,8 +10,11 @@ import {
 } from '../../host/metadata/metadata-snapshot.ts';
 import { MetadataState } from '../../host/metadata/metadata-state.ts';
 import { readQuorumState } from '../../host/quorum/quorum-state.ts';
-import { METADATA_TOPIC_ID } from '../../log/metadata-topic.ts';
-import { PARTITION_METADATA_FILE, readPartitionMetadata } from '../../log/partition-metadata.ts';
+import { METADATA_TOPIC_ID } from '../../log/directories/metadata-topic.ts';
+import {
+  PARTITION_METADATA_FILE,
+  readPartitionMetadata,
+} from '../../log/directories/partition-metadata.ts';
 import type { MetadataImage } from '../../machine/metadata/image.ts';
 import type { RecordBatch } from '../../wire/record-batch.ts';
 import type { Files } from '../../world/files.ts';

@@ -2,18 +2,21 @@
  * Verifies a partition directory: its segments in order, and whether leader epochs, producer
  * snapshots and transaction indexes match a replay of the log.
  */
-import { readCheckpoint } from '../../log/checkpoint-file.ts';
+import { readCheckpoint } from '../../log/files/checkpoint-file.ts';
 import { LEADER_EPOCH_FILE } from '../../log/leader-epochs.ts';
-import { PARTITION_METADATA_FILE, readPartitionMetadata } from '../../log/partition-metadata.ts';
-import type { ProducerEntry } from '../../log/producer-entry.ts';
-import { parseProducerSnapshot } from '../../log/producer-snapshot.ts';
-import { ProducerState } from '../../log/producer-state.ts';
+import {
+  PARTITION_METADATA_FILE,
+  readPartitionMetadata,
+} from '../../log/directories/partition-metadata.ts';
+import type { ProducerEntry } from '../../log/producers/producer-entry.ts';
+import { parseProducerSnapshot } from '../../log/producers/snapshot-format.ts';
+import { ProducerState } from '../../log/producers/producer-state.ts';
 import {
   parseOffsetFromFileName,
   formatOffsetAsFileNamePrefix,
   SNAPSHOT_SUFFIX,
-} from '../../log/segment-names.ts';
-import type { AbortedTransaction } from '../../log/transaction-index.ts';
+} from '../../log/segments/segment-names.ts';
+import type { AbortedTransaction } from '../../log/indexes/transaction-index.ts';
 import type { RecordBatch } from '../../wire/record-batch.ts';
 import type { Files } from '../../world/files.ts';
 import type { VerifyFindings } from './findings.ts';

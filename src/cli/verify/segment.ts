@@ -1,12 +1,12 @@
 /** Verifies one segment: each batch, and whether the indexes match the batches. */
-import { readIndexEntries } from '../../log/index-entries.ts';
-import { OFFSET_ENTRY_SIZE, OffsetIndex } from '../../log/offset-index.ts';
-import { TIME_ENTRY_SIZE, TimeIndex } from '../../log/time-index.ts';
+import { readIndexEntries } from '../../log/indexes/index-entries.ts';
+import { OFFSET_ENTRY_SIZE, OffsetIndex } from '../../log/indexes/offset-index.ts';
+import { TIME_ENTRY_SIZE, TimeIndex } from '../../log/indexes/time-index.ts';
 import {
   type AbortedTransaction,
   parseTransactionIndex,
   TRANSACTION_ENTRY_SIZE,
-} from '../../log/transaction-index.ts';
+} from '../../log/indexes/transaction-index.ts';
 import { DecodeError } from '../../wire/decode-error.ts';
 import type { RecordBatch } from '../../wire/record-batch.ts';
 import { decodeBatchRecords } from '../../wire/record.ts';

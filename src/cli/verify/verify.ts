@@ -13,9 +13,9 @@ import { type Finding, VerifyFindings } from './findings.ts';
 import { booleanFlag } from '../flags.ts';
 import { defineCommand, describeErrorAsMessageOnly } from '../command.ts';
 import { verifyDirectory } from './directory.ts';
-import { isDirectoryLocked } from '../../log/directory-lock.ts';
-import { LOCK_FILE } from '../../log/log-directory.ts';
-import { META_PROPERTIES_FILE } from '../../log/meta-properties.ts';
+import { isDirectoryLocked } from '../../log/directories/directory-lock.ts';
+import { LOCK_FILE } from '../../log/directories/log-directory.ts';
+import { META_PROPERTIES_FILE } from '../../log/directories/meta-properties.ts';
 import { warn } from '../warn.ts';
 
 /**

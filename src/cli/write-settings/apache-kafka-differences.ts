@@ -4,7 +4,7 @@ import type { Settings } from '../../broker/settings/settings.ts';
 import { splitCommaList } from '../../config/list.ts';
 import { resolveListenerProtocols } from '../../config/listener-protocols.ts';
 import { readMetadataCopy } from '../../host/metadata/quorum-export.ts';
-import { METADATA_DIRECTORY } from '../../log/metadata-topic.ts';
+import { METADATA_DIRECTORY } from '../../log/directories/metadata-topic.ts';
 import { getEnforcedRights } from '../../profile/profile.ts';
 import type { Profile } from '../../profile/profile.ts';
 import { parseJaasModule } from '../../security/jaas.ts';

@@ -1,6 +1,6 @@
 /** The first records of a metadata log, from the directory's bootstrap checkpoint or by default. */
 import { ConfigResourceType } from '../../wire/config-resource.ts';
-import { METADATA_DIRECTORY } from '../../log/metadata-topic.ts';
+import { METADATA_DIRECTORY } from '../../log/directories/metadata-topic.ts';
 import { INITIAL_FEATURES } from '../../machine/metadata/features.ts';
 import { ELR_VERSION_FEATURE } from '../../machine/metadata/record-versions.ts';
 import type { MetadataRecordDraft } from '../../wire/metadata-record.ts';

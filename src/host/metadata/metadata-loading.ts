@@ -5,7 +5,7 @@
 import { getErrorMessage } from '../../basics/thrown.ts';
 import type { BrokerConfigs } from '../../config/reader.ts';
 import { DEFAULT_LOG_CONFIG, type LogConfig } from '../../log/log-config.ts';
-import type { LogDirectory } from '../../log/log-directory.ts';
+import type { LogDirectory } from '../../log/directories/log-directory.ts';
 import type { Log } from '../../log/log.ts';
 import { SUPPORTED_FEATURES } from '../../machine/metadata/features.ts';
 import type { ElectionState } from '../../machine/quorum/contract.ts';

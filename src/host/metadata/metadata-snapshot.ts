@@ -6,7 +6,7 @@
  * The snapshot with endOffset 0 is the bootstrap checkpoint: formatting the directory writes it,
  * and the first leader copies it into the log.
  */
-import { readBatchSize, MIN_BATCH_BYTES } from '../../log/batch-header.ts';
+import { readBatchSize, MIN_BATCH_BYTES } from '../../log/segments/batch-header.ts';
 import type { ControlRecordDraft } from '../../wire/control-record.ts';
 import type { VotersRecordVoter } from '../../wire/generated/records/voters-record.ts';
 import type { MetadataRecordDraft } from '../../wire/metadata-record.ts';

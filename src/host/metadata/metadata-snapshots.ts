@@ -11,7 +11,7 @@
  * Source: Apache Kafka's SnapshotGenerator, KafkaMetadataLog.maybeClean and
  * RaftMetadataLogCleanerManager.
  */
-import { JobScheduler } from '../../log/jobs.ts';
+import { JobScheduler } from '../../log/directories/jobs.ts';
 import type { Log } from '../../log/log.ts';
 import { generateImageRecords } from '../../machine/metadata/image-records.ts';
 import type { Clock } from '../../world/clock.ts';

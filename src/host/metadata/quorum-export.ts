@@ -7,13 +7,13 @@ import {
   formatMetaProperties,
   META_PROPERTIES_FILE,
   type MetaProperties,
-} from '../../log/meta-properties.ts';
-import { METADATA_DIRECTORY } from '../../log/metadata-topic.ts';
+} from '../../log/directories/meta-properties.ts';
+import { METADATA_DIRECTORY } from '../../log/directories/metadata-topic.ts';
 import {
   LOG_SUFFIX,
   parseOffsetFromFileName,
   formatOffsetAsFileNamePrefix,
-} from '../../log/segment-names.ts';
+} from '../../log/segments/segment-names.ts';
 import { generateImageRecords } from '../../machine/metadata/image-records.ts';
 import type { VotersRecordVoter } from '../../wire/generated/records/voters-record.ts';
 import type { MetadataRecordDraft } from '../../wire/metadata-record.ts';

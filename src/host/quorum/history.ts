@@ -8,7 +8,7 @@
  * has the same LeaderChange batch (Q4 in SPEC.md).
  */
 import { formatHostAndPort } from '../../basics/host-and-port.ts';
-import { METADATA_DIRECTORY } from '../../log/metadata-topic.ts';
+import { METADATA_DIRECTORY } from '../../log/directories/metadata-topic.ts';
 import type { Address } from '../../machine/quorum/contract.ts';
 import { getVoterResponseTimeoutMs } from '../../machine/quorum/empty-voter.ts';
 import { selectListenerAddress, listOtherVoters } from '../../machine/quorum/request-channels.ts';

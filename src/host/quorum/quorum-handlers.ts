@@ -2,7 +2,7 @@
  * Answers the quorum's requests from other nodes: checks the cluster id and the partition, asks the
  * machine, and adds the bytes of the log or of a snapshot. Source: Apache Kafka's KafkaRaftClient.
  */
-import { METADATA_TOPIC_ID } from '../../log/metadata-topic.ts';
+import { METADATA_TOPIC_ID } from '../../log/directories/metadata-topic.ts';
 import type {
   Endpoint,
   Leader,

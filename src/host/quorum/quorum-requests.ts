@@ -3,7 +3,7 @@
  * (KIP-595, KIP-853, KIP-996).
  */
 import type { Peer } from '../../client/connections/peer.ts';
-import { METADATA_TOPIC_ID } from '../../log/metadata-topic.ts';
+import { METADATA_TOPIC_ID } from '../../log/directories/metadata-topic.ts';
 import type {
   BeginQuorumEpochRequest,
   EndQuorumEpochRequest,

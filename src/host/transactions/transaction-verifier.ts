@@ -8,7 +8,7 @@
  * requests of one producer are verified one at a time, to keep their batches in order. Source:
  * AddPartitionsToTxnManager, ReplicaManager.handleProduceAppend.
  */
-import type { TransactionFirstBatch, VerificationGuard } from '../../log/verification.ts';
+import type { TransactionFirstBatch, VerificationGuard } from '../../log/producers/verification.ts';
 import {
   EPOCH_BUMP_TRANSACTION_VERSION,
   toTopicPartitions,

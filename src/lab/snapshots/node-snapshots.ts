@@ -7,7 +7,7 @@ import { sleep } from '../../basics/sleep.ts';
 import type { StepwiseTask } from '../../basics/stepwise.ts';
 import { ControllerUnavailable } from '../../host/metadata/controller.ts';
 import { MetadataLog } from '../../host/metadata/metadata-log.ts';
-import { formatPartitionDirectoryName } from '../../log/partition-directory-name.ts';
+import { formatPartitionDirectoryName } from '../../log/directories/partition-directory-name.ts';
 import type { MetadataImage } from '../../machine/metadata/image.ts';
 import { getMetadataRecordVersions } from '../../machine/metadata/record-versions.ts';
 import type { PartitionImage } from '../../machine/metadata/topic-image.ts';

@@ -6,12 +6,12 @@ import type { BrokerServices } from '../../api/context.ts';
 import { getOrAdd } from '../../basics/map-entries.ts';
 import { forEachInGrowingSteps, type StepwiseTask } from '../../basics/stepwise.ts';
 import type { MetadataLog } from '../../host/metadata/metadata-log.ts';
-import { cloneLogCopy } from '../../log/log-copy.ts';
+import { cloneLogCopy } from '../../log/lifecycle/log-copy.ts';
 import {
   formatPartitionDirectoryName,
   generateDeletedOrStrayDirName,
-} from '../../log/partition-directory-name.ts';
-import { readPartitionMetadata } from '../../log/partition-metadata.ts';
+} from '../../log/directories/partition-directory-name.ts';
+import { readPartitionMetadata } from '../../log/directories/partition-metadata.ts';
 import type { ControllerContext } from '../../machine/metadata/decision.ts';
 import { diffMetadataRecords } from '../../machine/metadata/image-difference.ts';
 import { collectConfigAndAccessRecords } from '../../machine/metadata/image-records.ts';

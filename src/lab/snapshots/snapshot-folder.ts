@@ -4,8 +4,8 @@
  * directory, and Apache Kafka finds no unknown files in `log.dirs`.
  */
 import { mapStepwise, type StepwiseTask } from '../../basics/stepwise.ts';
-import { parsePartitionDirectoryName } from '../../log/partition-directory-name.ts';
-import type { CheckpointedLogOffsets } from '../../log/log-copy.ts';
+import { parsePartitionDirectoryName } from '../../log/directories/partition-directory-name.ts';
+import type { CheckpointedLogOffsets } from '../../log/lifecycle/log-copy.ts';
 import type { MetadataRecordDraft } from '../../wire/metadata-record.ts';
 import type { Files } from '../../world/files.ts';
 import { Refusal } from '../../wire/refusal.ts';

@@ -3,7 +3,7 @@ import { generateImageRecords } from '../../machine/metadata/image-records.ts';
 import type { MetadataImage } from '../../machine/metadata/image.ts';
 import type { Log } from '../../log/log.ts';
 import type { Partition } from '../../partition/partition.ts';
-import { formatPartitionDirectoryName } from '../../log/partition-directory-name.ts';
+import { formatPartitionDirectoryName } from '../../log/directories/partition-directory-name.ts';
 import { ErrorCode } from '../../wire/generated/errors.ts';
 import type { MetadataRecordDraft } from '../../wire/metadata-record.ts';
 import type { Files } from '../../world/files.ts';

@@ -4,10 +4,10 @@
  */
 import { readQuorumState } from '../../host/quorum/quorum-state.ts';
 import { FAULT_COUNTERS_FOLDER } from '../../lab/faults/shared-count.ts';
-import { isDirectoryLocked } from '../../log/directory-lock.ts';
-import { LOCK_FILE } from '../../log/log-directory.ts';
-import { META_PROPERTIES_FILE, readMetaProperties } from '../../log/meta-properties.ts';
-import { METADATA_DIRECTORY } from '../../log/metadata-topic.ts';
+import { isDirectoryLocked } from '../../log/directories/directory-lock.ts';
+import { LOCK_FILE } from '../../log/directories/log-directory.ts';
+import { META_PROPERTIES_FILE, readMetaProperties } from '../../log/directories/meta-properties.ts';
+import { METADATA_DIRECTORY } from '../../log/directories/metadata-topic.ts';
 import type { Files } from '../../world/files.ts';
 import {
   FIRST_CONTROLLER_ID,

@@ -3,7 +3,7 @@
  * while it moves.
  */
 import { createRequestGate } from '../../lab/gate.ts';
-import type { LogDirectory } from '../../log/log-directory.ts';
+import type { LogDirectory } from '../../log/directories/log-directory.ts';
 import type { Clock } from '../../world/clock.ts';
 import { MovableSystemClock } from '../../world/machine-time.ts';
 import { NodeClock } from '../../world/node-clock.ts';

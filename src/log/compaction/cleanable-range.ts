@@ -4,7 +4,7 @@
  * min.compaction.lag.ms. Source: Apache Kafka's LogCleanerManager.
  */
 import type { Log } from '../log.ts';
-import type { Segment } from '../segment.ts';
+import type { Segment } from '../segments/segment.ts';
 
 export type CleanableRange = ReturnType<typeof computeCleanableRange>;
 

@@ -8,7 +8,7 @@
  */
 import type { RecordBatch } from '../../wire/record-batch.ts';
 import { decodeBatchRecords } from '../../wire/record.ts';
-import type { AbortedTransaction } from '../transaction-index.ts';
+import type { AbortedTransaction } from '../indexes/transaction-index.ts';
 
 const ABORT_MARKER_TYPE = 0;
 const COMMIT_MARKER_TYPE = 1;

@@ -15,7 +15,7 @@ import type { Threads } from '../../world/threads.ts';
 import { type CleanableRange, computeCleanableRange } from './cleanable-range.ts';
 import { CompactionAborted, CompactionThread } from './compaction-thread.ts';
 import { type LogCompactionResult, compactLog } from './log-compaction.ts';
-import type { LogDirectory } from '../log-directory.ts';
+import type { LogDirectory } from '../directories/log-directory.ts';
 import type { Log } from '../log.ts';
 import { OFFSET_MAP_SLOT_BYTES } from './offset-map.ts';
 import { Throttle } from './throttle.ts';

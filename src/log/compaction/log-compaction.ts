@@ -14,7 +14,7 @@ import {
 import type { CompactionJobResult, CompactionJob, OffsetMapJob } from './thread-messages.ts';
 import { CompactionAborted, type CompactionThread } from './compaction-thread.ts';
 import type { Log } from '../log.ts';
-import type { Segment } from '../segment.ts';
+import type { Segment } from '../segments/segment.ts';
 
 export type LogCompactionResult = Awaited<ReturnType<typeof compactLog>>;
 

@@ -14,7 +14,7 @@ import { decompressRecordSection, decodeBatchRecords } from '../../wire/record.t
 import { RecordCursor } from '../../wire/record-cursor.ts';
 import type { Files } from '../../world/files.ts';
 import { filterBatch, MAX_DECOMPRESSED_BATCH_BYTES } from './batch-filter.ts';
-import { scanBatchChunksSync } from '../batch-scanner.ts';
+import { scanBatchChunksSync } from '../segments/batch-scanner.ts';
 import { CompactedTransactions } from './compacted-transactions.ts';
 import type {
   CompactionJobResult,
@@ -22,10 +22,14 @@ import type {
   OffsetMapResult,
   OffsetMapJob,
 } from './thread-messages.ts';
-import { FileHandleCache } from '../file-handles.ts';
+import { FileHandleCache } from '../files/file-handles.ts';
 import { OffsetMap } from './offset-map.ts';
-import { Segment } from '../segment.ts';
-import { CLEANED_SUFFIX, LOG_SUFFIX, formatOffsetAsFileNamePrefix } from '../segment-names.ts';
+import { Segment } from '../segments/segment.ts';
+import {
+  CLEANED_SUFFIX,
+  LOG_SUFFIX,
+  formatOffsetAsFileNamePrefix,
+} from '../segments/segment-names.ts';
 
 type SourceSegment = CompactionJob['segments'][number];
 

@@ -1,5 +1,5 @@
 /** Messages between the cleaner and its threads. They contain only values that can be cloned. */
-import type { AbortedTransaction } from '../transaction-index.ts';
+import type { AbortedTransaction } from '../indexes/transaction-index.ts';
 
 export interface OffsetMapJob {
   readonly directory: string;

@@ -2,7 +2,7 @@
  * Finds the batches in the records read from a log, and selects the batches to deliver to a member.
  */
 import type { LogReadResult } from '../../log/log-contract.ts';
-import { readLastOffset } from '../../log/batch-header.ts';
+import { readLastOffset } from '../../log/segments/batch-header.ts';
 import { readControlRecordKind } from '../../wire/control-record.ts';
 import { retainOrCopyBuffer, releaseBuffer } from '../../wire/recycled-memory.ts';
 import { RecordBatch } from '../../wire/record-batch.ts';

@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { encodeControlBatch, encodeMetadataBatch } from '../../../src/host/metadata/metadata-batch.ts';
 import { MetadataLog, type MetadataLogOptions } from '../../../src/host/metadata/metadata-log.ts';
-import { LogDirectory } from '../../../src/log/log-directory.ts';
+import { LogDirectory } from '../../../src/log/directories/log-directory.ts';
 import type { MetadataChange } from '../../../src/machine/metadata/metadata-change.ts';
 import { ErrorCode } from '../../../src/wire/generated/errors.ts';
 import type { MetadataRecordDraft } from '../../../src/wire/metadata-record.ts';

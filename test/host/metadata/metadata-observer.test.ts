@@ -3,7 +3,7 @@
  * date.
  */
 import { expect } from 'chai';
-import { METADATA_TOPIC_ID } from '../../../src/log/metadata-topic.ts';
+import { METADATA_TOPIC_ID } from '../../../src/log/directories/metadata-topic.ts';
 import { ErrorCode } from '../../../src/wire/generated/errors.ts';
 import type { FetchRequest, FetchResponseDraft } from '../../../src/wire/generated/fetch.ts';
 import { AnsweringRelay } from '../../support/answering-relay.ts';

@@ -7,7 +7,7 @@ import { MetadataLog, type MetadataLogOptions } from '../../../src/host/metadata
 import { readSnapshot, formatSnapshotName, listSnapshots } from '../../../src/host/metadata/metadata-snapshot.ts';
 import { loadSnapshot, MetadataState } from '../../../src/host/metadata/metadata-state.ts';
 import { decodeControlBatch, decodeMetadataBatch } from '../../../src/host/metadata/metadata-batch.ts';
-import { LogDirectory } from '../../../src/log/log-directory.ts';
+import { LogDirectory } from '../../../src/log/directories/log-directory.ts';
 import { generateImageRecords } from '../../../src/machine/metadata/image-records.ts';
 import { StorageFailure } from '../../../src/world/files.ts';
 import { VirtualClock } from '../../../src/world/virtual-clock.ts';

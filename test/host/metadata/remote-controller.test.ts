@@ -3,7 +3,7 @@ import { expect } from 'chai';
 import { ControllerChannel } from '../../../src/host/metadata/controller-channel.ts';
 import { MetadataLog } from '../../../src/host/metadata/metadata-log.ts';
 import { RemoteController, type RemoteControllerOptions } from '../../../src/host/metadata/remote-controller.ts';
-import { LogDirectory } from '../../../src/log/log-directory.ts';
+import { LogDirectory } from '../../../src/log/directories/log-directory.ts';
 import { ErrorCode } from '../../../src/wire/generated/errors.ts';
 import { NodeClock } from '../../../src/world/node-clock.ts';
 import { NodeNetwork } from '../../../src/world/node-network.ts';

@@ -7,7 +7,7 @@ import { formatSnapshotName, writeSnapshot } from '../../../src/host/metadata/me
 import { buildDynamicQuorumRecords, createVoter } from '../../../src/host/metadata/quorum-records.ts';
 import type { ReplicatedLog } from '../../../src/host/quorum/replicated-log.ts';
 import { SnapshotDownload } from '../../../src/host/quorum/snapshot-transfer.ts';
-import { LogDirectory } from '../../../src/log/log-directory.ts';
+import { LogDirectory } from '../../../src/log/directories/log-directory.ts';
 import { VirtualClock } from '../../../src/world/virtual-clock.ts';
 import { FakeFiles } from '../../sim/fake-files.ts';
 import { SeededRandom } from '../../sim/seeded-random.ts';

@@ -4,7 +4,7 @@ import {
   groupSegmentsBySize,
   selectSegmentsInRange,
 } from '../../../src/log/compaction/cleanable-range.ts';
-import type { Segment } from '../../../src/log/segment.ts';
+import type { Segment } from '../../../src/log/segments/segment.ts';
 import { type CompactedFixture, NOW, openCompacted, put } from './compacted-log.ts';
 
 /**

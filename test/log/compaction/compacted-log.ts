@@ -9,8 +9,8 @@ import { type LogCompactionResult, compactLog } from '../../../src/log/compactio
 import { type CleanerSettings, LogCleaner, type LogCleanerOptions } from '../../../src/log/compaction/log-cleaner.ts';
 import { DEFAULT_LOG_CONFIG, type LogConfig } from '../../../src/log/log-config.ts';
 import type { AppendOptions } from '../../../src/log/log-contract.ts';
-import { DEFAULT_DYNAMIC_LOG_SETTINGS } from '../../../src/log/log-directory-options.ts';
-import { LogDirectory } from '../../../src/log/log-directory.ts';
+import { DEFAULT_DYNAMIC_LOG_SETTINGS } from '../../../src/log/directories/log-directory-options.ts';
+import { LogDirectory } from '../../../src/log/directories/log-directory.ts';
 import type { Log } from '../../../src/log/log.ts';
 import { Throttle } from '../../../src/log/compaction/throttle.ts';
 import { type BatchDraft, buildBatch } from '../../../src/wire/record-batch-builder.ts';

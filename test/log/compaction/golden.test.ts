@@ -10,7 +10,7 @@ import { expect } from 'chai';
 import { serveCompaction } from '../../../src/log/compaction/thread-worker.ts';
 import { DEFAULT_LOG_CONFIG, type LogConfig } from '../../../src/log/log-config.ts';
 import { LogCleaner } from '../../../src/log/compaction/log-cleaner.ts';
-import { LogDirectory } from '../../../src/log/log-directory.ts';
+import { LogDirectory } from '../../../src/log/directories/log-directory.ts';
 import type { Log } from '../../../src/log/log.ts';
 import { parseBatches } from '../../../src/wire/record-batch.ts';
 import { buildBatch } from '../../../src/wire/record-batch-builder.ts';

@@ -4,7 +4,7 @@ import type { CompactionJob, OffsetMapJob } from '../../../src/log/compaction/th
 import type { BatchDraft } from '../../../src/wire/record-batch-builder.ts';
 import { parseBatches } from '../../../src/wire/record-batch.ts';
 import { DIRECTORY, marker, segmentPath, segmentWith, shortestAt, storedAt } from '../log-fixture.ts';
-import { produced, record } from '../validator-fixture.ts';
+import { produced, record } from '../appending/validator-fixture.ts';
 
 const NOW_MS = 5000;
 

@@ -1,0 +1,134 @@
+/**
+ * Work on one large batch that would block the event loop. A worker thread runs the same code as
+ * the event loop.
+ */
+import { type CompressionCodec, prepareToCompress } from '../../wire/compression/codec.ts';
+import { resolveTargetCodec } from '../../wire/compression/topic-compression.ts';
+import { DecodeError } from '../../wire/decode-error.ts';
+import { RecordBatch } from '../../wire/record-batch.ts';
+import {
+  DEFAULT_MAX_DECOMPRESSED_BYTES,
+  iterateBatchRecords,
+  type KafkaRecord,
+  decompressRecordSection,
+} from '../../wire/record.ts';
+import type { Port } from '../../world/threads.ts';
+import { serveWorkerRequests } from '../../world/work-thread.ts';
+import { validateRecords } from './record-validator.ts';
+import type {
+  RecordValidationFailure,
+  ValidatedRecords,
+  ValidationOptions,
+} from './validator-contract.ts';
+
+/** The kind of these messages to a worker thread. */
+export const BATCH_WORK_MESSAGE_KIND = 'batchWork';
+
+/** All bounds are inclusive. */
+export interface RecordSearchCriteria {
+  readonly minTimestamp: number;
+  readonly maxTimestamp: number;
+  readonly minOffset: number;
+}
+
+/** `empty`: the batch has no records at all. */
+export type RecordSearchResult = Pick<KafkaRecord, 'offset' | 'timestamp'> | 'none' | 'empty';
+
+export type BatchWork =
+  | {
+      readonly kind: 'validate';
+      readonly options: ValidationOptions;
+      readonly shouldReturnDecompressed: boolean;
+    }
+  | { readonly kind: 'find'; readonly criteria: RecordSearchCriteria }
+  | { readonly kind: 'decompress' };
+
+export interface BatchWorkResults {
+  /** Its bytes are the valid batch, and then the decompressed records if they were requested. */
+  readonly validate: Omit<ValidatedRecords, 'records'> | RecordValidationFailure;
+  readonly find: RecordSearchResult;
+  /** Its bytes are the decompressed records. */
+  readonly decompress: null;
+}
+
+/** Neither errors of our own classes nor their properties survive the way from a thread. */
+export type BatchWorkOutcome =
+  | { readonly result: BatchWorkResults[BatchWork['kind']] }
+  | { readonly decodeErrorReason: string; readonly position: number }
+  | { readonly failure: unknown };
+
+export function findFirstMatchingRecord(
+  records: Iterable<KafkaRecord>,
+  criteria: RecordSearchCriteria,
+): RecordSearchResult {
+  let result: RecordSearchResult = 'empty';
+  for (const { offset, timestamp } of records) {
+    const isInTimeRange = timestamp >= criteria.minTimestamp && timestamp <= criteria.maxTimestamp;
+    if (isInTimeRange && offset >= criteria.minOffset) return { offset, timestamp };
+    result = 'none';
+  }
+  return result;
+}
+
+/** An error does not end the thread, because other clients may wait for their batches. */
+export function serveRecordBatchWorkerJobs(port: Port): void {
+  serveWorkerRequests(
+    port,
+    BATCH_WORK_MESSAGE_KIND,
+    async (work: BatchWork, buffers): Promise<BatchWorkOutcome> => {
+      try {
+        if (work.kind === 'validate') {
+          // The topic's codec, or 0 (none) if the topic keeps the producer's codec.
+          const codec = resolveTargetCodec(work.options.config, 0) as CompressionCodec;
+          await prepareToCompress(codec);
+        }
+        return { result: runBatchWork(work, buffers.inputs[0] as Buffer, buffers.outputs) };
+      } catch (error) {
+        if (!(error instanceof DecodeError)) return { failure: error };
+        return { decodeErrorReason: error.reason, position: error.position };
+      }
+    },
+  );
+}
+
+function runBatchWork(
+  work: BatchWork,
+  bytes: Buffer,
+  outputBuffers: (Buffer | null)[],
+): BatchWorkResults[BatchWork['kind']] {
+  const batch = new RecordBatch(bytes);
+  switch (work.kind) {
+    case 'validate': {
+      const decompressedRecords = work.shouldReturnDecompressed
+        ? tryDecompressRecords(batch)
+        : null;
+      const validation = validateRecords(bytes, {
+        ...work.options,
+        decompressedRecords: decompressedRecords ?? undefined,
+      });
+
+      outputBuffers.push(validation.ok ? validation.records : null, decompressedRecords);
+      if (!validation.ok) return validation;
+
+      const { firstOffset, lastOffset, maxTimestamp, logAppendTimeMs } = validation;
+      return { ok: true, firstOffset, lastOffset, maxTimestamp, logAppendTimeMs };
+    }
+
+    case 'find':
+      return findFirstMatchingRecord(iterateBatchRecords(batch), work.criteria);
+
+    case 'decompress':
+      outputBuffers.push(decompressRecordSection(batch, DEFAULT_MAX_DECOMPRESSED_BYTES));
+      return null;
+  }
+}
+
+/** Null if the records cannot be decompressed. The validation then reports why. */
+function tryDecompressRecords(batch: RecordBatch): Buffer | null {
+  try {
+    return decompressRecordSection(batch, DEFAULT_MAX_DECOMPRESSED_BYTES);
+  } catch (error) {
+    if (error instanceof DecodeError) return null;
+    throw error;
+  }
+}

@@ -1,0 +1,205 @@
+/** Opens the logs of one log directory with the offsets of its checkpoint files. */
+import { prepareToCompress, ZSTD } from '../../wire/compression/codec.ts';
+import { CLUSTER_METADATA_TOPIC } from '../../wire/topic-name.ts';
+import type { StorageFailure } from '../../world/files.ts';
+import type { Checkpoints } from './checkpoints.ts';
+import { CompactionGate } from '../compaction/compaction-gate.ts';
+import type { DormantLogOwner, LogIdentity } from '../lifecycle/dormant-log.ts';
+import type { FileHandleCache } from '../files/file-handles.ts';
+import type { CheckpointedLogOffsets } from '../lifecycle/log-copy.ts';
+import type { LogConfig } from '../log-config.ts';
+import type { DynamicLogSettings, LogDirectoryOptions } from './log-directory-options.ts';
+import { LeaderEpochs } from '../leader-epochs.ts';
+import { formatFirstSegmentPath, NO_WRITE_LISTENERS } from '../lifecycle/log-open.ts';
+import { Log } from '../log.ts';
+import { formatPartitionDirectoryName } from './partition-directory-name.ts';
+import type { LazyPartitionFolders } from './lazy-partition-folders.ts';
+import type { TailCacheMemory } from '../reading/tail-cache.ts';
+
+export interface OpenLogRequest {
+  readonly topic: string;
+  readonly partition: number;
+  readonly topicId: string | null;
+  readonly config: LogConfig;
+  readonly cleanShutdown: boolean;
+  /** The files in the partition's directory; undefined if the directory was not listed yet. */
+  readonly fileNames?: readonly string[];
+  /** Saves the look for an existing folder. */
+  readonly isKnownToBeNew?: boolean;
+  /** Set for a new partition whose log begins with the files of another folder. */
+  readonly receivedLog?: RestoredLogFolder | undefined;
+}
+
+/**
+ * A folder in the log directory with the files of a log, and the offsets of this log, which are not
+ * in the checkpoint files.
+ */
+export interface RestoredLogFolder extends CheckpointedLogOffsets {
+  readonly folder: string;
+}
+
+export interface LogOpenerOptions {
+  readonly directoryOptions: LogDirectoryOptions;
+  readonly folders: LazyPartitionFolders;
+  readonly handles: FileHandleCache;
+  readonly checkpoints: Checkpoints;
+  readonly getDynamicSettings: () => Pick<
+    DynamicLogSettings,
+    'producerIdExpirationMs' | 'verifiesTransactions'
+  >;
+  /** That of the current logs. */
+  readonly tailCacheMemory: TailCacheMemory;
+  readonly onActivated: (identity: LogIdentity) => void;
+  readonly onFailure: (failure: StorageFailure) => void;
+  readonly onTruncated: (topic: string, partition: number, offset: number) => void;
+}
+
+/** Opens the log in the directory `folderName`, or creates an empty one there. */
+export type LogOpener = (
+  folderName: string,
+  request: OpenLogRequest,
+  tailMemory: TailCacheMemory,
+) => Promise<Log>;
+
+export interface LogFactory {
+  readonly openLog: LogOpener;
+  /** For a partition that has neither a folder nor entries in the checkpoints. */
+  createDormantLog(request: NewLogRequest, directory: string, createdMs?: number): Log;
+}
+
+export type NewLogRequest = LogIdentity & { readonly config: LogConfig };
+
+export function createLogFactory(options: LogOpenerOptions): LogFactory {
+  const { folders, handles, checkpoints, getDynamicSettings, onFailure, onTruncated } = options;
+  const { files, clock, random, path, batchThread, onRemovalRefused } = options.directoryOptions;
+  const { isTemporary = false } = options.directoryOptions;
+
+  const buildOptions: DormantLogOwner['buildOptions'] = (identity, directory, config) => {
+    const { topic, partition, topicId } = identity;
+    const { producerIdExpirationMs, verifiesTransactions } = getDynamicSettings();
+    return {
+      files: folders,
+      clock,
+      random,
+      directory,
+      topic,
+      partition,
+      topicId,
+      config,
+      handles,
+      producerIdExpirationMs,
+      verifiesTransactions,
+      tailCacheMemory: options.tailCacheMemory,
+      batchThread,
+      onFailure,
+      onTruncated,
+      onRemovalRefused,
+    };
+  };
+
+  // The folder of the metadata log also gets files that do not pass through `folders`.
+  const isTemporaryPartition = ({ topic }: LogIdentity): boolean =>
+    isTemporary && topic !== CLUSTER_METADATA_TOPIC;
+
+  const owner: DormantLogOwner = {
+    buildOptions,
+    closeFiles: (identity, directory) => {
+      if (!isTemporaryPartition(identity)) handles.closeFile(formatFirstSegmentPath(directory));
+    },
+    onActivated: (identity, directory) => {
+      if (isTemporaryPartition(identity)) {
+        folders.createFolderOnFirstUse(directory, identity.topicId);
+        handles.create(formatFirstSegmentPath(directory));
+      }
+      options.onActivated(identity);
+    },
+  };
+
+  const createDormantLog = (
+    request: NewLogRequest,
+    directory: string,
+    createdMs = clock.now(),
+  ): Log => {
+    const { topicId, config } = request;
+    if (!isTemporaryPartition(request)) {
+      folders.scheduleFolderCreation(directory, topicId);
+      handles.create(formatFirstSegmentPath(directory));
+    }
+
+    return Log.createDormant(request, {
+      owner,
+      directory,
+      config,
+      createdMs,
+      loadedState: undefined,
+      leaderEpochs: new LeaderEpochs(folders, directory, false),
+      compactionGate: new CompactionGate(),
+      writeListeners: NO_WRITE_LISTENERS,
+      gapEpochByProducerId: undefined,
+      isClosed: false,
+    });
+  };
+
+  const openLog: LogOpener = async (folderName, request, tailMemory) => {
+    const { topic, partition, config, cleanShutdown, fileNames, receivedLog } = request;
+    const partitionKey = formatPartitionDirectoryName(topic, partition);
+    const directory = `${path}/${folderName}`;
+
+    if (receivedLog !== undefined) {
+      await checkpoints.removeStaleEntries(partitionKey);
+      files.rename(receivedLog.folder, directory);
+      folders.markUnsyncedCopy(directory);
+    }
+
+    const isNew =
+      request.isKnownToBeNew === true ||
+      (fileNames === undefined && files.stat(directory) === undefined);
+    const isFutureLog = folderName !== partitionKey;
+    if (isNew) await checkpoints.removeStaleEntries(partitionKey);
+    if (isNew && !isFutureLog) {
+      if (config.compressionType === 'zstd') await prepareToCompress(ZSTD);
+      return createDormantLog(request, directory);
+    }
+
+    // For a new log, the checkpoints can only have offsets of a deleted partition of the same name.
+    const savedOffsets = isNew ? undefined : checkpoints;
+    const recoveryPoint =
+      receivedLog?.recoveryPoint ?? savedOffsets?.recoveryPoints.get(partitionKey) ?? 0;
+    const logStartOffset =
+      receivedLog?.logStartOffset ?? savedOffsets?.logStartOffsets.get(partitionKey) ?? 0;
+
+    const log = await Log.open({
+      ...buildOptions(request, directory, config),
+      fileNames,
+      recoveryPoint,
+      logStartOffset,
+      cleanShutdown: receivedLog === undefined && (cleanShutdown || isNew),
+      isUnsyncedCopy: receivedLog !== undefined,
+      tailCacheMemory: tailMemory,
+    });
+
+    // The metadata log may record the future log's directory before any file in it is synced.
+    if (isNew && isFutureLog) await files.syncDirectory(path);
+
+    if (receivedLog !== undefined) {
+      log.producerState.resetSequences();
+      log.setHighWatermark(log.logEndOffset);
+      return log;
+    }
+
+    if (!isNew) checkpoints.registerLoadedLog(log, partitionKey, isFutureLog);
+    const highWatermark = checkpoints.highWatermarks.get(partitionKey) ?? log.logStartOffset;
+    // A log that ends below its stored high watermark has lost committed records, and may have
+    // older records at these offsets. It waits for the high watermark of its leader.
+    if (!isNew && highWatermark <= log.logEndOffset) log.setHighWatermark(highWatermark);
+
+    // In a temporary directory, a dormant log is known to have no folder.
+    const mayBeDormant = !isTemporary && !isFutureLog && topic !== CLUSTER_METADATA_TOPIC;
+    if (mayBeDormant && checkpoints.getCleanedOffset(log) === undefined) {
+      log.makeDormantIfEmpty(owner);
+    }
+    return log;
+  };
+
+  return { openLog, createDormantLog };
+}

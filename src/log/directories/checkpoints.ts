@@ -1,0 +1,332 @@
+/**
+ * The checkpoint files of one log directory: recovery point, log start offset, high watermark and
+ * cleaner offset of each log.
+ *
+ * Invariants: files are replaced as a whole, one at a time, and only if their content has changed;
+ * none of them lists the metadata log. They have no topic ids, so a name leaves them before its
+ * next use (`removeStaleEntries`), and in a cluster before its folder goes (`removeLogs`). Source:
+ * Apache Kafka's LogManager and ReplicaManager.checkpointHighWatermarks.
+ */
+import type { Files } from '../../world/files.ts';
+import { runInTimeSlices, type TimeSlicerClock, ClockTimeSlicer } from '../../world/slices.ts';
+import type { StepwiseTask } from '../../basics/stepwise.ts';
+import {
+  formatCheckpoint,
+  formatOffsetCheckpointLine,
+  readOffsetCheckpoint,
+} from '../files/checkpoint-file.ts';
+import type { Log } from '../log.ts';
+import { formatPartitionDirectoryName } from './partition-directory-name.ts';
+
+export const RECOVERY_POINT_FILE = 'recovery-point-offset-checkpoint';
+export const LOG_START_FILE = 'log-start-offset-checkpoint';
+export const HIGH_WATERMARK_FILE = 'replication-offset-checkpoint';
+export const CLEANER_CHECKPOINT_FILE = 'cleaner-offset-checkpoint';
+
+export interface CheckpointsOptions {
+  readonly files: Files;
+  readonly clock: TimeSlicerClock;
+  readonly path: string;
+  /** False if the disk has failed, so that the files cannot be read. */
+  readonly isReadable: boolean;
+  /** The logs to list, except dormant ones. Called for each save. */
+  listActiveLogs(): readonly Log[];
+  /** The other logs to list. Called only if `countDormantLogChanges` has risen. */
+  listDormantLogs(): readonly Log[];
+  countDormantLogChanges(): number;
+  /**
+   * Runs disk operations: a StorageFailure takes the directory offline and is passed on to the
+   * caller.
+   */
+  guardStorage<T>(run: () => Promise<T>): Promise<T>;
+}
+
+/** The lines of the dormant logs, whose offsets are all 0. */
+interface DormantEntries {
+  readonly changeCount: number;
+  readonly lines: readonly string[];
+}
+
+interface WrittenEntries {
+  readonly activeText: string;
+  readonly dormantLines: readonly string[];
+}
+
+const NO_LINES: readonly string[] = [];
+
+export class Checkpoints {
+  /** These four maps contain the offsets that were read on startup, by `topic-partition`. */
+  readonly recoveryPoints: ReadonlyMap<string, number>;
+  readonly logStartOffsets: ReadonlyMap<string, number>;
+  readonly highWatermarks: ReadonlyMap<string, number>;
+  readonly cleanerOffsets: ReadonlyMap<string, number>;
+  /**
+   * The current cleaner offset of each log. The key is not a name, since a new partition may get
+   * the name of a deleted one.
+   */
+  readonly #cleanerOffsetByLog = new WeakMap<Log, number>();
+  /** The logs that the recovery points or the high watermarks on disk may name. */
+  readonly #checkpointedLogs = new WeakSet<Log>();
+  readonly #logsBeingRemoved = new WeakSet<Log>();
+  readonly #options: CheckpointsOptions;
+  readonly #writtenEntriesByFile = new Map<string, WrittenEntries>();
+  #saveQueue: Promise<void> = Promise.resolve();
+  /**
+   * Deleted partitions that the files may still list, each with the value of `deletionCount` after
+   * its deletion.
+   */
+  readonly #deletionNumberByPartition = new Map<string, number>();
+  #deletionCount = 0;
+  /** The number of deletions that each file reflects. */
+  readonly #savedDeletionCountByFile = new Map(
+    [RECOVERY_POINT_FILE, LOG_START_FILE, HIGH_WATERMARK_FILE].map((fileName) => [fileName, 0]),
+  );
+  /** The offsets that were read on startup, while they may include deleted partitions. */
+  #staleStartupOffsets: readonly ReadonlyMap<string, number>[];
+  #dormantEntries: DormantEntries | undefined;
+  #removalCount = 0;
+
+  constructor(options: CheckpointsOptions) {
+    this.#options = options;
+
+    const readOffsets = (fileName: string): Map<string, number> =>
+      options.isReadable
+        ? readOffsetCheckpoint(options.files, `${options.path}/${fileName}`)
+        : new Map<string, number>();
+
+    this.recoveryPoints = readOffsets(RECOVERY_POINT_FILE);
+    this.logStartOffsets = readOffsets(LOG_START_FILE);
+    this.highWatermarks = readOffsets(HIGH_WATERMARK_FILE);
+    this.cleanerOffsets = readOffsets(CLEANER_CHECKPOINT_FILE);
+    this.#staleStartupOffsets = [
+      this.recoveryPoints,
+      this.logStartOffsets,
+      this.highWatermarks,
+      this.cleanerOffsets,
+    ].filter(({ size }) => size > 0);
+  }
+
+  saveRecoveryPoints(): Promise<void> {
+    return this.#save(RECOVERY_POINT_FILE, (log) => log.recoveryPoint);
+  }
+
+  saveLogStartOffsets(): Promise<void> {
+    return this.#save(LOG_START_FILE, (log) => {
+      const firstSegment = log.segmentList()[0];
+      // Otherwise the name of the first segment gives the start offset on the next startup.
+      const needsEntry = firstSegment !== undefined && log.logStartOffset > firstSegment.baseOffset;
+      return needsEntry ? log.logStartOffset : undefined;
+    });
+  }
+
+  saveHighWatermarks(): Promise<void> {
+    return this.#save(HIGH_WATERMARK_FILE, (log) => log.highWatermark);
+  }
+
+  #saveCleanerOffsets(): Promise<void> {
+    return this.#save(CLEANER_CHECKPOINT_FILE, (log) => this.getCleanedOffset(log));
+  }
+
+  async saveAll(): Promise<void> {
+    await this.saveRecoveryPoints();
+    await this.saveLogStartOffsets();
+    await this.saveHighWatermarks();
+    if (this.cleanerOffsets.size > 0 || this.#writtenEntriesByFile.has(CLEANER_CHECKPOINT_FILE)) {
+      await this.#saveCleanerOffsets();
+    }
+
+    this.#staleStartupOffsets = [];
+  }
+
+  /**
+   * Saves the two files from which a startup concludes that a partition without a folder has lost
+   * its log.
+   */
+  async #savePartitionNames(): Promise<void> {
+    await this.saveRecoveryPoints();
+    await this.saveHighWatermarks();
+  }
+
+  /**
+   * Call it before the folders of these logs are deleted. Otherwise a broker that crashes then
+   * could restart with new partitions of the same names, and conclude that it has lost their logs.
+   */
+  async removeLogs(logs: readonly Log[]): Promise<void> {
+    for (const log of logs) this.#logsBeingRemoved.add(log);
+    this.#removalCount++;
+    if (logs.some((log) => this.#checkpointedLogs.has(log))) await this.#savePartitionNames();
+    for (const log of logs) this.#checkpointedLogs.delete(log);
+  }
+
+  /**
+   * Call it when all logs are open, before other folders go. Without recovery points, the disk may
+   * count as replaced.
+   */
+  async dropEntriesOfUnopenedLogs(): Promise<void> {
+    const logs = [...this.#options.listActiveLogs(), ...this.#options.listDormantLogs()];
+    const openPartitionNames = new Set(
+      logs.map(({ topic, partition }) => formatPartitionDirectoryName(topic, partition)),
+    );
+    const checkpointedNames = [...this.recoveryPoints.keys(), ...this.highWatermarks.keys()];
+    const hasUnopenedPartitions = checkpointedNames.some((name) => !openPartitionNames.has(name));
+
+    if (hasUnopenedPartitions) {
+      await this.#savePartitionNames();
+    } else if (this.#isFileMissing(RECOVERY_POINT_FILE)) {
+      await this.saveRecoveryPoints();
+    }
+  }
+
+  markPartitionDeleted(partitionName: string): void {
+    this.#deletionCount++;
+    this.#deletionNumberByPartition.set(partitionName, this.#deletionCount);
+  }
+
+  /**
+   * Called before the first append to a new partition. Removes the entries of a deleted partition
+   * with the same name. Otherwise the next startup would apply them to the new partition, and treat
+   * its records as deleted or as compacted.
+   */
+  async removeStaleEntries(partitionName: string): Promise<void> {
+    if (this.hasStaleEntries(partitionName)) await this.saveAll();
+  }
+
+  /** False if `hasStaleEntries` is false for all names. */
+  get mayHaveStaleEntries(): boolean {
+    return this.#deletionNumberByPartition.size > 0 || this.#staleStartupOffsets.length > 0;
+  }
+
+  hasStaleEntries(partitionName: string): boolean {
+    return (
+      this.#deletionNumberByPartition.has(partitionName) ||
+      this.#staleStartupOffsets.some((offsets) => offsets.has(partitionName))
+    );
+  }
+
+  getCleanedOffset(log: Log): number | undefined {
+    return this.#cleanerOffsetByLog.get(log);
+  }
+
+  /**
+   * Gives a log that was found on startup the cleaner offset of the file, unless it is a future
+   * log.
+   */
+  registerLoadedLog(log: Log, partitionName: string, isFuture: boolean): void {
+    this.#checkpointedLogs.add(log);
+    const offset = this.cleanerOffsets.get(partitionName);
+    if (offset !== undefined && !isFuture) this.#cleanerOffsetByLog.set(log, offset);
+  }
+
+  async setCleanedOffset(log: Log, offset: number | undefined): Promise<void> {
+    if (this.#cleanerOffsetByLog.get(log) === offset) return;
+    if (offset === undefined) this.#cleanerOffsetByLog.delete(log);
+    else this.#cleanerOffsetByLog.set(log, offset);
+    await this.#saveCleanerOffsets();
+  }
+
+  /**
+   * Writes an empty file if there is none. Apache Kafka's cleaner writes its file even if it has
+   * cleaned nothing.
+   */
+  async ensureCleanerFileExists(): Promise<void> {
+    if (this.#isFileMissing(CLEANER_CHECKPOINT_FILE)) await this.#saveCleanerOffsets();
+  }
+
+  #isFileMissing(fileName: string): boolean {
+    return this.#options.files.stat(`${this.#options.path}/${fileName}`) === undefined;
+  }
+
+  waitForPendingSaves(): Promise<void> {
+    return this.#saveQueue;
+  }
+
+  /** Forgets the deleted partitions that no file lists any more. */
+  #onFileSaved(fileName: string, deletionCount: number): void {
+    if (!this.#savedDeletionCountByFile.has(fileName)) return;
+    this.#savedDeletionCountByFile.set(fileName, deletionCount);
+
+    const minSavedDeletionCount = Math.min(...this.#savedDeletionCountByFile.values());
+    for (const [partitionName, deletionNumber] of this.#deletionNumberByPartition) {
+      if (deletionNumber <= minSavedDeletionCount) {
+        this.#deletionNumberByPartition.delete(partitionName);
+      }
+    }
+  }
+
+  /**
+   * Lists the logs that have an offset. Saves one file at a time, since the temporary files have
+   * fixed names.
+   */
+  #save(fileName: string, getOffset: (log: Log) => number | undefined): Promise<void> {
+    const savePromise = this.#saveQueue.then(() =>
+      this.#options.guardStorage(async () => {
+        const deletionCount = this.#deletionCount;
+        const { activeLines, dormantLines } = await runInTimeSlices(
+          this.#formatFile(fileName, getOffset),
+          new ClockTimeSlicer(this.#options.clock),
+        );
+
+        const path = `${this.#options.path}/${fileName}`;
+        const activeText = activeLines.join();
+        const writtenEntries = this.#writtenEntriesByFile.get(fileName);
+        const hasChanged =
+          writtenEntries?.activeText !== activeText || writtenEntries.dormantLines !== dormantLines;
+        // The `stat` detects a failed disk even if nothing else is written.
+        if (hasChanged || this.#options.files.stat(path) === undefined) {
+          await this.#options.files.replaceFile(
+            path,
+            formatCheckpoint(activeLines.concat(dormantLines)),
+          );
+        }
+
+        this.#writtenEntriesByFile.set(fileName, { activeText, dormantLines });
+        this.#onFileSaved(fileName, deletionCount);
+      }),
+    );
+
+    this.#saveQueue = savePromise.catch(() => undefined);
+    return savePromise;
+  }
+
+  *#formatFile(fileName: string, getOffset: (log: Log) => number | undefined) {
+    // Both lists are taken before the first pause, or a log that is activated could be in neither.
+    const activeLogs = this.#options.listActiveLogs();
+    const listsEmptyLogs = fileName === RECOVERY_POINT_FILE || fileName === HIGH_WATERMARK_FILE;
+    const dormantLines = listsEmptyLogs ? yield* this.#formatDormantLogs() : NO_LINES;
+    return { dormantLines, activeLines: yield* this.#formatLogs(activeLogs, getOffset) };
+  }
+
+  /** Returns the same list as long as its content is the same. */
+  *#formatDormantLogs(): StepwiseTask<readonly string[]> {
+    const changeCount = this.#options.countDormantLogChanges() + this.#removalCount;
+    if (this.#dormantEntries?.changeCount === changeCount) return this.#dormantEntries.lines;
+
+    const formerLines = this.#dormantEntries?.lines ?? NO_LINES;
+    const lines = yield* this.#formatLogs(this.#options.listDormantLogs(), () => 0);
+    this.#dormantEntries = {
+      changeCount,
+      lines: lines.join() === formerLines.join() ? formerLines : lines,
+    };
+    return this.#dormantEntries.lines;
+  }
+
+  *#formatLogs(
+    logs: readonly Log[],
+    getOffset: (log: Log) => number | undefined,
+  ): StepwiseTask<string[]> {
+    const lines: string[] = [];
+    for (const log of logs) {
+      if (this.#logsBeingRemoved.has(log)) continue;
+
+      this.#checkpointedLogs.add(log);
+      const offset = getOffset(log);
+      if (offset !== undefined) {
+        lines.push(
+          formatOffsetCheckpointLine({ topic: log.topic, partition: log.partition, offset }),
+        );
+      }
+      yield;
+    }
+    return lines;
+  }
+}

@@ -1,0 +1,15 @@
+/** The lock file, with which a process shows that it uses a directory. */
+import type { Files } from '../../world/files.ts';
+import { LOCK_FILE } from './log-directory.ts';
+
+/**
+ * Creates no file. Every user of a directory creates the lock file, so a directory without one is
+ * free.
+ */
+export async function isDirectoryLocked(files: Files, path: string): Promise<boolean> {
+  if (files.stat(`${path}/${LOCK_FILE}`) === undefined) return false;
+
+  const unlock = await files.lock(`${path}/${LOCK_FILE}`);
+  unlock?.();
+  return unlock === undefined;
+}

@@ -1,0 +1,342 @@
+/**
+ * The file system of one log directory. Creating a partition is cheap, because its directory is not
+ * synced until a file in it is synced. If thousands of partitions are created at once, the response
+ * does not wait for all their directories. A directory that is not created immediately is created
+ * on its first use, or a few turns of the event loop later. In a temporary log directory, only the
+ * first use creates it.
+ *
+ * Invariants: the first sync in a new directory also syncs the name of this directory and its small
+ * files. Until then, replacements of the small files are held back, since recovery can restore
+ * their content from the log. Syncs of the log directory are shared. A power failure before the
+ * first sync can only lose a partition without synced records. The next startup creates its
+ * directory again. If the directory exists without a topic id, it becomes a stray unless its log is
+ * empty. (Apache Kafka syncs the small files of each partition before it acknowledges the first
+ * write to it.)
+ */
+import type { Files, FileStat, OpenFile, OpenMode } from '../../world/files.ts';
+import { type TimeSlicer, type TimeSlicerClock, ClockTimeSlicer } from '../../world/slices.ts';
+import { LEADER_EPOCH_FILE } from '../leader-epochs.ts';
+import { syncFile } from '../files/opened-file.ts';
+import { PARTITION_METADATA_FILE, writePartitionMetadata } from './partition-metadata.ts';
+
+interface DeferredReplacement {
+  readonly path: string;
+  readonly content: Buffer | string;
+}
+
+const NO_REPLACEMENTS: readonly DeferredReplacement[] = [];
+const NO_PATHS: readonly string[] = [];
+
+/** Number of directories that are created before the response. */
+const MAX_EAGERLY_CREATED_FOLDERS = 50;
+
+/** A directory that is not created yet, and the empty files to create in it. */
+interface PendingFolder {
+  readonly topicId: string | null;
+  emptyFilePaths: readonly string[];
+}
+
+const folderOf = (path: string): string => path.slice(0, path.lastIndexOf('/'));
+
+export class LazyPartitionFolders implements Files {
+  /** Rises whenever `isCreated` becomes true for a folder. */
+  createdFolderCount = 0;
+  readonly #files: Files;
+  readonly #logDirectoryPath: string;
+  /**
+   * New directories before their first sync, each with the replacements of small files that are
+   * held back.
+   */
+  readonly #deferredReplacementsByFolder = new Map<string, readonly DeferredReplacement[]>();
+  /**
+   * Directories whose small files may be unsynced, because the process was killed or because they
+   * are copies.
+   */
+  readonly #unsyncedReasonByFolder = new Map<string, 'crash' | 'copy'>();
+  /** First syncs that are running, by directory. */
+  readonly #firstSyncByFolder = new Map<string, Promise<unknown>>();
+  readonly #pendingFolders = new Map<string, PendingFolder>();
+  /** Number of directories that were requested since `#createPendingInBackground` began. */
+  #requestedFolderCount = 0;
+  /** Whether a directory was requested since `#createPendingInBackground` last gave way. */
+  #hasNewRequest = false;
+  #isLargeRunExpected = false;
+  readonly #clock: TimeSlicerClock;
+  /** Calls `run` and returns true, unless the log directory is closed. */
+  readonly #runUnlessClosed: (run: () => void) => boolean;
+
+  constructor(
+    files: Files,
+    path: string,
+    clock: TimeSlicerClock,
+    runUnlessClosed: (run: () => void) => boolean,
+  ) {
+    this.#files = files;
+    this.#logDirectoryPath = path;
+    this.#clock = clock;
+    this.#runUnlessClosed = runUnlessClosed;
+  }
+
+  createFolderOnFirstUse(folder: string, topicId: string | null): void {
+    this.#deferredReplacementsByFolder.set(folder, NO_REPLACEMENTS);
+    this.#pendingFolders.set(folder, { topicId, emptyFilePaths: NO_PATHS });
+  }
+
+  /** Call it before a run of requests. The response to a large one waits for no directory. */
+  expectRequests(count: number): void {
+    this.#isLargeRunExpected = count > MAX_EAGERLY_CREATED_FOLDERS;
+  }
+
+  /** If many directories are requested at once, the rest are created after the last request. */
+  scheduleFolderCreation(folder: string, topicId: string | null): void {
+    this.createFolderOnFirstUse(folder, topicId);
+    this.#hasNewRequest = true;
+
+    this.#requestedFolderCount++;
+    if (this.#requestedFolderCount === 1) void this.#createPendingInBackground();
+    if (this.#isLargeRunExpected) return;
+    if (this.#requestedFolderCount <= MAX_EAGERLY_CREATED_FOLDERS) this.#createIfPending(folder);
+  }
+
+  async #createPendingInBackground(): Promise<void> {
+    const timeSlicer = new ClockTimeSlicer(this.#clock);
+    await this.#yieldUntilRequestsStop(timeSlicer);
+
+    for (const folder of this.#pendingFolders.keys()) {
+      if (!this.#runUnlessClosed(() => this.#createIfPending(folder))) return;
+      if (timeSlicer.shouldYield()) await this.#yieldUntilRequestsStop(timeSlicer);
+    }
+
+    this.#requestedFolderCount = 0;
+  }
+
+  /** A client waits for the work that requests directories, so that work goes first. */
+  async #yieldUntilRequestsStop(timeSlicer: TimeSlicer): Promise<void> {
+    do {
+      this.#hasNewRequest = false;
+      await timeSlicer.yieldToEventLoop();
+    } while (this.#hasNewRequest);
+  }
+
+  createAllPending(): void {
+    for (const folder of this.#pendingFolders.keys()) this.#createIfPending(folder);
+  }
+
+  #createIfPending(folder: string): void {
+    const pendingFolder = this.#pendingFolders.get(folder);
+    if (pendingFolder === undefined) return;
+
+    this.#pendingFolders.delete(folder);
+    this.createdFolderCount++;
+    this.#files.makeDirectory(folder);
+    if (pendingFolder.topicId !== null) {
+      writePartitionMetadata(this.#files, folder, pendingFolder.topicId);
+    }
+    for (const path of pendingFolder.emptyFilePaths) this.#files.open(path, 'create').close();
+  }
+
+  isCreated(folder: string): boolean {
+    return !this.#pendingFolders.has(folder);
+  }
+
+  /**
+   * Call it when the partition is deleted. If its directory is not created yet, prevents the
+   * creation and returns true.
+   */
+  cancelCreation(folder: string): boolean {
+    return this.#pendingFolders.delete(folder);
+  }
+
+  /**
+   * If the directory of the file is not created yet, creates the file together with the directory
+   * and returns true.
+   */
+  deferCreation(path: string): boolean {
+    const pendingFolder = this.#pendingFolders.get(folderOf(path));
+    if (pendingFolder === undefined) return false;
+
+    pendingFolder.emptyFilePaths = pendingFolder.emptyFilePaths.concat([path]);
+    return true;
+  }
+
+  /** Returns the file system, after creating the directory at `path` or around it if necessary. */
+  #ensureFolderAndGetFiles(path: string): Files {
+    if (this.#pendingFolders.size > 0) {
+      this.#createIfPending(path);
+      this.#createIfPending(folderOf(path));
+    }
+    return this.#files;
+  }
+
+  /**
+   * Notes a directory that was found after a crash. Its name is already synced, but its small files
+   * may not be.
+   */
+  markUnsyncedAfterCrash(folder: string): void {
+    this.#unsyncedReasonByFolder.set(folder, 'crash');
+  }
+
+  /** Notes a directory with the copy of a log. Neither its name nor its small files are synced. */
+  markUnsyncedCopy(folder: string): void {
+    this.#unsyncedReasonByFolder.set(folder, 'copy');
+  }
+
+  stopTracking(folder: string): void {
+    this.#deferredReplacementsByFolder.delete(folder);
+    this.#unsyncedReasonByFolder.delete(folder);
+  }
+
+  /**
+   * Whether this process has created the directory, and has neither synced it nor replaced a file
+   * in it.
+   */
+  isNewAndUnsynced(folder: string): boolean {
+    return this.#deferredReplacementsByFolder.get(folder)?.length === 0;
+  }
+
+  /**
+   * Syncs an untouched directory with an empty log at a clean shutdown, which then syncs the log
+   * directory. A startup restores missing files. But Apache Kafka does not start with a torn topic
+   * id, and in a cluster a replica without a segment may count as lost.
+   */
+  async syncUnusedFolder(folder: string, isOnlyBroker: boolean): Promise<void> {
+    const topicIdSync = this.#syncFile(`${folder}/${PARTITION_METADATA_FILE}`);
+    await Promise.all([topicIdSync, isOnlyBroker ? undefined : this.#files.syncDirectory(folder)]);
+  }
+
+  async syncDirectory(path: string): Promise<void> {
+    this.#ensureFolderAndGetFiles(path);
+    const deferredReplacements = this.#deferredReplacementsByFolder.get(path);
+    const unsyncedReason = this.#unsyncedReasonByFolder.get(path);
+    // From now on, each replacement of a small file is synced on its own: the first sync may have
+    // started without it.
+    this.stopTracking(path);
+
+    if (deferredReplacements === undefined && unsyncedReason === undefined) {
+      await Promise.all([this.#firstSyncByFolder.get(path), this.#files.syncDirectory(path)]);
+      return;
+    }
+
+    const firstSync =
+      deferredReplacements === undefined
+        ? this.#syncExistingFolder(path, unsyncedReason === 'copy')
+        : this.#syncNewFolder(path, deferredReplacements);
+    this.#firstSyncByFolder.set(path, firstSync);
+    await firstSync.finally(() => this.#firstSyncByFolder.delete(path));
+  }
+
+  async #syncExistingFolder(folder: string, shouldSyncParent: boolean): Promise<void> {
+    const fileSyncs = [PARTITION_METADATA_FILE, LEADER_EPOCH_FILE].map((name) =>
+      this.#syncFile(`${folder}/${name}`),
+    );
+    await Promise.all([
+      ...fileSyncs,
+      this.#files.syncDirectory(folder),
+      shouldSyncParent ? this.#files.syncDirectory(this.#logDirectoryPath) : undefined,
+    ]);
+  }
+
+  /** Syncs the directory once for all files replaced in it. */
+  async #syncNewFolder(
+    folder: string,
+    deferredReplacements: readonly DeferredReplacement[],
+  ): Promise<void> {
+    for (const { path, content } of deferredReplacements) {
+      this.#files.writeFile(`${path}.tmp`, content);
+    }
+
+    // Sync before renaming, or a power failure could leave a torn file under its final name.
+    const temporaryPaths = deferredReplacements.map(({ path }) => `${path}.tmp`);
+    const pathsToSync = [`${folder}/${PARTITION_METADATA_FILE}`, ...temporaryPaths];
+    await Promise.all(pathsToSync.map((path) => this.#syncFile(path)));
+
+    for (const { path } of deferredReplacements) this.#files.rename(`${path}.tmp`, path);
+    await Promise.all([
+      this.#files.syncDirectory(folder),
+      this.#files.syncDirectory(this.#logDirectoryPath),
+    ]);
+  }
+
+  async #syncFile(path: string): Promise<void> {
+    if (this.#files.stat(path) !== undefined) await syncFile(this.#files, path);
+  }
+
+  async replaceFile(path: string, content: Buffer | string): Promise<void> {
+    const folder = folderOf(path);
+    const deferredReplacements = this.#deferredReplacementsByFolder.get(folder);
+    if (deferredReplacements !== undefined) {
+      const otherReplacements = deferredReplacements.filter(
+        (replacement) => replacement.path !== path,
+      );
+      this.#deferredReplacementsByFolder.set(folder, [...otherReplacements, { path, content }]);
+      return;
+    }
+
+    // Wait for the first sync, which writes older content.
+    await this.#firstSyncByFolder.get(folder);
+    await this.#files.replaceFile(path, content);
+  }
+
+  open(path: string, mode: OpenMode): OpenFile {
+    return this.#ensureFolderAndGetFiles(path).open(path, mode);
+  }
+
+  stat(path: string): FileStat | undefined {
+    return this.#ensureFolderAndGetFiles(path).stat(path);
+  }
+
+  realPath(path: string): string {
+    return this.#ensureFolderAndGetFiles(path).realPath(path);
+  }
+
+  list(path: string): ReturnType<Files['list']> {
+    return this.#ensureFolderAndGetFiles(path).list(path);
+  }
+
+  readFile(path: string): Buffer {
+    return this.#ensureFolderAndGetFiles(path).readFile(path);
+  }
+
+  writeFile(path: string, content: Buffer | string): void {
+    this.#ensureFolderAndGetFiles(path).writeFile(path, content);
+  }
+
+  makeDirectory(path: string): boolean {
+    return this.#files.makeDirectory(path);
+  }
+
+  rename(sourcePath: string, targetPath: string): void {
+    this.#ensureFolderAndGetFiles(sourcePath).rename(sourcePath, targetPath);
+  }
+
+  /** Returns a promise while running reads or syncs prevent the renaming of the directory. */
+  busy(directory: string): Promise<void> | undefined {
+    return this.#files.busy(directory);
+  }
+
+  hardLink(sourcePath: string, targetPath: string): boolean {
+    return this.#ensureFolderAndGetFiles(sourcePath).hardLink(sourcePath, targetPath);
+  }
+
+  setModified(path: string, modifiedMs: number): void {
+    this.#ensureFolderAndGetFiles(path).setModified(path, modifiedMs);
+  }
+
+  remove(path: string): void {
+    this.#ensureFolderAndGetFiles(path).remove(path);
+  }
+
+  // Removes a file or a directory tree asynchronously.
+  removeLater(path: string): Promise<void> {
+    return this.#ensureFolderAndGetFiles(path).removeLater(path);
+  }
+
+  // The total and usable bytes of the disk.
+  space(path: string): ReturnType<Files['space']> {
+    return this.#files.space(path);
+  }
+
+  lock(path: string): ReturnType<Files['lock']> {
+    return this.#files.lock(path);
+  }
+}

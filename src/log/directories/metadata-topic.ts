@@ -1,0 +1,6 @@
+/** Directory and topic id of the metadata log. */
+import { CLUSTER_METADATA_TOPIC } from '../../wire/topic-name.ts';
+
+export const METADATA_DIRECTORY = `${CLUSTER_METADATA_TOPIC}-0`;
+/** This topic id is the same in every cluster. */
+export const METADATA_TOPIC_ID = 'AAAAAAAAAAAAAAAAAAAAAQ';

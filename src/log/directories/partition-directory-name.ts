@@ -1,0 +1,103 @@
+/**
+ * Names of partition directories, and the list of these directories. Source: Apache Kafka's
+ * LocalLog and LogManager.
+ */
+import type { Files } from '../../world/files.ts';
+import type { Random } from '../../world/random.ts';
+import { METADATA_DIRECTORY } from './metadata-topic.ts';
+import { formatPartitionName } from '../../wire/topic-name.ts';
+
+/**
+ * 'future': a replica is being moved here from another log directory. 'stray': the partition's
+ * topic is unknown.
+ */
+export type DirectoryState = 'live' | 'delete' | 'future' | 'stray';
+
+export interface PartitionDirectory {
+  readonly topic: string;
+  readonly partition: number;
+  readonly state: DirectoryState;
+}
+
+const MAX_NAME_LENGTH = 255;
+const DIRECTORY_NAME_PATTERN = /^(.+)-(\d+)(?:\.[0-9a-f]{32}-(delete|future|stray))?$/;
+
+/** Undefined if `name` is not the name of a partition directory. */
+export function parsePartitionDirectoryName(name: string): PartitionDirectory | undefined {
+  const [, topic, partition, state] = DIRECTORY_NAME_PATTERN.exec(name) ?? [];
+  if (topic === undefined || partition === undefined) return undefined;
+
+  return {
+    topic,
+    partition: Number(partition),
+    state: (state as DirectoryState | undefined) ?? 'live',
+  };
+}
+
+/** The directory of a partition's current log; also its key in the checkpoint files. */
+export const formatPartitionDirectoryName = formatPartitionName;
+
+/**
+ * A unique directory name for a future log. It may be too long: see
+ * `isFutureDirectoryNameShortEnough`.
+ */
+export function generateFutureDirectoryName(
+  topic: string,
+  partition: number,
+  random: Random,
+): string {
+  const uniqueId = random.bytes(16).toString('hex');
+  return `${formatPartitionName(topic, partition)}.${uniqueId}-future`;
+}
+
+/**
+ * Whether the name of a future log is short enough. The name cannot be truncated, since it contains
+ * the topic.
+ */
+export function isFutureDirectoryNameShortEnough(topic: string, partition: number): boolean {
+  const placeholderId = '0'.repeat(32);
+  const name = `${formatPartitionName(topic, partition)}.${placeholderId}-future`;
+  return name.length <= MAX_NAME_LENGTH;
+}
+
+/** A unique name for the directory of a deleted or stray partition; truncates a long topic name. */
+export function generateDeletedOrStrayDirName(
+  topic: string,
+  partition: number,
+  state: 'delete' | 'stray',
+  random: Random,
+): string {
+  const uniqueId = random.bytes(16).toString('hex');
+  const suffix = `-${partition}.${uniqueId}-${state}`;
+  return topic.slice(0, MAX_NAME_LENGTH - suffix.length) + suffix;
+}
+
+/** A directory of Apache Kafka's tiered storage, not of a partition. */
+const REMOTE_INDEX_CACHE_DIRECTORY = 'remote-log-index-cache';
+
+export interface PartitionFolder extends PartitionDirectory {
+  readonly name: string;
+}
+
+/**
+ * Lists all partitions except the metadata log. If a directory does not belong to a partition,
+ * throws an Error with its name.
+ */
+export function listPartitionFolders(files: Files, path: string): PartitionFolder[] {
+  const folders: PartitionFolder[] = [];
+  for (const { name, directory: isDirectory } of files.list(path)) {
+    if (!isDirectory || name === METADATA_DIRECTORY || name === REMOTE_INDEX_CACHE_DIRECTORY) {
+      continue;
+    }
+
+    const parsedName = parsePartitionDirectoryName(name);
+    if (parsedName === undefined) {
+      throw new Error(
+        `${path}/${name} is not in the form of topic-partition; a data directory may hold nothing but Kafka's topic data`,
+      );
+    }
+    folders.push({ ...parsedName, name });
+  }
+
+  return folders;
+}

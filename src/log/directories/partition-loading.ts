@@ -1,0 +1,152 @@
+/** Loads the partition directories on startup. Source: Apache Kafka's LogManager.loadLogs. */
+import type { Checkpoints } from './checkpoints.ts';
+import type { DirectoryLogs } from './directory-logs.ts';
+import type { JobScheduler } from './jobs.ts';
+import type { LogConfig } from '../log-config.ts';
+import type { LogDirectoryOptions } from './log-directory-options.ts';
+import type { LazyPartitionFolders } from './lazy-partition-folders.ts';
+import {
+  formatPartitionDirectoryName,
+  type PartitionFolder,
+  listPartitionFolders,
+  generateDeletedOrStrayDirName,
+} from './partition-directory-name.ts';
+import {
+  PARTITION_METADATA_FILE,
+  readPartitionMetadata,
+  ensureTopicId,
+} from './partition-metadata.ts';
+import { listFileNames } from '../lifecycle/recovery.ts';
+import { LOG_SUFFIX, parseOffsetFromFileName } from '../segments/segment-names.ts';
+import type { Files } from '../../world/files.ts';
+import { ClockTimeSlicer } from '../../world/slices.ts';
+
+const MAX_CONCURRENT_OPENS = 8;
+
+/** Returns the config of the partition's topic, or undefined if the topic does not exist. */
+export type LogConfigLookup = (
+  topic: string,
+  partition: number,
+  topicId: string | null,
+) => LogConfig | undefined;
+
+/** Whether the metadata log has recorded the deletion of this topic. */
+export type TopicDeletionCheck = (topicId: string) => Promise<boolean>;
+
+export interface PartitionLoadContext {
+  readonly options: LogDirectoryOptions;
+  readonly jobs: JobScheduler;
+  readonly folders: LazyPartitionFolders;
+  readonly checkpoints: Checkpoints;
+  readonly hasOtherBrokers: boolean;
+  readonly logs: DirectoryLogs;
+  readonly cleanShutdown: boolean;
+  /** Removes the directory after log.segment.delete.delay.ms. */
+  readonly scheduleRemoval: (path: string) => void;
+  readonly getConfig: LogConfigLookup;
+  readonly getTopicId: (topic: string) => string | undefined;
+  readonly wasDeleted: TopicDeletionCheck;
+}
+
+type ObsoleteFolderState = 'delete' | 'stray';
+
+export async function openPartitions(context: PartitionLoadContext): Promise<void> {
+  const { logs, cleanShutdown } = context;
+  const { files, path, random } = context.options;
+  const stateByObsoleteFolder = new Map<PartitionFolder, ObsoleteFolderState>();
+  const pendingOpens: Promise<unknown>[] = [];
+  const timeSlicer = new ClockTimeSlicer(context.options.clock);
+
+  for (const folder of listPartitionFolders(files, path)) {
+    if (folder.state === 'delete') context.scheduleRemoval(`${path}/${folder.name}`);
+    if (folder.state === 'delete' || folder.state === 'stray') continue;
+
+    const openResult = await startOpeningPartition(context, folder);
+    if (typeof openResult === 'string') stateByObsoleteFolder.set(folder, openResult);
+    else pendingOpens.push(openResult.pendingLog);
+
+    if (pendingOpens.length >= MAX_CONCURRENT_OPENS) await Promise.all(pendingOpens.splice(0));
+    if (timeSlicer.shouldYield()) await timeSlicer.yieldToEventLoop();
+  }
+  await Promise.all(pendingOpens);
+
+  if (context.hasOtherBrokers) await context.checkpoints.dropEntriesOfUnopenedLogs();
+  for (const [{ topic, partition, name }, state] of stateByObsoleteFolder) {
+    const renamedPath = `${path}/${generateDeletedOrStrayDirName(topic, partition, state, random)}`;
+    files.rename(`${path}/${name}`, renamedPath);
+    if (state === 'delete') context.scheduleRemoval(renamedPath);
+    if (timeSlicer.shouldYield()) await timeSlicer.yieldToEventLoop();
+  }
+
+  // The epochs are saved only after all logs are open. Creating a file waits for running syncs, and
+  // there may be thousands of both.
+  for (const { leaderEpochs } of logs.listCurrentAndFuturePartitionLogs()) leaderEpochs.save();
+  // A killed process may not have synced the names of new partitions.
+  if (!cleanShutdown) await files.syncDirectory(path);
+}
+
+async function startOpeningPartition(
+  {
+    options,
+    logs,
+    folders,
+    checkpoints,
+    cleanShutdown,
+    getConfig,
+    getTopicId,
+    wasDeleted,
+  }: PartitionLoadContext,
+  { topic, partition, name, state }: PartitionFolder,
+): Promise<{ readonly pendingLog: Promise<unknown> } | ObsoleteFolderState> {
+  const { files } = options;
+  const directory = `${options.path}/${name}`;
+  const fileNames = listFileNames(files, directory);
+  const hasMetadata = fileNames.includes(PARTITION_METADATA_FILE);
+  let topicId = (hasMetadata ? readPartitionMetadata(files, directory) : undefined) ?? null;
+  const config = getConfig(topic, partition, topicId);
+
+  // Only a recorded deletion allows removing the records. A topic that is merely unknown may be
+  // missing from the metadata by accident, so its directory is kept as a stray.
+  if (config === undefined && topicId !== null && (await wasDeleted(topicId))) return 'delete';
+
+  // No record was synced if the id was not. The records may belong to a topic that has been
+  // replaced meanwhile.
+  const hasRecordsWithoutTopicId =
+    hasMetadata &&
+    topicId === null &&
+    !cleanShutdown &&
+    hasBeenWritten(files, directory, fileNames);
+  if (config === undefined || hasRecordsWithoutTopicId) {
+    const reason = hasRecordsWithoutTopicId
+      ? `its ${PARTITION_METADATA_FILE} has no topic id, as after a power failure`
+      : undefined;
+    options.onStrayPartition?.(directory, reason);
+    return 'stray';
+  }
+
+  // The checkpointed start offset of an empty log without a topic id may also belong to a replaced
+  // topic. A new log takes its place.
+  const hasUntrustedStartOffset =
+    topicId === null &&
+    !cleanShutdown &&
+    checkpoints.logStartOffsets.has(formatPartitionDirectoryName(topic, partition));
+  if (hasUntrustedStartOffset && !hasBeenWritten(files, directory, fileNames)) return 'delete';
+
+  topicId ??= await ensureTopicId(files, directory, getTopicId(topic) ?? null);
+  if (!cleanShutdown) folders.markUnsyncedAfterCrash(directory);
+
+  const openRequest = { topic, partition, topicId, config, cleanShutdown, fileNames };
+  const pendingLog =
+    state === 'future' ? logs.openFutureLog(openRequest, name) : logs.open(openRequest);
+  // The caller awaits `pendingLog`, but may stop at the failure of another log. This handler avoids
+  // an unhandled rejection in that case.
+  pendingLog.catch(() => undefined);
+  return { pendingLog };
+}
+
+const hasBeenWritten = (files: Files, directory: string, fileNames: readonly string[]): boolean =>
+  fileNames.some(
+    (name) =>
+      name.endsWith(LOG_SUFFIX) &&
+      (parseOffsetFromFileName(name) !== 0 || files.stat(`${directory}/${name}`)?.size !== 0),
+  );

@@ -1,0 +1,552 @@
+/**
+ * Recovers the segments, leader epochs and producer state of a log. After a clean shutdown, it only
+ * checks the ends of the segments. After a crash, it scans all records after the recovery point.
+ *
+ * Guarantees: all synced batches survive. If only the process crashed, all written batches survive.
+ * The log ends with the last valid batch before the first corruption; all segments after a corrupt
+ * segment are deleted. If a power failure removed only the end of a segment, the next segment is
+ * kept, and the log has a gap as after a compaction. Indexes, transaction indexes, leader epochs
+ * and producer state equal a replay of the log; the caller saves the epochs. Unfinished compactions
+ * are completed or undone, and unfinished deletions are completed.
+ *
+ * If no records are lost, recovery leaves two steps to the next roll or close of the log: it does
+ * not write a producer snapshot at the log end, and does not remove older snapshots of the same
+ * segment. Nothing needs these steps earlier, and with thousands of logs they would take most of
+ * the startup time after a kill. (Apache Kafka does both during recovery.) Scans use large
+ * asynchronous reads. Source: Apache Kafka's LogLoader.
+ */
+import type { RecordBatch } from '../../wire/record-batch.ts';
+import type { Clock } from '../../world/clock.ts';
+import type { Files } from '../../world/files.ts';
+import { removeFileUnlessInUse } from '../../world/files-in-use.ts';
+import { BatchBaseOffsetChecker } from './batch-placement.ts';
+import { scanBatchChunks } from '../segments/batch-scanner.ts';
+import { findSegmentFileEnd } from '../segments/batch-search.ts';
+import type { FileHandleCache } from '../files/file-handles.ts';
+import type { LeaderEpochs } from '../leader-epochs.ts';
+import type { LogConfig } from '../log-config.ts';
+import { withFile } from '../files/opened-file.ts';
+import { ProducerSnapshots } from '../producers/snapshot-store.ts';
+import { ProducerState, type ProducerStateOptions } from '../producers/producer-state.ts';
+import { Segment, type SegmentContext } from '../segments/segment.ts';
+import {
+  CLEANED_SUFFIX,
+  COPY_SUFFIX,
+  DELETED_SUFFIX,
+  isDeletedFileName,
+  isIndexFileName,
+  LOG_SUFFIX,
+  parseOffsetFromFileName,
+  formatOffsetAsFileNamePrefix,
+  SWAP_SUFFIX,
+} from '../segments/segment-names.ts';
+import { splitOverflowedSegments } from '../segments/segment-split.ts';
+import { LogSegments } from '../segments/segments.ts';
+
+export interface RecoveryOptions {
+  readonly files: Files;
+  readonly handles: FileHandleCache;
+  readonly clock: Clock;
+  readonly directory: string;
+  readonly fileNames: readonly string[];
+  readonly config: LogConfig;
+  readonly producerStateOptions: ProducerStateOptions;
+  readonly leaderEpochs: LeaderEpochs;
+  readonly recoveryPoint: number;
+  readonly logStartOffset: number;
+  readonly cleanShutdown: boolean;
+}
+
+/** The options, and the parts of the log that are already recovered. */
+interface RecoveryContext extends RecoveryOptions {
+  readonly segments: LogSegments;
+  readonly snapshots: ProducerSnapshots;
+  /**
+   * True if all later segments are scanned, too. Only then can the records correct
+   * leader-epoch-checkpoint.
+   */
+  readonly isScanningToLogEnd: boolean;
+}
+
+export interface RecoveredLog {
+  readonly segments: LogSegments;
+  readonly producerState: ProducerState;
+  readonly logStartOffset: number;
+  readonly recoveryPoint: number;
+  readonly logEndOffset: number;
+  readonly gapOffset?: number | undefined;
+}
+
+const BASE_OFFSET_BYTES = 8;
+/** Suffix of deleted metadata snapshots. The metadata log removes these files itself. */
+const DELETED_METADATA_SNAPSHOT_SUFFIX = '.checkpoint.deleted';
+
+export async function recoverLog(options: RecoveryOptions): Promise<RecoveredLog> {
+  const segmentContext: SegmentContext = {
+    files: options.files,
+    handles: options.handles,
+    clock: options.clock,
+    directory: options.directory,
+  };
+
+  const fileNames = finishReplacements(options)
+    ? listFileNames(options.files, options.directory)
+    : options.fileNames;
+  const segments = new LogSegments();
+  const segmentsWithInvalidIndexes = loadSegments(options, fileNames, segmentContext, segments);
+
+  const isCompacted = options.config.cleanupPolicy.includes('compact');
+  const restartRecovery = (): Promise<RecoveredLog> =>
+    recoverLog({ ...options, fileNames: listFileNames(options.files, options.directory) });
+  const willScanLastSegment =
+    !options.cleanShutdown || segmentsWithInvalidIndexes.at(-1) === segments.values().at(-1);
+  const hasSplitSegments = await splitOverflowedSegments(segmentContext, segments.values(), {
+    shouldCheckLastSegment: willScanLastSegment,
+    isCompacted,
+  });
+  if (hasSplitSegments) return restartRecovery();
+
+  for (const segment of segmentsWithInvalidIndexes) {
+    await rebuildInvalidIndexes(options, segments, segment);
+  }
+
+  // Rebuilding indexes may have written snapshots.
+  const currentFileNames =
+    segmentsWithInvalidIndexes.length === 0
+      ? fileNames
+      : listFileNames(options.files, options.directory);
+  const snapshots = new ProducerSnapshots(options.files, options.directory, currentFileNames);
+  // A power failure may have restored producer snapshots from before the first segment. They are
+  // useless, since the records after them are deleted.
+  if (segments.count > 0) {
+    snapshots.removeOutsideRange(segments.first.baseOffset - 1, Number.MAX_SAFE_INTEGER);
+  }
+
+  const context: RecoveryContext = { ...options, segments, snapshots, isScanningToLogEnd: true };
+  const hasMissingRecords = !options.cleanShutdown && (await recoverUnflushedSegments(context));
+
+  const fileEnd = segments.count === 0 ? undefined : segments.active.findLastBatchEnd();
+  if (fileEnd !== undefined && segments.active.extendsBeyond(fileEnd)) {
+    if (options.cleanShutdown) {
+      // The rest may be valid batches whose offsets overflow, which a truncation would lose.
+      const hasSplitLastSegment = await splitOverflowedSegments(segmentContext, segments.values(), {
+        shouldCheckLastSegment: true,
+        isCompacted,
+      });
+      if (hasSplitLastSegment) return restartRecovery();
+    }
+
+    // Truncate even after a clean shutdown, because batches that are appended after invalid bytes
+    // could not be found again. (Apache Kafka does not truncate here.)
+    segments.active.truncateAtPosition(fileEnd);
+  }
+
+  let logEndOffset = fileEnd?.nextOffset;
+  if (logEndOffset !== undefined && logEndOffset < options.logStartOffset) {
+    // The log ends below its checkpointed start offset, so all its records count as deleted. New
+    // records would get offsets that no consumer can read.
+    removeSegments(context, segments.values());
+    options.leaderEpochs.clear();
+    snapshots.removeAll();
+    logEndOffset = undefined;
+  }
+  if (logEndOffset === undefined) {
+    segments.add(createEmptySegment(segmentContext, options.logStartOffset));
+  }
+
+  const endOffset = logEndOffset ?? options.logStartOffset;
+  options.leaderEpochs.truncateFromEnd(endOffset);
+  options.leaderEpochs.truncateFromStart(options.logStartOffset);
+  const logStartOffset = Math.max(options.logStartOffset, segments.first.baseOffset);
+
+  const hasLostRecords =
+    hasMissingRecords || (!options.cleanShutdown && snapshots.hasSnapshotsAfter(endOffset));
+  const shouldFinalizeSnapshots = options.cleanShutdown || hasLostRecords;
+  if (shouldFinalizeSnapshots) snapshots.removeInvalidatedFiles();
+  snapshots.removeStraySnapshots(segments.values().map((segment) => segment.baseOffset));
+
+  const producerState = new ProducerState({ ...options.producerStateOptions, snapshots });
+  await rebuildProducerState(producerState, segments, {
+    logStartOffset,
+    logEndOffset: endOffset,
+    nowMs: options.clock.now(),
+  });
+  producerState.dropInMemorySnapshot(logStartOffset);
+  if (shouldFinalizeSnapshots) producerState.takeSnapshot();
+  // A snapshot of lost records must not reappear after the next power failure, because new records
+  // may have the same offsets by then.
+  if (hasLostRecords) await snapshots.sync();
+
+  const recoveryPoint =
+    options.cleanShutdown && logEndOffset !== undefined
+      ? endOffset
+      : Math.min(options.recoveryPoint, endOffset);
+  const gapOffset = hasMissingRecords
+    ? findFirstGapOffset(segments, Math.max(options.recoveryPoint, logStartOffset))
+    : undefined;
+
+  return {
+    segments,
+    producerState,
+    logStartOffset,
+    recoveryPoint,
+    logEndOffset: endOffset,
+    gapOffset,
+  };
+}
+
+/** The first missing offset between two segments, at or above `fromOffset`. */
+function findFirstGapOffset(segments: LogSegments, fromOffset: number): number | undefined {
+  const laterSegments = segments.listFromOffset(fromOffset);
+  const getEndOffset = (segment: Segment): number => Math.max(fromOffset, segment.readNextOffset());
+  const segmentBeforeGap = laterSegments.find(
+    (segment, index) => getEndOffset(segment) < (laterSegments[index + 1]?.baseOffset ?? -1),
+  );
+  return segmentBeforeGap && getEndOffset(segmentBeforeGap);
+}
+
+export function createEmptySegment(segmentContext: SegmentContext, offset: number): Segment {
+  const segment = new Segment(segmentContext, offset, 0);
+  for (const path of segment.listFilePaths()) {
+    segmentContext.handles.closeFile(path);
+    segmentContext.files.remove(path);
+  }
+
+  segmentContext.handles.create(segment.path);
+  segment.indexes.initializeEmpty();
+  return segment;
+}
+
+export const listFileNames = (files: Files, directory: string): string[] =>
+  files
+    .list(directory)
+    .filter((entry) => !entry.directory)
+    .map((entry) => entry.name);
+
+const isLeftoverFileName = (name: string): boolean =>
+  name.endsWith(DELETED_SUFFIX) || name.endsWith(CLEANED_SUFFIX) || name.endsWith(SWAP_SUFFIX);
+
+/**
+ * Completes deletions and finished compactions, and undoes others. Returns whether there were any
+ * such files.
+ */
+function finishReplacements(options: RecoveryOptions): boolean {
+  const { fileNames } = options;
+  if (!fileNames.some(isLeftoverFileName)) return false;
+
+  const pathOf = (name: string): string => `${options.directory}/${name}`;
+  const cleanedOffsets = fileNames
+    .filter((name) => name.endsWith(CLEANED_SUFFIX))
+    .map((name) => parseOffsetFromFileName(name) ?? Number.MAX_SAFE_INTEGER);
+  const minCleanedOffset = Math.min(...cleanedOffsets, Number.MAX_SAFE_INTEGER);
+
+  const swapFileNames: string[] = [];
+  for (const name of fileNames) {
+    if (!name.endsWith(SWAP_SUFFIX)) continue;
+    // A `.swap` file at or above the offset of a `.cleaned` file belongs to an unfinished split.
+    if ((parseOffsetFromFileName(name) ?? 0) >= minCleanedOffset) {
+      options.files.remove(pathOf(name));
+    } else {
+      swapFileNames.push(name);
+    }
+  }
+
+  // Remove the `.cleaned` files after the `.swap` files. In the other order, a crash in between
+  // would leave only `.swap` files, which look like a finished split.
+  for (const name of fileNames) {
+    if (name.endsWith(CLEANED_SUFFIX) || name.endsWith(COPY_SUFFIX)) {
+      options.files.remove(pathOf(name));
+    }
+    if (isDeletedFileName(name) && !name.endsWith(DELETED_METADATA_SNAPSHOT_SUFFIX)) {
+      removeFileUnlessInUse(options.files, pathOf(name));
+    }
+  }
+
+  completeSwaps(options, swapFileNames);
+  return true;
+}
+
+/** Puts the `.swap` files in the place of the segments whose offsets they cover. */
+function completeSwaps(options: RecoveryOptions, swapFileNames: readonly string[]): void {
+  const pathOf = (name: string): string => `${options.directory}/${name}`;
+
+  let swapStartOffset = Number.MAX_SAFE_INTEGER;
+  let swapEndOffset = -1;
+  for (const name of swapFileNames) {
+    const baseOffset = parseOffsetFromFileName(name);
+    if (baseOffset === undefined || !name.endsWith(LOG_SUFFIX + SWAP_SUFFIX)) continue;
+
+    swapStartOffset = Math.min(swapStartOffset, baseOffset);
+    const fileEnd = withFile(options.files, pathOf(name), 'read', (file) =>
+      findSegmentFileEnd(file, 0, file.size(), baseOffset),
+    );
+    swapEndOffset = Math.max(swapEndOffset, fileEnd.nextOffset);
+  }
+
+  // Remove the old segments first. Once the `.swap` files are renamed, nothing shows which segments
+  // they replace, and a crash would leave overlapping offsets.
+  for (const name of listFileNames(options.files, options.directory)) {
+    const offset = parseOffsetFromFileName(name);
+    const isReplaced =
+      !name.endsWith(SWAP_SUFFIX) &&
+      offset !== undefined &&
+      offset >= swapStartOffset &&
+      offset < swapEndOffset;
+    if (isReplaced && !isDeletedFileName(name)) options.files.remove(pathOf(name));
+  }
+
+  // Rename the files in ascending order. If a crash leaves some `.swap` files, they must not
+  // replace segments that are already in place.
+  for (const name of swapFileNames.toSorted()) {
+    options.files.rename(pathOf(name), pathOf(name.slice(0, -SWAP_SUFFIX.length)));
+  }
+}
+
+/** Adds a segment for each log file. Returns the segments whose indexes have to be rebuilt. */
+function loadSegments(
+  options: RecoveryOptions,
+  fileNames: readonly string[],
+  segmentContext: SegmentContext,
+  segments: LogSegments,
+): Segment[] {
+  const logFileNames = fileNames.filter((name) => name.endsWith(LOG_SUFFIX));
+  const baseOffsets = new Set(logFileNames.flatMap((name) => parseOffsetFromFileName(name) ?? []));
+
+  // An index without a log file is left over from an interrupted deletion.
+  for (const name of fileNames) {
+    const offset = isIndexFileName(name) ? parseOffsetFromFileName(name) : undefined;
+    if (offset !== undefined && !baseOffsets.has(offset)) {
+      options.files.remove(`${options.directory}/${name}`);
+    }
+  }
+
+  for (const offset of [...baseOffsets].toSorted((a, b) => a - b)) {
+    const path = `${options.directory}/${formatOffsetAsFileNamePrefix(offset)}${LOG_SUFFIX}`;
+    segments.add(new Segment(segmentContext, offset, options.files.stat(path)?.size ?? 0));
+  }
+
+  // The scan of the unflushed segments rebuilds their indexes anyway.
+  const unflushedSegments = options.cleanShutdown
+    ? []
+    : segments.listFromOffset(options.recoveryPoint);
+  return segments
+    .values()
+    .filter(
+      (segment) =>
+        !unflushedSegments.includes(segment) && !segment.indexes.areFilesValid(segment.size),
+    );
+}
+
+/**
+ * If a segment is truncated, deletes all later segments; if it only ends early, keeps them, as
+ * Apache Kafka does. Returns whether records are missing.
+ */
+async function recoverUnflushedSegments(context: RecoveryContext): Promise<boolean> {
+  const unflushedSegments = context.segments.listFromOffset(context.recoveryPoint);
+  let hasMissingRecords = false;
+
+  for (const [index, segment] of unflushedSegments.entries()) {
+    const isTruncated = await recoverSegment(context, segment);
+    const nextSegment = unflushedSegments[index + 1];
+    const endsEarly =
+      isTruncated ||
+      (nextSegment !== undefined && segment.readNextOffset() < nextSegment.baseOffset);
+    if (endsEarly) hasMissingRecords = true;
+    if (!isTruncated || nextSegment === undefined) continue;
+
+    removeSegments(context, unflushedSegments.slice(index + 1));
+    // Sync the deletion before any append. Otherwise a deleted segment with outdated records could
+    // reappear after the next crash.
+    await context.files.syncDirectory(context.directory);
+    break;
+  }
+
+  return hasMissingRecords;
+}
+
+/**
+ * Rebuilds the indexes of a segment with invalid index files. The state after this segment stays
+ * valid, even if batches of the segment are lost: later snapshots have their producers, and the old
+ * transaction index has the aborted transactions whose markers are lost. (Apache Kafka removes the
+ * later snapshots and scans the rest of the log.)
+ */
+async function rebuildInvalidIndexes(
+  options: RecoveryOptions,
+  segments: LogSegments,
+  segment: Segment,
+): Promise<void> {
+  const { baseOffset, indexes } = segment;
+  const abortedTransactions = indexes.getAbortedTransactions();
+
+  const fileNames = listFileNames(options.files, options.directory).filter(
+    (name) => (parseOffsetFromFileName(name) ?? 0) <= baseOffset,
+  );
+  const snapshots = new ProducerSnapshots(options.files, options.directory, fileNames);
+  await recoverSegment({ ...options, segments, snapshots, isScanningToLogEnd: false }, segment);
+  if (segment === segments.active) return;
+
+  const endOffset = segment.readNextOffset();
+  const transactionsWithLostMarkers = abortedTransactions.filter(
+    ({ firstOffset, lastOffset }) => firstOffset < endOffset && lastOffset >= endOffset,
+  );
+  if (transactionsWithLostMarkers.length === 0) return;
+
+  for (const transaction of transactionsWithLostMarkers) indexes.addAbortedTransaction(transaction);
+  indexes.finalizeAndUnload();
+}
+
+/** Returns whether anything was truncated. The indexes of the last segment stay in memory. */
+async function recoverSegment(context: RecoveryContext, segment: Segment): Promise<boolean> {
+  if (segment === context.segments.active && segment.areAllFilesEmpty()) return false;
+
+  context.snapshots.invalidateAfter(segment.baseOffset);
+  const producerState = new ProducerState({
+    ...context.producerStateOptions,
+    snapshots: context.snapshots,
+  });
+  await rebuildProducerState(producerState, context.segments, {
+    logStartOffset: context.logStartOffset,
+    logEndOffset: segment.baseOffset,
+    nowMs: context.clock.now(),
+  });
+  producerState.takeSnapshot();
+
+  segment.indexes.reset();
+  const nextSegmentBaseOffset =
+    context.segments.higherSegment(segment.baseOffset)?.baseOffset ?? Number.POSITIVE_INFINITY;
+  const replayContext = { ...context, producerState };
+  const baseOffsetChecker = new BatchBaseOffsetChecker(segment.baseOffset, nextSegmentBaseOffset, {
+    onValidBatch(batch, batchPosition) {
+      segment.indexBatch(
+        batch.lastOffset,
+        batch.maxTimestamp,
+        batchPosition,
+        batch.sizeInBytes,
+        context.config.indexIntervalBytes,
+      );
+      replayEpochAndProducer(replayContext, segment, batch);
+    },
+    onRepairedBatch(batch, batchPosition) {
+      const file = segment.handles.getFile(segment.path);
+      file.write([batch.bytes.subarray(0, BASE_OFFSET_BYTES)], batchPosition);
+    },
+    onMisplacedBatch: (batch) => replayEpochAndProducer(replayContext, segment, batch),
+  });
+
+  scan: for await (const { position, batches } of scanBatchChunks(segment, 0, segment.size)) {
+    for (const batch of batches) {
+      if (!batch.isValid) break scan;
+      baseOffsetChecker.add(batch, position + batch.position);
+    }
+  }
+
+  const validBytes = baseOffsetChecker.finish();
+  const isTruncated = validBytes < segment.size;
+  if (isTruncated) {
+    // Batches that were appended after invalid bytes could not be found again. A copy of the log
+    // that shares the file must keep its bytes.
+    if (segment.isHardLinked) await segment.breakHardLink();
+    segment.handles.getFile(segment.path).truncate(validBytes);
+  }
+  segment.size = validBytes;
+
+  const isActive = segment === context.segments.active;
+  if (isActive) segment.indexes.appendFinalTimeEntry();
+  else segment.indexes.finalizeAndUnload();
+  if (isActive && !context.cleanShutdown) producerState.takeInMemorySnapshot();
+  else producerState.takeSnapshot();
+  return isTruncated;
+}
+
+function replayEpochAndProducer(
+  context: RecoveryContext & { readonly producerState: ProducerState },
+  segment: Segment,
+  batch: RecordBatch,
+): void {
+  const { baseOffset, magic, partitionLeaderEpoch: epoch } = batch;
+  if (magic < 2) return;
+
+  const { leaderEpochs } = context;
+  // After a power failure, leader-epoch-checkpoint may reflect truncations and appends that are
+  // lost.
+  const isEpochMismatch =
+    context.isScanningToLogEnd &&
+    baseOffset >= context.logStartOffset &&
+    leaderEpochs.findEpochForOffset(baseOffset) !== epoch;
+  if (epoch > leaderEpochs.latestEpoch || isEpochMismatch) leaderEpochs.assign(epoch, baseOffset);
+
+  context.producerState.replay(batch, (transaction, lastStableOffset) => {
+    if (transaction.isAborted) {
+      segment.indexes.addAbortedTransaction({ ...transaction, lastStableOffset });
+    }
+  });
+}
+
+function removeSegments(context: RecoveryContext, segmentsToRemove: readonly Segment[]): void {
+  for (const segment of segmentsToRemove) {
+    context.segments.remove(segment);
+    for (const path of segment.listFilePaths()) {
+      context.handles.closeFile(path);
+      context.files.remove(path);
+    }
+    context.snapshots.remove(segment.baseOffset);
+  }
+}
+
+/**
+ * Rebuilds the producer state up to `logEndOffset` from the newest usable snapshot and a replay of
+ * the records after it. The caller writes the snapshot at the log end.
+ *
+ * Without a snapshot, the whole log is replayed, even after a clean shutdown. (Apache Kafka then
+ * assumes that the log has no producers. Blumfeld always writes a snapshot on a clean shutdown, so
+ * a missing snapshot is suspicious.)
+ */
+export async function rebuildProducerState(
+  state: ProducerState,
+  segments: LogSegments,
+  options: {
+    readonly logStartOffset: number;
+    readonly logEndOffset: number;
+    readonly nowMs: number;
+  },
+): Promise<void> {
+  const { logStartOffset, logEndOffset } = options;
+  const lastTwoBaseOffsets = segments
+    .values()
+    .slice(-2)
+    .map((segment) => segment.baseOffset);
+
+  const wasEmpty = state.isEmpty && state.endOffset >= logEndOffset;
+  state.truncateAndReload(logStartOffset, logEndOffset, options.nowMs);
+
+  if (logEndOffset > state.endOffset && !wasEmpty) {
+    const segmentsToReplay = segments
+      .listFromOffset(state.endOffset)
+      .filter((segment) => segment.baseOffset < logEndOffset);
+    for (const segment of segmentsToReplay) {
+      const startOffset = Math.max(segment.baseOffset, state.endOffset, logStartOffset);
+      state.endOffset = startOffset;
+      // Truncations usually end in the newest segments. Snapshots there keep their replay short.
+      if (lastTwoBaseOffsets.includes(segment.baseOffset)) state.takeSnapshot();
+      await replaySegment(state, segment, startOffset, logEndOffset);
+    }
+  }
+
+  state.endOffset = logEndOffset;
+}
+
+async function replaySegment(
+  state: ProducerState,
+  segment: Segment,
+  startOffset: number,
+  endOffset: number,
+): Promise<void> {
+  const startPosition = segment.findScanStartPosition(startOffset);
+  for await (const { batches } of scanBatchChunks(segment, startPosition, segment.size)) {
+    for (const batch of batches) {
+      if (batch.lastOffset >= endOffset) return;
+      if (batch.lastOffset < startOffset) continue;
+      if (batch.magic >= 2) state.replay(batch);
+    }
+  }
+}

@@ -1,0 +1,204 @@
+/**
+ * Reads batches up to the reader's bound: recent batches from memory, others from the files.
+ *
+ * Invariants: a read returns only written batches below the bound. Batches and their aborted
+ * transactions come from the same state of the log; if compaction replaces segments during a read,
+ * the read starts again. Source: Apache Kafka's UnifiedLog.read.
+ */
+import { readBaseOffset } from '../segments/batch-header.ts';
+import { StorageFailure } from '../../world/files.ts';
+import type { LogReadResult, ReadBound, LogReadOptions } from '../log-contract.ts';
+import {
+  runDiskOperation,
+  runDiskOperationAsync,
+  computeLastStableOffset,
+  type LogState,
+} from '../log-state.ts';
+import { OffsetOutOfRange } from './offset-out-of-range.ts';
+import type { BatchReadResult } from './tail-cache.ts';
+import type { SegmentSlice } from './segment-slice.ts';
+import { formatPartitionName } from '../../wire/topic-name.ts';
+
+export function readLog(
+  log: LogState,
+  offset: number,
+  options: LogReadOptions,
+): LogReadResult | Promise<LogReadResult> {
+  const endOffset = log.writer.queuedEndOffset;
+  if (offset < log.startOffset || offset > endOffset) {
+    const partitionName = formatPartitionName(log.options.topic, log.options.partition);
+    throw new OffsetOutOfRange(
+      `offset ${offset} of ${partitionName} is outside [${log.startOffset}, ${endOffset}]`,
+    );
+  }
+
+  const { readBound } = options;
+  const visibleEndOffset = resolveReadBound(log, readBound, endOffset);
+  const upperBoundOffset = Math.min(visibleEndOffset, log.writer.writtenOffset);
+  if (offset >= upperBoundOffset) {
+    return toLogRead(log, offset, readBound, { chunks: [], sizeInBytes: 0, nextOffset: offset });
+  }
+
+  const tailRead = readTail(log, offset, options, upperBoundOffset);
+  if (tailRead !== undefined) {
+    return runDiskOperation(log, () => toLogRead(log, offset, readBound, tailRead));
+  }
+
+  requireOpen(log);
+  return runDiskOperation(log, () => readFiles(log, offset, options, upperBoundOffset));
+}
+
+function resolveReadBound(log: LogState, readBound: ReadBound, logEndOffset: number): number {
+  if (readBound === 'logEnd') return logEndOffset;
+  if (readBound === 'highWatermark') return log.highWatermark;
+  return computeLastStableOffset(log);
+}
+
+/** A read during shutdown must not open files again. */
+function requireOpen(log: LogState): void {
+  if (log.isClosed) throw new StorageFailure('read', log.directory, 'closed');
+}
+
+/** Returns batches of one segment only, as a read from the files does. */
+function readTail(
+  { tailCache, segments }: LogState,
+  offset: number,
+  options: LogReadOptions,
+  upperBoundOffset: number,
+): BatchReadResult | undefined {
+  for (let segmentOffset = offset; ; ) {
+    const segmentEndOffset = segments.higherSegment(segmentOffset)?.baseOffset ?? upperBoundOffset;
+    const tailRead = tailCache.read(
+      offset,
+      options.maxBytes,
+      options.minOneBatch,
+      Math.min(segmentEndOffset, upperBoundOffset),
+      options.allowsPartialLastBatch,
+    );
+
+    if (tailRead === undefined) return undefined;
+    if (tailRead.sizeInBytes > 0 || segmentEndOffset >= upperBoundOffset) return tailRead;
+    segmentOffset = segmentEndOffset;
+  }
+}
+
+function readFiles(
+  log: LogState,
+  offset: number,
+  options: LogReadOptions,
+  upperBoundOffset: number,
+): LogReadResult | Promise<LogReadResult> {
+  const { reader } = log;
+  const { generation } = reader;
+  const fileRead = reader.read(offset, options, upperBoundOffset);
+  if ('segment' in fileRead) return toFileRangeRead(log, offset, options.readBound, fileRead);
+  if (!(fileRead instanceof Promise)) return toLogRead(log, offset, options.readBound, fileRead);
+
+  return runDiskOperationAsync(log, () => fileRead).then((completedRead) => {
+    const isStale = generation !== reader.generation;
+    if (isStale || completedRead.sizeInBytes === 0) requireOpen(log);
+
+    return runDiskOperation(log, () => {
+      // The segments have changed meanwhile. Their transaction indexes may no longer list aborted
+      // batches that were read, which a consumer would then take for committed.
+      if (isStale) return readFiles(log, offset, options, upperBoundOffset);
+      return 'segment' in completedRead
+        ? toFileRangeRead(log, offset, options.readBound, completedRead)
+        : toLogRead(log, offset, options.readBound, completedRead);
+    });
+  });
+}
+
+function toLogRead(
+  log: LogState,
+  offset: number,
+  readBound: ReadBound,
+  { chunks, sizeInBytes, nextOffset }: BatchReadResult,
+): LogReadResult {
+  const records = chunks.length === 1 && chunks[0] !== undefined ? chunks[0] : chunks;
+  if (readBound !== 'lastStable') return { records, sizeInBytes, nextOffset };
+
+  const [firstChunk] = chunks;
+  if (firstChunk === undefined) {
+    return { records, sizeInBytes, nextOffset, abortedTransactions: [] };
+  }
+
+  const abortedTransactions = collectAbortedTransactions(log, offset, {
+    baseOffset: readBaseOffset(firstChunk, 0),
+    sizeInBytes,
+    nextOffset,
+  });
+  return { records, sizeInBytes, nextOffset, abortedTransactions };
+}
+
+function toFileRangeRead(
+  log: LogState,
+  offset: number,
+  readBound: ReadBound,
+  segmentSlice: SegmentSlice,
+): LogReadResult {
+  const { segment, position, sizeInBytes, nextOffset } = segmentSlice;
+  const fileRange = segment.createFileRange(position, sizeInBytes, () => log.isClosed);
+  if (readBound !== 'lastStable') return { records: [], fileRange, sizeInBytes, nextOffset };
+
+  return {
+    records: [],
+    fileRange,
+    sizeInBytes,
+    nextOffset,
+    abortedTransactions: collectAbortedTransactions(log, offset, segmentSlice),
+  };
+}
+
+/**
+ * The aborted transactions that Apache Kafka returns with these batches, which are all in one
+ * segment. It does not read the records to find their last offset. It returns the aborted
+ * transactions up to the next offset index entry after the records, or up to the end of the segment
+ * if there is no such entry. Source: Apache Kafka's LocalLog.addAbortedTransactions.
+ */
+function collectAbortedTransactions(
+  { segments, reader, writer }: LogState,
+  offset: number,
+  {
+    baseOffset,
+    sizeInBytes,
+    nextOffset,
+  }: Pick<SegmentSlice, 'baseOffset' | 'sizeInBytes' | 'nextOffset'>,
+): NonNullable<LogReadResult['abortedTransactions']> {
+  const startOffset = Math.max(offset, baseOffset);
+  const endOffset = segments.higherSegment(startOffset)?.baseOffset ?? writer.fileEndOffset;
+  let abortedTransactions = reader.findAbortedTransactions(startOffset, endOffset, offset);
+
+  // If both bounds give the same transactions, the offset index is not needed.
+  const abortedCount = abortedTransactions.length;
+  const needsOffsetIndex =
+    abortedCount > 0 &&
+    abortedCount !== reader.findAbortedTransactions(startOffset, nextOffset, offset).length;
+  if (needsOffsetIndex) {
+    const segment = segments.floorSegment(startOffset) ?? segments.first;
+    const { indexes } = segment;
+    const startPosition = segment.findPositionOfOffset(startOffset, segment.size);
+    const upperBound = indexes.findUpperBoundOffset(startPosition + sizeInBytes);
+    if (upperBound !== undefined) {
+      abortedTransactions = reader.findAbortedTransactions(startOffset, upperBound, offset);
+    }
+  }
+
+  return abortedTransactions.map(({ producerId, firstOffset }) => ({ producerId, firstOffset }));
+}
+
+export function readQueuedBatches(
+  log: LogState,
+  offset: number,
+  maxBytes: number,
+): BatchReadResult | undefined {
+  const { tailCache, writer, reader } = log;
+  // `true`: returns at least one batch, even if it exceeds `maxBytes`.
+  const tailRead = tailCache.read(offset, maxBytes, true, writer.queuedEndOffset);
+  if (tailRead !== undefined) return tailRead;
+
+  return runDiskOperation(log, () => {
+    writer.writeQueuedBatches();
+    return reader.tryReadSync(offset, maxBytes, writer.queuedEndOffset);
+  });
+}

@@ -1,0 +1,60 @@
+/**
+ * The search for a batch reads the offset index and a few headers synchronously. These functions
+ * load those bytes into the page cache before, so that the search does not block the event loop.
+ * They do nothing if the system cannot load files.
+ */
+import type { OpenFile } from '../../world/files.ts';
+import { SEARCH_BUFFER_BYTES } from '../segments/batch-search.ts';
+import type { Segment } from '../segments/segment.ts';
+import { OFFSET_INDEX_SUFFIX } from '../segments/segment-names.ts';
+import type { SegmentPosition } from './segment-read.ts';
+
+/** Returns a promise only if the bytes have to be loaded. */
+function loadIntoPageCache(
+  file: OpenFile,
+  position: number,
+  size: number,
+): Promise<unknown> | undefined {
+  if (size <= 0 || file.isInMemory(position, size)) return undefined;
+  // `cacheLater` loads the bytes into the page cache asynchronously.
+  return file.cacheLater(position, size);
+}
+
+/** Loads the headers at `position`. The segment has `size` written bytes. */
+export function prefetchBatchHeaders(
+  { segment, position }: SegmentPosition,
+  size: number,
+): Promise<unknown> | undefined {
+  const { file, giveBack: releaseFile } = segment.handles.acquire(segment.path);
+  return runWithCleanup(
+    () => loadIntoPageCache(file, position, Math.min(SEARCH_BUFFER_BYTES, size - position)),
+    releaseFile,
+  );
+}
+
+/** Loads the offset index of an inactive segment. All later reads of the segment search it, too. */
+export function prefetchOffsetIndex(segment: Segment): Promise<unknown> | undefined {
+  const path = segment.pathOf(OFFSET_INDEX_SUFFIX);
+  const size = segment.files.stat(path)?.size ?? 0;
+  if (size === 0) return undefined;
+
+  const file = segment.files.open(path, 'read');
+  return runWithCleanup(
+    () => loadIntoPageCache(file, 0, size),
+    () => file.close(),
+  );
+}
+
+/** Calls `cleanUp` when `run` has ended, or the promise that it returns. */
+function runWithCleanup(
+  run: () => Promise<unknown> | undefined,
+  cleanUp: () => void,
+): Promise<unknown> | undefined {
+  let promise: Promise<unknown> | undefined;
+  try {
+    promise = run();
+    return promise?.finally(cleanUp);
+  } finally {
+    if (promise === undefined) cleanUp();
+  }
+}

@@ -1,0 +1,639 @@
+/**
+ * Reads batches that are no longer cached in memory: looks up their position in the index, then
+ * reads them. For a large response, returns only the file range of the batches. Also searches by
+ * timestamp.
+ *
+ * Recently written batches are still in the page cache and are read synchronously, which is faster
+ * than using another thread. All other reads are asynchronous. The end position of each read is
+ * remembered, so that a consumer that continues from there needs no index lookup, and so that the
+ * disk can work ahead of it (read-ahead.ts).
+ */
+import type { RecordBatch } from '../../wire/record-batch.ts';
+import { iterateBatchRecords } from '../../wire/record.ts';
+import { scanBatchChunks } from '../segments/batch-scanner.ts';
+import { isBatchInOffsetRange, assertEndOfFileOrTornBatch } from '../segments/batch-search.ts';
+import type { RecordBatchWorkerThread } from '../appending/batch-thread.ts';
+import { findFirstMatchingRecord, type RecordSearchCriteria } from '../appending/batch-work.ts';
+import { prefetchBatchHeaders, prefetchOffsetIndex } from './cached-lookup.ts';
+import { CorruptBatch } from '../segments/corrupt-batch.ts';
+import type { LogReadOptions } from '../log-contract.ts';
+import type { LogWriter } from '../appending/log-writer.ts';
+import { ReadAhead } from './read-ahead.ts';
+import type { Segment } from '../segments/segment.ts';
+import {
+  MAX_READ_BYTES,
+  type SegmentPosition,
+  readSegmentAsync,
+  readSegmentSync,
+  computeReadSize,
+  type SegmentReadRequest,
+} from './segment-read.ts';
+import type { LogSegments } from '../segments/segments.ts';
+import type { BatchReadResult } from './tail-cache.ts';
+import type { TimeIndexEntry } from '../indexes/time-index.ts';
+import {
+  type AbortedTransaction,
+  collectOverlappingAbortedTransactions,
+} from '../indexes/transaction-index.ts';
+import { scanBatchRange } from './range-scan.ts';
+import {
+  type SegmentSlice,
+  findSegmentSlice,
+  prefetchSliceHeaders,
+  addBatchHeaderSize,
+} from './segment-slice.ts';
+
+/**
+ * At most this many bytes at the end of a log are read synchronously. Older bytes may no longer be
+ * in the page cache.
+ */
+const MAX_RECENT_BYTES = 16 * 1024 * 1024;
+/**
+ * Larger reads are not synchronous: the batches are sent from the file, or read in another thread.
+ */
+const MAX_SYNC_READ_BYTES = 1024 * 1024;
+const MAX_CACHED_POSITIONS = 16;
+const NO_TIMESTAMP_CORRECTIONS: ReadonlyMap<Segment, TimeIndexEntry> = new Map();
+
+export interface TimestampedOffset {
+  readonly offset: number;
+  readonly timestamp: number;
+  /** -1 if unknown. */
+  readonly leaderEpoch: number;
+}
+
+type WriterProgress = Pick<LogWriter, 'writtenSize' | 'fileEndOffset' | 'wroteRecently'>;
+type ReadLimits = Omit<LogReadOptions, 'readBound'>;
+type SegmentReadResult = BatchReadResult | SegmentSlice;
+
+const createEmptyRead = (offset: number): BatchReadResult => ({
+  chunks: [],
+  sizeInBytes: 0,
+  nextOffset: offset,
+});
+
+export class LogReader {
+  readonly #segments: LogSegments;
+  readonly #writer: WriterProgress;
+  readonly #batchThread: RecordBatchWorkerThread | undefined;
+  /**
+   * Remembered positions of batches, by the offset at which an earlier read has ended. Most logs
+   * are never read.
+   */
+  #cachedPositionByOffset: Map<number, SegmentPosition> | undefined;
+  /**
+   * This many bytes at the end of the active segment are read synchronously if the last write was
+   * recent.
+   */
+  readonly #recentBytes: number;
+  readonly #pendingReads = new Set<Promise<unknown>>();
+  #isClosed = false;
+  /** Created by the first read of older batches. */
+  #readAhead: ReadAhead | undefined;
+
+  /** `recentBytes` is limited to MAX_RECENT_BYTES; 0 makes all reads asynchronous. */
+  constructor(
+    segments: LogSegments,
+    writer: WriterProgress,
+    recentBytes: number,
+    batchThread?: RecordBatchWorkerThread,
+  ) {
+    this.#batchThread = batchThread;
+    this.#segments = segments;
+    this.#writer = writer;
+    this.#recentBytes = Math.min(MAX_RECENT_BYTES, recentBytes);
+  }
+
+  /**
+   * Incremented when written bytes are changed or removed. A read that was running at that moment
+   * may mix two states of the log.
+   */
+  generation = 0;
+
+  /** Call it when written bytes are changed or removed. */
+  invalidateCachedPositions(): void {
+    this.generation++;
+    this.#cachedPositionByOffset = undefined;
+    this.#readAhead?.clearReaders();
+  }
+
+  /** Running reads and the read-ahead open no more files. */
+  close(): void {
+    this.#isClosed = true;
+    this.#readAhead?.clearReaders();
+  }
+
+  #getWrittenSize(segment: Segment): number {
+    return segment === this.#segments.active ? this.#writer.writtenSize : segment.size;
+  }
+
+  /** One past the last possible offset of the segment. */
+  #getSegmentEndOffset(segment: Segment): number {
+    return (
+      this.#segments.higherSegment(segment.baseOffset)?.baseOffset ?? this.#writer.fileEndOffset
+    );
+  }
+
+  #locateOffset(offset: number): SegmentPosition | undefined {
+    const cachedPosition = this.#cachedPositionByOffset?.get(offset);
+    if (cachedPosition !== undefined) {
+      this.#cachedPositionByOffset?.delete(offset);
+      const { segment, position } = cachedPosition;
+      const file = segment.handles.getFile(segment.path);
+      const size = this.#getWrittenSize(segment);
+      const endOffset = this.#getSegmentEndOffset(segment);
+      if (isBatchInOffsetRange(file, position, size, offset, endOffset)) return cachedPosition;
+    }
+
+    let segment: Segment | undefined = this.#segments.floorSegment(offset) ?? this.#segments.first;
+    for (; segment !== undefined; segment = this.#segments.higherSegment(segment.baseOffset)) {
+      const position = segment.findPositionOfOffset(
+        offset,
+        this.#getWrittenSize(segment),
+        this.#getSegmentEndOffset(segment),
+      );
+      if (position < this.#getWrittenSize(segment)) return { segment, position };
+    }
+
+    return undefined;
+  }
+
+  #cacheEndPosition(segment: Segment, nextOffset: number, position: number): void {
+    // The batch after the last one of a segment is in the next segment.
+    if (this.#segments.floorSegment(nextOffset) !== segment) return;
+
+    this.#cachedPositionByOffset ??= new Map();
+    this.#cachedPositionByOffset.set(nextOffset, { segment, position });
+
+    if (this.#cachedPositionByOffset.size <= MAX_CACHED_POSITIONS) return;
+    for (const oldestOffset of this.#cachedPositionByOffset.keys()) {
+      this.#cachedPositionByOffset.delete(oldestOffset);
+      return;
+    }
+  }
+
+  /**
+   * Notes that the batches in [startPosition, endPosition) are valid, and that the batch with
+   * `nextOffset` begins at `endPosition`.
+   */
+  readonly #onRangeVerified = (
+    segment: Segment,
+    startPosition: number,
+    endPosition: number,
+    nextOffset: number,
+  ): void => {
+    segment.markRangeVerified(startPosition, endPosition);
+    this.#onRangeRead(segment, startPosition, endPosition, nextOffset);
+  };
+
+  #onRangeRead(
+    segment: Segment,
+    startPosition: number,
+    endPosition: number,
+    nextOffset: number,
+  ): void {
+    this.#cacheEndPosition(segment, nextOffset, endPosition);
+    if (this.#isClosed || this.#isRecent({ segment, position: endPosition })) return;
+
+    // The segment may have been deleted or replaced during the read.
+    if (this.#segments.floorSegment(segment.baseOffset) !== segment) return;
+
+    this.#readAhead ??= new ReadAhead({
+      getWrittenSize: (targetSegment) => this.#getWrittenSize(targetSegment),
+      getNextSegment: ({ baseOffset }) => this.#segments.higherSegment(baseOffset),
+    });
+    this.#readAhead.recordRead(segment, startPosition, endPosition);
+  }
+
+  /**
+   * Reads batches of one segment, with the limits of `LogTailCache.read`. The returned memory is
+   * only borrowed by the caller. Throws CorruptBatch.
+   */
+  read(
+    offset: number,
+    limits: ReadLimits,
+    upperBoundOffset: number,
+  ): SegmentReadResult | Promise<SegmentReadResult> {
+    const { generation } = this;
+    const pendingPrefetch = this.#prefetchLookupData(offset);
+    const result =
+      pendingPrefetch === undefined
+        ? this.#readAfterPrefetch(offset, limits, upperBoundOffset)
+        : pendingPrefetch.then(() => {
+            if (!this.#isCurrentGeneration(generation)) return createEmptyRead(offset);
+            return this.#readAfterPrefetch(offset, limits, upperBoundOffset);
+          });
+    if (!(result instanceof Promise)) return result;
+
+    const pendingRead = result.finally(() => this.#pendingReads.delete(pendingRead));
+    this.#pendingReads.add(pendingRead);
+    return pendingRead;
+  }
+
+  /**
+   * Whether a read that has waited for the disk may continue. If the log has changed meanwhile, the
+   * caller starts again.
+   */
+  #isCurrentGeneration(generation: number): boolean {
+    return generation === this.generation && !this.#isClosed;
+  }
+
+  /**
+   * Loads what `locateOffset` reads into the page cache. Returns a promise only if something is
+   * missing there.
+   */
+  #prefetchLookupData(offset: number): Promise<unknown> | undefined {
+    const { generation } = this;
+    const cachedPosition = this.#cachedPositionByOffset?.get(offset);
+    const segment =
+      cachedPosition?.segment ?? this.#segments.floorSegment(offset) ?? this.#segments.first;
+
+    const prefetchHeaders = (): Promise<unknown> | undefined => {
+      const location = cachedPosition ?? {
+        segment,
+        position: segment.indexes.lookup(offset).position,
+      };
+      if (location.position < 0 || this.#isRecent(location)) return undefined;
+      return prefetchBatchHeaders(location, this.#getWrittenSize(segment));
+    };
+
+    const needsIndexFile = cachedPosition === undefined && segment !== this.#segments.active;
+    const indexPrefetch = needsIndexFile ? prefetchOffsetIndex(segment) : undefined;
+    if (indexPrefetch === undefined) return prefetchHeaders();
+
+    return indexPrefetch.then(() =>
+      this.#isCurrentGeneration(generation) ? prefetchHeaders() : undefined,
+    );
+  }
+
+  #readAfterPrefetch(
+    offset: number,
+    limits: ReadLimits,
+    upperBoundOffset: number,
+  ): SegmentReadResult | Promise<SegmentReadResult> {
+    const { maxBytes, minOneBatch, minFileRangeBytes = Number.POSITIVE_INFINITY } = limits;
+    // A read that returns less than the requested size ends with a complete batch.
+    const allowsPartialLastBatch =
+      limits.allowsPartialLastBatch === true && maxBytes <= MAX_READ_BYTES;
+
+    const location = this.#locateOffset(offset);
+    if (location === undefined) return createEmptyRead(offset);
+
+    const { segment, position } = location;
+    const availableBytes = this.#getWrittenSize(segment) - position;
+    const request: SegmentReadRequest = {
+      segment,
+      position,
+      offset,
+      maxBytes,
+      minOneBatch,
+      allowsPartialLastBatch,
+      minFileRangeBytes,
+      upperBoundOffset,
+      availableBytes,
+    };
+
+    const segmentSlice = this.#tryFindSlice(request, false);
+    if (segmentSlice !== undefined) return segmentSlice;
+
+    const size = computeReadSize(request);
+    if (this.#isRecent(location) && size <= Math.max(MAX_SYNC_READ_BYTES, minFileRangeBytes)) {
+      return readSegmentSync(request, this.#onRangeVerified);
+    }
+    return size < minFileRangeBytes ? this.#readAsync(request) : this.#findSliceAsync(request);
+  }
+
+  async #readAsync(request: SegmentReadRequest): Promise<SegmentReadResult> {
+    const result = await readSegmentAsync(request, this.#onRangeVerified);
+    return result ?? this.#findSliceAsync(request);
+  }
+
+  /** Undefined if the records have to be read, or if the headers are not in the page cache. */
+  #tryFindSlice(request: SegmentReadRequest, isInPageCache: boolean): SegmentSlice | undefined {
+    const { segment, upperBoundOffset, minFileRangeBytes } = request;
+    const maxBytes = Math.min(request.maxBytes, MAX_READ_BYTES, request.availableBytes);
+    const endOffset = this.#getSegmentEndOffset(segment);
+    if (maxBytes < minFileRangeBytes || upperBoundOffset < endOffset) return undefined;
+
+    const segmentSlice = findSegmentSlice(request, maxBytes, endOffset, isInPageCache);
+    if (segmentSlice === undefined) return undefined;
+
+    const { position, endPosition, nextOffset } = segmentSlice;
+    this.#onRangeRead(segment, position, endPosition, nextOffset);
+    return segmentSlice;
+  }
+
+  /**
+   * Like `tryFindSlice`, but asynchronous: waits for the disk, and scans the batches if they were
+   * not checked before.
+   */
+  async #findSliceAsync(request: SegmentReadRequest): Promise<SegmentReadResult> {
+    const { segment, position, offset, availableBytes, upperBoundOffset } = request;
+    const { generation } = this;
+    const emptyRead = createEmptyRead(offset);
+    const size = computeReadSize(request);
+
+    const bytesToLoad = addBatchHeaderSize(size, availableBytes);
+    const isCached = await this.#loadRangeIntoPageCache(request, bytesToLoad);
+    if (!this.#isCurrentGeneration(generation)) return emptyRead;
+
+    if (segment.isVerifiedUpTo(position + size)) {
+      if (!isCached) await prefetchSliceHeaders(request, size);
+      if (!this.#isCurrentGeneration(generation)) return emptyRead;
+
+      const updatedRequest = {
+        ...request,
+        availableBytes: this.#getWrittenSize(segment) - position,
+      };
+      const segmentSlice = this.#tryFindSlice(updatedRequest, true);
+      if (segmentSlice !== undefined) return segmentSlice;
+    }
+
+    return segment.handles.withFile(segment.path, async (file) => {
+      const scannedRange = await scanBatchRange(file, request, size, isCached);
+      if (scannedRange === undefined || generation !== this.generation) return emptyRead;
+
+      const { sizeInBytes, limitBytes, baseOffset, nextOffset } = scannedRange;
+      const endPosition = position + sizeInBytes;
+      this.#onRangeVerified(segment, position, endPosition, nextOffset);
+
+      const endsWithPartialBatch =
+        request.allowsPartialLastBatch &&
+        sizeInBytes < limitBytes &&
+        isBatchInOffsetRange(
+          file,
+          endPosition,
+          position + availableBytes,
+          nextOffset,
+          upperBoundOffset,
+        );
+      return {
+        segment,
+        position,
+        sizeInBytes: endsWithPartialBatch ? limitBytes : sizeInBytes,
+        endPosition,
+        baseOffset,
+        nextOffset,
+      };
+    });
+  }
+
+  /** Resolves to whether the bytes are in the page cache now. */
+  #loadRangeIntoPageCache(location: SegmentPosition, size: number): Promise<boolean> {
+    const { segment, position } = location;
+    return segment.handles.withFile(segment.path, async (file) => {
+      await this.#readAhead?.waitForOverlappingLoads(location, size);
+      // `cacheLater` loads the range into the page cache asynchronously.
+      return file.isInMemory(position, size) || file.cacheLater(position, size);
+    });
+  }
+
+  /** Like `read`, but synchronous. Undefined if the batches need an asynchronous read. */
+  tryReadSync(
+    offset: number,
+    maxBytes: number,
+    upperBoundOffset: number,
+  ): BatchReadResult | undefined {
+    const location = this.#locateOffset(offset);
+    if (location === undefined || !this.#isRecent(location)) return undefined;
+
+    const { segment, position } = location;
+    const availableBytes = this.#getWrittenSize(segment) - position;
+    const defaultLimits = {
+      minOneBatch: true,
+      allowsPartialLastBatch: false,
+      minFileRangeBytes: Number.POSITIVE_INFINITY,
+    };
+
+    return readSegmentSync(
+      { segment, position, offset, maxBytes, upperBoundOffset, availableBytes, ...defaultLimits },
+      this.#onRangeVerified,
+    );
+  }
+
+  /** Resolves when no read is running. */
+  async waitForPendingReads(): Promise<void> {
+    await Promise.allSettled(this.#pendingReads);
+    await this.#readAhead?.waitForLoads();
+  }
+
+  #isRecent({ segment, position }: SegmentPosition): boolean {
+    const { writtenSize, wroteRecently } = this.#writer;
+    return (
+      segment === this.#segments.active &&
+      position >= writtenSize - this.#recentBytes &&
+      wroteRecently
+    );
+  }
+
+  /**
+   * The aborted transactions that ended at or after `startOffset` and began before `toOffset`.
+   * Searches from the segment that contains `fromOffset`.
+   */
+  findAbortedTransactions(
+    fromOffset: number,
+    toOffset: number,
+    startOffset: number,
+  ): AbortedTransaction[] {
+    const transactions: AbortedTransaction[] = [];
+    for (const segment of this.#segments.listFromOffset(fromOffset)) {
+      const isComplete = collectOverlappingAbortedTransactions(
+        segment.indexes.getAbortedTransactions(),
+        startOffset,
+        toOffset,
+        transactions,
+      );
+      if (isComplete) break;
+    }
+    return transactions;
+  }
+
+  /**
+   * The first record at or after `startOffset` whose timestamp is at least `timestamp`. Throws
+   * CorruptBatch if a corrupt batch comes before it.
+   */
+  async findOffsetForTimestamp(
+    timestamp: number,
+    startOffset: number,
+  ): Promise<TimestampedOffset | undefined> {
+    const { generation } = this;
+    // If the record of an index entry has been removed, the search continues in the next segment.
+    for (const segment of this.#segments.values()) {
+      if (segment.getLargestTimestamp() < timestamp) continue;
+
+      const fromOffset = Math.max(segment.indexes.lookupTimestamp(timestamp).offset, startOffset);
+      const size = this.#getWrittenSize(segment);
+      const segmentEndOffset = this.#getSegmentEndOffset(segment);
+      let endPosition = segment.findScanStartPosition(fromOffset);
+      let previousLastOffset = segment.baseOffset;
+
+      for await (const { position, batches } of scanBatchChunks(segment, endPosition, size)) {
+        for (const batch of batches) {
+          endPosition = position + batch.position + batch.sizeInBytes;
+          const { lastOffset } = batch;
+
+          // The batch has a wrong base offset. It is skipped, as in `findBatchPosition`.
+          if (lastOffset < previousLastOffset || lastOffset >= segmentEndOffset) continue;
+          previousLastOffset = lastOffset;
+
+          if (batch.maxTimestamp < timestamp || lastOffset < startOffset) continue;
+          const criteria = {
+            minTimestamp: timestamp,
+            maxTimestamp: Number.POSITIVE_INFINITY,
+            minOffset: startOffset,
+          };
+          const record = await findRecordInBatch(
+            segment,
+            endPosition,
+            batch,
+            criteria,
+            this.#batchThread,
+          );
+          if (record !== undefined) return record;
+        }
+      }
+
+      // Start again if segments were removed meanwhile, since their files can no longer be opened.
+      if (generation !== this.generation) {
+        return this.findOffsetForTimestamp(timestamp, startOffset);
+      }
+      assertEndOfFileOrTornBatch(segment.handles.getFile(segment.path), endPosition, size);
+    }
+
+    return undefined;
+  }
+
+  /** `correctedMaxBySegment`: greatest timestamps of segments whose time index is wrong. */
+  async findOffsetOfMaxTimestamp(
+    correctedMaxBySegment: ReadonlyMap<Segment, TimeIndexEntry> = NO_TIMESTAMP_CORRECTIONS,
+  ): Promise<TimestampedOffset | undefined> {
+    const getMaxTimestampEntry = (targetSegment: Segment): TimeIndexEntry =>
+      correctedMaxBySegment.get(targetSegment) ?? targetSegment.indexes.getMaxTimestampEntry();
+
+    let segment = this.#segments.first;
+    for (const candidate of this.#segments.values()) {
+      if (getMaxTimestampEntry(candidate).timestamp > getMaxTimestampEntry(segment).timestamp) {
+        segment = candidate;
+      }
+    }
+
+    const { generation } = this;
+    const { timestamp, offset } = getMaxTimestampEntry(segment);
+    if (timestamp < 0) return undefined;
+
+    const size = this.#getWrittenSize(segment);
+    let endPosition = segment.findScanStartPosition(offset);
+    for await (const { position, batches } of scanBatchChunks(segment, endPosition, size)) {
+      for (const batch of batches) {
+        endPosition = position + batch.position + batch.sizeInBytes;
+        if (batch.maxTimestamp !== timestamp) continue;
+
+        const criteria = {
+          minTimestamp: timestamp,
+          maxTimestamp: timestamp,
+          minOffset: Number.NEGATIVE_INFINITY,
+        };
+        const record = await findRecordInBatch(
+          segment,
+          endPosition,
+          batch,
+          criteria,
+          this.#batchThread,
+        );
+        if (record !== undefined) return record;
+      }
+    }
+
+    if (generation !== this.generation) return this.findOffsetOfMaxTimestamp();
+    assertEndOfFileOrTornBatch(segment.handles.getFile(segment.path), endPosition, size);
+
+    // The index or the batch is wrong: use the next greatest timestamp. (Apache Kafka finds
+    // nothing.)
+    const maxEntry = await findMaxTimestampBelow(timestamp, segment, size);
+    return this.findOffsetOfMaxTimestamp(new Map([...correctedMaxBySegment, [segment, maxEntry]]));
+  }
+
+  async *readBatches(fromOffset: number): AsyncGenerator<RecordBatch> {
+    for await (const chunk of this.readBatchChunks(fromOffset)) {
+      for (const batch of chunk) yield batch;
+    }
+  }
+
+  /**
+   * Segments may be compacted or deleted meanwhile, so each is looked up by the next offset. Throws
+   * CorruptBatch.
+   */
+  async *readBatchChunks(fromOffset: number): AsyncGenerator<readonly RecordBatch[]> {
+    let nextOffset = fromOffset;
+    let segment: Segment | undefined =
+      this.#segments.floorSegment(fromOffset) ?? this.#segments.first;
+
+    while (segment !== undefined) {
+      nextOffset = Math.max(nextOffset, segment.baseOffset);
+      const size = this.#getWrittenSize(segment);
+      let endPosition = segment.findPositionOfOffset(nextOffset, size);
+
+      for await (const { position, batches } of scanBatchChunks(segment, endPosition, size)) {
+        const lastBatch = batches.at(-1) as RecordBatch;
+        nextOffset = lastBatch.lastOffset + 1;
+        endPosition = position + lastBatch.position + lastBatch.sizeInBytes;
+        yield batches;
+      }
+
+      const isCurrent = this.#segments.floorSegment(segment.baseOffset) === segment;
+      if (endPosition < size && isCurrent) {
+        throw new CorruptBatch(segment.path, endPosition, 'the batch is truncated or missing');
+      }
+
+      const currentSegment = this.#segments.floorSegment(nextOffset);
+      segment =
+        currentSegment === undefined || currentSegment === segment
+          ? this.#segments.higherSegment(segment.baseOffset)
+          : currentSegment;
+    }
+  }
+}
+
+/**
+ * The greatest timestamp below `timestamp` and the last offset of its batch, found without the
+ * index.
+ */
+async function findMaxTimestampBelow(
+  timestamp: number,
+  segment: Segment,
+  size: number,
+): Promise<TimeIndexEntry> {
+  let maxEntry: TimeIndexEntry = { timestamp: -1, offset: segment.baseOffset };
+  for await (const { batches } of scanBatchChunks(segment, 0, size)) {
+    for (const { maxTimestamp, lastOffset } of batches) {
+      const isCandidate = maxTimestamp < timestamp && segment.canHoldOffset(lastOffset);
+      if (isCandidate && maxTimestamp > maxEntry.timestamp) {
+        maxEntry = { timestamp: maxTimestamp, offset: lastOffset };
+      }
+    }
+  }
+  return maxEntry;
+}
+
+/**
+ * Throws CorruptBatch if the batch, which ends at position `endPosition`, is corrupt and no record
+ * can be read.
+ */
+async function findRecordInBatch(
+  { path }: Segment,
+  endPosition: number,
+  batch: RecordBatch,
+  criteria: RecordSearchCriteria,
+  batchThread: RecordBatchWorkerThread | undefined,
+): Promise<TimestampedOffset | undefined> {
+  const searchResult =
+    batchThread === undefined
+      ? findFirstMatchingRecord(iterateBatchRecords(batch), criteria)
+      : await batchThread.findRecord(batch, criteria);
+
+  if (typeof searchResult === 'object') {
+    return { ...searchResult, leaderEpoch: batch.partitionLeaderEpoch };
+  }
+  if (searchResult === 'none' || batch.isValid) return undefined;
+  throw new CorruptBatch(path, endPosition - batch.sizeInBytes, 'the checksum does not match');
+}

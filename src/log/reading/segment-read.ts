@@ -1,0 +1,133 @@
+/** Reads batches of one segment file into pooled buffers (wire/recycled-memory.ts). */
+import {
+  retainOrCopyBuffer,
+  releaseBuffer,
+  allocatePooledBuffer,
+} from '../../wire/recycled-memory.ts';
+import type { OpenFile } from '../../world/files.ts';
+import { readBatchSize, MIN_BATCH_BYTES } from '../segments/batch-header.ts';
+import { findEndOfAscendingBatches, isBatchInOffsetRange } from '../segments/batch-search.ts';
+import type { Segment } from '../segments/segment.ts';
+import { findNextOffset, type BatchReadResult } from './tail-cache.ts';
+
+/** Largest read, even if the reader requests more. Only a larger first batch exceeds it. */
+export const MAX_READ_BYTES = 8 * 1024 * 1024;
+
+export interface SegmentPosition {
+  readonly segment: Segment;
+  readonly position: number;
+}
+
+export interface SegmentReadRequest extends SegmentPosition {
+  readonly offset: number;
+  readonly maxBytes: number;
+  readonly minOneBatch: boolean;
+  readonly allowsPartialLastBatch: boolean;
+  /** Reads of at least this size return only the file range. */
+  readonly minFileRangeBytes: number;
+  readonly upperBoundOffset: number;
+  /** Written bytes of the segment from `position` on. */
+  readonly availableBytes: number;
+}
+
+/** Called with the range of complete batches and the next offset. */
+type RangeVerifiedCallback = (
+  segment: Segment,
+  startPosition: number,
+  endPosition: number,
+  nextOffset: number,
+) => void;
+
+export function computeReadSize({ availableBytes, maxBytes }: SegmentReadRequest): number {
+  const limitBytes = Math.max(MIN_BATCH_BYTES, Math.min(maxBytes, MAX_READ_BYTES));
+  return Math.min(availableBytes, limitBytes);
+}
+
+export function readSegmentSync(
+  request: SegmentReadRequest,
+  onRangeVerified: RangeVerifiedCallback,
+): BatchReadResult {
+  const { segment, position } = request;
+  const file = segment.handles.getFile(segment.path);
+
+  let size = computeReadSize(request);
+  for (;;) {
+    const buffer = allocatePooledBuffer(size);
+    const bytesRead = file.read(buffer, position);
+    const bytes = buffer.subarray(0, bytesRead);
+    const resultOrRequiredSize = sliceBatches(bytes, size, request, file, onRangeVerified);
+    releaseBuffer(buffer);
+
+    if (typeof resultOrRequiredSize !== 'number') return resultOrRequiredSize;
+    size = resultOrRequiredSize;
+  }
+}
+
+/**
+ * Undefined if the first batch has at least `minFileRangeBytes`: then the caller returns a file
+ * range.
+ */
+export function readSegmentAsync(
+  request: SegmentReadRequest,
+  onRangeVerified: RangeVerifiedCallback,
+): Promise<BatchReadResult | undefined> {
+  const { segment, position } = request;
+
+  // Keep the file open, because the path may belong to another file by the second read.
+  return segment.handles.withFile(segment.path, async (file) => {
+    let size = computeReadSize(request);
+    for (;;) {
+      const buffer = allocatePooledBuffer(size);
+      // `readLater` is the asynchronous form of `read`.
+      const bytesRead = await file.readLater(buffer, position);
+      const bytes = buffer.subarray(0, bytesRead);
+      const resultOrRequiredSize = sliceBatches(bytes, size, request, file, onRangeVerified);
+      releaseBuffer(buffer);
+
+      if (typeof resultOrRequiredSize !== 'number') return resultOrRequiredSize;
+      if (resultOrRequiredSize >= request.minFileRangeBytes) return undefined;
+      size = resultOrRequiredSize;
+    }
+  });
+}
+
+/**
+ * The batches in `bytes`, the result of a read of `size` bytes; or the number of bytes to read for
+ * a larger first batch.
+ */
+function sliceBatches(
+  bytes: Buffer,
+  size: number,
+  request: SegmentReadRequest,
+  file: OpenFile,
+  onRangeVerified: RangeVerifiedCallback,
+): BatchReadResult | number {
+  const { segment, position, offset, maxBytes, minOneBatch, upperBoundOffset, availableBytes } =
+    request;
+  const emptyRead: BatchReadResult = { chunks: [], sizeInBytes: 0, nextOffset: offset };
+  if (bytes.length < MIN_BATCH_BYTES) return emptyRead;
+
+  const firstBatchSize = readBatchSize(bytes, 0);
+  if (firstBatchSize < 0 || firstBatchSize > availableBytes) return emptyRead;
+  if (firstBatchSize > maxBytes && !minOneBatch) return emptyRead;
+  // After a short read the file has ended, so asking for more bytes would loop for ever.
+  if (firstBatchSize > bytes.length) return bytes.length < size ? emptyRead : firstBatchSize;
+
+  const completeBytes = findEndOfAscendingBatches(bytes, upperBoundOffset);
+  if (completeBytes === 0) return emptyRead;
+  const nextOffset = findNextOffset(bytes, 0, completeBytes);
+  onRangeVerified(segment, position, position + completeBytes, nextOffset);
+
+  const endsWithPartialBatch =
+    request.allowsPartialLastBatch &&
+    completeBytes < bytes.length &&
+    isBatchInOffsetRange(
+      file,
+      position + completeBytes,
+      position + availableBytes,
+      nextOffset,
+      upperBoundOffset,
+    );
+  const sizeInBytes = endsWithPartialBatch ? bytes.length : completeBytes;
+  return { chunks: [retainOrCopyBuffer(bytes.subarray(0, sizeInBytes))], sizeInBytes, nextOffset };
+}
