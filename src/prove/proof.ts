@@ -10,32 +10,37 @@ import type { FaultHit } from '../lab/faults/fault.ts';
 import { formatDuration } from '../basics/duration.ts';
 import { formatCountWithNoun } from '../basics/plural.ts';
 import { getErrorMessage } from '../basics/thrown.ts';
-import { type Baseline, runApplicationOnce } from './baseline.ts';
-import { buildRerunPlanWithoutFaults } from './control-run.ts';
-import { formatLastStrikeOrRaces } from './evidence.ts';
-import { type ProofEvent, listReachableStrikePoints } from './events.ts';
-import type { ExpectedResults } from './expected.ts';
+import { type Baseline, runApplicationOnce } from './comparing/baseline.ts';
+import { buildRerunPlanWithoutFaults } from './running/control-run.ts';
+import { formatLastStrikeOrRaces } from './judging/evidence.ts';
+import { type ProofEvent, listReachableStrikePoints } from './events/events.ts';
+import type { ExpectedResults } from './comparing/expected.ts';
 import {
   type StrikePlan,
   buildTopicStrikePlan,
   buildStrikePlans,
   countStrikesOnWrites,
-} from './plan.ts';
-import { suggestRemedy } from './remedy.ts';
-import { CHECK_OUTPUT_PSEUDO_TOPIC } from './rows.ts';
-import type { RunResult } from './run.ts';
-import { extractFailureLines } from './test-output.ts';
+} from './events/plan.ts';
+import { suggestRemedy } from './reporting/remedy.ts';
+import { CHECK_OUTPUT_PSEUDO_TOPIC } from './comparing/rows.ts';
+import type { RunResult } from './running/run.ts';
+import { extractFailureLines } from './reporting/test-output.ts';
 import type { ProofSetup } from './setup.ts';
-import { sortByDistanceToLoss } from './suspects.ts';
-import { matchesNormalizedName } from './topic-names.ts';
-import { explainMistimedStrikes, includesOutage, type Strike, type StrikeHit } from './strike.ts';
+import { sortByDistanceToLoss } from './judging/suspects.ts';
+import { matchesNormalizedName } from './comparing/topic-names.ts';
+import {
+  explainMistimedStrikes,
+  includesOutage,
+  type Strike,
+  type StrikeHit,
+} from './events/strike.ts';
 import {
   formatDefectCounts,
   judgeRun,
   type Judgement,
   FAULT_NOT_INJECTED_JUDGEMENT,
   type Verdict,
-} from './verdict.ts';
+} from './judging/verdict.ts';
 
 /** `--json` prints these fields under the same names, except `writesHit` and `outputLines`. */
 export interface EventOutcome extends Judgement {

@@ -6,8 +6,8 @@ import type { NewRecord } from '../client/writer/produce-request.ts';
 import type { describeRecordedRisks } from '../lab/review/recorded-risks.ts';
 import type { Broker } from '../library/broker.ts';
 import type { Clock } from '../world/clock.ts';
-import type { FieldPathsByTopic } from './varying.ts';
-import type { ForwardedRoute } from './forwarder.ts';
+import type { FieldPathsByTopic } from './comparing/varying.ts';
+import type { ForwardedRoute } from './running/forwarder.ts';
 
 export interface InputRecord extends NewRecord {
   readonly topic: string;

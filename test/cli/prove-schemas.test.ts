@@ -8,9 +8,9 @@ import {
   JSON_ONLY_PLACEHOLDER_BYTES,
 } from '../../src/cli/prove/schemas.ts';
 import { produceBatch } from '../../src/client/writer/produce-request.ts';
-import { toOutputRecord } from '../../src/prove/outputs.ts';
+import { toOutputRecord } from '../../src/prove/comparing/outputs.ts';
 import type { InputRecord } from '../../src/prove/setup.ts';
-import { detectVaryingFields } from '../../src/prove/varying.ts';
+import { detectVaryingFields } from '../../src/prove/comparing/varying.ts';
 import type { SchemaRegistry } from '../../src/registry/client/schema-registry.ts';
 
 const { signal } = new AbortController();

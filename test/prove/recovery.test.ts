@@ -1,13 +1,13 @@
 /** Proves services whose mistakes show only late in an event, each with its corrected twin. */
 import { expect } from 'chai';
 import { startStore } from '../../compat/prove/store.ts';
-import { recordBaseline } from '../../src/prove/baseline.ts';
-import { listReachableStrikePoints, PROOF_EVENTS, type ProofEvent, selectStrikeApi } from '../../src/prove/events.ts';
-import { addInputPartitions } from '../../src/prove/more-partitions.ts';
+import { recordBaseline } from '../../src/prove/comparing/baseline.ts';
+import { listReachableStrikePoints, PROOF_EVENTS, type ProofEvent, selectStrikeApi } from '../../src/prove/events/events.ts';
+import { addInputPartitions } from '../../src/prove/events/more-partitions.ts';
 import { type EventOutcome, runAndJudgeFaultScenario } from '../../src/prove/proof.ts';
-import { describeOutcomeImpact } from '../../src/prove/report.ts';
+import { describeOutcomeImpact } from '../../src/prove/reporting/report.ts';
 import type { ProofSetup } from '../../src/prove/setup.ts';
-import { ApplicationTrialRun } from '../../src/prove/trial.ts';
+import { ApplicationTrialRun } from '../../src/prove/running/trial.ts';
 import { address, PlainClient } from '../support/plain-client.ts';
 import { setupWith } from '../support/proof-setup.ts';
 import { THOROUGH } from '../support/property.ts';

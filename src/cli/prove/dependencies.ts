@@ -4,7 +4,7 @@
  */
 import type { Environment } from '../../basics/environment.ts';
 import { formatHostAndPort } from '../../basics/host-and-port.ts';
-import type { NetworkAddress } from '../../prove/forwarder.ts';
+import type { NetworkAddress } from '../../prove/running/forwarder.ts';
 import { HIDDEN_TEXT } from './passwords.ts';
 
 const MAX_PORT = 65_535;

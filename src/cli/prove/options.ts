@@ -1,16 +1,16 @@
 /** Parses the arguments of `blumfeld prove`. */
 import { parseDurationMs } from '../../basics/duration.ts';
 import type { Environment } from '../../basics/environment.ts';
-import { type AcceptedFailures, parseAcceptedFailures } from '../../prove/accepted.ts';
-import { PROOF_EVENTS, type ProofEvent } from '../../prove/events.ts';
+import { type AcceptedFailures, parseAcceptedFailures } from '../../prove/judging/accepted.ts';
+import { PROOF_EVENTS, type ProofEvent } from '../../prove/events/events.ts';
 import {
   type InputRecord,
   type InputSchemas,
   COMPARISON_MODES,
   type ComparisonMode,
 } from '../../prove/setup.ts';
-import { withTimestamps } from '../../prove/timestamps.ts';
-import type { FieldPathsByTopic } from '../../prove/varying.ts';
+import { withTimestamps } from '../../prove/running/timestamps.ts';
+import type { FieldPathsByTopic } from '../../prove/comparing/varying.ts';
 import type { TopicToCreate } from '../../broker/settings/environment.ts';
 import { decodeTextFile } from '../../basics/file-text.ts';
 import { findClosestName } from '../../basics/nearest-name.ts';
@@ -36,7 +36,7 @@ import {
   JSON_ONLY_PLACEHOLDER_BYTES,
 } from './schemas.ts';
 import { parseRunOptions, COMMON_RUN_AND_PROVE_FLAGS, type RunOptions } from '../run/options.ts';
-import { DEPENDENCY_EVENTS } from '../../prove/dependency-events.ts';
+import { DEPENDENCY_EVENTS } from '../../prove/events/dependency-events.ts';
 import {
   type DependencyOption,
   parseDependencies,

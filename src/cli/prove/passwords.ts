@@ -1,6 +1,6 @@
 /** Hides the passwords of `--dependency`, which applications print when they cannot connect. */
 import { safeDecodeUriComponent } from '../../basics/url-decoded.ts';
-import type { OutputRecord } from '../../prove/comparison.ts';
+import type { OutputRecord } from '../../prove/comparing/comparison.ts';
 import type { EventOutcome } from '../../prove/proof.ts';
 
 export const HIDDEN_TEXT = '[hidden]';

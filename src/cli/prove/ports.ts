@@ -1,7 +1,7 @@
 /** Chooses the ports of one run: those of the application, and those of the forwarders. */
 import type { Environment } from '../../basics/environment.ts';
 import { findFreePorts } from '../../library/cluster/cluster-ports.ts';
-import type { ForwardedRoute } from '../../prove/forwarder.ts';
+import type { ForwardedRoute } from '../../prove/running/forwarder.ts';
 import { type DependencyRoute, INSTANCE_NUMBERS } from '../../prove/setup.ts';
 import { NodeNetwork } from '../../world/node-network.ts';
 import type { ProveOptions } from './options.ts';

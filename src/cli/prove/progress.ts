@@ -1,7 +1,7 @@
 /** Tells the user what `blumfeld prove` is doing, so that it is never silent for long. */
 import { escapeMultilineText } from '../../basics/control-characters.ts';
 import type { Clock } from '../../world/clock.ts';
-import { formatWholeSeconds } from '../../prove/waiting.ts';
+import { formatWholeSeconds } from '../../prove/running/waiting.ts';
 
 /** Half of the ten seconds that the manual promises, because timers are late on a busy machine. */
 const REPORT_INTERVAL_MS = 5000;

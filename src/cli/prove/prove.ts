@@ -8,11 +8,11 @@ import {
   escapeMultilineText,
 } from '../../basics/control-characters.ts';
 import { Broker } from '../../library/broker.ts';
-import { isAcceptedFailure } from '../../prove/accepted.ts';
-import { formatJunitReport } from '../../prove/junit.ts';
-import { recordBaseline } from '../../prove/baseline.ts';
+import { isAcceptedFailure } from '../../prove/judging/accepted.ts';
+import { formatJunitReport } from '../../prove/reporting/junit.ts';
+import { recordBaseline } from '../../prove/comparing/baseline.ts';
 import { type EventOutcome, runAndJudgeFaultScenario } from '../../prove/proof.ts';
-import type { ProofEvent } from '../../prove/events.ts';
+import type { ProofEvent } from '../../prove/events/events.ts';
 import {
   PROVE_EXIT_CODES,
   getProofExitCode,
@@ -20,7 +20,7 @@ import {
   formatProgressLine,
   formatProofReport,
   padEventName,
-} from '../../prove/report.ts';
+} from '../../prove/reporting/report.ts';
 import type { ProofSetup } from '../../prove/setup.ts';
 import { getErrorMessage } from '../../basics/thrown.ts';
 import { NodeClock } from '../../world/node-clock.ts';

@@ -1,0 +1,190 @@
+/** Runs the application twice without an event, to learn what it writes and what varies. */
+import {
+  compareWithExpected,
+  type ExpectedResults,
+  deriveExpectedResults,
+  collectOutputRecords,
+} from './expected.ts';
+import { formatLaggingPartitions } from '../running/lag.ts';
+import { buildComparisonNotes } from '../reporting/notes.ts';
+import { explainNothingToCompare } from './nothing-compared.ts';
+import type { StrikePlan } from '../events/plan.ts';
+import {
+  adviseOnOffByOneCommit,
+  describePersistentErrors,
+  FLUSH_ADVICE,
+} from '../reporting/remedy.ts';
+import { COMMIT_APIS } from '../running/requests.ts';
+import {
+  countRequestsByApi,
+  NOT_CONNECTED_MESSAGE,
+  type BaselineStats,
+  computeBaselineStats,
+  type RunResult,
+} from '../running/run.ts';
+import { runService } from '../running/service.ts';
+import type { ProofSetup } from '../setup.ts';
+import {
+  extractFailureLines,
+  hasTestResults,
+  describeCommandFailure,
+} from '../reporting/test-output.ts';
+import { runTests } from '../running/tests.ts';
+import { detectVaryingFields } from './varying.ts';
+import { buildCallNotes, withExpectedCalls } from './call-baseline.ts';
+import { explainUnusedDependency } from '../events/dependency-calls.ts';
+import { runEndpoint } from '../running/endpoint.ts';
+
+export interface Baseline {
+  readonly expected: ExpectedResults;
+  readonly stats: BaselineStats;
+  /** What is not compared, and what the requests show even without an event. */
+  readonly notes: readonly string[];
+  /** Why there is nothing to compare, so that no event has to happen. */
+  readonly inconclusiveReason: string | undefined;
+}
+
+/**
+ * Throws an Error if the run shows nothing about the application, for example because the time ran
+ * out.
+ */
+export function runApplicationOnce(
+  baseSetup: ProofSetup,
+  name: string,
+  baselineStats?: BaselineStats,
+  plan?: StrikePlan,
+): Promise<RunResult> {
+  // An event is a disturbance, such as a crash. A strike is one occurrence of it in a run.
+  // The worst case is a broker that delays its steps as long as Kafka may, to expose races.
+  const setup = { ...baseSetup, startBroker: () => baseSetup.startBroker(plan?.event.isWorstCase) };
+  const runApplication = selectRunner(setup);
+  const planWithStrikes = plan?.strikes.length === 0 ? undefined : plan;
+  return runApplication(setup, name, baselineStats, planWithStrikes);
+}
+
+function selectRunner({ prepareCaller, input }: ProofSetup): typeof runService {
+  if (prepareCaller !== undefined) return runEndpoint;
+  return input.length > 0 ? runService : runTests;
+}
+
+/** Throws an Error if the application fails without an event. */
+export async function recordBaseline(
+  setup: ProofSetup,
+  isExactlyOnce: boolean | undefined,
+): Promise<Baseline> {
+  const firstRun = await runApplicationOnce(setup, 'quiet-1');
+  assertBaselineRunSucceeded(firstRun, setup);
+
+  const isCalled = firstRun.calls !== undefined;
+  const firstRunRecords = collectOutputRecords(firstRun);
+  const matchesFirstRun: BaselineStats['isComplete'] = (outputs, rows) => {
+    const records = collectOutputRecords({ outputs, checkCommandRows: rows });
+    if (isCalled) return records.length >= firstRunRecords.length;
+
+    const { remainingDifference: difference } = detectVaryingFields(
+      firstRunRecords,
+      records,
+      setup.ignoredFields,
+    );
+    // A `wrong` record has the expected key, but other content.
+    const differenceCount =
+      difference.lost.length + difference.wrong.length + difference.added.length;
+    return firstRunRecords.length > 0 && differenceCount === 0;
+  };
+
+  const firstRunStats = computeBaselineStats([firstRun], matchesFirstRun);
+  const secondRun = await runApplicationOnce(setup, 'quiet-2', firstRunStats);
+  assertBaselineRunSucceeded(secondRun, setup);
+
+  const runs = [firstRun, secondRun] as const;
+  const expectedRecords = deriveExpectedResults(firstRun, secondRun, setup, isExactlyOnce);
+  const expected = isCalled ? withExpectedCalls(expectedRecords, runs) : expectedRecords;
+  const baselineStats = computeBaselineStats(runs, (outputs, rows, acceptedIds = []) => {
+    const { difference } = compareWithExpected(expected, {
+      outputs,
+      checkCommandRows: rows,
+      calls: { acceptedIds },
+    });
+    return expected.outputs.length > 0 && difference.lost.length + difference.wrong.length === 0;
+  });
+
+  const notes = [
+    ...(setup.schemas?.notes ?? []),
+    ...(isCalled ? buildCallNotes(expected) : buildComparisonNotes(expected, firstRun, setup)),
+    ...setup.describeRecordedRisks(firstRun.requests, {
+      isTest: firstRun.isTest,
+      normalizeTopicName: expected.normalizeTopicName,
+    }),
+  ];
+  return {
+    expected,
+    stats: baselineStats,
+    notes,
+    inconclusiveReason:
+      explainUnusedDependency(baselineStats.dependencyUsages ?? []) ??
+      explainNothingToCompare(runs, expected),
+  };
+}
+
+function assertBaselineRunSucceeded(run: RunResult, setup: ProofSetup): void {
+  const reason = run.isTest ? findTestRunProblem(run) : findServiceRunProblem(run);
+  if (reason === undefined) return;
+
+  throw new Error(
+    [
+      `without any event, ${reason}`,
+      ...(setup.schemas?.notes ?? []),
+      ...extractFailureLines(run.outputTail),
+    ].join('\n'),
+  );
+}
+
+export function findTestRunProblem({
+  exitCodes: [exitCode],
+  outputTail,
+  requests,
+}: RunResult): string | undefined {
+  const isConnected = requests.length > 0;
+  if (exitCode === undefined && hasTestResults(outputTail)) {
+    return 'the process stays after its tests have ended: a client is probably still open';
+  }
+  if (exitCode === undefined) {
+    return 'the command does not end. Is it a service? Then pass records for it with --input TOPIC=FILE';
+  }
+
+  if (exitCode !== 0) {
+    const reason = `${describeCommandFailure(outputTail)} with exit code ${exitCode}`;
+    return isConnected ? reason : `${reason}. ${NOT_CONNECTED_MESSAGE}`;
+  }
+
+  // A producer may end even before it has connected.
+  const mayBeProducer = !hasTestResults(outputTail) && requests.every(({ api }) => api !== 'Fetch');
+  const flushHint = mayBeProducer
+    ? `\nIf it sends records, they may have stayed in its buffer. ${FLUSH_ADVICE}`
+    : '';
+  if (!isConnected) {
+    return `the command succeeds, but no event can strike it. ${NOT_CONNECTED_MESSAGE}${flushHint}`;
+  }
+
+  const requestCountByApi = countRequestsByApi(requests);
+  const canBeStruck = ['Produce', ...COMMIT_APIS].some((api) => requestCountByApi.has(api));
+  if (canBeStruck) return undefined;
+  return `the command neither writes records nor commits offsets, so that no event can strike it${flushHint}`;
+}
+
+export function findServiceRunProblem(run: RunResult): string | undefined {
+  const { remainingLag, hasExhaustedRestarts, exitCodes } = run;
+  if (remainingLag === undefined) return undefined;
+
+  const problem = hasExhaustedRestarts
+    ? `ends with exit code ${exitCodes.at(-1)} each time it is started`
+    : 'has not committed all records';
+  const remainingLagText = formatLaggingPartitions(remainingLag);
+  const lagSuffix = remainingLagText === '' ? '' : `: ${remainingLagText} are left`;
+  const advice = [
+    ...describePersistentErrors(run),
+    ...(hasExhaustedRestarts ? [] : adviseOnOffByOneCommit(run)),
+  ];
+
+  return [`the application ${problem}${lagSuffix}`, ...advice].join('\n');
+}

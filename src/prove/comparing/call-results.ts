@@ -1,0 +1,204 @@
+/**
+ * Compares the results of a called service with the ids of its accepted calls. Only ids count: each
+ * run accepts other calls, which rightly changes serial numbers and sums.
+ */
+import { groupBy } from '../../basics/grouped-by.ts';
+import { getOrAdd } from '../../basics/map-entries.ts';
+import { truncateText } from '../../basics/shortened.ts';
+import type { OutputRecord, RecordDifference } from './comparison.ts';
+import { BASE64_PREFIX } from './outputs.ts';
+import { hasDeadLetterOrRetryName, hasDeadLetterRetryOrErrorName } from './side-topics.ts';
+import { listRecordLeafFields } from './varying.ts';
+
+/** An id begins and ends where such a token does, so that `order-17` has the id 17, but not 7. */
+const TOKEN_PATTERN = /\p{L}+|\p{N}+|[^]/gu;
+const MAX_SHOWN_ID_LENGTH = 80;
+
+export interface CallsAndResults {
+  readonly acceptedIds: readonly string[];
+  readonly records: readonly OutputRecord[];
+}
+
+/** A kind of record or row that each accepted call has. */
+export interface CallResultKind {
+  /** Several if each call has its result in only some of them. */
+  readonly topics: readonly string[];
+  /**
+   * The ways to find the id, each as a list of `TOPIC PATH`. Without an event, a serial number may
+   * equal the id.
+   */
+  readonly idFieldChoices: readonly (readonly string[])[];
+  readonly minCountPerCall: number;
+  readonly maxCountPerCall: number;
+}
+
+interface IdMatch {
+  readonly id: string;
+  readonly record: OutputRecord;
+  readonly recordIndex: number;
+  /** `TOPIC PATH`. */
+  readonly field: string;
+  /** Whether the same text contains another id. */
+  readonly isAmbiguous: boolean;
+}
+
+function findIdMatches({ acceptedIds, records }: CallsAndResults): IdMatch[] {
+  const ids = new Set(acceptedIds);
+  const idLengths = [...new Set(acceptedIds.map(({ length }) => length))];
+  const findIds = (text: string): string[] => {
+    const tokenStarts = Array.from(text.matchAll(TOKEN_PATTERN), ({ index }) => index);
+    const boundaries = new Set([...tokenStarts, text.length]);
+    return tokenStarts.flatMap((start) =>
+      idLengths
+        .filter((length) => boundaries.has(start + length))
+        .map((length) => text.slice(start, start + length))
+        .filter((candidate) => ids.has(candidate)),
+    );
+  };
+
+  return records.flatMap((record, recordIndex) =>
+    listRecordLeafFields(record).flatMap(([path, leaf]) => {
+      const leafIds = [...new Set(findIds(decodeBinaryText(String(leaf))))];
+      const field = `${record.topic} ${path}`;
+      return leafIds.map((id) => ({
+        id,
+        record,
+        recordIndex,
+        field,
+        isAmbiguous: leafIds.length > 1,
+      }));
+    }),
+  );
+}
+
+const decodeBinaryText = (text: string): string =>
+  text.startsWith(BASE64_PREFIX)
+    ? Buffer.from(text.slice(BASE64_PREFIX.length), 'base64').toString()
+    : text;
+
+function collectRecordsById(
+  matches: readonly IdMatch[],
+  idFields: readonly string[],
+): ReadonlyMap<string, ReadonlySet<OutputRecord>> {
+  const recordsById = new Map<string, Set<OutputRecord>>();
+  for (const { id, record, field } of matches) {
+    if (idFields.includes(field)) getOrAdd(recordsById, id, () => new Set()).add(record);
+  }
+  return recordsById;
+}
+
+/** Learns from the runs without an event where the ids are. Empty if some call has no result. */
+export function learnCallResultKinds(runs: readonly CallsAndResults[]): CallResultKind[] {
+  const matchesPerRun = runs.map(findIdMatches);
+  const countResultsPerCall = (idFields: readonly string[]): number[] =>
+    runs.flatMap(({ acceptedIds }, runIndex) => {
+      const recordsById = collectRecordsById(matchesPerRun[runIndex] ?? [], idFields);
+      return acceptedIds.map((id) => recordsById.get(id)?.size ?? 0);
+    });
+
+  const matchesByField = groupBy(matchesPerRun.flat(), ({ field }) => field);
+  const matchesOf = (field: string): readonly IdMatch[] => matchesByField.get(field) ?? [];
+  const topicOf = (field: string): string => matchesOf(field)[0]?.record.topic ?? '';
+  const buildKind = (idFieldChoices: CallResultKind['idFieldChoices']): CallResultKind => {
+    const [idFields = []] = idFieldChoices;
+    const counts = new Set(countResultsPerCall(idFields));
+    return {
+      topics: [...new Set(idFields.map(topicOf))],
+      idFieldChoices,
+      minCountPerCall: Math.min(...counts),
+      maxCountPerCall: Math.max(...counts),
+    };
+  };
+
+  const candidateFields = [...matchesByField.keys()].filter(
+    (field) =>
+      !hasDeadLetterOrRetryName(topicOf(field)) &&
+      !matchesOf(field).some(({ isAmbiguous }) => isAmbiguous),
+  );
+  const completeFields = candidateFields.filter(
+    (field) => !countResultsPerCall([field]).includes(0),
+  );
+  const fieldsByRecords = groupBy(completeFields, (field) =>
+    matchesOf(field)
+      .map(({ recordIndex }) => recordIndex)
+      .join(),
+  );
+  const kinds = [...fieldsByRecords.values()].map((fields) =>
+    buildKind(fields.map((field) => [field])),
+  );
+
+  // The calls may be divided among the other topics. The field with the most ids stands for each.
+  const countIds = (field: string): number => new Set(matchesOf(field).map(({ id }) => id)).size;
+  const partialFields = candidateFields
+    .filter((field) => !kinds.some(({ topics }) => topics.includes(topicOf(field))))
+    .sort((a, b) => countIds(b) - countIds(a));
+  const bestFields = [...groupBy(partialFields, topicOf).values()].flatMap((fields) =>
+    fields.slice(0, 1),
+  );
+  const dividedKind = buildKind([bestFields]);
+  return bestFields.length > 0 && dividedKind.minCountPerCall > 0 ? [...kinds, dividedKind] : kinds;
+}
+
+/** A lost result names its call. The added records are the dead letters of such calls. */
+export function compareCallResults(
+  kinds: readonly CallResultKind[],
+  run: CallsAndResults,
+): RecordDifference {
+  const matches = findIdMatches(run);
+  const differences = kinds.flatMap((kind) =>
+    kind.idFieldChoices
+      .map((idFields) => countAgainstKind(kind, run, collectRecordsById(matches, idFields)))
+      // A serial number misses ids after a refused call, and is never there twice.
+      .sort((a, b) => a.lostIds.length - b.lostIds.length || b.doubled.length - a.doubled.length)
+      .slice(0, 1),
+  );
+
+  const allLostIds = new Set(differences.flatMap(({ lostIds }) => lostIds));
+  const deadLetters = matches
+    .filter(({ id, record }) => allLostIds.has(id) && hasDeadLetterRetryOrErrorName(record.topic))
+    .map(({ record }) => record)
+    .filter(({ topic }) => !kinds.some(({ topics }) => topics.includes(topic)));
+
+  return {
+    lost: differences.flatMap(({ topic, lostIds }) =>
+      lostIds.map((id) => ({ topic, key: null, value: `(accepted call ${id})` })),
+    ),
+    doubled: differences.flatMap(({ doubled }) => doubled),
+    added: [...new Set(deadLetters)],
+    wrong: [],
+    misplaced: [],
+  };
+}
+
+function countAgainstKind(
+  { topics, minCountPerCall, maxCountPerCall }: CallResultKind,
+  { acceptedIds }: CallsAndResults,
+  recordsById: ReadonlyMap<string, ReadonlySet<OutputRecord>>,
+): { readonly topic: string; readonly lostIds: string[]; readonly doubled: OutputRecord[] } {
+  const lostIds: string[] = [];
+  const doubled: OutputRecord[] = [];
+  for (const [id, acceptances] of groupBy(acceptedIds, (acceptedId) => acceptedId)) {
+    const records = [...(recordsById.get(id) ?? [])];
+    if (records.length < minCountPerCall) lostIds.push(id);
+    doubled.push(...records.slice(maxCountPerCall * acceptances.length));
+  }
+
+  return { topic: topics.join(' or '), lostIds, doubled };
+}
+
+/** Says why `learnCallResultKinds` has found nothing. */
+export function explainUnmatchedIds(runs: readonly CallsAndResults[]): string {
+  const [unmatchedId] = runs.flatMap((run) => {
+    const records = run.records.filter(({ topic }) => !hasDeadLetterOrRetryName(topic));
+    const matchedIds = new Set(findIdMatches({ ...run, records }).map(({ id }) => id));
+    return run.acceptedIds.filter((id) => !matchedIds.has(id));
+  });
+  if (unmatchedId === undefined) {
+    return 'no field of the results has exactly one of the ids that --caller prints. Use ids that look like nothing else, such as call-17';
+  }
+
+  return (
+    `without any event, --caller printed "${truncateText(unmatchedId, MAX_SHOWN_ID_LENGTH, '...')}", but no key, value or row contains it. ` +
+    'Either that call is lost, or the line is not its id: print only ids, and discard responses with curl -o /dev/null'
+  );
+}

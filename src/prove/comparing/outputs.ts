@@ -1,0 +1,41 @@
+/** Turns the records that an application wrote into text, so that their fields can be compared. */
+import type { Message } from '../../lab/messages.ts';
+import { writeControlRecord } from '../../wire/control-record.ts';
+import type { OutputRecord } from './comparison.ts';
+
+export const BASE64_PREFIX = 'base64:';
+
+/** Keys and values with a schema become JSON. */
+export const toOutputRecord = (
+  topic: string,
+  { keyBytes, valueBytes, decoded }: Message,
+): OutputRecord => ({
+  topic,
+  key: formatKeyOrValue(keyBytes, decoded?.key),
+  value: formatKeyOrValue(valueBytes, decoded?.value),
+});
+
+/**
+ * Whether the application has passed on the marker of an aborted transaction, with or without its
+ * key.
+ */
+export function isAbortMarker({ key, value }: OutputRecord): boolean {
+  const marker = writeControlRecord({ kind: 'Abort', value: { coordinatorEpoch: 0 } });
+  return (
+    value === toTextOrBase64(marker.value) && (key === null || key === toTextOrBase64(marker.key))
+  );
+}
+
+function formatKeyOrValue(bytes: Buffer | null, decoded: unknown): string | null {
+  if (decoded === undefined) return bytes && toTextOrBase64(bytes);
+  return typeof decoded === 'string' ? decoded : JSON.stringify(decoded);
+}
+
+/**
+ * Text stays readable. Other bytes are written in Base64, which no text contains after this prefix.
+ */
+function toTextOrBase64(bytes: Buffer): string {
+  const text = bytes.toString();
+  const isText = Buffer.from(text).equals(bytes) && !text.includes('\0');
+  return isText ? text : `${BASE64_PREFIX}${bytes.toString('base64')}`;
+}

@@ -1,0 +1,166 @@
+/**
+ * Feeds a sink that commits on a timer. Such a commit only overtakes the work for records that the
+ * client has just handed to the application. A client may first collect a batch, so the commits
+ * themselves have to show how early these records must arrive.
+ *
+ * The timers for batches and for commits start together, and both have round intervals. So each
+ * commit may fall on the end of the work for a batch, whenever the records arrive. A suspension of
+ * the process moves the batches against the commits.
+ */
+import { fetchTopics } from '../../client/metadata.ts';
+import type { Fault } from '../../lab/faults.ts';
+import type { Clock } from '../../world/clock.ts';
+import { fetchEndOffsets } from '../running/lag.ts';
+import { parseCommitRequest } from '../running/requests.ts';
+import type { InputRecord } from '../setup.ts';
+import type { ApplicationTrialRun } from '../running/trial.ts';
+
+/** Once to twice this time is enough to fetch records, but not to finish their work. */
+const MIN_LEAD_TIME_MS = 40;
+/**
+ * Each is twice the one before, so that the first one that a commit covers cannot reach an earlier
+ * batch.
+ */
+const LONGER_LEAD_TIMES_MS = [200, 400, 800, 1600];
+/**
+ * A round time for a batch divides this one. It runs out in a suspension of this length, and again
+ * this long after it.
+ */
+const SUSPENSION_MS = 1000;
+const POLL_INTERVAL_MS = 50;
+/**
+ * How often one strike (injected fault) repeats a lead time, because a busy machine has delayed its
+ * records.
+ */
+const MAX_REPEATS = 3;
+/** A kill that comes this long after its commit says nothing about the work at that commit. */
+const MAX_KILL_DELAY_MS = 250;
+const MACHINE_BUSY_REASON = 'the machine was too busy. Repeat the event with --only';
+const INPUT_TOO_SHORT_REASON = 'the input was too short. Give it more input';
+
+export class CommitTimer {
+  /** The current run of the application under test. */
+  readonly #trial: ApplicationTrialRun;
+  readonly #clock: Clock;
+  readonly #intervalMs: number;
+  /** The index of the first lead time of the next strike: the last one that was too short. */
+  #firstLeadTimeIndex = 0;
+  /**
+   * How late the last two ticks were. After a stall, a tick ends before the broker reads the commit
+   * that has waited.
+   */
+  #recentTimerDelaysMs: readonly number[] = [];
+
+  constructor(trial: ApplicationTrialRun, clock: Clock, intervalMs: number) {
+    this.#trial = trial;
+    this.#clock = clock;
+    this.#intervalMs = intervalMs;
+  }
+
+  /** Whether a recent commit of the present process shows when its next one is due. */
+  get canPredictNextCommit(): boolean {
+    return this.#clock.now() - this.#trial.traffic.lastCommitMs < this.#intervalMs;
+  }
+
+  /**
+   * Produces the chunk shortly before a commit. If this commit covers none of it, the fault spares
+   * the commit, and the records of `takeNextChunk` arrive earlier before the next one. Returns why
+   * the strike is misplaced, if it is.
+   */
+  async produceBeforeCommit(
+    inputChunk: readonly InputRecord[],
+    takeNextChunk: () => readonly InputRecord[],
+    fault: Fault,
+    randomFraction: number,
+  ): Promise<string | undefined> {
+    const trial = this.#trial;
+    const leadTimesMs = this.#listLeadTimesMs(randomFraction);
+    const firstIndex = Math.min(this.#firstLeadTimeIndex, leadTimesMs.length - 1);
+
+    let chunkStartOffsets: ReadonlyMap<string, number> = new Map();
+    trial.broker.faults.setRequestFilter(fault, (request) => {
+      const commit = trial.traffic.getCommitIfOffsetAdvances(request);
+      const offsets = commit === undefined ? [] : [...parseCommitRequest(commit).offsets];
+      return offsets.some(
+        ([partitionName, offset]) => offset > (chunkStartOffsets.get(partitionName) ?? Infinity),
+      );
+    });
+
+    const hasNoCommitYet = trial.traffic.lastCommitMs === 0;
+    let repeatCount = 0;
+    let index = firstIndex;
+    while (index < leadTimesMs.length) {
+      const leadTimeMs = leadTimesMs[index] ?? 0;
+      const topics = await fetchTopics(trial.kafka);
+      const { endOffsets } = await fetchEndOffsets(topics, trial.kafka);
+
+      // A batch then begins halfway between the records and the commit.
+      const suspensionLeadMs = 2 * SUSPENSION_MS + leadTimeMs / 2;
+      const shouldSuspend = index > 0 && suspensionLeadMs < this.#intervalMs;
+      const preparationMs = shouldSuspend ? suspensionLeadMs : leadTimeMs;
+      const commitDueMs = this.#predictCommitTimeMs(preparationMs);
+      await this.#waitUntil(commitDueMs - preparationMs, fault);
+      if (fault.hits.length > 0) break;
+
+      const records = chunkStartOffsets.size === 0 ? inputChunk : takeNextChunk();
+      if (records.length === 0) return INPUT_TOO_SHORT_REASON;
+
+      const resumeAtMs = commitDueMs - suspensionLeadMs + SUSPENSION_MS;
+      if (shouldSuspend) {
+        await trial.suspendApplicationWhile(() => this.#waitUntil(resumeAtMs, fault));
+      }
+      const resumedLateMs = shouldSuspend ? this.#clock.now() - resumeAtMs : 0;
+
+      const produceAtMs = commitDueMs - leadTimeMs;
+      await this.#waitUntil(produceAtMs, fault);
+      chunkStartOffsets = endOffsets;
+      this.#firstLeadTimeIndex = Math.max(0, index - 1);
+      await trial.produceInput(records);
+
+      // Records that came late have not tested this lead time, so it is tried again.
+      const latenessMs = Math.max(resumedLateMs, this.#clock.now() - produceAtMs);
+      const toleranceMs = Math.max(leadTimeMs / 2, POLL_INTERVAL_MS);
+      if (latenessMs > toleranceMs) repeatCount++;
+      else index++;
+      if (repeatCount > MAX_REPEATS) return MACHINE_BUSY_REASON;
+    }
+
+    if (hasNoCommitYet) return INPUT_TOO_SHORT_REASON;
+
+    await this.#waitUntil(this.#clock.now() + this.#intervalMs, fault);
+    const hasStalled = this.#recentTimerDelaysMs.some((delayMs) => delayMs > MAX_KILL_DELAY_MS);
+    return hasStalled ? MACHINE_BUSY_REASON : undefined;
+  }
+
+  /** How long before a commit the records arrive in each attempt, the shortest time first. */
+  #listLeadTimesMs(randomFraction: number): readonly number[] {
+    const longerLeadTimesMs = LONGER_LEAD_TIMES_MS.map(
+      (leadTimeMs) => leadTimeMs * (1 + randomFraction / 4),
+    );
+    return [
+      MIN_LEAD_TIME_MS * (1 + randomFraction),
+      ...longerLeadTimesMs.filter((leadTimeMs) => leadTimeMs < this.#intervalMs),
+    ];
+  }
+
+  /** The time of the first commit that is more than `minDelayMs` away. */
+  #predictCommitTimeMs(minDelayMs: number): number {
+    const earliestMs = this.#clock.now() + minDelayMs;
+    const sincePreviousCommitMs =
+      (earliestMs - this.#trial.traffic.lastCommitMs) % this.#intervalMs;
+    return earliestMs + this.#intervalMs - sincePreviousCommitMs;
+  }
+
+  /** Ends early if the fault has hit. */
+  async #waitUntil(timeMs: number, fault: Fault): Promise<void> {
+    let nowMs = this.#clock.now();
+    while (fault.hits.length === 0 && nowMs < timeMs) {
+      const tickMs = Math.min(POLL_INTERVAL_MS, timeMs - nowMs);
+      await this.#trial.sleep(tickMs);
+
+      const timerDelayMs = this.#clock.now() - nowMs - tickMs;
+      this.#recentTimerDelaysMs = [...this.#recentTimerDelaysMs.slice(-1), timerDelayMs];
+      nowMs = this.#clock.now();
+    }
+  }
+}

@@ -1,0 +1,575 @@
+/** The catalogue of events, and the places at which each one strikes. */
+import { type FollowUpStep, waitForService } from './follow-up.ts';
+import { addInputPartitions, waitUntilNewPartitionsAreRead } from './more-partitions.ts';
+import { COMMIT_APIS, OFFSET_COMMIT_APIS } from '../running/requests.ts';
+import type { BaselineStats, RunResult } from '../running/run.ts';
+import {
+  LEAVING_STEPS,
+  verifySecondInstanceSharedWork,
+  startSecondInstance,
+} from './second-instance.ts';
+import type { InputRecord } from '../setup.ts';
+import { restartWithStaleSessions, stopBrokerForOutage } from './stale-sessions.ts';
+import type { Strike, StrikePoint } from './strike.ts';
+import type { ApplicationTrialRun } from '../running/trial.ts';
+import { createDependencyPoint, expandDependencyPoint } from './dependency-calls.ts';
+
+/** A commit that comes before its write gets through in this time. */
+const EARLY_COMMIT_WAIT_MS = 700;
+/**
+ * After SIGTERM, an application that does not wait for its write ends in this time, even if it
+ * first leaves its group.
+ */
+const SIGTERM_WRITE_HOLD_MS = 3000;
+/** The default of `auto.commit.interval.ms`. */
+const AUTO_COMMIT_MS = 5000;
+const SLOW_WRITE_DELAY_MS = 1000;
+/** Longer than a usual `poll` waits, and far below the request timeouts of clients. */
+const SLOW_COORDINATOR_DELAY_MS = 1500;
+const BROKER_DOWNTIME_MS = 500;
+const WEEK_MS = 7 * 24 * 60 * 60 * 1000;
+const ABORTED_RECORD_COUNT = 3;
+/** No decoder accepts these bytes: no text, no JSON, no schema id, no message of Protobuf. */
+const UNDECODABLE_VALUE = Buffer.from([0xff, 0xfe, 0x00, 0xff, 0x80, 0xc1, 0x00, 0xff]);
+
+/** A strike is one injection of an event, such as a crash, into the application under test. */
+export interface StrikeContext {
+  /** One run of the application, with a broker of its own. */
+  readonly trial: ApplicationTrialRun;
+  /** What the application did in the runs without any event. */
+  readonly baselineStats: BaselineStats;
+  readonly strikePoint: StrikePoint;
+  /** The records that a service got before the strike. */
+  readonly recordsBefore: readonly InputRecord[];
+  /** The records that it gets afterwards. */
+  readonly recordsAfter: readonly InputRecord[];
+  /** Lets the held request continue. */
+  release(): void;
+}
+
+/** The strike of an event that lasts as long as it does in production. */
+interface EventOutage {
+  /** Takes the place of the event's description. */
+  describe(durationText: string): string;
+  /** The best places for it, in this order. Otherwise, it is the last strike. */
+  readonly preferredPoints?: readonly StrikePoint[];
+  /** Whether the fault also hits each later request of its API for the same topics. */
+  readonly repeatsFault?: true;
+  /** Whether the application may give up on a write, and put its record among the dead letters. */
+  readonly failsWrites?: true;
+  /** Runs in place of `onStrike`. */
+  run(context: StrikeContext): Promise<unknown>;
+}
+
+export interface ProofEvent {
+  readonly name: string;
+  /** What happens, for people. */
+  readonly description: string;
+  /** The default number of strikes. 1 for an event that cannot be repeated. */
+  readonly defaultStrikeCount: number;
+  /** Empty for an event that lasts for the whole run. */
+  readonly strikePoints: readonly StrikePoint[];
+  /**
+   * Returns true if the run shows that the event took place, or else what is missing. Without it, a
+   * run has no verdict.
+   */
+  verifyEventOccurred(run: RunResult): true | string;
+  /** Whether the event only happens to services. */
+  readonly needsInput?: true;
+  /** The signal with which the event ends the process. Such events do not happen to tests. */
+  readonly stopSignal?: NodeJS.Signals;
+  /**
+   * Whether each written topic has to be struck, because each may have its own producer and its own
+   * handling of errors.
+   */
+  readonly strikesEachTopic?: true;
+  /** Says why the event cannot happen to this application, if it cannot. */
+  findSkipReason?(baselineStats: BaselineStats): string | undefined;
+  /** Runs before a service gets its input. */
+  onBeforeInput?(
+    trial: ApplicationTrialRun,
+    baselineStats: BaselineStats,
+    input: readonly InputRecord[],
+  ): Promise<unknown>;
+  /** Runs at each strike. */
+  onStrike?(context: StrikeContext): Promise<unknown>;
+  readonly outage?: EventOutage;
+  /** Runs after a strike, when the application has caught up. Returns the records that follow. */
+  onCaughtUp?(context: StrikeContext): Promise<readonly InputRecord[]>;
+  /** What follows the last strike. Each input partition gets a record after each step. */
+  readonly followUpSteps?: readonly FollowUpStep[];
+  /** Whether the application has to report the event, so that tests may fail. */
+  readonly requiresAppToReportError?: true;
+  /** Whether each strike adds an input record, which may have results of its own. */
+  readonly addsInputRecord?: true;
+  /** Whether this record has no readable value, so that its results may be errors or deletions. */
+  readonly hasUnreadableRecord?: true;
+  /** Whether a write that the broker has stored may seem to have failed. */
+  readonly makesStoredWriteSeemFailed?: true;
+  /** Whether the broker runs with `--worst-case`, so that partitions arrive in another order. */
+  readonly isWorstCase?: true;
+  /**
+   * Whether nothing fails in this event, so that the application has no reason to exit with an
+   * error.
+   */
+  readonly forbidsApplicationErrorExit?: true;
+}
+
+export async function carryOutStrike(
+  event: ProofEvent,
+  { isOutage }: Strike,
+  context: StrikeContext,
+): Promise<void> {
+  if (isOutage !== true || event.outage === undefined) {
+    await event.onStrike?.(context);
+    return;
+  }
+
+  await event.outage.run(context);
+
+  const { repeatingFaults, traffic } = context.trial;
+  for (const fault of repeatingFaults) fault.remove();
+  traffic.markActivity();
+}
+
+const verifyRequestHit: ProofEvent['verifyEventOccurred'] = ({ strikeHits }) =>
+  strikeHits.some(({ hit }) => hit !== undefined) || 'no request was hit';
+
+const verifyExtraRecord: ProofEvent['verifyEventOccurred'] = ({ observations }) =>
+  observations.extraInputRecordCount > 0 || INPUT_TOO_SHORT_REASON;
+
+const INPUT_TOO_SHORT_REASON = 'no input record was left for the event. Give it more input';
+
+function verifySignalReceived(
+  signal: NodeJS.Signals,
+  { observations: { signals } }: RunResult,
+): true | string {
+  if (signals.length === 0) return `the process had ended before it could get ${signal}`;
+
+  const otherSignal = signals.find((receivedSignal) => receivedSignal !== signal);
+  if (otherSignal === undefined) return true;
+  return `this system has sent ${otherSignal} in place of ${signal}. Leave the event out with --without`;
+}
+
+const holdRequest: StrikePoint['configureFault'] = (point) => point.hold();
+
+/** An application that writes no records commits offsets while it works. */
+const WRITE_OR_COMMIT_POINTS: readonly StrikePoint[] = [
+  { apis: ['Produce', ...COMMIT_APIS], configureFault: holdRequest },
+];
+
+const DURING_WRITE_POINT: StrikePoint = {
+  apis: ['Produce'],
+  description: 'while a write was under way',
+  configureFault: holdRequest,
+};
+
+const DURING_COMMIT_POINT: StrikePoint = {
+  apis: COMMIT_APIS,
+  description: 'while a commit was under way',
+  configureFault: holdRequest,
+};
+
+const BETWEEN_REQUESTS_POINT: StrikePoint = {
+  apis: [],
+  description: 'between requests, while input was not committed',
+  configureFault: holdRequest,
+};
+
+const AFTER_COMMIT_POINT: StrikePoint = {
+  ...DURING_COMMIT_POINT,
+  isAfterBrokerStoresRequest: true,
+  description: 'right after the broker had stored a commit',
+};
+
+const AFTER_FETCH_POINT: StrikePoint = {
+  ...BETWEEN_REQUESTS_POINT,
+  followsFetch: true,
+  description: 'between requests, soon after a fetch had delivered records',
+};
+
+/**
+ * The writes of a sink cannot be held. Their strikes go to the places at which it is most likely at
+ * work.
+ */
+const HELD_WRITE_POINT: StrikePoint = { ...DURING_WRITE_POINT, fallback: AFTER_FETCH_POINT };
+
+const AFTER_WRITE_POINT: StrikePoint = {
+  ...DURING_WRITE_POINT,
+  isAfterBrokerStoresRequest: true,
+  description: 'right after the broker had stored a write',
+  fallback: AFTER_COMMIT_POINT,
+};
+
+const listAllStrikePoints = (afterWritePoint: StrikePoint): readonly StrikePoint[] => [
+  HELD_WRITE_POINT,
+  DURING_COMMIT_POINT,
+  afterWritePoint,
+  AFTER_COMMIT_POINT,
+  BETWEEN_REQUESTS_POINT,
+];
+
+const createWriteStrikePoints = (
+  configureFault: StrikePoint['configureFault'],
+): readonly StrikePoint[] => [{ apis: ['Produce'], configureFault }];
+
+export const PROOF_EVENTS: readonly ProofEvent[] = [
+  {
+    name: 'killed',
+    description: 'the process ended, and was started again',
+    verifyEventOccurred: (run) => verifySignalReceived('SIGKILL', run),
+    defaultStrikeCount: 8,
+    strikePoints: [
+      ...listAllStrikePoints(AFTER_WRITE_POINT),
+      createDependencyPoint({ selection: 'each', holdsResponse: false }),
+      createDependencyPoint({ selection: 'last', holdsResponse: true }),
+    ],
+    stopSignal: 'SIGKILL',
+    strikesEachTopic: true,
+    onStrike: (context) => restartProcess(context, 'SIGKILL'),
+    outage: {
+      describe: () => 'the process ended, and was started again before its session had expired',
+      // A transaction is open at these places.
+      preferredPoints: [AFTER_COMMIT_POINT, AFTER_WRITE_POINT],
+      async run(context) {
+        await stopProcess(context, 'SIGKILL');
+        await context.trial.outage.during(() => restartWithStaleSessions(context.trial));
+      },
+    },
+  },
+  {
+    name: 'deployed',
+    description: 'the process got SIGTERM, and was started again',
+    verifyEventOccurred: (run) => verifySignalReceived('SIGTERM', run),
+    defaultStrikeCount: 5,
+    strikePoints: [
+      ...listAllStrikePoints({ ...AFTER_WRITE_POINT, fallback: AFTER_FETCH_POINT }),
+      createDependencyPoint({ selection: 'first', holdsResponse: false }),
+    ],
+    stopSignal: 'SIGTERM',
+    onStrike: (context) => restartProcess(context, 'SIGTERM'),
+  },
+  {
+    name: 'session-ends',
+    description: 'the group removed its members, as after a long pause',
+    verifyEventOccurred: ({ observations }) =>
+      observations.expelledMembers > 0 || 'no group had a member to remove',
+    defaultStrikeCount: 2,
+    strikePoints: [DURING_WRITE_POINT, DURING_COMMIT_POINT],
+    needsInput: true,
+    findSkipReason: ({ hasMembers }) => (hasMembers ? undefined : 'no group has members'),
+    onStrike({ trial, strikePoint }) {
+      // The recovery from the other place stays quick, because it may race with the held write.
+      if (strikePoint === DURING_COMMIT_POINT) {
+        trial.broker.faults.on('OffsetFetch').delay(SLOW_COORDINATOR_DELAY_MS).once();
+      }
+      return trial.expelAllMembers();
+    },
+  },
+  {
+    name: 'lost-answer',
+    description: 'a write was stored, but its connection broke before the answer',
+    verifyEventOccurred: verifyRequestHit,
+    makesStoredWriteSeemFailed: true,
+    defaultStrikeCount: 4,
+    // `after()`: the fault acts once the broker has processed the request.
+    strikePoints: createWriteStrikePoints((point) => point.after().disconnect()),
+    strikesEachTopic: true,
+  },
+  {
+    name: 'record-twice',
+    description: 'an input record arrived a second time',
+    verifyEventOccurred: verifyExtraRecord,
+    defaultStrikeCount: 3,
+    strikePoints: WRITE_OR_COMMIT_POINTS,
+    needsInput: true,
+    addsInputRecord: true,
+    // An older record would also replace the latest value of its key.
+    onStrike: ({ trial, recordsBefore }) => trial.produceInput(recordsBefore.slice(-1)),
+  },
+  {
+    name: 'aborted-input',
+    description: 'input records arrived in an aborted transaction, and then again',
+    verifyEventOccurred: ({ observations }) =>
+      observations.abortedRecords > 0 || INPUT_TOO_SHORT_REASON,
+    defaultStrikeCount: 2,
+    strikePoints: WRITE_OR_COMMIT_POINTS,
+    needsInput: true,
+    onStrike: ({ trial, recordsAfter }) =>
+      trial.produceAbortedInput(recordsAfter.slice(0, ABORTED_RECORD_COUNT)),
+  },
+  {
+    name: 'bad-record',
+    description: 'an input record arrived that cannot be decoded',
+    verifyEventOccurred: verifyExtraRecord,
+    defaultStrikeCount: 2,
+    strikePoints: WRITE_OR_COMMIT_POINTS,
+    needsInput: true,
+    addsInputRecord: true,
+    hasUnreadableRecord: true,
+    // Records with this key follow in the same batch, so that a blocked partition or a dropped
+    // batch is noticed.
+    onCaughtUp: ({ recordsAfter }) =>
+      Promise.resolve([
+        ...recordsAfter
+          .slice(0, 1)
+          .flatMap((record) => [withValue(record, UNDECODABLE_VALUE), record])
+          .map((record) => ({ ...record, isPartOfStrike: true })),
+        ...recordsAfter.slice(1),
+      ]),
+    followUpSteps: [waitForService],
+  },
+  {
+    name: 'tombstone',
+    description: 'a record without a value arrived in a compacted input topic',
+    verifyEventOccurred: verifyExtraRecord,
+    defaultStrikeCount: 1,
+    strikePoints: WRITE_OR_COMMIT_POINTS,
+    needsInput: true,
+    addsInputRecord: true,
+    hasUnreadableRecord: true,
+    findSkipReason: ({ compactedInputs }) =>
+      compactedInputs.length > 0
+        ? undefined
+        : 'no input topic is compacted. If one is, pass --topic NAME:PARTITIONS:1:compact',
+    // Later on, a tombstone would rightly change the results of its key.
+    onBeforeInput: (trial, { compactedInputs }, input) =>
+      trial.produceInput(
+        compactedInputs
+          .flatMap((name) => input.find(({ topic }) => topic === name) ?? [])
+          .map((record) => withValue(record, null)),
+      ),
+  },
+  {
+    name: 'refused-write',
+    description: 'the broker refused a write with TOPIC_AUTHORIZATION_FAILED',
+    verifyEventOccurred: verifyRequestHit,
+    defaultStrikeCount: 3,
+    strikePoints: createWriteStrikePoints((point) => point.error('TOPIC_AUTHORIZATION_FAILED')),
+    requiresAppToReportError: true,
+    strikesEachTopic: true,
+    outage: {
+      describe: (durationText) =>
+        `the broker refused the writes to a topic with TOPIC_AUTHORIZATION_FAILED for ${durationText}`,
+      repeatsFault: true,
+      failsWrites: true,
+      run: ({ trial }) =>
+        trial.outage.during(() => trial.outage.wait(trial.setup.outageMs, () => trial.hasJobEnded)),
+    },
+  },
+  {
+    name: 'more-partitions',
+    description: 'the input topic got one more partition, with records in it',
+    verifyEventOccurred: ({ observations }) =>
+      observations.recordsInNewPartitions > 0 || INPUT_TOO_SHORT_REASON,
+    defaultStrikeCount: 1,
+    strikePoints: WRITE_OR_COMMIT_POINTS,
+    needsInput: true,
+    findSkipReason: ({ hasStateTopics }) =>
+      hasStateTopics
+        ? 'the application has internal topics for its partitions, which need a reset after it'
+        : undefined,
+    onCaughtUp: ({ trial, recordsAfter }) => addInputPartitions(trial, recordsAfter),
+    followUpSteps: [waitUntilNewPartitionsAreRead],
+  },
+  {
+    name: 'leader-dies',
+    description: 'the leader died after a write, before its followers had the records',
+    verifyEventOccurred: verifyRequestHit,
+    defaultStrikeCount: 4,
+    // With acks=all, the producer gets no acknowledgement and can retry. Otherwise, the leader
+    // acknowledges records that die with it: `pretend` confirms a write without storing it.
+    strikePoints: createWriteStrikePoints((point, isAckedByAll) =>
+      isAckedByAll ? point.disconnect() : point.pretend(),
+    ),
+    strikesEachTopic: true,
+  },
+  {
+    name: 'broker-restarts',
+    description: 'the connection of a write broke, and the broker was away for a while',
+    verifyEventOccurred: ({ observations }) =>
+      observations.brokerRestarts > 0 || 'the broker has not restarted',
+    defaultStrikeCount: 2,
+    strikePoints: [
+      { apis: ['Produce', ...COMMIT_APIS], configureFault: (point) => point.disconnect() },
+    ],
+    onStrike: ({ trial }) => trial.restartBroker(BROKER_DOWNTIME_MS),
+    outage: {
+      describe: (durationText) => `a connection broke, and the broker was away for ${durationText}`,
+      // Otherwise, a quick retry could finish the work before the broker has stopped.
+      repeatsFault: true,
+      failsWrites: true,
+      run: ({ trial }) => trial.outage.during(() => stopBrokerForOutage(trial)),
+    },
+  },
+  {
+    name: 'second-instance',
+    description: 'a second process joined while the first one worked, and each of them left once',
+    verifyEventOccurred: verifySecondInstanceSharedWork,
+    defaultStrikeCount: 1,
+    strikePoints: WRITE_OR_COMMIT_POINTS,
+    needsInput: true,
+    onStrike: ({ trial, release }) => startSecondInstance(trial, release),
+    followUpSteps: LEAVING_STEPS,
+  },
+  {
+    name: 'idle-week',
+    description: 'nothing arrived for eight days, so that transactional ids expired',
+    verifyEventOccurred: ({ requests, strikeHits }) =>
+      strikeHits.some(({ timeMs }) =>
+        requests.some((request) => request.timeMs > timeMs + WEEK_MS),
+      ) || 'the application sent no request after the eight days',
+    defaultStrikeCount: 1,
+    strikePoints: WRITE_OR_COMMIT_POINTS,
+    needsInput: true,
+    async onCaughtUp({ trial, recordsAfter }) {
+      await trial.broker.time.advance('8d', { keepMembers: true });
+      return recordsAfter;
+    },
+  },
+  {
+    name: 'rough-weather',
+    description: 'single requests got retriable errors, and answers were late or lost',
+    verifyEventOccurred: verifyRequestHit,
+    defaultStrikeCount: 5,
+    strikePoints: [
+      {
+        apis: ['Produce'],
+        description: 'when a write got NOT_LEADER_OR_FOLLOWER',
+        configureFault: (point) => point.error('NOT_LEADER_OR_FOLLOWER'),
+      },
+      {
+        apis: OFFSET_COMMIT_APIS,
+        description: 'when a commit got NOT_COORDINATOR',
+        configureFault: (point) => point.error('NOT_COORDINATOR'),
+      },
+      {
+        apis: ['Produce'],
+        description: 'when a write got KAFKA_STORAGE_ERROR',
+        configureFault: (point) => point.error('KAFKA_STORAGE_ERROR'),
+      },
+      {
+        apis: COMMIT_APIS,
+        description: 'when the answer to a commit was lost',
+        configureFault: (point) => point.after().disconnect(),
+      },
+      {
+        apis: ['Produce'],
+        description: 'when a write took a second',
+        configureFault: (point) => point.after().delay(SLOW_WRITE_DELAY_MS),
+      },
+    ],
+  },
+  {
+    name: 'worst-case',
+    description: 'nothing failed, but the broker took each step as late as a healthy cluster may',
+    verifyEventOccurred: ({ observations, requests }) =>
+      (observations.races !== undefined && requests.length > 0) ||
+      'no request has reached a broker with delays',
+    defaultStrikeCount: 1,
+    strikePoints: [],
+    isWorstCase: true,
+    forbidsApplicationErrorExit: true,
+  },
+];
+
+const withValue = (record: InputRecord, value: Buffer | null): InputRecord => ({
+  ...record,
+  value,
+  decoded: { ...record.decoded, value: undefined },
+});
+
+/** Returns the API whose request is struck; undefined if the application uses none of them. */
+export function selectStrikeApi(
+  { apis }: StrikePoint,
+  requestCountByApi: BaselineStats['requestCountByApi'],
+): string | undefined {
+  const firstApi = apis.find((api) => requestCountByApi.has(api));
+  if (firstApi !== 'ShareAcknowledge') return firstApi;
+
+  // A client that acknowledges in its fetches may have sent this request only by chance.
+  const getCount = (api: string): number => requestCountByApi.get(api) ?? 0;
+  return getCount('ShareFetch') > getCount(firstApi) ? 'ShareFetch' : firstApi;
+}
+
+/**
+ * The places that the application reaches. Only the input of a service shows that work is under way
+ * between requests.
+ */
+export function listReachableStrikePoints(
+  { strikePoints }: ProofEvent,
+  {
+    requestCountByApi,
+    kind,
+    dependencyUsages = [],
+  }: Pick<BaselineStats, 'requestCountByApi' | 'kind' | 'dependencyUsages'>,
+): readonly StrikePoint[] {
+  const isReached = (strikePoint: StrikePoint): boolean =>
+    strikePoint.apis.length === 0
+      ? kind === 'service' || strikePoint.dependencyCall !== undefined
+      : selectStrikeApi(strikePoint, requestCountByApi) !== undefined;
+
+  // The fallbacks guess when a sink is at work, which its calls to a dependency show.
+  const hasDependency = dependencyUsages.length > 0;
+  return strikePoints
+    .flatMap((strikePoint) => expandDependencyPoint(strikePoint, dependencyUsages))
+    .map((strikePoint) =>
+      isReached(strikePoint) || hasDependency ? strikePoint : (strikePoint.fallback ?? strikePoint),
+    )
+    .filter(isReached);
+}
+
+/** Ends the process, and starts another one. */
+async function restartProcess(context: StrikeContext, signal: NodeJS.Signals): Promise<void> {
+  await stopProcess(context, signal);
+  await context.trial.restartApplication();
+}
+
+/**
+ * Explicit commits hide a timer from the measurement, so the first strike at a place does not rely
+ * on it. Without input, there is nothing to commit.
+ */
+async function waitForCommitTimer(
+  trial: ApplicationTrialRun,
+  { commitIntervalMs }: BaselineStats,
+): Promise<void> {
+  const strikes = trial.strikeHits.map(({ strike }) => strike);
+  const strike = strikes.pop();
+  const isRepetition =
+    strike?.isRepetition === true ||
+    strikes.some(({ strikePoint }) => strikePoint === strike?.strikePoint);
+
+  const measuredMs = Math.min(commitIntervalMs, AUTO_COMMIT_MS);
+  const waitMs = isRepetition || trial.setup.input.length === 0 ? measuredMs : AUTO_COMMIT_MS;
+  trial.observations.hiddenTimerWaitMs += waitMs - measuredMs;
+  await trial.sleep(waitMs);
+}
+
+async function stopProcess(
+  { trial, baselineStats, strikePoint, release }: StrikeContext,
+  signal: NodeJS.Signals,
+): Promise<void> {
+  const { dependencyCall } = strikePoint;
+  const holdsFirstCall = dependencyCall?.target?.callNumber === 1 && !dependencyCall.holdsResponse;
+  const holdsWrite = strikePoint === HELD_WRITE_POINT || holdsFirstCall;
+
+  // An early commit on a timer may take a whole interval.
+  if (signal === 'SIGKILL' && (holdsWrite || dependencyCall !== undefined)) {
+    await trial.sleep(EARLY_COMMIT_WAIT_MS);
+    if (holdsWrite) await waitForCommitTimer(trial, baselineStats);
+  }
+
+  const exitPromise = trial.kill(signal);
+  if (signal !== 'SIGKILL') {
+    // A process that shuts down cleanly waits for the held request, and could not end without it.
+    const holdMs = holdsWrite ? SIGTERM_WRITE_HOLD_MS : EARLY_COMMIT_WAIT_MS;
+    const hasEnded = await Promise.race([exitPromise.then(() => true), trial.sleep(holdMs)]);
+    if (hasEnded !== true) release();
+  }
+  await exitPromise;
+
+  // The broker may not have noticed yet that the connection is closed.
+  // `drop` closes the connections of the requests that a fault holds.
+  for (const fault of trial.broker.faults.list()) fault.drop();
+  for (const dependency of trial.dependencies) dependency.cutHeldConnections();
+}

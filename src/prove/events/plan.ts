@@ -1,0 +1,283 @@
+/** Plans by a seed when a failure event is injected into a run. Each injection is a strike. */
+import { xxh3 } from '../../basics/xxh3.ts';
+import type { Fault } from '../../lab/faults.ts';
+import { selectStrikeApi, type ProofEvent, listReachableStrikePoints } from './events.ts';
+import { COMMIT_APIS } from '../running/requests.ts';
+import type { BaselineStats } from '../running/run.ts';
+import type { ProofSetup } from '../setup.ts';
+import type { StrikePoint, Strike, StrikeFault, StrikeHit } from './strike.ts';
+import type { ApplicationTrialRun } from '../running/trial.ts';
+import { groupBy } from '../../basics/grouped-by.ts';
+
+/**
+ * With a single strike, the share of the work before it if `--at` is 1, and the share in which it
+ * strikes.
+ */
+const MAX_START_FRACTION = 0.7;
+const STRIKE_WINDOW_FRACTION = 0.2;
+/** A chunk needs several records, so that a strike can hit the middle of a batch. */
+const MIN_RECORDS_PER_STRIKE = 4;
+/** Some more calls show that the service has recovered. */
+const MIN_CALLS_PER_STRIKE = 6;
+/** The first and the last chunk of a run. */
+const CHUNKS_WITHOUT_STRIKE = 2;
+
+/** Returns a number from 0 to below 1, which is the same for the same arguments. */
+type SeededRandom = (...seedParts: readonly unknown[]) => number;
+
+/** What happens in one run. */
+export interface StrikePlan {
+  readonly event: ProofEvent;
+  readonly strikes: readonly Strike[];
+}
+
+/** One strike is the event's outage, except in tests, which have time limits. */
+export function buildStrikePlans(
+  event: ProofEvent,
+  baselineStats: BaselineStats,
+  setup: ProofSetup,
+): StrikePlan[] {
+  const plans = buildShortStrikePlans(event, baselineStats, setup);
+  if (event.outage === undefined || setup.outageMs === 0 || baselineStats.kind === 'tests') {
+    return plans;
+  }
+
+  const allStrikes = plans.flatMap(({ strikes }) => strikes);
+  const [outageStrike = allStrikes.at(-1)] = (event.outage.preferredPoints ?? []).flatMap((point) =>
+    allStrikes.filter(({ strikePoint }) => strikePoint === point),
+  );
+  // Each dependency is away once.
+  const strikesByDependency = groupBy(
+    allStrikes,
+    ({ strikePoint }) => strikePoint.dependencyCall?.target?.usage.name,
+  );
+  const outageStrikes = strikesByDependency.has(undefined)
+    ? [outageStrike]
+    : [...strikesByDependency.values()].map((strikes) => strikes.at(-1));
+
+  return plans.map(({ strikes }) => ({
+    event,
+    strikes: strikes.map((strike) =>
+      outageStrikes.includes(strike) ? { ...strike, isOutage: true } : strike,
+    ),
+  }));
+}
+
+/**
+ * Tests and `--at` get one strike for each place, and a new run after a strike that ends the
+ * process.
+ */
+function buildShortStrikePlans(
+  event: ProofEvent,
+  baselineStats: BaselineStats,
+  { seed, strikeAtFraction, strikeCount, input }: ProofSetup,
+): StrikePlan[] {
+  // A strike point is a kind of request at which the event can be injected.
+  const strikePoints = listReachableStrikePoints(event, baselineStats);
+  const hasFixedPosition =
+    strikeAtFraction !== undefined ||
+    baselineStats.kind === 'tests' ||
+    event.defaultStrikeCount === 1;
+  if (hasFixedPosition) return buildFixedPlans(event, strikePoints, strikeAtFraction ?? 0.5);
+
+  const getRandomFraction: SeededRandom = (...seedParts) => {
+    const hash = xxh3(Buffer.from([seed, event.name, ...seedParts].join()));
+    return Number(hash % 1000n) / 1000;
+  };
+
+  const plannedCount = strikeCount ?? Math.max(event.defaultStrikeCount, strikePoints.length);
+  const plannedPoints = drawStrikePoints(strikePoints, plannedCount, getRandomFraction);
+
+  // Strikes for which the input is too short get further runs.
+  const { calls } = baselineStats;
+  const chunkCount = Math.floor(
+    calls === undefined
+      ? input.length / MIN_RECORDS_PER_STRIKE
+      : calls.acceptedIds.length / MIN_CALLS_PER_STRIKE,
+  );
+  const maxStrikesPerRun =
+    baselineStats.kind === 'service' || calls !== undefined
+      ? Math.max(1, chunkCount - CHUNKS_WITHOUT_STRIKE)
+      : Number.POSITIVE_INFINITY;
+  const runCount = Math.max(1, Math.ceil(plannedCount / maxStrikesPerRun));
+
+  return Array.from({ length: runCount }, (_unused, runIndex) => {
+    const startIndex = Math.floor((runIndex * plannedCount) / runCount);
+    const endIndex = Math.floor(((runIndex + 1) * plannedCount) / runCount);
+    const runPoints = plannedPoints.slice(startIndex, endIndex);
+
+    const fractionPerStrike = 1 / (runPoints.length + CHUNKS_WITHOUT_STRIKE);
+    return buildPlan(event, runPoints, fractionPerStrike, 1 - fractionPerStrike, (index) =>
+      getRandomFraction('portion', runIndex, index),
+    );
+  });
+}
+
+function buildFixedPlans(
+  event: ProofEvent,
+  strikePoints: readonly StrikePoint[],
+  strikeAtFraction: number,
+): StrikePlan[] {
+  const startFraction = MAX_START_FRACTION * strikeAtFraction;
+  const endFraction = startFraction + STRIKE_WINDOW_FRACTION;
+
+  const pointsPerRun =
+    event.stopSignal === undefined
+      ? [strikePoints]
+      : [...new Set(strikePoints)].map((strikePoint) => [strikePoint]);
+  return pointsPerRun.map((runPoints) =>
+    buildPlan(event, runPoints, startFraction, endFraction, () => 0),
+  );
+}
+
+/**
+ * Draws in shuffled rounds, so that each entry of `strikePoints` has its turn before any has a
+ * second one.
+ */
+function drawStrikePoints(
+  strikePoints: readonly StrikePoint[],
+  count: number,
+  getRandomFraction: SeededRandom,
+): StrikePoint[] {
+  const roundCount = Math.ceil(count / strikePoints.length);
+  const shuffledRounds = Array.from({ length: roundCount }, (_unused, round) => {
+    const getSortKey = (strikePoint: StrikePoint): number =>
+      getRandomFraction(round, strikePoints.indexOf(strikePoint));
+    return strikePoints.toSorted((a, b) => getSortKey(a) - getSortKey(b));
+  });
+
+  return shuffledRounds.flat().slice(0, count);
+}
+
+function buildPlan(
+  event: ProofEvent,
+  strikePoints: readonly StrikePoint[],
+  startFraction: number,
+  endFraction: number,
+  getRandomFraction: (index: number) => number,
+): StrikePlan {
+  const getBoundaryFraction = (index: number): number =>
+    startFraction + ((endFraction - startFraction) * index) / strikePoints.length;
+
+  const strikes = strikePoints.map((strikePoint, index) => ({
+    strikePoint,
+    startWorkFraction: getBoundaryFraction(index),
+    endWorkFraction: getBoundaryFraction(index + 1),
+    randomFraction: getRandomFraction(index),
+  }));
+  return { event, strikes };
+}
+
+/** Strikes the first write to a topic, however late it comes. */
+export const buildTopicStrikePlan = (
+  topic: string,
+  event: ProofEvent,
+  kind: Pick<Strike, 'isOutage' | 'isRepetition'>,
+): StrikePlan => ({
+  event,
+  strikes: event.strikePoints.slice(0, 1).map((strikePoint) => ({
+    ...kind,
+    strikePoint,
+    topic,
+    startWorkFraction: 0,
+    endWorkFraction: 1,
+    randomFraction: 0,
+  })),
+});
+
+/** An event that happens before the input, or when the application has caught up, hits no write. */
+export const countStrikesOnWrites = (
+  event: ProofEvent,
+  strikeHits: readonly StrikeHit[],
+): number =>
+  event.onBeforeInput === undefined && event.onCaughtUp === undefined
+    ? strikeHits.filter(
+        ({ hit, strike }) =>
+          hit?.api === 'Produce' || strike.strikePoint.dependencyCall !== undefined,
+      ).length
+    : 0;
+
+/**
+ * Sets the fault of a strike. `skippedFraction`: the share of all work whose requests pass first.
+ */
+export function installStrikeFault(
+  trial: ApplicationTrialRun,
+  event: ProofEvent,
+  strike: Strike,
+  baselineStats: BaselineStats,
+  skippedFraction = 0,
+): StrikeFault | undefined {
+  const { dependencyCall } = strike.strikePoint;
+  if (dependencyCall?.target !== undefined) {
+    const { usage, callNumber } = dependencyCall.target;
+    const skippedRecordCount = Math.floor(
+      (skippedFraction * usage.callCount) / usage.callCountPerRecord,
+    );
+    const skippedCallCount = skippedRecordCount * usage.callCountPerRecord;
+    return trial
+      .dependencyOf(strike.strikePoint)
+      .installFault(skippedCallCount + callNumber, dependencyCall.holdsResponse);
+  }
+
+  const brokerFault = installBrokerFault(trial, event, strike, baselineStats, skippedFraction);
+  if (brokerFault === undefined) return undefined;
+  return {
+    brokerFault,
+    isHit: () => brokerFault.hits.length > 0,
+    release: () => brokerFault.release(),
+    remove: () => brokerFault.remove(),
+  };
+}
+
+function installBrokerFault(
+  trial: ApplicationTrialRun,
+  { stopSignal, outage }: ProofEvent,
+  { strikePoint, topic, startWorkFraction, endWorkFraction, randomFraction, isOutage }: Strike,
+  baselineStats: BaselineStats,
+  skippedFraction: number,
+): Fault | undefined {
+  // A trial is one run of the application. `traffic` tracks the requests that it sends.
+  const { broker, traffic } = trial;
+  const api = selectStrikeApi(strikePoint, baselineStats.requestCountByApi);
+  if (api === undefined) return undefined;
+
+  // Clients batch differently in each run, so only the first half of the usual requests is likely
+  // to come.
+  const usualRequestCount = baselineStats.requestCountByApi.get(api) ?? 0;
+  const fractionBeforeStrike =
+    skippedFraction + (randomFraction * (endWorkFraction - startWorkFraction)) / 2;
+  const callNumber = 1 + Math.floor(usualRequestCount * fractionBeforeStrike);
+
+  const requestPoint = broker.faults.on(api, topic === undefined ? {} : { topic });
+  const faultPoint =
+    strikePoint.isAfterBrokerStoresRequest === true ? requestPoint.after() : requestPoint;
+  const fault = strikePoint
+    .configureFault(faultPoint, baselineStats.usesAcksAll)
+    .onCall(callNumber);
+
+  if (COMMIT_APIS.includes(api)) {
+    broker.faults.setRequestFilter(
+      fault,
+      (request) => traffic.getCommitIfOffsetAdvances(request) !== undefined,
+    );
+  }
+
+  // Work that a commit has overtaken may be done a few milliseconds later.
+  if (stopSignal !== undefined && strikePoint.isAfterBrokerStoresRequest === true) {
+    fault.onHit(() => void trial.kill(stopSignal));
+  }
+
+  // The retry may come before the run notices the hit.
+  if (isOutage === true && outage?.repeatsFault === true) {
+    fault.onHit(({ partitions }) => {
+      for (const hitTopic of new Set(partitions.map((partition) => partition.topic))) {
+        const topicPoint = broker.faults.on(api, { topic: hitTopic });
+        trial.repeatingFaults.push(
+          strikePoint.configureFault(topicPoint, baselineStats.usesAcksAll).everyTime(),
+        );
+      }
+    });
+  }
+
+  return fault;
+}

@@ -1,0 +1,99 @@
+/** A strike is one injection of a fault: its place, its plan, and the request that it has hit. */
+import type { FaultFrequency, FaultHit, FaultPoint } from '../../lab/faults/fault.ts';
+import type { Fault } from '../../lab/faults.ts';
+
+/** How often the application calls a service of `--dependency` without an event. */
+export interface DependencyUsage {
+  readonly name: string;
+  readonly callCount: number;
+  readonly callCountPerRecord: number;
+}
+
+export interface DependencyCall {
+  /** Which of the calls for one record get a strike. */
+  readonly selection: 'first' | 'each' | 'last';
+  /** Whether the dependency does the work first. */
+  readonly holdsResponse: boolean;
+  /** Set by `expandDependencyPoint`. The number counts from 1 among the calls for one record. */
+  readonly target?: { readonly usage: DependencyUsage; readonly callNumber: number };
+}
+
+/** Where a failure scenario (an event) injects its fault, and what happens to the request. */
+export interface StrikePoint {
+  /**
+   * The first of these APIs that the application uses. Empty for a moment between requests, while
+   * input is not committed.
+   */
+  readonly apis: readonly string[];
+  /** Whether the broker stores the request first. */
+  readonly isAfterBrokerStoresRequest?: true;
+  /** Whether the moment between requests comes early in the batch that a fetch has delivered. */
+  readonly followsFetch?: true;
+  /** Set if the place is a call to a service of `--dependency`, and no request to the broker. */
+  readonly dependencyCall?: DependencyCall;
+  /** Describes the place, if the event has several. */
+  readonly description?: string;
+  /** Gets the strikes of this place if the application uses none of its APIs. */
+  readonly fallback?: StrikePoint;
+  /**
+   * Chooses the effect on the fault builder `point`, and returns the builder's next stage, which
+   * sets how often it happens. `usesAcksAll`: whether producers wait for the followers, too.
+   */
+  configureFault(point: FaultPoint, usesAcksAll: boolean): FaultFrequency;
+}
+
+export interface Strike {
+  readonly strikePoint: StrikePoint;
+  /** Only writes to this topic count. */
+  readonly topic?: string | undefined;
+  /** The portion of the work in which it strikes, as shares of all work. */
+  readonly startWorkFraction: number;
+  readonly endWorkFraction: number;
+  /** From 0 to 1. Selects the request or the time within the portion. */
+  readonly randomFraction: number;
+  /** Whether it lasts, as the `outage` of its event describes. */
+  readonly isOutage?: boolean;
+  /** Whether an earlier run has already struck at its place. */
+  readonly isRepetition?: boolean;
+}
+
+/** Waits for the place of a strike, at the broker or at the forwarder of a dependency. */
+export interface StrikeFault {
+  readonly brokerFault?: Fault;
+  readonly isHit: () => boolean;
+  /** Lets the held request continue. */
+  readonly release: () => void;
+  readonly remove: () => void;
+}
+
+/** A strike that has hit its place. */
+export interface StrikeHit {
+  readonly strike: Strike;
+  readonly timeMs: number;
+  /** Undefined between requests. */
+  readonly hit: FaultHit | undefined;
+  /** How far a service had got its input by then. */
+  readonly lastInputIndex?: number;
+  /** Why it has not come at the planned moment of the work, and what to do. */
+  readonly mistimingReason?: string | undefined;
+}
+
+export const includesOutage = (strikeHits: readonly StrikeHit[]): boolean =>
+  strikeHits.some(({ strike }) => strike.isOutage === true);
+
+/**
+ * Says why these strikes cannot show that an event is survived: all those at one place were
+ * misplaced.
+ */
+export function explainMistimedStrikes(strikeHits: readonly StrikeHit[]): string | undefined {
+  const coveredPoints = new Set(
+    strikeHits
+      .filter(({ mistimingReason }) => mistimingReason === undefined)
+      .map(({ strike }) => strike.strikePoint),
+  );
+  const mistimedHit = strikeHits.find(({ strike }) => !coveredPoints.has(strike.strikePoint));
+  if (mistimedHit === undefined) return undefined;
+
+  const strikePointText = mistimedHit.strike.strikePoint.description ?? 'at its place';
+  return `no strike came as planned ${strikePointText}, because ${mistimedHit.mistimingReason}`;
+}

@@ -1,0 +1,101 @@
+/** Finds the input that a service has read again, although its commit had been confirmed. */
+import { groupBy } from '../../basics/grouped-by.ts';
+import type { RecordedRequest } from '../../lab/requests/recorded-request.ts';
+import {
+  GROUP_MEMBERSHIP_APIS,
+  OFFSET_COMMIT_APIS,
+  parseCommitRequest,
+} from '../running/requests.ts';
+import type { OffsetAtRequest } from '../running/traffic.ts';
+
+export interface Reread {
+  readonly partitionName: string;
+  readonly fetchOffset: number;
+  readonly committedOffset: number;
+  /** The records that were not committed at the assignments of the run, and may rightly repeat. */
+  readonly uncommittedCount: number;
+}
+
+interface ConfirmedCommit extends OffsetAtRequest {
+  readonly groupId: string;
+}
+
+/** Returns the first read below a commit that was confirmed before the partition's assignment. */
+export function findReread(
+  requests: readonly RecordedRequest[],
+  readStarts: readonly OffsetAtRequest[],
+  inputEnds: readonly OffsetAtRequest[],
+): Reread | undefined {
+  const assignments = requests.filter(showsAssignment);
+  const commitsByPartition = groupBy(listConfirmedCommits(requests), getPartitionName);
+  const endsByPartition = groupBy(inputEnds, getPartitionName);
+
+  const lagByAssignment = new Map<string, number>();
+  let firstReread: Omit<Reread, 'uncommittedCount'> | undefined;
+  for (const { requestId, partitionName, offset: fetchOffset } of readStarts) {
+    const commits = commitsByPartition.get(partitionName);
+    const ends = endsByPartition.get(partitionName);
+    const assignmentId = assignments.findLast(({ id }) => id < requestId)?.id;
+    if (commits === undefined || ends === undefined || assignmentId === undefined) continue;
+
+    const findHighestOffset = (offsets: readonly OffsetAtRequest[]): number =>
+      offsets
+        .filter((entry) => entry.requestId < assignmentId)
+        .reduce((highest, { offset }) => Math.max(highest, offset), 0);
+
+    // A fetch names no group, so it has to be below the commits of all of them.
+    const commitsPerGroup = [...groupBy(commits, ({ groupId }) => groupId).values()];
+    const committedOffset = Math.min(...commitsPerGroup.map(findHighestOffset));
+    const lag = Math.max(0, findHighestOffset(ends) - committedOffset);
+    lagByAssignment.set(`${assignmentId} ${partitionName}`, lag);
+    if (fetchOffset < committedOffset) {
+      firstReread ??= { partitionName, fetchOffset, committedOffset };
+    }
+  }
+
+  const uncommittedCount = [...lagByAssignment.values()].reduce((sum, lag) => sum + lag, 0);
+  return firstReread && { ...firstReread, uncommittedCount };
+}
+
+const getPartitionName = ({ partitionName }: OffsetAtRequest): string => partitionName;
+
+/** A consumer that assigns partitions by hand only asks for their offsets. */
+function showsAssignment(request: RecordedRequest): boolean {
+  if (request.api === 'SyncGroup' || request.api === 'OffsetFetch') return true;
+  if (!GROUP_MEMBERSHIP_APIS.includes(request.api)) return false;
+
+  const { assignment = null } = (request.response ?? {}) as { readonly assignment?: unknown };
+  return assignment !== null;
+}
+
+/** The offsets of a transaction count from its commit. */
+function listConfirmedCommits(requests: readonly RecordedRequest[]): ConfirmedCommit[] {
+  const apis = [...OFFSET_COMMIT_APIS, 'EndTxn', 'InitProducerId'];
+  const pendingByTransactionalId = new Map<string | undefined, RecordedRequest[]>();
+
+  return requests.flatMap((request) => {
+    if (!apis.includes(request.api) || request.error !== 'NONE') return [];
+    if (request.api === 'OffsetCommit') return listOffsets(request, request.id);
+
+    const { transactionalId, committed } = (request.request ?? {}) as {
+      readonly transactionalId?: string;
+      readonly committed?: boolean;
+    };
+    const pendingCommits = pendingByTransactionalId.get(transactionalId) ?? [];
+    const staysOpen = request.api === 'TxnOffsetCommit';
+    pendingByTransactionalId.set(transactionalId, staysOpen ? [...pendingCommits, request] : []);
+    return committed === true
+      ? pendingCommits.flatMap((commit) => listOffsets(commit, request.id))
+      : [];
+  });
+}
+
+function listOffsets(commit: RecordedRequest, requestId: number): ConfirmedCommit[] {
+  const { groupId, offsets } = parseCommitRequest(commit);
+  return [...offsets].map(([partitionName, offset]) => ({
+    groupId,
+    partitionName,
+    offset,
+    requestId,
+  }));
+}

@@ -1,0 +1,57 @@
+/** Estimates which strike has lost a record. This orders a search, and decides no verdict. */
+import { groupBy } from '../../basics/grouped-by.ts';
+import type { OutputRecord } from '../comparing/comparison.ts';
+import type { InputRecord } from '../setup.ts';
+import type { StrikeHit } from '../events/strike.ts';
+
+/** A word that more input records have is no id. */
+const MAX_RECORDS_PER_WORD = 20;
+
+const listWords = (...parts: readonly unknown[]): string[] => [
+  ...new Set(parts.join(' ').match(/[\p{L}\p{N}]+/gu)),
+];
+
+/**
+ * The strikes nearest to the input of the first missing record come first. Returns undefined if
+ * nothing shows this input.
+ */
+export function sortByDistanceToLoss(
+  strikeHits: readonly StrikeHit[],
+  lostRecords: readonly OutputRecord[],
+  input: readonly InputRecord[],
+): StrikeHit[] | undefined {
+  const [lossIndex] = findInputIndexes(lostRecords, input).sort((a, b) => a - b);
+  if (lossIndex === undefined) return undefined;
+
+  const nearestIndex = strikeHits.filter(
+    ({ lastInputIndex = 0 }) => lastInputIndex < lossIndex,
+  ).length;
+  const getDistance = (hit: StrikeHit): number => Math.abs(strikeHits.indexOf(hit) - nearestIndex);
+  return strikeHits.toSorted((a, b) => getDistance(a) - getDistance(b));
+}
+
+/** A result probably comes from the input record with which it shares the rarest words. */
+function findInputIndexes(
+  results: readonly OutputRecord[],
+  input: readonly InputRecord[],
+): number[] {
+  const uses = input.flatMap(({ key, value, decoded }, index) =>
+    listWords(decoded?.key ?? key, decoded?.value ?? value).map((word) => ({ word, index })),
+  );
+  const usesByWord = groupBy(uses, ({ word }) => word);
+
+  return results.flatMap(({ key, value }) => {
+    const scoreByIndex = new Map<number, number>();
+    for (const word of listWords(key, value)) {
+      const wordUses = usesByWord.get(word) ?? [];
+      if (wordUses.length > MAX_RECORDS_PER_WORD) continue;
+
+      for (const { index } of wordUses) {
+        scoreByIndex.set(index, (scoreByIndex.get(index) ?? 0) + 1 / wordUses.length);
+      }
+    }
+
+    const [best, secondBest] = [...scoreByIndex].sort(([, a], [, b]) => b - a);
+    return best === undefined || best[1] === secondBest?.[1] ? [] : [best[0]];
+  });
+}

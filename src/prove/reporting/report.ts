@@ -1,0 +1,320 @@
+/** Writes the result of a proof for people, and as one JSON value for each event. */
+import { groupBy } from '../../basics/grouped-by.ts';
+import { formatCountWithNoun } from '../../basics/plural.ts';
+import { formatTruncatedList, truncateText, appendOmittedCount } from '../../basics/shortened.ts';
+import type { OutputRecord } from '../comparing/comparison.ts';
+import type { Baseline } from '../comparing/baseline.ts';
+import {
+  describeComparedData,
+  type ExpectedResults,
+  formatIgnoredFields,
+} from '../comparing/expected.ts';
+import { formatLaggingPartitions, sumLag } from '../running/lag.ts';
+import { isAbortMarker } from '../comparing/outputs.ts';
+import type { EventOutcome } from '../proof.ts';
+import { CHECK_OUTPUT_PSEUDO_TOPIC } from '../comparing/rows.ts';
+import { formatDefectCounts } from '../judging/verdict.ts';
+
+const MAX_LISTED_TOPICS = 5;
+const EVENT_NAME_WIDTH = 17;
+const STRIKES_WIDTH = 13;
+const ROW_LABEL_WIDTH = 11;
+const MS_PER_SECOND = 1000;
+
+export interface ProofResult {
+  /** The result of the runs without an injected event. */
+  readonly baseline: Baseline;
+  readonly outcomes: readonly EventOutcome[];
+  readonly totalMs: number;
+  readonly seed: number;
+  /** Whether the user has accepted this failure. */
+  isKnownFailure(outcome: EventOutcome): boolean;
+  /** The command that repeats only this event. */
+  formatRerunCommand(event: string): string;
+}
+
+export const PROVE_EXIT_CODES = { survived: 0, failed: 1, unusable: 2 } as const;
+
+export function getProofExitCode({
+  outcomes,
+  isKnownFailure,
+}: Pick<ProofResult, 'outcomes' | 'isKnownFailure'>): number {
+  if (outcomes.some((outcome) => outcome.verdict === 'failed' && !isKnownFailure(outcome))) {
+    return PROVE_EXIT_CODES.failed;
+  }
+
+  // `not-judged`: there is no evidence either way. `missed`: the event cannot happen here.
+  const isInconclusive =
+    outcomes.some(({ verdict }) => verdict === 'not-judged') ||
+    outcomes.every(({ verdict }) => verdict === 'missed');
+  return isInconclusive ? PROVE_EXIT_CODES.unusable : PROVE_EXIT_CODES.survived;
+}
+
+export function formatProofReport({
+  baseline,
+  outcomes,
+  totalMs,
+  seed,
+  isKnownFailure,
+  formatRerunCommand,
+}: ProofResult): string {
+  const { expected, notes, inconclusiveReason } = baseline;
+  const eventCountText =
+    inconclusiveReason === undefined ? `, ${formatCountWithNoun(outcomes.length, 'event')}` : '';
+  const totalSeconds = Math.round(totalMs / MS_PER_SECOND);
+  const heading = `${summarizeRecordCounts(expected)}${eventCountText}, ${totalSeconds} s`;
+
+  const lines = ['', heading, ''];
+  if (inconclusiveReason === undefined) {
+    const ignoredText =
+      expected.callResultKinds === undefined
+        ? formatIgnoredFields(expected.varyingFields)
+        : 'all other fields, and the order';
+    lines.push(
+      ...formatRow('compared', describeComparedData(expected)),
+      ...formatRow('ignored', ignoredText || 'no field'),
+    );
+  }
+
+  lines.push(
+    ...formatRow('strikes', summarizeStrikes(outcomes, seed)),
+    ...formatVerdictRows(outcomes, isKnownFailure),
+    ...notes.flatMap((note) => formatRow('note', note)),
+    ...formatEventNoteRows(outcomes),
+  );
+
+  for (const outcome of filterByVerdict(outcomes, 'failed')) {
+    if (isKnownFailure(outcome)) continue;
+    lines.push(
+      '',
+      ...formatOutcomeDetails(outcome),
+      `  Again: ${formatRerunCommand(outcome.event)}`,
+    );
+  }
+
+  return `${lines.join('\n')}\n`;
+}
+
+const filterByVerdict = (
+  outcomes: readonly EventOutcome[],
+  verdict: EventOutcome['verdict'],
+): readonly EventOutcome[] => outcomes.filter((outcome) => outcome.verdict === verdict);
+
+const formatEventNames = (outcomes: readonly EventOutcome[]): string =>
+  outcomes.map(({ event }) => event).join('  ');
+
+function formatVerdictRows(
+  outcomes: readonly EventOutcome[],
+  isKnownFailure: ProofResult['isKnownFailure'],
+): string[] {
+  const survivedNames = formatEventNames(filterByVerdict(outcomes, 'survived'));
+  const missedNames = formatEventNames(filterByVerdict(outcomes, 'missed'));
+  // `twice`: the application has only written some results more than once.
+  const duplicateRows = filterByVerdict(outcomes, 'twice').flatMap((outcome) =>
+    formatRow(
+      'twice',
+      summarizeOutcome(outcome),
+      outcome.replay === undefined ? 'fine for at-least-once' : undefined,
+    ),
+  );
+  const failureRows = filterByVerdict(outcomes, 'failed').flatMap((outcome) =>
+    formatRow(isKnownFailure(outcome) ? 'known' : 'FAILED', summarizeOutcome(outcome)),
+  );
+
+  return [
+    ...formatRow('survived', survivedNames),
+    ...duplicateRows,
+    ...formatRow('no effect', missedNames, 'they cannot happen to this application'),
+    ...formatNotJudgedRows(outcomes),
+    ...failureRows,
+  ];
+}
+
+/** Events that are not judged for the same reason share a row. */
+function formatNotJudgedRows(outcomes: readonly EventOutcome[]): string[] {
+  const outcomesByNote = groupBy(filterByVerdict(outcomes, 'not-judged'), ({ note }) => note);
+  return [...outcomesByNote].flatMap(([note, outcomesWithNote]) => {
+    const coversAllEvents = outcomesWithNote.length === outcomes.length;
+    const eventNames = coversAllEvents ? 'all events' : formatEventNames(outcomesWithNote);
+    return formatRow('not judged', `${eventNames}: ${note}`);
+  });
+}
+
+function formatEventNoteRows(outcomes: readonly EventOutcome[]): string[] {
+  const harmlessVerdicts = ['survived', 'twice', 'missed'] as const;
+  return harmlessVerdicts
+    .flatMap((verdict) => filterByVerdict(outcomes, verdict))
+    .flatMap(({ event, note }) =>
+      note === undefined ? [] : formatRow('note', `${event}: ${note}`),
+    );
+}
+
+function formatRow(label: string, text: string, remark?: string): string[] {
+  if (text === '') return [];
+
+  const remarkSuffix = remark === undefined ? '' : `   ${remark}`;
+  return [`  ${label.padEnd(ROW_LABEL_WIDTH)}${text}${remarkSuffix}`];
+}
+
+/** A strike is one injection of an event. Only those of events with a verdict count. */
+function summarizeStrikes(outcomes: readonly EventOutcome[], seed: number): string {
+  const judgedOutcomes = outcomes.filter(({ verdict }) => verdict !== 'not-judged');
+  const hitCount = judgedOutcomes.reduce((sum, { strikes }) => sum + strikes.hit, 0);
+  const writeHitCount = judgedOutcomes.reduce((sum, { writesHit = 0 }) => sum + writesHit, 0);
+  if (hitCount === 0) return '';
+
+  const findingsText = judgedOutcomes.some(({ verdict }) => verdict === 'failed')
+    ? 'faults'
+    : 'no fault';
+  const coverageText =
+    writeHitCount === 0
+      ? 'the broker could not see whether they hit any work'
+      : `${writeHitCount} hit while a write was under way`;
+  return `${findingsText} found in ${formatCountWithNoun(hitCount, 'strike')}, with --seed ${seed}; ${coverageText}`;
+}
+
+function summarizeRecordCounts({ inputCountByTopic, outputCountByTopic }: ExpectedResults): string {
+  const topics = [...outputCountByTopic].filter(([topic]) => topic !== CHECK_OUTPUT_PSEUDO_TOPIC);
+  const recordCount = topics.reduce((sum, [, count]) => sum + count, 0);
+  const names = topics.map(([topic]) => topic);
+
+  const inputTexts = [...inputCountByTopic].map(
+    ([topic, count]) => `${formatCountWithNoun(count, 'record')} from ${topic}`,
+  );
+  const rowCount = outputCountByTopic.get(CHECK_OUTPUT_PSEUDO_TOPIC);
+  return [
+    ...inputTexts,
+    recordCount === 0
+      ? '0 records written'
+      : `${formatCountWithNoun(recordCount, 'record')} to ${formatTruncatedList(names, MAX_LISTED_TOPICS, 'more topics')}`,
+    ...(rowCount === undefined ? [] : [`${formatCountWithNoun(rowCount, 'row')} of --check`]),
+  ].join(', ');
+}
+
+/** One line while the proof runs. */
+export function formatProgressLine(outcome: EventOutcome): string {
+  const seconds = (outcome.durationMs / MS_PER_SECOND).toFixed(1);
+  const hitRatio = `${outcome.strikes.hit}/${outcome.strikes.tried}`;
+  const strikesText = outcome.strikes.tried === 0 ? '' : `${hitRatio} strikes`;
+  return `${seconds.padStart(5)} s  ${strikesText.padStart(STRIKES_WIDTH)}  ${summarizeOutcome(outcome)}`;
+}
+
+export const padEventName = (name: string): string => `${name}  `.padEnd(EVENT_NAME_WIDTH);
+
+/** The event and what it has cost. */
+const summarizeOutcome = (outcome: EventOutcome): string =>
+  `${padEventName(outcome.event)}${describeOutcomeImpact(outcome)}`;
+
+export function describeOutcomeImpact({
+  verdict,
+  note,
+  compared: comparedDataText,
+  halt: haltReason,
+  stuck: remainingLag,
+  replay,
+  ...defects
+}: EventOutcome): string {
+  if (verdict === 'survived') {
+    return comparedDataText === undefined ? verdict : `survived, compared: ${comparedDataText}`;
+  }
+  if (verdict === 'missed') return 'no effect';
+  if (verdict === 'not-judged') return 'not judged';
+
+  const uncommittedCount = sumLag({ lagByPartition: remainingLag ?? new Map() });
+  const uncommittedText =
+    uncommittedCount > 0
+      ? `, ${formatCountWithNoun(uncommittedCount, 'input record')} not committed`
+      : '';
+
+  const impacts = [
+    ...(haltReason === undefined ? [] : [`${haltReason}${uncommittedText}`]),
+    ...formatDefectCounts(defects),
+    ...(replay === undefined ? [] : [replay]),
+  ];
+  return impacts.length > 0 ? impacts.join(', ') : (note ?? 'stuck');
+}
+
+export function formatOutcomeDetails(outcome: EventOutcome): string[] {
+  const {
+    event,
+    about: description,
+    note,
+    evidence,
+    lost: lostRecords,
+    wrong: wrongRecords,
+    order: outOfOrderRecords,
+    doubled: duplicates,
+    stuck: remainingLag,
+    remedy,
+  } = outcome;
+
+  const remainingLagText = formatLaggingPartitions(remainingLag);
+  const expectedRecord = wrongRecords[0]?.expected;
+  const actualRecords = wrongRecords.map((mismatch) => mismatch.found);
+
+  return [
+    `${event}: ${description}.`,
+    ...evidence.map((text) => `  ${text}`),
+    ...formatSampleRecord('missing', lostRecords),
+    ...formatSampleRecord('wrong', actualRecords),
+    ...formatSampleRecord('instead of', expectedRecord === undefined ? [] : [expectedRecord]),
+    ...formatSampleRecord('out of order', outOfOrderRecords),
+    ...formatSampleRecord('twice', duplicates),
+    ...(remainingLagText === '' ? [] : [`  not committed: ${remainingLagText}`]),
+    ...(note === undefined ? [] : [`  ${note}`]),
+    ...formatExitDetails(outcome),
+    ...(remedy === undefined ? [] : [`  ${remedy}`]),
+  ];
+}
+
+function formatExitDetails({ exits, outputLines, halt: haltReason }: EventOutcome): string[] {
+  const sentences: string[] = [];
+  if (exits.length > 0) {
+    sentences.push(`The application ended with exit code ${exits.join(', then ')}.`);
+  }
+  if (outputLines.length > 0) {
+    sentences.push(
+      haltReason === 'stuck' ? 'The last lines of the stuck application:' : 'It printed:',
+    );
+  }
+  if (sentences.length === 0) return [];
+
+  return [`  ${sentences.join(' ')}`, ...outputLines.map((text) => `    ${truncateLine(text)}`)];
+}
+
+function formatSampleRecord(name: string, records: readonly OutputRecord[]): string[] {
+  const [firstRecord] = records;
+  if (firstRecord === undefined) return [];
+
+  const location =
+    firstRecord.topic === CHECK_OUTPUT_PSEUDO_TOPIC
+      ? 'row'
+      : `${firstRecord.topic} ${firstRecord.key ?? ''}`.trimEnd();
+  const markerNote = isAbortMarker(firstRecord)
+    ? ' (the bytes of a marker that aborts a transaction)'
+    : '';
+
+  const recordText = truncateLine(`${location} ${firstRecord.value ?? 'null'}`);
+  return [appendOmittedCount(`  ${name}: ${recordText}${markerNote}`, records.length - 1)];
+}
+
+const MAX_LINE_LENGTH = 200;
+const truncateLine = (text: string): string => truncateText(text, MAX_LINE_LENGTH, '...');
+
+/** `notes`: those of the baseline, so that each value tells everything. */
+export const formatOutcomeJson = (
+  {
+    struck: lastHit,
+    stuck: remainingLag,
+    outputLines: _outputLines,
+    writesHit: _writesHit,
+    ...outcome
+  }: EventOutcome,
+  notes: readonly string[],
+): string =>
+  JSON.stringify({
+    ...outcome,
+    struck: lastHit ?? null,
+    stuck: remainingLag === undefined ? null : Object.fromEntries(remainingLag),
+    notes,
+  });

@@ -1,0 +1,113 @@
+/** Writes the input of a service, as its producers would. */
+import { alterConfigs } from '../../admin/configs.ts';
+import { abortTransaction, findPartitionsWithOpenTransaction } from '../../admin/transactions.ts';
+import { groupBy } from '../../basics/grouped-by.ts';
+import type { Kafka } from '../../client/kafka.ts';
+import { fetchTopics } from '../../client/metadata.ts';
+import type { TopicPartition } from '../../client/partition-offsets.ts';
+import { hashKeyToPartition } from '../../client/partitioner.ts';
+import { throwOnErrorCode } from '../../client/protocol-errors.ts';
+import { produceBatch } from '../../client/writer/produce-request.ts';
+import { ConfigResourceType } from '../../wire/config-resource.ts';
+import { Refusal } from '../../wire/refusal.ts';
+import { TRANSACTION_KEY_TYPE } from '../../wire/special-values.ts';
+import type { InputRecord } from '../setup.ts';
+
+const TRANSACTIONAL_ID = 'blumfeld-prove';
+const TRANSACTION_TIMEOUT_MS = 60_000;
+
+export interface InputBatch extends TopicPartition {
+  readonly leader: number;
+  readonly records: readonly InputRecord[];
+}
+
+/**
+ * Keeps the order within each partition. A waiting fetch returns with the first batch, so the
+ * largest one of a topic leads.
+ */
+export async function buildInputBatches(
+  records: readonly InputRecord[],
+  kafka: Kafka,
+): Promise<InputBatch[]> {
+  const batches: InputBatch[] = [];
+  for (const [topic, topicRecords] of groupBy(records, (record) => record.topic)) {
+    const topicMetadata = await fetchTopics(kafka, [topic]);
+    const partitions = topicMetadata.flatMap((metadata) => metadata.partitions);
+    const partitionCount = partitions.length || 1;
+    const recordsByPartition = groupBy(topicRecords, (record) =>
+      choosePartition(record, partitionCount),
+    );
+
+    const largestBatchesFirst = [...recordsByPartition].sort(([, a], [, b]) => b.length - a.length);
+    for (const [partition, batch] of largestBatchesFirst) {
+      const leader =
+        partitions.find(({ partitionIndex }) => partitionIndex === partition)?.leaderId ?? -1;
+      batches.push({ topic, partition, leader, records: batch });
+    }
+  }
+
+  return batches;
+}
+
+/** A record keeps its partition if the topic has it. */
+export function choosePartition({ partition, key }: InputRecord, partitionCount: number): number {
+  if (key === null) return (partition ?? 0) % partitionCount;
+  if (partition !== undefined && partition < partitionCount) return partition % partitionCount;
+  return hashKeyToPartition(key, partitionCount);
+}
+
+/**
+ * The broker, not the application, decides where a share group starts. By default, it skips what
+ * has arrived before.
+ */
+export async function setShareGroupToEarliest(groupId: string, kafka: Kafka): Promise<void> {
+  const configsToSet = [['share.auto.offset.reset', 'earliest']] as const;
+  const { errorCode, errorMessage } = await alterConfigs(
+    { type: ConfigResourceType.GROUP, name: groupId },
+    { added: configsToSet },
+    kafka,
+  );
+
+  throwOnErrorCode(
+    `group ${groupId}`,
+    'does not start at the first record',
+    errorCode,
+    errorMessage,
+  );
+}
+
+/** `withRetries` repeats a step while the broker refuses it. */
+export async function produceAbortedTransaction(
+  batches: readonly InputBatch[],
+  kafka: Kafka,
+  withRetries: <T>(step: () => Promise<T>) => Promise<T>,
+): Promise<void> {
+  const transactionalId = TRANSACTIONAL_ID;
+  const producerState = await withRetries(async () => {
+    await kafka.sendToAnyBroker('findCoordinator', {
+      key: transactionalId,
+      keyType: TRANSACTION_KEY_TYPE,
+    });
+
+    const { errorCode, producerId, producerEpoch } = await kafka.sendToAnyBroker('initProducerId', {
+      transactionalId,
+      transactionTimeoutMs: TRANSACTION_TIMEOUT_MS,
+    });
+    throwOnErrorCode('the transaction for the input', 'has not begun', errorCode);
+    return { transactionalId, producerId: Number(producerId), producerEpoch, baseSequence: 0 };
+  });
+
+  for (const batch of batches) {
+    await withRetries(() => produceBatch(batch, batch.records, kafka, producerState));
+  }
+  await abortTransaction(transactionalId, kafka);
+
+  // Many clients never commit past a marker at the end of a partition, so the next records have to
+  // follow the markers.
+  await withRetries(async () => {
+    const blockedPartitions = await findPartitionsWithOpenTransaction(batches, kafka);
+    if (blockedPartitions.length > 0) {
+      throw new Refusal('unavailable', 'the transaction for the input is still open');
+    }
+  });
+}

@@ -1,0 +1,469 @@
+/**
+ * Runs a service once. It gets its input in chunks, and each strike of the plan belongs to one of
+ * them.
+ */
+import { CommitTimer } from '../events/commit-timer.ts';
+import { carryOutStrike, listReachableStrikePoints } from '../events/events.ts';
+import { produceAroundSteps, reserveLastRecords } from '../events/follow-up.ts';
+import { type InputBatch, setShareGroupToEarliest } from './input.ts';
+import { sumLag } from './lag.ts';
+import { installStrikeFault, type StrikePlan } from '../events/plan.ts';
+import { COMMIT_APIS, listShareGroupIds } from './requests.ts';
+import {
+  NOT_CONNECTED_MESSAGE,
+  type BaselineStats,
+  type RunResult,
+  collectRunResult,
+} from './run.ts';
+import type { InputRecord, ProofSetup } from '../setup.ts';
+import type { Strike, StrikeFault } from '../events/strike.ts';
+import { extractFailureLines } from '../reporting/test-output.ts';
+import { allowAnyTimestamps } from './timestamps.ts';
+import { ApplicationTrialRun } from './trial.ts';
+import { waitUntilCaughtUp, waitUntilServiceFinished, UNTIL_COMMITTED } from './waiting.ts';
+import { toPartitionKey } from '../../client/partition-offsets.ts';
+
+const POLL_INTERVAL_MS = 50;
+const DELIVERY_POLL_INTERVAL_MS = 5;
+/**
+ * A client hands over its records in this time. The time for a record is far too long in a service
+ * that commits rarely.
+ */
+const MAX_DELAY_AFTER_FETCH_MS = 60;
+/**
+ * The time for a service to do something towards its start, such as joining its group, and the time
+ * for the whole start.
+ */
+const STARTUP_IDLE_TIMEOUT_MS = 90_000;
+const MAX_STARTUP_MS = 300_000;
+/** The same for an application that already reads other partitions of the input. */
+const PARTIAL_READ_IDLE_TIMEOUT_MS = 30_000;
+/**
+ * In multiples of `stuckTimeoutMs`: after this time, only places that no strike has tried yet get
+ * one.
+ */
+const STRIKE_TIME_BUDGET_FACTOR = 1 / 4;
+/**
+ * The share of the input in the first chunk. It is not round, so that the chunk ends within a
+ * window of regular input.
+ */
+const FIRST_CHUNK_FRACTION = 0.53;
+/** The records whose calls to dependencies are counted one by one. */
+const COUNTED_RECORD_COUNT = 3;
+
+/**
+ * An event is a kind of failure, such as a crash. A strike injects it once, at a strike point: a
+ * request, or a moment between requests. Baseline runs have no `plan`, and so no strikes.
+ */
+export async function runService(
+  setup: ProofSetup,
+  runName: string,
+  baselineStats?: BaselineStats,
+  plan?: StrikePlan,
+): Promise<RunResult> {
+  const { clock } = setup;
+  // Records without a key go to the partitions in turn, however the input is divided.
+  const input = setup.input.map((record, index) =>
+    record.key === null ? { ...record, partition: record.partition ?? index } : record,
+  );
+
+  // A `ApplicationTrialRun` is one run of the application under test, with its broker and its
+  // processes.
+  const trial = await ApplicationTrialRun.open(setup, runName);
+  try {
+    await allowAnyTimestamps((topic) => trial.isInputTopic(topic), trial.kafka);
+    if (baselineStats !== undefined) {
+      await trial.commitInitialOffsets(
+        baselineStats.subscriptions.filter(({ topic }) => trial.isInputTopic(topic)),
+      );
+    }
+
+    const launchedMs = clock.monotonic();
+    trial.start();
+    await waitUntilReadingInput(trial, setup);
+    trial.startupMs = clock.monotonic() - launchedMs;
+
+    for (const groupId of listShareGroupIds(trial.traffic.requests)) {
+      await setShareGroupToEarliest(groupId, trial.kafka);
+    }
+    await trial.captureInitialState(baselineStats?.checkPrintsRowsBeforeInput);
+
+    const startedMs = clock.monotonic();
+    if (plan === undefined || baselineStats === undefined) {
+      await produceBaselineInput(trial, setup, baselineStats, input);
+    } else {
+      await produceInputWithStrikes(trial, setup, baselineStats, plan, input);
+    }
+
+    const remainingLag = await waitUntilServiceFinished(trial, setup, baselineStats);
+    return await collectRunResult(trial, clock.monotonic() - startedMs, remainingLag);
+  } finally {
+    await trial.close();
+  }
+}
+
+/**
+ * The two runs differ in their chunks, and in the partitions that come last. So results vary that
+ * depend on batches or on the order among partitions. Only the last topic is divided by partition,
+ * because it may refer to the others.
+ */
+async function produceBaselineInput(
+  trial: ApplicationTrialRun,
+  setup: ProofSetup,
+  baselineStats: BaselineStats | undefined,
+  input: readonly InputRecord[],
+): Promise<void> {
+  const isFirstRun = baselineStats === undefined;
+  const firstChunkSize = isFirstRun ? Math.floor(input.length * FIRST_CHUNK_FRACTION) : 0;
+  const countedRecordCount =
+    isFirstRun || trial.dependencies.length === 0 ? 0 : COUNTED_RECORD_COUNT;
+  await countDependencyCalls(trial, baselineStats, input.slice(0, countedRecordCount));
+  const remainingInput = input.slice(firstChunkSize + countedRecordCount);
+
+  const deferredParity = isFirstRun ? 1 : 0;
+  const isDeferredBatch = ({ topic, partition }: InputBatch): boolean =>
+    topic === input.at(-1)?.topic && partition % 2 === deferredParity;
+
+  const steps = [
+    () => trial.produceInput(input.slice(0, firstChunkSize)),
+    () => trial.produceInput(remainingInput, (batch) => !isDeferredBatch(batch)),
+    () => trial.produceInput(remainingInput, isDeferredBatch),
+  ];
+
+  for (const [index, produceChunk] of steps.entries()) {
+    const previousChunkCount = trial.inputChunks.length;
+    await produceChunk();
+
+    // The first run waits for two commits, to learn their interval.
+    const waitCondition = isFirstRun ? UNTIL_COMMITTED : undefined;
+    const hasProduced = trial.inputChunks.length > previousChunkCount;
+    const isLastStep = index === steps.length - 1;
+    if (hasProduced && !isLastStep) {
+      await waitUntilCaughtUp(trial, setup, baselineStats, waitCondition);
+    }
+  }
+}
+
+async function countDependencyCalls(
+  trial: ApplicationTrialRun,
+  baselineStats: BaselineStats | undefined,
+  records: readonly InputRecord[],
+): Promise<void> {
+  for (const [recordIndex, record] of records.entries()) {
+    const previousCounts = trial.dependencies.map(({ callCount }) => callCount);
+    await trial.produceInput([record]);
+    await waitUntilCaughtUp(trial, trial.setup, baselineStats);
+    // The first record may also open connections and prepare statements.
+    if (recordIndex === 0) continue;
+
+    for (const [index, dependency] of trial.dependencies.entries()) {
+      const callCount = dependency.callCount - (previousCounts[index] ?? 0);
+      dependency.callCountPerRecord = Math.max(callCount, dependency.callCountPerRecord ?? 0);
+    }
+  }
+}
+
+async function produceInputWithStrikes(
+  trial: ApplicationTrialRun,
+  setup: ProofSetup,
+  baselineStats: BaselineStats,
+  { event, strikes }: StrikePlan,
+  input: readonly InputRecord[],
+): Promise<void> {
+  const { clock, stuckTimeoutMs } = setup;
+  const { followUpSteps = [] } = event;
+  const { earlyRecords, rounds } = await reserveLastRecords(trial, input, followUpSteps.length + 1);
+  const reservedCount = input.length - earlyRecords.length;
+
+  let remainingInput: readonly InputRecord[] = [...earlyRecords, ...rounds.flat()];
+  let lastInputIndex = 0;
+  const takeRecords = (count: number): readonly InputRecord[] => {
+    const chunk = remainingInput.slice(0, count);
+    remainingInput = remainingInput.slice(chunk.length);
+    lastInputIndex = Math.max(
+      lastInputIndex,
+      input.findLastIndex((record) => record === chunk.at(-1)),
+    );
+    return chunk;
+  };
+
+  // The chunks shrink if the plan leaves too little for the reserved records.
+  const plannedCount = input.length * (strikes.at(-1)?.endWorkFraction ?? 1);
+  const scale = Math.min(1, earlyRecords.length / plannedCount);
+
+  /** Takes the records up to this fraction of the whole input, but no reserved ones. */
+  const takeUpTo = (fraction: number, minCount = 0): readonly InputRecord[] => {
+    const laterCount = Math.floor(input.length * (1 - scale * fraction));
+    const count = Math.max(minCount, remainingInput.length - laterCount);
+    return takeRecords(Math.min(count, remainingInput.length - reservedCount));
+  };
+
+  const timer = new CommitTimer(trial, clock, baselineStats.commitIntervalMs);
+  let budgetEndMs = clock.monotonic() + STRIKE_TIME_BUDGET_FACTOR * stuckTimeoutMs;
+  for (const [index, strike] of strikes.entries()) {
+    const isOverTimeBudget =
+      setup.strikeCount === undefined &&
+      strike.isOutage !== true &&
+      clock.monotonic() > budgetEndMs + trial.observations.hiddenTimerWaitMs;
+    if (isOverTimeBudget && index >= listReachableStrikePoints(event, baselineStats).length) {
+      continue;
+    }
+
+    if (event.onBeforeInput === undefined) {
+      await trial.produceInput(takeUpTo(strike.startWorkFraction));
+    }
+    if (trial.inputChunks.length > 0) {
+      // If the first process ended before any commit, the next one would read all input again. That
+      // would hide the loss of state that was only in memory.
+      const needsCommit =
+        index === 0 && event.stopSignal !== undefined && baselineStats.subscriptions.length > 0;
+      const waitCondition = needsCommit ? UNTIL_COMMITTED : undefined;
+      const hasCaughtUp = await waitUntilCaughtUp(trial, setup, baselineStats, waitCondition);
+
+      // A further strike might revive a service that an earlier one has stopped. Before the first
+      // strike, a stall says nothing about the event.
+      if (!hasCaughtUp && trial.attemptedStrikeCount > 0) {
+        trial.observations.postponedStrikes = strikes.slice(index);
+        await trial.produceInput(remainingInput);
+        return;
+      }
+    }
+
+    // A short input, or a strike that took several chunks, may leave too few records for the share
+    // of this one.
+    const remainingStrikeCount = strikes.length - index;
+    const computeChunkSize = (): number => {
+      const plannedSize = input.length * (strike.endWorkFraction - strike.startWorkFraction);
+      const availableSize = remainingInput.length / (remainingStrikeCount + 1);
+      return Math.max(1, Math.floor(Math.min(plannedSize, availableSize)));
+    };
+    const recordsBefore = takeUpTo(strike.endWorkFraction, computeChunkSize());
+
+    // Each further chunk takes a commit interval, and only a kill is sure to end the work at once.
+    const isKill = event.stopSignal === 'SIGKILL';
+    const takeNextChunk = (): readonly InputRecord[] => {
+      const canTakeMore = isKill && remainingInput.length - reservedCount >= remainingStrikeCount;
+      return takeUpTo(0, canTakeMore ? computeChunkSize() : 0);
+    };
+
+    trial.attemptedStrikeCount++;
+    await event.onBeforeInput?.(trial, baselineStats, input);
+    const takeRest = (): readonly InputRecord[] => takeRecords(remainingInput.length);
+    const strikeInput = { chunk: recordsBefore, takeNextChunk, takeRest, timer };
+    const { isHit, fault, mistimingReason } = await produceUntilHit(
+      trial,
+      setup,
+      baselineStats,
+      strike,
+      strikeInput,
+      () => installStrikeFault(trial, event, strike, baselineStats),
+    );
+
+    const release = (): void => fault?.release();
+    const strikeContext = {
+      trial,
+      baselineStats,
+      strikePoint: strike.strikePoint,
+      recordsBefore,
+      recordsAfter: remainingInput,
+      release,
+    };
+
+    // A record that stops a service before its first request has struck, too.
+    if (isHit || event.onBeforeInput !== undefined) {
+      trial.strikeHits.push({
+        strike,
+        timeMs: clock.now(),
+        hit: fault?.brokerFault?.hits[0],
+        lastInputIndex,
+        mistimingReason: isKill ? mistimingReason : undefined,
+      });
+    }
+
+    const hitMs = clock.monotonic();
+    if (isHit) await carryOutStrike(event, strike, strikeContext);
+    if (strike.isOutage === true) budgetEndMs += clock.monotonic() - hitMs;
+    fault?.remove();
+    if (!isHit || event.onCaughtUp === undefined) continue;
+
+    // Records that move to a new partition would overtake those that a slow service has not
+    // processed yet.
+    const waitCondition = event.defaultStrikeCount === 1 ? UNTIL_COMMITTED : undefined;
+    await waitUntilCaughtUp(trial, setup, baselineStats, waitCondition);
+    remainingInput = await event.onCaughtUp(strikeContext);
+  }
+
+  if (event.onCaughtUp === undefined) await waitUntilCaughtUp(trial, setup, baselineStats);
+  await produceAroundSteps(trial, baselineStats, remainingInput, followUpSteps);
+}
+
+interface StrikeInput {
+  readonly chunk: readonly InputRecord[];
+  /** Takes another chunk, which is empty if the later strikes need the rest. */
+  readonly takeNextChunk: () => readonly InputRecord[];
+  readonly takeRest: () => readonly InputRecord[];
+  readonly timer: CommitTimer;
+}
+
+/** Produces the chunk of a strike, and waits for its moment. */
+async function produceUntilHit(
+  trial: ApplicationTrialRun,
+  setup: ProofSetup,
+  baselineStats: BaselineStats,
+  { strikePoint, randomFraction, topic }: Strike,
+  { chunk, takeNextChunk, takeRest, timer }: StrikeInput,
+  installFault: () => StrikeFault | undefined,
+): Promise<{
+  readonly isHit: boolean;
+  readonly fault?: StrikeFault | undefined;
+  readonly mistimingReason?: string | undefined;
+}> {
+  const { commitIntervalMs, timePerRecordMs } = baselineStats;
+  if (strikePoint.dependencyCall !== undefined) {
+    const fault = installFault();
+    const isHit = (): boolean => fault?.isHit() === true;
+    // With a single record, even a service that works in batches soon makes the last of its calls.
+    const [heldPartition] = (await trial.produceInput(chunk.slice(0, 1))).map(toPartitionKey);
+    await waitUntilCaughtUp(trial, setup, baselineStats, isHit);
+
+    // Only the commit of a later record in the same partition can overtake the held one.
+    const laterBatches = await trial.produceInput(chunk.slice(1));
+    if (!laterBatches.some((batch) => toPartitionKey(batch) === heldPartition)) {
+      await trial.produceInput(takeNextChunk());
+    }
+
+    await waitUntilCaughtUp(trial, setup, baselineStats, isHit);
+    return { isHit: isHit(), fault };
+  }
+
+  if (strikePoint.followsFetch === true) {
+    return {
+      isHit: await produceAndAwaitProcessing(trial, setup, baselineStats, chunk, randomFraction),
+    };
+  }
+
+  if (strikePoint.apis.length === 0) {
+    await trial.produceInput(chunk);
+    // Nothing shows when a service that commits rarely has finished its work, so early moments are
+    // more likely.
+    const workFraction = 0.05 + randomFraction ** 2 / 2;
+    await trial.sleep(timePerRecordMs * chunk.length * workFraction);
+
+    if (baselineStats.subscriptions.length === 0) return { isHit: true };
+    const lag = await trial.measureLag();
+    return { isHit: sumLag(lag) > 0 };
+  }
+
+  const remainingRecords = [...chunk];
+  // The broker cannot hold a write to a database, so the input has to arrive just before a commit.
+  const needsCommitTimer =
+    strikePoint.apis === COMMIT_APIS &&
+    strikePoint.isAfterBrokerStoresRequest === true &&
+    setup.runCheckCommand !== undefined &&
+    trial.dependencies.length === 0 &&
+    commitIntervalMs > 0;
+  if (needsCommitTimer && !timer.canPredictNextCommit && remainingRecords.length > 1) {
+    // One record causes a commit, which shows when the next one is due.
+    await trial.produceInput(remainingRecords.splice(0, 1));
+    await waitUntilCaughtUp(trial, setup, baselineStats, UNTIL_COMMITTED);
+  }
+
+  const fault = installFault();
+  const isHit = (): boolean => fault?.isHit() === true;
+  let mistimingReason: string | undefined;
+  if (needsCommitTimer && fault?.brokerFault !== undefined) {
+    mistimingReason = await timer.produceBeforeCommit(
+      remainingRecords,
+      takeNextChunk,
+      fault.brokerFault,
+      randomFraction,
+    );
+  } else {
+    await trial.produceInput(remainingRecords);
+  }
+
+  await waitUntilCaughtUp(trial, setup, baselineStats, isHit);
+  if (topic !== undefined && !isHit()) {
+    // Only one of the reserved records may lead to a write to this topic.
+    await trial.produceInput(takeRest());
+    await waitUntilCaughtUp(trial, setup, baselineStats, isHit);
+  }
+  return { isHit: isHit(), fault, mistimingReason };
+}
+
+/**
+ * Waits until the service has probably begun its first batch, but not its last record. Returns
+ * false if it fetches none.
+ */
+async function produceAndAwaitProcessing(
+  trial: ApplicationTrialRun,
+  { clock, stuckTimeoutMs }: ProofSetup,
+  { timePerRecordMs }: BaselineStats,
+  chunk: readonly InputRecord[],
+  randomFraction: number,
+): Promise<boolean> {
+  const getDeliveryTimeMs = trial.traffic.watchNextDelivery();
+  const [batch] = await trial.produceInput(chunk);
+  if (batch === undefined) return false;
+
+  const deadlineMs = clock.monotonic() + STRIKE_TIME_BUDGET_FACTOR * stuckTimeoutMs;
+  let deliveredMs = getDeliveryTimeMs();
+  while (deliveredMs === undefined) {
+    if (trial.hasExhaustedRestarts || clock.monotonic() > deadlineMs) return false;
+    await trial.sleep(DELIVERY_POLL_INTERVAL_MS);
+    deliveredMs = getDeliveryTimeMs();
+  }
+
+  const maxDelayMs = Math.min(
+    MAX_DELAY_AFTER_FETCH_MS,
+    (timePerRecordMs * Math.max(1, batch.records.length - 1)) / 2,
+  );
+  const delayMs = (maxDelayMs * (1 + randomFraction)) / 2;
+  const elapsedMs = Math.max(0, clock.now() - deliveredMs);
+  await trial.sleep(Math.max(0, delayMs - elapsedMs));
+  return true;
+}
+
+/** Waits until the application reads all partitions, because it may start at their end. */
+async function waitUntilReadingInput(
+  trial: ApplicationTrialRun,
+  { clock, input, reportProgress }: ProofSetup,
+): Promise<void> {
+  const deadlineMs = clock.monotonic() + MAX_STARTUP_MS;
+  const inputTopics = [...new Set(input.map(({ topic }) => topic))];
+
+  for (;;) {
+    const idleMs = trial.traffic.getIdleMs();
+    const unreadPartitions = await trial.listUnreadPartitions(inputTopics);
+    if (unreadPartitions.length === 0) return;
+
+    const awaitedStep = trial.traffic.isConnected ? `reads ${unreadPartitions[0]}` : 'connects';
+    reportProgress(`waiting until the application ${awaitedStep}`);
+
+    const hasTimedOut =
+      clock.monotonic() > deadlineMs ||
+      idleMs > (trial.isReadingInput ? PARTIAL_READ_IDLE_TIMEOUT_MS : STARTUP_IDLE_TIMEOUT_MS);
+    if (hasTimedOut || trial.hasExhaustedRestarts) {
+      const problem = explainUnreadInput(trial, unreadPartitions[0]);
+      throw new Error([problem, ...extractFailureLines(trial.outputTail)].join('\n'));
+    }
+
+    await trial.sleep(POLL_INTERVAL_MS);
+  }
+}
+
+function explainUnreadInput(
+  { hasExhaustedRestarts, exits, traffic: { requests, fetchedPartitions } }: ApplicationTrialRun,
+  partitionName = '',
+): string {
+  const problem = hasExhaustedRestarts
+    ? `ended with exit code ${exits.at(-1)?.exitCode} before it read`
+    : 'does not read';
+  const readPartitionsText =
+    fetchedPartitions.size === 0
+      ? 'It has read no topic'
+      : `It reads only ${[...fetchedPartitions].join(', ')}`;
+
+  const detail = requests.length === 0 ? NOT_CONNECTED_MESSAGE : readPartitionsText;
+  return `the application ${problem} ${partitionName} of --input. ${detail}`;
+}

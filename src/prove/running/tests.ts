@@ -1,0 +1,255 @@
+/**
+ * Runs a command without input while an event strikes: tests, or a producer, which may run for
+ * ever.
+ */
+import { carryOutStrike } from '../events/events.ts';
+import { installStrikeFault, type StrikePlan } from '../events/plan.ts';
+import { GROUP_MEMBERSHIP_APIS } from './requests.ts';
+import { ResultsMonitor } from './results.ts';
+import { type BaselineStats, type RunResult, collectRunResult } from './run.ts';
+import type { ProofSetup } from '../setup.ts';
+import { haveTestsPassed, hasTestResults } from '../reporting/test-output.ts';
+import { ApplicationTrialRun } from './trial.ts';
+import { formatWholeSeconds, computeNoProgressTimeoutMs } from './waiting.ts';
+
+const POLL_INTERVAL_MS = 50;
+/** A command that takes this many times longer than without an event is late. */
+const OVERDUE_DURATION_FACTOR = 2;
+/**
+ * A test that has failed decides the run. After tests that have passed, others may still be
+ * waiting.
+ */
+const IDLE_TIMEOUT_AFTER_FAILURE_MS = 3000;
+/**
+ * In multiples of `stuckTimeoutMs`: the time without writes after which a producer is done, the
+ * time after which a run ends, and the time for a command that has not read anything, because it
+ * may compile something first.
+ */
+const PRODUCER_IDLE_FACTOR = 1 / 4;
+const RUN_TIMEOUT_FACTOR = 2;
+const SILENT_STARTUP_TIMEOUT_FACTOR = 10;
+
+/** `done`: a producer has written everything, but stays. */
+type EndReason = 'exited' | 'done' | 'stuck';
+
+export async function runTests(
+  setup: ProofSetup,
+  runName: string,
+  baselineStats?: BaselineStats,
+  plan?: StrikePlan,
+): Promise<RunResult> {
+  const { clock } = setup;
+  // A trial is one run of the application, with a broker of its own. An event is a disturbance,
+  // such as a crash, and a strike is one injection of it.
+  const trial = await ApplicationTrialRun.open(setup, runName);
+
+  try {
+    // A `job` and a `relay` write without input. A job ends by itself, and a relay runs for ever.
+    trial.isExpectedToExit = baselineStats?.kind !== 'relay';
+    await trial.captureInitialState(baselineStats?.checkPrintsRowsBeforeInput);
+    const strikeIfHit =
+      plan === undefined || baselineStats === undefined
+        ? undefined
+        : installStrikes(trial, setup, baselineStats, plan);
+
+    const results = new ResultsMonitor(trial, setup, baselineStats);
+    let startedMs = clock.monotonic();
+
+    const detectEnd = async (): Promise<EndReason | undefined> => {
+      const elapsedMs = clock.monotonic() - startedMs;
+      if (baselineStats?.kind === 'relay') {
+        return detectRelayEnd(trial, setup, baselineStats, results, elapsedMs);
+      }
+      if (!trial.isRunning) return 'exited';
+      return baselineStats === undefined
+        ? detectFirstRunEnd(trial, setup, elapsedMs)
+        : detectTestRunEnd(trial, setup, baselineStats, elapsedMs);
+    };
+
+    trial.start();
+    let endReason: EndReason | undefined;
+    while (endReason === undefined) {
+      await trial.sleep(POLL_INTERVAL_MS);
+      setup.reportProgress(
+        trial.isExpectedToExit
+          ? 'waiting until the command ends'
+          : 'waiting until the application stops writing',
+      );
+
+      const hasStruck = await strikeIfHit?.();
+      if (hasStruck === true) startedMs = clock.monotonic();
+
+      // Whatever runs a job starts it again after an error. Only then does it show whether records
+      // are lost.
+      const hasJobFailed =
+        baselineStats?.kind === 'job' && !trial.isRunning && trial.exits.at(-1)?.exitCode !== 0;
+      if (hasJobFailed && !trial.hasExhaustedRestarts) {
+        await trial.restartApplication();
+        startedMs = clock.monotonic();
+      }
+
+      endReason = await detectEnd();
+    }
+
+    if (endReason === 'done') trial.isExpectedToExit = false;
+    const isRelay = baselineStats?.kind === 'relay' || endReason === 'done';
+    const mayBeJob = endReason === 'exited' || baselineStats?.kind === 'job';
+    const isProducer = isRelay || (mayBeJob && isJob(trial, setup));
+
+    // A command without input has no lag, so an empty map marks it as stuck.
+    const remainingLag = endReason === 'stuck' ? new Map<string, number>() : undefined;
+    const run = await collectRunResult(trial, clock.monotonic() - startedMs, remainingLag);
+    return { ...run, isProducer };
+  } finally {
+    await trial.close();
+  }
+}
+
+/**
+ * Sets the faults of a plan. Returns a function that carries out the strikes that have hit, and
+ * says whether there were any. The command chooses its own pace, so all faults are set at once.
+ */
+function installStrikes(
+  trial: ApplicationTrialRun,
+  { clock }: ProofSetup,
+  baselineStats: BaselineStats,
+  { event, strikes }: StrikePlan,
+): () => Promise<boolean> {
+  const pendingFaultByStrike = new Map(
+    strikes.map((strike) => [
+      strike,
+      installStrikeFault(trial, event, strike, baselineStats, strike.startWorkFraction),
+    ]),
+  );
+  trial.attemptedStrikeCount = strikes.length;
+
+  return async () => {
+    const previousPendingCount = pendingFaultByStrike.size;
+    for (const [strike, fault] of pendingFaultByStrike) {
+      if (fault?.isHit() !== true) continue;
+
+      pendingFaultByStrike.delete(strike);
+      trial.strikeHits.push({ strike, timeMs: clock.now(), hit: fault.brokerFault?.hits[0] });
+      await carryOutStrike(event, strike, {
+        trial,
+        baselineStats,
+        strikePoint: strike.strikePoint,
+        recordsBefore: [],
+        recordsAfter: [],
+        release: () => fault.release(),
+      });
+      fault.remove();
+    }
+
+    return pendingFaultByStrike.size < previousPendingCount;
+  };
+}
+
+/** Whether the command writes records, and nothing shows that it is a test or a consumer. */
+function mayBeProducer(
+  { traffic, outputTail }: ApplicationTrialRun,
+  { isTestCommand }: ProofSetup,
+): boolean {
+  if (isTestCommand || traffic.writeCount === 0) return false;
+
+  const isGroupMember = traffic.requests.some(({ api }) => GROUP_MEMBERSHIP_APIS.includes(api));
+  return !isGroupMember && !hasTestResults(outputTail);
+}
+
+/** A command that reads what it wrote, and then ends, checks something. */
+function isJob(trial: ApplicationTrialRun, setup: ProofSetup): boolean {
+  trial.traffic.processNewRequests();
+  return trial.traffic.fetchedPartitions.size === 0 && mayBeProducer(trial, setup);
+}
+
+/**
+ * Without an earlier run, nobody knows how long the command takes. So it has time as long as it
+ * does or prints something.
+ */
+function detectFirstRunEnd(
+  trial: ApplicationTrialRun,
+  setup: ProofSetup,
+  elapsedMs: number,
+): EndReason | undefined {
+  const { stuckTimeoutMs } = setup;
+  const { traffic } = trial;
+  const idleMs = traffic.getIdleMs();
+
+  if (idleMs > PRODUCER_IDLE_FACTOR * stuckTimeoutMs && mayBeProducer(trial, setup)) return 'done';
+  if (
+    traffic.firstToLastWriteMs > RUN_TIMEOUT_FACTOR * stuckTimeoutMs &&
+    mayBeProducer(trial, setup)
+  ) {
+    throw createStillWritingError(elapsedMs);
+  }
+
+  const silentMs = trial.getMsSinceWorkOrOutput();
+  const hasFetched = traffic.fetchedPartitions.size > 0;
+  const timeoutFactor = hasFetched ? RUN_TIMEOUT_FACTOR : SILENT_STARTUP_TIMEOUT_FACTOR;
+  if (silentMs > timeoutFactor * stuckTimeoutMs) return 'stuck';
+
+  return idleMs > stuckTimeoutMs && hasTestResults(trial.outputTail) ? 'stuck' : undefined;
+}
+
+function detectTestRunEnd(
+  trial: ApplicationTrialRun,
+  setup: ProofSetup,
+  baselineStats: BaselineStats,
+  elapsedMs: number,
+): EndReason | undefined {
+  const idleMs = trial.traffic.getIdleMs();
+  if (elapsedMs < OVERDUE_DURATION_FACTOR * baselineStats.durationMs) return undefined;
+  if (trial.outage.isRecovering) return undefined;
+  if (idleMs > setup.stuckTimeoutMs) return 'stuck';
+
+  const hangsAfterFailure =
+    idleMs > IDLE_TIMEOUT_AFTER_FAILURE_MS &&
+    hasTestResults(trial.outputTail) &&
+    !haveTestsPassed(trial.outputTail);
+  if (hangsAfterFailure) return 'stuck';
+
+  const runTimeoutMs = (RUN_TIMEOUT_FACTOR + 1) * computeNoProgressTimeoutMs(setup, baselineStats);
+  if (elapsedMs < runTimeoutMs) return undefined;
+  throw new Error(
+    `the command still works after ${formatWholeSeconds(elapsedMs)}; without an event it takes ${formatWholeSeconds(baselineStats.durationMs)}`,
+  );
+}
+
+async function detectRelayEnd(
+  trial: ApplicationTrialRun,
+  setup: ProofSetup,
+  baselineStats: BaselineStats,
+  results: ResultsMonitor,
+  elapsedMs: number,
+): Promise<EndReason | undefined> {
+  if (trial.hasExhaustedRestarts) return 'stuck';
+
+  const { traffic } = trial;
+  const idleMs = traffic.getIdleMs();
+  const stuckTimeoutMs = computeNoProgressTimeoutMs(setup, baselineStats);
+
+  // Missing records may still come: a relay may wait until the locks of the process before it have
+  // expired.
+  if (idleMs > stuckTimeoutMs && !trial.outage.isRecovering) {
+    if (traffic.requests.length === 0) {
+      throw new Error(`the application has not connected within ${formatWholeSeconds(elapsedMs)}`);
+    }
+    return 'done';
+  }
+
+  if (elapsedMs > (RUN_TIMEOUT_FACTOR + 1) * Math.max(stuckTimeoutMs, setup.outageMs)) {
+    throw createStillWritingError(elapsedMs);
+  }
+
+  const minIdleMs = Math.max(setup.settleTimeMs, 2 * baselineStats.longestPauseMs);
+  if (!traffic.isConnected || idleMs < minIdleMs) return undefined;
+
+  const hasPolled = await results.poll();
+  return hasPolled && results.isComplete ? 'done' : undefined;
+}
+
+const createStillWritingError = (elapsedMs: number): Error =>
+  new Error(
+    `the application still writes after ${formatWholeSeconds(elapsedMs)}, so that its runs cannot be compared. ` +
+      'Give it a fixed amount of work, for example with --between',
+  );
