@@ -21,7 +21,7 @@ export type { Settings, SettingsSource } from '../src/broker/settings/settings.t
 export type { ConfigValues } from '../src/config/reader.ts';
 export type { ConfigValue } from '../src/config/value.ts';
 export type { TransactionStepName } from '../src/host/transactions/transaction-steps.ts';
-export type { PublishedAddress } from '../src/world/node-addresses.ts';
+export type { PublishedAddress } from '../src/world/node/node-addresses.ts';
 
 // Fixtures for test runners
 export type { FixtureOptions, Fixtures } from '../src/library/runners/fixtures.ts';

@@ -217,7 +217,7 @@ function misdirected(one: Import): boolean {
   if (from === to || to === 'basics') return false;
   const rule = ROOMS[from];
   if (rule === undefined) return true;
-  if (one.to.startsWith('src/world/node-')) return !['broker', 'library', 'cli'].includes(from);
+  if (one.to.startsWith('src/world/node/')) return !['broker', 'library', 'cli'].includes(from);
   if (rule.values.includes(to)) return false;
   if (from === 'console' && VALUES_FOR_CONSOLE.has(one.to)) return false;
   if (one.typeOnly && (rule.types.includes(to) || (FURTHER[one.from]?.types.includes(to) ?? false))) return false;

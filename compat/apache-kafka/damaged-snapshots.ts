@@ -9,7 +9,7 @@ import { join } from 'node:path';
 import { formatSnapshotName, listSnapshots } from '../../src/host/metadata/metadata-snapshot.ts';
 import { METADATA_DIRECTORY } from '../../src/log/directories/metadata-topic.ts';
 import { parseBatches } from '../../src/wire/record-batch.ts';
-import { NodeFiles } from '../../src/world/node-files.ts';
+import { NodeFiles } from '../../src/world/node/node-files.ts';
 import type { PlainClient } from '../../test/support/plain-client.ts';
 import { removeFolder, temporaryFolder } from '../temporary-folder.ts';
 import { type Directory, FEW_INTERNAL_PARTITIONS, newDirectory, type BrokerName, withBroker } from '../brokers.ts';

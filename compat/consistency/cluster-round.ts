@@ -4,7 +4,7 @@
  */
 import { verifyStoppedBrokerDataDir } from '../../src/cli/verify/verify.ts';
 import { TRANSACTION_INDEX_SUFFIX } from '../../src/log/segments/segment-names.ts';
-import { NodeFiles } from '../../src/world/node-files.ts';
+import { NodeFiles } from '../../src/world/node/node-files.ts';
 import type { MetadataResponse } from '../../src/wire/generated/metadata.ts';
 import type { Address } from '../../test/support/plain-client.ts';
 import type { Chance } from '../apache-kafka/differential/stream/chance.ts';

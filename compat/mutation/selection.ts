@@ -17,9 +17,9 @@ export const CORE = Object.keys(TESTS_BY_CORE_SOURCE);
 
 const SECURITY_TESTS = [
   'test/security/',
-  'test/world/node-tls',
-  'test/world/node-http',
-  'test/world/node-documents',
+  'test/world/node/node-tls',
+  'test/world/node/node-http',
+  'test/world/node/node-documents',
   'test/client/connections/',
   'test/broker/security/',
   'test/broker/tls-listeners',
@@ -32,9 +32,9 @@ const REGISTRY_TESTS = ['settings', 'subjects', 'references', 'modes', 'compatib
 /** The same for the guards: the code that refuses or hides something. */
 const TESTS_BY_GUARD_SOURCE: Record<string, readonly string[]> = {
   'src/security/': SECURITY_TESTS,
-  'src/world/node-tls': SECURITY_TESTS,
-  'src/world/node-http-tls.ts': SECURITY_TESTS,
-  'src/world/node-documents.ts': SECURITY_TESTS,
+  'src/world/node/node-tls': SECURITY_TESTS,
+  'src/world/node/node-http-tls.ts': SECURITY_TESTS,
+  'src/world/node/node-documents.ts': SECURITY_TESTS,
   'src/client/connections/channel.ts': SECURITY_TESTS,
   'src/client/connections/login.ts': SECURITY_TESTS,
   'src/api/access/': [

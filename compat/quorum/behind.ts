@@ -5,7 +5,7 @@
 import { readMetadataCopy } from '../../src/host/metadata/quorum-export.ts';
 import { listSnapshots } from '../../src/host/metadata/metadata-snapshot.ts';
 import { METADATA_DIRECTORY } from '../../src/log/directories/metadata-topic.ts';
-import { NodeFiles } from '../../src/world/node-files.ts';
+import { NodeFiles } from '../../src/world/node/node-files.ts';
 import { PlainClient } from '../../test/support/plain-client.ts';
 import type { Checks } from '../checks.ts';
 import { Admin } from './admin.ts';

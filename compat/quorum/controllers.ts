@@ -6,7 +6,7 @@ import { readMetadataCopy } from '../../src/host/metadata/quorum-export.ts';
 import { listSnapshots } from '../../src/host/metadata/metadata-snapshot.ts';
 import { METADATA_DIRECTORY } from '../../src/log/directories/metadata-topic.ts';
 import { LOG_SUFFIX, formatOffsetAsFileNamePrefix } from '../../src/log/segments/segment-names.ts';
-import { NodeFiles } from '../../src/world/node-files.ts';
+import { NodeFiles } from '../../src/world/node/node-files.ts';
 import { startToolServer, type ToolServer } from '../apache-kafka/tool-server.ts';
 import type { Checks } from '../checks.ts';
 import { Admin } from './admin.ts';

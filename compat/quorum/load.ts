@@ -2,7 +2,7 @@
  * Runs transactional clients (see compat/consistency) while the cluster changes. Then checks the history of the clients, and
  * compares all replicas.
  */
-import { NodeFiles } from '../../src/world/node-files.ts';
+import { NodeFiles } from '../../src/world/node/node-files.ts';
 import type { Checks } from '../checks.ts';
 import { anomaliesOf, type Anomaly } from '../consistency/checker.ts';
 import { Connection } from '../consistency/connection.ts';

@@ -1,7 +1,7 @@
 /** Tests quorums with voters of Apache Kafka and Blumfeld, and voters that continue on the directories of the other software. */
 import { ErrorCode } from '../../src/wire/generated/errors.ts';
 import { ZERO_UUID } from '../../src/wire/uuid.ts';
-import { NodeFiles } from '../../src/world/node-files.ts';
+import { NodeFiles } from '../../src/world/node/node-files.ts';
 import { startToolServer } from '../apache-kafka/tool-server.ts';
 import type { Checks } from '../checks.ts';
 import { Refused } from '../consistency/connection.ts';

@@ -6,7 +6,7 @@ import { escapeJsonControlCharacters } from '../basics/control-characters.ts';
 import { GroupMember } from '../client/member/group-member.ts';
 import { fetchTopic } from '../client/metadata.ts';
 import type { ReaderOptions } from '../client/reader/assigned-partition.ts';
-import { NodeClock } from '../world/node-clock.ts';
+import { NodeClock } from '../world/node/node-clock.ts';
 import { type CommandAction, defineClientCommand, type CommandSession } from './client/command.ts';
 import {
   FORMAT_FLAGS,

@@ -17,7 +17,7 @@ import {
 import { formatHostAndPort } from '../basics/host-and-port.ts';
 import { Refusal } from '../wire/refusal.ts';
 import { getErrorMessage } from '../basics/thrown.ts';
-import { NodeDocumentFetcher } from '../world/node-documents.ts';
+import { NodeDocumentFetcher } from '../world/node/node-documents.ts';
 import { defineCommand } from './command.ts';
 import { CONNECTION_FLAGS, loadClientConfig, createKafkaClient } from './client/client-config.ts';
 import { toCommandFailure } from './client/failure.ts';

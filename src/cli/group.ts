@@ -19,7 +19,7 @@ import {
 import { ErrorCode } from '../wire/generated/errors.ts';
 import { Refusal } from '../wire/refusal.ts';
 import { formatPartitionName } from '../wire/topic-name.ts';
-import { NodeClock } from '../world/node-clock.ts';
+import { NodeClock } from '../world/node/node-clock.ts';
 import { type CommandAction, defineClientCommand, type CommandSession } from './client/command.ts';
 import { EXIT_CODE, Failure } from './client/failure.ts';
 import { warn } from './warn.ts';

@@ -3,7 +3,7 @@
  * it.
  */
 import { fileURLToPath } from 'node:url';
-import { NodeFiles } from '../world/node-files.ts';
+import { NodeFiles } from '../world/node/node-files.ts';
 
 /** Relative to build/bin/parts, and to build/src/cli. */
 const LICENSE_PATHS = ['../../../LICENSE', '../../bin/THIRD-PARTY-NOTICES.txt'];

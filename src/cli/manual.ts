@@ -3,7 +3,7 @@
  * other packages do not.
  */
 import { fileURLToPath } from 'node:url';
-import { NodeFiles } from '../world/node-files.ts';
+import { NodeFiles } from '../world/node/node-files.ts';
 
 const MANUAL_INDEX_PATH = 'docs/README.md';
 /** Relative to build/bin/parts, and to build/src/cli. */

@@ -60,7 +60,7 @@ import {
 } from './flags.ts';
 import { getOwnValue } from '../basics/own-value.ts';
 import { formatShellCommand } from '../basics/shell-command.ts';
-import { NodeFiles } from '../world/node-files.ts';
+import { NodeFiles } from '../world/node/node-files.ts';
 
 const FLAGS = {
   key: valueFlag('KEY', 'key for all records'),

@@ -1,6 +1,6 @@
 /** The file of `--ready-file`, which exists while a server is ready, and contains its addresses. */
 import { getErrorMessage } from '../basics/thrown.ts';
-import { NodeFiles } from '../world/node-files.ts';
+import { NodeFiles } from '../world/node/node-files.ts';
 import { warn } from './warn.ts';
 
 export async function writeReadyFile(path: string | undefined, addresses: string): Promise<void> {

@@ -9,8 +9,8 @@ import {
   loadOrCreateCertificates,
 } from '../security/auto/stored-certificates.ts';
 import type { Files } from '../world/files.ts';
-import { NodeClock } from '../world/node-clock.ts';
-import { listLocalHosts } from '../world/node-addresses.ts';
+import { NodeClock } from '../world/node/node-clock.ts';
+import { listLocalHosts } from '../world/node/node-addresses.ts';
 import { isWildcardHost } from '../server/listener-config.ts';
 import type { BrokerSources } from './options.ts';
 import type { SettingsSource } from '../broker/settings/settings.ts';

@@ -15,15 +15,15 @@ import type { MetadataRecordDraft } from '../wire/metadata-record.ts';
 import type { StoredCertificates } from '../security/auto/stored-certificates.ts';
 import { SlowStopReporter } from '../broker/slow-stop.ts';
 import type { Logger } from '../server/logger.ts';
-import { NodeClock } from '../world/node-clock.ts';
+import { NodeClock } from '../world/node/node-clock.ts';
 import { StorageFailure } from '../world/files.ts';
 import type { KillableWorld } from '../world/killable-world.ts';
-import { createNodeEventLoopMeter } from '../world/node-turn-meter.ts';
+import { createNodeEventLoopMeter } from '../world/node/node-turn-meter.ts';
 import {
   isTemporaryPath,
   removeTemporaryDirectory,
   reserveTemporaryPath,
-} from '../world/node-temporary.ts';
+} from '../world/node/node-temporary.ts';
 import { startDelay } from '../world/pause.ts';
 import type { VirtualClock } from '../world/virtual-clock.ts';
 import type { ProcessMetricsCollector } from '../world/vitals.ts';
@@ -60,7 +60,7 @@ import type { NodeSummaryWriter } from './run/summary-writer.ts';
 import { type InProcessTarget, type TestTarget, emitBlumfeldWarning } from './test-kafka.ts';
 
 async function loadProcessMetricsCollector(): Promise<ProcessMetricsCollector> {
-  const { NodeProcessMetricsCollector } = await import('../world/node-vitals.ts');
+  const { NodeProcessMetricsCollector } = await import('../world/node/node-vitals.ts');
   return new NodeProcessMetricsCollector();
 }
 

@@ -11,7 +11,7 @@ import type { Laboratory } from '../lab/laboratory.ts';
 import type { RecordedRequest } from '../lab/requests/recorded-request.ts';
 import type { RequestFilter } from '../lab/requests/request-recorder.ts';
 import type { SchemaRegistry } from '../registry/client/schema-registry.ts';
-import { NodeFiles } from '../world/node-files.ts';
+import { NodeFiles } from '../world/node/node-files.ts';
 import { BrokerNode, type BrokerTarget, type RestartOptions } from './broker-node.ts';
 import type { RunningBroker } from '../broker/composition.ts';
 import type { ForkOptions } from './laboratory/fork.ts';

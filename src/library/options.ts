@@ -5,7 +5,7 @@
  */
 import type { TransactionStepName } from '../host/transactions/transaction-steps.ts';
 import type { Faults } from '../lab/faults.ts';
-import type { PublishedAddress } from '../world/node-addresses.ts';
+import type { PublishedAddress } from '../world/node/node-addresses.ts';
 import type { VirtualClock } from '../world/virtual-clock.ts';
 import type { GivenWorld } from '../world/world.ts';
 import type { ControlConfig, RegistryConfig } from './laboratory/control-config.ts';

@@ -4,7 +4,7 @@
  */
 import { createHash } from 'node:crypto';
 import { resolve } from 'node:path';
-import { SharedDirectory } from '../world/node-shared-directory.ts';
+import { SharedDirectory } from '../world/node/node-shared-directory.ts';
 
 /** The returned function is true for a warning that no broker of this run has claimed before. */
 export function createWarningClaimer(

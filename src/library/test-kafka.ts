@@ -19,7 +19,7 @@ import type { SnapshotInfo } from '../lab/snapshots/snapshot-folder.ts';
 import type { InspectionSource } from '../lab/sources/source.ts';
 import type { Condition, Met, WaitOptions } from '../lab/waiting/condition.ts';
 import { withRequestsBufferedWhileLoading } from '../lab/waiting/early-requests.ts';
-import { NodeClock } from '../world/node-clock.ts';
+import { NodeClock } from '../world/node/node-clock.ts';
 import type { VirtualClock } from '../world/virtual-clock.ts';
 import type { ReportOptions } from '../lab/report.ts';
 import type { TopicOptions } from './options.ts';

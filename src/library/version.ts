@@ -1,7 +1,7 @@
 /** The version in this package's package.json. */
 import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { NodeFiles } from '../world/node-files.ts';
+import { NodeFiles } from '../world/node/node-files.ts';
 
 export function readPackageVersion(): string {
   const files = new NodeFiles();

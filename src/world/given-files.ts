@@ -11,7 +11,7 @@ import {
   type OpenMode,
   StorageFailure,
 } from './files.ts';
-import { createStorageFailure } from './node-failures.ts';
+import { createStorageFailure } from './node/node-failures.ts';
 
 const toStorageFailure = (operation: string, path: string, error: unknown): StorageFailure =>
   error instanceof StorageFailure ? error : createStorageFailure(operation, path, error);

@@ -4,7 +4,7 @@
  */
 import type { Clock, GivenClock } from './clock.ts';
 import type { GivenNetwork, Network } from './network.ts';
-import { NodeClock } from './node-clock.ts';
+import { NodeClock } from './node/node-clock.ts';
 import { VirtualClock } from './virtual-clock.ts';
 
 export function adaptCustomClock(customClock: GivenClock): Clock {

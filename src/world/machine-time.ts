@@ -4,7 +4,7 @@
  */
 import type { Timer } from './clock.ts';
 import type { ClockMoveOptions } from './moved-clock.ts';
-import type { NodeClock } from './node-clock.ts';
+import type { NodeClock } from './node/node-clock.ts';
 import { VirtualClock } from './virtual-clock.ts';
 
 export class MovableSystemClock extends VirtualClock {

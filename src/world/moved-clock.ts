@@ -6,7 +6,7 @@
  * already skipped. A timer therefore fires late by at most half a percent of the skipped time, and
  * a week takes a few thousand steps.
  */
-import type { NodeClock } from './node-clock.ts';
+import type { NodeClock } from './node/node-clock.ts';
 
 export interface ClockMoveOptions {
   /** While true, the clock waits for the disk. */

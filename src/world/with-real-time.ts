@@ -3,7 +3,7 @@
  * still.
  */
 import type { Clock } from './clock.ts';
-import { NodeClock } from './node-clock.ts';
+import { NodeClock } from './node/node-clock.ts';
 
 /**
  * A timer of the result fires when its time has passed on `virtualClock` or on the machine's clock.

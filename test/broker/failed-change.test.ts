@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { expect } from 'chai';
 import { Broker, type BrokerOptions } from '../../src/library/broker.ts';
 import { writePartitionMetadata } from '../../src/log/directories/partition-metadata.ts';
-import { NodeFiles } from '../../src/world/node-files.ts';
+import { NodeFiles } from '../../src/world/node/node-files.ts';
 import { handlersOf } from '../support/handlers.ts';
 import { idOf } from '../support/small-broker.ts';
 

@@ -8,7 +8,7 @@ import { Broker } from '../../src/library/broker.ts';
 import { parseScramUserRecord } from '../../src/cli/kafka-storage/add-scram.ts';
 import { runKafkaStorage } from '../../src/cli/kafka-storage/kafka-storage.ts';
 import { deriveScramKeys } from '../../src/wire/scram-keys.ts';
-import { NodeRandom } from '../../src/world/node-random.ts';
+import { NodeRandom } from '../../src/world/node/node-random.ts';
 
 const random = new NodeRandom();
 const SALT = Buffer.from('salt of the earth');

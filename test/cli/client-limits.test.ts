@@ -7,7 +7,7 @@ import { Broker } from '../../src/library/broker.ts';
 import { loadClientConfig, createKafkaClient } from '../../src/cli/client/client-config.ts';
 import { KafkaClient } from '../../src/client/kafka-client.ts';
 import { RetryBackoff } from '../../src/client/retries.ts';
-import { NodeNetwork } from '../../src/world/node-network.ts';
+import { NodeNetwork } from '../../src/world/node/node-network.ts';
 import { VirtualClock } from '../../src/world/virtual-clock.ts';
 import { SeededRandom } from '../sim/seeded-random.ts';
 import { runClient, startClient } from '../support/client-command.ts';

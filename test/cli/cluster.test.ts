@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { expect } from 'chai';
 import { Cluster } from '../../src/library/cluster.ts';
 import { runCommand } from '../support/child-broker.ts';
-import { NodeNetwork } from '../../src/world/node-network.ts';
+import { NodeNetwork } from '../../src/world/node/node-network.ts';
 import { controlOf } from '../support/control.ts';
 import { ask } from '../support/one-question.ts';
 

@@ -6,7 +6,7 @@ import { tmpdir } from 'node:os';
 import { basename, join } from 'node:path';
 import { dumpItems } from '../../src/cli/dump/dump.ts';
 import { buildBatch } from '../../src/wire/record-batch-builder.ts';
-import { NodeFiles } from '../../src/world/node-files.ts';
+import { NodeFiles } from '../../src/world/node/node-files.ts';
 import { MAIN, runCommand } from '../support/child-broker.ts';
 import { someOf } from '../support/property.ts';
 import { FACTS, vectors } from '../support/protocol-data.ts';

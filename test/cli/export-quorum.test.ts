@@ -7,7 +7,7 @@ import { Broker } from '../../src/library/broker.ts';
 import { readMetadataCopy } from '../../src/host/metadata/quorum-export.ts';
 import { readMetaProperties } from '../../src/log/directories/meta-properties.ts';
 import { METADATA_DIRECTORY } from '../../src/log/directories/metadata-topic.ts';
-import { NodeFiles } from '../../src/world/node-files.ts';
+import { NodeFiles } from '../../src/world/node/node-files.ts';
 import { runCommand } from '../support/child-broker.ts';
 
 const CONTROLLERS = '101@one:9093,102@two:9093,103@[::1]:9094';

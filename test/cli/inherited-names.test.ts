@@ -2,7 +2,7 @@ import { expect } from 'chai';
 import { dumpItems } from '../../src/cli/dump/dump.ts';
 import { parseStorageOptions } from '../../src/cli/kafka-storage/format-options.ts';
 import { schemaTypeFromPath } from '../../src/registry/schema-files.ts';
-import { NodeFiles } from '../../src/world/node-files.ts';
+import { NodeFiles } from '../../src/world/node/node-files.ts';
 
 describe('the name of a member that every object inherits', () => {
   it('is no ending of a schema file', () => {

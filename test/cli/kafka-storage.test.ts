@@ -11,7 +11,7 @@ import {
 } from '../../src/cli/kafka-storage/format-features.ts';
 import { runKafkaStorage } from '../../src/cli/kafka-storage/kafka-storage.ts';
 import { readMetadataCopy } from '../../src/host/metadata/quorum-export.ts';
-import { NodeFiles } from '../../src/world/node-files.ts';
+import { NodeFiles } from '../../src/world/node/node-files.ts';
 import { runCommand } from '../support/child-broker.ts';
 
 describe('kafka-storage format', () => {

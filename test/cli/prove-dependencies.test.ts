@@ -3,7 +3,7 @@ import { expect } from 'chai';
 import { parseArguments } from '../../src/cli/arguments.ts';
 import { parseProveOptions } from '../../src/cli/prove/options.ts';
 import { PROVE_COMMAND } from '../../src/cli/prove/prove.ts';
-import { NodeFiles } from '../../src/world/node-files.ts';
+import { NodeFiles } from '../../src/world/node/node-files.ts';
 
 const FORWARDER_ADDRESS = { host: '127.0.0.1', port: 9 };
 

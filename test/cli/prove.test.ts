@@ -6,7 +6,7 @@ import { expect } from 'chai';
 import { parseArguments } from '../../src/cli/arguments.ts';
 import { PROVE_COMMAND } from '../../src/cli/prove/prove.ts';
 import { parseProveOptions } from '../../src/cli/prove/options.ts';
-import { NodeFiles } from '../../src/world/node-files.ts';
+import { NodeFiles } from '../../src/world/node/node-files.ts';
 import { freePort } from '../../compat/free-port.ts';
 import { runCommand } from '../support/child-broker.ts';
 

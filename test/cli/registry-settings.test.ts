@@ -14,7 +14,7 @@ import {
 } from '../../src/cli/schema-registry/settings.ts';
 import type { RegistryError } from '../../src/registry/errors.ts';
 import type { HttpRequest } from '../../src/world/http.ts';
-import { NodeFiles } from '../../src/world/node-files.ts';
+import { NodeFiles } from '../../src/world/node/node-files.ts';
 
 const settingsOf = (variables: Readonly<Record<string, string>>) =>
   readRegistrySettings(

@@ -63,8 +63,8 @@ describe('the plan of the suites', () => {
     ],
     ['src/host/host.ts', ['groups blumfeld', 'share blumfeld', 'apache-kafka transactions'], ['macos all']],
     ['src/host/metadata/metadata-log.ts', ['cluster all'], ['macos all']],
-    ['src/world/node-tls.ts', ['security all', 'windows package'], ['cluster all']],
-    ['src/world/node-files.ts', ['apache-kafka damage', 'windows package'], ['security all']],
+    ['src/world/node/node-tls.ts', ['security all', 'windows package'], ['cluster all']],
+    ['src/world/node/node-files.ts', ['apache-kafka damage', 'windows package'], ['security all']],
     ['src/partition/partition.ts', ['cluster all', 'consistency cluster'], ['security all']],
   ] as const) {
     it(`gives ${file} the suites of its subject`, () => {

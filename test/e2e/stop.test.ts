@@ -9,7 +9,7 @@ import { expect } from 'chai';
 import { Broker } from '../../src/library/broker.ts';
 import { ErrorCode } from '../../src/wire/generated/errors.ts';
 import { StorageFailure } from '../../src/world/files.ts';
-import { NodeClock } from '../../src/world/node-clock.ts';
+import { NodeClock } from '../../src/world/node/node-clock.ts';
 import { FakeFiles } from '../sim/fake-files.ts';
 import { BusyProducer } from '../support/busy-producer.ts';
 import { address, type NoAnswer, PlainClient } from '../support/plain-client.ts';

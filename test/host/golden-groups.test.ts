@@ -13,7 +13,7 @@ import { MetadataImage } from '../../src/machine/metadata/image.ts';
 import { MetadataChanges } from '../../src/machine/metadata/metadata-change.ts';
 import { Partition } from '../../src/partition/partition.ts';
 import { ErrorCode } from '../../src/wire/generated/errors.ts';
-import { NodeFiles } from '../../src/world/node-files.ts';
+import { NodeFiles } from '../../src/world/node/node-files.ts';
 import { VirtualClock } from '../../src/world/virtual-clock.ts';
 import { SeededRandom } from '../sim/seeded-random.ts';
 import { FACTS } from '../support/protocol-data.ts';

@@ -14,7 +14,7 @@ import type { MetadataImage } from '../../src/machine/metadata/image.ts';
 import { type MetadataRecord, readMetadataRecord, writeMetadataRecord } from '../../src/wire/metadata-record.ts';
 import { parseBatches } from '../../src/wire/record-batch.ts';
 import { decodeBatchRecords } from '../../src/wire/record.ts';
-import { NodeFiles } from '../../src/world/node-files.ts';
+import { NodeFiles } from '../../src/world/node/node-files.ts';
 import { FACTS } from '../support/protocol-data.ts';
 
 const files = new NodeFiles();

@@ -6,7 +6,7 @@ import { Cluster } from '../../src/library/cluster.ts';
 import { findGroup } from '../../src/admin/groups.ts';
 import { Refusal } from '../../src/wire/refusal.ts';
 import { ErrorCode } from '../../src/wire/generated/errors.ts';
-import type { NodeClock } from '../../src/world/node-clock.ts';
+import type { NodeClock } from '../../src/world/node/node-clock.ts';
 import { subtopology } from '../machine/group/streams/applications.ts';
 import { handlersOf } from '../support/handlers.ts';
 import { client, eventually, join } from '../support/kafkajs.ts';

@@ -10,7 +10,7 @@ import { Snapshots } from '../../src/lab/snapshots/snapshots.ts';
 import { Log } from '../../src/log/log.ts';
 import { writePartitionMetadata } from '../../src/log/directories/partition-metadata.ts';
 import { ErrorCode } from '../../src/wire/generated/errors.ts';
-import { NodeFiles } from '../../src/world/node-files.ts';
+import { NodeFiles } from '../../src/world/node/node-files.ts';
 import { FakeFiles } from '../sim/fake-files.ts';
 import { handlersOf } from '../support/handlers.ts';
 import { address, PlainClient } from '../support/plain-client.ts';

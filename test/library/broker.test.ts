@@ -6,7 +6,7 @@ import { expect } from 'chai';
 import { Broker } from '../../src/library/broker.ts';
 import { SettingsError } from '../../src/config/settings-error.ts';
 import type { GivenNetwork } from '../../src/world/network.ts';
-import { NodeNetwork } from '../../src/world/node-network.ts';
+import { NodeNetwork } from '../../src/world/node/node-network.ts';
 import { FakeFiles } from '../sim/fake-files.ts';
 import { ask } from '../support/one-question.ts';
 

@@ -9,7 +9,7 @@ import { createLogger } from '../../src/server/logger.ts';
 import { createRegistryAuthenticator } from '../../src/library/registry/registry-access.ts';
 import { createCertificate, type CertificateWithKey } from '../../src/security/auto/certificates.ts';
 import type { HttpRequest } from '../../src/world/http.ts';
-import { NodeClock } from '../../src/world/node-clock.ts';
+import { NodeClock } from '../../src/world/node/node-clock.ts';
 
 interface Answer {
   readonly status: number | undefined;

@@ -4,7 +4,7 @@ import { promisify } from 'node:util';
 import { expect } from 'chai';
 import { Broker } from '../../src/library/broker.ts';
 import { Cluster } from '../../src/library/cluster.ts';
-import { NodeClock } from '../../src/world/node-clock.ts';
+import { NodeClock } from '../../src/world/node/node-clock.ts';
 import { controlOf } from '../support/control.ts';
 import { byValue, client, eventually, join } from '../support/kafkajs.ts';
 import { address, PlainClient } from '../support/plain-client.ts';

@@ -6,7 +6,7 @@ import { expect } from 'chai';
 import type { PartitionImage } from '../../src/machine/metadata/topic-image.ts';
 import { ErrorCode } from '../../src/wire/generated/errors.ts';
 import { StorageFailure } from '../../src/world/files.ts';
-import { NodeClock } from '../../src/world/node-clock.ts';
+import { NodeClock } from '../../src/world/node/node-clock.ts';
 import { FakeFiles } from '../sim/fake-files.ts';
 import { batchOf } from '../support/small-broker.ts';
 import { CONTROLLER_ID, SmallCluster } from '../support/small-cluster.ts';

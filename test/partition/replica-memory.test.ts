@@ -4,7 +4,7 @@ import { ReplicaFetcher } from '../../src/partition/replica-fetcher.ts';
 import type { FetchResponse } from '../../src/wire/generated/fetch.ts';
 import { buildBatch } from '../../src/wire/record-batch-builder.ts';
 import { releaseBuffer, setPoisonReleasedBuffers, allocatePooledBuffer } from '../../src/wire/recycled-memory.ts';
-import { NodeClock } from '../../src/world/node-clock.ts';
+import { NodeClock } from '../../src/world/node/node-clock.ts';
 import { idOf, partitionRecord, SmallBroker } from '../support/small-broker.ts';
 
 const SELF = 1;

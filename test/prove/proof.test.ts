@@ -14,7 +14,7 @@ import { ConfigResourceType } from '../../src/wire/config-resource.ts';
 import { ErrorCode } from '../../src/wire/generated/errors.ts';
 import { client, eventually, join } from '../support/kafkajs.ts';
 import { address, PlainClient } from '../support/plain-client.ts';
-import { NodeClock } from '../../src/world/node-clock.ts';
+import { NodeClock } from '../../src/world/node/node-clock.ts';
 
 const INPUT = Array.from({ length: 12 }, (_unused, n) => ({
   topic: 'orders',

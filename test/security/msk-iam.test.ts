@@ -12,7 +12,7 @@ import { authenticateIamBearerToken, authenticateIamJson } from '../../src/secur
 import { decodeIamJson, decodeIamToken, encodeIamJson, encodeIamToken } from '../../src/security/msk-iam/messages.ts';
 import { type AwsKeys, computeSignature, type SignedRequest, signRequest } from '../../src/security/msk-iam/signature.ts';
 import { ErrorCode } from '../../src/wire/generated/errors.ts';
-import { NodeRandom } from '../../src/world/node-random.ts';
+import { NodeRandom } from '../../src/world/node/node-random.ts';
 import { NOW_MS, saying, unsecuredToken } from '../support/bearer-client.ts';
 import { address, PlainClient } from '../support/plain-client.ts';
 import { checked } from '../support/property.ts';

@@ -9,7 +9,7 @@ import { createScramResponder } from '../../src/security/sasl-client.ts';
 import type { SaslIdentity } from '../../src/security/sasl/authentication.ts';
 import { ErrorCode } from '../../src/wire/generated/errors.ts';
 import { deriveScramKeys } from '../../src/wire/scram-keys.ts';
-import { NodeRandom } from '../../src/world/node-random.ts';
+import { NodeRandom } from '../../src/world/node/node-random.ts';
 import { VirtualClock } from '../../src/world/virtual-clock.ts';
 import { NOW_MS, saying, unsecuredToken } from '../support/bearer-client.ts';
 import { FilesInMemory } from '../support/files-in-memory.ts';

@@ -5,7 +5,7 @@ import { expect } from 'chai';
 import { findKeyStoreChangeProblem } from '../../src/security/key-store-names.ts';
 import { DAY_MS, ListenerTls } from '../../src/security/tls.ts';
 import { createInterNodeTls } from '../../src/security/tls-caller.ts';
-import { NodeFiles } from '../../src/world/node-files.ts';
+import { NodeFiles } from '../../src/world/node/node-files.ts';
 import { FilesInMemory } from '../support/files-in-memory.ts';
 import { createBrokerConfigs, issueCertificate, toIdentity } from '../support/security.ts';
 

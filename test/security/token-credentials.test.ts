@@ -3,7 +3,7 @@ import { expect } from 'chai';
 import { pbkdf2Sync } from 'node:crypto';
 import { createScramCredentialLookup } from '../../src/security/sasl/scram-credentials.ts';
 import { deriveScramKeys } from '../../src/wire/scram-keys.ts';
-import { NodeRandom } from '../../src/world/node-random.ts';
+import { NodeRandom } from '../../src/world/node/node-random.ts';
 import { TokenBroker, userAt } from '../support/token-broker.ts';
 
 const random = new NodeRandom();

@@ -4,8 +4,8 @@ import type { SaslExchange, SaslExchangeFactory, MechanismSettings, SaslStep } f
 import { BROKER_CONFIGS_BY_NAME } from '../../src/config/sources.ts';
 import { MetadataImage } from '../../src/machine/metadata/image.ts';
 import type { DocumentFetcher } from '../../src/world/http.ts';
-import { NodeFiles } from '../../src/world/node-files.ts';
-import { NodeRandom } from '../../src/world/node-random.ts';
+import { NodeFiles } from '../../src/world/node/node-files.ts';
+import { NodeRandom } from '../../src/world/node/node-random.ts';
 import { VirtualClock } from '../../src/world/virtual-clock.ts';
 
 export const NOW_MS = 1_700_000_000_000;

@@ -1,8 +1,8 @@
 /** Worker threads on the event loop, whose work a test can count and delay. */
 import { registerWorkerJobHandlers } from '../../src/broker/storage/thread.ts';
 import { createInlineThreads } from '../../src/world/inline-threads.ts';
-import { NodeClock } from '../../src/world/node-clock.ts';
-import { NodeFiles } from '../../src/world/node-files.ts';
+import { NodeClock } from '../../src/world/node/node-clock.ts';
+import { NodeFiles } from '../../src/world/node/node-files.ts';
 import type { Thread, Threads } from '../../src/world/threads.ts';
 
 export class GatedThreads implements Threads {

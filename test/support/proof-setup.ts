@@ -3,8 +3,8 @@ import { Broker } from '../../src/library/broker.ts';
 import { parseArguments } from '../../src/cli/arguments.ts';
 import { PROVE_COMMAND } from '../../src/cli/prove/prove.ts';
 import { createProofSetup } from '../../src/cli/prove/setup.ts';
-import { NodeClock } from '../../src/world/node-clock.ts';
-import { NodeFiles } from '../../src/world/node-files.ts';
+import { NodeClock } from '../../src/world/node/node-clock.ts';
+import { NodeFiles } from '../../src/world/node/node-files.ts';
 import { parseProveOptions } from '../../src/cli/prove/options.ts';
 import type { ProofSetup } from '../../src/prove/setup.ts';
 

@@ -3,7 +3,7 @@ import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { writeSnapshot } from '../../src/host/metadata/metadata-snapshot.ts';
 import { formatMetaProperties } from '../../src/log/directories/meta-properties.ts';
-import { NodeFiles } from '../../src/world/node-files.ts';
+import { NodeFiles } from '../../src/world/node/node-files.ts';
 
 /** Writes the data directory of node 1 to `path`. */
 export async function writeUnknownMetadata(path: string): Promise<void> {

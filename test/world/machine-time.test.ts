@@ -2,7 +2,7 @@ import { expect } from 'chai';
 import type { Timer } from '../../src/world/clock.ts';
 import { parseDurationMs, formatDuration } from '../../src/basics/duration.ts';
 import { MovableSystemClock } from '../../src/world/machine-time.ts';
-import { NodeClock } from '../../src/world/node-clock.ts';
+import { NodeClock } from '../../src/world/node/node-clock.ts';
 
 const DAY_MS = 86_400_000;
 

@@ -1,6 +1,6 @@
 import { expect } from 'chai';
 import { createInlineThreads } from '../../src/world/inline-threads.ts';
-import { createNodeThreads, getParentPort } from '../../src/world/node-threads.ts';
+import { createNodeThreads, getParentPort } from '../../src/world/node/node-threads.ts';
 import type { Thread } from '../../src/world/threads.ts';
 import { VirtualClock } from '../../src/world/virtual-clock.ts';
 

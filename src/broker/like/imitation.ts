@@ -15,7 +15,7 @@ import {
 } from '../../profile/profile.ts';
 import { type ProfileFile, readProfile } from '../../profile/profile-file.ts';
 import type { Files } from '../../world/files.ts';
-import { NodeFiles } from '../../world/node-files.ts';
+import { NodeFiles } from '../../world/node/node-files.ts';
 import type { TopicToCreate } from '../settings/environment.ts';
 import type { SettingsSource } from '../settings/settings.ts';
 import { createTopicCreationRules, withoutRefusals } from './checked-profile.ts';

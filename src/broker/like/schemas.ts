@@ -21,7 +21,7 @@ import { RegistryState } from '../../registry/state/registry-state.ts';
 import { getSubjectContext, resolveRelativeSubject } from '../../registry/subject.ts';
 import type { NewRecord } from '../../registry/topic/schemas-topic.ts';
 import { SCHEMAS_TOPIC } from '../../wire/topic-name.ts';
-import { NodeClock } from '../../world/node-clock.ts';
+import { NodeClock } from '../../world/node/node-clock.ts';
 import { VirtualClock } from '../../world/virtual-clock.ts';
 import { withRealTimeTimerFallback } from '../../world/with-real-time.ts';
 

@@ -6,7 +6,7 @@ import type { PeerOptions } from '../../client/connections/peer.ts';
 import { type NodeMechanismSetting, createNodeLogin } from '../../security/node-login.ts';
 import { createInterNodeTls } from '../../security/tls-caller.ts';
 import { type SecurityProtocol, usesSasl, usesTls } from '../../wire/security-protocol.ts';
-import { NodeFiles } from '../../world/node-files.ts';
+import { NodeFiles } from '../../world/node/node-files.ts';
 import type { StorageOptions } from '../cluster-node/cluster-node.ts';
 
 export type PeerSecurity = Pick<PeerOptions, 'login' | 'tls'>;

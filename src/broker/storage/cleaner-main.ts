@@ -2,8 +2,8 @@
  * Entry point of worker threads with access to the disk. It loads only the code that these threads
  * need.
  */
-import { NodeFiles } from '../../world/node-files.ts';
-import { getParentPort } from '../../world/node-threads.ts';
+import { NodeFiles } from '../../world/node/node-files.ts';
+import { getParentPort } from '../../world/node/node-threads.ts';
 import { registerWorkerJobHandlers } from './thread.ts';
 
 registerWorkerJobHandlers(getParentPort(), new NodeFiles());

@@ -23,7 +23,7 @@ import { TailCacheMemory } from '../../log/reading/tail-cache.ts';
 import { DIRECTORY_LOST } from '../../wire/directory-id.ts';
 import { randomUuid } from '../../wire/uuid.ts';
 import { type Files, StorageFailure } from '../../world/files.ts';
-import { willBeRemoved } from '../../world/node-temporary.ts';
+import { willBeRemoved } from '../../world/node/node-temporary.ts';
 import type { World } from '../../world/world.ts';
 import { isFileSystemCaseInsensitive } from './case-insensitive-disks.ts';
 import { SettingsError } from '../../config/settings-error.ts';

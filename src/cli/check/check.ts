@@ -10,7 +10,7 @@ import type { Harm } from '../../lab/harm/harm.ts';
 import { parseDelaySelection } from '../../lab/worst-case/selection.ts';
 import { CHECKED_PROFILE_FOLDER, isProfilePath } from '../../library/like-option.ts';
 import { formatProfile } from '../../profile/profile-text.ts';
-import { NodeFiles } from '../../world/node-files.ts';
+import { NodeFiles } from '../../world/node/node-files.ts';
 import { defineCommand } from '../command.ts';
 import { booleanFlag, type FlagValues, repeatableFlag, valueFlag } from '../flags.ts';
 import { type EndedRun, finishSummaries, printWarnings } from '../run/ending.ts';

@@ -1,5 +1,5 @@
 /** Shared functions for reading a client's properties file. */
-import { NodeFiles } from '../../world/node-files.ts';
+import { NodeFiles } from '../../world/node/node-files.ts';
 import { EXIT_CODE, Failure } from './failure.ts';
 import type { ConfigProblem } from '../../config/config-problem.ts';
 

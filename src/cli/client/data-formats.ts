@@ -17,7 +17,7 @@ import {
   jsonToDisplayText,
 } from '../../registry/records/plain/data-format.ts';
 import type { RecordPart } from '../../registry/records/schema-id.ts';
-import { NodeFiles } from '../../world/node-files.ts';
+import { NodeFiles } from '../../world/node/node-files.ts';
 import { valueFlag } from '../flags.ts';
 import { EXIT_CODE, Failure } from './failure.ts';
 import { warn } from '../warn.ts';

@@ -5,7 +5,7 @@
 import type { Environment } from '../../basics/environment.ts';
 import type { SaslLogin } from '../../client/connections/login.ts';
 import type { AwsKeys } from '../../security/msk-iam/signature.ts';
-import { NodeClock } from '../../world/node-clock.ts';
+import { NodeClock } from '../../world/node/node-clock.ts';
 import { type Properties, createConfigFailure } from './client-file.ts';
 
 export interface IamLoginContext {

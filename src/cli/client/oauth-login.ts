@@ -6,8 +6,8 @@ import { type SaslResponder, createBearerResponder } from '../../security/sasl-c
 import { getErrorMessage } from '../../basics/thrown.ts';
 import type { Clock } from '../../world/clock.ts';
 import type { TlsTerms } from '../../world/network.ts';
-import { NodeClock } from '../../world/node-clock.ts';
-import { NodeDocumentFetcher } from '../../world/node-documents.ts';
+import { NodeClock } from '../../world/node/node-clock.ts';
+import { NodeDocumentFetcher } from '../../world/node/node-documents.ts';
 import { type Properties, createConfigFailure } from './client-file.ts';
 
 /** Reads TLS settings from `ssl.*` configs. */

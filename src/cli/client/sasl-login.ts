@@ -10,7 +10,7 @@ import {
 } from '../../security/jaas.ts';
 import { IAM_MECHANISM } from '../../security/login-modules.ts';
 import { createPlainResponder, createScramResponder } from '../../security/sasl-client.ts';
-import { NodeRandom } from '../../world/node-random.ts';
+import { NodeRandom } from '../../world/node/node-random.ts';
 import {
   readConfiguredFile,
   type Properties,

@@ -5,7 +5,7 @@ import type { SchemaReference } from '../../registry/entities.ts';
 import type { SchemaType } from '../../registry/formats/format.ts';
 import { schemaTypeFromPath } from '../../registry/schema-files.ts';
 import { getErrorMessage } from '../../basics/thrown.ts';
-import { NodeFiles } from '../../world/node-files.ts';
+import { NodeFiles } from '../../world/node/node-files.ts';
 import { repeatableFlag, valueFlag, type FlagValues } from '../flags.ts';
 import { EXIT_CODE, Failure } from './failure.ts';
 import type { RegistrySession } from './registry.ts';

@@ -4,7 +4,7 @@ import { isWildcardHost } from '../../server/listener-config.ts';
 import { SettingsError } from '../../config/settings-error.ts';
 import { formatHostAndPort } from '../../basics/host-and-port.ts';
 import { getErrorMessage } from '../../basics/thrown.ts';
-import { NodeNetwork } from '../../world/node-network.ts';
+import { NodeNetwork } from '../../world/node/node-network.ts';
 import type { ListeningSocket } from '../../world/network.ts';
 import type { ClusterCommandOptions } from './options.ts';
 

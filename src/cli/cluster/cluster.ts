@@ -4,7 +4,7 @@
  */
 import { isController } from '../../library/cluster/cluster-settings.ts';
 import { SecurityProtocol } from '../../wire/security-protocol.ts';
-import { NodeClock } from '../../world/node-clock.ts';
+import { NodeClock } from '../../world/node/node-clock.ts';
 import type { ClusterControl } from './control.ts';
 import { CLUSTER_FLAGS, type ClusterCommandOptions, parseClusterOptions } from './options.ts';
 import { ClusterProcesses, type NodeProcess } from './processes.ts';

@@ -23,9 +23,9 @@ import {
 import type { Fork, Forks } from '../../lab/snapshots/forks.ts';
 import type { RestorableKafka } from '../../lab/snapshots/restorable.ts';
 import type { Snapshots } from '../../lab/snapshots/snapshots.ts';
-import { NodeClock } from '../../world/node-clock.ts';
-import { NodeFiles } from '../../world/node-files.ts';
-import { NodeRandom } from '../../world/node-random.ts';
+import { NodeClock } from '../../world/node/node-clock.ts';
+import { NodeFiles } from '../../world/node/node-files.ts';
+import { NodeRandom } from '../../world/node/node-random.ts';
 import { removeUnlessInUse } from '../../world/files-in-use.ts';
 import type { ClusterCommandOptions } from './options.ts';
 import { formatControlUrl } from '../start/control-options.ts';
@@ -159,7 +159,7 @@ export class ClusterControl implements RestorableKafka {
   async #createNodeClients(ids: readonly number[]): Promise<readonly ControlledBroker[]> {
     const [{ createRemoteControlledBroker }, { createHttpClient }] = await Promise.all([
       import('../../control/remote.ts'),
-      import('../../world/node-http-caller.ts'),
+      import('../../world/node/node-http-caller.ts'),
     ]);
 
     const files = new NodeFiles();

@@ -1,5 +1,5 @@
 /** A node of `blumfeld cluster`: runs `blumfeld start`, and stops when the parent process ends. */
-import { disconnectFromParent, onParentDisconnect } from '../../world/node-children.ts';
+import { disconnectFromParent, onParentDisconnect } from '../../world/node/node-children.ts';
 import { START_COMMAND } from '../start/start.ts';
 
 /** Returns the exit code. */

@@ -15,9 +15,9 @@ import { Settings } from '../../broker/settings/settings.ts';
 import { findIneffectiveSecuritySettings } from '../../broker/settings/settings-warnings.ts';
 import { createDataDirSource } from '../../broker/storage/data-dir-option.ts';
 import { SettingsError } from '../../config/settings-error.ts';
-import { NodeFiles } from '../../world/node-files.ts';
-import { NodeRandom } from '../../world/node-random.ts';
-import { reserveTemporaryPath } from '../../world/node-temporary.ts';
+import { NodeFiles } from '../../world/node/node-files.ts';
+import { NodeRandom } from '../../world/node/node-random.ts';
+import { reserveTemporaryPath } from '../../world/node/node-temporary.ts';
 import type { ParsedArguments } from '../arguments.ts';
 import { parseHost, parsePort, valueFlag, createIntegerParser } from '../flags.ts';
 import {

@@ -29,10 +29,10 @@ import type { NodeRestartOptions } from '../../lab/snapshots/restorable.ts';
 import type { Snapshots } from '../../lab/snapshots/snapshots.ts';
 import { Refusal } from '../../wire/refusal.ts';
 import { randomUuid } from '../../wire/uuid.ts';
-import { type ChildHandle, startChild } from '../../world/node-children.ts';
-import { NodeClock } from '../../world/node-clock.ts';
-import { NodeFiles } from '../../world/node-files.ts';
-import { NodeRandom } from '../../world/node-random.ts';
+import { type ChildHandle, startChild } from '../../world/node/node-children.ts';
+import { NodeClock } from '../../world/node/node-clock.ts';
+import { NodeFiles } from '../../world/node/node-files.ts';
+import { NodeRandom } from '../../world/node/node-random.ts';
 import { startDelay } from '../../world/pause.ts';
 import { removeUnlessInUse } from '../../world/files-in-use.ts';
 import { findFreeAddresses, type NodeAddress } from './addresses.ts';
@@ -41,7 +41,7 @@ import type { ClusterCommandOptions } from './options.ts';
 import { CLUSTER_NODE_COMMAND } from '../client-commands.ts';
 import { isProfilePath } from '../../library/like-option.ts';
 import { BROKER_COUNT_ENV_VARIABLE } from './node-control.ts';
-import { isTemporaryPath, PARENT_TEMPORARY_DIR_VARIABLE } from '../../world/node-temporary.ts';
+import { isTemporaryPath, PARENT_TEMPORARY_DIR_VARIABLE } from '../../world/node/node-temporary.ts';
 
 /**
  * This broker creates the topics before it is ready. The active controller creates them again after

@@ -3,8 +3,8 @@ import { setFlagsFromString } from 'node:v8';
 import type { ControlConfig } from '../../library/laboratory/control-config.ts';
 import { createLogger } from '../../server/logger.ts';
 import { getErrorMessage } from '../../basics/thrown.ts';
-import { NodeClock } from '../../world/node-clock.ts';
-import { NodeRandom } from '../../world/node-random.ts';
+import { NodeClock } from '../../world/node/node-clock.ts';
+import { NodeRandom } from '../../world/node/node-random.ts';
 import {
   parseHost,
   valueFlag,

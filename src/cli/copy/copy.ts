@@ -7,7 +7,7 @@ import type { KafkaClient } from '../../client/kafka-client.ts';
 import { PartitionReader } from '../../client/reader/partition-reader.ts';
 import { ByteRateLimiter } from '../../client/reader/read-rate.ts';
 import { canEncodeDataFormat, type DataFormat } from '../../registry/records/plain/data-format.ts';
-import { NodeClock } from '../../world/node-clock.ts';
+import { NodeClock } from '../../world/node/node-clock.ts';
 import { loadClientConfig, createKafkaClient } from '../client/client-config.ts';
 import { defineClientCommand, type CommandSession } from '../client/command.ts';
 import {

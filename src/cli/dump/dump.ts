@@ -11,7 +11,7 @@ import {
 import { parsePartitionDirectoryName } from '../../log/directories/partition-directory-name.ts';
 import { parseOffsetFromFileName } from '../../log/segments/segment-names.ts';
 import type { Files } from '../../world/files.ts';
-import { NodeFiles } from '../../world/node-files.ts';
+import { NodeFiles } from '../../world/node/node-files.ts';
 import {
   dumpOffsetIndex,
   dumpProducerSnapshot,

@@ -11,7 +11,7 @@ import { SettingsError } from '../../config/settings-error.ts';
 import { buildFeatureRecords } from '../../host/metadata/metadata-bootstrap.ts';
 import { MIN_SCRAM_METADATA_VERSION } from '../../machine/metadata/record-versions.ts';
 import { randomUuid, decodeUuid, ZERO_UUID } from '../../wire/uuid.ts';
-import { NodeRandom } from '../../world/node-random.ts';
+import { NodeRandom } from '../../world/node/node-random.ts';
 import { STORAGE_FLAGS } from '../kafka-tools/tool-flags.ts';
 import { ToolOptions } from '../kafka-tools/tool-options.ts';
 import { parseScramUserRecord } from './add-scram.ts';

@@ -20,9 +20,9 @@ import {
 import { RELEASE } from '../../wire/generated/release.ts';
 import { getErrorMessage } from '../../basics/thrown.ts';
 import { randomUuid } from '../../wire/uuid.ts';
-import { NodeClock } from '../../world/node-clock.ts';
-import { NodeFiles } from '../../world/node-files.ts';
-import { NodeRandom } from '../../world/node-random.ts';
+import { NodeClock } from '../../world/node/node-clock.ts';
+import { NodeFiles } from '../../world/node/node-files.ts';
+import { NodeRandom } from '../../world/node/node-random.ts';
 import { formatFeatureDependencies, formatVersionMapping } from './format-features.ts';
 import { buildStorageFormatOptions, parseStorageOptions } from './format-options.ts';
 import { findFormerDirectoryId } from './former-directory.ts';

@@ -30,7 +30,7 @@ import {
 import { ErrorCode } from '../../wire/generated/errors.ts';
 import { findPatternError } from '../../wire/re2-pattern.ts';
 import { Refusal } from '../../wire/refusal.ts';
-import { NodeClock } from '../../world/node-clock.ts';
+import { NodeClock } from '../../world/node/node-clock.ts';
 import {
   formatAssignment,
   checkGroupOptions,

@@ -1,6 +1,6 @@
 /** `kafka-producer-perf-test`: Apache Kafka's ProducerPerformance. */
 import { resolve } from 'node:path';
-import { NodeFiles } from '../../world/node-files.ts';
+import { NodeFiles } from '../../world/node/node-files.ts';
 import { startDelay } from '../../world/pause.ts';
 import { type ProducerConfigs, parseProducerConfigs } from '../client/producer-configs.ts';
 import type { InputRecord } from '../client/record-json.ts';

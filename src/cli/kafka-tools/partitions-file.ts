@@ -4,7 +4,7 @@
  */
 import { toPartitionKey, type TopicPartition } from '../../client/partition-offsets.ts';
 import { decodeTextFile } from '../../basics/file-text.ts';
-import { NodeFiles } from '../../world/node-files.ts';
+import { NodeFiles } from '../../world/node/node-files.ts';
 
 interface PartitionOffset extends TopicPartition {
   readonly offset: number;

@@ -5,7 +5,7 @@
 import type { Committed } from '../../admin/group-kinds.ts';
 import { quoteCsvCell } from '../../basics/csv.ts';
 import { decodeTextFile } from '../../basics/file-text.ts';
-import { NodeFiles } from '../../world/node-files.ts';
+import { NodeFiles } from '../../world/node/node-files.ts';
 
 export const formatCsvLine = (cells: readonly string[]): string =>
   `${cells.map(quoteCsvCell).join(',')}\n`;

@@ -16,7 +16,7 @@ import {
 import { MAX_PROFILE_BYTES, MAX_PROFILE_MIB, readProfile } from '../../profile/profile-file.ts';
 import { formatProfile } from '../../profile/profile-text.ts';
 import { findPatternError } from '../../wire/re2-pattern.ts';
-import { NodeFiles } from '../../world/node-files.ts';
+import { NodeFiles } from '../../world/node/node-files.ts';
 import { createKafkaClient } from '../client/client-config.ts';
 import type { CommandSession } from '../client/command.ts';
 import { EXIT_CODE, Failure, toCommandFailure } from '../client/failure.ts';

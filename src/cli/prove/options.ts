@@ -16,7 +16,7 @@ import { decodeTextFile } from '../../basics/file-text.ts';
 import { findClosestName } from '../../basics/nearest-name.ts';
 import { formatShellCommand } from '../../basics/shell-command.ts';
 import type { Files } from '../../world/files.ts';
-import { NodeClock } from '../../world/node-clock.ts';
+import { NodeClock } from '../../world/node/node-clock.ts';
 import type { ParsedArguments } from '../arguments.ts';
 import {
   parsePort,

@@ -3,7 +3,7 @@ import type { Environment } from '../../basics/environment.ts';
 import { findFreePorts } from '../../library/cluster/cluster-ports.ts';
 import type { ForwardedRoute } from '../../prove/running/forwarder.ts';
 import { type DependencyRoute, INSTANCE_NUMBERS } from '../../prove/setup.ts';
-import { NodeNetwork } from '../../world/node-network.ts';
+import { NodeNetwork } from '../../world/node/node-network.ts';
 import type { ProveOptions } from './options.ts';
 
 export interface RunPorts {

@@ -23,8 +23,8 @@ import {
 } from '../../prove/reporting/report.ts';
 import type { ProofSetup } from '../../prove/setup.ts';
 import { getErrorMessage } from '../../basics/thrown.ts';
-import { NodeClock } from '../../world/node-clock.ts';
-import { NodeFiles } from '../../world/node-files.ts';
+import { NodeClock } from '../../world/node/node-clock.ts';
+import { NodeFiles } from '../../world/node/node-files.ts';
 import type { Files } from '../../world/files.ts';
 import { defineCommand } from '../command.ts';
 import { splitAtCommand } from '../run/options.ts';

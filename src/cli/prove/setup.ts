@@ -10,8 +10,8 @@ import {
 } from '../../prove/setup.ts';
 import type { Clock } from '../../world/clock.ts';
 import type { Files } from '../../world/files.ts';
-import { runInBackground } from '../../world/node-program.ts';
-import { removeTemporaryDirectory, reserveTemporaryPath } from '../../world/node-temporary.ts';
+import { runInBackground } from '../../world/node/node-program.ts';
+import { removeTemporaryDirectory, reserveTemporaryPath } from '../../world/node/node-temporary.ts';
 import {
   prepareCallerCommand,
   readLastLines,

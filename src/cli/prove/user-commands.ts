@@ -8,7 +8,7 @@ import { decodeTextFile } from '../../basics/file-text.ts';
 import { sleep } from '../../basics/sleep.ts';
 import type { Clock } from '../../world/clock.ts';
 import type { Files } from '../../world/files.ts';
-import { type RunningProgram, runInBackground } from '../../world/node-program.ts';
+import { type RunningProgram, runInBackground } from '../../world/node/node-program.ts';
 import type { CallerSetup } from '../../prove/setup.ts';
 import type { PasswordHider } from './passwords.ts';
 

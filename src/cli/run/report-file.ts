@@ -1,7 +1,7 @@
 /** The file of `blumfeld run --report=FILE`. */
 import { dirname, resolve } from 'node:path';
 import { getErrorMessage } from '../../basics/thrown.ts';
-import { NodeFiles } from '../../world/node-files.ts';
+import { NodeFiles } from '../../world/node/node-files.ts';
 
 /** Creates the directory each time, because a command such as `mvn clean` may delete it. */
 export function writeReportFile(path: string, text: string): void {

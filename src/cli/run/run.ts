@@ -7,7 +7,11 @@ import { escapeControlCharacters } from '../../basics/control-characters.ts';
 import type { Environment } from '../../basics/environment.ts';
 import { getErrorMessage } from '../../basics/thrown.ts';
 import { Broker } from '../../library/broker.ts';
-import { type RunningProgram, runProgram, signalToExitStatus } from '../../world/node-program.ts';
+import {
+  type RunningProgram,
+  runProgram,
+  signalToExitStatus,
+} from '../../world/node/node-program.ts';
 import type { ParsedArguments } from '../arguments.ts';
 import { defineCommand } from '../command.ts';
 import type { TestcontainersSocket } from '../testcontainers/testcontainers.ts';

@@ -10,11 +10,11 @@ import {
   SUMMARY_FORMAT,
   SUMMARY_SUFFIX,
 } from '../../library/run/run-directory.ts';
-import { isProcessRunning } from '../../world/node-claimant.ts';
-import { NodeClock } from '../../world/node-clock.ts';
-import { NodeRandom } from '../../world/node-random.ts';
-import { SharedDirectory } from '../../world/node-shared-directory.ts';
-import { reserveTemporaryPath } from '../../world/node-temporary.ts';
+import { isProcessRunning } from '../../world/node/node-claimant.ts';
+import { NodeClock } from '../../world/node/node-clock.ts';
+import { NodeRandom } from '../../world/node/node-random.ts';
+import { SharedDirectory } from '../../world/node/node-shared-directory.ts';
+import { reserveTemporaryPath } from '../../world/node/node-temporary.ts';
 
 const FINAL_SUMMARY_TIMEOUT_MS = 5000;
 const POLL_INTERVAL_MS = 25;

@@ -3,7 +3,7 @@
  * image.
  */
 import { SettingsError } from '../../config/settings-error.ts';
-import type { PublishedAddress } from '../../world/node-addresses.ts';
+import type { PublishedAddress } from '../../world/node/node-addresses.ts';
 
 /**
  * Lines of Apache Kafka's log that test suites and scripts wait for. KRaft brokers, the KRaft

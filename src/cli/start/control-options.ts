@@ -7,7 +7,7 @@ import {
 } from '../../library/laboratory/registry-config.ts';
 import type { OwnRegistryConfig } from '../../library/registry/own-registry-config.ts';
 import { SettingsError } from '../../config/settings-error.ts';
-import type { PublishedAddress } from '../../world/node-addresses.ts';
+import type { PublishedAddress } from '../../world/node/node-addresses.ts';
 import { parsePort, repeatableFlag, valueFlag, booleanFlag, type FlagValues } from '../flags.ts';
 
 export const REGISTRY_CA_FLAG = valueFlag(

@@ -27,8 +27,8 @@ import { Settings, type SettingsSource } from '../../broker/settings/settings.ts
 import { SettingsError } from '../../config/settings-error.ts';
 import { bracketIpv6Host } from '../../basics/host-and-port.ts';
 import type { Files } from '../../world/files.ts';
-import { NodeClock } from '../../world/node-clock.ts';
-import { NodeFiles } from '../../world/node-files.ts';
+import { NodeClock } from '../../world/node/node-clock.ts';
+import { NodeFiles } from '../../world/node/node-files.ts';
 import type { ParsedArguments } from '../arguments.ts';
 import {
   parseHost,

@@ -7,8 +7,8 @@ import { isWildcardHost, parseListenerConfigs } from '../../server/listener-conf
 import { replaceUnresolvableHosts } from '../../broker/settings/older-listeners.ts';
 import { SecurityProtocol, usesSasl } from '../../wire/security-protocol.ts';
 import type { Timer } from '../../world/clock.ts';
-import { NodeFiles } from '../../world/node-files.ts';
-import { NodeNetwork } from '../../world/node-network.ts';
+import { NodeFiles } from '../../world/node/node-files.ts';
+import { NodeNetwork } from '../../world/node/node-network.ts';
 import { formatKafkaReadyLines } from './container.ts';
 import { formatControlUrl, DEFAULT_REGISTRY_PORT } from './control-options.ts';
 import { defineCommand } from '../command.ts';

@@ -9,7 +9,7 @@ import { Broker, type BrokerSources } from '../../library/broker.ts';
 import { isLoopback, parseListenerConfigs } from '../../server/listener-config.ts';
 import { createLogger } from '../../server/logger.ts';
 import { SecurityProtocol } from '../../wire/security-protocol.ts';
-import { NodeClock } from '../../world/node-clock.ts';
+import { NodeClock } from '../../world/node/node-clock.ts';
 import { parseArguments } from '../arguments.ts';
 import { formatKafkaReadyLines } from '../start/container.ts';
 import { DATA_DIRECTORIES } from '../start/data-volumes.ts';

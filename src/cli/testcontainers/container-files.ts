@@ -10,7 +10,7 @@ import { getErrorMessage } from '../../basics/thrown.ts';
 import { readSettingsFile } from '../../broker/settings/properties-file.ts';
 import { formatProperties } from '../../broker/settings/properties.ts';
 import type { FileStat } from '../../world/files.ts';
-import { NodeFiles } from '../../world/node-files.ts';
+import { NodeFiles } from '../../world/node/node-files.ts';
 import { createUnsupportedError, EngineError } from './failures.ts';
 import { type ContainerConfig, MIB } from './messages.ts';
 

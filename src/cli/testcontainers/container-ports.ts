@@ -4,7 +4,7 @@
  */
 import { getErrorMessage } from '../../basics/thrown.ts';
 import type { GivenNetwork } from '../../world/network.ts';
-import { PortRelay } from '../../world/node-relay.ts';
+import { PortRelay } from '../../world/node/node-relay.ts';
 import { createUnsupportedError, EngineError } from './failures.ts';
 import type { ContainerConfig } from './messages.ts';
 import { RoutedNetwork, type Routes } from './routed-network.ts';

@@ -3,7 +3,11 @@
  * child process reaches only the container's routes, and ends with its parent.
  */
 import type { Environment } from '../../basics/environment.ts';
-import { disconnectFromParent, forkChild, onParentDisconnect } from '../../world/node-children.ts';
+import {
+  disconnectFromParent,
+  forkChild,
+  onParentDisconnect,
+} from '../../world/node/node-children.ts';
 import { CONTAINER_PROCESS_COMMAND } from '../client-commands.ts';
 import type * as ClientModule from '../client.ts';
 import type { StreamName } from './output.ts';

@@ -2,7 +2,7 @@
 import { sleep } from '../../basics/sleep.ts';
 import { getErrorMessage } from '../../basics/thrown.ts';
 import { splitCommaList } from '../../config/list.ts';
-import { NodeClock } from '../../world/node-clock.ts';
+import { NodeClock } from '../../world/node/node-clock.ts';
 import type { ServerContext } from './container-broker.ts';
 import { startContainerProcess } from './container-process.ts';
 import {

@@ -6,13 +6,13 @@ import { decodeTextFile } from '../../basics/file-text.ts';
 import { tryParseJsonObjectOrArray } from '../../basics/json.ts';
 import { parseProperties } from '../../broker/settings/properties.ts';
 import { isLoopback } from '../../server/listener-config.ts';
-import { NodeFiles } from '../../world/node-files.ts';
+import { NodeFiles } from '../../world/node/node-files.ts';
 import {
   getFromUpstream,
   type ProxyResponse,
   type TextResponse,
   type UpstreamAddress,
-} from '../../world/node-http-proxy.ts';
+} from '../../world/node/node-http-proxy.ts';
 import { createUnsupportedError } from './failures.ts';
 import type { EngineRequest } from './messages.ts';
 import type { NetworkName } from './network-member.ts';

@@ -1,8 +1,8 @@
 /** The containers that Blumfeld serves, and the requests of Docker's API about one of them. */
 import { basename } from 'node:path';
 import { sleep } from '../../basics/sleep.ts';
-import { NodeClock } from '../../world/node-clock.ts';
-import type { ProxyResponse } from '../../world/node-http-proxy.ts';
+import { NodeClock } from '../../world/node/node-clock.ts';
+import type { ProxyResponse } from '../../world/node/node-http-proxy.ts';
 import { type ServerContext, startContainerBroker } from './container-broker.ts';
 import { MAX_ARCHIVE_BYTES } from './container-files.ts';
 import { startContainerRegistry } from './container-registry.ts';

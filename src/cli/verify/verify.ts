@@ -8,7 +8,7 @@ import {
   escapeControlCharacters,
 } from '../../basics/control-characters.ts';
 import type { Files } from '../../world/files.ts';
-import { NodeFiles } from '../../world/node-files.ts';
+import { NodeFiles } from '../../world/node/node-files.ts';
 import { type Finding, VerifyFindings } from './findings.ts';
 import { booleanFlag } from '../flags.ts';
 import { defineCommand, describeErrorAsMessageOnly } from '../command.ts';

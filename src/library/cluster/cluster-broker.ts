@@ -10,7 +10,7 @@ import type { Laboratory } from '../../lab/laboratory.ts';
 import type { RecordedRequest } from '../../lab/requests/recorded-request.ts';
 import type { RequestFilter } from '../../lab/requests/request-recorder.ts';
 import { KillableWorld } from '../../world/killable-world.ts';
-import { NodeClock } from '../../world/node-clock.ts';
+import { NodeClock } from '../../world/node/node-clock.ts';
 import type { VirtualClock } from '../../world/virtual-clock.ts';
 import type { InterNodeTrafficTracker } from '../../world/inter-node-traffic.ts';
 import type { World } from '../../world/world.ts';

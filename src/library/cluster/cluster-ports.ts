@@ -1,6 +1,6 @@
 /** Chooses free ports for nodes that have to know each other's addresses before they start. */
 import type { ListeningSocket, Network } from '../../world/network.ts';
-import { NodeRandom } from '../../world/node-random.ts';
+import { NodeRandom } from '../../world/node/node-random.ts';
 
 /**
  * The nodes open these ports a moment later. Operating systems give higher ports to outgoing

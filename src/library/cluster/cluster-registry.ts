@@ -1,6 +1,6 @@
 /** The schema registry of a cluster in this process. It works as long as one broker runs. */
 import { Refusal } from '../../wire/refusal.ts';
-import { NodeClock } from '../../world/node-clock.ts';
+import { NodeClock } from '../../world/node/node-clock.ts';
 import { createLogger } from '../../server/logger.ts';
 import type { BrokerSources } from '../options.ts';
 import { openEmbeddedRegistry, type EmbeddedRegistry } from '../registry/own-registry.ts';

@@ -17,8 +17,8 @@ import {
   loadOrCreateCertificates,
 } from '../../security/auto/stored-certificates.ts';
 import type { Files } from '../../world/files.ts';
-import { NodeClock } from '../../world/node-clock.ts';
-import { listLocalHosts } from '../../world/node-addresses.ts';
+import { NodeClock } from '../../world/node/node-clock.ts';
+import { listLocalHosts } from '../../world/node/node-addresses.ts';
 import type { Random } from '../../world/random.ts';
 import type { ClusterSecurityOptions } from './cluster-settings.ts';
 import { isWildcardHost } from '../../server/listener-config.ts';

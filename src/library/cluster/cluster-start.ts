@@ -25,17 +25,17 @@ import type {
 import type { Snapshots } from '../../lab/snapshots/snapshots.ts';
 import type { StoredCertificates } from '../../security/auto/stored-certificates.ts';
 import type { Clock } from '../../world/clock.ts';
-import { NodeClock } from '../../world/node-clock.ts';
+import { NodeClock } from '../../world/node/node-clock.ts';
 import { type CancellableDelay, startDelay } from '../../world/pause.ts';
-import { NodeFiles } from '../../world/node-files.ts';
-import { NodeNetwork } from '../../world/node-network.ts';
-import { NodeRandom } from '../../world/node-random.ts';
+import { NodeFiles } from '../../world/node/node-files.ts';
+import { NodeNetwork } from '../../world/node/node-network.ts';
+import { NodeRandom } from '../../world/node/node-random.ts';
 import {
   untrackTemporaryPath,
   removeTemporaryDirectory,
   reserveTemporaryPath,
-} from '../../world/node-temporary.ts';
-import { NodeUnsyncedFiles } from '../../world/node-unsynced-files.ts';
+} from '../../world/node/node-temporary.ts';
+import { NodeUnsyncedFiles } from '../../world/node/node-unsynced-files.ts';
 import { SharedVirtualClock } from '../../world/shared-time.ts';
 import type { VirtualClock } from '../../world/virtual-clock.ts';
 import { InterNodeTrafficTracker } from '../../world/inter-node-traffic.ts';

@@ -2,7 +2,7 @@
 import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import type { ConsoleFileReader } from '../../control/pages.ts';
-import { NodeFiles } from '../../world/node-files.ts';
+import { NodeFiles } from '../../world/node/node-files.ts';
 
 /** In unbundled code, the pages are next to the folder of the programs, not inside it. */
 const CANDIDATE_FOLDERS = ['console', 'bin/console'];

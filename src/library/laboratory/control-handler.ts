@@ -85,9 +85,9 @@ export async function createRegistryClient(
     { NodeRandom },
   ] = await Promise.all([
     import('../../registry/client/schema-registry.ts'),
-    import('../../world/node-http-caller.ts'),
-    import('../../world/node-clock.ts'),
-    import('../../world/node-random.ts'),
+    import('../../world/node/node-http-caller.ts'),
+    import('../../world/node/node-clock.ts'),
+    import('../../world/node/node-random.ts'),
   ]);
 
   return new SchemaRegistryClass(url, createHttpClient(ca), {

@@ -5,7 +5,7 @@ import { SecurityProtocol } from '../../wire/security-protocol.ts';
 import { getErrorMessage } from '../../basics/thrown.ts';
 import type { HttpHandler } from '../../world/http.ts';
 import type { ListeningSocket } from '../../world/network.ts';
-import { listenHttp } from '../../world/node-http.ts';
+import { listenHttp } from '../../world/node/node-http.ts';
 import { parseListenerConfigs } from '../../server/listener-config.ts';
 import type { ControlConfig, ControlServer } from './control-config.ts';
 import type { Logger } from '../../server/logger.ts';

@@ -2,7 +2,7 @@
 import { decodeTextFile } from '../../basics/file-text.ts';
 import { SettingsError } from '../../config/settings-error.ts';
 import { getErrorMessage } from '../../basics/thrown.ts';
-import { NodeFiles } from '../../world/node-files.ts';
+import { NodeFiles } from '../../world/node/node-files.ts';
 import type { RegistryConfig } from './control-config.ts';
 
 /** Completes the error message "... takes". */

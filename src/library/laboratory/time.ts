@@ -6,7 +6,7 @@ import { createRequestGate } from '../../lab/gate.ts';
 import type { LogDirectory } from '../../log/directories/log-directory.ts';
 import type { Clock } from '../../world/clock.ts';
 import { MovableSystemClock } from '../../world/machine-time.ts';
-import { NodeClock } from '../../world/node-clock.ts';
+import { NodeClock } from '../../world/node/node-clock.ts';
 import { VirtualClock } from '../../world/virtual-clock.ts';
 import type { RunningBroker } from '../../broker/composition.ts';
 

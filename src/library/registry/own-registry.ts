@@ -9,7 +9,7 @@ import { usesTls } from '../../wire/security-protocol.ts';
 import { getErrorMessage } from '../../basics/thrown.ts';
 import type { Clock } from '../../world/clock.ts';
 import type { TlsListener, TlsServerTerms } from '../../world/network.ts';
-import { NodeFiles } from '../../world/node-files.ts';
+import { NodeFiles } from '../../world/node/node-files.ts';
 import type { Threads } from '../../world/threads.ts';
 import { VirtualClock } from '../../world/virtual-clock.ts';
 import { createHandshakeFailureLogger } from '../../server/failed-handshakes.ts';

@@ -3,8 +3,8 @@ import { SettingsError } from '../../config/settings-error.ts';
 import { bracketIpv6Host } from '../../basics/host-and-port.ts';
 import { getErrorMessage } from '../../basics/thrown.ts';
 import type { HttpHandler } from '../../world/http.ts';
-import { isWildcardHost } from '../../world/node-addresses.ts';
-import { type HttpListenOptions, listenHttp } from '../../world/node-http.ts';
+import { isWildcardHost } from '../../world/node/node-addresses.ts';
+import { type HttpListenOptions, listenHttp } from '../../world/node/node-http.ts';
 
 export interface RegistryServerConfig {
   /** 0 selects a free port. */

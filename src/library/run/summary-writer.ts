@@ -7,10 +7,10 @@ import type { RunningBroker } from '../../broker/composition.ts';
 import { isClientIdOfOtherBroker } from '../../lab/faults/fetches.ts';
 import { observeHarms } from '../../lab/harm/harm-observer.ts';
 import type { ReviewObserver } from '../../lab/review/review-observer.ts';
-import { startBackgroundTask } from '../../world/node-background-task.ts';
-import { NodeClock } from '../../world/node-clock.ts';
-import { NodeRandom } from '../../world/node-random.ts';
-import { SharedDirectory } from '../../world/node-shared-directory.ts';
+import { startBackgroundTask } from '../../world/node/node-background-task.ts';
+import { NodeClock } from '../../world/node/node-clock.ts';
+import { NodeRandom } from '../../world/node/node-random.ts';
+import { SharedDirectory } from '../../world/node/node-shared-directory.ts';
 import type { BrokerSources } from '../options.ts';
 import {
   buildSummaryFileName,

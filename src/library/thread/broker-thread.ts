@@ -9,12 +9,12 @@
 import { fileURLToPath, URL } from 'node:url';
 import { isError } from '../../basics/thrown.ts';
 import { LOG_LEVELS, type Logger } from '../../server/logger.ts';
-import { BlockingThread } from '../../world/node-blocking-thread.ts';
+import { BlockingThread } from '../../world/node/node-blocking-thread.ts';
 import {
   createProcessDirectory,
   removeDirectoriesOfDeadProcesses,
   removeProcessDirectory,
-} from '../../world/node-process-directory.ts';
+} from '../../world/node/node-process-directory.ts';
 import { Broker } from '../broker.ts';
 import { Cluster } from '../cluster.ts';
 import type {

@@ -2,8 +2,8 @@
  * Cleans up after threads that no hook ends. A runner calls no hooks for a file that fails to load,
  * or whose tests are all skipped.
  */
-import { removeProcessDirectory } from '../../world/node-process-directory.ts';
-import { getRealProcess } from '../../world/node-sandbox.ts';
+import { removeProcessDirectory } from '../../world/node/node-process-directory.ts';
+import { getRealProcess } from '../../world/node/node-sandbox.ts';
 
 interface OpenThread {
   readonly directory: string;

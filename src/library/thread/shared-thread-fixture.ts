@@ -2,8 +2,8 @@
 import {
   nameTemporaryPathsAfterProcess,
   removeDirectoriesOfDeadProcesses,
-} from '../../world/node-process-directory.ts';
-import { EventLoopBlockMeter, probeTimers } from '../../world/node-sandbox.ts';
+} from '../../world/node/node-process-directory.ts';
+import { EventLoopBlockMeter, probeTimers } from '../../world/node/node-sandbox.ts';
 import type { Broker } from '../broker.ts';
 import type { Cluster } from '../cluster.ts';
 import {

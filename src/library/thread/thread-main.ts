@@ -2,7 +2,7 @@
  * The entry point of a fixture's thread, which runs the calls of `BrokerThread` on the real
  * objects. It never blocks for the test's thread, which may itself be blocked in a client.
  */
-import { connectToBlockingParent } from '../../world/node-blocking-thread.ts';
+import { connectToBlockingParent } from '../../world/node/node-blocking-thread.ts';
 import type {
   BrokerReference,
   CallResult,

@@ -6,7 +6,7 @@ import type { ReplicaKey } from '../../../src/machine/quorum/messages.ts';
 import { ErrorCode } from '../../../src/wire/generated/errors.ts';
 import { ZERO_UUID } from '../../../src/wire/uuid.ts';
 import type { OpenFile, OpenMode } from '../../../src/world/files.ts';
-import { NodeUnsyncedFiles } from '../../../src/world/node-unsynced-files.ts';
+import { NodeUnsyncedFiles } from '../../../src/world/node/node-unsynced-files.ts';
 import { COMBINED, found, type Variables, VotingCluster } from '../../support/voting-cluster.ts';
 
 class HangingFiles extends NodeUnsyncedFiles {

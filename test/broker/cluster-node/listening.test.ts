@@ -3,7 +3,7 @@ import { createSocket } from 'node:dgram';
 import { once } from 'node:events';
 import { expect } from 'chai';
 import { getErrorMessage } from '../../../src/basics/thrown.ts';
-import { NodeNetwork } from '../../../src/world/node-network.ts';
+import { NodeNetwork } from '../../../src/world/node/node-network.ts';
 import { runClient } from '../../support/client-command.ts';
 import { COMBINED, found, type Variables, VotingCluster } from '../../support/voting-cluster.ts';
 

@@ -2,7 +2,7 @@
 import { expect } from 'chai';
 import { Broker } from '../../../src/library/broker.ts';
 import { createLogger } from '../../../src/server/logger.ts';
-import { NodeClock } from '../../../src/world/node-clock.ts';
+import { NodeClock } from '../../../src/world/node/node-clock.ts';
 import type { GivenNetwork } from '../../../src/world/network.ts';
 import { ErrorCode } from '../../../src/wire/generated/errors.ts';
 import { FakeNetwork } from '../../sim/fake-network.ts';

@@ -14,7 +14,7 @@ import { freePort } from '../../../compat/free-port.ts';
 import { Broker } from '../../../src/library/broker.ts';
 import { readMetaProperties } from '../../../src/log/directories/meta-properties.ts';
 import { ErrorCode } from '../../../src/wire/generated/errors.ts';
-import { NodeFiles } from '../../../src/world/node-files.ts';
+import { NodeFiles } from '../../../src/world/node/node-files.ts';
 import { COMBINED, found, VotingCluster } from '../../support/voting-cluster.ts';
 
 const RELEASED = {

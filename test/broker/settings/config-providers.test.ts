@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { expect } from 'chai';
 import { resolveConfigProviders } from '../../../src/broker/settings/config-providers.ts';
 import { Settings } from '../../../src/broker/settings/settings.ts';
-import { NodeFiles } from '../../../src/world/node-files.ts';
+import { NodeFiles } from '../../../src/world/node/node-files.ts';
 
 const PACKAGE = 'org.apache.kafka.common.config.provider';
 

@@ -8,7 +8,7 @@ import { START_COMMAND } from '../../../src/cli/start/start.ts';
 import { createDataDirSource } from '../../../src/broker/storage/data-dir-option.ts';
 import { Settings } from '../../../src/broker/settings/settings.ts';
 import { parseStartOptions } from '../../../src/cli/start/options.ts';
-import { NodeFiles } from '../../../src/world/node-files.ts';
+import { NodeFiles } from '../../../src/world/node/node-files.ts';
 
 describe('The option for data directories', () => {
   const before = process.cwd();

@@ -16,7 +16,7 @@ import { expect } from 'chai';
 import { Broker } from '../../../src/library/broker.ts';
 import { createLogger } from '../../../src/server/logger.ts';
 import { ZERO_UUID } from '../../../src/wire/uuid.ts';
-import { NodeClock } from '../../../src/world/node-clock.ts';
+import { NodeClock } from '../../../src/world/node/node-clock.ts';
 import { handlersOf } from '../../support/handlers.ts';
 
 describe('Data directories', () => {

@@ -8,7 +8,7 @@ import { TOOLS } from '../../../src/cli/client.ts';
 import type { CommandOutput } from '../../../src/cli/client/output.ts';
 import { TOOL_FLAGS } from '../../../src/cli/kafka-tools/tool-flags.ts';
 import { ToolOptions } from '../../../src/cli/kafka-tools/tool-options.ts';
-import { NodeRandom } from '../../../src/world/node-random.ts';
+import { NodeRandom } from '../../../src/world/node/node-random.ts';
 
 interface Ran {
   readonly requests: readonly (readonly [api: string, request: unknown])[];

@@ -7,9 +7,9 @@ import { KafkaClient } from '../../../src/client/kafka-client.ts';
 import { isRetriableRequestError } from '../../../src/client/retries.ts';
 import { ErrorCode } from '../../../src/wire/generated/errors.ts';
 import type { Refusal } from '../../../src/wire/refusal.ts';
-import type { NodeClock } from '../../../src/world/node-clock.ts';
-import { NodeNetwork } from '../../../src/world/node-network.ts';
-import { NodeRandom } from '../../../src/world/node-random.ts';
+import type { NodeClock } from '../../../src/world/node/node-clock.ts';
+import { NodeNetwork } from '../../../src/world/node/node-network.ts';
+import { NodeRandom } from '../../../src/world/node/node-random.ts';
 import { VirtualClock } from '../../../src/world/virtual-clock.ts';
 import { eventually } from '../../support/kafkajs.ts';
 

@@ -4,9 +4,9 @@ import { BrokerLifecycle } from '../../../src/host/metadata/broker-lifecycle.ts'
 import { ControllerChannel } from '../../../src/host/metadata/controller-channel.ts';
 import { ErrorCode } from '../../../src/wire/generated/errors.ts';
 import type { Clock } from '../../../src/world/clock.ts';
-import { NodeClock } from '../../../src/world/node-clock.ts';
-import { NodeNetwork } from '../../../src/world/node-network.ts';
-import { NodeRandom } from '../../../src/world/node-random.ts';
+import { NodeClock } from '../../../src/world/node/node-clock.ts';
+import { NodeNetwork } from '../../../src/world/node/node-network.ts';
+import { NodeRandom } from '../../../src/world/node/node-random.ts';
 import { AnsweringRelay, type Answers } from '../../support/answering-relay.ts';
 import { address } from '../../support/plain-client.ts';
 

@@ -10,8 +10,8 @@ import type { MetadataChange } from '../../../src/machine/metadata/metadata-chan
 import { ErrorCode } from '../../../src/wire/generated/errors.ts';
 import type { MetadataRecordDraft } from '../../../src/wire/metadata-record.ts';
 import { ZERO_UUID } from '../../../src/wire/uuid.ts';
-import { NodeFiles } from '../../../src/world/node-files.ts';
-import { NodeRandom } from '../../../src/world/node-random.ts';
+import { NodeFiles } from '../../../src/world/node/node-files.ts';
+import { NodeRandom } from '../../../src/world/node/node-random.ts';
 import { VirtualClock } from '../../../src/world/virtual-clock.ts';
 import { BrokerProperties } from '../../machine/metadata/cluster.ts';
 import { writeUnknownMetadata } from '../../support/unknown-metadata.ts';

@@ -4,7 +4,7 @@ import { type ReviewNotes, ReviewObserver } from '../../../src/lab/review/review
 import { Broker } from '../../../src/library/broker.ts';
 import type { Cluster } from '../../../src/library/cluster.ts';
 import { buildBatch } from '../../../src/wire/record-batch-builder.ts';
-import { NodeClock } from '../../../src/world/node-clock.ts';
+import { NodeClock } from '../../../src/world/node/node-clock.ts';
 import { address, PlainClient } from '../../support/plain-client.ts';
 
 export const TOPICS = { orders: { partitions: 1 }, invoices: { partitions: 1 } };

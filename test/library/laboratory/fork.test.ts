@@ -1,7 +1,7 @@
 import { expect } from 'chai';
 import { buildForkStartOptions } from '../../../src/library/laboratory/fork.ts';
 import { parseBrokerOptions } from '../../../src/library/options.ts';
-import { NodeClock } from '../../../src/world/node-clock.ts';
+import { NodeClock } from '../../../src/world/node/node-clock.ts';
 
 describe('The options of a fork', () => {
   const told: string[] = [];

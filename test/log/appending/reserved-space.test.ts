@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect } from 'chai';
 import { preallocateSpace } from '../../../src/log/appending/reserved-space.ts';
-import { NodeFiles } from '../../../src/world/node-files.ts';
+import { NodeFiles } from '../../../src/world/node/node-files.ts';
 
 const MIB = 1 << 20;
 

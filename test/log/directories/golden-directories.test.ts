@@ -14,7 +14,7 @@ import { parseProducerSnapshot } from '../../../src/log/producers/snapshot-forma
 import { readMetadataRecord } from '../../../src/wire/metadata-record.ts';
 import { parseBatches, type RecordBatch } from '../../../src/wire/record-batch.ts';
 import { decodeBatchRecords } from '../../../src/wire/record.ts';
-import { NodeFiles } from '../../../src/world/node-files.ts';
+import { NodeFiles } from '../../../src/world/node/node-files.ts';
 import { VirtualClock } from '../../../src/world/virtual-clock.ts';
 import { SeededRandom } from '../../sim/seeded-random.ts';
 import { GOLDEN_NOW, type GoldenView } from '../../support/golden-disk.ts';

@@ -7,7 +7,7 @@ import { expect } from 'chai';
 import { freePort } from '../../../compat/free-port.ts';
 import { Dependency } from '../../../src/prove/running/dependency.ts';
 import type { StrikeFault } from '../../../src/prove/events/strike.ts';
-import { NodeNetwork } from '../../../src/world/node-network.ts';
+import { NodeNetwork } from '../../../src/world/node/node-network.ts';
 
 const HOST = '127.0.0.1';
 

@@ -1,7 +1,7 @@
 import { expect } from 'chai';
 import type { RequestRecorder } from '../../../src/lab/requests/request-recorder.ts';
 import { TrafficMonitor } from '../../../src/prove/running/traffic.ts';
-import { NodeClock } from '../../../src/world/node-clock.ts';
+import { NodeClock } from '../../../src/world/node/node-clock.ts';
 
 describe('The traffic of an application', () => {
   it('does not take the unanswered commit of a killed process for one of the new process', () => {

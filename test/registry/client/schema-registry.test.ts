@@ -5,7 +5,7 @@ import { createInProcessHttpCaller } from '../../../src/library/registry/in-proc
 import { parseControlConfig } from '../../../src/cli/start/control-options.ts';
 import { SchemaRegistry } from '../../../src/registry/client/schema-registry.ts';
 import type { HttpClient } from '../../../src/world/http.ts';
-import { createHttpClient } from '../../../src/world/node-http-caller.ts';
+import { createHttpClient } from '../../../src/world/node/node-http-caller.ts';
 import { startRegistry, type TestRegistry } from '../../support/schema-registry.ts';
 
 const money = { name: 'money.proto', subject: 'shop/money', version: 2 };

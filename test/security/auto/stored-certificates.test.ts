@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect } from 'chai';
 import { loadOrCreateCertificates, type StoredCertificates } from '../../../src/security/auto/stored-certificates.ts';
-import { NodeFiles } from '../../../src/world/node-files.ts';
+import { NodeFiles } from '../../../src/world/node/node-files.ts';
 
 const DAY_MS = 86_400_000;
 const NOW = Date.UTC(2026, 11, 1);

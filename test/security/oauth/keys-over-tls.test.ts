@@ -9,7 +9,7 @@ import { begin, bearerMechanism, saying } from '../../support/bearer-client.ts';
 import { runCommand } from '../../support/child-broker.ts';
 import { PlainClient } from '../../support/plain-client.ts';
 import { TokenServer } from '../../support/token-server.ts';
-import { NodeDocumentFetcher } from '../../../src/world/node-documents.ts';
+import { NodeDocumentFetcher } from '../../../src/world/node/node-documents.ts';
 
 const ALLOWED = 'org.apache.kafka.sasl.oauthbearer.allowed.urls';
 const MODULES = 'org.apache.kafka.common.security.oauthbearer';

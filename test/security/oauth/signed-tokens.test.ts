@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { SettingsError } from '../../../src/config/settings-error.ts';
-import { NodeDocumentFetcher } from '../../../src/world/node-documents.ts';
+import { NodeDocumentFetcher } from '../../../src/world/node/node-documents.ts';
 import { VirtualClock } from '../../../src/world/virtual-clock.ts';
 import { begin, bearerMechanism, inSeconds, NOW_MS, saying, showing, unsecuredToken } from '../../support/bearer-client.ts';
 import { TokenServer } from '../../support/token-server.ts';

@@ -1,0 +1,147 @@
+/**
+ * A worker thread whose parent blocks until it has replied. Replies have their own port, which the
+ * parent reads without its event loop. Events, which the thread sends by itself, use the usual one.
+ */
+import type { MessagePort, Worker } from 'node:worker_threads';
+import type { Environment } from '../../basics/environment.ts';
+import { asError } from '../../basics/thrown.ts';
+
+const loadWorkerThreads = () => process.getBuiltinModule('node:worker_threads');
+
+/** A thread that runs out of memory cannot tell its blocked parent. */
+const REPLY_TIMEOUT_MS = 120_000;
+const EXIT_REQUEST = 'exit';
+
+interface ReplyChannel {
+  readonly replyPort: MessagePort;
+  readonly replyCounter: Int32Array;
+}
+
+type ReplyMessage<Reply> = { readonly reply: Reply } | { readonly exitCause: Error };
+
+interface BlockingThreadListeners<Event> {
+  onEvent(event: Event): void;
+  /** Called once, as soon as the parent knows of the end, also after `end`. */
+  onEnd(cause: Error): void;
+}
+
+/** Keeps the process alive only on request. */
+export class BlockingThread<Request, Reply, Event> {
+  readonly #worker: Worker;
+  readonly #channel: ReplyChannel;
+  readonly #listeners: BlockingThreadListeners<Event>;
+  readonly #exitPromise: Promise<unknown>;
+  #isEnding = false;
+  #hasEnded = false;
+
+  constructor(path: string, environment: Environment, listeners: BlockingThreadListeners<Event>) {
+    const workerThreads = loadWorkerThreads();
+    const { port1, port2 } = new workerThreads.MessageChannel();
+    const replyCounter = new Int32Array(new SharedArrayBuffer(Int32Array.BYTES_PER_ELEMENT));
+    this.#channel = { replyPort: port1, replyCounter };
+    this.#listeners = listeners;
+
+    // A preloaded module may be the one that starts this thread. Only Plug'n'Play needs its own.
+    const isPlugAndPlay = process.versions['pnp'] !== undefined;
+    this.#worker = new workerThreads.Worker(path, {
+      env: isPlugAndPlay ? { ...environment } : { ...environment, NODE_OPTIONS: '' },
+      execArgv: [],
+      workerData: { replyPort: port2, replyCounter } satisfies ReplyChannel,
+      transferList: [port2],
+    });
+
+    this.#worker.on('message', (event: Event) => listeners.onEvent(event));
+    this.#worker.on('error', (error) => this.#reportEnd(asError(error)));
+    this.#worker.on('exit', (code) => this.#reportEnd(createExitError(code)));
+    this.#exitPromise = new Promise((resolve) => this.#worker.once('exit', resolve));
+    this.#worker.unref();
+  }
+
+  /** Sends a request that has no reply. */
+  post(request: Request): void {
+    this.#worker.postMessage(request, []);
+  }
+
+  /** Returns undefined if the thread has ended. */
+  sendAndWait(request: Request): Reply | undefined {
+    const { replyPort, replyCounter } = this.#channel;
+    this.post(request);
+
+    while (!this.#hasEnded) {
+      const replyCount = Atomics.load(replyCounter, 0);
+      const envelope = loadWorkerThreads().receiveMessageOnPort(replyPort);
+      const message = envelope?.message as ReplyMessage<Reply> | undefined;
+
+      if (message !== undefined) {
+        if ('reply' in message) return message.reply;
+        this.#reportEnd(message.exitCause);
+      } else if (Atomics.wait(replyCounter, 0, replyCount, REPLY_TIMEOUT_MS) === 'timed-out') {
+        this.#reportEnd(new Error(`it has not replied for ${REPLY_TIMEOUT_MS} ms`));
+        void this.#worker.terminate();
+      }
+    }
+    return undefined;
+  }
+
+  setKeepsProcessAlive(shouldKeepAlive: boolean): void {
+    if (shouldKeepAlive || this.#isEnding) this.#worker.ref();
+    else this.#worker.unref();
+  }
+
+  /** Unlike `terminate`, this runs the thread's listeners for `exit`. */
+  async end(): Promise<void> {
+    this.#isEnding = true;
+    this.#worker.ref();
+    this.#worker.postMessage(EXIT_REQUEST, []);
+    await this.#exitPromise;
+  }
+
+  #reportEnd(cause: Error): void {
+    if (this.#hasEnded) return;
+
+    this.#hasEnded = true;
+    this.#channel.replyPort.close();
+    this.#listeners.onEnd(cause);
+  }
+}
+
+const createExitError = (code: number): Error => new Error(`it has exited with code ${code}`);
+
+export interface BlockingParent<Request, Reply, Event> {
+  onRequest(listener: (request: Request) => void): void;
+  reply(reply: Reply): void;
+  emit(event: Event): void;
+}
+
+/** Called in the thread. */
+export function connectToBlockingParent<Request, Reply, Event>(): BlockingParent<
+  Request,
+  Reply,
+  Event
+> {
+  const { parentPort } = loadWorkerThreads();
+  if (parentPort === null) throw new Error('this is not a worker thread');
+
+  const { replyPort, replyCounter } = loadWorkerThreads().workerData as ReplyChannel;
+  const wakeParent = (message: ReplyMessage<Reply>): void => {
+    replyPort.postMessage(message, []);
+    Atomics.add(replyCounter, 0, 1);
+    Atomics.notify(replyCounter, 0);
+  };
+
+  process.on('uncaughtExceptionMonitor', (thrownValue) => {
+    // The error's own cause may not be cloneable.
+    const { message, stack } = asError(thrownValue);
+    wakeParent({ exitCause: Object.assign(new Error(message), { stack }) });
+  });
+  process.on('exit', (code) => wakeParent({ exitCause: createExitError(code) }));
+
+  return {
+    onRequest: (listener) =>
+      void parentPort.on('message', (request: Request) =>
+        request === EXIT_REQUEST ? process.exit() : listener(request),
+      ),
+    reply: (reply) => wakeParent({ reply }),
+    emit: (event) => parentPort.postMessage(event, []),
+  };
+}

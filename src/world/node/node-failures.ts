@@ -1,0 +1,77 @@
+/** Turns errors of node:fs into StorageFailures that name the path. */
+import { statSync } from 'node:fs';
+import { dirname } from 'node:path';
+import { StorageFailure } from '../files.ts';
+import { tryFreeDescriptor } from './node-descriptors.ts';
+
+/** In the realm of a test runner, system errors are not `instanceof Error`. */
+export function getSystemErrorCode(error: unknown): string | undefined {
+  const hasCode =
+    typeof error === 'object' &&
+    error !== null &&
+    'code' in error &&
+    typeof error.code === 'string';
+  return hasCode ? (error.code as string) : undefined;
+}
+
+export function createStorageFailure(
+  operation: string,
+  path: string,
+  error: unknown,
+): StorageFailure {
+  const code = getSystemErrorCode(error) ?? String(error);
+  const storageFailure = new StorageFailure(operation, path, code);
+  if (storageFailure.code === 'EACCES') storageFailure.message += describeOwnerMismatch(path);
+  return storageFailure;
+}
+
+/**
+ * Names both users if the path, or else its nearest visible parent, belongs to another user. The
+ * Docker image needs group 0.
+ */
+function describeOwnerMismatch(path: string): string {
+  const processUid = process.geteuid?.();
+  if (processUid === undefined) return '';
+
+  try {
+    const { uid } = statSync(path);
+    if (uid === processUid) return '';
+    return ` (${path} belongs to user ${uid}, but this process runs as user ${processUid}; in Compose, add the line user: "${uid}:0")`;
+  } catch {
+    return dirname(path) === path ? '' : describeOwnerMismatch(dirname(path));
+  }
+}
+
+/**
+ * A lack of file descriptors is no failure of the disk: `run` is repeated when one has been freed.
+ */
+export function runFsOperation<T>(operation: string, path: string, run: () => T): T {
+  for (;;) {
+    try {
+      return run();
+    } catch (error) {
+      if (error instanceof StorageFailure) throw error;
+      if (!tryFreeDescriptor(getSystemErrorCode(error))) {
+        throw createStorageFailure(operation, path, error);
+      }
+    }
+  }
+}
+
+export function runFsOperationAsync<T>(
+  operation: string,
+  path: string,
+  start: (done: (error: Error | null, value: T) => void) => void,
+): Promise<T> {
+  return new Promise((resolve, reject) => {
+    start((error, value) => {
+      if (error === null || error === undefined) {
+        resolve(value);
+      } else if (tryFreeDescriptor(getSystemErrorCode(error))) {
+        resolve(runFsOperationAsync(operation, path, start));
+      } else {
+        reject(createStorageFailure(operation, path, error));
+      }
+    });
+  });
+}

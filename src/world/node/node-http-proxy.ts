@@ -1,0 +1,194 @@
+/**
+ * An HTTP server on a Unix socket, whose handler either answers a request or forwards it to another
+ * server. Forwarded bodies and upgraded connections are streamed, without a time limit.
+ */
+import { once } from 'node:events';
+import { chmodSync } from 'node:fs';
+import * as http from 'node:http';
+import { connect } from 'node:net';
+import type { Duplex } from 'node:stream';
+import { pipeline } from 'node:stream/promises';
+import { readAtMost } from '../../basics/bounded-bytes.ts';
+import { linkLifetimes } from './node-relay.ts';
+
+export type UpstreamAddress =
+  | { readonly path: string }
+  | { readonly host: string; readonly port: number };
+
+export interface ProxyResponse {
+  readonly status: number;
+  readonly headers?: Readonly<Record<string, string>>;
+  readonly body?: string | Uint8Array;
+  /** Replaces `body`. If the client has asked for an upgrade, it gets these bytes unframed. */
+  readonly stream?: AsyncIterable<Uint8Array>;
+}
+
+/** Resolves to undefined after it has forwarded the request. */
+export type ProxyHandler = (request: ProxyRequest) => Promise<ProxyResponse | undefined>;
+
+const MAX_READ_RESPONSE_BYTES = 64 * 1024 * 1024;
+
+/** Only this user can open the socket. Resolves to a function that closes it and its connections. */
+export async function serveOnUnixSocket(path: string, handle: ProxyHandler): Promise<() => void> {
+  const server = http.createServer({ requestTimeout: 0, requireHostHeader: false });
+  // Clients reuse connections after a pause, and fail if they are closed at that moment.
+  server.keepAliveTimeout = 0;
+
+  const sockets = new Set<Duplex>();
+  server.on('connection', (socket) => {
+    sockets.add(socket);
+    socket.once('close', () => sockets.delete(socket));
+  });
+
+  const serve = (message: http.IncomingMessage, output: http.ServerResponse | Duplex): void => {
+    output.on('error', () => undefined);
+    handle(new ProxyRequest(message, output))
+      .then((response) => response && sendResponse(response, output))
+      .catch(() => output.destroy());
+  };
+  server.on('request', serve);
+  server.on('upgrade', (message, socket, head) => {
+    socket.unshift(head);
+    serve(message, socket);
+  });
+
+  await once(server.listen(path), 'listening');
+  chmodSync(path, 0o600);
+
+  return () => {
+    server.close();
+    for (const socket of sockets) socket.destroy();
+  };
+}
+
+export class ProxyRequest {
+  readonly method: string;
+  /** The path and the query. */
+  readonly target: string;
+  /** Aborted when the response has ended, or the client has gone. */
+  readonly signal: AbortSignal;
+  readonly #message: http.IncomingMessage;
+  readonly #output: http.ServerResponse | Duplex;
+  #body: Buffer | undefined;
+
+  constructor(message: http.IncomingMessage, output: http.ServerResponse | Duplex) {
+    this.method = message.method ?? '';
+    this.target = message.url ?? '';
+    this.#message = message;
+    this.#output = output;
+
+    const controller = new AbortController();
+    output.once('close', () => controller.abort());
+    this.signal = controller.signal;
+  }
+
+  /** Resolves to undefined if the body is longer. Otherwise, the request can still be forwarded. */
+  async readBody(maxBytes: number): Promise<Buffer | undefined> {
+    this.#body ??= await readAtMost(this.#message, maxBytes);
+    return this.#body;
+  }
+
+  async forward(upstream: UpstreamAddress): Promise<undefined> {
+    const output = this.#output;
+    if (!(output instanceof http.ServerResponse)) return this.#forwardUpgrade(upstream, output);
+
+    const response = await this.#send(upstream);
+    output.writeHead(response.statusCode ?? 502, response.rawHeaders).flushHeaders();
+    await pipeline(response, output);
+    return undefined;
+  }
+
+  /** Forwards the request, but leaves the response to the caller. */
+  async exchange(upstream: UpstreamAddress): Promise<TextResponse> {
+    return readResponse(await this.#send(upstream));
+  }
+
+  #send(upstream: UpstreamAddress): Promise<http.IncomingMessage> {
+    const { method, target, signal } = this;
+    const headers = { connection: 'keep-alive', ...this.#message.headers };
+    const { request, response } = openRequest(upstream, { method, path: target, headers, signal });
+
+    if (this.#body === undefined) this.#message.pipe(request);
+    else request.end(this.#body);
+    return response;
+  }
+
+  async #forwardUpgrade(upstream: UpstreamAddress, client: Duplex): Promise<undefined> {
+    const server = connect({ ...upstream, allowHalfOpen: true });
+    linkLifetimes(client, server);
+    server.write(formatHead(`${this.method} ${this.target} HTTP/1.1`, this.#message.headers));
+
+    // Some releases of Node.js parse the body of such a request, and others leave it in the socket.
+    const body = await this.readBody(MAX_READ_RESPONSE_BYTES);
+    if (body !== undefined && body.length > 0) {
+      const isChunked = this.#message.headers['transfer-encoding'] !== undefined;
+      if (isChunked) server.write(`${body.length.toString(16)}\r\n`);
+      server.write(body);
+      if (isChunked) server.write('\r\n0\r\n\r\n');
+    }
+
+    client.pipe(server).pipe(client);
+    return undefined;
+  }
+}
+
+export interface TextResponse extends ProxyResponse {
+  readonly body: string;
+}
+
+export async function getFromUpstream(
+  upstream: UpstreamAddress,
+  path: string,
+  timeoutMs: number,
+): Promise<TextResponse> {
+  const signal = AbortSignal.timeout(timeoutMs);
+  const { request, response } = openRequest(upstream, { path, signal });
+  request.end();
+  return readResponse(await response);
+}
+
+function openRequest(upstream: UpstreamAddress, options: http.RequestOptions) {
+  const address = 'path' in upstream ? { socketPath: upstream.path } : upstream;
+  const request = http.request({ ...address, ...options, agent: false });
+  const response = new Promise<http.IncomingMessage>((resolve, reject) => {
+    request.on('error', reject).once('response', resolve);
+  });
+  return { request, response };
+}
+
+async function readResponse(message: http.IncomingMessage): Promise<TextResponse> {
+  const body = await readAtMost(message, MAX_READ_RESPONSE_BYTES);
+  if (body === undefined) {
+    throw new Error(`the response has more than ${MAX_READ_RESPONSE_BYTES} bytes`);
+  }
+
+  const headers = { 'Content-Type': message.headers['content-type'] ?? 'text/plain' };
+  return { status: message.statusCode ?? 502, headers, body: body.toString() };
+}
+
+function formatHead(firstLine: string, headers: http.IncomingHttpHeaders): string {
+  const lines = Object.entries(headers).map(([name, value]) => `${name}: ${String(value)}`);
+  return [firstLine, ...lines, '', ''].join('\r\n');
+}
+
+async function sendResponse(
+  { status, headers = {}, body = '', stream }: ProxyResponse,
+  output: http.ServerResponse | Duplex,
+): Promise<void> {
+  const hasLength = stream === undefined && status !== 204 && status !== 304;
+  const length = hasLength ? { 'Content-Length': String(Buffer.byteLength(body)) } : {};
+
+  if (output instanceof http.ServerResponse) {
+    output.writeHead(status, { ...headers, ...length });
+    if (stream !== undefined) output.flushHeaders();
+  } else if (stream === undefined) {
+    const statusLine = `HTTP/1.1 ${status} ${http.STATUS_CODES[status]}`;
+    output.resume().write(formatHead(statusLine, { ...headers, ...length, Connection: 'close' }));
+  } else {
+    const upgradeHeaders = { ...headers, Connection: 'Upgrade', Upgrade: 'tcp' };
+    output.resume().write(formatHead('HTTP/1.1 101 UPGRADED', upgradeHeaders));
+  }
+
+  if (stream === undefined) output.end(body);
+  else await pipeline(stream, output);
+}

@@ -1,0 +1,96 @@
+/** HTTP through node:http, which is loaded with the first connection. */
+import { createServer, type Socket } from 'node:net';
+import { getErrorMessage } from '../../basics/thrown.ts';
+import type { HttpHandler } from '../http.ts';
+import { listenOnAllAddresses } from '../joint-listening.ts';
+import type { ListeningSocket, TlsListener } from '../network.ts';
+import { resolveBindAddresses, WILDCARD_ADDRESSES, isWildcardHost } from './node-addresses.ts';
+import { admitSocketWithinDescriptorLimit } from './node-descriptors.ts';
+import type { HttpConnectionServer } from './node-http-serving.ts';
+import type { HttpTls } from './node-http-tls.ts';
+import { listenOnAddress } from './node-listening.ts';
+
+export interface HttpListenOptions {
+  /** If it is set, connections use TLS. Called with the first connection. */
+  readonly loadTlsListener?: (() => Promise<TlsListener>) | undefined;
+}
+
+/** Each client may keep several connections. */
+const MAX_CONNECTIONS = 4096;
+
+/**
+ * Listens on `host` and `port`, which work as in `Network.listen`. `loadHandler` runs with the
+ * first connection, so an unused interface costs only a socket. Closing also closes connections.
+ */
+export async function listenHttp(
+  host: string,
+  port: number,
+  loadHandler: () => Promise<HttpHandler>,
+  { loadTlsListener }: HttpListenOptions = {},
+): Promise<ListeningSocket> {
+  const loadServer = async (): Promise<HttpConnectionServer> => {
+    const { HttpConnectionServer: ServerClass } = await import('./node-http-serving.ts');
+    const tlsListener = await loadTlsListener?.();
+
+    let httpTls: HttpTls | undefined;
+    if (tlsListener !== undefined) {
+      const tlsModule = await import('./node-http-tls.ts');
+      httpTls = new tlsModule.HttpTls(tlsListener);
+    }
+    return new ServerClass(await loadHandler(), httpTls);
+  };
+
+  let serverPromise: Promise<HttpConnectionServer> | undefined;
+  const accept = async (socket: Socket): Promise<void> => {
+    socket.on('error', () => undefined);
+    if (!admitSocketWithinDescriptorLimit(socket)) return;
+
+    // Only a failure to load is forgotten. A server that refuses one connection may have others,
+    // which `close` has to close.
+    serverPromise ??= loadServer().catch((error: unknown) => {
+      serverPromise = undefined;
+      throw error as Error;
+    });
+
+    try {
+      const server = await serverPromise;
+      server.accept(socket);
+    } catch (error) {
+      socket.end(formatLoadFailureResponse(error));
+      socket.resume();
+    }
+  };
+
+  const open = (address: string, requestedPort: number): Promise<ListeningSocket> => {
+    const server = createServer(
+      { pauseOnConnect: true, noDelay: true },
+      (socket) => void accept(socket),
+    );
+    server.maxConnections = MAX_CONNECTIONS;
+    return listenOnAddress(server, address, requestedPort);
+  };
+
+  const addresses = isWildcardHost(host) ? WILDCARD_ADDRESSES : await resolveBindAddresses(host);
+  const listeningSocket = await listenOnAllAddresses(addresses, port, open);
+
+  const close = async (): Promise<void> => {
+    await listeningSocket.close();
+    const server = await serverPromise?.catch(() => undefined);
+    server?.close();
+  };
+  return { host: listeningSocket.host, port: listeningSocket.port, close };
+}
+
+/**
+ * Returns a response for the case that the code fails to load. If the connection simply closed,
+ * clients would retry forever.
+ */
+function formatLoadFailureResponse(error: unknown): string {
+  const text = `This cannot be loaded: ${getErrorMessage(error)}\n`;
+  const headers = [
+    'HTTP/1.1 500 Internal Server Error',
+    'Content-Type: text/plain; charset=utf-8',
+    'Connection: close',
+  ];
+  return `${headers.join('\r\n')}\r\n\r\n${text}`;
+}

@@ -1,0 +1,422 @@
+/**
+ * Locks a data directory for one broker, by means of its lock file.
+ *
+ * - The system's file lock excludes Apache Kafka and every other broker on this system, including
+ *   brokers in other containers. The lock ends with the process.
+ * - A claim in the file (see lock-claim.ts) excludes brokers that do not see the file lock, because
+ *   they run on other machines or because the file system has no locks.
+ *
+ * Invariant: nothing is written to a directory that another broker may have claimed. If this
+ * process was paused, it therefore reads the claim before it writes.
+ */
+import * as fs from 'node:fs';
+import { createServer } from 'node:net';
+import { dirname } from 'node:path';
+import { StorageFailure } from '../files.ts';
+import {
+  type LockClaim,
+  type LockClaimant,
+  formatLockClaim,
+  determineLockStatus,
+  parseLockClaim,
+} from '../lock-claim.ts';
+import { isLocalDisk, isProcessRunning, describeCurrentProcess } from './node-claimant.ts';
+import { runFsOperation, getSystemErrorCode } from './node-failures.ts';
+import { listenOnNamedSocket } from './node-listening.ts';
+import { lockOpenFile, type SystemLockState } from './node-system-calls.ts';
+import { NodeRandom } from './node-random.ts';
+import { isTemporaryPath } from './node-temporary.ts';
+
+/**
+ * These functions are saved when the module loads, since test runners may replace timers by fake
+ * ones.
+ */
+const { clearInterval, setInterval, setTimeout } = globalThis;
+const { hrtime } = process;
+/** Works like performance.now(), which Node.js would have to load at the first call. */
+const getMonotonicMs = (): number => hrtime()[0] * 1000;
+
+/**
+ * The interval at which an owner checks whether another broker has added a question to the file.
+ */
+const CLAIM_CHECK_INTERVAL_MS = 1000;
+/**
+ * How long an owner may write without reading its claim. This is less than the time for which other
+ * brokers wait for a response.
+ */
+const CLAIM_VALIDITY_MS = 3000;
+const OWNER_POLL_INTERVAL_MS = 100;
+/**
+ * If several brokers find the file free at the same moment, they all write their claims within this
+ * time.
+ */
+const CLAIM_RACE_WINDOW_MS = 50;
+
+/**
+ * Flags with which Windows and macOS lock a file when it is opened. Node.js has no names for them:
+ * O_EXLOCK with O_NONBLOCK on macOS, and a file without sharing on Windows.
+ */
+const LOCKING_FLAGS: Readonly<Partial<Record<NodeJS.Platform, number>>> = {
+  darwin: 0x20 | 0x4,
+  win32: 0x1000_0000,
+};
+
+const LOCK_UNSUPPORTED_CODES = new Set(['ENOTSUP', 'EOPNOTSUPP', 'ENOLCK', 'EINVAL']);
+
+/** Functions that depend on the machine. Tests replace them to simulate several machines. */
+export const DEFAULT_LOCK_FUNCTIONS = {
+  describeCurrentProcess,
+  isRunning: isProcessRunning,
+  isLocalDisk,
+  open: openLocked,
+  bindAbstractSocket,
+  /**
+   * How often the owner is checked for a response. Counted, not timed, since both brokers may be
+   * paused together.
+   */
+  maxOwnerPolls: 60,
+};
+
+export type LockFunctions = typeof DEFAULT_LOCK_FUNCTIONS;
+
+const sleep = (ms: number): Promise<void> => new Promise((resolve) => setTimeout(resolve, ms));
+const generateRandomToken = (): string => new NodeRandom().bytes(8).toString('hex');
+
+/**
+ * For operations that only help other brokers. A failed disk also causes errors in this broker's
+ * own writes.
+ */
+function ignoreErrors<T>(run: () => T): T | undefined {
+  try {
+    return run();
+  } catch {
+    return undefined;
+  }
+}
+
+const readText = (path: string): string | undefined =>
+  ignoreErrors(() => fs.readFileSync(path, 'latin1'));
+
+class HeldLock {
+  readonly path: string;
+  readonly #directoryPrefix: string;
+  readonly #descriptor: number;
+  #claim: LockClaim;
+  #claimText = '';
+  #isLost = false;
+  /**
+   * If true, the file is removed when it is unlocked, since Windows does not remove locked files.
+   */
+  shouldRemoveOnUnlock = false;
+  #lastCheckWallMs = 0;
+  #lastCheckMonotonicMs = 0;
+  readonly #timer: NodeJS.Timeout;
+
+  constructor(path: string, descriptor: number, claimant: LockClaimant) {
+    this.path = path;
+    this.#directoryPrefix = `${dirname(path)}/`;
+    this.#descriptor = descriptor;
+    this.#claim = { id: generateRandomToken(), ...claimant, answer: '' };
+
+    runFsOperation('write', path, () => this.#writeClaim());
+    this.#timer = setInterval(() => this.checkClaim(), CLAIM_CHECK_INTERVAL_MS);
+    this.#timer.unref();
+  }
+
+  #writeClaim(): void {
+    // A changed `answer` shows other brokers that the owner is alive.
+    this.#claim = { ...this.#claim, answer: generateRandomToken() };
+    this.#claimText = formatLockClaim(this.#claim);
+    fs.writeSync(this.#descriptor, this.#claimText, 0, 'latin1');
+    // Cuts off the questions of other brokers, and the rest of a longer claim.
+    fs.ftruncateSync(this.#descriptor, this.#claimText.length);
+    this.#recordCheckTime();
+  }
+
+  #recordCheckTime(): void {
+    this.#lastCheckWallMs = Date.now();
+    this.#lastCheckMonotonicMs = getMonotonicMs();
+  }
+
+  /**
+   * Responds to questions from other brokers. A missing or unreadable file is no sign of another
+   * broker.
+   */
+  checkClaim(): void {
+    const text = readText(this.path);
+    this.#recordCheckTime();
+    if (this.#isLost || text === undefined || text === this.#claimText) return;
+
+    const storedClaim = parseLockClaim(text);
+    if (storedClaim !== undefined && storedClaim.id !== this.#claim.id) this.#isLost = true;
+    else ignoreErrors(() => this.#writeClaim());
+  }
+
+  get isStillOwned(): boolean {
+    this.checkClaim();
+    return !this.#isLost;
+  }
+
+  /**
+   * Uses both clocks, since the monotonic clock stops while the machine sleeps, and the wall clock
+   * can be changed.
+   */
+  get #mayBeLost(): boolean {
+    const wallElapsedMs = Math.abs(Date.now() - this.#lastCheckWallMs);
+    if (this.#isLost) return true;
+
+    const monotonicElapsedMs = getMonotonicMs() - this.#lastCheckMonotonicMs;
+    return Math.max(wallElapsedMs, monotonicElapsedMs) > CLAIM_VALIDITY_MS;
+  }
+
+  assertOwned(operation: string, path: string): void {
+    if (!path.startsWith(this.#directoryPrefix) || !this.#mayBeLost || this.isStillOwned) return;
+
+    throw new StorageFailure(
+      operation,
+      path,
+      'another broker has taken the data directory over while this one was paused',
+    );
+  }
+
+  release(): void {
+    clearInterval(this.#timer);
+    // Erasing the claim of a broker that has taken over would let a third one in.
+    if (this.isStillOwned) ignoreErrors(() => fs.ftruncateSync(this.#descriptor, 0));
+  }
+}
+
+const heldLocks = new Set<HeldLock>();
+
+/**
+ * Called before each write to `path`. Throws StorageFailure if another broker has taken over the
+ * directory.
+ */
+export function assertDirectoryLockStillHeld(operation: string, path: string): void {
+  for (const lock of heldLocks) lock.assertOwned(operation, path);
+}
+
+/** Whether `path` is a lock file in use. If so, the file is removed when it is unlocked. */
+export function tryScheduleRemovalOnUnlock(path: string): boolean {
+  const lock = [...heldLocks].find((heldLock) => heldLock.path === path);
+  if (lock !== undefined) lock.shouldRemoveOnUnlock = true;
+  return lock !== undefined;
+}
+
+/**
+ * Locks the file. Creates it if it is missing, and leaves it empty in the end. Resolves to a
+ * function that unlocks the file, or to undefined if the file is already locked. This takes several
+ * seconds only if the file contains a claim whose owner may or may not be alive.
+ */
+export async function tryLockFile(
+  path: string,
+  lockFunctions: LockFunctions = DEFAULT_LOCK_FUNCTIONS,
+): Promise<(() => void) | undefined> {
+  // macOS has no names to claim, so only the file lock shows `verify` that a temporary directory is
+  // in use.
+  if (isTemporaryPath(dirname(path)) && process.platform !== 'darwin') {
+    return lockWithAbstractSocket(path);
+  }
+
+  const isNew = runFsOperation('open', path, () => createIfAbsent(path));
+  const openedFile = runFsOperation('open', path, () => lockFunctions.open(path));
+  if (openedFile === undefined) return undefined;
+
+  const { descriptor, systemLock } = openedFile;
+  const cleanupSteps: (() => unknown)[] = [() => fs.closeSync(descriptor)];
+  const unlock = (): void => {
+    for (const step of cleanupSteps.splice(0).reverse()) step();
+  };
+
+  try {
+    // Other processes cannot have locked a new file. Reading the kernel's list of locks takes
+    // milliseconds.
+    const isTaken =
+      systemLock === 'heldByOther' ||
+      (systemLock === 'unknown' && !isNew && (await hasRecordLock(descriptor)));
+    const release = isTaken ? undefined : await lockFunctions.bindAbstractSocket(descriptor);
+
+    if (release !== undefined) {
+      cleanupSteps.push(release);
+      const claimant = {
+        ...lockFunctions.describeCurrentProcess(),
+        hasSystemLock: systemLock === 'acquired',
+        // Whether the disk is known to be used by this machine alone.
+        hasOwnDisk: lockFunctions.isLocalDisk(path),
+      };
+
+      const lock = await tryClaim(path, descriptor, claimant, isNew, lockFunctions);
+      if (lock !== undefined) {
+        heldLocks.add(lock);
+        // The steps run in reverse, so the file is removed last, once it is closed.
+        cleanupSteps.unshift(() => {
+          if (lock.shouldRemoveOnUnlock) ignoreErrors(() => fs.unlinkSync(path));
+        });
+        cleanupSteps.push(
+          () => heldLocks.delete(lock),
+          () => lock.release(),
+        );
+        return unlock;
+      }
+    }
+  } catch (error) {
+    unlock();
+    throw error;
+  }
+
+  unlock();
+  return undefined;
+}
+
+/**
+ * No other broker is configured to use a temporary directory, so this lock needs no claim in the
+ * file.
+ */
+async function lockWithAbstractSocket(path: string): Promise<(() => void) | undefined> {
+  const descriptor = runFsOperation('open', path, () => fs.openSync(path, 'a+', 0o644));
+  const release = await bindAbstractSocket(descriptor);
+  const unlock = (): void => {
+    release?.();
+    fs.closeSync(descriptor);
+  };
+
+  if (release !== undefined) return unlock;
+  unlock();
+  return undefined;
+}
+
+async function tryClaim(
+  path: string,
+  descriptor: number,
+  claimant: LockClaimant,
+  isNew: boolean,
+  lockFunctions: LockFunctions,
+): Promise<HeldLock | undefined> {
+  const status = isNew
+    ? 'free'
+    : determineLockStatus(parseLockClaim(readText(path) ?? ''), claimant, lockFunctions.isRunning);
+  if (status === 'taken') return undefined;
+  if (status === 'ownerMayBeAlive') {
+    const isOwnerAlive = await probeOwner(path, lockFunctions.maxOwnerPolls);
+    if (isOwnerAlive) return undefined;
+  }
+
+  const lock = new HeldLock(path, descriptor, claimant);
+  if (isNew || (status === 'free' && claimant.hasSystemLock)) return lock;
+
+  // Another broker may have found the file free at the same moment. The last claim written wins.
+  await sleep(CLAIM_RACE_WINDOW_MS);
+  if (lock.isStillOwned) return lock;
+  lock.release();
+  return undefined;
+}
+
+/** Whether the owner of the claim responds, which means that it is alive. */
+async function probeOwner(path: string, maxPolls: number): Promise<boolean> {
+  const readClaimLine = (): string | undefined => readText(path)?.split('\n')[0];
+  const initialClaimLine = readClaimLine();
+  runFsOperation('write', path, () => fs.appendFileSync(path, '?\n'));
+
+  for (let pollCount = 0; pollCount < maxPolls; pollCount++) {
+    await sleep(OWNER_POLL_INTERVAL_MS);
+    if (readClaimLine() !== initialClaimLine) return true;
+  }
+  return false;
+}
+
+/** Creates an empty file. Returns false if the file exists. */
+function createIfAbsent(path: string): boolean {
+  try {
+    fs.closeSync(fs.openSync(path, 'wx', 0o644));
+    ignoreErrors(() => shareWithGroup(path));
+    return true;
+  } catch (error) {
+    if (['EEXIST', 'EBUSY'].includes(getSystemErrorCode(error) ?? '')) return false;
+    throw error;
+  }
+}
+
+/**
+ * A start as the wrong user fails and leaves its lock file, which must not lock out the owner of
+ * the data. A group that may write to the directory could replace the file anyway.
+ */
+function shareWithGroup(path: string): void {
+  const { S_IWGRP, S_IWOTH } = fs.constants;
+  const directory = fs.statSync(dirname(path));
+  const writeBit = directory.gid === fs.statSync(path).gid ? S_IWGRP : S_IWOTH;
+  if ((directory.mode & writeBit) !== 0) fs.chmodSync(path, 0o664);
+}
+
+/**
+ * Opens and locks the file. Undefined if the system refuses to open the file because it is locked.
+ */
+function openLocked(
+  path: string,
+): { readonly descriptor: number; readonly systemLock: SystemLockState } | undefined {
+  const flags = LOCKING_FLAGS[process.platform];
+  const open = (extraFlags: number): number => fs.openSync(path, fs.constants.O_RDWR | extraFlags);
+  if (flags === undefined) {
+    const descriptor = open(0);
+    return { descriptor, systemLock: lockOpenFile(descriptor) };
+  }
+
+  try {
+    return { descriptor: open(flags), systemLock: 'acquired' };
+  } catch (error) {
+    if (['EAGAIN', 'EBUSY'].includes(getSystemErrorCode(error) ?? '')) return undefined;
+    if (LOCK_UNSUPPORTED_CODES.has(getSystemErrorCode(error) ?? '')) {
+      return { descriptor: open(0), systemLock: 'unknown' };
+    }
+    throw error;
+  }
+}
+
+/**
+ * Whether a process holds a POSIX record lock on the file, as Apache Kafka does. Used if this
+ * process cannot acquire a lock itself. Linux lists the locks of visible processes as
+ * `major:minor:inode`, in hexadecimal and decimal. The device number comes from the mount table,
+ * and may differ from the result of `stat`.
+ */
+async function hasRecordLock(descriptor: number): Promise<boolean> {
+  if (process.platform !== 'linux') return false;
+
+  const read = (path: string): Promise<string> =>
+    fs.promises.readFile(path, 'latin1').catch(() => '');
+  const [fdInfo, mounts, locks] = await Promise.all(
+    [`/proc/self/fdinfo/${descriptor}`, '/proc/self/mountinfo', '/proc/locks'].map(read),
+  );
+
+  const mountId = /^mnt_id:\s*(\d+)$/m.exec(fdInfo ?? '')?.[1];
+  const mountPattern = new RegExp(`^${mountId} \\d+ (\\d+):(\\d+) `, 'm');
+  const [, major = '', minor = ''] = mountPattern.exec(mounts ?? '') ?? [];
+  const device = [major, minor]
+    .map((number) => Number(number).toString(16).padStart(2, '0'))
+    .join(':');
+  const inode = fs.fstatSync(descriptor).ino;
+  const fileId = ` ${device}:${inode} `;
+
+  return (locks ?? '')
+    .split('\n')
+    .some((line) => / (POSIX|OFDLCK) .* WRITE /.test(line) && line.includes(fileId));
+}
+
+/**
+ * Claims a name that only one process can have: the name of a listening abstract socket, which the
+ * kernel closes with the process. This works only on Linux. It excludes brokers that have no file
+ * lock. The name contains the file's inode. It stays unique while the file is open, since file
+ * systems do not reuse the inodes of open files.
+ */
+function bindAbstractSocket(descriptor: number): Promise<(() => void) | undefined> {
+  if (process.platform !== 'linux') return Promise.resolve(() => undefined);
+
+  const { dev, ino } = fs.fstatSync(descriptor);
+  return new Promise((resolve) => {
+    const server = createServer((socket) => socket.destroy());
+    server.once('error', () => resolve(undefined));
+    server.once('listening', () => {
+      server.unref();
+      resolve(() => server.close());
+    });
+    listenOnNamedSocket(server, `\0blumfeld-${dev}-${ino}`);
+  });
+}

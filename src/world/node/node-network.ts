@@ -1,0 +1,165 @@
+/**
+ * TCP through node:net. IPv4 addresses never appear in their IPv6-mapped form, since clients
+ * receive these addresses.
+ */
+import { createServer, isIP, type LookupFunction, Socket } from 'node:net';
+import { listenOnAllAddresses, assertPortFree } from '../joint-listening.ts';
+import type {
+  Connection,
+  ListeningSocket,
+  Network,
+  PortNotices,
+  TlsCaller,
+  TlsListener,
+} from '../network.ts';
+import {
+  resolveBindAddresses,
+  resolveConnectAddresses,
+  resolveFirstAddress,
+  isWildcardHost,
+  WILDCARD_ADDRESSES,
+  LOOPBACK_ADDRESSES,
+  type PublishedAddress,
+} from './node-addresses.ts';
+import {
+  type ConnectionAddresses,
+  getConnectionAddresses,
+  NodeConnection,
+} from './node-connection.ts';
+import { admitSocketWithinDescriptorLimit, trackSocketDescriptor } from './node-descriptors.ts';
+import { listenOnAddress } from './node-listening.ts';
+
+/**
+ * Other systems open a port on all addresses even if another process already uses it on one, and
+ * gets its clients.
+ */
+const OS_ALLOWS_OVERLAPPING_BINDS = process.platform !== 'linux';
+
+const createPlaintextConnection = (
+  socket: Socket,
+  connectionAddresses: ConnectionAddresses,
+): Connection => new NodeConnection(socket, connectionAddresses);
+
+/**
+ * Gives node:net addresses that are known already. It still tries both families, unless that is
+ * switched off.
+ */
+function createStaticLookup(addresses: readonly string[]): LookupFunction {
+  const lookupResults = addresses.map((address) => ({ address, family: isIP(address) }));
+  return (_host, options, callback) =>
+    process.nextTick(() =>
+      options.all === true
+        ? callback(null, lookupResults)
+        : callback(null, addresses[0] ?? '', lookupResults[0]?.family),
+    );
+}
+
+export interface NodeNetworkOptions {
+  /** Length of the operating system's queue of connections (`socket.listen.backlog.size`). */
+  readonly backlog?: number;
+  /** In a container: the address for clients that connect through a published port. */
+  readonly publishedAddress?: PublishedAddress | undefined;
+}
+
+export class NodeNetwork implements Network {
+  /** Texts with which a starting node tells clients why its port is not open yet. */
+  readonly udpStartupNotices: PortNotices = {
+    post: async (...notice) => (await import('./node-notices.ts')).serveClosedPortReason(...notice),
+    read: async (...address) =>
+      (await import('./node-notices.ts')).fetchClosedPortReason(...address),
+  };
+  readonly #backlog: number;
+  readonly #publishedAddress: PublishedAddress | undefined;
+
+  constructor(options: NodeNetworkOptions = {}) {
+    this.#backlog = options.backlog ?? 511;
+    this.#publishedAddress = options.publishedAddress;
+  }
+
+  async listen(
+    host: string,
+    port: number,
+    accept: (connection: Connection) => void,
+    tls?: TlsListener,
+  ): Promise<ListeningSocket> {
+    let createConnection = createPlaintextConnection;
+    if (tls !== undefined) {
+      const { createTlsAcceptor } = await import('./node-tls.ts');
+      createConnection = createTlsAcceptor(tls);
+    }
+
+    const open = (address: string, requestedPort: number): Promise<ListeningSocket> =>
+      this.#open(address, requestedPort, (socket, connectionAddresses) =>
+        accept(createConnection(socket, connectionAddresses)),
+      );
+    if (!isWildcardHost(host)) {
+      return listenOnAllAddresses(await resolveBindAddresses(host), port, open);
+    }
+
+    const checkLoopbackPortFree = async (): Promise<void> =>
+      port === 0 ? undefined : assertPortFree(LOOPBACK_ADDRESSES, port, open);
+    if (OS_ALLOWS_OVERLAPPING_BINDS) await checkLoopbackPortFree();
+
+    try {
+      return await listenOnAllAddresses(WILDCARD_ADDRESSES, port, open);
+    } catch (error) {
+      // Check each address, since an error that contains the occupied address helps to find the
+      // other process.
+      await checkLoopbackPortFree();
+      throw error;
+    }
+  }
+
+  async connectTo(
+    host: string,
+    port: number,
+    // The TLS options and the failure callback of the connecting side.
+    tls?: TlsCaller,
+    signal?: AbortSignal,
+    addresses?: readonly string[],
+  ): Promise<Connection> {
+    const socket = new Socket({ pauseOnCreate: true } as ConstructorParameters<typeof Socket>[0]);
+    trackSocketDescriptor(socket);
+
+    await new Promise<void>((resolve, reject) => {
+      signal?.addEventListener('abort', () => {
+        socket.destroy();
+        reject(signal.reason as Error);
+      });
+      socket.once('error', reject);
+      socket.connect({ host, port, lookup: addresses && createStaticLookup(addresses) }, () => {
+        socket.removeListener('error', reject);
+        resolve();
+      });
+    });
+
+    // `false`: the socket does not come from a wildcard listener.
+    const connectionAddresses = getConnectionAddresses(socket, false);
+    if (tls === undefined) return new NodeConnection(socket, connectionAddresses);
+
+    const { connectTls } = await import('./node-tls-caller.ts');
+    return connectTls(socket, host, tls, connectionAddresses, signal);
+  }
+
+  #open(
+    address: string,
+    port: number,
+    accept: (socket: Socket, connectionAddresses: ConnectionAddresses) => void,
+  ): Promise<ListeningSocket> {
+    const isWildcardListener = WILDCARD_ADDRESSES.includes(address);
+    const server = createServer({ pauseOnConnect: true }, (socket) => {
+      if (admitSocketWithinDescriptorLimit(socket)) {
+        accept(socket, getConnectionAddresses(socket, isWildcardListener, this.#publishedAddress));
+      }
+    });
+    return listenOnAddress(server, address, port, this.#backlog);
+  }
+
+  lookUp(host: string): Promise<readonly string[]> {
+    return resolveConnectAddresses(host);
+  }
+
+  addressOf(host: string): Promise<string> {
+    return resolveFirstAddress(host);
+  }
+}

@@ -1,0 +1,71 @@
+/**
+ * Temporary directories for brokers. They are removed when the broker stops, or when the process
+ * exits normally.
+ */
+import { rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { dirname, join } from 'node:path';
+import { getErrorMessage } from '../../basics/thrown.ts';
+import type { Files } from '../files.ts';
+import { removeUnlessInUse } from '../files-in-use.ts';
+
+const temporaryPaths = new Set<string>();
+
+/** The fixtures and the library each have their own copy of this module. */
+const NAME_PREFIX_KEY = Symbol.for('blumfeld.temporaryNamePrefix');
+const globals = globalThis as { [NAME_PREFIX_KEY]?: string };
+
+/** The prefix replaces `blumfeld-` in the names of later directories. */
+export function setTemporaryNamePrefix(prefix: string): void {
+  globals[NAME_PREFIX_KEY] = prefix;
+}
+
+function applyNamePrefix(name: string): string {
+  const prefix = globals[NAME_PREFIX_KEY];
+  if (prefix === undefined) return name;
+
+  // `NAME.snapshots` and `NAME/folder` have to match the name that their directory already has.
+  const isReserved = temporaryPaths.has(join(tmpdir(), name.replace(/[./].*/, '')));
+  return isReserved ? name : name.replace(/^blumfeld-/, prefix);
+}
+
+/** Returns a path for a new directory, but does not create the directory. */
+export function reserveTemporaryPath(name: string): string {
+  const path = join(tmpdir(), applyNamePrefix(name));
+  if (temporaryPaths.size === 0) process.once('exit', removeAll);
+  temporaryPaths.add(path);
+  return path;
+}
+
+/** Whether `reserveTemporaryPath` returned this path. No other process uses such a path. */
+export const isTemporaryPath = (path: string): boolean => temporaryPaths.has(path);
+
+/** Names a temporary directory of the parent process, which removes it. */
+export const PARENT_TEMPORARY_DIR_VARIABLE = 'BLUMFELD_TEMPORARY_DIR_OF_CLUSTER';
+
+/** Whether this process or its parent is going to remove the directory. */
+export const willBeRemoved = (path: string): boolean =>
+  isTemporaryPath(path) || dirname(path) === process.env[PARENT_TEMPORARY_DIR_VARIABLE];
+
+export function untrackTemporaryPath(path: string): void {
+  temporaryPaths.delete(path);
+  if (temporaryPaths.size === 0) process.removeListener('exit', removeAll);
+}
+
+/** If the directory is in use, its removal is tried again when the process exits. */
+export async function removeTemporaryDirectory(files: Files, path: string): Promise<void> {
+  const inUseFailure = await removeUnlessInUse(files, path);
+  if (inUseFailure === undefined) untrackTemporaryPath(path);
+}
+
+function removeAll(): void {
+  for (const path of temporaryPaths) {
+    try {
+      rmSync(path, { recursive: true, force: true });
+    } catch (error) {
+      process.stderr.write(
+        `blumfeld: the temporary directory ${path} stays (${getErrorMessage(error)}); remove it later\n`,
+      );
+    }
+  }
+}

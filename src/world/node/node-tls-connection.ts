@@ -1,0 +1,90 @@
+/**
+ * A connection after its TLS handshake. By default, Node.js passes on each record of 16 KiB
+ * separately, in newly allocated memory. The garbage collector then takes as much time as the
+ * decryption. This class decrypts records directly into the receiver's memory.
+ */
+import type { TLSSocket } from 'node:tls';
+import type { ConnectionEvents } from '../network.ts';
+import {
+  type EncryptedSocket,
+  type ConnectionAddresses,
+  NodeConnection,
+} from './node-connection.ts';
+
+/**
+ * For a single record, if the receiver provides no memory. It is processed or copied before the
+ * next record.
+ */
+const TLS_RECORD_BYTES = 16 * 1024;
+let sharedReadBuffer: Buffer | undefined;
+
+function getSharedReadBuffer(): Buffer {
+  sharedReadBuffer ??= Buffer.allocUnsafeSlow(TLS_RECORD_BYTES);
+  return sharedReadBuffer;
+}
+
+/**
+ * The internal properties that the `onread` option of `tls.connect` sets. Accepted sockets have no
+ * such option.
+ */
+const ONREAD_SYMBOL_NAMES = ['kBuffer', 'kBufferGen', 'kBufferCb'] as const;
+
+/**
+ * If this release of Node.js does not support that, does nothing, and the socket emits `data`
+ * events.
+ */
+function enableZeroCopyReads(socket: TLSSocket, events: ConnectionEvents): void {
+  const { _handle: handle } = socket as unknown as {
+    readonly _handle: { useUserBuffer?(memory: Buffer): void } | null;
+  };
+  const symbols = Object.getOwnPropertySymbols(socket);
+  const [bufferSymbol, bufferGeneratorSymbol, callbackSymbol] = ONREAD_SYMBOL_NAMES.map((name) =>
+    symbols.find(({ description }) => description === name),
+  );
+  const hasAllSymbols =
+    bufferSymbol !== undefined &&
+    bufferGeneratorSymbol !== undefined &&
+    callbackSymbol !== undefined;
+  if (typeof handle?.useUserBuffer !== 'function' || !hasAllSymbols) return;
+
+  /**
+   * Whether records wait that arrived together with the record after which the receiver paused.
+   * They have to be delivered first.
+   */
+  const hasBufferedRecords = (): boolean => socket.isPaused() || socket.readableLength > 0;
+  const getReadBuffer = (): Buffer => {
+    if (hasBufferedRecords()) return getSharedReadBuffer();
+    // `target` returns the receiver's memory for the next read.
+    return events.target?.() ?? getSharedReadBuffer();
+  };
+
+  const initialBuffer = getReadBuffer();
+  Object.assign(socket, {
+    [bufferSymbol]: initialBuffer,
+    [bufferGeneratorSymbol]: getReadBuffer,
+    [callbackSymbol]: (size: number, memory: Buffer): boolean => {
+      const chunk = memory.subarray(0, size);
+      if (hasBufferedRecords()) socket.push(Buffer.from(chunk));
+      else events.data(chunk);
+      return true;
+    },
+  });
+  handle.useUserBuffer(initialBuffer);
+}
+
+export class EstablishedTlsConnection extends NodeConnection {
+  readonly #socket: TLSSocket;
+
+  constructor(
+    encryptedSocket: EncryptedSocket & { readonly socket: TLSSocket },
+    addresses: ConnectionAddresses,
+  ) {
+    super(encryptedSocket, addresses);
+    this.#socket = encryptedSocket.socket;
+  }
+
+  override start(events: ConnectionEvents): void {
+    if (!this.#socket.destroyed) enableZeroCopyReads(this.#socket, events);
+    super.start(events);
+  }
+}

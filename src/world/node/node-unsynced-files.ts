@@ -1,0 +1,28 @@
+/** The file system without syncs, for data that is not needed after this process ends. */
+import type { OpenFile, OpenMode } from '../files.ts';
+import { NodeFiles } from './node-files.ts';
+
+const RESOLVED_PROMISE = Promise.resolve();
+
+export class NodeUnsyncedFiles extends NodeFiles {
+  override open(path: string, mode: OpenMode): OpenFile {
+    const file = super.open(path, mode);
+    file.sync = () => RESOLVED_PROMISE;
+    return file;
+  }
+
+  /** Readers still see the file change atomically. */
+  override async replaceFile(
+    path: string,
+    content: Buffer | string,
+    readableBy?: 'owner',
+  ): Promise<void> {
+    const temporaryPath = `${path}.tmp`;
+    this.writeFile(temporaryPath, content, readableBy);
+    this.rename(temporaryPath, path);
+  }
+
+  override syncDirectory(): Promise<void> {
+    return RESOLVED_PROMISE;
+  }
+}
