@@ -5,7 +5,7 @@
  */
 import type { LogConfig } from '../log/log-config.ts';
 import type { LogDirectory } from '../log/directories/log-directory.ts';
-import type { RestoredLogFolder } from '../log/directories/checkpointed-opener.ts';
+import type { RestoredLogFolder } from '../log/directories/log-factory.ts';
 import type { Log } from '../log/log.ts';
 import type { PartitionImage, TopicImage } from '../machine/metadata/topic-image.ts';
 import { DIRECTORY_LOST, DIRECTORY_MIGRATING, directoryOf } from '../wire/directory-id.ts';

@@ -9,7 +9,7 @@
 import { CLUSTER_METADATA_TOPIC } from '../../wire/topic-name.ts';
 import type { LogIdentity } from '../lifecycle/dormant-log.ts';
 import type { Log } from '../log.ts';
-import type { OpenLogRequest, LogOpener } from './checkpointed-opener.ts';
+import type { OpenLogRequest, LogOpener } from './log-factory.ts';
 import { METADATA_DIRECTORY } from './metadata-topic.ts';
 import { formatPartitionDirectoryName } from './partition-directory-name.ts';
 import { TailCacheMemory } from '../reading/tail-cache.ts';

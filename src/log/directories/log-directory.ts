@@ -28,7 +28,7 @@ import {
   type LogFactory,
   type NewLogRequest,
   type RestoredLogFolder,
-} from './checkpointed-opener.ts';
+} from './log-factory.ts';
 import type { Log } from '../log.ts';
 import { type MetaProperties, ensureMetaProperties } from './meta-properties.ts';
 import { METADATA_DIRECTORY, METADATA_TOPIC_ID } from './metadata-topic.ts';

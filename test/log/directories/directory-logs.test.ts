@@ -2,7 +2,7 @@ import { expect } from 'chai';
 import { DirectoryLogs } from '../../../src/log/directories/directory-logs.ts';
 import { DEFAULT_LOG_CONFIG } from '../../../src/log/log-config.ts';
 import type { Log } from '../../../src/log/log.ts';
-import type { OpenLogRequest, LogOpener } from '../../../src/log/directories/checkpointed-opener.ts';
+import type { OpenLogRequest, LogOpener } from '../../../src/log/directories/log-factory.ts';
 import { TailCacheMemory } from '../../../src/log/reading/tail-cache.ts';
 import { openLog } from '../log-fixture.ts';
 
