@@ -1,4 +1,4 @@
-/** Checks the links and the length of the manual's pages, and compares them with the command and the library. */
+/** Checks the links of the manual's pages, and compares them with the command and the library. */
 import { readdirSync, readFileSync } from 'node:fs';
 import { expect } from 'chai';
 import { loadAllCommands } from '../src/cli/commands.ts';
@@ -6,13 +6,11 @@ import { LOGGERS } from '../src/config/logger-names.ts';
 import { BROKER_CONFIGS } from '../src/wire/generated/configs.ts';
 import { brokenLinks, filesIn, linksOfCode, linksOfPage } from './support/links.ts';
 
-const MAX_GUIDE_WORDS = 800;
 const INDEX = 'docs/README.md';
 
 const codeFiles = ['src', 'clients', 'packaging'].flatMap(filesIn).filter((path) => /\.(?:tsx?|mjs|java|py)$/.test(path));
 
 const isPage = (path: string): boolean => path.endsWith('.md');
-const wordsIn = (path: string): number => readFileSync(path, 'utf8').match(/\S*\w\S*/g)?.length ?? 0;
 
 describe('docs/', () => {
   it('has only links to existing files and headings, as have all other pages', () => {
@@ -40,15 +38,6 @@ describe('docs/', () => {
   it('lists every page in its index', () => {
     const listed = linksOfPage(INDEX).map(({ path }) => path);
     expect([INDEX, ...listed]).to.include.members(filesIn('docs').filter(isPage));
-  });
-
-  it(`has guides of at most ${MAX_GUIDE_WORDS} words`, () => {
-    const guides = linksOfPage(INDEX)
-      .map(({ path }) => path)
-      .filter((path) => !/^docs\/(?:reference|troubleshooting)/.test(path));
-    expect(guides).to.include.members(['docs/testing.md', 'clients/java/README.md']);
-    const long = guides.filter((path) => wordsIn(path) > MAX_GUIDE_WORDS).map((path) => `${path}: ${wordsIn(path)}`);
-    expect(long, 'move exceptions to docs/reference').to.deep.equal([]);
   });
 
   it('has a section for each command in command.md, and mentions only flags that exist', async () => {

@@ -39,6 +39,7 @@ const SERVICE = /process\.env\.KAFKA_BOOTSTRAP_SERVERS/;
 
 /** The three steps of the README. Two of them need an application, so they have their own tests. */
 const [DEVELOP_STEP, ...STEPS_WITH_TESTS] = examplesIn('README.md')
+  .filter(({ language }) => language === 'sh')
   .map(({ text }) => text.trim())
   .filter((text) => text.startsWith('blumfeld '));
 
@@ -209,7 +210,7 @@ function defineExampleTests(pages: readonly string[], isWorstCase: boolean): voi
 
   describe('the three steps of README.md', function () {
     this.timeout(300_000);
-    const [test = '', check = ''] = STEPS_WITH_TESTS;
+    const [test = '', readProfile = '', check = ''] = STEPS_WITH_TESTS;
     const project = join(folder, 'billing');
 
     before(async () => {
@@ -219,7 +220,7 @@ function defineExampleTests(pages: readonly string[], isWorstCase: boolean): voi
 
       const settings = { 'auto.create.topics.enable': false };
       await using production = await Broker.start({ port: 0, settings, topics: { orders: 1, invoices: 1 } });
-      const [readProfile = ''] = /blumfeld profile [^`]+/.exec(readFileSync('README.md', 'utf8')) ?? [];
+      writeFileSync(join(project, 'client.properties'), 'security.protocol=PLAINTEXT');
       await run(readProfile.replace('prod:9093', production.bootstrapServers), project);
     });
 

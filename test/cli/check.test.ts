@@ -72,12 +72,14 @@ describe('blumfeld check', function () {
     return { ...ended, ...report.verdict, risks: report.risks, lacking: report.verdict.lacks.map(({ text }) => text) };
   }
 
-  it('prints the verdict of its guide', async () => {
+  it('prints the verdict of its guide, whose beginning the README shows', async () => {
     const { code, stderr } = await runScript(
       ['check', '--like', writeProfile(ADMINISTRATOR), ...AS_BILLING],
       `${SERVICE} await write('refunds')`,
     );
     expect(stderr).to.equal(/^blumfeld check failed[^`]+/m.exec(readFileSync('docs/check.md', 'utf8'))?.[0]);
+    const [beginning] = /^blumfeld check failed[^`]+/m.exec(readFileSync('README.md', 'utf8')) ?? [];
+    expect(stderr.slice(0, beginning?.length)).to.equal(beginning);
     expect(code).to.equal(1);
   });
 
