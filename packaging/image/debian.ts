@@ -1,12 +1,17 @@
 /** Extracts the system files of the image from Debian packages: a shell, its tools and the libraries that Node.js needs. */
-import { execFileSync } from 'node:child_process';
+import { execFileSync, spawnSync } from 'node:child_process';
 import { existsSync, lstatSync, mkdirSync, readdirSync, readFileSync, readlinkSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Entry } from './layer.ts';
+import { USUAL_BASE } from './public-base.ts';
 
 export type Architecture = 'amd64' | 'arm64';
+export type AptSettings = Readonly<Record<string, string>>;
 
-const PACKAGES = [
+/** The mirror has not delivered what the image needs. */
+export class AptError extends Error {}
+
+export const PACKAGES = [
   'bash',
   'busybox-static',
   'coreutils',
@@ -22,12 +27,14 @@ const PACKAGES = [
 ];
 
 /** The package with the texts of the GPL and other licences, to which the `copyright` files refer. */
-const COMMON_LICENSES = 'base-files';
+export const COMMON_LICENSES = 'base-files';
+
+export const PROGRAMS = ['bash', 'busybox', 'env', 'nc.openbsd', 'timeout', 'tini'];
 
 /** Keeps only runtime files and licences of the packages. */
 const WANTED = [
   /^lib(?:64)?\/(?:(?:x86_64|aarch64)-linux-gnu\/)?(?:ld-|lib)[^/]*\.so[^/]*$/,
-  /^bin\/(?:bash|busybox|env|nc\.openbsd|timeout|tini)$/,
+  new RegExp(`^bin/(?:${PROGRAMS.join('|')})$`),
   /^share\/doc\/[^/]+\/copyright$/,
   // A package's folder can be a link to the folder of another package.
   /^share\/doc\/[^/]+$/,
@@ -45,8 +52,8 @@ const TOOLS = (
   'top touch tr true tty uname uniq unzip usleep vi watch wc wget which who whoami xargs xxd yes'
 ).split(' ');
 
-/** Needs apt and dpkg; the machine can have any architecture. `folder`: a cache for downloads. */
-export function debianFiles(architecture: Architecture, folder: string): Entry[] {
+/** Needs apt and dpkg; the machine can have any architecture. `folder` is a cache. `sources` can name another mirror. */
+export function debianFiles(architecture: Architecture, folder: string, sources: AptSettings): Entry[] {
   const root = join(folder, 'root');
   const licenses = join(folder, 'licenses');
   const complete = join(folder, 'complete');
@@ -55,9 +62,10 @@ export function debianFiles(architecture: Architecture, folder: string): Entry[]
     rmSync(folder, { recursive: true, force: true });
     for (const name of ['lists/partial', 'archives/partial']) mkdirSync(join(folder, name), { recursive: true });
     writeFileSync(join(folder, 'status'), '');
-    runApt(architecture, folder, 'update');
-    extract(architecture, folder, PACKAGES, root);
-    extract(architecture, folder, [COMMON_LICENSES, ...packagesLinkedFrom(root)], licenses);
+    runApt(architecture, folder, sources, 'update');
+    extract(architecture, folder, sources, PACKAGES, root);
+    checkPrograms(architecture, root);
+    extract(architecture, folder, sources, [COMMON_LICENSES, ...packagesLinkedFrom(root)], licenses);
     writeFileSync(complete, contents);
   }
   return [
@@ -75,6 +83,13 @@ export function debianFiles(architecture: Architecture, folder: string): Entry[]
 
 const textFile = (path: string, content: string): Entry => ({ path, content, mode: 0o644 });
 
+/** Another distribution may keep a program in another package. */
+function checkPrograms(architecture: Architecture, root: string): void {
+  const missing = PROGRAMS.filter((name) => !['bin', 'usr/bin'].some((place) => existsSync(join(root, place, name))));
+  if (missing.length === 0) return;
+  throw new AptError(`the packages for ${architecture} lack ${missing.join(', ')}; \`make image BASE=${USUAL_BASE}\` needs none`);
+}
+
 /** The packages that contain the `copyright` files of others, such as that of GCC for its libraries. */
 function packagesLinkedFrom(root: string): Set<string> {
   const docs = join(root, 'usr/share/doc');
@@ -82,8 +97,14 @@ function packagesLinkedFrom(root: string): Set<string> {
   return new Set(links.map(({ name }) => readlinkSync(join(docs, name))));
 }
 
-function extract(architecture: Architecture, folder: string, packages: readonly string[], target: string): void {
-  runApt(architecture, folder, 'download', ...packages);
+function extract(
+  architecture: Architecture,
+  folder: string,
+  sources: AptSettings,
+  packages: readonly string[],
+  target: string,
+): void {
+  runApt(architecture, folder, sources, 'download', ...packages);
   for (const name of readdirSync(folder).filter((one) => one.endsWith('.deb'))) {
     execFileSync('dpkg-deb', ['-x', join(folder, name), target]);
     rmSync(join(folder, name));
@@ -91,7 +112,7 @@ function extract(architecture: Architecture, folder: string, packages: readonly 
 }
 
 /** Runs apt with separate lists and caches, so that it needs no root rights and changes nothing on the machine. */
-function runApt(architecture: Architecture, folder: string, ...command: string[]): void {
+function runApt(architecture: Architecture, folder: string, sources: AptSettings, ...command: string[]): void {
   const settings = {
     'Dir::State': folder,
     'Dir::State::status': join(folder, 'status'),
@@ -99,9 +120,14 @@ function runApt(architecture: Architecture, folder: string, ...command: string[]
     'APT::Architecture': architecture,
     'APT::Architectures': architecture,
     'APT::Sandbox::User': 'root',
+    ...sources,
   };
   const options = Object.entries(settings).flatMap(([name, value]) => ['-o', `${name}=${value}`]);
-  execFileSync('apt-get', [...options, '-qq', ...command], { cwd: folder, stdio: ['ignore', 'ignore', 'inherit'] });
+  const { status } = spawnSync('apt-get', [...options, '-qq', ...command], {
+    cwd: folder,
+    stdio: ['ignore', 'ignore', 'inherit'],
+  });
+  if (status !== 0) throw new AptError(`apt could not download the packages for ${architecture}; see its errors above`);
 }
 
 /** Returns the wanted files of the extracted packages, with all paths below `usr`, as in Debian. */

@@ -1,17 +1,19 @@
 /**
  * `make image`: builds the image for amd64 and arm64 as an archive, and loads it into the engine that `docker` uses. The system
  * files come from Debian packages. With BASE=IMAGE, or if the machine has no apt, the system files come from another image.
+ * With `--archive`, it only writes the archive for a release, which must have both architectures.
  */
 import { spawnSync } from 'node:child_process';
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { archiveOf, type ContainerConfig, type ImageOf } from './archive.ts';
 import { RELEASE } from '../../src/wire/generated/release.ts';
-import { type Architecture, debianFiles } from './debian.ts';
+import type { Architecture } from './debian.ts';
 import { keptLayer, type Layer, layerOf, USER } from './layer.ts';
 import { programFiles } from './program.ts';
 import { buildOn, USUAL_BASE } from './public-base.ts';
 import { MODEST_RELEASE, NODE_RELEASE, nodeExecutable, nodeLicense, withoutSymbols } from './runtime.ts';
+import { downloadAvailableSystems, downloadBothSystems, type System } from './systems.ts';
 
 const NAME = 'blumfeld:latest';
 /**
@@ -58,26 +60,26 @@ async function ownLayers(architecture: Architecture, release = NODE_RELEASE): Pr
   ];
 }
 
-async function imageOf(architecture: Architecture): Promise<ImageOf> {
-  const system = await layerOf(debianFiles(architecture, join(FOLDER, architecture, 'debian')));
-  return { architecture, layers: [system, ...(await ownLayers(architecture))] };
-}
+const say = (line: string): void => void process.stdout.write(`${line}\n`);
 
-async function archive(): Promise<string> {
-  const images = [await imageOf('amd64'), await imageOf('arm64')];
+async function archive(systems: readonly System[]): Promise<string> {
+  const images: ImageOf[] = [];
+  for (const { architecture, files } of systems)
+    images.push({ architecture, layers: [await layerOf(files), ...(await ownLayers(architecture))] });
+
   const path = join(FOLDER, 'blumfeld.tar');
   writeFileSync(path, await archiveOf(NAME, images, CONFIG, own));
   for (const { architecture, layers } of images) {
     const bytes = layers.reduce((sum, { blob }) => sum + blob.length, 0);
-    process.stdout.write(`${architecture}: ${(bytes / 1e6).toFixed(1)} MB compressed\n`);
+    say(`${architecture}: ${(bytes / 1e6).toFixed(1)} MB compressed`);
   }
   return path;
 }
 
 const hasApt = spawnSync('apt-get', ['--version']).status === 0;
 const base = process.env['BASE'] || (hasApt ? undefined : USUAL_BASE);
-if (process.argv[2] === '--archive') await archive();
-else if (base === undefined) load(await archive());
+if (process.argv[2] === '--archive') await archive(downloadBothSystems(FOLDER, say));
+else if (base === undefined) load(await archive(downloadAvailableSystems(own, FOLDER, say)));
 else if (!buildOn(base, [NAME, NAME_WITH_VERSION], await ownLayers(own, MODEST_RELEASE), CONFIG, join(FOLDER, 'context')))
   process.exitCode = 1;
 
