@@ -7,33 +7,14 @@ import type { Kafka } from '../../client/kafka.ts';
 import { fetchTopics } from '../../client/metadata.ts';
 import { listOffsetsAtTimestamp, toPartitionKey } from '../../client/partition-offsets.ts';
 import { EARLIEST_TIMESTAMP, LATEST_TIMESTAMP } from '../../wire/list-offsets-timestamp.ts';
+import {
+  type FetchPosition,
+  listEndLookupPartitions,
+  readFetchPositions,
+} from '../requests/consumer-positions.ts';
 import type { RecordedRequest } from '../requests/recorded-request.ts';
 import { type CandidateCause, formatNameList } from '../../inspect/explain/cause.ts';
 import { CONSUMER_START_AT_LOG_END_ADVICE } from '../../inspect/explain/lag.ts';
-
-interface FetchRequest {
-  readonly topics: readonly {
-    readonly topic?: string;
-    readonly topicId?: string;
-    readonly partitions: readonly { readonly partition: number; readonly fetchOffset: number }[];
-  }[];
-}
-
-interface ListOffsetsRequest {
-  readonly topics: readonly {
-    readonly name: string;
-    readonly partitions: readonly {
-      readonly partitionIndex: number;
-      readonly timestamp: number | string;
-    }[];
-  }[];
-}
-
-interface ConsumerPosition {
-  readonly partition: number;
-  readonly fetchOffset: number;
-  readonly clientId: string;
-}
 
 /**
  * A consumer began at the end if it asked for the latest offset of a partition, and all fetches ask
@@ -45,89 +26,53 @@ export async function explainConsumersStartedAtEnd(
   requests: readonly RecordedRequest[],
   kafka: Kafka,
 ): Promise<readonly CandidateCause[]> {
-  const topicId = (await fetchTopics(kafka)).find(({ name }) => name === topic)?.topicId;
-  const topicRequests = requests.filter(({ topics }) => topics.includes(topic));
-  const latestOffsetLookups = collectLatestOffsetLookups(topicRequests, topic);
-  const earliestFetchByPartition = findEarliestFetches(topicRequests, topic, topicId);
+  const topicsById = new Map((await fetchTopics(kafka)).map((entry) => [entry.topicId, entry]));
+  const endLookupKeys = new Set<string>();
+  const lowestPositionByPartition = new Map<number, FetchPosition & { clientId: string }>();
 
-  const partitions = [...earliestFetchByPartition.keys()].map((partition) => ({
-    topic,
-    partition,
-  }));
+  for (const { api, request, clientId } of requests.filter(({ topics }) =>
+    topics.includes(topic),
+  )) {
+    if (typeof request !== 'object' || request === null) continue;
+
+    if (api === 'ListOffsets') {
+      for (const name of listEndLookupPartitions(request)) endLookupKeys.add(`${name} ${clientId}`);
+    } else if (api === 'Fetch') {
+      for (const position of readFetchPositions(request, topicsById)) {
+        const lowestOffset = lowestPositionByPartition.get(position.partition)?.offset ?? Infinity;
+        if (position.topic !== topic || position.offset >= lowestOffset) continue;
+        lowestPositionByPartition.set(position.partition, { ...position, clientId });
+      }
+    }
+  }
+
+  const positions = [...lowestPositionByPartition.values()];
   const [startOffsets, endOffsets] = await Promise.all([
-    listOffsetsAtTimestamp(kafka, partitions, EARLIEST_TIMESTAMP),
-    listOffsetsAtTimestamp(kafka, partitions, LATEST_TIMESTAMP),
+    listOffsetsAtTimestamp(kafka, positions, EARLIEST_TIMESTAMP),
+    listOffsetsAtTimestamp(kafka, positions, LATEST_TIMESTAMP),
   ]);
 
-  const getLogStartOffset = ({ partition }: ConsumerPosition): number =>
-    startOffsets.get(toPartitionKey({ topic, partition })) ?? Infinity;
-  const positionsAtEnd = [...earliestFetchByPartition.values()].filter(
+  const countSkippedRecords = (position: FetchPosition): number =>
+    position.offset - (startOffsets.get(toPartitionKey(position)) ?? Infinity);
+  const positionsAtEnd = positions.filter(
     (position) =>
-      latestOffsetLookups.has(`${position.partition} ${position.clientId}`) &&
-      position.fetchOffset ===
-        endOffsets.get(toPartitionKey({ topic, partition: position.partition })) &&
-      position.fetchOffset > getLogStartOffset(position),
+      endLookupKeys.has(`${position.partitionName} ${position.clientId}`) &&
+      position.offset === endOffsets.get(toPartitionKey(position)) &&
+      countSkippedRecords(position) > 0,
   );
   const [firstPosition] = positionsAtEnd;
   if (firstPosition === undefined) return [];
 
-  const partitionNames = positionsAtEnd.map(({ partition }) =>
-    toPartitionKey({ topic, partition }),
-  );
-  const skippedCount = firstPosition.fetchOffset - getLogStartOffset(firstPosition);
+  const partitionNames = positionsAtEnd.map(({ partitionName }) => partitionName);
+  const skippedCount = countSkippedRecords(firstPosition);
   return [
     {
       // The cluster shows this cause, so it is not a guess.
       basis: 'seen',
       isConsumerPositionLost: true,
       cause: CONSUMER_START_AT_LOG_END_ADVICE.formatCause(formatNameList(partitionNames)),
-      evidence: `${firstPosition.clientId} read from offset ${firstPosition.fetchOffset} on; the partition already had ${formatCountWithNoun(skippedCount, 'record')}`,
+      evidence: `${firstPosition.clientId} read from offset ${firstPosition.offset} on; the partition already had ${formatCountWithNoun(skippedCount, 'record')}`,
       remedy: CONSUMER_START_AT_LOG_END_ADVICE.remedy,
     },
   ];
-}
-
-/** Each entry is a partition's index and the id of a client that asked for its latest offset. */
-function collectLatestOffsetLookups(
-  requests: readonly RecordedRequest[],
-  topic: string,
-): ReadonlySet<string> {
-  const lookups = new Set<string>();
-  for (const { api, request, clientId } of requests) {
-    if (api !== 'ListOffsets') continue;
-
-    const requestedTopics = (request as ListOffsetsRequest | undefined)?.topics ?? [];
-    const requestedPartitions = requestedTopics
-      .filter(({ name }) => name === topic)
-      .flatMap(({ partitions }) => partitions);
-    for (const { partitionIndex, timestamp } of requestedPartitions) {
-      if (Number(timestamp) === LATEST_TIMESTAMP) lookups.add(`${partitionIndex} ${clientId}`);
-    }
-  }
-
-  return lookups;
-}
-
-function findEarliestFetches(
-  requests: readonly RecordedRequest[],
-  topic: string,
-  topicId: string | undefined,
-): ReadonlyMap<number, ConsumerPosition> {
-  const earliestFetchByPartition = new Map<number, ConsumerPosition>();
-  for (const { api, request, clientId } of requests) {
-    if (api !== 'Fetch') continue;
-
-    const requestedTopics = (request as FetchRequest | undefined)?.topics ?? [];
-    const fetchedPartitions = requestedTopics
-      .filter((fetchTopic) => fetchTopic.topic === topic || fetchTopic.topicId === topicId)
-      .flatMap(({ partitions }) => partitions);
-    for (const { partition, fetchOffset } of fetchedPartitions) {
-      const earliestOffset = earliestFetchByPartition.get(partition)?.fetchOffset ?? Infinity;
-      if (fetchOffset < earliestOffset) {
-        earliestFetchByPartition.set(partition, { partition, fetchOffset, clientId });
-      }
-    }
-  }
-
-  return earliestFetchByPartition;
 }

@@ -1,10 +1,14 @@
 /** Notes where each connection begins to read a partition, and which records lie just before. */
 import { getOrAdd } from '../../basics/map-entries.ts';
 import { ErrorCode } from '../../wire/generated/errors.ts';
-import { LATEST_TIMESTAMP } from '../../wire/list-offsets-timestamp.ts';
 import { READ_COMMITTED } from '../../wire/special-values.ts';
 import { formatPartitionName } from '../../wire/topic-name.ts';
 import { setAndEvictOldest, truncateToLimitMemory } from '../client-errors.ts';
+import {
+  type FetchPosition,
+  listEndLookupPartitions,
+  readFetchPositions,
+} from '../requests/consumer-positions.ts';
 import type {
   ClientWait,
   EndOffsetLookup,
@@ -31,12 +35,6 @@ interface FetchTimes {
 interface LastFetch {
   readonly offset: number;
   readonly times: FetchTimes;
-}
-
-interface FetchTarget {
-  readonly topic: string;
-  readonly index: number;
-  readonly offset: number;
 }
 
 interface ConnectionState {
@@ -93,7 +91,7 @@ export class FetchTracker {
 
   /** Call it with the response. */
   recordListOffsets(request: ObservedRequest): void {
-    const endPartitionNames = listEndLookupPartitions(request);
+    const endPartitionNames = listEndLookupPartitions(request.body);
     if (endPartitionNames.size === 0) return;
 
     for (const { name, partitions } of request.decodeResponse<'listOffsets'>().topics) {
@@ -113,7 +111,8 @@ export class FetchTracker {
     offset: number | undefined,
   ): void {
     const monotonicMs = this.#context.readMonotonicMs();
-    const key = buildLookupKey(request, topic, index);
+    const partitionName = formatPartitionName(topic, index);
+    const key = buildLookupKey(request, partitionName);
     const failedLookup = this.#failedLookups.get(key);
     const isRetry =
       failedLookup !== undefined && monotonicMs - failedLookup.monotonicMs < LOOKUP_VALIDITY_MS;
@@ -149,7 +148,7 @@ export class FetchTracker {
 
     const lookup = {
       clientId: request.clientId,
-      partitionName: formatPartitionName(topic, index),
+      partitionName,
       connectionId: request.connection.id,
       beganAtMs,
       monotonicMs,
@@ -189,65 +188,51 @@ export class FetchTracker {
     const { lastFetchByPartition, fetchingConnection, lastSessionFetch } = state;
     const { image } = this.#context.services;
 
-    for (const { topic: name, topicId, partitions } of request.decodeRequest<'fetch'>().topics) {
-      const topic = name ? truncateToLimitMemory(name) : image.topicsById.get(topicId)?.name;
-      if (topic === undefined) continue;
+    for (const position of readFetchPositions(request.body, image.topicsById)) {
+      const { topic, partitionName, offset } = position;
+      const lastFetch = lastFetchByPartition.get(partitionName);
+      if (!lastFetch && lastFetchByPartition.size >= MAX_PARTITIONS_PER_CONNECTION) return;
+      lastFetchByPartition.set(partitionName, { offset, times });
 
-      for (const { partition, fetchOffset } of partitions) {
-        const partitionName = formatPartitionName(topic, partition);
-        const lastFetch = lastFetchByPartition.get(partitionName);
-        if (!lastFetch && lastFetchByPartition.size >= MAX_PARTITIONS_PER_CONNECTION) return;
-
-        const offset = Number(fetchOffset);
-        lastFetchByPartition.set(partitionName, { offset, times });
-
-        if (lastFetch === undefined) {
-          if (fetchingConnection.topics.at(-1)?.topic !== topic) {
-            fetchingConnection.topics.push({ topic, firstAtMs: request.monotonicMs });
-          }
-          this.#recordFirstFetch(request, { topic, index: partition, offset });
-        } else if (offset > lastFetch.offset) {
-          this.#recordRepeatedFetch(
-            request,
-            { topic, index: partition, offset },
-            lastFetch,
-            lastSessionFetch,
-          );
+      if (lastFetch === undefined) {
+        if (fetchingConnection.topics.at(-1)?.topic !== topic) {
+          fetchingConnection.topics.push({ topic, firstAtMs: request.monotonicMs });
         }
+        this.#recordFirstFetch(request, position);
+      } else if (offset > lastFetch.offset) {
+        this.#recordRepeatedFetch(request, position, lastFetch, lastSessionFetch);
       }
     }
   }
 
-  #recordFirstFetch(request: ObservedRequest, target: FetchTarget): void {
-    const { topic, index } = target;
-    const lookups = this.#lookups.get(buildLookupKey(request, topic, index)) ?? [];
-    const lookup = findEndLookup(lookups, request, target.offset);
+  #recordFirstFetch(request: ObservedRequest, position: FetchPosition): void {
+    const lookups = this.#lookups.get(buildLookupKey(request, position.partitionName)) ?? [];
+    const lookup = findEndLookup(lookups, request, position.offset);
     if (lookup !== undefined) lookups.splice(lookups.indexOf(lookup), 1);
 
     const endLookup = lookup && {
       ...lookup,
-      batches: this.#selectReadableBatches(request, topic, index, lookup),
+      batches: this.#selectReadableBatches(request, position, lookup),
     };
-    this.#firstFetches.push({ ...this.#describeFetch(request, target), endLookup });
+    this.#firstFetches.push({ ...this.#describeFetch(request, position), endLookup });
   }
 
   /** Keeps the lookup, which may be that of a new consumer with the same client id. */
   #recordRepeatedFetch(
     request: ObservedRequest,
-    target: FetchTarget,
+    position: FetchPosition,
     { offset: lastOffset, times }: LastFetch,
     lastSessionFetch = times,
   ): void {
-    const { topic, index } = target;
-    const lookups = this.#lookups.get(buildLookupKey(request, topic, index));
-    const lookup = lookups && findEndLookup(lookups, request, target.offset);
+    const lookups = this.#lookups.get(buildLookupKey(request, position.partitionName));
+    const lookup = lookups && findEndLookup(lookups, request, position.offset);
     if (lookup === undefined || lookup.monotonicMs < times.monotonicMs) return;
 
-    const batches = this.#selectReadableBatches(request, topic, index, lookup).filter(
+    const batches = this.#selectReadableBatches(request, position, lookup).filter(
       ({ firstOffset }) => firstOffset >= lastOffset,
     );
     this.#repeatedFetches.push({
-      ...this.#describeFetch(request, target),
+      ...this.#describeFetch(request, position),
       endLookup: { ...lookup, batches },
       previousAtMs: times.monotonicMs,
       idleSinceAtMs: (lastSessionFetch.monotonicMs > times.monotonicMs ? lastSessionFetch : times)
@@ -257,9 +242,8 @@ export class FetchTracker {
 
   #describeFetch(
     { clientId, connection, monotonicMs }: ObservedRequest,
-    { topic, index }: FetchTarget,
+    { topic, partitionName }: FetchPosition,
   ): FirstFetch {
-    const partitionName = formatPartitionName(topic, index);
     const timeMs = this.#context.services.clock.now();
     return { clientId, connectionId: connection.id, topic, partitionName, timeMs, monotonicMs };
   }
@@ -267,8 +251,7 @@ export class FetchTracker {
   /** A consumer from the earliest offset would not get deleted or aborted records either. */
   #selectReadableBatches(
     request: ObservedRequest,
-    topic: string,
-    index: number,
+    { topic, partition: index }: FetchPosition,
     { batches, offset }: PendingLookup,
   ): readonly StoredBatch[] {
     const partition = this.#context.services.partitions.find(topic, index);
@@ -312,20 +295,8 @@ export class FetchTracker {
   }
 }
 
-/** The names of the partitions for whose end a ListOffsets request asks. */
-export const listEndLookupPartitions = (request: ObservedRequest): ReadonlySet<string> =>
-  new Set(
-    request
-      .decodeRequest<'listOffsets'>()
-      .topics.flatMap(({ name, partitions }) =>
-        partitions
-          .filter(({ timestamp }) => Number(timestamp) === LATEST_TIMESTAMP)
-          .map(({ partitionIndex }) => formatPartitionName(name, partitionIndex)),
-      ),
-  );
-
-const buildLookupKey = ({ clientId }: ObservedRequest, topic: string, index: number): string =>
-  `${formatPartitionName(topic, index)} ${clientId}`;
+const buildLookupKey = ({ clientId }: ObservedRequest, partitionName: string): string =>
+  `${partitionName} ${clientId}`;
 
 function findEndLookup(
   lookups: readonly PendingLookup[],

@@ -3,6 +3,7 @@ import { ErrorCode } from '../../wire/generated/errors.ts';
 import { READ_COMMITTED } from '../../wire/special-values.ts';
 import type { ClientConnection } from '../broker-access.ts';
 import { setAndEvictOldest } from '../client-errors.ts';
+import { listEndLookupPartitions } from '../requests/consumer-positions.ts';
 import {
   describeAction,
   extractRequestedResources,
@@ -10,7 +11,7 @@ import {
 } from '../requests/requested-resources.ts';
 import { LATE_MARKERS_ADVICE } from '../worst-case/cluster-advice.ts';
 import { ErrorTracker } from './error-tracker.ts';
-import { FetchTracker, listEndLookupPartitions } from './fetch-tracker.ts';
+import { FetchTracker } from './fetch-tracker.ts';
 import { createHarm, formatClient, type Harm } from './harm.ts';
 import { MemberTracker } from './member-tracker.ts';
 import type { FailedTest, ObservedPeriod } from './observations.ts';
@@ -122,7 +123,7 @@ export class PeriodTracker {
     if (!hasLateRemoteMarkers || request.body['isolationLevel'] !== READ_COMMITTED) return;
 
     const { header, clientId } = request;
-    const endPartitionNames = listEndLookupPartitions(request);
+    const endPartitionNames = listEndLookupPartitions(request.body);
     for (const resource of extractRequestedResources(header, services)) {
       const partition = services.partitions.find(resource.topic ?? '', resource.partition ?? -1);
       if (partition?.isLeader !== true || partition.unavailabilityError !== ErrorCode.NONE) {

@@ -12,6 +12,7 @@ import type { ApiTypes } from '../../wire/generated/apis.ts';
 import { ErrorCode } from '../../wire/generated/errors.ts';
 import { ACKS_ALL, JOIN_GROUP_MEMBER_EPOCH } from '../../wire/special-values.ts';
 import { formatPartitionName } from '../../wire/topic-name.ts';
+import { readFetchPositions } from '../requests/consumer-positions.ts';
 import { BoundedTable, describeDroppedRows } from './bounded-table.ts';
 import type { ProduceSummary } from './produce-summary.ts';
 import { toClientIdPattern } from './stable-names.ts';
@@ -187,23 +188,21 @@ export class RiskTracker {
     if (fetchedPartitionsByTopic.size > MAX_TOPICS_PER_CONNECTION) fetchedPartitionsByTopic.clear();
     const knownTopicCount = fetchedPartitionsByTopic.size;
 
-    for (const topicEntry of (request as Request<'fetch'>).topics) {
-      const topic = client.findTopicName(topicEntry);
-      if (topic === undefined) continue;
-
+    for (const position of readFetchPositions(request, client.topicsById)) {
+      const { topic, partition, partitionName, offset } = position;
       const fetchedPartitions = getOrAdd(fetchedPartitionsByTopic, topic, () => new Set());
-      for (const { partition, fetchOffset } of topicEntry.partitions) {
-        if (this.#firstFetches.hasDroppedRows || fetchedPartitions.has(partition)) continue;
-        fetchedPartitions.add(partition);
+      if (this.#firstFetches.hasDroppedRows || fetchedPartitions.has(partition)) continue;
+      fetchedPartitions.add(partition);
 
-        const timeMs = this.#timeMs;
-        const partitionName = formatPartitionName(topic, partition);
-        const firstFetch = { timeMs, clientId, partitionName, offset: Number(fetchOffset) };
-        this.#firstFetches.getOrAdd([timeMs, clientId, partitionName], firstFetch);
-      }
+      const firstFetch = { timeMs: this.#timeMs, clientId, partitionName, offset };
+      this.#firstFetches.getOrAdd([this.#timeMs, clientId, partitionName], firstFetch);
     }
 
-    return fetchedPartitionsByTopic.size > knownTopicCount;
+    // A topic without partitions has no position, so it may be new.
+    return (
+      fetchedPartitionsByTopic.size > knownTopicCount ||
+      (request as Request<'fetch'>).topics.some(({ partitions }) => partitions.length === 0)
+    );
   }
 
   /** For the APIs without a method of their own. `api` is Kafka's name. */
