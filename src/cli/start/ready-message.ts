@@ -49,9 +49,8 @@ export function formatReadyMessage(info: ReadyMessageInfo, isTerminal: boolean):
   const worstCaseText = formatWorstCaseNotice(info.worstCase, isTerminal);
 
   if (!isTerminal) {
-    // Programs may compare the whole line, so it has the other name of --kafka-defaults.
     const developmentText = shouldListDefaults
-      ? ` (development defaults: ${defaults}; --like-production for Apache Kafka's)`
+      ? ` (development defaults: ${defaults}; --kafka-defaults for Apache Kafka's)`
       : '';
     const releaseText = imitatedRelease === undefined ? '' : `; behaves like ${imitatedRelease}`;
     const openAccessText = isOpenToNetwork ? '; listens on all addresses, no authentication' : '';
