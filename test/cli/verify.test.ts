@@ -1,7 +1,7 @@
 /** `blumfeld verify` reports nothing for Apache Kafka's own directories, and finds any damage to them. */
 import { expect } from 'chai';
 import { execFileSync } from 'node:child_process';
-import { mkdtempSync, rmSync } from 'node:fs';
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { Broker } from '../../src/library/broker.ts';
@@ -10,6 +10,7 @@ import { verifyStoppedBrokerDataDir } from '../../src/cli/verify/verify.ts';
 import { TIME_ENTRY_SIZE } from '../../src/log/indexes/time-index.ts';
 import { readInt64 } from '../../src/wire/int64.ts';
 import { parseBatches } from '../../src/wire/record-batch.ts';
+import { NodeFiles } from '../../src/world/node/node-files.ts';
 import type { FakeFiles } from '../sim/fake-files.ts';
 import { SeededRandom } from '../sim/seeded-random.ts';
 import { runCommand } from '../support/child-broker.ts';
@@ -148,6 +149,32 @@ describe('blumfeld verify', function () {
     expect(found).to.contain('unknown: a directory that is not a partition');
     expect(found).to.match(/^stamped-7: topic id .* belongs to stamped, with 1 partitions/m);
     expect(found).to.contain('txn-0/notes.txt: an unknown file');
+  });
+
+  it('knows the files of a broker with TLS, users and ACLs, and of an interrupted formatting', async () => {
+    const dataDir = mkdtempSync(join(tmpdir(), 'blumfeld-'));
+    try {
+      const settings = {
+        'authorizer.class.name': 'org.apache.kafka.metadata.authorizer.StandardAuthorizer',
+        'super.users': 'User:alice',
+      };
+      const broker = await Broker.start({
+        port: 0,
+        dataDir,
+        tls: 'auto',
+        users: { alice: 'secret' },
+        topics: { orders: 1 },
+        settings,
+      });
+      await broker.stop();
+      const snapshot = '00000000000000000000-0000000000.checkpoint';
+      for (const name of [snapshot, `${snapshot}.part`, 'notes.txt']) writeFileSync(join(dataDir, name), '');
+
+      const { entries } = await verifyStoppedBrokerDataDir(new NodeFiles(), dataDir);
+      expect(entries.filter(({ what }) => what.includes('unknown')).map(({ path }) => path)).to.deep.equal(['notes.txt']);
+    } finally {
+      rmSync(dataDir, { recursive: true });
+    }
   });
 
   it('exits with 0 for a valid directory, and with 1 if the directory is damaged or in use', async () => {

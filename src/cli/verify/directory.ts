@@ -40,7 +40,15 @@ const KNOWN_FILE_NAMES = new Set([
   CLEAN_SHUTDOWN_FILE,
   LOCK_FILE,
   LEGACY_BOOTSTRAP_FILE,
+  // The authorizer and `--tls auto` write these, which Apache Kafka does not have.
+  '.acls-are-enforced',
+  'tls-ca.pem',
+  'tls-ca.key',
+  'tls-server.pem',
 ]);
+
+/** Formatting writes bootstrap.checkpoint under the name of a snapshot, and then renames it. */
+const TEMPORARY_FILE_PATTERN = /\.tmp$|^0{20}-0{10}\.checkpoint(\.part)?$/;
 
 export function verifyDirectory(files: Files, path: string, findings: VerifyFindings): void {
   const isCleanShutdown = verifyCleanShutdown(files, path, findings);
@@ -99,8 +107,11 @@ function verifyMetaProperties(files: Files, path: string, findings: VerifyFindin
 function verifyFileName(path: string, name: string, findings: VerifyFindings): void {
   findings.fileCount++;
   if (KNOWN_FILE_NAMES.has(name)) return;
-  if (name.endsWith('.tmp')) findings.addNote(path, 'a temporary file of an interrupted change');
-  else findings.addNote(path, 'an unknown file, which the broker ignores');
+
+  const note = TEMPORARY_FILE_PATTERN.test(name)
+    ? 'a temporary file of an interrupted change'
+    : 'an unknown file, which the broker ignores';
+  findings.addNote(path, note);
 }
 
 interface DirectoryState {
