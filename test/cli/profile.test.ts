@@ -252,6 +252,19 @@ describe('blumfeld profile', function () {
     expect((await run('reader', '--check', whole)).code).to.equal(3);
   });
 
+  for (const [security, options, isCheck] of [
+    ['TLS', { tls: 'auto' }, false],
+    ['SASL', { users: { admin: PASSWORD } }, false],
+    ['TLS and SASL', { tls: 'auto', users: { admin: PASSWORD } }, true],
+  ] as const) {
+    it(`names --command-config at a cluster with ${security}`, async () => {
+      await using secured = await Broker.start({ port: 0, logLevel: 'error', ...options });
+      const { code, stderr } = await runClient(secured.bootstrapServers, ['profile', ...(isCheck ? ['--check', whole] : [])]);
+      expect(code).to.equal(3);
+      expect(stderr).to.match(/it requires .*security\.protocol.* --command-config FILE\n$/);
+    });
+  }
+
   it('has exit codes other than 0 and 1 for a failed login, a wrong file and a wrong flag', async () => {
     const large = saved('large.json', '');
     truncateSync(large, MAX_PROFILE_BYTES + 1);

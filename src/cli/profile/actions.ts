@@ -4,6 +4,10 @@ import { parseOlderRelease } from '../../api/older/release.ts';
 import { formatCountWithNoun } from '../../basics/plural.ts';
 import { truncateText } from '../../basics/shortened.ts';
 import { getErrorMessage } from '../../basics/thrown.ts';
+import {
+  AUTH_REJECTED_ERROR_CODE,
+  CLOSED_BY_PEER_REASON,
+} from '../../client/connections/connection-failure.ts';
 import type { ClientConfig } from '../../client/kafka-client.ts';
 import { readClusterProfile, type ProfileSelection } from '../../profile/cluster-profile.ts';
 import { type ProfileChange, diffProfiles } from '../../profile/differences.ts';
@@ -16,6 +20,7 @@ import {
 import { MAX_PROFILE_BYTES, MAX_PROFILE_MIB, readProfile } from '../../profile/profile-file.ts';
 import { formatProfile } from '../../profile/profile-text.ts';
 import { findPatternError } from '../../wire/re2-pattern.ts';
+import { Refusal } from '../../wire/refusal.ts';
 import { NodeFiles } from '../../world/node/node-files.ts';
 import { createKafkaClient } from '../client/client-config.ts';
 import type { CommandSession } from '../client/command.ts';
@@ -44,11 +49,24 @@ export async function fetchProfileWithNewClient(
       },
       selection,
     );
+  } catch (error) {
+    if (!mayBeCausedBySecurity(error)) throw error;
+    throw new Failure(
+      `${error.message}. The client's properties for TLS and SASL are read from --command-config FILE`,
+      EXIT_CODE.unreachable,
+    );
   } finally {
     kafka.warnAboutUnreachableBrokers();
     kafka.close();
   }
 }
+
+/** A proxy that expects TLS may close the connection without an alert. */
+const mayBeCausedBySecurity = (error: unknown): error is Refusal =>
+  error instanceof Refusal &&
+  error.kind === 'unavailable' &&
+  (error.error?.errorCode === AUTH_REJECTED_ERROR_CODE ||
+    error.message.includes(CLOSED_BY_PEER_REASON));
 
 export const printJsonSchema = ({ output }: CommandSession): Promise<void> =>
   output.write(formatProfileJsonSchema());
