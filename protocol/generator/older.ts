@@ -88,6 +88,7 @@ export function generateOlderBehaviour(): void {
     ...behaviour.flatMap(({ name, does }) => [`  /** ${does} */`, `  readonly ${name}: boolean;`]),
     '}',
     '',
+    '/** A range of releases of Apache Kafka. Either end may be open. */',
     'export interface Span { readonly since?: string; readonly before?: string }',
     '',
     'export const BEHAVIOUR: { readonly [N in keyof Behaviour]: Span } = {',

@@ -88,6 +88,7 @@ export function generatePlaces(apis: Api[]): void {
     '  readonly fields?: readonly Place[];',
     '}',
     '',
+    '/** For each API, the fields that hold the names of resources and error codes. */',
     'export const PLACES: { readonly [N in ApiName]: { readonly request: readonly Place[]; readonly response: readonly Place[] } } = {',
     ...rows.map(({ name, request, response }) => `  ${name}: { request: ${text(request)}, response: ${text(response)} },`),
     '};',
